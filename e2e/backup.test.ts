@@ -7,16 +7,14 @@ import assert from "node:assert/strict";
 import { cpSync, existsSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { describe, test } from "node:test";
-import { mustRun } from "./command.ts";
-import { Member } from "./member.ts";
-import { original, originalOf, ours, withoutOriginal } from "./programs.ts";
+import { Member, mustRun, ours, upstream, upstreamOf, withoutUpstream } from "@etcd-ts/harness";
 
-const skip = withoutOriginal("etcd", "etcdctl", "etcdutl", "benchmark");
-const SERVERS = { ours: ours("etcd"), original: original("etcd") };
-const TOOLS = { ours: ours("etcdutl"), original: original("etcdutl") };
+const skip = withoutUpstream("etcd", "etcdctl", "etcdutl", "benchmark");
+const SERVERS = { ours: ours("etcd"), original: upstream("etcd") };
+const TOOLS = { ours: ours("etcdutl"), original: upstream("etcdutl") };
 
 function etcdctl(member: Member, ...args: string[]): Promise<string> {
-  return mustRun(original("etcdctl"), ["--endpoints", member.clientUrl, ...args]);
+  return mustRun(upstream("etcdctl"), ["--endpoints", member.clientUrl, ...args]);
 }
 
 async function hashAt(member: Member, revision: string): Promise<string | undefined> {
@@ -26,7 +24,7 @@ async function hashAt(member: Member, revision: string): Promise<string | undefi
 
 function puts(member: Member, total: number): Promise<string> {
   const load = ["put", `--total=${total}`, "--val-size=300", "--key-space-size=500", "--clients=20"];
-  return mustRun(original("benchmark"), ["--endpoints", member.clientUrl, ...load]);
+  return mustRun(upstream("benchmark"), ["--endpoints", member.clientUrl, ...load]);
 }
 
 describe("a snapshot under load", { skip }, () => {
@@ -104,7 +102,7 @@ function restore(tool: string, file: string, member: Member, ...flags: string[])
   ]);
 }
 
-const older = originalOf("3.6");
+const older = upstreamOf("3.6");
 const skipOlder = skip || (existsSync(older) ? false : `no ${older}`);
 
 describe("a downgrade", { skip: skipOlder }, () => {

@@ -6,17 +6,15 @@ import assert from "node:assert/strict";
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
-import { mustRun } from "./command.ts";
+import { Member, mustRun, ours, upstream, withoutUpstream } from "@etcd-ts/harness";
 import { contentOf } from "./directory-content.ts";
-import { Member } from "./member.ts";
-import { original, ours, withoutOriginal } from "./programs.ts";
 
-describe("a directory that cannot be served", { skip: withoutOriginal("etcd", "etcdctl") }, () => {
+describe("a directory that cannot be served", { skip: withoutUpstream("etcd", "etcdctl") }, () => {
   let member: Member;
   let kept: string;
 
   before(async () => {
-    member = await Member.create({ program: original("etcd"), flags: ["--snapshot-count=10"] });
+    member = await Member.create({ program: upstream("etcd"), flags: ["--snapshot-count=10"] });
     await member.start();
     for (let i = 0; i < 40; i++) await etcdctl("put", `k${i % 7}`, `v${i}`);
     await member.stop();
@@ -26,7 +24,7 @@ describe("a directory that cannot be served", { skip: withoutOriginal("etcd", "e
   after(() => member.dispose());
 
   const etcdctl = (...args: string[]) =>
-    mustRun(original("etcdctl"), [`--endpoints=${member.clientUrl}`, ...args]);
+    mustRun(upstream("etcdctl"), [`--endpoints=${member.clientUrl}`, ...args]);
 
   /** Starts this server on a copy that `spoil` has damaged. It must refuse to start. */
   async function refuses(spoil: () => void, line: RegExp): Promise<void> {
@@ -68,11 +66,11 @@ describe("a directory that cannot be served", { skip: withoutOriginal("etcd", "e
     refuses(() => truncateSync(segment(), 0), /member\/wal: no metadata record/));
 
   test("with the database of another cluster", async () => {
-    const other = await Member.create({ program: original("etcd") });
+    const other = await Member.create({ program: upstream("etcd") });
     try {
       await other.start();
       for (let i = 0; i < 60; i++)
-        await mustRun(original("etcdctl"), [`--endpoints=${other.clientUrl}`, "put", `k${i}`, "x"]);
+        await mustRun(upstream("etcdctl"), [`--endpoints=${other.clientUrl}`, "put", `k${i}`, "x"]);
       await other.stop();
       const database = join(other.dataDir, "member", "snap", "db");
       await refuses(() => cpSync(database, file("snap", "db")), /do not belong together|another member's/);

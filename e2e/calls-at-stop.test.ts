@@ -9,6 +9,7 @@ import { Agent, type IncomingMessage, request } from "node:http";
 import { Agent as HttpsAgent, request as httpsRequest } from "node:https";
 import { connect } from "node:net";
 import { test } from "node:test";
+import { Member, ours } from "@etcd-ts/harness";
 import {
   createCampaignRequest,
   createLeaseGrantRequest,
@@ -21,8 +22,6 @@ import {
   encodeTxnRequest,
 } from "@etcd-ts/proto";
 import { KvClient } from "./kv-client.ts";
-import { Member } from "./member.ts";
-import { ours } from "./programs.ts";
 
 const WRITERS = 20;
 /** Number of answered puts before the stop. */
@@ -31,7 +30,7 @@ const ANSWERED_MIN = 500;
  * Raises the request timeout above the test's limit. If the stop waits for a call that does not
  * end, the test therefore fails.
  */
-const PATIENT = ["--election-timeout=50000", "--heartbeat-interval=100"];
+const LONG_TIMEOUTS = ["--election-timeout=50000", "--heartbeat-interval=100"];
 
 for (const clientScheme of ["http", "https"] as const) {
   test(`${clientScheme}: a put without an answer is not stored`, async () => {
@@ -72,7 +71,7 @@ async function withMember(
   clientScheme: "http" | "https",
   then: (member: Member) => Promise<void>,
 ): Promise<void> {
-  const flags = clientScheme === "https" ? ["--auto-tls", ...PATIENT] : PATIENT;
+  const flags = clientScheme === "https" ? ["--auto-tls", ...LONG_TIMEOUTS] : LONG_TIMEOUTS;
   const member = await Member.create({ program: ours("etcd"), clientScheme, flags });
   try {
     await member.start();

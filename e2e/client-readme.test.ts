@@ -3,9 +3,7 @@ import assert from "node:assert/strict";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { mustRun } from "./command.ts";
-import { Member } from "./member.ts";
-import { ours, ROOT } from "./programs.ts";
+import { Member, mustRun, ours, ROOT } from "@etcd-ts/harness";
 
 test("the client library's example puts, gets and watches a key", async () => {
   const readme = readFileSync(join(ROOT, "packages/client/README.md"), "utf8");

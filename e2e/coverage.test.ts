@@ -5,12 +5,10 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { Cluster, etcdctl, type Member, ours, ROOT } from "@etcd-ts/harness";
 import { GatewayCaller, GrpcCaller } from "./callers.ts";
-import { Cluster, etcdctl } from "./cluster.ts";
-import type { Member } from "./member.ts";
 import { METHODS } from "./methods.ts";
 import { OWN_METRIC_FAMILIES, SERVER_METRIC_FAMILIES } from "./metric-families.ts";
-import { ours, ROOT } from "./programs.ts";
 import { ENDPOINTS, withSurface } from "./surface.ts";
 import { Tour } from "./tour.ts";
 

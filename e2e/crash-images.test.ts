@@ -7,6 +7,7 @@ import assert from "node:assert/strict";
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { describe, test } from "node:test";
+import { Member, mustRun, ours, upstream, upstreamOf, withoutUpstream } from "@etcd-ts/harness";
 import {
   type CrashImageResult,
   checkRecording,
@@ -17,10 +18,7 @@ import {
   record,
 } from "@etcd-ts/sim";
 import { FaultyDisk } from "@etcd-ts/storage";
-import { mustRun } from "./command.ts";
 import { KvClient } from "./kv-client.ts";
-import { Member } from "./member.ts";
-import { original, originalOf, ours, withoutOriginal } from "./programs.ts";
 
 const IS_LONG = process.env.ETCD_TS_LONG === "1";
 const IMAGES = IS_LONG ? 200 : 8;
@@ -31,7 +29,7 @@ const TAKE_OVER = LOADS.find(({ name }) => name === "take-over")!;
 const ORIGINAL_PUTS = 100;
 const SIMULATED_ROOT = "/sim.etcd";
 
-describe("images of a power failure", { skip: withoutOriginal("etcd", "etcdctl", "etcdutl") }, () => {
+describe("images of a power failure", { skip: withoutUpstream("etcd", "etcdctl", "etcdutl") }, () => {
   for (const load of LOADS) {
     test(`under ${load.name} start under the original and under ours`, async () => {
       const recording = record(load, 1);
@@ -49,9 +47,9 @@ describe("images of a power failure", { skip: withoutOriginal("etcd", "etcdctl",
  * The power fails while this server takes over the directory of a killed server of the original.
  * This server's own check examines the result.
  */
-describe("images of a power failure at a take-over", { skip: withoutOriginal("etcd") }, () => {
+describe("images of a power failure at a take-over", { skip: withoutUpstream("etcd") }, () => {
   for (const release of RELEASES) {
-    const program = originalOf(release);
+    const program = upstreamOf(release);
     const skip = existsSync(program) ? false : `the original ${release} is not here (${program})`;
     test(`from ${release}`, { skip }, async (context) => {
       const before = await killedOriginal(program);
@@ -126,11 +124,11 @@ async function checkImage(recording: Recording, builder: ImageBuilder, loss: Los
   const known = recording.historyAt(builder.position).revisionSeen;
   const member = await Member.create({ program: ours("etcd") });
   try {
-    for (const program of [original("etcd"), ours("etcd")]) {
+    for (const program of [upstream("etcd"), ours("etcd")]) {
       rmSync(member.dataDir, { recursive: true, force: true });
       writeTree(image, SIMULATED_ROOT, member.dataDir);
       if (image.exists(`${SIMULATED_ROOT}/member/snap/db`))
-        await mustRun(original("etcdutl"), ["snapshot", "status", `${member.dataDir}/member/snap/db`]);
+        await mustRun(upstream("etcdutl"), ["snapshot", "status", `${member.dataDir}/member/snap/db`]);
       await member.start(program);
       const revision = await revisionOf(member);
       assert.ok(
@@ -160,7 +158,7 @@ function writeFile(path: string, bytes: Uint8Array): void {
 }
 
 async function revisionOf(member: Member): Promise<number> {
-  const text = await mustRun(original("etcdctl"), [
+  const text = await mustRun(upstream("etcdctl"), [
     `--endpoints=${member.clientUrl}`,
     "endpoint",
     "status",

@@ -6,6 +6,7 @@ import assert from "node:assert/strict";
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, test } from "node:test";
+import { Member, type MemberOptions, mustRun, sharedDir, upstream, withoutUpstream } from "@etcd-ts/harness";
 import {
   dataDirectory,
   decodeV2Store,
@@ -20,15 +21,12 @@ import {
   SnapFolder,
   WalBatch,
 } from "@etcd-ts/storage";
-import { mustRun } from "./command.ts";
-import { Member, type MemberOptions } from "./member.ts";
-import { original, sharedDir, withoutOriginal } from "./programs.ts";
 
 const disk = new RealDisk();
-const skip = withoutOriginal("etcd", "etcdctl");
+const skip = withoutUpstream("etcd", "etcdctl");
 
 function etcdctl(member: Member, ...args: string[]): Promise<string> {
-  return mustRun(original("etcdctl"), ["--endpoints", member.clientUrl, ...args]);
+  return mustRun(upstream("etcdctl"), ["--endpoints", member.clientUrl, ...args]);
 }
 
 async function withMember(options: MemberOptions, body: (member: Member) => Promise<void>): Promise<void> {
@@ -43,7 +41,7 @@ async function withMember(options: MemberOptions, body: (member: Member) => Prom
 describe("the log of the original", { skip }, () => {
   for (const signal of ["SIGTERM", "SIGKILL"] as const) {
     test(`is read after ${signal}`, async () => {
-      await withMember({ program: original("etcd") }, async (member) => {
+      await withMember({ program: upstream("etcd") }, async (member) => {
         await member.start();
         for (let i = 1; i <= 5; i++) await etcdctl(member, "put", `key-${i}`, `value-${i}`);
         await member.stop(signal);
@@ -69,7 +67,7 @@ describe("the log of the original", { skip }, () => {
   }
 
   test("is continued by us, over a cut, and then by the original again", async () => {
-    await withMember({ program: original("etcd") }, async (member) => {
+    await withMember({ program: upstream("etcd") }, async (member) => {
       await member.start();
       await etcdctl(member, "put", "before", "1");
       await member.stop();

@@ -5,6 +5,7 @@
  */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
+import { Member, ours, upstream, withoutUpstream } from "@etcd-ts/harness";
 import {
   createWatchCancelRequest,
   createWatchCreateRequest,
@@ -13,8 +14,6 @@ import {
 } from "@etcd-ts/proto";
 import { RequestSource, type UnaryRequest } from "./differential-requests.ts";
 import { ComparedServer, type WatchCall } from "./differential-server.ts";
-import { Member } from "./member.ts";
-import { original, ours, withoutOriginal } from "./programs.ts";
 
 const [FIRST = 1, LAST = FIRST + 2] = (process.env.ETCD_TS_SEEDS ?? "")
   .split("-")
@@ -145,7 +144,7 @@ function describeRequest(request: unknown): string {
 async function withBoth(
   then: (servers: readonly ComparedServer[], members: readonly Member[]) => Promise<void>,
 ): Promise<void> {
-  const programs = [original("etcd"), ours("etcd")];
+  const programs = [upstream("etcd"), ours("etcd")];
   const flags = ["--bcrypt-cost=4"];
   const members = await Promise.all(programs.map((program) => Member.create({ program, flags })));
   let servers: readonly ComparedServer[] = [];
@@ -184,7 +183,7 @@ async function addUsers({ clientUrl }: Member): Promise<readonly [root: string, 
   return [await logIn("root"), await logIn("ann")];
 }
 
-describe("random requests", { skip: withoutOriginal("etcd") }, () => {
+describe("random requests", { skip: withoutUpstream("etcd") }, () => {
   for (let seed = FIRST; seed <= LAST; seed++) {
     test(`get the same answers from both, seed ${seed}`, () =>
       withBoth((servers) => new Comparison(seed, servers).run(STEPS)));

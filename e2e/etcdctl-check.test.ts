@@ -1,9 +1,7 @@
 /** `etcdctl check` leaves nothing behind, and tells what it does to the server. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { mustRun } from "./command.ts";
-import { Member } from "./member.ts";
-import { ours } from "./programs.ts";
+import { Member, mustRun, ours } from "@etcd-ts/harness";
 
 test("check datascale deletes its keys, compacts and defragments", async () => {
   const member = await Member.create({ program: ours("etcd") });

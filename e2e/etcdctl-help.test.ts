@@ -7,10 +7,10 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { test } from "node:test";
 import { type Command, helpText, runProgram } from "@etcd-ts/command-line";
 import { ROOT } from "@etcd-ts/etcdctl";
-import { original, withoutOriginal } from "./programs.ts";
+import { upstream, withoutUpstream } from "@etcd-ts/harness";
 
 function originalHelp(names: readonly string[]): string {
-  return execFileSync(original("etcdctl"), [...names, "--help"], { encoding: "utf8" });
+  return execFileSync(upstream("etcdctl"), [...names, "--help"], { encoding: "utf8" });
 }
 
 /** For example "--rev int (default 0)". Includes the flags of the parent commands. */
@@ -25,7 +25,7 @@ function commandsIn(help: string): readonly string[] {
   return [...list.matchAll(/^ {2}([a-z-]+) /gm)].map(([, name]) => name!).sort();
 }
 
-test("commands and flags are the original's", { skip: withoutOriginal("etcdctl") }, () => {
+test("commands and flags are the original's", { skip: withoutUpstream("etcdctl") }, () => {
   let count = 0;
   const compare = (path: readonly Command[]): void => {
     const names = path.slice(1).map(({ name }) => name);
@@ -40,17 +40,17 @@ test("commands and flags are the original's", { skip: withoutOriginal("etcdctl")
   };
   compare([ROOT]);
   assert.ok(count > 50, `${count} commands`);
-  const options = execFileSync(original("etcdctl"), ["options"], { encoding: "utf8" });
+  const options = execFileSync(upstream("etcdctl"), ["options"], { encoding: "utf8" });
   assert.equal(flagsIn(options).length, ROOT.flags.length);
 });
 
-test("a refused flag is answered in the original's words", { skip: withoutOriginal("etcdctl") }, async () => {
+test("a refused flag is answered in the original's words", { skip: withoutUpstream("etcdctl") }, async () => {
   for (const words of [
     ["get", "--bogus"],
     ["endpoint", "--bogus"],
     ["role", "--cluster"],
   ]) {
-    const theirs = spawnSync(original("etcdctl"), words, { encoding: "utf8" });
+    const theirs = spawnSync(upstream("etcdctl"), words, { encoding: "utf8" });
     const ours: string[] = [];
     const terminal = { out: assert.fail, error: (text: string) => void ours.push(text), isPerson: false };
     assert.equal(await runProgram(ROOT, words, terminal), theirs.status);

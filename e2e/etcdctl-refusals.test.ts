@@ -6,9 +6,7 @@ import { createServer } from "node:http2";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { test } from "node:test";
-import { mustRun, runCommand } from "./command.ts";
-import { Member } from "./member.ts";
-import { original, ours, withoutOriginal } from "./programs.ts";
+import { Member, mustRun, ours, runCommand, upstream, withoutUpstream } from "@etcd-ts/harness";
 
 const REFUSED = [
   "--user root:wrong endpoint status",
@@ -26,7 +24,7 @@ const REFUSED = [
 /** Runs both programs. */
 async function mustFailAlike(words: string): Promise<void> {
   const [theirs, answer] = await Promise.all(
-    [original("etcdctl"), ours("etcdctl")].map(async (program) => {
+    [upstream("etcdctl"), ours("etcdctl")].map(async (program) => {
       const { stdout, stderr, code } = await runCommand(program, words.split(" "));
       return { stdout, code, errors: stderr.replace(/^\{.*\n/gm, "") };
     }),
@@ -35,7 +33,7 @@ async function mustFailAlike(words: string): Promise<void> {
   assert.notEqual(answer!.code, 0, words);
 }
 
-test("what the original refuses, with the same words", { skip: withoutOriginal("etcdctl") }, async () => {
+test("what the original refuses, with the same words", { skip: withoutUpstream("etcdctl") }, async () => {
   const member = await Member.create({ program: ours("etcd") });
   try {
     await member.start();
@@ -49,7 +47,7 @@ test("what the original refuses, with the same words", { skip: withoutOriginal("
   }
 });
 
-test("a watch that the server refuses", { skip: withoutOriginal("etcdctl") }, async () => {
+test("a watch that the server refuses", { skip: withoutUpstream("etcdctl") }, async () => {
   const status = {
     "content-type": "application/grpc",
     "grpc-status": "9",
@@ -61,7 +59,7 @@ test("a watch that the server refuses", { skip: withoutOriginal("etcdctl") }, as
   server.close();
 });
 
-test("a snapshot that breaks off", { skip: withoutOriginal("etcdctl") }, async () => {
+test("a snapshot that breaks off", { skip: withoutUpstream("etcdctl") }, async () => {
   const firstPart = Buffer.from("00000000031a0178", "hex"); // blob: "x"
   const server = createServer().on("stream", (stream) => {
     stream.respond({ "content-type": "application/grpc" }, { waitForTrailers: true });

@@ -3,8 +3,7 @@ import { copyFileSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "no
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { runCommand } from "./command.ts";
-import { ours } from "./programs.ts";
+import { ours, runCommand } from "@etcd-ts/harness";
 
 test("executables run from any directory, also through a link", async () => {
   const dir = mkdtempSync(join(tmpdir(), "etcd-e2e-"));

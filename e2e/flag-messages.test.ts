@@ -8,8 +8,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "no
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { type CommandOptions, runCommand } from "./command.ts";
-import { original, ours, withoutOriginal } from "./programs.ts";
+import { type CommandOptions, ours, runCommand, upstream, withoutUpstream } from "@etcd-ts/harness";
 
 const BAD = "nonsense";
 const DOOM = "heartbeat-interval";
@@ -70,7 +69,7 @@ function saidIn(text: string): string[] {
 }
 
 async function flagNames(): Promise<string[]> {
-  const { stdout } = await runCommand(original("etcd"), ["--help"], {});
+  const { stdout } = await runCommand(upstream("etcd"), ["--help"], {});
   const names = [...stdout.matchAll(/^ {2}--([a-z][a-z\d-]*)/gm)].map(([, name]) => name!);
   return [...new Set(names)].sort();
 }
@@ -97,7 +96,7 @@ const WAYS: Readonly<Record<string, Way>> = {
 
 for (const [title, way] of Object.entries(WAYS))
   test(`a bad value of each flag is told as the original tells it: ${title}`, {
-    skip: withoutOriginal("etcd"),
+    skip: withoutUpstream("etcd"),
   }, async () => {
     const dir = mkdtempSync(join(tmpdir(), "etcd-e2e-"));
     try {
@@ -107,7 +106,7 @@ for (const [title, way] of Object.entries(WAYS))
       for (const name of names) {
         const { words, options } = way(name, dir);
         const [theirs, own] = await Promise.all([
-          endOf(original("etcd"), words, options),
+          endOf(upstream("etcd"), words, options),
           endOf(ours("etcd"), words, options),
         ]);
         if (theirs !== own) differences.push(`--${name}\n  original: ${theirs}\n  ours: ${own}`);

@@ -7,11 +7,10 @@ import { connect } from "node:net";
 import { join } from "node:path";
 import { test } from "node:test";
 import { promisify } from "node:util";
+import { Member, ours } from "@etcd-ts/harness";
 import { GrpcCaller } from "./callers.ts";
-import { Member } from "./member.ts";
 import { methodOf } from "./methods.ts";
 import type { PlainMessage } from "./plain-message.ts";
-import { ours } from "./programs.ts";
 
 const PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 const EMPTY_SETTINGS = Buffer.from([0, 0, 0, 4, 0, 0, 0, 0, 0]);

@@ -9,9 +9,8 @@ import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, test } from "node:test";
+import { Member, ours } from "@etcd-ts/harness";
 import { KvClient } from "./kv-client.ts";
-import { Member } from "./member.ts";
-import { ours } from "./programs.ts";
 
 const SMALL = "24m";
 const LARGE = "1g";

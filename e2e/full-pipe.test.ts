@@ -14,9 +14,8 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
+import { Member, ours } from "@etcd-ts/harness";
 import { KvClient } from "./kv-client.ts";
-import { Member } from "./member.ts";
-import { ours } from "./programs.ts";
 
 test("a member whose log nobody reads starts, serves and stops", async () => {
   const dir = mkdtempSync(join(tmpdir(), "etcd-e2e-"));

@@ -6,9 +6,8 @@
 import assert from "node:assert/strict";
 import { Agent, request } from "node:http";
 import { test } from "node:test";
+import { Member, ours, upstream, withoutUpstream } from "@etcd-ts/harness";
 import { GatewayBodies, type GatewayBody } from "./gateway-bodies.ts";
-import { Member } from "./member.ts";
-import { original, ours, withoutOriginal } from "./programs.ts";
 
 const SEED = Number(process.env.ETCD_TS_SEED ?? 1);
 const BODIES = Number(process.env.ETCD_TS_BODIES ?? 1500);
@@ -18,10 +17,10 @@ const SHOWN_MAX = 10;
 const QUOTED_OTHERWISE = /invalid escape code|"proto: unexpected EOF"/;
 
 test(`random requests have the original's answers (seed ${SEED})`, {
-  skip: withoutOriginal("etcd"),
+  skip: withoutUpstream("etcd"),
 }, async () => {
   const members = [
-    await Member.create({ program: original("etcd") }),
+    await Member.create({ program: upstream("etcd") }),
     await Member.create({ program: ours("etcd") }),
   ] as const;
   const agent = new Agent({ keepAlive: true });

@@ -6,9 +6,8 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { request } from "node:http";
 import { after, before, describe, test } from "node:test";
+import { Member, ours } from "@etcd-ts/harness";
 import { WebSocket } from "ws";
-import { Member } from "./member.ts";
-import { ours } from "./programs.ts";
 
 const GIB = 2 ** 30;
 /** For requests that once got no answer at all. */

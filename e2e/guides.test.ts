@@ -7,7 +7,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { before, describe, test } from "node:test";
-import { original, ROOT, withoutOriginal } from "./programs.ts";
+import { ROOT, upstream, withoutUpstream } from "@etcd-ts/harness";
 import { preparePackage, runInSandbox, withoutSandbox } from "./sandbox.ts";
 
 interface Block {
@@ -71,8 +71,8 @@ const TOOLS = [
   { name: "ours", programs: join(ROOT, "bin"), missing: skip },
   {
     name: "the original's",
-    programs: dirname(original("etcdctl")),
-    missing: skip || withoutOriginal("etcdctl", "etcdutl"),
+    programs: dirname(upstream("etcdctl")),
+    missing: skip || withoutUpstream("etcdctl", "etcdutl"),
   },
 ];
 

@@ -9,8 +9,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { Member } from "./member.ts";
-import { ours } from "./programs.ts";
+import { Member, ours } from "@etcd-ts/harness";
 
 const MODULE = "github.com/summerwind/h2spec/cmd/h2spec@v2.2.1+incompatible";
 /** How long a case waits for an answer. Only a failing case waits that long. */

@@ -11,6 +11,7 @@
 import assert from "node:assert/strict";
 import { cpSync, existsSync, renameSync, rmSync } from "node:fs";
 import { describe, test } from "node:test";
+import { Member, mustRun, ours, upstream, upstreamOf, withoutUpstream } from "@etcd-ts/harness";
 import {
   AlarmRequestCodec,
   CompactionRequestCodec,
@@ -23,10 +24,7 @@ import {
   encodeTxnRequest,
 } from "@etcd-ts/proto";
 import { checkDatabase, dataDirectory, InlineStorage, RealDisk } from "@etcd-ts/storage";
-import { mustRun } from "./command.ts";
 import { KvClient } from "./kv-client.ts";
-import { Member } from "./member.ts";
-import { original, originalOf, ours, withoutOriginal } from "./programs.ts";
 import { storeFreeList } from "./stored-free-list.ts";
 
 const RELEASES = ["3.4", "3.5", "3.6", "3.7"] as const;
@@ -41,9 +39,9 @@ const DELETERS = 8;
 const DELETES_BEFORE_STOP = 200;
 const NOSPACE = 1;
 
-describe("hand-over", { skip: withoutOriginal("etcd", "etcdctl", "etcdutl") }, () => {
+describe("hand-over", { skip: withoutUpstream("etcd", "etcdctl", "etcdutl") }, () => {
   for (const [i, release] of RELEASES.entries()) {
-    const program = originalOf(release);
+    const program = upstreamOf(release);
     const skip = existsSync(program) ? false : `the original ${release} is not here (${program})`;
     for (const signal of IS_LONG ? SIGNALS : [SIGNALS[i % 2]!]) {
       test(`${release} -> ours -> 3.7 -> ours by ${signal}`, { skip }, () => chain(program, signal));
@@ -59,7 +57,7 @@ async function chain(first: string, signal: NodeJS.Signals): Promise<void> {
     await member.start(first);
     await workOnce(member);
     let writer = first;
-    for (const [step, taker] of [ours("etcd"), original("etcd"), ours("etcd")].entries()) {
+    for (const [step, taker] of [ours("etcd"), upstream("etcd"), ours("etcd")].entries()) {
       let compacting = await workAndStop(member, step, signal);
       // The kill must interrupt the compaction. On a busy machine, it can come too late.
       while (signal === "SIGKILL" && finishedCompaction(member) === compacting) {
@@ -217,7 +215,7 @@ async function statusOf(member: Member): Promise<Status> {
 async function checkFile(member: Member): Promise<void> {
   const { database } = dataDirectory(member.dataDir);
   assert.deepEqual(checkDatabase(new RealDisk(), database).problems, []);
-  await mustRun(original("etcdutl"), ["snapshot", "status", database]);
+  await mustRun(upstream("etcdutl"), ["snapshot", "status", database]);
 }
 
 /** The main revision of the last compaction that has removed all of its records. */
@@ -239,5 +237,5 @@ async function withClient<T>(member: Member, use: (client: KvClient) => Promise<
 }
 
 function etcdctl(member: Member, ...args: string[]): Promise<string> {
-  return mustRun(original("etcdctl"), [`--endpoints=${member.clientUrl}`, ...args]);
+  return mustRun(upstream("etcdctl"), [`--endpoints=${member.clientUrl}`, ...args]);
 }

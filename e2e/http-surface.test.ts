@@ -5,10 +5,9 @@
 import assert from "node:assert/strict";
 import { on, once } from "node:events";
 import { test } from "node:test";
+import { Member, type MemberOptions, ours } from "@etcd-ts/harness";
 import { services } from "@etcd-ts/proto";
 import { WebSocket } from "ws";
-import { Member, type MemberOptions } from "./member.ts";
-import { ours } from "./programs.ts";
 
 async function withMember(
   flags: readonly string[],

@@ -3,8 +3,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { test } from "node:test";
-import { Member } from "./member.ts";
-import { ours } from "./programs.ts";
+import { Member, ours } from "@etcd-ts/harness";
 
 const WRITERS = 20;
 /** Number of answered puts before the stop. */
@@ -14,7 +13,7 @@ const LARGE_VALUES = 30;
  * Raises the request timeout above the test's limit. If the stop waits for a call that does not
  * end, the test therefore fails.
  */
-const PATIENT = ["--election-timeout=50000", "--heartbeat-interval=100"];
+const LONG_TIMEOUTS = ["--election-timeout=50000", "--heartbeat-interval=100"];
 
 test("a put through the gateway without an answer is not stored", async () => {
   await withMember(async (member) => {
@@ -54,7 +53,7 @@ test("an idle connection ends at once, a large range comes whole, and a watch ge
 });
 
 async function withMember(then: (member: Member) => Promise<void>): Promise<void> {
-  const member = await Member.create({ program: ours("etcd"), flags: PATIENT });
+  const member = await Member.create({ program: ours("etcd"), flags: LONG_TIMEOUTS });
   try {
     await member.start();
     await then(member);

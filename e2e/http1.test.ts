@@ -6,9 +6,8 @@ import assert from "node:assert/strict";
 import { connect, type Socket } from "node:net";
 import { test } from "node:test";
 import { setTimeout } from "node:timers/promises";
+import { Member, ours, upstream, withoutUpstream } from "@etcd-ts/harness";
 import { CASES, DIFFERENCES, type Step } from "./http1-cases.ts";
-import { Member } from "./member.ts";
-import { original, ours, withoutOriginal } from "./programs.ts";
 
 const AT_A_TIME = 20;
 /**
@@ -18,10 +17,10 @@ const AT_A_TIME = 20;
 const QUIET_MS = [500, 2000, 8000];
 
 test("requests over HTTP/1.x are answered as the original answers them", {
-  skip: withoutOriginal("etcd"),
+  skip: withoutUpstream("etcd"),
 }, async () => {
   const members = await Promise.all(
-    [ours("etcd"), original("etcd")].map((program) => Member.create({ program })),
+    [ours("etcd"), upstream("etcd")].map((program) => Member.create({ program })),
   );
   try {
     await Promise.all(members.map((member) => member.start()));

@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { Member, ours } from "@etcd-ts/harness";
 import { KvClient } from "./kv-client.ts";
-import { Member } from "./member.ts";
-import { ours } from "./programs.ts";
 
 /** `ETCD_TS_KILL_ROUNDS` sets the number of rounds. */
 const ROUNDS = Number(process.env.ETCD_TS_KILL_ROUNDS ?? 50);

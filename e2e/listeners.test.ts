@@ -7,10 +7,16 @@ import { connect, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { mustRun } from "./command.ts";
+import {
+  freePort,
+  Member,
+  type MemberOptions,
+  mustRun,
+  ours,
+  upstream,
+  withoutUpstream,
+} from "@etcd-ts/harness";
 import { KvClient } from "./kv-client.ts";
-import { freePort, Member, type MemberOptions } from "./member.ts";
-import { original, ours, withoutOriginal } from "./programs.ts";
 
 /** `/proc/net/tcp` counts in hundredths of a second. */
 const TICKS_A_SECOND = 100;
@@ -159,7 +165,7 @@ test("clients are served on socket files, plain and with TLS", async () => {
   const folder = mkdtempSync(join(tmpdir(), "etcd-e2e-"));
   const [plain, secure] = [`unix://${folder}/plain`, `unixs://${folder}/secure`];
   const flags = ["--auto-tls", `--listen-client-urls=${plain},${secure}`];
-  const programs = withoutOriginal("etcdctl") ? [ours("etcdctl")] : [ours("etcdctl"), original("etcdctl")];
+  const programs = withoutUpstream("etcdctl") ? [ours("etcdctl")] : [ours("etcdctl"), upstream("etcdctl")];
   await withMember({ flags }, async (member) => {
     await member.start();
     for (const program of programs) {

@@ -4,8 +4,7 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSy
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { Member, type MemberOptions } from "./member.ts";
-import { ours } from "./programs.ts";
+import { Member, type MemberOptions, ours } from "@etcd-ts/harness";
 
 interface Line {
   readonly level: string;

@@ -4,10 +4,9 @@
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { Member, ours } from "@etcd-ts/harness";
 import { WebSocket } from "ws";
-import { Member } from "./member.ts";
 import { SERVER_METRIC_FAMILIES } from "./metric-families.ts";
-import { ours } from "./programs.ts";
 
 /** Histograms of work that needs several members. */
 const OF_CLUSTERS = [

@@ -1,11 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { mustRun } from "./command.ts";
-import { Member } from "./member.ts";
-import { original, ours, withoutOriginal } from "./programs.ts";
+import { Member, mustRun, ours, upstream, withoutUpstream } from "@etcd-ts/harness";
 
 function etcdctl(member: Member, ...words: string[]): Promise<string> {
-  return mustRun(original("etcdctl"), [`--endpoints=${member.clientUrl}`, ...words]);
+  return mustRun(upstream("etcdctl"), [`--endpoints=${member.clientUrl}`, ...words]);
 }
 
 async function post(member: Member, path: string, body: object, token = ""): Promise<Response> {
@@ -23,9 +21,9 @@ async function logIn(member: Member): Promise<string> {
 }
 
 test("a member of 3.7.1 and one of ours judge users alike", {
-  skip: withoutOriginal("etcd", "etcdctl"),
+  skip: withoutUpstream("etcd", "etcdctl"),
 }, async () => {
-  const theirs = await Member.create({ program: original("etcd"), name: "theirs" });
+  const theirs = await Member.create({ program: upstream("etcd"), name: "theirs" });
   const own = await Member.create({ program: ours("etcd"), name: "own" });
   const members = [theirs, own];
   try {

@@ -6,9 +6,8 @@
 import assert from "node:assert/strict";
 import { EventEmitter, once } from "node:events";
 import { describe, test } from "node:test";
+import { Member, ours, upstream, withoutUpstream } from "@etcd-ts/harness";
 import { Etcd3, EtcdLeaseInvalidError, EtcdLockFailedError, type WatchBuilder, type Watcher } from "etcd3";
-import { Member } from "./member.ts";
-import { original, ours, withoutOriginal } from "./programs.ts";
 
 const STORY_TIMEOUT_MS = 60_000;
 
@@ -267,7 +266,7 @@ const STORIES: readonly Story[] = [
 
 for (const [whose, program, skip] of [
   ["our server", ours("etcd"), false],
-  ["the original's server", original("etcd"), withoutOriginal("etcd")],
+  ["the original's server", upstream("etcd"), withoutUpstream("etcd")],
 ] as const) {
   describe(`the npm client on ${whose}`, { skip }, () => {
     for (const { name, tell, expected } of STORIES) {

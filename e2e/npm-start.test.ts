@@ -10,8 +10,7 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { freePort } from "./member.ts";
-import { ROOT } from "./programs.ts";
+import { freePort, ROOT } from "@etcd-ts/harness";
 
 const TIMEOUT_MS = 100_000;
 

@@ -8,10 +8,8 @@ import { mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { runCommand } from "./command.ts";
+import { Member, ours, runCommand, upstream, withoutUpstream } from "@etcd-ts/harness";
 import { KvClient } from "./kv-client.ts";
-import { Member } from "./member.ts";
-import { original, ours, withoutOriginal } from "./programs.ts";
 
 const WAITS = {
   ours: "waiting for another process that uses this data directory",
@@ -20,8 +18,8 @@ const WAITS = {
 
 const PAIRS = [
   { first: ours("etcd"), second: ours("etcd"), waits: WAITS.ours, skip: false as const },
-  { first: original("etcd"), second: ours("etcd"), waits: WAITS.ours, skip: withoutOriginal("etcd") },
-  { first: ours("etcd"), second: original("etcd"), waits: WAITS.original, skip: withoutOriginal("etcd") },
+  { first: upstream("etcd"), second: ours("etcd"), waits: WAITS.ours, skip: withoutUpstream("etcd") },
+  { first: ours("etcd"), second: upstream("etcd"), waits: WAITS.original, skip: withoutUpstream("etcd") },
 ];
 
 function nameOf(program: string): string {

@@ -8,10 +8,8 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync }
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { after, before, describe, test } from "node:test";
-import { type Outcome, runCommand } from "./command.ts";
+import { type CommandResult, Member, ROOT, runCommand } from "@etcd-ts/harness";
 import { KvClient } from "./kv-client.ts";
-import { Member } from "./member.ts";
-import { ROOT } from "./programs.ts";
 
 /**
  * The versions of Node to test: the one that runs the tests, and those in ETCD_E2E_NODES, which are
@@ -27,7 +25,7 @@ async function mustRun(
   words: readonly string[],
   cwd: string,
   node: string,
-): Promise<Outcome> {
+): Promise<CommandResult> {
   const result = await runCommand(program, words, { cwd, env: { PATH: pathWith(node) } });
   assert.equal(result.code, 0, result.stderr);
   return result;

@@ -1,8 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { etcdctl } from "./cluster.ts";
-import { Member } from "./member.ts";
-import { ours } from "./programs.ts";
+import { etcdctl, Member, ours } from "@etcd-ts/harness";
 
 const PASSWORD = "secret";
 const HASH = "$2a$04$M4bEB8Ljp3o7j7UJbft31em4AZiHi3Id4oNFTkqFwIQTAUKCHy3BG";

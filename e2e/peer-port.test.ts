@@ -11,9 +11,8 @@ import { request } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
+import { Member, ours } from "@etcd-ts/harness";
 import { KvClient } from "./kv-client.ts";
-import { Member } from "./member.ts";
-import { ours } from "./programs.ts";
 
 test("versions, membership, a hash, a lease and a downgrade are told", async () => {
   const member = await Member.create({ program: ours("etcd") });

@@ -6,9 +6,8 @@ import assert from "node:assert/strict";
 import { chmodSync, chownSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
+import { Member, ours } from "@etcd-ts/harness";
 import { contentOf } from "./directory-content.ts";
-import { Member } from "./member.ts";
-import { ours } from "./programs.ts";
 
 const NOBODY = 65_534;
 const uid = process.getuid?.() === 0 ? NOBODY : undefined;

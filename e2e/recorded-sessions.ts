@@ -7,14 +7,14 @@ import { spawnSync } from "node:child_process";
 import { existsSync, mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { original, ours, sharedDir, withoutOriginal } from "./programs.ts";
+import { ours, sharedDir, upstream, withoutUpstream } from "@etcd-ts/harness";
 
 const folder = join(sharedDir(), "golden", "cli");
 const player = join(folder, "record.mjs");
 
 /** Why sessions cannot be played here. False if they can. */
 export const sessionsAreMissing =
-  withoutOriginal("etcd", "etcdutl") || (!existsSync(player) && "the recorded sessions are not here");
+  withoutUpstream("etcd", "etcdutl") || (!existsSync(player) && "the recorded sessions are not here");
 
 export interface PlayOptions {
   /** Whose server answers. */
@@ -26,8 +26,8 @@ export interface PlayOptions {
 /** Returns what the player prints: differences, and how many sessions are equal. */
 export function playSessions(sessions: readonly string[], options: PlayOptions = {}): string {
   const tools = mkdtempSync(join(tmpdir(), "etcdctl-e2e-"));
-  const server = options.server === "original" ? original("etcd") : ours("etcd");
-  const programs = { etcdctl: ours("etcdctl"), etcdutl: original("etcdutl"), etcd: server };
+  const server = options.server === "original" ? upstream("etcd") : ours("etcd");
+  const programs = { etcdctl: ours("etcdctl"), etcdutl: upstream("etcdutl"), etcd: server };
   for (const [name, program] of Object.entries(programs)) symlinkSync(program, join(tools, name));
   const flags = options.withoutClientLog ? ["--no-client-log"] : [];
   const recorded = ["--check", join(folder, "3.7.1"), "--only", sessions.join(",")];

@@ -9,8 +9,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { TestAuthority } from "@etcd-ts/etcd/testing";
-import { Member } from "./member.ts";
-import { original, ours, ROOT, withoutOriginal } from "./programs.ts";
+import { Member, ours, ROOT, upstream, withoutUpstream } from "@etcd-ts/harness";
 import { MATRIX_FLAGS, RightsMatrix } from "./rights-matrix.ts";
 
 const EXPECTED = join(ROOT, "e2e", "rights-matrix.txt");
@@ -87,8 +86,8 @@ test("older: the list of members is for users, and snapshots are for administrat
   assert.equal(allowed("/v3/maintenance/snapshot"), "root");
 });
 
-test("the original's callers get what the matrix says", { skip: withoutOriginal("etcd") }, async () => {
-  const matrix = await matrixOf(original("etcd"));
+test("the original's callers get what the matrix says", { skip: withoutUpstream("etcd") }, async () => {
+  const matrix = await matrixOf(upstream("etcd"));
   if (process.env.ETCD_TS_WRITE) writeFileSync(EXPECTED, matrix);
   assert.deepEqual(differences(matrix), []);
 });

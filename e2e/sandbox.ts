@@ -7,8 +7,7 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type Outcome, runCommand } from "./command.ts";
-import { ROOT } from "./programs.ts";
+import { type CommandResult, ROOT, runCommand } from "@etcd-ts/harness";
 
 const FOLDERS = ["/usr", "/etc", ROOT];
 const NAMESPACES = [
@@ -32,7 +31,7 @@ const WAIT_FOR = `wait_for() {
 export async function runInSandbox(
   script: string,
   env: Readonly<Record<string, string>> = {},
-): Promise<Outcome> {
+): Promise<CommandResult> {
   const dir = mkdtempSync(join(tmpdir(), "etcd-e2e-sandbox-"));
   try {
     const path = join(dir, "script");

@@ -7,13 +7,20 @@ import { generateKeyPairSync } from "node:crypto";
 import { request } from "node:https";
 import { test } from "node:test";
 import { TestAuthority, type TestCertificate } from "@etcd-ts/etcd/testing";
-import { CertificateFolder } from "./certificate-folder.ts";
-import { Cluster, PATIENT } from "./cluster.ts";
-import { mustRun, type Outcome, runCommand } from "./command.ts";
-import type { Member } from "./member.ts";
-import { original, ours, withoutOriginal } from "./programs.ts";
+import {
+  CertificateDirectory,
+  Cluster,
+  type CommandResult,
+  LONG_TIMEOUTS,
+  type Member,
+  mustRun,
+  ours,
+  runCommand,
+  upstream,
+  withoutUpstream,
+} from "@etcd-ts/harness";
 
-const skip = withoutOriginal("etcdctl");
+const skip = withoutUpstream("etcdctl");
 const FIRST = new TestAuthority("the first");
 const SECOND = new TestAuthority("the second");
 const BOTH = FIRST.cert + SECOND.cert;
@@ -23,23 +30,23 @@ class Client {
   private readonly certificate: TestCertificate;
   private readonly flags: readonly string[];
 
-  constructor(folder: CertificateFolder, authority: TestAuthority) {
+  constructor(folder: CertificateDirectory, authority: TestAuthority) {
     this.certificate = authority.issue({});
     const name = authority === FIRST ? "first" : "second";
     this.flags = [
       `--cert=${folder.write(`${name}.pem`, this.certificate.cert)}`,
       `--key=${folder.write(`${name}.key`, this.certificate.key)}`,
       `--cacert=${folder.write("both.pem", BOTH)}`,
-      ...PATIENT,
+      ...LONG_TIMEOUTS,
     ];
   }
 
-  run(member: Member, command: string): Promise<Outcome> {
-    return runCommand(original("etcdctl"), this.words(member, command));
+  run(member: Member, command: string): Promise<CommandResult> {
+    return runCommand(upstream("etcdctl"), this.words(member, command));
   }
 
   mustRun(member: Member, command: string): Promise<string> {
-    return mustRun(original("etcdctl"), this.words(member, command));
+    return mustRun(upstream("etcdctl"), this.words(member, command));
   }
 
   /** The token that this member issues. */
@@ -64,7 +71,7 @@ class Client {
  * Writes what members show to clients and to each other. A certificate is written before its key:
  * members use the former pair until both are there.
  */
-function writeIdentity(folder: CertificateFolder, authority: TestAuthority): void {
+function writeIdentity(folder: CertificateDirectory, authority: TestAuthority): void {
   for (const usage of ["server", "client"] as const) {
     const { cert, key } = authority.issue({ names: ["127.0.0.1"], usage });
     folder.write(`${usage}.pem`, cert);
@@ -74,10 +81,10 @@ function writeIdentity(folder: CertificateFolder, authority: TestAuthority): voi
 
 /** The cluster's users are `root` and `alice`, who may read and write keys that begin with `a`. */
 async function withSecureCluster(
-  tokens: (folder: CertificateFolder) => string,
-  then: (cluster: Cluster, client: Client, folder: CertificateFolder) => Promise<void>,
+  tokens: (folder: CertificateDirectory) => string,
+  then: (cluster: Cluster, client: Client, folder: CertificateDirectory) => Promise<void>,
 ): Promise<void> {
-  const folder = new CertificateFolder();
+  const folder = new CertificateDirectory();
   writeIdentity(folder, FIRST);
   folder.write("ca.pem", FIRST.cert);
   const flags = ["--", "--peer-"].flatMap((flag) => [

@@ -6,12 +6,10 @@ import { type RequestOptions, request } from "node:https";
 import { connect, type Socket } from "node:net";
 import { after, test } from "node:test";
 import { TestAuthority, type TestCertificate } from "@etcd-ts/etcd/testing";
+import { CertificateDirectory, freePort, Member, ours } from "@etcd-ts/harness";
 import { WebSocket } from "ws";
-import { CertificateFolder } from "./certificate-folder.ts";
-import { freePort, Member } from "./member.ts";
-import { ours } from "./programs.ts";
 
-const folder = new CertificateFolder();
+const folder = new CertificateDirectory();
 after(() => folder.remove());
 const file = (name: string, text: string) => folder.write(name, text);
 

@@ -9,8 +9,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { Member } from "./member.ts";
-import { ours, ROOT } from "./programs.ts";
+import { Member, ours, ROOT } from "@etcd-ts/harness";
 import { preparePackage, runInSandbox, withoutSandbox } from "./sandbox.ts";
 
 /**

@@ -2,9 +2,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { after, before, test } from "node:test";
-import { mustRun } from "./command.ts";
-import { Member } from "./member.ts";
-import { ours } from "./programs.ts";
+import { Member, mustRun, ours } from "@etcd-ts/harness";
 
 let member: Member;
 

@@ -1,13 +1,11 @@
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
-import { mustRun } from "./command.ts";
-import { Member } from "./member.ts";
-import { original, ours, withoutOriginal } from "./programs.ts";
+import { Member, mustRun, ours, upstream, withoutUpstream } from "@etcd-ts/harness";
 
-describe("one member", { skip: withoutOriginal("etcd", "etcdctl") }, () => {
+describe("one member", { skip: withoutUpstream("etcd", "etcdctl") }, () => {
   let member: Member;
   const etcdctl = (...args: string[]) =>
-    mustRun(original("etcdctl"), [`--endpoints=${member.clientUrl}`, ...args]);
+    mustRun(upstream("etcdctl"), [`--endpoints=${member.clientUrl}`, ...args]);
 
   before(async () => {
     member = await Member.create({ program: ours("etcd") });
@@ -37,7 +35,7 @@ describe("one member", { skip: withoutOriginal("etcd", "etcdctl") }, () => {
   test("leaves a directory on which the original starts", async () => {
     await etcdctl("put", "handed-over", "yes");
     await member.stop();
-    await member.start(original("etcd"));
+    await member.start(upstream("etcd"));
     assert.equal(await etcdctl("get", "handed-over"), "handed-over\nyes\n");
     await member.stop();
     await member.start();

@@ -6,8 +6,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer, type ListenOptions } from "node:net";
 import { test } from "node:test";
-import { Member } from "./member.ts";
-import { ours } from "./programs.ts";
+import { Member, ours } from "@etcd-ts/harness";
 
 const [major = 0, minor = 0] = process.versions.node.split(".").map(Number);
 const isAble = major > 23 || (major === 23 && minor >= 1) || (major === 22 && minor >= 12);

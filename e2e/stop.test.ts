@@ -2,11 +2,10 @@ import assert from "node:assert/strict";
 import { readdirSync, watch } from "node:fs";
 import { dirname } from "node:path";
 import { test } from "node:test";
+import { Member, ours } from "@etcd-ts/harness";
 import { createPutRequest, createTxnRequest, encodeTxnRequest } from "@etcd-ts/proto";
 import { dataDirectory } from "@etcd-ts/storage";
 import { KvClient } from "./kv-client.ts";
-import { Member } from "./member.ts";
-import { ours } from "./programs.ts";
 
 /** Enough keys that an index checkpoint is due and takes some tenths of a second. */
 const KEYS = 100_000;

@@ -3,9 +3,7 @@ import { cpSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { etcdctl } from "./cluster.ts";
-import { Member } from "./member.ts";
-import { ours, ROOT } from "./programs.ts";
+import { etcdctl, Member, ours, ROOT } from "@etcd-ts/harness";
 
 function newFolder(): string {
   return mkdtempSync(join(tmpdir(), "etcd-e2e-"));

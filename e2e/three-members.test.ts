@@ -5,11 +5,8 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { test } from "node:test";
-import { Cluster, etcdctl } from "./cluster.ts";
-import { mustRun } from "./command.ts";
+import { Cluster, etcdctl, type Member, mustRun, ours } from "@etcd-ts/harness";
 import { KvClient } from "./kv-client.ts";
-import type { Member } from "./member.ts";
-import { ours } from "./programs.ts";
 
 /** Repeats the put until it is acknowledged. It may be stored several times. */
 async function mustPut(member: Member, key: string, value: string): Promise<void> {

@@ -3,9 +3,8 @@
  * gRPC and through the gateway. docs/COVERAGE.md says "works" of what the tour has seen.
  */
 import assert from "node:assert/strict";
+import type { Cluster, Member } from "@etcd-ts/harness";
 import type { Caller } from "./callers.ts";
-import type { Cluster } from "./cluster.ts";
-import type { Member } from "./member.ts";
 import { methodOf } from "./methods.ts";
 import type { PlainMessage } from "./plain-message.ts";
 

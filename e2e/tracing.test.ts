@@ -4,8 +4,7 @@ import { once } from "node:events";
 import { createServer } from "node:http2";
 import type { AddressInfo } from "node:net";
 import { test } from "node:test";
-import { Member } from "./member.ts";
-import { ours } from "./programs.ts";
+import { Member, ours } from "@etcd-ts/harness";
 
 const TRACE = "0af7651916cd43dd8448eb211c80319c";
 

@@ -7,6 +7,7 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
+import { Member, ours } from "@etcd-ts/harness";
 import {
   CompactionRequestCodec,
   createCompactionRequest,
@@ -16,8 +17,6 @@ import {
 } from "@etcd-ts/proto";
 import { checkDatabase, dataDirectory, RealDisk } from "@etcd-ts/storage";
 import { KvClient } from "./kv-client.ts";
-import { Member } from "./member.ts";
-import { ours } from "./programs.ts";
 
 const OVERWRITES = Number(process.env.ETCD_TS_WEAR ?? 200_000);
 const LOOKS = 10;

@@ -4,7 +4,7 @@
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { ROOT } from "./programs.ts";
+import { ROOT } from "@etcd-ts/harness";
 import { withSurface } from "./surface.ts";
 
 const path = join(ROOT, "docs", "COVERAGE.md");

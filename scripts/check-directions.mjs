@@ -45,6 +45,7 @@ export const MAY_IMPORT = {
   // A restore creates the first state of a member. It runs no server.
   etcdutl: ["base", "command-line", "proto", "storage", "server"],
   benchmark: ["base", "proto", "client"],
+  harness: [],
   sim: ["base", "proto", "raft", "storage", "mvcc", "grpc", "server"],
 };
 

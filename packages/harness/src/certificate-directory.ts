@@ -1,13 +1,13 @@
-/** A folder of keys and certificates that a test replaces while programs use them. */
+/** A directory of keys and certificates that a test replaces while programs use them. */
 import { mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
-export class CertificateFolder {
-  private readonly folder = mkdtempSync(join(tmpdir(), "etcd-e2e-"));
+export class CertificateDirectory {
+  private readonly directory = mkdtempSync(join(tmpdir(), "etcd-e2e-"));
 
   pathOf(name: string): string {
-    return join(this.folder, name);
+    return join(this.directory, name);
   }
 
   /** Replaces the file in one step, so that no program reads half of it. Returns its path. */
@@ -19,6 +19,6 @@ export class CertificateFolder {
   }
 
   remove(): void {
-    rmSync(this.folder, { recursive: true });
+    rmSync(this.directory, { recursive: true });
   }
 }

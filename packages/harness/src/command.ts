@@ -4,7 +4,7 @@ import { spawn } from "node:child_process";
 /** Only a command that hangs takes this long, even on a slow and busy machine. */
 const TIMEOUT_MS = 300_000;
 
-export interface Outcome {
+export interface CommandResult {
   readonly stdout: string;
   readonly stderr: string;
   readonly code: number | null;
@@ -20,7 +20,7 @@ export function runCommand(
   program: string,
   args: readonly string[],
   options: CommandOptions = {},
-): Promise<Outcome> {
+): Promise<CommandResult> {
   return new Promise((resolve, reject) => {
     const env = { PATH: process.env.PATH ?? "", ...options.env };
     const child = spawn(program, args, { env, cwd: options.cwd, stdio: "pipe", timeout: TIMEOUT_MS });

@@ -1,12 +1,11 @@
 /**
- * A server process of an end-to-end test, this server or the original. It is started on free
- * loopback ports with a temporary data directory, the test waits for lines in its log, and it is
- * stopped by its pid.
+ * A server process, ours or upstream's: the one launcher of all tests and tools. By default it has
+ * free loopback ports and a temporary data directory. It is stopped by its process ID.
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
-import { mkdtempSync, rmSync } from "node:fs";
+import { appendFileSync, mkdtempSync, rmSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -18,8 +17,9 @@ const READY_LINE = "ready to serve client requests";
  * noticed at once.
  */
 const READY_TIMEOUT_MS = 300_000;
-const LOOK_AGAIN_MS = 50;
+const POLL_INTERVAL_MS = 50;
 const STOP_TIMEOUT_MS = 60_000;
+const LOG_TAIL_CHARS = 1_000_000;
 
 export interface MemberOptions {
   readonly program: string;
@@ -30,7 +30,7 @@ export interface MemberOptions {
   /** Flags in addition to name, directory and addresses. */
   readonly flags?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
-  /** The folder in which the process starts. */
+  /** The directory in which the process starts. */
   readonly cwd?: string;
   /** Scheme of the peer URL. */
   readonly peerScheme?: "http" | "https";
@@ -38,6 +38,20 @@ export interface MemberOptions {
   readonly peerHost?: string;
   /** Scheme of the client URL. */
   readonly clientScheme?: "http" | "https";
+  /** The host in the advertised URLs. Default: `127.0.0.1`. */
+  readonly host?: string;
+  /** The address of both listeners. Default: `host`. */
+  readonly listenHost?: string;
+  /** Default: free ports. */
+  readonly ports?: readonly [client: number, peer: number];
+  /** A data directory that `dispose` keeps. Default: a temporary one. */
+  readonly dataDir?: string;
+  /** A command that executes the program in its own place, such as `["taskset", "1"]`. */
+  readonly wrapper?: readonly string[];
+  /** A file to which the log of every start is appended. `log` then keeps only its tail. */
+  readonly logFile?: string;
+  /** Starts the process in its own process group, out of the reach of Ctrl-C. */
+  readonly detached?: boolean;
 }
 
 /** How a process ended: with the exit code `code`, or by the signal `signal`. */
@@ -51,34 +65,38 @@ export class Member {
   readonly clientUrl: string;
   readonly peerUrl: string;
   readonly name: string;
-  /** The value of `--initial-cluster`. Default: only this member. */
+  /** The value of `--initial-cluster`. Default: only this member. Empty omits the flag. */
   initialCluster: string;
   /** Flags in addition to name, directory and addresses. The next start uses them. */
   readonly flags: string[];
   /** Everything that the current process has written to its standard error. */
   log = "";
-  readonly #options: MemberOptions;
-  #child: ChildProcess | undefined;
-  #ended: Promise<Exit> | undefined;
+  private readonly options: MemberOptions;
+  private child: ChildProcess | undefined;
+  private exit: Promise<Exit> | undefined;
 
-  private constructor(options: MemberOptions, dir: string, ports: readonly [number, number]) {
-    this.#options = options;
+  private constructor(options: MemberOptions, ports: readonly [number, number]) {
+    this.options = options;
     this.name = options.name ?? "m1";
     this.flags = [...(options.flags ?? [])];
-    this.dataDir = join(dir, `${this.name}.etcd`);
-    this.clientUrl = `${options.clientScheme ?? "http"}://127.0.0.1:${ports[0]}`;
-    this.peerUrl = `${options.peerScheme ?? "http"}://127.0.0.1:${ports[1]}`;
+    this.dataDir = options.dataDir ?? join(mkdtempSync(join(tmpdir(), "etcd-e2e-")), `${this.name}.etcd`);
+    const { host = "127.0.0.1" } = options;
+    this.clientUrl = `${options.clientScheme ?? "http"}://${host}:${ports[0]}`;
+    this.peerUrl = `${options.peerScheme ?? "http"}://${host}:${ports[1]}`;
     this.initialCluster = `${this.name}=${this.peerUrl}`;
   }
 
   static async create(options: MemberOptions): Promise<Member> {
-    const dir = mkdtempSync(join(tmpdir(), "etcd-e2e-"));
-    return new Member(options, dir, [await freePort(), await freePort()]);
+    return new Member(options, options.ports ?? [await freePort(), await freePort()]);
+  }
+
+  get isRunning(): boolean {
+    return this.child !== undefined && this.child.exitCode === null && this.child.signalCode === null;
   }
 
   /** The process id. The member must be running. */
   get pid(): number {
-    const pid = this.#child?.pid;
+    const pid = this.child?.pid;
     if (pid === undefined) throw new Error("the member is not running");
     return pid;
   }
@@ -87,35 +105,39 @@ export class Member {
    * Starts the process and waits until it serves clients. Throws with its log if it does not.
    * `program` can be another program than before.
    */
-  async start(program = this.#options.program): Promise<void> {
+  async start(program = this.options.program): Promise<void> {
     this.launch(program);
     await this.logged(READY_LINE);
   }
 
   /** Starts the process without waiting. */
-  launch(program = this.#options.program): void {
+  launch(program = this.options.program): void {
     this.log = "";
-    const env = { PATH: process.env.PATH ?? "", ...this.#options.env };
-    const { uid, cwd } = this.#options;
+    const env = { PATH: process.env.PATH ?? "", ...this.options.env };
+    const { uid, cwd, detached, logFile, wrapper = [] } = this.options;
     const user = uid === undefined ? {} : { uid, gid: uid };
-    const child = spawn(program, this.#flags(), { env, cwd, ...user, stdio: ["ignore", "ignore", "pipe"] });
+    const [command, ...args] = [...wrapper, program, ...this.args];
+    const child = spawn(command!, args, { env, cwd, detached, ...user, stdio: ["ignore", "ignore", "pipe"] });
     child.stderr.setEncoding("utf8").on("data", (text: string) => {
       this.log += text;
+      if (logFile === undefined) return;
+      appendFileSync(logFile, text);
+      if (this.log.length > 2 * LOG_TAIL_CHARS) this.log = this.log.slice(-LOG_TAIL_CHARS);
     });
-    this.#ended = new Promise((resolve, reject) => {
+    this.exit = new Promise((resolve, reject) => {
       child.once("error", reject);
       child.once("close", (code, signal) => resolve({ code, signal }));
     });
-    this.#child = child;
+    this.child = child;
   }
 
   /** Resolves when the log contains the text. */
   async logged(text: string): Promise<void> {
-    const child = this.#child;
-    if (child?.stderr == null || this.#ended === undefined) throw new Error("the member is not running");
+    const child = this.child;
+    if (child?.stderr == null || this.exit === undefined) throw new Error("the member is not running");
     const limit = AbortSignal.timeout(READY_TIMEOUT_MS);
     let ended = false;
-    const end = this.#ended.then(() => {
+    const end = this.exit.then(() => {
       ended = true;
     });
     while (!this.log.includes(text)) {
@@ -134,9 +156,9 @@ export class Member {
     });
     end.catch(() => {}); // it may end later
     for (;;) {
-      const answer = fetch(`${this.clientUrl}/health`).catch(() => undefined);
-      if ((await Promise.race([answer, end]))?.ok) return;
-      await Promise.race([pause(LOOK_AGAIN_MS), end]);
+      const response = fetch(`${this.clientUrl}/health`).catch(() => undefined);
+      if ((await Promise.race([response, end]))?.ok) return;
+      await Promise.race([pause(POLL_INTERVAL_MS), end]);
     }
   }
 
@@ -145,17 +167,17 @@ export class Member {
    * is thrown.
    */
   async stop(signal: NodeJS.Signals = "SIGTERM"): Promise<Exit> {
-    const child = this.#child;
-    if (child === undefined || this.#ended === undefined) throw new Error("the member is not running");
+    const child = this.child;
+    if (child === undefined || this.exit === undefined) throw new Error("the member is not running");
     child.kill(signal);
     let obeyed = true;
     const last = setTimeout(() => {
       obeyed = false;
       child.kill("SIGKILL");
     }, STOP_TIMEOUT_MS);
-    const exit = await this.#ended;
+    const exit = await this.exit;
     clearTimeout(last);
-    this.#child = undefined;
+    this.child = undefined;
     if (!obeyed)
       throw new Error(`the process did not end within ${STOP_TIMEOUT_MS} ms of ${signal}:\n${this.log}`);
     return exit;
@@ -163,34 +185,41 @@ export class Member {
 
   /** Waits until the process ends by itself. */
   async ended(): Promise<Exit> {
-    if (this.#ended === undefined) throw new Error("the member was never started");
-    return this.#ended;
+    if (this.exit === undefined) throw new Error("the member was never started");
+    return this.exit;
   }
 
   /** Kills the process if it is running. */
   async end(): Promise<void> {
-    if (this.#child !== undefined && this.#child.exitCode === null) await this.stop("SIGKILL");
+    if (this.isRunning) await this.stop("SIGKILL");
   }
 
-  /** Kills the process and removes the directory. */
+  /** Kills the process and removes its temporary directory. */
   async dispose(): Promise<void> {
     await this.end();
-    rmSync(join(this.dataDir, ".."), { recursive: true, force: true });
+    if (this.options.dataDir === undefined)
+      rmSync(join(this.dataDir, ".."), { recursive: true, force: true });
   }
 
-  #flags(): string[] {
+  /** The complete command line of the next start, without the program. */
+  get args(): string[] {
     const { clientUrl, peerUrl, dataDir } = this;
+    const { listenHost, peerHost = listenHost } = this.options;
     return [
       `--name=${this.name}`,
       `--data-dir=${dataDir}`,
-      `--listen-client-urls=${clientUrl}`,
+      `--listen-client-urls=${withHost(clientUrl, listenHost)}`,
       `--advertise-client-urls=${clientUrl}`,
-      `--listen-peer-urls=${peerUrl.replace("127.0.0.1", this.#options.peerHost ?? "127.0.0.1")}`,
+      `--listen-peer-urls=${withHost(peerUrl, peerHost)}`,
       `--initial-advertise-peer-urls=${peerUrl}`,
-      `--initial-cluster=${this.initialCluster}`,
+      ...(this.initialCluster === "" ? [] : [`--initial-cluster=${this.initialCluster}`]),
       ...this.flags,
     ];
   }
+}
+
+function withHost(url: string, host: string | undefined): string {
+  return host === undefined ? url : url.replace(/\/\/.*:/, `//${host}:`);
 }
 
 // Below the usual range of ephemeral ports. An outgoing connection could otherwise take the port

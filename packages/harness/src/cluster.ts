@@ -4,7 +4,7 @@ import { Member, type MemberOptions } from "./member.ts";
 import { ours } from "./programs.ts";
 
 /** With these flags, a command of etcdctl waits for an election, also on a busy machine. */
-export const PATIENT = ["--dial-timeout=1m", "--command-timeout=1m"];
+export const LONG_TIMEOUTS = ["--dial-timeout=1m", "--command-timeout=1m"];
 
 export class Cluster {
   readonly members: Member[];
@@ -66,5 +66,5 @@ export class Cluster {
 
 /** Runs a command with only this member as its endpoint. Throws if it fails. */
 export async function etcdctl(member: Member, ...words: string[]): Promise<string> {
-  return await mustRun(ours("etcdctl"), [...PATIENT, `--endpoints=${member.clientUrl}`, ...words]);
+  return await mustRun(ours("etcdctl"), [...LONG_TIMEOUTS, `--endpoints=${member.clientUrl}`, ...words]);
 }

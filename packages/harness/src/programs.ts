@@ -7,7 +7,7 @@ import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 
-export const ROOT = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
+export const ROOT = join(dirname(fileURLToPath(import.meta.url)), "..", "..", "..");
 
 export type ProgramName = "etcd" | "etcdctl" | "etcdutl" | "benchmark";
 
@@ -20,17 +20,17 @@ export function sharedDir(): string {
   return process.env.ETCD_TS_SHARED || join(ROOT, "..", "shared");
 }
 
-export function original(name: ProgramName): string {
-  return join(originalDir(), name);
+export function upstream(name: ProgramName): string {
+  return join(upstreamDir(), name);
 }
 
-function originalDir(): string {
+function upstreamDir(): string {
   return process.env.ETCD_REFERENCE || join(sharedDir(), "peers", "3.7.1");
 }
 
 /** For a test's option `skip`: false, or the reason why it cannot run here. */
-export function withoutOriginal(...names: readonly ProgramName[]): string | false {
-  const missing = names.filter((name) => !existsSync(original(name)));
+export function withoutUpstream(...names: readonly ProgramName[]): string | false {
+  const missing = names.filter((name) => !existsSync(upstream(name)));
   return (
     missing.length > 0 &&
     `the original's ${missing.join(", ")} is not here (ETCD_REFERENCE=DIR names its folder)`
@@ -38,7 +38,7 @@ export function withoutOriginal(...names: readonly ProgramName[]): string | fals
 }
 
 /** The server of an older release of the original, by its minor version. It may be missing. */
-export function originalOf(minor: "3.4" | "3.5" | "3.6" | "3.7"): string {
+export function upstreamOf(minor: "3.4" | "3.5" | "3.6" | "3.7"): string {
   switch (minor) {
     case "3.4":
       return process.env.ETCD_REFERENCE_3_4 || "/usr/bin/etcd";
@@ -47,6 +47,6 @@ export function originalOf(minor: "3.4" | "3.5" | "3.6" | "3.7"): string {
     case "3.6":
       return join(sharedDir(), "peers", "3.6.14", "etcd");
     case "3.7":
-      return original("etcd");
+      return upstream("etcd");
   }
 }

@@ -1,0 +1,7 @@
+/** Runs real etcd processes, ours or upstream's, for tests and tools. Start at `Member`. */
+
+export * from "./certificate-directory.ts";
+export * from "./cluster.ts";
+export * from "./command.ts";
+export * from "./member.ts";
+export * from "./programs.ts";
