@@ -21,6 +21,7 @@ export { SharedTurns, type Step } from "./real-shared-turns.ts";
 export * from "./real-system-calls.ts";
 export { startThread } from "./real-thread.ts";
 export * from "./sliced-sort.ts";
+export * from "./status-code.ts";
 export * from "./testing.ts";
 export * from "./timer-limit.ts";
 export * from "./url.ts";

@@ -14,7 +14,7 @@ export interface Route {
   moveOn(): number | undefined;
 }
 
-const CANCELED: CallStatus = { code: Code.CANCELED, text: "context canceled" };
+const CANCELED: CallStatus = { code: Code.Canceled, text: "context canceled" };
 
 export class MovableCall implements PendingCall {
   private readonly route: Route;

@@ -10,11 +10,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import { createSecureContext, createServer as createTlsServer } from "node:tls";
+import { Code } from "@etcd-ts/base";
 import * as grpcJs from "@grpc/grpc-js";
 import { CallError, GrpcChannel } from "./client/grpc-channel.ts";
 import type { CallStatus } from "./client/response-head.ts";
 import { GrpcServer } from "./server/grpc-server.ts";
-import { Code } from "./status.ts";
 
 const same = (bytes: Buffer): Buffer => bytes;
 const method = (name: string, requestStream: boolean, responseStream: boolean) => ({
@@ -61,7 +61,7 @@ describe("grpc-js as the client", () => {
 
   before(async () => {
     server.addUnary("/t.S/Echo", (call, request) => call.respond(request));
-    server.addUnary("/t.S/Fail", (call) => call.fail(Code.NOT_FOUND, GREETING));
+    server.addUnary("/t.S/Fail", (call) => call.fail(Code.NotFound, GREETING));
     server.addUnary("/t.S/Never", () => {});
     server.addServerStream("/t.S/Count", (call, request) => {
       for (let i = 1; i <= Number(request); i++) call.send(number(i));
@@ -140,10 +140,10 @@ describe("grpc-js as the client", () => {
       doubled.end();
       assert.deepEqual((await doubled.toArray()).map(Number), [8, 10]);
       await assert.rejects(unary(client, "Fail", Buffer.alloc(0)), {
-        code: Code.NOT_FOUND,
+        code: Code.NotFound,
         details: GREETING,
       });
-      await assert.rejects(unary(client, "Never", Buffer.alloc(0), 50), { code: Code.DEADLINE_EXCEEDED });
+      await assert.rejects(unary(client, "Never", Buffer.alloc(0), 50), { code: Code.DeadlineExceeded });
     });
 
   test("a stream of requests with one answer", async () => {
@@ -236,8 +236,8 @@ describe("grpc-js as the server", () => {
       assert.equal(await stream(channel, "Count", [number(3)]), "1 2 3; 0");
       assert.equal(await stream(channel, "Sum", [1, 2, 3].map(number)), "6; 0");
       assert.equal(await stream(channel, "Double", [4, 5].map(number)), "8 10; 0");
-      assert.deepEqual(await status(channel, "Fail"), { code: Code.NOT_FOUND, text: GREETING });
+      assert.deepEqual(await status(channel, "Fail"), { code: Code.NotFound, text: GREETING });
       // Client and server both watch the time, and each has its own words for it.
-      assert.equal((await status(channel, "Never", 50)).code, Code.DEADLINE_EXCEEDED);
+      assert.equal((await status(channel, "Never", 50)).code, Code.DeadlineExceeded);
     });
 });

@@ -1,8 +1,8 @@
 /** Wire messages, their codecs and services, and the table of errors. */
 
+export { Code, type CodeName, codeName } from "@etcd-ts/base";
 export * from "./codec.ts";
 export * from "./descriptor.ts";
-export * from "./errors/code.ts";
 export * from "./errors/error-table.ts";
 export * from "./errors/etcd-error.ts";
 export * from "./gen/index.ts";

@@ -133,13 +133,12 @@ export class ClientHttp {
   }
 }
 
-function gatewayOf({ config, server, expectTurnEnd }: ClientHttpParts): Gateway {
+function gatewayOf({ config, server }: ClientHttpParts): Gateway {
   const cors = config.cors.length === 0 || config.cors.includes("*") ? corsFields("*") : [];
   const forwarded = cors.map(([name, value]): [string, string] => [`Grpc-Metadata-${name}`, value]);
   const sharesPort = config.listenClientHttpUrls.length === 0;
   return new Gateway({
     server,
-    expectTurnEnd,
     tlsHeaders: sharesPort ? [...forwarded, ["Grpc-Metadata-Trailer", TRAILERS]] : [],
   });
 }

@@ -9,12 +9,12 @@ import type { Span } from "./otlp-message.ts";
 import { parseTraceParent, type TraceContext } from "./trace-context.ts";
 
 const SERVER_ERRORS: ReadonlySet<Code> = new Set([
-  Code.UNKNOWN,
-  Code.DEADLINE_EXCEEDED,
-  Code.UNIMPLEMENTED,
-  Code.INTERNAL,
-  Code.UNAVAILABLE,
-  Code.DATA_LOSS,
+  Code.Unknown,
+  Code.DeadlineExceeded,
+  Code.Unimplemented,
+  Code.Internal,
+  Code.Unavailable,
+  Code.DataLoss,
 ]);
 const MILLION = 1_000_000;
 

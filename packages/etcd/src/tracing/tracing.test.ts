@@ -59,12 +59,12 @@ test("a call that its client has marked is followed; without a mark the lot deci
   const none = tracer(0);
   assert.equal(none.tracer.begin(call()), undefined);
   assert.equal(none.tracer.begin(call(`00-${TRACE}-${PARENT}-00`)), undefined);
-  none.tracer.begin(call(`00-${TRACE}-${PARENT}-01`))!.end(Code.INTERNAL);
+  none.tracer.begin(call(`00-${TRACE}-${PARENT}-01`))!.end(Code.Internal);
   const [span] = none.spans;
   assert.deepEqual([span!.traceId, span!.parentSpanId, span!.name], [TRACE, PARENT, "etcdserverpb.KV/Put"]);
   assert.deepEqual([span!.startNs, span!.endNs, span!.isError], [100n, 101n, true]);
   const all = tracer(1_000_000);
-  all.tracer.begin(call())!.end(Code.NOT_FOUND);
+  all.tracer.begin(call())!.end(Code.NotFound);
   assert.match(all.spans[0]!.traceId, /^[\da-f]{32}$/);
   assert.equal(all.spans[0]!.isError, false);
 });

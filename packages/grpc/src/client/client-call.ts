@@ -3,11 +3,11 @@
  * Nothing is delivered after the status.
  */
 
+import { Code } from "@etcd-ts/base";
 import { ErrorCode } from "../http2/frame.ts";
 import { CancelReason } from "../http2/stream.ts";
 import { sendMessage } from "../message/message-frames.ts";
 import { MessageStream } from "../message/message-stream.ts";
-import { Code } from "../status.ts";
 import type { ClientConnection } from "./client-connection.ts";
 import type { CallStatus, ResponseHead } from "./response-head.ts";
 
@@ -52,7 +52,7 @@ export class ClientCall extends MessageStream {
 
   /** The caller no longer wants the answer. */
   stop(): void {
-    this.giveUp({ code: Code.CANCELED, text: "context canceled" });
+    this.giveUp({ code: Code.Canceled, text: "context canceled" });
   }
 
   // ---- called by the connection -----------------------------------------------------------------
@@ -66,8 +66,8 @@ export class ClientCall extends MessageStream {
 
   onRemoteEnd(): void {
     if (this.waits) return; // deliver first what was read before
-    const missing = { code: Code.INTERNAL, text: "server closed the stream without sending trailers" };
-    const status = this.withinMessage ? { code: Code.INTERNAL, text: "unexpected EOF" } : this.status;
+    const missing = { code: Code.Internal, text: "server closed the stream without sending trailers" };
+    const status = this.withinMessage ? { code: Code.Internal, text: "unexpected EOF" } : this.status;
     this.finish(status ?? missing, false);
     if (this.requestsEnded) this.connection.onStreamEnded(this);
     else this.connection.cutStream(this, ErrorCode.CANCEL);
@@ -78,12 +78,12 @@ export class ClientCall extends MessageStream {
     // The server's deadline can fire before ours, and the server then resets the call.
     const isLate = code === ErrorCode.CANCEL && this.connection.isOver(this);
     const status = lossOf(reason, code, this.connection.loss);
-    this.finish(isLate ? { ...status, code: Code.DEADLINE_EXCEEDED } : status, isUnsent);
+    this.finish(isLate ? { ...status, code: Code.DeadlineExceeded } : status, isUnsent);
   }
 
   /** The connection is closing and did not take this call. */
   cancelUnsent(): void {
-    this.finish({ code: Code.UNAVAILABLE, text: "the server is going away" }, true);
+    this.finish({ code: Code.Unavailable, text: "the server is going away" }, true);
   }
 
   writeEnd(): void {
@@ -93,7 +93,7 @@ export class ClientCall extends MessageStream {
   onQueueShrunk(): void {}
 
   protected onTimeout(): void {
-    this.giveUp({ code: Code.DEADLINE_EXCEEDED, text: "context deadline exceeded" });
+    this.giveUp({ code: Code.DeadlineExceeded, text: "context deadline exceeded" });
   }
 
   // ---- messages ---------------------------------------------------------------------------------
@@ -126,10 +126,10 @@ export class ClientCall extends MessageStream {
 
 function lossOf(reason: CancelReason, code: ErrorCode, loss: string): CallStatus {
   if (reason !== CancelReason.RESET)
-    return { code: Code.UNAVAILABLE, text: `error reading from server: ${loss}` };
+    return { code: Code.Unavailable, text: `error reading from server: ${loss}` };
   const text = `stream terminated by RST_STREAM with error code: ${ERROR_NAMES.get(code) ?? code}`;
-  if (code === ErrorCode.REFUSED_STREAM) return { code: Code.UNAVAILABLE, text };
-  return { code: code === ErrorCode.CANCEL ? Code.CANCELED : Code.INTERNAL, text };
+  if (code === ErrorCode.REFUSED_STREAM) return { code: Code.Unavailable, text };
+  return { code: code === ErrorCode.CANCEL ? Code.Canceled : Code.Internal, text };
 }
 
 function copyInto(message: Uint8Array, target: Buffer, position: number): number {

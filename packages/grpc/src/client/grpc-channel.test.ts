@@ -3,8 +3,8 @@ import { once } from "node:events";
 import { constants, createServer as createHttp2Server } from "node:http2";
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
 import { after, before, test } from "node:test";
+import { Code } from "@etcd-ts/base";
 import { GrpcServer } from "../server/grpc-server.ts";
-import { Code } from "../status.ts";
 import type { ConnectionChange } from "./connection-change.ts";
 import { CallError, GrpcChannel } from "./grpc-channel.ts";
 import type { CallOptions } from "./waiting-call.ts";
@@ -25,7 +25,7 @@ let address: { readonly host: string; readonly port: number };
 
 before(async () => {
   server.addUnary("/t.S/Echo", (call, request) => call.respond(request));
-  server.addUnary("/t.S/Fail", (call) => call.fail(Code.NOT_FOUND, "nothing „here“ 100%"));
+  server.addUnary("/t.S/Fail", (call) => call.fail(Code.NotFound, "nothing „here“ 100%"));
   server.addUnary("/t.S/Never", () => {});
   server.addServerStream("/t.S/Count", (call, request) => {
     for (let i = 0; i < request[0]!; i++) call.send(Uint8Array.of(i));
@@ -34,7 +34,7 @@ before(async () => {
   });
   server.addStream("/t.S/Double", (call) => ({
     onMessage: (message) => call.send(Uint8Array.of(message[0]! * 2)),
-    onHalfClose: () => call.end(Code.OUT_OF_RANGE, "no more"),
+    onHalfClose: () => call.end(Code.OutOfRange, "no more"),
     onCancel: () => {},
     onDrain: () => {},
   }));

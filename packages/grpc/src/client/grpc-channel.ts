@@ -6,10 +6,9 @@
 
 import { connect as connectPlain, type Socket } from "node:net";
 import { type ConnectionOptions, connect as connectTls } from "node:tls";
-import { ByteBudget, TIMER_MS_MAX } from "@etcd-ts/base";
+import { ByteBudget, Code, TIMER_MS_MAX } from "@etcd-ts/base";
 import { SocketLink } from "../http2/socket-link.ts";
 import { Turns } from "../http2/turns.ts";
-import { Code } from "../status.ts";
 import type { CallListener } from "./client-call.ts";
 import { ClientConnection } from "./client-connection.ts";
 import type { ConnectionChange } from "./connection-change.ts";
@@ -86,7 +85,7 @@ export class GrpcChannel {
   /** Opens a call of any kind. `listener` receives its messages and its status. */
   open(path: string, listener: CallListener, options: CallOptions = {}): PendingCall {
     const call = new WaitingCall(path, options, listener, this);
-    if (this.closed) call.fail({ code: Code.CANCELED, text: "the channel is closed" });
+    if (this.closed) call.fail({ code: Code.Canceled, text: "the channel is closed" });
     else {
       this.waiting.add(call);
       this.serveWaiting();
@@ -131,7 +130,7 @@ export class GrpcChannel {
   close(): void {
     this.closed = true;
     clearTimeout(this.timer);
-    for (const call of [...this.waiting]) call.fail({ code: Code.CANCELED, text: "the channel is closed" });
+    for (const call of [...this.waiting]) call.fail({ code: Code.Canceled, text: "the channel is closed" });
     this.link?.destroy();
     this.socket?.destroy();
   }
@@ -148,12 +147,12 @@ export class GrpcChannel {
       this.lastFailure === ""
         ? `${TOO_LATE} while waiting for connections to become ready`
         : `latest balancer error: ${this.failureStatus.text}`;
-    return { code: Code.DEADLINE_EXCEEDED, text };
+    return { code: Code.DeadlineExceeded, text };
   }
 
   private get failureStatus(): CallStatus {
     const text = `connection error: desc = ${JSON.stringify(this.lastFailure)}`;
-    return { code: Code.UNAVAILABLE, text };
+    return { code: Code.Unavailable, text };
   }
 
   // ---- the connection ---------------------------------------------------------------------------
@@ -295,7 +294,7 @@ export class GrpcChannel {
 }
 
 const NO_ANSWER: CallStatus = {
-  code: Code.INTERNAL,
+  code: Code.Internal,
   text: "cardinality violation: received no response message",
 };
 

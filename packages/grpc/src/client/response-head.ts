@@ -1,6 +1,6 @@
 /** What a block of response headers or trailers means to a gRPC client. */
 
-import { Code } from "../status.ts";
+import { Code } from "@etcd-ts/base";
 
 export interface ResponseHead {
   /** A 1xx response: the real one is still to come. */
@@ -21,14 +21,14 @@ export interface CallStatus {
 
 /** Meaning of other HTTP statuses (gRPC over HTTP/2, "HTTP to gRPC Status Code Mapping"). */
 const HTTP_CODES: Readonly<Record<string, Code>> = {
-  "400": Code.INTERNAL,
-  "401": Code.UNAUTHENTICATED,
-  "403": Code.PERMISSION_DENIED,
-  "404": Code.UNIMPLEMENTED,
-  "429": Code.UNAVAILABLE,
-  "502": Code.UNAVAILABLE,
-  "503": Code.UNAVAILABLE,
-  "504": Code.UNAVAILABLE,
+  "400": Code.Internal,
+  "401": Code.Unauthenticated,
+  "403": Code.PermissionDenied,
+  "404": Code.Unimplemented,
+  "429": Code.Unavailable,
+  "502": Code.Unavailable,
+  "503": Code.Unavailable,
+  "504": Code.Unavailable,
 };
 
 export function judgeResponse(fields: readonly string[]): ResponseHead {
@@ -54,12 +54,12 @@ function isGrpc(http: string, contentType = ""): boolean {
 
 function foreignStatus(http: string): CallStatus {
   const text = `unexpected HTTP status code received from server: ${http}`;
-  return { code: HTTP_CODES[http] ?? Code.UNKNOWN, text };
+  return { code: HTTP_CODES[http] ?? Code.Unknown, text };
 }
 
 function statusOf(code: string | undefined, message = ""): CallStatus | undefined {
   if (code === undefined) return undefined;
-  const number = /^\d{1,9}$/.test(code) ? Number(code) : Code.UNKNOWN;
+  const number = /^\d{1,9}$/.test(code) ? Number(code) : Code.Unknown;
   return { code: number as Code, text: percentDecode(message) };
 }
 

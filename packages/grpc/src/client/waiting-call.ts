@@ -1,7 +1,6 @@
 /** A call of a channel that may still wait for a connection. */
 
-import { TIMER_MS_MAX } from "@etcd-ts/base";
-import { Code } from "../status.ts";
+import { Code, TIMER_MS_MAX } from "@etcd-ts/base";
 import type { CallListener, ClientCall } from "./client-call.ts";
 import type { CallHead, ClientConnection } from "./client-connection.ts";
 import type { GrpcChannel } from "./grpc-channel.ts";
@@ -33,8 +32,8 @@ export interface PendingCall {
 export type SharedHead = Pick<CallHead, "scheme" | "authority" | "gzip">;
 
 export const TOO_LATE = "context deadline exceeded";
-const NO_TIME: CallStatus = { code: Code.DEADLINE_EXCEEDED, text: TOO_LATE };
-const SLOW_CONNECTION: CallStatus = { code: Code.UNAVAILABLE, text: "the connection takes too long" };
+const NO_TIME: CallStatus = { code: Code.DeadlineExceeded, text: TOO_LATE };
+const SLOW_CONNECTION: CallStatus = { code: Code.Unavailable, text: "the connection takes too long" };
 
 /** Keeps what is sent until there is a connection, then passes it to the real call. */
 export class WaitingCall implements PendingCall {
@@ -101,7 +100,7 @@ export class WaitingCall implements PendingCall {
 
   stop(): void {
     if (this.call !== undefined) this.call.stop();
-    else this.fail({ code: Code.CANCELED, text: "context canceled" });
+    else this.fail({ code: Code.Canceled, text: "context canceled" });
   }
 
   pause(): void {

@@ -5,8 +5,8 @@
  */
 
 import { gunzipSync, gzipSync } from "node:zlib";
+import { Code } from "@etcd-ts/base";
 import { GZIP_MESSAGE } from "../limits.ts";
-import { Code } from "../status.ts";
 
 const GZIP_HEADER_BYTES = 10;
 /** Two fixed bytes, and the method deflate. */
@@ -32,9 +32,9 @@ export function decompress(body: Buffer, bytesMax: number): Buffer | Refusal {
 function refusalOf(error: NodeJS.ErrnoException, body: Buffer, bytesMax: number): Refusal {
   if (error.code === "ERR_BUFFER_TOO_LARGE") {
     const text = `grpc: received message after decompression larger than max ${bytesMax}`;
-    return { code: Code.RESOURCE_EXHAUSTED, text };
+    return { code: Code.ResourceExhausted, text };
   }
-  return { code: Code.INTERNAL, text: corruptionText(error, body) };
+  return { code: Code.Internal, text: corruptionText(error, body) };
 }
 
 /** Header and data are read in two steps, which fail with different texts. */

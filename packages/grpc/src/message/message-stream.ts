@@ -6,10 +6,10 @@
  * much window as the present message needs, and none while the reader pauses.
  */
 
+import { Code } from "@etcd-ts/base";
 import type { Http2Connection } from "../http2/connection.ts";
 import { readUint32, WINDOW_BYTES_MAX } from "../http2/frame.ts";
 import { Http2Stream } from "../http2/stream.ts";
-import { Code } from "../status.ts";
 import { decompress } from "./compression.ts";
 import { MESSAGE_PREFIX_BYTES, MessageAssembly } from "./message-assembly.ts";
 
@@ -209,15 +209,15 @@ export abstract class MessageStream extends Http2Stream {
   private tooLarge(length: number): boolean {
     if (length <= this.messageBytesMax) return false;
     const text = `grpc: received message larger than max (${length} vs. ${this.messageBytesMax})`;
-    this.refuse(Code.RESOURCE_EXHAUSTED, text);
+    this.refuse(Code.ResourceExhausted, text);
     return true;
   }
 
   private deliver(flag: number, body: Buffer, owner: Buffer): void {
     if (flag === 0) this.onMessage(body, owner);
-    else if (flag !== 1) this.refuse(Code.INTERNAL, `grpc: received unexpected payload format ${flag}`);
+    else if (flag !== 1) this.refuse(Code.Internal, `grpc: received unexpected payload format ${flag}`);
     else if (this.gzip) this.inflate(body);
-    else this.refuse(Code.INTERNAL, "grpc: compressed flag set with identity or empty encoding");
+    else this.refuse(Code.Internal, "grpc: compressed flag set with identity or empty encoding");
   }
 
   private inflate(body: Buffer): void {

@@ -5,11 +5,11 @@
  * all the time, so they are kept as whole frames.
  */
 
+import type { Code } from "@etcd-ts/base";
 import { Flag } from "../http2/frame.ts";
 import { type FrameWriter, HeadersTemplate, TEMPLATE_BYTES_MAX } from "../http2/frame-writer.ts";
 import { percentEncode } from "../message/error-text.ts";
 import { type EncodeInto, framedLength, putFramed } from "../message/message-frames.ts";
-import type { Code } from "../status.ts";
 
 const CONTENT_TYPE = "application/grpc";
 /** Our own texts are never longer. Text that repeats a client's input is cut. */

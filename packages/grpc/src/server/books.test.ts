@@ -173,7 +173,7 @@ describe("the budget of the process", () => {
   it("allows no answer that is longer than a gRPC message may be", () => {
     const service = new Service({ budget: new ByteBudget(2 ** 40) });
     service.client.call(LATER, "");
-    assert.equal(service.unary[0]!.answerBytesMax, 2 ** 32 - 1);
+    assert.equal(service.unary[0]!.responseBytesMax, 2 ** 32 - 1);
   });
 
   it("counts what waits in header blocks and in frames that are not whole", () => {

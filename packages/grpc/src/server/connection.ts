@@ -4,6 +4,7 @@
  * share is in `Http2Connection`.
  */
 
+import { Code } from "@etcd-ts/base";
 import { Breach, breach } from "../http2/breach.ts";
 import { type ConnectionHost, Http2Connection } from "../http2/connection.ts";
 import {
@@ -17,19 +18,18 @@ import {
 } from "../http2/frame.ts";
 import type { Http2Stream } from "../http2/stream.ts";
 import { STREAMS } from "../limits.ts";
-import { Code } from "../status.ts";
 import { AnswerWriter, statusOnlyFields } from "./answer-writer.ts";
 import { HeadJudge } from "./head-judge.ts";
 import { HttpExchange } from "./http-exchange.ts";
-import type { MethodTable } from "./method.ts";
 import { PingPolice } from "./ping-police.ts";
 import { areFields, type RequestHead } from "./request-head.ts";
+import type { Router } from "./router.ts";
 import { Stream } from "./stream.ts";
 import type { AcceptOptions, GrpcServerOptions, HttpRequestHandler, Peer } from "./types.ts";
 
 export interface ConnectionContext {
   readonly options: GrpcServerOptions;
-  readonly methods: MethodTable;
+  readonly methods: Router;
   readonly host: ConnectionHost;
   readonly accepted: AcceptOptions;
 }
@@ -45,7 +45,7 @@ export class Connection extends Http2Connection<RequestHead> {
   readonly answers: AnswerWriter;
   /** Size of the answers that services have announced. */
   announcedBytes = 0;
-  private readonly methods: MethodTable;
+  private readonly methods: Router;
   /** Handles requests that are not gRPC. */
   private readonly onHttpRequest: HttpRequestHandler | undefined;
   private readonly servesGrpc: boolean;
@@ -189,7 +189,7 @@ export class Connection extends Http2Connection<RequestHead> {
     const [http, code, text] =
       fault?.kind === "status"
         ? [fault.http, fault.code, fault.text]
-        : [200, Code.UNIMPLEMENTED, this.methods.unknownText(head.path)];
+        : [200, Code.Unimplemented, this.methods.unknownText(head.path)];
     this.touch();
     if (endsStream && !head.isHttpGet) {
       this.answers.statusOnly(streamId, http, contentSubtype, code, text);

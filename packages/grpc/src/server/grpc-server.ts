@@ -1,11 +1,10 @@
 /**
- * The server: its methods, its connections, and its stop. Handlers run while frames arrive. At the
+ * A router with HTTP/2 connections and a graceful stop. Handlers run while frames arrive. At the
  * end of a turn the host's `onTurnEnd` is called, and each connection writes once
  * (`http2/turns.ts`).
  */
 
 import type { Socket } from "node:net";
-import { ByteBudget } from "@etcd-ts/base";
 import { INITIAL_WINDOW_BYTES } from "../http2/frame.ts";
 import { type KeepaliveOptions, SocketLink } from "../http2/socket-link.ts";
 import { Turns } from "../http2/turns.ts";
@@ -13,31 +12,21 @@ import {
   HEADER_LIST_BYTES,
   PING_PAUSE,
   QUEUED_ANSWER_BYTES,
-  QUEUED_STREAM_BYTES,
   RESETS,
   RESETS_PER_SECOND,
   UNREAD_REQUEST_BYTES,
 } from "../limits.ts";
 import { Connection } from "./connection.ts";
-import { type Method, MethodTable, newCounters, type UnaryCancelHandler } from "./method.ts";
 import { SocketPeer } from "./peer.ts";
-import {
-  type AcceptOptions,
-  CancelReason,
-  type GrpcServerOptions,
-  type MethodCounters,
-  type ServerStreamHandler,
-  type StreamHandler,
-  type UnaryHandler,
-} from "./types.ts";
+import { DEFAULT_ROUTER_OPTIONS, Router } from "./router.ts";
+import { type AcceptOptions, CancelReason, type GrpcServerOptions } from "./types.ts";
 
-const MIB = 1_048_576;
 /** How long a client may take to answer the ping of a graceful end. */
 const GRACE_PING_MS = 1000;
 
 /** The original's defaults, if it has them. */
 export const DEFAULT_SERVER_OPTIONS: GrpcServerOptions = {
-  maxReceiveMessageBytes: 4 * MIB,
+  ...DEFAULT_ROUTER_OPTIONS,
   maxConcurrentStreams: 2 ** 32 - 1,
   maxHeaderListBytes: HEADER_LIST_BYTES.value,
   keepaliveMinTimeMs: PING_PAUSE.value,
@@ -46,12 +35,9 @@ export const DEFAULT_SERVER_OPTIONS: GrpcServerOptions = {
   handshakeTimeoutMs: 20_000,
   streamWindowBytes: INITIAL_WINDOW_BYTES,
   connectionWindowBytes: UNREAD_REQUEST_BYTES.value,
-  streamHighWaterBytes: MIB,
-  streamQueueBytesMax: QUEUED_STREAM_BYTES.value,
   connectionQueueBytesMax: QUEUED_ANSWER_BYTES.value,
   resetBurstMax: RESETS.value,
   resetsPerSecond: RESETS_PER_SECOND.value,
-  budget: new ByteBudget(1024 * MIB),
 };
 
 /** TCP's own probes detect peers that vanished. */
@@ -59,9 +45,8 @@ const NO_KEEPALIVE: KeepaliveOptions = { keepaliveIntervalMs: 0, keepaliveTimeou
 
 type Link = SocketLink<Connection>;
 
-export class GrpcServer {
-  readonly options: GrpcServerOptions;
-  readonly methods = new MethodTable();
+export class GrpcServer extends Router {
+  declare readonly options: GrpcServerOptions;
   private readonly turns = new Turns(() => this.endTurn());
   private readonly links = new Set<Link>();
   private drained = false;
@@ -71,43 +56,7 @@ export class GrpcServer {
   private onAllClosed: (() => void) | undefined = undefined;
 
   constructor(options: Partial<GrpcServerOptions> = {}) {
-    this.options = { ...DEFAULT_SERVER_OPTIONS, ...options };
-  }
-
-  // ---- methods ----------------------------------------------------------------------------------
-
-  /** `onCancel` is called if a call ends before its handler has answered. */
-  addUnary(path: string, handler: UnaryHandler, onCancel?: UnaryCancelHandler): void {
-    this.add({ kind: "unary", counters: newCounters(path, "unary"), handler, onCancel });
-  }
-
-  addServerStream(path: string, handler: ServerStreamHandler): void {
-    this.add({ kind: "server_stream", counters: newCounters(path, "server_stream"), handler });
-  }
-
-  /** The requests are a stream; the answer is one too, or a single message. */
-  addStream(
-    path: string,
-    handler: StreamHandler,
-    kind: "client_stream" | "bidi_stream" = "bidi_stream",
-  ): void {
-    this.add({ kind, counters: newCounters(path, kind), handler });
-  }
-
-  /**
-   * Calls of this method (a watch) last until the client ends them, so `stop` does not wait for
-   * them.
-   */
-  markOpenEnded(path: string): void {
-    this.methods.markOpenEnded(path);
-  }
-
-  counters(): MethodCounters[] {
-    return this.methods.counters();
-  }
-
-  private add(method: Method): void {
-    this.methods.add(method);
+    super({ ...DEFAULT_SERVER_OPTIONS, ...options });
   }
 
   // ---- connections ------------------------------------------------------------------------------
@@ -121,7 +70,7 @@ export class GrpcServer {
       socket.destroy();
       return;
     }
-    const { options, methods } = this;
+    const { options } = this;
     const peer = new SocketPeer(socket);
     const linkOptions = {
       keepalive: (accepted.policesPings ?? true) ? options : NO_KEEPALIVE,
@@ -129,7 +78,7 @@ export class GrpcServer {
       onClosed: () => this.onClosed(link),
     };
     const link: Link = new SocketLink(this.turns, socket, linkOptions, (host) => {
-      return new Connection({ options, methods, host, accepted }, peer);
+      return new Connection({ options, methods: this, host, accepted }, peer);
     });
     this.links.add(link);
     link.start(firstBytes);
@@ -144,7 +93,7 @@ export class GrpcServer {
    * Leads to one call of `onTurnEnd`, when everything that has already arrived is handled. For
    * events that do not come through this server.
    */
-  expectTurnEnd(): void {
+  override expectTurnEnd(): void {
     this.turns.expectEnd();
   }
 

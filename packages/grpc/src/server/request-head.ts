@@ -9,10 +9,10 @@
  * strict, and so are we.
  */
 
+import { Code } from "@etcd-ts/base";
 import { ErrorCode } from "../http2/frame.ts";
 import { base64BrokenAt, quoted } from "../message/error-text.ts";
 import { parseTimeout } from "../message/timeout.ts";
-import { Code } from "../status.ts";
 import type { Metadata } from "./types.ts";
 
 export type Fault =
@@ -209,18 +209,18 @@ export class RequestHead implements Metadata {
     if (hosts > 1) {
       const authorities = this.authority === "" ? 0 : 1;
       const text = `num values of :authority: ${authorities}, num values of host: ${hosts}, both must only have 1 value as per HTTP/2 spec`;
-      return { kind: "status", http: 400, code: Code.INTERNAL, text };
+      return { kind: "status", http: 400, code: Code.Internal, text };
     }
     if (badType !== undefined) {
       const text = `invalid gRPC request content-type ${quoted(badType)}`;
-      return { kind: "status", http: 415, code: Code.INVALID_ARGUMENT, text };
+      return { kind: "status", http: 415, code: Code.InvalidArgument, text };
     }
     if (metadataFault !== undefined) {
-      return { kind: "status", http: 400, code: Code.INTERNAL, text: metadataFault };
+      return { kind: "status", http: 400, code: Code.Internal, text: metadataFault };
     }
     if (this.method !== "POST") {
       const text = `Received a HEADERS frame with :method ${quoted(this.method)} which should be POST`;
-      return { kind: "status", http: 405, code: Code.INTERNAL, text };
+      return { kind: "status", http: 405, code: Code.Internal, text };
     }
     return undefined;
   }

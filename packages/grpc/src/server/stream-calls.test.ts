@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
+import { Code } from "@etcd-ts/base";
 import { Flag, FrameType } from "../http2/frame.ts";
-import { Code } from "../status.ts";
 import { HEAD, STREAM, streamClient } from "./echo-client.ts";
 import { CancelReason, type StreamCall } from "./types.ts";
 import { frame, message, uint32, WireClient } from "./wire-client.ts";
@@ -16,7 +16,7 @@ describe("streams", () => {
     assert.deepEqual(client.read(), [`HEADERS 1 ${HEAD}`, "DATA 1 000000000178"]);
     client.send(client.data(id, message("d"), true));
     assert.deepEqual(heard, ["a", "bc", "d", "half-close"]);
-    call.end(Code.ABORTED, "enough");
+    call.end(Code.Aborted, "enough");
     assert.deepEqual(client.read(), ["HEADERS 1 END_STREAM grpc-status=10 grpc-message=enough"]);
   });
 

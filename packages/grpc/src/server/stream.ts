@@ -10,6 +10,7 @@
  * A service that throws costs its client this call, and no other client anything.
  */
 
+import { Code } from "@etcd-ts/base";
 import type { ErrorCode } from "../http2/frame.ts";
 import type { Pin } from "../http2/holdings.ts";
 import { TURN_BYTES_MAX } from "../http2/outgoing.ts";
@@ -17,10 +18,9 @@ import { quoted } from "../message/error-text.ts";
 import { MESSAGE_BYTES_MAX, MESSAGE_PREFIX_BYTES } from "../message/message-assembly.ts";
 import { sendMessage, sendParts } from "../message/message-frames.ts";
 import { MessageStream } from "../message/message-stream.ts";
-import { Code } from "../status.ts";
 import type { Connection } from "./connection.ts";
-import type { Method } from "./method.ts";
 import type { RequestHead } from "./request-head.ts";
+import type { Method } from "./router.ts";
 import {
   type CallSpan,
   CancelReason,
@@ -103,7 +103,7 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
     this.respondInto(message.length, copyInto, message);
   }
 
-  get answerBytesMax(): number {
+  get responseBytesMax(): number {
     return Math.min(this.connection.options.budget.bytesMax, MESSAGE_BYTES_MAX);
   }
 
@@ -174,7 +174,7 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
   private beginMessage(size: number): boolean {
     if (this.finished) return false;
     if (this.queuedBytes > this.connection.options.streamQueueBytesMax) {
-      this.refuse(Code.RESOURCE_EXHAUSTED, "grpc: the client does not read what the server sends");
+      this.refuse(Code.ResourceExhausted, "grpc: the client does not read what the server sends");
       return false;
     }
     this.countSent(size);
@@ -214,7 +214,7 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
     const { encoding } = this.head;
     if (encoding !== "" && encoding !== "gzip") {
       const text = `grpc: Decompressor is not installed for grpc-encoding ${quoted(encoding)}`;
-      this.end(Code.UNIMPLEMENTED, text);
+      this.end(Code.Unimplemented, text);
       return;
     }
     const { method } = this;
@@ -232,8 +232,8 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
     if (this.deaf || this.waits || this.remoteEndSeen) return;
     this.remoteEndSeen = true;
     const { kind } = this.method;
-    if (this.withinMessage) this.refuse(kind === "unary" ? Code.UNKNOWN : Code.INTERNAL, "unexpected EOF");
-    else if (kind === "unary") this.refuse(Code.UNKNOWN, "EOF");
+    if (this.withinMessage) this.refuse(kind === "unary" ? Code.Unknown : Code.Internal, "unexpected EOF");
+    else if (kind === "unary") this.refuse(Code.Unknown, "EOF");
     else if (kind === "server_stream") this.dispatchKept();
     else this.tell((listener) => listener.onHalfClose());
   }
@@ -247,14 +247,14 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
   cancel(reason: CancelReason, _code: ErrorCode): void {
     if (this.finished) return;
     this.cancelled = true;
-    this.finish(Code.CANCELED);
+    this.finish(Code.Canceled);
     this.tellCancelled(reason);
   }
 
   protected onTimeout(): void {
     if (this.finished) return;
     this.cancelled = true;
-    this.endWith(Code.DEADLINE_EXCEEDED, "context deadline exceeded", CancelReason.DEADLINE);
+    this.endWith(Code.DeadlineExceeded, "context deadline exceeded", CancelReason.DEADLINE);
   }
 
   writeEnd(): void {
@@ -289,13 +289,13 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
   private keepRequest(message: Buffer, owner: Buffer): void {
     if (this.request === undefined) return this.keep(message, owner);
     const text = "cardinality violation: received multiple request messages for non-client-streaming RPC";
-    this.refuse(Code.INTERNAL, text);
+    this.refuse(Code.Internal, text);
   }
 
   private dispatchKept(): void {
     if (this.request !== undefined) return this.dispatch(this.request);
     const text = "cardinality violation: received no request message from non-client-streaming RPC";
-    this.refuse(Code.INTERNAL, text);
+    this.refuse(Code.Internal, text);
   }
 
   private keep(request: Buffer, owner: Buffer): void {
@@ -367,7 +367,7 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
 
   private onServiceError(error: unknown): void {
     this.connection.tellUnexpected(error);
-    this.refuse(Code.INTERNAL, "internal error");
+    this.refuse(Code.Internal, "internal error");
   }
 
   // ---- slow calls -------------------------------------------------------------------------------

@@ -9,13 +9,12 @@
  */
 
 import type { PeerCertificate } from "node:tls";
-import type { ByteAccount } from "@etcd-ts/base";
+import type { ByteAccount, Code } from "@etcd-ts/base";
 import type { Http2Options } from "../http2/connection.ts";
 import type { KeepaliveOptions } from "../http2/socket-link.ts";
 import type { CancelReason } from "../http2/stream.ts";
 import type { EncodeInto } from "../message/message-frames.ts";
 import type { MessageOptions } from "../message/message-stream.ts";
-import type { Code } from "../status.ts";
 
 export { CancelReason } from "../http2/stream.ts";
 export type { EncodeInto } from "../message/message-frames.ts";
@@ -82,7 +81,7 @@ export interface UnaryCall extends Call {
    * A longer answer cannot be sent, because its client would exceed its memory limit and be cut
    * off.
    */
-  readonly answerBytesMax: number;
+  readonly responseBytesMax: number;
   /**
    * Says that an answer of this size follows in a later turn. It counts like one that waits for the
    * client, so that too many of them keep further requests of the connection waiting.

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
+import { Code } from "@etcd-ts/base";
 import fc from "fast-check";
 import { FrameType } from "../http2/frame.ts";
-import { Code } from "../status.ts";
 import { ECHO, echoClient, HEAD } from "./echo-client.ts";
 import { CancelReason, type UnaryCall } from "./types.ts";
 import { frame, message, requestFields, uint32, WireClient } from "./wire-client.ts";
@@ -102,13 +102,13 @@ describe("unary calls", () => {
     assert.equal(lines[1], "DATA 1 0000000003616263");
     assert.equal(lines[4], "DATA 3 00000000027879");
     calls[0]!.respond(Buffer.from("again"));
-    calls[0]!.fail(Code.INTERNAL, "again");
+    calls[0]!.fail(Code.Internal, "again");
     assert.deepEqual(client.read(), []);
   });
 
   it("a failure is a response of headers alone, its text percent-encoded", () => {
     const client = new WireClient();
-    client.addUnary(ECHO, (call) => call.fail(Code.NOT_FOUND, "100 % weg: ä\n"));
+    client.addUnary(ECHO, (call) => call.fail(Code.NotFound, "100 % weg: ä\n"));
     client.shakeHands();
     client.call(ECHO, "");
     assert.deepEqual(client.read(), [
@@ -164,7 +164,7 @@ describe("unary calls", () => {
   it("counts what a method did", () => {
     const client = new WireClient();
     const { counters } = client.addUnary(ECHO, (call, request) => {
-      if (request.length === 0) call.fail(Code.UNAVAILABLE, "no");
+      if (request.length === 0) call.fail(Code.Unavailable, "no");
       else call.respond(Buffer.alloc(10));
     });
     client.shakeHands();

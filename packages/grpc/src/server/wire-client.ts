@@ -22,7 +22,7 @@ import { HpackDecoder } from "../http2/hpack-decoder.ts";
 import { fieldBytesMax, HpackEncoder } from "../http2/hpack-encoder.ts";
 import { Connection, type ConnectionContext } from "./connection.ts";
 import { DEFAULT_SERVER_OPTIONS } from "./grpc-server.ts";
-import { type Method, MethodTable, newCounters, type UnaryCancelHandler } from "./method.ts";
+import { type Method, newCounters, Router, type UnaryCancelHandler } from "./router.ts";
 import type {
   AcceptOptions,
   GrpcServerOptions,
@@ -81,7 +81,7 @@ export function requestFields(path: string, changes: Record<string, string | und
 
 export class WireClient implements ConnectionHost {
   readonly connection: Connection;
-  readonly methods = new MethodTable();
+  readonly methods = new Router();
   readonly encoder = new HpackEncoder();
   readonly deadlines = new Set<WheelEntry>();
   turn = 0;

@@ -7,7 +7,7 @@
  * sizes, unknown methods) are not here, since the engine knows nothing of etcd.
  */
 
-import { Code } from "./code.ts";
+import { Code } from "@etcd-ts/base";
 
 /** The part of an error that is sent in the trailers of a call. */
 export interface Status {

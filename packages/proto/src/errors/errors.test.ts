@@ -1,9 +1,8 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { AssertionError } from "@etcd-ts/base";
+import { AssertionError, Code, codeName } from "@etcd-ts/base";
 import { ProtoError } from "../wire/proto-error.ts";
-import { Code, codeName } from "./code.ts";
 import { ERRORS, type ErrorRow, errorByMessage } from "./error-table.ts";
 import { describeStatus, EtcdError, statusOf, withoutCode } from "./etcd-error.ts";
 import { ERRORS_DOCUMENT, errorsDocument } from "./generate-docs.ts";

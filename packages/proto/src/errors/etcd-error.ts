@@ -4,9 +4,8 @@
  * code.
  */
 
-import { AssertionError } from "@etcd-ts/base";
+import { AssertionError, Code, codeName } from "@etcd-ts/base";
 import { ProtoError } from "../wire/proto-error.ts";
-import { Code, codeName } from "./code.ts";
 import { type ErrorRow, errorByMessage, type Status } from "./error-table.ts";
 
 export class EtcdError extends Error {

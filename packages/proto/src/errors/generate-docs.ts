@@ -2,7 +2,7 @@
 
 import { writeFileSync } from "node:fs";
 import { pathToFileURL } from "node:url";
-import { type Code, codeName } from "./code.ts";
+import { type Code, codeName } from "@etcd-ts/base";
 import { ERRORS, type ErrorRow } from "./error-table.ts";
 
 export const ERRORS_DOCUMENT = new URL("../../../../docs/ERRORS.md", import.meta.url);

@@ -65,11 +65,7 @@ test("a line has the user, the address, the call, its keys and the outcome", () 
     writes: [{ key: "fruit" }],
     code: "OK",
   });
-  const refused = lineOf(
-    range,
-    createRangeRequest({ key, rangeEnd: utf8Bytes("g") }),
-    Code.PERMISSION_DENIED,
-  );
+  const refused = lineOf(range, createRangeRequest({ key, rangeEnd: utf8Bytes("g") }), Code.PermissionDenied);
   assert.deepEqual([refused.reads, refused.code], [[{ key: "fruit", range_end: "g" }], "PermissionDenied"]);
 });
 
@@ -124,13 +120,13 @@ test("other requests are shown without passwords and values", () => {
 
 test("a request that cannot be read is a call all the same", () => {
   const { trail, lines } = newTrail();
-  trail.begin({ ...callerWith(), path: put.path }, Buffer.from("nonsense")).end(Code.INTERNAL);
+  trail.begin({ ...callerWith(), path: put.path }, Buffer.from("nonsense")).end(Code.Internal);
   assert.equal(JSON.parse(lines[0]!).code, "Internal");
 });
 
 test("each watch has a line when it is decided", () => {
   const { trail, lines } = newTrail();
   const call = { ...callerWith(), path: WatchService.methods.watch.path, caller: "ann" };
-  trail.onWatch(call, createWatchCreateRequest({ key }), Code.PERMISSION_DENIED);
+  trail.onWatch(call, createWatchCreateRequest({ key }), Code.PermissionDenied);
   assert.deepEqual(JSON.parse(lines[0]!).reads, [{ key: "fruit" }]);
 });

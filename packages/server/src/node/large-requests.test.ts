@@ -127,7 +127,7 @@ test("a txn that asks for one large value again and again is not answered with a
 
 test("an answer that is longer than can be sent is given up while it is read", () => {
   const refusals: number[] = [];
-  const call = { answerBytesMax: 100, fail: (code: number) => refusals.push(code) } as unknown as UnaryCall;
+  const call = { responseBytesMax: 100, fail: (code: number) => refusals.push(code) } as unknown as UnaryCall;
   const all = createRangeRequest({ key: FIRST, rangeEnd: BEHIND });
   lone.member.read(new TaskRead(call, lone.member, 0, false, () => lone.member.store.range(all)));
   lone.settle();
@@ -138,7 +138,7 @@ test("memory that a long read has collected is on its client's account until the
   putKeys(5000);
   const held: number[] = [0];
   const call = {
-    answerBytesMax: Number.POSITIVE_INFINITY,
+    responseBytesMax: Number.POSITIVE_INFINITY,
     hold: (bytes: number) => held.push(held.at(-1)! + bytes),
     respondInto: () => held.push(held.at(-1)!),
   } as unknown as UnaryCall;
@@ -160,7 +160,7 @@ test("all long reads together copy a limited number of bytes in a turn", () => {
   let held = 0;
   let answered = 0;
   const call = {
-    answerBytesMax: Number.POSITIVE_INFINITY,
+    responseBytesMax: Number.POSITIVE_INFINITY,
     hold: (bytes: number) => {
       held += Math.max(0, bytes);
     },
@@ -186,7 +186,7 @@ test("gets of a large value are answered a few in a turn", () => {
   lone.settle();
   let answered = 0;
   const call = {
-    answerBytesMax: Number.POSITIVE_INFINITY,
+    responseBytesMax: Number.POSITIVE_INFINITY,
     hold: () => {},
     announce: () => {},
     respondInto: () => answered++,

@@ -18,7 +18,7 @@ test("many keys are encoded over several turns, and come once each", () => {
   const keys = Array.from({ length: 100_000 }, (_, i) => `key ${i}`);
   let answer: Uint8Array = new Uint8Array(0);
   const call = {
-    answerBytesMax: 1e9,
+    responseBytesMax: 1e9,
     hold() {},
     respondParts: (parts: readonly Uint8Array[]) => {
       answer = Buffer.concat(parts);
@@ -42,7 +42,7 @@ test("of many answers that take long, some are made in each turn", () => {
   let nowMs = 0;
   let answered = 0;
   const queue = new ReadQueue(() => {}, { ...STILL_CLOCK, nowMs: () => nowMs });
-  const call = { hold() {}, respondInto() {}, answerBytesMax: 100 } as unknown as UnaryCall;
+  const call = { hold() {}, respondInto() {}, responseBytesMax: 100 } as unknown as UnaryCall;
   const answer = () => {
     nowMs += READ_TIME_PER_TURN.value * 0.4;
     answered++;
@@ -79,7 +79,7 @@ test("a list of leases begins with a few, and counts on its client's account unt
   const held = [0];
   const call = {
     ...callerWith(),
-    answerBytesMax: 1e9,
+    responseBytesMax: 1e9,
     hold: (bytes: number) => held.push(held.at(-1)! + bytes),
     respondInto: () => held.push(held.at(-1)!),
   } as unknown as UnaryCall;

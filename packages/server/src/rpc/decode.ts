@@ -21,7 +21,7 @@ export function decodeRequest<T>(call: UnaryCall, decode: Decode<T>, bytes: Uint
     call.fail(ERRORS.tooManyOps.code, ERRORS.tooManyOps.message);
     return undefined;
   }
-  call.fail(Code.INTERNAL, `grpc: error unmarshalling request: ${request.message}`);
+  call.fail(Code.Internal, `grpc: error unmarshalling request: ${request.message}`);
   return undefined;
 }
 
@@ -31,7 +31,7 @@ export function decodeRequest<T>(call: UnaryCall, decode: Decode<T>, bytes: Uint
 export function decodeMessage<T>(call: StreamCall, decode: Decode<T>, bytes: Uint8Array): T | undefined {
   const message = attempt(decode, bytes);
   if (!(message instanceof ProtoError)) return message;
-  call.end(Code.INTERNAL, `grpc: failed to unmarshal the received message: ${message.message}`);
+  call.end(Code.Internal, `grpc: failed to unmarshal the received message: ${message.message}`);
   return undefined;
 }
 

@@ -51,7 +51,7 @@ export function serveHealth(
     const request = decodeRequest(call, decodeHealthCheckRequest, bytes);
     if (request === undefined) return;
     if (member.isLearner) return refuse(call, ERRORS.notSupportedForLearner);
-    if (request.service !== WHOLE_SERVER) return call.fail(Code.NOT_FOUND, "unknown service");
+    if (request.service !== WHOLE_SERVER) return call.fail(Code.NotFound, "unknown service");
     call.respond(encodeHealthCheckResponse({ status: health.current }));
   });
   server.addUnary(list.path, (call) => {

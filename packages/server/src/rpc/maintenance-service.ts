@@ -67,7 +67,7 @@ function onAlarm(member: ServedMember, call: UnaryCall, bytes: Buffer): void {
   if (refused !== undefined) return refuse(call, refused);
   if (request.action < ALARM_ACTION_GET || request.action > ALARM_ACTION_MAX) {
     // The original's process exits on such a request (known bugs). This server refuses it.
-    return call.fail(Code.INVALID_ARGUMENT, `etcdserver: unknown alarm action ${request.action}`);
+    return call.fail(Code.InvalidArgument, `etcdserver: unknown alarm action ${request.action}`);
   }
   if (request.action === ALARM_ACTION_GET)
     return admit(member, call, "user", () => answerAlarms(member, call, request));
@@ -192,7 +192,7 @@ function onDefragment(
       lines.serviceStatus("SERVING");
       metrics.defragmentationsUnderWay--;
       metrics.defragmentation.observe((metrics.clock.nowMs() - begunAtMs) / 1000);
-      if (failure !== undefined) call.fail(Code.UNKNOWN, failure);
+      if (failure !== undefined) call.fail(Code.Unknown, failure);
       else respond(call, encodedBytes(encodeDefragmentResponse({ header: undefined })));
     });
   });

@@ -68,7 +68,7 @@ export class SnapshotStream implements SnapshotTaker, ServerStreamListener {
   }
 
   onCutOff(): void {
-    this.call.end(Code.RESOURCE_EXHAUSTED, "etcdserver: snapshot is cut off: its client stopped reading");
+    this.call.end(Code.ResourceExhausted, "etcdserver: snapshot is cut off: its client stopped reading");
   }
 
   onDrain(): void {

@@ -28,9 +28,9 @@ export function respond(call: UnaryCall, answer: EncodedMessage): void {
  * large value thousands of times.
  */
 function isTooLarge(call: UnaryCall, size: number): boolean {
-  const { answerBytesMax } = call;
-  if (size <= answerBytesMax) return false;
-  refuse(call, tooLargeToSend(size, answerBytesMax));
+  const { responseBytesMax } = call;
+  if (size <= responseBytesMax) return false;
+  refuse(call, tooLargeToSend(size, responseBytesMax));
   return true;
 }
 

@@ -9,7 +9,7 @@ import type { Status } from "@etcd-ts/proto";
 /** Without a listener, errors are thrown again. */
 export type FaultListener = Pick<GrpcServerOptions, "onUnexpected">;
 
-const INTERNAL_ERROR: Status = { code: Code.INTERNAL, message: "internal error" };
+const INTERNAL_ERROR: Status = { code: Code.Internal, message: "internal error" };
 
 /** Returns the status for the client. What was thrown is only logged. */
 export function statusOfFault({ onUnexpected }: FaultListener, error: unknown): Status {

@@ -7,29 +7,29 @@ import { escapeForHtml } from "./json-printer.ts";
 
 const HTTP_STATUS: Readonly<Record<Code, number>> = {
   [Code.OK]: 200,
-  [Code.CANCELED]: 499,
-  [Code.UNKNOWN]: 500,
-  [Code.INVALID_ARGUMENT]: 400,
-  [Code.DEADLINE_EXCEEDED]: 504,
-  [Code.NOT_FOUND]: 404,
-  [Code.ALREADY_EXISTS]: 409,
-  [Code.PERMISSION_DENIED]: 403,
-  [Code.RESOURCE_EXHAUSTED]: 429,
-  [Code.FAILED_PRECONDITION]: 400,
-  [Code.ABORTED]: 409,
-  [Code.OUT_OF_RANGE]: 400,
-  [Code.UNIMPLEMENTED]: 501,
-  [Code.INTERNAL]: 500,
-  [Code.UNAVAILABLE]: 503,
-  [Code.DATA_LOSS]: 500,
-  [Code.UNAUTHENTICATED]: 401,
+  [Code.Canceled]: 499,
+  [Code.Unknown]: 500,
+  [Code.InvalidArgument]: 400,
+  [Code.DeadlineExceeded]: 504,
+  [Code.NotFound]: 404,
+  [Code.AlreadyExists]: 409,
+  [Code.PermissionDenied]: 403,
+  [Code.ResourceExhausted]: 429,
+  [Code.FailedPrecondition]: 400,
+  [Code.Aborted]: 409,
+  [Code.OutOfRange]: 400,
+  [Code.Unimplemented]: 501,
+  [Code.Internal]: 500,
+  [Code.Unavailable]: 503,
+  [Code.DataLoss]: 500,
+  [Code.Unauthenticated]: 401,
 };
 
-export const NOT_FOUND: Status = { code: Code.NOT_FOUND, message: "Not Found" };
-export const METHOD_NOT_ALLOWED: Status = { code: Code.UNIMPLEMENTED, message: "Method Not Allowed" };
+export const NOT_FOUND: Status = { code: Code.NotFound, message: "Not Found" };
+export const METHOD_NOT_ALLOWED: Status = { code: Code.Unimplemented, message: "Method Not Allowed" };
 
 export function badRequest(message: string): Status {
-  return { code: Code.INVALID_ARGUMENT, message };
+  return { code: Code.InvalidArgument, message };
 }
 
 export function httpStatusOf(code: number): number {
@@ -50,6 +50,6 @@ export function answerStatus(exchange: Exchange, status: Status): void {
 }
 
 function errorHeaders(status: Status): HeaderFields {
-  if (status.code !== Code.UNAUTHENTICATED) return [JSON_TYPE];
+  if (status.code !== Code.Unauthenticated) return [JSON_TYPE];
   return [JSON_TYPE, ["WWW-Authenticate", status.message]];
 }

@@ -53,7 +53,7 @@ function keepAliveSocket() {
     onCancel() {},
     onDrain() {},
   }));
-  const gateway = new Gateway({ server, expectTurnEnd() {}, tlsHeaders: [] });
+  const gateway = new Gateway({ server, tlsHeaders: [] });
   const exchange = new FakeExchange({ target: PATH, headers: HANDSHAKE });
   const socket = new Wire();
   new GatewaySockets(gateway).accept(exchange, parseTarget(PATH)!, { socket, firstBytes: Buffer.alloc(0) });

@@ -7,10 +7,10 @@
 
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
+import { LocalMetadata } from "@etcd-ts/grpc";
 import type { Status } from "@etcd-ts/proto";
 import { WebSocketServer } from "ws";
 import type { Exchange, RequestUrl } from "../exchange.ts";
-import { LocalMetadata } from "../local-metadata.ts";
 import type { AskedCall, Gateway } from "./gateway.ts";
 import { NOT_FOUND } from "./gateway-error.ts";
 import { SOCKET_PARTS_MAX, TOKEN_BYTES_FACTOR } from "./limits.ts";

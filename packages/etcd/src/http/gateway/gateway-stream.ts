@@ -4,17 +4,16 @@
  */
 
 import type { ByteAccount } from "@etcd-ts/base";
-import { CancelReason, Code, type Peer } from "@etcd-ts/grpc";
+import { CancelReason, Code, LocalStreamCall, type Peer, type StreamSink } from "@etcd-ts/grpc";
 import type { Status } from "@etcd-ts/proto";
 import type { BodyListener } from "../exchange.ts";
 import type { Gateway, OpenEndedCall } from "./gateway.ts";
 import { badRequest } from "./gateway-error.ts";
-import { Holding } from "./holding.ts";
 import { JsonPrinter, type PrintForm } from "./json-printer.ts";
 import { type JsonTarget, JsonWriter } from "./json-writer.ts";
 import { LINE_CHARACTERS_MAX } from "./limits.ts";
-import { LocalStreamCall, type StreamMethod, type StreamSink } from "./local-call.ts";
 import type { CallContext } from "./request-metadata.ts";
+import { originOf } from "./request-metadata.ts";
 import type { RequestForm } from "./request-reader.ts";
 import { RequestSequence, type RequestTaker } from "./request-sequence.ts";
 
@@ -48,13 +47,11 @@ export class GatewayStream implements BodyListener, JsonTarget, OpenEndedCall, R
   private readonly writer: JsonWriter;
   private readonly call: LocalStreamCall;
   private hasRequests = false;
-  /** What the service holds for the call. */
-  private readonly held: Holding;
 
   constructor(
     gateway: Gateway,
     carrier: StreamCarrier,
-    method: StreamMethod,
+    path: string,
     context: CallContext,
     forms: StreamForms,
   ) {
@@ -62,17 +59,15 @@ export class GatewayStream implements BodyListener, JsonTarget, OpenEndedCall, R
     this.gateway = gateway;
     this.carrier = carrier;
     this.account = carrier.account;
-    this.held = new Holding(carrier.account);
     this.answerForm = forms.answers;
     this.requests = new RequestSequence(this, forms.requests, turns);
     this.writer = new JsonWriter(this, { turns, faults }, LINE_CHARACTERS_MAX);
-    this.call = new LocalStreamCall(method, context, carrier.peer, gateway.parts.server.options, this);
-    if (gateway.parts.server.methods.isOpenEnded(this.call.path)) gateway.openEnded.add(this);
+    this.call = new LocalStreamCall(gateway.parts.server, path, originOf(context, carrier), this);
+    if (gateway.parts.server.isOpenEnded(this.call.path)) gateway.openEnded.add(this);
   }
 
   start(): void {
     this.call.start();
-    this.gateway.parts.expectTurnEnd();
   }
 
   /** For a call with only one request. */
@@ -83,7 +78,7 @@ export class GatewayStream implements BodyListener, JsonTarget, OpenEndedCall, R
 
   /** Called when the server stops. */
   stop(status: Status): void {
-    this.call.refuse(status, CancelReason.STOPPED);
+    this.call.abort(status, CancelReason.STOPPED);
   }
 
   // ---- the client -------------------------------------------------------------------------------
@@ -111,7 +106,6 @@ export class GatewayStream implements BodyListener, JsonTarget, OpenEndedCall, R
     this.requests.stop();
     this.writer.stop();
     this.call.cancel();
-    this.held.set(0);
   }
 
   // ---- its requests -----------------------------------------------------------------------------
@@ -123,7 +117,6 @@ export class GatewayStream implements BodyListener, JsonTarget, OpenEndedCall, R
   onRequest(message: Buffer): void {
     this.hasRequests = true;
     this.call.deliver(message);
-    this.gateway.parts.expectTurnEnd();
   }
 
   /**
@@ -132,16 +125,15 @@ export class GatewayStream implements BodyListener, JsonTarget, OpenEndedCall, R
    * service has until the end of this turn to end the call.
    */
   onLastRequest(refused: Status | undefined): void {
-    const isMalformed = refused?.code === Code.INVALID_ARGUMENT;
+    const isMalformed = refused?.code === Code.InvalidArgument;
     if (refused === undefined || isMalformed) this.call.halfClose();
-    else this.call.refuse(refused, CancelReason.REFUSED);
-    this.gateway.parts.expectTurnEnd();
+    else this.call.abort(refused, CancelReason.REFUSED);
     if (!isMalformed || this.hasRequests) return;
     setImmediate(() => this.gateway.turns.add(() => this.refuseSilence(refused)));
   }
 
   private refuseSilence(refused: Status): false {
-    this.call.refuse(refused, CancelReason.REFUSED);
+    this.call.abort(refused, CancelReason.REFUSED);
     return false;
   }
 
@@ -159,13 +151,8 @@ export class GatewayStream implements BodyListener, JsonTarget, OpenEndedCall, R
     this.writer.add(new JsonPrinter(this.answerForm, [message]));
   }
 
-  hold(bytes: number): void {
-    this.held.add(bytes);
-  }
-
   onEndOfCall(status: Status, isLate: boolean): void {
     this.requests.stop();
-    this.held.set(0);
     if (isLate) this.writer.abort(status);
     else this.writer.end(status);
   }

@@ -23,11 +23,11 @@ class Bench {
   constructor(maxReceiveMessageBytes = 64) {
     const onUnexpected = (error: unknown) => this.faults.push(error);
     this.server = new GrpcServer({ maxReceiveMessageBytes, onUnexpected });
+    this.server.expectTurnEnd = () => {
+      this.turns++;
+    };
     this.gateway = new Gateway({
       server: this.server,
-      expectTurnEnd: () => {
-        this.turns++;
-      },
       tlsHeaders: [["Grpc-Metadata-Trailer", "x"]],
     });
   }
@@ -43,7 +43,7 @@ class Bench {
     this.server.addUnary(KVService.methods.range.path, (call, bytes) => {
       this.lastUnary = call;
       const { key } = decodeRangeRequest(bytes);
-      if (key.length === 0) return call.fail(Code.INVALID_ARGUMENT, "etcdserver: key is not provided");
+      if (key.length === 0) return call.fail(Code.InvalidArgument, "etcdserver: key is not provided");
       if (key[0] === 0x77) return;
       call.respond(encodeRangeResponse({ header: undefined, kvs: [], more: false, count: key.length }));
     });
@@ -131,7 +131,7 @@ test("a client that leaves cancels its call", () => {
   assert.equal(bench.lastUnary?.cancelled, false);
   exchange.leave();
   assert.equal(bench.lastUnary?.cancelled, true);
-  assert.equal(bench.server.counters()[0]?.handled[Code.CANCELED], 1);
+  assert.equal(bench.server.counters()[0]?.handled[Code.Canceled], 1);
 });
 
 test("a deadline that has passed is not tried", () => {
@@ -158,12 +158,12 @@ test("a stream takes all requests of the body and answers line by line", () => {
 
 test("a stream that fails says so: by its status before the first message, by a line behind it", () => {
   const response = encodeLeaseKeepAliveResponse({ header: undefined, id: 7n, ttl: 5 });
-  const failing = new Bench().withKeepAlive((call) => call.end(Code.UNAVAILABLE, "a < b"));
+  const failing = new Bench().withKeepAlive((call) => call.end(Code.Unavailable, "a < b"));
   const first = failing.send({ target: "/v3/lease/keepalive", body: "{}" });
   assert.deepEqual([first.status, first.body], [503, '{"error":{"code":14,"message":"a \\u003c b"}}\n']);
   const later = new Bench().withKeepAlive((call) => {
     call.send(response);
-    call.end(Code.UNAVAILABLE, "gone");
+    call.end(Code.Unavailable, "gone");
   });
   const second = later.send({ target: "/v3/lease/keepalive", body: "{}" });
   assert.equal(second.status, 200);

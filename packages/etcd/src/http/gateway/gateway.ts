@@ -5,7 +5,7 @@
  */
 
 import { SharedTurns } from "@etcd-ts/base";
-import { Code, type GrpcServer } from "@etcd-ts/grpc";
+import { Code, type Router } from "@etcd-ts/grpc";
 import type { Status } from "@etcd-ts/proto";
 import { type Exchange, type HeaderFields, JSON_TYPE, type RequestUrl } from "../exchange.ts";
 import type { FaultListener } from "./fault.ts";
@@ -22,9 +22,7 @@ import { UnaryExchange } from "./unary-exchange.ts";
 const SUCCESS_HEADERS: HeaderFields = [JSON_TYPE, ["Grpc-Metadata-Content-Type", "application/grpc"]];
 
 export interface GatewayParts {
-  readonly server: GrpcServer;
-  /** Called when a call begins outside of the gRPC engine's turn. */
-  expectTurnEnd(): void;
+  readonly server: Router;
   /**
    * Headers of answers on a TLS port that also serves gRPC. In the original, the gateway's inner
    * call passes through its HTTP server, which adds them.
@@ -46,7 +44,7 @@ export interface OpenEndedCall {
 }
 
 /** The error text of the original's gateway when the server behind it stops. */
-const STOPPED: Status = { code: Code.UNAVAILABLE, message: "error reading from server: EOF" };
+const STOPPED: Status = { code: Code.Unavailable, message: "error reading from server: EOF" };
 
 export class Gateway {
   readonly parts: GatewayParts;
@@ -88,13 +86,13 @@ export class Gateway {
    */
   openStream(carrier: StreamCarrier, call: AskedCall, lineEnd: "" | "\n"): GatewayStream | undefined {
     const { server } = this.parts;
-    const method = server.methods.find(call.route.path);
+    const method = server.find(call.route.path);
     if (method === undefined || method.kind === "unary") {
       carrier.end(this.unknown(call.route));
       return undefined;
     }
     const { textMode, route } = call;
-    return new GatewayStream(this, carrier, method, call.context, {
+    return new GatewayStream(this, carrier, call.route.path, call.context, {
       requests: this.requestForm(call),
       answers: { plan: route.response, textMode, htmlSafe: true, before: '{"result":', after: `}${lineEnd}` },
     });
@@ -115,7 +113,7 @@ export class Gateway {
 
   /** The error if this process does not serve the method. */
   unknown(route: GatewayRoute): Status {
-    return { code: Code.UNIMPLEMENTED, message: this.parts.server.methods.unknownText(route.path) };
+    return { code: Code.Unimplemented, message: this.parts.server.unknownText(route.path) };
   }
 
   /** Headers of an answer with a message or lines. */
@@ -134,7 +132,7 @@ export class Gateway {
     const carrier = new HttpStreamCarrier(exchange, this.successHeaders(exchange));
     const stream = this.openStream(carrier, call, "\n");
     if (stream === undefined) return undefined;
-    exchange.openEnded = this.parts.server.methods.isOpenEnded(call.route.path);
+    exchange.openEnded = this.parts.server.isOpenEnded(call.route.path);
     exchange.onGone = () => stream.onGone();
     exchange.onDrain = () => stream.onDrain();
     return stream;

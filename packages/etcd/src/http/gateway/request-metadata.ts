@@ -4,9 +4,9 @@
  * handshakes.
  */
 
+import { type CallOrigin, LocalMetadata, timeoutToMs, withoutCertificate } from "@etcd-ts/grpc";
 import type { Status } from "@etcd-ts/proto";
 import type { Exchange, RequestUrl } from "../exchange.ts";
-import { LocalMetadata } from "../local-metadata.ts";
 import { badRequest } from "./gateway-error.ts";
 import { QUOTED_BYTES_MAX } from "./limits.ts";
 
@@ -43,15 +43,25 @@ export function callContext(exchange: Exchange, { query }: RequestUrl): ContextO
   }
   fields.push("x-forwarded-for", forwardedFor(exchange), "x-forwarded-host", exchange.host);
   const timeout = exchange.header("grpc-timeout");
-  const timeoutMs = timeout === undefined ? Number.POSITIVE_INFINITY : timeoutOf(timeout);
+  const timeoutMs = timeout === undefined ? 0 : timeoutToMs(timeout);
   if (timeoutMs === undefined) return { ok: false, refused: badRequest(`invalid grpc-timeout: ${timeout}`) };
   // The original has no such choice, and ignores the query. A slip here would store bytes that the
   // client did not mean.
   const encoding = query.get("encoding") ?? exchange.header("etcd-encoding") ?? "base64";
   if (encoding !== "utf8" && encoding !== "base64")
     return { ok: false, refused: badRequest("unknown encoding: it is utf8 or base64") };
-  const context = { metadata: new LocalMetadata(fields), timeoutMs };
+  // A timeout of zero means none.
+  const context = { metadata: new LocalMetadata(fields), timeoutMs: timeoutMs || Number.POSITIVE_INFINITY };
   return { ok: true, context, textMode: encoding === "utf8" };
+}
+
+/** The origin of a gateway call. Its memory is charged to the client's connection. */
+export function originOf(
+  context: CallContext,
+  { peer, account }: Pick<Exchange, "peer" | "account">,
+): CallOrigin {
+  const hold = (bytes: number) => (bytes < 0 ? account.release(-bytes) : account.hold(bytes));
+  return { ...context, peer: withoutCertificate(peer), hold };
 }
 
 function addField(fields: string[], name: string, value: string): Status | undefined {
@@ -91,19 +101,4 @@ function brokenBase64At(value: string): number {
   const rest = value.slice(letters);
   if (rest === "") return !padded && letters % 4 === 1 ? letters - 1 : -1;
   return padded && (rest === "=" || rest === "==") ? -1 : letters;
-}
-
-const UNIT_MS: Readonly<Record<string, number>> = {
-  H: 3_600_000,
-  M: 60_000,
-  S: 1000,
-  m: 1,
-  u: 1e-3,
-  n: 1e-6,
-};
-
-/** A timeout of zero means none. Undefined if the text is invalid. */
-function timeoutOf(text: string): number | undefined {
-  const match = /^([+-]?\d+)([HMSmun])$/.exec(text);
-  return match === null ? undefined : Number(match[1]) * UNIT_MS[match[2]!]! || Number.POSITIVE_INFINITY;
 }

@@ -28,7 +28,7 @@ export interface RequestForm extends FaultListener {
   readonly messageBytesMax: number;
 }
 
-const TOO_LONG: Status = { code: Code.RESOURCE_EXHAUSTED, message: "http: request body too large" };
+const TOO_LONG: Status = { code: Code.ResourceExhausted, message: "http: request body too large" };
 
 export class RequestReader {
   /** Undefined until the request has ended. */
@@ -108,7 +108,7 @@ export class RequestReader {
 
   private tooLarge(size: number): Status {
     const text = `grpc: received message larger than max (${size} vs. ${this.messageBytesMax})`;
-    return { code: Code.RESOURCE_EXHAUSTED, message: text };
+    return { code: Code.ResourceExhausted, message: text };
   }
 }
 

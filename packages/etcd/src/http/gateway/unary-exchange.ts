@@ -4,7 +4,7 @@
  */
 
 import type { ByteAccount } from "@etcd-ts/base";
-import { Code } from "@etcd-ts/grpc";
+import { Code, LocalUnaryCall, type UnaryResult } from "@etcd-ts/grpc";
 import type { Status } from "@etcd-ts/proto";
 import type { Exchange } from "../exchange.ts";
 import { statusOfFault } from "./fault.ts";
@@ -12,11 +12,11 @@ import type { AskedCall, Gateway } from "./gateway.ts";
 import { answerStatus } from "./gateway-error.ts";
 import { JsonPrinter } from "./json-printer.ts";
 import { type JsonTarget, JsonWriter } from "./json-writer.ts";
-import { LocalUnaryCall, type UnaryResult } from "./local-call.ts";
+import { originOf } from "./request-metadata.ts";
 
 /** Shorter timeouts end before the call can be made. */
 const TIMEOUT_MS_MIN = 0.01;
-const DEADLINE_EXCEEDED: Status = { code: Code.DEADLINE_EXCEEDED, message: "context deadline exceeded" };
+const DEADLINE_EXCEEDED: Status = { code: Code.DeadlineExceeded, message: "context deadline exceeded" };
 
 export class UnaryExchange implements JsonTarget {
   private readonly gateway: Gateway;
@@ -32,29 +32,26 @@ export class UnaryExchange implements JsonTarget {
   begin(request: Buffer): void {
     const { gateway, exchange } = this;
     const { route, context } = this.call;
-    const { server, expectTurnEnd } = gateway.parts;
-    const method = server.methods.find(route.path);
+    const { server } = gateway.parts;
+    const method = server.find(route.path);
     if (method?.kind !== "unary") return answerStatus(exchange, gateway.unknown(route));
     if (context.timeoutMs < TIMEOUT_MS_MIN) return answerStatus(exchange, DEADLINE_EXCEEDED);
     const call: LocalUnaryCall = new LocalUnaryCall(
-      method,
-      context,
-      exchange.peer,
-      exchange.account,
-      server.options,
+      server,
+      route.path,
+      originOf(context, exchange),
       (result) => {
         gateway.openEnded.delete(call);
         this.answer(result);
       },
     );
-    exchange.openEnded = server.methods.isOpenEnded(route.path);
+    exchange.openEnded = server.isOpenEnded(route.path);
     if (exchange.openEnded) gateway.openEnded.add(call);
     exchange.onGone = () => {
       gateway.openEnded.delete(call);
       call.cancel();
     };
     call.start(request);
-    expectTurnEnd();
   }
 
   private answer(result: UnaryResult): void {

@@ -3,19 +3,10 @@
  * start appear with every code. Other methods appear after their first call.
  */
 
-import { CODE_COUNT, Code, type MethodCounters } from "@etcd-ts/grpc";
+import { CODE_COUNT, codeName } from "@etcd-ts/base";
+import type { MethodCounters } from "@etcd-ts/grpc";
 import { type MethodKind, type Service, services } from "@etcd-ts/proto";
 import { type Family, Histogram, histogramValue, labelled, type Sample } from "@etcd-ts/server";
-
-const CODE_NAMES: Readonly<Record<number, string>> = Object.fromEntries(
-  Object.entries(Code).map(([name, code]) => [code, codeName(name)]),
-);
-
-/** Converts `INVALID_ARGUMENT` to `InvalidArgument`. OK stays. */
-function codeName(name: string): string {
-  if (name === "OK") return name;
-  return name.toLowerCase().replace(/(?:^|_)([a-z])/g, (_, letter: string) => letter.toUpperCase());
-}
 
 const LATER_SERVICES = new Set(["v3electionpb.Election", "v3lockpb.Lock"]);
 const KIND_NAMES: Readonly<Record<MethodKind, string>> = {
@@ -69,7 +60,7 @@ function ended({ handled }: MethodCounters): number {
 
 function handledSamples({ labels, counters }: Counted): Sample[] {
   return Array.from({ length: CODE_COUNT }, (_, code) => ({
-    labels: [...labels, ["grpc_code", CODE_NAMES[code]!]],
+    labels: [...labels, ["grpc_code", codeName(code)]],
     value: counters?.handled[code] ?? 0,
   }));
 }

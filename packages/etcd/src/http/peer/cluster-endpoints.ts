@@ -3,6 +3,7 @@
  * promotion, and a hash.
  */
 
+import { LocalMetadata, withoutCertificate } from "@etcd-ts/grpc";
 import { ERRORS, type Status } from "@etcd-ts/proto";
 import {
   admit,
@@ -14,8 +15,6 @@ import {
   promoteMember,
 } from "@etcd-ts/server";
 import { answerError, type Exchange, JSON_TYPE, only, onlyGet } from "../exchange.ts";
-import { withoutCertificate } from "../gateway/local-call.ts";
-import { LocalMetadata } from "../local-metadata.ts";
 import type { Routes } from "../routes.ts";
 import type { PeerHttpParts } from "./peer-http.ts";
 

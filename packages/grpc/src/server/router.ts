@@ -1,9 +1,14 @@
-/** The methods that a server knows, and its answer for unknown ones. */
+/**
+ * Maps method paths to handlers. A router has no sockets: `GrpcServer` adds the HTTP/2 transport,
+ * and `local-call.ts` is the in-process transport. Handlers cannot distinguish the two.
+ */
 
+import { ByteBudget, CODE_COUNT } from "@etcd-ts/base";
+import { QUEUED_STREAM_BYTES } from "../limits.ts";
 import { quoted, textOf } from "../message/error-text.ts";
-import { CODE_COUNT } from "../status.ts";
 import type {
   CancelReason,
+  GrpcServerOptions,
   MethodCounters,
   MethodKind,
   ServerStreamHandler,
@@ -46,10 +51,60 @@ export function newCounters(path: string, kind: MethodKind): MethodCounters {
   };
 }
 
-export class MethodTable {
+/** The options that apply to every transport. */
+export type RouterOptions = Pick<
+  GrpcServerOptions,
+  | "budget"
+  | "maxReceiveMessageBytes"
+  | "streamHighWaterBytes"
+  | "streamQueueBytesMax"
+  | "unaryWatch"
+  | "tracer"
+  | "onUnexpected"
+>;
+
+const MIB = 1_048_576;
+
+export const DEFAULT_ROUTER_OPTIONS: RouterOptions = {
+  budget: new ByteBudget(1024 * MIB),
+  maxReceiveMessageBytes: 4 * MIB,
+  streamHighWaterBytes: MIB,
+  streamQueueBytesMax: QUEUED_STREAM_BYTES.value,
+};
+
+export class Router {
+  readonly options: RouterOptions;
   private readonly methods = new Map<string, Method>();
   private readonly services = new Set<string>();
   private readonly openEnded = new Set<string>();
+
+  constructor(options: Partial<RouterOptions> = {}) {
+    this.options = { ...DEFAULT_ROUTER_OPTIONS, ...options };
+  }
+
+  /**
+   * Called after the in-process transport has run a handler. A plain router has no event loop, so
+   * its owner ends the turn; `GrpcServer` schedules that itself.
+   */
+  expectTurnEnd(): void {}
+
+  /** `onCancel` is called if a call ends before its handler has responded. */
+  addUnary(path: string, handler: UnaryHandler, onCancel?: UnaryCancelHandler): void {
+    this.add({ kind: "unary", counters: newCounters(path, "unary"), handler, onCancel });
+  }
+
+  addServerStream(path: string, handler: ServerStreamHandler): void {
+    this.add({ kind: "server_stream", counters: newCounters(path, "server_stream"), handler });
+  }
+
+  /** The requests are a stream; the response is one too, or a single message. */
+  addStream(
+    path: string,
+    handler: StreamHandler,
+    kind: "client_stream" | "bidi_stream" = "bidi_stream",
+  ): void {
+    this.add({ kind, counters: newCounters(path, kind), handler });
+  }
 
   add(method: Method): void {
     const { path } = method.counters;
@@ -61,6 +116,7 @@ export class MethodTable {
     return this.methods.get(path);
   }
 
+  /** A graceful stop does not wait for calls of this method, such as watches. */
   markOpenEnded(path: string): void {
     this.openEnded.add(path);
   }

@@ -27,6 +27,8 @@ export type Code = (typeof Code)[CodeName];
 
 const NAMES = Object.keys(Code) as CodeName[];
 
+export const CODE_COUNT = NAMES.length;
+
 /** The name of a code. Undefined numbers are shown as `Code(n)`, like in Go. */
 export function codeName(code: number): string {
   return NAMES[code] ?? `Code(${code})`;

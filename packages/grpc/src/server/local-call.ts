@@ -1,39 +1,70 @@
 /**
- * Calls of services within the process, which the gateway makes from HTTP requests. The same
- * handlers serve them as over gRPC, without a socket in between. They are also counted in the same
- * way.
+ * The in-process transport: calls that reach a router's handlers without a socket. They are counted
+ * and traced like calls over HTTP/2. No clock is read unless the call has a timeout.
+ *
+ * Callbacks run synchronously inside the handler, and must not call the router again.
+ * `LocalChannel` lifts that restriction for application code.
  */
 
-import type { ByteAccount } from "@etcd-ts/base";
+import { assert, Code, TIMER_MS_MAX } from "@etcd-ts/base";
+import type { Method, Router } from "./router.ts";
 import {
   type CallSpan,
   CancelReason,
-  Code,
   type EncodeInto,
-  type GrpcServer,
-  type GrpcServerOptions,
   type Metadata,
+  type MethodCounters,
   type Peer,
   type StreamCall,
   type StreamListener,
   type UnaryCall,
   type UnaryWatch,
-} from "@etcd-ts/grpc";
-import type { Status } from "@etcd-ts/proto";
-import { statusOfFault } from "./fault.ts";
-import { Holding } from "./holding.ts";
-import type { CallContext } from "./request-metadata.ts";
+} from "./types.ts";
 
-type KnownMethod = NonNullable<ReturnType<GrpcServer["methods"]["find"]>>;
-export type UnaryMethod = Extract<KnownMethod, { readonly kind: "unary" }>;
-export type StreamMethod = Exclude<KnownMethod, UnaryMethod>;
+interface Status {
+  readonly code: Code;
+  readonly message: string;
+}
+
+/** Who makes an in-process call. */
+export interface CallOrigin {
+  readonly metadata: Metadata;
+  readonly peer: Peer;
+  /** Default: none. */
+  readonly timeoutMs?: number | undefined;
+  /** Charges memory that the handler holds to the client. A negative number releases it. */
+  hold?(bytes: number): void;
+  /** Set to the user name when the handler has identified the caller. */
+  caller?: string;
+}
+
+export class LocalMetadata implements Metadata {
+  readonly fields: readonly string[];
+  memo: unknown = undefined;
+
+  /** `fields`: name in lower case, value, name, value. */
+  constructor(fields: readonly string[]) {
+    this.fields = fields;
+  }
+
+  get(name: string): string | undefined {
+    const { fields } = this;
+    for (let i = 0; i < fields.length; i += 2) if (fields[i] === name) return fields[i + 1];
+    return undefined;
+  }
+
+  getBinary(name: string): Uint8Array | undefined {
+    const value = this.get(name);
+    return value === undefined ? undefined : Buffer.from(value, "base64");
+  }
+
+  has(name: string): boolean {
+    return this.get(name) !== undefined;
+  }
+}
 
 const NOTHING = Buffer.alloc(0);
-const DEADLINE_EXCEEDED: Status = { code: Code.DEADLINE_EXCEEDED, message: "context deadline exceeded" };
-const TIMEOUT_MS_MAX = 2 ** 31 - 1;
-
-/** Notified of calls, like the gRPC engine's listeners. */
-type CallListeners = Pick<GrpcServerOptions, "tracer" | "onUnexpected">;
+const DEADLINE_EXCEEDED: Status = { code: Code.DeadlineExceeded, message: "context deadline exceeded" };
 
 abstract class LocalCall {
   readonly metadata: Metadata;
@@ -43,32 +74,46 @@ abstract class LocalCall {
   cancelled = false;
   finished = false;
   data: unknown = undefined;
-  caller = "";
-  protected readonly counters: KnownMethod["counters"];
+  protected readonly counters: MethodCounters;
   private readonly begunAtMs: number;
   private span: CallSpan | undefined;
   private readonly timer: NodeJS.Timeout | undefined;
-  private readonly listeners: CallListeners;
+  private readonly router: Router;
+  private readonly origin: CallOrigin;
+  private heldBytes = 0;
 
-  constructor(method: KnownMethod, context: CallContext, peer: Peer, listeners: CallListeners) {
-    this.listeners = listeners;
+  constructor(router: Router, method: Method, origin: CallOrigin) {
+    this.router = router;
+    this.origin = origin;
     this.counters = method.counters;
     this.path = method.counters.path;
-    this.metadata = context.metadata;
-    this.peer = withoutCertificate(peer);
-    const { timeoutMs } = context;
+    this.metadata = origin.metadata;
+    this.peer = origin.peer;
+    const { timeoutMs = Number.POSITIVE_INFINITY } = origin;
     const limited = timeoutMs !== Number.POSITIVE_INFINITY;
     this.deadline = limited ? performance.now() + timeoutMs : timeoutMs;
-    this.timer = limited
-      ? setTimeout(() => this.onDeadline(), Math.min(timeoutMs, TIMEOUT_MS_MAX))
-      : undefined;
+    this.timer = limited ? setTimeout(() => this.onDeadline(), Math.min(timeoutMs, TIMER_MS_MAX)) : undefined;
     this.counters.started++;
     this.begunAtMs = this.counters.times?.begin() ?? 0;
   }
 
+  get caller(): string {
+    return this.origin.caller ?? "";
+  }
+
+  set caller(user: string) {
+    this.origin.caller = user;
+  }
+
+  hold(bytes: number): void {
+    if (this.finished) return;
+    this.heldBytes += bytes;
+    this.origin.hold?.(bytes);
+  }
+
   /** `request`: the request, if there is only one. */
-  protected follow(request: Buffer | undefined): void {
-    this.span = this.listeners.tracer?.begin(this, request);
+  protected trace(request: Buffer | undefined): void {
+    this.span = this.router.options.tracer?.begin(this, request);
   }
 
   protected abstract onDeadline(): void;
@@ -79,18 +124,23 @@ abstract class LocalCall {
     try {
       service();
     } catch (error) {
-      this.onFault(statusOfFault(this.listeners, error));
+      const { onUnexpected } = this.router.options;
+      if (onUnexpected === undefined) throw error;
+      onUnexpected(error);
+      this.onFault({ code: Code.Internal, message: "internal error" });
     }
+    this.router.expectTurnEnd();
   }
 
   /** Marks the call as ended. Returns false if it has ended before. */
-  protected close(code: number): boolean {
+  protected close(code: Code): boolean {
     if (this.finished) return false;
     this.finished = true;
     clearTimeout(this.timer);
+    if (this.heldBytes !== 0) this.origin.hold?.(-this.heldBytes);
     this.counters.handled[code]!++;
     this.counters.times?.end(this.begunAtMs);
-    this.span?.end(code as Code);
+    this.span?.end(code);
     return true;
   }
 
@@ -110,31 +160,22 @@ export type UnaryResult =
   | { readonly error: undefined; readonly message: readonly Uint8Array[] }
   | { readonly error: Status; readonly message: undefined };
 
-export type UnaryListeners = CallListeners & Pick<GrpcServerOptions, "budget" | "unaryWatch">;
-
 export class LocalUnaryCall extends LocalCall implements UnaryCall {
-  private readonly method: UnaryMethod;
+  private readonly method: Extract<Method, { kind: "unary" }>;
   private readonly onResult: (result: UnaryResult) => void;
-  readonly answerBytesMax: number;
+  readonly responseBytesMax: number;
   private readonly watch: UnaryWatch | undefined;
   private watchedSinceMs = 0;
   private request: Buffer = NOTHING;
-  private readonly held: Holding;
 
-  /** `account`: that of the client's connection. */
-  constructor(
-    method: UnaryMethod,
-    context: CallContext,
-    peer: Peer,
-    account: ByteAccount,
-    listeners: UnaryListeners,
-    onResult: (result: UnaryResult) => void,
-  ) {
-    super(method, context, peer, listeners);
-    this.held = new Holding(account);
+  /** `path` must name a unary method. `onResult` is called once, unless the call is cancelled. */
+  constructor(router: Router, path: string, origin: CallOrigin, onResult: (result: UnaryResult) => void) {
+    const method = router.find(path);
+    assert(method?.kind === "unary", "the router has a unary method with this path");
+    super(router, method, origin);
     this.method = method;
-    this.answerBytesMax = listeners.budget.bytesMax;
-    this.watch = listeners.unaryWatch;
+    this.responseBytesMax = router.options.budget.bytesMax;
+    this.watch = router.options.unaryWatch;
     this.onResult = onResult;
   }
 
@@ -143,24 +184,24 @@ export class LocalUnaryCall extends LocalCall implements UnaryCall {
     if (this.watch !== undefined) this.watchedSinceMs = this.watch.nowMs();
     this.received(request);
     this.enter(() => {
-      this.follow(request);
+      this.trace(request);
       this.method.handler(this, request);
     });
   }
 
   /** Called when the client is gone. */
   cancel(): void {
-    this.abandon(Code.CANCELED, CancelReason.RESET);
+    this.abandon(Code.Canceled, CancelReason.RESET);
   }
 
   /** Called when the server stops. */
   stop(status: Status): void {
     if (this.finished) return;
-    this.abandon(status.code as Code, CancelReason.STOPPED);
+    this.abandon(status.code, CancelReason.STOPPED);
     this.onResult({ error: status, message: undefined });
   }
 
-  /** Does nothing: a connection has one request at a time. */
+  /** Does nothing: there is no connection whose requests could wait. */
   announce(): void {}
 
   respond(message: Uint8Array): void {
@@ -172,47 +213,39 @@ export class LocalUnaryCall extends LocalCall implements UnaryCall {
   }
 
   respondInto<T>(size: number, encode: EncodeInto<T>, message: T): void {
+    if (this.finished) return;
     const bytes = Buffer.allocUnsafe(size);
     encode(message, bytes, 0);
     this.succeed([bytes]);
   }
 
   fail(code: Code, text: string): void {
-    this.tellWhenSlow(undefined, text);
+    this.reportIfSlow(undefined, text);
     if (this.close(code)) this.onResult({ error: { code, message: text }, message: undefined });
   }
 
-  hold(bytes: number): void {
-    if (!this.finished) this.held.add(bytes);
-  }
-
-  protected override close(code: number): boolean {
-    this.held.set(0);
-    return super.close(code);
-  }
-
-  private tellWhenSlow(answer: Uint8Array | undefined, error: string): void {
+  private reportIfSlow(response: Uint8Array | undefined, error: string): void {
     const { watch } = this;
     if (watch === undefined || this.finished) return;
     const tookMs = watch.nowMs() - this.watchedSinceMs;
-    if (tookMs > watch.limitMs) watch.onSlow(this, this.request, tookMs, answer, error);
+    if (tookMs > watch.limitMs) watch.onSlow(this, this.request, tookMs, response, error);
   }
 
   private succeed(message: readonly Uint8Array[]): void {
-    // Answers so large that they come in parts are not examined, like over gRPC.
-    if (message.length === 1) this.tellWhenSlow(message[0], "");
+    // Responses so large that they come in parts are not examined, like over gRPC.
+    if (message.length === 1) this.reportIfSlow(message[0], "");
     if (!this.close(Code.OK)) return;
     this.sent(totalLength(message));
     this.onResult({ error: undefined, message });
   }
 
   protected onDeadline(): void {
-    this.abandon(Code.DEADLINE_EXCEEDED, CancelReason.DEADLINE);
+    this.abandon(Code.DeadlineExceeded, CancelReason.DEADLINE);
     this.onResult({ error: DEADLINE_EXCEEDED, message: undefined });
   }
 
   protected onFault({ code, message }: Status): void {
-    this.fail(code as Code, message);
+    this.fail(code, message);
   }
 
   private abandon(code: Code, reason: CancelReason): void {
@@ -222,26 +255,20 @@ export class LocalUnaryCall extends LocalCall implements UnaryCall {
   }
 }
 
-/** Receives the stream's answers. */
+/** Receives the stream's responses. */
 export interface StreamSink {
-  onMessage(message: Uint8Array): void;
-  /** `isLate`: whether the answers sent before are no longer needed. */
+  onMessage(message: Buffer): void;
+  /** `isLate`: whether the responses sent before are no longer needed. */
   onEndOfCall(status: Status, isLate: boolean): void;
   /** The service accepts requests again. */
   onReady(): void;
   /** Bytes that were sent but not read by the client. */
   readonly queuedBytes: number;
-  /** As in `StreamCall`. */
-  hold(bytes: number): void;
 }
-
-/** The same limits as those of the gRPC engine. */
-export type StreamLimits = CallListeners &
-  Pick<GrpcServerOptions, "streamHighWaterBytes" | "streamQueueBytesMax">;
 
 export class LocalStreamCall extends LocalCall implements StreamCall {
   highWaterBytes: number;
-  private readonly method: StreamMethod;
+  private readonly method: Exclude<Method, { kind: "unary" }>;
   private readonly sink: StreamSink;
   private readonly queueBytesMax: number;
   private listener: Partial<StreamListener> | undefined;
@@ -249,17 +276,17 @@ export class LocalStreamCall extends LocalCall implements StreamCall {
   /** Whether `send` has returned false, so that the service waits for `onDrain`. */
   private owesDrain = false;
 
-  constructor(
-    method: StreamMethod,
-    context: CallContext,
-    peer: Peer,
-    limits: StreamLimits,
-    sink: StreamSink,
-  ) {
-    super(method, context, peer, limits);
+  /** `path` must name a streaming method. */
+  constructor(router: Router, path: string, origin: CallOrigin, sink: StreamSink) {
+    const method = router.find(path);
+    assert(
+      method !== undefined && method.kind !== "unary",
+      "the router has a streaming method with this path",
+    );
+    super(router, method, origin);
     this.method = method;
-    this.highWaterBytes = limits.streamHighWaterBytes;
-    this.queueBytesMax = limits.streamQueueBytesMax;
+    this.highWaterBytes = router.options.streamHighWaterBytes;
+    this.queueBytesMax = router.options.streamQueueBytesMax;
     this.sink = sink;
   }
 
@@ -268,7 +295,7 @@ export class LocalStreamCall extends LocalCall implements StreamCall {
     const { method } = this;
     if (method.kind === "server_stream") return;
     this.enter(() => {
-      this.follow(undefined);
+      this.trace(undefined);
       this.listener = method.handler(this);
     });
   }
@@ -287,7 +314,7 @@ export class LocalStreamCall extends LocalCall implements StreamCall {
     this.received(message);
     this.enter(() => {
       if (method.kind !== "server_stream") return this.listener?.onMessage?.(message);
-      this.follow(message);
+      this.trace(message);
       this.listener = method.handler(this, message);
     });
   }
@@ -298,11 +325,11 @@ export class LocalStreamCall extends LocalCall implements StreamCall {
 
   /** Called when the client is gone. */
   cancel(): void {
-    this.abandon(Code.CANCELED, CancelReason.RESET);
+    this.abandon(Code.Canceled, CancelReason.RESET);
   }
 
   /** Ends the call with an error that did not come from the service. */
-  refuse(status: Status, reason: CancelReason): void {
+  abort(status: Status, reason: CancelReason): void {
     if (this.abandon(status.code, reason)) this.sink.onEndOfCall(status, false);
   }
 
@@ -348,10 +375,6 @@ export class LocalStreamCall extends LocalCall implements StreamCall {
     if (this.takesRequests) this.sink.onReady();
   }
 
-  hold(bytes: number): void {
-    if (!this.finished) this.sink.hold(bytes);
-  }
-
   private emit(message: Buffer): boolean {
     if (this.finished) return true;
     this.sent(message.length);
@@ -363,21 +386,21 @@ export class LocalStreamCall extends LocalCall implements StreamCall {
 
   /** The service has sent more than the client reads. */
   private cutOff(): void {
-    const status = { code: Code.RESOURCE_EXHAUSTED, message: "the client does not read the stream" };
+    const status = { code: Code.ResourceExhausted, message: "the client does not read the stream" };
     if (this.abandon(status.code, CancelReason.REFUSED)) this.sink.onEndOfCall(status, true);
   }
 
   protected onDeadline(): void {
-    if (this.abandon(Code.DEADLINE_EXCEEDED, CancelReason.DEADLINE))
+    if (this.abandon(Code.DeadlineExceeded, CancelReason.DEADLINE))
       this.sink.onEndOfCall(DEADLINE_EXCEEDED, true);
   }
 
   protected onFault(status: Status): void {
-    this.refuse(status, CancelReason.REFUSED);
+    this.abort(status, CancelReason.REFUSED);
   }
 
   /** Returns false if the call has ended before. */
-  private abandon(code: number, reason: CancelReason): boolean {
+  private abandon(code: Code, reason: CancelReason): boolean {
     if (!this.close(code)) return false;
     this.cancelled = true;
     this.enter(() => this.listener?.onCancel?.(reason));
@@ -391,6 +414,11 @@ export class LocalStreamCall extends LocalCall implements StreamCall {
  */
 export function withoutCertificate({ address, tls }: Peer): Peer {
   return { address, tls, certificate: () => undefined, memo: undefined };
+}
+
+/** The peer of a client in this process. It has no certificate, so only a token identifies it. */
+export function localPeer(): Peer {
+  return { address: "@", tls: false, certificate: () => undefined, memo: undefined };
 }
 
 function totalLength(parts: readonly Uint8Array[]): number {
