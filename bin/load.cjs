@@ -54,7 +54,10 @@ exports.run = (name) => {
 /** Lets `ps`, `pidof` and `pgrep` show and find the program instead of Node. */
 function nameProcess(name) {
   if (process.platform !== "linux") return;
-  process.title = [name, ...process.argv.slice(2)].join(" ");
+  const title = [name, ...process.argv.slice(2)].join(" ");
+  // The title overwrites the kernel's copy of the arguments, which is the only source of bytes
+  // that are not valid UTF-8.
+  if (!title.includes("\ufffd")) process.title = title;
   try {
     fs.writeFileSync("/proc/self/comm", name); // the title has set this too, with the arguments
   } catch {

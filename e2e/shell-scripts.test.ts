@@ -39,3 +39,10 @@ test("the server has its own name, not that of Node", () => {
   assert.equal(readFileSync(`/proc/${member.pid}/comm`, "utf8"), "etcd\n");
   assert.match(readFileSync(`/proc/${member.pid}/cmdline`, "utf8"), /^etcd --name=m1 /);
 });
+
+test("arguments that are not UTF-8 are stored byte for byte", async () => {
+  const bytes = await script(`key=$(printf 'k\\377')
+    $ETCDCTL put "$key" "$(printf '\\304\\343 \\357\\277\\275')"
+    $ETCDCTL get "$key" --hex`);
+  assert.equal(bytes, "OK\n\\x6b\\xff\n\\xc4\\xe3\\x20\\xef\\xbf\\xbd\n");
+});
