@@ -3,6 +3,7 @@
  * The suites of TLS 1.3 cannot be chosen, like in the original.
  */
 
+import { constants } from "node:crypto";
 import type { TlsOptions } from "node:tls";
 import { bad, good, type Outcome } from "@etcd-ts/base";
 import type { Config } from "./config.ts";
@@ -69,7 +70,8 @@ export function tlsSettings({
     maxVersion: tlsMaxVersion === "TLS1.2" ? VERSIONS["TLS1.2"] : VERSIONS["TLS1.3"],
     ciphers: [...SUITES_OF_1_3, ...suitesOf1_2(cipherSuites)].join(":"),
     ecdhCurve: [...(hasLaterGroups(process.versions.openssl) ? LATER_GROUPS : []), ...GROUPS].join(":"),
-    secureOptions: PRIORITIZE_CHACHA,
+    // Renegotiation would replace the certificate after it was verified.
+    secureOptions: PRIORITIZE_CHACHA | constants.SSL_OP_NO_RENEGOTIATION,
   });
 }
 

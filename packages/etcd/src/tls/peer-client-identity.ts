@@ -17,7 +17,7 @@ export class PeerClientIdentity {
       () => ({
         ...(trustedCaFile === "" ? {} : { ca: readTrust(trustedCaFile) }),
         ...(certFile === "" || keyFile === "" ? {} : readPair(certFile, keyFile)),
-        ...(config.peerAutoTls ? { rejectUnauthorized: false } : {}),
+        rejectUnauthorized: !(config.peerAutoTls && config.peerCertFile === "" && config.peerKeyFile === ""),
       }),
       log,
     );

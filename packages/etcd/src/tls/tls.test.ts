@@ -168,11 +168,16 @@ test("who dials others shows the last certificate that could be used, while it i
     peerKeyFile: keyFile,
   };
   const identity = new PeerClientIdentity(
-    { ...config, peerTrustedCaFile: certFile, peerAutoTls: false } as unknown as Config,
+    { ...config, peerTrustedCaFile: certFile, peerAutoTls: true } as unknown as Config,
     SILENT_LOGGER,
   );
   const first = identity.options();
-  assert.deepEqual(first, { ca: first.cert, cert: readFileSync(certFile), key: readFileSync(keyFile) });
+  assert.deepEqual(first, {
+    ca: first.cert,
+    cert: readFileSync(certFile),
+    key: readFileSync(keyFile),
+    rejectUnauthorized: true,
+  });
   rmSync(certFile);
   assert.equal(identity.options(), first);
   const other = make("dialling-next");

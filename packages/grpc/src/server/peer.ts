@@ -8,21 +8,20 @@ export class SocketPeer implements Peer {
   readonly address: string;
   readonly tls: boolean;
   memo: unknown = undefined;
-  private readonly socket: Socket;
-  private known: PeerCertificate | undefined = undefined;
+  /** Captured before the first request, so that nothing the client sends can change it. */
+  private readonly verified: PeerCertificate | undefined;
 
+  /** A TLS socket must have completed its handshake. */
   constructor(socket: Socket) {
-    this.socket = socket;
     this.address = addressOf(socket);
     this.tls = socket instanceof TLSSocket;
+    const certificate =
+      socket instanceof TLSSocket && socket.authorized ? socket.getPeerCertificate() : undefined;
+    this.verified = certificate?.raw === undefined ? undefined : certificate;
   }
 
   certificate(): PeerCertificate | undefined {
-    if (this.known !== undefined || !(this.socket instanceof TLSSocket)) return this.known;
-    if (!this.socket.authorized) return undefined;
-    const certificate = this.socket.getPeerCertificate();
-    if (certificate?.raw !== undefined) this.known = certificate;
-    return this.known;
+    return this.verified;
   }
 }
 
