@@ -6,7 +6,7 @@
 import { type ClientHttp2Session, connect, constants } from "node:http2";
 import { Agent, request as httpsRequest } from "node:https";
 import { setTimeout as wait } from "node:timers/promises";
-import type { TestAuthority } from "@etcd-ts/etcd/testing";
+import type { TestAuthority } from "@etcd-ts/embed/testing";
 import {
   codeName,
   decodeAuthenticateResponse,

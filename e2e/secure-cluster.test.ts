@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { generateKeyPairSync } from "node:crypto";
 import { request } from "node:https";
 import { test } from "node:test";
-import { TestAuthority, type TestCertificate } from "@etcd-ts/etcd/testing";
+import { TestAuthority, type TestCertificate } from "@etcd-ts/embed/testing";
 import {
   CertificateDirectory,
   Cluster,

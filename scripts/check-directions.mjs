@@ -28,19 +28,23 @@ export const MAY_IMPORT = {
   peer: ["base", "proto"],
   server: ["base", "proto", "raft", "storage", "mvcc", "grpc"],
   client: ["base", "proto", "grpc"],
-  etcd: [
+  logging: ["base", "command-line", "storage"],
+  gateway: ["base", "grpc", "http1", "proto"],
+  embed: [
     "base",
     "command-line",
-    "proto",
-    "raft",
-    "storage",
-    "mvcc",
+    "gateway",
     "grpc",
     "http1",
+    "logging",
+    "mvcc",
     "peer",
+    "proto",
     "server",
+    "storage",
     "client",
   ],
+  etcd: ["base", "command-line", "embed", "gateway", "grpc", "http1", "logging", "peer", "server"],
   etcdctl: ["base", "command-line", "proto", "client"],
   // A restore creates the first state of a member. It runs no server.
   etcdutl: ["base", "command-line", "proto", "storage", "server"],
@@ -69,7 +73,9 @@ function objection(source, specifier, declared, forTests) {
     if (target === source.package) return `imports its own front door ${specifier}`;
     if (!(MAY_IMPORT[source.package] ?? []).includes(target))
       return `${source.package} may not import ${target}`;
-    if (specifier !== name) return `${specifier} is not a front door; import ${name}`;
+    const isTesting =
+      specifier === `${name}/testing` && (isForDevelopment(source.path) || source.package === "sim");
+    if (specifier !== name && !isTesting) return `${specifier} is not a front door; import ${name}`;
   }
   if (declared.has(name) || (isForDevelopment(source.path) && forTests.has(name))) return undefined;
   return `${name} is not among the dependencies of packages/${source.package}`;

@@ -5,13 +5,11 @@
 
 import { HERE } from "@etcd-ts/base";
 import { ignoreSignals } from "@etcd-ts/command-line";
-import type { Config } from "./config/config.ts";
+import type { Config } from "@etcd-ts/embed";
+import { ListenerError, type RunningServer, runServer, ToldFailure } from "@etcd-ts/embed";
+import { drainOutputs } from "@etcd-ts/logging";
 import { startUp } from "./config/start-up.ts";
-import { type RunningServer, runServer } from "./host/run-server.ts";
-import { firstCommand, isSummaryAsked, summaryText } from "./host/summary.ts";
-import { drainOutputs } from "./log/fd-output.ts";
-import { ListenerError } from "./tls/tls-files.ts";
-import { ToldFailure } from "./told-failure.ts";
+import { firstCommand, isSummaryAsked, summaryText } from "./summary.ts";
 
 ignoreSignals();
 const start = startUp({

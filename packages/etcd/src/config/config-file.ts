@@ -8,6 +8,26 @@
 import { bad, good, type Outcome } from "@etcd-ts/base";
 import { clampToSafe, nearestName } from "@etcd-ts/command-line";
 import {
+  BECAME_GATE,
+  BOOL,
+  bothNames,
+  FILE_NUMBER_LIMITS,
+  FILE_SETTINGS,
+  type FileType,
+  type FileValue,
+  FLAG_NAMES,
+  FLAGS,
+  type FlagName,
+  flagAndGate,
+  initialSettings,
+  isFlagName,
+  type Kind,
+  RENAMED,
+  type SettingKey,
+  type Settings,
+  settingKey,
+} from "@etcd-ts/embed";
+import {
   type Document,
   isAlias,
   isCollection,
@@ -21,19 +41,6 @@ import {
   visit,
   type YAMLParseError,
 } from "yaml";
-import { BOOL, FILE_NUMBER_LIMITS, type FileType, type FileValue, type Kind } from "../flags/kind.ts";
-import { BECAME_GATE, bothNames, flagAndGate, RENAMED } from "../flags/old-flags.ts";
-import { FILE_SETTINGS } from "../flags/security-flags.ts";
-import {
-  FLAG_NAMES,
-  FLAGS,
-  type FlagName,
-  initialSettings,
-  isFlagName,
-  type SettingKey,
-  type Settings,
-  settingKey,
-} from "../flags/server-flags.ts";
 
 export interface FileConfig {
   readonly settings: Settings;

@@ -4,9 +4,15 @@
  */
 import { HERE, type Logger } from "@etcd-ts/base";
 import { nearestName } from "@etcd-ts/command-line";
-import { type FlagSet, setFromVariable } from "../flags/flag-set.ts";
-import { BECAME_GATE, GONE, IGNORED, RENAMED } from "../flags/old-flags.ts";
-import { FLAG_NAMES } from "../flags/server-flags.ts";
+import {
+  BECAME_GATE,
+  FLAG_NAMES,
+  type FlagSet,
+  GONE,
+  IGNORED,
+  RENAMED,
+  setFromVariable,
+} from "@etcd-ts/embed";
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 

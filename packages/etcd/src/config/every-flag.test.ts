@@ -5,12 +5,28 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SILENT_LOGGER } from "@etcd-ts/base";
-import { FeatureGates } from "../flags/feature-gates.ts";
-import type { Flag } from "../flags/flag.ts";
-import { FlagSet, parseArguments } from "../flags/flag-set.ts";
-import { BOOL, DURATION, FEATURE_GATES, type FileType, INT, ORIGINS, UINT32, URLS } from "../flags/kind.ts";
-import { BECAME_GATE, GONE, IGNORED, RENAMED } from "../flags/old-flags.ts";
-import { FLAG_NAMES, FLAGS, type FlagName, settingKey } from "../flags/server-flags.ts";
+import type { Flag } from "@etcd-ts/embed";
+import {
+  BECAME_GATE,
+  BOOL,
+  DURATION,
+  FEATURE_GATES,
+  FeatureGates,
+  type FileType,
+  FLAG_NAMES,
+  FLAGS,
+  type FlagName,
+  FlagSet,
+  GONE,
+  IGNORED,
+  INT,
+  ORIGINS,
+  parseArguments,
+  RENAMED,
+  settingKey,
+  UINT32,
+  URLS,
+} from "@etcd-ts/embed";
 import { readConfigFile } from "./config-file.ts";
 import { readEnvironment, variableOf } from "./environment.ts";
 

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { type LogFields, type LogFieldsOrMaker, type Logger, type LogLevel, madeFields } from "@etcd-ts/base";
-import { type Config, compactionRetention, effective } from "./config.ts";
+import { type Config, compactionRetention, effective } from "@etcd-ts/embed";
 import { type StartUp, startUp } from "./start-up.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "etcd-start-"));

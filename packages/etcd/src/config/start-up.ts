@@ -5,20 +5,31 @@
  */
 import { readFileSync } from "node:fs";
 import { HERE, type Logger } from "@etcd-ts/base";
-import { FlagSet, parseArguments } from "../flags/flag-set.ts";
-import { helpText, USAGE } from "../flags/help.ts";
-import { BECAME_GATE, bothNames, flagAndGate, oldNameWarning, RENAMED } from "../flags/old-flags.ts";
-import { FLAG_NAMES, FLAGS, type Settings } from "../flags/server-flags.ts";
-import type { LineLogger } from "../log/line-logger.ts";
-import { defaultLog, openLog } from "../log/open-log.ts";
-import { systemReason } from "../log/system-reason.ts";
-import type { Config, IsSet } from "./config.ts";
+import type { Config, IsSet } from "@etcd-ts/embed";
+import {
+  BECAME_GATE,
+  bothNames,
+  defaultHost,
+  FLAG_NAMES,
+  FLAGS,
+  FlagSet,
+  fillDefaults,
+  fillInitialCluster,
+  flagAndGate,
+  helpText,
+  oldNameWarning,
+  parseArguments,
+  RENAMED,
+  type Settings,
+  UNSET_ADVERTISE_CLIENT_URLS,
+  USAGE,
+  validate,
+  versionText,
+} from "@etcd-ts/embed";
+import type { LineLogger } from "@etcd-ts/logging";
+import { defaultLog, openLog, systemReason } from "@etcd-ts/logging";
 import { readConfigFile } from "./config-file.ts";
-import { defaultHost } from "./default-host.ts";
-import { fillDefaults, fillInitialCluster } from "./defaults.ts";
 import { type Environment, readEnvironment } from "./environment.ts";
-import { UNSET_ADVERTISE_CLIENT_URLS, validate } from "./validate.ts";
-import { versionText } from "./version.ts";
 
 export interface StartUpHost {
   /** The arguments after the program's name. */

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
 import { test } from "node:test";
+import { FLAG_GROUPS, FLAG_NAMES } from "@etcd-ts/embed";
 import { withFlagCoverage } from "./coverage.ts";
 import { SEEN_AT_WORK } from "./seen-at-work.ts";
-import { FLAG_GROUPS, FLAG_NAMES } from "./server-flags.ts";
 
 test("docs/COVERAGE.md has the flags of the code", () => {
   const document = readFileSync(new URL("../../../../docs/COVERAGE.md", import.meta.url), "utf8");

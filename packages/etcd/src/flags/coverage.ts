@@ -2,11 +2,21 @@
  * Generates the table of flags in docs/COVERAGE.md from the table in the code. A test checks that
  * they are equal.
  */
-import { GATE_NAMES, GATES, type Gate, type GateName } from "./feature-gates.ts";
-import { BECAME_GATE, GONE, IGNORED, RENAMED } from "./old-flags.ts";
-import { OWN_FLAGS } from "./own-flags.ts";
+import {
+  BECAME_GATE,
+  FLAG_GROUPS,
+  FLAGS,
+  type FlagName,
+  GATE_NAMES,
+  GATES,
+  type Gate,
+  type GateName,
+  GONE,
+  IGNORED,
+  OWN_FLAGS,
+  RENAMED,
+} from "@etcd-ts/embed";
 import { SEEN_AT_WORK } from "./seen-at-work.ts";
-import { FLAG_GROUPS, FLAGS, type FlagName } from "./server-flags.ts";
 
 export const COVERAGE_BEGIN = "<!-- flags: begin (made by packages/etcd/src/flags/generate-coverage.ts) -->";
 export const COVERAGE_END = "<!-- flags: end -->";

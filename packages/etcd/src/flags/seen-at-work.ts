@@ -2,8 +2,7 @@
  * The tests that see flags and feature gates at work, for docs/COVERAGE.md. A flag may take effect
  * in a part that has its own test.
  */
-import type { GateName } from "./feature-gates.ts";
-import type { FlagName } from "./server-flags.ts";
+import type { FlagName, GateName } from "@etcd-ts/embed";
 
 export const SEEN_AT_WORK: Readonly<Record<string, readonly (FlagName | GateName)[]>> = {
   "e2e/backup.test.ts": ["downgrade-check-time"],
@@ -76,9 +75,9 @@ export const SEEN_AT_WORK: Readonly<Record<string, readonly (FlagName | GateName
   "e2e/value-memory.test.ts": ["values-in-memory-megabytes"],
   "e2e/wear.test.ts": ["max-wals"],
   "packages/etcd/src/config/start-up.test.ts": ["config-file", "feature-gates"],
-  "packages/etcd/src/http/routes.test.ts": ["host-whitelist"],
-  "packages/etcd/src/log/log.test.ts": ["log-level", "logger"],
-  "packages/etcd/src/tls/tls-acceptor.test.ts": [
+  "packages/embed/src/http/routes.test.ts": ["host-whitelist"],
+  "packages/logging/src/log.test.ts": ["log-level", "logger"],
+  "packages/embed/src/tls/tls-acceptor.test.ts": [
     "cipher-suites",
     "client-cert-allowed-hostname",
     "peer-cert-allowed-cn",
@@ -86,7 +85,7 @@ export const SEEN_AT_WORK: Readonly<Record<string, readonly (FlagName | GateName
     "tls-max-version",
     "tls-min-version",
   ],
-  "packages/etcd/src/tls/tls.test.ts": ["peer-crl-file", "self-signed-cert-validity"],
+  "packages/embed/src/tls/tls.test.ts": ["peer-crl-file", "self-signed-cert-validity"],
   "packages/peer/src/peer-client.test.ts": ["SetMemberLocalAddr"],
   "packages/server/src/disk/persistence.test.ts": ["backend-batch-interval", "backend-batch-limit"],
   "packages/server/src/leader/auto-compaction.test.ts": ["auto-compaction-mode", "auto-compaction-retention"],

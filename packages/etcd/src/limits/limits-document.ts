@@ -1,15 +1,19 @@
 /** Generates docs/LIMITS.md from the limits in the code. A test checks that they are equal. */
 
 import type { Limit } from "@etcd-ts/base";
+import {
+  CLIENT_MEMORY,
+  DESCRIPTORS_LEFT_BY_CLIENTS,
+  ETCD_LIMITS,
+  PEER_MESSAGE,
+  REQUEST_LIMITS,
+  TLS_OVERHEAD,
+} from "@etcd-ts/embed";
+import { GATEWAY_LIMITS, TARGET_LENGTH } from "@etcd-ts/gateway";
 import { GRPC_LIMITS, PORT_LIMITS } from "@etcd-ts/grpc";
 import { HTTP1_LIMITS } from "@etcd-ts/http1";
 import { PEER_LIMITS } from "@etcd-ts/peer";
 import { CORE_LIMITS } from "@etcd-ts/server";
-import { DESCRIPTORS_LEFT_BY_CLIENTS } from "../host/connection-room.ts";
-import { CLIENT_MEMORY } from "../host/memory-share.ts";
-import { GATEWAY_LIMITS } from "../http/gateway/limits.ts";
-import { ETCD_LIMITS, PEER_MESSAGE, REQUEST_LIMITS, TARGET_LENGTH } from "../limits.ts";
-import { TLS_OVERHEAD } from "../tls/record-overhead.ts";
 
 interface Chapter {
   readonly title: string;

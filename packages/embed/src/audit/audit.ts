@@ -1,0 +1,66 @@
+/** Creates the audit log from the flags (`--audit-log-file`). */
+
+import { closeSync, openSync } from "node:fs";
+import { dirname } from "node:path";
+import { HERE, type Logger } from "@etcd-ts/base";
+import { parseRotationConfig, type RotationConfig, systemReason, Timestamps } from "@etcd-ts/logging";
+import { AuditTrail } from "@etcd-ts/server";
+import { makeFolder } from "@etcd-ts/storage";
+import type { Config } from "../config/config.ts";
+import { ToldFailure } from "../told-failure.ts";
+import { AuditFile } from "./audit-file.ts";
+
+export interface Audit {
+  readonly trail: AuditTrail;
+  readonly file: AuditFile;
+}
+
+/**
+ * Returns undefined if the audit log is off. Throws if the file cannot be opened: an operator who
+ * needs an audit does not want a server without one.
+ */
+export function auditOf(config: Config, log: Logger, onFailure: (error: Error) => void): Audit | undefined {
+  const { auditLogFile: path } = config;
+  if (path === "") return undefined;
+  const refuse = (error: string): never => {
+    log.fatal(HERE, "the audit log cannot be opened", { path, error });
+    throw new ToldFailure(error);
+  };
+  const rotation = parseRotationConfig(config.logRotationConfigJson);
+  if (!rotation.ok) return refuse(rotation.reason);
+  try {
+    makeFolder(dirname(path), 0o755);
+    closeSync(openSync(path, "a", 0o600));
+  } catch (error) {
+    return refuse(systemReason(error));
+  }
+  log.info(HERE, "calls are written to the audit log", { path });
+  return openAudit(path, rotation.value, log, onFailure);
+}
+
+function openAudit(
+  path: string,
+  rotation: RotationConfig,
+  log: Logger,
+  onFailure: (error: Error) => void,
+): Audit {
+  const timeText = millisecondClock();
+  const lostLine = (count: number) => `{"time":"${timeText()}","lost_lines":${count}}\n`;
+  const file = new AuditFile({ path, rotation, log, lostLine, onFailure });
+  return { file, trail: new AuditTrail(file.write, timeText) };
+}
+
+/** Formats the time once per millisecond, since many lines share one. */
+function millisecondClock(): () => string {
+  const times = new Timestamps();
+  let shownMs = Number.NaN;
+  let text = "";
+  return () => {
+    const nowMs = Date.now();
+    if (nowMs !== shownMs) {
+      shownMs = nowMs;
+      text = times.show(nowMs * 1000);
+    }
+    return text;
+  };
+}

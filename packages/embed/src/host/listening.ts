@@ -1,0 +1,35 @@
+/** Opens the socket for a URL. Errors have the original's texts. */
+
+import { lstatSync, rmdirSync, unlinkSync } from "node:fs";
+import { isUnix, splitHostPort, type Url } from "@etcd-ts/base";
+import { type ListenAddress, ListeningSocket } from "@etcd-ts/grpc";
+import { systemReason } from "@etcd-ts/logging";
+import type { Config } from "../config/config.ts";
+
+/** Throws if the address cannot be opened. No connections are accepted yet. */
+export async function openSocket(url: Url, config: Config): Promise<ListeningSocket> {
+  if (isUnix(url)) removeLeftOver(url.host);
+  try {
+    return await ListeningSocket.open(addressOf(url, config));
+  } catch (error) {
+    const network = isUnix(url) ? "unix" : "tcp";
+    throw new Error(`listen ${network} ${url.host}: bind: ${systemReason(error)}`);
+  }
+}
+
+function addressOf(url: Url, { socketReusePort: reusePort }: Config): ListenAddress {
+  if (isUnix(url)) return { kind: "unix", path: url.host };
+  const { host, port } = splitHostPort(url.host)!;
+  return { kind: "tcp", host, port: Number(port), reusePort };
+}
+
+/** Removes the socket file of an earlier process, which would block the address. */
+function removeLeftOver(path: string): void {
+  try {
+    if (lstatSync(path).isDirectory()) rmdirSync(path);
+    else unlinkSync(path);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === "ENOENT") return;
+    throw new Error(`remove ${path}: ${systemReason(error)}`);
+  }
+}

@@ -1,0 +1,167 @@
+/**
+ * HTTP for clients. One set of routes serves the client ports, and another one the ports for
+ * metrics (`http-endpoints.md` 1).
+ */
+
+import type { ByteBudget, Logger } from "@etcd-ts/base";
+import {
+  type Exchange,
+  Gateway,
+  GatewaySockets,
+  Http1Exchange,
+  Http2Exchange,
+  onlyGet,
+  Routes,
+  serveRequest,
+} from "@etcd-ts/gateway";
+import type { GrpcServer, HttpRequestHandler } from "@etcd-ts/grpc";
+import { Http1Server, type Http1ServerOptions } from "@etcd-ts/http1";
+import type { Member } from "@etcd-ts/server";
+import type { Config } from "../config/config.ts";
+import { type AccessRules, corsFields, passAccess } from "./access.ts";
+import { CheckEndpoints } from "./checks.ts";
+import { callsPage, eventsPage } from "./debug/call-pages.ts";
+import { addProfiles } from "./debug/pprof.ts";
+import { debugVarsEndpoint } from "./debug-vars.ts";
+import { type HealthCounters, HealthEndpoint, type ProbedMember } from "./health.ts";
+import { familyCollector } from "./metrics/all-families.ts";
+import { MetricsEndpoint } from "./metrics/metrics-endpoint.ts";
+import { versionEndpoint } from "./version.ts";
+import { asksForWebSocket, handshakeRefused } from "./websocket-handshake.ts";
+
+/** Receives the requests of the listeners. */
+export interface HttpService {
+  readonly http1: Http1Server;
+  readonly onHttpRequest: HttpRequestHandler;
+}
+
+export interface ClientHttpParts {
+  readonly config: Config;
+  readonly log: Logger;
+  readonly member: Member;
+  /** The gRPC server with the services that the gateway calls. */
+  readonly server: GrpcServer;
+  /** The memory budget of the whole process. */
+  readonly budget: ByteBudget;
+  expectTurnEnd(): void;
+}
+
+const GATEWAY_ROOT = "/v3/";
+const TRAILERS = "Grpc-Status, Grpc-Message, Grpc-Status-Details-Bin";
+
+export class ClientHttp {
+  /** For client ports. */
+  readonly clients: HttpService;
+  /** For ports that serve only metrics and health. */
+  readonly metrics: HttpService;
+  readonly health: HealthCounters = { success: 0, failures: 0 };
+  readonly checks: CheckEndpoints;
+  private readonly gateway: Gateway | undefined;
+  private drained: Promise<unknown> = Promise.resolve();
+
+  constructor(parts: ClientHttpParts) {
+    const { config, log, member } = parts;
+    const probed: ProbedMember = { member, expectTurnEnd: parts.expectTurnEnd };
+    const health = new HealthEndpoint(probed, this.health, log);
+    this.checks = new CheckEndpoints(probed, log);
+    const forMetrics = new Routes();
+    const forClients = new Routes();
+    const metrics = new MetricsEndpoint(
+      familyCollector({
+        member,
+        server: parts.server,
+        budget: parts.budget,
+        gates: config.featureGates,
+        extensive: config.metrics === "extensive",
+        health: this.health,
+        checks: this.checks.counters,
+      }),
+    );
+    for (const routes of [forMetrics, forClients]) {
+      routes.add("/metrics", (exchange) => metrics.serve(exchange));
+      routes.add(
+        "/health",
+        onlyGet((exchange, url) => health.serve(exchange, url)),
+      );
+      this.checks.addTo(routes);
+    }
+    forClients.add("/version", onlyGet(versionEndpoint(member)));
+    forClients.add("/debug/vars", onlyGet(debugVarsEndpoint(() => member.raftStatus())));
+    const debugs = config.logLevel === "debug";
+    if (config.enablePprof || debugs) addProfiles(forClients);
+    if (debugs) {
+      forClients.add("/debug/requests", callsPage(parts.server));
+      forClients.add("/debug/events", eventsPage(parts.server));
+    }
+    const access: AccessRules = {
+      origins: config.cors,
+      hosts: config.hostWhitelist,
+      certificatesAreUsers: () => config.clientCertAuth && config.enableGrpcGateway && member.auth.enabled,
+    };
+    this.gateway = config.enableGrpcGateway ? gatewayOf(parts) : undefined;
+    if (this.gateway !== undefined) addGateway(forClients, this.gateway);
+    const options = { budget: parts.budget, onUnexpected: parts.server.options.onUnexpected };
+    this.clients = httpService(options, (exchange) =>
+      serveRequest(exchange, forClients, (url) => passAccess(access, exchange, url)),
+    );
+    this.metrics = httpService(options, (exchange) => serveRequest(exchange, forMetrics));
+  }
+
+  /**
+   * Called when the stop begins. Idle HTTP/1.x connections end at once, and busy ones after their
+   * answer.
+   */
+  drain(): void {
+    this.drained = Promise.all([this.clients.http1.drain(), this.metrics.http1.drain()]);
+  }
+
+  /** Whether answers are in progress that will end without help. */
+  get awaitsAnswers(): boolean {
+    return this.clients.http1.awaitsAnswers || this.metrics.http1.awaitsAnswers;
+  }
+
+  /**
+   * Ends watches and similar streams, waits for other answers, and closes the remaining connections
+   * after `graceMs`.
+   */
+  async stop(graceMs: number): Promise<void> {
+    this.gateway?.endStreams();
+    let timer: NodeJS.Timeout | undefined;
+    const passed = new Promise<void>((resolve) => {
+      timer = setTimeout(resolve, graceMs);
+    });
+    await Promise.race([this.drained, passed]);
+    clearTimeout(timer);
+    this.clients.http1.closeAll();
+    this.metrics.http1.closeAll();
+  }
+}
+
+function gatewayOf({ config, server }: ClientHttpParts): Gateway {
+  const cors = config.cors.length === 0 || config.cors.includes("*") ? corsFields("*") : [];
+  const forwarded = cors.map(([name, value]): [string, string] => [`Grpc-Metadata-${name}`, value]);
+  const sharesPort = config.listenClientHttpUrls.length === 0;
+  return new Gateway({
+    server,
+    tlsHeaders: sharesPort ? [...forwarded, ["Grpc-Metadata-Trailer", TRAILERS]] : [],
+  });
+}
+
+function addGateway(routes: Routes, gateway: Gateway): void {
+  const sockets = new GatewaySockets(gateway);
+  routes.add(GATEWAY_ROOT, (exchange, url) => {
+    const { takeOver } = exchange;
+    if (takeOver === undefined || !asksForWebSocket(exchange)) return gateway.serve(exchange, url);
+    if (handshakeRefused(exchange)) return;
+    const taken = takeOver();
+    sockets.accept(exchange, url, taken);
+    taken.socket.resume();
+  });
+}
+
+function httpService(options: Http1ServerOptions, serve: (exchange: Exchange) => void): HttpService {
+  return {
+    http1: new Http1Server(options, (request) => serve(new Http1Exchange(request))),
+    onHttpRequest: (request) => serve(new Http2Exchange(request)),
+  };
+}

@@ -1,0 +1,113 @@
+/** `/metrics`: all metrics, in the format that the scraper requests (`http-endpoints.md` 7). */
+
+import { gzip } from "node:zlib";
+import type { Exchange } from "@etcd-ts/gateway";
+import {
+  counter,
+  type Family,
+  gauge,
+  labelled,
+  metricsProtobuf,
+  metricsText,
+  type Sample,
+  sortedFamilies,
+} from "@etcd-ts/server";
+
+const TEXT = "text/plain; version=0.0.4; charset=utf-8";
+const PROTOBUF =
+  "application/vnd.google.protobuf; proto=io.prometheus.client.MetricFamily; encoding=delimited";
+/** More of the header is not looked at. */
+const ENCODINGS_LENGTH = 1000;
+
+export class MetricsEndpoint {
+  private readonly collect: () => Iterable<Family>;
+  private served = 0;
+  private underWay = 0;
+  /** The scrapes of this turn. */
+  private waiting: Exchange[] = [];
+
+  constructor(collect: () => Iterable<Family>) {
+    this.collect = collect;
+  }
+
+  /**
+   * All scrapes of a turn share one collection: it takes some milliseconds, in which nobody else is
+   * served.
+   */
+  serve(exchange: Exchange): void {
+    this.underWay++;
+    if (this.waiting.push(exchange) === 1) setImmediate(() => this.answerAll());
+  }
+
+  private answerAll(): void {
+    const exchanges = this.waiting;
+    this.waiting = [];
+    const families = sortedFamilies([...this.collect(), ...this.ownFamilies()]);
+    const [asProtobuf, asText] = [true, false].map((wanted) =>
+      exchanges.filter((exchange) => wantsProtobuf(exchange.header("accept") ?? "") === wanted),
+    ) as [Exchange[], Exchange[]];
+    if (asProtobuf.length > 0) this.answerWith(asProtobuf, PROTOBUF, metricsProtobuf(families));
+    if (asText.length > 0) this.answerWith(asText, TEXT, Buffer.from(metricsText(families)));
+  }
+
+  private answerWith(exchanges: readonly Exchange[], type: string, body: Buffer): void {
+    const compressed: Exchange[] = [];
+    for (const exchange of exchanges) {
+      if (wantsGzip(exchange.header("accept-encoding") ?? "")) compressed.push(exchange);
+      else this.answer(exchange, type, body, []);
+    }
+    if (compressed.length === 0) return;
+    gzip(body, (error, packed) => {
+      for (const exchange of compressed) {
+        if (error === null) this.answer(exchange, type, packed, [["Content-Encoding", "gzip"]]);
+        else this.answer(exchange, type, body, []);
+      }
+    });
+  }
+
+  private answer(
+    exchange: Exchange,
+    type: string,
+    body: Buffer,
+    encoding: readonly (readonly [string, string])[],
+  ): void {
+    const escaping = /escaping=([\w-]+)/.exec(exchange.header("accept") ?? "")?.[1] ?? "underscores";
+    exchange.begin(200, [["Content-Type", `${type}; escaping=${escaping}`], ...encoding]);
+    exchange.write(body);
+    exchange.end();
+    this.underWay--;
+    this.served++;
+  }
+
+  private ownFamilies(): Family[] {
+    const code = (text: string, value: number): Sample => ({ labels: [["code", text]], value });
+    const served = [code("200", this.served), code("500", 0), code("503", 0)];
+    return [
+      labelled("promhttp_metric_handler_requests_total", "counter", "Scrapes by status.", served),
+      gauge("promhttp_metric_handler_requests_in_flight", "Scrapes under way.", this.underWay),
+    ];
+  }
+}
+
+function wantsProtobuf(accept: string): boolean {
+  return (
+    /application\/vnd\.google\.protobuf/.test(accept) &&
+    /proto=io\.prometheus\.client\.MetricFamily/.test(accept) &&
+    /encoding=delimited/.test(accept)
+  );
+}
+
+function wantsGzip(encodings: string): boolean {
+  return encodings
+    .slice(0, ENCODINGS_LENGTH)
+    .split(",")
+    .some((part) => /^\s*gzip\s*(?:;\s*q=(?!0(?:\.0*)?\s*$).*)?$/i.test(part));
+}
+
+/** The answers of `/health`. */
+export function healthFamilies(success: number, failures: number): Family[] {
+  return [
+    counter("etcd_server_health_success", "Good answers of /health.", success),
+    counter("etcd_server_health_failures", "Bad answers of /health.", failures),
+  ];
+}

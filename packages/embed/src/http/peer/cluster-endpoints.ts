@@ -1,0 +1,155 @@
+/**
+ * Requests from other members about the cluster (`peer-protocol.md` 8): its members, a downgrade, a
+ * promotion, and a hash.
+ */
+
+import type { Routes } from "@etcd-ts/gateway";
+import { answerError, type Exchange, JSON_TYPE, only, onlyGet } from "@etcd-ts/gateway";
+import { LocalMetadata, withoutCertificate } from "@etcd-ts/grpc";
+import { ERRORS, type Status } from "@etcd-ts/proto";
+import {
+  admit,
+  BarrierRead,
+  encodeMemberRecord,
+  HashKvRead,
+  hex,
+  type MemberRecord,
+  promoteMember,
+} from "@etcd-ts/server";
+import type { PeerHttpParts } from "./peer-http.ts";
+
+const BODY_BYTES_MAX = 64 * 1024;
+const PROMOTE_ROOT = "/members/promote/";
+const CLUSTER_ID = "X-Etcd-Cluster-Id";
+
+export function addClusterEndpoints(routes: Routes, parts: PeerHttpParts): void {
+  routes.add(
+    "/members",
+    onlyGet((exchange) => {
+      nameCluster(exchange, parts);
+      exchange.answer(200, [JSON_TYPE], encodeMembers(parts.member.membership.list()));
+    }),
+  );
+  routes.add(
+    PROMOTE_ROOT,
+    only("POST", (exchange, { path }) => {
+      nameCluster(exchange, parts);
+      promote(exchange, parts, path.slice(PROMOTE_ROOT.length));
+    }),
+  );
+  routes.add(
+    "/downgrade/enabled",
+    onlyGet((exchange) => {
+      nameCluster(exchange, parts);
+      tellDowngrade(exchange, parts);
+    }),
+  );
+  routes.add(
+    "/members/hashkv",
+    onlyGet((exchange) => answerHash(exchange, parts)),
+  );
+}
+
+/** All answers except for status 405 contain the id of the cluster. */
+export function nameCluster(exchange: Exchange, { clusterId }: PeerHttpParts): void {
+  exchange.extraHeaders.push([CLUSTER_ID, hex(clusterId)]);
+}
+
+function encodeMembers(members: readonly MemberRecord[]): string {
+  return `[${members.map(encodeMemberRecord).join(",")}]\n`;
+}
+
+/** Another member requests this for its client, and sends the client's token. */
+function promote(exchange: Exchange, { member, expectTurnEnd }: PeerHttpParts, text: string): void {
+  if (!/^\d{1,20}$/.test(text)) return answerError(exchange, 404, `member ${text} not found in cluster`);
+  const onRefused = (error: Pick<Status, "message">) => {
+    const [status, reason] = PROMOTION_REFUSALS.get(error.message) ?? [];
+    if (status === undefined) exchange.answer(500, [JSON_TYPE], '{"message":"Internal Server Error"}');
+    else answerError(exchange, status, reason ?? error.message);
+  };
+  const token = exchange.header("authorization");
+  const caller = {
+    metadata: new LocalMetadata(token === undefined ? [] : ["token", token]),
+    // The certificate belongs to the other member, not to the client.
+    peer: withoutCertificate(exchange.peer),
+    caller: "",
+    finished: false,
+    fail: (_code: number, message: string) => onRefused({ message }),
+  };
+  admit(member, caller, "admin", () =>
+    promoteMember(member, BigInt(text), {
+      get gone() {
+        return exchange.gone;
+      },
+      onApplied: (members) => exchange.answer(200, [JSON_TYPE], encodeMembers(members)),
+      onRefused,
+    }),
+  );
+  expectTurnEnd();
+}
+
+/** By the text for clients: the status, and the text for members if it differs. */
+const PROMOTION_REFUSALS = new Map<string, readonly [number, string?]>([
+  [ERRORS.memberNotFound.message, [404, "membership: ID not found"]],
+  [ERRORS.memberNotLearner.message, [412, "membership: can only promote a learner member"]],
+  [ERRORS.learnerNotReady.message, [412]],
+]);
+
+function tellDowngrade(exchange: Exchange, { member, expectTurnEnd }: PeerHttpParts): void {
+  member.read(
+    new BarrierRead((error) => {
+      if (error !== undefined) return answerError(exchange, 500, `failed linearized read: ${error.message}`);
+      exchange.answer(200, [["Content-Type", "text/plain"]], String(member.membership.downgrade.enabled));
+    }),
+  );
+  expectTurnEnd();
+}
+
+function answerHash(exchange: Exchange, parts: PeerHttpParts): void {
+  const asked = exchange.header("x-etcd-cluster-id");
+  if (asked !== undefined && asked !== hex(parts.clusterId))
+    return answerError(exchange, 412, "cluster ID mismatch");
+  exchange.readBody(BODY_BYTES_MAX, (body) => {
+    const revision = body === undefined ? undefined : revisionOf(body.toString());
+    if (revision === undefined) return answerError(exchange, 400, "error unmarshalling request");
+    hashAt(exchange, parts, revision);
+  });
+}
+
+function revisionOf(json: string): number | undefined {
+  try {
+    const request: unknown = JSON.parse(json);
+    if (typeof request !== "object" || request === null || Array.isArray(request)) return undefined;
+    const { revision = 0 } = request as { readonly revision?: unknown };
+    return Number.isSafeInteger(revision) ? (revision as number) : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+function hashAt(exchange: Exchange, parts: PeerHttpParts, revision: number): void {
+  parts.member.read(
+    new HashKvRead(parts.member, revision, {
+      isGone: () => exchange.gone,
+      onEnd: (outcome) => {
+        if (outcome.error !== undefined)
+          return answerError(exchange, 400, withoutService(outcome.error.message));
+        const { hash, hashRevision, compactRevision, currentRevision } = outcome.result;
+        nameCluster(exchange, parts);
+        const fields = {
+          header: { revision: currentRevision },
+          hash: hash || undefined,
+          compact_revision: compactRevision || undefined,
+          hash_revision: hashRevision || undefined,
+        };
+        exchange.answer(200, [JSON_TYPE], JSON.stringify(fields));
+      },
+    }),
+  );
+  parts.expectTurnEnd();
+}
+
+/** Between members, errors of the store have another prefix. */
+function withoutService(text: string): string {
+  return text.replace(/^etcdserver: mvcc: /, "mvcc: ");
+}

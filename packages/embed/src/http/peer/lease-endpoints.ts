@@ -1,0 +1,142 @@
+/**
+ * Requests about leases from other members for their clients (`peer-protocol.md` 8), since only the
+ * leader keeps the deadlines. An answer waits until everything that was committed at the request's
+ * arrival is applied.
+ */
+
+import { concatBytes, keyBytes } from "@etcd-ts/base";
+import type { Routes } from "@etcd-ts/gateway";
+import { answerError, type Exchange, type Handler } from "@etcd-ts/gateway";
+import {
+  createLeaseTimeToLiveResponse,
+  decodeLeaseInternalRequest,
+  decodeLeaseKeepAliveRequest,
+  ERRORS,
+  encodeLeaseInternalResponse,
+  encodeLeaseKeepAliveResponse,
+  type LeaseTimeToLiveRequest,
+  type LeaseTimeToLiveResponse,
+  type Status,
+} from "@etcd-ts/proto";
+import { BarrierRead, type Read, type ReadProgress, renewLease, type ServedMember } from "@etcd-ts/server";
+import type { PeerHttpParts } from "./peer-http.ts";
+
+const BODY_BYTES_MAX = 64 * 1024;
+const PROTOBUF = [["Content-Type", "application/protobuf"]] as const;
+const NOT_CAUGHT_UP = "waiting for node to catch up its applied index has timed out";
+/** How many keys are encoded at a time. That takes less than a millisecond. */
+const SLICE_KEYS = 2000;
+
+export function addLeaseEndpoints(routes: Routes, parts: PeerHttpParts): void {
+  routes.add("/leases", answering(parts, decodeLeaseKeepAliveRequest, renew));
+  routes.add("/leases/internal", answering(parts, decodeLeaseInternalRequest, tellTimeToLive));
+}
+
+type Answer<R> = (exchange: Exchange, member: ServedMember, request: R, expectTurnEnd: () => void) => void;
+
+/** When these endpoints refuse a method, they do not list the allowed ones. */
+function answering<R>(parts: PeerHttpParts, decode: (bytes: Uint8Array) => R, answer: Answer<R>): Handler {
+  return (exchange) => {
+    if (exchange.method !== "POST") return answerError(exchange, 405, "Method Not Allowed");
+    exchange.readBody(BODY_BYTES_MAX, (body) => {
+      if (body === undefined) return answerError(exchange, 413, "request body too large");
+      const request = decoded(decode, body);
+      if (request === undefined) return answerError(exchange, 400, "error unmarshalling request");
+      const { member, expectTurnEnd } = parts;
+      const onApplied = (error: Status | undefined) => {
+        if (error !== undefined) answerError(exchange, 408, NOT_CAUGHT_UP);
+        else answer(exchange, member, request, expectTurnEnd);
+      };
+      member.read(new BarrierRead(onApplied));
+      expectTurnEnd();
+    });
+  };
+}
+
+function decoded<R>(decode: (bytes: Uint8Array) => R, body: Uint8Array): R | undefined {
+  try {
+    return decode(body);
+  } catch {
+    return undefined;
+  }
+}
+
+function renew(
+  exchange: Exchange,
+  member: ServedMember,
+  { id }: { id: bigint },
+  expectTurnEnd: () => void,
+): void {
+  renewLease(member, id, (outcome) => {
+    if (outcome.error === undefined)
+      exchange.answer(
+        200,
+        PROTOBUF,
+        encodeLeaseKeepAliveResponse({ header: undefined, id, ttl: outcome.ttlSeconds }),
+      );
+    else if (outcome.error === ERRORS.leaseNotFound) answerError(exchange, 404, "lease not found");
+    else answerError(exchange, 400, "not a primary lessor");
+  });
+  expectTurnEnd();
+}
+
+function tellTimeToLive(
+  exchange: Exchange,
+  member: ServedMember,
+  { leaseTimeToLiveRequest: request }: { leaseTimeToLiveRequest: LeaseTimeToLiveRequest | undefined },
+  expectTurnEnd: () => void,
+): void {
+  // If the request is empty, the original never answers (known bugs).
+  if (request === undefined) return answerError(exchange, 400, "error unmarshalling request");
+  const { lessor, nowMs, leadership } = member;
+  if (!leadership.isCertain) return answerError(exchange, 500, "not a primary lessor");
+  const status = lessor.status(request.id, nowMs);
+  if (status === undefined) return answerError(exchange, 404, "lease not found");
+  const times = {
+    header: { clusterId: 0n, memberId: 0n, revision: 0, raftTerm: 0 },
+    id: request.id,
+    ttl: status.remainingSeconds,
+    grantedTtl: status.ttlSeconds,
+  };
+  member.read(new LeaseKeysAnswer(exchange, times, request.keys ? lessor.keysOf(request.id) : []));
+  expectTurnEnd();
+}
+
+/** Answers with a lease and its keys. There can be millions, so every turn encodes only some. */
+export class LeaseKeysAnswer implements Read {
+  readonly linearizable = false;
+  arrivedAtMs = 0;
+  private readonly exchange: Exchange;
+  private readonly times: Partial<LeaseTimeToLiveResponse>;
+  private readonly keys: readonly string[];
+  private readonly parts: Uint8Array[] = [];
+
+  /** `times`: the answer without keys. */
+  constructor(exchange: Exchange, times: Partial<LeaseTimeToLiveResponse>, keys: readonly string[]) {
+    this.exchange = exchange;
+    this.times = times;
+    this.keys = keys;
+  }
+
+  get gone(): boolean {
+    return this.exchange.gone;
+  }
+
+  /** The client merges the parts of the answer when it decodes them. */
+  run(): ReadProgress {
+    const from = this.parts.length * SLICE_KEYS;
+    const keys = this.keys.slice(from, from + SLICE_KEYS).map(keyBytes);
+    const part = createLeaseTimeToLiveResponse(from === 0 ? { ...this.times, keys } : { keys });
+    this.parts.push(encodeLeaseInternalResponse({ leaseTimeToLiveResponse: part }));
+    if (from + SLICE_KEYS < this.keys.length) return "more";
+    this.exchange.answer(200, PROTOBUF, concatBytes(this.parts));
+    return "answered";
+  }
+
+  fail(): void {
+    answerError(this.exchange, 408, NOT_CAUGHT_UP);
+  }
+
+  /** If it runs again, it goes on: the answer does not depend on the state any more. */
+  close(): void {}
+}

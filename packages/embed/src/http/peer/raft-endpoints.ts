@@ -1,0 +1,117 @@
+/**
+ * Raft's paths (`peer-protocol.md` 3 to 7): streams that other members open, single messages, and
+ * snapshots. A sender with an incompatible release or from another cluster is refused before any of
+ * its data is read.
+ */
+
+import { HERE } from "@etcd-ts/base";
+import type { Routes } from "@etcd-ts/gateway";
+import { answerError, type Exchange, type Handler, only, PLAIN_TEXT } from "@etcd-ts/gateway";
+import { MIN_CLUSTER_VERSION, parseHexId } from "@etcd-ts/peer";
+import { hex, SERVER_VERSION } from "@etcd-ts/server";
+import { PEER_MESSAGE } from "../../limits.ts";
+import { nameCluster } from "./cluster-endpoints.ts";
+import type { PeerHttpParts } from "./peer-http.ts";
+import { decodedMessage, isFromMember } from "./peer-message.ts";
+import { takeSnapshot } from "./snapshot-endpoint.ts";
+import { openStream, STREAM_ROOT } from "./stream-endpoint.ts";
+
+/** The assumed version of members that do not send one. */
+const OLDEST_VERSION = "2.0.0";
+
+export function addRaftEndpoints(routes: Routes, parts: PeerHttpParts): void {
+  const post = (handler: Handler) => only("POST", judged(parts, welcoming(parts, handler)));
+  routes.add("/raft/probing", probe);
+  routes.add(
+    "/raft",
+    post((exchange) => takeMessage(exchange, parts)),
+  );
+  routes.add(
+    "/raft/snapshot",
+    post((exchange) => takeSnapshot(exchange, parts)),
+  );
+  const stream = judged(parts, (exchange, { path }) => openStream(exchange, path, parts));
+  routes.add(
+    STREAM_ROOT,
+    only("GET", (exchange, url) => {
+      exchange.extraHeaders.push(["X-Server-Version", SERVER_VERSION]);
+      stream(exchange, url);
+    }),
+  );
+}
+
+function probe(exchange: Exchange): void {
+  exchange.answer(200, [PLAIN_TEXT], `${JSON.stringify({ OK: true, Now: new Date().toISOString() })}\n`);
+}
+
+/** Refuses senders with an incompatible release or from another cluster. */
+function judged(parts: PeerHttpParts, handler: Handler): Handler {
+  return (exchange, url) => {
+    nameCluster(exchange, parts);
+    const objection = objectionTo(exchange, hex(parts.clusterId));
+    if (objection === undefined) return handler(exchange, url);
+    tellRefused(exchange, parts, objection);
+    answerError(exchange, 412, objection.answer);
+  };
+}
+
+interface Objection {
+  readonly line: string;
+  readonly answer: string;
+}
+
+const INCOMPATIBLE: Objection = { line: "request version incompatibility", answer: "incompatible version" };
+const OTHER_CLUSTER: Objection = { line: "request cluster ID mismatch", answer: "cluster ID mismatch" };
+
+function objectionTo(exchange: Exchange, clusterId: string): Objection | undefined {
+  const version = minorOf(exchange.header("x-server-version") ?? OLDEST_VERSION);
+  const needed = minorOf(exchange.header("x-min-cluster-version") ?? OLDEST_VERSION);
+  const isCompatible = version >= minorOf(MIN_CLUSTER_VERSION) && needed <= minorOf(SERVER_VERSION);
+  if (!isCompatible) return INCOMPATIBLE;
+  return exchange.header("x-etcd-cluster-id") === clusterId ? undefined : OTHER_CLUSTER;
+}
+
+function tellRefused(
+  exchange: Exchange,
+  { log, member, clusterId }: PeerHttpParts,
+  { line }: Objection,
+): void {
+  log.warn(HERE, line, {
+    "local-member-id": hex(member.id),
+    "local-member-cluster-id": hex(clusterId),
+    "local-member-server-version": SERVER_VERSION,
+    "local-member-server-minimum-cluster-version": MIN_CLUSTER_VERSION,
+    "remote-peer-server-name": exchange.header("x-server-from") ?? "",
+    "remote-peer-server-version": exchange.header("x-server-version") ?? "",
+    "remote-peer-server-minimum-cluster-version": exchange.header("x-min-cluster-version") ?? "",
+    "remote-peer-cluster-id": exchange.header("x-etcd-cluster-id") ?? "",
+  });
+}
+
+/** Makes a number from major and minor, for comparison. A missing version is the lowest. */
+function minorOf(version: string): number {
+  const [, major, minor] = /^(\d{1,5})\.(\d{1,5})\./.exec(version) ?? [];
+  return major === undefined ? -1 : Number(major) * 100_000 + Number(minor);
+}
+
+/** Adds an unknown sender as a peer if it sends its URLs, so that it can be answered. */
+function welcoming({ network }: PeerHttpParts, handler: Handler): Handler {
+  return (exchange, url) => {
+    const from = parseHexId(exchange.header("x-server-from"));
+    const urls = (exchange.header("x-peerurls") ?? "").split(",").filter((text) => URL.canParse(text));
+    if (from !== undefined && urls.length > 0) network.welcome(from, urls);
+    handler(exchange, url);
+  };
+}
+
+function takeMessage(exchange: Exchange, parts: PeerHttpParts): void {
+  exchange.readBody(PEER_MESSAGE.value, (body, broken) => {
+    if (body === undefined || broken !== undefined)
+      return answerError(exchange, 400, "error reading raft message");
+    const message = body.length === 0 ? undefined : decodedMessage(body);
+    if (message === undefined) return answerError(exchange, 400, "error unmarshalling raft message");
+    if (!isFromMember(message, parts)) return answerError(exchange, 500, "error processing raft message");
+    parts.network.receive(message);
+    exchange.answer(204, [], "");
+  });
+}

@@ -1,0 +1,67 @@
+/**
+ * A stream of messages to another member, which has requested it (`peer-protocol.md` 4.1). It is an
+ * endless answer.
+ */
+
+import { HERE } from "@etcd-ts/base";
+import { answerError, type Exchange } from "@etcd-ts/gateway";
+import { APPENDS, MESSAGES, type OutgoingStream, parseHexId } from "@etcd-ts/peer";
+import { hex } from "@etcd-ts/server";
+import type { PeerHttpParts } from "./peer-http.ts";
+
+export const STREAM_ROOT = "/raft/stream/";
+
+export function openStream(
+  exchange: Exchange,
+  path: string,
+  { log, member, clusterId, network }: PeerHttpParts,
+): void {
+  const [type, fromText, ...more] = path.slice(STREAM_ROOT.length).split("/");
+  const kind = [APPENDS, MESSAGES].find((it) => it.path === type);
+  if (kind === undefined || more.length > 0) return answerError(exchange, 404, "invalid path");
+  const from = parseHexId(fromText);
+  if (from === undefined) return answerError(exchange, 404, "invalid from");
+  if (member.membership.isRemoved(from)) return answerError(exchange, 410, "removed member");
+  const ids = {
+    "local-member-id": hex(member.id),
+    "remote-peer-id-from": hex(from),
+    "remote-peer-id-stream-handler": hex(member.id),
+    "cluster-id": hex(clusterId),
+  };
+  if (!network.knows(from)) {
+    log.warn(HERE, "failed to find remote peer in cluster", ids);
+    return answerError(exchange, 404, "error sender not found");
+  }
+  const to = exchange.header("x-raft-to") ?? "";
+  if (to !== hex(member.id)) {
+    log.warn(HERE, "ignored streaming request; ID mismatch", {
+      ...ids,
+      "remote-peer-id-header": to,
+    });
+    return answerError(exchange, 412, "to field mismatch");
+  }
+  exchange.begin(200, []);
+  network.attach(from, kind, new AnswerStream(exchange));
+}
+
+class AnswerStream implements OutgoingStream {
+  onClosed: () => void = () => {};
+  private readonly exchange: Exchange;
+
+  constructor(exchange: Exchange) {
+    this.exchange = exchange;
+    exchange.onGone = () => this.onClosed();
+  }
+
+  get queuedBytes(): number {
+    return this.exchange.queuedBytes;
+  }
+
+  write(bytes: Buffer): void {
+    this.exchange.write(bytes);
+  }
+
+  close(): void {
+    this.exchange.end();
+  }
+}

@@ -1,0 +1,53 @@
+/** A member on a real machine: its configuration, threads, listeners and HTTP endpoints. */
+
+export { type Config, compactionRetention, effective, type IsSet } from "./config/config.ts";
+export { defaultHost } from "./config/default-host.ts";
+export { fillDefaults, fillInitialCluster } from "./config/defaults.ts";
+export { UNSET_ADVERTISE_CLIENT_URLS, validate } from "./config/validate.ts";
+export { SERVER_VERSION, versionText } from "./config/version.ts";
+export { FeatureGates, GATE_NAMES, GATES, type Gate, type GateName } from "./flags/feature-gates.ts";
+export type { Flag } from "./flags/flag.ts";
+export { FlagSet, parseArguments, setFromVariable } from "./flags/flag-set.ts";
+export { helpText, USAGE } from "./flags/help.ts";
+export {
+  BOOL,
+  DURATION,
+  FEATURE_GATES,
+  FILE_NUMBER_LIMITS,
+  type FileType,
+  type FileValue,
+  INT,
+  type Kind,
+  ORIGINS,
+  UINT32,
+  URLS,
+} from "./flags/kind.ts";
+export {
+  BECAME_GATE,
+  bothNames,
+  flagAndGate,
+  GONE,
+  IGNORED,
+  oldNameWarning,
+  RENAMED,
+} from "./flags/old-flags.ts";
+export { OWN_FLAGS } from "./flags/own-flags.ts";
+export { FILE_SETTINGS } from "./flags/security-flags.ts";
+export {
+  FLAG_GROUPS,
+  FLAG_NAMES,
+  FLAGS,
+  type FlagName,
+  initialSettings,
+  isFlagName,
+  type SettingKey,
+  type Settings,
+  settingKey,
+} from "./flags/server-flags.ts";
+export { DESCRIPTORS_LEFT_BY_CLIENTS } from "./host/connection-room.ts";
+export { CLIENT_MEMORY } from "./host/memory-share.ts";
+export { type RunningServer, runServer } from "./host/run-server.ts";
+export { ETCD_LIMITS, PEER_MESSAGE, REQUEST_LIMITS } from "./limits.ts";
+export { TLS_OVERHEAD } from "./tls/record-overhead.ts";
+export { ListenerError } from "./tls/tls-files.ts";
+export { ToldFailure } from "./told-failure.ts";

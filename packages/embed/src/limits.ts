@@ -1,0 +1,43 @@
+/** The limits of the host's own parts. */
+
+import type { Limit } from "@etcd-ts/base";
+import { LOG_BACKLOG } from "@etcd-ts/logging";
+import { MEMBER_FLAGS } from "./flags/member-flags.ts";
+
+export const AUDIT_BACKLOG: Limit = {
+  name: "lines of the audit log that wait for the disk",
+  value: 67_108_864,
+  unit: "bytes",
+  reason: "While the disk stalls, clients go on asking.",
+  whenFull: "further lines are lost, and both logs tell how many",
+};
+
+export const PEER_MESSAGE: Limit = {
+  name: "message of another member over HTTP",
+  value: 67_108_864,
+  unit: "bytes",
+  reason: "It is collected until it is whole. An entry can be as large as `--max-request-bytes` allows.",
+  whenFull: "400",
+};
+
+/** Limits that the original has too. Operators set them with flags. */
+export const REQUEST_LIMITS: readonly Limit[] = [
+  {
+    name: "size of a request",
+    value: MEMBER_FLAGS["max-request-bytes"].initial,
+    unit: "bytes",
+    reason: "A write becomes one entry of the log, and others wait behind it on every member.",
+    whenFull: "refused: request is too large",
+    flag: "--max-request-bytes",
+  },
+  {
+    name: "operations of a txn, and its comparisons",
+    value: MEMBER_FLAGS["max-txn-ops"].initial,
+    unit: "count",
+    reason: "A txn is applied in one step, while everybody else waits.",
+    whenFull: "refused: too many operations in txn request",
+    flag: "--max-txn-ops",
+  },
+];
+
+export const ETCD_LIMITS: readonly Limit[] = [LOG_BACKLOG, AUDIT_BACKLOG];

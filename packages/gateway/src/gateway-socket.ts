@@ -1,0 +1,120 @@
+/**
+ * WebSockets on the gateway's paths. Each incoming message has JSON requests, and each outgoing one
+ * has a result or an error line. A call with one answer waits for the end of its requests, like in
+ * the original. A WebSocket ends only when it closes, so the client can only get errors in the
+ * request itself.
+ */
+
+import type { IncomingMessage } from "node:http";
+import type { Duplex } from "node:stream";
+import { LocalMetadata } from "@etcd-ts/grpc";
+import type { Status } from "@etcd-ts/proto";
+import { WebSocketServer } from "ws";
+import type { AskedCall, Gateway } from "./gateway.ts";
+import { NOT_FOUND } from "./gateway-error.ts";
+import type { Exchange, RequestUrl } from "./http/exchange.ts";
+import { SOCKET_PARTS_MAX, TOKEN_BYTES_FACTOR } from "./limits.ts";
+import { callContext } from "./request-metadata.ts";
+import { RequestReader } from "./request-reader.ts";
+import { SocketCarrier } from "./socket-carrier.ts";
+
+const BEARER = "Bearer";
+
+/** A connection after it has left HTTP. */
+export interface TakenSocket {
+  readonly socket: Duplex;
+  /** Data that arrived after the handshake. */
+  readonly firstBytes: Buffer;
+}
+
+export class GatewaySockets {
+  private readonly gateway: Gateway;
+  private readonly sockets: WebSocketServer;
+
+  constructor(gateway: Gateway) {
+    this.gateway = gateway;
+    this.sockets = new WebSocketServer({
+      noServer: true,
+      clientTracking: false,
+      perMessageDeflate: false,
+      autoPong: false,
+      // Handles one message or ping in each turn. A piece of 64 KiB can contain thousands of them,
+      // and other work must get a turn.
+      allowSynchronousEvents: false,
+      maxPayload: gateway.parts.server.options.maxReceiveMessageBytes * TOKEN_BYTES_FACTOR,
+      maxFragments: SOCKET_PARTS_MAX,
+      maxBufferedChunks: SOCKET_PARTS_MAX,
+      handleProtocols: (protocols) => (protocols.has(BEARER) ? BEARER : false),
+    });
+  }
+
+  /** `exchange` is the handshake. The upgrade answers it. */
+  accept(exchange: Exchange, url: RequestUrl, { socket, firstBytes }: TakenSocket): void {
+    this.sockets.handleUpgrade(handshakeOf(exchange), socket, firstBytes, (ws) => {
+      const carrier = new SocketCarrier(ws, socket, exchange);
+      const call = this.askedCall(exchange, url);
+      if ("code" in call) carrier.refuse(call);
+      else if (call.route.kind === "bidi") this.stream(carrier, call);
+      else this.awaitEnd(carrier, call);
+    });
+  }
+
+  private askedCall(exchange: Exchange, url: RequestUrl): AskedCall | Status {
+    const route = this.gateway.find(url.path);
+    if (route === undefined) return NOT_FOUND;
+    const outcome = callContext(exchange, url);
+    if (!outcome.ok) return outcome.refused;
+    const context = { ...outcome.context, metadata: handshakeMetadata(exchange) };
+    return { route, context, textMode: outcome.textMode };
+  }
+
+  private stream(carrier: SocketCarrier, call: AskedCall): void {
+    const stream = this.gateway.openStream(carrier, call, "");
+    if (stream === undefined) return;
+    carrier.serve(stream);
+    stream.start();
+  }
+
+  /**
+   * The request is checked as it arrives. The call itself is never made: the request ends only with
+   * the connection, and then it is too late for an answer.
+   */
+  private awaitEnd(carrier: SocketCarrier, call: AskedCall): void {
+    const reader = new RequestReader(this.gateway.requestForm(call));
+    carrier.onMessage = (bytes) => {
+      if (reader.isDone) return;
+      reader.read(bytes, 0);
+      if (reader.outcome?.kind === "refused") carrier.refuse(reader.outcome.status);
+    };
+  }
+}
+
+/** The parts of a request that `ws` reads. */
+function handshakeOf(exchange: Exchange): IncomingMessage {
+  const names = ["upgrade", "sec-websocket-key", "sec-websocket-version", "sec-websocket-protocol"];
+  const headers = Object.fromEntries(names.map((name) => [name, exchange.header(name)]));
+  const handshake = { method: exchange.method, url: exchange.target, headers };
+  return handshake as unknown as IncomingMessage; // `ws` uses no other fields.
+}
+
+/** Origin and Referer are passed on. The token comes as a subprotocol or as a cookie. */
+function handshakeMetadata(exchange: Exchange): LocalMetadata {
+  const fields: string[] = [];
+  for (const name of ["origin", "referer"]) {
+    const value = exchange.header(name);
+    if (value !== undefined) fields.push(`grpcgateway-${name}`, value);
+  }
+  const authorization = handshakeToken(exchange);
+  if (authorization !== undefined) fields.push("authorization", authorization);
+  return new LocalMetadata(fields);
+}
+
+function handshakeToken(exchange: Exchange): string | undefined {
+  const protocol = exchange.header("sec-websocket-protocol");
+  if (protocol !== undefined) {
+    const token = /^Bearer,\s*(\S+)/.exec(protocol)?.[1];
+    return token === undefined ? "" : `${BEARER} ${token}`;
+  }
+  const cookie = /(?:^|;\s*)token=([^;]*)/.exec(exchange.header("cookie") ?? "")?.[1];
+  return cookie === undefined ? undefined : `${BEARER} ${cookie}`;
+}

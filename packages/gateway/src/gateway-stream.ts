@@ -1,0 +1,178 @@
+/**
+ * A streaming call. Each request reaches the service when it arrives, and answers are sent as
+ * lines. HTTP and WebSockets use the same code with different carriers.
+ */
+
+import type { ByteAccount } from "@etcd-ts/base";
+import { CancelReason, Code, LocalStreamCall, type Peer, type StreamSink } from "@etcd-ts/grpc";
+import type { Status } from "@etcd-ts/proto";
+import type { Gateway, OpenEndedCall } from "./gateway.ts";
+import { badRequest } from "./gateway-error.ts";
+import type { BodyListener } from "./http/exchange.ts";
+import { JsonPrinter, type PrintForm } from "./json-printer.ts";
+import { type JsonTarget, JsonWriter } from "./json-writer.ts";
+import { LINE_CHARACTERS_MAX } from "./limits.ts";
+import type { CallContext } from "./request-metadata.ts";
+import { originOf } from "./request-metadata.ts";
+import type { RequestForm } from "./request-reader.ts";
+import { RequestSequence, type RequestTaker } from "./request-sequence.ts";
+
+/** Receives the stream's lines. */
+export interface StreamCarrier {
+  readonly peer: Peer;
+  readonly account: ByteAccount;
+  /** Bytes that were written but not read by the client. */
+  readonly queuedBytes: number;
+  /**
+   * `endsLine` is false if more chunks of the same line follow. Returns false if the caller must
+   * wait for `onDrain`.
+   */
+  write(chunk: string, endsLine: boolean): boolean;
+  end(status: Status): void;
+  /** `waits`: whether requests wait, so that the client should send no more. */
+  onBacklog(waits: boolean): void;
+}
+
+export interface StreamForms {
+  readonly requests: RequestForm;
+  readonly answers: PrintForm;
+}
+
+export class GatewayStream implements BodyListener, JsonTarget, OpenEndedCall, RequestTaker, StreamSink {
+  readonly account: ByteAccount;
+  private readonly gateway: Gateway;
+  private readonly carrier: StreamCarrier;
+  private readonly answerForm: PrintForm;
+  private readonly requests: RequestSequence;
+  private readonly writer: JsonWriter;
+  private readonly call: LocalStreamCall;
+  private hasRequests = false;
+
+  constructor(
+    gateway: Gateway,
+    carrier: StreamCarrier,
+    path: string,
+    context: CallContext,
+    forms: StreamForms,
+  ) {
+    const { turns, faults } = gateway;
+    this.gateway = gateway;
+    this.carrier = carrier;
+    this.account = carrier.account;
+    this.answerForm = forms.answers;
+    this.requests = new RequestSequence(this, forms.requests, turns);
+    this.writer = new JsonWriter(this, { turns, faults }, LINE_CHARACTERS_MAX);
+    this.call = new LocalStreamCall(gateway.parts.server, path, originOf(context, carrier), this);
+    if (gateway.parts.server.isOpenEnded(this.call.path)) gateway.openEnded.add(this);
+  }
+
+  start(): void {
+    this.call.start();
+  }
+
+  /** For a call with only one request. */
+  startWith(request: Buffer): void {
+    this.onRequest(request);
+    this.onLastRequest(undefined);
+  }
+
+  /** Called when the server stops. */
+  stop(status: Status): void {
+    this.call.abort(status, CancelReason.STOPPED);
+  }
+
+  // ---- the client -------------------------------------------------------------------------------
+
+  onData(bytes: Buffer): void {
+    this.requests.add(bytes);
+  }
+
+  onEnd(): void {
+    this.requests.end();
+  }
+
+  onBroken(reason: string): void {
+    this.requests.stop();
+    this.onLastRequest(badRequest(reason));
+  }
+
+  onDrain(): void {
+    this.writer.onDrain();
+    this.call.onDrain();
+  }
+
+  onGone(): void {
+    this.gateway.openEnded.delete(this);
+    this.requests.stop();
+    this.writer.stop();
+    this.call.cancel();
+  }
+
+  // ---- its requests -----------------------------------------------------------------------------
+
+  get takesRequests(): boolean {
+    return this.call.takesRequests;
+  }
+
+  onRequest(message: Buffer): void {
+    this.hasRequests = true;
+    this.call.deliver(message);
+  }
+
+  /**
+   * Malformed JSON ends the requests but not the call, which can have an open watch. If there was
+   * no request, the call would stay silent for ever, so the client gets the error. Before that, the
+   * service has until the end of this turn to end the call.
+   */
+  onLastRequest(refused: Status | undefined): void {
+    const isMalformed = refused?.code === Code.InvalidArgument;
+    if (refused === undefined || isMalformed) this.call.halfClose();
+    else this.call.abort(refused, CancelReason.REFUSED);
+    if (!isMalformed || this.hasRequests) return;
+    setImmediate(() => this.gateway.turns.add(() => this.refuseSilence(refused)));
+  }
+
+  private refuseSilence(refused: Status): false {
+    this.call.abort(refused, CancelReason.REFUSED);
+    return false;
+  }
+
+  onBacklog(waits: boolean): void {
+    this.carrier.onBacklog(waits);
+  }
+
+  // ---- the service ------------------------------------------------------------------------------
+
+  get queuedBytes(): number {
+    return this.writer.heldBytes + this.carrier.queuedBytes;
+  }
+
+  onMessage(message: Uint8Array): void {
+    this.writer.add(new JsonPrinter(this.answerForm, [message]));
+  }
+
+  onEndOfCall(status: Status, isLate: boolean): void {
+    this.requests.stop();
+    if (isLate) this.writer.abort(status);
+    else this.writer.end(status);
+  }
+
+  onReady(): void {
+    this.requests.goOn();
+  }
+
+  // ---- its lines --------------------------------------------------------------------------------
+
+  write(chunk: string, endsLine: boolean): boolean {
+    return this.carrier.write(chunk, endsLine);
+  }
+
+  end(status: Status): void {
+    this.gateway.openEnded.delete(this);
+    this.carrier.end(status);
+  }
+
+  onRoom(): void {
+    this.call.onDrain();
+  }
+}

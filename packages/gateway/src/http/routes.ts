@@ -1,0 +1,123 @@
+/**
+ * Finds the handler of a path. There are exact paths and subtrees (`/v3/`). Other forms of a path
+ * are redirected first, like in the original: `//`, `/./`, `/../`, and the root of a subtree
+ * without its slash.
+ */
+
+import type { Limit } from "@etcd-ts/base";
+import { answerError, type Exchange, type Handler, type RequestUrl } from "./exchange.ts";
+
+export const TARGET_LENGTH: Limit = {
+  name: "path and query of an HTTP request",
+  value: 16_384,
+  unit: "bytes",
+  reason: "To decode a path of a megabyte takes a tenth of a second, and no path that is served is so long.",
+  whenFull: "414",
+};
+
+const REDIRECT = 307;
+const HTML: readonly [string, string] = ["Content-Type", "text/html; charset=utf-8"];
+
+export class Routes {
+  private readonly exact = new Map<string, Handler>();
+  /** Roots end with a slash. The longest one comes first. */
+  private readonly subtrees: { readonly root: string; readonly handler: Handler }[] = [];
+
+  /** A path that ends with a slash includes everything below it. */
+  add(path: string, handler: Handler): void {
+    if (!path.endsWith("/")) {
+      this.exact.set(path, handler);
+      return;
+    }
+    this.subtrees.push({ root: path, handler });
+    this.subtrees.sort((a, b) => b.root.length - a.root.length);
+  }
+
+  serve(exchange: Exchange, url: RequestUrl): void {
+    if (url.path === "*") return refuseStar(exchange);
+    const clean = exchange.method === "CONNECT" ? url.path : cleanPath(url.path);
+    if (clean !== url.path) return redirect(exchange, clean);
+    const handler =
+      this.exact.get(clean) ?? this.subtrees.find(({ root }) => clean.startsWith(root))?.handler;
+    if (handler !== undefined) return handler(exchange, url);
+    if (this.subtrees.some(({ root }) => root === `${clean}/`)) return redirect(exchange, `${clean}/`);
+    notFound(exchange);
+  }
+}
+
+/**
+ * Finds the handler for a request's target. `pass` is called before the handler. It can answer the
+ * request and return undefined, or return another path.
+ */
+export function serveRequest(
+  exchange: Exchange,
+  routes: Routes,
+  pass: (url: RequestUrl) => RequestUrl | undefined = (url) => url,
+): void {
+  if (exchange.method === "OPTIONS" && exchange.target === "*") return exchange.answer(200, [], "");
+  if (exchange.target.length > TARGET_LENGTH.value) return answerError(exchange, 414, "URI Too Long");
+  const url = parseTarget(exchange.target);
+  if (url === undefined) return exchange.answer(400, [], "");
+  const passed = pass(url);
+  if (passed !== undefined) routes.serve(exchange, passed);
+}
+
+/** Refuses the target `*`, which is only valid for OPTIONS. */
+function refuseStar(exchange: Exchange): void {
+  exchange.extraHeaders.push(["Connection", "close"]);
+  exchange.answer(400, [], "");
+}
+
+function notFound(exchange: Exchange): void {
+  answerError(exchange, 404, "404 page not found");
+}
+
+/** Undefined if a percent escape is invalid. */
+export function parseTarget(target: string): RequestUrl | undefined {
+  const origin = /^[A-Za-z][A-Za-z\d+.-]*:\/\/[^/?#]*/.exec(target)?.[0] ?? "";
+  const rest = target.slice(origin.length);
+  const question = rest.indexOf("?");
+  const path = question < 0 ? rest : rest.slice(0, question);
+  const decoded = decodePath(path);
+  if (decoded === undefined) return undefined;
+  return { path: decoded, query: new URLSearchParams(question < 0 ? "" : rest.slice(question + 1)) };
+}
+
+/** Escaped bytes that are not UTF-8 cannot match any route. */
+function decodePath(path: string): string | undefined {
+  if (!path.includes("%")) return path;
+  if (/%(?![\da-fA-F]{2})/.test(path)) return undefined;
+  const bytes = path.replace(/%([\da-fA-F]{2})/g, (_, hex: string) =>
+    String.fromCharCode(Number.parseInt(hex, 16)),
+  );
+  return Buffer.from(bytes, "latin1").toString("utf8");
+}
+
+export function cleanPath(path: string): string {
+  const segments: string[] = [];
+  for (const segment of path.split("/")) {
+    if (segment === "..") segments.pop();
+    else if (segment !== "" && segment !== ".") segments.push(segment);
+  }
+  const clean = `/${segments.join("/")}`;
+  return path.endsWith("/") && clean !== "/" ? `${clean}/` : clean;
+}
+
+function redirect(exchange: Exchange, path: string): void {
+  const query = exchange.target.includes("?") ? exchange.target.slice(exchange.target.indexOf("?")) : "";
+  const location = encodeURI(path).replaceAll("?", "%3F").replaceAll("#", "%23") + query;
+  const isRead = exchange.method === "GET" || exchange.method === "HEAD";
+  const body = exchange.method === "GET" ? `<a href="${htmlText(location)}">Temporary Redirect</a>.\n\n` : "";
+  exchange.answer(REDIRECT, isRead ? [HTML, ["Location", location]] : [["Location", location]], body);
+}
+
+export function htmlText(text: string): string {
+  const entities: Readonly<Record<string, string>> = {
+    "&": "&amp;",
+    "<": "&lt;",
+    ">": "&gt;",
+    '"': "&#34;",
+    "'": "&#39;",
+  };
+  return text.replace(/[&<>"']/g, (character) => entities[character]!);
+}

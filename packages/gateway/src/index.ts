@@ -1,0 +1,20 @@
+/** The JSON gateway, and the HTTP exchanges and routes that it is served on. */
+
+export { Gateway } from "./gateway.ts";
+export { GatewaySockets } from "./gateway-socket.ts";
+export {
+  answerError,
+  type BodyListener,
+  type Exchange,
+  type Handler,
+  JSON_TYPE,
+  NO_SNIFF,
+  only,
+  onlyGet,
+  PLAIN_TEXT,
+  type RequestUrl,
+} from "./http/exchange.ts";
+export { Http1Exchange } from "./http/http1-exchange.ts";
+export { Http2Exchange } from "./http/http2-exchange.ts";
+export { cleanPath, htmlText, parseTarget, Routes, serveRequest, TARGET_LENGTH } from "./http/routes.ts";
+export { GATEWAY_LIMITS } from "./limits.ts";
