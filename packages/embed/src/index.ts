@@ -47,7 +47,7 @@ export {
 export { DESCRIPTORS_LEFT_BY_CLIENTS } from "./host/connection-room.ts";
 export { CLIENT_MEMORY } from "./host/memory-share.ts";
 export { type RunningServer, runServer } from "./host/run-server.ts";
-export { ETCD_LIMITS, PEER_MESSAGE, REQUEST_LIMITS } from "./limits.ts";
+export { ETCD_LIMITS, REQUEST_LIMITS } from "./limits.ts";
 export { TLS_OVERHEAD } from "./tls/record-overhead.ts";
 export { ListenerError } from "./tls/tls-files.ts";
 export { ToldFailure } from "./told-failure.ts";

@@ -12,14 +12,6 @@ export const AUDIT_BACKLOG: Limit = {
   whenFull: "further lines are lost, and both logs tell how many",
 };
 
-export const PEER_MESSAGE: Limit = {
-  name: "message of another member over HTTP",
-  value: 67_108_864,
-  unit: "bytes",
-  reason: "It is collected until it is whole. An entry can be as large as `--max-request-bytes` allows.",
-  whenFull: "400",
-};
-
 /** Limits that the original has too. Operators set them with flags. */
 export const REQUEST_LIMITS: readonly Limit[] = [
   {

@@ -1,22 +1,17 @@
 /**
- * How members talk to each other: raft's messages over HTTP/1.1, in the original's protocol. Start
- * at `Transport`.
+ * The peer protocol: everything that members send each other over HTTP/1.1. Start at `PeerNetwork`.
+ * `transport` sends raft's messages, `endpoints` serves the peer port, and `bootstrap` finds the
+ * cluster of a member without data.
  */
 
-import { PEER_PIPELINE_QUEUE } from "./pipeline.ts";
-import { PEER_SNAPSHOT_IDLE } from "./snapshot-post.ts";
-import { PEER_STREAM_QUEUE } from "./stream-writer.ts";
+import { PEER_MESSAGE } from "./endpoints/endpoint-context.ts";
+import { PEER_PIPELINE_QUEUE } from "./transport/pipeline.ts";
+import { PEER_SNAPSHOT_IDLE } from "./transport/snapshot-post.ts";
+import { PEER_STREAM_QUEUE } from "./transport/stream-writer.ts";
 
-export { type LocalMember, MIN_CLUSTER_VERSION, parseHexId } from "./local-member.ts";
-export {
-  PeerClient,
-  type PeerConnecting,
-  type PeerQuery,
-  type PeerReply,
-  type PeerTlsOptions,
-} from "./peer-client.ts";
-export type { PeerCounters, PeerEvents } from "./peer-events.ts";
-export { APPENDS, MESSAGES, type StreamKind } from "./stream-kind.ts";
-export type { OutgoingStream } from "./stream-writer.ts";
-export { Transport, type TransportParts } from "./transport.ts";
-export const PEER_LIMITS = [PEER_STREAM_QUEUE, PEER_PIPELINE_QUEUE, PEER_SNAPSHOT_IDLE];
+export { findCluster, type JoinedCluster } from "./bootstrap/find-cluster.ts";
+export { peerHttp } from "./endpoints/peer-http.ts";
+export { versionEndpoint } from "./endpoints/version.ts";
+export { PeerNetwork } from "./peer-network.ts";
+export type { PeerConnecting, PeerTlsOptions } from "./transport/peer-client.ts";
+export const PEER_LIMITS = [PEER_STREAM_QUEUE, PEER_PIPELINE_QUEUE, PEER_SNAPSHOT_IDLE, PEER_MESSAGE];

@@ -4,6 +4,7 @@
  */
 
 import { HERE, type Logger } from "@etcd-ts/base";
+import { PeerNetwork } from "@etcd-ts/peer";
 import {
   type HostPorts,
   type MemberEvent,
@@ -13,12 +14,14 @@ import {
 } from "@etcd-ts/server";
 import { WalThread } from "@etcd-ts/storage";
 import type { Config } from "../config/config.ts";
-import { PeerNetwork } from "../peers/peer-network.ts";
+import { effective } from "../config/config.ts";
 import { CheckpointFile } from "./checkpoint-file.ts";
 import type { DatabaseListener } from "./database.ts";
 import { ThreadedDatabase } from "./database-port.ts";
 import { loopClock } from "./loop-clock.ts";
 import type { OpenedMember } from "./open-member.ts";
+import { peerConnectingOf } from "./peer-connecting.ts";
+import { milliseconds } from "./server-config.ts";
 import { SnapshotFiles } from "./snapshot-files.ts";
 import type { TurnClock } from "./turn-clock.ts";
 import { warmValues } from "./warm-values.ts";
@@ -128,7 +131,9 @@ function networkOf(
   { config, log, found, onRemoved }: HostedMemberOptions,
 ): PeerNetwork {
   return new PeerNetwork({
-    config,
+    connecting: peerConnectingOf(config, log),
+    peerUrls: config.initialAdvertisePeerUrls.map(({ text }) => text),
+    readTimeoutMs: milliseconds(effective(config).raftReadTimeout),
     log,
     member,
     clusterId,

@@ -7,6 +7,7 @@ import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import { ByteBudget, HERE, type Logger } from "@etcd-ts/base";
 import { GrpcServer } from "@etcd-ts/grpc";
+import { findCluster, peerHttp } from "@etcd-ts/peer";
 import {
   HealthStatus,
   Passwords,
@@ -28,8 +29,6 @@ import { checkPermission, type DirKind, identifyDataDir } from "../config/data-d
 import { logStartFailure, type StartObjection, startObjection } from "../config/start-checks.ts";
 import { ClientHttp } from "../http/client-http.ts";
 import { fileDescriptorLimit } from "../http/debug-vars.ts";
-import { peerHttp } from "../http/peer/peer-http.ts";
-import { findCluster } from "../peers/find-cluster.ts";
 import { ToldFailure } from "../told-failure.ts";
 import { allOf } from "../tracing/all-tracers.ts";
 import { tracingOf } from "../tracing/tracing.ts";
@@ -39,6 +38,7 @@ import { notifyInitDaemon } from "./init-daemon.ts";
 import { ClientListeners, ClientSockets, type ListenerParts } from "./listen.ts";
 import { clientBytesOf, memoryOfProcess } from "./memory-share.ts";
 import { openMember } from "./open-member.ts";
+import { peerConnectingOf } from "./peer-connecting.ts";
 import { PeerListeners } from "./peer-listener.ts";
 import { memberConfigOf, milliseconds } from "./server-config.ts";
 import { slowRequestsOf } from "./slow-requests-of.ts";
@@ -77,7 +77,7 @@ export async function runServer(
   const room = connectionRoom(descriptorLimit(log));
   const sockets = await ClientSockets.open(config);
   lines.starting(kind);
-  const found = kind === "empty" ? await findCluster(config, log) : undefined;
+  const found = kind === "empty" ? await findCluster(config, peerConnectingOf(config, log), log) : undefined;
   if (found !== undefined && "reason" in found) refuse(found, log);
   const audit = auditOf(config, log, onFatal);
   const logins = loginsOf(config, log);

@@ -4,9 +4,9 @@ import { randomInt } from "node:crypto";
 import { HERE, humanBytes, type Logger, SeededRandom } from "@etcd-ts/base";
 import { MILLISECOND, parseInitialCluster } from "@etcd-ts/command-line";
 import { CHECKPOINT_PACE } from "@etcd-ts/mvcc";
+import type { JoinedCluster } from "@etcd-ts/peer";
 import type { AutoCompactionMode } from "@etcd-ts/server";
 import { type Config, compactionRetention, effective } from "../config/config.ts";
-import type { JoinedCluster } from "../peers/find-cluster.ts";
 import { memoryOfProcess, valueBytesOf } from "./memory-share.ts";
 import type { MemberConfig } from "./open-member.ts";
 

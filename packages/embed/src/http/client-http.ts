@@ -16,6 +16,7 @@ import {
 } from "@etcd-ts/gateway";
 import type { GrpcServer, HttpRequestHandler } from "@etcd-ts/grpc";
 import { Http1Server, type Http1ServerOptions } from "@etcd-ts/http1";
+import { versionEndpoint } from "@etcd-ts/peer";
 import type { Member } from "@etcd-ts/server";
 import type { Config } from "../config/config.ts";
 import { type AccessRules, corsFields, passAccess } from "./access.ts";
@@ -26,7 +27,6 @@ import { debugVarsEndpoint } from "./debug-vars.ts";
 import { type HealthCounters, HealthEndpoint, type ProbedMember } from "./health.ts";
 import { familyCollector } from "./metrics/all-families.ts";
 import { MetricsEndpoint } from "./metrics/metrics-endpoint.ts";
-import { versionEndpoint } from "./version.ts";
 import { asksForWebSocket, handshakeRefused } from "./websocket-handshake.ts";
 
 /** Receives the requests of the listeners. */

@@ -86,7 +86,7 @@ export const SEEN_AT_WORK: Readonly<Record<string, readonly (FlagName | GateName
     "tls-min-version",
   ],
   "packages/embed/src/tls/tls.test.ts": ["peer-crl-file", "self-signed-cert-validity"],
-  "packages/peer/src/peer-client.test.ts": ["SetMemberLocalAddr"],
+  "packages/peer/src/transport/peer-client.test.ts": ["SetMemberLocalAddr"],
   "packages/server/src/disk/persistence.test.ts": ["backend-batch-interval", "backend-batch-limit"],
   "packages/server/src/leader/auto-compaction.test.ts": ["auto-compaction-mode", "auto-compaction-retention"],
   "packages/sim/src/cluster/known-bugs.test.ts": ["pre-vote"],

@@ -5,7 +5,6 @@ import {
   CLIENT_MEMORY,
   DESCRIPTORS_LEFT_BY_CLIENTS,
   ETCD_LIMITS,
-  PEER_MESSAGE,
   REQUEST_LIMITS,
   TLS_OVERHEAD,
 } from "@etcd-ts/embed";
@@ -29,7 +28,7 @@ const CHAPTERS: readonly Chapter[] = [
   { title: "HTTP/1.x", limits: [...HTTP1_LIMITS, TARGET_LENGTH] },
   { title: "The JSON gateway", limits: GATEWAY_LIMITS },
   { title: "Reads, writes and watches", limits: [...REQUEST_LIMITS, ...CORE_LIMITS] },
-  { title: "Other members", limits: [...PEER_LIMITS, PEER_MESSAGE] },
+  { title: "Other members", limits: PEER_LIMITS },
   { title: "Logs", limits: ETCD_LIMITS },
 ];
 

@@ -5,7 +5,7 @@
 
 import type { FuzzTarget } from "@etcd-ts/base";
 import { Entry, EntryType, Message, MessageType, RaftpbError } from "@etcd-ts/proto";
-import { APPENDS, MESSAGES } from "../stream-kind.ts";
+import { APPENDS, MESSAGES } from "../transport/stream-kind.ts";
 import { FramingError, LINK_HEARTBEAT } from "./link.ts";
 
 const LEADER = 1n;

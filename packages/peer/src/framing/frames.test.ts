@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Entry, EntryType, encodeMessage, Message, MessageType } from "@etcd-ts/proto";
 import fc from "fast-check";
-import type { FrameDecoder } from "../stream-kind.ts";
+import type { FrameDecoder } from "../transport/stream-kind.ts";
 import { AppendDecoder, AppendEncoder } from "./append-frames.ts";
 import { LINK_HEARTBEAT } from "./link.ts";
 import { encodeMessageFrames, MessageFrames } from "./message-frames.ts";

@@ -9,7 +9,11 @@ import { PeerClientIdentity } from "../tls/peer-client-identity.ts";
 /** Throws a `ListenerError` if the files for TLS cannot be used. */
 export function peerConnectingOf(config: Config, log: Logger): PeerConnecting {
   const identity = new PeerClientIdentity(config, log);
-  return { tlsOptions: () => identity.options(), localAddress: localAddressOf(config) };
+  return {
+    tlsOptions: () => identity.options(),
+    localAddress: localAddressOf(config),
+    dialTimeoutMs: 1000 + config.electionTimeout,
+  };
 }
 
 /**

@@ -6,7 +6,7 @@
 import type { Readable } from "node:stream";
 import { HERE } from "@etcd-ts/base";
 import type { Message } from "@etcd-ts/proto";
-import { withoutOldAcceptances } from "./append-answers.ts";
+import { withoutOldAcceptances } from "./append-responses.ts";
 import { hexId, identityHeaders, type LocalMember } from "./local-member.ts";
 import { PeerClient } from "./peer-client.ts";
 import type { PeerCounters, PeerEvents } from "./peer-events.ts";

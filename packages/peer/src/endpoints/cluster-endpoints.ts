@@ -16,7 +16,7 @@ import {
   type MemberRecord,
   promoteMember,
 } from "@etcd-ts/server";
-import type { PeerHttpParts } from "./peer-http.ts";
+import type { PeerHttpParts } from "./endpoint-context.ts";
 
 const BODY_BYTES_MAX = 64 * 1024;
 const PROMOTE_ROOT = "/members/promote/";

@@ -3,26 +3,13 @@
  * membership, hashes, leases, and raft's own paths.
  */
 
-import type { Logger } from "@etcd-ts/base";
 import { Http1Exchange, onlyGet, Routes, serveRequest } from "@etcd-ts/gateway";
 import { Http1Server, type Http1ServerOptions } from "@etcd-ts/http1";
-import type { ServedMember } from "@etcd-ts/server";
-import type { PeerNetwork } from "../../peers/peer-network.ts";
-import { versionEndpoint } from "../version.ts";
 import { addClusterEndpoints } from "./cluster-endpoints.ts";
+import type { PeerHttpParts } from "./endpoint-context.ts";
 import { addLeaseEndpoints } from "./lease-endpoints.ts";
 import { addRaftEndpoints } from "./raft-endpoints.ts";
-
-export interface PeerHttpParts {
-  readonly member: ServedMember;
-  readonly clusterId: bigint;
-  readonly network: PeerNetwork;
-  /** The folder for databases from the leader. */
-  readonly snapFolder: string;
-  readonly log: Logger;
-  /** Called when work begins outside of the gRPC engine's turn. */
-  expectTurnEnd(): void;
-}
+import { versionEndpoint } from "./version.ts";
 
 export function peerHttp(parts: PeerHttpParts, options: Http1ServerOptions): Http1Server {
   const routes = peerRoutes(parts);

@@ -7,12 +7,11 @@
 import { HERE } from "@etcd-ts/base";
 import type { Routes } from "@etcd-ts/gateway";
 import { answerError, type Exchange, type Handler, only, PLAIN_TEXT } from "@etcd-ts/gateway";
-import { MIN_CLUSTER_VERSION, parseHexId } from "@etcd-ts/peer";
 import { hex, SERVER_VERSION } from "@etcd-ts/server";
-import { PEER_MESSAGE } from "../../limits.ts";
+import { MIN_CLUSTER_VERSION, parseHexId } from "../transport/local-member.ts";
 import { nameCluster } from "./cluster-endpoints.ts";
-import type { PeerHttpParts } from "./peer-http.ts";
-import { decodedMessage, isFromMember } from "./peer-message.ts";
+import type { PeerHttpParts } from "./endpoint-context.ts";
+import { decodedMessage, isFromMember, PEER_MESSAGE } from "./endpoint-context.ts";
 import { takeSnapshot } from "./snapshot-endpoint.ts";
 import { openStream, STREAM_ROOT } from "./stream-endpoint.ts";
 

@@ -24,6 +24,8 @@ export interface PeerTlsOptions {
 export interface PeerConnecting {
   /** Options for `https` URLs. Called for each connection, since certificates can be renewed. */
   tlsOptions(): PeerTlsOptions;
+  /** Time within which a connection must open. */
+  readonly dialTimeoutMs: number;
   /** Local address of connections to other members. Undefined: the system chooses. */
   readonly localAddress: string | undefined;
 }

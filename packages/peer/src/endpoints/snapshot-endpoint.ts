@@ -8,10 +8,9 @@ import { formatMilliseconds, HERE, humanBytes, InputBuffer } from "@etcd-ts/base
 import { answerError, type BodyListener, type Exchange } from "@etcd-ts/gateway";
 import { type Message, MessageType } from "@etcd-ts/proto";
 import { hex } from "@etcd-ts/server";
-import { PEER_MESSAGE } from "../../limits.ts";
-import { IncomingDatabase, type KeptDatabase } from "../../peers/incoming-database.ts";
-import type { PeerHttpParts } from "./peer-http.ts";
-import { decodedMessage, isFromMember } from "./peer-message.ts";
+import type { PeerHttpParts } from "./endpoint-context.ts";
+import { decodedMessage, isFromMember, PEER_MESSAGE } from "./endpoint-context.ts";
+import { IncomingDatabase, type KeptDatabase } from "./incoming-database.ts";
 
 const LENGTH_BYTES = 8;
 /** If more than this is not written yet, the sender must wait. */

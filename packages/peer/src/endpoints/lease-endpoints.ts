@@ -19,7 +19,7 @@ import {
   type Status,
 } from "@etcd-ts/proto";
 import { BarrierRead, type Read, type ReadProgress, renewLease, type ServedMember } from "@etcd-ts/server";
-import type { PeerHttpParts } from "./peer-http.ts";
+import type { PeerHttpParts } from "./endpoint-context.ts";
 
 const BODY_BYTES_MAX = 64 * 1024;
 const PROTOBUF = [["Content-Type", "application/protobuf"]] as const;

@@ -1,8 +1,8 @@
 /** The two streams from each member to each other one (`peer-protocol.md` 4). */
 
 import type { Message } from "@etcd-ts/proto";
-import { AppendDecoder, AppendEncoder } from "./framing/append-frames.ts";
-import { encodeMessageFrames, MessageFrames } from "./framing/message-frames.ts";
+import { AppendDecoder, AppendEncoder } from "../framing/append-frames.ts";
+import { encodeMessageFrames, MessageFrames } from "../framing/message-frames.ts";
 
 export interface FrameDecoder {
   /** Throws if the sender breaks the format. */

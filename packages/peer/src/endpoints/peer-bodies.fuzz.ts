@@ -19,7 +19,8 @@ import {
   MessageType,
 } from "@etcd-ts/proto";
 import { hex } from "@etcd-ts/server";
-import { type PeerHttpParts, peerRoutes } from "./peer-http.ts";
+import type { PeerHttpParts } from "./endpoint-context.ts";
+import { peerRoutes } from "./peer-http.ts";
 
 const SNAPSHOT = "/raft/snapshot";
 const PATHS = ["/raft", SNAPSHOT, "/leases", "/leases/internal", "/members/hashkv"];

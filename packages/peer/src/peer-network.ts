@@ -9,8 +9,6 @@
 
 import { Readable } from "node:stream";
 import type { Logger } from "@etcd-ts/base";
-import { MILLISECOND } from "@etcd-ts/command-line";
-import { type OutgoingStream, PeerClient, type StreamKind, Transport } from "@etcd-ts/peer";
 import type { Message } from "@etcd-ts/proto";
 import {
   type Member,
@@ -22,9 +20,12 @@ import {
   type SnapshotToSend,
 } from "@etcd-ts/server";
 import type { ReaderThread, SnapshotReading } from "@etcd-ts/storage";
-import { type Config, effective } from "../config/config.ts";
-import { answerOf } from "./peer-answers.ts";
-import { peerConnectingOf } from "./peer-connecting.ts";
+import { answerOf } from "./peer-requests.ts";
+import type { PeerConnecting } from "./transport/peer-client.ts";
+import { PeerClient } from "./transport/peer-client.ts";
+import type { StreamKind } from "./transport/stream-kind.ts";
+import type { OutgoingStream } from "./transport/stream-writer.ts";
+import { Transport } from "./transport/transport.ts";
 
 const SNAPSHOT_PIECE_BYTES = 256 * 1024;
 /** Limit of the unknown senders. A cluster has fewer members than this. */
@@ -32,7 +33,11 @@ const GUESTS_MAX = 16;
 const FAREWELL_MS = 1000;
 
 export interface PeerNetworkParts {
-  readonly config: Config;
+  readonly connecting: PeerConnecting;
+  /** The advertised URLs of this member. */
+  readonly peerUrls: readonly string[];
+  /** A stream is dead if nothing arrives for this time. */
+  readonly readTimeoutMs: number;
   readonly log: Logger;
   readonly member: Member;
   readonly clusterId: bigint;
@@ -55,9 +60,8 @@ export class PeerNetwork implements PeerPort {
   private readonly removedBy = new Set<bigint>();
 
   constructor(parts: PeerNetworkParts) {
-    const { config, log, member, clusterId } = parts;
+    const { connecting, log, member, clusterId } = parts;
     this.parts = parts;
-    const connecting = peerConnectingOf(config, log);
     this.client = new PeerClient(connecting);
     this.transport = new Transport({
       local: {
@@ -65,9 +69,8 @@ export class PeerNetwork implements PeerPort {
         id: member.id,
         clusterId,
         version: SERVER_VERSION,
-        peerUrls: config.initialAdvertisePeerUrls.map(({ text }) => text),
-        dialTimeoutMs: 1000 + config.electionTimeout,
-        silenceMaxMs: effective(config).raftReadTimeout / MILLISECOND,
+        peerUrls: parts.peerUrls,
+        silenceMaxMs: parts.readTimeoutMs,
         log,
       },
       events: {

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { concatBytes, keyBytes } from "@etcd-ts/base";
-import type { PeerClient } from "@etcd-ts/peer";
 import { createLeaseTimeToLiveResponse, encodeLeaseInternalResponse } from "@etcd-ts/proto";
-import { answerOf } from "./peer-answers.ts";
+import { answerOf } from "./peer-requests.ts";
+import type { PeerClient } from "./transport/peer-client.ts";
 
 test("the keys of a lease come in parts, and other work runs between them", async () => {
   const part = (fields: Parameters<typeof createLeaseTimeToLiveResponse>[0]) =>

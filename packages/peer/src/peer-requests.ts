@@ -4,7 +4,6 @@
  */
 
 import { setImmediate as nextTurn } from "node:timers/promises";
-import type { PeerClient, PeerQuery } from "@etcd-ts/peer";
 import {
   decodeLeaseInternalResponse,
   decodeLeaseKeepAliveResponse,
@@ -15,6 +14,7 @@ import {
   type Status,
 } from "@etcd-ts/proto";
 import { decodeMemberList, type LeaseTimes, type PeerAnswer, type PeerRequest } from "@etcd-ts/server";
+import type { PeerClient, PeerQuery } from "./transport/peer-client.ts";
 
 interface Inquiry extends PeerQuery {
   /** Returns undefined if the body is not a valid answer, so that the next URL is tried. */

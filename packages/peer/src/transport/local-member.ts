@@ -10,8 +10,6 @@ export interface LocalMember extends PeerConnecting {
   readonly version: string;
   /** The advertised URLs. */
   readonly peerUrls: readonly string[];
-  /** Time within which a connection must open. */
-  readonly dialTimeoutMs: number;
   /** A stream is dead if nothing arrives for this time. */
   readonly silenceMaxMs: number;
   readonly log: Logger;

@@ -6,7 +6,7 @@
 
 import { HERE, type Limit, type Logger } from "@etcd-ts/base";
 import type { Message } from "@etcd-ts/proto";
-import { LINK_HEARTBEAT } from "./framing/link.ts";
+import { LINK_HEARTBEAT } from "../framing/link.ts";
 import { hexId, type LocalMember } from "./local-member.ts";
 import type { PeerCounters } from "./peer-events.ts";
 import type { FrameEncoder, StreamKind } from "./stream-kind.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Message, MessageType } from "@etcd-ts/proto";
-import { withoutOldAcceptances } from "./append-answers.ts";
+import { withoutOldAcceptances } from "./append-responses.ts";
 
 function answer(term: number, index: number, reject = false): Message {
   const message = new Message(MessageType.AppResp, 2n);

@@ -10,7 +10,7 @@
 import { pipeline, type Readable } from "node:stream";
 import type { Limit } from "@etcd-ts/base";
 import { type Message, sizeOfMessage, writeMessage } from "@etcd-ts/proto";
-import { writeLength } from "./framing/link.ts";
+import { writeLength } from "../framing/link.ts";
 import { failureText, type PeerClient, readErrorText } from "./peer-client.ts";
 import { judgeAnswer, type PostOutcome } from "./pipeline.ts";
 

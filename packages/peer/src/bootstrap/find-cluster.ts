@@ -6,7 +6,6 @@
 
 import { HERE, type Logger, type Url } from "@etcd-ts/base";
 import { parseInitialCluster } from "@etcd-ts/command-line";
-import { MIN_CLUSTER_VERSION, PeerClient, parseHexId } from "@etcd-ts/peer";
 import {
   CLUSTER_VERSION,
   computeMemberId,
@@ -15,15 +14,30 @@ import {
   isVersionAbove,
   type MemberRecord,
 } from "@etcd-ts/server";
-import type { Config } from "../config/config.ts";
-import type { StartObjection } from "../config/start-checks.ts";
-import { answerOf } from "./peer-answers.ts";
-import { peerConnectingOf } from "./peer-connecting.ts";
+import { answerOf } from "../peer-requests.ts";
+import { MIN_CLUSTER_VERSION, parseHexId } from "../transport/local-member.ts";
+import type { PeerConnecting } from "../transport/peer-client.ts";
+import { PeerClient } from "../transport/peer-client.ts";
 
 const NEW_TIMEOUT_MS = 1000;
 const JOIN_TIMEOUT_MS = 10_000;
 const NOBODY_ANSWERS =
   "cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs";
+
+/** The server flags of the same names. */
+export interface BootstrapConfig {
+  readonly name: string;
+  readonly initialCluster: string;
+  readonly initialClusterState: string;
+  readonly initialClusterToken: string;
+  readonly initialAdvertisePeerUrls: readonly Url[];
+  readonly maxLearners: number;
+}
+
+export interface BootstrapFailure {
+  readonly stage: "bootstrap";
+  readonly reason: string;
+}
 
 export interface FoundCluster {
   readonly clusterId: bigint;
@@ -37,10 +51,11 @@ export interface JoinedCluster extends FoundCluster {
 
 /** Must be called for a member without data. Returns undefined if the cluster is new. */
 export async function findCluster(
-  config: Config,
+  config: BootstrapConfig,
+  connecting: PeerConnecting,
   log: Logger,
-): Promise<JoinedCluster | StartObjection | undefined> {
-  const client = new PeerClient(peerConnectingOf(config, log));
+): Promise<JoinedCluster | BootstrapFailure | undefined> {
+  const client = new PeerClient(connecting);
   try {
     const isNew = config.initialClusterState !== "existing";
     return await (isNew ? lostDiskObjection(config, client) : joinCluster(config, client, log));
@@ -53,7 +68,10 @@ export async function findCluster(
  * If a member of a new cluster has already run, it has lost its disk. It may have voted before, so
  * it must not vote again.
  */
-async function lostDiskObjection(config: Config, client: PeerClient): Promise<StartObjection | undefined> {
+async function lostDiskObjection(
+  config: BootstrapConfig,
+  client: PeerClient,
+): Promise<BootstrapFailure | undefined> {
   const own = computeMemberId(
     config.initialAdvertisePeerUrls.map(({ text }) => text),
     config.initialClusterToken,
@@ -72,10 +90,10 @@ async function lostDiskObjection(config: Config, client: PeerClient): Promise<St
  * cluster, it has lost its disk, and is refused too.
  */
 async function joinCluster(
-  config: Config,
+  config: BootstrapConfig,
   client: PeerClient,
   log: Logger,
-): Promise<JoinedCluster | StartObjection> {
+): Promise<JoinedCluster | BootstrapFailure> {
   const found = await firstAnswer(config, client, log);
   if (found === undefined) return refusal(NOBODY_ANSWERS);
   const own = ownRecord(config, found);
@@ -88,11 +106,11 @@ async function joinCluster(
   return { ...found, memberId: own.id };
 }
 
-function refusal(reason: string): StartObjection {
+function refusal(reason: string): BootstrapFailure {
   return { stage: "bootstrap", reason };
 }
 
-function othersOf({ initialCluster, name }: Config): readonly Url[] {
+function othersOf({ initialCluster, name }: BootstrapConfig): readonly Url[] {
   const cluster = parseInitialCluster(initialCluster);
   if (!cluster.ok) return [];
   const urls = [...cluster.value].flatMap(([member, list]) => (member === name ? [] : list));
@@ -100,7 +118,7 @@ function othersOf({ initialCluster, name }: Config): readonly Url[] {
 }
 
 async function firstAnswer(
-  config: Config,
+  config: BootstrapConfig,
   client: PeerClient,
   log: Logger,
 ): Promise<FoundCluster | undefined> {
@@ -136,7 +154,7 @@ async function membersAt(
  * This member's record in the cluster, or the reason why the flags do not match the cluster. URLs
  * are compared as text.
  */
-function ownRecord(config: Config, { members }: FoundCluster): MemberRecord | string {
+function ownRecord(config: BootstrapConfig, { members }: FoundCluster): MemberRecord | string {
   const cluster = parseInitialCluster(config.initialCluster);
   if (!cluster.ok) return cluster.reason;
   const given = [...cluster.value].map(([name, urls]) => ({ name, urls: urls.map(({ text }) => text) }));

@@ -5,9 +5,11 @@
 
 import { HERE } from "@etcd-ts/base";
 import { answerError, type Exchange } from "@etcd-ts/gateway";
-import { APPENDS, MESSAGES, type OutgoingStream, parseHexId } from "@etcd-ts/peer";
 import { hex } from "@etcd-ts/server";
-import type { PeerHttpParts } from "./peer-http.ts";
+import { parseHexId } from "../transport/local-member.ts";
+import { APPENDS, MESSAGES } from "../transport/stream-kind.ts";
+import type { OutgoingStream } from "../transport/stream-writer.ts";
+import type { PeerHttpParts } from "./endpoint-context.ts";
 
 export const STREAM_ROOT = "/raft/stream/";
 

@@ -16,7 +16,7 @@ async function postTo(onRequest: RequestListener, database: Readable): Promise<P
   const server = createServer(onRequest).listen(0, "127.0.0.1");
   await once(server, "listening");
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const client = new PeerClient({ tlsOptions: () => ({}), localAddress: undefined });
+  const client = new PeerClient({ tlsOptions: () => ({}), localAddress: undefined, dialTimeoutMs: 2000 });
   try {
     return await new Promise((resolve) =>
       postSnapshot(client, url, new Message(MessageType.Snap), database, resolve, IDLE_MS),

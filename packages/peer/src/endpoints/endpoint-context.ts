@@ -1,0 +1,43 @@
+/** What the endpoints of the peer port share: the member, and the checks of a raft message. */
+
+import { HERE, type Limit, type Logger } from "@etcd-ts/base";
+import { decodeMessage, type Message } from "@etcd-ts/proto";
+import { hex, type ServedMember } from "@etcd-ts/server";
+import type { PeerNetwork } from "../peer-network.ts";
+
+export const PEER_MESSAGE: Limit = {
+  name: "message of another member over HTTP",
+  value: 67_108_864,
+  unit: "bytes",
+  reason: "It is collected until it is whole. An entry can be as large as `--max-request-bytes` allows.",
+  whenFull: "400",
+};
+
+export interface PeerHttpParts {
+  readonly member: ServedMember;
+  readonly clusterId: bigint;
+  readonly network: PeerNetwork;
+  /** The folder for databases from the leader. */
+  readonly snapFolder: string;
+  readonly log: Logger;
+  /** Called when work begins outside of the gRPC engine's turn. */
+  expectTurnEnd(): void;
+}
+
+export function decodedMessage(bytes: Buffer): Message | undefined {
+  try {
+    return decodeMessage(bytes);
+  } catch {
+    return undefined;
+  }
+}
+
+/** Whether the message is for this member and comes from a member of the cluster. */
+export function isFromMember(message: Message, { log, member, network }: PeerHttpParts): boolean {
+  if (message.to === member.id && network.knows(message.from)) return true;
+  log.warn(HERE, "ignored a raft message: its sender is no member of the cluster", {
+    "remote-peer-id": hex(message.from),
+    "message-type": message.type,
+  });
+  return false;
+}
