@@ -10,3 +10,4 @@ export { type Recording, record } from "./crash-images/recording.ts";
 export { type CrashImageResult, checkRecording } from "./crash-images/run-crash-images.ts";
 export { PLANTED_BUGS, type PlantedBug } from "./planted-bugs.ts";
 export { runSimulation, type SimulationOptions, type SimulationResult } from "./run-simulation.ts";
+export { type OperationRequest, type OperationResult, requestOf } from "./workload/requests.ts";

@@ -1,7 +1,15 @@
 /** Planted bugs in a member. They make its parts do what the server never does. */
 
-import { decodeWatchResponse, encodeWatchResponse, type RequestOp, type TxnRequest } from "@etcd-ts/proto";
-import { contentsOf, type Member, type WatchSink } from "@etcd-ts/server";
+import type { StreamListener, UnaryCall } from "@etcd-ts/grpc";
+import {
+  decodeWatchResponse,
+  encodePutResponse,
+  encodeWatchResponse,
+  type RangeRequest,
+  type RequestOp,
+  type TxnRequest,
+} from "@etcd-ts/proto";
+import { contentsOf, type Member, type MethodRow, type WatchSink } from "@etcd-ts/server";
 import type { PlantedBug } from "./planted-bugs.ts";
 
 const FORGOTTEN_MS = 3000;
@@ -66,6 +74,30 @@ export function plantInMember(bug: PlantedBug | undefined, member: Member): void
         success: request.success.map(withoutRevision),
       }));
   }
+}
+
+/** Returns a row of the method table, with a faulty handler if the bug belongs to that method. */
+export function plantInHandler(bug: PlantedBug | undefined, row: MethodRow): MethodRow {
+  const { path } = row.method;
+  const withHandler = (handle: MethodRow["handle"]) => ({ ...row, handle });
+  if (bug === "put-handler-responds-early" && path === "/etcdserverpb.KV/Put") {
+    return withHandler((member, call, request, bytes) => {
+      row.handle(member, call, request, bytes);
+      const header = member.headers.at(member.store.currentRevision + 1);
+      (call as UnaryCall).respond(encodePutResponse({ header, prevKv: undefined }));
+    });
+  }
+  if (bug === "get-handler-drops-revision" && path === "/etcdserverpb.KV/Range") {
+    return withHandler((member, call, request, bytes) =>
+      row.handle(member, call, { ...(request as RangeRequest), revision: 0 }, bytes),
+    );
+  }
+  if (bug === "watch-handler-drops-drain" && path === "/etcdserverpb.Watch/Watch") {
+    return withHandler((...parameters) =>
+      Object.assign(row.handle(...parameters) as StreamListener, { onDrain() {} }),
+    );
+  }
+  return row;
 }
 
 /** Sends the last event of a response in a response of its own. */

@@ -7,15 +7,20 @@
  */
 
 import { type Random, SeededRandom } from "@etcd-ts/base";
+import { Router } from "@etcd-ts/grpc";
 import { type CheckpointPace, visitChecked } from "@etcd-ts/mvcc";
 import { Message, MessageType } from "@etcd-ts/proto";
 import {
+  addMethods,
   type HostPorts,
+  Logins,
   type Member,
   type MemberEvent,
   MemberHost,
   type MemberLog,
   type MemberSettings,
+  methodTable,
+  Passwords,
   type PeerPort,
   type RestoredState,
   type SnapshotOrder,
@@ -33,7 +38,7 @@ import {
 } from "@etcd-ts/storage";
 import { plantInHost } from "./host-fault.ts";
 import { LifeClock, type SimulatedProcess, UNDISTURBED } from "./life-clock.ts";
-import { plantInMember } from "./member-fault.ts";
+import { plantInHandler, plantInMember } from "./member-fault.ts";
 import type { PlantedBug } from "./planted-bugs.ts";
 import type { Scheduler } from "./scheduler.ts";
 import { mustBeAlike, readSimulatedCheckpoint, SimulatedCheckpoint } from "./simulated-checkpoint.ts";
@@ -42,6 +47,7 @@ import { SimulatedLog } from "./simulated-log.ts";
 import { CLUSTER_OF_ONE, type ClusterPlace, DIRECTORY, openSimulatedStorage } from "./simulated-storage.ts";
 
 const HEARTBEAT_MS = 100;
+const PASSWORD_MS_MAX = 10;
 const SNAPSHOTS_MAX = 5;
 const SNAPSHOT_MS_MAX = 20;
 /**
@@ -100,6 +106,7 @@ export class MemberLife {
   private readonly host: MemberHost;
   readonly storage: InlineStorage;
   private readonly checkpoint: SimulatedCheckpoint;
+  private readonly router = new Router();
   private turnIsDue = false;
 
   constructor(
@@ -127,6 +134,12 @@ export class MemberLife {
     this.member = this.start(log, takeOver);
     if (this.isCold) this.warmLater();
     plantInMember(bug, this.member);
+    const services = { member: this.member, passwords: this.passwords() };
+    addMethods(
+      this.router,
+      methodTable(services).map((row) => plantInHandler(bug, row)),
+      services,
+    );
     place.onBoot(this.member);
     const { heartbeatMs } = this.settings;
     this.host = new MemberHost(this.member, { heartbeatMs, onPublished: () => {} });
@@ -147,9 +160,9 @@ export class MemberLife {
     });
   }
 
-  handOver(step: (member: Member) => void): void {
+  handOver(step: (member: Member, router: Router) => void): void {
     this.clock.run(() => {
-      step(this.member);
+      step(this.member, this.router);
       this.expectTurnEnd();
     });
   }
@@ -171,6 +184,18 @@ export class MemberLife {
       this.turnIsDue = false;
       this.host.endTurn();
     });
+  }
+
+  /** Stands in for the bcrypt thread: a password is its own hash. */
+  private passwords(): Passwords {
+    const later = (then: () => void) => this.clock.within(PASSWORD_MS_MAX, () => this.handOver(then));
+    return new Passwords(
+      {
+        check: (password, hash, then) => later(() => then(password === hash)),
+        hash: (password, then) => later(() => then(password)),
+      },
+      new Uint8Array(32),
+    );
   }
 
   private ports(log: MemberLog): HostPorts {
@@ -292,6 +317,10 @@ function settingsOf(random: Random, valueBytesMax: number): MemberSettings {
     leaseCheckpointsPersist: false,
     downgradeCheckMs: 5000,
     random,
+    logins: new Logins(
+      { kind: "simple", ttlSeconds: 300 },
+      { secrets: random, wallMs: () => 0, takesCertificates: true },
+    ),
     pageCacheBytesMax: 16 * 1024,
     valueBytesMax,
   };

@@ -54,13 +54,18 @@ const CATCHES: Record<MemberBug, Catch> = {
   "missed-events-forgotten": { words: /watch of .*: heard nothing where/, seed: 1 },
   "progress-too-early": { words: /came after progress up to/, seed: 1 },
   "revision-split": { words: /an event of revision \d+ came after revision \d+ was whole/, seed: 1 },
+  "put-handler-responds-early": { words: /is missing/, seed: 1 },
+  "get-handler-drops-revision": { words: /read what was not its value/, seed: 1 },
+  "watch-handler-drops-drain": { words: /watch of .*: heard nothing where/, seed: 1 },
   "compares-ignored": { words: /a model does not: its compares hold: true/, seed: 1 },
   "old-revision-ignored": { words: /a model does not: step 1: /, seed: 1 },
 };
 
 const SHOW_EARLY = PLANTED_BUGS.filter((bug) => !SHOW_LATE.has(bug));
+/** Always run: they prove that simulated clients use the handlers that real clients use. */
+const IN_HANDLERS = PLANTED_BUGS.filter((bug) => bug.includes("-handler-"));
 
-for (const bug of IS_LONG ? PLANTED_BUGS : someOf(SHOW_EARLY, 12)) {
+for (const bug of IS_LONG ? PLANTED_BUGS : new Set([...IN_HANDLERS, ...someOf(SHOW_EARLY, 12)])) {
   test(`the checkers catch a planted ${bug}`, () => {
     const { words, seed: first } = CATCHES[bug];
     for (let seed = first; seed < first + SEEDS_TO_CATCH; seed++) {

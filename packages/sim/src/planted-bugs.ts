@@ -45,6 +45,12 @@ export type MemberBug =
   | "progress-too-early"
   /** The events of a revision are sent in two responses. */
   | "revision-split"
+  /** The Put handler responds as soon as it has proposed. */
+  | "put-handler-responds-early"
+  /** The Range handler reads the current revision instead of the requested one. */
+  | "get-handler-drops-revision"
+  /** The Watch handler does not resume when a slow client reads again. */
+  | "watch-handler-drops-drain"
   /** Transactions ignore their compares. */
   | "compares-ignored"
   /** Reads in a transaction ignore the revision that they ask for. */
@@ -68,6 +74,9 @@ export const PLANTED_BUGS: readonly MemberBug[] = [
   "missed-events-forgotten",
   "progress-too-early",
   "revision-split",
+  "put-handler-responds-early",
+  "get-handler-drops-revision",
+  "watch-handler-drops-drain",
   "compares-ignored",
   "old-revision-ignored",
 ];

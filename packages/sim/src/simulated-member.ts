@@ -6,13 +6,13 @@
  */
 
 import { assert, type Random } from "@etcd-ts/base";
+import type { Router } from "@etcd-ts/grpc";
 import type { Message } from "@etcd-ts/proto";
-import type { Member, MemberEvent, Read } from "@etcd-ts/server";
+import type { Member, MemberEvent } from "@etcd-ts/server";
 import type { CommittedRoot, FaultyDisk, PageStream } from "@etcd-ts/storage";
 import { ALONE, MemberLife, type MemberPlace } from "./member-life.ts";
 import type { PlantedBug } from "./planted-bugs.ts";
 import type { Scheduler } from "./scheduler.ts";
-import type { SimulatedProposal } from "./workload/requests.ts";
 
 /** A stop that takes longer has failed. */
 const STOP_MS_MAX = 10_000;
@@ -105,17 +105,6 @@ export class SimulatedMember {
     });
   }
 
-  propose(proposal: SimulatedProposal): void {
-    this.life?.handOver((member) => {
-      proposal.identify(member.auth);
-      member.propose(proposal);
-    });
-  }
-
-  read(read: Read): void {
-    this.life?.handOver((member) => member.read(read));
-  }
-
   /** Delivers a peer's message. */
   receive(message: Message): void {
     this.life?.receive(message);
@@ -131,8 +120,8 @@ export class SimulatedMember {
     return this.life?.storage.snapshot(root);
   }
 
-  /** Makes any other request of a service. A turn follows. */
-  handOver(step: (member: Member) => void): void {
+  /** Runs `step` in the member's process. A turn follows. */
+  handOver(step: (member: Member, router: Router) => void): void {
     this.life?.handOver(step);
   }
 }

@@ -8,19 +8,7 @@ import { join } from "node:path";
 import { ByteBudget, HERE, type Logger } from "@etcd-ts/base";
 import { GrpcServer } from "@etcd-ts/grpc";
 import { findCluster, peerHttp } from "@etcd-ts/peer";
-import {
-  HealthStatus,
-  Passwords,
-  serveAuth,
-  serveCluster,
-  serveElection,
-  serveHealth,
-  serveKv,
-  serveLease,
-  serveLock,
-  serveMaintenance,
-  serveWatch,
-} from "@etcd-ts/server";
+import { addMethods, methodTable, Passwords } from "@etcd-ts/server";
 import { auditOf } from "../audit/audit.ts";
 import { bcryptCostOf, loginsOf } from "../auth/logins.ts";
 import { PasswordThread } from "../auth/password-thread.ts";
@@ -114,22 +102,18 @@ export async function runServer(
     found: found?.members ?? [],
     onRemoved,
   });
-  serveKv(server, member);
-  serveCluster(server, member);
   const passwordThread = new PasswordThread({
     cost: bcryptCost,
     beforeAnswer: expectTurnEnd,
     onFailure: ({ message }) => log.error(HERE, "the thread for passwords has failed", { error: message }),
   });
-  serveAuth(server, member, new Passwords(passwordThread, randomBytes(32)));
-  const health = new HealthStatus();
-  serveHealth(server, member, health);
-  const stopsToDefragment = config.featureGates.isOn("StopGRPCServiceOnDefrag");
-  serveMaintenance(server, member, stopsToDefragment ? health : undefined);
-  serveLease(server, member);
-  serveWatch(server, member, audit?.trail);
-  serveLock(server, member);
-  serveElection(server, member);
+  const services = {
+    member,
+    audit: audit?.trail,
+    passwords: new Passwords(passwordThread, randomBytes(32)),
+    stopsToDefragment: config.featureGates.isOn("StopGRPCServiceOnDefrag"),
+  };
+  addMethods(server, methodTable(services), services);
   const http = new ClientHttp({ config, log, member, server, budget, expectTurnEnd });
   const listeners = clientListeners({ config, log, sockets, room, server, http });
   const { clusterId } = opened;

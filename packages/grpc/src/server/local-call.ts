@@ -365,6 +365,10 @@ export class LocalStreamCall extends LocalCall implements StreamCall {
     if (this.close(code)) this.sink.onEndOfCall({ code, message: text }, false);
   }
 
+  fail(code: Code, text: string): void {
+    this.end(code, text);
+  }
+
   pause(): void {
     this.paused = true;
   }

@@ -53,7 +53,8 @@ export interface Peer {
   memo: unknown;
 }
 
-interface Call {
+/** What unary and streaming calls have in common. */
+export interface Call {
   readonly metadata: Metadata;
   readonly peer: Peer;
   /** `/package.Service/Method` */
@@ -73,6 +74,8 @@ interface Call {
    * number releases memory. The rest is released when the call ends.
    */
   hold(bytes: number): void;
+  /** Ends the call with a status other than OK. `text` is a plain string; the engine encodes it. */
+  fail(code: Code, text: string): void;
 }
 
 /** A call with one request and one answer. */
@@ -98,8 +101,6 @@ export interface UnaryCall extends Call {
    * Answers with exactly `size` bytes, which `encode` writes directly into the connection's output.
    */
   respondInto<T>(size: number, encode: EncodeInto<T>, message: T): void;
-  /** Ends the call with a status other than OK. `text` is a plain string; the engine encodes it. */
-  fail(code: Code, text: string): void;
 }
 
 /** A call with streams in one or both directions. */
@@ -269,7 +270,7 @@ export interface CallTracer {
   begin(call: TracedCall, request: Buffer | undefined): CallSpan | undefined;
 }
 
-export type TracedCall = Pick<UnaryCall, "metadata" | "path" | "peer" | "caller">;
+export type TracedCall = Pick<UnaryCall, "metadata" | "path" | "peer" | "caller" | "data">;
 
 export interface CallSpan {
   end(code: Code): void;

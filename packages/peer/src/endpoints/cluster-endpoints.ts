@@ -8,7 +8,7 @@ import { answerError, type Exchange, JSON_TYPE, only, onlyGet } from "@etcd-ts/g
 import { LocalMetadata, withoutCertificate } from "@etcd-ts/grpc";
 import { ERRORS, type Status } from "@etcd-ts/proto";
 import {
-  admit,
+  authorize,
   BarrierRead,
   encodeMemberRecord,
   HashKvRead,
@@ -76,7 +76,7 @@ function promote(exchange: Exchange, { member, expectTurnEnd }: PeerHttpParts, t
     finished: false,
     fail: (_code: number, message: string) => onRefused({ message }),
   };
-  admit(member, caller, "admin", () =>
+  authorize(member, caller, "admin", () =>
     promoteMember(member, BigInt(text), {
       get gone() {
         return exchange.gone;

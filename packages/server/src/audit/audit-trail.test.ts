@@ -4,7 +4,6 @@ import { utf8Bytes } from "@etcd-ts/base";
 import { Code } from "@etcd-ts/grpc";
 import {
   AuthService,
-  type Codec,
   createAuthenticateRequest,
   createAuthUserAddRequest,
   createCampaignRequest,
@@ -15,6 +14,7 @@ import {
   createWatchCreateRequest,
   ElectionService,
   KVService,
+  type Method,
   type TxnRequest,
   WatchService,
 } from "@etcd-ts/proto";
@@ -35,13 +35,14 @@ function newTrail() {
 
 /** The audit line of a call by the user ann. */
 function lineOf<Request>(
-  { path, request: codec }: { readonly path: string; readonly request: Codec<Request> },
+  method: Method<Request>,
   request: Request,
   code: Code = Code.OK,
 ): Record<string, unknown> {
   const { trail, lines } = newTrail();
-  const call = { ...callerWith({ token: TOKEN }), path };
-  const span = trail.begin(call, Buffer.from(codec.encode(request)));
+  const call = { ...callerWith({ token: TOKEN }), path: method.path };
+  const span = trail.begin(call);
+  trail.onRequest(call, method, request);
   call.caller = "ann";
   span.end(code);
   assert.equal(lines.length, 1);
@@ -95,7 +96,9 @@ test("keys that are no text are in base64; long ones and many are cut, and the l
     case: "requestPut",
     value: createPutRequest({ key, value }),
   }));
-  const many = lineOf(txn, createTxnRequest({ success }));
+  for (const code of [Code.OK, Code.Canceled])
+    assert.equal((lineOf(txn, createTxnRequest({ success }), code).writes as unknown[]).length, 130);
+  const many = lineOf(txn, createTxnRequest({ success }), Code.PermissionDenied);
   assert.deepEqual([(many.writes as unknown[]).length, many.keys_not_shown], [100, 30]);
 });
 
@@ -114,13 +117,13 @@ test("other requests are shown without passwords and values", () => {
   );
   assert.equal(campaign.request, 'name:"fruit" lease:7');
   const large = lineOf(userAdd, createAuthUserAddRequest({ name: "b".repeat(10_000) }));
-  assert.equal(large.request, undefined);
+  assert.equal(large.request, `name:"${"b".repeat(1024)}"`);
   assert.ok((large.request_bytes as number) > 10_000);
 });
 
 test("a request that cannot be read is a call all the same", () => {
   const { trail, lines } = newTrail();
-  trail.begin({ ...callerWith(), path: put.path }, Buffer.from("nonsense")).end(Code.Internal);
+  trail.begin({ ...callerWith(), path: put.path }).end(Code.Internal);
   assert.equal(JSON.parse(lines[0]!).code, "Internal");
 });
 

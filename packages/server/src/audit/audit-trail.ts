@@ -8,29 +8,25 @@
  * `user` is the authenticated user. It is empty if auth is off or the caller is unknown. A line
  * never contains values, passwords or tokens.
  *
+ * A line describes the decoded request that admission passed on, never a second parse of its bytes.
+ *
  * Not responsible for: where the lines are written to.
  */
 
 import type { CallSpan, CallTracer, Peer, TracedCall } from "@etcd-ts/grpc";
-import {
-  type Code,
-  codeName,
-  ProtoError,
-  type Service,
-  services,
-  type WatchCreateRequest,
-} from "@etcd-ts/proto";
+import { Code, codeName, type Method, type Status, type WatchCreateRequest } from "@etcd-ts/proto";
 import { requestText } from "../log/request-text.ts";
 import { readsText, touchedKeys } from "./touched-keys.ts";
 
-/** Larger requests are not shown, because formatting them would block the event loop. */
-const REQUEST_BYTES_SHOWN = 4096;
+/** Each field is truncated by itself, so that a long one cannot hide another. */
+const FIELD_LENGTH_SHOWN = 1024;
 
-const requestTypes: ReadonlyMap<string, string> = new Map(
-  (services as readonly Service[])
-    .flatMap(({ methods }) => Object.values(methods))
-    .map(({ path, request }) => [path, request.typeName]),
-);
+/** What admission has reported about a call. It is kept in the call's `data`. */
+interface AuditedRequest {
+  readonly method: Method;
+  readonly request: unknown;
+  failure: Code | undefined;
+}
 
 export class AuditTrail implements CallTracer {
   private readonly write: (line: string) => void;
@@ -42,57 +38,61 @@ export class AuditTrail implements CallTracer {
     this.timeText = timeText;
   }
 
-  begin(call: TracedCall, request: Buffer | undefined): CallSpan {
-    return new AuditedCall(this, call, request);
+  begin(call: TracedCall): CallSpan {
+    return { end: (code) => this.onEnd(call, code) };
+  }
+
+  /** Called when the request of a call is decoded. */
+  onRequest(call: TracedCall, method: Method, request: unknown): void {
+    call.data = { method, request, failure: undefined } satisfies AuditedRequest;
+  }
+
+  /** Records an error whose code the client will not see. Must follow `onRequest`. */
+  onFailure(call: TracedCall, { code }: Status): void {
+    const audited = call.data as AuditedRequest | undefined;
+    if (audited !== undefined) audited.failure = code;
+  }
+
+  private onEnd(call: TracedCall, code: Code): void {
+    const audited = call.data as AuditedRequest | undefined;
+    call.data = undefined;
+    if (audited === undefined) return this.log(call, "", code);
+    const { method, request, failure = code } = audited;
+    // A request that timed out may still be executed. Only anonymous and denied ones are abridged.
+    const mayAbridge = code !== Code.OK && (call.caller === "" || code === Code.PermissionDenied);
+    this.log(call, touchedKeys(method.path, request, mayAbridge) ?? subjectText(audited), failure);
   }
 
   /**
    * `code` says whether the caller may watch these keys. Later errors of the watch are not logged.
    */
   onWatch(call: TracedCall, { key, rangeEnd }: WatchCreateRequest, code: number): void {
-    this.tell(call, readsText(key, rangeEnd), code);
+    this.log(call, readsText(key, rangeEnd), code);
   }
 
   /** `subject`: JSON fields, each after a comma. */
-  tell({ caller, peer, path }: TracedCall, subject: string, code: number): void {
+  private log({ caller, peer, path }: TracedCall, subject: string, code: number): void {
     const user = caller === "" ? '""' : JSON.stringify(caller);
     const method = `"method":"${path}"${subject},"code":"${codeName(code)}"`;
     this.write(`{"time":"${this.timeText()}","user":${user},${peerText(peer)},${method}}\n`);
   }
 }
 
-class AuditedCall implements CallSpan {
-  private readonly trail: AuditTrail;
-  private readonly call: TracedCall;
-  private readonly request: Buffer | undefined;
-
-  constructor(trail: AuditTrail, call: TracedCall, request: Buffer | undefined) {
-    this.trail = trail;
-    this.call = call;
-    this.request = request;
-  }
-
-  end(code: Code): void {
-    const { call, request } = this;
-    this.trail.tell(call, request === undefined ? "" : subjectText(call.path, request), code);
-  }
-}
-
-function subjectText(path: string, request: Buffer): string {
-  try {
-    return touchedKeys(path, request) ?? otherSubjectText(path, request);
-  } catch (error) {
-    if (error instanceof ProtoError) return "";
-    throw error;
-  }
-}
-
 /** The object that the request names: a user, a role, a lease or a member. */
-function otherSubjectText(path: string, request: Buffer): string {
-  if (request.length > REQUEST_BYTES_SHOWN) return `,"request_bytes":${request.length}`;
-  const typeName = requestTypes.get(path);
-  const text = typeName === undefined ? "" : requestText(typeName, request);
-  return text === "" ? "" : `,"request":${JSON.stringify(text)}`;
+function subjectText({ method: { request: codec }, request }: AuditedRequest): string {
+  const shown = codec.encode(truncated(request));
+  const size = codec.sizeOf(request);
+  const text = requestText(codec.typeName, shown);
+  const note = size === shown.length ? "" : `,"request_bytes":${size}`;
+  return text === "" ? "" : `,"request":${JSON.stringify(text)}${note}`;
+}
+
+/** A copy of a message whose strings and byte fields are cut to the length that is shown. */
+function truncated(value: unknown): unknown {
+  if (typeof value === "string" || value instanceof Uint8Array) return value.slice(0, FIELD_LENGTH_SHOWN);
+  if (Array.isArray(value)) return value.map(truncated);
+  if (typeof value !== "object" || value === null) return value;
+  return Object.fromEntries(Object.entries(value).map(([name, field]) => [name, truncated(field)]));
 }
 
 /** Computed once for each connection. */

@@ -3,17 +3,15 @@
  * `"reads":[{"key":"a","range_end":"b"}]`. A key that is not UTF-8 is shown in base64, as
  * `key_base64`. Values are not read.
  *
- * A request can name megabytes of keys. Long keys are cut, and only the first ones are shown; the
- * line says so.
+ * A request can name megabytes of keys. Long keys are truncated, and the line says so.
  */
 
 import { utf8String } from "@etcd-ts/base";
 import {
-  decodeDeleteRangeRequest,
-  decodePutRequest,
-  decodeRangeRequest,
-  decodeTxnRequest,
+  type DeleteRangeRequest,
   KVService,
+  type PutRequest,
+  type RangeRequest,
   type RequestOp,
   type TxnRequest,
 } from "@etcd-ts/proto";
@@ -28,23 +26,23 @@ const { range, rangeStream, put, deleteRange, txn } = KVService.methods;
 
 /**
  * Returns JSON fields, each after a comma, or undefined if the request does not belong to the KV
- * service. Throws a `ProtoError` if it is malformed.
+ * service. `path` determines the type of `request`. `mayAbridge`: the first keys are enough.
  */
-export function touchedKeys(path: string, request: Uint8Array): string | undefined {
+export function touchedKeys(path: string, request: unknown, mayAbridge: boolean): string | undefined {
   switch (path) {
     case put.path:
-      return `,"writes":[${rangeText(decodePutRequest(request).key, NO_KEY)}]`;
+      return `,"writes":[${rangeText((request as PutRequest).key, NO_KEY)}]`;
     case range.path:
     case rangeStream.path: {
-      const { key, rangeEnd } = decodeRangeRequest(request);
+      const { key, rangeEnd } = request as RangeRequest;
       return readsText(key, rangeEnd);
     }
     case deleteRange.path: {
-      const { key, rangeEnd } = decodeDeleteRangeRequest(request);
+      const { key, rangeEnd } = request as DeleteRangeRequest;
       return `,"writes":[${rangeText(key, rangeEnd)}]`;
     }
     case txn.path:
-      return new TxnKeys(decodeTxnRequest(request)).text;
+      return new TxnKeys(request as TxnRequest, mayAbridge ? RANGES_SHOWN : Number.POSITIVE_INFINITY).text;
     default:
       return undefined;
   }
@@ -59,8 +57,10 @@ class TxnKeys {
   private readonly reads: string[] = [];
   private readonly writes: string[] = [];
   private left = 0;
+  private readonly rangesMax: number;
 
-  constructor(request: TxnRequest) {
+  constructor(request: TxnRequest, rangesMax: number) {
+    this.rangesMax = rangesMax;
     this.addTxn(request);
   }
 
@@ -92,7 +92,7 @@ class TxnKeys {
   }
 
   private add(to: string[], key: Uint8Array, rangeEnd: Uint8Array): void {
-    if (this.reads.length + this.writes.length < RANGES_SHOWN) to.push(rangeText(key, rangeEnd));
+    if (to.length < this.rangesMax) to.push(rangeText(key, rangeEnd));
     else this.left++;
   }
 }

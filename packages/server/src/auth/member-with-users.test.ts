@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { beforeEach, test } from "node:test";
-import { keyString, utf8Bytes } from "@etcd-ts/base";
+import { utf8Bytes } from "@etcd-ts/base";
 import type { StreamCall, UnaryCall } from "@etcd-ts/grpc";
 import {
   AuthEnableRequestCodec,
@@ -28,15 +28,14 @@ import {
   RaftRequestField,
   type Status,
 } from "@etcd-ts/proto";
-import { LocalClient } from "../concurrency/local-client.ts";
-import { LocalProposal } from "../concurrency/local-proposal.ts";
-import type { Operation, Outcome } from "../concurrency/procedure.ts";
-import { identify, proposeFor } from "../rpc/callers.ts";
-import { onKeepAlive } from "../rpc/keep-alive-call.ts";
+import type { LocalClient } from "../concurrency/local-client.ts";
+import type { Operation } from "../concurrency/procedure.ts";
+import { identify, proposeFor } from "../rpc/authorization.ts";
+import { KeepAliveCall } from "../rpc/keep-alive-call.ts";
 import { RangeStreamRead } from "../rpc/range-stream.ts";
-import { callerWith } from "../testing/caller.ts";
+import { UnaryProposal } from "../rpc/unary.ts";
+import { callerWith, clientOf } from "../testing/caller.ts";
 import { LoneMember } from "../testing/lone-member.ts";
-import { ONE_KEY } from "../watch/watcher.ts";
 import { type Identity, NOBODY } from "./request-rights.ts";
 import { tokenMadeAt } from "./simple-tokens.ts";
 
@@ -84,7 +83,7 @@ function logIn(name: string): string {
 
 /** Returns the outcome of a call: "done", or the text of the error. */
 function ask(token: string | undefined, operation: (client: LocalClient) => Operation<unknown>): string {
-  const client = new LocalClient(lone.member, callerWith(token === undefined ? {} : { token }));
+  const client = clientOf(lone.member, token === undefined ? {} : { token });
   let answer = "none";
   operation(client)((outcome) => {
     answer = outcome.ok ? "done" : outcome.error.message;
@@ -96,10 +95,17 @@ function ask(token: string | undefined, operation: (client: LocalClient) => Oper
 /** Returns the outcome of an entry in the log, whoever has checked it before. */
 function proposeAs<T>(proposer: Identity, field: number, codec: Codec<T>, request: T): string {
   let answer = "none";
-  const settle = (outcome: Outcome<void>) => {
-    answer = outcome.ok ? "done" : outcome.error.message;
+  const end = (text: string) => {
+    answer = text;
   };
-  lone.member.propose(new LocalProposal(proposer, field, codec, request, () => {}, settle));
+  const call = {
+    responseBytesMax: 1e9,
+    respondInto: () => end("done"),
+    fail: (_: number, text: string) => end(text),
+  };
+  lone.member.propose(
+    new UnaryProposal(call as unknown as UnaryCall, field, request, codec.encode(request), proposer),
+  );
   lone.settle();
   return answer;
 }
@@ -160,7 +166,7 @@ test("a token of an entry to come is waited for, as long as a request may take",
   const next = lone.member.status.appliedIndex + 1;
   const answers: string[] = [];
   const readWith = (index: number) => {
-    const client = new LocalClient(lone.member, callerWith({ token: tokenMadeAt(index, LETTERS) }));
+    const client = clientOf(lone.member, { token: tokenMadeAt(index, LETTERS) });
     client.range(createRangeRequest({ key: KEY }))((outcome) =>
       answers.push(outcome.ok ? "done" : outcome.error.message),
     );
@@ -190,7 +196,7 @@ test("a stream of renewals whose token comes late is answered in order before it
       return heard.push(decodeLeaseKeepAliveResponse(bytes).id);
     },
   } as unknown as StreamCall;
-  const stream = onKeepAlive(lone.member, call);
+  const stream = new KeepAliveCall(lone.member, call);
   for (const id of [8n, 9n]) stream.onMessage(Buffer.from(encodeLeaseKeepAliveRequest({ id })));
   stream.onHalfClose();
   lone.settle();
@@ -252,12 +258,12 @@ test("names are as long as a key of the database may be, and no longer", () => {
 });
 
 test("a watch goes on after its user's right has ended, and no other one begins", () => {
-  const client = new LocalClient(lone.member, callerWith({ token: logIn("ann") }));
-  const watch = () => client.watch({ key: keyString(KEY), end: ONE_KEY, startRevision: 0 });
+  const client = clientOf(lone.member, { token: logIn("ann") });
+  const watch = () => client.watch({ key: KEY });
   const open = watch();
   const root = { user: "root", authRevision: Number.MAX_SAFE_INTEGER };
   const change = <T>(field: number, codec: Codec<T>, request: T) =>
-    lone.member.propose(new LocalProposal(root, field, codec, request, () => {}, assert.ok));
+    assert.equal(proposeAs(root, field, codec, request), "done");
   const right = { role: "eater", key: KEY, rangeEnd: new Uint8Array(0) };
   change(RaftRequestField.authRoleRevokePermission, AuthRoleRevokePermissionRequestCodec, right);
   change(RaftRequestField.put, PutRequestCodec, createPutRequest({ key: KEY }));

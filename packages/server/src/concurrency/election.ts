@@ -3,7 +3,7 @@
  * value of its key is what it has proclaimed.
  */
 
-import { equalBytes, keyString } from "@etcd-ts/base";
+import { equalBytes, keyBytes } from "@etcd-ts/base";
 import {
   type CampaignRequest,
   type CampaignResponse,
@@ -30,9 +30,9 @@ import {
   type ResignResponse,
   type ResponseHeader,
 } from "@etcd-ts/proto";
-import { ONE_KEY } from "../watch/watcher.ts";
 import type { LocalClient } from "./local-client.ts";
 import {
+  confirmPlace,
   creation,
   frontOf,
   join,
@@ -56,6 +56,7 @@ export function* campaign(client: LocalClient, request: CampaignRequest): Proced
   try {
     if (earlier !== undefined && !equalBytes(earlier.value, value)) yield* proclaimAs(client, leader, value);
     yield* reachFront(client, line, revision);
+    yield* confirmPlace(client, key, revision, ERRORS.electionNotLeader);
     stays = true;
     return createCampaignResponse({ header, leader });
   } finally {
@@ -118,7 +119,11 @@ export function* observe(client: LocalClient, { name }: LeaderRequest, tell: Tel
 function* leaderOrNext(client: LocalClient, line: Line): Procedure<LeaderResponse> {
   const { header, kvs } = yield* result(client.range(frontOf(line)));
   if (kvs[0] !== undefined) return createLeaderResponse({ header, kv: kvs[0] });
-  const watch = client.watch({ key: line.low, end: line.high, startRevision: header!.revision + 1 });
+  const watch = client.watch({
+    key: keyBytes(line.low),
+    rangeEnd: keyBytes(line.high),
+    startRevision: header!.revision + 1,
+  });
   try {
     for (;;) {
       const response = yield* result(watch.next());
@@ -138,8 +143,8 @@ function* leaderOrNext(client: LocalClient, line: Line): Procedure<LeaderRespons
 }
 
 function* followUntilGone(client: LocalClient, { header, kv }: LeaderResponse, tell: Tell): Procedure<void> {
-  const key = keyString(decodeKeyValue(kv!).key);
-  const watch = client.watch({ key, end: ONE_KEY, startRevision: header!.revision + 1 });
+  const { key } = decodeKeyValue(kv!);
+  const watch = client.watch({ key, startRevision: header!.revision + 1 });
   try {
     for (;;) {
       const response = yield* result(watch.next());

@@ -1,91 +1,105 @@
 /**
- * A client of the member inside the member. The Lock and Election services use it for their calls
- * to KV, Lease and Watch. Its requests are checked (quota, validation) like those of other clients,
- * go through the log and the read barrier, and get decoded answers.
- *
- * Each request needs the rights of the user who called the service.
- *
- * Not responsible for: error codes (those services return only the text).
+ * The client through which the Lock and Election services call KV, Lease and Watch. Its requests
+ * pass admission like any other, with the credentials and the memory budget of the outer call. They
+ * use a router of their own, which keeps them out of the gRPC metrics and the audit log.
  */
 
-import { validateDeleteRange, validateRange, validateTxn } from "@etcd-ts/mvcc";
+import { asBuffer } from "@etcd-ts/base";
 import {
-  type Codec,
-  createLeaseGrantRequest,
+  type Call,
+  type CallOrigin,
+  LocalMetadata,
+  LocalStreamCall,
+  LocalUnaryCall,
+  Router,
+  type StreamSink,
+} from "@etcd-ts/grpc";
+import {
+  createWatchCreateRequest,
   type DeleteRangeRequest,
-  DeleteRangeRequestCodec,
   type DeleteRangeResponse,
-  decodeDeleteRangeResponse,
-  decodeLeaseGrantResponse,
-  decodeRangeResponse,
-  decodeTxnResponse,
+  decodeWatchResponse,
   ERRORS,
-  LeaseGrantRequestCodec,
+  encodeWatchRequest,
+  errorByMessage,
+  KVService,
   type LeaseGrantResponse,
-  RaftRequestField,
+  LeaseService,
+  type Method,
   type RangeRequest,
   type RangeResponse,
   type Status,
   type TxnRequest,
-  TxnRequestCodec,
   type TxnResponse,
+  unknownStatus,
+  type WatchCreateRequest,
+  type WatchResponse,
+  WatchService,
 } from "@etcd-ts/proto";
-import { costOf } from "../apply/quota.ts";
-import { neededRights } from "../auth/needed-rights.ts";
-import { RightsCheck, refusalOf } from "../auth/request-rights.ts";
 import type { ServedMember } from "../node/served-member.ts";
-import { type CalledBy, identify, readFor, whenRightsAreKnown } from "../rpc/callers.ts";
-import type { WatchHub, WatchOrder } from "../watch/watch-hub.ts";
-import { LocalProposal } from "./local-proposal.ts";
-import { LocalRead } from "./local-read.ts";
-import { LocalWatch } from "./local-watch.ts";
+import { addMethods } from "../rpc/admission.ts";
+import { KV_METHODS } from "../rpc/kv-service.ts";
+import { LEASE_METHODS } from "../rpc/lease-service.ts";
+import { watchMethods } from "../rpc/watch-service.ts";
 import type { Operation, Outcome } from "./procedure.ts";
 
-export interface ServingMember extends ServedMember {
-  readonly watches: WatchHub;
+/** The metadata that determines the caller's identity. */
+const CREDENTIALS = ["token", "authorization", "grpcgateway-accept"];
+
+/** The router for all `LocalClient`s of a member. */
+export function internalRouter(member: ServedMember): Router {
+  const router = new Router({ streamQueueBytesMax: Number.POSITIVE_INFINITY });
+  addMethods(router, [...KV_METHODS, ...LEASE_METHODS, ...watchMethods()], { member, isInternal: true });
+  return router;
 }
 
-/** The call for which requests are made. Their memory counts on its client's account. */
-type Caller = CalledBy & { hold(bytes: number): void };
-
 export class LocalClient {
-  private readonly member: ServingMember;
-  private readonly caller: Caller;
+  private readonly member: ServedMember;
+  private readonly router: Router;
+  private readonly origin: CallOrigin;
 
-  constructor(member: ServingMember, caller: Caller) {
+  constructor(
+    member: ServedMember,
+    router: Router,
+    outer: Pick<Call, "metadata" | "peer" | "caller" | "hold">,
+  ) {
+    const { metadata, peer } = outer;
+    const fields = CREDENTIALS.flatMap((name) => (metadata.has(name) ? [name, metadata.get(name)!] : []));
     this.member = member;
-    this.caller = caller;
+    this.router = router;
+    this.origin = {
+      metadata: new LocalMetadata(fields),
+      peer,
+      hold: (bytes) => outer.hold(bytes),
+      set caller(user: string) {
+        outer.caller = user;
+      },
+    };
   }
 
-  /** No answer so far can have contained a newer revision. */
+  /** No response so far can have contained a newer revision. */
   get revision(): number {
     return this.member.store.currentRevision;
   }
 
   range(request: RangeRequest): Operation<RangeResponse> {
-    return (settle) => {
-      const invalid = validateRange(request);
-      if (invalid !== undefined) {
-        settle({ ok: false, error: invalid });
-        return nothing;
-      }
-      const read = new LocalRead(this.caller, this.member, request, decodeRangeResponse, settle);
-      readFor(this.member, this.caller, read, (rights) => rights.range(request));
-      return () => {
-        read.gone = true;
-      };
-    };
+    return unaryOperation(this.router, this.origin, KVService.methods.range, request);
   }
 
   txn(request: TxnRequest): Operation<TxnResponse> {
-    const invalid = () => validateTxn(request, this.member.txnOpsMax);
-    return this.proposal(RaftRequestField.txn, TxnRequestCodec, request, invalid, decodeTxnResponse);
+    return unaryOperation(this.router, this.origin, KVService.methods.txn, request);
   }
 
   deleteRange(request: DeleteRangeRequest): Operation<DeleteRangeResponse> {
-    const field = RaftRequestField.deleteRange;
-    const invalid = () => validateDeleteRange(request);
-    return this.proposal(field, DeleteRangeRequestCodec, request, invalid, decodeDeleteRangeResponse);
+    return unaryOperation(this.router, this.origin, KVService.methods.deleteRange, request);
+  }
+
+  /** Grants a lease with an ID that the member chooses. */
+  grantLease(ttlSeconds: number): Operation<LeaseGrantResponse> {
+    return unaryOperation(this.router, this.origin, LeaseService.methods.leaseGrant, {
+      id: 0n,
+      ttl: ttlSeconds,
+    });
   }
 
   /** Starts an operation and ignores its result. */
@@ -93,70 +107,91 @@ export class LocalClient {
     operation(() => {});
   }
 
-  /** Grants a lease with an id that the member chooses. */
-  grantLease(ttlSeconds: number): Operation<LeaseGrantResponse> {
-    const request = createLeaseGrantRequest({ id: this.member.newLeaseId(), ttl: ttlSeconds });
-    const field = RaftRequestField.leaseGrant;
-    return this.proposal(field, LeaseGrantRequestCodec, request, () => undefined, decodeLeaseGrantResponse);
-  }
-
   /** Opens a watch. The caller must close it. */
-  watch(range: Pick<WatchOrder, "key" | "end" | "startRevision">): LocalWatch {
-    const { member, caller } = this;
-    const watch = new LocalWatch(member.watches);
-    const onRefused = (status: Status) => watch.refuse(status);
-    const begin = () =>
-      identify(
-        member,
-        caller,
-        (identity) => {
-          const refused = new RightsCheck(member.auth, member.lessor, identity).watch(range);
-          if (refused === undefined) watch.open({ ...range, id: 0, flags: 0 });
-          else watch.refuse(refused);
-        },
-        onRefused,
-      );
-    whenRightsAreKnown(member, caller, begin, onRefused);
-    return watch;
-  }
-
-  private propose<Request, Response>(
-    field: number,
-    codec: Codec<Request>,
-    request: Request,
-    decode: (bytes: Uint8Array) => Response,
-    settle: (outcome: Outcome<Response>) => void,
-  ): void {
-    const { member, caller } = this;
-    identify(
-      member,
-      caller,
-      (identity) => {
-        const refused = refusalOf(member.auth, identity, neededRights(field).beforeProposing);
-        if (refused === undefined)
-          member.propose(new LocalProposal(identity, field, codec, request, decode, settle));
-        else settle({ ok: false, error: refused });
-      },
-      (error) => settle({ ok: false, error }),
-    );
-  }
-
-  private proposal<Request, Response>(
-    field: number,
-    codec: Codec<Request>,
-    request: Request,
-    invalid: () => Status | undefined,
-    decode: (bytes: Uint8Array) => Response,
-  ): Operation<Response> {
-    const { member } = this;
-    return (settle) => {
-      const refused = member.hasRoomFor(costOf(field, request)) ? invalid() : ERRORS.noSpace;
-      if (refused === undefined) this.propose(field, codec, request, decode, settle);
-      else if (refused !== ERRORS.noSpace) settle({ ok: false, error: refused });
-      else member.raiseNoSpace(() => settle({ ok: false, error: refused }));
-      return nothing;
-    };
+  watch(request: Partial<WatchCreateRequest>): WatchReader {
+    // Without `hold`, which could cancel the procedure while it is running.
+    const { metadata, peer } = this.origin;
+    return new WatchReader(this.router, { metadata, peer }, request);
   }
 }
 
-function nothing(): void {}
+/** A typed in-process call. Known errors are reported as the rows of `ERRORS`. */
+export function unaryOperation<Request, Response>(
+  router: Router,
+  origin: CallOrigin,
+  method: Method<Request, Response>,
+  request: Request,
+): Operation<Response> {
+  return (settle) => {
+    const call = new LocalUnaryCall(router, method.path, origin, ({ error, message }) => {
+      if (error === undefined) settle({ ok: true, value: method.response.decode(Buffer.concat(message)) });
+      else settle({ ok: false, error: errorByMessage(error.message) ?? error });
+    });
+    call.start(asBuffer(method.request.encode(request)));
+    return () => call.cancel();
+  };
+}
+
+/**
+ * Reads the responses of one in-process watch, one at a time. While a response is unread the stream
+ * is full, so a slow reader is treated like any slow client and nothing more is buffered.
+ */
+export class WatchReader implements StreamSink {
+  private readonly call: LocalStreamCall;
+  private readonly unread: Outcome<WatchResponse>[] = [];
+  private waiter: ((outcome: Outcome<WatchResponse>) => void) | undefined;
+
+  constructor(router: Router, origin: CallOrigin, request: Partial<WatchCreateRequest>) {
+    this.call = new LocalStreamCall(router, WatchService.methods.watch.path, origin, this);
+    this.call.start();
+    this.call.highWaterBytes = 0;
+    const value = createWatchCreateRequest(request);
+    this.call.deliver(asBuffer(encodeWatchRequest({ case: "createRequest", value })));
+  }
+
+  /** Returns the next response with events. Fails when the watch is cancelled. */
+  next(): Operation<WatchResponse> {
+    return (settle) => {
+      const outcome = this.unread.shift();
+      if (outcome === undefined) this.waiter = settle;
+      else settle(outcome);
+      this.call.onDrain();
+      return () => {
+        this.waiter = undefined;
+      };
+    };
+  }
+
+  close(): void {
+    this.call.cancel();
+  }
+
+  /** With a high-water mark of zero, only the difference between none and some matters. */
+  get queuedBytes(): number {
+    return this.unread.length;
+  }
+
+  onMessage(message: Buffer): void {
+    const response = decodeWatchResponse(message);
+    if (response.canceled) this.deliver({ ok: false, error: cancellationOf(response) });
+    else if (!response.created) this.deliver({ ok: true, value: response });
+  }
+
+  onEndOfCall(error: Status): void {
+    this.deliver({ ok: false, error });
+  }
+
+  onReady(): void {}
+
+  private deliver(outcome: Outcome<WatchResponse>): void {
+    const { waiter } = this;
+    this.waiter = undefined;
+    if (waiter === undefined) this.unread.push(outcome);
+    else waiter(outcome);
+  }
+}
+
+function cancellationOf({ compactRevision, cancelReason }: WatchResponse): Status {
+  if (compactRevision > 0) return ERRORS.compacted;
+  return errorByMessage(cancelReason.replace(/^rpc error: .*? desc = /, "")) ?? unknownStatus(cancelReason);
+}

@@ -15,10 +15,10 @@ import {
   type LeaderResponse,
   type RangeResponse,
 } from "@etcd-ts/proto";
-import { callerWith } from "../testing/caller.ts";
+import { clientOf } from "../testing/caller.ts";
 import { LoneMember } from "../testing/lone-member.ts";
 import { campaign, currentLeader, observe, proclaim, resign } from "./election.ts";
-import { LocalClient } from "./local-client.ts";
+import type { LocalClient } from "./local-client.ts";
 import { lock, unlock } from "./lock.ts";
 import { type Outcome, type Procedure, Running, result } from "./procedure.ts";
 
@@ -29,7 +29,7 @@ let client: LocalClient;
 
 beforeEach(() => {
   lone = new LoneMember();
-  client = new LocalClient(lone.member, callerWith());
+  client = clientOf(lone.member);
   for (const id of [FIRST, SECOND, THIRD]) lone.grant(id, 600);
 });
 
@@ -130,6 +130,18 @@ describe("a lock", () => {
     assert.equal(second.error, ERRORS.sessionExpired.message);
   });
 
+  test("is not acquired through a key that was deleted and created again behind another waiter", () => {
+    ended(lockWith(FIRST));
+    const [second, third] = [begin(lockWith(SECOND)), begin(lockWith(THIRD))];
+    ended(unlockKey("l/b"));
+    const again = begin(lockWith(SECOND));
+    ended(unlockKey("l/a"));
+    assert.deepEqual(
+      [second.error, third.outcome?.ok, again.isWaiting],
+      [ERRORS.sessionExpired.message, true, true],
+    );
+  });
+
   test("falls to the next when the lease of its holder ends", () => {
     lone.grant(1n, 5);
     ended(lockWith(1n));
@@ -169,6 +181,16 @@ describe("an election", () => {
     assert.ok(third.isWaiting);
     const { kv } = ended(currentLeader(client, createLeaderRequest({ name })));
     assert.equal(utf8String(decodeKeyValue(kv!).value), "two");
+  });
+
+  test("is not won by a candidate whose lease ended while it waited", () => {
+    const { leader } = ended(candidate(FIRST, "one"));
+    lone.grant(1n, 5);
+    const expired = begin(candidate(1n, "two"));
+    const third = begin(candidate(THIRD, "three"));
+    lone.pass(6000);
+    ended(resign(client, createResignRequest({ leader })));
+    assert.deepEqual([expired.error, third.outcome?.ok], [ERRORS.electionNotLeader.message, true]);
   });
 
   test("lets only the leader proclaim", () => {

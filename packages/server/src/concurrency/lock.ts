@@ -7,10 +7,8 @@ import { EMPTY_BYTES } from "@etcd-ts/base";
 import {
   createDeleteRangeRequest,
   createLockResponse,
-  createRangeRequest,
   createUnlockResponse,
   ERRORS,
-  EtcdError,
   type LockRequest,
   type LockResponse,
   type ResponseHeader,
@@ -18,7 +16,16 @@ import {
   type UnlockResponse,
 } from "@etcd-ts/proto";
 import type { LocalClient } from "./local-client.ts";
-import { type Joined, join, type Line, leaving, lineOf, placeIn, reachFront } from "./place-in-line.ts";
+import {
+  confirmPlace,
+  type Joined,
+  join,
+  type Line,
+  leaving,
+  lineOf,
+  placeIn,
+  reachFront,
+} from "./place-in-line.ts";
 import { type Procedure, result } from "./procedure.ts";
 
 /** Waits for the lock. If the call fails or is cancelled, it leaves the line. */
@@ -44,10 +51,7 @@ function* acquired(
 ): Procedure<ResponseHeader> {
   if (front.createRevision === revision) return header;
   yield* reachFront(client, line, revision);
-  // The lease may have ended while the call waited, and the key with it.
-  const own = yield* result(client.range(createRangeRequest({ key })));
-  if (own.kvs.length === 0) throw new EtcdError(ERRORS.sessionExpired);
-  return own.header!;
+  return yield* confirmPlace(client, key, revision, ERRORS.sessionExpired);
 }
 
 /** A missing key is not an error. */

@@ -20,6 +20,7 @@ import {
   createTxnRequest,
   decodeEvent,
   decodeKeyValue,
+  EtcdError,
   EventType,
   type KeyValue,
   type RangeRequest,
@@ -29,10 +30,10 @@ import {
   type ResponseOp,
   SortOrder,
   SortTarget,
+  type Status,
   type TxnRequest,
   type WatchResponse,
 } from "@etcd-ts/proto";
-import { ONE_KEY } from "../watch/watcher.ts";
 import type { LocalClient } from "./local-client.ts";
 import { type Procedure, result } from "./procedure.ts";
 
@@ -128,8 +129,23 @@ export function* reachFront(client: LocalClient, line: Line, revision: number): 
   }
 }
 
+/**
+ * Confirms that the key created at `revision` still exists: its lease may have ended during the
+ * wait. A key that was created again is at the back of the queue, and does not count.
+ */
+export function* confirmPlace(
+  client: LocalClient,
+  key: Uint8Array,
+  revision: number,
+  ifLost: Status,
+): Procedure<ResponseHeader> {
+  const response = yield* result(client.range(createRangeRequest({ key })));
+  if (onlyPair(response)?.createRevision !== revision) throw new EtcdError(ifLost);
+  return response.header!;
+}
+
 function* untilDeleted(client: LocalClient, key: Uint8Array, seen: ResponseHeader): Procedure<void> {
-  const watch = client.watch({ key: keyString(key), end: ONE_KEY, startRevision: seen.revision + 1 });
+  const watch = client.watch({ key, startRevision: seen.revision + 1 });
   try {
     while (!hasDeletion(yield* result(watch.next()))) {}
   } finally {
@@ -184,7 +200,7 @@ function deletion(key: Uint8Array, provided: Compare): TxnRequest {
 }
 
 /** The key in an answer that has at most one. */
-export function onlyPair({ kvs }: RangeResponse): KeyValue | undefined {
+function onlyPair({ kvs }: RangeResponse): KeyValue | undefined {
   return kvs[0] === undefined ? undefined : decodeKeyValue(kvs[0]);
 }
 

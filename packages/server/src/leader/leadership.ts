@@ -11,8 +11,8 @@
  * such a stall the member is certain only when a majority has confirmed that it still leads.
  */
 
-import { BarrierRead } from "../read/barrier-read.ts";
 import type { Read } from "../read/read.ts";
+import { BarrierRead } from "../read/read.ts";
 
 /** If the last tick was this many ticks ago, the process has stood still. */
 const STALL_TICKS = 3;

@@ -16,7 +16,7 @@ export function wireFields(bytes: Uint8Array): WireFields {
   const fields = new ClientIdMap<WireValue[]>();
   const reader = readerOf(bytes);
   eachField(reader, (number, type) => {
-    if (type !== VARINT && type !== BYTES) return false;
+    if (type !== VARINT && type !== BYTES) return true;
     const value = type === VARINT ? reader.bigUint64() : bytes.subarray(reader.pos, reader.end);
     const values = fields.get(number);
     if (values === undefined) fields.set(number, [value]);

@@ -70,6 +70,8 @@ export const READ_TXN = 2047;
 
 /** Clients choose the name of their version. Further names are counted as unknown. */
 const API_VERSIONS_MAX = 100;
+/** Longer names are counted as unknown too, because every scrape repeats them. */
+const API_VERSION_LENGTH_MAX = 64;
 
 export class ServerMetrics {
   /** Measures durations. */
@@ -147,6 +149,7 @@ export class ServerMetrics {
   }
 
   requestCounter(version: string): RequestCounter {
+    if (version.length > API_VERSION_LENGTH_MAX) return this.requestCounter("unknown");
     let counter = this.requestCounters.find((it) => it.version === version);
     if (counter === undefined && this.requestCounters.length >= API_VERSIONS_MAX) {
       return this.requestCounter("unknown");

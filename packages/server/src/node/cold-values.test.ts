@@ -7,12 +7,10 @@ import {
   createPutRequest,
   createRangeRequest,
   decodeKeyValue,
-  decodeRangeResponse,
   PutRequestCodec,
   RaftRequestField,
 } from "@etcd-ts/proto";
-import { LocalRead } from "../concurrency/local-read.ts";
-import { callerWith } from "../testing/caller.ts";
+import { clientOf } from "../testing/caller.ts";
 import { LoneMember } from "../testing/lone-member.ts";
 
 const KEY = utf8Bytes("k");
@@ -21,12 +19,10 @@ const KEY = utf8Bytes("k");
 function read({ member }: LoneMember): () => string | undefined {
   let value: string | undefined;
   const request = createRangeRequest({ key: KEY });
-  member.read(
-    new LocalRead(callerWith(), member, request, decodeRangeResponse, (outcome) => {
-      assert.ok(outcome.ok);
-      value = utf8String(decodeKeyValue(outcome.value.kvs[0]!).value);
-    }),
-  );
+  clientOf(member).range(request)((outcome) => {
+    assert.ok(outcome.ok);
+    value = utf8String(decodeKeyValue(outcome.value.kvs[0]!).value);
+  });
   return () => value;
 }
 

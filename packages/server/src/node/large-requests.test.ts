@@ -14,7 +14,6 @@ import {
   createRangeRequest,
   createTxnRequest,
   DeleteRangeRequestCodec,
-  decodeRangeResponse,
   PutRequestCodec,
   RaftRequestField,
   type RangeResponse,
@@ -22,12 +21,11 @@ import {
   SortTarget,
   TxnRequestCodec,
 } from "@etcd-ts/proto";
-import { LocalRead } from "../concurrency/local-read.ts";
 import { DEFAULT_COMPACTION_PACE } from "../disk/compactions.ts";
 import { READ_BYTES_PER_TURN } from "../limits.ts";
 import { readOfRange } from "../rpc/range-read.ts";
 import { TaskRead } from "../rpc/unary.ts";
-import { callerWith } from "../testing/caller.ts";
+import { clientOf } from "../testing/caller.ts";
 import { APPLY_SLICE_KEYS, LoneMember } from "../testing/lone-member.ts";
 
 const KEYS = 5 * APPLY_SLICE_KEYS;
@@ -214,10 +212,9 @@ function putKeys(count: number): void {
 function readAll(): () => RangeResponse | undefined {
   let answer: RangeResponse | undefined;
   const request = createRangeRequest({ key: FIRST, rangeEnd: BEHIND, countOnly: true });
-  const read = new LocalRead(callerWith(), lone.member, request, decodeRangeResponse, (outcome) => {
+  clientOf(lone.member).range(request)((outcome) => {
     assert.ok(outcome.ok);
     answer = outcome.value;
   });
-  lone.member.read(read);
   return () => answer;
 }

@@ -19,6 +19,7 @@ import type { ServerMetrics } from "../metrics/server-metrics.ts";
 import type { MembershipChange } from "../proposal/membership-changes.ts";
 import type { Proposal } from "../proposal/proposal.ts";
 import type { Read } from "../read/read.ts";
+import type { WatchHub } from "../watch/watch-hub.ts";
 
 export interface ServedMember extends GuardedMember, AuthMember {
   readonly id: bigint;
@@ -30,6 +31,7 @@ export interface ServedMember extends GuardedMember, AuthMember {
   readonly txnOpsMax: number;
   readonly status: MemberStatus;
   readonly lessor: Lessor;
+  readonly watches: WatchHub;
   readonly leaderMonitor: LeaderMonitor;
   readonly leadership: Leadership;
   /** Runs work that only the leader can do. */

@@ -10,9 +10,10 @@ import { ReadQueue } from "../read/read-queue.ts";
 import { ReadTurn } from "../read/read-turn.ts";
 import { callerWith } from "../testing/caller.ts";
 import { LoneMember } from "../testing/lone-member.ts";
+import { addMethods } from "./admission.ts";
 import { AnswerRead } from "./answer-read.ts";
 import { HashKvRead } from "./hash-kv-read.ts";
-import { keysAnswer, serveLease } from "./lease-service.ts";
+import { keysAnswer, LEASE_METHODS } from "./lease-service.ts";
 
 test("many keys are encoded over several turns, and come once each", () => {
   const keys = Array.from({ length: 100_000 }, (_, i) => `key ${i}`);
@@ -75,7 +76,7 @@ test("a list of leases begins with a few, and counts on its client's account unt
   const handlers = new Map<string, UnaryHandler>();
   const add = (path: string, handler: UnaryHandler) => handlers.set(path, handler);
   const server = { addUnary: add, addStream() {}, markOpenEnded() {} } as unknown as GrpcServer;
-  serveLease(server, lone.member);
+  addMethods(server, LEASE_METHODS, lone);
   const held = [0];
   const call = {
     ...callerWith(),

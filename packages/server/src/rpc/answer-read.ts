@@ -8,8 +8,7 @@ import type { UnaryCall } from "@etcd-ts/grpc";
 import type { Status } from "@etcd-ts/proto";
 import type { Read, ReadProgress } from "../read/read.ts";
 import type { ReadTurn } from "../read/read-turn.ts";
-import { CallMemory } from "./call-memory.ts";
-import { refuse, respond } from "./unary.ts";
+import { CallMemory, reject, respond } from "./unary.ts";
 
 /** Yields the pieces of an answer. Returns the last one, or the reason for a refusal. */
 export type LongAnswer = Generator<Uint8Array, Uint8Array | Status>;
@@ -69,7 +68,7 @@ export class AnswerRead implements Read {
   }
 
   fail(error: Status): void {
-    refuse(this.call, error);
+    reject(this.call, error);
   }
 
   /** If it runs again, it goes on with the list that it has begun. */
@@ -77,7 +76,7 @@ export class AnswerRead implements Read {
 }
 
 /**
- * `encode` can refuse. Only the first piece has the other fields of the answer: `isFirst`.
+ * `encode` can reject. Only the first piece has the other fields of the answer: `isFirst`.
  * `sizeOf`: bytes of an item, roughly.
  */
 export function* listAnswer<Item>(

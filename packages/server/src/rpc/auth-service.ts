@@ -3,7 +3,7 @@
  * apply chain checks the caller's rights. Queries are answered from memory after the read barrier.
  */
 
-import type { GrpcServer, UnaryCall } from "@etcd-ts/grpc";
+import type { UnaryCall } from "@etcd-ts/grpc";
 import {
   AuthService,
   type AuthUserAddRequest,
@@ -22,65 +22,67 @@ import {
   sizeOfPermission,
 } from "@etcd-ts/proto";
 import type { Passwords } from "../auth/passwords.ts";
-import { type Identity, refusalOf } from "../auth/request-rights.ts";
+import { refusalOf } from "../auth/request-rights.ts";
 import type { ServedMember } from "../node/served-member.ts";
-import { BarrierRead } from "../read/barrier-read.ts";
+import { BarrierRead } from "../read/read.ts";
+import { type MethodRow, replicated, unary } from "./admission.ts";
 import { AnswerRead, type LongAnswer, lengthOf, listAnswer } from "./answer-read.ts";
-import { proposeFor, readFor } from "./callers.ts";
-import { decodeRequest } from "./decode.ts";
-import { guardCall } from "./guard.ts";
-import { addLogin } from "./login-call.ts";
-import { refuse } from "./unary.ts";
+import { proposeFor, readFor } from "./authorization.ts";
+import { Login } from "./login-call.ts";
+import { reject } from "./unary.ts";
 
 /** bcrypt ignores the rest of a password. */
 const PASSWORD_BYTES_MAX = 72;
 
-export function serveAuth(server: GrpcServer, member: ServedMember, passwords: Passwords): void {
-  addLogin(server, member, passwords);
-  addChanges(server, member);
-  addPasswordChanges(server, member, passwords);
-  addQuestions(server, member);
-}
+const { methods } = AuthService;
 
-// ---- changes ------------------------------------------------------------------------------------
-
-function addChanges(server: GrpcServer, member: ServedMember): void {
-  const { methods } = AuthService;
-  const add = <Request>(method: Method<Request, unknown>, field: number) =>
-    addCall(server, member, method, (call, request, bytes) =>
-      proposeFor(member, call, field, request, bytes),
-    );
-  add(methods.authEnable, RaftRequestField.authEnable);
-  add(methods.authDisable, RaftRequestField.authDisable);
-  add(methods.userDelete, RaftRequestField.authUserDelete);
-  add(methods.userGrantRole, RaftRequestField.authUserGrantRole);
-  add(methods.userRevokeRole, RaftRequestField.authUserRevokeRole);
-  add(methods.roleAdd, RaftRequestField.authRoleAdd);
-  add(methods.roleDelete, RaftRequestField.authRoleDelete);
-  add(methods.roleGrantPermission, RaftRequestField.authRoleGrantPermission);
-  add(methods.roleRevokePermission, RaftRequestField.authRoleRevokePermission);
+export function authMethods(passwords: Passwords): MethodRow[] {
+  return [
+    unary(methods.authenticate, {
+      access: "anyone",
+      handle: (member, call, request) => new Login(call, member, passwords, request).begin(),
+    }),
+    replicated(methods.authEnable, RaftRequestField.authEnable),
+    replicated(methods.authDisable, RaftRequestField.authDisable),
+    replicated(methods.userDelete, RaftRequestField.authUserDelete),
+    replicated(methods.userGrantRole, RaftRequestField.authUserGrantRole),
+    replicated(methods.userRevokeRole, RaftRequestField.authUserRevokeRole),
+    replicated(methods.roleAdd, RaftRequestField.authRoleAdd),
+    replicated(methods.roleDelete, RaftRequestField.authRoleDelete),
+    replicated(methods.roleGrantPermission, RaftRequestField.authRoleGrantPermission),
+    replicated(methods.roleRevokePermission, RaftRequestField.authRoleRevokePermission),
+    ...passwordChanges(passwords),
+    ...QUERIES,
+  ];
 }
 
 /** The log gets only the hash, not the password. */
-function addPasswordChanges(server: GrpcServer, member: ServedMember, passwords: Passwords): void {
-  const { userAdd, userChangePassword } = AuthService.methods;
-  addCall(server, member, userAdd, (call, request) => {
-    const field = RaftRequestField.authUserAdd;
-    const propose = (hashedPassword: string) => {
-      const hashed: AuthUserAddRequest = { ...request, password: "", hashedPassword };
-      proposeFor(member, call, field, hashed, encodeAuthUserAddRequest(hashed));
-    };
-    if (request.options?.noPassword) propose("");
-    else hashForAdmin(member, call, passwords, request.password, propose);
-  });
-  addCall(server, member, userChangePassword, (call, request, bytes) => {
-    const field = RaftRequestField.authUserChangePassword;
-    if (request.password === "") return proposeFor(member, call, field, request, bytes);
-    hashForAdmin(member, call, passwords, request.password, (hashedPassword) => {
-      const hashed: AuthUserChangePasswordRequest = { ...request, password: "", hashedPassword };
-      proposeFor(member, call, field, hashed, encodeAuthUserChangePasswordRequest(hashed));
-    });
-  });
+function passwordChanges(passwords: Passwords): MethodRow[] {
+  return [
+    unary(methods.userAdd, {
+      access: "per-request",
+      handle(member, call, request) {
+        const field = RaftRequestField.authUserAdd;
+        const propose = (hashedPassword: string) => {
+          const hashed: AuthUserAddRequest = { ...request, password: "", hashedPassword };
+          proposeFor(member, call, field, hashed, encodeAuthUserAddRequest(hashed));
+        };
+        if (request.options?.noPassword) propose("");
+        else hashForAdmin(member, call, passwords, request.password, propose);
+      },
+    }),
+    unary(methods.userChangePassword, {
+      access: "per-request",
+      handle(member, call, request, bytes) {
+        const field = RaftRequestField.authUserChangePassword;
+        if (request.password === "") return proposeFor(member, call, field, request, bytes);
+        hashForAdmin(member, call, passwords, request.password, (hashedPassword) => {
+          const hashed: AuthUserChangePasswordRequest = { ...request, password: "", hashedPassword };
+          proposeFor(member, call, field, hashed, encodeAuthUserChangePasswordRequest(hashed));
+        });
+      },
+    }),
+  ];
 }
 
 /**
@@ -94,98 +96,88 @@ function hashForAdmin(
   password: string,
   then: (hashed: string) => void,
 ): void {
-  if (Buffer.byteLength(password) > PASSWORD_BYTES_MAX) return refuse(call, ERRORS.passwordTooLong);
+  if (Buffer.byteLength(password) > PASSWORD_BYTES_MAX) return reject(call, ERRORS.passwordTooLong);
   const read = new BarrierRead((refused) => {
-    if (refused !== undefined) return refuse(call, refused);
+    if (refused !== undefined) return reject(call, refused);
     const isTaken = passwords.hash(password, {
       isGone: () => call.cancelled,
       onAnswer: (hash) => {
-        if (hash === undefined) refuse(call, ERRORS.tooManyRequests);
+        if (hash === undefined) reject(call, ERRORS.tooManyRequests);
         else then(Buffer.from(hash).toString("base64"));
       },
     });
-    if (!isTaken) refuse(call, ERRORS.tooManyRequests);
+    if (!isTaken) reject(call, ERRORS.tooManyRequests);
   });
   readFor(member, call, read, (_, identity) => refusalOf(member.auth, identity, "admin"));
 }
 
-// ---- queries ------------------------------------------------------------------------------------
-
-function addQuestions(server: GrpcServer, member: ServedMember): void {
-  const { authStatus, userGet, userList, roleGet, roleList } = AuthService.methods;
-  const admin = (identity: Identity) => refusalOf(member.auth, identity, "admin");
-  const headerIf = (isFirst: boolean) => (isFirst ? member.headers.current() : undefined);
-  const ask = (
-    call: UnaryCall,
-    needed: (identity: Identity) => Status | undefined,
-    answer: () => Uint8Array | Status | LongAnswer,
-  ) => readFor(member, call, new AnswerRead(call, true, answer), (_, identity) => needed(identity));
-
-  addCall(server, member, authStatus, (call) =>
-    ask(
-      call,
-      () => undefined,
-      () => {
-        const { enabled, revision: authRevision } = member.auth;
-        return encodeAuthStatusResponse({ header: member.headers.current(), enabled, authRevision });
-      },
-    ),
-  );
-  addCall(server, member, userList, (call) =>
-    ask(call, admin, () =>
+const QUERIES: readonly MethodRow[] = [
+  query(
+    methods.authStatus,
+    () => true,
+    ({ auth, headers }) =>
+      encodeAuthStatusResponse({
+        header: headers.current(),
+        enabled: auth.enabled,
+        authRevision: auth.revision,
+      }),
+  ),
+  query(
+    methods.userList,
+    () => false,
+    (member) =>
       listAnswer(member.auth.userNames(), lengthOf, (users, isFirst) =>
-        encodeAuthUserListResponse({ header: headerIf(isFirst), users }),
+        encodeAuthUserListResponse({ header: headerIf(member, isFirst), users }),
       ),
-    ),
-  );
-  addCall(server, member, roleList, (call) =>
-    ask(call, admin, () =>
+  ),
+  query(
+    methods.roleList,
+    () => false,
+    (member) =>
       listAnswer(member.auth.roleNames(), lengthOf, (roles, isFirst) =>
-        encodeAuthRoleListResponse({ header: headerIf(isFirst), roles }),
+        encodeAuthRoleListResponse({ header: headerIf(member, isFirst), roles }),
       ),
-    ),
-  );
-  addCall(server, member, userGet, (call, { name }) =>
-    ask(
-      call,
-      (identity) => (identity.user === name && name !== "" ? undefined : admin(identity)),
-      () => {
-        const user = member.auth.user(name);
-        if (user === undefined) return ERRORS.userNotFound;
-        return listAnswer(user.roles, lengthOf, (roles, isFirst) =>
-          encodeAuthUserGetResponse({ header: headerIf(isFirst), roles }),
-        );
-      },
-    ),
-  );
-  addCall(server, member, roleGet, (call, { role }) =>
-    ask(
-      call,
-      (identity) => (member.auth.user(identity.user)?.roles.includes(role) ? undefined : admin(identity)),
-      () => {
-        const permissions = member.auth.permissionsOf(role);
-        if (permissions === undefined) return ERRORS.roleNotFound;
-        return listAnswer(permissions, sizeOfPermission, (perm, isFirst) =>
-          encodeAuthRoleGetResponse({ header: headerIf(isFirst), perm }),
-        );
-      },
-    ),
-  );
+  ),
+  query(
+    methods.userGet,
+    (_, user, { name }) => user === name && name !== "",
+    (member, { name }) => {
+      const user = member.auth.user(name);
+      if (user === undefined) return ERRORS.userNotFound;
+      return listAnswer(user.roles, lengthOf, (roles, isFirst) =>
+        encodeAuthUserGetResponse({ header: headerIf(member, isFirst), roles }),
+      );
+    },
+  ),
+  query(
+    methods.roleGet,
+    ({ auth }, user, { role }) => auth.user(user)?.roles.includes(role) === true,
+    (member, { role }) => {
+      const permissions = member.auth.permissionsOf(role);
+      if (permissions === undefined) return ERRORS.roleNotFound;
+      return listAnswer(permissions, sizeOfPermission, (perm, isFirst) =>
+        encodeAuthRoleGetResponse({ header: headerIf(member, isFirst), perm }),
+      );
+    },
+  ),
+];
+
+/** A linearizable read for administrators, and for the users that `isOpenTo` accepts. */
+function query<Request>(
+  method: Method<Request>,
+  isOpenTo: (member: ServedMember, user: string, request: Request) => boolean,
+  encode: (member: ServedMember, request: Request) => Uint8Array | Status | LongAnswer,
+): MethodRow {
+  return unary(method, {
+    access: "per-request",
+    handle(member, call, request) {
+      readFor(member, call, new AnswerRead(call, true, () => encode(member, request)), (_, identity) =>
+        isOpenTo(member, identity.user, request) ? undefined : refusalOf(member.auth, identity, "admin"),
+      );
+    },
+  });
 }
 
-// ---- shared -------------------------------------------------------------------------------------
-
-function addCall<Request>(
-  server: GrpcServer,
-  member: ServedMember,
-  method: Method<Request, unknown>,
-  onCall: (call: UnaryCall, request: Request, bytes: Buffer) => void,
-): void {
-  server.addUnary(method.path, (call, bytes) => {
-    const request = decodeRequest(call, method.request.decode, bytes);
-    if (request === undefined) return;
-    const refused = guardCall(member, call.metadata, false);
-    if (refused === undefined) onCall(call, request, bytes);
-    else refuse(call, refused);
-  });
+function headerIf(member: ServedMember, isFirst: boolean) {
+  return isFirst ? member.headers.current() : undefined;
 }

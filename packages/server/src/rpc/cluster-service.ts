@@ -4,92 +4,77 @@
  */
 
 import { parseEachUrl } from "@etcd-ts/base";
-import type { GrpcServer, Metadata, UnaryCall } from "@etcd-ts/grpc";
+import type { Metadata, UnaryCall } from "@etcd-ts/grpc";
 import {
   ClusterService,
   createMember,
-  decodeMemberAddRequest,
-  decodeMemberListRequest,
-  decodeMemberPromoteRequest,
-  decodeMemberRemoveRequest,
-  decodeMemberUpdateRequest,
   ERRORS,
   encodeMemberAddResponse,
   encodeMemberListResponse,
   type Member,
+  type MemberAddRequest,
+  type MemberListRequest,
+  type Method,
+  type Status,
 } from "@etcd-ts/proto";
 import { refusalOf } from "../auth/request-rights.ts";
 import type { MemberRecord } from "../membership/member-record.ts";
 import type { ServedMember } from "../node/served-member.ts";
 import type { ChangeWaiter } from "../proposal/membership-changes.ts";
+import { type MethodRow, unary } from "./admission.ts";
 import { AnswerRead } from "./answer-read.ts";
-import { admitToChange, readFor } from "./callers.ts";
-import { decodeRequest } from "./decode.ts";
-import { guardCall } from "./guard.ts";
+import { readFor } from "./authorization.ts";
 import { addMember, promoteMember, removeMember, updateMember } from "./member-change.ts";
-import { refuse } from "./unary.ts";
-import { hasTooManyFields } from "./value-count.ts";
+import { hasTooManyFields } from "./request-size.ts";
+import { reject } from "./unary.ts";
 
-export function serveCluster(server: GrpcServer, member: ServedMember): void {
-  const { memberList, memberAdd, memberRemove, memberUpdate, memberPromote } = ClusterService.methods;
-  server.addUnary(memberList.path, (call, bytes) => onMemberList(member, call, bytes));
-  server.addUnary(memberAdd.path, (call, bytes) => onMemberAdd(member, call, bytes));
-  server.addUnary(
-    memberRemove.path,
-    changing(member, decodeMemberRemoveRequest, ({ id }, waiter) => removeMember(member, id, waiter)),
-  );
-  server.addUnary(
-    memberUpdate.path,
-    changing(member, decodeMemberUpdateRequest, ({ id, peerUrls }, waiter) =>
-      updateMember(member, id, peerUrls, waiter),
-    ),
-  );
-  server.addUnary(
-    memberPromote.path,
-    changing(member, decodeMemberPromoteRequest, ({ id }, waiter, call) =>
-      promote(member, id, waiter, call.metadata),
-    ),
-  );
+const { memberList, memberAdd, memberRemove, memberUpdate, memberPromote } = ClusterService.methods;
+
+export const CLUSTER_METHODS: readonly MethodRow[] = [
+  unary(memberList, { access: "per-request", handle: onMemberList }),
+  unary(memberAdd, {
+    access: "current-admin",
+    screen: screenUrls,
+    validate: (request) => (peerUrlsOf(request).length === 0 ? ERRORS.memberBadUrls : undefined),
+    handle: onMemberAdd,
+  }),
+  change(memberRemove, (member, { id }, waiter) => removeMember(member, id, waiter)),
+  change(memberUpdate, (member, { id, peerUrls }, waiter) => updateMember(member, id, peerUrls, waiter)),
+  change(memberPromote, (member, { id }, waiter, call) => promote(member, id, waiter, call.metadata)),
+];
+
+function screenUrls(bytes: Uint8Array): Status | undefined {
+  return hasTooManyFields(bytes) ? ERRORS.memberBadUrls : undefined;
 }
 
-/** The addresses are checked before the caller's rights. */
-function onMemberAdd(member: ServedMember, call: UnaryCall, bytes: Buffer): void {
-  if (hasTooManyFields(bytes)) return refuse(call, ERRORS.memberBadUrls);
-  const request = decodeRequest(call, decodeMemberAddRequest, bytes);
-  if (request === undefined) return;
-  const refused = guardCall(member, call.metadata, false);
-  if (refused !== undefined) return refuse(call, refused);
-  const peerUrls = parseEachUrl(request.peerUrls);
-  if (!peerUrls.ok || peerUrls.value.length === 0) return refuse(call, ERRORS.memberBadUrls);
-  admitToChange(member, call, () => {
-    const added = addMember(
-      member,
-      peerUrls.value.map(({ text }) => text),
-      request.isLearner,
-      waiterOf(call, (members) => {
-        const header = member.headers.at(0);
-        const answer = { header, member: memberMessage(added!), members: members.map(memberMessage) };
-        call.respond(encodeMemberAddResponse(answer));
-      }),
-    );
+/** Empty if any URL is invalid. */
+function peerUrlsOf(request: MemberAddRequest): string[] {
+  const urls = parseEachUrl(request.peerUrls);
+  return urls.ok ? urls.value.map(({ text }) => text) : [];
+}
+
+function onMemberAdd(member: ServedMember, call: UnaryCall, request: MemberAddRequest): void {
+  const waiter = waiterOf(call, (members) => {
+    const header = member.headers.at(0);
+    const response = { header, member: memberMessage(added!), members: members.map(memberMessage) };
+    call.respond(encodeMemberAddResponse(response));
   });
+  const added = addMember(member, peerUrlsOf(request), request.isLearner, waiter);
 }
 
-/** The responses of add, update and remove have the same fields. */
-function changing<R>(
-  member: ServedMember,
-  decode: (bytes: Uint8Array) => R,
-  change: (request: R, waiter: ChangeWaiter, call: UnaryCall) => void,
-): (call: UnaryCall, bytes: Buffer) => void {
-  return (call, bytes) => {
-    if (hasTooManyFields(bytes)) return refuse(call, ERRORS.memberBadUrls);
-    const request = decodeRequest(call, decode, bytes);
-    if (request === undefined) return;
-    const refused = guardCall(member, call.metadata, false);
-    if (refused !== undefined) return refuse(call, refused);
-    const waiter = waiterOf(call, (members) => call.respond(encodeMembers(member, members)));
-    admitToChange(member, call, () => change(request, waiter, call));
-  };
+/** The responses of remove, update and promote have the same fields. */
+function change<Request>(
+  method: Method<Request>,
+  begin: (member: ServedMember, request: Request, waiter: ChangeWaiter, call: UnaryCall) => void,
+): MethodRow {
+  return unary(method, {
+    access: "current-admin",
+    screen: screenUrls,
+    handle(member, call, request) {
+      const waiter = waiterOf(call, (members) => call.respond(encodeMembers(member, members)));
+      begin(member, request, waiter, call);
+    },
+  });
 }
 
 /** Only the leader knows how much of the log a learner has. */
@@ -117,15 +102,11 @@ function waiterOf(call: UnaryCall, onApplied: (members: readonly MemberRecord[])
       return call.finished;
     },
     onApplied,
-    onRefused: (error) => refuse(call, error),
+    onRefused: (error) => reject(call, error),
   };
 }
 
-function onMemberList(member: ServedMember, call: UnaryCall, bytes: Buffer): void {
-  const request = decodeRequest(call, decodeMemberListRequest, bytes);
-  if (request === undefined) return;
-  const refused = guardCall(member, call.metadata, false);
-  if (refused !== undefined) return refuse(call, refused);
+function onMemberList(member: ServedMember, call: UnaryCall, request: MemberListRequest): void {
   const read = new AnswerRead(call, request.linearizable, () =>
     encodeMembers(member, member.membership.list()),
   );

@@ -13,12 +13,11 @@ import {
   RaftRequestField,
   type Status,
 } from "@etcd-ts/proto";
-import { encodedBytes } from "../apply/encoded-bytes.ts";
 import { majorMinor, minorBelow } from "../membership/version-order.ts";
 import type { ServedMember } from "../node/served-member.ts";
 import { OwnProposal } from "../proposal/own-proposal.ts";
-import { behindBarrier } from "./callers.ts";
-import { refuse, respond } from "./unary.ts";
+import { behindBarrier } from "./authorization.ts";
+import { reject } from "./unary.ts";
 
 const VALIDATE = 0;
 const ENABLE = 1;
@@ -33,7 +32,7 @@ export function answerDowngrade(member: ServedMember, call: UnaryCall, request: 
     case CANCEL:
       return behindBarrier(member, call, () => cancel(member, call));
     default:
-      return refuse(call, ERRORS.unknownMethod);
+      return reject(call, ERRORS.unknownMethod);
   }
 }
 
@@ -44,11 +43,11 @@ function whenValid(
   then: (target: string) => void,
 ): void {
   const target = majorMinor(version);
-  if (target === undefined) return refuse(call, ERRORS.wrongDowngradeVersionFormat);
+  if (target === undefined) return reject(call, ERRORS.wrongDowngradeVersionFormat);
   behindBarrier(member, call, () => {
     const refused = refusal(member, target);
     if (refused === undefined) then(`${target}.0`);
-    else refuse(call, refused);
+    else reject(call, refused);
   });
 }
 
@@ -61,7 +60,7 @@ function refusal({ membership }: ServedMember, target: string): Status | undefin
 function enable(member: ServedMember, call: UnaryCall, target: string): void {
   setDowngrade(member, { enabled: true, ver: target }, (error) => {
     if (error === undefined) answerVersion(member, call);
-    else refuse(call, error);
+    else reject(call, error);
   });
 }
 
@@ -84,5 +83,5 @@ function setDowngrade(
 
 function answerVersion({ headers, membership }: ServedMember, call: UnaryCall): void {
   const version = majorMinor(membership.version ?? "") ?? "";
-  respond(call, encodedBytes(encodeDowngradeResponse({ header: headers.current(), version })));
+  call.respond(encodeDowngradeResponse({ header: headers.current(), version }));
 }

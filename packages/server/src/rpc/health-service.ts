@@ -5,17 +5,9 @@
  * Watch.
  */
 
-import { Code, type GrpcServer, type StreamCall } from "@etcd-ts/grpc";
-import {
-  decodeHealthCheckRequest,
-  ERRORS,
-  encodeHealthCheckResponse,
-  HealthService,
-  ServingStatus,
-} from "@etcd-ts/proto";
-import type { GuardedMember } from "../node/served-member.ts";
-import { decodeMessage, decodeRequest } from "./decode.ts";
-import { refuse } from "./unary.ts";
+import { Code } from "@etcd-ts/grpc";
+import { encodeHealthCheckResponse, HealthService, ServingStatus } from "@etcd-ts/proto";
+import { type MethodRow, serverStream, unary } from "./admission.ts";
 
 const WHOLE_SERVER = "";
 
@@ -41,36 +33,29 @@ export class HealthStatus {
   }
 }
 
-export function serveHealth(
-  server: GrpcServer,
-  member: Pick<GuardedMember, "isLearner">,
-  health: HealthStatus,
-): void {
+export function healthMethods(health: HealthStatus): MethodRow[] {
   const { check, list, watch } = HealthService.methods;
-  server.addUnary(check.path, (call, bytes) => {
-    const request = decodeRequest(call, decodeHealthCheckRequest, bytes);
-    if (request === undefined) return;
-    if (member.isLearner) return refuse(call, ERRORS.notSupportedForLearner);
-    if (request.service !== WHOLE_SERVER) return call.fail(Code.NotFound, "unknown service");
-    call.respond(encodeHealthCheckResponse({ status: health.current }));
-  });
-  server.addUnary(list.path, (call) => {
-    if (member.isLearner) return refuse(call, ERRORS.notSupportedForLearner);
-    call.respond(listOf(health.current));
-  });
-  server.markOpenEnded(watch.path);
-  server.addServerStream(watch.path, (call, bytes) => {
-    const request = decodeMessage(call, decodeHealthCheckRequest, bytes);
-    if (request === undefined) return undefined;
-    const send = (status: ServingStatus) => sendStatus(call, status);
-    if (request.service !== WHOLE_SERVER) {
-      send(ServingStatus.SERVICE_UNKNOWN);
-      return undefined;
-    }
-    send(health.current);
-    const stop = health.watch(send);
-    return { onCancel: stop, onDrain() {} };
-  });
+  const open = { access: "anyone", ignoresMetadata: true } as const;
+  return [
+    unary(check, {
+      ...open,
+      validate: ({ service }) =>
+        service === WHOLE_SERVER ? undefined : { code: Code.NotFound, message: "unknown service" },
+      handle: (_, call) => call.respond(encodeHealthCheckResponse({ status: health.current })),
+    }),
+    unary(list, { ...open, handle: (_, call) => call.respond(listOf(health.current)) }),
+    serverStream(watch, {
+      ...open,
+      openEnded: true,
+      onLearner: () => true,
+      handle(_, call, { service }) {
+        const send = (status: ServingStatus) => void call.send(encodeHealthCheckResponse({ status }));
+        if (service !== WHOLE_SERVER) return send(ServingStatus.SERVICE_UNKNOWN);
+        send(health.current);
+        return { onCancel: health.watch(send), onDrain() {} };
+      },
+    }),
+  ];
 }
 
 /**
@@ -81,8 +66,4 @@ function listOf(status: ServingStatus): Uint8Array {
   const value = encodeHealthCheckResponse({ status });
   const entry = [0x0a, 0, 0x12, value.length, ...value];
   return Uint8Array.from([0x0a, entry.length, ...entry]);
-}
-
-function sendStatus(call: StreamCall, status: ServingStatus): void {
-  call.send(encodeHealthCheckResponse({ status }));
 }

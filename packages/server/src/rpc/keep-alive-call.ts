@@ -5,8 +5,8 @@
 
 import { CancelReason, type StreamCall, type StreamListener } from "@etcd-ts/grpc";
 import {
-  decodeLeaseKeepAliveRequest,
   ERRORS,
+  LeaseService,
   type Status,
   sizeOfBigVarint,
   sizeOfVarint,
@@ -17,17 +17,9 @@ import { RightsCheck } from "../auth/request-rights.ts";
 import type { LeaderErrand } from "../leader/leader-errands.ts";
 import type { PeerAnswer, PeerRequest } from "../leader/peer-questions.ts";
 import type { ServedMember } from "../node/served-member.ts";
-import { identify } from "./callers.ts";
-import { decodeMessage } from "./decode.ts";
-import { guardStream, requiresLeader } from "./guard.ts";
+import { decodeRequest, monitorLeader } from "./admission.ts";
+import { identify } from "./authorization.ts";
 import { finishRenewal, type RenewalOutcome } from "./lease-renewal.ts";
-
-export function onKeepAlive(member: ServedMember, call: StreamCall): StreamListener {
-  const refused = guardStream(member, call.metadata, false);
-  if (refused === undefined) return new KeepAliveCall(member, call);
-  call.end(refused.code, refused.message);
-  return NOBODY;
-}
 
 /**
  * Limit of the requests of one stream that wait behind an unanswered one. Above it, the client's
@@ -40,7 +32,7 @@ const WAITING_MAX = 1024;
  * turn: a deadline must be computed from the exact time, and a turn can begin long after the last
  * one.
  */
-class KeepAliveCall implements StreamListener {
+export class KeepAliveCall implements StreamListener {
   private readonly member: ServedMember;
   private readonly call: StreamCall;
   private readonly response: KeepAliveResponse;
@@ -58,13 +50,11 @@ class KeepAliveCall implements StreamListener {
     this.member = member;
     this.call = call;
     this.response = new KeepAliveResponse(member);
-    this.forgetLeader = requiresLeader(member, call.metadata)
-      ? member.leaderMonitor.add(() => this.fail(ERRORS.noLeader))
-      : nothing;
+    this.forgetLeader = monitorLeader(member, call, () => this.fail(ERRORS.noLeader));
   }
 
   onMessage(message: Buffer): void {
-    const request = decodeMessage(this.call, decodeLeaseKeepAliveRequest, message);
+    const request = decodeRequest(this.call, LeaseService.methods.leaseKeepAlive, message);
     if (request === undefined) return this.onMalformed();
     this.waiting.push(request.id);
     if (this.waiting.length >= WAITING_MAX) this.call.pause();
@@ -274,8 +264,3 @@ class KeepAliveResponse {
 function writeResponse(response: KeepAliveResponse, target: Buffer, position: number): number {
   return response.writeTo(target, position);
 }
-
-/** The listener of a refused stream. It ignores everything. */
-const NOBODY: StreamListener = { onMessage() {}, onHalfClose() {}, onCancel() {}, onDrain() {} };
-
-function nothing(): void {}

@@ -1,20 +1,11 @@
 /**
  * The service `etcdserverpb.KV`: Range, RangeStream, Put, DeleteRange, Txn and Compact
  * (`api-semantics.md` 4-8).
- *
- * Each handler does the work of the API layer: the guard, decoding, the quota and validation. Then
- * it passes the request to the member, as a proposal or as a read.
  */
 
-import type { GrpcServer, StreamCall, UnaryCall } from "@etcd-ts/grpc";
+import type { StreamCall, UnaryCall } from "@etcd-ts/grpc";
 import { validateDeleteRange, validatePut, validateRange, validateTxn } from "@etcd-ts/mvcc";
 import {
-  type CompactionRequest,
-  decodeCompactionRequest,
-  decodeDeleteRangeRequest,
-  decodePutRequest,
-  decodeRangeRequest,
-  decodeTxnRequest,
   ERRORS,
   KVService,
   RaftRequestField,
@@ -25,41 +16,41 @@ import {
 import { costOfPut, costOfTxn } from "../apply/quota.ts";
 import { READ_TXN } from "../metrics/server-metrics.ts";
 import type { ServedMember } from "../node/served-member.ts";
-import { proposeFor, readFor } from "./callers.ts";
-import { decodeMessage, decodeRequest } from "./decode.ts";
-import { guardCall, guardStream } from "./guard.ts";
+import { type MethodRow, replicated, serverStream, unary } from "./admission.ts";
+import { proposeFor, readFor } from "./authorization.ts";
 import { readOfRange } from "./range-read.ts";
 import { RangeStreamRead } from "./range-stream.ts";
-import { hasTooManyOps } from "./txn-size.ts";
-import { refuse, TaskRead } from "./unary.ts";
+import { hasTooManyOps } from "./request-size.ts";
+import { TaskRead } from "./unary.ts";
 
-export function serveKv(server: GrpcServer, member: ServedMember): void {
-  const { range, rangeStream, put, deleteRange, txn, compact } = KVService.methods;
-  server.addUnary(range.path, (call, bytes) => onRange(member, call, bytes));
-  server.addServerStream(rangeStream.path, (call, bytes) => onRangeStream(member, call, bytes));
-  server.addUnary(put.path, (call, bytes) => onPut(member, call, bytes));
-  server.addUnary(deleteRange.path, (call, bytes) => onDeleteRange(member, call, bytes));
-  server.addUnary(txn.path, (call, bytes) => onTxn(member, call, bytes));
-  server.addUnary(compact.path, (call, bytes) => onCompact(member, call, bytes));
-}
+const { range, rangeStream, put, deleteRange, txn, compact } = KVService.methods;
 
-function onRange(member: ServedMember, call: UnaryCall, bytes: Buffer): void {
-  const request = decodeRequest(call, decodeRangeRequest, bytes);
-  if (request === undefined) return;
-  const refused = guardCall(member, call.metadata, request.serializable) ?? validateRange(request);
-  if (refused !== undefined) return refuse(call, refused);
+export const KV_METHODS: readonly MethodRow[] = [
+  unary(range, {
+    access: "per-request",
+    onLearner: (request) => request.serializable,
+    validate: validateRange,
+    handle: onRange,
+  }),
+  serverStream(rangeStream, { access: "per-request", validate: validateRangeStream, handle: onRangeStream }),
+  replicated(put, RaftRequestField.put, { cost: costOfPut, validate: validatePut }),
+  replicated(deleteRange, RaftRequestField.deleteRange, { validate: validateDeleteRange }),
+  unary(txn, {
+    access: "per-request",
+    screen: (bytes, member) => (hasTooManyOps(bytes, member.txnOpsMax) ? ERRORS.tooManyOps : undefined),
+    cost: costOfTxn,
+    validate: (request, member) => validateTxn(request, member.txnOpsMax),
+    handle: onTxn,
+  }),
+  replicated(compact, RaftRequestField.compaction),
+];
+
+function onRange(member: ServedMember, call: UnaryCall, request: RangeRequest): void {
   const read = readOfRange(member, call, request);
   readFor(member, call, read, (rights) => rights.range(request));
 }
 
-function onRangeStream(member: ServedMember, call: StreamCall, bytes: Buffer): RangeStreamRead | undefined {
-  const request = decodeMessage(call, decodeRangeRequest, bytes);
-  if (request === undefined) return undefined;
-  const refused = guardStream(member, call.metadata, false) ?? rangeStreamRefusal(request);
-  if (refused !== undefined) {
-    call.end(refused.code, refused.message);
-    return undefined;
-  }
+function onRangeStream(member: ServedMember, call: StreamCall, request: RangeRequest): RangeStreamRead {
   const read = new RangeStreamRead(call, member, request);
   read.begin();
   return read;
@@ -69,7 +60,7 @@ const SORT_ASCEND = 1;
 const SORT_NONE = 0;
 const TARGET_KEY = 0;
 
-function rangeStreamRefusal(request: RangeRequest): Status | undefined {
+function validateRangeStream(request: RangeRequest): Status | undefined {
   const invalid = validateRange(request);
   if (invalid !== undefined) return invalid;
   const inKeyOrder =
@@ -82,34 +73,7 @@ function rangeStreamRefusal(request: RangeRequest): Status | undefined {
   return filtered ? ERRORS.rangeStreamRevisionFilters : undefined;
 }
 
-function onPut(member: ServedMember, call: UnaryCall, bytes: Buffer): void {
-  const request = decodeRequest(call, decodePutRequest, bytes);
-  if (request === undefined) return;
-  const refused = guardCall(member, call.metadata, false);
-  if (refused !== undefined) return refuse(call, refused);
-  if (!member.hasRoomFor(costOfPut(request))) return member.raiseNoSpace(() => refuse(call, ERRORS.noSpace));
-  const invalid = validatePut(request);
-  if (invalid !== undefined) return refuse(call, invalid);
-  proposeFor(member, call, RaftRequestField.put, request, bytes);
-}
-
-function onDeleteRange(member: ServedMember, call: UnaryCall, bytes: Buffer): void {
-  const request = decodeRequest(call, decodeDeleteRangeRequest, bytes);
-  if (request === undefined) return;
-  const refused = guardCall(member, call.metadata, false) ?? validateDeleteRange(request);
-  if (refused !== undefined) return refuse(call, refused);
-  proposeFor(member, call, RaftRequestField.deleteRange, request, bytes);
-}
-
-function onTxn(member: ServedMember, call: UnaryCall, bytes: Buffer): void {
-  if (hasTooManyOps(bytes, member.txnOpsMax)) return refuse(call, ERRORS.tooManyOps);
-  const request = decodeRequest(call, decodeTxnRequest, bytes);
-  if (request === undefined) return;
-  const refused = guardCall(member, call.metadata, false);
-  if (refused !== undefined) return refuse(call, refused);
-  if (!member.hasRoomFor(costOfTxn(request))) return member.raiseNoSpace(() => refuse(call, ERRORS.noSpace));
-  const invalid = validateTxn(request, member.txnOpsMax);
-  if (invalid !== undefined) return refuse(call, invalid);
+function onTxn(member: ServedMember, call: UnaryCall, request: TxnRequest, bytes: Buffer): void {
   if (isReadOnly(request)) {
     const begin = () => member.store.readTxn(request);
     const read = new TaskRead(call, member, READ_TXN, !isSerializable(request), begin);
@@ -128,12 +92,4 @@ function isSerializable(request: TxnRequest): boolean {
   return [request.success, request.failure].every((ops) =>
     ops.every((op) => op.case === "requestRange" && op.value.serializable),
   );
-}
-
-function onCompact(member: ServedMember, call: UnaryCall, bytes: Buffer): void {
-  const request: CompactionRequest | undefined = decodeRequest(call, decodeCompactionRequest, bytes);
-  if (request === undefined) return;
-  const refused = guardCall(member, call.metadata, false);
-  if (refused !== undefined) return refuse(call, refused);
-  proposeFor(member, call, RaftRequestField.compaction, request, bytes);
 }

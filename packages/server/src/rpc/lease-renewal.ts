@@ -10,7 +10,7 @@ import {
 import type { RenewOutcome } from "../lease/lessor.ts";
 import type { ServedMember } from "../node/served-member.ts";
 import { OwnProposal } from "../proposal/own-proposal.ts";
-import { BarrierRead } from "../read/barrier-read.ts";
+import { BarrierRead } from "../read/read.ts";
 
 export type RenewalOutcome =
   | { readonly error: undefined; readonly ttlSeconds: number }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { EncodeInto, GrpcServer, StreamCall, StreamHandler, StreamListener } from "@etcd-ts/grpc";
+import type { EncodeInto, StreamCall, StreamListener } from "@etcd-ts/grpc";
 import { decodeLeaseKeepAliveResponse, ERRORS, encodeLeaseKeepAliveRequest } from "@etcd-ts/proto";
 import type { LeaderErrand } from "../leader/leader-errands.ts";
 import type { RenewOutcome } from "../lease/lessor.ts";
@@ -8,7 +8,7 @@ import { ServerMetrics } from "../metrics/server-metrics.ts";
 import type { ServedMember } from "../node/served-member.ts";
 import type { Read } from "../read/read.ts";
 import { ReadTurn } from "../read/read-turn.ts";
-import { serveLease } from "./lease-service.ts";
+import { KeepAliveCall } from "./keep-alive-call.ts";
 
 /** A keep-alive stream, its client, and a lessor whose answers the test chooses. */
 class Bench {
@@ -27,12 +27,6 @@ class Bench {
   private readonly listener: StreamListener;
 
   constructor() {
-    const handlers: StreamHandler[] = [];
-    const server = {
-      addUnary() {},
-      markOpenEnded() {},
-      addStream: (_path: string, handler: StreamHandler) => handlers.push(handler),
-    };
     const member = {
       isLearner: false,
       hasLeader: true,
@@ -49,8 +43,10 @@ class Bench {
       atTurnEnd: (then: () => void) => this.turns.push(then),
       read: (read: Read) => this.reads.push(read),
     };
-    serveLease(server as unknown as GrpcServer, member as unknown as ServedMember);
-    this.listener = handlers[0]!(this.call() as unknown as StreamCall);
+    this.listener = new KeepAliveCall(
+      member as unknown as ServedMember,
+      this.call() as unknown as StreamCall,
+    );
   }
 
   ask(...ids: bigint[]): void {

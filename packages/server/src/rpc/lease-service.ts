@@ -5,14 +5,10 @@
  */
 
 import { EMPTY_BYTES, keyBytes } from "@etcd-ts/base";
-import type { GrpcServer, UnaryCall } from "@etcd-ts/grpc";
+import type { UnaryCall } from "@etcd-ts/grpc";
 import {
   createLeaseLeasesResponse,
   createLeaseTimeToLiveResponse,
-  decodeLeaseGrantRequest,
-  decodeLeaseLeasesRequest,
-  decodeLeaseRevokeRequest,
-  decodeLeaseTimeToLiveRequest,
   ERRORS,
   encodeLeaseGrantRequest,
   encodeLeaseLeasesResponse,
@@ -30,50 +26,33 @@ import type { LeaderErrand } from "../leader/leader-errands.ts";
 import type { LeaseTimes, PeerAnswer, PeerRequest } from "../leader/peer-questions.ts";
 import type { ServedMember } from "../node/served-member.ts";
 import type { Read, ReadProgress } from "../read/read.ts";
+import { bidiStream, type MethodRow, replicated, unary } from "./admission.ts";
 import { AnswerRead, type LongAnswer, lengthOf, listAnswer } from "./answer-read.ts";
-import { CallMemory } from "./call-memory.ts";
-import { proposeFor, readFor } from "./callers.ts";
-import { decodeRequest } from "./decode.ts";
-import { guardCall } from "./guard.ts";
-import { onKeepAlive } from "./keep-alive-call.ts";
-import { refuse } from "./unary.ts";
+import { proposeFor, readFor } from "./authorization.ts";
+import { KeepAliveCall } from "./keep-alive-call.ts";
+import { CallMemory, reject } from "./unary.ts";
 
-export function serveLease(server: GrpcServer, member: ServedMember): void {
-  const { leaseGrant, leaseRevoke, leaseKeepAlive, leaseTimeToLive, leaseLeases } = LeaseService.methods;
-  server.addUnary(leaseGrant.path, (call, bytes) => onGrant(member, call, bytes));
-  server.addUnary(leaseRevoke.path, (call, bytes) => onRevoke(member, call, bytes));
-  server.addStream(leaseKeepAlive.path, (call) => onKeepAlive(member, call));
-  server.markOpenEnded(leaseKeepAlive.path);
-  server.addUnary(leaseTimeToLive.path, (call, bytes) => onTimeToLive(member, call, bytes));
-  server.addUnary(leaseLeases.path, (call, bytes) => onLeases(member, call, bytes));
-}
+const { leaseGrant, leaseRevoke, leaseKeepAlive, leaseTimeToLive, leaseLeases } = LeaseService.methods;
 
-function onGrant(member: ServedMember, call: UnaryCall, bytes: Buffer): void {
-  const request = decodeRequest(call, decodeLeaseGrantRequest, bytes);
-  if (request === undefined) return;
-  const refused = guardCall(member, call.metadata, false);
-  if (refused !== undefined) return refuse(call, refused);
-  if (!member.hasRoomFor(costOf(RaftRequestField.leaseGrant, request))) {
-    return member.raiseNoSpace(() => refuse(call, ERRORS.noSpace));
-  }
+export const LEASE_METHODS: readonly MethodRow[] = [
+  unary(leaseGrant, {
+    access: "per-request",
+    cost: (request) => costOf(RaftRequestField.leaseGrant, request),
+    handle: onGrant,
+  }),
+  replicated(leaseRevoke, RaftRequestField.leaseRevoke),
+  bidiStream(leaseKeepAlive, (member, call) => new KeepAliveCall(member, call)),
+  unary(leaseTimeToLive, { access: "per-request", handle: onTimeToLive }),
+  unary(leaseLeases, { access: "per-request", handle: onLeases }),
+];
+
+function onGrant(member: ServedMember, call: UnaryCall, request: LeaseGrantRequest, bytes: Buffer): void {
   const chosen: LeaseGrantRequest = request.id === 0n ? { ...request, id: member.newLeaseId() } : request;
   const body = chosen === request ? bytes : encodeLeaseGrantRequest(chosen);
   proposeFor(member, call, RaftRequestField.leaseGrant, chosen, body);
 }
 
-function onRevoke(member: ServedMember, call: UnaryCall, bytes: Buffer): void {
-  const request = decodeRequest(call, decodeLeaseRevokeRequest, bytes);
-  if (request === undefined) return;
-  const refused = guardCall(member, call.metadata, false);
-  if (refused !== undefined) return refuse(call, refused);
-  proposeFor(member, call, RaftRequestField.leaseRevoke, request, bytes);
-}
-
-function onTimeToLive(member: ServedMember, call: UnaryCall, bytes: Buffer): void {
-  const request = decodeRequest(call, decodeLeaseTimeToLiveRequest, bytes);
-  if (request === undefined) return;
-  const refused = guardCall(member, call.metadata, false);
-  if (refused !== undefined) return refuse(call, refused);
+function onTimeToLive(member: ServedMember, call: UnaryCall, request: LeaseTimeToLiveRequest): void {
   // At the end of the turn the time is exact.
   member.atTurnEnd(() => {
     const read = new TimeToLiveRead(member, call, request);
@@ -141,7 +120,7 @@ class TimeToLiveRead implements Read, LeaderErrand {
   }
 
   fail(error: Status): void {
-    refuse(this.call, error);
+    reject(this.call, error);
   }
 
   close(): void {}
@@ -164,10 +143,7 @@ export function keysAnswer(
   });
 }
 
-function onLeases(member: ServedMember, call: UnaryCall, bytes: Buffer): void {
-  if (decodeRequest(call, decodeLeaseLeasesRequest, bytes) === undefined) return;
-  const refused = guardCall(member, call.metadata, false);
-  if (refused !== undefined) return refuse(call, refused);
+function onLeases(member: ServedMember, call: UnaryCall): void {
   let rights: RightsCheck | undefined; // while auth is off
   const read = new AnswerRead(call, false, () => leasesAnswer(member, call, () => rights));
   readFor(member, call, read, (checked) => {

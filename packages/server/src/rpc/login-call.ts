@@ -5,11 +5,10 @@
  * password was checked.
  */
 
-import type { GrpcServer, UnaryCall } from "@etcd-ts/grpc";
+import type { UnaryCall } from "@etcd-ts/grpc";
 import type { EncodedMessage } from "@etcd-ts/mvcc";
 import {
   type AuthenticateRequest,
-  AuthService,
   ERRORS,
   InternalAuthenticateRequestCodec,
   RaftRequestField,
@@ -18,23 +17,10 @@ import {
 import type { Passwords } from "../auth/passwords.ts";
 import { logFailedLogin } from "../log/auth-lines.ts";
 import type { ServedMember } from "../node/served-member.ts";
-import { BarrierRead } from "../read/barrier-read.ts";
-import { decodeRequest } from "./decode.ts";
-import { guardCall } from "./guard.ts";
-import { refuse, UnaryProposal } from "./unary.ts";
+import { BarrierRead } from "../read/read.ts";
+import { reject, UnaryProposal } from "./unary.ts";
 
-export function addLogin(server: GrpcServer, member: ServedMember, passwords: Passwords): void {
-  const { path, request: codec } = AuthService.methods.authenticate;
-  server.addUnary(path, (call, bytes) => {
-    const request = decodeRequest(call, codec.decode, bytes);
-    if (request === undefined) return;
-    const refused = guardCall(member, call.metadata, false);
-    if (refused === undefined) new Login(call, member, passwords, request).begin();
-    else refuse(call, refused);
-  });
-}
-
-class Login {
+export class Login {
   private readonly call: UnaryCall;
   private readonly member: ServedMember;
   private readonly passwords: Passwords;
@@ -51,9 +37,9 @@ class Login {
     if (this.call.cancelled) return;
     this.member.read(
       new BarrierRead((error) => {
-        if (error !== undefined) return refuse(this.call, error);
+        if (error !== undefined) return reject(this.call, error);
         const refused = this.checkPassword();
-        if (refused !== undefined) this.refuse(refused, false);
+        if (refused !== undefined) this.reject(refused, false);
       }),
     );
   }
@@ -70,17 +56,17 @@ class Login {
     const isTaken = this.passwords.check(name, password, storedHash, {
       isGone: () => this.call.cancelled,
       onAnswer: (isRight) => {
-        if (isRight === undefined) this.refuse(ERRORS.tooManyRequests, false);
+        if (isRight === undefined) this.reject(ERRORS.tooManyRequests, false);
         else if (isRight) this.makeToken(checkedAt);
-        else this.refuse(ERRORS.authFailed, true);
+        else this.reject(ERRORS.authFailed, true);
       },
     });
     return isTaken ? undefined : ERRORS.tooManyRequests;
   }
 
-  private refuse(reason: Status, isPasswordWrong: boolean): void {
+  private reject(reason: Status, isPasswordWrong: boolean): void {
     logFailedLogin(this.member.lines.log, this.request.name, reason, isPasswordWrong);
-    refuse(this.call, reason);
+    reject(this.call, reason);
   }
 
   private makeToken(checkedAt: number): void {

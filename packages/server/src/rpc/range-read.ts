@@ -10,7 +10,7 @@ import { READ_RANGE } from "../metrics/server-metrics.ts";
 import type { ServedMember } from "../node/served-member.ts";
 import type { Read, ReadProgress } from "../read/read.ts";
 import type { ReadTurn } from "../read/read-turn.ts";
-import { refuse, TaskRead } from "./unary.ts";
+import { reject, TaskRead } from "./unary.ts";
 
 /** Longer answers to gets wait while a turn is long, so that many of them keep nobody waiting. */
 const GET_AT_ONCE_BYTES = 65_536;
@@ -85,7 +85,7 @@ class GetRead implements Read {
 
   fail(error: Status): void {
     if (this.slow !== undefined) this.slow.fail(error);
-    else refuse(this.call, error);
+    else reject(this.call, error);
   }
 
   close(): void {

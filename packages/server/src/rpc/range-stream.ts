@@ -11,8 +11,8 @@ import { statusOfStoreError } from "../apply/store-status.ts";
 import type { ServedMember } from "../node/served-member.ts";
 import type { Read, ReadProgress } from "../read/read.ts";
 import type { ReadTurn } from "../read/read-turn.ts";
-import { CallMemory } from "./call-memory.ts";
-import { readFor } from "./callers.ts";
+import { readFor } from "./authorization.ts";
+import { CallMemory } from "./unary.ts";
 
 export class RangeStreamRead implements Read, ServerStreamListener {
   tookLong = false;

@@ -12,7 +12,6 @@ import type { ServedMember } from "../node/served-member.ts";
 import type { Proposal } from "../proposal/proposal.ts";
 import type { Read, ReadProgress } from "../read/read.ts";
 import type { ReadTurn } from "../read/read-turn.ts";
-import { CallMemory } from "./call-memory.ts";
 
 /** Larger answers are sent in pieces, because writing them at once would block the event loop. */
 const PIECEWISE_BYTES = 512 * 1024;
@@ -30,11 +29,11 @@ export function respond(call: UnaryCall, answer: EncodedMessage): void {
 function isTooLarge(call: UnaryCall, size: number): boolean {
   const { responseBytesMax } = call;
   if (size <= responseBytesMax) return false;
-  refuse(call, tooLargeToSend(size, responseBytesMax));
+  reject(call, tooLargeToSend(size, responseBytesMax));
   return true;
 }
 
-export function refuse(call: UnaryCall, status: Status): void {
+export function reject(call: Pick<UnaryCall, "fail">, status: Status): void {
   call.fail(status.code, status.message);
 }
 
@@ -82,7 +81,7 @@ export class UnaryProposal implements Proposal {
 
   fail(error: Status): void {
     this.refusal = error.message;
-    refuse(this.call, error);
+    reject(this.call, error);
   }
 }
 
@@ -138,7 +137,7 @@ export class TaskRead implements Read {
     const outcome = this.task.outcome!;
     this.count(outcome.error === undefined);
     const { error, response } = outcome;
-    if (error !== undefined) refuse(this.call, statusOfStoreError(error));
+    if (error !== undefined) reject(this.call, statusOfStoreError(error));
     // A long answer is copied, which takes as long as reading it.
     else if (this.tookLong) turn.time(() => respond(this.call, response));
     else respond(this.call, response);
@@ -159,6 +158,26 @@ export class TaskRead implements Read {
   fail(error: Status): void {
     this.close();
     this.count(false);
-    refuse(this.call, error);
+    reject(this.call, error);
+  }
+}
+
+/**
+ * Counts the memory that a call's work uses between its slices, on the account of its client.
+ * Without this, many long reads at once could fill the memory.
+ */
+export class CallMemory {
+  private readonly call: { hold(bytes: number): void };
+  private bytes = 0;
+
+  constructor(call: { hold(bytes: number): void }) {
+    this.call = call;
+  }
+
+  /** If the client holds too much, this can end its connection. */
+  set(bytes: number): void {
+    const more = bytes - this.bytes;
+    this.bytes = bytes;
+    if (more !== 0) this.call.hold(more);
   }
 }

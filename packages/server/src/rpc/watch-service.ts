@@ -5,10 +5,9 @@
  */
 
 import { keyString } from "@etcd-ts/base";
-import { CancelReason, type GrpcServer, type StreamCall, type StreamListener } from "@etcd-ts/grpc";
+import { CancelReason, type StreamCall, type StreamListener } from "@etcd-ts/grpc";
 import {
   Code,
-  decodeWatchRequest,
   ERRORS,
   type Status,
   type WatchCreateRequest,
@@ -16,62 +15,49 @@ import {
   WatchService,
 } from "@etcd-ts/proto";
 import type { AuditTrail } from "../audit/audit-trail.ts";
-import { RightsCheck } from "../auth/request-rights.ts";
-import type { LeaderMonitor } from "../leader/leader-monitor.ts";
+import { type Identity, NOBODY, RightsCheck } from "../auth/request-rights.ts";
 import type { ServerMetrics } from "../metrics/server-metrics.ts";
-import type { AuthMember, GuardedMember } from "../node/served-member.ts";
+import type { ServedMember } from "../node/served-member.ts";
 import type { WatchHub, WatchOrder } from "../watch/watch-hub.ts";
 import { STREAM_HIGH_WATER_BYTES, type WatchStream } from "../watch/watch-stream.ts";
 import { NO_END, ONE_KEY, WatchFlag, type WatchId } from "../watch/watcher.ts";
-import { identify, streamReason, whenRightsAreKnown } from "./callers.ts";
-import { decodeMessage } from "./decode.ts";
-import { guardStream, requiresLeader } from "./guard.ts";
-import { hasTooManyFilters } from "./value-count.ts";
+import { bidiStream, decodeRequest, type MethodRow, monitorLeader } from "./admission.ts";
+import { identify, streamReason, whenRightsAreKnown } from "./authorization.ts";
+import { hasTooManyFilters } from "./request-size.ts";
 
 /**
- * Limit of the requests of one stream that wait for the read barrier. Above it, the client's
+ * Limits on the requests of one stream that wait for authorization. Above them, the client's
  * messages are not read.
  */
 const WAITING_MAX = 1024;
+const WAITING_BYTES_MAX = 1024 * 1024;
 
 const TOO_MANY_FILTERS = "etcdserver: too many filters in watch request";
 const FILTER_NO_PUT = 0;
 const FILTER_NO_DELETE = 1;
 
-export interface WatchedMember extends GuardedMember, AuthMember {
-  readonly watches: WatchHub;
-  readonly leaderMonitor: LeaderMonitor;
-}
+const { watch } = WatchService.methods;
 
 /** `audit` gets each watch that a client requests. */
-export function serveWatch(server: GrpcServer, member: WatchedMember, audit?: AuditTrail): void {
-  server.markOpenEnded(WatchService.methods.watch.path);
-  server.addStream(WatchService.methods.watch.path, (call) => {
-    const refused = guardStream(member, call.metadata, false);
-    if (refused !== undefined) {
-      call.end(refused.code, refused.message);
-      return NOBODY;
-    }
-    return new WatchCall(call, member, audit);
-  });
+export function watchMethods(audit?: AuditTrail): MethodRow[] {
+  return [bidiStream(watch, (member, call) => new WatchCall(call, member, audit))];
 }
-
-/** The listener of a refused stream. It ignores everything. */
-const NOBODY: StreamListener = { onMessage() {}, onHalfClose() {}, onCancel() {}, onDrain() {} };
 
 class WatchCall implements StreamListener {
   private readonly call: StreamCall;
-  private readonly member: WatchedMember;
+  private readonly member: ServedMember;
   private readonly hub: WatchHub;
   private readonly stream: WatchStream;
   private readonly metrics: ServerMetrics;
   private readonly forgetLeader: () => void;
   private readonly audit: AuditTrail | undefined;
   /** Requests that wait until this member knows the caller's rights. */
-  private waiting: WatchRequest[] = [];
+  private readonly waiting: WatchRequest[] = [];
+  private waitingBytes = 0;
+  private isAuthorizing = false;
 
-  constructor(call: StreamCall, member: WatchedMember, audit: AuditTrail | undefined) {
-    const { watches, leaderMonitor } = member;
+  constructor(call: StreamCall, member: ServedMember, audit: AuditTrail | undefined) {
+    const { watches } = member;
     this.call = call;
     this.audit = audit;
     this.member = member;
@@ -79,16 +65,17 @@ class WatchCall implements StreamListener {
     this.metrics = member.metrics;
     call.highWaterBytes = STREAM_HIGH_WATER_BYTES;
     this.stream = watches.openStream(call);
-    this.forgetLeader = requiresLeader(member, call.metadata)
-      ? leaderMonitor.add(() => this.onLeaderLost())
-      : () => {};
+    this.forgetLeader = monitorLeader(member, call, () => this.fail(ERRORS.noLeader));
   }
 
   onMessage(message: Buffer): void {
     if (hasTooManyFilters(message)) this.call.end(Code.ResourceExhausted, TOO_MANY_FILTERS);
     else {
-      const request = decodeMessage(this.call, decodeWatchRequest, message);
-      if (request !== undefined) return this.onRequest(request);
+      const mustWait = this.member.auth.enabled || this.waiting.length > 0;
+      // A waiting request is copied, so that it retains no more memory than is accounted for.
+      const request = decodeRequest(this.call, watch, mustWait ? Buffer.from(message) : message);
+      if (request !== undefined)
+        return mustWait ? this.enqueue(request, message.length) : this.execute(request, NOBODY);
     }
     this.metrics.countStreamFailure("receive", "watch");
     this.close();
@@ -105,33 +92,39 @@ class WatchCall implements StreamListener {
     this.hub.onDrain(this.stream);
   }
 
-  /** All requests of a stream are carried out in order. */
-  private onRequest(request: WatchRequest): void {
-    const { waiting } = this;
-    if (!this.member.auth.enabled && waiting.length === 0) return this.carryOut(request);
-    waiting.push(request);
-    if (waiting.length >= WAITING_MAX) this.call.pause();
-    if (waiting.length === 1) this.waitForRights();
+  /** The requests of a stream are executed in order. */
+  private enqueue(request: WatchRequest, bytes: number): void {
+    this.waiting.push(request);
+    this.waitingBytes += bytes;
+    this.call.hold(bytes);
+    if (this.waiting.length >= WAITING_MAX || this.waitingBytes >= WAITING_BYTES_MAX) this.call.pause();
+    this.authorizeWaiting();
   }
 
-  private waitForRights(): void {
-    const { member, call, waiting, stream } = this;
+  /** Requests that arrive meanwhile need a later read barrier, and form the next batch. */
+  private authorizeWaiting(): void {
+    const { member, call, waiting, waitingBytes } = this;
     const count = waiting.length;
-    const goOn = () => {
-      for (const request of waiting.splice(0, count)) this.carryOut(request);
-      if (!stream.blocked) call.resume();
-      if (waiting.length > 0) this.waitForRights();
+    if (this.isAuthorizing || count === 0) return;
+    this.isAuthorizing = true;
+    const needsCaller = waiting.some((it) => it.case === "createRequest" && it.value.startRevision >= 0);
+    const executeAll = (caller: Identity | Status) => {
+      this.waitingBytes -= waitingBytes;
+      call.hold(-waitingBytes);
+      for (const request of waiting.splice(0, count)) if (!call.finished) this.execute(request, caller);
+      this.isAuthorizing = false;
+      if (!this.stream.blocked) call.resume();
+      this.authorizeWaiting();
     };
-    whenRightsAreKnown(member, call, goOn, ({ code, message }) => {
-      call.end(code, message);
-      this.close();
-    });
+    const onKnown = () => (needsCaller ? identify(member, call, executeAll, executeAll) : executeAll(NOBODY));
+    whenRightsAreKnown(member, call, onKnown, (error) => this.fail(error));
   }
 
-  private carryOut(request: WatchRequest): void {
+  /** `caller` is an error if the token is invalid. */
+  private execute(request: WatchRequest, caller: Identity | Status): void {
     switch (request.case) {
       case "createRequest":
-        return this.create(request.value);
+        return this.create(request.value, caller);
       case "cancelRequest":
         return this.hub.cancel(this.stream, watchIdOf(request.value.watchId));
       case "progressRequest":
@@ -142,35 +135,28 @@ class WatchCall implements StreamListener {
   }
 
   /** Rights are only checked here. The watch continues if they change later. */
-  private create(request: WatchCreateRequest): void {
+  private create(request: WatchCreateRequest, caller: Identity | Status): void {
     const { member, hub, stream, call, audit } = this;
-    const admit = () => {
-      audit?.onWatch(call, request, Code.OK);
-      hub.create(stream, orderOf(request));
-    };
-    if (!member.auth.enabled) return admit();
-    const refuse = (status: Status) => {
-      audit?.onWatch(call, request, status.code);
-      hub.refuse(stream, streamReason(status));
-    };
-    identify(
-      member,
-      call,
-      (identity) => {
-        const refused = new RightsCheck(member.auth, member.lessor, identity).watch(watchedRange(request));
-        if (refused === undefined) admit();
-        else refuse(refused);
-      },
-      refuse,
-    );
+    const order = orderOf(request);
+    if (order.startRevision < 0) {
+      // Upstream reports this before it looks at the caller.
+      audit?.onWatch(call, request, ERRORS.compacted.code);
+      return hub.refuse(stream, ERRORS.compacted.message);
+    }
+    const denied =
+      "user" in caller ? new RightsCheck(member.auth, member.lessor, caller).watch(order) : caller;
+    audit?.onWatch(call, request, denied?.code ?? Code.OK);
+    if (denied === undefined) hub.create(stream, order);
+    else hub.refuse(stream, streamReason(denied));
   }
 
-  private onLeaderLost(): void {
-    this.call.end(ERRORS.noLeader.code, ERRORS.noLeader.message);
+  private fail({ code, message }: Status): void {
+    this.call.end(code, message);
     this.close();
   }
 
   private close(): void {
+    this.waiting.length = 0;
     this.forgetLeader();
     this.hub.close(this.stream);
   }

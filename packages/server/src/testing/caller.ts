@@ -1,20 +1,14 @@
-/** A caller over plain text, without metadata. */
+/** Callers without a socket or a certificate, for tests. */
 
-import type { Metadata } from "@etcd-ts/grpc";
-import type { CalledBy } from "../rpc/callers.ts";
+import { LocalMetadata, localPeer } from "@etcd-ts/grpc";
+import { internalRouter, LocalClient } from "../concurrency/local-client.ts";
+import type { ServedMember } from "../node/served-member.ts";
 
-export function callerWith(
-  pairs: Readonly<Record<string, string>> = {},
-): CalledBy & { hold(bytes: number): void } {
-  return {
-    metadata: {
-      memo: undefined,
-      get: (name: string) => pairs[name],
-      has: (name: string) => name in pairs,
-    } as Metadata,
-    peer: { address: "@", tls: false, certificate: () => undefined, memo: undefined },
-    finished: false,
-    caller: "",
-    hold() {},
-  };
+export function callerWith(fields: Readonly<Record<string, string>> = {}) {
+  const metadata = new LocalMetadata(Object.entries(fields).flat());
+  return { metadata, peer: localPeer(), finished: false, caller: "", data: undefined, hold() {} };
+}
+
+export function clientOf(member: ServedMember, fields?: Readonly<Record<string, string>>): LocalClient {
+  return new LocalClient(member, internalRouter(member), callerWith(fields));
 }

@@ -4,9 +4,9 @@
  */
 
 import type { Random } from "@etcd-ts/base";
-import type { Member, Read } from "@etcd-ts/server";
+import type { Router } from "@etcd-ts/grpc";
+import type { Member } from "@etcd-ts/server";
 import type { Endpoint } from "../workload/endpoint.ts";
-import type { SimulatedProposal } from "../workload/requests.ts";
 import type { ClusterMember, SimulatedCluster } from "./simulated-cluster.ts";
 
 export class ClusterEndpoint implements Endpoint {
@@ -26,15 +26,7 @@ export class ClusterEndpoint implements Endpoint {
     return member;
   }
 
-  propose(proposal: SimulatedProposal): void {
-    this.at.simulated.propose(proposal);
-  }
-
-  read(read: Read): void {
-    this.at.simulated.read(read);
-  }
-
-  handOver(step: (member: Member) => void): void {
+  handOver(step: (member: Member, router: Router) => void): void {
     this.at.simulated.handOver(step);
   }
 

@@ -5,8 +5,9 @@
 
 import type { Random } from "@etcd-ts/base";
 import type { Scheduler } from "../scheduler.ts";
+import { send } from "../workload/endpoint.ts";
 import type { History } from "../workload/history.ts";
-import { type Answer, SimulatedGet, SimulatedProposal } from "../workload/requests.ts";
+import type { OperationResult } from "../workload/requests.ts";
 import type { ClusterMember, SimulatedCluster } from "./simulated-cluster.ts";
 
 /** Like real clients, it repeats a request that gets no answer. */
@@ -72,28 +73,27 @@ class Probe {
     const value = `${this.name}.${this.random.uint32()}`;
     const operation = { kind: "put", key: `probe/${this.name}`, value } as const;
     const entry = this.history.ask(operation, this.scheduler.nowMs);
-    const onAnswer = (answer: Answer | undefined) => {
+    const onResult = (answer: OperationResult | undefined) => {
       if (answer === undefined || this.isWritten) return;
       this.history.acknowledge(entry, { atMs: this.scheduler.nowMs, ...answer });
       this.isWritten = true;
       this.scheduler.after(0, () => this.read());
     };
-    this.member.simulated.propose(new SimulatedProposal(operation, onAnswer));
+    send(this.member.simulated, operation, onResult);
     this.scheduler.after(PATIENCE_MS, () => {
       if (!this.isWritten) this.write();
     });
   }
 
   private read(): void {
-    const { member } = this.member.simulated;
     const operation = { kind: "get", key: `probe/${this.name}`, atRevision: 0 } as const;
     const entry = this.history.ask(operation, this.scheduler.nowMs);
-    const onAnswer = (answer: Answer | undefined) => {
+    const onResult = (answer: OperationResult | undefined) => {
       if (answer === undefined || this.isRead) return;
       this.history.acknowledge(entry, { atMs: this.scheduler.nowMs, ...answer });
       this.isRead = true;
     };
-    if (member !== undefined) this.member.simulated.read(new SimulatedGet(member, operation, onAnswer));
+    send(this.member.simulated, operation, onResult);
     this.scheduler.after(PATIENCE_MS, () => {
       if (!this.isRead) this.read();
     });

@@ -8,12 +8,11 @@ import { test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import { keyBytes, SeededRandom } from "@etcd-ts/base";
-import { createPutRequest, createTxnRequest, ERRORS, type Status } from "@etcd-ts/proto";
+import { ERRORS, type Status } from "@etcd-ts/proto";
 import type { MemberEvent } from "@etcd-ts/server";
 import type { ClusterBug } from "../planted-bugs.ts";
-import type { AuthOperation } from "../workload/auth-requests.ts";
-import { LoggedInClient } from "../workload/logged-in-client.ts";
+import { LoggedInClient, send } from "../workload/endpoint.ts";
+import type { AuthOperation } from "../workload/history.ts";
 import type { ClusterPlan } from "./cluster-plan.ts";
 import { ScriptedCluster } from "./scripted-cluster.ts";
 import type { ClusterMember } from "./simulated-cluster.ts";
@@ -75,18 +74,14 @@ function enableAuthWithoutOne(bug?: ClusterBug): readonly string[] {
   leaveBehind(script, follower);
   cluster.network.heal();
   script.untilEqual();
-  const ann = new LoggedInClient("ann", leader.simulated, new SeededRandom(1));
-  let refusal: Status | undefined;
-  ann.logIn(() => {
-    const put = createPutRequest({ key: keyBytes("k"), value: keyBytes("of ann") });
-    const request = createTxnRequest({ success: [{ case: "requestPut", value: put }] });
-    ann.call((services) =>
-      services.txn(request)((outcome) => {
-        refusal = outcome.ok ? undefined : outcome.error;
-      }),
-    );
-  });
-  script.until(() => refusal === ERRORS.permissionDenied);
+  const ann = new LoggedInClient("ann", leader.simulated);
+  ann.logIn(() => {});
+  script.until(() => ann.isReady);
+  const errors: (Status | undefined)[] = [];
+  const put = { kind: "put", key: "k", value: "of ann" } as const;
+  send(follower.simulated, put, (_, error) => errors.push(error), ann.origin);
+  script.until(() => errors.length > 0);
+  if (bug === undefined) assert.deepEqual(errors, [ERRORS.permissionDenied]);
   script.until(script.ask(leader, { kind: "put", key: "k", value: "of root" }));
   return script.end();
 }
@@ -94,6 +89,28 @@ function enableAuthWithoutOne(bug?: ClusterBug): readonly string[] {
 test("14571: members agree on users and rights, however they learned of them", () => {
   assert.deepEqual(enableAuthWithoutOne(), []);
   assert.match(enableAuthWithoutOne("auth-not-in-snapshot")[0] ?? "", /the HashKV of revision/);
+});
+
+test("a lagging follower does not deny a write that an acknowledged grant permits", () => {
+  const script = new ScriptedCluster(3, { members: 3 });
+  const { cluster, leader } = script;
+  const follower = cluster.members.find((member) => member !== leader)!;
+  const change = (operation: AuthOperation) => script.until(script.ask(leader, operation));
+  for (const user of ["root", "ann"]) change({ kind: "add-user", user });
+  change({ kind: "grant-role", user: "root", role: "root" });
+  change({ kind: "enable-auth" });
+  const ann = new LoggedInClient("ann", leader.simulated);
+  ann.logIn(() => {});
+  script.until(() => ann.isReady);
+  script.untilEqual();
+  cluster.isolate(follower);
+  change({ kind: "grant-role", user: "ann", role: "root" });
+  const errors: (Status | undefined)[] = [];
+  const put = { kind: "put", key: "k", value: "v" } as const;
+  send(follower.simulated, put, (_, error) => errors.push(error), ann.origin);
+  cluster.network.heal();
+  script.until(() => errors.length > 0);
+  assert.deepEqual(errors, [undefined]);
 });
 
 test("members that store different roles are recognized as different", () => {

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ERRORS, type Status } from "@etcd-ts/proto";
-import { SimulatedProposal } from "../workload/requests.ts";
+import { send } from "../workload/endpoint.ts";
 import { ScriptedCluster } from "./scripted-cluster.ts";
 
 /**
@@ -16,11 +16,9 @@ function errorOfLostWrite(isNoticed: boolean): Status {
   script.pass(1000);
   let error: Status | undefined;
   cluster.network.cut(follower.id, leader.id);
-  follower.simulated.propose(
-    new SimulatedProposal({ kind: "put", key: "k", value: "v" }, (_, refusal) => {
-      error = refusal;
-    }),
-  );
+  send(follower.simulated, { kind: "put", key: "k", value: "v" }, (_, refusal) => {
+    error = refusal;
+  });
   script.pass(isNoticed ? 500 : 3);
   cluster.network.heal();
   script.until(() => error !== undefined);

@@ -6,14 +6,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { IS_LONG, SeededRandom, setVerifying } from "@etcd-ts/base";
-import { type Member, NO_END, type Read } from "@etcd-ts/server";
+import { type Member, NO_END } from "@etcd-ts/server";
 import { checkDatabase } from "@etcd-ts/storage";
 import { readRecords } from "../checkers/record.ts";
 import { checkWatch } from "../checkers/watches.ts";
 import { Scheduler } from "../scheduler.ts";
 import { DIRECTORY } from "../simulated-storage.ts";
+import { send } from "../workload/endpoint.ts";
 import { History, type WatchStory } from "../workload/history.ts";
-import { type Answer, SimulatedGet, SimulatedProposal } from "../workload/requests.ts";
+import type { OperationResult } from "../workload/requests.ts";
 import { WatchingClient } from "../workload/watching-client.ts";
 import { ClusterObserver } from "./cluster-observer.ts";
 import type { ClusterPlan } from "./cluster-plan.ts";
@@ -38,7 +39,7 @@ const ABSENCE_MS = 3000;
 class Scene {
   readonly counts = new FaultCounts();
   /** Answers to reads of the slow member before it has the leader's database. */
-  readonly answersBefore: Answer[] = [];
+  readonly answersBefore: OperationResult[] = [];
   installed = false;
   private readonly scheduler = new Scheduler();
   private readonly observer = new ClusterObserver();
@@ -107,9 +108,8 @@ class Scene {
       if (lagging.simulated.member !== life) return;
       this.installed = life.backend !== backend;
       if (this.installed) return;
-      const operation = { kind: "get", key: "k0", atRevision: 0 } as const;
-      const get = new SimulatedGet(life, operation, (answer) => this.answersBefore.push(answer!));
-      lagging.simulated.read(serializable(get));
+      const operation = { kind: "get", key: "k0", atRevision: 0, serializable: true } as const;
+      send(lagging.simulated, operation, (answer) => this.answersBefore.push(answer!));
       this.scheduler.after(READ_PAUSE_MS, ask);
     };
     ask();
@@ -119,10 +119,10 @@ class Scene {
     let acknowledged = 0;
     for (let i = 0; i < count; i++) {
       const operation = { kind: "put", key: `k${i}`, value: `${this.puts++}`.padEnd(50, ".") } as const;
-      const onAnswer = (answer: Answer | undefined) => {
+      const onResult = (answer: OperationResult | undefined) => {
         if (answer !== undefined) acknowledged++;
       };
-      this.cluster.leader!.simulated.propose(new SimulatedProposal(operation, onAnswer));
+      send(this.cluster.leader!.simulated, operation, onResult);
     }
     this.until("all puts are acknowledged", () => acknowledged === count);
   }
@@ -136,17 +136,6 @@ class Scene {
       scheduler.runUntil(scheduler.nowMs + 5);
     }
   }
-}
-
-function serializable(read: Read): Read {
-  return {
-    linearizable: false,
-    arrivedAtMs: 0,
-    gone: false,
-    run: (turn) => read.run(turn),
-    fail: (error) => read.fail(error),
-    close: () => read.close(),
-  };
 }
 
 test("a member serves reads and watches while its leader's database takes the place of its own", () => {

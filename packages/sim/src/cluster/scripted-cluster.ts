@@ -8,8 +8,9 @@ import { checkSameUsers, readUsers } from "../checkers/rights.ts";
 import type { PlantedBug } from "../planted-bugs.ts";
 import { Scheduler } from "../scheduler.ts";
 import { DIRECTORY } from "../simulated-storage.ts";
+import { send } from "../workload/endpoint.ts";
 import { History, type Operation } from "../workload/history.ts";
-import { type Answer, SimulatedGet, SimulatedProposal } from "../workload/requests.ts";
+import type { OperationResult } from "../workload/requests.ts";
 import { ClusterObserver } from "./cluster-observer.ts";
 import { type ClusterPlan, drawPlan } from "./cluster-plan.ts";
 import { FaultCounts } from "./fault-counts.ts";
@@ -63,16 +64,15 @@ export class ScriptedCluster {
    * Sends a request through this member and records the answer in the history. Returns a function
    * that says whether there is an answer, of any kind.
    */
-  ask(member: ClusterMember, operation: Exclude<Operation, { kind: "get" }> | Get): () => boolean {
+  ask(member: ClusterMember, operation: Operation): () => boolean {
     const entry = this.history.ask(operation, this.scheduler.nowMs);
     let isAnswered = false;
-    const onAnswer = (answer: Answer | undefined) => {
+    const onResult = (answer: OperationResult | undefined) => {
       isAnswered = true;
       if (answer !== undefined) this.history.acknowledge(entry, { atMs: this.scheduler.nowMs, ...answer });
     };
     const { simulated } = member;
-    if (operation.kind === "get") simulated.read(new SimulatedGet(simulated.member!, operation, onAnswer));
-    else simulated.propose(new SimulatedProposal(operation, onAnswer));
+    send(simulated, operation, onResult);
     return () => isAnswered;
   }
 
@@ -113,5 +113,3 @@ export class ScriptedCluster {
     ];
   }
 }
-
-type Get = Extract<Operation, { kind: "get" }>;

@@ -4,8 +4,9 @@
 
 import type { Scheduler } from "../scheduler.ts";
 import type { SimulatedMember } from "../simulated-member.ts";
+import { send } from "../workload/endpoint.ts";
 import type { History, Operation } from "../workload/history.ts";
-import { type Answer, SimulatedProposal } from "../workload/requests.ts";
+import type { OperationResult } from "../workload/requests.ts";
 
 export type Call = Exclude<Operation, { readonly kind: "get" }>;
 
@@ -38,12 +39,11 @@ export class Caller {
     }
     this.next++;
     const entry = this.history.ask(call, this.scheduler.nowMs);
-    const proposal = new SimulatedProposal(call, (answer: Answer | undefined) => {
+    send(this.member, call, (answer: OperationResult | undefined) => {
       if (answer !== undefined) {
         this.history.acknowledge(entry, { atMs: this.scheduler.nowMs, ...answer });
       }
       this.scheduler.after(1, this.ask);
     });
-    this.member.propose(proposal);
   };
 }

@@ -6,10 +6,10 @@
 import type { Random } from "@etcd-ts/base";
 import { ERRORS, type Status } from "@etcd-ts/proto";
 import type { Scheduler } from "../scheduler.ts";
-import type { AuthOperation } from "./auth-requests.ts";
 import type { Endpoint } from "./endpoint.ts";
-import type { History, RightStory } from "./history.ts";
-import { type Answer, SimulatedProposal } from "./requests.ts";
+import { send } from "./endpoint.ts";
+import type { AuthOperation, History, RightStory } from "./history.ts";
+import type { OperationResult } from "./requests.ts";
 
 const PATIENCE_MS = 1000;
 const BEGINS_MS_MAX = 4000;
@@ -103,11 +103,11 @@ export class Administrator {
       scheduler.after(1 + this.random.below(20), next);
     };
     const again = () => this.insist(operation, then);
-    const onAnswer = (answer: Answer | undefined, refusal?: Status) => {
+    const onResult = (answer: OperationResult | undefined, refusal?: Status) => {
       if (waiting && answer !== undefined) history.acknowledge(entry, { atMs: scheduler.nowMs, ...answer });
       end(answer !== undefined || ALREADY_SO.has(refusal) ? then : again);
     };
-    endpoint.propose(new SimulatedProposal(operation, onAnswer));
+    send(endpoint, operation, onResult);
     scheduler.after(PATIENCE_MS, () => {
       if (waiting) endpoint.giveUp?.();
       end(again);

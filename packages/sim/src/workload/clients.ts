@@ -3,8 +3,9 @@
 import type { Random } from "@etcd-ts/base";
 import type { Scheduler } from "../scheduler.ts";
 import type { Endpoint } from "./endpoint.ts";
+import { send } from "./endpoint.ts";
 import type { History, Operation } from "./history.ts";
-import { type Answer, SimulatedGet, SimulatedProposal } from "./requests.ts";
+import type { OperationResult } from "./requests.ts";
 import { Transactor } from "./transactor.ts";
 
 const KEYS = 20;
@@ -50,15 +51,14 @@ export class Client {
       waiting = false;
       this.scheduler.after(this.random.below(10), () => this.ask());
     };
-    const onAnswer = (answer: Answer | undefined) => {
+    const onResult = (answer: OperationResult | undefined) => {
       if (waiting && answer !== undefined) {
         this.history.acknowledge(entry, { atMs: this.scheduler.nowMs, ...answer });
         if (answer.txn !== undefined) this.transactor.onOutcome(answer.txn);
       }
       goOn();
     };
-    if (operation.kind === "get") this.member.read(new SimulatedGet(member, operation, onAnswer));
-    else this.member.propose(new SimulatedProposal(operation, onAnswer));
+    send(this.member, operation, onResult);
     this.scheduler.after(this.patienceMs, () => {
       if (waiting) this.member.giveUp?.();
       goOn();

@@ -3,8 +3,16 @@
  * those of the scheduler.
  */
 
-import type { AuthOperation } from "./auth-requests.ts";
 import type { TxnOperation, TxnOutcome } from "./txn-request.ts";
+
+export type AuthOperation =
+  | { readonly kind: "add-user"; readonly user: string }
+  | { readonly kind: "add-role"; readonly role: string }
+  | { readonly kind: "grant-role"; readonly user: string; readonly role: string }
+  /** Grants the role the right to read and write a key. */
+  | { readonly kind: "permit"; readonly role: string; readonly key: string }
+  | { readonly kind: "forbid"; readonly role: string; readonly key: string }
+  | { readonly kind: "enable-auth" };
 
 export type Operation =
   | AuthOperation
@@ -15,12 +23,15 @@ export type Operation =
   /** Deletes all keys with the prefix. */
   | { readonly kind: "delete-group"; readonly prefix: string }
   /** `atRevision` 0 is the current one. */
-  | { readonly kind: "get"; readonly key: string; readonly atRevision: number }
+  | {
+      readonly kind: "get";
+      readonly key: string;
+      readonly atRevision: number;
+      readonly serializable?: boolean;
+    }
   | { readonly kind: "compact"; readonly revision: number }
   | { readonly kind: "grant"; readonly id: bigint; readonly ttlSeconds: number }
-  | { readonly kind: "revoke"; readonly id: bigint }
-  /** Must happen before a lease with a checkpoint can be renewed. */
-  | { readonly kind: "clear-checkpoint"; readonly id: bigint };
+  | { readonly kind: "revoke"; readonly id: bigint };
 
 /** Prefix of keys with a lease: `leased/<id>/<n>`. */
 export const LEASED_PREFIX = "leased/";

@@ -6,9 +6,9 @@
 import type { Random } from "@etcd-ts/base";
 import type { Scheduler } from "../scheduler.ts";
 import type { Endpoint } from "./endpoint.ts";
+import { renew, send } from "./endpoint.ts";
 import { type History, LEASED_PREFIX, type LeaseStory, type Operation } from "./history.ts";
-import { renew } from "./lease-renewal.ts";
-import { type Answer, SimulatedProposal } from "./requests.ts";
+import type { OperationResult } from "./requests.ts";
 
 /** The shortest TTL, and the random part that is added. */
 const TTL_SECONDS_MIN = 2;
@@ -90,22 +90,22 @@ export class LeaseHolder {
 
   private ask(
     operation: Exclude<Operation, { kind: "get" }>,
-    then: (answer: Answer | undefined) => void,
+    then: (answer: OperationResult | undefined) => void,
   ): void {
     if (this.history.closed) return;
     const entry = this.history.ask(operation, this.scheduler.nowMs);
     let waiting = true;
-    const onAnswer = (answer: Answer | undefined) => {
+    const onResult = (answer: OperationResult | undefined) => {
       if (!waiting) return;
       waiting = false;
       if (answer !== undefined) this.history.acknowledge(entry, { atMs: this.scheduler.nowMs, ...answer });
       // Answers in a later task, because the member is in the middle of a step.
       this.scheduler.after(0, () => then(answer));
     };
-    this.member.propose(new SimulatedProposal(operation, onAnswer));
+    send(this.member, operation, onResult);
     this.scheduler.after(PATIENCE_MS, () => {
       if (waiting) this.member.giveUp?.();
-      onAnswer(undefined);
+      onResult(undefined);
     });
   }
 }

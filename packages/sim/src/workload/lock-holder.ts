@@ -15,23 +15,16 @@ import {
   createRangeRequest,
   createTxnRequest,
   decodeKeyValue,
+  KVService,
+  LockService,
+  type Method,
   type TxnRequest,
 } from "@etcd-ts/proto";
-import {
-  type LocalClient,
-  lock,
-  type Member,
-  type Procedure,
-  Running,
-  result,
-  unlock,
-} from "@etcd-ts/server";
+import { type Procedure, Running, result } from "@etcd-ts/server";
 import type { Scheduler } from "../scheduler.ts";
 import type { Endpoint } from "./endpoint.ts";
+import { call, LoggedInClient, renew, send } from "./endpoint.ts";
 import type { History, LeaseStory, LockStory } from "./history.ts";
-import { renew } from "./lease-renewal.ts";
-import { LoggedInClient } from "./logged-in-client.ts";
-import { SimulatedProposal } from "./requests.ts";
 
 const NAME = utf8Bytes("lock");
 /** Only the lock holder writes this key. The value is the revision at which it joined the line. */
@@ -58,7 +51,7 @@ export class LockHolder {
     this.endpoint = endpoint;
     this.random = random;
     this.history = history;
-    this.client = new LoggedInClient("root", endpoint, random);
+    this.client = new LoggedInClient("root", endpoint);
   }
 
   start(): void {
@@ -89,21 +82,20 @@ export class LockHolder {
       revokeAskedAtMs: undefined,
       lostAtMs: undefined,
     };
-    const onAnswer = (answer: unknown) => {
+    const onResult = (answer: unknown) => {
       if (answer === undefined || attempt.isOver) return attempt.end();
       history.leases.push(lease);
       scheduler.after(0, () => this.use(lease, attempt));
     };
-    this.endpoint.propose(new SimulatedProposal({ kind: "grant", id, ttlSeconds: TTL_SECONDS }, onAnswer));
+    send(this.endpoint, { kind: "grant", id, ttlSeconds: TTL_SECONDS }, onResult);
   }
 
   private use(lease: LeaseStory, attempt: Attempt): void {
     this.keepAlive(lease, attempt);
-    this.client.call((services, member) => {
-      new Running(this.workUnderLock(services, member, lease), member, (outcome) => {
-        if (!outcome.ok) this.client.onRefused(outcome.error);
-        attempt.end();
-      });
+    const turns = { atTurnEnd: (then: () => void) => this.scheduler.after(0, then) };
+    new Running(this.workUnderLock(lease), turns, (outcome) => {
+      if (!outcome.ok) this.client.onError(outcome.error);
+      attempt.end();
     });
   }
 
@@ -113,33 +105,35 @@ export class LockHolder {
     this.scheduler.after((TTL_SECONDS * 1000) / RENEWALS_PER_TTL, () => this.keepAlive(lease, attempt));
   }
 
-  private *workUnderLock(services: LocalClient, member: Member, lease: LeaseStory): Procedure<void> {
+  private *workUnderLock(lease: LeaseStory): Procedure<void> {
     const { scheduler, history, random } = this;
-    const { key } = yield* lock(services, { name: NAME, lease: lease.id });
+    const { key } = yield* this.call(LockService.methods.lock, { name: NAME, lease: lease.id });
     const givenAtMs = scheduler.nowMs;
-    const { kvs } = yield* result(services.range(createRangeRequest({ key })));
+    const { kvs } = yield* this.call(KVService.methods.range, createRangeRequest({ key }));
     if (kvs[0] === undefined) return;
     const fence = decodeKeyValue(kvs[0]).createRevision;
     const story: LockStory = { fence, lease, givenAtMs, releaseAskedAtMs: undefined };
     history.locks.push(story);
     for (let writes = random.below(WRITES_MAX); writes > 0; writes--) {
-      yield* result(services.txn(guardedWrite(key, fence)));
-      yield* result<void>(this.pause(member));
+      yield* this.call(KVService.methods.txn, guardedWrite(key, fence));
+      yield* this.pause();
     }
     story.releaseAskedAtMs = scheduler.nowMs;
-    yield* unlock(services, { key });
+    yield* this.call(LockService.methods.unlock, { key });
   }
 
-  /** If the member restarts meanwhile, the procedure does not go on. */
-  private pause(member: Member) {
-    return (settle: (outcome: { ok: true; value: undefined }) => void) => {
-      this.scheduler.after(this.random.below(PAUSE_MS_MAX), () =>
-        this.endpoint.handOver((now) => {
-          if (now === member) settle({ ok: true, value: undefined });
-        }),
-      );
+  private call<Request, Response>(method: Method<Request, Response>, request: Request): Procedure<Response> {
+    return result((settle) => {
+      call(this.endpoint, this.client.origin, method, request, settle);
       return () => {};
-    };
+    });
+  }
+
+  private pause(): Procedure<void> {
+    return result((settle) => {
+      this.scheduler.after(this.random.below(PAUSE_MS_MAX), () => settle({ ok: true, value: undefined }));
+      return () => {};
+    });
   }
 }
 

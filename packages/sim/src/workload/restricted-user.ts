@@ -3,29 +3,19 @@
  * the administrator revokes the right. Records whether each request was allowed.
  */
 
-import { keyBytes, type Random, utf8Bytes, utf8String } from "@etcd-ts/base";
-import {
-  createPutRequest,
-  createRangeRequest,
-  createTxnRequest,
-  decodeKeyValue,
-  ERRORS,
-  type RangeResponse,
-  type Status,
-  type TxnResponse,
-} from "@etcd-ts/proto";
-import { ONE_KEY } from "@etcd-ts/server";
+import { keyBytes, type Random } from "@etcd-ts/base";
+import { ERRORS, type Status } from "@etcd-ts/proto";
+import { WatchReader } from "@etcd-ts/server";
 import type { Scheduler } from "../scheduler.ts";
 import type { Endpoint } from "./endpoint.ts";
+import { LoggedInClient, send } from "./endpoint.ts";
 import type { History, Operation, RightStory, RightUse } from "./history.ts";
-import { LoggedInClient } from "./logged-in-client.ts";
+import type { OperationResult } from "./requests.ts";
 
 const PAUSE_MS_MAX = 60;
 const PATIENCE_MS = 800;
 /** Requests use one of this many newest rights. */
 const RIGHTS_TRIED = 3;
-
-type Outcome<T> = { readonly ok: true; readonly value: T } | { readonly ok: false; readonly error: Status };
 
 export class RestrictedUser {
   private readonly name: string;
@@ -44,7 +34,7 @@ export class RestrictedUser {
     this.endpoint = endpoint;
     this.random = random;
     this.history = history;
-    this.client = new LoggedInClient(name, endpoint, random);
+    this.client = new LoggedInClient(name, endpoint);
   }
 
   start(): void {
@@ -81,63 +71,56 @@ export class RestrictedUser {
 
   private write(right: RightStory, then: () => void): void {
     const value = `${this.name}.${++this.written}`;
-    const put = createPutRequest({ key: keyBytes(right.key), value: utf8Bytes(value) });
-    const request = createTxnRequest({ success: [{ case: "requestPut", value: put }] });
-    const note = this.begin(right, { kind: "put-group", keys: [right.key], value }, then);
-    this.client.call((services) => services.txn(request)((outcome) => note(outcome, undefined)));
+    this.send(right, { kind: "put", key: right.key, value }, then);
   }
 
   private read(right: RightStory, then: () => void): void {
-    const request = createRangeRequest({ key: keyBytes(right.key) });
-    const note = this.begin(right, { kind: "get", key: right.key, atRevision: 0 }, then);
-    this.client.call((services) =>
-      services.range(request)((outcome) => note(outcome, outcome.ok ? valueIn(outcome.value) : undefined)),
-    );
+    this.send(right, { kind: "get", key: right.key, atRevision: 0 }, then);
   }
 
   /** Watches from a revision at which there is an event, and ends the watch after that event. */
   private watch(right: RightStory, startRevision: number, then: () => void): void {
     const askedAtMs = this.scheduler.nowMs;
-    this.client.call((services) => {
-      const watch = services.watch({ key: right.key, end: ONE_KEY, startRevision });
+    this.endpoint.handOver((_, router) => {
+      const watch = new WatchReader(router, this.client.origin, { key: keyBytes(right.key), startRevision });
       watch.next()((outcome) => {
         watch.close();
-        this.noteUse(right, "watch", askedAtMs, outcome);
+        this.noteUse(right, "watch", askedAtMs, outcome.ok ? undefined : outcome.error);
         then();
       });
     });
   }
 
-  /** Returns a function that records the outcome. */
-  private begin(right: RightStory, operation: Operation, then: () => void) {
+  private send(right: RightStory, operation: Operation, then: () => void): void {
     const { history, scheduler } = this;
     const askedAtMs = scheduler.nowMs;
     const entry = history.ask(operation, askedAtMs);
     const kind = operation.kind === "get" ? "read" : "write";
-    return (outcome: Outcome<RangeResponse | TxnResponse>, value: string | undefined): void => {
-      if (outcome.ok) {
-        const { revision } = outcome.value.header!;
-        history.acknowledge(entry, { atMs: scheduler.nowMs, revision, value });
-        if (kind === "write") this.writtenAt.set(right.key, revision);
+    const onResult = (result: OperationResult | undefined, error?: Status): void => {
+      if (result !== undefined) {
+        history.acknowledge(entry, { atMs: scheduler.nowMs, ...result });
+        if (kind === "write") this.writtenAt.set(right.key, result.revision);
       }
-      this.noteUse(right, kind, askedAtMs, outcome);
+      this.noteUse(right, kind, askedAtMs, error);
       then();
     };
+    send(this.endpoint, operation, onResult, this.client.origin);
   }
 
   private noteUse(
     right: RightStory,
     kind: RightUse["kind"],
     askedAtMs: number,
-    outcome: Outcome<unknown>,
+    error: Status | undefined,
   ): void {
     const { history, scheduler, client } = this;
-    if (!outcome.ok) client.onRefused(outcome.error);
-    if (!outcome.ok && outcome.error !== ERRORS.permissionDenied) return;
-    history.rightUses.push({ right, kind, askedAtMs, endedAtMs: scheduler.nowMs, isAllowed: outcome.ok });
+    if (error !== undefined && error !== ERRORS.permissionDenied) return client.onError(error);
+    history.rightUses.push({
+      right,
+      kind,
+      askedAtMs,
+      endedAtMs: scheduler.nowMs,
+      isAllowed: error === undefined,
+    });
   }
-}
-
-function valueIn({ kvs }: RangeResponse): string | undefined {
-  return kvs[0] === undefined ? undefined : utf8String(decodeKeyValue(kvs[0]).value);
 }

@@ -11,13 +11,11 @@ import {
   createRangeRequest,
   createTxnRequest,
   decodeKeyValue,
-  decodeTxnResponse,
-  RaftRequestField,
   type RequestOp,
   type ResponseOp,
-  TxnRequestCodec,
+  type TxnRequest,
+  type TxnResponse,
 } from "@etcd-ts/proto";
-import type { EncodedOperation } from "./requests.ts";
 
 export interface TxnOperation {
   readonly kind: "txn";
@@ -44,21 +42,16 @@ export interface TxnOutcome {
   readonly results: readonly (string | number | undefined)[];
 }
 
-export function encodeTxn({ compares, success, failure }: TxnOperation): EncodedOperation {
-  const request = createTxnRequest({
+export function txnRequestOf({ compares, success, failure }: TxnOperation): TxnRequest {
+  return createTxnRequest({
     compare: compares.map(compareOf),
     success: success.map(requestOf),
     failure: failure.map(requestOf),
   });
-  return {
-    field: RaftRequestField.txn,
-    request,
-    body: TxnRequestCodec.encode(request),
-    decode(bytes) {
-      const { header, succeeded, responses } = decodeTxnResponse(bytes);
-      return { revision: header!.revision, txn: { succeeded, results: responses.map(resultOf) } };
-    },
-  };
+}
+
+export function txnOutcomeOf({ succeeded, responses }: TxnResponse): TxnOutcome {
+  return { succeeded, results: responses.map(resultOf) };
 }
 
 function compareOf({ key, value }: TxnCompare): Compare {

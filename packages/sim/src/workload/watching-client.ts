@@ -5,25 +5,30 @@
  */
 
 import type { Random } from "@etcd-ts/base";
-import { keyString, utf8String } from "@etcd-ts/base";
+import { asBuffer, keyBytes, keyString, utf8String } from "@etcd-ts/base";
+import { LocalStreamCall, type Router, type StreamSink } from "@etcd-ts/grpc";
 import {
+  createWatchCreateRequest,
   decodeEvent,
   decodeKeyValue,
   decodeWatchResponse,
   EventType,
+  encodeWatchRequest,
+  type WatchRequest,
   type WatchResponse,
+  WatchService,
 } from "@etcd-ts/proto";
-import type { Member, WatchSink } from "@etcd-ts/server";
+import type { Member } from "@etcd-ts/server";
+import { NO_END, ONE_KEY } from "@etcd-ts/server";
 import type { Scheduler } from "../scheduler.ts";
 import type { Endpoint } from "./endpoint.ts";
+import { asRoot } from "./endpoint.ts";
 import type { WatchedEvent, WatchStory } from "./history.ts";
 
 /** How often it checks whether its member was restarted. */
 const LOOK_MS = 20;
 /** The longest time for which it stops reading. */
 const PAUSE_MS_MAX = 400;
-
-type Stream = ReturnType<Member["watches"]["openStream"]>;
 
 export class WatchingClient {
   private readonly story: WatchStory;
@@ -59,76 +64,68 @@ export class WatchingClient {
   }
 
   private connect(): void {
-    this.member.handOver((member) => {
-      this.connection = new Connection(this.story, member, this.scheduler, this.random, this.member);
+    this.member.handOver((_, router) => {
+      this.connection = new Connection(this.story, router, this.scheduler, this.random, this.member);
     });
   }
 }
 
 /** One stream to one run of the member. */
-class Connection implements WatchSink {
+class Connection implements StreamSink {
   isOver = false;
   queuedBytes = 0;
   private readonly story: WatchStory;
-  private readonly hub: Member["watches"];
   private readonly scheduler: Scheduler;
   private readonly random: Random;
   private readonly host: Endpoint;
-  private readonly life: Member;
-  private readonly stream: Stream;
-  private paused = false;
+  private readonly router: Router;
+  private readonly call: LocalStreamCall;
 
-  constructor(story: WatchStory, life: Member, scheduler: Scheduler, random: Random, host: Endpoint) {
+  constructor(story: WatchStory, router: Router, scheduler: Scheduler, random: Random, host: Endpoint) {
     this.story = story;
-    this.life = life;
-    this.hub = life.watches;
+    this.router = router;
     this.scheduler = scheduler;
     this.random = random;
     this.host = host;
-    this.stream = this.hub.openStream(this);
-    const { low, high, nextRevision } = story;
-    this.hub.create(this.stream, { key: low, end: high, startRevision: nextRevision, id: 0, flags: 0 });
+    this.call = new LocalStreamCall(router, WatchService.methods.watch.path, asRoot(), this);
+    this.call.start();
+    const { low, high, nextRevision: startRevision } = story;
+    const rangeEnd = keyBytes(high === ONE_KEY ? "" : high === NO_END ? "\0" : high);
+    const value = createWatchCreateRequest({ key: keyBytes(low), rangeEnd, startRevision });
+    this.send({ case: "createRequest", value });
   }
 
   askForProgress(): void {
-    this.host.handOver((member) => {
-      if (member === this.life) this.hub.requestProgress(this.stream);
+    this.ifConnected(() => this.send({ case: "progressRequest", value: {} }));
+  }
+
+  onMessage(message: Buffer): void {
+    this.onResponse(decodeWatchResponse(message));
+    if (this.queuedBytes > 0 || this.random.below(4) > 0) return;
+    this.queuedBytes = this.call.highWaterBytes + 1;
+    this.scheduler.after(this.random.below(PAUSE_MS_MAX), () =>
+      this.ifConnected(() => {
+        this.queuedBytes = 0;
+        this.call.onDrain();
+      }),
+    );
+  }
+
+  onEndOfCall(): void {
+    this.isOver = true;
+  }
+
+  onReady(): void {}
+
+  private send(request: WatchRequest): void {
+    this.call.deliver(asBuffer(encodeWatchRequest(request)));
+  }
+
+  private ifConnected(step: () => void): void {
+    this.host.handOver((_, router) => {
+      if (router === this.router) step();
     });
   }
-
-  sendInto<T>(
-    size: number,
-    encode: (message: T, target: Buffer, position: number) => number,
-    message: T,
-  ): boolean {
-    const bytes = Buffer.alloc(size);
-    encode(message, bytes, 0);
-    return this.receive(bytes);
-  }
-
-  sendParts(parts: readonly Uint8Array[]): boolean {
-    return this.receive(Buffer.concat(parts));
-  }
-
-  private receive(bytes: Buffer): boolean {
-    this.onResponse(decodeWatchResponse(bytes));
-    if (this.paused || this.random.below(4) > 0) return !this.paused;
-    this.paused = true;
-    this.scheduler.after(this.random.below(PAUSE_MS_MAX), () => {
-      this.host.handOver((member) => {
-        if (member !== this.life) return;
-        this.paused = false;
-        this.hub.onDrain(this.stream);
-      });
-    });
-    return false;
-  }
-
-  pause(): void {}
-
-  resume(): void {}
-
-  hold(): void {}
 
   private onResponse(response: WatchResponse): void {
     const { story } = this;

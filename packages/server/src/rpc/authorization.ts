@@ -4,18 +4,25 @@
  *
  * Requests take one of two ways. `proposeFor` puts them into the log with the caller's name, and
  * the apply chain checks most rights, with the same result on every member. `readFor` checks them
- * when the read barrier is passed. Calls that do neither use `admit`.
+ * when the read barrier is passed. Calls that do neither use `authorize`.
  */
 
-import type { Metadata, Peer, UnaryCall } from "@etcd-ts/grpc";
+import type { Call, Metadata, Peer, UnaryCall } from "@etcd-ts/grpc";
 import { describeStatus, ERRORS, type Status } from "@etcd-ts/proto";
 import { type Need, neededRights } from "../auth/needed-rights.ts";
-import { type Identity, isSomebody, NOBODY, RightsCheck, refusalOf } from "../auth/request-rights.ts";
+import {
+  type Identity,
+  isSomebody,
+  NOBODY,
+  RightsCheck,
+  refusalOf,
+  requestRefusal,
+} from "../auth/request-rights.ts";
 import type { AuthMember, ServedMember } from "../node/served-member.ts";
-import { BarrierRead } from "../read/barrier-read.ts";
 import type { Read, ReadProgress } from "../read/read.ts";
+import { BarrierRead } from "../read/read.ts";
 import type { ReadTurn } from "../read/read-turn.ts";
-import { refuse, UnaryProposal } from "./unary.ts";
+import { reject, UnaryProposal } from "./unary.ts";
 
 /** The parts of a call that identify its caller. */
 export interface CalledBy {
@@ -25,6 +32,32 @@ export interface CalledBy {
   readonly peer: Peer;
   /** Whether the call was answered, has failed or was cancelled. */
   readonly finished: boolean;
+}
+
+/** A call waits for one thing at a time, so it has at most one listener. */
+const cancelListeners = new WeakMap<CalledBy, () => void>();
+
+export function whenCancelled(call: CalledBy, listener: () => void): void {
+  cancelListeners.set(call, listener);
+}
+
+export function notifyCancelled(call: CalledBy): void {
+  cancelListeners.get(call)?.();
+}
+
+/**
+ * Wraps a continuation that waits in a queue. It runs early if the call is cancelled, so that the
+ * queue does not retain a request that no longer counts toward its client's memory budget.
+ */
+function onceOrOnCancel(call: CalledBy, then: (error?: Status) => void): (error?: Status) => void {
+  let pending: typeof then | undefined = then;
+  const run = (error?: Status) => {
+    const continuation = pending;
+    pending = undefined;
+    continuation?.(error);
+  };
+  whenCancelled(call, run);
+  return run;
 }
 
 const BEARER = "Bearer ";
@@ -68,7 +101,11 @@ export function identify(
   const lookAgain = () => {
     if (!call.finished) identify(member, call, then, onRefused, sinceMs);
   };
-  const waits = member.logins.wait(found.after, sinceMs + member.requestTimeoutMs, lookAgain);
+  const waits = member.logins.wait(
+    found.after,
+    sinceMs + member.requestTimeoutMs,
+    onceOrOnCancel(call, lookAgain),
+  );
   if (!waits) onRefused(ERRORS.invalidAuthToken);
 }
 
@@ -80,46 +117,54 @@ function tokenOf(metadata: Metadata): string | undefined {
 
 /**
  * Returns the user named by the certificate's CN, if the operator has enabled this. Calls from the
- * gateway have no certificate.
+ * gateway or a plaintext port have no certificate.
  */
 function certifiedIdentity({ auth, logins }: AuthMember, { peer, metadata }: CalledBy): Identity {
   if (!logins.takesCertificates || metadata.has("grpcgateway-accept")) return NOBODY;
+  const certificate = peer.certificate();
+  if (certificate === undefined) return NOBODY;
   // If there are several names, the last one counts.
-  const user = [peer.certificate()?.subject?.CN ?? ""].flat().at(-1)!;
+  const user = [certificate.subject?.CN ?? ""].flat().at(-1)!;
   return { user, authRevision: auth.revision };
 }
 
 // ---- writes -------------------------------------------------------------------------------------
 
 /**
- * Proposes a request in the name of its caller, if the caller has the rights that are checked
- * before.
+ * Proposes a request in the name of its caller. A request that would be denied when it is applied
+ * is rejected here, because its entry would take memory and WAL space outside of any quota.
  */
 export function proposeFor(
-  member: AuthMember,
+  member: ServedMember,
   call: UnaryCall,
   field: number,
   request: unknown,
   body: Uint8Array,
 ): void {
   const need = neededRights(field).beforeProposing;
-  const propose = () =>
-    admit(member, call, need, (identity) =>
-      member.propose(new UnaryProposal(call, field, request, body, identity)),
-    );
-  // No member checks this right at apply. This one may lag, and not know yet that it has ended.
-  if (need === "admin" && !isOpenToAll(member)) behindBarrier(member, call, propose);
-  else propose();
+  if (!member.auth.enabled && need !== "admin")
+    return member.propose(new UnaryProposal(call, field, request, body));
+  const attempt = (isCurrent: boolean): void =>
+    authorize(member, call, need, (identity) => {
+      const denied = requestRefusal(member.auth, member.lessor, identity, field, request);
+      if (denied === undefined) member.propose(new UnaryProposal(call, field, request, body, identity));
+      else if (body.length > member.requestBytesMax) reject(call, ERRORS.requestTooLarge);
+      else if (isCurrent) reject(call, denied);
+      // This member may lag behind the grant that permits the request.
+      else behindBarrier(member, call, () => attempt(true));
+    });
+  // No member checks this permission at apply, and this one may not have seen its revocation yet.
+  if (need === "admin" && !isOpenToAll(member)) behindBarrier(member, call, () => attempt(true));
+  else attempt(false);
 }
 
 /** Continues when everything is applied that was committed at the call's arrival. */
-export function behindBarrier(member: Pick<ServedMember, "read">, call: UnaryCall, then: () => void): void {
-  member.read(
-    new BarrierRead((error) => {
-      if (error !== undefined) refuse(call, error);
-      else if (!call.cancelled) then();
-    }),
-  );
+export function behindBarrier(member: Pick<ServedMember, "read">, call: Call, then: () => void): void {
+  const onEnd = onceOrOnCancel(call, (error) => {
+    if (error !== undefined) reject(call, error);
+    else if (!call.finished) then();
+  });
+  member.read(new BarrierRead(onEnd));
 }
 
 /**
@@ -190,7 +235,8 @@ class CheckedRead implements Read {
     const found = this.identity ?? lookUp(member, call, arrivedAtMs);
     if ("after" in found) {
       const untilMs = arrivedAtMs + member.requestTimeoutMs;
-      if (member.logins.wait(found.after, untilMs, () => member.resumeRead(this))) return "parked";
+      const resume = onceOrOnCancel(call, () => member.resumeRead(this));
+      if (member.logins.wait(found.after, untilMs, resume)) return "parked";
     }
     const refused = this.refusalOf(found);
     if (refused === undefined) return this.read.run(turn);
@@ -224,7 +270,7 @@ class CheckedRead implements Read {
 // ---- all other calls ----------------------------------------------------------------------------
 
 /** Calls `then` if the caller has the required rights. Otherwise the call fails. */
-export function admit(
+export function authorize(
   member: AuthMember,
   call: CalledBy & { fail(code: number, text: string): void },
   need: Need,
@@ -247,9 +293,9 @@ export function admit(
  * The same for a change that only an administrator may make. It passes the read barrier first, so
  * that a member that lags cannot be used by somebody who is no administrator any more.
  */
-export function admitToChange(member: AuthMember, call: UnaryCall, then: () => void): void {
+export function authorizeChange(member: AuthMember, call: Call, then: () => void): void {
   if (!member.auth.enabled) then();
-  else behindBarrier(member, call, () => admit(member, call, "admin", then));
+  else behindBarrier(member, call, () => authorize(member, call, "admin", then));
 }
 
 /**

@@ -1,9 +1,10 @@
 /**
- * Counts the operations of an encoded txn. A request of 2 MB can have a million, and it takes a
- * tenth of a second to decode them before they can be refused.
+ * Counts the list items of encoded requests: txn operations, URLs and watch filters. A request of
+ * 2 MB can have a million, and decoding them would take a tenth of a second.
  */
 
 import { BYTES, eachField, Reader } from "@etcd-ts/proto";
+import { VALUES_IN_LIST } from "../limits.ts";
 
 /** Smaller requests are decoded quickly, whatever they contain. */
 const SMALL_BYTES = 16_384;
@@ -46,4 +47,34 @@ function exceeds(reader: Reader, opsMax: number, depth: number): boolean {
     if (exceeds(reader, opsLeft, depth + 1)) return true;
   }
   return false;
+}
+
+/** Fields of WatchRequest and WatchCreateRequest. */
+const CREATE_REQUEST = 1;
+const FILTERS = 5;
+
+/** For a request with a list of strings, such as the URLs of a member. */
+export function hasTooManyFields(bytes: Uint8Array): boolean {
+  let count = 0;
+  return !search(bytes, () => ++count <= VALUES_IN_LIST.value);
+}
+
+/** For a WatchRequest. */
+export function hasTooManyFilters(bytes: Uint8Array): boolean {
+  let count = 0;
+  return !search(bytes, (field, type, reader) => {
+    if (++count > VALUES_IN_LIST.value) return false;
+    if (field !== CREATE_REQUEST || type !== BYTES) return true;
+    return eachField(reader, (inner, innerType) => {
+      count += inner === FILTERS && innerType === BYTES ? reader.end - reader.pos : 1;
+      return count <= VALUES_IN_LIST.value;
+    });
+  });
+}
+
+function search(bytes: Uint8Array, visit: (field: number, type: number, reader: Reader) => boolean): boolean {
+  if (bytes.length <= SMALL_BYTES) return true;
+  const reader = new Reader();
+  reader.open(bytes, 0, bytes.length);
+  return eachField(reader, (field, type) => visit(field, type, reader));
 }
