@@ -3,6 +3,8 @@
  * is made, never a copy. Keys are ordered by unsigned bytes, a shorter prefix first.
  */
 
+import { isUtf8 } from "node:buffer";
+
 declare global {
   interface Buffer {
     // Missing in Node's type definitions: `toString` without its argument checks.
@@ -58,4 +60,25 @@ export function hexString(bytes: Uint8Array): string {
 
 export function concatBytes(parts: readonly Uint8Array[]): Uint8Array {
   return Buffer.concat(parts);
+}
+
+/** The content is arbitrary: the caller must overwrite all of it. */
+export function allocateBytes(length: number): Uint8Array {
+  return Buffer.allocUnsafe(length);
+}
+
+export function utf8Length(text: string): number {
+  return Buffer.byteLength(text);
+}
+
+/** `length` is the {@link utf8Length} of the text. */
+export function writeUtf8(target: Uint8Array, position: number, length: number, text: string): void {
+  asBuffer(target).write(text, position, length, "utf8");
+}
+
+/** Returns undefined if the bytes are not valid UTF-8. */
+export function strictUtf8String(bytes: Uint8Array, start = 0, end = bytes.length): string | undefined {
+  const text = asBuffer(bytes).utf8Slice(start, end);
+  // Invalid bytes become the replacement character, so only text with one needs the exact check.
+  return text.includes("\ufffd") && !isUtf8(bytes.subarray(start, end)) ? undefined : text;
 }

@@ -1,14 +1,15 @@
-/** A client of a cluster. Start at `Client`. */
+/**
+ * The client library. Start at `connect`. `node.ts` and `browser.ts` are what is published; this
+ * file adds the protocol-level layer, for the programs of this repository.
+ */
 
 export type { ConnectionChange } from "@etcd-ts/grpc";
-export {
-  type CallOptions,
-  Client,
-  type ClientOptions,
-  type ClientStream,
-  type Credentials,
-  errorText,
-  type FailedAttempt,
-  isUnsent,
-} from "./client.ts";
+export { Client, type ClientOptions } from "./client.ts";
+export { WaitQueue } from "./concurrency/wait-queue.ts";
 export { splitEndpoint, type Transport } from "./endpoint.ts";
+export { prefixEnd, ZERO } from "./kv/keyspace.ts";
+export { KeepAlive, keepGranted } from "./lease/keep-alive.ts";
+export * from "./node.ts";
+export { errorText, isUnsent } from "./rpc/request-error.ts";
+export { RpcClient } from "./rpc/rpc-client.ts";
+export { ResumableWatch } from "./watch/resumable-watch.ts";

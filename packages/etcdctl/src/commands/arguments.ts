@@ -1,7 +1,7 @@
 /** Parses arguments like the original, with its error messages. */
 
+import { prefixEnd, ZERO } from "@etcd-ts/client";
 import { CommandError, EXIT_BAD_ARGUMENTS } from "@etcd-ts/command-line";
-import { prefixEnd, ZERO } from "../input/prefix-end.ts";
 import { wordBytes } from "../input/word-bytes.ts";
 
 const INT64_MAX = 2n ** 63n - 1n;

@@ -3,15 +3,11 @@
  * leader.
  */
 
-import { errorText } from "@etcd-ts/client";
+import { errorText, WaitQueue } from "@etcd-ts/client";
 import { type Command, CommandError, command, EXIT_ERROR } from "@etcd-ts/command-line";
-import { ERRORS, EtcdError, KVService } from "@etcd-ts/proto";
+import { ERRORS, EtcdError } from "@etcd-ts/proto";
 import { wordBytes } from "../input/word-bytes.ts";
-import { KeptLease } from "../session/kept-lease.ts";
-import { withKeptPlace } from "../session/kept-place.ts";
-import { leaders } from "../session/leaders.ts";
-import { lineOf } from "../session/place-in-line.ts";
-import { repeatedCall } from "../session/repeated-call.ts";
+import { whileOwning } from "../session/ownership.ts";
 import { action, type Session } from "../session/session.ts";
 import { Interruption } from "../session/signals.ts";
 import { badArguments } from "./arguments.ts";
@@ -39,15 +35,18 @@ export const electCommand: Command = command({
 
 async function observe(session: Session, name: string): Promise<void> {
   const client = await session.client();
-  let signal: AbortSignal | undefined;
+  let interruption: Interruption | undefined;
   try {
-    // A signal before the first answer ends the program like any other.
-    await repeatedCall(client, KVService.methods.range, { ...lineOf(wordBytes(name)), countOnly: true });
-    ({ signal } = new Interruption());
-    for await (const leader of leaders(client, wordBytes(name), signal))
-      session.print(rangeAnswer(leader, session.hex));
+    for await (const leader of new WaitQueue(client, wordBytes(name)).owners()) {
+      // A signal before the first response ends the program like any other.
+      if (interruption === undefined) {
+        interruption = new Interruption();
+        void interruption.came.then(() => client.close());
+      }
+      if (leader.kvs.length > 0) session.print(rangeAnswer(leader, session.hex));
+    }
   } catch (error) {
-    if (signal?.aborted) return;
+    if (interruption?.signal.aborted) return;
     const isLoginMissing = error instanceof EtcdError && error.row === ERRORS.userEmpty;
     throw new CommandError(EXIT_ERROR, isLoginMissing ? errorText(error) : "elect: observer lost");
   }
@@ -55,15 +54,14 @@ async function observe(session: Session, name: string): Promise<void> {
 
 async function campaign(session: Session, name: string, proposal: string): Promise<void> {
   const client = await session.client();
-  const lease = await KeptLease.grant(client, SESSION_SECONDS);
-  const expired = new CommandError(EXIT_ERROR, "elect: session expired");
-  await withKeptPlace(client, lease, wordBytes(name), expired, async (place, interruption, lost) => {
-    const waiting = place.wait(wordBytes(proposal), interruption.signal).catch((error: unknown) => {
-      throw new CommandError(EXIT_ERROR, errorText(error));
-    });
-    const own = await Promise.race([waiting, lost]);
-    if (own === undefined) throw expired;
+  const claim = {
+    name: wordBytes(name),
+    value: wordBytes(proposal),
+    ttlSeconds: SESSION_SECONDS,
+    expiredText: "elect: session expired",
+  };
+  await whileOwning(client, claim, (own, ended) => {
     session.print(rangeAnswer(own, session.hex));
-    await Promise.race([interruption.came, lost]);
+    return ended();
   });
 }

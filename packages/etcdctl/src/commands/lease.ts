@@ -1,6 +1,7 @@
 /** `lease grant|revoke|timetolive|list|keep-alive` */
 
-import { type Client, errorText } from "@etcd-ts/client";
+import { once } from "node:events";
+import { type Client, errorText, KeepAlive } from "@etcd-ts/client";
 import {
   type Command,
   CommandError,
@@ -19,8 +20,6 @@ import { type Answer, headerAnswer } from "../output/answer.ts";
 import { field, headerFields, hexId, idField } from "../output/fields.ts";
 import { type Json, jsonText } from "../output/go-json.ts";
 import { quoted, type Text } from "../output/text.ts";
-import { KeptLease, renewLease } from "../session/kept-lease.ts";
-import { repeated } from "../session/repeated-call.ts";
 import { action, EXIT_BAD_CONNECTION, type Session } from "../session/session.ts";
 import { badArguments, leaseId } from "./arguments.ts";
 
@@ -174,19 +173,24 @@ const keepAliveCommand = command({
     const id = leaseId(args[0]!);
     const client = await session.client();
     if (session.isSet("once")) return keepAliveOnce(session, client, id);
-    const firstMs = session.milliseconds("dial-timeout") + 1000;
-    const lease = new KeptLease(client, id, firstMs);
-    for await (const renewal of lease.renewals()) printRenewal(session, renewal);
+    const { signal } = new KeepAlive(client, id, {
+      remainingMs: Math.max(session.milliseconds("dial-timeout"), 0) + 1000,
+      renewAtOnce: true,
+      onRenewal: (renewal) => printRenewal(session, renewal),
+    });
+    if (!signal.aborted) await once(signal, "abort");
     if (session.form === "simple") process.stdout.write(`lease ${hexId(id)} expired or revoked.\n`);
   }),
 });
 
 /** Waits as long as it takes until a member can renew the lease. */
 async function keepAliveOnce(session: Session, client: Client, id: bigint): Promise<void> {
-  const renewal = await repeated(() => renewLease(client, id)).catch((error: unknown) => {
-    throw badConnection(errorText(error));
-  });
-  if (renewal === undefined) throw badConnection("etcdserver: requested lease not found");
+  const renewal = await client
+    .persist(LeaseService.methods.leaseKeepAlive, { id })
+    .catch((error: unknown) => {
+      throw badConnection(errorText(error));
+    });
+  if (renewal.ttl <= 0) throw badConnection("etcdserver: requested lease not found");
   printRenewal(session, renewal);
 }
 

@@ -1,12 +1,11 @@
 /** `lock NAME [COMMAND ARGS…]`: holds a lock until it gets a signal, or while a command runs. */
 
 import { HERE } from "@etcd-ts/base";
-import { errorText } from "@etcd-ts/client";
-import { type Command, CommandError, command, EXIT_ERROR } from "@etcd-ts/command-line";
+import { type Command, CommandError, command } from "@etcd-ts/command-line";
+import { decodeKeyValue } from "@etcd-ts/proto";
 import { wordBytes } from "../input/word-bytes.ts";
 import { logLine } from "../session/client-log.ts";
-import { KeptLease } from "../session/kept-lease.ts";
-import { withKeptPlace } from "../session/kept-place.ts";
+import { whileOwning } from "../session/ownership.ts";
 import { action, type Session } from "../session/session.ts";
 import { badArguments } from "./arguments.ts";
 import { rangeAnswer } from "./get.ts";
@@ -26,25 +25,19 @@ export const lockCommand: Command = command({
     if (name === undefined)
       throw badArguments("lock takes a lock name argument and an optional command to execute");
     const client = await session.client();
-    const lease = await KeptLease.grant(client, secondsOf(session)).catch(refuse);
-    const expired = new CommandError(EXIT_ERROR, "session expired");
-    await withKeptPlace(client, lease, wordBytes(name), expired, async (place, interruption, lost) => {
-      const waiting = place.wait(NO_VALUE, interruption.signal).catch(refuse);
-      const own = await Promise.race([waiting, lost]);
-      if (own === undefined) throw expired;
-      if (words.length > 0) await runHolding(words, place.key, own.header!.revision);
-      else {
-        session.print(rangeAnswer(own, session.hex));
-        await Promise.race([interruption.came, lost]);
-      }
+    const claim = {
+      name: wordBytes(name),
+      value: NO_VALUE,
+      ttlSeconds: secondsOf(session),
+      expiredText: "session expired",
+    };
+    await whileOwning(client, claim, (own, ended) => {
+      if (words.length > 0) return runHolding(words, decodeKeyValue(own.kvs[0]!).key, own.header!.revision);
+      session.print(rangeAnswer(own, session.hex));
+      return ended();
     });
   }),
 });
-
-function refuse(error: unknown): never {
-  if (error instanceof CommandError) throw error;
-  throw new CommandError(EXIT_ERROR, errorText(error));
-}
 
 function secondsOf(session: Session): number {
   const seconds = session.number("ttl");

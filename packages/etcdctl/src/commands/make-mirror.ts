@@ -4,7 +4,7 @@
  */
 
 import { setInterval as every } from "node:timers";
-import { type Client, errorText } from "@etcd-ts/client";
+import { type Client, errorText, ResumableWatch } from "@etcd-ts/client";
 import { type Command, CommandError, command, EXIT_ERROR } from "@etcd-ts/command-line";
 import {
   createDeleteRangeRequest,
@@ -20,7 +20,6 @@ import {
 import { wordBytes } from "../input/word-bytes.ts";
 import { Progress } from "../session/progress.ts";
 import { action, type Session } from "../session/session.ts";
-import { Watching } from "../session/watching.ts";
 import { badArguments, keyRange } from "./arguments.ts";
 
 const PAGE_KEYS = 1000;
@@ -130,7 +129,7 @@ class Mirror {
       ? await this.copyBase().finally(() => this.progress.end())
       : this.startRevision - 1;
     const range = keyRange([this.prefix], { prefix: true, fromKey: false });
-    const watching = new Watching(this.source, { ...range, startRevision: copiedAt + 1 });
+    const watching = new ResumableWatch(this.source, { ...range, startRevision: copiedAt + 1 });
     for await (const { events, canceled, compactRevision, cancelReason } of watching.responses()) {
       if (canceled) throw new Error(compactRevision > 0 ? ERRORS.compacted.message : cancelReason);
       await this.apply(events);

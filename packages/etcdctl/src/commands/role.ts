@@ -1,6 +1,7 @@
 /** `role add|delete|get|list|grant-permission|revoke-permission` */
 
 import { EMPTY_BYTES, equalBytes } from "@etcd-ts/base";
+import { prefixEnd, ZERO } from "@etcd-ts/client";
 import { type Command, command } from "@etcd-ts/command-line";
 import {
   AuthRoleAddResponseCodec,
@@ -14,7 +15,6 @@ import {
   type Permission,
   PermissionType,
 } from "@etcd-ts/proto";
-import { prefixEnd, ZERO } from "../input/prefix-end.ts";
 import { wordBytes } from "../input/word-bytes.ts";
 import { headerAnswer, messageForms } from "../output/answer.ts";
 import { field, headerFields } from "../output/fields.ts";

@@ -3,7 +3,7 @@
  * standard input.
  */
 
-import { errorText } from "@etcd-ts/client";
+import { errorText, ResumableWatch } from "@etcd-ts/client";
 import {
   type Command,
   CommandError,
@@ -31,7 +31,6 @@ import { headerFields, keyValueFields } from "../output/fields.ts";
 import { jsonText, messageJson } from "../output/go-json.ts";
 import { quoted, type Text } from "../output/text.ts";
 import { action, type Session } from "../session/session.ts";
-import { Watching } from "../session/watching.ts";
 import { badArguments, keyRange } from "./arguments.ts";
 import { pairLines } from "./get.ts";
 import { runUserProgram } from "./run-program.ts";
@@ -113,12 +112,12 @@ function keysFrom([key, end]: readonly string[]): readonly [string, string | und
   return [keyVariable, endVariable || undefined];
 }
 
-async function watchingOf(session: Session, { request }: WatchPlan): Promise<Watching> {
-  return new Watching(await session.client(), request);
+async function watchingOf(session: Session, { request }: WatchPlan): Promise<ResumableWatch> {
+  return new ResumableWatch(await session.client(), request);
 }
 
 /** Ends when the server cancels the watch. */
-async function follow(session: Session, watching: Watching, program: readonly string[]): Promise<void> {
+async function follow(session: Session, watching: ResumableWatch, program: readonly string[]): Promise<void> {
   try {
     for await (const response of watching.responses()) {
       show(session, response);
@@ -211,7 +210,7 @@ const LINE_COMMANDS: Program = {
 
 async function watchLines(session: Session): Promise<void> {
   await session.client(); // a user without access gets no questions
-  const watches: Watching[] = [];
+  const watches: ResumableWatch[] = [];
   const failed = new Promise<never>((_, reject) => {
     const start = async (words: readonly string[], line: string) => {
       const plan = planOfLine(words, line);
@@ -239,7 +238,7 @@ function planOfLine(words: readonly string[], line: string): WatchPlan | undefin
 }
 
 async function readLines(
-  watches: readonly Watching[],
+  watches: readonly ResumableWatch[],
   start: (words: readonly string[], line: string) => Promise<void>,
 ): Promise<never> {
   for (;;) {
@@ -247,7 +246,7 @@ async function readLines(
     if (line === undefined) throw new CommandError(EXIT_BAD_INPUT, "error reading watch request line: EOF");
     const words = splitWords(line.trim());
     if (words.length === 0) tell(`Invalid command: ${line} (watch and progress supported)`);
-    else if (words[0] === "progress") for (const watching of watches) watching.askForProgress();
+    else if (words[0] === "progress") for (const watching of watches) watching.requestProgress();
     else if (words[0] !== "watch") tell(`Invalid command ${line} (only support watch)`);
     else if (words.length < 2 && (process.env[KEY_VARIABLE] ?? "") === "")
       tell("Invalid command watch (command type or key is not provided)");

@@ -21,7 +21,7 @@ import {
   type FlagValue,
   type Invocation,
 } from "@etcd-ts/command-line";
-import { describeStatus, ERRORS, EtcdError, type Method } from "@etcd-ts/proto";
+import { describeStatus, type Method } from "@etcd-ts/proto";
 import { type Answer, answerBytes, FORMS, type Form } from "../output/answer.ts";
 import { logLine } from "./client-log.ts";
 import { discoveredEndpoints } from "./discovery.ts";
@@ -162,7 +162,6 @@ export class Session {
     try {
       await client.logIn();
     } catch (error) {
-      if (error instanceof EtcdError && error.row === ERRORS.authNotEnabled) return;
       client.close();
       throw new CommandError(EXIT_BAD_CONNECTION, errorText(error));
     }

@@ -62,7 +62,7 @@ function emitFile(file: FileSchema, schema: readonly FileSchema[]): string {
 
 function imports(file: FileSchema, code: string, schema: readonly FileSchema[]): string {
   const uses = (name: string) => new RegExp(`\\b${name}\\b`).test(code);
-  const base = ["assert", "EMPTY_BYTES"].filter(uses);
+  const base = ["allocateBytes", "assert", "EMPTY_BYTES"].filter(uses);
   const reading = ["openReader", "type Reader", "readNested", "setCase"].filter((name) =>
     uses(name.replace("type ", "")),
   );

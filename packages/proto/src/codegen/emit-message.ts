@@ -272,7 +272,7 @@ ${body}
 
 function emitEncode({ name, fullName }: MessageSchema): string {
   return `export function encode${name}(message: ${name}): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOf${name}(message));
+  const buf = allocateBytes(sizeOf${name}(message));
   assert(write${name}(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }

@@ -9,7 +9,7 @@ import { ProtoError } from "../wire/proto-error.ts";
 import { type ErrorRow, errorByMessage, type Status } from "./error-table.ts";
 
 export class EtcdError extends Error {
-  override readonly name = "EtcdError";
+  override readonly name: string = "EtcdError";
   readonly code: Code;
 
   /** `cause` is for the log, and never sent. */

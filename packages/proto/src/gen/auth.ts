@@ -1,6 +1,6 @@
 /** Generated from proto/auth.proto by `npm run generate -w @etcd-ts/proto`: change that, not this. */
 
-import { assert, EMPTY_BYTES } from "@etcd-ts/base";
+import { allocateBytes, assert, EMPTY_BYTES } from "@etcd-ts/base";
 import type { Codec } from "../codec.ts";
 import { openReader, type Reader, readNested } from "../wire/reader.ts";
 import { sizeOfBytes, sizeOfLengthAnd, sizeOfString, sizeOfVarint, writeBytes, writeString, writeVarint } from "../wire/writer.ts";
@@ -63,7 +63,7 @@ export function writeUserAddOptions(message: UserAddOptions, buf: Uint8Array, po
 }
 
 export function encodeUserAddOptions(message: UserAddOptions): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfUserAddOptions(message));
+  const buf = allocateBytes(sizeOfUserAddOptions(message));
   assert(writeUserAddOptions(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -165,7 +165,7 @@ export function writeAuthUser(message: AuthUser, buf: Uint8Array, pos: number): 
 }
 
 export function encodeAuthUser(message: AuthUser): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfAuthUser(message));
+  const buf = allocateBytes(sizeOfAuthUser(message));
   assert(writeAuthUser(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -252,7 +252,7 @@ export function writePermission(message: Permission, buf: Uint8Array, pos: numbe
 }
 
 export function encodePermission(message: Permission): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfPermission(message));
+  const buf = allocateBytes(sizeOfPermission(message));
   assert(writePermission(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -329,7 +329,7 @@ export function writeAuthRole(message: AuthRole, buf: Uint8Array, pos: number): 
 }
 
 export function encodeAuthRole(message: AuthRole): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfAuthRole(message));
+  const buf = allocateBytes(sizeOfAuthRole(message));
   assert(writeAuthRole(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }

@@ -1,6 +1,6 @@
 /** Generated from proto/etcdserver.proto by `npm run generate -w @etcd-ts/proto`: change that, not this. */
 
-import { assert } from "@etcd-ts/base";
+import { allocateBytes, assert } from "@etcd-ts/base";
 import type { Codec } from "../codec.ts";
 import { openReader, type Reader } from "../wire/reader.ts";
 import { sizeOfBigVarint, sizeOfString, sizeOfVarint, writeBigVarint, writeString, writeVarint } from "../wire/writer.ts";
@@ -189,7 +189,7 @@ export function writeV2Request(message: V2Request, buf: Uint8Array, pos: number)
 }
 
 export function encodeV2Request(message: V2Request): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfV2Request(message));
+  const buf = allocateBytes(sizeOfV2Request(message));
   assert(writeV2Request(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -255,7 +255,7 @@ export function writeWalMetadata(message: WalMetadata, buf: Uint8Array, pos: num
 }
 
 export function encodeWalMetadata(message: WalMetadata): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfWalMetadata(message));
+  const buf = allocateBytes(sizeOfWalMetadata(message));
   assert(writeWalMetadata(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }

@@ -1,6 +1,6 @@
 /** Generated from proto/health.proto by `npm run generate -w @etcd-ts/proto`: change that, not this. */
 
-import { assert } from "@etcd-ts/base";
+import { allocateBytes, assert } from "@etcd-ts/base";
 import type { Codec } from "../codec.ts";
 import { openReader, type Reader, readNested } from "../wire/reader.ts";
 import { sizeOfLengthAnd, sizeOfString, sizeOfVarint, writeString, writeVarint } from "../wire/writer.ts";
@@ -64,7 +64,7 @@ export function writeHealthCheckRequest(message: HealthCheckRequest, buf: Uint8A
 }
 
 export function encodeHealthCheckRequest(message: HealthCheckRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfHealthCheckRequest(message));
+  const buf = allocateBytes(sizeOfHealthCheckRequest(message));
   assert(writeHealthCheckRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -126,7 +126,7 @@ export function writeHealthCheckResponse(message: HealthCheckResponse, buf: Uint
 }
 
 export function encodeHealthCheckResponse(message: HealthCheckResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfHealthCheckResponse(message));
+  const buf = allocateBytes(sizeOfHealthCheckResponse(message));
   assert(writeHealthCheckResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -174,7 +174,7 @@ export function writeHealthListRequest(_message: HealthListRequest, _buf: Uint8A
 }
 
 export function encodeHealthListRequest(message: HealthListRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfHealthListRequest(message));
+  const buf = allocateBytes(sizeOfHealthListRequest(message));
   assert(writeHealthListRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -237,7 +237,7 @@ export function writeHealthListResponse(message: HealthListResponse, buf: Uint8A
 }
 
 export function encodeHealthListResponse(message: HealthListResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfHealthListResponse(message));
+  const buf = allocateBytes(sizeOfHealthListResponse(message));
   assert(writeHealthListResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -313,7 +313,7 @@ export function writeHealthListEntry(message: HealthListEntry, buf: Uint8Array, 
 }
 
 export function encodeHealthListEntry(message: HealthListEntry): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfHealthListEntry(message));
+  const buf = allocateBytes(sizeOfHealthListEntry(message));
   assert(writeHealthListEntry(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }

@@ -1,6 +1,6 @@
 /** Generated from proto/kv.proto by `npm run generate -w @etcd-ts/proto`: change that, not this. */
 
-import { assert, EMPTY_BYTES } from "@etcd-ts/base";
+import { allocateBytes, assert, EMPTY_BYTES } from "@etcd-ts/base";
 import type { Codec } from "../codec.ts";
 import { openReader, type Reader } from "../wire/reader.ts";
 import { sizeOfBigVarint, sizeOfBytes, sizeOfVarint, writeBigVarint, writeBytes, writeVarint } from "../wire/writer.ts";
@@ -125,7 +125,7 @@ export function writeKeyValue(message: KeyValue, buf: Uint8Array, pos: number): 
 }
 
 export function encodeKeyValue(message: KeyValue): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfKeyValue(message));
+  const buf = allocateBytes(sizeOfKeyValue(message));
   assert(writeKeyValue(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -217,7 +217,7 @@ export function writeEvent(message: Event, buf: Uint8Array, pos: number): number
 }
 
 export function encodeEvent(message: Event): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfEvent(message));
+  const buf = allocateBytes(sizeOfEvent(message));
   assert(writeEvent(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }

@@ -1,6 +1,6 @@
 /** Generated from proto/lease.proto by `npm run generate -w @etcd-ts/proto`: change that, not this. */
 
-import { assert } from "@etcd-ts/base";
+import { allocateBytes, assert } from "@etcd-ts/base";
 import type { Codec } from "../codec.ts";
 import { openReader, type Reader, readNested } from "../wire/reader.ts";
 import { sizeOfBigVarint, sizeOfLengthAnd, sizeOfVarint, writeBigVarint, writeVarint } from "../wire/writer.ts";
@@ -79,7 +79,7 @@ export function writeLeaseRecord(message: LeaseRecord, buf: Uint8Array, pos: num
 }
 
 export function encodeLeaseRecord(message: LeaseRecord): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfLeaseRecord(message));
+  const buf = allocateBytes(sizeOfLeaseRecord(message));
   assert(writeLeaseRecord(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -142,7 +142,7 @@ export function writeLeaseInternalRequest(message: LeaseInternalRequest, buf: Ui
 }
 
 export function encodeLeaseInternalRequest(message: LeaseInternalRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfLeaseInternalRequest(message));
+  const buf = allocateBytes(sizeOfLeaseInternalRequest(message));
   assert(writeLeaseInternalRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -205,7 +205,7 @@ export function writeLeaseInternalResponse(message: LeaseInternalResponse, buf: 
 }
 
 export function encodeLeaseInternalResponse(message: LeaseInternalResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfLeaseInternalResponse(message));
+  const buf = allocateBytes(sizeOfLeaseInternalResponse(message));
   assert(writeLeaseInternalResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }

@@ -1,6 +1,6 @@
 /** Generated from proto/membership.proto by `npm run generate -w @etcd-ts/proto`: change that, not this. */
 
-import { assert } from "@etcd-ts/base";
+import { allocateBytes, assert } from "@etcd-ts/base";
 import type { Codec } from "../codec.ts";
 import { openReader, type Reader, readNested } from "../wire/reader.ts";
 import { sizeOfBigVarint, sizeOfLengthAnd, sizeOfString, writeBigVarint, writeString, writeVarint } from "../wire/writer.ts";
@@ -65,7 +65,7 @@ export function writeMembershipRaftAttributes(message: MembershipRaftAttributes,
 }
 
 export function encodeMembershipRaftAttributes(message: MembershipRaftAttributes): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfMembershipRaftAttributes(message));
+  const buf = allocateBytes(sizeOfMembershipRaftAttributes(message));
   assert(writeMembershipRaftAttributes(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -139,7 +139,7 @@ export function writeMembershipAttributes(message: MembershipAttributes, buf: Ui
 }
 
 export function encodeMembershipAttributes(message: MembershipAttributes): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfMembershipAttributes(message));
+  const buf = allocateBytes(sizeOfMembershipAttributes(message));
   assert(writeMembershipAttributes(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -227,7 +227,7 @@ export function writeMembershipMember(message: MembershipMember, buf: Uint8Array
 }
 
 export function encodeMembershipMember(message: MembershipMember): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfMembershipMember(message));
+  const buf = allocateBytes(sizeOfMembershipMember(message));
   assert(writeMembershipMember(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -289,7 +289,7 @@ export function writeClusterVersionSetRequest(message: ClusterVersionSetRequest,
 }
 
 export function encodeClusterVersionSetRequest(message: ClusterVersionSetRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfClusterVersionSetRequest(message));
+  const buf = allocateBytes(sizeOfClusterVersionSetRequest(message));
   assert(writeClusterVersionSetRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -364,7 +364,7 @@ export function writeClusterMemberAttrSetRequest(message: ClusterMemberAttrSetRe
 }
 
 export function encodeClusterMemberAttrSetRequest(message: ClusterMemberAttrSetRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfClusterMemberAttrSetRequest(message));
+  const buf = allocateBytes(sizeOfClusterMemberAttrSetRequest(message));
   assert(writeClusterMemberAttrSetRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -438,7 +438,7 @@ export function writeDowngradeInfoSetRequest(message: DowngradeInfoSetRequest, b
 }
 
 export function encodeDowngradeInfoSetRequest(message: DowngradeInfoSetRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfDowngradeInfoSetRequest(message));
+  const buf = allocateBytes(sizeOfDowngradeInfoSetRequest(message));
   assert(writeDowngradeInfoSetRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }

@@ -1,6 +1,6 @@
 /** Generated from proto/raft_internal.proto by `npm run generate -w @etcd-ts/proto`: change that, not this. */
 
-import { assert } from "@etcd-ts/base";
+import { allocateBytes, assert } from "@etcd-ts/base";
 import type { Codec } from "../codec.ts";
 import { openReader, type Reader } from "../wire/reader.ts";
 import { sizeOfBigVarint, sizeOfString, sizeOfVarint, writeBigVarint, writeString, writeVarint } from "../wire/writer.ts";
@@ -79,7 +79,7 @@ export function writeRequestHeader(message: RequestHeader, buf: Uint8Array, pos:
 }
 
 export function encodeRequestHeader(message: RequestHeader): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfRequestHeader(message));
+  const buf = allocateBytes(sizeOfRequestHeader(message));
   assert(writeRequestHeader(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -127,7 +127,7 @@ export function writeEmptyResponse(_message: EmptyResponse, _buf: Uint8Array, po
 }
 
 export function encodeEmptyResponse(message: EmptyResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfEmptyResponse(message));
+  const buf = allocateBytes(sizeOfEmptyResponse(message));
   assert(writeEmptyResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -215,7 +215,7 @@ export function writeInternalAuthenticateRequest(message: InternalAuthenticateRe
 }
 
 export function encodeInternalAuthenticateRequest(message: InternalAuthenticateRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfInternalAuthenticateRequest(message));
+  const buf = allocateBytes(sizeOfInternalAuthenticateRequest(message));
   assert(writeInternalAuthenticateRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }

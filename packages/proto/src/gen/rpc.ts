@@ -1,6 +1,6 @@
 /** Generated from proto/rpc.proto by `npm run generate -w @etcd-ts/proto`: change that, not this. */
 
-import { assert, EMPTY_BYTES } from "@etcd-ts/base";
+import { allocateBytes, assert, EMPTY_BYTES } from "@etcd-ts/base";
 import type { Codec } from "../codec.ts";
 import { openReader, type Reader, readNested, setCase } from "../wire/reader.ts";
 import { sizeOfBigVarint, sizeOfBytes, sizeOfLengthAnd, sizeOfPacked, sizeOfString, sizeOfVarint, writeBigVarint, writeBytes, writePacked, writeString, writeVarint } from "../wire/writer.ts";
@@ -171,7 +171,7 @@ export function writeResponseHeader(message: ResponseHeader, buf: Uint8Array, po
 }
 
 export function encodeResponseHeader(message: ResponseHeader): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfResponseHeader(message));
+  const buf = allocateBytes(sizeOfResponseHeader(message));
   assert(writeResponseHeader(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -388,7 +388,7 @@ export function writeRangeRequest(message: RangeRequest, buf: Uint8Array, pos: n
 }
 
 export function encodeRangeRequest(message: RangeRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfRangeRequest(message));
+  const buf = allocateBytes(sizeOfRangeRequest(message));
   assert(writeRangeRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -490,7 +490,7 @@ export function writeRangeResponse(message: RangeResponse, buf: Uint8Array, pos:
 }
 
 export function encodeRangeResponse(message: RangeResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfRangeResponse(message));
+  const buf = allocateBytes(sizeOfRangeResponse(message));
   assert(writeRangeResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -617,7 +617,7 @@ export function writePutRequest(message: PutRequest, buf: Uint8Array, pos: numbe
 }
 
 export function encodePutRequest(message: PutRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfPutRequest(message));
+  const buf = allocateBytes(sizeOfPutRequest(message));
   assert(writePutRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -693,7 +693,7 @@ export function writePutResponse(message: PutResponse, buf: Uint8Array, pos: num
 }
 
 export function encodePutResponse(message: PutResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfPutResponse(message));
+  const buf = allocateBytes(sizeOfPutResponse(message));
   assert(writePutResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -780,7 +780,7 @@ export function writeDeleteRangeRequest(message: DeleteRangeRequest, buf: Uint8A
 }
 
 export function encodeDeleteRangeRequest(message: DeleteRangeRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfDeleteRangeRequest(message));
+  const buf = allocateBytes(sizeOfDeleteRangeRequest(message));
   assert(writeDeleteRangeRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -869,7 +869,7 @@ export function writeDeleteRangeResponse(message: DeleteRangeResponse, buf: Uint
 }
 
 export function encodeDeleteRangeResponse(message: DeleteRangeResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfDeleteRangeResponse(message));
+  const buf = allocateBytes(sizeOfDeleteRangeResponse(message));
   assert(writeDeleteRangeResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -978,7 +978,7 @@ export function writeRequestOp(message: RequestOp, buf: Uint8Array, pos: number)
 }
 
 export function encodeRequestOp(message: RequestOp): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfRequestOp(message));
+  const buf = allocateBytes(sizeOfRequestOp(message));
   assert(writeRequestOp(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -1087,7 +1087,7 @@ export function writeResponseOp(message: ResponseOp, buf: Uint8Array, pos: numbe
 }
 
 export function encodeResponseOp(message: ResponseOp): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfResponseOp(message));
+  const buf = allocateBytes(sizeOfResponseOp(message));
   assert(writeResponseOp(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -1262,7 +1262,7 @@ export function writeCompare(message: Compare, buf: Uint8Array, pos: number): nu
 }
 
 export function encodeCompare(message: Compare): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfCompare(message));
+  const buf = allocateBytes(sizeOfCompare(message));
   assert(writeCompare(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -1362,7 +1362,7 @@ export function writeTxnRequest(message: TxnRequest, buf: Uint8Array, pos: numbe
 }
 
 export function encodeTxnRequest(message: TxnRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfTxnRequest(message));
+  const buf = allocateBytes(sizeOfTxnRequest(message));
   assert(writeTxnRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -1452,7 +1452,7 @@ export function writeTxnResponse(message: TxnResponse, buf: Uint8Array, pos: num
 }
 
 export function encodeTxnResponse(message: TxnResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfTxnResponse(message));
+  const buf = allocateBytes(sizeOfTxnResponse(message));
   assert(writeTxnResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -1527,7 +1527,7 @@ export function writeCompactionRequest(message: CompactionRequest, buf: Uint8Arr
 }
 
 export function encodeCompactionRequest(message: CompactionRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfCompactionRequest(message));
+  const buf = allocateBytes(sizeOfCompactionRequest(message));
   assert(writeCompactionRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -1590,7 +1590,7 @@ export function writeCompactionResponse(message: CompactionResponse, buf: Uint8A
 }
 
 export function encodeCompactionResponse(message: CompactionResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfCompactionResponse(message));
+  const buf = allocateBytes(sizeOfCompactionResponse(message));
   assert(writeCompactionResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -1638,7 +1638,7 @@ export function writeHashRequest(_message: HashRequest, _buf: Uint8Array, pos: n
 }
 
 export function encodeHashRequest(message: HashRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfHashRequest(message));
+  const buf = allocateBytes(sizeOfHashRequest(message));
   assert(writeHashRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -1701,7 +1701,7 @@ export function writeHashKVRequest(message: HashKVRequest, buf: Uint8Array, pos:
 }
 
 export function encodeHashKVRequest(message: HashKVRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfHashKVRequest(message));
+  const buf = allocateBytes(sizeOfHashKVRequest(message));
   assert(writeHashKVRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -1801,7 +1801,7 @@ export function writeHashKVResponse(message: HashKVResponse, buf: Uint8Array, po
 }
 
 export function encodeHashKVResponse(message: HashKVResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfHashKVResponse(message));
+  const buf = allocateBytes(sizeOfHashKVResponse(message));
   assert(writeHashKVResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -1877,7 +1877,7 @@ export function writeHashResponse(message: HashResponse, buf: Uint8Array, pos: n
 }
 
 export function encodeHashResponse(message: HashResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfHashResponse(message));
+  const buf = allocateBytes(sizeOfHashResponse(message));
   assert(writeHashResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -1925,7 +1925,7 @@ export function writeSnapshotRequest(_message: SnapshotRequest, _buf: Uint8Array
 }
 
 export function encodeSnapshotRequest(message: SnapshotRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfSnapshotRequest(message));
+  const buf = allocateBytes(sizeOfSnapshotRequest(message));
   assert(writeSnapshotRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -2029,7 +2029,7 @@ export function writeSnapshotResponse(message: SnapshotResponse, buf: Uint8Array
 }
 
 export function encodeSnapshotResponse(message: SnapshotResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfSnapshotResponse(message));
+  const buf = allocateBytes(sizeOfSnapshotResponse(message));
   assert(writeSnapshotResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -2124,7 +2124,7 @@ export function writeWatchRequest(message: WatchRequest, buf: Uint8Array, pos: n
 }
 
 export function encodeWatchRequest(message: WatchRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfWatchRequest(message));
+  const buf = allocateBytes(sizeOfWatchRequest(message));
   assert(writeWatchRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -2280,7 +2280,7 @@ export function writeWatchCreateRequest(message: WatchCreateRequest, buf: Uint8A
 }
 
 export function encodeWatchCreateRequest(message: WatchCreateRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfWatchCreateRequest(message));
+  const buf = allocateBytes(sizeOfWatchCreateRequest(message));
   assert(writeWatchCreateRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -2342,7 +2342,7 @@ export function writeWatchCancelRequest(message: WatchCancelRequest, buf: Uint8A
 }
 
 export function encodeWatchCancelRequest(message: WatchCancelRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfWatchCancelRequest(message));
+  const buf = allocateBytes(sizeOfWatchCancelRequest(message));
   assert(writeWatchCancelRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -2390,7 +2390,7 @@ export function writeWatchProgressRequest(_message: WatchProgressRequest, _buf: 
 }
 
 export function encodeWatchProgressRequest(message: WatchProgressRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfWatchProgressRequest(message));
+  const buf = allocateBytes(sizeOfWatchProgressRequest(message));
   assert(writeWatchProgressRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -2542,7 +2542,7 @@ export function writeWatchResponse(message: WatchResponse, buf: Uint8Array, pos:
 }
 
 export function encodeWatchResponse(message: WatchResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfWatchResponse(message));
+  const buf = allocateBytes(sizeOfWatchResponse(message));
   assert(writeWatchResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -2618,7 +2618,7 @@ export function writeLeaseGrantRequest(message: LeaseGrantRequest, buf: Uint8Arr
 }
 
 export function encodeLeaseGrantRequest(message: LeaseGrantRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfLeaseGrantRequest(message));
+  const buf = allocateBytes(sizeOfLeaseGrantRequest(message));
   assert(writeLeaseGrantRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -2719,7 +2719,7 @@ export function writeLeaseGrantResponse(message: LeaseGrantResponse, buf: Uint8A
 }
 
 export function encodeLeaseGrantResponse(message: LeaseGrantResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfLeaseGrantResponse(message));
+  const buf = allocateBytes(sizeOfLeaseGrantResponse(message));
   assert(writeLeaseGrantResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -2781,7 +2781,7 @@ export function writeLeaseRevokeRequest(message: LeaseRevokeRequest, buf: Uint8A
 }
 
 export function encodeLeaseRevokeRequest(message: LeaseRevokeRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfLeaseRevokeRequest(message));
+  const buf = allocateBytes(sizeOfLeaseRevokeRequest(message));
   assert(writeLeaseRevokeRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -2844,7 +2844,7 @@ export function writeLeaseRevokeResponse(message: LeaseRevokeResponse, buf: Uint
 }
 
 export function encodeLeaseRevokeResponse(message: LeaseRevokeResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfLeaseRevokeResponse(message));
+  const buf = allocateBytes(sizeOfLeaseRevokeResponse(message));
   assert(writeLeaseRevokeResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -2919,7 +2919,7 @@ export function writeLeaseCheckpoint(message: LeaseCheckpoint, buf: Uint8Array, 
 }
 
 export function encodeLeaseCheckpoint(message: LeaseCheckpoint): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfLeaseCheckpoint(message));
+  const buf = allocateBytes(sizeOfLeaseCheckpoint(message));
   assert(writeLeaseCheckpoint(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -2983,7 +2983,7 @@ export function writeLeaseCheckpointRequest(message: LeaseCheckpointRequest, buf
 }
 
 export function encodeLeaseCheckpointRequest(message: LeaseCheckpointRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfLeaseCheckpointRequest(message));
+  const buf = allocateBytes(sizeOfLeaseCheckpointRequest(message));
   assert(writeLeaseCheckpointRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -3047,7 +3047,7 @@ export function writeLeaseCheckpointResponse(message: LeaseCheckpointResponse, b
 }
 
 export function encodeLeaseCheckpointResponse(message: LeaseCheckpointResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfLeaseCheckpointResponse(message));
+  const buf = allocateBytes(sizeOfLeaseCheckpointResponse(message));
   assert(writeLeaseCheckpointResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -3109,7 +3109,7 @@ export function writeLeaseKeepAliveRequest(message: LeaseKeepAliveRequest, buf: 
 }
 
 export function encodeLeaseKeepAliveRequest(message: LeaseKeepAliveRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfLeaseKeepAliveRequest(message));
+  const buf = allocateBytes(sizeOfLeaseKeepAliveRequest(message));
   assert(writeLeaseKeepAliveRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -3198,7 +3198,7 @@ export function writeLeaseKeepAliveResponse(message: LeaseKeepAliveResponse, buf
 }
 
 export function encodeLeaseKeepAliveResponse(message: LeaseKeepAliveResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfLeaseKeepAliveResponse(message));
+  const buf = allocateBytes(sizeOfLeaseKeepAliveResponse(message));
   assert(writeLeaseKeepAliveResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -3273,7 +3273,7 @@ export function writeLeaseTimeToLiveRequest(message: LeaseTimeToLiveRequest, buf
 }
 
 export function encodeLeaseTimeToLiveRequest(message: LeaseTimeToLiveRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfLeaseTimeToLiveRequest(message));
+  const buf = allocateBytes(sizeOfLeaseTimeToLiveRequest(message));
   assert(writeLeaseTimeToLiveRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -3386,7 +3386,7 @@ export function writeLeaseTimeToLiveResponse(message: LeaseTimeToLiveResponse, b
 }
 
 export function encodeLeaseTimeToLiveResponse(message: LeaseTimeToLiveResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfLeaseTimeToLiveResponse(message));
+  const buf = allocateBytes(sizeOfLeaseTimeToLiveResponse(message));
   assert(writeLeaseTimeToLiveResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -3434,7 +3434,7 @@ export function writeLeaseLeasesRequest(_message: LeaseLeasesRequest, _buf: Uint
 }
 
 export function encodeLeaseLeasesRequest(message: LeaseLeasesRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfLeaseLeasesRequest(message));
+  const buf = allocateBytes(sizeOfLeaseLeasesRequest(message));
   assert(writeLeaseLeasesRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -3496,7 +3496,7 @@ export function writeLeaseStatus(message: LeaseStatus, buf: Uint8Array, pos: num
 }
 
 export function encodeLeaseStatus(message: LeaseStatus): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfLeaseStatus(message));
+  const buf = allocateBytes(sizeOfLeaseStatus(message));
   assert(writeLeaseStatus(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -3573,7 +3573,7 @@ export function writeLeaseLeasesResponse(message: LeaseLeasesResponse, buf: Uint
 }
 
 export function encodeLeaseLeasesResponse(message: LeaseLeasesResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfLeaseLeasesResponse(message));
+  const buf = allocateBytes(sizeOfLeaseLeasesResponse(message));
   assert(writeLeaseLeasesResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -3684,7 +3684,7 @@ export function writeMember(message: Member, buf: Uint8Array, pos: number): numb
 }
 
 export function encodeMember(message: Member): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfMember(message));
+  const buf = allocateBytes(sizeOfMember(message));
   assert(writeMember(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -3758,7 +3758,7 @@ export function writeMemberAddRequest(message: MemberAddRequest, buf: Uint8Array
 }
 
 export function encodeMemberAddRequest(message: MemberAddRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfMemberAddRequest(message));
+  const buf = allocateBytes(sizeOfMemberAddRequest(message));
   assert(writeMemberAddRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -3849,7 +3849,7 @@ export function writeMemberAddResponse(message: MemberAddResponse, buf: Uint8Arr
 }
 
 export function encodeMemberAddResponse(message: MemberAddResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfMemberAddResponse(message));
+  const buf = allocateBytes(sizeOfMemberAddResponse(message));
   assert(writeMemberAddResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -3911,7 +3911,7 @@ export function writeMemberRemoveRequest(message: MemberRemoveRequest, buf: Uint
 }
 
 export function encodeMemberRemoveRequest(message: MemberRemoveRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfMemberRemoveRequest(message));
+  const buf = allocateBytes(sizeOfMemberRemoveRequest(message));
   assert(writeMemberRemoveRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -3987,7 +3987,7 @@ export function writeMemberRemoveResponse(message: MemberRemoveResponse, buf: Ui
 }
 
 export function encodeMemberRemoveResponse(message: MemberRemoveResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfMemberRemoveResponse(message));
+  const buf = allocateBytes(sizeOfMemberRemoveResponse(message));
   assert(writeMemberRemoveResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -4061,7 +4061,7 @@ export function writeMemberUpdateRequest(message: MemberUpdateRequest, buf: Uint
 }
 
 export function encodeMemberUpdateRequest(message: MemberUpdateRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfMemberUpdateRequest(message));
+  const buf = allocateBytes(sizeOfMemberUpdateRequest(message));
   assert(writeMemberUpdateRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -4137,7 +4137,7 @@ export function writeMemberUpdateResponse(message: MemberUpdateResponse, buf: Ui
 }
 
 export function encodeMemberUpdateResponse(message: MemberUpdateResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfMemberUpdateResponse(message));
+  const buf = allocateBytes(sizeOfMemberUpdateResponse(message));
   assert(writeMemberUpdateResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -4200,7 +4200,7 @@ export function writeMemberListRequest(message: MemberListRequest, buf: Uint8Arr
 }
 
 export function encodeMemberListRequest(message: MemberListRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfMemberListRequest(message));
+  const buf = allocateBytes(sizeOfMemberListRequest(message));
   assert(writeMemberListRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -4277,7 +4277,7 @@ export function writeMemberListResponse(message: MemberListResponse, buf: Uint8A
 }
 
 export function encodeMemberListResponse(message: MemberListResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfMemberListResponse(message));
+  const buf = allocateBytes(sizeOfMemberListResponse(message));
   assert(writeMemberListResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -4339,7 +4339,7 @@ export function writeMemberPromoteRequest(message: MemberPromoteRequest, buf: Ui
 }
 
 export function encodeMemberPromoteRequest(message: MemberPromoteRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfMemberPromoteRequest(message));
+  const buf = allocateBytes(sizeOfMemberPromoteRequest(message));
   assert(writeMemberPromoteRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -4415,7 +4415,7 @@ export function writeMemberPromoteResponse(message: MemberPromoteResponse, buf: 
 }
 
 export function encodeMemberPromoteResponse(message: MemberPromoteResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfMemberPromoteResponse(message));
+  const buf = allocateBytes(sizeOfMemberPromoteResponse(message));
   assert(writeMemberPromoteResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -4463,7 +4463,7 @@ export function writeDefragmentRequest(_message: DefragmentRequest, _buf: Uint8A
 }
 
 export function encodeDefragmentRequest(message: DefragmentRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfDefragmentRequest(message));
+  const buf = allocateBytes(sizeOfDefragmentRequest(message));
   assert(writeDefragmentRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -4527,7 +4527,7 @@ export function writeDefragmentResponse(message: DefragmentResponse, buf: Uint8A
 }
 
 export function encodeDefragmentResponse(message: DefragmentResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfDefragmentResponse(message));
+  const buf = allocateBytes(sizeOfDefragmentResponse(message));
   assert(writeDefragmentResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -4589,7 +4589,7 @@ export function writeMoveLeaderRequest(message: MoveLeaderRequest, buf: Uint8Arr
 }
 
 export function encodeMoveLeaderRequest(message: MoveLeaderRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfMoveLeaderRequest(message));
+  const buf = allocateBytes(sizeOfMoveLeaderRequest(message));
   assert(writeMoveLeaderRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -4653,7 +4653,7 @@ export function writeMoveLeaderResponse(message: MoveLeaderResponse, buf: Uint8A
 }
 
 export function encodeMoveLeaderResponse(message: MoveLeaderResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfMoveLeaderResponse(message));
+  const buf = allocateBytes(sizeOfMoveLeaderResponse(message));
   assert(writeMoveLeaderResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -4740,7 +4740,7 @@ export function writeAlarmRequest(message: AlarmRequest, buf: Uint8Array, pos: n
 }
 
 export function encodeAlarmRequest(message: AlarmRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfAlarmRequest(message));
+  const buf = allocateBytes(sizeOfAlarmRequest(message));
   assert(writeAlarmRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -4814,7 +4814,7 @@ export function writeAlarmMember(message: AlarmMember, buf: Uint8Array, pos: num
 }
 
 export function encodeAlarmMember(message: AlarmMember): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfAlarmMember(message));
+  const buf = allocateBytes(sizeOfAlarmMember(message));
   assert(writeAlarmMember(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -4890,7 +4890,7 @@ export function writeAlarmResponse(message: AlarmResponse, buf: Uint8Array, pos:
 }
 
 export function encodeAlarmResponse(message: AlarmResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfAlarmResponse(message));
+  const buf = allocateBytes(sizeOfAlarmResponse(message));
   assert(writeAlarmResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -4965,7 +4965,7 @@ export function writeDowngradeRequest(message: DowngradeRequest, buf: Uint8Array
 }
 
 export function encodeDowngradeRequest(message: DowngradeRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfDowngradeRequest(message));
+  const buf = allocateBytes(sizeOfDowngradeRequest(message));
   assert(writeDowngradeRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -5041,7 +5041,7 @@ export function writeDowngradeResponse(message: DowngradeResponse, buf: Uint8Arr
 }
 
 export function encodeDowngradeResponse(message: DowngradeResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfDowngradeResponse(message));
+  const buf = allocateBytes(sizeOfDowngradeResponse(message));
   assert(writeDowngradeResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -5104,7 +5104,7 @@ export function writeDowngradeVersionTestRequest(message: DowngradeVersionTestRe
 }
 
 export function encodeDowngradeVersionTestRequest(message: DowngradeVersionTestRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfDowngradeVersionTestRequest(message));
+  const buf = allocateBytes(sizeOfDowngradeVersionTestRequest(message));
   assert(writeDowngradeVersionTestRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -5152,7 +5152,7 @@ export function writeStatusRequest(_message: StatusRequest, _buf: Uint8Array, po
 }
 
 export function encodeStatusRequest(message: StatusRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfStatusRequest(message));
+  const buf = allocateBytes(sizeOfStatusRequest(message));
   assert(writeStatusRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -5365,7 +5365,7 @@ export function writeStatusResponse(message: StatusResponse, buf: Uint8Array, po
 }
 
 export function encodeStatusResponse(message: StatusResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfStatusResponse(message));
+  const buf = allocateBytes(sizeOfStatusResponse(message));
   assert(writeStatusResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -5440,7 +5440,7 @@ export function writeDowngradeInfo(message: DowngradeInfo, buf: Uint8Array, pos:
 }
 
 export function encodeDowngradeInfo(message: DowngradeInfo): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfDowngradeInfo(message));
+  const buf = allocateBytes(sizeOfDowngradeInfo(message));
   assert(writeDowngradeInfo(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -5488,7 +5488,7 @@ export function writeAuthEnableRequest(_message: AuthEnableRequest, _buf: Uint8A
 }
 
 export function encodeAuthEnableRequest(message: AuthEnableRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfAuthEnableRequest(message));
+  const buf = allocateBytes(sizeOfAuthEnableRequest(message));
   assert(writeAuthEnableRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -5536,7 +5536,7 @@ export function writeAuthDisableRequest(_message: AuthDisableRequest, _buf: Uint
 }
 
 export function encodeAuthDisableRequest(message: AuthDisableRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfAuthDisableRequest(message));
+  const buf = allocateBytes(sizeOfAuthDisableRequest(message));
   assert(writeAuthDisableRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -5584,7 +5584,7 @@ export function writeAuthStatusRequest(_message: AuthStatusRequest, _buf: Uint8A
 }
 
 export function encodeAuthStatusRequest(message: AuthStatusRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfAuthStatusRequest(message));
+  const buf = allocateBytes(sizeOfAuthStatusRequest(message));
   assert(writeAuthStatusRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -5658,7 +5658,7 @@ export function writeAuthenticateRequest(message: AuthenticateRequest, buf: Uint
 }
 
 export function encodeAuthenticateRequest(message: AuthenticateRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfAuthenticateRequest(message));
+  const buf = allocateBytes(sizeOfAuthenticateRequest(message));
   assert(writeAuthenticateRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -5759,7 +5759,7 @@ export function writeAuthUserAddRequest(message: AuthUserAddRequest, buf: Uint8A
 }
 
 export function encodeAuthUserAddRequest(message: AuthUserAddRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfAuthUserAddRequest(message));
+  const buf = allocateBytes(sizeOfAuthUserAddRequest(message));
   assert(writeAuthUserAddRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -5821,7 +5821,7 @@ export function writeAuthUserGetRequest(message: AuthUserGetRequest, buf: Uint8A
 }
 
 export function encodeAuthUserGetRequest(message: AuthUserGetRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfAuthUserGetRequest(message));
+  const buf = allocateBytes(sizeOfAuthUserGetRequest(message));
   assert(writeAuthUserGetRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -5883,7 +5883,7 @@ export function writeAuthUserDeleteRequest(message: AuthUserDeleteRequest, buf: 
 }
 
 export function encodeAuthUserDeleteRequest(message: AuthUserDeleteRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfAuthUserDeleteRequest(message));
+  const buf = allocateBytes(sizeOfAuthUserDeleteRequest(message));
   assert(writeAuthUserDeleteRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -5971,7 +5971,7 @@ export function writeAuthUserChangePasswordRequest(message: AuthUserChangePasswo
 }
 
 export function encodeAuthUserChangePasswordRequest(message: AuthUserChangePasswordRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfAuthUserChangePasswordRequest(message));
+  const buf = allocateBytes(sizeOfAuthUserChangePasswordRequest(message));
   assert(writeAuthUserChangePasswordRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -6046,7 +6046,7 @@ export function writeAuthUserGrantRoleRequest(message: AuthUserGrantRoleRequest,
 }
 
 export function encodeAuthUserGrantRoleRequest(message: AuthUserGrantRoleRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfAuthUserGrantRoleRequest(message));
+  const buf = allocateBytes(sizeOfAuthUserGrantRoleRequest(message));
   assert(writeAuthUserGrantRoleRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -6121,7 +6121,7 @@ export function writeAuthUserRevokeRoleRequest(message: AuthUserRevokeRoleReques
 }
 
 export function encodeAuthUserRevokeRoleRequest(message: AuthUserRevokeRoleRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfAuthUserRevokeRoleRequest(message));
+  const buf = allocateBytes(sizeOfAuthUserRevokeRoleRequest(message));
   assert(writeAuthUserRevokeRoleRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -6183,7 +6183,7 @@ export function writeAuthRoleAddRequest(message: AuthRoleAddRequest, buf: Uint8A
 }
 
 export function encodeAuthRoleAddRequest(message: AuthRoleAddRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfAuthRoleAddRequest(message));
+  const buf = allocateBytes(sizeOfAuthRoleAddRequest(message));
   assert(writeAuthRoleAddRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -6245,7 +6245,7 @@ export function writeAuthRoleGetRequest(message: AuthRoleGetRequest, buf: Uint8A
 }
 
 export function encodeAuthRoleGetRequest(message: AuthRoleGetRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfAuthRoleGetRequest(message));
+  const buf = allocateBytes(sizeOfAuthRoleGetRequest(message));
   assert(writeAuthRoleGetRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -6293,7 +6293,7 @@ export function writeAuthUserListRequest(_message: AuthUserListRequest, _buf: Ui
 }
 
 export function encodeAuthUserListRequest(message: AuthUserListRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfAuthUserListRequest(message));
+  const buf = allocateBytes(sizeOfAuthUserListRequest(message));
   assert(writeAuthUserListRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -6341,7 +6341,7 @@ export function writeAuthRoleListRequest(_message: AuthRoleListRequest, _buf: Ui
 }
 
 export function encodeAuthRoleListRequest(message: AuthRoleListRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfAuthRoleListRequest(message));
+  const buf = allocateBytes(sizeOfAuthRoleListRequest(message));
   assert(writeAuthRoleListRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -6403,7 +6403,7 @@ export function writeAuthRoleDeleteRequest(message: AuthRoleDeleteRequest, buf: 
 }
 
 export function encodeAuthRoleDeleteRequest(message: AuthRoleDeleteRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfAuthRoleDeleteRequest(message));
+  const buf = allocateBytes(sizeOfAuthRoleDeleteRequest(message));
   assert(writeAuthRoleDeleteRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -6478,7 +6478,7 @@ export function writeAuthRoleGrantPermissionRequest(message: AuthRoleGrantPermis
 }
 
 export function encodeAuthRoleGrantPermissionRequest(message: AuthRoleGrantPermissionRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfAuthRoleGrantPermissionRequest(message));
+  const buf = allocateBytes(sizeOfAuthRoleGrantPermissionRequest(message));
   assert(writeAuthRoleGrantPermissionRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -6564,7 +6564,7 @@ export function writeAuthRoleRevokePermissionRequest(message: AuthRoleRevokePerm
 }
 
 export function encodeAuthRoleRevokePermissionRequest(message: AuthRoleRevokePermissionRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfAuthRoleRevokePermissionRequest(message));
+  const buf = allocateBytes(sizeOfAuthRoleRevokePermissionRequest(message));
   assert(writeAuthRoleRevokePermissionRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -6627,7 +6627,7 @@ export function writeAuthEnableResponse(message: AuthEnableResponse, buf: Uint8A
 }
 
 export function encodeAuthEnableResponse(message: AuthEnableResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfAuthEnableResponse(message));
+  const buf = allocateBytes(sizeOfAuthEnableResponse(message));
   assert(writeAuthEnableResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -6690,7 +6690,7 @@ export function writeAuthDisableResponse(message: AuthDisableResponse, buf: Uint
 }
 
 export function encodeAuthDisableResponse(message: AuthDisableResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfAuthDisableResponse(message));
+  const buf = allocateBytes(sizeOfAuthDisableResponse(message));
   assert(writeAuthDisableResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -6778,7 +6778,7 @@ export function writeAuthStatusResponse(message: AuthStatusResponse, buf: Uint8A
 }
 
 export function encodeAuthStatusResponse(message: AuthStatusResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfAuthStatusResponse(message));
+  const buf = allocateBytes(sizeOfAuthStatusResponse(message));
   assert(writeAuthStatusResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -6853,7 +6853,7 @@ export function writeAuthenticateResponse(message: AuthenticateResponse, buf: Ui
 }
 
 export function encodeAuthenticateResponse(message: AuthenticateResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfAuthenticateResponse(message));
+  const buf = allocateBytes(sizeOfAuthenticateResponse(message));
   assert(writeAuthenticateResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -6916,7 +6916,7 @@ export function writeAuthUserAddResponse(message: AuthUserAddResponse, buf: Uint
 }
 
 export function encodeAuthUserAddResponse(message: AuthUserAddResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfAuthUserAddResponse(message));
+  const buf = allocateBytes(sizeOfAuthUserAddResponse(message));
   assert(writeAuthUserAddResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -6991,7 +6991,7 @@ export function writeAuthUserGetResponse(message: AuthUserGetResponse, buf: Uint
 }
 
 export function encodeAuthUserGetResponse(message: AuthUserGetResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfAuthUserGetResponse(message));
+  const buf = allocateBytes(sizeOfAuthUserGetResponse(message));
   assert(writeAuthUserGetResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -7054,7 +7054,7 @@ export function writeAuthUserDeleteResponse(message: AuthUserDeleteResponse, buf
 }
 
 export function encodeAuthUserDeleteResponse(message: AuthUserDeleteResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfAuthUserDeleteResponse(message));
+  const buf = allocateBytes(sizeOfAuthUserDeleteResponse(message));
   assert(writeAuthUserDeleteResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -7117,7 +7117,7 @@ export function writeAuthUserChangePasswordResponse(message: AuthUserChangePassw
 }
 
 export function encodeAuthUserChangePasswordResponse(message: AuthUserChangePasswordResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfAuthUserChangePasswordResponse(message));
+  const buf = allocateBytes(sizeOfAuthUserChangePasswordResponse(message));
   assert(writeAuthUserChangePasswordResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -7180,7 +7180,7 @@ export function writeAuthUserGrantRoleResponse(message: AuthUserGrantRoleRespons
 }
 
 export function encodeAuthUserGrantRoleResponse(message: AuthUserGrantRoleResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfAuthUserGrantRoleResponse(message));
+  const buf = allocateBytes(sizeOfAuthUserGrantRoleResponse(message));
   assert(writeAuthUserGrantRoleResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -7243,7 +7243,7 @@ export function writeAuthUserRevokeRoleResponse(message: AuthUserRevokeRoleRespo
 }
 
 export function encodeAuthUserRevokeRoleResponse(message: AuthUserRevokeRoleResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfAuthUserRevokeRoleResponse(message));
+  const buf = allocateBytes(sizeOfAuthUserRevokeRoleResponse(message));
   assert(writeAuthUserRevokeRoleResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -7306,7 +7306,7 @@ export function writeAuthRoleAddResponse(message: AuthRoleAddResponse, buf: Uint
 }
 
 export function encodeAuthRoleAddResponse(message: AuthRoleAddResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfAuthRoleAddResponse(message));
+  const buf = allocateBytes(sizeOfAuthRoleAddResponse(message));
   assert(writeAuthRoleAddResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -7382,7 +7382,7 @@ export function writeAuthRoleGetResponse(message: AuthRoleGetResponse, buf: Uint
 }
 
 export function encodeAuthRoleGetResponse(message: AuthRoleGetResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfAuthRoleGetResponse(message));
+  const buf = allocateBytes(sizeOfAuthRoleGetResponse(message));
   assert(writeAuthRoleGetResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -7457,7 +7457,7 @@ export function writeAuthRoleListResponse(message: AuthRoleListResponse, buf: Ui
 }
 
 export function encodeAuthRoleListResponse(message: AuthRoleListResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfAuthRoleListResponse(message));
+  const buf = allocateBytes(sizeOfAuthRoleListResponse(message));
   assert(writeAuthRoleListResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -7532,7 +7532,7 @@ export function writeAuthUserListResponse(message: AuthUserListResponse, buf: Ui
 }
 
 export function encodeAuthUserListResponse(message: AuthUserListResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfAuthUserListResponse(message));
+  const buf = allocateBytes(sizeOfAuthUserListResponse(message));
   assert(writeAuthUserListResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -7595,7 +7595,7 @@ export function writeAuthRoleDeleteResponse(message: AuthRoleDeleteResponse, buf
 }
 
 export function encodeAuthRoleDeleteResponse(message: AuthRoleDeleteResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfAuthRoleDeleteResponse(message));
+  const buf = allocateBytes(sizeOfAuthRoleDeleteResponse(message));
   assert(writeAuthRoleDeleteResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -7658,7 +7658,7 @@ export function writeAuthRoleGrantPermissionResponse(message: AuthRoleGrantPermi
 }
 
 export function encodeAuthRoleGrantPermissionResponse(message: AuthRoleGrantPermissionResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfAuthRoleGrantPermissionResponse(message));
+  const buf = allocateBytes(sizeOfAuthRoleGrantPermissionResponse(message));
   assert(writeAuthRoleGrantPermissionResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -7721,7 +7721,7 @@ export function writeAuthRoleRevokePermissionResponse(message: AuthRoleRevokePer
 }
 
 export function encodeAuthRoleRevokePermissionResponse(message: AuthRoleRevokePermissionResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfAuthRoleRevokePermissionResponse(message));
+  const buf = allocateBytes(sizeOfAuthRoleRevokePermissionResponse(message));
   assert(writeAuthRoleRevokePermissionResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -7786,7 +7786,7 @@ export function writeRangeStreamResponse(message: RangeStreamResponse, buf: Uint
 }
 
 export function encodeRangeStreamResponse(message: RangeStreamResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfRangeStreamResponse(message));
+  const buf = allocateBytes(sizeOfRangeStreamResponse(message));
   assert(writeRangeStreamResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }

@@ -1,6 +1,6 @@
 /** Generated from proto/v3election.proto by `npm run generate -w @etcd-ts/proto`: change that, not this. */
 
-import { assert, EMPTY_BYTES } from "@etcd-ts/base";
+import { allocateBytes, assert, EMPTY_BYTES } from "@etcd-ts/base";
 import type { Codec } from "../codec.ts";
 import { openReader, type Reader, readNested } from "../wire/reader.ts";
 import { sizeOfBigVarint, sizeOfBytes, sizeOfLengthAnd, sizeOfVarint, writeBigVarint, writeBytes, writeVarint } from "../wire/writer.ts";
@@ -78,7 +78,7 @@ export function writeCampaignRequest(message: CampaignRequest, buf: Uint8Array, 
 }
 
 export function encodeCampaignRequest(message: CampaignRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfCampaignRequest(message));
+  const buf = allocateBytes(sizeOfCampaignRequest(message));
   assert(writeCampaignRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -154,7 +154,7 @@ export function writeCampaignResponse(message: CampaignResponse, buf: Uint8Array
 }
 
 export function encodeCampaignResponse(message: CampaignResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfCampaignResponse(message));
+  const buf = allocateBytes(sizeOfCampaignResponse(message));
   assert(writeCampaignResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -255,7 +255,7 @@ export function writeLeaderKey(message: LeaderKey, buf: Uint8Array, pos: number)
 }
 
 export function encodeLeaderKey(message: LeaderKey): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfLeaderKey(message));
+  const buf = allocateBytes(sizeOfLeaderKey(message));
   assert(writeLeaderKey(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -317,7 +317,7 @@ export function writeLeaderRequest(message: LeaderRequest, buf: Uint8Array, pos:
 }
 
 export function encodeLeaderRequest(message: LeaderRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfLeaderRequest(message));
+  const buf = allocateBytes(sizeOfLeaderRequest(message));
   assert(writeLeaderRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -393,7 +393,7 @@ export function writeLeaderResponse(message: LeaderResponse, buf: Uint8Array, po
 }
 
 export function encodeLeaderResponse(message: LeaderResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfLeaderResponse(message));
+  const buf = allocateBytes(sizeOfLeaderResponse(message));
   assert(writeLeaderResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -456,7 +456,7 @@ export function writeResignRequest(message: ResignRequest, buf: Uint8Array, pos:
 }
 
 export function encodeResignRequest(message: ResignRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfResignRequest(message));
+  const buf = allocateBytes(sizeOfResignRequest(message));
   assert(writeResignRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -519,7 +519,7 @@ export function writeResignResponse(message: ResignResponse, buf: Uint8Array, po
 }
 
 export function encodeResignResponse(message: ResignResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfResignResponse(message));
+  const buf = allocateBytes(sizeOfResignResponse(message));
   assert(writeResignResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -594,7 +594,7 @@ export function writeProclaimRequest(message: ProclaimRequest, buf: Uint8Array, 
 }
 
 export function encodeProclaimRequest(message: ProclaimRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfProclaimRequest(message));
+  const buf = allocateBytes(sizeOfProclaimRequest(message));
   assert(writeProclaimRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -657,7 +657,7 @@ export function writeProclaimResponse(message: ProclaimResponse, buf: Uint8Array
 }
 
 export function encodeProclaimResponse(message: ProclaimResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfProclaimResponse(message));
+  const buf = allocateBytes(sizeOfProclaimResponse(message));
   assert(writeProclaimResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }

@@ -1,6 +1,6 @@
 /** Generated from proto/v3lock.proto by `npm run generate -w @etcd-ts/proto`: change that, not this. */
 
-import { assert, EMPTY_BYTES } from "@etcd-ts/base";
+import { allocateBytes, assert, EMPTY_BYTES } from "@etcd-ts/base";
 import type { Codec } from "../codec.ts";
 import { openReader, type Reader, readNested } from "../wire/reader.ts";
 import { sizeOfBigVarint, sizeOfBytes, sizeOfLengthAnd, writeBigVarint, writeBytes, writeVarint } from "../wire/writer.ts";
@@ -68,7 +68,7 @@ export function writeLockRequest(message: LockRequest, buf: Uint8Array, pos: num
 }
 
 export function encodeLockRequest(message: LockRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfLockRequest(message));
+  const buf = allocateBytes(sizeOfLockRequest(message));
   assert(writeLockRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -144,7 +144,7 @@ export function writeLockResponse(message: LockResponse, buf: Uint8Array, pos: n
 }
 
 export function encodeLockResponse(message: LockResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfLockResponse(message));
+  const buf = allocateBytes(sizeOfLockResponse(message));
   assert(writeLockResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -207,7 +207,7 @@ export function writeUnlockRequest(message: UnlockRequest, buf: Uint8Array, pos:
 }
 
 export function encodeUnlockRequest(message: UnlockRequest): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfUnlockRequest(message));
+  const buf = allocateBytes(sizeOfUnlockRequest(message));
   assert(writeUnlockRequest(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }
@@ -270,7 +270,7 @@ export function writeUnlockResponse(message: UnlockResponse, buf: Uint8Array, po
 }
 
 export function encodeUnlockResponse(message: UnlockResponse): Uint8Array {
-  const buf = Buffer.allocUnsafe(sizeOfUnlockResponse(message));
+  const buf = allocateBytes(sizeOfUnlockResponse(message));
   assert(writeUnlockResponse(message, buf, 0) === buf.length, "a message is as long as its size says");
   return buf;
 }

@@ -11,8 +11,7 @@
  *              | { tag value } end tag (3 .. 4) | 4 bytes (5)
  */
 
-import { isUtf8 } from "node:buffer";
-import { asBuffer, assert, EMPTY_BYTES } from "@etcd-ts/base";
+import { assert, concatBytes, EMPTY_BYTES, strictUtf8String } from "@etcd-ts/base";
 import { failInvalid, INVALID_UTF8, NESTED_TOO_DEEPLY, ProtoError } from "./proto-error.ts";
 import { int64FromWords, int64Number, uint64FromWords, uint64Number } from "./words.ts";
 
@@ -120,11 +119,8 @@ export class Reader {
       const text = this.ascii(start, this.pos);
       if (text !== undefined) return text;
     }
-    const text = asBuffer(this.buf).utf8Slice(start, this.pos);
-    // The exact check is only needed if the decoder has replaced something, or the text contains
-    // the replacement character.
-    if (text.includes("\ufffd") && !isUtf8(this.buf.subarray(start, this.pos)))
-      throw new ProtoError(INVALID_UTF8);
+    const text = strictUtf8String(this.buf, start, this.pos);
+    if (text === undefined) throw new ProtoError(INVALID_UTF8);
     return text;
   }
 
@@ -134,7 +130,7 @@ export class Reader {
    */
   encoded(before: Uint8Array | undefined): Uint8Array {
     const bytes = this.bytes();
-    return before === undefined ? bytes : Buffer.concat([before, bytes]);
+    return before === undefined ? bytes : concatBytes([before, bytes]);
   }
 
   /** Enters a submessage. Returns a value for {@link leave}. */

@@ -4,7 +4,7 @@
  * integers; negative ones take ten bytes.
  */
 
-import { asBuffer, assert } from "@etcd-ts/base";
+import { assert, utf8Length, writeUtf8 } from "@etcd-ts/base";
 import { hiWord, loWord } from "./words.ts";
 
 const COPY_LOOP_MAX = 16;
@@ -89,17 +89,17 @@ export function writeBytes(buf: Uint8Array, pos: number, bytes: Uint8Array): num
 
 /** Includes the length before the text. */
 export function sizeOfString(text: string): number {
-  const length = Buffer.byteLength(text);
+  const length = utf8Length(text);
   return sizeOfVarint(length) + length;
 }
 
 export function writeString(buf: Uint8Array, pos: number, text: string): number {
-  const length = Buffer.byteLength(text);
+  const length = utf8Length(text);
   pos = writeVarint(buf, pos, length);
   if (length === text.length && length <= COPY_LOOP_MAX) {
     for (let i = 0; i < length; i++) buf[pos + i] = text.charCodeAt(i);
   } else {
-    asBuffer(buf).write(text, pos, length, "utf8");
+    writeUtf8(buf, pos, length, text);
   }
   return pos + length;
 }

@@ -1,0 +1,136 @@
+/**
+ * Acquires and holds a lock. Every acquisition has a lease of its own. So two callers in one
+ * process exclude each other, and revoking the lease undoes a failed acquisition completely, even
+ * if its put is still in flight.
+ */
+
+import { decodeKeyValue, ERRORS } from "@etcd-ts/proto";
+import type { Key, KeyInfo, Keyspace } from "../kv/keyspace.ts";
+import { LeaseLostError } from "../lease/keep-alive.ts";
+import { Session, type SessionRegistry } from "../lease/session.ts";
+import { RequestError } from "../rpc/request-error.ts";
+import { checkOptions, POSITIVE, REQUEST_RULES, type Rules } from "../runtime/arguments.ts";
+import { childController, onAbort, startTimer } from "../runtime/timers.ts";
+import { WaitQueue } from "./wait-queue.ts";
+
+/** The options of a lock or a campaign. */
+export interface LockOptions {
+  /** How long others wait if this process dies. Default: the session's TTL, or else 30. */
+  readonly ttlSeconds?: number | undefined;
+  /** Gives the lock up when this session is closed or lost. */
+  readonly session?: Session | undefined;
+  /** The limit for the whole wait. Default: none. */
+  readonly timeoutMs?: number | undefined;
+  /** Cancels the wait, which rejects with the signal's reason. It does not affect a held lock. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+const LOCK_RULES: Rules = {
+  ...REQUEST_RULES,
+  ttlSeconds: POSITIVE,
+  session: ["a session", (value) => value instanceof Session],
+};
+
+export interface Ownership {
+  readonly session: Session;
+  readonly info: KeyInfo;
+}
+
+/**
+ * A held lock. No signal can stop a paused process, so protect writes with `txn().check(lock)`,
+ * or pass `fencingToken` to the resource.
+ */
+export class Lock {
+  /** The key that represents the lock, including the namespace. */
+  readonly fullKey: Key;
+  /** Higher for each later holder: the revision that created the key. */
+  readonly fencingToken: number;
+  /** The ID of the lock's lease. Keys attached to it are deleted together with the lock. */
+  readonly lease: bigint;
+  private readonly session: Session;
+
+  /** @internal */
+  constructor({ session, info }: Ownership) {
+    this.fullKey = info.fullKey;
+    this.fencingToken = info.createRevision;
+    this.lease = session.id;
+    this.session = session;
+  }
+
+  /** Aborts on release, or with a `LeaseLostError` if the lease ends or the key is deleted. */
+  get signal(): AbortSignal {
+    return this.session.signal;
+  }
+
+  /** Lets the next contender proceed. Never rejects: at worst, the lease is left to expire. */
+  release(): Promise<void> {
+    return this.session.close();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.release();
+  }
+}
+
+/** Returns undefined only if `waits` is false and there is an older contender. */
+export async function acquire<V>(
+  keyspace: Keyspace<V>,
+  sessions: SessionRegistry,
+  { name, value, waits }: { readonly name: Key; readonly value: Uint8Array; readonly waits: boolean },
+  options: LockOptions,
+): Promise<Ownership | undefined> {
+  const { session: parent, timeoutMs = Number.POSITIVE_INFINITY } = checkOptions(options, LOCK_RULES);
+  const queue = new WaitQueue(keyspace.client, keyspace.key(name));
+  const wait = childController(options.signal, parent?.signal);
+  const { signal } = wait;
+  const timeOut = () => wait.abort(new RequestError(ERRORS.contextDeadlineExceeded, false, "not-applied"));
+  onAbort(signal, startTimer(timeoutMs, timeOut));
+  let session: Session | undefined;
+  try {
+    session = await sessions.open({ ttlSeconds: options.ttlSeconds ?? parent?.ttlSeconds, signal });
+    const { id, keepAlive } = session;
+    onAbort(keepAlive.signal, () => wait.abort(keepAlive.signal.reason));
+    if (parent !== undefined) closeWith(parent, session);
+    const ticket = await queue.join(id, value, signal);
+    if (!waits && (await queue.predecessor(ticket, signal)).kvs.length > 0) {
+      await session.close();
+      return undefined;
+    }
+    const lose = (cause?: unknown) =>
+      keepAlive.stop(new LeaseLostError(id, "no longer holds its key", cause));
+    queue.waitForLoss(ticket, keepAlive.signal).then(lose, lose);
+    const own = await queue.waitForTurn(ticket, signal);
+    if (own === undefined) lose();
+    keepAlive.signal.throwIfAborted();
+    signal.throwIfAborted();
+    return { session, info: keyspace.info(decodeKeyValue(own!.kvs[0]!)) };
+  } catch (error) {
+    const reason: unknown = signal.aborted ? signal.reason : error;
+    await session?.close();
+    throw reason;
+  } finally {
+    wait.abort();
+  }
+}
+
+function closeWith(parent: Session, child: Session): void {
+  const detach = onAbort(parent.signal, () => {
+    child.keepAlive.stop(parent.signal.reason);
+    void child.close();
+  });
+  onAbort(child.signal, detach);
+}
+
+/** Runs `body`, then releases the lock. Rejects if the lock was lost before `body` returned. */
+export async function whileHolding<L extends Lock, Result>(
+  lock: L,
+  body: (lock: L) => Result | Promise<Result>,
+): Promise<Result> {
+  try {
+    const result = await body(lock);
+    if (lock.signal.reason instanceof LeaseLostError) throw lock.signal.reason;
+    return result;
+  } finally {
+    await lock.release();
+  }
+}

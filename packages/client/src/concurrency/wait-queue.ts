@@ -1,0 +1,159 @@
+/**
+ * The queue behind locks and elections, in the key layout of Go's `concurrency` package:
+ *
+ *     NAME/694d77aa9e38    one key for each contender, attached to the lease with this ID
+ *
+ * The key with the lowest creation revision owns the lock. Each contender watches only its
+ * predecessor. The client does the waiting, so a contender keeps its position when a member fails.
+ */
+
+import { concatBytes, utf8Bytes } from "@etcd-ts/base";
+import {
+  createRangeResponse,
+  decodeEvent,
+  decodeKeyValue,
+  type Event,
+  EventType,
+  KVService,
+  type RangeRequest,
+  type RangeResponse,
+  type ResponseHeader,
+  SortOrder,
+  SortTarget,
+  type WatchCreateRequest,
+} from "@etcd-ts/proto";
+import { type ByteRange, prefixEnd } from "../kv/keyspace.ts";
+import { comparison } from "../kv/transaction.ts";
+import type { RpcClient } from "../rpc/rpc-client.ts";
+import {
+  PROGRESS_INTERVAL_MS,
+  ResumableWatch,
+  throwIfCanceled,
+  WatchGapError,
+} from "../watch/resumable-watch.ts";
+
+/** A contender's key. */
+export interface Ticket {
+  readonly key: Uint8Array;
+  readonly createRevision: number;
+}
+
+export class WaitQueue {
+  /** Reads the key of the owner. */
+  readonly ownerRequest: Partial<RangeRequest>;
+  private readonly client: RpcClient;
+  private readonly range: ByteRange;
+
+  constructor(client: RpcClient, name: Uint8Array) {
+    const key = concatBytes([name, utf8Bytes("/")]);
+    this.client = client;
+    this.range = { key, rangeEnd: prefixEnd(key) };
+    this.ownerRequest = {
+      ...this.range,
+      sortTarget: SortTarget.CREATE,
+      sortOrder: SortOrder.ASCEND,
+      limit: 1,
+    };
+  }
+
+  keyOf(lease: bigint): Uint8Array {
+    return concatBytes([this.range.key, utf8Bytes(lease.toString(16))]);
+  }
+
+  /** Idempotent: an attempt whose response was lost may already have created the key. */
+  async join(lease: bigint, value: Uint8Array, signal: AbortSignal): Promise<Ticket> {
+    const key = this.keyOf(lease);
+    const { header, responses } = await this.client.persist(
+      KVService.methods.txn,
+      {
+        compare: [comparison(key, "createRevision", "==", 0)],
+        success: [{ case: "requestPut", value: { key, value, lease } }],
+        failure: [{ case: "requestRange", value: { key } }],
+      },
+      signal,
+    );
+    const existing = responses[0]?.case === "responseRange" ? responses[0].value.kvs[0] : undefined;
+    return { key, createRevision: existing ? decodeKeyValue(existing).createRevision : header!.revision };
+  }
+
+  /**
+   * Waits until no older key exists, then reads the ticket's own key. Returns undefined if that is
+   * gone: an empty queue ahead does not make an expired contender the owner.
+   */
+  async waitForTurn(ticket: Ticket, signal: AbortSignal): Promise<RangeResponse | undefined> {
+    for (;;) {
+      const { header, kvs } = await this.predecessor(ticket, signal);
+      if (kvs[0] === undefined) return await this.confirm(ticket, signal);
+      await this.waitForDeletion(decodeKeyValue(kvs[0]).key, header!, signal);
+    }
+  }
+
+  predecessor({ createRevision }: Ticket, signal: AbortSignal): Promise<RangeResponse> {
+    const newestBefore = { sortOrder: SortOrder.DESCEND, maxCreateRevision: createRevision - 1 };
+    return this.read({ ...this.ownerRequest, ...newestBefore }, signal);
+  }
+
+  /** Resolves when the ticket's key no longer exists. */
+  async waitForLoss(ticket: Ticket, signal: AbortSignal): Promise<void> {
+    for (;;) {
+      const own = await this.confirm(ticket, signal);
+      if (own === undefined || (await this.waitForDeletion(ticket.key, own.header!, signal))) return;
+    }
+  }
+
+  /** Yields the current owner, then each new owner or value. `kvs` is empty while there is none. */
+  async *owners(signal?: AbortSignal): AsyncGenerator<RangeResponse> {
+    for (let reported = -1; ; ) {
+      const { header, kvs } = await this.read(this.ownerRequest, signal);
+      const owner = kvs[0] && decodeKeyValue(kvs[0]);
+      const revision = owner?.modRevision ?? 0;
+      if (revision !== reported) yield createRangeResponse({ header, kvs, count: kvs.length });
+      reported = revision;
+      for await (const event of this.eventsAfter(owner ? { key: owner.key } : this.range, header!, signal)) {
+        if (owner === undefined || event.type === EventType.DELETE) break;
+        reported = decodeKeyValue(event.kv!).modRevision;
+        yield createRangeResponse({ header: event.header, kvs: [event.kv!], count: 1 });
+      }
+    }
+  }
+
+  private async confirm(ticket: Ticket, signal: AbortSignal): Promise<RangeResponse | undefined> {
+    const own = await this.read({ key: ticket.key }, signal);
+    return own.kvs[0] && decodeKeyValue(own.kvs[0]).createRevision === ticket.createRevision
+      ? own
+      : undefined;
+  }
+
+  private read(request: Partial<RangeRequest>, signal: AbortSignal | undefined): Promise<RangeResponse> {
+    return this.client.persist(KVService.methods.range, request, signal);
+  }
+
+  /** Returns false after a gap. */
+  private async waitForDeletion(
+    key: Uint8Array,
+    after: ResponseHeader,
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    for await (const { type } of this.eventsAfter({ key }, after, signal))
+      if (type === EventType.DELETE) return true;
+    return false;
+  }
+
+  /** Ends at a gap, after which the caller reads again. */
+  private async *eventsAfter(
+    range: Partial<WatchCreateRequest>,
+    observed: ResponseHeader,
+    signal: AbortSignal | undefined,
+  ): AsyncGenerator<Event & { readonly header: ResponseHeader | undefined }> {
+    const request = { ...range, startRevision: observed.revision + 1 };
+    const options = { signal, observed, progressIntervalMs: PROGRESS_INTERVAL_MS };
+    try {
+      for await (const response of new ResumableWatch(this.client, request, options).responses()) {
+        throwIfCanceled(response);
+        for (const event of response.events) yield { ...decodeEvent(event), header: response.header };
+      }
+    } catch (error) {
+      if (!(error instanceof WatchGapError)) throw error;
+    }
+  }
+}

@@ -1,0 +1,193 @@
+/** The client object, independent of the transport and the runtime. */
+
+import { Code } from "@etcd-ts/proto";
+import { Auth } from "./admin/auth.ts";
+import { Maintenance } from "./admin/maintenance.ts";
+import { Members } from "./admin/members.ts";
+import { Keyspace } from "./kv/keyspace.ts";
+import { TEXT_CODEC } from "./kv/value-codec.ts";
+import { Leases } from "./lease/leases.ts";
+import { type Session, type SessionOptions, SessionRegistry } from "./lease/session.ts";
+import type { Channel } from "./rpc/channel.ts";
+import { type RawApi, rawApi } from "./rpc/raw-api.ts";
+import { RequestError } from "./rpc/request-error.ts";
+import { type Credentials, type FailedAttempt, RpcClient } from "./rpc/rpc-client.ts";
+import {
+  check,
+  checkOptions,
+  DURATION,
+  FUNCTION,
+  isObject,
+  POSITIVE,
+  REQUEST_RULES,
+  type Rule,
+  type Rules,
+} from "./runtime/arguments.ts";
+import { noop, sleep } from "./runtime/timers.ts";
+import { Store } from "./store.ts";
+
+/** The options that every transport accepts. */
+export interface CommonOptions {
+  /**
+   * Client URLs or `host:port`, as an array or separated by commas. The client uses the first, and
+   * moves on when it fails. Default: `127.0.0.1:2379`; in a browser, the origin of the page.
+   */
+  readonly endpoints?: string | readonly string[] | undefined;
+  /** The client logs in with these, and again whenever its token expires. */
+  readonly credentials?: Credentials | undefined;
+  /** A token issued elsewhere. Without credentials, it cannot be refreshed. */
+  readonly token?: string | undefined;
+  /** The default limit for a request, including its retries. Default: 10000. */
+  readonly timeoutMs?: number | undefined;
+  /** The client rejects larger requests. Default: 2 MiB. */
+  readonly maxRequestBytes?: number | undefined;
+  /** Adds the voting members' advertised URLs to the endpoints this often. Default: never. */
+  readonly discoveryIntervalMs?: number | undefined;
+  /** Called for each failed attempt of a request, for logging. */
+  readonly onFailedAttempt?: ((failure: FailedAttempt) => void) | undefined;
+  /** Replaces the transport, for example with `gateway()`. */
+  readonly channel?: ((endpoint: string) => Channel) | undefined;
+}
+
+const TIMEOUT_MS = 10_000;
+
+const ENDPOINTS: Rule = [
+  "a non-empty string or array of strings",
+  (value) => {
+    const list = typeof value === "string" ? value.split(",") : value;
+    return Array.isArray(list) && list.length > 0 && list.every((v) => typeof v === "string" && v.trim());
+  },
+];
+
+export const COMMON_RULES: Rules = {
+  endpoints: ENDPOINTS,
+  credentials: [
+    "{ user, password }",
+    (v) => isObject(v) && typeof v.user === "string" && typeof v.password === "string",
+  ],
+  token: ["printable ASCII text", (v) => typeof v === "string" && /^[ -~]+$/.test(v)],
+  timeoutMs: DURATION,
+  maxRequestBytes: POSITIVE,
+  discoveryIntervalMs: DURATION,
+  onFailedAttempt: FUNCTION,
+  channel: FUNCTION,
+};
+
+/** A client of a cluster, and the {@link Store} of all its keys as text. Create it with `connect`. */
+export class Etcd extends Store<string> {
+  /** Leases without automatic renewal. */
+  readonly leases: Leases;
+  /** Cluster membership. */
+  readonly members: Members;
+  /** Users, roles and permissions. */
+  readonly auth: Auth;
+  /** Status, compaction, backups and alarms. */
+  readonly maintenance: Maintenance;
+  /** Every RPC with its protocol messages, as in `etcd.raw.kv.range({ key })`. */
+  readonly raw: RawApi;
+
+  /** @internal */
+  constructor(client: RpcClient) {
+    super(new Keyspace(client, "", TEXT_CODEC), new SessionRegistry(client));
+    this.raw = rawApi(client);
+    this.leases = new Leases(client);
+    this.members = new Members(this.raw);
+    this.auth = new Auth(this.raw, this.keyspace);
+    this.maintenance = new Maintenance(this.raw, () => this.endpoints);
+  }
+
+  /** The configured and discovered endpoints. */
+  get endpoints(): readonly string[] {
+    return [...this.keyspace.client.pool.endpoints];
+  }
+
+  /** Grants a lease, and renews it until the session is closed or lost. */
+  async session(options: SessionOptions = {}): Promise<Session> {
+    return await this.sessions.open(checkOptions(options, { ...REQUEST_RULES, ttlSeconds: POSITIVE }));
+  }
+
+  /** Runs `body` with a session, and closes the session afterwards. */
+  async withSession<Result>(
+    body: (session: Session) => Result | Promise<Result>,
+    options: SessionOptions = {},
+  ): Promise<Result> {
+    check("the callback", body, FUNCTION);
+    const session = await this.session(options);
+    try {
+      return await body(session);
+    } finally {
+      await session.close();
+    }
+  }
+
+  /**
+   * Releases all sessions and locks, ends all watches, rejects requests in flight, and closes the
+   * connections. Afterwards nothing keeps the process alive. Never rejects.
+   */
+  async close(): Promise<void> {
+    await this.sessions.close();
+    this.keyspace.client.close();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+}
+
+export function endpointList(endpoints: string | readonly string[]): string[] {
+  return (typeof endpoints === "string" ? endpoints.split(",") : endpoints).map((text) => text.trim());
+}
+
+export function createEtcd(
+  options: CommonOptions,
+  endpoints: readonly string[],
+  defaultChannel: (endpoint: string) => Channel,
+): Etcd {
+  const { timeoutMs = TIMEOUT_MS, channel = defaultChannel, discoveryIntervalMs } = options;
+  const client = new RpcClient({
+    ...options,
+    endpoints,
+    channel,
+    timeoutMs,
+    loginTimeoutMs: timeoutMs,
+    requireLeader: true,
+    replaceSilentChannels: options.channel === undefined,
+  });
+  const etcd = new Etcd(client);
+  if (discoveryIntervalMs !== undefined) void discoverEndpoints(etcd, discoveryIntervalMs);
+  return etcd;
+}
+
+/** Logs in and waits for a response of any member. Closes the client if that fails. */
+export async function verifyConnection(etcd: Etcd): Promise<Etcd> {
+  try {
+    await etcd.keyspace.client.logIn();
+    await etcd.maintenance.status().catch((error: unknown) => {
+      // Status can require a role that this user lacks. The member has responded all the same.
+      const isDenied =
+        error instanceof RequestError &&
+        (error.code === Code.PermissionDenied || error.reason === "userEmpty");
+      if (!isDenied) throw error;
+    });
+    return etcd;
+  } catch (error) {
+    await etcd.close();
+    throw error;
+  }
+}
+
+/** The configured endpoints stay, because advertised URLs may be unreachable from here. */
+async function discoverEndpoints(etcd: Etcd, intervalMs: number): Promise<void> {
+  const { pool, closed } = etcd.keyspace.client;
+  const configured = pool.endpoints;
+  const isSecure = (url: string) => /^(https|unixs):/i.test(url);
+  // A client that was given TLS endpoints must not send its password in plain text.
+  const isUsable = (url: string) => /^http/i.test(url) && isSecure(url) === configured.some(isSecure);
+  while (!closed.aborted) {
+    await etcd.members.list().then((members) => {
+      const urls = members.flatMap(({ isLearner, clientUrls }) => (isLearner ? [] : clientUrls));
+      pool.replace([...new Set([...configured, ...urls.filter(isUsable)])]);
+    }, noop);
+    await sleep(intervalMs, closed);
+  }
+}

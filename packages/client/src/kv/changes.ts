@@ -1,0 +1,181 @@
+/** `watch` and `follow`: turns watch responses into one change for each revision. */
+
+import {
+  decodeEvent,
+  decodeKeyValue,
+  EventType,
+  FilterType,
+  type ResponseHeader,
+  type WatchCreateRequest,
+} from "@etcd-ts/proto";
+import { hasReason } from "../rpc/request-error.ts";
+import { isTransient } from "../rpc/retry-policy.ts";
+import { backoffMs, noop, sleep } from "../runtime/timers.ts";
+import {
+  currentHeader,
+  PROGRESS_INTERVAL_MS,
+  ResumableWatch,
+  throwIfCanceled,
+  WatchGapError,
+} from "../watch/resumable-watch.ts";
+import { type Subscription, subscribe } from "../watch/subscription.ts";
+import type { Entry, Key, KeyRange, Keyspace } from "./keyspace.ts";
+import { readPages } from "./listing.ts";
+import type { InvalidValueError } from "./value-codec.ts";
+
+/** The options of `follow`. Without a key or a range, it covers the whole namespace. */
+export interface FollowOptions extends KeyRange {
+  /** A single key, instead of a range. */
+  readonly key?: Key | undefined;
+  /** Includes the previous entry in events, unless it has been compacted. */
+  readonly previous?: boolean | undefined;
+  /** Stops the watch. The loop throws the signal's reason. */
+  readonly signal?: AbortSignal | undefined;
+  /** Receives invalid values, which are then skipped. By default they throw. */
+  readonly onInvalid?: ((error: InvalidValueError) => void) | undefined;
+  /** How often a quiet watch updates its resume position, to outlast compaction. Default: 5000. */
+  readonly progressIntervalMs?: number | undefined;
+}
+
+/** The options of `watch`. */
+export interface WatchOptions extends FollowOptions {
+  /** The first revision to deliver. Default: the one after the current revision. */
+  readonly fromRevision?: number | undefined;
+  /** Delivers only events of this type. */
+  readonly only?: "put" | "delete" | undefined;
+}
+
+/** A key was written. */
+export interface PutEvent<V> extends Entry<V> {
+  readonly type: "put";
+  /** Set with the option `previous`, if the key existed. */
+  readonly previous: Entry<V> | undefined;
+}
+
+/** A key was deleted, or its lease ended. */
+export interface DeleteEvent<V> {
+  readonly type: "delete";
+  readonly key: string;
+  readonly fullKey: Key;
+  readonly value?: undefined;
+  /** Set with the option `previous`. */
+  readonly previous: Entry<V> | undefined;
+}
+
+/** The events of one revision: all that one transaction did to the watched keys. */
+export interface Change<V> {
+  readonly type: "change";
+  readonly revision: number;
+  readonly events: readonly (PutEvent<V> | DeleteEvent<V>)[];
+}
+
+/** The complete state of the followed keys. It replaces everything delivered before. */
+export interface Reset<V> {
+  readonly type: "reset";
+  readonly revision: number;
+  readonly entries: readonly Entry<V>[];
+}
+
+/** A running watch. */
+export interface Watcher<V> extends Subscription<Change<V>> {
+  /** Resolves when the start revision is fixed. Every later write will be delivered. */
+  readonly ready: Promise<void>;
+}
+
+export function watch<V>(keyspace: Keyspace<V>, options: WatchOptions): Watcher<V> {
+  const { client } = keyspace;
+  const range = rangeOf(keyspace, options);
+  let ready!: Promise<void>;
+  const subscription = subscribe(client.closed, options.signal, (signal) => {
+    // The creation response cannot define "now": it may be lost, or come from a lagging member.
+    const header = currentHeader(client, range.key, signal);
+    ready = header.then(noop);
+    ready.catch(noop); // the loop throws the same error
+    return changesAfter(keyspace, range, header, { ...options, signal });
+  });
+  return Object.assign(subscription, { ready });
+}
+
+export function follow<V>(keyspace: Keyspace<V>, options: FollowOptions): Subscription<Reset<V> | Change<V>> {
+  const { client } = keyspace;
+  const range = rangeOf(keyspace, options);
+  return subscribe<Reset<V> | Change<V>>(client.closed, options.signal, async function* (signal) {
+    for (let failures = 0; ; failures++) {
+      try {
+        const entries: Entry<V>[] = [];
+        let header!: ResponseHeader;
+        for await (const page of readPages(client, range, { signal })) {
+          header = page.header;
+          entries.push(...page.pairs.flatMap((pair) => keyspace.validEntry(pair, options.onInvalid) ?? []));
+        }
+        failures = 0;
+        yield [{ type: "reset", revision: header.revision, entries }];
+        yield* changesAfter(keyspace, range, header, { ...options, signal });
+      } catch (error) {
+        const isGap =
+          error instanceof WatchGapError || hasReason(error, "compacted") || hasReason(error, "futureRev");
+        if (signal.aborted || !(isGap || isTransient(error))) throw error;
+      }
+      await sleep(backoffMs(failures), signal);
+    }
+  });
+}
+
+function rangeOf<V>(keyspace: Keyspace<V>, options: FollowOptions): { readonly key: Uint8Array } {
+  if (options.key === undefined) return keyspace.range(options);
+  if ((options.prefix ?? options.from ?? options.to) === undefined) return { key: keyspace.key(options.key) };
+  throw new TypeError("key cannot be combined with prefix, from or to");
+}
+
+async function* changesAfter<V>(
+  keyspace: Keyspace<V>,
+  range: Partial<WatchCreateRequest>,
+  header: ResponseHeader | Promise<ResponseHeader>,
+  options: WatchOptions,
+): AsyncGenerator<Iterable<Change<V>>> {
+  const { signal, only, previous = false, progressIntervalMs = PROGRESS_INTERVAL_MS } = options;
+  const observed = await header;
+  const request = {
+    ...range,
+    startRevision: options.fromRevision ?? observed.revision + 1,
+    prevKv: previous,
+    progressNotify: true,
+    filters: only === undefined ? [] : [only === "put" ? FilterType.NODELETE : FilterType.NOPUT],
+  };
+  const source = new ResumableWatch(keyspace.client, request, { signal, observed, progressIntervalMs });
+  for await (const response of source.responses()) {
+    throwIfCanceled(response);
+    yield groupByRevision(keyspace, response.events, options);
+  }
+}
+
+/** Lazy, so that the revisions before an invalid value are delivered before it throws. */
+function* groupByRevision<V>(
+  keyspace: Keyspace<V>,
+  encoded: readonly Uint8Array[],
+  { onInvalid }: FollowOptions,
+): Generator<Change<V>> {
+  let events: (PutEvent<V> | DeleteEvent<V>)[] = [];
+  let revision = 0;
+  for (const bytes of encoded) {
+    const { type, kv, prevKv } = decodeEvent(bytes);
+    const pair = decodeKeyValue(kv!);
+    if (pair.modRevision !== revision && events.length > 0) {
+      yield { type: "change", revision, events };
+      events = [];
+    }
+    revision = pair.modRevision;
+    const previous = prevKv && keyspace.validEntry(decodeKeyValue(prevKv), onInvalid);
+    if (type === EventType.DELETE) {
+      const { key, fullKey } = keyspace.info(pair);
+      events.push({ type: "delete", key, fullKey, previous });
+      continue;
+    }
+    const entry = keyspace.validEntry(pair, onInvalid);
+    if (entry === undefined) continue;
+    // Spreading the entry takes several times as long.
+    const { key, value, fullKey, createRevision, modRevision, version, lease } = entry;
+    events.push({ type: "put", key, value, fullKey, createRevision, modRevision, version, lease, previous });
+  }
+  if (events.length > 0) yield { type: "change", revision, events };
+}

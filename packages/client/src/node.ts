@@ -1,0 +1,4 @@
+/** The published entry point for Node, Bun and Deno. */
+
+export * from "./api.ts";
+export * from "./connect.ts";

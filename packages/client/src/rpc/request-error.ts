@@ -1,0 +1,70 @@
+/** The error of a failed request, and the rule that decides whether a write can have happened. */
+
+import { Code, describeStatus, ERRORS, EtcdError, errorByMessage, type Status } from "@etcd-ts/proto";
+
+/**
+ * What a failed write did. `"not-applied"`: it has had no effect and never will, so it is safe to
+ * repeat. `"unknown"`: it may have been applied, or may still be.
+ */
+export type Outcome = "not-applied" | "unknown";
+
+/** The name of one of etcd's errors, such as `"compacted"`, `"noSpace"` or `"permissionDenied"`. */
+export type ErrorReason = keyof typeof ERRORS;
+
+/** A request failed. `message` is the server's text, and `code` is the gRPC status code. */
+export class RequestError extends EtcdError {
+  override readonly name = "RequestError";
+  /** Whether the request can have changed anything. */
+  readonly outcome: Outcome;
+  /** Undefined if the error is not one of etcd's, such as a broken connection. */
+  readonly reason: ErrorReason | undefined;
+  /** Whether the last attempt reached no server. */
+  readonly isUnsent: boolean;
+
+  /** @internal */
+  constructor(status: Status, isUnsent: boolean, outcome?: Outcome, cause?: unknown) {
+    super(status, cause);
+    const { row } = this;
+    this.reason = row && (Object.keys(ERRORS) as ErrorReason[]).find((name) => ERRORS[name] === row);
+    this.isUnsent = isUnsent;
+    this.outcome = outcome ?? (isUnsent || isRejection(status) ? "not-applied" : "unknown");
+  }
+}
+
+export const CLIENT_CLOSED: Status = { code: Code.Canceled, message: "the client is closed" };
+
+/** ResourceExhausted is absent: upstream can apply a write and then report NOSPACE. */
+const REJECTION_CODES: readonly Code[] = [
+  Code.InvalidArgument,
+  Code.NotFound,
+  Code.PermissionDenied,
+  Code.FailedPrecondition,
+  Code.OutOfRange,
+  Code.Unauthenticated,
+];
+
+/** Only etcd's own errors count. A proxy can produce any code after it has forwarded a request. */
+function isRejection({ code, message }: Status): boolean {
+  const row = errorByMessage(message);
+  if (row === undefined) return false;
+  if (row === ERRORS.noLeader) return code === Code.Unavailable;
+  if (row === ERRORS.tooManyRequests || row === ERRORS.proposalDropped) return true;
+  return row.retry === "elsewhere" || REJECTION_CODES.includes(code);
+}
+
+export function hasReason(error: unknown, reason: ErrorReason): boolean {
+  return error instanceof RequestError && error.reason === reason;
+}
+
+/** Whether the call that failed with this error reached no server. */
+export function isUnsent(error: unknown): boolean {
+  return error instanceof RequestError && error.isUnsent;
+}
+
+/** An error as Go's client prints it: etcd's own message, or else the whole status. */
+export function errorText(error: unknown): string {
+  if (!(error instanceof EtcdError)) return error instanceof Error ? error.message : String(error);
+  if (error.code === Code.DeadlineExceeded) return "context deadline exceeded";
+  if (error.code === Code.Canceled) return "context canceled";
+  return error.row?.typed ? error.message : describeStatus(error.status);
+}

@@ -1,0 +1,74 @@
+/** Which calls may be sent twice, and which errors are worth another attempt. */
+
+import { Code, type Method } from "@etcd-ts/proto";
+import { CLIENT_CLOSED, RequestError } from "./request-error.ts";
+
+const READS: ReadonlySet<string> = new Set([
+  "Range",
+  "LeaseTimeToLive",
+  "LeaseLeases",
+  "MemberList",
+  "Status",
+  "Hash",
+  "HashKV",
+  "AuthStatus",
+  "UserGet",
+  "UserList",
+  "RoleGet",
+  "RoleList",
+]);
+
+/** Writes that do no harm if they are applied twice, as in clientv3. */
+const REPEATABLE_WRITES: ReadonlySet<string> = new Set([
+  "LeaseGrant",
+  "LeaseRevoke",
+  "LeaseKeepAlive",
+  "Alarm",
+  "MoveLeader",
+]);
+
+export function isRead({ name }: Method): boolean {
+  return READS.has(name);
+}
+
+export function isLogin({ name }: Method): boolean {
+  return name === "Authenticate";
+}
+
+export function isRepeatable(method: Method): boolean {
+  return isRead(method) || REPEATABLE_WRITES.has(method.name);
+}
+
+/** Status, member list and serializable reads must stay available without a quorum. */
+export function needsLeader(method: Method, request: unknown): boolean {
+  if (method.name === "Range") return !(request as { serializable: boolean }).serializable;
+  return /^\/etcdserverpb\.(KV|Lease)\//.test(method.path) || isLogin(method);
+}
+
+/** Whether the next call should go to another member. */
+export function isMemberFault({ code, row }: RequestError): boolean {
+  return code === Code.Unavailable || code === Code.DeadlineExceeded || row?.retry === "elsewhere";
+}
+
+/** These arrive with the code Unknown, during a leader change, a shutdown or an overload. */
+const TRANSIENT_REASONS: readonly RequestError["reason"][] = [
+  "tooManyRequests",
+  "proposalDropped",
+  "raftStopped",
+  "notPrimaryLessor",
+  "requestCancelledUnmapped",
+  "contextCanceled",
+  "contextDeadlineExceeded",
+];
+
+/**
+ * Whether the same call may succeed later. A stopping member cancels calls, so Canceled counts;
+ * callers check their own signal first.
+ */
+export function isTransient(error: unknown): boolean {
+  if (!(error instanceof RequestError)) return false;
+  const { code, message, reason } = error;
+  if (code === Code.Canceled) return message !== CLIENT_CLOSED.message;
+  if (code === Code.Unavailable || code === Code.DeadlineExceeded || code === Code.Internal) return true;
+  return TRANSIENT_REASONS.includes(reason);
+}

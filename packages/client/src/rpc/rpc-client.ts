@@ -1,0 +1,349 @@
+/**
+ * Typed calls to a cluster over any transport, with deadlines, failover and logins. Everything
+ * else in this package is built on it.
+ *
+ * A read is retried at the next endpoint. A write is retried only if it certainly was not applied.
+ * A stream is restarted only before its first response. A call logs in again at most once.
+ */
+
+import { AuthService, Code, ERRORS, type Method, type Status, statusOf } from "@etcd-ts/proto";
+import { backoffMs, childController, noop, nowMs, onAbort, sleep, waitFor } from "../runtime/timers.ts";
+import type { Channel, ChannelCall, ChannelListener } from "./channel.ts";
+import { QueuedStream } from "./client-stream.ts";
+import { EndpointPool } from "./endpoint-pool.ts";
+import { CLIENT_CLOSED, hasReason, type Outcome, RequestError } from "./request-error.ts";
+import { completeMessage, type PartialMessage } from "./request-message.ts";
+import { isLogin, isMemberFault, isRead, isRepeatable, isTransient, needsLeader } from "./retry-policy.ts";
+
+/** Accepted by every method that sends a request. */
+export interface RequestOptions {
+  /** The limit for one request, including its retries. Default: the client's `timeoutMs`. */
+  readonly timeoutMs?: number | undefined;
+  /** Cancels the call. A write that has been sent may still be applied. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** The options of a raw call. */
+export interface CallOptions extends RequestOptions {
+  /** Additional gRPC metadata, with lower-case names. */
+  readonly metadata?: Readonly<Record<string, string>> | undefined;
+  /** Sends the call to this endpoint only, without failover. */
+  readonly endpoint?: string | undefined;
+}
+
+/** The name and password of an etcd user. */
+export interface Credentials {
+  readonly user: string;
+  readonly password: string;
+}
+
+/** A failed attempt of a request. The client may still retry the request. */
+export interface FailedAttempt {
+  readonly endpoint: string;
+  /** The gRPC method, such as `/etcdserverpb.KV/Put`. */
+  readonly path: string;
+  /** Starts at 0. */
+  readonly attempt: number;
+  readonly error: RequestError;
+}
+
+export interface RpcClientOptions {
+  readonly endpoints: readonly string[];
+  readonly channel: (endpoint: string) => Channel;
+  readonly credentials?: Credentials | undefined;
+  /** A token issued elsewhere, instead of credentials. */
+  readonly token?: string | undefined;
+  /** The default for unary calls. Default: none. */
+  readonly timeoutMs?: number | undefined;
+  /** The limit for a login, independent of the calls that wait for it. */
+  readonly loginTimeoutMs?: number | undefined;
+  readonly maxRequestBytes?: number | undefined;
+  /**
+   * Makes a member without a leader reject requests that need one, and retries whatever is safe to
+   * retry until the deadline. Default: clientv3's rules, which end after 100 attempts.
+   */
+  readonly requireLeader?: boolean;
+  /** Opens a new channel after a call timed out on one that received nothing meanwhile. */
+  readonly replaceSilentChannels?: boolean;
+  readonly onFailedAttempt?: ((failure: FailedAttempt) => void) | undefined;
+}
+
+/** The messages of a call, across its attempts. */
+interface Exchange {
+  /** Set for streams only. */
+  readonly canRestart?: boolean;
+  onOpen(call: ChannelCall, endpoint: string): void;
+  onMessage(message: Uint8Array): void;
+}
+
+const REQUEST_BYTES_MAX = 2 * 1024 * 1024;
+const LOGIN_TIMEOUT_MS = 30_000;
+/**
+ * If one of several endpoints takes longer to connect, the call goes to the next. The slow one
+ * keeps connecting, and gets the call if it is ready first.
+ */
+const CONNECT_WAIT_MS = 100;
+/** Both as in clientv3. */
+const ATTEMPTS_MAX = 100;
+const RETRY_DELAY_MS = 25;
+const RETRY_DELAY_MS_MAX = 250;
+const NO_RESPONSE: Status = {
+  code: Code.Internal,
+  message: "cardinality violation: received no response message",
+};
+
+export class RpcClient {
+  readonly pool: EndpointPool;
+  /** Aborts when the client is closed. */
+  readonly closed: AbortSignal;
+  /** The token that new calls carry. */
+  token: string | undefined;
+  private readonly options: RpcClientOptions;
+  private readonly closing = new AbortController();
+  private needsLogin: boolean;
+  private login: Promise<void> | undefined;
+
+  constructor(options: RpcClientOptions) {
+    this.options = options;
+    this.pool = new EndpointPool(options.endpoints, options.channel, options.replaceSilentChannels ?? false);
+    this.closed = this.closing.signal;
+    this.token = options.token;
+    this.needsLogin = options.credentials !== undefined && options.token === undefined;
+    // Logging a store or a lock must not print the password or the token.
+    for (const name of ["options", "token", "pool"]) Object.defineProperty(this, name, { enumerable: false });
+  }
+
+  /** Rejects with a {@link RequestError}, or with a TypeError if the request is malformed. */
+  async unary<Request, Response>(
+    method: Method<Request, Response>,
+    request: NoInfer<PartialMessage<Request> | Partial<Request>>,
+    options: CallOptions = {},
+  ): Promise<Response> {
+    return await this.invoke(method, completeMessage(method.request, request), options);
+  }
+
+  /** Like `unary`, for a complete message whose fields the caller has checked. */
+  async invoke<Request, Response>(
+    method: Method<Request, Response>,
+    request: Request,
+    options: CallOptions,
+  ): Promise<Response> {
+    const bytes = this.encode(method, request);
+    let response: Uint8Array | undefined;
+    const exchange: Exchange = {
+      onOpen(call) {
+        response = undefined;
+        call.send(bytes);
+        call.end();
+      },
+      onMessage(message) {
+        response = message;
+      },
+    };
+    const requireLeader = this.options.requireLeader === true && needsLeader(method, request);
+    await this.run(method, exchange, options, options.timeoutMs ?? this.options.timeoutMs, requireLeader);
+    if (response === undefined) throw new RequestError(NO_RESPONSE, false);
+    try {
+      return method.response.decode(response);
+    } catch (error) {
+      throw new RequestError(statusOf(error), false, "unknown", error);
+    }
+  }
+
+  /** Repeats an idempotent call until it succeeds, fails permanently, or the signal aborts. */
+  async persist<Request, Response>(
+    method: Method<Request, Response>,
+    request: NoInfer<PartialMessage<Request>>,
+    signal?: AbortSignal,
+  ): Promise<Response> {
+    for (let failures = 0; ; failures++) {
+      try {
+        return await this.unary(method, request, { signal });
+      } catch (error) {
+        if (signal?.aborted || !isTransient(error)) throw error;
+      }
+      await sleep(backoffMs(failures), signal, this.closed);
+    }
+  }
+
+  /** Opens a stream to the first member that accepts it. After a failure, open another. */
+  stream<Request, Response>(
+    method: Method<Request, Response>,
+    options: CallOptions = {},
+  ): QueuedStream<Request, Response> {
+    const controller = childController(options.signal);
+    const stream = new QueuedStream<Request, Response>(
+      (request) => this.encode(method, completeMessage(method.request, request)),
+      method.response,
+      () => controller.abort(ERRORS.contextCanceled),
+    );
+    const end = (error: unknown) => {
+      stream.onEnd(error);
+      stream.cancel();
+    };
+    const linked = { ...options, signal: controller.signal };
+    this.run(method, stream, linked, options.timeoutMs, false).then(end, end);
+    return stream;
+  }
+
+  /**
+   * Gets a new token if there are credentials and authentication is enabled. Concurrent callers
+   * share one login; `options` limit only this caller's wait.
+   */
+  async logIn({ timeoutMs = Number.POSITIVE_INFINITY, signal }: RequestOptions = {}): Promise<void> {
+    this.login ??= this.renewToken().finally(() => {
+      this.login = undefined;
+    });
+    if (await waitFor(this.login, timeoutMs, signal)) return;
+    throw new RequestError(signal?.aborted ? ERRORS.contextCanceled : ERRORS.contextDeadlineExceeded, true);
+  }
+
+  /** Cancels all calls. Later calls fail. */
+  close(): void {
+    this.closing.abort(new RequestError(CLIENT_CLOSED, true));
+    this.pool.close();
+  }
+
+  private async renewToken(): Promise<void> {
+    const { credentials, loginTimeoutMs: timeoutMs = LOGIN_TIMEOUT_MS } = this.options;
+    if (credentials === undefined) return;
+    const request = { name: credentials.user, password: credentials.password };
+    try {
+      this.token = (await this.unary(AuthService.methods.authenticate, request, { timeoutMs })).token;
+    } catch (error) {
+      if (!hasReason(error, "authNotEnabled")) throw error;
+      this.token = undefined;
+    }
+    this.needsLogin = false;
+  }
+
+  private encode<Request>(method: Method<Request>, request: Request): Uint8Array {
+    const bytes = method.request.encode(request);
+    const limit = this.options.maxRequestBytes ?? REQUEST_BYTES_MAX;
+    if (bytes.length <= limit) return bytes;
+    const message = `trying to send message larger than max (${bytes.length} vs. ${limit})`;
+    const error = new RequestError({ code: Code.ResourceExhausted, message }, true);
+    this.options.onFailedAttempt?.({ endpoint: this.pool.current, path: method.path, attempt: 0, error });
+    throw error;
+  }
+
+  /** The retry loop of all calls. */
+  private async run(
+    method: Method,
+    exchange: Exchange,
+    options: CallOptions,
+    timeoutMs = Number.POSITIVE_INFINITY,
+    requireLeader = false,
+  ): Promise<void> {
+    const { signal } = options;
+    const deadlineMs = nowMs() + timeoutMs;
+    const isPinned = options.endpoint !== undefined;
+    /** Stays unknown once any attempt's outcome was. */
+    let outcome: Outcome = "not-applied";
+    let mayLogIn = this.options.credentials !== undefined;
+    let mustLogIn = this.needsLogin;
+    try {
+      for (let attempt = 0, pauses = 0, leftMs = timeoutMs; ; leftMs = deadlineMs - nowMs()) {
+        if (mustLogIn && !isLogin(method)) {
+          await this.logIn({ signal, timeoutMs: leftMs });
+          mustLogIn = false;
+          continue;
+        }
+        const { token } = this;
+        const endpoint = options.endpoint ?? this.pool.current;
+        let error = await this.attempt(endpoint, method, exchange, options, leftMs, requireLeader);
+        if (error === undefined) return;
+        const isMidStream = exchange.canRestart === false;
+        if ((error.outcome === "unknown" || isMidStream) && !isRead(method)) outcome = "unknown";
+        if (signal?.aborted || this.closed.aborted) throw error;
+        const isLate = nowMs() >= deadlineMs;
+        if (isLate) error = asTimeout(error);
+        let mustPause: boolean;
+        if (error.isUnsent && !isLate && !isMidStream) mustPause = isPinned || this.pool.skip(endpoint);
+        else {
+          if (method.kind === "unary")
+            this.options.onFailedAttempt?.({ endpoint, path: method.path, attempt, error });
+          if (isMemberFault(error)) this.pool.leave(endpoint);
+          if (isLate || isMidStream) throw error;
+          attempt++;
+          if (error.row?.retry === "reauthenticate" && mayLogIn) {
+            mayLogIn = false;
+            mustLogIn = token === this.token; // otherwise another call has logged in meanwhile
+            continue;
+          }
+          if (!this.mayRetry(method, exchange, error, attempt, isPinned)) throw error;
+          mustPause = attempt % (Math.floor(this.pool.endpoints.length / 2) + 1) === 0;
+        }
+        if (!mustPause) continue;
+        await sleep(Math.min(this.retryDelayMs(pauses++), deadlineMs - nowMs()), signal, this.closed);
+        // An attempt without time would hide the cause, and turn "not applied" into "unknown".
+        if (this.options.requireLeader && deadlineMs - nowMs() < RETRY_DELAY_MS) throw asTimeout(error);
+      }
+    } catch (error) {
+      if (!(error instanceof RequestError)) throw error;
+      const status = this.closed.aborted ? CLIENT_CLOSED : error.status;
+      throw new RequestError(status, error.isUnsent, outcome, signal?.reason);
+    }
+  }
+
+  /** Resolves with the error of the attempt, or with undefined if it succeeded. */
+  private attempt(
+    endpoint: string,
+    method: Method,
+    exchange: Exchange,
+    { signal, metadata: extra, endpoint: pinned }: CallOptions,
+    timeoutMs: number,
+    requireLeader: boolean,
+  ): Promise<RequestError | undefined> {
+    return new Promise((resolve) => {
+      if (signal?.aborted || this.closed.aborted)
+        return resolve(new RequestError(ERRORS.contextCanceled, true));
+      const metadata = extra === undefined ? [] : Object.entries(extra).flat();
+      if (this.token !== undefined && extra?.token === undefined && !isLogin(method))
+        metadata.push("token", this.token);
+      if (requireLeader && extra?.hasleader === undefined) metadata.push("hasleader", "true");
+      let call: ChannelCall | undefined;
+      const unsubscribe = signal === undefined ? noop : onAbort(signal, () => call?.stop());
+      const listener: ChannelListener = {
+        onMessage: (message) => exchange.onMessage(message),
+        onStatus({ code, text: message }, isUnsent) {
+          unsubscribe();
+          resolve(code === Code.OK ? undefined : new RequestError({ code: code as Code, message }, isUnsent));
+        },
+      };
+      const options =
+        pinned === undefined && this.pool.endpoints.length > 1
+          ? { metadata, timeoutMs, connectWaitMs: CONNECT_WAIT_MS }
+          : { metadata, timeoutMs };
+      call = this.pool.open(endpoint, method.path, listener, options);
+      exchange.onOpen(call, endpoint);
+    });
+  }
+
+  private mayRetry(
+    method: Method,
+    exchange: Exchange,
+    error: RequestError,
+    attempts: number,
+    isPinned: boolean,
+  ): boolean {
+    const { requireLeader } = this.options;
+    if (!requireLeader && attempts >= ATTEMPTS_MAX) return false;
+    if (error.row?.retry === "elsewhere") return !isPinned && this.pool.endpoints.length > 1;
+    if (exchange.canRestart !== undefined) return false;
+    if (!requireLeader) return error.code === Code.Unavailable && isRepeatable(method);
+    return isTransient(error) && (error.outcome === "not-applied" || isRepeatable(method) || isLogin(method));
+  }
+
+  private retryDelayMs(pauses: number): number {
+    if (!this.options.requireLeader) return RETRY_DELAY_MS;
+    return backoffMs(pauses, RETRY_DELAY_MS, RETRY_DELAY_MS_MAX);
+  }
+}
+
+/** A call that no server accepted before its deadline has timed out. */
+function asTimeout(error: RequestError): RequestError {
+  if (!error.isUnsent || error.code !== Code.Unavailable) return error;
+  const message = `latest balancer error: ${error.message}`;
+  return new RequestError({ code: Code.DeadlineExceeded, message }, true);
+}

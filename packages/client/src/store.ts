@@ -1,0 +1,277 @@
+/** The methods for keys, watches, locks and elections. Checks arguments, and delegates the rest. */
+
+import { EMPTY_BYTES } from "@etcd-ts/base";
+import { createDeleteRangeRequest, createRangeRequest, KVService, type RangeRequest } from "@etcd-ts/proto";
+import { Election } from "./concurrency/election.ts";
+import { acquire, Lock, type LockOptions, whileHolding } from "./concurrency/lock.ts";
+import {
+  type Change,
+  type FollowOptions,
+  follow,
+  type Reset,
+  type Watcher,
+  type WatchOptions,
+  watch,
+} from "./kv/changes.ts";
+import {
+  type ByteRange,
+  type Entry,
+  type ExplicitRange,
+  type Key,
+  type KeyInfo,
+  type KeyRange,
+  Keyspace,
+  LEASE_RULES,
+  type LeaseOption,
+  RANGE_RULES,
+} from "./kv/keyspace.ts";
+import { createListing, type Listing, type ListOptions, type ReadOptions, readPages } from "./kv/listing.ts";
+import { pauseAfterConflict, runStm, type Stm } from "./kv/stm.ts";
+import { Transaction } from "./kv/transaction.ts";
+import { BYTES_CODEC, jsonCodec, type Schema, TEXT_CODEC, type ValueCodec } from "./kv/value-codec.ts";
+import type { SessionRegistry } from "./lease/session.ts";
+import type { RequestOptions } from "./rpc/rpc-client.ts";
+import {
+  BOOLEAN,
+  check,
+  checkOptions,
+  DURATION,
+  FUNCTION,
+  oneOf,
+  POSITIVE,
+  REQUEST_RULES,
+  SIGNAL,
+  STRING,
+  TEXT_OR_BYTES,
+} from "./runtime/arguments.ts";
+import type { Subscription } from "./watch/subscription.ts";
+
+/** The result of a write. */
+export interface WriteResult {
+  /** The revision of the cluster after the write. */
+  readonly revision: number;
+}
+
+/** The result of a deletion. */
+export interface DeleteResult extends WriteResult {
+  /** The number of deleted keys. */
+  readonly deleted: number;
+}
+
+const READ_RULES = { ...REQUEST_RULES, revision: POSITIVE, serializable: BOOLEAN };
+const PUT_RULES = { ...REQUEST_RULES, ...LEASE_RULES };
+const COUNT_RULES = { ...RANGE_RULES, ...READ_RULES };
+const KEYS_RULES = { ...COUNT_RULES, limit: POSITIVE, reverse: BOOLEAN, pageSize: POSITIVE };
+const LIST_RULES = { ...KEYS_RULES, onInvalid: FUNCTION };
+const FOLLOW_RULES = {
+  key: TEXT_OR_BYTES,
+  ...RANGE_RULES,
+  previous: BOOLEAN,
+  signal: SIGNAL,
+  onInvalid: FUNCTION,
+  progressIntervalMs: DURATION,
+};
+const WATCH_RULES = { ...FOLLOW_RULES, fromRevision: POSITIVE, only: oneOf("put", "delete") };
+
+/**
+ * The keys under a prefix, with values of type `V`. Stores are cheap, immutable views that share
+ * their client's connection. A failed request rejects with a `RequestError`, a wrong argument with
+ * a `TypeError`, and an undecodable value with an `InvalidValueError`.
+ */
+export class Store<V> {
+  /** @internal */
+  readonly keyspace: Keyspace<V>;
+  /** @internal */
+  protected readonly sessions: SessionRegistry;
+
+  /** @internal */
+  constructor(keyspace: Keyspace<V>, sessions: SessionRegistry) {
+    this.keyspace = keyspace;
+    this.sessions = sessions;
+  }
+
+  /** The prefix of all keys of this store. */
+  get prefix(): string {
+    return this.keyspace.prefix;
+  }
+
+  /** The codec of the values. */
+  get codec(): ValueCodec<V> {
+    return this.keyspace.codec;
+  }
+
+  /** A view of the keys under `prefix`, including locks and elections. No separator is added. */
+  namespace(prefix: string): Store<V> {
+    const joined = this.prefix + check("the prefix", prefix, STRING);
+    return new Store(new Keyspace(this.keyspace.client, joined, this.codec), this.sessions);
+  }
+
+  /** A view with UTF-8 text values, which is the default. */
+  text(): Store<string> {
+    return this.withCodec(TEXT_CODEC);
+  }
+
+  /** A view with binary values. */
+  bytes(): Store<Uint8Array> {
+    return this.withCodec(BYTES_CODEC);
+  }
+
+  /** A view with JSON values. A schema validates every read and write, and supplies the type. */
+  json<W = unknown>(schema?: Schema<W>): Store<W> {
+    return this.withCodec(jsonCodec(schema));
+  }
+
+  /** A view with values in any other format. */
+  withCodec<W>(codec: ValueCodec<W>): Store<W> {
+    check("codec.encode", codec?.encode, FUNCTION);
+    check("codec.decode", codec.decode, FUNCTION);
+    return new Store(new Keyspace(this.keyspace.client, this.prefix, codec), this.sessions);
+  }
+
+  /** Reads a key. Returns undefined if it does not exist. */
+  async get(key: Key, options: ReadOptions = {}): Promise<Entry<V> | undefined> {
+    const request = createRangeRequest();
+    request.key = this.keyspace.key(key);
+    const { kvs } = await this.read(request, checkOptions(options, READ_RULES));
+    return this.keyspace.maybeEntry(kvs[0]);
+  }
+
+  /** Writes a key. If the request fails, the error's `outcome` says whether it may have happened. */
+  async put(key: Key, value: V, options: LeaseOption & RequestOptions = {}): Promise<WriteResult> {
+    const request = this.keyspace.putRequest(key, value, checkOptions(options, PUT_RULES));
+    const { header } = await this.keyspace.client.invoke(KVService.methods.put, request, options);
+    return { revision: header!.revision };
+  }
+
+  /** Deletes a key, if it exists. */
+  async delete(key: Key, options: RequestOptions = {}): Promise<DeleteResult> {
+    return await this.remove({ key: this.keyspace.key(key) }, options);
+  }
+
+  /** Deletes a range atomically. Deleting the whole namespace requires `{ all: true }`. */
+  async deleteRange(range: ExplicitRange, options: RequestOptions = {}): Promise<DeleteResult> {
+    return await this.remove(this.keyspace.explicitRange(range), options);
+  }
+
+  /** The entries of a range in key order, all from one revision. */
+  list(options: ListOptions = {}): Listing<Entry<V>> {
+    const { keyspace } = this;
+    const range = keyspace.range(checkOptions(options, LIST_RULES));
+    const pages = () => readPages(keyspace.client, range, options);
+    return createListing(pages, (pair) => keyspace.validEntry(pair, options.onInvalid));
+  }
+
+  /** Like `list`, without transferring values. */
+  keys(options: Omit<ListOptions, "onInvalid"> = {}): Listing<KeyInfo> {
+    const { keyspace } = this;
+    const range = keyspace.range(checkOptions(options, KEYS_RULES));
+    const pages = () => readPages(keyspace.client, { ...range, keysOnly: true }, options);
+    return createListing(pages, (pair) => keyspace.info(pair));
+  }
+
+  /** The number of keys in a range. */
+  async count(options: KeyRange & ReadOptions = {}): Promise<number> {
+    const range = this.keyspace.range(checkOptions(options, COUNT_RULES));
+    return (await this.read(createRangeRequest({ ...range, countOnly: true }), options)).count;
+  }
+
+  /** Starts building a transaction. */
+  txn(): Transaction<V> {
+    return new Transaction(this.keyspace);
+  }
+
+  /**
+   * Replaces a value with the result of `change`, which receives undefined for an absent key. The
+   * key keeps its lease. `change` runs again after a concurrent write, but never after an error.
+   */
+  async update(
+    key: Key,
+    change: (current: V | undefined) => V | Promise<V>,
+    options: RequestOptions = {},
+  ): Promise<WriteResult & { readonly value: V }> {
+    check("the callback", change, FUNCTION);
+    checkOptions(options, REQUEST_RULES);
+    for (let conflicts = 0; ; conflicts++) {
+      const current = await this.get(key, options);
+      const value = await change(current?.value);
+      const { succeeded, revision } = await this.txn()
+        .if(key, "modRevision", "==", current?.modRevision ?? 0)
+        .put(key, value, { keepLease: current !== undefined })
+        .commit(options);
+      if (succeeded) return { value, revision };
+      await pauseAfterConflict(conflicts, this.keyspace.client, options);
+    }
+  }
+
+  /**
+   * Runs `body` as a serializable transaction over several keys. It runs again if a key that it
+   * read has changed, so it must have no other side effects. If it throws, nothing is written.
+   * The server's `--max-txn-ops` (128) limits the keys read, and the keys written.
+   */
+  async stm<Result>(
+    body: (stm: Stm<V>) => Result | Promise<Result>,
+    options: RequestOptions = {},
+  ): Promise<Result> {
+    check("the callback", body, FUNCTION);
+    return await runStm(this.keyspace, body, checkOptions(options, REQUEST_RULES));
+  }
+
+  /**
+   * Delivers every revision that changes the selected keys, once and in order, across reconnects.
+   * Throws a `WatchGapError` if that has become impossible.
+   */
+  watch(options: WatchOptions = {}): Watcher<V> {
+    return watch(this.keyspace, checkOptions(options, WATCH_RULES));
+  }
+
+  /** Delivers the current entries as a reset, then every change, and a new reset after a gap. */
+  follow(options: FollowOptions = {}): Subscription<Reset<V> | Change<V>> {
+    return follow(this.keyspace, checkOptions(options, FOLLOW_RULES));
+  }
+
+  /**
+   * Waits for a lock, in order of arrival. It excludes Go's `concurrency.Mutex` and `etcdctl lock`
+   * of the same name, and is not reentrant. Store nothing else under `NAME/`, including other locks.
+   */
+  async lock(name: Key, options: LockOptions = {}): Promise<Lock> {
+    const claim = { name, value: EMPTY_BYTES, waits: true };
+    return new Lock((await acquire(this.keyspace, this.sessions, claim, options))!);
+  }
+
+  /** Acquires a lock if it is free. Returns undefined otherwise. */
+  async tryLock(name: Key, options: LockOptions = {}): Promise<Lock | undefined> {
+    const claim = { name, value: EMPTY_BYTES, waits: false };
+    const ownership = await acquire(this.keyspace, this.sessions, claim, options);
+    return ownership && new Lock(ownership);
+  }
+
+  /** Runs `body` with a lock. Rejects with a `LeaseLostError` if the lock was lost meanwhile. */
+  async withLock<Result>(
+    name: Key,
+    body: (lock: Lock) => Result | Promise<Result>,
+    options: LockOptions = {},
+  ): Promise<Result> {
+    check("the callback", body, FUNCTION);
+    return await whileHolding(await this.lock(name, options), body);
+  }
+
+  /** The election of this name. Its candidates publish values of this store's type. */
+  election(name: Key): Election<V> {
+    return new Election(this.keyspace, this.sessions, name);
+  }
+
+  private read(request: RangeRequest, options: ReadOptions) {
+    request.revision = options.revision ?? 0;
+    request.serializable = options.serializable ?? false;
+    return this.keyspace.client.invoke(KVService.methods.range, request, options);
+  }
+
+  private async remove(range: Partial<ByteRange>, options: RequestOptions): Promise<DeleteResult> {
+    const { header, deleted } = await this.keyspace.client.invoke(
+      KVService.methods.deleteRange,
+      createDeleteRangeRequest(range),
+      checkOptions(options, REQUEST_RULES),
+    );
+    return { revision: header!.revision, deleted };
+  }
+}

@@ -1,0 +1,185 @@
+/**
+ * A watch that survives the loss of its stream, at the level of protocol messages.
+ *
+ * Invariant: every event below `nextRevision` has been delivered, and none at or above it. Only
+ * events and progress notifications of this watch's own stream advance it. The header of a
+ * response with events does not: it runs ahead while the watch catches up.
+ *
+ * Each watch has its own stream. So flow control pauses a slow reader alone, a progress
+ * notification cannot be mistaken for another watch's, and a new watch carries the current token.
+ */
+
+import {
+  Code,
+  decodeEvent,
+  decodeKeyValue,
+  errorByMessage,
+  KVService,
+  type ResponseHeader,
+  type WatchCreateRequest,
+  type WatchRequest,
+  type WatchResponse,
+  WatchService,
+} from "@etcd-ts/proto";
+import type { QueuedStream } from "../rpc/client-stream.ts";
+import { RequestError } from "../rpc/request-error.ts";
+import { isTransient } from "../rpc/retry-policy.ts";
+import type { RpcClient } from "../rpc/rpc-client.ts";
+import { backoffMs, sleep } from "../runtime/timers.ts";
+
+/** A watch cannot deliver every revision. Read the current state again, or use `follow`. */
+export class WatchGapError extends Error {
+  override readonly name = "WatchGapError";
+  /** `"compacted"`: the history is gone. `"restored"`: the cluster was replaced or rolled back. */
+  readonly reason: "compacted" | "restored";
+  /** The compaction revision, or the current revision of the restored cluster. */
+  readonly revision: number;
+
+  /** @internal */
+  constructor(reason: "compacted" | "restored", revision: number) {
+    super(`the watch cannot continue: the cluster was ${reason} to revision ${revision}`);
+    this.reason = reason;
+    this.revision = revision;
+  }
+}
+
+export interface ResumableWatchOptions {
+  readonly signal?: AbortSignal | undefined;
+  /** Requests progress after this much silence, so that compaction does not overtake the watch. */
+  readonly progressIntervalMs?: number | undefined;
+  /** The header of an earlier read. If set, a rollback behind it throws a {@link WatchGapError}. */
+  readonly observed?: ResponseHeader | undefined;
+}
+
+export const PROGRESS_INTERVAL_MS = 5000;
+const CREATE_TIMEOUT_MS = 10_000;
+/** A half-duplex transport has no pings. Reopening the stream is its only liveness check. */
+const HALF_DUPLEX_IDLE_MS = 30_000;
+/** Each login can be overtaken by a change of the auth store, but not indefinitely. */
+const LOGINS_MAX = 3;
+/** A member that loses its leader ends the stream, and the watch moves to another. */
+const METADATA = { hasleader: "true" };
+
+export class ResumableWatch {
+  private readonly client: RpcClient;
+  private readonly request: Partial<WatchCreateRequest>;
+  private readonly options: ResumableWatchOptions;
+  private stream: QueuedStream<WatchRequest, WatchResponse> | undefined;
+  private nextRevision: number;
+  /** The header with the highest revision so far. */
+  private observed: ResponseHeader | undefined;
+
+  constructor(client: RpcClient, request: Partial<WatchCreateRequest>, options: ResumableWatchOptions = {}) {
+    this.client = client;
+    this.request = request;
+    this.options = options;
+    this.nextRevision = request.startRevision ?? 0;
+    this.observed = options.observed;
+  }
+
+  /** Yields events and progress notifications. Ends only after a response with `canceled`. */
+  async *responses(): AsyncGenerator<WatchResponse> {
+    const { client } = this;
+    const { signal } = this.options;
+    for (let failures = 0, logins = 0; ; failures++) {
+      const { token } = client;
+      const stream = client.stream(WatchService.methods.watch, { metadata: METADATA, signal });
+      this.stream = stream;
+      try {
+        stream.send({ case: "createRequest", value: { ...this.request, startRevision: this.nextRevision } });
+        let fragments: Uint8Array[] = [];
+        let isCreated = false;
+        while (stream.isReadable || (await this.waitForResponse(stream, isCreated))) {
+          const response = stream.read();
+          if (response === undefined) break;
+          if (response.canceled) {
+            if (cancelError(response).row?.retry !== "reauthenticate" || logins >= LOGINS_MAX)
+              return yield response;
+            if (token === client.token) await client.logIn({ signal });
+            logins++;
+            break;
+          }
+          if (response.created) {
+            await this.onCreated(response.header);
+            isCreated = true;
+            logins = 0;
+          } else if (response.fragment) fragments = fragments.concat(response.events);
+          else if (isCreated) {
+            if (fragments.length > 0) response.events = fragments.splice(0).concat(response.events);
+            this.advance(response);
+            failures = 0;
+            yield response;
+          }
+        }
+      } catch (error) {
+        if (signal?.aborted || !isTransient(error)) throw error;
+      } finally {
+        stream.cancel();
+      }
+      await sleep(backoffMs(failures), signal, client.closed);
+    }
+  }
+
+  /** The notification arrives as one of the responses. */
+  requestProgress(): void {
+    this.stream?.send({ case: "progressRequest", value: {} });
+  }
+
+  /** Returns false if the stream should be replaced. */
+  private async waitForResponse(
+    stream: QueuedStream<WatchRequest, WatchResponse>,
+    isCreated: boolean,
+  ): Promise<boolean> {
+    if (!isCreated || this.client.closed.aborted || this.client.pool.isHalfDuplex) {
+      await stream.readable(isCreated ? HALF_DUPLEX_IDLE_MS : CREATE_TIMEOUT_MS);
+      if (!stream.isReadable && !isCreated) this.client.pool.leave(stream.endpoint);
+      return stream.isReadable;
+    }
+    for (;;) {
+      await stream.readable(this.options.progressIntervalMs ?? Number.POSITIVE_INFINITY);
+      if (stream.isReadable) return true;
+      this.requestProgress();
+    }
+  }
+
+  private async onCreated(header: ResponseHeader | undefined): Promise<void> {
+    this.nextRevision ||= (header?.revision ?? 0) + 1;
+    const { observed } = this;
+    if (observed === undefined || (header !== undefined && continues(header, observed))) return;
+    // The member may only be lagging. A linearizable read decides.
+    const current = await currentHeader(this.client, this.request.key!, this.options.signal);
+    if (!continues(current, observed)) throw new WatchGapError("restored", current.revision);
+  }
+
+  private advance({ header, events }: WatchResponse): void {
+    const last = events.at(-1);
+    const revision = last ? decodeKeyValue(decodeEvent(last).kv!).modRevision : (header?.revision ?? 0);
+    // The progress of a lagging member can be behind this watch.
+    this.nextRevision = Math.max(this.nextRevision, revision + 1);
+    if (header && this.observed && continues(header, this.observed)) this.observed = header;
+  }
+}
+
+function continues(later: ResponseHeader, earlier: ResponseHeader): boolean {
+  return later.clusterId === earlier.clusterId && later.revision >= earlier.revision;
+}
+
+/** The header of a linearizable read. The user needs permission to read `key`. */
+export async function currentHeader(
+  client: RpcClient,
+  key: Uint8Array,
+  signal: AbortSignal | undefined,
+): Promise<ResponseHeader> {
+  return (await client.persist(KVService.methods.range, { key, countOnly: true }, signal)).header!;
+}
+
+/** Throws a {@link WatchGapError} or a {@link RequestError} if the server has ended the watch. */
+export function throwIfCanceled(response: WatchResponse): void {
+  if (response.compactRevision > 0) throw new WatchGapError("compacted", response.compactRevision);
+  if (response.canceled) throw cancelError(response);
+}
+
+function cancelError({ cancelReason }: WatchResponse): RequestError {
+  const message = cancelReason.replace(/^rpc error: code = \w+ desc = /, "") || "the watch was canceled";
+  return new RequestError(errorByMessage(message) ?? { code: Code.Unknown, message }, false, "not-applied");
+}

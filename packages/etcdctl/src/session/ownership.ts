@@ -1,0 +1,60 @@
+/**
+ * What `lock` and `elect` share. They print protocol messages and, like upstream's commands,
+ * delete their key but leave its lease, so they use the library's queue and not its `Lock`.
+ */
+
+import { once } from "node:events";
+import { type Client, errorText, keepGranted, WaitQueue } from "@etcd-ts/client";
+import { CommandError, EXIT_ERROR } from "@etcd-ts/command-line";
+import { KVService, LeaseService, type RangeResponse } from "@etcd-ts/proto";
+import { Interruption } from "./signals.ts";
+
+interface Claim {
+  readonly name: Uint8Array;
+  readonly value: Uint8Array;
+  readonly ttlSeconds: number;
+  /** The error message if the lease is lost. */
+  readonly expiredText: string;
+}
+
+const RELEASE_TIMEOUT_MS = 5000;
+
+/** Calls `use` as the owner. `ended` resolves on SIGINT or SIGTERM, and rejects on lease loss. */
+export async function whileOwning(
+  client: Client,
+  { name, value, ttlSeconds, expiredText }: Claim,
+  use: (own: RangeResponse, ended: () => Promise<void>) => Promise<void>,
+): Promise<void> {
+  const sentMs = performance.now();
+  const lease = await client
+    .unary(LeaseService.methods.leaseGrant, { ttl: ttlSeconds })
+    .then((grant) => keepGranted(client, grant, sentMs))
+    .catch(fail);
+  const { signal, came } = new Interruption(); // before the grant, there is nothing to clean up
+  const expired = new CommandError(EXIT_ERROR, expiredText);
+  const lost = once(lease.signal, "abort").then(() => Promise.reject(expired));
+  const queue = new WaitQueue(client, name);
+  let hasJoined = false;
+  try {
+    const ticket = await Promise.race([queue.join(lease.id, value, signal).catch(fail), lost]);
+    hasJoined = true;
+    const own = await Promise.race([queue.waitForTurn(ticket, signal).catch(fail), lost]);
+    if (own === undefined || lease.signal.aborted) throw expired;
+    await use(own, () => Promise.race([came, lost]));
+  } finally {
+    const mayHaveKey = (hasJoined || signal.aborted) && !lease.signal.aborted;
+    lease.stop();
+    if (mayHaveKey)
+      await client
+        .persist(
+          KVService.methods.deleteRange,
+          { key: queue.keyOf(lease.id) },
+          AbortSignal.timeout(RELEASE_TIMEOUT_MS),
+        )
+        .catch(() => {}); // the key expires with its lease
+  }
+}
+
+function fail(error: unknown): never {
+  throw new CommandError(EXIT_ERROR, errorText(error));
+}
