@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, test } from "node:test";
-import { Member, type MemberOptions, mustRun, sharedDir, upstream, withoutUpstream } from "@etcd-ts/harness";
+import { Member, type MemberOptions, mustRun, upstream, withoutUpstream } from "@etcd-ts/harness";
 import {
   dataDirectory,
   decodeV2Store,
@@ -99,7 +99,7 @@ describe("the log of the original", { skip }, () => {
 
 describe("snapshots", { skip }, () => {
   for (const version of ["3.7.1", "3.6.14", "3.5.33"]) {
-    const program = join(sharedDir(), "peers", version, "etcd");
+    const program = upstream("etcd", version);
     const missing = !existsSync(program) && `the original ${version} is not here`;
     test(`of ${version} are read, and ours are read by it`, { skip: missing }, async () => {
       await withMember({ program, flags: ["--snapshot-count=10"] }, async (member) => {

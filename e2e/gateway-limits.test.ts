@@ -98,7 +98,7 @@ describe("the gateway's limits", () => {
   });
 
   test("an answer longer than a string may be comes whole", {
-    skip: !isLong && "ETCD_TS_LONG=1",
+    skip: !isLong && "runs only with --long",
   }, async () => {
     const value = Buffer.alloc(1_000_000, 1);
     for (let i = 0; i < 420; i++) assert.match(await put(`big${i}`, value), /^200 /);

@@ -7,9 +7,9 @@ import { spawnSync } from "node:child_process";
 import { existsSync, mkdtempSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { ours, sharedDir, upstream, withoutUpstream } from "@etcd-ts/harness";
+import { ours, ROOT, upstream, withoutUpstream } from "@etcd-ts/harness";
 
-const folder = join(sharedDir(), "golden", "cli");
+const folder = join(ROOT, "..", "shared", "golden", "cli");
 const player = join(folder, "record.mjs");
 
 /** Why sessions cannot be played here. False if they can. */

@@ -18,12 +18,13 @@ export async function setUp(say) {
     say("installing packages (npm ci)");
     mustRun("npm", ["ci", "--ignore-scripts", "--no-audit", "--no-fund", "--loglevel=error"]);
   }
-  const { build } = await import("./build.mjs");
+  mustRun(process.execPath, [join("node_modules", "typescript", "bin", "tsc"), "-b"]);
+  const { build } = await import("../packages/tools/dist/build/bundle.js");
   await build(say);
 }
 
 /** Names of the packages whose version in the lockfile is not installed. */
-export function missingPackages(root) {
+function missingPackages(root) {
   const installedPath = join(root, "node_modules", ".package-lock.json");
   const wanted = readLock(join(root, "package-lock.json"));
   const installed = existsSync(installedPath) ? readLock(installedPath) : {};
@@ -43,11 +44,6 @@ function readLock(path) {
 export function mustRun(command, args) {
   const { status, error } = spawnSync(command, args, { cwd: ROOT, stdio: ["ignore", 2, 2] });
   if (status !== 0) fail(`${command} ${args.join(" ")} failed${error ? `: ${error.message}` : ""}`);
-}
-
-/** The file of a development tool. It is run with Node directly, so no shell is needed. */
-export function toolPath(packageName, file) {
-  return join(ROOT, "node_modules", packageName, file);
 }
 
 export function fail(message) {

@@ -1,6 +1,6 @@
 /**
  * Loads koffi's binary for this system. It calls the C library, and nothing has to be compiled at
- * installation. In the bundles, `scripts/bundle-parts.mjs` replaces this file, since the binaries
+ * installation. In the bundles, `packages/tools/src/build/plugins.ts` replaces this file, since the binaries
  * lie beside them.
  */
 

@@ -1,10 +1,9 @@
 /**
- * Finds the programs for end-to-end tests. This project's programs are in bin/. The original's are
- * in the folder ETCD_REFERENCE, or else in ../shared/peers/3.7.1 next to the checkout. Without
- * them, the tests that need them are skipped with a message.
+ * Locates the programs under test. Ours are in bin/. `npm run upstream` installs upstream's into
+ * `.upstream/VERSION/`, or below ETCD_UPSTREAM_DIR. Tests that need a missing program are skipped.
  */
 import { existsSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 
 export const ROOT = join(dirname(fileURLToPath(import.meta.url)), "..", "..", "..");
@@ -15,38 +14,21 @@ export function ours(name: ProgramName): string {
   return join(ROOT, "bin", name);
 }
 
-/** The folder next to the checkout with recordings and programs of the original. */
-export function sharedDir(): string {
-  return process.env.ETCD_TS_SHARED || join(ROOT, "..", "shared");
-}
+/** The release that tests use for each minor version. 3.4 comes from a distribution's package. */
+const RELEASES = { "3.4": "3.4", "3.5": "3.5.33", "3.6": "3.6.14", "3.7": "3.7.1" };
 
-export function upstream(name: ProgramName): string {
-  return join(upstreamDir(), name);
-}
-
-function upstreamDir(): string {
-  return process.env.ETCD_REFERENCE || join(sharedDir(), "peers", "3.7.1");
+/** The path of an upstream program, which may be missing. */
+export function upstream(name: ProgramName, version = RELEASES["3.7"]): string {
+  return resolve(ROOT, process.env.ETCD_UPSTREAM_DIR || ".upstream", version, name);
 }
 
 /** For a test's option `skip`: false, or the reason why it cannot run here. */
 export function withoutUpstream(...names: readonly ProgramName[]): string | false {
   const missing = names.filter((name) => !existsSync(upstream(name)));
-  return (
-    missing.length > 0 &&
-    `the original's ${missing.join(", ")} is not here (ETCD_REFERENCE=DIR names its folder)`
-  );
+  return missing.length > 0 && `upstream's ${missing.join(", ")} is not installed (npm run upstream)`;
 }
 
-/** The server of an older release of the original, by its minor version. It may be missing. */
-export function upstreamOf(minor: "3.4" | "3.5" | "3.6" | "3.7"): string {
-  switch (minor) {
-    case "3.4":
-      return process.env.ETCD_REFERENCE_3_4 || "/usr/bin/etcd";
-    case "3.5":
-      return join(sharedDir(), "peers", "3.5.33", "etcd");
-    case "3.6":
-      return join(sharedDir(), "peers", "3.6.14", "etcd");
-    case "3.7":
-      return upstream("etcd");
-  }
+/** The path of upstream's server of a minor version, which may be missing. */
+export function upstreamOf(minor: keyof typeof RELEASES): string {
+  return upstream("etcd", RELEASES[minor]);
 }

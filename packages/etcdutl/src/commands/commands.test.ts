@@ -1,7 +1,4 @@
-/**
- * Runs the commands on real files. If the original's tool is there (in `ETCD_TS_SHARED`, or else in
- * `../shared` beside the checkout), it must report the same about the same files.
- */
+/** Runs the commands on real files. Upstream's etcdutl, if installed, must report the same. */
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
@@ -18,15 +15,14 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, describe, it } from "node:test";
-import { fileURLToPath } from "node:url";
 import { utf8Bytes, utf8String } from "@etcd-ts/base";
 import { runProgram } from "@etcd-ts/command-line";
+import { upstream, withoutUpstream } from "@etcd-ts/harness";
 import { encodeKeyValue } from "@etcd-ts/proto";
 import { BUCKETS, Committer, encodeRecordKey, OperationPacker, RealDisk, readWal } from "@etcd-ts/storage";
 import { ROOT } from "./root.ts";
 
-const shared = process.env.ETCD_TS_SHARED ?? fileURLToPath(new URL("../../../../../shared", import.meta.url));
-const original = join(shared, "peers/3.7.1/etcdutl");
+const original = upstream("etcdutl");
 const folder = mkdtempSync(join(tmpdir(), "etcdutl-"));
 const home = process.cwd();
 process.chdir(folder);
@@ -213,7 +209,7 @@ describe("commands on files", () => {
   });
 });
 
-describe("beside the original's tool", { skip: existsSync(original) ? false : `no ${original}` }, () => {
+describe("beside the original's tool", { skip: withoutUpstream("etcdutl") }, () => {
   it("finds the same in our files: status, hashes at every revision", async () => {
     for (const name of ["s.db", "compacted.db"]) {
       assert.equal((await run("snapshot", "status", name)).out, originalOutput("snapshot", "status", name));

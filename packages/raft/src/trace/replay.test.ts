@@ -14,7 +14,7 @@ function replay(file: string): void {
 const reference = referenceTraces();
 
 describe("reference traces", {
-  skip: reference === undefined ? "not on this machine: see ETCD_TS_SHARED" : false,
+  skip: reference === undefined ? "ETCD_RAFT_TRACES is not set" : false,
 }, () => {
   for (const file of reference === undefined ? [] : traceFilesAt(reference)) {
     test(basename(file), () => replay(file));

@@ -1,5 +1,5 @@
 /**
- * `npm run sim:record`: records a log for the present release. Run it once a release, and commit
+ * `node scripts/run.mjs sim/recorded-log/main`: records a log for the present release. Run it once a release, and commit
  * the file: the tests of all later releases replay it.
  */
 

@@ -1,16 +1,13 @@
-/**
- * The original's own tool checks our files, and we read files that it wrote. Skipped if the
- * original's executables are absent (`ETCD_TS_SHARED`, or else `../shared` beside the checkout).
- */
+/** Upstream's etcdutl, if installed, checks our files, and we read the files that it wrote. */
 
 import { strict as assert } from "node:assert";
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, describe, it } from "node:test";
-import { fileURLToPath } from "node:url";
 import { utf8Bytes } from "@etcd-ts/base";
+import { upstream, withoutUpstream } from "@etcd-ts/harness";
 import { BUCKETS } from "../backend/backend-types.ts";
 import { NodeFile } from "../backend/node-file.ts";
 import { PageStream } from "../backend/page-stream.ts";
@@ -25,9 +22,8 @@ import { OperationPacker } from "./operation-batch.ts";
 import { checkDatabase } from "./page-check.ts";
 import { readNode } from "./page-store.ts";
 
-const shared = process.env.ETCD_TS_SHARED ?? fileURLToPath(new URL("../../../../../shared", import.meta.url));
-const etcdutl = join(shared, "peers/3.7.1/etcdutl");
-const skip = existsSync(etcdutl) ? false : `no ${etcdutl}`;
+const etcdutl = upstream("etcdutl");
+const skip = withoutUpstream("etcdutl");
 const KEY = BUCKETS.indexOf("key");
 const META = BUCKETS.indexOf("meta");
 

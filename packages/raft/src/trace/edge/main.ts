@@ -1,5 +1,5 @@
 /**
- * `npm run raft:trace -- [--rewrite] [FILE or FOLDER ...]`: replays trace files and compares them
+ * `node scripts/run.mjs raft/trace/edge/main [--rewrite] [FILE or FOLDER ...]`: replays trace files and compares them
  * byte for byte. Without arguments it replays all reference traces. Exits with 1 if anything
  * differs. `--rewrite` writes the present outputs into the files.
  */
@@ -15,7 +15,7 @@ function main(args: readonly string[]): number {
   const reference = referenceTraces();
   const paths = named.length > 0 ? named : reference === undefined ? [] : [reference];
   if (paths.length === 0) {
-    console.error("no trace files: the reference traces are not here; set ETCD_TS_SHARED or name files");
+    console.error("no trace files: the reference traces are not here; set ETCD_RAFT_TRACES or name files");
     return 1;
   }
   const files = paths.flatMap(traceFilesAt);

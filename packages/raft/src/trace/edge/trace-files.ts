@@ -3,7 +3,7 @@
  * environment.
  */
 
-import { existsSync, readdirSync, statSync } from "node:fs";
+import { readdirSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 
@@ -13,10 +13,9 @@ const ROOT = resolve(fileURLToPath(new URL("../../../../../", import.meta.url)))
 /** Our own traces. */
 export const STORIES = join(ROOT, "packages/raft/testdata");
 
-/** The reference traces, which are not part of the checkout; undefined if they are absent. */
+/** The `testdata` directory of etcd-io/raft, if ETCD_RAFT_TRACES names it. */
 export function referenceTraces(): string | undefined {
-  const folder = join(process.env.ETCD_TS_SHARED ?? join(ROOT, "../shared"), "raft-testdata");
-  return existsSync(folder) ? folder : undefined;
+  return process.env.ETCD_RAFT_TRACES || undefined;
 }
 
 /** `path` itself, or the `.txt` files below it, sorted by name. */

@@ -1,10 +1,12 @@
 /**
- * Inserts the places of log calls: each `HERE` in a compiled module becomes `"folder/file.ts:line"`
+ * Inserts the places of log calls: each `HERE` in a compiled module becomes `"directory/file.ts:line"`
  * of its source.
  */
+
 import { readFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { blankComments, lineOf } from "./source-text.mjs";
+import type { Plugin } from "esbuild";
+import { blankComments, lineOf } from "../check/source-text.ts";
 
 const HERE = /(?<=\(\s*|: )HERE\b/g;
 
@@ -12,7 +14,7 @@ const HERE = /(?<=\(\s*|: )HERE\b/g;
  * `compiled` is the compiler's output for `source`. Both contain `HERE` equally often and in the
  * same order.
  */
-export function withPlaces(compiled, source, path) {
+export function withCallers(compiled: string, source: string, path: string) {
   const file = join(basename(dirname(path)), basename(path));
   const code = blankComments(source);
   const lines = [...code.matchAll(HERE)].map(({ index }) => lineOf(code, index));
@@ -23,14 +25,14 @@ export function withPlaces(compiled, source, path) {
   return placed;
 }
 
-export const LOG_PLACES = {
+export const LOG_CALLERS: Plugin = {
   name: "log-places",
   setup(build) {
     build.onLoad({ filter: /\/packages\/[^/]+\/dist\/.*\.js$/ }, ({ path }) => {
       const compiled = readFileSync(path, "utf8");
       if (!compiled.includes("HERE")) return undefined;
       const source = path.replace("/dist/", "/src/").replace(/\.js$/, ".ts");
-      return { contents: withPlaces(compiled, readFileSync(source, "utf8"), source) };
+      return { contents: withCallers(compiled, readFileSync(source, "utf8"), source) };
     });
   },
 };

@@ -1,59 +1,52 @@
 /**
- * Compiles every package (tsc -b) and bundles each program with all its imports into one file in
+ * Bundles each program with all its imports into one file in
  * dist/bin, so that it starts quickly. Worker threads have their own bundles: `NAME-worker.ts`
  * becomes dist/bin/NAME-worker.js, where `new URL("./NAME-worker.js", import.meta.url)` finds it
  * from within a bundle.
  *
  * Bundles are CommonJS, because Node can cache their compiled code (`bin/load.cjs`). The modules of
  * a program therefore have no top-level `await`. Code that a start does not need is loaded when it
- * is first used (`bundle-parts.mjs`).
+ * is first used (`plugins.ts`).
  */
-import { spawnSync } from "node:child_process";
+
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, renameSync, statSync, writeFileSync } from "node:fs";
 import { basename, join, relative } from "node:path";
-import { pathToFileURL } from "node:url";
-import { licensesText, packagesOf } from "./licenses.mjs";
-import { placeForThisSystem } from "./native-library.mjs";
-import { fail, ROOT, toolPath } from "./setup.mjs";
+import { ROOT } from "@etcd-ts/harness";
+import type { BuildOptions } from "esbuild";
+import { fail } from "../command.ts";
+import { licensesText, packagesOf } from "./licenses.ts";
+import { placeForThisSystem } from "./native-library.ts";
 
-export const EXECUTABLES = ["etcd", "etcdctl", "etcdutl", "benchmark"];
-export const OUT_DIR = join(ROOT, "dist", "bin");
+/** A change to these files needs no new bundles. */
+const NEVER_BUNDLED = /\.(test|bench|fuzz)\.js$|\/packages\/(sim|chaos|harness|tools(?!\/dist\/build))\//;
+const EXECUTABLES = ["etcd", "etcdctl", "etcdutl", "benchmark"];
+const OUT_DIR = join(ROOT, "dist", "bin");
 const LICENSES = join(ROOT, "dist", "LICENSES.txt");
 
 /** The package has ES modules, but its bundles are CommonJS. */
 const PACKAGE = '{ "type": "commonjs" }\n';
 const HEAD = '"use strict"; const bundleUrl = require("node:url").pathToFileURL(__filename).href;';
 
-export async function build(say) {
-  compile();
+export async function build(log: (line: string) => void) {
   placeForThisSystem();
   const entries = entryPoints();
-  const inputs = [
-    ...sources(join(ROOT, "packages"), /\.js$/),
-    ...sources(join(ROOT, "scripts"), /(build|bundle-parts)\.mjs$/),
-  ];
+  const inputs = sources(join(ROOT, "packages"), /\.js$/).filter((path) => !NEVER_BUNDLED.test(path));
   if (
     [LICENSES, ...entries.map(({ out }) => out)].every(existsSync) &&
     newest(inputs) <= oldest(entries.map(({ out }) => out))
   )
     return;
-  say("building the executables");
+  log("building the executables");
   await bundle(entries);
-}
-
-function compile() {
-  const { status } = spawnSync(process.execPath, [toolPath("typescript", "bin/tsc"), "-b"], {
-    cwd: ROOT,
-    stdio: "inherit",
-  });
-  if (status !== 0) fail("the TypeScript build failed");
 }
 
 /** The existing programs, and the workers of all packages. */
 function entryPoints() {
   const mains = EXECUTABLES.map((name) => join(ROOT, "packages", name, "dist", "main.js")).filter(existsSync);
-  const workers = sources(join(ROOT, "packages"), /-worker\.js$/).filter(hasSource);
+  const workers = sources(join(ROOT, "packages"), /-worker\.js$/).filter(
+    (path) => hasSource(path) && !NEVER_BUNDLED.test(path),
+  );
   const entries = [
     ...mains.map((path) => ({
       path,
@@ -69,13 +62,13 @@ function entryPoints() {
 }
 
 /** The compiler does not remove the output of a deleted source. */
-function hasSource(path) {
+function hasSource(path: string) {
   return existsSync(path.replace("/dist/", "/src/").replace(/\.js$/, ".ts"));
 }
 
-async function bundle(entries) {
+async function bundle(entries: readonly { path: string; out: string }[]) {
   const esbuild = await import("esbuild");
-  const { bundleParts } = await import("./bundle-parts.mjs");
+  const { bundlePlugins } = await import("./plugins.ts");
   const options = {
     bundle: true,
     platform: "node",
@@ -90,9 +83,9 @@ async function bundle(entries) {
     write: false,
     banner: { js: HEAD },
     define: { "import.meta.url": "bundleUrl" },
-    plugins: await bundleParts(),
+    plugins: await bundlePlugins(),
     logLevel: "warning",
-  };
+  } satisfies BuildOptions;
   mkdirSync(OUT_DIR, { recursive: true });
   writeFileSync(join(OUT_DIR, "package.json"), PACKAGE);
   const results = await Promise.all(
@@ -107,18 +100,18 @@ async function bundle(entries) {
 }
 
 /** Adds the line that connects a bundle with its cached code. */
-function signed(text) {
+function signed(text: string) {
   const build = createHash("sha256").update(text).digest("hex").slice(0, 32);
   return `${text}\n// build ${build}\n`;
 }
 
 /** A program that starts during a build finds the old file or the new one. */
-function replaceFile(path, text) {
+function replaceFile(path: string, text: string) {
   writeFileSync(`${path}.new`, text);
   renameSync(`${path}.new`, path);
 }
 
-function sources(dir, pattern) {
+function sources(dir: string, pattern: RegExp): string[] {
   return readdirSync(dir, { withFileTypes: true }).flatMap((entry) => {
     if (entry.name === "node_modules") return [];
     const path = join(dir, entry.name);
@@ -126,14 +119,10 @@ function sources(dir, pattern) {
   });
 }
 
-function newest(paths) {
+function newest(paths: readonly string[]) {
   return Math.max(...paths.map((path) => statSync(path).mtimeMs));
 }
 
-function oldest(paths) {
+function oldest(paths: readonly string[]) {
   return Math.min(...paths.map((path) => statSync(path).mtimeMs));
-}
-
-if (import.meta.url === pathToFileURL(process.argv[1] ?? "").href) {
-  await build((line) => process.stdout.write(`${line}\n`));
 }

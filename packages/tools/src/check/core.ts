@@ -1,23 +1,9 @@
-/**
- * Keeps the core synchronous and deterministic. Its files must not use a clock, a timer, a promise,
- * unseeded randomness, a process, a thread, a file or a socket. Interfaces provide these. Prints
- * each violation, and exits with 1 if there are any.
- *
- * Files at the edge have special names, so that every import shows it.
- */
-import { pathToFileURL } from "node:url";
-import {
-  blankCommentsAndStrings,
-  importsOf,
-  isForDevelopment,
-  lineOf,
-  packageSources,
-} from "./source-text.mjs";
+import { blankCommentsAndStrings, importsOf, isForDevelopment, lineOf, type Source } from "./source-text.ts";
 
 const CORE_PACKAGES = ["base", "proto", "raft", "storage", "server"];
 
 /** Files of the core packages that may use the operating system. */
-export const EDGE_FILES = [
+const EDGE_FILES = [
   /-thread\.ts$/, // The event loop's side of a worker.
   /-worker\.ts$/, // The entry point of a worker.
   /\/real-[^/]+\.ts$/, // The real disk, clock or lock behind an interface.
@@ -28,7 +14,7 @@ export const EDGE_FILES = [
 
 const MODULES = /^node:(buffer|crypto|util|assert(\/strict)?)$/;
 
-const NAMES = [
+const NAMES: [pattern: RegExp, name?: string][] = [
   [/(?<![.\w$])Date\b/g, "Date"],
   [/(?<![.\w$])performance\s*\./g, "performance"],
   [
@@ -45,16 +31,17 @@ const NAMES = [
   [/\bAtomics\s*\.\s*wait/g, "Atomics.wait"],
 ];
 
-export function isCore({ package: name, path }) {
+export function isCore(path: string) {
   return (
-    CORE_PACKAGES.includes(name) &&
+    CORE_PACKAGES.some((name) => path.startsWith(`packages/${name}/src/`)) &&
+    path.endsWith(".ts") &&
     !isForDevelopment(path) &&
     !EDGE_FILES.some((pattern) => pattern.test(path))
   );
 }
 
 /** Returns one line for each violation. */
-export function breaches({ path, text }) {
+export function violations({ path, text }: Source) {
   const code = blankCommentsAndStrings(text);
   const named = NAMES.flatMap(([pattern, name]) =>
     [...code.matchAll(pattern)].map((match) => ({
@@ -68,10 +55,4 @@ export function breaches({ path, text }) {
   return [...named, ...imported.map(({ specifier, line }) => ({ line, what: specifier }))]
     .sort((a, b) => a.line - b.line)
     .map(({ line, what }) => `${path}:${line}: ${what} below the edge`);
-}
-
-if (import.meta.url === pathToFileURL(process.argv[1] ?? "").href) {
-  const lines = packageSources().filter(isCore).flatMap(breaches);
-  for (const line of lines) process.stdout.write(`${line}\n`);
-  process.exit(lines.length > 0 ? 1 : 0);
 }

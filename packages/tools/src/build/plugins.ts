@@ -5,7 +5,8 @@
  * at once.
  */
 
-import { LOG_PLACES } from "./log-places.mjs";
+import type { Plugin } from "esbuild";
+import { LOG_CALLERS } from "./log-callers.ts";
 
 const LAZY = [
   "child_process",
@@ -27,14 +28,14 @@ const LAZY_PACKAGES = ["ws", "yaml"];
 
 const NAMESPACE = "lazy";
 
-export async function bundleParts() {
-  const names = new Map();
+export async function bundlePlugins() {
+  const names = new Map<string, string[]>();
   for (const name of LAZY) names.set(name, Object.keys(await import(`node:${name}`)));
   for (const name of LAZY_PACKAGES) names.set(name, Object.keys(await import(name)));
-  return [lazyModules(names), KOFFI, LOG_PLACES];
+  return [lazyModules(names), KOFFI, LOG_CALLERS];
 }
 
-function lazyModules(names) {
+function lazyModules(names: Map<string, string[]>): Plugin {
   return {
     name: "lazy-modules",
     setup(build) {
@@ -49,7 +50,7 @@ function lazyModules(names) {
       build.onLoad({ filter: /.*/, namespace: NAMESPACE }, ({ path }) => {
         const target = LAZY.includes(path) ? `node:${path}` : path;
         const getters = names
-          .get(path)
+          .get(path)!
           .filter((name) => name !== "default" && name !== "module.exports")
           .map(
             (name) =>
@@ -65,7 +66,7 @@ function lazyModules(names) {
  * In a bundle, koffi is only its binary in `dist/native`. There are two for Linux, and the C
  * library loads only the right one.
  */
-const KOFFI = {
+const KOFFI: Plugin = {
   name: "koffi",
   setup(build) {
     build.onLoad({ filter: /\/real-koffi\.js$/ }, () => ({
@@ -73,11 +74,11 @@ const KOFFI = {
         import { join } from "node:path";
         export function loadKoffi() {
           const { platform, arch } = process;
-          const folder = join(__dirname, "..", "native", platform + "-" + arch);
+          const directory = join(__dirname, "..", "native", platform + "-" + arch);
           let reason;
           for (const library of platform === "linux" ? ["linux", "musl"] : [platform]) {
             try {
-              return require(join(folder, library + "_" + arch, "koffi.node"));
+              return require(join(directory, library + "_" + arch, "koffi.node"));
             } catch (error) {
               reason ??= error;
             }

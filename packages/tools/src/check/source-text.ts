@@ -2,66 +2,70 @@
  * The sources of the packages for the checks: paths, imports, and code without comments and
  * strings.
  */
-import { readdirSync, readFileSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { ROOT } from "./setup.mjs";
+import { ROOT } from "@etcd-ts/harness";
 
-/** Sources of all packages as {package, path, text}. Paths are relative to the checkout. */
-export function packageSources() {
-  return readdirSync(join(ROOT, "packages")).flatMap((name) => {
-    const src = join("packages", name, "src");
-    const files = readdirSync(join(ROOT, src), { recursive: true })
-      .map(String)
-      .filter((file) => file.endsWith(".ts"));
-    return files.sort().map((file) => {
-      const path = join(src, file);
-      return { package: name, path, text: readFileSync(join(ROOT, path), "utf8") };
-    });
-  });
+export interface Source {
+  /** Relative to the checkout. */
+  readonly path: string;
+  readonly text: string;
+}
+
+/** Every file of the checkout that Git does not ignore. */
+export function checkoutFiles(): Source[] {
+  return execFileSync("git", ["ls-files", "-z", "--cached", "--others", "--exclude-standard"], {
+    cwd: ROOT,
+    encoding: "utf8",
+  })
+    .split("\0")
+    .filter((path) => statSync(join(ROOT, path), { throwIfNoEntry: false })?.isFile())
+    .map((path) => ({ path, text: readFileSync(join(ROOT, path), "utf8") }));
 }
 
 /**
  * Tests, benchmarks, fuzz targets and generators of code or pages. They run in the checkout and are
  * not published.
  */
-export function isForDevelopment(path) {
+export function isForDevelopment(path: string) {
   return /\.(test|bench|fuzz)\.ts$|\/codegen\/|\/generate(-[^/]+)?\.ts$|\/testing(\/|\.ts$)/.test(path);
 }
 
 /**
  * The imports and re-exports of a source as {specifier, line}, including those of generated code.
  */
-export function importsOf(text) {
+export function importsOf(text: string) {
   const found = [];
   const pattern =
     /(?:^\s*(?:import|export)\b[^"'`;=]*?\bfrom\s*|\bimport\s*\(\s*|^\s*import\s*)(["'])([^"'\n]+)\1/gm;
   const code = blankComments(text);
   for (const match of code.matchAll(pattern)) {
-    found.push({ specifier: match[2], line: lineOf(code, match.index + match[0].length) });
+    found.push({ specifier: match[2]!, line: lineOf(code, match.index + match[0].length) });
   }
   return found;
 }
 
-export function lineOf(text, index) {
+export function lineOf(text: string, index: number) {
   let line = 1;
   for (let at = text.indexOf("\n"); at !== -1 && at < index; at = text.indexOf("\n", at + 1)) line++;
   return line;
 }
 
 /** Replaces comments by blanks, so that positions do not change. */
-export function blankComments(text) {
+export function blankComments(text: string) {
   return blank(text, (kind) => kind === "comment");
 }
 
 /** Replaces comments and the contents of strings by blanks. Code inside template strings stays. */
-export function blankCommentsAndStrings(text) {
+export function blankCommentsAndStrings(text: string) {
   return blank(text, () => true);
 }
 
 const TOKEN =
   /\/\/[^\n]*|\/\*[\s\S]*?\*\/|"(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*'|`(?:[^`\\]|\\[\s\S])*`|(?<=[=(,:;!&|?[{}]\s*|return\s+)\/(?![*/])(?:[^/\\\n[]|\\.|\[(?:[^\]\\\n]|\\.)*\])+\/[a-z]*/g;
 
-function blank(text, shouldBlank) {
+function blank(text: string, shouldBlank: (kind: "comment" | "string") => boolean) {
   return text.replace(TOKEN, (token) => {
     const kind = token.startsWith("//") || token.startsWith("/*") ? "comment" : "string";
     if (!shouldBlank(kind)) return token;
@@ -70,6 +74,6 @@ function blank(text, shouldBlank) {
   });
 }
 
-function spaces(token) {
+function spaces(token: string) {
   return token.replace(/[^\n]/g, " ");
 }

@@ -1,0 +1,30 @@
+/** What the development commands share: flags, `--help`, progress messages and fatal errors. */
+import { readFileSync } from "node:fs";
+import { type ParseArgsConfig, parseArgs } from "node:util";
+
+/**
+ * Like `parseArgs`, but `--help` prints the header comment of the command's file, and an unknown
+ * flag exits with a message.
+ */
+export function readFlags<const T extends ParseArgsConfig>(config: T): ReturnType<typeof parseArgs<T>> {
+  if (process.argv.includes("--help") || process.argv.includes("-h")) {
+    const header = /\/\*\*([\s\S]*?)\*\//.exec(readFileSync(process.argv[1]!, "utf8"))?.[1] ?? "";
+    console.log(header.replace(/^ ?\* ?| +$/gm, "").trim());
+    process.exit(0);
+  }
+  try {
+    return parseArgs(config);
+  } catch (error) {
+    return fail(`${(error as Error).message.split(". ")[0]}; see --help`);
+  }
+}
+
+/** Prints a progress message. Standard output is reserved for results. */
+export function log(line: string): void {
+  process.stderr.write(`${line}\n`);
+}
+
+export function fail(message: string): never {
+  log(message);
+  process.exit(1);
+}
