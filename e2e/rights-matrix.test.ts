@@ -8,8 +8,8 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { TestAuthority } from "@etcd-ts/embed/testing";
 import { Member, ours, ROOT, upstream, withoutUpstream } from "@etcd-ts/harness";
+import { TestAuthority } from "@etcd-ts/tls/testing";
 import { MATRIX_FLAGS, RightsMatrix } from "./rights-matrix.ts";
 
 const EXPECTED = join(ROOT, "e2e", "rights-matrix.txt");

@@ -6,7 +6,6 @@
 import { type ClientHttp2Session, connect, constants } from "node:http2";
 import { Agent, request as httpsRequest } from "node:https";
 import { setTimeout as wait } from "node:timers/promises";
-import type { TestAuthority } from "@etcd-ts/embed/testing";
 import {
   codeName,
   decodeAuthenticateResponse,
@@ -15,6 +14,7 @@ import {
   services,
   WatchService,
 } from "@etcd-ts/proto";
+import type { TestAuthority } from "@etcd-ts/tls/testing";
 import { encodePlain, gatewayJson, type PlainMessage } from "./plain-message.ts";
 
 const TOKEN_TTL_SECONDS = 5;

@@ -6,7 +6,6 @@ import assert from "node:assert/strict";
 import { generateKeyPairSync } from "node:crypto";
 import { request } from "node:https";
 import { test } from "node:test";
-import { TestAuthority, type TestCertificate } from "@etcd-ts/embed/testing";
 import {
   CertificateDirectory,
   Cluster,
@@ -19,6 +18,7 @@ import {
   upstream,
   withoutUpstream,
 } from "@etcd-ts/harness";
+import { TestAuthority, type TestCertificate } from "@etcd-ts/tls/testing";
 
 const skip = withoutUpstream("etcdctl");
 const FIRST = new TestAuthority("the first");

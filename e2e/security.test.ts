@@ -5,8 +5,8 @@ import { connect as connectHttp2 } from "node:http2";
 import { type RequestOptions, request } from "node:https";
 import { connect, type Socket } from "node:net";
 import { after, test } from "node:test";
-import { TestAuthority, type TestCertificate } from "@etcd-ts/embed/testing";
 import { CertificateDirectory, freePort, Member, ours } from "@etcd-ts/harness";
+import { TestAuthority, type TestCertificate } from "@etcd-ts/tls/testing";
 import { WebSocket } from "ws";
 
 const folder = new CertificateDirectory();

@@ -120,3 +120,14 @@ export function isTls(url: Url): boolean {
 export function showUrls(urls: readonly Url[]): string {
   return urls.map(({ text }) => text).join(",");
 }
+
+/** `host:port`, or `@` for a unix socket. */
+export function remoteAddressOf(socket: {
+  readonly remoteAddress?: string | undefined;
+  readonly remotePort?: number | undefined;
+}): string {
+  const { remoteAddress, remotePort } = socket;
+  if (remoteAddress === undefined) return "@";
+  const host = remoteAddress.startsWith("::ffff:") ? remoteAddress.slice(7) : remoteAddress;
+  return host.includes(":") ? `[${host}]:${remotePort}` : `${host}:${remotePort}`;
+}

@@ -1,7 +1,9 @@
 /** An endpoint as users write it, and the channel to it. */
 
+import { basename } from "node:path";
 import type { ConnectionOptions } from "node:tls";
 import { type ChannelOptions, GrpcChannel } from "@etcd-ts/grpc";
+import { clientTlsOptions } from "@etcd-ts/tls/client";
 import { proxyFor } from "./proxy.ts";
 
 /** How endpoints are reached. */
@@ -30,10 +32,17 @@ export function channelTo(
   { tlsByDefault = false, tls = {}, channel = {} }: Transport = {},
 ): GrpcChannel {
   const [scheme, rest] = splitEndpoint(endpoint, tlsByDefault);
-  const isSecure = scheme === "https" || scheme === "unixs";
+  const isSecure = scheme === "https" || scheme === "unixs" || (scheme === "unix" && tlsByDefault);
   const address = scheme.startsWith("unix") ? { path: rest } : hostAndPort(rest);
   const proxy = "host" in address ? proxyFor(address.host, address.port, process.env) : undefined;
-  return new GrpcChannel({ proxy, ...channel, address, tls: isSecure ? tls : undefined });
+  // The certificate of a Unix socket names its file, without a port.
+  const name = "path" in address ? { host: basename(address.path).replace(/:\d+$/, "") } : {};
+  return new GrpcChannel({
+    proxy,
+    ...channel,
+    address,
+    tls: isSecure ? clientTlsOptions({ ...name, ...tls }) : undefined,
+  });
 }
 
 /** The faults have Go's texts, which people search for. */

@@ -1,5 +1,6 @@
 /** A member on a real machine: its configuration, threads, listeners and HTTP endpoints. */
 
+export { ListenerError, TLS_OVERHEAD } from "@etcd-ts/tls";
 export { type Config, compactionRetention, effective, type IsSet } from "./config/config.ts";
 export { defaultHost } from "./config/default-host.ts";
 export { fillDefaults, fillInitialCluster } from "./config/defaults.ts";
@@ -48,6 +49,4 @@ export { DESCRIPTORS_LEFT_BY_CLIENTS } from "./host/connection-room.ts";
 export { CLIENT_MEMORY } from "./host/memory-share.ts";
 export { type RunningServer, runServer } from "./host/run-server.ts";
 export { ETCD_LIMITS, REQUEST_LIMITS } from "./limits.ts";
-export { TLS_OVERHEAD } from "./tls/record-overhead.ts";
-export { ListenerError } from "./tls/tls-files.ts";
 export { ToldFailure } from "./told-failure.ts";

@@ -16,6 +16,6 @@ export * from "./port/listening-socket.ts";
 export * from "./port/port-listener.ts";
 export { DEFAULT_SERVER_OPTIONS, GrpcServer } from "./server/grpc-server.ts";
 export * from "./server/local-call.ts";
-export { addressOf, SocketPeer } from "./server/peer.ts";
+export { SocketPeer } from "./server/peer.ts";
 export { Router, type RouterOptions, type UnaryCancelHandler } from "./server/router.ts";
 export * from "./server/types.ts";

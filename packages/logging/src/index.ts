@@ -5,5 +5,4 @@ export type { LineLogger } from "./line-logger.ts";
 export { defaultLog, openLog } from "./open-log.ts";
 export { RotatingFile } from "./rotating-file.ts";
 export { parseRotationConfig, type RotationConfig } from "./rotation-config.ts";
-export { systemReason } from "./system-reason.ts";
 export { nowMicros, Timestamps } from "./timestamp.ts";

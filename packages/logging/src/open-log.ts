@@ -2,14 +2,13 @@
  * Creates the logger from the log's settings. They are checked before anything is opened. The
  * messages for mistakes are the original's.
  */
-import { bad, good, type LogLevel, type Outcome } from "@etcd-ts/base";
+import { bad, good, type LogLevel, type Outcome, systemReason } from "@etcd-ts/base";
 import { consoleLine, jsonLine, type LineFormat } from "@etcd-ts/command-line";
 import { FdOutput, openForAppend } from "./fd-output.ts";
 import { LineLogger, type LogOutput } from "./line-logger.ts";
 import { parseLevel } from "./log-level.ts";
 import { RotatingFile } from "./rotating-file.ts";
 import { parseRotationConfig, type RotationConfig } from "./rotation-config.ts";
-import { systemReason } from "./system-reason.ts";
 import { nowMicros, Timestamps } from "./timestamp.ts";
 
 export interface LogSettings {

@@ -2,8 +2,8 @@
 
 import { closeSync, openSync } from "node:fs";
 import { dirname } from "node:path";
-import { HERE, type Logger } from "@etcd-ts/base";
-import { parseRotationConfig, type RotationConfig, systemReason, Timestamps } from "@etcd-ts/logging";
+import { HERE, type Logger, systemReason } from "@etcd-ts/base";
+import { parseRotationConfig, type RotationConfig, Timestamps } from "@etcd-ts/logging";
 import { AuditTrail } from "@etcd-ts/server";
 import { makeFolder } from "@etcd-ts/storage";
 import type { Config } from "../config/config.ts";

@@ -3,10 +3,10 @@
  * `jwt,sign-method=RS256,pub-key=FILE,priv-key=FILE,ttl=5m`. It is checked at the start in the
  * original's order: the files are read before the method is checked.
  */
+
 import { readFileSync } from "node:fs";
-import { HERE, type Logger } from "@etcd-ts/base";
+import { HERE, type Logger, systemReason } from "@etcd-ts/base";
 import { parseDuration } from "@etcd-ts/command-line";
-import { systemReason } from "@etcd-ts/logging";
 import { JwtTokens, type TokenKind } from "@etcd-ts/server";
 
 const INVALID_OPTIONS = "auth: invalid auth options";

@@ -2,9 +2,9 @@
  * Checks the data directory before anything in it is opened: whether it belongs to a member,
  * whether it contains unexpected files, and whether other users can read it. Changes nothing.
  */
+
 import { readdirSync, statSync } from "node:fs";
-import { HERE, type Logger } from "@etcd-ts/base";
-import { systemReason } from "@etcd-ts/logging";
+import { HERE, type Logger, systemReason } from "@etcd-ts/base";
 
 const MODE_WANTED = 0o700;
 

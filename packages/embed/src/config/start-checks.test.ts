@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { tlsSettings } from "@etcd-ts/tls";
 import { FlagSet, parseArguments } from "../flags/flag-set.ts";
 import { reusePortReason, type StartObjection, startObjection } from "./start-checks.ts";
-import { tlsSettings } from "./tls-settings.ts";
 
 const MEMBER = ["--name=m1", "--initial-cluster=m1=http://a:1", "--initial-advertise-peer-urls=http://a:1"];
 

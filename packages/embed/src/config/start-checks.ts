@@ -4,8 +4,8 @@
  */
 import { HERE, isTls, type Logger, type Url } from "@etcd-ts/base";
 import { initialClusterObjection, parseInitialCluster } from "@etcd-ts/command-line";
+import { tlsSettings } from "@etcd-ts/tls";
 import { type Config, compactionRetention } from "./config.ts";
-import { tlsSettings } from "./tls-settings.ts";
 
 export interface StartObjection {
   readonly stage: "peer listener" | "bootstrap" | "start";

@@ -15,11 +15,11 @@ import {
   PortListener,
   type PortOptions,
 } from "@etcd-ts/grpc";
+import type { ServerIdentity } from "@etcd-ts/tls";
+import { TlsAcceptor } from "@etcd-ts/tls";
 import type { Config } from "../config/config.ts";
+import { clientIdentity } from "../config/tls-identities.ts";
 import type { ClientHttp, HttpService } from "../http/client-http.ts";
-import { clientIdentity } from "../tls/identities.ts";
-import type { ServerIdentity } from "../tls/server-identity.ts";
-import { TlsAcceptor } from "../tls/tls-acceptor.ts";
 import type { ConnectionRoom } from "./connection-room.ts";
 import { openSocket } from "./listening.ts";
 

@@ -1,9 +1,8 @@
 /** Opens the socket for a URL. Errors have the original's texts. */
 
 import { lstatSync, rmdirSync, unlinkSync } from "node:fs";
-import { isUnix, splitHostPort, type Url } from "@etcd-ts/base";
+import { isUnix, splitHostPort, systemReason, type Url } from "@etcd-ts/base";
 import { type ListenAddress, ListeningSocket } from "@etcd-ts/grpc";
-import { systemReason } from "@etcd-ts/logging";
 import type { Config } from "../config/config.ts";
 
 /** Throws if the address cannot be opened. No connections are accepted yet. */

@@ -4,11 +4,11 @@ import { isIP } from "node:net";
 import { type Logger, splitHostPort } from "@etcd-ts/base";
 import type { PeerConnecting } from "@etcd-ts/peer";
 import type { Config } from "../config/config.ts";
-import { PeerClientIdentity } from "../tls/peer-client-identity.ts";
+import { peerClientIdentity } from "../config/tls-identities.ts";
 
 /** Throws a `ListenerError` if the files for TLS cannot be used. */
 export function peerConnectingOf(config: Config, log: Logger): PeerConnecting {
-  const identity = new PeerClientIdentity(config, log);
+  const identity = peerClientIdentity(config, log);
   return {
     tlsOptions: () => identity.options(),
     localAddress: localAddressOf(config),

@@ -6,10 +6,10 @@
 import { HERE, isTls, type Logger } from "@etcd-ts/base";
 import { type ListeningSocket, PortListener, type TakeOver } from "@etcd-ts/grpc";
 import type { Http1Server } from "@etcd-ts/http1";
+import type { ServerIdentity } from "@etcd-ts/tls";
+import { TlsAcceptor } from "@etcd-ts/tls";
 import type { Config } from "../config/config.ts";
-import { peerIdentity } from "../tls/identities.ts";
-import type { ServerIdentity } from "../tls/server-identity.ts";
-import { TlsAcceptor } from "../tls/tls-acceptor.ts";
+import { peerIdentity } from "../config/tls-identities.ts";
 import { ToldFailure } from "../told-failure.ts";
 import type { ConnectionRoom } from "./connection-room.ts";
 import { openSocket } from "./listening.ts";

@@ -3,8 +3,9 @@
  * version, or the original's message for a mistake. The exit code is 2 for a syntax error in a
  * flag, and 1 for any other mistake.
  */
+
 import { readFileSync } from "node:fs";
-import { HERE, type Logger } from "@etcd-ts/base";
+import { HERE, type Logger, systemReason } from "@etcd-ts/base";
 import type { Config, IsSet } from "@etcd-ts/embed";
 import {
   BECAME_GATE,
@@ -27,7 +28,7 @@ import {
   versionText,
 } from "@etcd-ts/embed";
 import type { LineLogger } from "@etcd-ts/logging";
-import { defaultLog, openLog, systemReason } from "@etcd-ts/logging";
+import { defaultLog, openLog } from "@etcd-ts/logging";
 import { readConfigFile } from "./config-file.ts";
 import { type Environment, readEnvironment } from "./environment.ts";
 

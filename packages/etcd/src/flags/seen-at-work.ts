@@ -77,7 +77,7 @@ export const SEEN_AT_WORK: Readonly<Record<string, readonly (FlagName | GateName
   "packages/etcd/src/config/start-up.test.ts": ["config-file", "feature-gates"],
   "packages/embed/src/http/routes.test.ts": ["host-whitelist"],
   "packages/logging/src/log.test.ts": ["log-level", "logger"],
-  "packages/embed/src/tls/tls-acceptor.test.ts": [
+  "packages/tls/src/acceptor.test.ts": [
     "cipher-suites",
     "client-cert-allowed-hostname",
     "peer-cert-allowed-cn",
@@ -85,7 +85,7 @@ export const SEEN_AT_WORK: Readonly<Record<string, readonly (FlagName | GateName
     "tls-max-version",
     "tls-min-version",
   ],
-  "packages/embed/src/tls/tls.test.ts": ["peer-crl-file", "self-signed-cert-validity"],
+  "packages/tls/src/identity.test.ts": ["peer-crl-file", "self-signed-cert-validity"],
   "packages/peer/src/transport/peer-client.test.ts": ["SetMemberLocalAddr"],
   "packages/server/src/disk/persistence.test.ts": ["backend-batch-interval", "backend-batch-limit"],
   "packages/server/src/leader/auto-compaction.test.ts": ["auto-compaction-mode", "auto-compaction-retention"],

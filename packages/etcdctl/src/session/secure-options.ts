@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 import { HERE } from "@etcd-ts/base";
 import { CommandError, EXIT_BAD_ARGUMENTS } from "@etcd-ts/command-line";
-import { checkAuthorities, checkPair } from "./certificates.ts";
+import { checkKeyPair, parseCertificates } from "@etcd-ts/tls/client";
 import { logLine } from "./client-log.ts";
 import type { Session } from "./session.ts";
 
@@ -35,8 +35,8 @@ export function secureOptions(session: Session, prefix: FlagPrefix = ""): Secure
   const isSecure = !session.isSet(`${prefix}insecure-transport`) || caFile !== "" || certFile !== "";
   const [cert, key, ca] = [certFile, keyFile, caFile].map((path) => read(path!));
   try {
-    if (cert !== undefined && key !== undefined) checkPair(cert, key);
-    if (ca !== undefined && checkAuthorities(ca) === 0)
+    if (cert !== undefined && key !== undefined) checkKeyPair(cert, key);
+    if (ca !== undefined && parseCertificates(ca).length === 0)
       logLine(HERE, "warn", "", "no server is trusted, since the file has no certificate", {
         cacert: caFile!,
       });

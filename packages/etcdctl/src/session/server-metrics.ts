@@ -4,6 +4,7 @@ import { request as requestPlain } from "node:http";
 import { request as requestTls } from "node:https";
 import { splitEndpoint } from "@etcd-ts/client";
 import { CommandError, EXIT_ERROR } from "@etcd-ts/command-line";
+import { clientTlsOptions } from "@etcd-ts/tls/client";
 import { type SecureOptions, secureOptions, tlsOptions } from "./secure-options.ts";
 import type { Session } from "./session.ts";
 
@@ -27,8 +28,9 @@ export async function residentBytes(session: Session, endpoint: string): Promise
 
 function fetchText(url: string, secure: SecureOptions, timeoutMs: number): Promise<string> {
   return new Promise((resolve, reject) => {
-    const options = tlsOptions(secure);
-    const request = url.startsWith("https:") ? requestTls(url, options) : requestPlain(url);
+    const request = url.startsWith("https:")
+      ? requestTls(url, clientTlsOptions(tlsOptions(secure)))
+      : requestPlain(url);
     request.setTimeout(timeoutMs, () => request.destroy(new Error(`${url} does not answer`)));
     request.on("error", (error) => reject(new CommandError(EXIT_ERROR, error.message)));
     request.on("response", (response) => {

@@ -2,6 +2,7 @@
 
 import type { Socket } from "node:net";
 import { type PeerCertificate, TLSSocket } from "node:tls";
+import { remoteAddressOf } from "@etcd-ts/base";
 import type { Peer } from "./types.ts";
 
 export class SocketPeer implements Peer {
@@ -13,7 +14,7 @@ export class SocketPeer implements Peer {
 
   /** A TLS socket must have completed its handshake. */
   constructor(socket: Socket) {
-    this.address = addressOf(socket);
+    this.address = remoteAddressOf(socket);
     this.tls = socket instanceof TLSSocket;
     const certificate =
       socket instanceof TLSSocket && socket.authorized ? socket.getPeerCertificate() : undefined;
@@ -23,12 +24,4 @@ export class SocketPeer implements Peer {
   certificate(): PeerCertificate | undefined {
     return this.verified;
   }
-}
-
-/** `host:port`, or `@` for a unix socket. */
-export function addressOf(socket: Socket): string {
-  const { remoteAddress, remotePort } = socket;
-  if (remoteAddress === undefined) return "@";
-  const host = remoteAddress.startsWith("::ffff:") ? remoteAddress.slice(7) : remoteAddress;
-  return host.includes(":") ? `[${host}]:${remotePort}` : `${host}:${remotePort}`;
 }

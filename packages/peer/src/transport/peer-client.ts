@@ -10,15 +10,10 @@ import {
 } from "node:http";
 import { request as requestTls, Agent as TlsAgent } from "node:https";
 import { Socket } from "node:net";
+import type { ConnectionOptions } from "node:tls";
 import { isTls as isTlsUrl, isUnix, parseUrl, splitHostPort } from "@etcd-ts/base";
 
-export interface PeerTlsOptions {
-  readonly ca?: Buffer;
-  readonly cert?: Buffer;
-  readonly key?: Buffer;
-  readonly rejectUnauthorized?: boolean;
-  readonly servername?: string;
-}
+export type PeerTlsOptions = ConnectionOptions;
 
 /** How this member connects to others. */
 export interface PeerConnecting {

@@ -9,7 +9,6 @@ import { existsSync, writeFileSync } from "node:fs";
 import { isIPv4, isIPv6 } from "node:net";
 import { join, resolve } from "node:path";
 import { HERE, type Logger } from "@etcd-ts/base";
-import { makeFolder } from "@etcd-ts/storage";
 import { bitString, context, element, integer, oid, sequence, Tag, time } from "./der.ts";
 
 export interface CertificatePaths {
@@ -18,6 +17,7 @@ export interface CertificatePaths {
 }
 
 export interface SelfSignedOptions {
+  /** Must exist. */
   readonly directory: string;
   /** Names and addresses, some with a port. */
   readonly hosts: readonly string[];
@@ -32,7 +32,6 @@ export function ensureSelfSigned(options: SelfSignedOptions, log: Logger): Certi
   const certFile = join(directory, "cert.pem");
   const keyFile = join(directory, "key.pem");
   if (existsSync(certFile) && existsSync(keyFile)) return { certFile, keyFile };
-  makeFolder(directory, 0o700);
   const notAfter = yearsLater(options.now, options.validityYears);
   log.warn(HERE, "automatically generate certificates", {
     "certificate-validity-bound-not-after": notAfter.toISOString(),

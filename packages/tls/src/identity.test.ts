@@ -1,29 +1,36 @@
 import assert from "node:assert/strict";
 import { createPrivateKey, X509Certificate } from "node:crypto";
-import { mkdtempSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from "node:fs";
+import {
+  appendFileSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  utimesSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { type LogFields, SILENT_LOGGER } from "@etcd-ts/base";
-import type { Config } from "../config/config.ts";
-import { handshakeText } from "./client-checks.ts";
 import { element, integer, sequence, Tag, time } from "./der.ts";
-import { PeerClientIdentity } from "./peer-client-identity.ts";
-import { RevocationFile } from "./revocation-file.ts";
-import { revokedSerials, serialText } from "./revocation-list.ts";
+import { tlsErrorText } from "./error-text.ts";
+import { ListenerError } from "./files.ts";
+import { ClientIdentity, ServerIdentity } from "./identity.ts";
+import { RevocationFile, revokedSerials, serialText } from "./revocation.ts";
 import { ensureSelfSigned, pem } from "./self-signed.ts";
-import { ServerIdentity } from "./server-identity.ts";
-import { ListenerError } from "./tls-files.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "etcd-ts-tls-"));
-after(() => rmSync(folder, { recursive: true, force: true }));
+const directory = mkdtempSync(join(tmpdir(), "etcd-ts-tls-"));
+after(() => rmSync(directory, { recursive: true, force: true }));
 
 function make(name: string, hosts: readonly string[] = ["127.0.0.1:2379"], forPeers = false) {
-  const options = { directory: join(folder, name), hosts, validityYears: 2, forPeers, now: new Date() };
+  const options = { directory: join(directory, name), hosts, validityYears: 2, forPeers, now: new Date() };
+  mkdirSync(options.directory, { recursive: true });
   return ensureSelfSigned(options, SILENT_LOGGER);
 }
 
-const CHECKS = { revoked: undefined, allowedCommonNames: [], allowedHostnames: [], namesAddress: false };
+const CHECKS = { revoked: undefined, allowedCommonNames: [], allowedHostnames: [], verifyAddress: false };
 
 function identity(files: { certFile: string; keyFile: string; trustedCaFile?: string }, log = SILENT_LOGGER) {
   return new ServerIdentity({ trustedCaFile: "", ...files, clientCertAuth: false }, {}, CHECKS, log);
@@ -57,8 +64,8 @@ test("it is kept; peers are clients too", () => {
   assert.deepEqual(peer.keyUsage, ["1.3.6.1.5.5.7.3.2", "1.3.6.1.5.5.7.3.1"]);
 });
 
-test("files that change are read again, and nonsense leaves the last identity standing, which the log tells", () => {
-  const files = { ...make("changing"), trustedCaFile: join(folder, "trust") };
+test("changed files are reloaded; invalid ones are logged and ignored", () => {
+  const files = { ...make("changing"), trustedCaFile: join(directory, "trust") };
   const other = make("other");
   writeFileSync(files.trustedCaFile, readFileSync(other.certFile));
   const logged: string[] = [];
@@ -85,32 +92,32 @@ test("files that change are read again, and nonsense leaves the last identity st
     "TLS files have changed and were read: ",
     "TLS files have changed and were read: ",
     "TLS files have changed and cannot be: tls: failed to find any PEM data in certificate input",
-    `TLS files have changed and cannot be: ${files.trustedCaFile} holds a certificate that cannot be read`,
+    `TLS files have changed and cannot be: ${files.trustedCaFile} ends within a PEM block`,
   ]);
 });
 
-test("a list of revoked certificates is read again when it has changed; without one everybody is refused", () => {
-  const path = join(folder, "crl");
+test("a list of revoked certificates is read again when it has changed; without one everybody is rejected", () => {
+  const path = join(directory, "crl");
   const revoked = new RevocationFile(path);
-  assert.match(revoked.objection("0B")!, /^transport: ENOENT/);
+  assert.match(revoked.checkSerial("0B")!, /^transport: ENOENT/);
   writeFileSync(path, revocationList(["0a"]));
-  assert.equal(revoked.objection("0B"), undefined);
+  assert.equal(revoked.checkSerial("0B"), undefined);
   writeFileSync(path, revocationList(["0a", "0b"]));
-  assert.equal(revoked.objection("0B"), "transport: certificate serial b revoked");
+  assert.equal(revoked.checkSerial("0B"), "transport: certificate serial b revoked");
   writeFileSync(path, "nonsense");
-  assert.match(revoked.objection("0C")!, /^transport: /);
+  assert.match(revoked.checkSerial("0C")!, /^transport: /);
 });
 
-test("files that are no identity are told in the original's words", () => {
+test("invalid files have upstream's error texts", () => {
   const { certFile, keyFile } = make("whole");
-  const nonsense = join(folder, "nonsense");
+  const nonsense = join(directory, "nonsense");
   writeFileSync(nonsense, "no PEM");
   const cases: [string, string, RegExp][] = [
     [certFile, "", /^KeyFile and CertFile must both be present\[key: , cert: .*cert.pem\]$/],
-    [join(folder, "missing"), keyFile, /^open .*missing: no such file or directory$/],
+    [join(directory, "missing"), keyFile, /^open .*missing: no such file or directory$/],
     [nonsense, keyFile, /^tls: failed to find any PEM data in certificate input$/],
     [certFile, nonsense, /^tls: failed to find any PEM data in key input$/],
-    [certFile, make("stranger").keyFile, /^tls: private key does not match public key$/],
+    [certFile, make("untrusted").keyFile, /^tls: private key does not match public key$/],
   ];
   for (const [cert, key, message] of cases) {
     assert.throws(
@@ -151,33 +158,26 @@ test("a list that is none, or cut off anywhere, is an error and no crash", () =>
 });
 
 test("failed handshakes in the words that alerts match", () => {
-  const text = (code: string) => handshakeText(Object.assign(new Error("raw"), { code }));
+  const text = (code: string) => tlsErrorText(Object.assign(new Error("raw"), { code }));
   assert.equal(text("ERR_SSL_SSLV3_ALERT_BAD_CERTIFICATE"), "remote error: tls: bad certificate");
   assert.equal(text("ERR_SSL_SSL/TLS_ALERT_BAD_CERTIFICATE"), "remote error: tls: bad certificate");
   assert.equal(text("ERR_SSL_TLSV1_ALERT_UNKNOWN_CA"), "remote error: tls: unknown certificate authority");
-  assert.equal(text("ECONNRESET"), "EOF");
-  assert.equal(text("ERR_SOMETHING"), "raw");
+  const message =
+    "write EPROTO 1:error:0A000412:SSL routines:ssl3_read_bytes:sslv3 alert bad certificate:x.c";
+  assert.equal(tlsErrorText({ code: "EPROTO", message }), "remote error: tls: bad certificate");
+  assert.equal(text("ERR_SOMETHING"), undefined);
 });
 
-test("who dials others shows the last certificate that could be used, while it is being renewed", () => {
+test("outgoing connections keep the previous certificate during a rotation", () => {
   const { certFile, keyFile } = make("dialling");
-  const config = {
-    peerClientCertFile: "",
-    peerCertFile: certFile,
-    peerClientKeyFile: "",
-    peerKeyFile: keyFile,
-  };
-  const identity = new PeerClientIdentity(
-    { ...config, peerTrustedCaFile: certFile, peerAutoTls: true } as unknown as Config,
-    SILENT_LOGGER,
-  );
+  const files = { certFile, keyFile, trustedCaFile: "" };
+  const identity = new ClientIdentity(files, {}, { ...CHECKS, verify: true }, SILENT_LOGGER);
   const first = identity.options();
-  assert.deepEqual(first, {
-    ca: first.cert,
-    cert: readFileSync(certFile),
-    key: readFileSync(keyFile),
-    rejectUnauthorized: true,
-  });
+  assert.deepEqual(first.cert, readFileSync(certFile));
+  for (const chunk of ["-----BEGIN CERTIFICATE-----\nAAAA\n", "-----END CERTIFICATE-----\n"]) {
+    appendFileSync(certFile, chunk);
+    assert.equal(identity.options(), first, "the chain is damaged");
+  }
   rmSync(certFile);
   assert.equal(identity.options(), first);
   const other = make("dialling-next");

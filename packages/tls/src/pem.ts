@@ -1,5 +1,5 @@
 /**
- * Checks certificates and keys from files. The texts are the original's. Without these checks, most
+ * Checks certificates and keys from files. The texts are upstream's. Without these checks, most
  * mistakes would only show when a connection fails.
  */
 
@@ -14,13 +14,13 @@ interface Block {
 const DER_SEQUENCE = 0x30;
 const isKey = ({ label }: Block) => label.endsWith("PRIVATE KEY");
 
-/** Returns the number of authorities. Without any, no server is trusted. */
-export function checkAuthorities(pem: Buffer): number {
-  return blocksOf(pem).map(certificateOf).length;
+/** Throws if a PEM block is not a certificate. */
+export function parseCertificates(pem: Buffer): X509Certificate[] {
+  return blocksOf(pem).map(certificateOf);
 }
 
 /** The first certificate must belong to the key. */
-export function checkPair(certPem: Buffer, keyPem: Buffer): void {
+export function checkKeyPair(certPem: Buffer, keyPem: Buffer): void {
   const blocks = blocksOf(certPem);
   const first = blocks.find(({ label }) => label === "CERTIFICATE");
   if (first === undefined) throw new Error(noCertificateText(blocks));

@@ -7,25 +7,26 @@ import { join } from "node:path";
 import { after, afterEach, describe, it } from "node:test";
 import { type ConnectionOptions, connect, type TLSSocket } from "node:tls";
 import { type LogFields, SILENT_LOGGER } from "@etcd-ts/base";
-import { tlsSettings } from "../config/tls-settings.ts";
-import type { ClientChecks } from "./client-checks.ts";
-import { ServerIdentity } from "./server-identity.ts";
+import { TlsAcceptor } from "./acceptor.ts";
+import type { ClientChecks } from "./identity.ts";
+import { ServerIdentity } from "./identity.ts";
+import { RevocationFile } from "./revocation.ts";
+import { tlsSettings } from "./settings.ts";
 import { TestAuthority } from "./testing/test-authority.ts";
-import { TlsAcceptor } from "./tls-acceptor.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "etcd-ts-acceptor-"));
-after(() => rmSync(folder, { recursive: true }));
+const directory = mkdtempSync(join(tmpdir(), "etcd-ts-acceptor-"));
+after(() => rmSync(directory, { recursive: true }));
 const closers: (() => void)[] = [];
 afterEach(() => {
   for (const close of closers.splice(0)) close();
 });
 
 const authority = new TestAuthority("the authority");
-const stranger = new TestAuthority("another authority");
+const untrusted = new TestAuthority("another authority");
 const own = authority.issue({ names: ["127.0.0.1"], usage: "server" });
 const file = (name: string, text: string) => {
-  writeFileSync(join(folder, name), text);
-  return join(folder, name);
+  writeFileSync(join(directory, name), text);
+  return join(directory, name);
 };
 const files = {
   certFile: file("cert", own.cert),
@@ -35,8 +36,8 @@ const files = {
 
 interface Served {
   readonly port: number;
-  /** The logged reasons for refusals. */
-  readonly refused: string[];
+  /** The logged reasons for rejections. */
+  readonly rejected: string[];
 }
 
 async function serve(
@@ -48,26 +49,36 @@ async function serve(
   const identity = new ServerIdentity(
     { ...files, trustedCaFile: checks.required === false ? "" : files.trustedCaFile, clientCertAuth: false },
     settings.value,
-    { revoked: undefined, allowedCommonNames: [], allowedHostnames: [], namesAddress: false, ...checks },
+    { revoked: undefined, allowedCommonNames: [], allowedHostnames: [], verifyAddress: false, ...checks },
     SILENT_LOGGER,
   );
-  const refused: string[] = [];
-  const warn = (_caller: string, _message: string, fields?: LogFields) => refused.push(String(fields?.error));
+  const rejected: string[] = [];
+  const warn = (_caller: string, _message: string, fields?: LogFields) =>
+    rejected.push(String(fields?.error));
   const acceptor = new TlsAcceptor({
     identity,
     protocols: ["h2"],
-    log: { ...SILENT_LOGGER, warn },
+    log: { ...SILENT_LOGGER, warn, debug: warn },
     endpoint: "client",
   });
-  const server = createServer((socket) => acceptor.begin(socket, (secured) => secured.end("welcome")));
+  const server = createServer((socket) =>
+    acceptor.begin(socket, (secured) =>
+      secured
+        .on("error", () => {})
+        .resume()
+        .write("welcome"),
+    ),
+  );
   server.listen(0, "127.0.0.1");
   await once(server, "listening");
   closers.push(() => server.close());
-  return { port: (server.address() as AddressInfo).port, refused };
+  return { port: (server.address() as AddressInfo).port, rejected };
 }
 
 function dial(port: number, options: ConnectionOptions): TLSSocket {
-  return connect({ port, host: "127.0.0.1", ca: authority.cert, ...options });
+  const socket = connect({ port, host: "127.0.0.1", ca: authority.cert, ...options });
+  closers.push(() => socket.destroy());
+  return socket;
 }
 
 /** The client's result: a welcome, or the code of its error. */
@@ -82,22 +93,23 @@ function greeting(port: number, options: ConnectionOptions): Promise<string> {
 
 /** Newer releases of OpenSSL name the alerts of SSLv3 after SSL/TLS. */
 function alertOf({ code, message }: NodeJS.ErrnoException): string {
+  if (code === "ECONNRESET") return "closed";
   return code?.replace("SSL/TLS_ALERT", "SSLV3_ALERT") ?? message;
 }
 
 const VERSIONS = ["TLSv1.3", "TLSv1.2"] as const;
 
-describe("a client that is refused gets an alert that says why", () => {
-  const alerts = async (client: ConnectionOptions, checks: Partial<ClientChecks> = {}) => {
-    const { port, refused } = await serve(checks);
+describe("a rejected client is disconnected, and the reason is logged", () => {
+  const outcomes = async (client: ConnectionOptions, checks: Partial<ClientChecks> = {}) => {
+    const { port, rejected } = await serve(checks);
     const seen = [];
     for (const maxVersion of VERSIONS) seen.push(await greeting(port, { ...client, maxVersion }));
-    assert.equal(refused[0], refused[1]);
-    return [...seen, refused[0]];
+    assert.equal(rejected[0], rejected[1]);
+    return [...seen, rejected[0]];
   };
 
   it("without a certificate", async () => {
-    assert.deepEqual(await alerts({}), [
+    assert.deepEqual(await outcomes({}), [
       "ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED",
       "ERR_SSL_SSLV3_ALERT_HANDSHAKE_FAILURE",
       "tls: client didn't provide a certificate",
@@ -106,40 +118,33 @@ describe("a client that is refused gets an alert that says why", () => {
 
   it("with one of another authority, an old one, or one for other uses", async () => {
     const unverified = "tls: failed to verify certificate: x509: certificate";
-    const both = (code: string, reason: string) => [code, code, `${unverified} ${reason}`];
+    const both = (reason: string) => ["closed", "closed", `${unverified} ${reason}`];
+    assert.deepEqual(await outcomes(untrusted.issue({})), both("signed by unknown authority"));
     assert.deepEqual(
-      await alerts(stranger.issue({})),
-      both("ERR_SSL_TLSV1_ALERT_UNKNOWN_CA", "signed by unknown authority"),
+      await outcomes(authority.issue({ expired: true })),
+      both("has expired or is not yet valid"),
     );
     assert.deepEqual(
-      await alerts(authority.issue({ expired: true })),
-      both("ERR_SSL_SSLV3_ALERT_CERTIFICATE_EXPIRED", "has expired or is not yet valid"),
-    );
-    assert.deepEqual(
-      await alerts(authority.issue({ usage: "server" })),
-      both("ERR_SSL_SSLV3_ALERT_BAD_CERTIFICATE", "specifies an incompatible key usage"),
+      await outcomes(authority.issue({ usage: "server" })),
+      both("specifies an incompatible key usage"),
     );
   });
 
   it("with a name that is not allowed", async () => {
-    const refused = [
-      "ERR_SSL_SSLV3_ALERT_BAD_CERTIFICATE",
-      "ERR_SSL_SSLV3_ALERT_BAD_CERTIFICATE",
-      "client certificate authentication failed",
-    ];
+    const rejected = ["closed", "closed", "client certificate authentication failed"];
     const allowed = { allowedHostnames: ["api.example.com"] };
     const onlyCommonName = authority.issue({ commonNames: ["api.example.com"] });
-    assert.deepEqual(await alerts(onlyCommonName, allowed), refused);
-    assert.deepEqual(await alerts(authority.issue({ names: ["a*.example.com"] }), allowed), refused);
+    assert.deepEqual(await outcomes(onlyCommonName, allowed), rejected);
+    assert.deepEqual(await outcomes(authority.issue({ names: ["a*.example.com"] }), allowed), rejected);
     const twoInOne = authority.issue({ names: ["x, DNS:api.example.com, y"] });
-    assert.deepEqual(await alerts(twoInOne, allowed), refused);
+    assert.deepEqual(await outcomes(twoInOne, allowed), rejected);
     const lastOfTwo = authority.issue({ commonNames: ["alice", "bob"] });
-    assert.deepEqual(await alerts(lastOfTwo, { allowedCommonNames: ["alice"] }), refused);
+    assert.deepEqual(await outcomes(lastOfTwo, { allowedCommonNames: ["alice"] }), rejected);
   });
 });
 
-it("who has a fitting certificate is let in, again by the same session, too", async () => {
-  const { port, refused } = await serve({ allowedHostnames: ["api.example.com", "192.0.2.1"] });
+it("an allowed certificate is accepted, but its session alone is not", async () => {
+  const { port, rejected } = await serve({ allowedHostnames: ["api.example.com", "192.0.2.1"] });
   for (const names of [["*.example.com"], ["192.0.2.1"], ["other", "API.example.com"]]) {
     const client = authority.issue({ names });
     for (const maxVersion of VERSIONS) {
@@ -147,20 +152,31 @@ it("who has a fitting certificate is let in, again by the same session, too", as
       const [[session], [text]] = await Promise.all([once(socket, "session"), once(socket, "data")]);
       assert.equal(String(text), "welcome");
       assert.equal(await greeting(port, { ...client, maxVersion, session }), "welcome");
+      assert.match(await greeting(port, { maxVersion, session }), /ALERT/);
     }
   }
-  assert.deepEqual(refused, []);
+  assert.deepEqual(new Set(rejected), new Set(["tls: client didn't provide a certificate"]));
   const named = await serve({ allowedCommonNames: ["alice", "bob"] });
   assert.equal(await greeting(named.port, authority.issue({ commonNames: ["bob"] })), "welcome");
 });
 
-it("the chain ends before the authority, though clients are judged by it", async () => {
-  const { port } = await serve();
-  const socket = dial(port, { ...authority.issue({}), ca: [], rejectUnauthorized: false });
-  await once(socket, "secureConnect");
-  const certificate = socket.getPeerCertificate(true);
-  assert.equal(certificate.issuerCertificate, undefined);
-  socket.destroy();
+it("renegotiation fails", async () => {
+  const socket = dial((await serve()).port, { ...authority.issue({}), maxVersion: "TLSv1.2" });
+  await once(socket, "data");
+  const result = await new Promise((resolve) => socket.on("error", resolve).renegotiate({}, resolve));
+  assert.match(String(result), /no renegotiation/);
+});
+
+it("a revoked intermediate CA is rejected, also behind a forged one of the same name", async () => {
+  const intermediate = new TestAuthority("intermediate", authority);
+  const client = intermediate.issue({});
+  const forged = new TestAuthority("intermediate", untrusted, true);
+  const hidden = { ...client, cert: client.cert.replace(intermediate.cert, forged.cert + intermediate.cert) };
+  const { port } = await serve({ revoked: new RevocationFile(file("crl", authority.revoke([]))) });
+  assert.equal(await greeting(port, client), "welcome");
+  file("crl", authority.revoke([intermediate]));
+  assert.equal(await greeting(port, client), "closed");
+  assert.equal(await greeting(port, hidden), "closed");
 });
 
 it("versions of TLS are those between the lowest and the highest that flags name", async () => {

@@ -22,13 +22,15 @@ test("a connection whose records bring no data is ended, others are not", () => 
       overhead.watch(this as unknown as TLSSocket, this.wire as unknown as Socket);
     }
   }
-  const [talking, changingKeys, late] = ["talking", "changing keys", "late"].map(
+  const [talking, changingKeys, late, slow] = ["talking", "changing keys", "late", "slow"].map(
     (name) => new Connection(name),
   );
   for (let period = 0; period < 10; period++) {
     talking!.wire.bytesRead += 39_000; // A thousand pings, each in a record of its own.
     talking!.bytesRead += 17_000;
-    changingKeys!.wire.bytesRead += period === 5 ? TLS_OVERHEAD.value + 1 : TLS_OVERHEAD.value;
+    changingKeys!.wire.bytesRead += Math.ceil(TLS_OVERHEAD.value / 10);
+    slow!.wire.bytesRead += 8203; // Half of a full record.
+    slow!.bytesRead += (period % 2) * 16_384;
     late!.emit("close");
     late!.wire.bytesRead += 1_000_000;
     mock.timers.tick(PERIOD_MS);

@@ -1,12 +1,10 @@
 /**
  * Versions and cipher suites of TLS: the names in flags (Go's) and the names for Node (OpenSSL's).
- * The suites of TLS 1.3 cannot be chosen, like in the original.
+ * The suites of TLS 1.3 cannot be chosen, like in upstream.
  */
 
-import { constants } from "node:crypto";
 import type { TlsOptions } from "node:tls";
 import { bad, good, type Outcome } from "@etcd-ts/base";
-import type { Config } from "./config.ts";
 
 const VERSIONS = { "TLS1.2": "TLSv1.2", "TLS1.3": "TLSv1.3" } as const;
 
@@ -48,7 +46,7 @@ const SUITES_OF_1_3 = ["TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_
 
 /** Key exchanges. The ones that are safe against quantum computers need OpenSSL 3.5. */
 const GROUPS = ["X25519", "P-256", "P-384", "P-521"];
-const LATER_GROUPS = ["X25519MLKEM768", "SecP256r1MLKEM768", "SecP384r1MLKEM1024"];
+const POST_QUANTUM_GROUPS = ["X25519MLKEM768", "SecP256r1MLKEM768", "SecP384r1MLKEM1024"];
 
 /** Prefers ChaCha20 if the client has it first, because such clients have no fast AES. */
 const PRIORITIZE_CHACHA = 0x200000;
@@ -58,20 +56,25 @@ export type TlsSettings = Pick<
   "minVersion" | "maxVersion" | "ciphers" | "ecdhCurve" | "secureOptions"
 >;
 
-export function tlsSettings({
-  tlsMinVersion,
-  tlsMaxVersion,
-  cipherSuites,
-}: Pick<Config, "tlsMinVersion" | "tlsMaxVersion" | "cipherSuites">): Outcome<TlsSettings> {
-  const stranger = cipherSuites.find((name) => !(name in SUITES) && !SUITES_OF_1_3.includes(name));
-  if (stranger !== undefined) return bad(`unexpected TLS cipher suite ${JSON.stringify(stranger)}`);
+interface TlsFlags {
+  readonly tlsMinVersion: string;
+  readonly tlsMaxVersion: string;
+  readonly cipherSuites: readonly string[];
+}
+
+/** Translates flags into options of a secure context. Fails for an unknown cipher suite. */
+export function tlsSettings({ tlsMinVersion, tlsMaxVersion, cipherSuites }: TlsFlags): Outcome<TlsSettings> {
+  const unknown = cipherSuites.find((name) => !(name in SUITES) && !SUITES_OF_1_3.includes(name));
+  if (unknown !== undefined) return bad(`unexpected TLS cipher suite ${JSON.stringify(unknown)}`);
   return good({
     minVersion: tlsMinVersion === "TLS1.3" ? VERSIONS["TLS1.3"] : VERSIONS["TLS1.2"],
     maxVersion: tlsMaxVersion === "TLS1.2" ? VERSIONS["TLS1.2"] : VERSIONS["TLS1.3"],
     ciphers: [...SUITES_OF_1_3, ...suitesOf1_2(cipherSuites)].join(":"),
-    ecdhCurve: [...(hasLaterGroups(process.versions.openssl) ? LATER_GROUPS : []), ...GROUPS].join(":"),
-    // Renegotiation would replace the certificate after it was verified.
-    secureOptions: PRIORITIZE_CHACHA | constants.SSL_OP_NO_RENEGOTIATION,
+    ecdhCurve: [
+      ...(hasPostQuantumGroups(process.versions.openssl) ? POST_QUANTUM_GROUPS : []),
+      ...GROUPS,
+    ].join(":"),
+    secureOptions: PRIORITIZE_CHACHA,
   });
 }
 
@@ -87,14 +90,14 @@ function suitesOf1_2(chosen: readonly string[]): readonly string[] {
 }
 
 /** Go's HTTP/2 requires one of these suites, and does not start otherwise. */
-export function http2Objection(cipherSuites: readonly string[]): string | undefined {
+export function checkHttp2Suites(cipherSuites: readonly string[]): string | undefined {
   const needed = ["TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256", "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256"];
   if (cipherSuites.length === 0 || cipherSuites.some((name) => needed.includes(name))) return undefined;
   const missing = "http2: TLSConfig.CipherSuites is missing an HTTP/2-required AES_128_GCM_SHA256 cipher";
   return `${missing} (need at least one of ${needed.join(" or ")})`;
 }
 
-export function hasLaterGroups(openSslVersion: string): boolean {
+function hasPostQuantumGroups(openSslVersion: string): boolean {
   const [major = 0, minor = 0] = openSslVersion.split(".").map(Number);
   return major > 3 || (major === 3 && minor >= 5);
 }

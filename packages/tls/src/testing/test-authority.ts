@@ -19,7 +19,7 @@ export interface TestSubject {
   readonly commonNames?: readonly string[];
   /** DNS names and IPv4 addresses. */
   readonly names?: readonly string[];
-  readonly usage?: keyof typeof USAGES;
+  readonly usage?: keyof typeof USAGES | "both";
   readonly expired?: boolean;
 }
 
@@ -27,25 +27,33 @@ export class TestAuthority {
   readonly cert: string;
   private readonly name: Buffer;
   private readonly key: KeyObject;
+  /** The intermediate certificates that follow each issued one. */
+  private readonly chain: string;
 
-  constructor(name: string) {
+  /** With `parent`, this is an intermediate CA. */
+  constructor(name: string, parent?: TestAuthority, expired = false) {
     const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
     this.name = distinguishedName([name]);
     this.key = privateKey;
     const isAuthority = sequence(element(Tag.BOOLEAN, Buffer.of(0xff)));
-    this.cert = this.sign(this.name, publicKey, [extension("2.5.29.19", isAuthority)], false);
+    this.cert = (parent ?? this).sign(this.name, publicKey, [extension("2.5.29.19", isAuthority)], expired);
+    this.chain = parent === undefined ? "" : this.cert + parent.chain;
   }
 
   issue({ commonNames = [], names = [], usage = "client", expired = false }: TestSubject): TestCertificate {
     const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
-    const extensions = [extension("2.5.29.37", sequence(oid(USAGES[usage])))];
+    const usages = usage === "both" ? Object.values(USAGES) : [USAGES[usage]];
+    const extensions = [extension("2.5.29.37", sequence(...usages.map(oid)))];
     if (names.length > 0) extensions.push(extension("2.5.29.17", sequence(...names.map(generalName))));
     const key = privateKey.export({ type: "pkcs8", format: "pem" }) as string;
-    return { cert: this.sign(distinguishedName(commonNames), publicKey, extensions, expired), key };
+    return {
+      cert: this.sign(distinguishedName(commonNames), publicKey, extensions, expired) + this.chain,
+      key,
+    };
   }
 
   /** Returns the revocation list with these certificates, in PEM. */
-  revoke(certificates: readonly TestCertificate[]): string {
+  revoke(certificates: readonly { readonly cert: string }[]): string {
     const now = new Date();
     const revoked = certificates.map(({ cert }) => {
       const serial = Buffer.from(new X509Certificate(cert).serialNumber, "hex");

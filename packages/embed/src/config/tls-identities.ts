@@ -5,12 +5,18 @@
 
 import { join } from "node:path";
 import { HERE, isTls, type Logger, type Url } from "@etcd-ts/base";
-import type { Config } from "../config/config.ts";
-import { http2Objection, tlsSettings } from "../config/tls-settings.ts";
-import { RevocationFile } from "./revocation-file.ts";
-import { type CertificatePaths, ensureSelfSigned } from "./self-signed.ts";
-import { ServerIdentity } from "./server-identity.ts";
-import { ListenerError } from "./tls-files.ts";
+import { makeFolder } from "@etcd-ts/storage";
+import {
+  type CertificatePaths,
+  ClientIdentity,
+  checkHttp2Suites,
+  ensureSelfSigned,
+  ListenerError,
+  RevocationFile,
+  ServerIdentity,
+  tlsSettings,
+} from "@etcd-ts/tls";
+import type { Config } from "./config.ts";
 
 /**
  * Returns undefined if no URL uses TLS; the flags' files are not read then. Throws a
@@ -21,8 +27,8 @@ export function clientIdentity(config: Config, log: Logger): ServerIdentity | un
   if (!urls.some(isTls)) return undefined;
   const overHttp =
     config.listenClientHttpUrls.length > 0 ? config.listenClientHttpUrls : config.listenClientUrls;
-  const objection = overHttp.some(isTls) ? http2Objection(config.cipherSuites) : undefined;
-  if (objection !== undefined) throw new ListenerError(objection);
+  const error = overHttp.some(isTls) ? checkHttp2Suites(config.cipherSuites) : undefined;
+  if (error !== undefined) throw new ListenerError(error);
   const files = ownFiles(config, log, {
     given: { certFile: config.certFile, keyFile: config.keyFile },
     auto: config.autoTls,
@@ -36,7 +42,7 @@ export function clientIdentity(config: Config, log: Logger): ServerIdentity | un
       revoked: revocationsIn(config.clientCrlFile),
       allowedCommonNames: config.clientCertAllowedCn,
       allowedHostnames: config.clientCertAllowedHostname,
-      namesAddress: false,
+      verifyAddress: false,
     },
     log,
   );
@@ -63,10 +69,26 @@ export function peerIdentity(config: Config, log: Logger): ServerIdentity | unde
       revoked: revocationsIn(config.peerCrlFile),
       allowedCommonNames: config.peerCertAllowedCn,
       allowedHostnames: config.peerCertAllowedHostname,
-      namesAddress: !config.peerSkipClientSanVerification,
+      verifyAddress: !config.peerSkipClientSanVerification,
     },
     log,
   );
+}
+
+/** The identity for connections to other members. Throws a {@link ListenerError}. */
+export function peerClientIdentity(config: Config, log: Logger): ClientIdentity {
+  const files = {
+    certFile: config.peerClientCertFile || config.peerCertFile,
+    keyFile: config.peerClientKeyFile || config.peerKeyFile,
+    trustedCaFile: config.peerTrustedCaFile,
+  };
+  const checks = {
+    // Given certificates take precedence over --peer-auto-tls.
+    verify: !config.peerAutoTls || config.peerCertFile !== "" || config.peerKeyFile !== "",
+    allowedCommonNames: config.peerCertAllowedCn,
+    allowedHostnames: config.peerCertAllowedHostname,
+  };
+  return new ClientIdentity(files, settingsOf(config), checks, log);
 }
 
 interface OwnFiles {
@@ -83,9 +105,11 @@ function ownFiles(config: Config, log: Logger, { given, auto, name, hosts }: Own
     log.warn(HERE, `ignoring ${name} auto TLS since certs given`);
     return given;
   }
+  const directory = join(config.dataDir, "fixtures", name);
+  makeFolder(directory, 0o700);
   return ensureSelfSigned(
     {
-      directory: join(config.dataDir, "fixtures", name),
+      directory,
       hosts: hosts.map(({ host }) => host),
       validityYears: config.selfSignedCertValidity,
       forPeers: name === "peer",

@@ -1,7 +1,9 @@
 /**
- * Ends TLS connections that send much and say little. Node handles all records that have arrived at
- * once. A record without data, such as a change of keys, costs it more than one that is full, and
- * is so short that thousands arrive together.
+ * Closes TLS connections that send many records without data, such as key updates. Node processes
+ * all received records at once, so thousands of them stall the event loop.
+ *
+ * The check does not depend on timing. Encrypted bytes add to a debt and decrypted bytes repay it.
+ * A partially received record is a debt of 18 KiB at most, however slowly it arrives.
  */
 
 import type { Socket } from "node:net";
@@ -9,15 +11,14 @@ import type { TLSSocket } from "node:tls";
 import type { Limit } from "@etcd-ts/base";
 
 const CHECK_EVERY_MS = 100;
-/** So many bytes on the wire for each byte of data are no overhead. */
-const BYTES_A_BYTE = 8;
+/** Exceeds the size of a one-byte record in every cipher suite. */
+const WIRE_BYTES_PER_DATA_BYTE = 128;
 
 export const TLS_OVERHEAD: Limit = {
-  name: "overhead of a TLS connection in a tenth of a second",
-  value: 4096,
+  name: "TLS records without application data",
+  value: 32 * 1024,
   unit: "bytes",
-  reason:
-    "Records without data, or with a byte each, are cheap to send, and others wait while they are read.",
+  reason: "Key updates and empty records are cheap to send, and other clients wait while they are read.",
   whenFull: "the connection is closed",
 };
 
@@ -26,20 +27,26 @@ interface Counted {
   readonly wire: Socket;
   wireBytes: number;
   dataBytes: number;
+  debtBytes: number;
 }
 
 export class RecordOverhead {
   private readonly connections = new Map<TLSSocket, Counted>();
-  private readonly onTooMuch: (secured: TLSSocket) => void;
+  private readonly onExceeded: (secured: TLSSocket) => void;
   private timer: NodeJS.Timeout | undefined;
 
-  constructor(onTooMuch: (secured: TLSSocket) => void) {
-    this.onTooMuch = onTooMuch;
+  constructor(onExceeded: (secured: TLSSocket) => void) {
+    this.onExceeded = onExceeded;
   }
 
   /** Watches a connection from the end of its handshake on. `wire` has its encrypted bytes. */
   watch(secured: TLSSocket, wire: Socket): void {
-    this.connections.set(secured, { wire, wireBytes: wire.bytesRead, dataBytes: secured.bytesRead });
+    this.connections.set(secured, {
+      wire,
+      wireBytes: wire.bytesRead,
+      dataBytes: secured.bytesRead,
+      debtBytes: 0,
+    });
     this.timer ??= setInterval(() => this.check(), CHECK_EVERY_MS).unref();
     secured.once("close", () => this.forget(secured));
   }
@@ -56,10 +63,12 @@ export class RecordOverhead {
       const wireBytes = counted.wire.bytesRead;
       if (wireBytes === counted.wireBytes) continue;
       const dataBytes = secured.bytesRead;
-      const overhead = wireBytes - counted.wireBytes - BYTES_A_BYTE * (dataBytes - counted.dataBytes);
+      const overhead =
+        wireBytes - counted.wireBytes - WIRE_BYTES_PER_DATA_BYTE * (dataBytes - counted.dataBytes);
       counted.wireBytes = wireBytes;
       counted.dataBytes = dataBytes;
-      if (overhead > TLS_OVERHEAD.value) this.onTooMuch(secured);
+      counted.debtBytes = Math.max(0, counted.debtBytes + overhead);
+      if (counted.debtBytes > TLS_OVERHEAD.value) this.onExceeded(secured);
     }
   }
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { generateKeyPairSync } from "node:crypto";
 import { test } from "node:test";
-import { checkAuthorities, checkPair } from "./certificates.ts";
+import { checkKeyPair, parseCertificates } from "./pem.ts";
 
 const key = generateKeyPairSync("ec", { namedCurve: "P-256" }).privateKey.export({
   type: "pkcs8",
@@ -9,15 +9,15 @@ const key = generateKeyPairSync("ec", { namedCurve: "P-256" }).privateKey.export
 });
 const broken = "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n";
 
-test("files that are no certificates are refused in the original's words", () => {
-  assert.equal(checkAuthorities(Buffer.from("no PEM")), 0);
-  assert.throws(() => checkAuthorities(Buffer.from(broken)), /^Error: x509: malformed certificate$/);
-  assert.throws(() => checkAuthorities(Buffer.from(key)), /^Error: x509: malformed tbs certificate$/);
+test("files that are no certificates are rejected in upstream's words", () => {
+  assert.equal(parseCertificates(Buffer.from("no PEM")).length, 0);
+  assert.throws(() => parseCertificates(Buffer.from(broken)), /^Error: x509: malformed certificate$/);
+  assert.throws(() => parseCertificates(Buffer.from(key)), /^Error: x509: malformed tbs certificate$/);
   const pairs: readonly (readonly [string | Buffer, string | Buffer, RegExp])[] = [
     ["no PEM", key, /find any PEM data in certificate input/],
     [key, broken, /PEM inputs may have been switched/],
     [broken, key, /x509: malformed certificate/],
   ];
   for (const [cert, own, text] of pairs)
-    assert.throws(() => checkPair(Buffer.from(cert), Buffer.from(own)), text);
+    assert.throws(() => checkKeyPair(Buffer.from(cert), Buffer.from(own)), text);
 });

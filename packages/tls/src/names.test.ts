@@ -1,13 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { plainAddress } from "./alternative-names.ts";
-import { namesHost } from "./host-match.ts";
+import { matchesHost, normalizeAddress } from "./names.ts";
 
 /**
- * For each name in a certificate, the hosts in `HOSTS` that it matches. Recorded from the
- * original's runtime.
+ * For each name in a certificate, the hosts in `HOSTS` that it matches. Recorded from Go's
+ * crypto/x509.
  */
-const FITTING: Readonly<Record<string, readonly string[]>> = {
+const MATCHING: Readonly<Record<string, readonly string[]>> = {
   "api.example.com": ["api.example.com", "API.EXAMPLE.COM", "api.example.com."],
   "API.Example.com": ["api.example.com", "API.EXAMPLE.COM", "api.example.com."],
   "api.example.com.": ["api.example.com."],
@@ -53,17 +52,17 @@ const HOSTS = [
 ];
 
 test("names are compared by whole labels", () => {
-  for (const [name, fitting] of Object.entries(FITTING)) {
-    const found = HOSTS.filter((host) => namesHost({ names: [name], addresses: [] }, host));
-    assert.deepEqual(found, fitting, name);
+  for (const [name, matching] of Object.entries(MATCHING)) {
+    const found = HOSTS.filter((host) => matchesHost({ names: [name], addresses: [] }, host));
+    assert.deepEqual(found, matching, name);
   }
 });
 
 test("an address is compared with addresses alone, however it is written", () => {
   const certificate = { names: ["10.0.0.1"], addresses: ["127.0.0.1", "::1"] };
   for (const host of ["127.0.0.1", "[127.0.0.1]", "::ffff:127.0.0.1", "::1", "[::1]", "0:0:0:0:0:0:0:1"])
-    assert.ok(namesHost(certificate, host), host);
+    assert.ok(matchesHost(certificate, host), host);
   for (const host of ["10.0.0.1", "127.0.0.01", "127.1", "::1%lo", "127.0.0.1."])
-    assert.ok(!namesHost(certificate, host), host);
-  assert.equal(plainAddress("2001:DB8:0:0::1"), "2001:db8::1");
+    assert.ok(!matchesHost(certificate, host), host);
+  assert.equal(normalizeAddress("2001:DB8:0:0::1"), "2001:db8::1");
 });
