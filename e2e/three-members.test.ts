@@ -259,25 +259,6 @@ test("a member does not believe a stranger at the address of a new member that i
   }
 });
 
-test("members do not believe a stranger at the address of another one, also when one of them restarts", async () => {
-  const cluster = await Cluster.create(3, { program: ours("etcd") });
-  const [first, second, third] = cluster.members as [Member, Member, Member];
-  await using stranger = new Stranger();
-  try {
-    await cluster.start();
-    const { id } = await raftStatus(third);
-    await etcdctl(first, "member", "update", id, `--peer-urls=${await stranger.open()}`);
-    await third.stop("SIGKILL");
-    await Promise.race([stranger.asked(40), first.ended(), second.ended()]);
-    await second.stop();
-    await Promise.race([stranger.asked(20), first.ended()]);
-    await second.start();
-    for (const member of [first, second]) assert.equal(await etcdctl(member, "put", "k", "v"), "OK\n");
-  } finally {
-    await cluster.dispose();
-  }
-});
-
 test("a member joins as a learner, becomes a voter, and ends when it is removed", async () => {
   const cluster = await Cluster.create(1, { program: ours("etcd") });
   const first = cluster.members[0]!;
@@ -361,6 +342,11 @@ test("a member whose cluster is lost goes on alone, with all that it has", async
     assert.equal(await etcdctl(survivor, "get", "k"), "k\nv\n");
     await etcdctl(survivor, "put", "k", "w");
     assert.equal((await etcdctl(survivor, "member", "list")).trim().split("\n").length, 1);
+    for (const removed of cluster.members.slice(1)) {
+      removed.launch();
+      await removed.ended();
+      assert.match(removed.log, /data-dir used by this member must be removed/);
+    }
     await survivor.stop();
     survivor.flags.pop();
     await survivor.start();

@@ -56,8 +56,6 @@ export class PeerNetwork implements PeerPort {
   private readonly client: PeerClient;
   private members: readonly MemberRecord[] = [];
   private guests = 0;
-  /** Members that said last that the cluster has removed this one. */
-  private readonly removedBy = new Set<bigint>();
 
   constructor(parts: PeerNetworkParts) {
     const { connecting, log, member, clusterId } = parts;
@@ -79,10 +77,7 @@ export class PeerNetwork implements PeerPort {
         },
         onUnreachable: (member) => this.tell({ kind: "unreachable", member }),
         onSnapshotSent: (to, succeeded) => this.tell({ kind: "snapshot-sent", to, failed: !succeeded }),
-        onActive: (member, isActive) => {
-          if (isActive) this.removedBy.delete(member);
-          this.tell({ kind: "peer-active", member, isActive });
-        },
+        onActive: (member, isActive) => this.tell({ kind: "peer-active", member, isActive }),
         onRemoved: (by) => this.onToldRemoved(by),
       },
       countersOf: (id) => member.metrics.peer(id),
@@ -104,19 +99,16 @@ export class PeerNetwork implements PeerPort {
   }
 
   /**
-   * Only a started voter can know of a removal. Clients can change the address of one, and anybody
-   * could answer there, so most of the others must say the same. Each is asked again and again.
+   * One member's report is enough: after `--force-new-cluster` only one member knows of the removal,
+   * and the others would form a second cluster. A member that never started cannot know of one, so
+   * a response from its URL comes from some other server.
    */
   private onToldRemoved(by: bigint): boolean {
-    this.removedBy.add(by);
-    const known = this.members.length > 0 ? this.members : this.parts.found;
-    const others = known.filter(
-      ({ id, name, isLearner }) => id !== this.parts.member.id && name !== "" && !isLearner,
+    const hasStarted = [...this.members, ...this.parts.found].some(
+      ({ id, name }) => id === by && name !== "",
     );
-    const tellers = others.filter(({ id }) => this.removedBy.has(id));
-    const isBelieved = 2 * tellers.length > others.length;
-    if (isBelieved) this.parts.onRemoved();
-    return isBelieved;
+    if (hasStarted) this.parts.onRemoved();
+    return hasStarted;
   }
 
   /** Waits, because other members may not know yet that the removal is committed. */
