@@ -150,6 +150,12 @@ export class RaftDriver {
     return this.isLeader && !this.isHandingOver;
   }
 
+  /** Whether this member leads and would ignore a configuration change, as one may be unapplied. */
+  get hasPendingConfChange(): boolean {
+    const { pendingConfIndex, log } = this.node.raft;
+    return this.isLeader && pendingConfIndex > log.applied;
+  }
+
   get term(): number {
     return this.node.raft.term;
   }

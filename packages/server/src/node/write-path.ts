@@ -5,7 +5,15 @@
  * time.
  */
 
-import { type Entry, ERRORS, RaftRequestField, type Status } from "@etcd-ts/proto";
+import {
+  ConfChangeType,
+  decodeConfChange,
+  type Entry,
+  EntryType,
+  ERRORS,
+  RaftRequestField,
+  type Status,
+} from "@etcd-ts/proto";
 import { settleWithError } from "../apply/settle.ts";
 import { ENTRIES_BEHIND, WRITE_BYTES_WAITING, WRITES_WAITING } from "../limits.ts";
 import type { ServerMetrics } from "../metrics/server-metrics.ts";
@@ -66,7 +74,7 @@ export class WritePath {
   constructor(context: WriteContext, electionMs: number) {
     this.context = context;
     this.electionMs = electionMs;
-    this.changes = new MembershipChanges(context.ids, electionMs);
+    this.changes = new MembershipChanges(context.ids);
   }
 
   add(proposal: Proposal): void {
@@ -116,7 +124,16 @@ export class WritePath {
   private passForwarded(): void {
     if (!this.leaderAccepts) return;
     const { raft, nowMs, requestTimeoutMs } = this.context;
-    for (const entries of this.forwarded.takeSince(nowMs - requestTimeoutMs)) raft.propose(entries);
+    for (const entries of this.forwarded.takeSince(nowMs - requestTimeoutMs))
+      if (!entries.some((entry) => this.removesLastVoter(entry))) raft.propose(entries);
+  }
+
+  /** The sender of a forwarded change may have checked it against an outdated membership. */
+  private removesLastVoter({ type, data }: Entry): boolean {
+    if (type !== EntryType.ConfChange || data === undefined) return false;
+    const change = decodeConfChange(data);
+    const { onlyVoter } = this.context.state.membership.cluster;
+    return change.type === ConfChangeType.RemoveNode && change.nodeId === onlyVoter;
   }
 
   /** Proposes the next append from the queue, if raft accepts proposals. */
@@ -131,7 +148,7 @@ export class WritePath {
   /** Proposes the next change of the membership if it is due. */
   proposeChange(): void {
     const { raft, nowMs } = this.context;
-    if (raft.leader === 0n) return;
+    if (!this.canProposeChange) return;
     const change = this.changes.takeDue(nowMs);
     if (change !== undefined) raft.propose([change]);
   }
@@ -153,6 +170,10 @@ export class WritePath {
 
   private get canPropose(): boolean {
     return this.proposals.queuedCount > 0 && this.canAppend;
+  }
+
+  private get canProposeChange(): boolean {
+    return this.changes.isDue && this.leaderAccepts && !this.context.raft.hasPendingConfChange;
   }
 
   private get canAppend(): boolean {
@@ -192,7 +213,7 @@ export class WritePath {
 
   /** Whether something can be proposed in the next turn. */
   get hasWork(): boolean {
-    return (this.changes.isDue && this.context.raft.leader !== 0n) || this.canPropose;
+    return this.canProposeChange || this.canPropose;
   }
 
   // ---- out of the log ---------------------------------------------------------------------------
@@ -230,6 +251,7 @@ export class WritePath {
 
   /** Gives up proposals that were made before this time. */
   expire(beforeMs: number): void {
+    this.changes.expire(beforeMs);
     const { newTerm } = this;
     if (newTerm !== undefined && this.context.nowMs - newTerm.sinceMs >= this.electionMs)
       this.giveUpLost(newTerm.term);

@@ -2,13 +2,12 @@
  * Changes of the membership that clients of this member have requested. Only one runs at a time,
  * because raft accepts a change only when the last one is applied.
  *
- * Raft silently drops a change that comes too early, and a change can be lost with its leader. So a
- * change is proposed again if it is not applied after a while, as long as its client waits. If both
- * proposals arrive, the second one changes nothing.
+ * A change is checked immediately before it is proposed, because the changes ahead of it alter the
+ * quorum. It is proposed once. If it is lost, it times out and the client decides whether to retry.
  */
 
 import { utf8Bytes } from "@etcd-ts/base";
-import { type ConfChangeType, Entry, EntryType, encodeConfChange, type Status } from "@etcd-ts/proto";
+import { type ConfChangeType, Entry, EntryType, ERRORS, encodeConfChange, type Status } from "@etcd-ts/proto";
 import type { MemberRecord } from "../membership/member-record.ts";
 import type { RequestIds } from "./request-ids.ts";
 
@@ -18,6 +17,8 @@ export interface MembershipChange {
   /** The member as JSON. Empty for a removal. */
   readonly context: string;
   readonly waiter: ChangeWaiter;
+  /** Returns an error if the change would endanger the quorum of the current members. */
+  readonly check?: () => Status | undefined;
 }
 
 /** The caller that requested a change. */
@@ -29,60 +30,43 @@ export interface ChangeWaiter {
   onRefused(error: Status): void;
 }
 
-interface ChangeUnderWay {
-  readonly change: MembershipChange;
+interface ProposedChange {
   readonly id: bigint;
-  readonly data: Uint8Array;
-  proposedAtMs: number;
+  readonly waiter: ChangeWaiter;
+  readonly proposedAtMs: number;
 }
 
 export class MembershipChanges {
   private readonly ids: RequestIds;
-  private readonly patienceMs: number;
   private waiting: MembershipChange[] = [];
-  private underWay: ChangeUnderWay | undefined;
+  private inFlight: ProposedChange | undefined;
 
-  /** `patienceMs`: the time after which a change is proposed again. */
-  constructor(ids: RequestIds, patienceMs: number) {
+  constructor(ids: RequestIds) {
     this.ids = ids;
-    this.patienceMs = patienceMs;
   }
 
+  /** Queues a change. One that already fails its check is rejected without waiting for a leader. */
   add(change: MembershipChange): void {
-    this.waiting.push(change);
+    if (admit(change)) this.waiting.push(change);
   }
 
   /** Whether a change can be proposed now. */
   get isDue(): boolean {
-    return this.underWay === undefined && this.waiting.length > 0;
+    return this.inFlight === undefined && this.waiting.length > 0;
   }
 
   /** The change to propose now, or undefined. */
   takeDue(nowMs: number): Entry | undefined {
-    if (this.underWay?.change.waiter.gone) this.underWay = undefined;
-    this.underWay ??= this.next();
-    const { underWay } = this;
-    if (underWay === undefined || nowMs - underWay.proposedAtMs < this.patienceMs) return undefined;
-    underWay.proposedAtMs = nowMs;
-    return new Entry(EntryType.ConfChange, 0, 0, underWay.data);
-  }
-
-  private next(): ChangeUnderWay | undefined {
-    const change = this.waiting.find(({ waiter }) => !waiter.gone);
-    if (change === undefined) {
-      this.waiting = [];
-      return undefined;
+    while (this.isDue) {
+      const change = this.waiting.shift()!;
+      const { type, nodeId, waiter } = change;
+      if (waiter.gone || !admit(change)) continue;
+      const id = this.ids.whole(this.ids.next());
+      const context = change.context === "" ? undefined : utf8Bytes(change.context);
+      this.inFlight = { id, waiter, proposedAtMs: nowMs };
+      return new Entry(EntryType.ConfChange, 0, 0, encodeConfChange({ id, type, nodeId, context }));
     }
-    this.waiting = this.waiting.slice(this.waiting.indexOf(change) + 1);
-    const id = this.ids.whole(this.ids.next());
-    const { type, nodeId, context } = change;
-    const data = encodeConfChange({
-      id,
-      type,
-      nodeId,
-      context: context === "" ? undefined : utf8Bytes(context),
-    });
-    return { change, id, data, proposedAtMs: Number.NEGATIVE_INFINITY };
+    return undefined;
   }
 
   /**
@@ -90,16 +74,32 @@ export class MembershipChanges {
    * nobody on this member requested it.
    */
   take(id: bigint): ChangeWaiter | undefined {
-    if (this.underWay?.id !== id) return undefined;
-    const { waiter } = this.underWay.change;
-    this.underWay = undefined;
+    if (this.inFlight?.id !== id) return undefined;
+    const { waiter } = this.inFlight;
+    this.inFlight = undefined;
     return waiter;
   }
 
-  failAll(error: Status): void {
-    const changes = [...(this.underWay === undefined ? [] : [this.underWay.change]), ...this.waiting];
-    this.underWay = undefined;
-    this.waiting = [];
-    for (const { waiter } of changes) waiter.onRefused(error);
+  /** Drops cancelled changes, and fails a change that was proposed before this time. */
+  expire(beforeMs: number): void {
+    this.waiting = this.waiting.filter(({ waiter }) => !waiter.gone);
+    const { inFlight } = this;
+    if (inFlight === undefined) return;
+    if (inFlight.waiter.gone) this.inFlight = undefined;
+    else if (inFlight.proposedAtMs < beforeMs) this.take(inFlight.id)?.onRefused(ERRORS.timeout);
   }
+
+  failAll(error: Status): void {
+    const changes = [this.inFlight, ...this.waiting];
+    this.inFlight = undefined;
+    this.waiting = [];
+    for (const change of changes) change?.waiter.onRefused(error);
+  }
+}
+
+/** Returns false, after rejecting the change, if it fails its check. */
+function admit({ check, waiter }: MembershipChange): boolean {
+  const error = check?.();
+  if (error !== undefined) waiter.onRefused(error);
+  return error === undefined;
 }

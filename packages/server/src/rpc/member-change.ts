@@ -20,29 +20,29 @@ const LEARNER_IS_READY_FROM = 0.9;
 /** A member that has been reachable for this time counts as connected. */
 const STABLE_MS = 5000;
 
-/** `peerUrls`: sorted. Returns the new member, or undefined if the change is refused. */
+/** `peerUrls`: sorted. Returns the member that the change adds if it succeeds. */
 export function addMember(
   member: ServedMember,
   peerUrls: readonly string[],
   isLearner: boolean,
   waiter: ChangeWaiter,
-): MemberRecord | undefined {
-  const refused = member.checksReconfigurations ? additionRefusal(viewOf(member), isLearner) : undefined;
-  if (refused !== undefined) {
-    waiter.onRefused(refused);
-    return undefined;
-  }
+): MemberRecord {
+  const check = () =>
+    member.checksReconfigurations ? additionRefusal(viewOf(member), isLearner) : undefined;
   const id = computeMemberId(peerUrls, "", Math.floor(member.clock.unixSeconds()));
   const added = { id, peerUrls, isLearner, name: "", clientUrls: [] };
   const type = isLearner ? ConfChangeType.AddLearnerNode : ConfChangeType.AddNode;
-  member.changeMembership({ type, nodeId: id, context: encodeMemberRecord(added), waiter });
+  member.changeMembership({ type, nodeId: id, context: encodeMemberRecord(added), waiter, check });
   return added;
 }
 
 export function removeMember(member: ServedMember, id: bigint, waiter: ChangeWaiter): void {
-  const refused = member.checksReconfigurations ? removalRefusal(viewOf(member), id) : undefined;
-  if (refused !== undefined) return waiter.onRefused(refused);
-  member.changeMembership({ type: ConfChangeType.RemoveNode, nodeId: id, context: "", waiter });
+  const check = () => {
+    if (member.checksReconfigurations) return removalRefusal(viewOf(member), id);
+    // No member could apply the removal of the last voter, or start with it in its log.
+    return member.membership.cluster.onlyVoter === id ? ERRORS.memberNotEnoughStarted : undefined;
+  };
+  member.changeMembership({ type: ConfChangeType.RemoveNode, nodeId: id, context: "", waiter, check });
 }
 
 export function updateMember(
@@ -67,9 +67,14 @@ export function promoteMember(member: ServedMember, id: bigint, caller: ChangeWa
   const share = member.shareOfLog(id);
   if (share === undefined) return waiter.onRefused(ERRORS.memberNotFound);
   if (share < LEARNER_IS_READY_FROM) return waiter.onRefused(ERRORS.learnerNotReady);
-  const refused = member.checksReconfigurations ? promotionRefusal(viewOf(member)) : undefined;
-  if (refused !== undefined) return waiter.onRefused(refused);
-  member.changeMembership({ type: ConfChangeType.AddNode, nodeId: id, context: encodePromotion(id), waiter });
+  const check = () => (member.checksReconfigurations ? promotionRefusal(viewOf(member)) : undefined);
+  member.changeMembership({
+    type: ConfChangeType.AddNode,
+    nodeId: id,
+    context: encodePromotion(id),
+    waiter,
+    check,
+  });
 }
 
 function counted(metrics: ServerMetrics, waiter: ChangeWaiter): ChangeWaiter {

@@ -1,0 +1,66 @@
+/** Membership changes that are concurrent, lost, or interrupted by a restart. */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { ConfChangeType, Entry, EntryType, ERRORS, encodeConfChange, type Status } from "@etcd-ts/proto";
+import { addMember, removeMember } from "@etcd-ts/server";
+import { ScriptedCluster } from "./scripted-cluster.ts";
+
+/** A cluster whose members have been connected long enough for the strict checks. */
+function stableCluster(members: number, checksReconfigurations = true) {
+  const script = new ScriptedCluster(1, { members, settings: { checksReconfigurations } });
+  script.pass(6000);
+  const results: (Status | "applied")[] = [];
+  const waiter = {
+    gone: false,
+    onApplied: () => results.push("applied"),
+    onRefused: (error: Status) => results.push(error),
+  };
+  const { leader } = script;
+  const followers = script.cluster.members.filter((member) => member !== leader);
+  return { script, leader, followers, results, waiter };
+}
+
+for (const isStrict of [true, false]) {
+  test(`concurrent removals leave the last voter (strict checks: ${isStrict})`, () => {
+    const { script, leader, followers, results, waiter } = stableCluster(3, isStrict);
+    leader.simulated.handOver((member) => {
+      for (const { id } of [...followers, leader]) removeMember(member, id, waiter);
+    });
+    script.until(() => results.length === 3);
+    assert.deepEqual(results, ["applied", "applied", ERRORS.memberNotEnoughStarted]);
+  });
+}
+
+test("concurrent additions leave a quorum of started voters", () => {
+  const { script, leader, results, waiter } = stableCluster(3);
+  leader.simulated.handOver((member) => {
+    for (const host of ["a", "b", "c"]) addMember(member, [`http://${host}:2380`], false, waiter);
+  });
+  script.until(() => results.length === 3);
+  assert.deepEqual(results, ["applied", "applied", ERRORS.memberNotEnoughStarted]);
+});
+
+test("the leader drops a forwarded removal of the last voter", () => {
+  const { script, leader } = stableCluster(1);
+  const data = encodeConfChange({
+    id: 1n,
+    type: ConfChangeType.RemoveNode,
+    nodeId: leader.id,
+    context: undefined,
+  });
+  leader.simulated.handOver(({ core }) => core.onForwarded([new Entry(EntryType.ConfChange, 0, 0, data)]));
+  script.pass(500);
+  assert.deepEqual(leader.simulated.member?.membership.voters(), [leader.id]);
+});
+
+test("a lost change times out and is not proposed again", () => {
+  const { script, leader, followers, results, waiter } = stableCluster(3);
+  script.cluster.network.cut(followers[0]!.id, leader.id);
+  followers[0]!.simulated.handOver((member) => addMember(member, ["http://a:2380"], true, waiter));
+  script.pass(50);
+  script.cluster.network.heal();
+  script.until(() => results.length === 1);
+  assert.deepEqual(results, [ERRORS.timeout]);
+  assert.equal(leader.simulated.member!.membership.list().length, 3);
+});
