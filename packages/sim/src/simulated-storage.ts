@@ -57,7 +57,7 @@ export function openSimulatedStorage(disk: FaultyDisk, place: ClusterPlace): Sim
   if (log.takeOver !== undefined) return { storage: found ?? open(), log, takeOver: log.takeOver };
   found?.close();
   const storage = open(new SnapFolder(disk, DIRECTORY.snap).databasePath(log.snapshot.index));
-  return { storage, log, takeOver: takeOverDatabase(disk, DIRECTORY, log, storage.opened, true) };
+  return { storage, log, takeOver: takeOverDatabase(disk, DIRECTORY, log, storage.opened) };
 }
 
 function openLog(
@@ -70,7 +70,6 @@ function openLog(
     initialCluster,
     joins,
     initialClusterToken: CLUSTER_TOKEN,
-    hasPeers: true,
     wal: { segmentSizeBytes: SEGMENT_BYTES, fillPieceBytes: 4096 },
   };
   return openMemberLog(disk, DIRECTORY, settings, opened);

@@ -40,7 +40,6 @@ export function memberConfigOf(config: Config, log: Logger, joined: JoinedCluste
       peerUrls: urls.map(({ text }) => text),
     })),
     initialClusterToken: config.initialClusterToken,
-    hasPeers: true,
     joins:
       config.initialClusterState === "existing"
         ? { metadata: joined && { nodeId: joined.memberId, clusterId: joined.clusterId } }

@@ -26,22 +26,13 @@ import {
 import { memberKey } from "../membership/member-record.ts";
 import { bootstrapCluster, type InitialMember, type NewCluster } from "./bootstrap.ts";
 import { CannotStartError } from "./cannot-start-error.ts";
-import {
-  type FoundLog,
-  inspect,
-  isUnborn,
-  needsReceivedDatabase,
-  ofSeveralMembers,
-  type TakeOver,
-} from "./take-over.ts";
+import { type FoundLog, inspect, isUnborn, needsReceivedDatabase, type TakeOver } from "./take-over.ts";
 
 export interface LogSettings {
   readonly name: string;
   readonly initialCluster: readonly InitialMember[];
   readonly initialClusterToken: string;
   readonly wal: WalOptions;
-  /** Whether the host can connect to other members, so that the cluster may have several. */
-  readonly hasPeers?: boolean;
   /** The member joins a running cluster. Its log begins empty, and the leader sends the entries. */
   readonly joins?: JoiningMember | undefined;
 }
@@ -88,7 +79,7 @@ export function openMemberLog(
       unborn = isUnborn(log, opened) && settings.joins === undefined;
       if (unborn) mustBeSameMember(directory, log.metadata, newCluster(settings));
       else if (needsReceivedDatabase(log, opened)) mustHaveReceivedDatabase(disk, directory, snapshot.index);
-      else takeOver = takeOverDatabase(disk, directory, log, opened, settings.hasPeers);
+      else takeOver = takeOverDatabase(disk, directory, log, opened);
     },
   );
   if (unborn) {
@@ -104,7 +95,6 @@ export function takeOverDatabase(
   directory: DataDirectory,
   log: FoundLog,
   opened: OpenedDatabase | undefined,
-  hasPeers = false,
 ): TakeOver {
   const { term, index } = log.snapshot;
   const readV2Store = () => {
@@ -119,7 +109,7 @@ export function takeOverDatabase(
       throw new SnapError(directory.snap, cause instanceof Error ? cause.message : String(cause));
     }
   };
-  return inspect(log, opened, readV2Store, hasPeers);
+  return inspect(log, opened, readV2Store);
 }
 
 function createLog(disk: Disk, directory: DataDirectory, settings: LogSettings): MemberLog {
@@ -146,9 +136,7 @@ function firstRecords(settings: LogSettings): Pick<FoundLog, "metadata" | "hardS
   return { metadata: { nodeId, clusterId }, hardState, entries: [...entries] };
 }
 
-function newCluster({ name, initialCluster, initialClusterToken, hasPeers }: LogSettings): NewCluster {
-  if (initialCluster.length > 1 && hasPeers !== true)
-    throw ofSeveralMembers(initialCluster.map((member) => member.name).join(", "));
+function newCluster({ name, initialCluster, initialClusterToken }: LogSettings): NewCluster {
   return bootstrapCluster(name, initialCluster, initialClusterToken);
 }
 

@@ -158,28 +158,16 @@ describe("taking over a directory", () => {
     assert.equal(inspect(found, database(0, 0, []), () => NO_MEMBERS).membership, undefined);
   });
 
-  test("of several members is refused", () => {
-    const several = /the cluster has several members \(7, 8/;
-    assert.match(refusal(log(START), database(2, 2, members(OWN, OTHER))), several);
-    assert.match(refusal(log([...START, addition(3, OTHER)]), database(2, 2, members(OWN))), several);
+  test("of several members is accepted", () => {
+    assert.equal(refusal(log(START), database(2, 2, members(OWN, OTHER))), "accepted");
   });
 
-  test("of one member that had others for a while is taken", () => {
-    const removal = encodeConfChange({
-      id: 0n,
-      type: ConfChangeType.RemoveNode,
-      nodeId: 8n,
-      context: undefined,
-    });
-    const entries = [...START, addition(3, OTHER), new Entry(EntryType.ConfChange, 2, 4, removal)];
-    assert.equal(refusal(log(entries), database(2, 2, members(OWN))), "accepted");
+  test("of a new member that has not yet applied its own addition is accepted", () => {
+    const found = log([addition(1, OTHER), leaderEntry(2)]);
+    assert.equal(refusal(found, database(2, 2, members(OTHER))), "accepted");
   });
 
-  test("of another member, or of one that was removed, is refused", () => {
-    assert.match(
-      refusal(log(START), database(2, 2, members(OTHER))),
-      /the log is of member 7, but the database knows only 8/,
-    );
+  test("of a removed member is rejected", () => {
     const removed: Pairs = [...members(OTHER), ["members_removed", "7", "removed"]];
     assert.match(refusal(log(START), database(2, 2, removed)), /permanently removed/);
   });

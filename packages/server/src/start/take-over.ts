@@ -13,7 +13,7 @@ import type { OpenedDatabase, WalContents, WalPosition } from "@etcd-ts/storage"
 import { decodeRaftRequest, isV2Request } from "../apply/raft-request.ts";
 import { canApply } from "../apply/request.ts";
 import { storageVersionOf } from "../disk/storage-version.ts";
-import { decodeMemberRecord, memberKey } from "../membership/member-record.ts";
+import { decodeMemberRecord } from "../membership/member-record.ts";
 import { isAbove } from "../membership/version-order.ts";
 import { CLUSTER_VERSION } from "../version.ts";
 import { CannotStartError } from "./cannot-start-error.ts";
@@ -59,7 +59,6 @@ export function inspect(
   log: FoundLog,
   opened: OpenedDatabase | undefined,
   readV2Store: ReadV2Store,
-  hasPeers = false,
 ): TakeOver {
   const index = opened?.consistentIndex ?? 0;
   if (opened !== undefined) {
@@ -74,8 +73,7 @@ export function inspect(
   let snapshotIndex = 0;
   for (const entry of log.entries) if (isV2(entry)) snapshotIndex = entry.index;
   for (const entry of toCome) mustBeApplicable(entry);
-  mustBeOwn(log, membership ?? stored, index);
-  if (!hasPeers) mustBeAlone(membershipAt(membership ?? stored, toCome, Number.POSITIVE_INFINITY));
+  mustNotBeRemoved(log, membership ?? stored);
   return { membership, snapshotIndex };
 }
 
@@ -153,30 +151,10 @@ function mustMatch({ snapshot, entries }: FoundLog, opened: OpenedDatabase): voi
     );
 }
 
-/** The log's member must belong to the cluster. */
-function mustBeOwn({ metadata }: FoundLog, { members, removed }: MembershipSnapshot, index: number): void {
-  const own = metadata.nodeId;
-  if (removed.includes(own))
+/** A member need not be in its own database: a new one replays the log from before its addition. */
+function mustNotBeRemoved({ metadata }: FoundLog, { removed }: MembershipSnapshot): void {
+  if (removed.includes(metadata.nodeId))
     throw new CannotStartError("the member has been permanently removed from the cluster");
-  if (index > 0 && members.every(({ id }) => id !== own))
-    throw new CannotStartError(
-      `the log is of member ${memberKey(own)}, but the database knows only ${idsOf(members)}: it is another member's`,
-    );
-}
-
-/** There may have been other members before. */
-function mustBeAlone({ members }: MembershipSnapshot): void {
-  if (members.length > 1) throw ofSeveralMembers(idsOf(members));
-}
-
-function idsOf(members: MembershipSnapshot["members"]): string {
-  return members.length === 0 ? "no member" : members.map(({ id }) => memberKey(id)).join(", ");
-}
-
-export function ofSeveralMembers(members: string): CannotStartError {
-  return new CannotStartError(
-    `the cluster has several members (${members}), and this version serves clusters of one only`,
-  );
 }
 
 /** Checks an entry that is not applied yet. */
