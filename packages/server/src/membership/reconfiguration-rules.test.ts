@@ -10,8 +10,8 @@ import {
 } from "./reconfiguration-rules.ts";
 
 /**
- * Each letter is a member: `c` connected, `d` down, `n` never started, `l` a learner that runs. Ids
- * start at 1.
+ * Each letter is a member: `c` connected, `d` down, `n` never started, `l` a learner that runs,
+ * `r` recently connected. Ids start at 1.
  */
 function cluster(letters: string): ReconfiguredCluster {
   const members = [...letters].map((letter, i): MemberRecord => {
@@ -19,7 +19,11 @@ function cluster(letters: string): ReconfiguredCluster {
     const name = letter === "n" ? "" : `m${id}`;
     return { id, name, isLearner: letter === "l", peerUrls: [], clientUrls: [] };
   });
-  return { members, isConnected: (id) => "cl".includes(letters[Number(id) - 1]!) };
+  return {
+    members,
+    isConnected: (id) => "cl".includes(letters[Number(id) - 1]!),
+    isReachable: (id) => "clr".includes(letters[Number(id) - 1]!),
+  };
 }
 
 const { memberNotEnoughStarted, unhealthy } = ERRORS;
@@ -51,6 +55,9 @@ test("a voter goes when the others can do without it; a dead one always, a learn
     ["ccc", 1n, undefined],
     ["ccd", 3n, undefined],
     ["ccd", 2n, unhealthy],
+    ["crr", 2n, unhealthy],
+    ["ccr", 3n, unhealthy],
+    ["ccccr", 5n, undefined],
     ["ddl", 3n, undefined],
     ["ccd", 9n, undefined],
     ["cn", 9n, memberNotEnoughStarted],

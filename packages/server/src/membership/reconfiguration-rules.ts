@@ -14,6 +14,8 @@ export interface ReconfiguredCluster {
    * to itself.
    */
   isConnected(id: bigint): boolean;
+  /** Whether there is a connection to the member now, however recent. */
+  isReachable(id: bigint): boolean;
 }
 
 /** The reason why no member may be added now, or undefined. */
@@ -33,9 +35,9 @@ export function removalRefusal(view: ReconfiguredCluster, id: bigint): Status | 
   const others = votersOf(view).filter((voter) => voter.id !== id);
   if (others.filter(isStarted).length < quorumOf(others.length)) return ERRORS.memberNotEnoughStarted;
   // Removing a member that cannot be reached loses nothing.
-  if (!view.isConnected(id)) return undefined;
-  const connected = others.filter((voter) => view.isConnected(voter.id)).length;
-  return connected < quorumOf(others.length) ? ERRORS.unhealthy : undefined;
+  if (!view.isReachable(id)) return undefined;
+  const connected = votersOf(view).filter((voter) => view.isConnected(voter.id)).length;
+  return connected - 1 < quorumOf(others.length) ? ERRORS.unhealthy : undefined;
 }
 
 export function promotionRefusal(view: ReconfiguredCluster): Status | undefined {

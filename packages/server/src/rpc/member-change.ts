@@ -98,5 +98,6 @@ function viewOf(member: ServedMember): ReconfiguredCluster {
   return {
     members: member.membership.list(),
     isConnected: (id) => id === member.id || (member.reachableForMs(id) ?? 0) >= STABLE_MS,
+    isReachable: (id) => id === member.id || member.reachableForMs(id) !== undefined,
   };
 }
