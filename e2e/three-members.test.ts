@@ -124,7 +124,7 @@ async function secondsLeft(member: Member, lease: string): Promise<number> {
   return Number(/remaining\((\d+)s\)/.exec(told)![1]);
 }
 
-test("leases are kept alive, told by every member, and go on with what they have left at the next leader", async () => {
+test("leases are kept alive, told by every member, and get their whole TTL from the next leader", async () => {
   // The members make their own certificates.
   const options = { program: ours("etcd"), peerScheme: "https", flags: ["--peer-auto-tls"] } as const;
   const cluster = await Cluster.create(3, options);
@@ -149,10 +149,11 @@ test("leases are kept alive, told by every member, and go on with what they have
 
     const leader = await cluster.leader(first!);
     const next = cluster.members.find((member) => member !== leader)!;
-    let left = 60;
-    while (left > 55) left = await secondsLeft(leader, id);
+    while ((await secondsLeft(leader, id)) > 55);
+    const stoppedAtMs = performance.now();
     await leader.stop();
-    assert.ok((await secondsLeft(next, id)) <= left + 1, "the next leader gives the lease its time anew");
+    const left = await secondsLeft(next, id);
+    assert.ok(left >= 59 - (performance.now() - stoppedAtMs) / 1000, `${left} seconds are left`);
   } finally {
     await cluster.dispose();
   }

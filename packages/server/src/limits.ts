@@ -104,14 +104,6 @@ export const LOG_BYTES_FOLLOWED: Limit = {
   flag: "--snapshot-catchup-entries",
 };
 
-export const LEASES_HANDED_OVER: Limit = {
-  name: "leases whose time left is written down before a leader hands over",
-  value: 100_000,
-  unit: "count",
-  reason: "The next leader would have to wait for a long list.",
-  whenFull: "The younger ones get their full time anew.",
-};
-
 export const BYTES_UNCOMMITTED: Limit = {
   name: "bytes applied and not yet durable in the database",
   value: 256 * MIB,
@@ -172,7 +164,6 @@ export const CORE_LIMITS: readonly Limit[] = [
   READ_TIME_PER_TURN,
   ENTRIES_BEHIND,
   LOG_BYTES_FOLLOWED,
-  LEASES_HANDED_OVER,
   BYTES_UNCOMMITTED,
   SNAPSHOTS_SENT,
   SNAPSHOT_IDLE,

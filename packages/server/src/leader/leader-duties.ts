@@ -77,14 +77,6 @@ export class LeaderDuties {
     const { state, nowMs } = this.context;
     this.versions.restart();
     state.lessor.promote(nowMs, this.electionMs);
-    this.leases.onElected();
-  }
-
-  /**
-   * Called when another member is about to lead. It must know how much time each lease has left.
-   */
-  onHandOver(): void {
-    this.leases.onHandOver(this.context.nowMs);
   }
 
   /** Called at every heartbeat, also if this member does not lead. */

@@ -11,9 +11,7 @@ import {
   LeaseRevokeRequestCodec,
   RaftRequestField,
 } from "@etcd-ts/proto";
-import type { LeaseRecord } from "../lease/lease.ts";
 import type { Lessor } from "../lease/lessor.ts";
-import { LEASES_HANDED_OVER } from "../limits.ts";
 import { OwnProposal } from "../proposal/own-proposal.ts";
 import type { Proposal } from "../proposal/proposal.ts";
 import { RevocationPace } from "./revocation-pace.ts";
@@ -70,35 +68,10 @@ export class LeaseKeeper {
     }
   }
 
-  /**
-   * Called when another member is about to lead: it must know how much time each lease has left.
-   */
-  onHandOver(nowMs: number): void {
-    this.proposeAll(this.state.lessor.checkpoints.takeLast(nowMs, LEASES_HANDED_OVER.value));
-  }
-
-  /**
-   * Called when this member has become leader and knows the deadlines. Clears the last leader's
-   * checkpoints: an original etcd that is started on this directory renews a lease for no more than
-   * its checkpoint says, so that the lease could expire between two renewals.
-   */
-  onElected(): void {
-    this.proposeAll(this.state.lessor.checkpoints.cleared());
-  }
-
-  private proposeAll(due: readonly LeaseRecord[]): void {
-    for (let lo = 0; lo < due.length; lo += CHECKPOINT_LEASES_MAX)
-      this.proposeCheckpoints(due.slice(lo, lo + CHECKPOINT_LEASES_MAX));
-  }
-
   private checkpoint(): void {
     const due = this.state.lessor.checkpoints.takeDue(this.nowMs, CHECKPOINT_LEASES_MAX);
     if (due.length === 0) return;
     this.checkpointsResumeAtMs = this.nowMs + CHECKPOINT_PAUSE_MS;
-    this.proposeCheckpoints(due);
-  }
-
-  private proposeCheckpoints(due: readonly LeaseRecord[]): void {
     const checkpoints = due.map(({ id, remainingTtlSeconds }) => ({ id, remainingTtl: remainingTtlSeconds }));
     const request = createLeaseCheckpointRequest({ checkpoints });
     const field = RaftRequestField.leaseCheckpoint;

@@ -11,7 +11,7 @@ import { type Lease, type LeaseRecord, remainingSecondsOf } from "./lease.ts";
 
 export class LeaseCheckpoints {
   private readonly leases: ClientIdMap<Lease>;
-  /** Infinity: they are only made when the leadership is handed over. */
+  /** Infinity: the feature gate `LeaseCheckpoint` is off. */
   private readonly intervalMs: number;
   private readonly due = new DeadlineHeap<Lease>();
   /** Counts the calls that took checkpoints. */
@@ -61,32 +61,6 @@ export class LeaseCheckpoints {
       lease.checkpointing = this.due.push(nowMs + this.intervalMs, lease);
     }
     return records;
-  }
-
-  /**
-   * Called when another member is about to lead. Returns the leases to which that member would give
-   * at least a second more than they have left. Beyond `limit`, the younger leases get their whole
-   * TTL anew.
-   */
-  takeLast(nowMs: number, limit: number): LeaseRecord[] {
-    const records: LeaseRecord[] = [];
-    this.taken++;
-    for (const lease of this.leases.values()) {
-      if (records.length === limit) break;
-      const leftSeconds = Math.ceil((lease.expiresAtMs - nowMs) / 1000);
-      if (leftSeconds < remainingSecondsOf(lease)) records.push(this.take(lease, nowMs));
-    }
-    return records;
-  }
-
-  /**
-   * Returns all leases that have a checkpoint, with the checkpoint cleared. Returns none if leases
-   * are checkpointed from time to time: then the checkpoints are wanted.
-   */
-  cleared(): LeaseRecord[] {
-    if (this.intervalMs !== Number.POSITIVE_INFINITY) return [];
-    const checkpointed = [...this.leases.values()].filter((lease) => lease.remainingTtlSeconds > 0);
-    return checkpointed.map(({ id, ttlSeconds }) => ({ id, ttlSeconds, remainingTtlSeconds: 0 }));
   }
 
   /**

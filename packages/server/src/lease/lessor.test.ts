@@ -105,31 +105,12 @@ test("a lease that is kept alive is not checkpointed, one whose checkpoint was l
   assert.deepEqual(lessor.checkpoints.takeDue(1e9, 10), []);
 });
 
-test("before another member leads, all leases are checkpointed to which it would give more than they have left", () => {
-  const { lessor } = lessorWith();
-  lessor.promote(0, 0);
-  for (const [id, ttlSeconds] of [
-    [1n, 600],
-    [2n, 30],
-    [3n, 10],
-  ] as const)
-    lessor.grant(id, ttlSeconds, 0);
-  lessor.renew(2n, 20_000);
-  assert.deepEqual(lessor.checkpoints.takeLast(20_500, 10), [
-    { id: 1n, ttlSeconds: 600, remainingTtlSeconds: 580 },
-    { id: 3n, ttlSeconds: 10, remainingTtlSeconds: 1 },
-  ]);
-  assert.equal(lessor.checkpoints.takeLast(20_500, 1).length, 1);
-  lessor.demote();
-  assert.deepEqual(lessor.checkpoints.takeLast(20_500, 10), []);
-});
-
 test("a renewal comes behind a checkpoint that is still on its way, or a new leader would cut it short", () => {
-  const { lessor } = lessorWith();
+  const { lessor } = lessorWith({ checkpointIntervalMs: 100_000 });
   lessor.promote(0, 0);
   lessor.grant(1n, 600, 0);
   const clearedTooEarly = lessor.checkpoints.clearing(1n);
-  assert.equal(lessor.checkpoints.takeLast(100_000, 10).length, 1);
+  assert.equal(lessor.checkpoints.takeDue(100_000, 10).length, 1);
   assert.equal(lessor.renew(1n, 100_001), "checkpointed");
   clearedTooEarly();
   assert.equal(lessor.renew(1n, 100_002), "checkpointed");

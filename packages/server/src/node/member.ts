@@ -142,20 +142,9 @@ export class Member implements ServedMember {
     if (!this.isLeader) return onEnd(ERRORS.notLeader);
     if (member === undefined || member.isLearner) return onEnd(ERRORS.badLeaderTransferee);
     if (target === this.id) return onEnd(undefined);
-    if (!raft.isHandingOver) this.endOwnTerm();
+    if (!raft.isHandingOver) this.core.writes.flush();
     raft.transferLeader(target);
     leaderTransfers.add({ target, startedAtMs: nowMs, onEnd });
-  }
-
-  /**
-   * Proposes what the next leader must know of leases, and everything that waits: it has these
-   * entries before it leads. If the other members are too few to commit without this one, which may
-   * be about to stop, there are no checkpoints, because the next leader could not clear them.
-   */
-  private endOwnTerm(): void {
-    const { reachable, leaderDuties, writes } = this.core;
-    if (reachable.areMajority(this.membership.voters())) leaderDuties.onHandOver();
-    writes.flush();
   }
 
   // ---- the replicated state; another state machine can replace it, so read it anew at each use --

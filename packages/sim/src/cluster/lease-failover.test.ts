@@ -1,7 +1,4 @@
-/**
- * How much time a lease has left when another member leads. After an orderly change of leader: as
- * much as before. After a sudden one: as the feature gate for checkpoints says.
- */
+/** How much time a lease has left after a change of leader, or after a failed transfer. */
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -35,31 +32,34 @@ function secondsLeft({ lessor, nowMs }: Member): number {
   return lessor.status(LEASE, nowMs)!.remainingSeconds;
 }
 
-function handOver({ cluster }: ScriptedCluster, leader: ClusterMember): void {
+function transferLeadership({ cluster }: ScriptedCluster, leader: ClusterMember): void {
   const target = cluster.running.find((one) => one !== leader)!;
   leader.simulated.handOver((member) => member.moveLeader(target.id, () => {}));
 }
 
-test("a lease goes on with the time it had left when its leader hands over", () => {
+test("a leadership transfer gives a lease its whole TTL", () => {
   const script = withUsedLease(undefined);
   const { leader } = script;
-  handOver(script, leader);
-  const next = nextLeader(script, leader);
-  const left = secondsLeft(next);
-  assert.ok(Math.abs(left - (TTL_SECONDS - USED_SECONDS)) <= SLACK_SECONDS, `${left} seconds are left`);
-  // The checkpoint is taken back: the members that do not lead know of none.
-  const followers = script.cluster.running
-    .map(({ simulated }) => simulated.member!)
-    .filter((one) => one !== next);
-  script.until(() => followers.every((follower) => secondsLeft(follower) === TTL_SECONDS));
+  transferLeadership(script, leader);
+  assert.ok(secondsLeft(nextLeader(script, leader)) >= TTL_SECONDS);
   assert.deepEqual(script.end(), []);
+});
+
+test("a failed transfer writes no checkpoint that would shorten a lease later", () => {
+  const script = withUsedLease(undefined);
+  const { leader, cluster } = script;
+  const { committedIndex } = leader.simulated.member!.status;
+  cluster.running.find((one) => one !== leader)!.process.pause();
+  transferLeadership(script, leader);
+  script.pass(3000);
+  assert.equal(leader.simulated.member!.status.committedIndex, committedIndex);
 });
 
 test("a renewal during the hand-over counts at the next leader, or is refused", () => {
   const script = withUsedLease(undefined);
   const { leader } = script;
   let outcome: RenewalOutcome | undefined;
-  handOver(script, leader);
+  transferLeadership(script, leader);
   leader.simulated.handOver((member) =>
     renewLease(member, LEASE, (ended) => {
       outcome = ended;
