@@ -1,9 +1,8 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { cpSync, readFileSync, renameSync, rmSync } from "node:fs";
+import { rmSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { join } from "node:path";
 import { test } from "node:test";
 import { Cluster, etcdctl, type Member, mustRun, ours } from "@etcd-ts/harness";
 import { KvClient } from "./kv-client.ts";
@@ -173,53 +172,6 @@ test("a member of a new cluster that has lost its disk does not begin anew: it m
     lost.launch();
     assert.equal((await lost.ended()).code, 1);
     assert.match(lost.log, /"error":"member [\da-f]+ has already been bootstrapped"/);
-  } finally {
-    await cluster.dispose();
-  }
-});
-
-async function raftStatus(member: Member): Promise<{ id: string; index: number }> {
-  const fields = await etcdctl(member, "endpoint", "status", "--write-out=fields");
-  const [id, index] = ["MemberID", "RaftIndex"].map((name) => RegExp(`"${name}" : (\\d+)`).exec(fields)![1]!);
-  return { id: BigInt(id!).toString(16), index: Number(index) };
-}
-
-/**
- * Up to which entry `member` has stored that the log of member `id` went; see `older-copies.ts`.
- */
-function storedMark(member: Member, id: string): number {
-  const database = readFileSync(join(member.dataDir, "member/snap/db"), "latin1");
-  return Math.max(
-    0,
-    ...Array.from(database.matchAll(RegExp(`,${id} (\\d+) `, "g")), ([, index]) => Number(index)),
-  );
-}
-
-test("a member that comes back on an older copy of its directory elects nobody, and no acknowledged write is lost", async () => {
-  const cluster = await Cluster.create(3, { program: ours("etcd") });
-  try {
-    await cluster.start();
-    const leader = await cluster.leader(cluster.members[0]!);
-    const [returning, lagging] = cluster.members.filter((member) => member !== leader) as [Member, Member];
-    await returning.stop();
-    const copy = `${returning.dataDir}.copy`;
-    cpSync(returning.dataDir, copy, { recursive: true });
-    const { index: copied } = await raftStatus(leader);
-    await returning.start();
-    const { id } = await raftStatus(returning);
-    while (storedMark(lagging, id) <= copied) await etcdctl(leader, "put", "all", "v");
-    await lagging.stop();
-    for (let i = 0; i < 5; i++) await mustPut(leader, `k${i}`, "v");
-    await Promise.all([leader, returning].map((member) => member.stop("SIGKILL")));
-    rmSync(returning.dataDir, { recursive: true });
-    renameSync(copy, returning.dataDir);
-    returning.launch();
-    lagging.launch();
-    await returning.logged("this member has come back on an older copy of its data directory");
-    await leader.start();
-    await returning.logged("this member is up to date again");
-    await returning.logged("ready to serve client requests");
-    assert.equal(await etcdctl(returning, "get", "k", "--prefix", "--print-value-only"), "v\n".repeat(5));
   } finally {
     await cluster.dispose();
   }

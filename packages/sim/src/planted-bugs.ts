@@ -91,8 +91,6 @@ export type ClusterBug =
   | "entry-skipped"
   /** A leader answers reads without confirming that it still leads. */
   | "read-without-barrier"
-  /** The vote of a member counts although its disk was set back. */
-  | "older-copy-trusted"
   /** A watch that starts at a future revision gets the newest event again. */
   | "future-watch-too-early"
   /** A client that waits for a lock does not see who joined the line before it. */
@@ -109,7 +107,6 @@ export const CLUSTER_BUGS: readonly ClusterBug[] = [
   "append-unchecked",
   "entry-skipped",
   "read-without-barrier",
-  "older-copy-trusted",
   "future-watch-too-early",
   "line-ignored",
   "rights-ignored",

@@ -122,9 +122,6 @@ export class Progress {
       return true;
     }
     if (this.next - 1 !== rejected) return false;
-    // The follower denies an entry that it acknowledged: its disk is older than that. The original
-    // would repeat this probe forever.
-    if (rejected === this.match) this.match = 0;
     this.next = Math.max(Math.min(rejected, hint + 1), this.match + 1);
     this.sentCommit = Math.min(this.sentCommit, this.next - 1);
     this.appendPaused = false;

@@ -5,7 +5,7 @@
 
 import { formatMilliseconds, HERE, humanBytes, type LogFields, type Logger } from "@etcd-ts/base";
 import type { CompactionHash } from "@etcd-ts/mvcc";
-import type { LogPosition } from "../membership/log-marks.ts";
+import type { WalPosition } from "@etcd-ts/storage";
 import type { MemberRecord } from "../membership/member-record.ts";
 import { majorMinor } from "../membership/version-order.ts";
 import { SERVER_VERSION } from "../version.ts";
@@ -172,12 +172,12 @@ export class MemberLines {
   // ---- compaction, defragmentation, snapshots ---------------------------------------------------
 
   /** Called when the database of a leader's snapshot is about to replace the current one. */
-  applyingSnapshot(incoming: LogPosition, snapshotIndex: number, appliedIndex: number): void {
+  applyingSnapshot(incoming: WalPosition, snapshotIndex: number, appliedIndex: number): void {
     this.log.info(HERE, "applied incoming Raft snapshot", { "snapshot-index": incoming.index });
     this.log.info(HERE, "applying snapshot", snapshotFields(incoming, snapshotIndex, appliedIndex));
   }
 
-  appliedSnapshot(incoming: LogPosition): void {
+  appliedSnapshot(incoming: WalPosition): void {
     const { index } = incoming;
     this.log.info(HERE, "applied snapshot", snapshotFields(incoming, index, index));
   }
@@ -296,33 +296,6 @@ export class MemberLines {
     this.log.info(HERE, "the log's disk works again", { "local-member-id": this.member });
   }
 
-  isOlderCopy(last: LogPosition, mark: LogPosition): void {
-    this.log.warn(
-      HERE,
-      "this member has come back on an older copy of its data directory: its vote does not count until a leader has brought it up to date",
-      { "local-member-id": this.member, "last-index": last.index, "acknowledged-index": mark.index },
-    );
-  }
-
-  isNoOlderCopy(): void {
-    this.log.info(HERE, "this member is up to date again: its vote counts", {
-      "local-member-id": this.member,
-    });
-  }
-
-  voteInDoubt(voter: bigint, last: LogPosition, mark: LogPosition): void {
-    this.log.warn(
-      HERE,
-      "a vote does not count: the voter has come back on an older copy of its data directory",
-      {
-        "local-member-id": this.member,
-        "remote-peer-id": hex(voter),
-        "last-index": last.index,
-        "acknowledged-index": mark.index,
-      },
-    );
-  }
-
   slowSync(tookMs: number, expectedMs: number): void {
     this.log.warn(HERE, "slow fdatasync", {
       took: formatMilliseconds(tookMs),
@@ -366,7 +339,7 @@ export class MemberLines {
 }
 
 function snapshotFields(
-  { index, term }: LogPosition,
+  { index, term }: WalPosition,
   snapshotIndex: number,
   appliedIndex: number,
 ): LogFields {

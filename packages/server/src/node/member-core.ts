@@ -21,7 +21,6 @@ import { type PeerAnswer, PeerQuestions, type PeerRequest } from "../leader/peer
 import { MemberLines } from "../log/member-lines.ts";
 import { raftLines } from "../log/raft-lines.ts";
 import type { SlowRequests } from "../log/slow-requests.ts";
-import type { LogMarks } from "../membership/log-marks.ts";
 import { ServerMetrics } from "../metrics/server-metrics.ts";
 import type { ChangeWaiter } from "../proposal/membership-changes.ts";
 import type { Proposal } from "../proposal/proposal.ts";
@@ -54,7 +53,6 @@ export class MemberCore implements RaftSink, StateContext {
   readonly lines: MemberLines;
   readonly slow: SlowRequests | undefined;
   readonly raftLog: RaftLogger;
-  readonly logMarks: LogMarks;
   readonly clock: Clock;
   /** The host's clock at the last event with a time. */
   nowMs = 0;
@@ -101,7 +99,6 @@ export class MemberCore implements RaftSink, StateContext {
     this.slow = options.slow;
     this.lines = new MemberLines(log, id, options.clusterId, options.databasePath);
     this.raftLog = raftLines(log);
-    this.logMarks = parts.state.logMarks;
     this.ids = new RequestIds(id, random);
     const start = { ...snapshot, snapshotIndexMin: parts.snapshotIndexMin };
     this.state = new StateMachine(options, parts.state, start, this);
@@ -235,7 +232,6 @@ export class MemberCore implements RaftSink, StateContext {
     const { state: old } = this;
     const { index } = received;
     const restored = this.restore(received, old.backend.fetchIds);
-    this.logMarks.learnFrom(restored.logMarks);
     const start = { index, term: received.opened.term, snapshotIndexMin: 0 };
     this.state = new StateMachine(this.options, restored, start, this);
     const waiters = old.retire();

@@ -4,7 +4,6 @@ import { SILENT_LOGGER as NO_LOG, SeededRandom } from "@etcd-ts/base";
 import { type ConfState, Entry, EntryType, Message, MessageType } from "@etcd-ts/proto";
 import { SILENT_LOGGER } from "@etcd-ts/raft";
 import { MemberLines } from "../log/member-lines.ts";
-import { LogMarks } from "../membership/log-marks.ts";
 import { ServerMetrics } from "../metrics/server-metrics.ts";
 import type { Effects } from "./events.ts";
 import { RaftDriver, type RaftSink } from "./raft-driver.ts";
@@ -32,7 +31,6 @@ function restarted(effects = noEffects()): RaftDriver {
     raftLog: SILENT_LOGGER,
     effects,
     metrics: new ServerMetrics(),
-    logMarks: new LogMarks(),
     lines: new MemberLines(NO_LOG, 1n, 1n),
     onCommittedEntries() {},
     onReadState() {},

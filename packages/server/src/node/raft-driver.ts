@@ -34,11 +34,9 @@ export type { RaftStatus };
 import type { SnapshotRecord } from "../disk/log-records.ts";
 import { LOG_BYTES_FOLLOWED } from "../limits.ts";
 import type { MemberLines } from "../log/member-lines.ts";
-import type { LogMarks } from "../membership/log-marks.ts";
 import type { WriteTimes } from "../metrics/write-times.ts";
 import type { Effects } from "./events.ts";
 import { LogAppends } from "./log-appends.ts";
-import { OlderCopies } from "./older-copies.ts";
 import { faultOf } from "./received-message.ts";
 
 /** How many applied entries stay in memory if there are no followers. */
@@ -70,7 +68,6 @@ export interface RaftSink {
   readonly raftLog: RaftLogger;
   readonly effects: Effects;
   readonly metrics: { readonly writes: WriteTimes };
-  readonly logMarks: LogMarks;
   readonly lines: MemberLines;
   onCommittedEntries(entries: readonly Entry[]): void;
   onReadState(state: ReadState): void;
@@ -92,7 +89,6 @@ export interface RaftSink {
 export class RaftDriver {
   private readonly storage: MemoryStorage;
   private readonly node: RawNode;
-  private readonly olderCopies: OlderCopies;
   private readonly memberId: bigint;
   private readonly catchUpEntries: number;
   private readonly sink: RaftSink;
@@ -121,7 +117,6 @@ export class RaftDriver {
       applied: start.snapshot.index,
       logger: sink.raftLog,
     });
-    this.olderCopies = new OlderCopies(this.node.raft, sink.logMarks, sink.lines);
     this.appends = new LogAppends(this.node.raft, start.hardState, sink, (message) =>
       this.onAppended(message),
     );
@@ -216,7 +211,7 @@ export class RaftDriver {
     if (fault !== undefined)
       return this.sink.raftLog.warn(`ignored a message from ${message.from.toString(16)}: ${fault}`);
     if (message.type === MessageType.Prop) return this.sink.onForwarded(message.entries);
-    for (const it of this.olderCopies.onReceive(message)) this.node.step(it);
+    this.node.step(message);
   }
 
   reportUnreachable(member: bigint): void {
@@ -360,7 +355,6 @@ export class RaftDriver {
   }
 
   private send(message: Message): void {
-    this.olderCopies.onSend(message);
     this.sink.effects.messages.push(message);
   }
 }

@@ -31,7 +31,6 @@ import { BYTES_UNCOMMITTED, TXN_ANSWER_BYTES } from "../limits.ts";
 import type { DatabaseSizes, MemberLines } from "../log/member-lines.ts";
 import type { SlowRequests } from "../log/slow-requests.ts";
 import { confStateJson, confStateOf } from "../membership/conf-state.ts";
-import type { LogMarks } from "../membership/log-marks.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { ServerMetrics } from "../metrics/server-metrics.ts";
 import type { ChangeWaiter } from "../proposal/membership-changes.ts";
@@ -48,12 +47,6 @@ const APPLY_SLICE_MIN = 64;
 const APPLY_SLICE_MAX = 4096;
 
 const META_CONF_STATE = utf8Bytes("confState");
-const META_LOG_MARKS = utf8Bytes("log_marks");
-/**
- * The marks of logs are stored with every index. If they have moved since, they are stored again
- * after this time.
- */
-const LOG_MARKS_PAUSE_MS = 1000;
 
 /** A database and the state that was restored from it. */
 export interface RestoredState {
@@ -66,7 +59,6 @@ export interface RestoredState {
   readonly logins: Logins;
   readonly membership: Membership;
   readonly storageVersion: string;
-  readonly logMarks: LogMarks;
   /**
    * How many records the database had beyond the index checkpoint. Undefined if there was no
    * checkpoint, so that all records were read.
@@ -88,7 +80,6 @@ export interface StateContext {
   readonly id: bigint;
   readonly metrics: ServerMetrics;
   readonly lines: MemberLines;
-  readonly logMarks: LogMarks;
   readonly slow: SlowRequests | undefined;
   readonly effects: Effects;
   /** Clock of the turn. It moves the leader's lease deadlines, but nothing that is replicated. */
@@ -128,7 +119,6 @@ export class StateMachine implements ApplierContext {
   private readonly applyPace = new SlicePace(APPLY_SLICE_MIN, APPLY_SLICE_MAX);
   private readonly compactions: Compactions;
   private applyWaitsForPages = false;
-  private logMarksDueMs = 0;
   /** Contents of the committed root, and of the root after the batch that is being written. */
   private committed: StateContents;
   private committing: StateContents;
@@ -136,7 +126,6 @@ export class StateMachine implements ApplierContext {
   constructor(options: MemberOptions, restored: RestoredState, start: StateStart, context: StateContext) {
     this.context = context;
     this.backend = restored.backend;
-    this.backend.beforeIndex = () => this.keepLogMarks();
     this.store = restored.store;
     this.lessor = restored.lessor;
     this.alarms = restored.alarms;
@@ -316,17 +305,8 @@ export class StateMachine implements ApplierContext {
       });
     }
     if (effects.commit !== undefined) return;
-    if (this.context.logMarks.hasNews && this.nowMs >= this.logMarksDueMs) this.keepLogMarks();
     effects.commit = persistence.takeDueBatch(this.nowMs);
     if (effects.commit !== undefined) this.committing = contentsOf(this);
-  }
-
-  private keepLogMarks(): void {
-    this.logMarksDueMs = this.nowMs + LOG_MARKS_PAUSE_MS;
-    const { consistentIndex: index, consistentTerm: term } = this.backend;
-    const members = this.membership.list().map(({ id }) => id);
-    const record = this.context.logMarks.encode({ index, term }, members);
-    if (record !== undefined) this.backend.put("meta", META_LOG_MARKS, record);
   }
 
   /** When it needs the next turn. Infinity if only an event can make work due. */

@@ -32,7 +32,6 @@ import { AuthStore } from "../auth/auth-store.ts";
 import { defaultLogins, type Logins } from "../auth/logins.ts";
 import { storageVersionOf } from "../disk/storage-version.ts";
 import { type LeaseStorage, Lessor, type LessorOptions } from "../lease/lessor.ts";
-import { LogMarks } from "../membership/log-marks.ts";
 import { Membership } from "../membership/membership.ts";
 import { isBelow } from "../membership/version-order.ts";
 import type { MemberOptions } from "../node/member-options.ts";
@@ -144,16 +143,10 @@ export class StateRestore {
       logins,
       membership,
       storageVersion: storageVersionOf(this.opened),
-      logMarks: this.logMarks(),
       recordsBehindCheckpoint: ready !== undefined && "added" in ready ? ready.added : undefined,
     };
     this.opened.small.length = 0;
     return restored;
-  }
-
-  private logMarks(): LogMarks {
-    const { consistentIndex: index, term } = this.opened;
-    return new LogMarks(metaValue(this.opened, "log_marks"), { index, term });
   }
 
   private lessorOptions(): LessorOptions {

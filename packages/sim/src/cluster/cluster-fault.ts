@@ -12,7 +12,6 @@ const SKIPPED_EVERY = 40;
 /** Private parts of a member's raft driver that a planted bug changes. */
 interface DriverParts {
   readonly node: { readonly raft: RaftParts };
-  readonly olderCopies: { isInDoubt(vote: Message): boolean };
 }
 
 interface RaftParts {
@@ -25,7 +24,7 @@ interface RaftParts {
 
 export function plantInClusterMember(bug: PlantedBug | undefined, name: string, member: Member): void {
   const { core } = member;
-  const { node, olderCopies } = core.raft as unknown as DriverParts;
+  const { node } = core.raft as unknown as DriverParts;
   const { raft } = node;
   switch (bug) {
     case "votes-twice": {
@@ -52,9 +51,6 @@ export function plantInClusterMember(bug: PlantedBug | undefined, name: string, 
     }
     case "read-without-barrier":
       Object.defineProperty(core.reads, "needsNoBarrier", { get: () => member.isLeader });
-      return;
-    case "older-copy-trusted":
-      olderCopies.isInDoubt = () => false;
       return;
     case "future-watch-too-early": {
       const { watches } = member;

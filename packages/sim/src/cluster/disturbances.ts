@@ -8,7 +8,6 @@ import type { Scheduler } from "../scheduler.ts";
 import { drawWeather } from "./cluster-plan.ts";
 import type { FaultCounts } from "./fault-counts.ts";
 import type { Operator } from "./operator.ts";
-import { SetBacks } from "./set-backs.ts";
 import type { ClusterMember, SimulatedCluster } from "./simulated-cluster.ts";
 
 const PAUSE_MS_MAX = 1200;
@@ -26,7 +25,6 @@ export class Disturbances {
   private readonly random: Random;
   private readonly counts: FaultCounts;
   private readonly operator: Operator;
-  private readonly setBacks: SetBacks;
   private isOver = false;
   private readonly kinds: readonly Disturbance[] = [
     (member) => this.crash(member),
@@ -61,7 +59,6 @@ export class Disturbances {
     this.scheduler = scheduler;
     this.random = random;
     this.counts = counts;
-    this.setBacks = new SetBacks(cluster, scheduler, counts);
   }
 
   start(): void {
@@ -75,7 +72,6 @@ export class Disturbances {
   /** After this, all members run and can reach each other. */
   end(): void {
     this.isOver = true;
-    this.setBacks.end();
     this.cluster.network.heal();
     for (const member of this.cluster.members) {
       member.process.diskSlowness = 1;
@@ -90,7 +86,6 @@ export class Disturbances {
 
   private disturb(): void {
     const { random, cluster } = this;
-    for (const member of cluster.members) if (random.below(3) === 0) this.setBacks.begin(member);
     // Leaders are chosen more often, because faults there do more harm.
     const any = cluster.members[random.below(cluster.members.length)]!;
     const member = random.below(3) === 0 ? (cluster.leader ?? any) : any;

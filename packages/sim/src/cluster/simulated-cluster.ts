@@ -256,13 +256,6 @@ export class ClusterMember {
     this.simulated.handOver((member) => member.core.raft.campaign());
   }
 
-  /** Sets its machine back to a copy of its disk. Unsynced data in the copy may be lost. */
-  returnTo(copy: FaultyDisk): void {
-    this.kill();
-    this.disk.returnTo(copy);
-    this.disk.crash(this.context.random);
-  }
-
   /** Leaves so many bytes free. Infinity: the disk is large enough again. */
   limitDisk(freeBytes: number): void {
     this.disk.capacityBytes = this.disk.usedBytes() + freeBytes;

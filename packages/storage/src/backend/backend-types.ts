@@ -159,11 +159,6 @@ export interface Backend {
   /** Number of operations in the open batch. */
   readonly pendingOperations: number;
   /**
-   * Called when a batch closes, before {@link consistentIndex} goes into it. What it puts into
-   * `meta` becomes durable together with that index.
-   */
-  beforeIndex?: () => void;
-  /**
    * Closes the open batch. Returns undefined if one is in flight, an entry is open, or nothing is
    * pending. With `force`, an applied index that is not committed yet also counts as pending:
    * before a snapshot, there may be entries without writes.

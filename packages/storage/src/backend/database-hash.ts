@@ -16,7 +16,7 @@ import { recordMain, recordMinor } from "./record-key.ts";
 import { TreeWalk } from "./tree-walk.ts";
 
 const META = utf8Bytes("meta");
-const LEFT_OUT = ["consistent_index", "term", "storageVersion", "log_marks"].map(utf8Bytes);
+const LEFT_OUT = ["consistent_index", "term", "storageVersion"].map(utf8Bytes);
 
 /**
  * Work in slices. `run` reads at most one window of pages, and returns true when everything is

@@ -63,7 +63,6 @@ export class PagedBackend implements Backend {
   private readonly now: CurrentView;
   private entryIsOpen = false;
   consistentTerm: number;
-  beforeIndex?: () => void;
   /** Index and term written to the open batch, or to the last one that was closed. */
   private writtenIndex: number;
   private writtenTerm: number;
@@ -267,7 +266,6 @@ export class PagedBackend implements Backend {
   /** Writes index and term of the last complete entry, into the batch with its writes. */
   private writeIndex(): void {
     if (this.consistentIndex !== this.writtenIndex) {
-      this.beforeIndex?.();
       this.put("meta", CONSISTENT_INDEX, encodeUint64(this.consistentIndex));
       this.writtenIndex = this.consistentIndex;
     }

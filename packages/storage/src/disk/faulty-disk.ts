@@ -208,16 +208,6 @@ export class FaultyDisk implements Disk {
     for (const inode of this.#files) inode.locks.clear();
   }
 
-  /**
-   * Sets the machine back to `copy`, which was forked from this disk. Handles and locks are gone.
-   */
-  returnTo(copy: FaultyDisk): void {
-    const past = copy.fork();
-    this.kill();
-    this.#files = past.#files;
-    this.#root = past.#root;
-  }
-
   /** Repeats recorded changes. Equal disks stay equal. */
   replay(operations: readonly DiskOperation[]): void {
     for (const operation of operations) this.#replayOne(operation);
