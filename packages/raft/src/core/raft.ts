@@ -56,8 +56,6 @@ export class Raft {
   lead = NONE;
   state: RaftState = "StateFollower";
   isLearner = false;
-  /** Set to false by the caller when this member should not lead, for example on a slow disk. */
-  standsForElection = true;
 
   /**
    * Follower: ticks since it last heard from its leader. Leader: ticks since the last quorum check.
@@ -201,10 +199,9 @@ export class Raft {
 
   /**
    * Whether this member may become leader: it must be a voter, with no received snapshot that is
-   * not yet stored, and `standsForElection` must hold.
+   * not yet stored.
    */
   promotable(): boolean {
-    if (!this.standsForElection) return false;
     const own = this.tracker.progressOf(this.id);
     return own !== undefined && !own.isLearner && this.log.unstable.snapshot === undefined;
   }

@@ -280,22 +280,6 @@ export class MemberLines {
     });
   }
 
-  /** `successor`: the member that will lead, if this one leads and the others do not need it. */
-  logStalled(successor: bigint | undefined): void {
-    this.log.warn(
-      HERE,
-      "the log's disk has stalled: an append is not durable after an election timeout; others lead until it is",
-      {
-        "local-member-id": this.member,
-        "hands-over-to": successor === undefined ? undefined : hex(successor),
-      },
-    );
-  }
-
-  logGoesOn(): void {
-    this.log.info(HERE, "the log's disk works again", { "local-member-id": this.member });
-  }
-
   slowSync(tookMs: number, expectedMs: number): void {
     this.log.warn(HERE, "slow fdatasync", {
       took: formatMilliseconds(tookMs),

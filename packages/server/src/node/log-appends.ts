@@ -26,6 +26,8 @@ export class LogAppends {
   /** Number of the last append, and of the last durable one. */
   last = 0;
   durable = 0;
+  /** Ticks with a pending append since the last completed sync. */
+  ticksWithoutProgress = 0;
   private readonly raft: RawNode["raft"];
   private readonly sink: AppendSink;
   private readonly onDurable: (message: Message) => void;
@@ -67,12 +69,14 @@ export class LogAppends {
 
   /** Called at every heartbeat. Writes a commit index that no other append has taken along. */
   onTick(): void {
+    if (this.durable < this.last) this.ticksWithoutProgress++;
     const { lateCommit } = this;
     if (lateCommit !== undefined) this.append([{ kind: "hard-state", hardState: lateCommit }], undefined);
   }
 
   onSynced(sequence: number): void {
     this.durable = sequence;
+    this.ticksWithoutProgress = 0;
     while (this.appending.length > 0 && this.appending[0]!.sequence <= sequence)
       this.onDurable(this.appending.shift()!.message);
   }

@@ -36,7 +36,6 @@ import { RaftDriver, type RaftSink } from "./raft-driver.ts";
 import { ReachableMembers } from "./reachable-members.ts";
 import { SnapshotTransfers } from "./snapshot-transfers.ts";
 import { SpaceAlarm } from "./space-alarm.ts";
-import { StallPolicy } from "./stall-policy.ts";
 import { type StateContext, StateMachine } from "./state-machine.ts";
 import { WritePath } from "./write-path.ts";
 
@@ -70,7 +69,6 @@ export class MemberCore implements RaftSink, StateContext {
   readonly questions = new PeerQuestions((question) => this.effects.questions.push(question));
   readonly reachable = new ReachableMembers();
   readonly transfers: SnapshotTransfers;
-  readonly stallPolicy: StallPolicy;
   readonly publication: Publication;
   readonly heartbeats: HeartbeatWatch;
   readonly leadership: Leadership;
@@ -124,8 +122,6 @@ export class MemberCore implements RaftSink, StateContext {
     });
     this.leaderMonitor = new LeaderMonitor(this.electionMs);
     this.leaderTransfers = new LeaderTransfers(this.requestTimeoutMs);
-    const { raft, reachable, lines } = this;
-    this.stallPolicy = new StallPolicy({ memberId: id, electionTicks, raft, reachable, lines });
     this.watches = new WatchHub({
       state: this,
       random,

@@ -164,6 +164,15 @@ export class RaftDriver {
     return this.appends.underWay;
   }
 
+  /**
+   * Whether the WAL has completed no pending write for half an election timeout. A leader then sends
+   * no heartbeats, like an upstream leader during any sync, so that the followers replace it if the
+   * stall lasts: it cannot apply entries or expire leases.
+   */
+  get isLogStalled(): boolean {
+    return 2 * this.appends.ticksWithoutProgress > this.node.raft.config.electionTicks;
+  }
+
   /** Number of the last append, and of the last durable one. */
   get lastAppend(): number {
     return this.appends.last;
@@ -189,11 +198,6 @@ export class RaftDriver {
 
   campaign(): void {
     this.node.campaign();
-  }
-
-  /** If false, this member does not stand for election. */
-  set standsForElection(stands: boolean) {
-    this.node.raft.standsForElection = stands;
   }
 
   transferLeader(to: bigint): void {
@@ -342,6 +346,7 @@ export class RaftDriver {
       case MessageType.Snap:
         return this.sink.onSnapshotWanted(message);
       case MessageType.Heartbeat:
+        if (this.isLogStalled) return;
         this.sink.onHeartbeat(message.to);
         return this.send(message);
       default:

@@ -106,7 +106,6 @@ export class TurnLoop {
     const { nowMs, state, raft } = core;
     core.leadership.onTick(nowMs);
     core.leaderErrands.onTick(nowMs);
-    core.stallPolicy.onTick(state.membership.voters());
     raft.tick();
     this.publish();
     core.leaderDuties.onTick();

@@ -180,9 +180,10 @@ export class WritePath {
     return this.leaderAccepts && this.context.raft.appendsUnderWay < APPENDS_UNDER_WAY_MAX;
   }
 
-  /** A leader that transfers its leadership accepts nothing: what waits goes to the next leader. */
+  /** Proposals wait during a leadership transfer or a stall, and then go to whichever member leads. */
   private get leaderAccepts(): boolean {
     const { raft } = this.context;
+    if (raft.isLeader && raft.isLogStalled) return false;
     return raft.leader !== 0n && !raft.isHandingOver && !this.isLeaderLost;
   }
 
