@@ -32,8 +32,8 @@ import type { RaftDriver } from "./raft-driver.ts";
 import type { ReachableMembers } from "./reachable-members.ts";
 import type { StateMachine } from "./state-machine.ts";
 
-/** Above this number of appends in progress, the proposals of a turn wait for the next one. */
-const APPENDS_UNDER_WAY_MAX = 2;
+/** With this many of the member's own batches waiting for the WAL, further proposals are queued. */
+const BATCHES_IN_FLIGHT_MAX = 2;
 /** The append of a turn is encoded while everybody else waits. */
 const BYTES_PER_APPEND = 1024 * 1024;
 
@@ -61,6 +61,8 @@ export class WritePath {
   private readonly changes: MembershipChanges;
   private readonly forwarded = new ForwardedProposals();
   private readonly electionMs: number;
+  /** For each of the latest batches, oldest first: the number of the first append after it. */
+  private readonly batchAppends = new Array<number>(BATCHES_IN_FLIGHT_MAX).fill(0);
   /** The leader to which this member proposed last. */
   private lastLeader = 0n;
   /** The leader whose connection to this member broke last, and when. */
@@ -162,6 +164,8 @@ export class WritePath {
     const { raft, ids, metrics } = this.context;
     const proposals = this.proposals.takeQueued(raft.term, BYTES_PER_APPEND);
     this.lastLeader = raft.leader;
+    this.batchAppends.shift();
+    this.batchAppends.push(raft.lastAppend + 1);
     metrics.writes.onProposed(proposals[0]!.proposedAtMs);
     if (raft.propose(encodeProposals(proposals, ids))) return;
     metrics.proposalsFailed += proposals.length;
@@ -176,8 +180,11 @@ export class WritePath {
     return this.changes.isDue && this.leaderAccepts && !this.context.raft.hasPendingConfChange;
   }
 
+  /** Appends of other members' proposals may never cease, so only earlier batches are awaited. */
   private get canAppend(): boolean {
-    return this.leaderAccepts && this.context.raft.appendsUnderWay < APPENDS_UNDER_WAY_MAX;
+    if (!this.leaderAccepts) return false;
+    const { appendsUnderWay, durableAppend } = this.context.raft;
+    return appendsUnderWay < BATCHES_IN_FLIGHT_MAX || durableAppend >= this.batchAppends[0]!;
   }
 
   /** Proposals wait during a leadership transfer or a stall, and then go to whichever member leads. */
