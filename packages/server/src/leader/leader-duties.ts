@@ -19,7 +19,7 @@ import { VersionMonitor } from "./version-monitor.ts";
 export interface DutiesContext {
   readonly id: bigint;
   readonly nowMs: number;
-  readonly raft: { readonly isLeader: boolean };
+  readonly raft: { readonly isLeader: boolean; readonly term: number };
   readonly leadership: Leadership;
   readonly writes: { readonly takesMoreNow: boolean };
   /** The current state machine. */
@@ -57,7 +57,7 @@ export class LeaderDuties {
         return context.state.lessor;
       },
     };
-    const propose = (proposal: Proposal) => context.propose(proposal);
+    const propose = (proposal: Proposal) => this.propose(proposal);
     this.leases = new LeaseKeeper(lessorOwner, propose, () => {
       metrics.leasesExpired++;
     });
@@ -84,13 +84,13 @@ export class LeaderDuties {
     const { nowMs, raft, state } = this.context;
     this.watchVersions();
     const compaction = this.autoCompaction.takeDue(nowMs, raft.isLeader, state.store.currentRevision);
-    if (compaction !== undefined) this.context.propose(compaction);
+    if (compaction !== undefined) this.propose(compaction);
   }
 
   watchVersions(): void {
     const { nowMs, raft, state } = this.context;
     if (!raft.isLeader) return;
-    for (const proposal of this.versions.takeDue(nowMs, state.membership)) this.context.propose(proposal);
+    for (const proposal of this.versions.takeDue(nowMs, state.membership)) this.propose(proposal);
   }
 
   /** Called each turn, also if this member does not lead. */
@@ -105,10 +105,13 @@ export class LeaderDuties {
     return this.mayRevokeLeases ? this.leases.nextWakeMs() : Number.POSITIVE_INFINITY;
   }
 
-  /**
-   * A revocation must enter the log in this turn. If it had to wait, another member could lead by
-   * then and have renewed the lease, and the revocation would be sent there.
-   */
+  /** A decision holds only in its term: the next leader may renew a lease that has expired here. */
+  private propose(proposal: Proposal): void {
+    proposal.leaderTerm = this.context.raft.term;
+    this.context.propose(proposal);
+  }
+
+  /** Revocations wait while the WAL is busy, so that they do not fill the queue of proposals. */
   private get mayRevokeLeases(): boolean {
     const { leadership, writes } = this.context;
     return leadership.isCertain && writes.takesMoreNow;

@@ -142,9 +142,17 @@ export class WritePath {
   propose(): void {
     this.passForwarded();
     if (!this.canPropose) return;
-    for (const proposal of this.proposals.takeUnproposed(isGone))
-      this.giveUp(proposal, ERRORS.contextCanceled);
+    this.dropObsolete();
     if (this.proposals.queuedCount > 0) this.proposeNext();
+  }
+
+  /** Fails queued proposals that were cancelled, or that belong to a leadership that has ended. */
+  private dropObsolete(): void {
+    const { isLeader, term } = this.context.raft;
+    const isObsolete = ({ gone, leaderTerm }: Proposal) =>
+      gone === true || (leaderTerm !== undefined && !(isLeader && leaderTerm === term));
+    for (const proposal of this.proposals.takeUnproposed(isObsolete))
+      this.giveUp(proposal, proposal.gone ? ERRORS.contextCanceled : ERRORS.notLeader);
   }
 
   /** Proposes the next change of the membership if it is due. */
@@ -157,6 +165,7 @@ export class WritePath {
 
   /** Proposes everything that is queued, even if appends are in progress. */
   flush(): void {
+    this.dropObsolete();
     while (this.proposals.queuedCount > 0) this.proposeNext();
   }
 
@@ -291,10 +300,6 @@ export class WritePath {
     for (const proposal of this.proposals.takeAll()) settleWithError(proposal, error);
     this.changes.failAll(error);
   }
-}
-
-function isGone({ gone }: Proposal): boolean {
-  return gone === true;
 }
 
 /** Revocations free space and memory, so they may be further behind than other writes. */

@@ -20,6 +20,8 @@ export interface Proposal {
   readonly authRevision?: number;
   /** Low 48 bits of the request id. 0 until it is proposed. */
   id: number;
+  /** If set, it is proposed only while this member leads in this term, and is never forwarded. */
+  leaderTerm?: number;
   /** Clock of the turn in which it was proposed. */
   proposedAtMs: number;
   /**
