@@ -240,7 +240,7 @@ test("a member joins as a learner, becomes a voter, and ends when it is removed"
     await joining.start();
     assert.equal(await etcdctl(joining, "get", "k"), "k\nw\n");
 
-    await retried(() => etcdctl(first, "member", "remove", id));
+    await retried(() => etcdctl(joining, "member", "remove", id));
     assert.deepEqual(await joining.ended(), { code: 0, signal: null });
     assert.match(joining.log, /data-dir used by this member must be removed/);
     assert.equal(await etcdctl(first, "get", "k"), "k\nw\n");

@@ -130,9 +130,10 @@ export class MemberHost implements WalListener {
   private carryOut(): void {
     const { ports } = this;
     const { effects } = this.member;
-    this.followMembers();
     // Peers first: they have the longer way to their disks.
     if (effects.messages.length > 0) ports.peers.send(effects.messages.splice(0));
+    // After sending: a removed member learns from these messages that its removal is committed.
+    this.followMembers();
     for (const append of effects.appends) this.append(append);
     effects.appends.length = 0;
     if (effects.commit !== undefined) this.commit(effects.commit);
