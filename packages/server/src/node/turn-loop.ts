@@ -271,8 +271,10 @@ export class TurnLoop {
     if (leader === this.leaderSeen.leader) return;
     lines.leaderChanged(this.leaderSeen, { leader, term });
     if (leader !== 0n) {
+      // Reads that have waited for the first leader since the start keep waiting.
+      if (metrics.leaderChanges === 0) reads.onNewTerm();
+      else reads.onNewLeader();
       metrics.leaderChanges++;
-      reads.onNewLeader();
     }
     heartbeats.reset();
     metrics.writes.restart();
