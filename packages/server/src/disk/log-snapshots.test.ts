@@ -18,3 +18,8 @@ test("a member alone makes a snapshot after many bytes, too, and one with others
   assert.equal(snapshots.end(16)?.index, 16);
   assert.equal(snapshots.isDue(17, true), false);
 });
+
+test("a snapshot is due when --snapshot-count is exceeded, not when it is reached", () => {
+  const snapshots = new LogSnapshots({} as Persistence, 10, 11, 0);
+  assert.deepEqual([snapshots.isDue(21, true), snapshots.isDue(22, true)], [false, true]);
+});

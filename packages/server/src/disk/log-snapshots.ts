@@ -53,7 +53,7 @@ export class LogSnapshots {
     if (this.isUnderWay) return false;
     const entries = appliedIndex - this.index;
     if (!this.isRecent && appliedIndex >= this.indexMin) return true;
-    if (entries >= this.entriesMax || (this.isForced && entries > 0)) return true;
+    if (entries > this.entriesMax || (this.isForced && entries > 0)) return true;
     return isAlone && this.bytes >= BYTES_MAX_ALONE && entries > 0;
   }
 

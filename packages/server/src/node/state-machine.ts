@@ -298,8 +298,8 @@ export class StateMachine implements ApplierContext {
     // No snapshot may be made of it before raft knows.
     const isCaughtUp = appliedIndex >= this.backend.consistentIndex;
     if (isCaughtUp && snapshots.isDue(appliedIndex, this.membership.cluster.isAlone)) {
+      const order = snapshotOf(contentsOf(this));
       snapshots.begin(appliedIndex, () => {
-        const order = snapshotOf(this.committed);
         effects.snapshots.push(order);
         return order;
       });
