@@ -36,6 +36,11 @@ export interface RaftConfig {
    * the original's traces.
    */
   readonly earlyVoteRequests?: boolean;
+  /**
+   * Repeat an unacknowledged probe without its entries. Upstream repeats all of it at each heartbeat
+   * response, and every linearizable read causes one.
+   */
+  readonly emptyRepeatedProbes?: boolean;
   /** Size limit of the entries in one append. 0: one entry each. Default: no limit. */
   readonly messageBytesMax?: number;
   /**
@@ -72,6 +77,7 @@ export function checkConfig(config: RaftConfig): CheckedConfig {
     applied: 0,
     asyncStorageWrites: false,
     earlyVoteRequests: false,
+    emptyRepeatedProbes: false,
     uncommittedBytesMax: 0,
     inflightBytesMax: 0,
     checkQuorum: false,

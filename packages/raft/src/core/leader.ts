@@ -25,6 +25,7 @@ import {
   broadcastAppend,
   broadcastHeartbeat,
   maybeSendAppend,
+  repeatProbe,
   sendAppend,
   sendTimeoutNow,
 } from "./replication.ts";
@@ -227,8 +228,13 @@ function advanceState(raft: Raft, progress: Progress, index: number): void {
 
 function onHeartbeatAnswer(raft: Raft, progress: Progress, message: Message): void {
   progress.recentActive = true;
-  progress.appendPaused = false;
-  if (progress.match < raft.log.lastIndex() || progress.state === "StateProbe") sendAppend(raft, progress);
+  const isProbing = progress.state === "StateProbe";
+  if (isProbing && progress.appendPaused && raft.config.emptyRepeatedProbes) {
+    repeatProbe(raft, progress);
+  } else {
+    progress.appendPaused = false;
+    if (isProbing || progress.match < raft.log.lastIndex()) sendAppend(raft, progress);
+  }
   const { context } = message;
   if (raft.config.readOnly === "safe" && context !== undefined && context.length > 0) {
     onReadConfirmation(raft, message.from, context);

@@ -40,15 +40,27 @@ export function maybeSendAppend(raft: Raft, progress: Progress, ifEmpty: boolean
   }
   if (entries === undefined) return maybeSendSnapshot(raft, progress);
   if (entries.length === 0 && !ifEmpty) return false;
+  sendEntries(raft, progress, logTerm, entries);
+  return true;
+}
+
+/** Asks again whether the logs match before `progress.next`. The follower stays paused. */
+export function repeatProbe(raft: Raft, progress: Progress): void {
+  const logTerm = raft.log.term(progress.next - 1);
+  if (logTerm < 0) maybeSendSnapshot(raft, progress);
+  else sendEntries(raft, progress, logTerm, NO_ENTRIES);
+}
+
+function sendEntries(raft: Raft, progress: Progress, logTerm: number, entries: readonly Entry[]): void {
+  const { log } = raft;
   const message = new Message(MessageType.App, progress.id);
-  message.index = previous;
+  message.index = progress.next - 1;
   message.logTerm = logTerm;
   message.entries = entries;
   message.commit = log.committed;
   raft.send(message);
   progress.sentEntries(entries.length, payloadSizeOf(entries));
   progress.sentCommit = log.committed;
-  return true;
 }
 
 function maybeSendSnapshot(raft: Raft, progress: Progress): boolean {

@@ -11,7 +11,7 @@
  * durability are sent after their append.
  */
 
-import { assert, type Random } from "@etcd-ts/base";
+import { assert, EMPTY_BYTES, equalBytes, type Random } from "@etcd-ts/base";
 import {
   type ConfChange,
   type ConfState,
@@ -113,6 +113,7 @@ export class RaftDriver {
       messageBytesMax: MESSAGE_BYTES_MAX,
       inflightMessagesMax: INFLIGHT_MESSAGES_MAX,
       checkQuorum: true,
+      emptyRepeatedProbes: true,
       preVote: start.preVote,
       applied: start.snapshot.index,
       logger: sink.raftLog,
@@ -349,6 +350,10 @@ export class RaftDriver {
         if (this.isLogStalled) return;
         this.sink.onHeartbeat(message.to);
         return this.send(message);
+      case MessageType.HeartbeatResp:
+        // An upstream leader sends a full probe for each one, so a backlog would multiply itself.
+        if (!repeatsHeartbeatResponse(message, this.sink.effects.messages)) this.send(message);
+        return;
       default:
         this.send(message);
     }
@@ -362,6 +367,14 @@ export class RaftDriver {
   private send(message: Message): void {
     this.sink.effects.messages.push(message);
   }
+}
+
+/** Whether the last heartbeat response among the unsent messages says the same as this one. */
+function repeatsHeartbeatResponse({ to, term, context }: Message, unsent: readonly Message[]): boolean {
+  const last = unsent.findLast(({ type }) => type === MessageType.HeartbeatResp);
+  return (
+    last?.to === to && last.term === term && equalBytes(last.context ?? EMPTY_BYTES, context ?? EMPTY_BYTES)
+  );
 }
 
 function storageOf(start: RaftStart): MemoryStorage {

@@ -1,0 +1,42 @@
+/** A member that returns to its cluster. */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { MessageType } from "@etcd-ts/proto";
+import { ScriptedCluster } from "./scripted-cluster.ts";
+
+function withStoppedFollower() {
+  const script = new ScriptedCluster(1, { members: 3, settings: { catchUpEntries: 1000 } });
+  const { leader } = script;
+  const follower = script.cluster.members.find((member) => member !== leader)!;
+  script.pass(1000);
+  follower.kill();
+  for (let i = 0; i < 10; i++) script.until(script.ask(leader, { kind: "put", key: "k", value: `${i}` }));
+  script.pass(1000);
+  return { script, leader, follower };
+}
+
+test("reads do not make the leader repeat the entries of a probe", () => {
+  const { script, leader, follower } = withStoppedFollower();
+  let entriesSent = 0;
+  script.observer.onSent = ({ type, to, entries }) => {
+    if (type === MessageType.App && to === follower.id) entriesSent += entries.length;
+  };
+  follower.boot();
+  follower.process.stallDisk();
+  for (let i = 0; i < 30; i++) script.until(script.ask(leader, { kind: "get", key: "k", atRevision: 0 }));
+  follower.process.resumeDisk();
+  script.untilEqual();
+  assert.ok(entriesSent <= 30, `${entriesSent} entries were sent for 10 that were missed`);
+});
+
+test("a read that arrives before the first leader is known succeeds", () => {
+  const { script, follower } = withStoppedFollower();
+  script.cluster.isolate(follower);
+  follower.boot();
+  const hasEnded = script.ask(follower, { kind: "get", key: "k", atRevision: 0 });
+  script.pass(200);
+  script.cluster.network.heal();
+  script.until(hasEnded);
+  assert.notEqual(script.history.entries.at(-1)!.acknowledged, undefined);
+});
