@@ -177,6 +177,12 @@ test("a member of a new cluster that has lost its disk does not begin anew: it m
   }
 });
 
+async function raftStatus(member: Member): Promise<{ id: string; index: number }> {
+  const fields = await etcdctl(member, "endpoint", "status", "--write-out=fields");
+  const [id, index] = ["MemberID", "RaftIndex"].map((name) => RegExp(`"${name}" : (\\d+)`).exec(fields)![1]!);
+  return { id: BigInt(id!).toString(16), index: Number(index) };
+}
+
 /** Answers every request of a member as if the cluster had removed that member. */
 class Stranger implements AsyncDisposable {
   private readonly server = createServer((_request, response) => response.writeHead(410).end());

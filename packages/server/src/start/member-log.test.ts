@@ -54,17 +54,6 @@ test("a log of head records only is begun anew for the same member, and kept fro
   assert.deepEqual([anew.metadata, anew.entries.length, anew.hardState.commit], [metadata, 1, 1]);
 });
 
-test("a cluster of several members is not begun", () => {
-  const { disk, storage } = begin();
-  const initialCluster = [
-    ...settings("t").initialCluster,
-    { name: "n", peerUrls: ["http://127.0.0.1:2381"] },
-  ];
-  const several = { ...settings("t"), initialCluster };
-  assert.throws(() => openMemberLog(disk, DIRECTORY, several, storage.opened), /several members \(m, n\)/);
-  assert.equal(disk.exists(DIRECTORY.wal), false);
-});
-
 test("a log may end behind any record of the append that brings a leader's snapshot", () => {
   const message = new Message(MessageType.StorageAppend, 0n, 1n);
   const confState = { voters: [1n], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false };
