@@ -130,7 +130,7 @@ export class LeaseKeysAnswer implements Read {
     this.parts.push(encodeLeaseInternalResponse({ leaseTimeToLiveResponse: part }));
     if (from + SLICE_KEYS < this.keys.length) return "more";
     this.exchange.answer(200, PROTOBUF, concatBytes(this.parts));
-    return "answered";
+    return "done";
   }
 
   fail(): void {

@@ -66,8 +66,15 @@ test("a line has the user, the address, the call, its keys and the outcome", () 
     writes: [{ key: "fruit" }],
     code: "OK",
   });
-  const refused = lineOf(range, createRangeRequest({ key, rangeEnd: utf8Bytes("g") }), Code.PermissionDenied);
-  assert.deepEqual([refused.reads, refused.code], [[{ key: "fruit", range_end: "g" }], "PermissionDenied"]);
+  const rejection = lineOf(
+    range,
+    createRangeRequest({ key, rangeEnd: utf8Bytes("g") }),
+    Code.PermissionDenied,
+  );
+  assert.deepEqual(
+    [rejection.reads, rejection.code],
+    [[{ key: "fruit", range_end: "g" }], "PermissionDenied"],
+  );
 });
 
 test("the line of a txn has the keys of both branches, of compares, and of nested txns", () => {

@@ -1,6 +1,6 @@
 /**
  * The lines of the audit log (`--audit-log-file`): one for each call when it ends, and one for each
- * watch when it is created or refused, since the call of a watch can last for months.
+ * watch when it is created or rejected, since the call of a watch can last for months.
  *
  *     {"time":…,"user":"ann","remote":"192.0.2.7:4711","method":"/etcdserverpb.KV/Put",
  *      "writes":[{"key":"a"}],"code":"OK"}

@@ -52,7 +52,7 @@ export function readsText(key: Uint8Array, rangeEnd: Uint8Array): string {
   return `,"reads":[${rangeText(key, rangeEnd)}]`;
 }
 
-/** Both branches of a txn count, whichever one ran. Rights are checked in the same way. */
+/** Both branches of a txn count, whichever one ran. Permissions are checked in the same way. */
 class TxnKeys {
   private readonly reads: string[] = [];
   private readonly writes: string[] = [];

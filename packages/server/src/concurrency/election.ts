@@ -1,5 +1,5 @@
 /**
- * Elections (`api-semantics.md` 12). The candidate at the front of the line is the leader, and the
+ * Elections (`api-semantics.md` 12). The candidate at the front of the queue is the leader, and the
  * value of its key is what it has proclaimed.
  */
 
@@ -31,31 +31,31 @@ import {
   type ResponseHeader,
 } from "@etcd-ts/proto";
 import type { LocalClient } from "./local-client.ts";
+import { type Procedure, result } from "./procedure.ts";
 import {
   confirmPlace,
   creation,
   frontOf,
   join,
-  type Line,
   leaseOrOwn,
   leaving,
-  lineOf,
   placeIn,
+  queueOf,
   reachFront,
-} from "./place-in-line.ts";
-import { type Procedure, result } from "./procedure.ts";
+  type WaitQueue,
+} from "./wait-queue.ts";
 
-/** Waits for leadership. If the call fails or is cancelled, the candidate leaves the line. */
+/** Waits for leadership. If the call fails or is cancelled, the candidate leaves the queue. */
 export function* campaign(client: LocalClient, request: CampaignRequest): Procedure<CampaignResponse> {
   const { name, value } = request;
-  const line = lineOf(name);
-  const { key, lease } = yield* placeIn(client, line, request.lease);
-  const { header, revision, earlier } = yield* join(client, line, { key, lease }, value);
+  const queue = queueOf(name);
+  const { key, lease } = yield* placeIn(client, queue, request.lease);
+  const { header, revision, earlier } = yield* join(client, queue, { key, lease }, value);
   const leader = createLeaderKey({ name, key, rev: revision, lease });
   let stays = false;
   try {
     if (earlier !== undefined && !equalBytes(earlier.value, value)) yield* proclaimAs(client, leader, value);
-    yield* reachFront(client, line, revision);
+    yield* reachFront(client, queue, revision);
     yield* confirmPlace(client, key, revision, ERRORS.electionNotLeader);
     stays = true;
     return createCampaignResponse({ header, leader });
@@ -97,31 +97,31 @@ function given(leader: LeaderKey | undefined): LeaderKey {
 }
 
 export function* currentLeader(client: LocalClient, { name }: LeaderRequest): Procedure<LeaderResponse> {
-  const { header, kvs } = yield* result(client.range(frontOf(lineOf(name))));
+  const { header, kvs } = yield* result(client.range(frontOf(queueOf(name))));
   if (kvs[0] === undefined) throw new EtcdError(ERRORS.electionNoLeader);
   return createLeaderResponse({ header, kv: kvs[0] });
 }
 
 /** Sends a leader to the observer, and waits until the observer's stream accepts more. */
-export type Tell = (leader: LeaderResponse) => Procedure<void>;
+export type SendLeader = (leader: LeaderResponse) => Procedure<void>;
 
 /** Reports each new leader and each of its proclamations, until the call is cancelled. */
-export function* observe(client: LocalClient, { name }: LeaderRequest, tell: Tell): Procedure<never> {
-  const line = lineOf(name);
+export function* observe(client: LocalClient, { name }: LeaderRequest, send: SendLeader): Procedure<never> {
+  const queue = queueOf(name);
   for (;;) {
-    const leader = yield* leaderOrNext(client, line);
-    yield* tell(leader);
-    yield* followUntilGone(client, leader, tell);
+    const leader = yield* leaderOrNext(client, queue);
+    yield* send(leader);
+    yield* followUntilGone(client, leader, send);
   }
 }
 
 /** The leader, or the next candidate if there is none. */
-function* leaderOrNext(client: LocalClient, line: Line): Procedure<LeaderResponse> {
-  const { header, kvs } = yield* result(client.range(frontOf(line)));
+function* leaderOrNext(client: LocalClient, queue: WaitQueue): Procedure<LeaderResponse> {
+  const { header, kvs } = yield* result(client.range(frontOf(queue)));
   if (kvs[0] !== undefined) return createLeaderResponse({ header, kv: kvs[0] });
   const watch = client.watch({
-    key: keyBytes(line.low),
-    rangeEnd: keyBytes(line.high),
+    key: keyBytes(queue.low),
+    rangeEnd: keyBytes(queue.high),
     startRevision: header!.revision + 1,
   });
   try {
@@ -142,7 +142,11 @@ function* leaderOrNext(client: LocalClient, line: Line): Procedure<LeaderRespons
   }
 }
 
-function* followUntilGone(client: LocalClient, { header, kv }: LeaderResponse, tell: Tell): Procedure<void> {
+function* followUntilGone(
+  client: LocalClient,
+  { header, kv }: LeaderResponse,
+  send: SendLeader,
+): Procedure<void> {
   const { key } = decodeKeyValue(kv!);
   const watch = client.watch({ key, startRevision: header!.revision + 1 });
   try {
@@ -151,7 +155,7 @@ function* followUntilGone(client: LocalClient, { header, kv }: LeaderResponse, t
       for (const bytes of response.events) {
         const event = decodeEvent(bytes);
         if (event.type === EventType.DELETE) return;
-        yield* tell(createLeaderResponse({ header: response.header, kv: event.kv }));
+        yield* send(createLeaderResponse({ header: response.header, kv: event.kv }));
       }
     }
   } finally {

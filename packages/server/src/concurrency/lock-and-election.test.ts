@@ -73,7 +73,7 @@ function keysUnder(prefix: string): string[] {
   const read = function* (): Procedure<RangeResponse> {
     return yield* result(client.range(range));
   };
-  return ended(read()).kvs.map((pair) => keyString(decodeKeyValue(pair).key));
+  return ended(read()).kvs.map((kv) => keyString(decodeKeyValue(kv).key));
 }
 
 describe("a lock", () => {
@@ -88,12 +88,12 @@ describe("a lock", () => {
     assert.deepEqual(keysUnder("l/"), ["l/c"]);
   });
 
-  test("is held already by who asks again with the same lease", () => {
+  test("is reentrant for the same lease", () => {
     const first = ended(lockWith(FIRST));
     assert.deepEqual(ended(lockWith(FIRST)).key, first.key);
   });
 
-  test("is not waited for any more by who gives up: his place is free, the next waits for the one before", () => {
+  test("drops a cancelled waiter, and the next one keeps waiting", () => {
     ended(lockWith(FIRST));
     const second = begin(lockWith(SECOND));
     const third = begin(lockWith(THIRD));
@@ -106,7 +106,7 @@ describe("a lock", () => {
     assert.ok(second.isWaiting);
   });
 
-  test("leaves nothing behind of who gives up before he is in the line", () => {
+  test("leaves no key if the call is cancelled before it has joined", () => {
     const call = new Call(lockWith(FIRST));
     call.running.cancel();
     lone.settle();
@@ -121,7 +121,7 @@ describe("a lock", () => {
     assert.deepEqual(keysUnder("l/"), ["l/a"]);
   });
 
-  test("is not got by who lost his place while he waited", () => {
+  test("is not acquired by a waiter whose key was deleted", () => {
     ended(lockWith(FIRST));
     const second = begin(lockWith(SECOND));
     ended(unlockKey("l/b"));
@@ -152,7 +152,7 @@ describe("a lock", () => {
     assert.equal(second.outcome?.ok, true);
   });
 
-  test("comes with a lease of its own for who names none, and it lasts a minute", () => {
+  test("gets a lease of one minute if the request names none", () => {
     const { key } = ended(lockWith(0n));
     lone.pass(59_900);
     assert.deepEqual(keysUnder("l/"), [keyString(key)]);
@@ -160,7 +160,7 @@ describe("a lock", () => {
     assert.deepEqual(keysUnder("l/"), []);
   });
 
-  test("is refused with the text of what refused it", () => {
+  test("is rejected with the text of what rejected it", () => {
     assert.equal(begin(lockWith(99n)).error, ERRORS.leaseNotFound.message);
     assert.equal(begin(unlockKey("")).error, ERRORS.emptyKey.message);
   });
@@ -210,18 +210,18 @@ describe("an election", () => {
     assert.deepEqual(keysUnder("e/"), ["e/a"]);
   });
 
-  test("is told to observers: each leader and each proclamation, once, however slow they are", () => {
-    const told: string[] = [];
+  test("is reported to observers: each leader and each proclamation, once, however slow they are", () => {
+    const sent: string[] = [];
     let takeMore: (() => void) | undefined;
-    const tell = function* ({ kv }: LeaderResponse): Procedure<void> {
+    const send = function* ({ kv }: LeaderResponse): Procedure<void> {
       const { key, value } = decodeKeyValue(kv!);
-      told.push(`${keyString(key)} ${utf8String(value)}`);
+      sent.push(`${keyString(key)} ${utf8String(value)}`);
       yield* result<void>((settle) => {
         takeMore = () => settle({ ok: true, value: undefined });
         return () => {};
       });
     };
-    const observer = begin(observe(client, createLeaderRequest({ name }), tell));
+    const observer = begin(observe(client, createLeaderRequest({ name }), send));
     const { leader } = ended(candidate(FIRST, "one"));
     for (const value of ["uno", "eins"]) {
       ended(proclaim(client, createProclaimRequest({ leader, value: utf8Bytes(value) })));
@@ -233,7 +233,7 @@ describe("an election", () => {
       takeMore = undefined;
       lone.settle();
     }
-    assert.deepEqual(told, ["e/a one", "e/a uno", "e/a eins", "e/b two"]);
+    assert.deepEqual(sent, ["e/a one", "e/a uno", "e/a eins", "e/b two"]);
     assert.equal(lone.member.watches.watcherCount, 1);
     observer.running.cancel();
     lone.settle();

@@ -1,5 +1,5 @@
 /**
- * Lock and Unlock (`api-semantics.md` 11). The owner of the key at the front of the line holds the
+ * Lock and Unlock (`api-semantics.md` 11). The owner of the key at the front of the queue holds the
  * lock.
  */
 
@@ -16,26 +16,26 @@ import {
   type UnlockResponse,
 } from "@etcd-ts/proto";
 import type { LocalClient } from "./local-client.ts";
+import { type Procedure, result } from "./procedure.ts";
 import {
   confirmPlace,
   type Joined,
   join,
-  type Line,
   leaving,
-  lineOf,
   placeIn,
+  queueOf,
   reachFront,
-} from "./place-in-line.ts";
-import { type Procedure, result } from "./procedure.ts";
+  type WaitQueue,
+} from "./wait-queue.ts";
 
-/** Waits for the lock. If the call fails or is cancelled, it leaves the line. */
+/** Waits for the lock. If the call fails or is cancelled, it leaves the queue. */
 export function* lock(client: LocalClient, { name, lease }: LockRequest): Procedure<LockResponse> {
-  const line = lineOf(name);
-  const place = yield* placeIn(client, line, lease);
-  const joined = yield* join(client, line, place, EMPTY_BYTES);
+  const queue = queueOf(name);
+  const place = yield* placeIn(client, queue, lease);
+  const joined = yield* join(client, queue, place, EMPTY_BYTES);
   let held = false;
   try {
-    const header = yield* acquired(client, line, joined, place.key);
+    const header = yield* acquired(client, queue, joined, place.key);
     held = true;
     return createLockResponse({ header, key: place.key });
   } finally {
@@ -45,12 +45,12 @@ export function* lock(client: LocalClient, { name, lease }: LockRequest): Proced
 
 function* acquired(
   client: LocalClient,
-  line: Line,
+  queue: WaitQueue,
   { header, revision, front }: Joined,
   key: Uint8Array,
 ): Procedure<ResponseHeader> {
   if (front.createRevision === revision) return header;
-  yield* reachFront(client, line, revision);
+  yield* reachFront(client, queue, revision);
   return yield* confirmPlace(client, key, revision, ERRORS.sessionExpired);
 }
 

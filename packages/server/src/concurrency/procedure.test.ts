@@ -30,25 +30,25 @@ class Question {
 
 test("a procedure goes on with what it waited for, in a turn of its own", () => {
   const turns = new ManualTurns();
-  const question = new Question();
+  const query = new Question();
   const ends: Outcome<number>[] = [];
   const doubled = function* (): Procedure<number> {
-    return 2 * (yield* result(question.operation));
+    return 2 * (yield* result(query.operation));
   };
   new Running(doubled(), turns, (outcome) => ends.push(outcome));
-  question.settle({ ok: true, value: 21 });
+  query.settle({ ok: true, value: 21 });
   assert.deepEqual(ends, []);
   turns.run();
   assert.deepEqual(ends, [{ ok: true, value: 42 }]);
 });
 
-test("a refusal is thrown where it was waited for, and ends a procedure that does not catch it", () => {
+test("a rejection is thrown where it was waited for, and ends a procedure that does not catch it", () => {
   const turns = new ManualTurns();
-  const question = new Question();
+  const query = new Question();
   const ends: Outcome<string>[] = [];
   const procedure = function* (catches: boolean): Procedure<string> {
     try {
-      yield* result(question.operation);
+      yield* result(query.operation);
     } catch (error) {
       if (catches && error instanceof EtcdError) return error.message;
       throw error;
@@ -57,7 +57,7 @@ test("a refusal is thrown where it was waited for, and ends a procedure that doe
   };
   for (const catches of [true, false]) {
     new Running(procedure(catches), turns, (outcome) => ends.push(outcome));
-    question.settle({ ok: false, error: ERRORS.timeout });
+    query.settle({ ok: false, error: ERRORS.timeout });
     turns.run();
   }
   assert.deepEqual(ends, [
@@ -66,26 +66,26 @@ test("a refusal is thrown where it was waited for, and ends a procedure that doe
   ]);
 });
 
-test("a cancelled procedure runs its final blocks, and takes no answers any more", () => {
+test("a cancelled procedure runs its final blocks, and takes no responses any more", () => {
   for (const settlesFirst of [true, false]) {
     const turns = new ManualTurns();
-    const question = new Question();
+    const query = new Question();
     const trace: string[] = [];
     const procedure = function* (): Procedure<void> {
       try {
-        yield* result(question.operation);
+        yield* result(query.operation);
         trace.push("went on");
       } finally {
         trace.push("left");
       }
     };
     const running = new Running(procedure(), turns, () => trace.push("ended"));
-    if (settlesFirst) question.settle({ ok: true, value: 1 });
+    if (settlesFirst) query.settle({ ok: true, value: 1 });
     running.cancel();
-    if (!settlesFirst) question.settle({ ok: true, value: 1 });
+    if (!settlesFirst) query.settle({ ok: true, value: 1 });
     turns.run();
     running.cancel();
     assert.deepEqual(trace, ["left"]);
-    assert.equal(question.givenUp, true);
+    assert.equal(query.givenUp, true);
   }
 });

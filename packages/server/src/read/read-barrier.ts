@@ -4,8 +4,8 @@
  * arrived.
  *
  * A round is one ReadIndex request with a new context. Reads that arrive during a round wait for
- * the next one. A round without an answer is repeated with another context, and an answer to any of
- * its contexts counts.
+ * the next one. A round without a response is repeated with another context, and a response to any
+ * of its contexts counts.
  *
  * A leader that is the only voter needs no round, because no other member can have been elected.
  */
@@ -14,12 +14,12 @@ import { ERRORS } from "@etcd-ts/proto";
 import { READS_WAITING } from "../limits.ts";
 import type { Read } from "./read.ts";
 
-/** A round without an answer is repeated after this time. */
+/** A round without a response is repeated after this time. */
 const RESEND_MS = 500;
 
 interface Round {
   readonly reads: Read[];
-  /** All contexts that were sent. Any of them may be answered. */
+  /** All contexts that were sent. Any of them may be served. */
   readonly contexts: number[];
   sentAtMs: number;
 }
@@ -36,7 +36,7 @@ export class ReadBarrier {
     this.newContext = newContext;
   }
 
-  /** Refuses the read if too many already wait for a round. */
+  /** Rejects the read if too many already wait for a round. */
   add(read: Read): void {
     if (this.next.length >= READS_WAITING.value) read.fail(ERRORS.tooManyRequests);
     else this.next.push(read);

@@ -1,7 +1,7 @@
 /**
  * Runs reads: a linearizable read first passes the barrier, and then every read runs until it is
- * answered, over several turns and fetches of pages if necessary. The contexts of ReadIndex
- * requests are request ids. They are unique in the cluster, also after a restart, so an answer to
+ * served, over several turns and fetches of pages if necessary. The contexts of ReadIndex
+ * requests are request ids. They are unique in the cluster, also after a restart, so a response to
  * an earlier run of this member is never mistaken for a new one.
  */
 
@@ -92,8 +92,8 @@ export class ReadPath {
   }
 
   /**
-   * A leader that is the only voter gets its answer at once, even before it knows what its own log
-   * has committed. So it must be ready first.
+   * A leader that is the only voter gets its response at once, even before it knows what its own
+   * log has committed. So it must be ready first.
    */
   private get canAskRaft(): boolean {
     const { raft, leadership } = this.context;
@@ -112,7 +112,7 @@ export class ReadPath {
     for (const read of this.barrier.takeReady(this.context.state.appliedIndex)) this.queue.begin(read);
   }
 
-  /** Called when another member leads. The reads of the current round fail, as in the original. */
+  /** Called when another member leads. The reads of the current round fail, as upstream. */
   onNewLeader(): void {
     for (const read of this.barrier.takeRound()) read.fail(ERRORS.leaderChanged);
   }

@@ -12,7 +12,7 @@ class PagedRead implements Read {
   readonly gone = false;
   arrivedAtMs = 0;
   runs = 0;
-  isAnswered = false;
+  isDone = false;
   private readonly pages: readonly number[];
   private readonly memory: ReadonlySet<number>;
 
@@ -23,8 +23,8 @@ class PagedRead implements Read {
 
   run(): ReadProgress {
     this.runs++;
-    this.isAnswered = this.pages.every((page) => this.memory.has(page));
-    return this.isAnswered ? "answered" : "miss";
+    this.isDone = this.pages.every((page) => this.memory.has(page));
+    return this.isDone ? "done" : "miss";
   }
 
   close(): void {
@@ -36,24 +36,24 @@ class PagedRead implements Read {
   }
 }
 
-test("while the disk stalls, reads that lack pages are taken up to a bound, and then refused", () => {
+test("while the disk stalls, reads that lack pages are taken up to a bound, and then rejected", () => {
   const queue = new ReadQueue(() => assert.fail("no read goes on in the next turn"));
-  let refused = 0;
+  let rejection = 0;
   const memory = new Set<number>();
-  const read = Object.assign(new PagedRead([1], memory), { fail: () => refused++ });
+  const read = Object.assign(new PagedRead([1], memory), { fail: () => rejection++ });
   for (let fetch = 0; fetch < READS_WAITING.value + 10; fetch++) {
     queue.run(read);
     queue.onFetch(fetch);
   }
-  assert.equal(refused, 10);
+  assert.equal(rejection, 10);
   memory.add(1);
   queue.onPages(0);
   memory.clear();
   queue.run(read);
-  assert.equal(refused, 10, "one was answered");
+  assert.equal(rejection, 10, "one was answered");
 });
 
-test("a read is repeated when its fetch is answered, and not with the fetches of others", () => {
+test("a read is repeated when its fetch is served, and not with the fetches of others", () => {
   const queue = new ReadQueue(() => assert.fail("no read goes on in the next turn"));
   const memory = new Set<number>();
   const reads = Array.from({ length: 100 }, (_, page) => new PagedRead([page], memory));
@@ -66,7 +66,7 @@ test("a read is repeated when its fetch is answered, and not with the fetches of
     memory.add(fetch);
     queue.onPages(fetch);
   }
-  assert.ok(reads.every(({ isAnswered, runs }) => isAnswered && runs === 2));
+  assert.ok(reads.every(({ isDone, runs }) => isDone && runs === 2));
   assert.equal(queue.waitsForPages, false);
 });
 
@@ -81,11 +81,11 @@ test("a read whose page is already being fetched continues when it arrives", () 
   queue.run(third!);
   memory.add(1);
   queue.onPages(7);
-  assert.deepEqual([first!.isAnswered, second!.isAnswered, third!.isAnswered], [true, true, false]);
+  assert.deepEqual([first!.isDone, second!.isDone, third!.isDone], [true, true, false]);
   queue.onFetch(8);
   memory.add(2);
   queue.onPages(8);
-  assert.ok(third!.isAnswered);
+  assert.ok(third!.isDone);
   assert.equal(queue.waitsForPages, false);
 });
 
@@ -100,7 +100,7 @@ test("of many long reads that arrive at once, some begin in each turn, and short
     tookLong: true,
     run: () => {
       begun++;
-      return "answered";
+      return "done";
     },
     close() {},
     fail() {},
@@ -109,7 +109,7 @@ test("of many long reads that arrive at once, some begin in each turn, and short
   assert.ok(begun < 20 && turns > 0);
   const short = new PagedRead([], new Set());
   queue.begin(short);
-  assert.ok(short.isAnswered);
+  assert.ok(short.isDone);
   for (let i = 0; i < 20; i++) queue.onTurn();
   assert.equal(begun, 100);
 });
@@ -146,7 +146,7 @@ test("clients take turns with their long reads, however many one of them has", (
     client,
     slices,
     run() {
-      return --this.slices === 0 ? "answered" : "more";
+      return --this.slices === 0 ? "done" : "more";
     },
     close() {},
     fail() {},

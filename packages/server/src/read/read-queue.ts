@@ -1,10 +1,10 @@
 /**
- * Reads that have passed the barrier but are not answered yet: those that miss pages, which are
+ * Reads that have passed the barrier but are not served yet: those that miss pages, which are
  * repeated when the pages arrive, and long ones, which continue in the next turn.
  *
  * A read waits for the fetch that followed its miss. If it were repeated after any fetch, a
- * thousand waiting reads would all run in vain at each answer. If no fetch followed because its
- * pages were already requested, it is repeated after the next answer.
+ * thousand waiting reads would all run in vain at each response. If no fetch followed because its
+ * pages were already requested, it is repeated after the next response.
  */
 
 import { type Clock, FairLine } from "@etcd-ts/base";
@@ -78,7 +78,7 @@ export class ReadQueue {
       case "parked":
         this.parked.add(read);
         break;
-      case "answered":
+      case "done":
         break;
     }
   }
@@ -121,12 +121,12 @@ export class ReadQueue {
 
   /**
    * Called when another state machine replaces the current one. All reads start again, except for
-   * those whose clients have received a part of the answer.
+   * those whose clients have received a part of the response.
    */
   restart(): void {
     for (const read of this.takeAll()) {
       read.close();
-      if (read.isPartlyAnswered === true) read.fail(ERRORS.leaderChanged);
+      if (read.isPartlySent === true) read.fail(ERRORS.leaderChanged);
       else this.resume(read);
     }
   }

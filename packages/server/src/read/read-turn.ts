@@ -2,7 +2,7 @@
  * Runs the tasks of reads in slices, and limits how much all of them together do in one turn of
  * the event loop. Otherwise a few clients that read much would keep everybody else waiting.
  *
- * The first slice of a read runs in any case. Most reads end in it, and are then answered without
+ * The first slice of a read runs in any case. Most reads end in it, and are then served without
  * another copy.
  */
 

@@ -1,5 +1,5 @@
 /**
- * A request that is answered from local state. A linearizable one first waits for the read barrier,
+ * A request that is served from local state. A linearizable one first waits for the read barrier,
  * until everything that was committed when the request arrived is applied. A read may be repeated
  * when pages arrive, and may take several turns.
  */
@@ -8,11 +8,11 @@ import type { Status } from "@etcd-ts/proto";
 import type { ReadTurn } from "./read-turn.ts";
 
 /**
- * `answered`: the caller has the answer. `miss`: pages are missing, run it again when they have
+ * `done`: the caller has the response. `miss`: pages are missing, run it again when they have
  * arrived. `more`: continue in a later turn. `parked`: it waits until the caller has read more of
- * the answer, and will then be resumed.
+ * the response, and will then be resumed.
  */
-export type ReadProgress = "answered" | "miss" | "more" | "parked";
+export type ReadProgress = "done" | "miss" | "more" | "parked";
 
 export interface Read {
   readonly linearizable: boolean;
@@ -33,8 +33,8 @@ export interface Read {
   readonly tookLong?: boolean | undefined;
   /** The client's connection. Clients take turns with their long reads. */
   readonly client?: object | undefined;
-  /** Whether a part of the answer was sent, so that the read cannot start again. */
-  readonly isPartlyAnswered?: boolean | undefined;
+  /** Whether a part of the response was sent, so that the read cannot start again. */
+  readonly isPartlySent?: boolean | undefined;
   /** Whether the caller has given up. */
   readonly gone: boolean;
 }
@@ -55,7 +55,7 @@ export class BarrierRead implements Read {
 
   run(): ReadProgress {
     this.onEnd(undefined);
-    return "answered";
+    return "done";
   }
 
   fail(error: Status): void {

@@ -1,6 +1,7 @@
 /**
  * The service `etcdserverpb.Auth` (`api-semantics.md` 17). Changes go through the log, and the
- * apply chain checks the caller's rights. Queries are answered from memory after the read barrier.
+ * apply chain checks the caller's permissions. Queries are served from memory after the read
+ * barrier.
  */
 
 import type { UnaryCall } from "@etcd-ts/grpc";
@@ -26,8 +27,8 @@ import { refusalOf } from "../auth/request-rights.ts";
 import type { ServedMember } from "../node/served-member.ts";
 import { BarrierRead } from "../read/read.ts";
 import { type MethodRow, replicated, unary } from "./admission.ts";
-import { AnswerRead, type LongAnswer, lengthOf, listAnswer } from "./answer-read.ts";
 import { proposeFor, readFor } from "./authorization.ts";
+import { ChunkedRead, type ChunkedResponse, lengthOf, listResponse } from "./chunked-read.ts";
 import { Login } from "./login-call.ts";
 import { reject } from "./unary.ts";
 
@@ -97,8 +98,8 @@ function hashForAdmin(
   then: (hashed: string) => void,
 ): void {
   if (Buffer.byteLength(password) > PASSWORD_BYTES_MAX) return reject(call, ERRORS.passwordTooLong);
-  const read = new BarrierRead((refused) => {
-    if (refused !== undefined) return reject(call, refused);
+  const read = new BarrierRead((rejection) => {
+    if (rejection !== undefined) return reject(call, rejection);
     const isTaken = passwords.hash(password, {
       isGone: () => call.cancelled,
       onAnswer: (hash) => {
@@ -126,7 +127,7 @@ const QUERIES: readonly MethodRow[] = [
     methods.userList,
     () => false,
     (member) =>
-      listAnswer(member.auth.userNames(), lengthOf, (users, isFirst) =>
+      listResponse(member.auth.userNames(), lengthOf, (users, isFirst) =>
         encodeAuthUserListResponse({ header: headerIf(member, isFirst), users }),
       ),
   ),
@@ -134,7 +135,7 @@ const QUERIES: readonly MethodRow[] = [
     methods.roleList,
     () => false,
     (member) =>
-      listAnswer(member.auth.roleNames(), lengthOf, (roles, isFirst) =>
+      listResponse(member.auth.roleNames(), lengthOf, (roles, isFirst) =>
         encodeAuthRoleListResponse({ header: headerIf(member, isFirst), roles }),
       ),
   ),
@@ -144,7 +145,7 @@ const QUERIES: readonly MethodRow[] = [
     (member, { name }) => {
       const user = member.auth.user(name);
       if (user === undefined) return ERRORS.userNotFound;
-      return listAnswer(user.roles, lengthOf, (roles, isFirst) =>
+      return listResponse(user.roles, lengthOf, (roles, isFirst) =>
         encodeAuthUserGetResponse({ header: headerIf(member, isFirst), roles }),
       );
     },
@@ -155,7 +156,7 @@ const QUERIES: readonly MethodRow[] = [
     (member, { role }) => {
       const permissions = member.auth.permissionsOf(role);
       if (permissions === undefined) return ERRORS.roleNotFound;
-      return listAnswer(permissions, sizeOfPermission, (perm, isFirst) =>
+      return listResponse(permissions, sizeOfPermission, (perm, isFirst) =>
         encodeAuthRoleGetResponse({ header: headerIf(member, isFirst), perm }),
       );
     },
@@ -166,12 +167,12 @@ const QUERIES: readonly MethodRow[] = [
 function query<Request>(
   method: Method<Request>,
   isOpenTo: (member: ServedMember, user: string, request: Request) => boolean,
-  encode: (member: ServedMember, request: Request) => Uint8Array | Status | LongAnswer,
+  encode: (member: ServedMember, request: Request) => Uint8Array | Status | ChunkedResponse,
 ): MethodRow {
   return unary(method, {
     access: "per-request",
     handle(member, call, request) {
-      readFor(member, call, new AnswerRead(call, true, () => encode(member, request)), (_, identity) =>
+      readFor(member, call, new ChunkedRead(call, true, () => encode(member, request)), (_, identity) =>
         isOpenTo(member, identity.user, request) ? undefined : refusalOf(member.auth, identity, "admin"),
       );
     },

@@ -1,10 +1,10 @@
 /**
- * Finds out who makes a call, and checks the caller's rights (`api-semantics.md` 17). While auth is
- * off, all calls are allowed.
+ * Finds out who makes a call, and checks the caller's permissions (`api-semantics.md` 17). While
+ * auth is off, all calls are allowed.
  *
  * Requests take one of two ways. `proposeFor` puts them into the log with the caller's name, and
- * the apply chain checks most rights, with the same result on every member. `readFor` checks them
- * when the read barrier is passed. Calls that do neither use `authorize`.
+ * the apply chain checks most permissions, with the same result on every member. `readFor` checks
+ * them when the read barrier is passed. Calls that do neither use `authorize`.
  */
 
 import type { Call, Metadata, Peer, UnaryCall } from "@etcd-ts/grpc";
@@ -30,7 +30,7 @@ export interface CalledBy {
   caller: string;
   readonly metadata: Metadata;
   readonly peer: Peer;
-  /** Whether the call was answered, has failed or was cancelled. */
+  /** Whether the call was served, has failed or was cancelled. */
   readonly finished: boolean;
 }
 
@@ -63,8 +63,8 @@ function onceOrOnCancel(call: CalledBy, then: (error?: Status) => void): (error?
 const BEARER = "Bearer ";
 
 /**
- * The caller, or the error if it is unknown. `after`: the member can only tell after it has applied
- * the entry at this index.
+ * The caller, or the error if it is unknown. `after`: the member can only decide after it has
+ * applied the entry at this index.
  */
 type Lookup = Identity | Status | { readonly after: number };
 
@@ -92,21 +92,21 @@ export function identify(
   member: AuthMember,
   call: CalledBy,
   then: (identity: Identity) => void,
-  onRefused: (status: Status) => void,
+  onRejected: (status: Status) => void,
   sinceMs: number = member.nowMs,
 ): void {
   const found = lookUp(member, call, sinceMs);
   if ("user" in found) return then(found);
-  if (!("after" in found)) return onRefused(found);
+  if (!("after" in found)) return onRejected(found);
   const lookAgain = () => {
-    if (!call.finished) identify(member, call, then, onRefused, sinceMs);
+    if (!call.finished) identify(member, call, then, onRejected, sinceMs);
   };
   const waits = member.logins.wait(
     found.after,
     sinceMs + member.requestTimeoutMs,
     onceOrOnCancel(call, lookAgain),
   );
-  if (!waits) onRefused(ERRORS.invalidAuthToken);
+  if (!waits) onRejected(ERRORS.invalidAuthToken);
 }
 
 /** An empty token is an invalid token, not a missing one. */
@@ -177,28 +177,30 @@ function isOpenToAll({ auth, membership }: AuthMember): boolean {
 
 // ---- reads --------------------------------------------------------------------------------------
 
-export type RightsNeeded = (rights: RightsCheck, identity: Identity) => Status | undefined;
+export type PermissionRule = (permissions: RightsCheck, identity: Identity) => Status | undefined;
 
-/** Returns the read that the member runs: `read`, or one that checks the caller's rights first. */
-export function readFor(member: AuthMember, call: CalledBy, read: Read, needed: RightsNeeded): Read {
+/**
+ * Returns the read that the member runs: `read`, or one that checks the caller's permissions first.
+ */
+export function readFor(member: AuthMember, call: CalledBy, read: Read, needed: PermissionRule): Read {
   const checked = isOpenToAll(member) ? read : new CheckedRead(member, call, read, needed);
   member.read(checked);
   return checked;
 }
 
 /**
- * A read whose caller is looked up when the barrier is passed. It fails if the rights change while
- * it runs.
+ * A read whose caller is looked up when the barrier is passed. It fails if the permissions change
+ * while it runs.
  */
 class CheckedRead implements Read {
   readonly linearizable: boolean;
   private readonly member: AuthMember;
   private readonly call: CalledBy;
   private readonly read: Read;
-  private readonly needed: RightsNeeded;
+  private readonly needed: PermissionRule;
   private identity: Identity | undefined;
 
-  constructor(member: AuthMember, call: CalledBy, read: Read, needed: RightsNeeded) {
+  constructor(member: AuthMember, call: CalledBy, read: Read, needed: PermissionRule) {
     this.linearizable = read.linearizable;
     this.member = member;
     this.call = call;
@@ -226,8 +228,8 @@ class CheckedRead implements Read {
     return this.call.peer;
   }
 
-  get isPartlyAnswered(): boolean | undefined {
-    return this.read.isPartlyAnswered;
+  get isPartlySent(): boolean | undefined {
+    return this.read.isPartlySent;
   }
 
   run(turn: ReadTurn): ReadProgress {
@@ -238,23 +240,23 @@ class CheckedRead implements Read {
       const resume = onceOrOnCancel(call, () => member.resumeRead(this));
       if (member.logins.wait(found.after, untilMs, resume)) return "parked";
     }
-    const refused = this.refusalOf(found);
-    if (refused === undefined) return this.read.run(turn);
-    this.read.fail(refused);
-    return "answered";
+    const rejection = this.checkCaller(found);
+    if (rejection === undefined) return this.read.run(turn);
+    this.read.fail(rejection);
+    return "done";
   }
 
-  private refusalOf(found: Lookup): Status | undefined {
+  private checkCaller(found: Lookup): Status | undefined {
     if ("after" in found) return ERRORS.invalidAuthToken;
-    return "user" in found ? this.rightsRefusal(found) : found;
+    return "user" in found ? this.checkPermissions(found) : found;
   }
 
-  private rightsRefusal(identity: Identity): Status | undefined {
+  private checkPermissions(identity: Identity): Status | undefined {
     const { auth, lessor } = this.member;
     if (!auth.enabled) return undefined;
     this.identity = identity;
-    const refused = this.needed(new RightsCheck(auth, lessor, identity), identity);
-    if (refused !== undefined || !isSomebody(identity)) return refused;
+    const rejection = this.needed(new RightsCheck(auth, lessor, identity), identity);
+    if (rejection !== undefined || !isSomebody(identity)) return rejection;
     return identity.authRevision === auth.revision ? undefined : ERRORS.authOldRevision;
   }
 
@@ -269,23 +271,23 @@ class CheckedRead implements Read {
 
 // ---- all other calls ----------------------------------------------------------------------------
 
-/** Calls `then` if the caller has the required rights. Otherwise the call fails. */
+/** Calls `then` if the caller has the required permissions. Otherwise the call fails. */
 export function authorize(
   member: AuthMember,
   call: CalledBy & { fail(code: number, text: string): void },
   need: Need,
   then: (identity: Identity) => void,
 ): void {
-  const onRefused = ({ code, message }: Status) => call.fail(code, message);
+  const onRejected = ({ code, message }: Status) => call.fail(code, message);
   identify(
     member,
     call,
     (identity) => {
-      const refused = refusalOf(member.auth, identity, need);
-      if (refused === undefined) then(identity);
-      else onRefused(refused);
+      const rejection = refusalOf(member.auth, identity, need);
+      if (rejection === undefined) then(identity);
+      else onRejected(rejection);
     },
-    onRefused,
+    onRejected,
   );
 }
 
@@ -299,15 +301,15 @@ export function authorizeChange(member: AuthMember, call: Call, then: () => void
 }
 
 /**
- * Calls `then` when this member knows all rights as they were at this moment, or later: at once
- * without users. Waits while there is no leader. For watches, which keep the rights that they begin
- * with.
+ * Calls `then` when this member knows all permissions as they were at this moment, or later: at
+ * once without users. Waits while there is no leader. For watches, which keep the permissions that
+ * they begin with.
  */
-export function whenRightsAreKnown(
+export function whenPermissionsAreCurrent(
   member: AuthMember,
   call: CalledBy,
   then: () => void,
-  onRefused: (status: Status) => void,
+  onRejected: (status: Status) => void,
 ): void {
   if (!member.auth.enabled) return then();
   member.read(
@@ -315,8 +317,8 @@ export function whenRightsAreKnown(
       if (call.finished) return;
       if (error === undefined) then();
       else if (error === ERRORS.leaderChanged || error === ERRORS.timeout)
-        whenRightsAreKnown(member, call, then, onRefused);
-      else onRefused(error);
+        whenPermissionsAreCurrent(member, call, then, onRejected);
+      else onRejected(error);
     }),
   );
 }

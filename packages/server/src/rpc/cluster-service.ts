@@ -22,8 +22,8 @@ import type { MemberRecord } from "../membership/member-record.ts";
 import type { ServedMember } from "../node/served-member.ts";
 import type { ChangeWaiter } from "../proposal/membership-changes.ts";
 import { type MethodRow, unary } from "./admission.ts";
-import { AnswerRead } from "./answer-read.ts";
 import { readFor } from "./authorization.ts";
+import { ChunkedRead } from "./chunked-read.ts";
 import { addMember, promoteMember, removeMember, updateMember } from "./member-change.ts";
 import { hasTooManyFields } from "./request-size.ts";
 import { reject } from "./unary.ts";
@@ -86,9 +86,9 @@ function promote(member: ServedMember, learner: bigint, waiter: ChangeWaiter, me
     },
     request: { kind: "promote", learner, token },
     doHere: () => promoteMember(member, learner, waiter),
-    onAnswer(answer) {
-      if (answer.kind === "promoted") waiter.onApplied(answer.members);
-      else if (answer.kind === "refused") waiter.onRefused(answer.error);
+    onAnswer(response) {
+      if (response.kind === "promoted") waiter.onApplied(response.members);
+      else if (response.kind === "refused") waiter.onRefused(response.error);
       else return false;
       return true;
     },
@@ -107,7 +107,7 @@ function waiterOf(call: UnaryCall, onApplied: (members: readonly MemberRecord[])
 }
 
 function onMemberList(member: ServedMember, call: UnaryCall, request: MemberListRequest): void {
-  const read = new AnswerRead(call, request.linearizable, () =>
+  const read = new ChunkedRead(call, request.linearizable, () =>
     encodeMembers(member, member.membership.list()),
   );
   readFor(member, call, read, (_, identity) => refusalOf(member.auth, identity, "user"));

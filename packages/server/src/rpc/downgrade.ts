@@ -23,10 +23,10 @@ const VALIDATE = 0;
 const ENABLE = 1;
 const CANCEL = 2;
 
-export function answerDowngrade(member: ServedMember, call: UnaryCall, request: DowngradeRequest): void {
+export function onDowngrade(member: ServedMember, call: UnaryCall, request: DowngradeRequest): void {
   switch (request.action as number) {
     case VALIDATE:
-      return whenValid(member, call, request.version, () => answerVersion(member, call));
+      return whenValid(member, call, request.version, () => respondWithVersion(member, call));
     case ENABLE:
       return whenValid(member, call, request.version, (target) => enable(member, call, target));
     case CANCEL:
@@ -45,13 +45,13 @@ function whenValid(
   const target = majorMinor(version);
   if (target === undefined) return reject(call, ERRORS.wrongDowngradeVersionFormat);
   behindBarrier(member, call, () => {
-    const refused = refusal(member, target);
-    if (refused === undefined) then(`${target}.0`);
-    else reject(call, refused);
+    const rejection = validateTarget(member, target);
+    if (rejection === undefined) then(`${target}.0`);
+    else reject(call, rejection);
   });
 }
 
-function refusal({ membership }: ServedMember, target: string): Status | undefined {
+function validateTarget({ membership }: ServedMember, target: string): Status | undefined {
   if (membership.version === undefined) return ERRORS.clusterVersionUnavailable;
   if (target !== minorBelow(membership.version)) return ERRORS.invalidDowngradeTargetVersion;
   return membership.downgrade.enabled ? ERRORS.downgradeInProcess : undefined;
@@ -59,15 +59,15 @@ function refusal({ membership }: ServedMember, target: string): Status | undefin
 
 function enable(member: ServedMember, call: UnaryCall, target: string): void {
   setDowngrade(member, { enabled: true, ver: target }, (error) => {
-    if (error === undefined) answerVersion(member, call);
+    if (error === undefined) respondWithVersion(member, call);
     else reject(call, error);
   });
 }
 
-/** The call succeeds even if no downgrade is running, like in the original. */
+/** The call succeeds even if no downgrade is running, as upstream. */
 function cancel(member: ServedMember, call: UnaryCall): void {
-  if (!member.membership.downgrade.enabled) return answerVersion(member, call);
-  setDowngrade(member, { enabled: false, ver: "" }, () => answerVersion(member, call));
+  if (!member.membership.downgrade.enabled) return respondWithVersion(member, call);
+  setDowngrade(member, { enabled: false, ver: "" }, () => respondWithVersion(member, call));
 }
 
 function setDowngrade(
@@ -81,7 +81,7 @@ function setDowngrade(
   );
 }
 
-function answerVersion({ headers, membership }: ServedMember, call: UnaryCall): void {
+function respondWithVersion({ headers, membership }: ServedMember, call: UnaryCall): void {
   const version = majorMinor(membership.version ?? "") ?? "";
   call.respond(encodeDowngradeResponse({ header: headers.current(), version }));
 }

@@ -51,7 +51,7 @@ export class HashKvRead implements Read {
     const { metrics } = this.member;
     metrics.hashRevision.observe((metrics.clock.nowMs() - this.begunAtMs) / 1000);
     this.caller.onEnd(outcome.error === undefined ? outcome : { error: statusOfStoreError(outcome.error) });
-    return "answered";
+    return "done";
   }
 
   close(): void {

@@ -1,8 +1,8 @@
 /**
  * The service `grpc.health.v1.Health`. It reports whether the whole server (service "") accepts
  * requests. It always does, except during a defragmentation with the feature gate
- * StopGRPCServiceOnDefrag. The caller's rights are not checked. A learner refuses all calls but
- * Watch.
+ * StopGRPCServiceOnDefrag. The caller's permissions are not checked. A learner rejects all calls
+ * but Watch.
  */
 
 import { Code } from "@etcd-ts/grpc";

@@ -22,13 +22,13 @@ import { identify } from "./authorization.ts";
 import { finishRenewal, type RenewalOutcome } from "./lease-renewal.ts";
 
 /**
- * Limit of the requests of one stream that wait behind an unanswered one. Above it, the client's
+ * Limit of the requests of one stream that wait behind a pending one. Above it, the client's
  * messages are not read.
  */
 const WAITING_MAX = 1024;
 
 /**
- * A keep-alive stream, which answers every request in order. Leases are renewed at the end of the
+ * A keep-alive stream, which serves every request in order. Leases are renewed at the end of the
  * turn: a deadline must be computed from the exact time, and a turn can begin long after the last
  * one.
  */
@@ -37,13 +37,13 @@ export class KeepAliveCall implements StreamListener {
   private readonly call: StreamCall;
   private readonly response: KeepAliveResponse;
   private readonly forgetLeader: () => void;
-  /** Requests that are not answered yet. */
+  /** Requests that are not served yet. */
   private readonly waiting: bigint[] = [];
-  private turnIsAsked = false;
+  private isScheduled = false;
   /** Whether the first request waits for the log, or for the leader. */
   private busy = false;
   private halfClosed = false;
-  /** Whether the client does not read its answers. */
+  /** Whether the client does not read its responses. */
   private full = false;
 
   constructor(member: ServedMember, call: StreamCall) {
@@ -58,7 +58,7 @@ export class KeepAliveCall implements StreamListener {
     if (request === undefined) return this.onMalformed();
     this.waiting.push(request.id);
     if (this.waiting.length >= WAITING_MAX) this.call.pause();
-    if (!this.busy) this.askForTurn();
+    if (!this.busy) this.scheduleRenewals();
   }
 
   private onMalformed(): void {
@@ -68,7 +68,7 @@ export class KeepAliveCall implements StreamListener {
 
   onHalfClose(): void {
     this.halfClosed = true;
-    this.askForTurn();
+    this.scheduleRenewals();
   }
 
   onCancel(reason: CancelReason): void {
@@ -86,19 +86,18 @@ export class KeepAliveCall implements StreamListener {
     if (!this.full && this.waiting.length < WAITING_MAX) this.call.resume();
   }
 
-  private askForTurn(): void {
-    if (this.turnIsAsked) return;
-    this.turnIsAsked = true;
+  private scheduleRenewals(): void {
+    if (this.isScheduled) return;
+    this.isScheduled = true;
     this.member.atTurnEnd(this.renewAll);
   }
 
   private readonly renewAll = (): void => {
-    this.turnIsAsked = false;
+    this.isScheduled = false;
     const { waiting } = this;
-    let answered = 0;
-    while (answered < waiting.length && !this.busy && !this.call.finished)
-      this.renewFor(waiting[answered++]!);
-    waiting.splice(0, answered);
+    let handled = 0;
+    while (handled < waiting.length && !this.busy && !this.call.finished) this.renewFor(waiting[handled++]!);
+    waiting.splice(0, handled);
     this.readOn();
     if (this.halfClosed && !this.busy && waiting.length === 0) this.end();
   };
@@ -114,11 +113,11 @@ export class KeepAliveCall implements StreamListener {
       call,
       (identity) => {
         // The caller's token was made by an entry that came only now.
-        if (!isKnownAtOnce) return this.goOn(id, undefined);
+        if (!isKnownAtOnce) return this.retry(id, undefined);
         this.busy = false;
-        const refused = new RightsCheck(member.auth, member.lessor, identity).endOfLease(id);
-        if (refused === undefined) this.renew(id);
-        else this.fail(refused);
+        const rejection = new RightsCheck(member.auth, member.lessor, identity).endOfLease(id);
+        if (rejection === undefined) this.renew(id);
+        else this.fail(rejection);
       },
       (status) => this.fail(status),
     );
@@ -130,7 +129,7 @@ export class KeepAliveCall implements StreamListener {
     const renewal = leadership.isCertain ? lessor.renew(id, nowMs) : "not-primary";
     if (typeof renewal === "number") {
       this.member.metrics.leasesRenewed++;
-      return this.answer(id, renewal);
+      return this.respond(id, renewal);
     }
     this.busy = true;
     if (renewal === "not-primary") this.member.leaderErrands.send(new Renewal(this, this.call, id));
@@ -143,7 +142,7 @@ export class KeepAliveCall implements StreamListener {
     const { error } = outcome;
     if (error === undefined) this.onRenewed(id, outcome.ttlSeconds);
     else if (error === ERRORS.leaseNotFound) this.onRenewed(id, 0);
-    else this.goOn(id, error === ERRORS.notPrimaryLessor ? undefined : error);
+    else this.retry(id, error === ERRORS.notPrimaryLessor ? undefined : error);
   }
 
   /**
@@ -151,23 +150,23 @@ export class KeepAliveCall implements StreamListener {
    */
   onRenewed(id: bigint, ttlSeconds: number): void {
     this.busy = false;
-    this.answer(id, ttlSeconds);
-    this.askForTurn();
+    this.respond(id, ttlSeconds);
+    this.scheduleRenewals();
   }
 
   /**
    * Called when the first request need not wait any more. Tries it again, and then the ones behind
    * it.
    */
-  goOn(id: bigint, error: Status | undefined): void {
+  retry(id: bigint, error: Status | undefined): void {
     if (this.call.finished) return;
     if (error !== undefined) return this.fail(error);
     this.busy = false;
     this.waiting.unshift(id);
-    this.askForTurn();
+    this.scheduleRenewals();
   }
 
-  private answer(id: bigint, ttlSeconds: number): void {
+  private respond(id: bigint, ttlSeconds: number): void {
     const { response, call } = this;
     if (call.sendInto(response.of(id, ttlSeconds), writeResponse, response)) return;
     this.full = true;
@@ -205,19 +204,19 @@ class Renewal implements LeaderErrand {
   }
 
   doHere(): void {
-    this.stream.goOn(this.id, undefined);
+    this.stream.retry(this.id, undefined);
   }
 
-  onAnswer(answer: PeerAnswer): boolean {
-    const isUnknown = answer.kind === "refused" && answer.error === ERRORS.leaseNotFound;
+  onAnswer(response: PeerAnswer): boolean {
+    const isUnknown = response.kind === "refused" && response.error === ERRORS.leaseNotFound;
     if (isUnknown) this.stream.onRenewed(this.id, 0);
-    else if (answer.kind === "lease-renewed") this.stream.onRenewed(this.id, answer.ttlSeconds);
+    else if (response.kind === "lease-renewed") this.stream.onRenewed(this.id, response.ttlSeconds);
     else return false;
     return true;
   }
 
   fail(error: Status): void {
-    this.stream.goOn(this.id, error);
+    this.stream.retry(this.id, error);
   }
 }
 

@@ -47,7 +47,7 @@ export const KV_METHODS: readonly MethodRow[] = [
 
 function onRange(member: ServedMember, call: UnaryCall, request: RangeRequest): void {
   const read = readOfRange(member, call, request);
-  readFor(member, call, read, (rights) => rights.range(request));
+  readFor(member, call, read, (permissions) => permissions.range(request));
 }
 
 function onRangeStream(member: ServedMember, call: StreamCall, request: RangeRequest): RangeStreamRead {
@@ -77,7 +77,7 @@ function onTxn(member: ServedMember, call: UnaryCall, request: TxnRequest, bytes
   if (isReadOnly(request)) {
     const begin = () => member.store.readTxn(request);
     const read = new TaskRead(call, member, READ_TXN, !isSerializable(request), begin);
-    return void readFor(member, call, read, (rights) => rights.txn(request));
+    return void readFor(member, call, read, (permissions) => permissions.txn(request));
   }
   proposeFor(member, call, RaftRequestField.txn, request, bytes);
 }

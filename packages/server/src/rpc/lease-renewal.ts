@@ -37,8 +37,8 @@ function renew(
 }
 
 /**
- * Does what is missing after the lessor's first answer. `isCaughtUp`: this member has applied every
- * grant that a client has been told of.
+ * Does what is missing after the lessor's first response. `isCaughtUp`: this member has applied
+ * every grant that a client has been notified of.
  */
 export function finishRenewal(
   member: ServedMember,
@@ -51,7 +51,7 @@ export function finishRenewal(
     error === undefined ? renew(member, id, onEnd, catchesUp) : onEnd({ error });
   switch (renewal) {
     case "not-found":
-      // A follower can apply a grant, and answer its client, before the leader applies it.
+      // A follower can apply a grant, and respond to its client, before the leader applies it.
       if (!isCaughtUp) return member.read(new BarrierRead(again(true)));
       return onEnd({ error: ERRORS.leaseNotFound });
     case "not-primary":

@@ -10,9 +10,9 @@ import type { Read } from "../read/read.ts";
 import { ReadTurn } from "../read/read-turn.ts";
 import { KeepAliveCall } from "./keep-alive-call.ts";
 
-/** A keep-alive stream, its client, and a lessor whose answers the test chooses. */
+/** A keep-alive stream, its client, and a lessor whose responses the test chooses. */
 class Bench {
-  readonly answers: string[] = [];
+  readonly responses: string[] = [];
   readonly outcomes = new Map<bigint, RenewOutcome>();
   ended: number | undefined;
   paused = false;
@@ -88,7 +88,7 @@ class Bench {
         const bytes = Buffer.alloc(size);
         assert.equal(encode(message, bytes, 0), size);
         const { id, ttl } = decodeLeaseKeepAliveResponse(bytes);
-        this.answers.push(`${id} ${ttl}`);
+        this.responses.push(`${id} ${ttl}`);
         return this.takes;
       },
       end: (code = 0) => {
@@ -104,13 +104,13 @@ class Bench {
   }
 }
 
-test("each request has its answer, in order, at the end of the turn", () => {
+test("each request has its response, in order, at the end of the turn", () => {
   const bench = new Bench();
   bench.outcomes.set(7n, 30).set(8n, 60).set(9n, 90);
   bench.ask(7n, 9n, 8n);
-  assert.deepEqual(bench.answers, []);
+  assert.deepEqual(bench.responses, []);
   bench.turn();
-  assert.deepEqual(bench.answers, ["7 30", "9 90", "8 60"]);
+  assert.deepEqual(bench.responses, ["7 30", "9 90", "8 60"]);
 });
 
 test("an unknown lease is looked for again when the member has caught up: its grant may be on the way", () => {
@@ -118,37 +118,37 @@ test("an unknown lease is looked for again when the member has caught up: its gr
   bench.ask(7n, 8n);
   bench.turn();
   bench.turn();
-  assert.deepEqual([bench.answers, bench.reads.length], [[], 1]);
+  assert.deepEqual([bench.responses, bench.reads.length], [[], 1]);
   bench.outcomes.set(7n, 30);
   bench.settle();
-  assert.deepEqual(bench.answers, ["7 30", "8 0"]);
+  assert.deepEqual(bench.responses, ["7 30", "8 0"]);
 });
 
-test("one that has expired is answered when it is gone, and those behind it wait", () => {
+test("one that has expired is served when it is gone, and those behind it wait", () => {
   const bench = new Bench();
   bench.outcomes.set(7n, "expired").set(8n, 60);
   bench.ask(7n, 8n);
   bench.turn();
-  assert.deepEqual(bench.answers, []);
+  assert.deepEqual(bench.responses, []);
   bench.outcomes.delete(7n);
   bench.remove(true);
   bench.settle();
-  assert.deepEqual(bench.answers, ["7 0", "8 60"]);
+  assert.deepEqual(bench.responses, ["7 0", "8 60"]);
 });
 
-test("while another member leads, it is asked, and answers keep their order", () => {
+test("while another member leads, it is asked, and responses keep their order", () => {
   const bench = new Bench();
   bench.leadership.isCertain = false;
   bench.ask(7n, 8n, 9n);
   bench.turn();
   assert.equal(bench.errands.length, 1);
   assert.equal(bench.errands[0]!.onAnswer({ kind: "silent" }), false);
-  assert.deepEqual(bench.answers, []);
+  assert.deepEqual(bench.responses, []);
   assert.equal(bench.errands[0]!.onAnswer({ kind: "lease-renewed", ttlSeconds: 30 }), true);
   bench.turn();
   assert.equal(bench.errands[1]!.onAnswer({ kind: "refused", error: ERRORS.leaseNotFound }), true);
   bench.turn();
-  assert.deepEqual(bench.answers, ["7 30", "8 0"]);
+  assert.deepEqual(bench.responses, ["7 30", "8 0"]);
   bench.errands[2]!.fail(ERRORS.noLeader);
   assert.equal(bench.ended, ERRORS.noLeader.code);
 });
@@ -164,17 +164,17 @@ test("a leader that is replaced while a request waits for a revocation asks the 
   assert.deepEqual(bench.errands[0]!.request, { kind: "renew-lease", lease: 7n });
 });
 
-test("a half-close ends it behind the last answer", () => {
+test("a half-close ends it behind the last response", () => {
   const bench = new Bench();
   bench.outcomes.set(7n, 30);
   bench.ask(7n);
   bench.halfClose();
   assert.equal(bench.ended, undefined);
   bench.turn();
-  assert.deepEqual([bench.answers, bench.ended], [["7 30"], 0]);
+  assert.deepEqual([bench.responses, bench.ended], [["7 30"], 0]);
 });
 
-test("a client that does not read its answers is not read", () => {
+test("a client that does not read its responses is not read", () => {
   const bench = new Bench();
   bench.outcomes.set(7n, 30);
   bench.takes = false;

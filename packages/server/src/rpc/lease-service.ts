@@ -1,6 +1,6 @@
 /**
  * The service `etcdserverpb.Lease` (`api-semantics.md` 10). Grants and revocations go through the
- * log. Only the leader keeps the deadlines, so it answers renewals and queries of the remaining
+ * log. Only the leader keeps the deadlines, so it serves renewals and queries of the remaining
  * time; other members ask it.
  */
 
@@ -27,8 +27,8 @@ import type { LeaseTimes, PeerAnswer, PeerRequest } from "../leader/peer-questio
 import type { ServedMember } from "../node/served-member.ts";
 import type { Read, ReadProgress } from "../read/read.ts";
 import { bidiStream, type MethodRow, replicated, unary } from "./admission.ts";
-import { AnswerRead, type LongAnswer, lengthOf, listAnswer } from "./answer-read.ts";
 import { proposeFor, readFor } from "./authorization.ts";
+import { ChunkedRead, type ChunkedResponse, lengthOf, listResponse } from "./chunked-read.ts";
 import { KeepAliveCall } from "./keep-alive-call.ts";
 import { CallMemory, reject } from "./unary.ts";
 
@@ -56,9 +56,9 @@ function onTimeToLive(member: ServedMember, call: UnaryCall, request: LeaseTimeT
   // At the end of the turn the time is exact.
   member.atTurnEnd(() => {
     const read = new TimeToLiveRead(member, call, request);
-    readFor(member, call, read, (rights) => {
-      read.rights = rights;
-      return rights.timeToLive(request);
+    readFor(member, call, read, (permissions) => {
+      read.permissions = permissions;
+      return permissions.timeToLive(request);
     });
   });
 }
@@ -66,12 +66,12 @@ function onTimeToLive(member: ServedMember, call: UnaryCall, request: LeaseTimeT
 /** Only the leader knows how long a lease will live. Other members ask it. */
 class TimeToLiveRead implements Read, LeaderErrand {
   /**
-   * The leader answers after the read barrier. A member that asks it must only wait for its own to
+   * The leader serves after the read barrier. A member that asks it must only wait for its own to
    * know who may see the keys.
    */
   readonly linearizable: boolean;
   /** Undefined while auth is off. */
-  rights: RightsCheck | undefined;
+  permissions: RightsCheck | undefined;
   arrivedAtMs = 0;
   readonly request: PeerRequest;
   private readonly member: ServedMember;
@@ -94,29 +94,29 @@ class TimeToLiveRead implements Read, LeaderErrand {
 
   run(): ReadProgress {
     this.member.leaderErrands.send(this);
-    return "answered";
+    return "done";
   }
 
   doHere(): void {
     const { lessor, nowMs } = this.member;
     const status = lessor.status(this.lease, nowMs);
-    this.answer(status, this.withKeys ? lessor.keysOf(this.lease) : []);
+    this.respond(status, this.withKeys ? lessor.keysOf(this.lease) : []);
   }
 
-  onAnswer(answer: PeerAnswer): boolean {
-    const isUnknown = answer.kind === "refused" && answer.error === ERRORS.leaseNotFound;
-    if (isUnknown) this.answer(undefined, []);
-    else if (answer.kind === "time-to-live") this.answer(answer.status, answer.keys);
+  onAnswer(response: PeerAnswer): boolean {
+    const isUnknown = response.kind === "refused" && response.error === ERRORS.leaseNotFound;
+    if (isUnknown) this.respond(undefined, []);
+    else if (response.kind === "time-to-live") this.respond(response.status, response.keys);
     else return false;
     return true;
   }
 
   /** `status` is undefined if the lease does not exist. */
-  private answer(status: LeaseTimes | undefined, keys: readonly (string | Uint8Array)[]): void {
+  private respond(status: LeaseTimes | undefined, keys: readonly (string | Uint8Array)[]): void {
     const { ttlSeconds: grantedTtl, remainingSeconds: ttl } = status ?? NO_LEASE;
     const header = this.member.headers.current();
     const times = { header, id: this.lease, ttl, grantedTtl };
-    this.member.read(new AnswerRead(this.call, false, () => keysAnswer(times, keys, this.rights)));
+    this.member.read(new ChunkedRead(this.call, false, () => keysResponse(times, keys, this.permissions)));
   }
 
   fail(error: Status): void {
@@ -128,26 +128,26 @@ class TimeToLiveRead implements Read, LeaderErrand {
 
 const NO_LEASE: LeaseTimes = { ttlSeconds: 0, remainingSeconds: -1 };
 
-/** `times`: the answer without keys. `rights`: undefined while auth is off. */
-export function keysAnswer(
+/** `times`: the response without keys. `permissions`: undefined while auth is off. */
+export function keysResponse(
   times: Partial<LeaseTimeToLiveResponse>,
   keys: readonly (string | Uint8Array)[],
-  rights: RightsCheck | undefined,
-): LongAnswer {
-  return listAnswer(keys, lengthOf, (items, isFirst) => {
+  permissions: RightsCheck | undefined,
+): ChunkedResponse {
+  return listResponse(keys, lengthOf, (items, isFirst) => {
     const shown = items.map((key) => (typeof key === "string" ? keyBytes(key) : key));
-    const refused = shown.length > 0 ? rights?.showKeys(shown) : undefined;
-    if (refused !== undefined) return refused;
+    const rejection = shown.length > 0 ? permissions?.showKeys(shown) : undefined;
+    if (rejection !== undefined) return rejection;
     const fields = isFirst ? { ...times, keys: shown } : { keys: shown };
     return encodeLeaseTimeToLiveResponse(createLeaseTimeToLiveResponse(fields));
   });
 }
 
 function onLeases(member: ServedMember, call: UnaryCall): void {
-  let rights: RightsCheck | undefined; // while auth is off
-  const read = new AnswerRead(call, false, () => leasesAnswer(member, call, () => rights));
+  let permissions: RightsCheck | undefined; // while auth is off
+  const read = new ChunkedRead(call, false, () => leasesResponse(member, call, () => permissions));
   readFor(member, call, read, (checked) => {
-    rights = checked;
+    permissions = checked;
     return checked.leases([]);
   });
 }
@@ -155,17 +155,17 @@ function onLeases(member: ServedMember, call: UnaryCall): void {
 /** What the sorted list takes for each lease. */
 const LISTED_LEASE_BYTES = 8;
 
-function* leasesAnswer(
+function* leasesResponse(
   { headers, lessor }: ServedMember,
   call: UnaryCall,
-  rights: () => RightsCheck | undefined,
-): LongAnswer {
+  permissions: () => RightsCheck | undefined,
+): ChunkedResponse {
   const memory = new CallMemory(call);
   memory.set(lessor.count * LISTED_LEASE_BYTES);
   yield encodeLeaseLeasesResponse(createLeaseLeasesResponse({ header: headers.current() }));
   for (const ids of lessor.list()) {
-    const refused = rights()?.leases(ids);
-    if (refused !== undefined) return refused;
+    const rejection = permissions()?.leases(ids);
+    if (rejection !== undefined) return rejection;
     yield encodeLeaseLeasesResponse(createLeaseLeasesResponse({ leases: ids.map((id) => ({ id })) }));
   }
   memory.set(0);

@@ -38,8 +38,8 @@ export class Login {
     this.member.read(
       new BarrierRead((error) => {
         if (error !== undefined) return reject(this.call, error);
-        const refused = this.checkPassword();
-        if (refused !== undefined) this.reject(refused, false);
+        const rejection = this.checkPassword();
+        if (rejection !== undefined) this.reject(rejection, false);
       }),
     );
   }

@@ -25,7 +25,7 @@ import type { ServedMember } from "../node/served-member.ts";
 import { SERVER_VERSION } from "../version.ts";
 import { type MethodRow, serverStream, unary } from "./admission.ts";
 import { authorize, proposeFor } from "./authorization.ts";
-import { answerDowngrade } from "./downgrade.ts";
+import { onDowngrade } from "./downgrade.ts";
 import { HashKvRead } from "./hash-kv-read.ts";
 import type { HealthStatus } from "./health-service.ts";
 import { SnapshotStream } from "./snapshot-stream.ts";
@@ -57,7 +57,7 @@ export function maintenanceMethods(stopped: HealthStatus | undefined): MethodRow
     }),
     unary(defragment, { access: "admin", handle: (member, call) => onDefragment(member, call, stopped) }),
     unary(moveLeader, { access: "current-admin", handle: onMoveLeader }),
-    unary(downgrade, { access: "current-admin", handle: answerDowngrade }),
+    unary(downgrade, { access: "current-admin", handle: onDowngrade }),
   ];
 }
 
@@ -67,12 +67,12 @@ function onAlarm(member: ServedMember, call: UnaryCall, request: AlarmRequest, b
     return call.fail(Code.InvalidArgument, `etcdserver: unknown alarm action ${request.action}`);
   }
   if (request.action === ALARM_ACTION_GET)
-    return authorize(member, call, "user", () => answerAlarms(member, call, request));
+    return authorize(member, call, "user", () => listAlarms(member, call, request));
   proposeFor(member, call, RaftRequestField.alarm, request, bytes);
 }
 
 /** GET returns the alarms that this member has applied. */
-function answerAlarms(member: ServedMember, call: UnaryCall, request: AlarmRequest): void {
+function listAlarms(member: ServedMember, call: UnaryCall, request: AlarmRequest): void {
   const alarms = [...member.alarms.list(request.alarm)];
   call.respond(encodeAlarmResponse({ header: member.headers.current(), alarms }));
 }
@@ -105,7 +105,7 @@ function statusErrors(member: ServedMember): string[] {
   return member.hasLeader ? alarms : [ERRORS.noLeader.message, ...alarms];
 }
 
-/** In the original's protobuf text, which leaves out fields with default values. */
+/** In upstream's protobuf text, which leaves out fields with default values. */
 function alarmText(alarm: AlarmRecord): string {
   const fields: string[] = [];
   if (alarm.memberId !== 0n) fields.push(`memberID:${alarm.memberId}`);

@@ -1,6 +1,6 @@
 /**
  * The read that health checks use to find out whether a member serves requests. It reads one key,
- * and needs no rights. Reports its end once, with the error if it failed.
+ * and needs no permissions. Reports its end once, with the error if it failed.
  */
 
 import type { ReadTask } from "@etcd-ts/mvcc";
@@ -33,7 +33,7 @@ export class ProbeRead implements Read {
     const seconds = (this.member.nowMs - this.arrivedAtMs) / 1000;
     this.member.metrics.countRead(READ_RANGE, seconds, error === undefined);
     this.onEnd(error === undefined ? undefined : statusOfStoreError(error));
-    return "answered";
+    return "done";
   }
 
   fail(error: Status): void {

@@ -1,5 +1,5 @@
 /**
- * The reads that answer `Range`. Most requests get one key at the current revision, and have a read
+ * The reads that serve `Range`. Most requests get one key at the current revision, and have a read
  * of their own.
  */
 
@@ -12,7 +12,7 @@ import type { Read, ReadProgress } from "../read/read.ts";
 import type { ReadTurn } from "../read/read-turn.ts";
 import { reject, TaskRead } from "./unary.ts";
 
-/** Longer answers to gets wait while a turn is long, so that many of them keep nobody waiting. */
+/** Longer responses to gets wait while a turn is long, so that many of them keep nobody waiting. */
 const GET_AT_ONCE_BYTES = 65_536;
 
 export function readOfRange(member: ServedMember, call: UnaryCall, request: RangeRequest): Read {
@@ -80,7 +80,7 @@ class GetRead implements Read {
     const waitedMs = this.member.nowMs - this.arrivedAtMs;
     if (waitedMs === 0) metrics.instantRanges++;
     else metrics.countRange(waitedMs / 1000, true);
-    return "answered";
+    return "done";
   }
 
   fail(error: Status): void {

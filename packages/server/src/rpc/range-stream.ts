@@ -22,7 +22,7 @@ export class RangeStreamRead implements Read, ServerStreamListener {
   private parked = false;
   /** What the member runs, and resumes when the client has read more. */
   private checked: Read = this;
-  isPartlyAnswered = false;
+  isPartlySent = false;
   private readonly call: StreamCall;
   private readonly memory: CallMemory;
   private readonly member: ServedMember;
@@ -37,7 +37,7 @@ export class RangeStreamRead implements Read, ServerStreamListener {
   }
 
   begin(): void {
-    this.checked = readFor(this.member, this.call, this, (rights) => rights.range(this.request));
+    this.checked = readFor(this.member, this.call, this, (permissions) => permissions.range(this.request));
   }
 
   get gone(): boolean {
@@ -82,13 +82,13 @@ export class RangeStreamRead implements Read, ServerStreamListener {
     const outcome = task.outcome!;
     if (outcome.error !== undefined) {
       this.fail(statusOfStoreError(outcome.error));
-      return "answered";
+      return "done";
     }
-    this.isPartlyAnswered = true;
+    this.isPartlySent = true;
     const taken = this.call.sendInto(outcome.response.size, writeChunk, outcome.response);
     if (task.ended) {
       this.call.end();
-      return "answered";
+      return "done";
     }
     task.next();
     this.parked = !taken;

@@ -32,12 +32,12 @@ function txn(success: number, failure: number, nested?: TxnRequest): TxnRequest 
   return createTxnRequest({ success: puts(success), failure: [...puts(failure), ...inner] });
 }
 
-test("an encoded txn has too many operations if it is refused for them when it is decoded", () => {
+test("an encoded txn has too many operations if it is rejected for them when it is decoded", () => {
   const txns = [txn(10, 1), txn(11, 0), txn(0, 11), txn(4, 3, txn(6, 0)), txn(4, 3, txn(0, 7))];
-  const refused = txns.map((request) => hasTooManyOps(encodeTxnRequest(request), OPS_MAX));
-  assert.deepEqual(refused, [false, true, true, false, true]);
+  const rejection = txns.map((request) => hasTooManyOps(encodeTxnRequest(request), OPS_MAX));
+  assert.deepEqual(rejection, [false, true, true, false, true]);
   assert.deepEqual(
-    refused,
+    rejection,
     txns.map((request) => validateTxn(request, OPS_MAX) === ERRORS.tooManyOps),
   );
 });

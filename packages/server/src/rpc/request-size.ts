@@ -8,7 +8,7 @@ import { VALUES_IN_LIST } from "../limits.ts";
 
 /** Smaller requests are decoded quickly, whatever they contain. */
 const SMALL_BYTES = 16_384;
-/** Deeper txns are refused when they are decoded. */
+/** Deeper txns are rejected when they are decoded. */
 const DEPTH_MAX = 500;
 /** Fields of TxnRequest: compare, success, failure. */
 const [FIRST_LIST, LAST_LIST] = [1, 3];

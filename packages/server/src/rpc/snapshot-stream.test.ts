@@ -92,7 +92,7 @@ test("nothing more is read while the client does not take what was sent", () => 
   assert.equal(bench.asked, 2);
 });
 
-test("a client that leaves ends the job, one that stops reading gets an error, one too many is refused", () => {
+test("a client that leaves ends the job, one that stops reading gets an error, one too many is rejected", () => {
   const left = new Bench();
   left.taker.onOpen(left.job, BLOB_BYTES);
   left.stream.onCancel();
@@ -100,6 +100,6 @@ test("a client that leaves ends the job, one that stops reading gets an error, o
   const stalled = new Bench();
   stalled.taker.onCutOff();
   assert.equal(stalled.ended?.code, 8);
-  const refused = new Bench(true);
-  assert.equal(refused.ended?.code, 2);
+  const rejection = new Bench(true);
+  assert.equal(rejection.ended?.code, 2);
 });

@@ -11,10 +11,10 @@ import type { SnapshotJob, SnapshotTaker, StorageJobs } from "../disk/storage-jo
 import type { MemberLines } from "../log/member-lines.ts";
 import type { ServerMetrics } from "../metrics/server-metrics.ts";
 
-/** Permanent: clients of the original see this size. */
+/** Permanent: clients of upstream see this size. */
 const BLOB_BYTES = 32 * 1024;
 /** How much is read from the disk at a time. */
-const PIECE_BYTES = 8 * BLOB_BYTES;
+const CHUNK_BYTES = 8 * BLOB_BYTES;
 
 export interface SnapshotMember {
   readonly jobs: StorageJobs;
@@ -33,13 +33,13 @@ export class SnapshotStream implements SnapshotTaker, ServerStreamListener {
   private remainingBytes = 0;
   private totalBytes = 0;
   private beganAtMs = 0;
-  /** Whether the queue was full after the last piece. */
+  /** Whether the queue was full after the last chunk. */
   private isParked = false;
 
   constructor(call: StreamCall, member: SnapshotMember) {
     this.call = call;
     this.member = member;
-    call.highWaterBytes = PIECE_BYTES;
+    call.highWaterBytes = CHUNK_BYTES;
     this.job = member.jobs.openSnapshot(this);
     if (this.job === undefined) call.end(ERRORS.tooManyRequests.code, ERRORS.tooManyRequests.message);
   }
@@ -52,7 +52,7 @@ export class SnapshotStream implements SnapshotTaker, ServerStreamListener {
     this.beganAtMs = this.member.nowMs;
     this.member.lines.snapshotBegins(bytes, this.version);
     this.begunAtMs = this.member.metrics.clock.nowMs();
-    this.askForMore();
+    this.readNextChunk();
   }
 
   onPiece({ bytes, digest }: SnapshotPiece): void {
@@ -63,7 +63,7 @@ export class SnapshotStream implements SnapshotTaker, ServerStreamListener {
       taken = this.send(blob);
     }
     if (digest !== undefined) this.finish(digest);
-    else if (taken) this.askForMore();
+    else if (taken) this.readNextChunk();
     else this.isParked = true;
   }
 
@@ -74,7 +74,7 @@ export class SnapshotStream implements SnapshotTaker, ServerStreamListener {
   onDrain(): void {
     if (!this.isParked) return;
     this.isParked = false;
-    this.askForMore();
+    this.readNextChunk();
   }
 
   onCancel(): void {
@@ -92,8 +92,8 @@ export class SnapshotStream implements SnapshotTaker, ServerStreamListener {
     this.call.end();
   }
 
-  private askForMore(): void {
-    this.job?.next(PIECE_BYTES);
+  private readNextChunk(): void {
+    this.job?.next(CHUNK_BYTES);
   }
 
   private send(blob: Uint8Array): boolean {

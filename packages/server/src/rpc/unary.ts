@@ -1,5 +1,5 @@
 /**
- * The two ways to answer a unary call: through the log, or with a read. Both write the answer
+ * The two ways to serve a unary call: through the log, or with a read. Both write the response
  * directly into the connection's output.
  */
 
@@ -13,17 +13,17 @@ import type { Proposal } from "../proposal/proposal.ts";
 import type { Read, ReadProgress } from "../read/read.ts";
 import type { ReadTurn } from "../read/read-turn.ts";
 
-/** Larger answers are sent in pieces, because writing them at once would block the event loop. */
-const PIECEWISE_BYTES = 512 * 1024;
+/** Larger responses are sent in chunks, because writing them at once would block the event loop. */
+const CHUNKED_BYTES = 512 * 1024;
 
-export function respond(call: UnaryCall, answer: EncodedMessage): void {
-  if (isTooLarge(call, answer.size)) return;
-  if (answer.size > PIECEWISE_BYTES && answer.pieces !== undefined) call.respondParts(answer.pieces());
-  else call.respondInto(answer.size, writeAnswer, answer);
+export function respond(call: UnaryCall, response: EncodedMessage): void {
+  if (isTooLarge(call, response.size)) return;
+  if (response.size > CHUNKED_BYTES && response.pieces !== undefined) call.respondParts(response.pieces());
+  else call.respondInto(response.size, writeResponse, response);
 }
 
 /**
- * Refuses an answer that cannot be sent, before it is encoded. A small txn can ask for the same
+ * Rejects a response that cannot be sent, before it is encoded. A small txn can ask for the same
  * large value thousands of times.
  */
 function isTooLarge(call: UnaryCall, size: number): boolean {
@@ -37,8 +37,8 @@ export function reject(call: Pick<UnaryCall, "fail">, status: Status): void {
   call.fail(status.code, status.message);
 }
 
-function writeAnswer(answer: EncodedMessage, target: Buffer, position: number): number {
-  return answer.writeTo(target, position);
+function writeResponse(response: EncodedMessage, target: Buffer, position: number): number {
+  return response.writeTo(target, position);
 }
 
 export class UnaryProposal implements Proposal {
@@ -129,19 +129,19 @@ export class TaskRead implements Read {
     const progress = turn.run(this.task);
     if (isTooLarge(this.call, this.task.readBytes)) {
       this.close();
-      return "answered";
+      return "done";
     }
     this.memory.set(progress === "done" ? 0 : this.task.heldBytes);
-    this.tookLong = progress === "more" || this.task.readBytes > PIECEWISE_BYTES;
+    this.tookLong = progress === "more" || this.task.readBytes > CHUNKED_BYTES;
     if (progress !== "done") return progress;
     const outcome = this.task.outcome!;
     this.count(outcome.error === undefined);
     const { error, response } = outcome;
     if (error !== undefined) reject(this.call, statusOfStoreError(error));
-    // A long answer is copied, which takes as long as reading it.
+    // A long response is copied, which takes as long as reading it.
     else if (this.tookLong) turn.time(() => respond(this.call, response));
     else respond(this.call, response);
-    return "answered";
+    return "done";
   }
 
   close(): void {

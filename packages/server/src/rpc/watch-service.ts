@@ -1,6 +1,6 @@
 /**
  * The service `etcdserverpb.Watch` (`api-semantics.md` 9). It decodes requests and passes them to
- * the hub, which answers them. A half-close by the client changes nothing: a stream ends when the
+ * the hub, which serves them. A half-close by the client changes nothing: a stream ends when the
  * call is cancelled, or when there is no leader and the client requires one.
  */
 
@@ -22,7 +22,7 @@ import type { WatchHub, WatchOrder } from "../watch/watch-hub.ts";
 import { STREAM_HIGH_WATER_BYTES, type WatchStream } from "../watch/watch-stream.ts";
 import { NO_END, ONE_KEY, WatchFlag, type WatchId } from "../watch/watcher.ts";
 import { bidiStream, decodeRequest, type MethodRow, monitorLeader } from "./admission.ts";
-import { identify, streamReason, whenRightsAreKnown } from "./authorization.ts";
+import { identify, streamReason, whenPermissionsAreCurrent } from "./authorization.ts";
 import { hasTooManyFilters } from "./request-size.ts";
 
 /**
@@ -51,7 +51,7 @@ class WatchCall implements StreamListener {
   private readonly metrics: ServerMetrics;
   private readonly forgetLeader: () => void;
   private readonly audit: AuditTrail | undefined;
-  /** Requests that wait until this member knows the caller's rights. */
+  /** Requests that wait until this member knows the caller's permissions. */
   private readonly waiting: WatchRequest[] = [];
   private waitingBytes = 0;
   private isAuthorizing = false;
@@ -117,7 +117,7 @@ class WatchCall implements StreamListener {
       this.authorizeWaiting();
     };
     const onKnown = () => (needsCaller ? identify(member, call, executeAll, executeAll) : executeAll(NOBODY));
-    whenRightsAreKnown(member, call, onKnown, (error) => this.fail(error));
+    whenPermissionsAreCurrent(member, call, onKnown, (error) => this.fail(error));
   }
 
   /** `caller` is an error if the token is invalid. */
@@ -134,7 +134,7 @@ class WatchCall implements StreamListener {
     }
   }
 
-  /** Rights are only checked here. The watch continues if they change later. */
+  /** Permissions are only checked here. The watch continues if they change later. */
   private create(request: WatchCreateRequest, caller: Identity | Status): void {
     const { member, hub, stream, call, audit } = this;
     const order = orderOf(request);
@@ -174,8 +174,8 @@ function orderOf(request: WatchCreateRequest): WatchOrder {
 }
 
 /**
- * Converts a request's range for the watch and for the check of rights, so that both see the same
- * keys.
+ * Converts a request's range for the watch and for the check of permissions, so that both see the
+ * same keys.
  */
 export function watchedRange(request: WatchCreateRequest): { readonly key: string; readonly end: string } {
   const end = keyString(request.rangeEnd);

@@ -1,7 +1,7 @@
 /**
- * A read whose answer, or error, is available when the barrier is passed. A list can have millions
- * of items, so its answer is made in pieces, over many turns: an encoded message may be cut between
- * its fields.
+ * A read whose response, or error, is available when the barrier is passed. A list can have
+ * millions of items, so its response is made in chunks, over many turns: an encoded message may be
+ * cut between its fields.
  */
 
 import type { UnaryCall } from "@etcd-ts/grpc";
@@ -10,25 +10,25 @@ import type { Read, ReadProgress } from "../read/read.ts";
 import type { ReadTurn } from "../read/read-turn.ts";
 import { CallMemory, reject, respond } from "./unary.ts";
 
-/** Yields the pieces of an answer. Returns the last one, or the reason for a refusal. */
-export type LongAnswer = Generator<Uint8Array, Uint8Array | Status>;
+/** Yields the chunks of a response. Returns the last one, or the reason for a rejection. */
+export type ChunkedResponse = Generator<Uint8Array, Uint8Array | Status>;
 
-/** About how much of a list one piece contains at most. */
-const PIECE_ITEMS = 2000;
-const PIECE_BYTES = 256 * 1024;
+/** About how much of a list one chunk contains at most. */
+const CHUNK_ITEMS = 2000;
+const CHUNK_BYTES = 256 * 1024;
 
-export class AnswerRead implements Read {
+export class ChunkedRead implements Read {
   arrivedAtMs = 0;
   tookLong = false;
   readonly linearizable: boolean;
   private readonly call: UnaryCall;
   private readonly memory: CallMemory;
-  private readonly begin: () => Uint8Array | Status | LongAnswer;
-  private rest: LongAnswer | undefined;
-  private readonly pieces: Uint8Array[] = [];
+  private readonly begin: () => Uint8Array | Status | ChunkedResponse;
+  private rest: ChunkedResponse | undefined;
+  private readonly chunks: Uint8Array[] = [];
   private size = 0;
 
-  constructor(call: UnaryCall, linearizable: boolean, begin: () => Uint8Array | Status | LongAnswer) {
+  constructor(call: UnaryCall, linearizable: boolean, begin: () => Uint8Array | Status | ChunkedResponse) {
     this.call = call;
     this.memory = new CallMemory(call);
     this.linearizable = linearizable;
@@ -48,15 +48,15 @@ export class AnswerRead implements Read {
     this.tookLong = !done;
     if (!(value instanceof Uint8Array)) {
       this.fail(value);
-      return "answered";
+      return "done";
     }
-    this.pieces.push(value);
+    this.chunks.push(value);
     this.size += value.length;
     this.memory.set(done ? 0 : this.size);
     if (!done) return "more";
-    const { pieces, size } = this;
-    respond(this.call, { size, writeTo: joinInto(pieces), pieces: () => pieces });
-    return "answered";
+    const { chunks, size } = this;
+    respond(this.call, { size, writeTo: joinInto(chunks), pieces: () => chunks });
+    return "done";
   }
 
   private next(): IteratorResult<Uint8Array, Uint8Array | Status> {
@@ -76,27 +76,27 @@ export class AnswerRead implements Read {
 }
 
 /**
- * `encode` can reject. Only the first piece has the other fields of the answer: `isFirst`.
+ * `encode` can reject. Only the first chunk has the other fields of the response: `isFirst`.
  * `sizeOf`: bytes of an item, roughly.
  */
-export function* listAnswer<Item>(
+export function* listResponse<Item>(
   items: readonly Item[],
   sizeOf: (item: Item) => number,
   encode: (items: Item[], isFirst: boolean) => Uint8Array | Status,
-): LongAnswer {
+): ChunkedResponse {
   for (let from = 0; ; ) {
-    const to = endOfPiece(items, from, sizeOf);
-    const piece = encode(items.slice(from, to), from === 0);
-    if (to === items.length || !(piece instanceof Uint8Array)) return piece;
-    yield piece;
+    const to = endOfChunk(items, from, sizeOf);
+    const chunk = encode(items.slice(from, to), from === 0);
+    if (to === items.length || !(chunk instanceof Uint8Array)) return chunk;
+    yield chunk;
     from = to;
   }
 }
 
-function endOfPiece<Item>(items: readonly Item[], from: number, sizeOf: (item: Item) => number): number {
-  const last = Math.min(from + PIECE_ITEMS, items.length);
+function endOfChunk<Item>(items: readonly Item[], from: number, sizeOf: (item: Item) => number): number {
+  const last = Math.min(from + CHUNK_ITEMS, items.length);
   let to = from;
-  for (let bytes = 0; to < last && bytes < PIECE_BYTES; to++) bytes += sizeOf(items[to]!);
+  for (let bytes = 0; to < last && bytes < CHUNK_BYTES; to++) bytes += sizeOf(items[to]!);
   return to;
 }
 
@@ -105,11 +105,11 @@ export function lengthOf({ length }: { readonly length: number }): number {
   return length;
 }
 
-function joinInto(pieces: readonly Uint8Array[]) {
+function joinInto(chunks: readonly Uint8Array[]) {
   return (target: Uint8Array, position: number): number => {
-    for (const piece of pieces) {
-      target.set(piece, position);
-      position += piece.length;
+    for (const chunk of chunks) {
+      target.set(chunk, position);
+      position += chunk.length;
     }
     return position;
   };

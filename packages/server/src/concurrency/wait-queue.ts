@@ -1,7 +1,7 @@
 /**
- * A place in a line of keys under a common prefix. Each lease has one key, and the keys are ordered
- * by creation. The owner of the oldest key is at the front: it holds the lock, or is the leader.
- * Everyone waits only for the key before its own, so that a deleted key wakes one waiter.
+ * A place in a queue of keys under a common prefix. Each lease has one key, and the keys are
+ * ordered by creation. The owner of the oldest key is at the front: it holds the lock, or is the
+ * leader. Everyone waits only for the key before its own, so that a deleted key wakes one waiter.
  *
  *     name/              the prefix
  *     name/694d77aa9e38  the place of the lease with this id (hexadecimal);
@@ -41,7 +41,7 @@ import { type Procedure, result } from "./procedure.ts";
 const OWN_LEASE_TTL_SECONDS = 60;
 
 /** The keys of one lock or election: from `low` to before `high`, as `keyString`s. */
-export interface Line {
+export interface WaitQueue {
   readonly low: string;
   readonly high: string;
 }
@@ -62,15 +62,15 @@ export interface Joined {
   readonly front: KeyValue;
 }
 
-export function lineOf(name: Uint8Array): Line {
+export function queueOf(name: Uint8Array): WaitQueue {
   const text = keyString(name);
   return { low: `${text}/`, high: `${text}0` };
 }
 
 /** The place of a lease. If `lease` is 0, a new lease is granted. */
-export function* placeIn(client: LocalClient, line: Line, lease: bigint): Procedure<Place> {
+export function* placeIn(client: LocalClient, queue: WaitQueue, lease: bigint): Procedure<Place> {
   const owner = yield* leaseOrOwn(client, lease);
-  return { key: keyBytes(line.low + owner.toString(16)), lease: owner };
+  return { key: keyBytes(queue.low + owner.toString(16)), lease: owner };
 }
 
 /** A client without a lease gets a new one, which nobody keeps alive. */
@@ -85,11 +85,11 @@ export function* leaseOrOwn(client: LocalClient, lease: bigint): Procedure<bigin
  */
 export function* join(
   client: LocalClient,
-  line: Line,
+  queue: WaitQueue,
   { key, lease }: Place,
   value: Uint8Array,
 ): Procedure<Joined> {
-  const front: RequestOp = { case: "requestRange", value: frontOf(line) };
+  const front: RequestOp = { case: "requestRange", value: frontOf(queue) };
   const request = createTxnRequest({
     compare: [creation(key, CompareResult.EQUAL, 0)],
     success: [{ case: "requestPut", value: createPutRequest({ key, value, lease }) }, front],
@@ -98,15 +98,15 @@ export function* join(
   const { revision } = client;
   let givenUp = true;
   try {
-    const answer = yield* result(client.txn(request));
+    const response = yield* result(client.txn(request));
     givenUp = false;
-    const header = answer.header!;
-    const earlier = answer.succeeded ? undefined : pairOf(answer.responses[0]!);
+    const header = response.header!;
+    const earlier = response.succeeded ? undefined : keyValueOf(response.responses[0]!);
     const joinedAt = earlier === undefined ? header.revision : earlier.createRevision;
-    return { header, revision: joinedAt, earlier, front: pairOf(answer.responses[1]!) };
-  } catch (refused) {
+    return { header, revision: joinedAt, earlier, front: keyValueOf(response.responses[1]!) };
+  } catch (rejection) {
     givenUp = false;
-    throw refused;
+    throw rejection;
   } finally {
     if (givenUp) client.begin(client.txn(deletion(key, creation(key, CompareResult.GREATER, revision))));
   }
@@ -120,12 +120,12 @@ export function leaving(key: Uint8Array, revision: number): TxnRequest {
 }
 
 /** Waits until everyone who joined before `revision` has left. */
-export function* reachFront(client: LocalClient, line: Line, revision: number): Procedure<void> {
+export function* reachFront(client: LocalClient, queue: WaitQueue, revision: number): Procedure<void> {
   for (;;) {
-    const answer = yield* result(client.range(lastOf(line, revision - 1)));
-    const before = onlyPair(answer);
+    const response = yield* result(client.range(lastOf(queue, revision - 1)));
+    const before = onlyKeyValue(response);
     if (before === undefined) return;
-    yield* untilDeleted(client, before.key, answer.header!);
+    yield* untilDeleted(client, before.key, response.header!);
   }
 }
 
@@ -140,7 +140,7 @@ export function* confirmPlace(
   ifLost: Status,
 ): Procedure<ResponseHeader> {
   const response = yield* result(client.range(createRangeRequest({ key })));
-  if (onlyPair(response)?.createRevision !== revision) throw new EtcdError(ifLost);
+  if (onlyKeyValue(response)?.createRevision !== revision) throw new EtcdError(ifLost);
   return response.header!;
 }
 
@@ -157,8 +157,8 @@ function hasDeletion(response: WatchResponse): boolean {
   return response.events.some((event) => decodeEvent(event).type === EventType.DELETE);
 }
 
-/** Reads the key at the front of the line. */
-export function frontOf({ low, high }: Line): RangeRequest {
+/** Reads the key at the front of the queue. */
+export function frontOf({ low, high }: WaitQueue): RangeRequest {
   return createRangeRequest({
     key: keyBytes(low),
     rangeEnd: keyBytes(high),
@@ -169,7 +169,7 @@ export function frontOf({ low, high }: Line): RangeRequest {
 }
 
 /** Reads the newest key that was created at or before a revision. */
-function lastOf({ low, high }: Line, maxCreateRevision: number): RangeRequest {
+function lastOf({ low, high }: WaitQueue, maxCreateRevision: number): RangeRequest {
   return createRangeRequest({
     key: keyBytes(low),
     rangeEnd: keyBytes(high),
@@ -199,14 +199,14 @@ function deletion(key: Uint8Array, provided: Compare): TxnRequest {
   });
 }
 
-/** The key in an answer that has at most one. */
-function onlyPair({ kvs }: RangeResponse): KeyValue | undefined {
+/** The key in a response that has at most one. */
+function onlyKeyValue({ kvs }: RangeResponse): KeyValue | undefined {
   return kvs[0] === undefined ? undefined : decodeKeyValue(kvs[0]);
 }
 
-/** The key in an answer of a txn that has exactly one. */
-function pairOf(response: ResponseOp): KeyValue {
-  const pair = response.case === "responseRange" ? onlyPair(response.value) : undefined;
-  assert(pair !== undefined, "who has joined is in the line");
-  return pair;
+/** The key in a response of a txn that has exactly one. */
+function keyValueOf(response: ResponseOp): KeyValue {
+  const kv = response.case === "responseRange" ? onlyKeyValue(response.value) : undefined;
+  assert(kv !== undefined, "a waiter that has joined is in the queue");
+  return kv;
 }

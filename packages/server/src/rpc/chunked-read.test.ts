@@ -11,48 +11,48 @@ import { ReadTurn } from "../read/read-turn.ts";
 import { callerWith } from "../testing/caller.ts";
 import { LoneMember } from "../testing/lone-member.ts";
 import { addMethods } from "./admission.ts";
-import { AnswerRead } from "./answer-read.ts";
+import { ChunkedRead } from "./chunked-read.ts";
 import { HashKvRead } from "./hash-kv-read.ts";
-import { keysAnswer, LEASE_METHODS } from "./lease-service.ts";
+import { keysResponse, LEASE_METHODS } from "./lease-service.ts";
 
 test("many keys are encoded over several turns, and come once each", () => {
   const keys = Array.from({ length: 100_000 }, (_, i) => `key ${i}`);
-  let answer: Uint8Array = new Uint8Array(0);
+  let response: Uint8Array = new Uint8Array(0);
   const call = {
     responseBytesMax: 1e9,
     hold() {},
     respondParts: (parts: readonly Uint8Array[]) => {
-      answer = Buffer.concat(parts);
+      response = Buffer.concat(parts);
     },
   } as unknown as UnaryCall;
-  const read = new AnswerRead(call, false, () => keysAnswer({ id: 7n, ttl: 5 }, keys, undefined));
+  const read = new ChunkedRead(call, false, () => keysResponse({ id: 7n, ttl: 5 }, keys, undefined));
   let turns = 1;
   while (read.run(new ReadTurn()) === "more") turns++;
   assert.ok(turns >= 50);
-  const { id, ttl, keys: got } = decodeLeaseTimeToLiveResponse(answer);
+  const { id, ttl, keys: got } = decodeLeaseTimeToLiveResponse(response);
   assert.deepEqual([id, Number(ttl)], [7n, 5]);
   assert.deepEqual(got.map(String), keys.map((key) => Buffer.from(key)).map(String));
 });
 
-test("a piece has few long items", () => {
+test("a chunk has few long items", () => {
   const keys = Array.from({ length: 100 }, () => Buffer.alloc(32_768));
-  assert.ok([...keysAnswer({}, keys, undefined)].length >= 10);
+  assert.ok([...keysResponse({}, keys, undefined)].length >= 10);
 });
 
-test("of many answers that take long, some are made in each turn", () => {
+test("of many responses that take long, some are made in each turn", () => {
   let nowMs = 0;
-  let answered = 0;
+  let handled = 0;
   const queue = new ReadQueue(() => {}, { ...STILL_CLOCK, nowMs: () => nowMs });
   const call = { hold() {}, respondInto() {}, responseBytesMax: 100 } as unknown as UnaryCall;
-  const answer = () => {
+  const response = () => {
     nowMs += READ_TIME_PER_TURN.value * 0.4;
-    answered++;
+    handled++;
     return Uint8Array.of(1);
   };
-  for (let i = 0; i < 30; i++) queue.begin(new AnswerRead(call, false, answer));
-  assert.equal(answered, 3);
+  for (let i = 0; i < 30; i++) queue.begin(new ChunkedRead(call, false, response));
+  assert.equal(handled, 3);
   for (let turn = 1; turn < 10; turn++) queue.onTurn();
-  assert.equal(answered, 30);
+  assert.equal(handled, 30);
 });
 
 test("of many hashes that are asked for at once, each turn computes a part", () => {
@@ -70,7 +70,7 @@ test("of many hashes that are asked for at once, each turn computes a part", () 
   assert.equal(slices, 2);
 });
 
-test("a list of leases begins with a few, and counts on its client's account until it is answered", () => {
+test("a list of leases begins with a few, and counts on its client's account until it is served", () => {
   const lone = new LoneMember();
   for (let id = 1n; id <= 5000n; id++) lone.member.lessor.grant(id, 60, 0);
   const handlers = new Map<string, UnaryHandler>();
