@@ -17,6 +17,9 @@ const SET_OPEN_FILE_LOCK = 37;
 const WRITE_LOCK = 1;
 /** Size of `struct flock` on 64-bit systems. All zero except the type means the whole file. */
 const FILE_LOCK_BYTES = 32;
+/** `F_DUPFD_CLOEXEC`. */
+const DUPLICATE_ON_LINUX = 1030;
+const DUPLICATE_ON_MACOS = 67;
 const POLL_WRITABLE = 4;
 const UNIX_SOCKETS = 1;
 const DATAGRAMS = 2;
@@ -34,7 +37,12 @@ interface Koffi {
 interface Calls {
   readonly errno: () => number;
   readonly flock: (descriptor: number, how: number) => number;
-  readonly fcntl: (descriptor: number, command: number, type: "void *", value: Uint8Array) => number;
+  readonly fcntl: (
+    descriptor: number,
+    command: number,
+    type: "void *" | "int",
+    value: Uint8Array | number,
+  ) => number;
   readonly poll: (descriptors: Uint8Array, count: number, waitMs: number) => number;
   readonly socket: (domain: number, type: number, protocol: number) => number;
   readonly sendto: (
@@ -46,7 +54,6 @@ interface Calls {
     addressBytes: number,
   ) => number;
   readonly close: (descriptor: number) => number;
-  readonly dup: (descriptor: number) => number;
   readonly setsockopt: (
     descriptor: number,
     level: number,
@@ -99,9 +106,15 @@ export function sendDatagram(path: string, message: string): void {
   }
 }
 
-/** Returns another descriptor of the same open file or socket. */
+/** Returns another descriptor of the same open file or socket. Child processes do not inherit it. */
 export function duplicate(descriptor: number): number {
-  return mustSucceed("dup", calls().dup(descriptor));
+  const command = process.platform === "linux" ? DUPLICATE_ON_LINUX : DUPLICATE_ON_MACOS;
+  return mustSucceed("dup", calls().fcntl(descriptor, command, "int", 0));
+}
+
+/** Closes a descriptor that `node:fs` did not open. In a worker, `closeSync` would print a warning. */
+export function closeDescriptor(descriptor: number): void {
+  mustSucceed("close", calls().close(descriptor));
 }
 
 /** Sets an option whose value is an `int`. `level` and `name` are the system's numbers. */
@@ -128,7 +141,6 @@ function load(): Calls {
       "long sendto(int descriptor, void *message, size_t bytes, int flags, void *address, int size)",
     ),
     close: library.func("int close(int descriptor)"),
-    dup: library.func("int dup(int descriptor)"),
     setsockopt: library.func("int setsockopt(int descriptor, int level, int name, void *value, int bytes)"),
   };
 }

@@ -1,10 +1,11 @@
 /** Starts worker threads. */
 
-import { Worker, type WorkerOptions } from "node:worker_threads";
+import { isMainThread, Worker, type WorkerOptions } from "node:worker_threads";
 
 /** `file`: the entry point of the thread, a `…-worker.js`. */
 export function startThread(file: URL, options: WorkerOptions): Worker {
-  leaveRemovedFolder();
+  // An embedded member runs in a worker, and leaves the application's directory alone.
+  if (isMainThread) leaveRemovedFolder();
   return new Worker(file, options);
 }
 

@@ -48,5 +48,7 @@ export {
 export { DESCRIPTORS_LEFT_BY_CLIENTS } from "./host/connection-room.ts";
 export { CLIENT_MEMORY } from "./host/memory-share.ts";
 export { type RunningServer, runServer } from "./host/run-server.ts";
+export { type EtcdCluster, startCluster } from "./library/cluster.ts";
+export { type EtcdServer, startEtcd } from "./library/server.ts";
 export { ETCD_LIMITS, REQUEST_LIMITS } from "./limits.ts";
 export { ToldFailure } from "./told-failure.ts";

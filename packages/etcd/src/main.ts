@@ -3,15 +3,17 @@
  * and ends the process.
  */
 
-import { HERE } from "@etcd-ts/base";
+import { HERE, type LogFields } from "@etcd-ts/base";
 import { ignoreSignals } from "@etcd-ts/command-line";
 import type { Config } from "@etcd-ts/embed";
 import { ListenerError, type RunningServer, runServer, ToldFailure } from "@etcd-ts/embed";
 import { drainOutputs } from "@etcd-ts/logging";
 import { startUp } from "./config/start-up.ts";
+import { notifyInitDaemon } from "./init-daemon.ts";
 import { firstCommand, isSummaryAsked, summaryText } from "./summary.ts";
 
 ignoreSignals();
+process.on("exit", drainOutputs);
 const start = startUp({
   words: [process.argv[1] ?? "etcd", ...process.argv.slice(2)],
   env: process.env,
@@ -31,8 +33,8 @@ if (start.kind === "exit") process.exitCode = start.code;
 else void serve(start);
 
 async function serve({ config, log }: Extract<typeof start, { readonly kind: "run" }>): Promise<void> {
-  const onFatal = (error: Error) => {
-    log.fatal(HERE, "the member cannot go on", { error: error.message });
+  const onFatal = (cause: unknown) => {
+    log.fatal(HERE, "the member cannot go on", errorFields(cause));
     process.exit(1);
   };
   process.on("uncaughtException", onFatal);
@@ -54,25 +56,33 @@ async function serve({ config, log }: Extract<typeof start, { readonly kind: "ru
     });
     stop(() => process.exit(0));
   };
-  try {
-    server = await runServer(config, log, { onFatal, onRemoved });
-  } catch (error) {
-    if (error instanceof ToldFailure) process.exit(1);
-    const reason = error instanceof Error ? error.message : String(error);
-    log.fatal(HERE, error instanceof ListenerError ? "listener failed" : "discovery failed", {
-      error: reason,
-    });
-    process.exit(1);
-  }
-  tellServed(config);
-  if (isSummaryAsked(config, process.stdout.isTTY)) process.stdout.write(summaryText(config));
   const onSignal = (signal: NodeJS.Signals) => {
     if (stopping) return;
     log.info(HERE, "received signal; shutting down", { signal: SIGNAL_WORDS[signal] });
     stop(() => endBySignal(signal));
   };
+  // A start can wait indefinitely for a quorum or a lock, and PID 1 has no default signal actions.
   process.on("SIGTERM", onSignal);
   process.on("SIGINT", onSignal);
+  try {
+    server = await runServer(config, log, { onFatal, onRemoved, onReady: () => notifyInitDaemon(log) });
+  } catch (error) {
+    if (error instanceof ToldFailure) process.exit(1);
+    log.fatal(
+      HERE,
+      error instanceof ListenerError ? "listener failed" : "discovery failed",
+      errorFields(error),
+    );
+    process.exit(1);
+  }
+  tellServed(server.config);
+  if (isSummaryAsked(config, process.stdout.isTTY)) process.stdout.write(summaryText(server.config));
+}
+
+function errorFields(cause: unknown): LogFields {
+  return cause instanceof Error
+    ? { error: cause.message, stacktrace: cause.stack }
+    : { error: String(cause) };
 }
 
 const SIGNAL_WORDS: Partial<Record<NodeJS.Signals, string>> = { SIGTERM: "terminated", SIGINT: "interrupt" };

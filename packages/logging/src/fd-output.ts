@@ -117,8 +117,6 @@ export function drainOutputs(): void {
   }
 }
 
-process.on("exit", drainOutputs);
-
 /** Opens a file for appending. Throws if that fails. */
 export function openForAppend(path: string): number {
   return openSync(path, "a", 0o666);

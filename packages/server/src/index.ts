@@ -65,6 +65,7 @@ export type { ServedMember } from "./node/served-member.ts";
 export type { SnapshotToSend } from "./node/snapshot-transfers.ts";
 export { contentsOf } from "./node/state-contents.ts";
 export type { RestoredState } from "./node/state-machine.ts";
+export { OwnProposal } from "./proposal/own-proposal.ts";
 export type { Proposal } from "./proposal/proposal.ts";
 export type { Read, ReadProgress } from "./read/read.ts";
 export { BarrierRead } from "./read/read.ts";

@@ -21,7 +21,7 @@ import type { Config } from "../config/config.ts";
 import { clientIdentity } from "../config/tls-identities.ts";
 import type { ClientHttp, HttpService } from "../http/client-http.ts";
 import type { ConnectionRoom } from "./connection-room.ts";
-import { openSocket } from "./listening.ts";
+import { boundUrl, openSocket } from "./listening.ts";
 
 /** The URLs with the same address, and its socket. */
 interface OpenAddress {
@@ -43,8 +43,22 @@ export class ClientSockets {
       [byAddress(listenClientHttpUrls), sockets.http],
       [listenMetricsUrls.map((url) => [url]), sockets.metrics],
     ] as const)
-      for (const same of urls) into.push({ urls: same, socket: await openSocket(same[0]!, config) });
+      for (const same of urls) {
+        const socket = await openSocket(same[0]!, config);
+        into.push({ urls: same.map((url) => boundUrl(url, socket)), socket });
+      }
     return sockets;
+  }
+
+  /** The settings for these sockets, with their real ports. */
+  get urls(): Pick<Config, "listenClientUrls" | "listenClientHttpUrls" | "listenMetricsUrls"> {
+    const of = (addresses: readonly OpenAddress[]) =>
+      addresses.flatMap(({ urls }) => urls).sort((a, b) => (a.text < b.text ? -1 : 1));
+    return {
+      listenClientUrls: of(this.clients),
+      listenClientHttpUrls: of(this.http),
+      listenMetricsUrls: of(this.metrics),
+    };
   }
 }
 

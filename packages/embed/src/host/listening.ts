@@ -16,6 +16,13 @@ export async function openSocket(url: Url, config: Config): Promise<ListeningSoc
   }
 }
 
+/** Replaces port 0 by the port that the system has chosen. */
+export function boundUrl(url: Url, { port }: ListeningSocket): Url {
+  if (isUnix(url)) return url;
+  const host = url.host.replace(/:0+$/, `:${port}`);
+  return { ...url, host, text: url.text.replace(url.host, host) };
+}
+
 function addressOf(url: Url, { socketReusePort: reusePort }: Config): ListenAddress {
   if (isUnix(url)) return { kind: "unix", path: url.host };
   const { host, port } = splitHostPort(url.host)!;

@@ -52,6 +52,7 @@ export interface MemberConfig extends MemberSettings, Omit<LogSettings, "wal"> {
   readonly forcesNewCluster: boolean;
   /** The advertised URLs. */
   readonly peerUrls: readonly string[];
+  readonly onDirectoryLocked?: (() => void) | undefined;
 }
 
 export interface OpenedMember {
@@ -145,7 +146,11 @@ async function openStorage(
     const sizeBefore = statSync(path, { throwIfNoEntry: false })?.size ?? 0;
     lines.databaseOpening(path);
     const { unsafeNoFsync, defragmentBytesMin } = config;
-    const options = { path, sync: !unsafeNoFsync, onWait: () => hold.begin(), defragmentBytesMin, received };
+    const onWait = () => {
+      hold.begin();
+      config.onDirectoryLocked?.();
+    };
+    const options = { path, sync: !unsafeNoFsync, onWait, defragmentBytesMin, received };
     const database = await DatabaseThreads.open(options, listener);
     hold.end();
     lines.databaseOpened(path, performance.now() - beganAtMs);

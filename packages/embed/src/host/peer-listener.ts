@@ -3,7 +3,7 @@
  * use ends the start. Until the member serves, connections wait in the system's queue.
  */
 
-import { HERE, isTls, type Logger } from "@etcd-ts/base";
+import { HERE, isTls, type Logger, type Url } from "@etcd-ts/base";
 import { type ListeningSocket, PortListener, type TakeOver } from "@etcd-ts/grpc";
 import type { Http1Server } from "@etcd-ts/http1";
 import type { ServerIdentity } from "@etcd-ts/tls";
@@ -12,7 +12,7 @@ import type { Config } from "../config/config.ts";
 import { peerIdentity } from "../config/tls-identities.ts";
 import { ToldFailure } from "../told-failure.ts";
 import type { ConnectionRoom } from "./connection-room.ts";
-import { openSocket } from "./listening.ts";
+import { boundUrl, openSocket } from "./listening.ts";
 
 export class PeerListeners {
   private readonly config: Config;
@@ -40,6 +40,11 @@ export class PeerListeners {
     this.config = config;
     this.log = log;
     this.identity = peerIdentity(config, log);
+  }
+
+  /** The URLs with their real ports. */
+  get urls(): readonly Url[] {
+    return this.config.listenPeerUrls.map((url, i) => boundUrl(url, this.sockets[i]!));
   }
 
   serve(http: Http1Server, { count, membersMax }: ConnectionRoom): void {

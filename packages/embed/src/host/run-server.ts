@@ -1,6 +1,9 @@
 /**
- * One server process: a member, its host, and the listeners for clients. Clients are served only
+ * One server: a member, its host, and the listeners for clients. Clients are served only
  * when the cluster knows the member.
+ *
+ * After a failure, the caller ends the thread that runs the server, which releases its resources:
+ * the executable exits, and `library/member-thread.ts` terminates its worker.
  */
 
 import { randomBytes } from "node:crypto";
@@ -8,7 +11,7 @@ import { join } from "node:path";
 import { ByteBudget, HERE, type Logger } from "@etcd-ts/base";
 import { GrpcServer } from "@etcd-ts/grpc";
 import { findCluster, peerHttp } from "@etcd-ts/peer";
-import { addMethods, methodTable, Passwords } from "@etcd-ts/server";
+import { addMethods, type Member, methodTable, Passwords } from "@etcd-ts/server";
 import { auditOf } from "../audit/audit.ts";
 import { bcryptCostOf, loginsOf } from "../auth/logins.ts";
 import { PasswordThread } from "../auth/password-thread.ts";
@@ -22,7 +25,6 @@ import { allOf } from "../tracing/all-tracers.ts";
 import { tracingOf } from "../tracing/tracing.ts";
 import { connectionRoom, DESCRIPTORS_LEFT_BY_CLIENTS } from "./connection-room.ts";
 import { DatabaseEvents, HostedMember } from "./hosted-member.ts";
-import { notifyInitDaemon } from "./init-daemon.ts";
 import { ClientListeners, ClientSockets, type ListenerParts } from "./listen.ts";
 import { clientBytesOf, memoryOfProcess } from "./memory-share.ts";
 import { openMember } from "./open-member.ts";
@@ -38,32 +40,36 @@ import { TurnClock } from "./turn-clock.ts";
 const REQUEST_OVERHEAD_BYTES = 512 * 1024;
 
 export interface RunningServer {
+  /** The configuration in effect, with real ports in place of port 0. */
+  readonly config: Config;
+  readonly member: Member;
+  /** Must be called after work is given to `member` from outside a request. */
+  expectTurnEnd(): void;
   /** Finishes running calls, and then writes everything to the disk. */
   stop(): Promise<void>;
 }
 
-/** Notified when the server must end by itself. */
-export interface ServerEnds {
+/** Events of a server that its owner handles. */
+export interface ServerHooks {
+  /** The sockets are bound. Returns the configuration to continue with. */
+  onBound?(config: Config): Promise<Config>;
+  /** Another member holds the data directory. The start waits until it is released. */
+  onDirectoryLocked?(): void;
+  /** Clients are served. */
+  onReady?(): void;
   /** The member cannot continue. */
   onFatal(error: Error): void;
   /** The cluster has removed the member. This is final. */
   onRemoved(): void;
 }
 
-export async function runServer(
-  config: Config,
-  log: Logger,
-  { onFatal, onRemoved }: ServerEnds,
-): Promise<RunningServer> {
+/** Resolves when clients are served. */
+export async function runServer(requested: Config, log: Logger, hooks: ServerHooks): Promise<RunningServer> {
+  const { onFatal, onRemoved, onDirectoryLocked } = hooks;
+  const { kind, peers, room, sockets } = await openListeners(requested, log);
+  const bound = { ...requested, ...sockets.urls, listenPeerUrls: peers.urls };
+  const config = (await hooks.onBound?.(bound)) ?? bound;
   const lines = new StartLines(log, config);
-  const kind = inspectDirectory(config, log, lines);
-  lines.peerListeners();
-  const objection = startObjection(config, kind === "empty");
-  if (objection !== undefined) refuse(objection, log);
-  const peers = await PeerListeners.open(config, log);
-  lines.clientListeners();
-  const room = connectionRoom(descriptorLimit(log));
-  const sockets = await ClientSockets.open(config);
   lines.starting(kind);
   const found = kind === "empty" ? await findCluster(config, peerConnectingOf(config, log), log) : undefined;
   if (found !== undefined && "reason" in found) refuse(found, log);
@@ -72,7 +78,7 @@ export async function runServer(
   const bcryptCost = bcryptCostOf(config, log);
   const clock = new TurnClock();
   const slow = slowRequestsOf(config, log, clock);
-  const memberConfig = { ...memberConfigOf(config, log, found), slow, logins, clock };
+  const memberConfig = { ...memberConfigOf(config, log, found), slow, logins, clock, onDirectoryLocked };
   const events = new DatabaseEvents(onFatal);
   const opened = await openMember(memberConfig, events, log, lines);
   const { member } = opened;
@@ -131,12 +137,25 @@ export async function runServer(
   lines.published(member, opened.clusterId);
   listeners.serveClients();
   lines.ready();
-  notifyInitDaemon(log);
+  hooks.onReady?.();
   lines.serving();
   if (opened.isCold) host.warmValues();
   if (member.auth.enabled) passwordThread.begin();
   const parts = { config, log, server, listeners, http, host, member, peers, passwordThread, tracing, audit };
-  return { stop: () => stopServer(parts) };
+  return { config, member, expectTurnEnd, stop: () => stopServer(parts) };
+}
+
+/** Checks the configuration and binds all addresses, before the member's data is opened. */
+async function openListeners(config: Config, log: Logger) {
+  const lines = new StartLines(log, config);
+  const kind = inspectDirectory(config, log, lines);
+  lines.peerListeners();
+  const objection = startObjection(config, kind === "empty");
+  if (objection !== undefined) refuse(objection, log);
+  const peers = await PeerListeners.open(config, log);
+  lines.clientListeners();
+  const room = connectionRoom(descriptorLimit(log));
+  return { kind, peers, room, sockets: await ClientSockets.open(config) };
 }
 
 /**
@@ -153,7 +172,7 @@ function tellFault(log: Logger, error: unknown): void {
 /** Checks the data directory. Reasons against a start are logged. */
 function inspectDirectory(config: Config, log: Logger, lines: StartLines): DirKind {
   const kind = identifyDataDir(config.dataDir, log);
-  if (kind === undefined) throw new ToldFailure("the data directory cannot be used");
+  if (kind === undefined) throw new ToldFailure(`${config.dataDir} cannot be used as a data directory`);
   lines.dataDirectory(kind);
   checkPermission(config.dataDir, log);
   checkPermission(join(config.dataDir, "member"), log);

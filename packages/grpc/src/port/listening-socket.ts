@@ -9,10 +9,10 @@
 
 import { lookup } from "node:dns/promises";
 import { once } from "node:events";
-import { closeSync, existsSync, renameSync, rmSync } from "node:fs";
-import { createServer, type ListenOptions, type Server, type Socket } from "node:net";
+import { existsSync, renameSync, rmSync } from "node:fs";
+import { type AddressInfo, createServer, type ListenOptions, type Server, type Socket } from "node:net";
 import { dirname } from "node:path";
-import { duplicate, setSocketOption } from "@etcd-ts/base";
+import { closeSharedDescriptor, duplicate, setSocketOption, shareDescriptor } from "@etcd-ts/base";
 import { ACCEPTED_AT_ONCE } from "./limits.ts";
 
 export type ListenAddress =
@@ -33,6 +33,8 @@ const PROBE_EVERY_SECONDS = 15;
 const PROBES_MAX = 9;
 
 export class ListeningSocket {
+  /** The bound TCP port, which the system chooses for port 0. 0 for a socket file. */
+  readonly port: number;
   private readonly descriptor: number;
   /** The path of a socket file. */
   private readonly path: string | undefined;
@@ -43,13 +45,16 @@ export class ListeningSocket {
 
   /** Rejects with the system's error if the address is not available. */
   static async open(address: ListenAddress): Promise<ListeningSocket> {
-    if (address.kind === "unix") return new ListeningSocket(await bindFile(address.path), address.path);
-    const socket = new ListeningSocket(await bindTcp(address), undefined);
+    if (address.kind === "unix") return new ListeningSocket(await bindFile(address.path), address.path, 0);
+    const server = await bindTcp(address);
+    const { port } = server.address() as AddressInfo; // It is a TCP server.
+    const socket = new ListeningSocket(ownDescriptor(server), undefined, port);
     socket.probeQuietConnections();
     return socket;
   }
 
-  private constructor(descriptor: number, path: string | undefined) {
+  private constructor(descriptor: number, path: string | undefined, port: number) {
+    this.port = port;
     this.descriptor = descriptor;
     this.path = path;
   }
@@ -86,7 +91,7 @@ export class ListeningSocket {
     if (this.closed) return;
     this.closed = true;
     this.rest();
-    closeSync(this.descriptor);
+    closeSharedDescriptor(this.descriptor);
     if (this.path !== undefined) rmSync(this.path, { force: true });
   }
 
@@ -102,15 +107,14 @@ export class ListeningSocket {
   }
 }
 
-/** Returns a descriptor of the bound socket. */
-async function bindTcp({ host, port, reusePort }: ListenAddress & { kind: "tcp" }): Promise<number> {
+async function bindTcp({ host, port, reusePort }: ListenAddress & { kind: "tcp" }): Promise<Server> {
   const options: ReusingListenOptions = { port, reusePort };
-  if (!isWildcard(host)) return ownDescriptor(await bound({ ...options, host: await numericHost(host) }));
+  if (!isWildcard(host)) return await bound({ ...options, host: await numericHost(host) });
   try {
-    return ownDescriptor(await bound({ ...options, host: "::", ipv6Only: false }));
+    return await bound({ ...options, host: "::", ipv6Only: false });
   } catch (error) {
     if (!isWithoutIpv6(error)) throw error;
-    return ownDescriptor(await bound({ ...options, host: "0.0.0.0" }));
+    return await bound({ ...options, host: "0.0.0.0" });
   }
 }
 
@@ -158,7 +162,7 @@ async function bound(options: ReusingListenOptions): Promise<Server> {
 function ownDescriptor(server: Server): number {
   // there is no public way to read it
   const { _handle: handle } = server as unknown as { readonly _handle: { readonly fd: number } };
-  const descriptor = duplicate(handle.fd);
+  const descriptor = shareDescriptor(handle.fd);
   server.close();
   return descriptor;
 }

@@ -13,7 +13,7 @@
  */
 
 import * as fs from "node:fs";
-import { tryFlock, tryOpenFileLock } from "@etcd-ts/base";
+import { closeSharedDescriptor, shareDescriptor, tryFlock, tryOpenFileLock } from "@etcd-ts/base";
 import { type Disk, DiskError, type DiskFile, type LockKind, type OpenMode } from "./disk.ts";
 import { makeFolder } from "./real-folder.ts";
 
@@ -49,9 +49,9 @@ export class RealDisk implements Disk {
     );
   }
 
-  /** Continues with a descriptor that another thread of this process opened as `path`. */
+  /** Continues with a descriptor from {@link RealFile.detach} in another thread. */
   adopt(path: string, descriptor: number): RealFile {
-    return new RealFile(path, descriptor);
+    return new RealFile(path, descriptor, closeSharedDescriptor);
   }
 
   rename(from: string, to: string): void {
@@ -102,8 +102,10 @@ export class RealDisk implements Disk {
 export class RealFile implements DiskFile {
   readonly path: string;
   readonly descriptor: number;
+  private readonly closeDescriptor: (descriptor: number) => void;
 
-  constructor(path: string, descriptor: number) {
+  constructor(path: string, descriptor: number, closeDescriptor = fs.closeSync) {
+    this.closeDescriptor = closeDescriptor;
     this.path = path;
     this.descriptor = descriptor;
   }
@@ -158,7 +160,14 @@ export class RealFile implements DiskFile {
   }
 
   close(): void {
-    run("close", this.path, () => fs.closeSync(this.descriptor));
+    run("close", this.path, () => this.closeDescriptor(this.descriptor));
+  }
+
+  /** Closes this object, and returns a descriptor for {@link RealDisk.adopt}. Locks stay held. */
+  detach(): number {
+    const descriptor = run("duplicate", this.path, () => shareDescriptor(this.descriptor));
+    this.close();
+    return descriptor;
   }
 
   #hasItsName(): boolean {

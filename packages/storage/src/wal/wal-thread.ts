@@ -62,10 +62,7 @@ export class WalThread implements WalWriter {
    * being opened.
    */
   static begin(): Worker {
-    return startThread(new URL("./wal-worker.js", import.meta.url), {
-      trackUnmanagedFds: false,
-      name: "wal",
-    });
+    return startThread(new URL("./wal-worker.js", import.meta.url), { name: "wal" });
   }
 
   /** `wal` must have been opened on a real disk, and must not be used by the caller any more. */
@@ -81,7 +78,7 @@ export class WalThread implements WalWriter {
       state,
       files: files.map((file) => {
         assert(file instanceof RealFile, "the log's thread works on the real disk");
-        return { path: file.path, descriptor: file.descriptor };
+        return { path: file.path, descriptor: file.detach() };
       }),
     };
     this.#worker = worker;

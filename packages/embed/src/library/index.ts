@@ -1,0 +1,5 @@
+/** The published entry point `etcd-ts`: the embedded server and the client. */
+
+export { type EtcdCluster, startCluster } from "./cluster.ts";
+export type { ClusterOptions, LogEntry, ServerFlags, ServerOptions, StartOptions } from "./options.ts";
+export { type EtcdServer, startEtcd } from "./server.ts";

@@ -1,0 +1,110 @@
+/**
+ * The application's side of one run of an embedded member. The member has a worker thread, so fake
+ * timers and busy loops in the application do not disturb raft. Ending the thread is the only
+ * clean-up: it releases the storage threads, sockets, files and locks, whatever state they are in.
+ */
+
+import { Worker } from "node:worker_threads";
+import { closeDescriptorTable, createDescriptorTable } from "@etcd-ts/base";
+import type {
+  FlagTexts,
+  MemberCommands,
+  MemberMessage,
+  MemberRequest,
+  MemberWorkerData,
+} from "./protocol.ts";
+
+export interface MemberThreadListener {
+  readonly onLogLine: ((line: string) => void) | undefined;
+  /** The cluster has removed the member. */
+  onRemoved(): void;
+  /** The thread has ended with this error. */
+  onFailure(error: Error): void;
+}
+
+export class MemberThread {
+  private readonly worker: Worker;
+  private readonly listener: MemberThreadListener;
+  private readonly pending = new Map<number, { resolve(value: unknown): void; reject(error: Error): void }>();
+  private readonly exited: Promise<void>;
+  private lastId = 0;
+  private isTerminated = false;
+  /** Set when the thread begins to end. */
+  private endReason: Error | undefined;
+
+  constructor(flags: FlagTexts, listener: MemberThreadListener) {
+    const descriptors = createDescriptorTable();
+    const workerData: MemberWorkerData = {
+      flags,
+      descriptors,
+      forwardsLog: listener.onLogLine !== undefined,
+    };
+    this.listener = listener;
+    // The application's loaders and preloaded modules must not run in the member's threads.
+    const env = { ...process.env, NODE_OPTIONS: "" };
+    this.worker = new Worker(new URL("./member-worker.js", import.meta.url), {
+      workerData,
+      env,
+      execArgv: [],
+    });
+    this.worker.on("message", (message: MemberMessage) => this.onMessage(message));
+    this.worker.on("error", (error) => {
+      if (this.endReason !== undefined) return;
+      this.endReason = localError(error);
+      listener.onFailure(this.endReason);
+    });
+    this.exited = new Promise((resolve) => this.worker.once("exit", resolve)).then(() => {
+      for (const { reject } of this.pending.values()) reject(this.endReason!);
+      closeDescriptorTable(descriptors);
+    });
+  }
+
+  /** Rejects with the command's error, or when the thread ends. */
+  call<Name extends keyof MemberCommands>(
+    command: Name,
+    ...args: Parameters<MemberCommands[Name]>
+  ): ReturnType<MemberCommands[Name]>;
+  call(command: keyof MemberCommands, ...args: unknown[]): Promise<unknown> {
+    return new Promise((resolve, reject) => {
+      if (this.endReason !== undefined) throw this.endReason;
+      const id = ++this.lastId;
+      this.worker.postMessage({ id, command, args } satisfies MemberRequest);
+      this.pending.set(id, { resolve, reject });
+    });
+  }
+
+  /** Stops the member gracefully, and ends the thread. `terminate` can cut that short. */
+  async stop(): Promise<void> {
+    try {
+      await this.call("stop");
+    } catch (error) {
+      if (!this.isTerminated) throw error;
+    } finally {
+      await this.terminate();
+    }
+  }
+
+  /** Ends the thread at once. Resolves when its ports and locks are released. */
+  terminate(): Promise<void> {
+    this.endReason ??= new Error("the member was stopped");
+    this.isTerminated = true;
+    void this.worker.terminate();
+    return this.exited;
+  }
+
+  private onMessage(message: MemberMessage): void {
+    if (message.kind === "log") this.listener.onLogLine?.(message.line);
+    else if (message.kind === "removed") this.listener.onRemoved();
+    else {
+      const { resolve, reject } = this.pending.get(message.id)!;
+      this.pending.delete(message.id);
+      if (message.kind === "result") resolve(message.value);
+      else reject(localError(message.error));
+    }
+  }
+}
+
+/** Under Jest, an error from another thread is not an instance of the test's `Error`. */
+function localError(cause: Error): Error {
+  return new (cause.name === "TypeError" ? TypeError : Error)(cause.message, { cause });
+}

@@ -1,0 +1,122 @@
+/**
+ * The thread of an embedded member: the counterpart of the executable's `main.ts`, with messages
+ * in place of arguments, signals and exit codes. A fatal error ends the thread as an exception.
+ */
+
+import { setTimeout as delay } from "node:timers/promises";
+import { parentPort, workerData } from "node:worker_threads";
+import { selectDescriptorTable, splitHostPort } from "@etcd-ts/base";
+import { drainOutputs } from "@etcd-ts/logging";
+import {
+  type Codec,
+  CompactionRequestCodec,
+  createCompactionRequest,
+  createLeaseRevokeRequest,
+  LeaseRevokeRequestCodec,
+  RaftRequestField,
+} from "@etcd-ts/proto";
+import { OwnProposal } from "@etcd-ts/server";
+import type { Config } from "../config/config.ts";
+import { type RunningServer, runServer } from "../host/run-server.ts";
+import { addressesOf, configure, withAdvertisedUrls } from "./member-config.ts";
+import { NetworkFaults } from "./network-faults.ts";
+import type { MemberCommands, MemberMessage, MemberRequest, MemberWorkerData } from "./protocol.ts";
+
+const { flags, forwardsLog, descriptors } = workerData as MemberWorkerData; // From MemberThread.
+
+// `bind` sets these, and is always the first command.
+let running: Promise<RunningServer>;
+let faults: NetworkFaults;
+let resumeStart: (initialCluster: string | undefined) => void;
+
+const commands: MemberCommands = {
+  bind: () =>
+    new Promise((resolve, reject) => {
+      const { config, log } = configure(
+        flags,
+        forwardsLog ? (line) => send({ kind: "log", line }) : undefined,
+      );
+      running = runServer(config, log, {
+        onBound(bound) {
+          const advertised = withAdvertisedUrls(bound, flags);
+          faults = new NetworkFaults(
+            bound.listenPeerUrls.map(({ host }) => Number(splitHostPort(host)?.port)),
+          );
+          resolve(addressesOf(advertised));
+          return waitForCluster(advertised);
+        },
+        onDirectoryLocked: () =>
+          onFatal(new Error(`the data directory ${config.dataDir} is in use by another member`)),
+        onRemoved: () => send({ kind: "removed" }),
+        onFatal,
+      });
+      running.catch(reject);
+    }),
+
+  async serve(initialCluster) {
+    resumeStart(initialCluster);
+    return (await running).member.id;
+  },
+
+  async stop() {
+    await (await running).stop();
+    drainOutputs();
+  },
+
+  async progress(delayMs) {
+    await delay(delayMs);
+    const { status, membership } = (await running).member;
+    return { ...status, voters: membership.voters().length };
+  },
+
+  setIsolated: async (isIsolated) => faults.setIsolated(isIsolated),
+
+  dropConnections: async () => faults.dropClientConnections(),
+
+  expireLease: (id) =>
+    propose(RaftRequestField.leaseRevoke, LeaseRevokeRequestCodec, createLeaseRevokeRequest({ id })),
+
+  async compact(requested) {
+    const revision = requested ?? (await running).member.store.currentRevision;
+    await propose(RaftRequestField.compaction, CompactionRequestCodec, createCompactionRequest({ revision }));
+    return revision;
+  },
+};
+
+function waitForCluster(config: Config): Promise<Config> {
+  return new Promise((resolve) => {
+    resumeStart = (initialCluster = config.initialCluster) => resolve({ ...config, initialCluster });
+  });
+}
+
+/** Proposes as the member itself, so that no credentials are needed while auth is enabled. */
+async function propose<T>(field: number, codec: Codec<T>, request: T): Promise<void> {
+  const { member, expectTurnEnd } = await running;
+  await new Promise<void>((resolve, reject) => {
+    member.propose(
+      new OwnProposal(field, codec, request, (error) =>
+        error === undefined ? resolve() : reject(new Error(error.message)),
+      ),
+    );
+    expectTurnEnd();
+  });
+}
+
+/** Throws where no caller can catch it, and before any further request is read. */
+function onFatal(error: Error): void {
+  process.nextTick(() => {
+    throw error;
+  });
+}
+
+function send(message: MemberMessage): void {
+  parentPort!.postMessage(message);
+}
+
+selectDescriptorTable(descriptors);
+parentPort!.on("message", ({ id, command, args }: MemberRequest) => {
+  Reflect.apply(commands[command], undefined, args).then(
+    (value: unknown) => send({ kind: "result", id, value }),
+    (error: Error) => send({ kind: "error", id, error }),
+  );
+});
