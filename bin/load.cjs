@@ -106,7 +106,11 @@ function writeCache(path, code, runs) {
     fs.renameSync(temporary, path);
     removeOlder(path);
   } catch {
-    fs.rmSync(temporary, { force: true });
+    try {
+      fs.unlinkSync(temporary);
+    } catch {
+      // It was not created, or the directory belongs to another user.
+    }
   }
 }
 
