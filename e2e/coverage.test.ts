@@ -34,7 +34,7 @@ test("every RPC, gateway path, endpoint and metric does its work", async () => {
     await overGrpc.run();
     await gateway.run();
     await new Tour(new GatewayCaller(1), first).leases(); // they have two paths each
-    await checkEndpoints(first); // a heap snapshot stops a member for longer than an election takes
+    await checkEndpoints(first);
     const second = await overGrpc.join(cluster);
     const third = await gateway.join(cluster);
     await checkMetrics(cluster.members);

@@ -23,7 +23,7 @@ async function withMember(
   }
 }
 
-test("profiles: a CPU profile and a heap snapshot as V8's tools read them, and none unless asked for", async () => {
+test("profiles: V8's formats without memory contents, and none unless asked for", async () => {
   await withMember(["--enable-pprof"], async ({ clientUrl }) => {
     const get = (path: string) => fetch(`${clientUrl}/debug/pprof/${path}`);
     const index = await (await get("")).text();
@@ -34,11 +34,11 @@ test("profiles: a CPU profile and a heap snapshot as V8's tools read them, and n
       samples: unknown[];
     };
     assert.ok(profile.nodes.length > 0 && profile.samples.length > 0);
-    const heap = (await (await get("heap")).json()) as {
-      snapshot: { node_count: number };
-      strings: string[];
-    };
-    assert.ok(heap.snapshot.node_count > 1000 && heap.strings.length > 1000);
+    for (const name of ["heap", "allocs"]) {
+      const heap = (await (await get(name)).json()) as { head: object };
+      assert.deepEqual(Object.keys(heap).sort(), ["head", "samples"]);
+      assert.deepEqual(Object.keys(heap.head).sort(), ["callFrame", "children", "id", "selfSize"]);
+    }
     assert.match(await (await get("cmdline")).text(), /etcd/);
     assert.equal((await get("nothing")).status, 404);
   });

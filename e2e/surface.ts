@@ -24,7 +24,7 @@ export const ENDPOINTS: Readonly<Record<string, RegExp>> = {
   "/debug/vars": /"raft\.status":/,
   "/debug/pprof/": /profile/,
   "/debug/pprof/cmdline": /--data-dir/,
-  "/debug/pprof/heap": /"snapshot":/,
+  "/debug/pprof/heap": /"selfSize":/,
   "/debug/pprof/profile?seconds=1": /"samples":/,
   "/debug/requests": /etcdserverpb\.KV/,
   "/debug/events": /<html|<!DOCTYPE/i,

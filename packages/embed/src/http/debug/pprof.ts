@@ -1,7 +1,9 @@
 /**
  * `/debug/pprof/`, with `--enable-pprof` or at log level debug. The paths are the original's, but
- * the data comes from V8: `profile` is a CPU profile, `heap` a heap snapshot, `allocs` sampled
- * allocations, and `trace` a trace of Node's events. With `debug=1`, a profile is shown as text.
+ * the data comes from V8: `profile` is a CPU profile, `heap` and `allocs` are sampled allocations,
+ * and `trace` is a trace of Node's events. With `debug=1`, a profile is shown as text.
+ *
+ * These paths need no login, so no profile may contain the contents of memory.
  */
 
 import { monitorEventLoopDelay } from "node:perf_hooks";
@@ -21,7 +23,7 @@ import { Profiler } from "./profiler.ts";
 const ROOT = "/debug/pprof/";
 const BINARY: readonly [string, string] = ["Content-Type", "application/octet-stream"];
 const HTML: readonly [string, string] = ["Content-Type", "text/html; charset=utf-8"];
-const SECONDS_DEFAULT = { profile: 30, trace: 1, allocs: 1 } as const;
+const SECONDS_DEFAULT = { profile: 30, trace: 1 } as const;
 const SECONDS_MAX = 600;
 
 /** Profiles by name, with the function that makes their text. */
@@ -60,8 +62,7 @@ function serveNamed(profiler: Profiler, exchange: Exchange, url: RequestUrl): vo
   const tell = NAMED[name];
   if (tell === undefined) return answerError(exchange, 404, "Unknown profile");
   if (Number(url.query.get("debug") ?? 0) !== 0) return exchange.answer(200, [PLAIN_TEXT, NO_SNIFF], tell());
-  if (name === "heap") return sendStream(exchange, name, profiler.heapSnapshot());
-  if (name === "allocs") return recorded(name, (seconds) => profiler.allocations(seconds))(exchange, url);
+  if (name === "heap" || name === "allocs") return sendProfile(exchange, name, profiler.heapProfile());
   exchange.answer(200, binaryFields(name), tell());
 }
 
@@ -76,21 +77,15 @@ function recorded(
     if (recording === undefined) {
       return answerError(exchange, 500, "Could not enable profiling: profiling already in use");
     }
-    recording.then(
-      (profile) => exchange.answer(200, binaryFields(name), profile),
-      (error: Error) => answerError(exchange, 500, error.message),
-    );
+    sendProfile(exchange, name, recording);
   };
 }
 
-function sendStream(exchange: Exchange, name: string, stream: NodeJS.ReadableStream): void {
-  exchange.begin(200, binaryFields(name));
-  exchange.onDrain = () => stream.resume();
-  exchange.onGone = () => stream.pause();
-  stream.on("data", (chunk: Uint8Array) => {
-    if (!exchange.write(chunk)) stream.pause();
-  });
-  stream.on("end", () => exchange.end());
+function sendProfile(exchange: Exchange, name: string, recording: Promise<string>): void {
+  recording.then(
+    (profile) => exchange.answer(200, binaryFields(name), profile),
+    (error: Error) => answerError(exchange, 500, error.message),
+  );
 }
 
 function binaryFields(name: string): [string, string][] {

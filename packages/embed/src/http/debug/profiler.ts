@@ -1,12 +1,20 @@
 /** Profiles of V8, through an inspector session within this process. No port is opened. */
 
 import { Session } from "node:inspector";
-import { getHeapSnapshot } from "node:v8";
 
 type Recording = (session: Session, seconds: number) => Promise<string>;
 
+const HEAP_SAMPLE_BYTES = 512 * 1024;
+
 export class Profiler {
+  private readonly heapSession = new Session();
   private busy = false;
+
+  /** Starts to sample allocations. */
+  constructor() {
+    this.heapSession.connect();
+    this.heapSession.post("HeapProfiler.startSampling", { samplingInterval: HEAP_SAMPLE_BYTES });
+  }
 
   /**
    * A CPU profile over this many seconds, in the format of DevTools (`.cpuprofile`). Undefined if
@@ -16,19 +24,14 @@ export class Profiler {
     return this.record(seconds, recordCpu);
   }
 
-  /** Sampled allocations over this many seconds (`.heapprofile`). */
-  allocations(seconds: number): Promise<string> | undefined {
-    return this.record(seconds, recordAllocations);
-  }
-
   /** Node's events in the format of Chrome's tracing. */
   trace(seconds: number): Promise<string> | undefined {
     return this.record(seconds, recordTrace);
   }
 
-  /** The current heap (`.heapsnapshot`). The process is blocked while it is created. */
-  heapSnapshot(): NodeJS.ReadableStream {
-    return getHeapSnapshot();
+  /** The stacks that allocated the live heap (`.heapprofile`). It has sizes, and no contents. */
+  async heapProfile(): Promise<string> {
+    return JSON.stringify((await post(this.heapSession, "HeapProfiler.getSamplingProfile")).profile);
   }
 
   private record(seconds: number, recording: Recording): Promise<string> | undefined {
@@ -48,13 +51,6 @@ const recordCpu: Recording = async (session, seconds) => {
   await post(session, "Profiler.start");
   await pause(seconds);
   return JSON.stringify((await post(session, "Profiler.stop")).profile);
-};
-
-const recordAllocations: Recording = async (session, seconds) => {
-  await post(session, "HeapProfiler.enable");
-  await post(session, "HeapProfiler.startSampling");
-  await pause(seconds);
-  return JSON.stringify((await post(session, "HeapProfiler.stopSampling")).profile);
 };
 
 const TRACE_CATEGORIES = ["node.perf", "v8", "node.environment"];
