@@ -155,7 +155,7 @@ async function openStorage(
     hold.end();
     lines.databaseOpened(path, performance.now() - beganAtMs);
     const { size, sizeInUse } = database.opened;
-    if (defragmentBytesMin > 0 && size === sizeBefore)
+    if (defragmentBytesMin > 0 && size >= sizeBefore)
       lines.defragmentationSkipped({ bytes: size, bytesInUse: sizeInUse }, defragmentBytesMin);
     return database;
   };

@@ -27,6 +27,11 @@ const STORAGE_VERSION = utf8Bytes("storageVersion");
 const OLDEST_MINOR = 5;
 const NEWEST_MINOR = Number(SERVER_VERSION.split(".")[1]);
 
+interface Version {
+  readonly major: number;
+  readonly minor: number;
+}
+
 export const migrateCommand = command({
   name: "migrate",
   text: "Migrates schema of etcd data dir files to make them compatible with different etcd version",
@@ -60,13 +65,15 @@ function migrate(flags: FlagValues): void {
     if (flags.force !== true) throw new CommandError(EXIT_ERROR, refused);
     log.info(HERE, "normal migrate failed, trying with force", { error: refused });
     setVersion(committer, target);
+    if (isStored(target)) log.warn(HERE, "forcefully set storage version", { "storage-version": `${target.major}.${target.minor}` });
+    else log.warn(HERE, "forcefully cleared storage version");
   } finally {
     committer.close();
   }
 }
 
-/** The minor version in "3.N". */
-function parseTarget(text: string): number {
+/** Parses "X.Y". */
+function parseTarget(text: string): Version {
   const parts = text.split(".");
   if (parts.length !== 2) {
     throw new CommandError(
@@ -83,28 +90,23 @@ function parseTarget(text: string): number {
     const reason = `target version "${major}.${minor}" not supported. Minimal "3.${OLDEST_MINOR}"`;
     throw new CommandError(EXIT_BAD_ARGUMENTS, reason);
   }
-  if (major > 3 || minor > NEWEST_MINOR) {
-    throw new CommandError(
-      EXIT_ERROR,
-      `cannot create migration plan: version "${major}.${minor}.0" is not supported`,
-    );
-  }
-  return minor;
+  return { major, minor };
 }
 
 /** Changes one minor version at a time. Returns the reason if a step is not allowed. */
-function move(committer: Committer, target: number, walFolder: string): string | undefined {
+function move(committer: Committer, { major, minor: target }: Version, walFolder: string): string | undefined {
   const stored = storageVersionOf(committer.opened);
-  if (stored === "") return "cannot detect storage schema version: missing term information";
-  const current = Number(stored.split(".")[1]);
-  if (current > NEWEST_MINOR) {
-    return `cannot create migration plan: version "${stored}" is not supported`;
-  }
-  if (current === target) {
-    log.info(HERE, "storage version up-to-date", {
-      "storage-version": `3.${current}`,
-    });
+  // Not even --force overrides this, because the layout of the database is unknown.
+  if (stored === "") throw new CommandError(EXIT_ERROR, "cannot detect storage schema version: missing term information");
+  const [currentMajor, current = 0] = stored.split(".").map(Number);
+  if (currentMajor === major && current === target) {
+    log.info(HERE, "storage version up-to-date", { "storage-version": `${major}.${target}` });
     return undefined;
+  }
+  if (currentMajor !== major) return "cannot create migration plan: changing major storage version is not supported";
+  if (major > 3 || Math.max(current, target) > NEWEST_MINOR) {
+    const unknown = target < current ? current : Math.max(current, NEWEST_MINOR) + 1;
+    return `cannot create migration plan: version "${major}.${unknown}.0" is not supported`;
   }
   const ofLog = logVersion(walFolder);
   if (target < current && ofLog > target) {
@@ -112,19 +114,21 @@ function move(committer: Committer, target: number, walFolder: string): string |
   }
   const step = Math.sign(target - current);
   for (let minor = current + step; ; minor += step) {
-    setVersion(committer, minor);
+    setVersion(committer, { major, minor });
+    log.info(HERE, "updated storage version", { "new-storage-version": `3.${minor}.0` });
     if (minor === target) return undefined;
   }
 }
 
-function setVersion(committer: Committer, minor: number): void {
+function isStored({ major, minor }: Version): boolean {
+  return major > 3 || minor > OLDEST_MINOR;
+}
+
+function setVersion(committer: Committer, version: Version): void {
   const packer = new OperationPacker();
-  if (minor > OLDEST_MINOR) packer.put(META, STORAGE_VERSION, utf8Bytes(`3.${minor}.0`));
+  if (isStored(version)) packer.put(META, STORAGE_VERSION, utf8Bytes(`${version.major}.${version.minor}.0`));
   else packer.delete(META, STORAGE_VERSION);
   const { database } = committer;
   database.apply(packer.finish());
   database.commit({ oldestReader: database.transaction });
-  log.info(HERE, "updated storage version", {
-    "new-storage-version": `3.${minor}.0`,
-  });
 }

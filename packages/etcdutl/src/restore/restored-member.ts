@@ -10,6 +10,7 @@
 
 import { EMPTY_BYTES, HERE, utf8Bytes } from "@etcd-ts/base";
 import { log } from "@etcd-ts/command-line";
+import { AlarmType, decodeAlarmMember } from "@etcd-ts/proto";
 import {
   bootstrapCluster,
   confStateOf,
@@ -79,6 +80,7 @@ function rewriteDatabase(path: string, members: readonly MemberRecord[], bump: n
     log.info(HERE, "Trimming membership information from the backend...");
     const packer = new OperationPacker();
     removeMembers(committer, packer);
+    warnOfAlarms(committer);
     if (bump > 0) bumpRevision(path, packer, bump);
     const put = (bucket: BucketName, key: string, value: Uint8Array) =>
       packer.put(BUCKETS.indexOf(bucket), utf8Bytes(key), value);
@@ -96,6 +98,18 @@ function rewriteDatabase(path: string, members: readonly MemberRecord[], bump: n
 function removeMembers({ opened }: Committer, packer: OperationPacker): void {
   for (const { bucket, key } of opened.small) {
     if (bucket === "members" || bucket === "members_removed") packer.delete(BUCKETS.indexOf(bucket), key);
+  }
+}
+
+/** Alarms are kept, so that members restored by upstream's tool have the same state. */
+function warnOfAlarms({ opened }: Committer): void {
+  for (const { bucket, key } of opened.small) {
+    if (bucket !== "alarm") continue;
+    const { memberId, alarm } = decodeAlarmMember(key);
+    log.warn(HERE, 'the snapshot has an active alarm; the restored cluster rejects writes until you run "etcdctl alarm disarm"', {
+      alarm: Object.entries(AlarmType).find(([, value]) => value === alarm)?.[0].toUpperCase() ?? alarm,
+      "member-id": memberId.toString(16),
+    });
   }
 }
 

@@ -1,0 +1,91 @@
+/** How the server's process starts, crashes and stops, and what the offline tools report. */
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { etcdctl, Member, type MemberOptions, mustRun, ours, ROOT, runCommand, upstream, withoutUpstream } from "@etcd-ts/harness";
+
+const AS_PID_1 = ["--pid", "--fork", "--kill-child"];
+
+async function createMember(t: TestContext, options: Partial<MemberOptions> = {}): Promise<Member> {
+  const member = await Member.create({ program: ours("etcd"), ...options });
+  t.after(() => member.dispose());
+  return member;
+}
+
+function temporaryDirectory(t: TestContext): string {
+  const directory = mkdtempSync(join(tmpdir(), "etcd-e2e-"));
+  t.after(() => rmSync(directory, { recursive: true }));
+  return directory;
+}
+
+test("the log has the real port for port 0, and reports a skipped defragmentation", async (t) => {
+  const member = await createMember(t, { flags: ["--listen-client-urls=http://127.0.0.1:0", "--bootstrap-defrag-threshold-megabytes=1000"] });
+  member.launch();
+  await member.logged("serving client traffic");
+  const address = /serving client traffic.*"address":"([^"]+)"/.exec(member.log)?.[1];
+  assert.equal(await mustRun(ours("etcdctl"), [`--endpoints=${address}`, "put", "k", "v"]), "OK\n");
+  assert.match(member.log, /Skipping defragmentation/);
+});
+
+test("a crash logs its stack", async (t) => {
+  const preload = join(temporaryDirectory(t), "crash.cjs");
+  writeFileSync(preload, 'process.on("SIGUSR2", function plantedBug() { throw new Error("planted"); });');
+  const member = await createMember(t, { env: { NODE_OPTIONS: `--require=${preload}` } });
+  await member.start();
+  assert.equal((await member.stop("SIGUSR2")).code, 1);
+  assert.match(member.log, /"fatal".*"error":"planted","stacktrace":".*plantedBug/);
+});
+
+const skip = spawnSync("unshare", [...AS_PID_1, "true"]).status !== 0 && "this user may not create namespaces";
+
+test("as PID 1, a member that waits for a quorum stops on SIGTERM", { skip }, async (t) => {
+  const member = await createMember(t, { wrapper: ["unshare", ...AS_PID_1] });
+  member.flags.push(`--initial-cluster=${member.name}=${member.peerUrl},absent=http://127.0.0.1:1`);
+  member.launch();
+  await member.logged("Running: ");
+  const child = Number.parseInt(readFileSync(`/proc/${member.pid}/task/${member.pid}/children`, "utf8"), 10);
+  process.kill(child, "SIGTERM");
+  assert.deepEqual(await member.ended(), { code: 0, signal: null });
+});
+
+test("an inaccessible compile cache is ignored", async (t) => {
+  const root = temporaryDirectory(t);
+  for (const part of ["bin", "dist/bin/etcdctl.js"]) cpSync(join(ROOT, part), join(root, part), { recursive: true });
+  // Unlike missing permissions, a loop of links also stops root.
+  symlinkSync("compile-cache", join(root, "dist/compile-cache"));
+  const { code, stderr } = await runCommand(join(root, "bin/etcdctl"), ["version"]);
+  assert.deepEqual({ code, stderr }, { code: 0, stderr: "" });
+});
+
+test("a restore warns of an alarm in the snapshot", async (t) => {
+  const cwd = temporaryDirectory(t);
+  const member = await createMember(t);
+  await member.start();
+  const body = JSON.stringify({ action: "ACTIVATE", memberID: 171, alarm: "NOSPACE" });
+  await (await fetch(`${member.clientUrl}/v3/maintenance/alarm`, { method: "POST", body })).text();
+  await etcdctl(member, "snapshot", "save", join(cwd, "backup"));
+  const { code, stderr } = await runCommand(ours("etcdutl"), ["snapshot", "restore", "backup"], { cwd });
+  assert.equal(code, 0);
+  assert.match(stderr, /warn.*etcdctl alarm disarm.*NOSPACE.*"ab"/);
+});
+
+for (const [name, program, skip] of [["ours", ours("etcdutl"), false], ["upstream", upstream("etcdutl"), withoutUpstream("etcdutl")]] as const)
+  test(`only a forced migration sets an unknown version (${name})`, { skip }, async (t) => {
+    const member = await createMember(t);
+    await member.start();
+    await member.stop();
+    for (const [args, expectedCode, message] of [
+      [["3.9"], 1, /version "3.8.0" is not supported/],
+      [["3.8", "--force"], 0, /forcefully set storage version.*"3.8"/],
+      [["3.8"], 0, /storage version up-to-date/],
+      [["4.1"], 1, /changing major storage version is not supported/],
+      [["3.5", "--force"], 0, /forcefully cleared storage version/],
+    ] as const) {
+      const { code, stderr } = await runCommand(program, ["migrate", "--data-dir", member.dataDir, "--target-version", ...args]);
+      assert.match(stderr, message);
+      assert.equal(code, expectedCode);
+    }
+  });
