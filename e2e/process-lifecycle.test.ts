@@ -5,7 +5,17 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync }
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { etcdctl, Member, type MemberOptions, mustRun, ours, ROOT, runCommand, upstream, withoutUpstream } from "@etcd-ts/harness";
+import {
+  etcdctl,
+  Member,
+  type MemberOptions,
+  mustRun,
+  ours,
+  ROOT,
+  runCommand,
+  upstream,
+  withoutUpstream,
+} from "@etcd-ts/harness";
 
 const AS_PID_1 = ["--pid", "--fork", "--kill-child"];
 
@@ -22,7 +32,9 @@ function temporaryDirectory(t: TestContext): string {
 }
 
 test("the log has the real port for port 0, and reports a skipped defragmentation", async (t) => {
-  const member = await createMember(t, { flags: ["--listen-client-urls=http://127.0.0.1:0", "--bootstrap-defrag-threshold-megabytes=1000"] });
+  const member = await createMember(t, {
+    flags: ["--listen-client-urls=http://127.0.0.1:0", "--bootstrap-defrag-threshold-megabytes=1000"],
+  });
   member.launch();
   await member.logged("serving client traffic");
   const address = /serving client traffic.*"address":"([^"]+)"/.exec(member.log)?.[1];
@@ -39,7 +51,8 @@ test("a crash logs its stack", async (t) => {
   assert.match(member.log, /"fatal".*"error":"planted","stacktrace":".*plantedBug/);
 });
 
-const skip = spawnSync("unshare", [...AS_PID_1, "true"]).status !== 0 && "this user may not create namespaces";
+const skip =
+  spawnSync("unshare", [...AS_PID_1, "true"]).status !== 0 && "this user may not create namespaces";
 
 test("as PID 1, a member that waits for a quorum stops on SIGTERM", { skip }, async (t) => {
   const member = await createMember(t, { wrapper: ["unshare", ...AS_PID_1] });
@@ -53,7 +66,8 @@ test("as PID 1, a member that waits for a quorum stops on SIGTERM", { skip }, as
 
 test("an inaccessible compile cache is ignored", async (t) => {
   const root = temporaryDirectory(t);
-  for (const part of ["bin", "dist/bin/etcdctl.js"]) cpSync(join(ROOT, part), join(root, part), { recursive: true });
+  for (const part of ["bin", "dist/bin/etcdctl.js"])
+    cpSync(join(ROOT, part), join(root, part), { recursive: true });
   // Unlike missing permissions, a loop of links also stops root.
   symlinkSync("compile-cache", join(root, "dist/compile-cache"));
   const { code, stderr } = await runCommand(join(root, "bin/etcdctl"), ["version"]);
@@ -72,7 +86,10 @@ test("a restore warns of an alarm in the snapshot", async (t) => {
   assert.match(stderr, /warn.*etcdctl alarm disarm.*NOSPACE.*"ab"/);
 });
 
-for (const [name, program, skip] of [["ours", ours("etcdutl"), false], ["upstream", upstream("etcdutl"), withoutUpstream("etcdutl")]] as const)
+for (const [name, program, skip] of [
+  ["ours", ours("etcdutl"), false],
+  ["upstream", upstream("etcdutl"), withoutUpstream("etcdutl")],
+] as const)
   test(`only a forced migration sets an unknown version (${name})`, { skip }, async (t) => {
     const member = await createMember(t);
     await member.start();
@@ -84,7 +101,13 @@ for (const [name, program, skip] of [["ours", ours("etcdutl"), false], ["upstrea
       [["4.1"], 1, /changing major storage version is not supported/],
       [["3.5", "--force"], 0, /forcefully cleared storage version/],
     ] as const) {
-      const { code, stderr } = await runCommand(program, ["migrate", "--data-dir", member.dataDir, "--target-version", ...args]);
+      const { code, stderr } = await runCommand(program, [
+        "migrate",
+        "--data-dir",
+        member.dataDir,
+        "--target-version",
+        ...args,
+      ]);
       assert.match(stderr, message);
       assert.equal(code, expectedCode);
     }

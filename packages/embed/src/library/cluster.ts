@@ -4,7 +4,9 @@
  */
 
 import { randomUUID } from "node:crypto";
+import type { ConnectOptions, Etcd } from "@etcd-ts/client/node";
 import { type ClusterOptions, checkOptions, flagTexts } from "./options.ts";
+import { OwnedClients } from "./owned-clients.ts";
 import type { RaftProgress } from "./protocol.ts";
 import { EmbeddedServer, type EtcdServer, startOrClose } from "./server.ts";
 
@@ -25,6 +27,8 @@ export interface EtcdCluster extends AsyncDisposable {
   readonly members: readonly EtcdServer[];
   /** The client URLs of all members. */
   readonly endpoints: readonly string[];
+  /** Creates a client of all members. `close()` closes it too. */
+  client(options?: ConnectOptions): Etcd;
   /** Waits until the available members follow one of them. Rejects if they are not a quorum. */
   leader(): Promise<EtcdServer>;
   /** Cuts a member off from its peers until `heal()`. Clients can still reach it. */
@@ -59,6 +63,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<EtcdCl
 
 class EmbeddedCluster implements EtcdCluster {
   readonly members: EmbeddedServer[] = [];
+  private readonly clients = new OwnedClients();
   private readonly signal: AbortSignal | undefined;
   private readonly onAbort = (): void => void this.close();
 
@@ -98,6 +103,10 @@ class EmbeddedCluster implements EtcdCluster {
     await Promise.all(members.map((each) => each.setIsolated(false)));
   }
 
+  client(options?: ConnectOptions): Etcd {
+    return this.clients.create(this.endpoints, options);
+  }
+
   async dropConnections(): Promise<void> {
     await Promise.all(
       this.members.filter(({ isRunning }) => isRunning).map((member) => member.dropConnections()),
@@ -120,6 +129,7 @@ class EmbeddedCluster implements EtcdCluster {
 
   async close(): Promise<void> {
     this.signal?.removeEventListener("abort", this.onAbort);
+    await Promise.all([this.clients.close(), ...this.members.map(({ clients }) => clients.close())]);
     // A graceful stop would wait for leadership transfers to members that are stopping too.
     await Promise.all(this.members.flatMap((member) => [member.kill(), member.close()]));
   }

@@ -6,8 +6,10 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
+import type { ConnectOptions, Etcd } from "@etcd-ts/client/node";
 import { MemberThread } from "./member-thread.ts";
 import { checkOptions, flagTexts, type ServerOptions } from "./options.ts";
+import { OwnedClients } from "./owned-clients.ts";
 import type { FlagTexts } from "./protocol.ts";
 
 /** An embedded member. It keeps the process alive while it runs. */
@@ -26,6 +28,8 @@ export interface EtcdServer extends AsyncDisposable {
    * error, such as a failed disk write; if nothing handles that, it is an unhandled rejection.
    */
   readonly closed: Promise<void>;
+  /** Creates a client of this member. `close()` closes it too. */
+  client(options?: ConnectOptions): Etcd;
   /** Stops gracefully, as on SIGTERM, and keeps the data for `start()`. */
   stop(): Promise<void>;
   /** Stops at once, as on SIGKILL, and keeps the data for `start()`. */
@@ -52,7 +56,7 @@ export interface EtcdServer extends AsyncDisposable {
  * @throws Error if an address or the data directory is in use, or the data is damaged.
  * @example
  * await using server = await startEtcd();
- * console.log(server.endpoints);
+ * await server.client().put("key", "value");
  */
 export async function startEtcd(options: ServerOptions = {}): Promise<EtcdServer> {
   checkOptions(options, ["name", "dataDir", "port", "flags", "onLog", "signal"]);
@@ -87,6 +91,7 @@ export class EmbeddedServer implements EtcdServer {
   peerUrls: readonly string[] = [];
   isRunning = false;
   isIsolated = false;
+  readonly clients = new OwnedClients();
   private readonly options: ServerOptions;
   private flags: FlagTexts;
   /** The thread of the last run, which may have ended. */
@@ -187,6 +192,10 @@ export class EmbeddedServer implements EtcdServer {
     await this.start();
   }
 
+  client(options?: ConnectOptions): Etcd {
+    return this.clients.create(this.endpoints, options);
+  }
+
   async dropConnections(): Promise<void> {
     await this.runningThread().call("dropConnections");
   }
@@ -228,6 +237,7 @@ export class EmbeddedServer implements EtcdServer {
 
   private async release(): Promise<void> {
     this.options.signal?.removeEventListener("abort", this.onAbort);
+    await this.clients.close();
     await this.stop().catch((error: Error) => {
       this.failure ??= error;
     });

@@ -65,7 +65,10 @@ function migrate(flags: FlagValues): void {
     if (flags.force !== true) throw new CommandError(EXIT_ERROR, refused);
     log.info(HERE, "normal migrate failed, trying with force", { error: refused });
     setVersion(committer, target);
-    if (isStored(target)) log.warn(HERE, "forcefully set storage version", { "storage-version": `${target.major}.${target.minor}` });
+    if (isStored(target))
+      log.warn(HERE, "forcefully set storage version", {
+        "storage-version": `${target.major}.${target.minor}`,
+      });
     else log.warn(HERE, "forcefully cleared storage version");
   } finally {
     committer.close();
@@ -94,16 +97,22 @@ function parseTarget(text: string): Version {
 }
 
 /** Changes one minor version at a time. Returns the reason if a step is not allowed. */
-function move(committer: Committer, { major, minor: target }: Version, walFolder: string): string | undefined {
+function move(
+  committer: Committer,
+  { major, minor: target }: Version,
+  walFolder: string,
+): string | undefined {
   const stored = storageVersionOf(committer.opened);
   // Not even --force overrides this, because the layout of the database is unknown.
-  if (stored === "") throw new CommandError(EXIT_ERROR, "cannot detect storage schema version: missing term information");
+  if (stored === "")
+    throw new CommandError(EXIT_ERROR, "cannot detect storage schema version: missing term information");
   const [currentMajor, current = 0] = stored.split(".").map(Number);
   if (currentMajor === major && current === target) {
     log.info(HERE, "storage version up-to-date", { "storage-version": `${major}.${target}` });
     return undefined;
   }
-  if (currentMajor !== major) return "cannot create migration plan: changing major storage version is not supported";
+  if (currentMajor !== major)
+    return "cannot create migration plan: changing major storage version is not supported";
   if (major > 3 || Math.max(current, target) > NEWEST_MINOR) {
     const unknown = target < current ? current : Math.max(current, NEWEST_MINOR) + 1;
     return `cannot create migration plan: version "${major}.${unknown}.0" is not supported`;

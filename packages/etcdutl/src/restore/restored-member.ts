@@ -106,10 +106,17 @@ function warnOfAlarms({ opened }: Committer): void {
   for (const { bucket, key } of opened.small) {
     if (bucket !== "alarm") continue;
     const { memberId, alarm } = decodeAlarmMember(key);
-    log.warn(HERE, 'the snapshot has an active alarm; the restored cluster rejects writes until you run "etcdctl alarm disarm"', {
-      alarm: Object.entries(AlarmType).find(([, value]) => value === alarm)?.[0].toUpperCase() ?? alarm,
-      "member-id": memberId.toString(16),
-    });
+    log.warn(
+      HERE,
+      'the snapshot has an active alarm; the restored cluster rejects writes until you run "etcdctl alarm disarm"',
+      {
+        alarm:
+          Object.entries(AlarmType)
+            .find(([, value]) => value === alarm)?.[0]
+            .toUpperCase() ?? alarm,
+        "member-id": memberId.toString(16),
+      },
+    );
   }
 }
 

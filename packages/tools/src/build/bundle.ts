@@ -15,6 +15,7 @@ import { basename, join, relative } from "node:path";
 import { ROOT } from "@etcd-ts/harness";
 import type { BuildOptions } from "esbuild";
 import { fail } from "../command.ts";
+import { copyDeclarations } from "./declarations.ts";
 import { licensesText, packagesOf } from "./licenses.ts";
 import { placeForThisSystem } from "./native-library.ts";
 
@@ -22,6 +23,8 @@ import { placeForThisSystem } from "./native-library.ts";
 const NEVER_BUNDLED = /\.(test|bench|fuzz)\.js$|\/packages\/(sim|chaos|harness|tools(?!\/dist\/build))\//;
 const EXECUTABLES = ["etcd", "etcdctl", "etcdutl", "benchmark"];
 const OUT_DIR = join(ROOT, "dist", "bin");
+/** What `import "etcd-ts"` loads. One CommonJS bundle serves both `import` and `require`. */
+const LIBRARY = join(ROOT, "packages", "embed", "dist", "library", "index.js");
 const LICENSES = join(ROOT, "dist", "LICENSES.txt");
 
 /** The package has ES modules, but its bundles are CommonJS. */
@@ -38,10 +41,11 @@ export async function build(log: (line: string) => void) {
   )
     return;
   log("building the executables");
+  copyDeclarations(LIBRARY, join(OUT_DIR, "types"));
   await bundle(entries);
 }
 
-/** The existing programs, and the workers of all packages. */
+/** The existing programs, the library, and the workers of all packages. */
 function entryPoints() {
   const mains = EXECUTABLES.map((name) => join(ROOT, "packages", name, "dist", "main.js")).filter(existsSync);
   const workers = sources(join(ROOT, "packages"), /-worker\.js$/).filter(
@@ -52,6 +56,7 @@ function entryPoints() {
       path,
       out: join(OUT_DIR, `${relative(join(ROOT, "packages"), path).split("/")[0]}.js`),
     })),
+    { path: LIBRARY, out: join(OUT_DIR, "library.js") },
     ...workers.map((path) => ({ path, out: join(OUT_DIR, basename(path)) })),
   ];
   for (const [i, { out }] of entries.entries()) {

@@ -1,0 +1,139 @@
+/** Tests the bundle that is published, which also starts much faster than the separate modules. */
+import assert from "node:assert/strict";
+import { execFile, spawn } from "node:child_process";
+import { once } from "node:events";
+import { existsSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { createRequire } from "node:module";
+import { connect } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { after, test } from "node:test";
+import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
+import { IS_LONG } from "@etcd-ts/base";
+import type * as Library from "./index.ts";
+
+const BUNDLE = fileURLToPath(new URL("../../../../dist/bin/library.js", import.meta.url));
+const { startCluster, startEtcd }: typeof Library = createRequire(import.meta.url)(BUNDLE);
+
+const scratch = mkdtempSync(join(tmpdir(), "etcd-library-"));
+process.env.TMPDIR = scratch;
+after(() => rmSync(scratch, { recursive: true }));
+
+const portOf = ({ endpoints }: Library.EtcdServer) => Number(new URL(endpoints[0]!).port);
+
+test("three members serve a put and a watch in silence, and the process exits by itself", async () => {
+  const script = `
+    import { startCluster } from ${JSON.stringify(BUNDLE)};
+    const cluster = await startCluster();
+    const { revision } = await cluster.members[0].client().put("k", "v");
+    const watcher = cluster.members[2].client().watch({ key: "k", fromRevision: revision });
+    for await (const change of watcher) {
+      console.log(change.events[0].value, process.listenerCount("SIGTERM"));
+      break;
+    }
+    await cluster.close();`;
+  const env = { ...process.env, ETCD_LOG_LEVEL: "debug" };
+  const { stdout, stderr } = await promisify(execFile)(
+    process.execPath,
+    ["--input-type=module", "-e", script],
+    { env },
+  );
+  assert.deepEqual({ stdout, stderr }, { stdout: "v 0\n", stderr: "" });
+});
+
+test("a data directory outlives a kill and a close, and child processes inherit no port or lock", async (t) => {
+  const dataDir = join(scratch, "durable");
+  await using first = await startEtcd({ dataDir });
+  await first.client().put("k", "v");
+  await assert.rejects(startEtcd({ dataDir }), /is in use by another member/);
+  const child = spawn("cat");
+  t.after(() => child.kill());
+  const { endpoints } = first;
+  await first.kill();
+  await first.start();
+  assert.deepEqual(first.endpoints, endpoints);
+  await first.close();
+  await assert.rejects(first.start(), /is closed/);
+  await using second = await startEtcd({ dataDir });
+  assert.equal((await second.client().get("k"))?.value, "v");
+});
+
+test("the controls work with auth enabled", async () => {
+  await using server = await startEtcd({ flags: { "bcrypt-cost": 4 } });
+  const { auth } = server.client();
+  await auth.addUser("root", "secret");
+  await auth.grantRole("root", "root");
+  await auth.enable();
+  const etcd = server.client({ credentials: { user: "root", password: "secret" } });
+  const lease = await etcd.leases.grant(3600);
+  const { revision } = await etcd.put("k", "v", { lease });
+  await server.expireLease(lease.id);
+  await assert.rejects(server.expireLease(lease.id), /lease not found/);
+  assert.equal(await server.compact(), revision + 1);
+  await assert.rejects(etcd.get("k", { revision }), /compacted/);
+  const socket = connect(portOf(server), "127.0.0.1");
+  socket.write("GET /version HTTP/1.1\r\nHost: localhost\r\n\r\n");
+  await once(socket, "data");
+  await Promise.all([once(socket.resume(), "close"), server.dropConnections()]);
+  await server.restart();
+  assert.equal(await etcd.get("k"), undefined);
+});
+
+test("an isolated leader is replaced, and receives nothing until it is healed", async () => {
+  await using cluster = await startCluster();
+  const old = await cluster.leader();
+  await cluster.isolate(old);
+  const next = await cluster.leader();
+  assert.notEqual(next, old);
+  const { revision } = await next.client().put("k", "v");
+  const body = JSON.stringify({ key: btoa("k"), serializable: true });
+  const readLocally = async () =>
+    (await fetch(`${old.endpoints[0]}/v3/kv/range`, { method: "POST", body })).text();
+  assert.match(await readLocally(), /"revision":"1"/);
+  await next.kill();
+  await assert.rejects(cluster.leader(), /no quorum/);
+  await cluster.heal();
+  await next.start();
+  assert.equal(await cluster.compact(), revision);
+  assert.match(await readLocally(), /"count":"1"/);
+});
+
+test("invalid options are TypeErrors", async () => {
+  for (const [options, message] of [
+    [{ datadir: "x" }, /unknown option "datadir"/],
+    [{ port: "1" }, /"port" must be an integer/],
+    [{ flags: { "config-file": "x" } }, /"config-file" cannot be used/],
+    [{ flags: { "max-wal": 1 } }, /Did you mean --max-wals/],
+    [{ flags: { "election-timeout": 1 } }, /should be at least as 5 times/],
+  ] as const)
+    await assert.rejects(startEtcd(options as object), { name: "TypeError", message });
+});
+
+test("a fatal error rejects `closed`, and spares the application", async () => {
+  await using server = await startEtcd({ flags: { "snapshot-count": 20 } });
+  const closed = assert.rejects(server.closed, /no such file/);
+  rmSync(join(server.dataDir, "member/snap"), { recursive: true });
+  const etcd = server.client();
+  while (server.isRunning) await etcd.put("k", "v").catch(() => {});
+  await closed;
+  assert.equal(existsSync(server.dataDir), false);
+});
+
+test("no thread, descriptor or file remains after a close, a failed start or an abort", {
+  skip: process.platform !== "linux" && "needs /proc",
+}, async () => {
+  const usage = () => ["/proc/self/task", "/proc/self/fd", scratch].map((path) => readdirSync(path).length);
+  const before = usage();
+  for (let round = 0; round < (IS_LONG ? 20 : 2); round++) {
+    await using server = await startEtcd();
+    await server.client().put("k", "v");
+    if (round === 0) await assert.rejects(startEtcd({ port: portOf(server) }), /address already in use/);
+  }
+  for (const stage of ["configuring peer listeners", "starting an etcd server", "now serving"]) {
+    const controller = new AbortController();
+    const onLog = ({ msg }: Library.LogEntry) => msg.startsWith(stage) && controller.abort(new Error(stage));
+    await assert.rejects(startCluster({ members: 2, signal: controller.signal, onLog }), { message: stage });
+  }
+  assert.deepEqual(usage(), before);
+});
