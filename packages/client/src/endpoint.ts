@@ -2,9 +2,9 @@
 
 import { basename } from "node:path";
 import type { ConnectionOptions } from "node:tls";
+import { proxyFor } from "@etcd-ts/dialer";
 import { type ChannelOptions, GrpcChannel } from "@etcd-ts/grpc";
 import { clientTlsOptions } from "@etcd-ts/tls/client";
-import { proxyFor } from "./proxy.ts";
 
 /** How endpoints are reached. */
 export interface Transport {

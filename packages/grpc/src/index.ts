@@ -5,7 +5,6 @@ export type { CallListener } from "./client/client-call.ts";
 export type { ConnectionChange } from "./client/connection-change.ts";
 export { CallError, type ChannelOptions, GrpcChannel } from "./client/grpc-channel.ts";
 export { LocalChannel } from "./client/local-channel.ts";
-export type { HttpProxy } from "./client/proxy-tunnel.ts";
 export type { CallStatus } from "./client/response-head.ts";
 export type { CallOptions, PendingCall } from "./client/waiting-call.ts";
 export { GRPC_LIMITS } from "./limits.ts";

@@ -127,7 +127,7 @@ export class PeerNetwork implements PeerPort {
   }
 
   ask({ job, to, request }: PeerQuestion): void {
-    const urls = this.members.find(({ id }) => id === to)?.peerUrls ?? [];
+    const urls = this.transport.urlsOf(to);
     answerOf(this.client, urls, request, this.parts.member.requestTimeoutMs).then((answer) =>
       this.parts.tell({ kind: "peer-answered", job, answer }),
     );

@@ -1,9 +1,10 @@
 /**
  * Sends the core's questions to other members over HTTP (`peer-protocol.md` 8): versions, leases
- * and promotions. The URLs of a member are tried in order until one answers.
+ * and promotions. The URLs of a member are tried in turn, starting with the one that last worked.
  */
 
 import { setImmediate as nextTurn } from "node:timers/promises";
+import type { FailoverUrls } from "@etcd-ts/dialer";
 import {
   decodeLeaseInternalResponse,
   decodeLeaseKeepAliveResponse,
@@ -14,9 +15,9 @@ import {
   type Status,
 } from "@etcd-ts/proto";
 import { decodeMemberList, type LeaseTimes, type PeerAnswer, type PeerRequest } from "@etcd-ts/server";
-import type { PeerClient, PeerQuery } from "./transport/peer-client.ts";
+import type { HttpRequest, PeerClient } from "./transport/peer-client.ts";
 
-interface Inquiry extends PeerQuery {
+interface Inquiry extends Omit<HttpRequest, "timeoutMs"> {
   /** Returns undefined if the body is not a valid answer, so that the next URL is tried. */
   read(body: Buffer): PeerAnswer | undefined | Promise<PeerAnswer | undefined>;
   /** The errors for status codes other than 200. */
@@ -27,17 +28,20 @@ const SILENT: PeerAnswer = { kind: "silent" };
 
 export async function answerOf(
   client: PeerClient,
-  urls: readonly string[],
+  urls: FailoverUrls | undefined,
   request: PeerRequest,
   timeoutMs: number,
 ): Promise<PeerAnswer> {
   const { read, refusals, ...query } = inquiryOf(request);
   const endsAtMs = performance.now() + timeoutMs;
-  for (const url of urls) {
+  for (const url of urls?.candidates ?? []) {
     const leftMs = endsAtMs - performance.now();
     if (leftMs <= 0) return SILENT;
-    const reply = await client.ask(url, { ...query, timeoutMs: leftMs });
-    if (!reply.ok) continue;
+    const reply = await client.request(url, { ...query, timeoutMs: leftMs });
+    if (!reply.ok) {
+      urls?.failed(url);
+      continue;
+    }
     if (reply.status !== 200) {
       const error = refusals?.get(`${reply.status} ${reply.body.toString().trim()}`);
       if (error !== undefined) return { kind: "refused", error };

@@ -4,16 +4,16 @@
  * again.
  */
 
-import { connect as connectPlain, type Socket } from "node:net";
-import { type ConnectionOptions, connect as connectTls } from "node:tls";
+import type { Socket } from "node:net";
+import type { ConnectionOptions } from "node:tls";
 import { ByteBudget, Code, TIMER_MS_MAX } from "@etcd-ts/base";
+import { type Address, Backoff, type DialError, dial, type HttpProxy } from "@etcd-ts/dialer";
 import { SocketLink } from "../http2/socket-link.ts";
 import { Turns } from "../http2/turns.ts";
 import type { CallListener } from "./client-call.ts";
 import { ClientConnection } from "./client-connection.ts";
 import type { ConnectionChange } from "./connection-change.ts";
 import { DIALING, failureText, lossText } from "./connection-failure.ts";
-import { type HttpProxy, openTunnel } from "./proxy-tunnel.ts";
 import type { CallStatus } from "./response-head.ts";
 import {
   type CallOptions,
@@ -30,10 +30,7 @@ export interface ChannelOptions {
    * Where the server listens. With a `fault`, there is no such place, and calls fail as if it could
    * not be reached.
    */
-  readonly address:
-    | { readonly host: string; readonly port: number }
-    | { readonly path: string }
-    | { readonly fault: string };
+  readonly address: Address | { readonly fault: string };
   /** Sent to the server as `:authority`. Default: the address. */
   readonly authority?: string;
   /** Undefined means plain text. */
@@ -68,9 +65,9 @@ export class GrpcChannel {
   private readonly budget = new ByteBudget(Number.POSITIVE_INFINITY);
   private readonly waiting = new Set<WaitingCall>();
   private link: Link | undefined;
-  private socket: Socket | undefined;
+  private dialing: AbortController | undefined;
   private timer: NodeJS.Timeout | undefined;
-  private pauseMs = FIRST_PAUSE_MS;
+  private readonly backoff = new Backoff(FIRST_PAUSE_MS, PAUSE_MS_MAX);
   private lastFailure = "";
   private state: ConnectionChange["state"] | undefined;
   private closed = false;
@@ -132,7 +129,7 @@ export class GrpcChannel {
     clearTimeout(this.timer);
     for (const call of [...this.waiting]) call.fail({ code: Code.Canceled, text: "the channel is closed" });
     this.link?.destroy();
-    this.socket?.destroy();
+    this.dialing?.abort();
   }
 
   // ---- for waiting calls ------------------------------------------------------------------------
@@ -179,56 +176,34 @@ export class GrpcChannel {
   }
 
   private connect(): void {
-    if (this.socket !== undefined || this.timer !== undefined || this.closed) return;
+    if (this.dialing !== undefined || this.timer !== undefined || this.closed) return;
     this.enter("connecting");
     const { address, tls, proxy } = this.options;
     if ("fault" in address) {
       this.timer = setTimeout(() => this.onFailure(`${DIALING}: dial tcp: ${address.fault}`), 0);
       return;
     }
-    if (proxy !== undefined && "host" in address)
-      this.follow(openTunnel(proxy, address.host, address.port), "tunnel", (tunnel, firstBytes) =>
-        tls === undefined ? this.onConnected(tunnel, firstBytes) : this.secure(tls, { socket: tunnel }),
-      );
-    else if (tls !== undefined) this.secure(tls, address);
-    else this.follow(connectPlain(address), "connect", (socket) => this.onConnected(socket));
+    this.dialing = new AbortController();
+    dial(address, {
+      connectTimeoutMs: this.connectTimeoutMs,
+      handshakeTimeoutMs: this.connectTimeoutMs,
+      tls: tls && (() => ({ ALPNProtocols: ["h2"], ...tls })),
+      proxy,
+      signal: this.dialing.signal,
+    }).then(
+      (socket) => {
+        this.dialing = undefined;
+        if (this.closed) socket.destroy();
+        else this.onConnected(socket);
+      },
+      (error: DialError) => {
+        this.dialing = undefined;
+        this.onFailure(failureText(error));
+      },
+    );
   }
 
-  /** `way`: an address, or a socket that leads to the server. */
-  private secure(tls: ConnectionOptions, way: ConnectionOptions): void {
-    const { address } = this.options;
-    const options = { ...address, ...way, ALPNProtocols: ["h2"], ...serverName(address), ...tls };
-    this.follow(connectTls(options), "secureConnect", (socket) => this.onConnected(socket));
-  }
-
-  /** Calls `next` at the event that tells that the socket is open. */
-  private follow(
-    socket: Socket,
-    event: "connect" | "tunnel" | "secureConnect",
-    next: (socket: Socket, firstBytes?: Buffer) => void,
-  ): void {
-    this.socket = socket;
-    const timer = setTimeout(() => socket.destroy(new Error("i/o timeout")), this.connectTimeoutMs);
-    const settle = () => {
-      clearTimeout(timer);
-      this.socket = undefined;
-      socket.removeAllListeners().on("error", () => {});
-    };
-    socket.once(event, (firstBytes?: Buffer) => {
-      settle();
-      next(socket, firstBytes);
-    });
-    socket.once("error", (error) => {
-      settle();
-      this.onFailure(failureText(error, event === "secureConnect"));
-    });
-    socket.once("close", () => {
-      settle();
-      this.onFailure("transport: authentication handshake failed: EOF");
-    });
-  }
-
-  private onConnected(socket: Socket, firstBytes?: Buffer): void {
+  private onConnected(socket: Socket): void {
     const { keepaliveIntervalMs = 0, keepaliveTimeoutMs = 20_000 } = this.options;
     const link: Link = new SocketLink(
       turns,
@@ -257,13 +232,13 @@ export class GrpcChannel {
       if (!link.connection.ended) link.connection.loss = lossText(code);
     });
     this.link = link;
-    link.start(firstBytes);
+    link.start(undefined);
   }
 
   private onRoom({ connection }: Link): void {
     if (connection.isReady) {
       this.enter("ready");
-      this.pauseMs = FIRST_PAUSE_MS;
+      this.backoff.reset();
       this.lastFailure = "";
     }
     this.serveWaiting();
@@ -283,13 +258,10 @@ export class GrpcChannel {
     this.enter("failed", reason);
     if (this.closed) return;
     for (const call of [...this.waiting]) if (call.isInHurry) call.fail(this.failureStatus);
-    // Clients that have lost the same server should not all come back at once.
-    const restMs = this.pauseMs * (0.8 + 0.4 * Math.random());
     this.timer = setTimeout(() => {
       this.timer = undefined;
       this.serveWaiting();
-    }, restMs);
-    this.pauseMs = Math.min(this.pauseMs * 1.6, PAUSE_MS_MAX);
+    }, this.backoff.next());
   }
 }
 
@@ -297,12 +269,6 @@ const NO_ANSWER: CallStatus = {
   code: Code.Internal,
   text: "cardinality violation: received no response message",
 };
-
-/** The name for SNI, which must not be an IP address. */
-function serverName(address: ChannelOptions["address"]): { readonly servername?: string } {
-  if (!("host" in address)) return { servername: "localhost" };
-  return /^[\d.]+$|:/.test(address.host) ? {} : { servername: address.host };
-}
 
 /** A call that ended with a status other than OK. */
 export class CallError extends Error {

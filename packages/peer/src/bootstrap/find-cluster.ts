@@ -6,6 +6,7 @@
 
 import { HERE, type Logger, type Url } from "@etcd-ts/base";
 import { parseInitialCluster } from "@etcd-ts/command-line";
+import { FailoverUrls } from "@etcd-ts/dialer";
 import {
   CLUSTER_VERSION,
   computeMemberId,
@@ -138,7 +139,7 @@ async function membersAt(
   onFailure: (address: string, reason: string) => void,
 ): Promise<FoundCluster | undefined> {
   const address = `${url.text}/members`;
-  const reply = await client.ask(url.text, { path: "/members", timeoutMs });
+  const reply = await client.request(url.text, { path: "/members", timeoutMs });
   if (!reply.ok) {
     onFailure(address, `Get "${address}": ${reply.reason}`);
     return undefined;
@@ -189,7 +190,9 @@ function noMatch(member: MemberRecord, urls: readonly string[], compared: readon
 async function isCompatible(client: PeerClient, { members }: FoundCluster, ownId: bigint): Promise<boolean> {
   const others = members.filter(({ id }) => id !== ownId);
   const answers = await Promise.all(
-    others.map(({ peerUrls }) => answerOf(client, peerUrls, { kind: "versions" }, JOIN_TIMEOUT_MS)),
+    others.map(({ peerUrls }) =>
+      answerOf(client, new FailoverUrls(peerUrls), { kind: "versions" }, JOIN_TIMEOUT_MS),
+    ),
   );
   const known = answers.flatMap((answer) =>
     answer.kind === "versions" && answer.cluster !== undefined ? [answer.cluster] : [],

@@ -1,24 +1,40 @@
 /** HTTP/1.1 requests to other members: plain or over TLS, on TCP or on a Unix socket. */
 
-import { once } from "node:events";
+import { once, setMaxListeners } from "node:events";
 import {
-  Agent,
   type ClientRequest,
+  type ClientRequestArgs,
+  request as httpRequest,
   type IncomingHttpHeaders,
   type IncomingMessage,
-  request as requestPlain,
 } from "node:http";
-import { request as requestTls, Agent as TlsAgent } from "node:https";
 import { Socket } from "node:net";
 import type { ConnectionOptions } from "node:tls";
-import { isTls as isTlsUrl, isUnix, parseUrl, splitHostPort } from "@etcd-ts/base";
+import { isTls, isUnix, type Limit, parseUrl, splitHostPort } from "@etcd-ts/base";
+import {
+  type Address,
+  ConnectionPool,
+  DialError,
+  type DialOptions,
+  dial,
+  proxyFor,
+  proxyHeaders,
+  socketErrorText,
+} from "@etcd-ts/dialer";
+import { tlsErrorText } from "@etcd-ts/tls/client";
 
-export type PeerTlsOptions = ConnectionOptions;
+export const PEER_CONNECTIONS: Limit = {
+  name: "connections to one peer URL for forwarded requests",
+  value: 128,
+  unit: "count",
+  reason: "A burst of lease requests would use up the file descriptors of follower and leader.",
+  whenFull: "Requests wait for a free connection, until the request timeout.",
+};
 
 /** How this member connects to others. */
 export interface PeerConnecting {
   /** Options for `https` URLs. Called for each connection, since certificates can be renewed. */
-  tlsOptions(): PeerTlsOptions;
+  tlsOptions(): ConnectionOptions;
   /** Time within which a connection must open. */
   readonly dialTimeoutMs: number;
   /** Local address of connections to other members. Undefined: the system chooses. */
@@ -27,132 +43,168 @@ export interface PeerConnecting {
 
 type Headers = Readonly<Record<string, string>>;
 
-export interface PeerQuery {
+export interface HttpRequest {
   readonly path: string;
   readonly headers?: Headers;
-  /** Without a body the request is a GET. */
+  /** Default: POST with a body, GET without. */
+  readonly method?: "GET" | "POST";
   readonly body?: Uint8Array;
-  /** Default: no limit. */
-  readonly timeoutMs?: number;
+  /** For the whole exchange, including the wait for a connection. */
+  readonly timeoutMs: number;
 }
 
-export type PeerReply =
+export type HttpResult =
   | {
       readonly ok: true;
       readonly status: number;
       readonly headers: IncomingHttpHeaders;
       readonly body: Buffer;
     }
-  /** `reason`: in the original's words. */
+  /** `reason`: upstream's text. */
   | { readonly ok: false; readonly reason: string };
 
-/** The keys of a lease can be many, so an answer can be long. */
-const ANSWER_BYTES_MAX = 64 * 1024 * 1024;
+/** How a peer URL is reached. */
+interface Route extends Pick<DialOptions, "tls" | "proxy"> {
+  readonly address: Address;
+  /** Precedes the path in requests to a proxy. */
+  readonly origin?: string;
+  readonly headers: Headers;
+}
 
-/**
- * The other side closes idle connections after five seconds, so this side must close them earlier.
- */
-const IDLE_MS = 4000;
+/** A response can hold all keys of a lease. */
+const RESPONSE_BYTES_MAX = 64 * 1024 * 1024;
+/** The other side closes idle connections after five seconds, so this side closes them earlier. */
+const IDLE_TIMEOUT_MS = 4000;
+const HANDSHAKE_TIMEOUT_MS = 10_000;
 
 export class PeerClient {
   private readonly connecting: PeerConnecting;
   private readonly headers: Headers;
-  private readonly plain = new Agent({ keepAlive: true, timeout: IDLE_MS });
-  private readonly tls = new TlsAgent({ keepAlive: true, timeout: IDLE_MS });
+  private readonly pools = new Map<string, ConnectionPool>();
+  private readonly closing = new AbortController();
 
   /** `headers` are sent with each request. */
   constructor(connecting: PeerConnecting, headers: Headers = {}) {
     this.connecting = connecting;
     this.headers = headers;
+    setMaxListeners(0, this.closing.signal);
   }
 
-  /**
-   * Makes a short request to the member at `url`, on a connection that is kept for the next one.
-   */
-  async ask(url: string, { path, headers, body, timeoutMs }: PeerQuery): Promise<PeerReply> {
-    const request = this.request(url, body === undefined ? "GET" : "POST", path, headers, true);
-    let isLate = false;
-    const timer =
-      timeoutMs !== undefined &&
-      setTimeout(() => {
-        isLate = true;
-        request.destroy();
-      }, timeoutMs);
-    request.on("error", () => {}); // After the response has begun, it reports errors instead.
+  /** Makes a short request on a pooled connection. Never rejects. */
+  async request(
+    url: string,
+    { path, headers, body, method = body ? "POST" : "GET", timeoutMs }: HttpRequest,
+  ): Promise<HttpResult> {
+    const timeout = new AbortController();
+    let socket: Socket | undefined;
+    const timer = setTimeout(() => {
+      timeout.abort();
+      socket?.destroy();
+    }, timeoutMs);
     try {
+      const route = this.routeTo(url);
+      socket = await this.poolFor(url, route).acquire(timeout.signal);
+      const request = httpRequest({
+        ...this.head(route, path, { ...headers, Connection: "keep-alive" }),
+        method,
+        createConnection: () => socket,
+      });
+      request.on("error", () => {}); // Once the response has begun, it reports errors instead.
       const [response] = (await once(request.end(body), "response")) as [IncomingMessage];
-      const { statusCode: status = 0, headers } = response;
-      return { ok: true, status, headers, body: await readBody(response) };
+      return {
+        ok: true,
+        status: response.statusCode ?? 0,
+        headers: response.headers,
+        body: await readBody(response),
+      };
     } catch (error) {
-      return { ok: false, reason: isLate ? "i/o timeout" : failureText(error as Error) };
+      socket?.destroy();
+      return { ok: false, reason: timeout.signal.aborted ? "i/o timeout" : failureText(error as Error) };
     } finally {
-      if (timer !== false) clearTimeout(timer);
+      clearTimeout(timer);
     }
   }
 
   /**
-   * Opens a request with a long body or a long answer, on its own connection. The caller must end
+   * Opens a request with a long body or a long response, on its own connection. The caller must end
    * the request and listen to its `response` or `error`.
    */
   open(url: string, method: "GET" | "POST", path: string, headers: Headers): ClientRequest {
-    return this.request(url, method, path, headers, false);
-  }
-
-  private request(
-    base: string,
-    method: "GET" | "POST",
-    path: string,
-    headers: Headers = {},
-    keepsConnection: boolean,
-  ): ClientRequest {
-    const { localAddress } = this.connecting;
-    const options = {
-      method,
-      path,
-      headers: { ...this.headers, ...headers },
-      ...(localAddress === undefined ? {} : { localAddress }),
-    };
     try {
-      const { isTls, ...target } = targetOf(base);
-      if (!isTls) return requestPlain({ ...options, ...target, agent: keepsConnection && this.plain });
-      const agent = keepsConnection && this.tls;
-      return requestTls({ ...options, ...target, ...this.connecting.tlsOptions(), agent });
+      const route = this.routeTo(url);
+      return requestOn(() => this.dial(route), {
+        ...this.head(route, path, headers),
+        method,
+        signal: this.closing.signal,
+      });
     } catch (error) {
-      return failedRequest(error as Error);
+      // Any text can be committed as a peer URL. An invalid one fails like an unreachable member.
+      return requestOn(() => Promise.reject(error), {});
     }
   }
 
+  /** Fails all requests in flight, and all later ones. */
   close(): void {
-    this.plain.destroy();
-    this.tls.destroy();
+    this.closing.abort();
+    for (const pool of this.pools.values()) pool.close();
+  }
+
+  private routeTo(text: string): Route {
+    const parsed = parseUrl(text);
+    if (!parsed.ok) throw new Error(parsed.reason);
+    const url = parsed.value;
+    const tls = isTls(url) ? () => this.connecting.tlsOptions() : undefined;
+    if (isUnix(url)) return { address: { path: url.host }, tls, headers: { Host: "localhost" } };
+    const { host, port } = splitHostPort(url.host)!;
+    const address = { host: host.replace("%25", "%") || "localhost", port: Number(port) };
+    const headers = { Host: url.host };
+    const proxy = proxyFor(address.host, address.port, process.env, tls ? "https" : "http");
+    if (tls !== undefined || proxy?.scheme !== "http") return { address, tls, proxy, headers };
+    return { address: proxy, origin: `http://${url.host}`, headers: { ...headers, ...proxyHeaders(proxy) } };
+  }
+
+  private head(route: Route, path: string, headers: Headers): ClientRequestArgs {
+    return { path: (route.origin ?? "") + path, headers: { ...route.headers, ...this.headers, ...headers } };
+  }
+
+  private poolFor(url: string, route: Route): ConnectionPool {
+    const pool: ConnectionPool =
+      this.pools.get(url) ??
+      new ConnectionPool({
+        connectionsMax: PEER_CONNECTIONS.value,
+        idleTimeoutMs: IDLE_TIMEOUT_MS,
+        dial: async () => {
+          const socket = await this.dial(route);
+          // Node emits `free` when an exchange is complete and the connection can be reused.
+          return socket.on("free", () => pool.release(socket));
+        },
+        onEmpty: () => this.pools.delete(url),
+      });
+    this.pools.set(url, pool);
+    return pool;
+  }
+
+  private dial({ address, tls, proxy }: Route): Promise<Socket> {
+    return dial(address, {
+      connectTimeoutMs: this.connecting.dialTimeoutMs,
+      handshakeTimeoutMs: HANDSHAKE_TIMEOUT_MS,
+      localAddress: this.connecting.localAddress,
+      tls,
+      proxy,
+      allowStaleDns: true,
+      signal: this.closing.signal,
+    });
   }
 }
 
-interface Target {
-  readonly isTls: boolean;
-  readonly host?: string;
-  readonly port?: string;
-  readonly socketPath?: string;
-}
-
-function targetOf(text: string): Target {
-  const url = parseUrl(text);
-  if (!url.ok) throw new Error(url.reason);
-  const { host } = url.value;
-  const isTls = isTlsUrl(url.value);
-  if (isUnix(url.value)) return { isTls, socketPath: host };
-  const address = splitHostPort(host)!;
-  return { isTls, host: address.host.replace("%25", "%"), port: address.port };
-}
-
-/**
- * Any text can stand in the log as the address of a member. One that leads nowhere fails like a
- * member that cannot be reached.
- */
-function failedRequest(error: Error): ClientRequest {
-  return requestPlain({
+function requestOn(connect: () => Promise<Socket>, head: ClientRequestArgs): ClientRequest {
+  return httpRequest({
+    ...head,
     createConnection: (_, done) => {
-      done(error, new Socket());
+      connect().then(
+        (socket) => done(null, socket),
+        (error) => done(error, new Socket()),
+      );
       return undefined;
     },
   });
@@ -165,7 +217,7 @@ async function readBody(response: IncomingMessage): Promise<Buffer> {
   for await (const part of response as AsyncIterable<Buffer>) {
     parts.push(part);
     length += part.length;
-    if (length > ANSWER_BYTES_MAX) throw new Error("the answer is too long");
+    if (length > RESPONSE_BYTES_MAX) throw new Error("the answer is too long");
   }
   return Buffer.concat(parts);
 }
@@ -182,18 +234,9 @@ export function textOf(body: Buffer): string {
   return body.toString().replace(/\n$/, "");
 }
 
-/** The reason in the original's words, which operators search for. */
-export function failureText(error: NodeJS.ErrnoException & { address?: string; port?: number }): string {
-  const reason = REASONS[error.code ?? ""];
-  if (reason === undefined) return error.message;
-  if (error.syscall !== "connect") return reason;
-  return `dial tcp ${error.address ?? ""}:${error.port ?? ""}: connect: ${reason}`;
+/** Upstream's text for a failed request, which operators search for. */
+export function failureText(thrown: Error): string {
+  const error: NodeJS.ErrnoException = thrown instanceof DialError ? thrown.cause : thrown;
+  if (error.code === "ECONNRESET") return "unexpected EOF";
+  return socketErrorText(error.code) ?? tlsErrorText(error) ?? error.message;
 }
-
-const REASONS: Readonly<Record<string, string>> = {
-  ECONNREFUSED: "connection refused",
-  ECONNRESET: "unexpected EOF",
-  EHOSTUNREACH: "no route to host",
-  ENETUNREACH: "network is unreachable",
-  ETIMEDOUT: "i/o timeout",
-};

@@ -4,12 +4,12 @@
  */
 
 import type { Limit } from "@etcd-ts/base";
+import type { FailoverUrls } from "@etcd-ts/dialer";
 import { encodeMessage, type Message } from "@etcd-ts/proto";
 import type { Activity } from "./activity.ts";
 import { hexId } from "./local-member.ts";
 import { type PeerClient, textOf } from "./peer-client.ts";
 import type { PeerCounters } from "./peer-events.ts";
-import type { PeerUrls } from "./peer-urls.ts";
 
 export const PEER_PIPELINE_QUEUE: Limit = {
   name: "messages that wait for a peer without a stream",
@@ -20,6 +20,9 @@ export const PEER_PIPELINE_QUEUE: Limit = {
 };
 
 const UNDER_WAY_MAX = 4;
+/** Without a timeout, a peer that vanished would block the pipeline until TCP gives up. */
+const TIMEOUT_MS = 15_000;
+const SLOWEST_BYTES_PER_MS = 4;
 const PROTOBUF = { "Content-Type": "application/protobuf" };
 
 /** How a peer answered a message or a snapshot. `removed`: the cluster has removed this member. */
@@ -36,7 +39,7 @@ export function judgeAnswer(status: number | undefined, text: string): PostOutco
 export interface PipelineParts {
   readonly peerId: bigint;
   readonly client: PeerClient;
-  readonly urls: PeerUrls;
+  readonly urls: FailoverUrls;
   readonly activity: Activity;
   readonly counters: PeerCounters;
   onLost(): void;
@@ -70,7 +73,8 @@ export class Pipeline {
     const url = urls.current;
     const body = encodeMessage(message);
     counters.sentBytes += body.length;
-    client.ask(url, { path: "/raft", headers: PROTOBUF, body }).then((reply) => {
+    const timeoutMs = TIMEOUT_MS + body.length / SLOWEST_BYTES_PER_MS;
+    client.request(url, { path: "/raft", headers: PROTOBUF, body, timeoutMs }).then((reply) => {
       if (reply.ok) this.onEnd(url, judgeAnswer(reply.status, textOf(reply.body)));
       else this.onEnd(url, { kind: "failed", reason: reply.reason });
     });

@@ -4,10 +4,10 @@
  */
 
 import { HERE, type Logger } from "@etcd-ts/base";
+import type { FailoverUrls } from "@etcd-ts/dialer";
 import { hexId } from "./local-member.ts";
 import type { PeerClient } from "./peer-client.ts";
 import type { PeerCounters } from "./peer-events.ts";
-import type { PeerUrls } from "./peer-urls.ts";
 
 const INTERVAL_MS = 4000;
 const CLOCK_DIFFERENCE_MAX_MS = 1000;
@@ -15,7 +15,7 @@ const CLOCK_DIFFERENCE_MAX_MS = 1000;
 export interface ProberParts {
   readonly peerId: bigint;
   readonly client: PeerClient;
-  readonly urls: PeerUrls;
+  readonly urls: FailoverUrls;
   readonly counters: PeerCounters;
   readonly log: Logger;
 }
@@ -23,6 +23,7 @@ export interface ProberParts {
 export class Prober {
   private readonly parts: ProberParts;
   private readonly timer: NodeJS.Timeout;
+  private isStopped = false;
 
   constructor(parts: ProberParts) {
     this.parts = parts;
@@ -30,15 +31,19 @@ export class Prober {
   }
 
   stop(): void {
+    this.isStopped = true;
     clearInterval(this.timer);
   }
 
   private async probe(): Promise<void> {
     const { client, urls } = this.parts;
     const begunMs = performance.now();
-    const reply = await client.ask(urls.current, { path: "/raft/probing", timeoutMs: INTERVAL_MS });
-    if (reply.ok) this.judge(reply.body.toString(), performance.now() - begunMs);
-    else this.tellFailure(reply.reason);
+    const url = urls.current;
+    const reply = await client.request(url, { path: "/raft/probing", timeoutMs: INTERVAL_MS });
+    if (this.isStopped) return;
+    if (reply.ok) return this.judge(reply.body.toString(), performance.now() - begunMs);
+    urls.failed(url);
+    this.tellFailure(reply.reason);
   }
 
   private judge(text: string, tookMs: number): void {

@@ -8,12 +8,12 @@
 
 import type { Readable } from "node:stream";
 import { HERE, humanBytes, type LogFields, type Logger } from "@etcd-ts/base";
+import { FailoverUrls } from "@etcd-ts/dialer";
 import { type Message, MessageType, sizeOfMessage } from "@etcd-ts/proto";
 import { Activity } from "./activity.ts";
 import { hexId, type LocalMember } from "./local-member.ts";
 import type { PeerClient } from "./peer-client.ts";
 import type { PeerCounters } from "./peer-events.ts";
-import { PeerUrls } from "./peer-urls.ts";
 import { Pipeline } from "./pipeline.ts";
 import { Prober } from "./prober.ts";
 import { postSnapshot } from "./snapshot-post.ts";
@@ -37,7 +37,7 @@ export interface RemotePeerParts {
 export class RemotePeer {
   readonly activity: Activity;
   private readonly parts: RemotePeerParts;
-  private readonly urls: PeerUrls;
+  readonly urls: FailoverUrls;
   private readonly log: Logger;
   private readonly ids: LogFields;
   private readonly appends: StreamWriter;
@@ -53,7 +53,7 @@ export class RemotePeer {
     const remote = { "remote-peer-id": hexId(id) };
     this.ids = { "local-member-id": hexId(local.id), ...remote };
     this.log.info(HERE, "starting remote peer", remote);
-    this.urls = new PeerUrls(parts.urls);
+    this.urls = new FailoverUrls(parts.urls);
     this.activity = new Activity(id, counters, this.log, parts.onActive);
     this.appends = new StreamWriter(APPENDS, id, local, counters);
     this.messages = new StreamWriter(MESSAGES, id, local, counters);
@@ -72,13 +72,10 @@ export class RemotePeer {
     this.prober = new Prober({ peerId: id, client, urls: this.urls, counters, log: this.log });
   }
 
-  updateUrls(urls: readonly string[]): void {
-    this.urls.replace(urls);
-  }
-
   /** Called when the peer has opened one of its streams. */
   attach(kind: StreamKind, stream: OutgoingStream): void {
     (kind === APPENDS ? this.appends : this.messages).attach(stream);
+    for (const reader of this.readers) reader.resetBackoff();
     this.activity.begin();
   }
 

@@ -1,19 +1,22 @@
 /**
  * Reads one of a peer's streams. It connects, reads until the connection ends, and connects again,
- * at most ten times a second. A stream is dead if nothing arrives for some seconds.
+ * with backoff. A stream is dead if nothing arrives for some seconds.
  */
 
 import type { ClientRequest, IncomingMessage } from "node:http";
 import { HERE, type Logger } from "@etcd-ts/base";
+import type { FailoverUrls } from "@etcd-ts/dialer";
+import { Backoff } from "@etcd-ts/dialer";
 import type { Message } from "@etcd-ts/proto";
 import type { Activity } from "./activity.ts";
 import { hexId, type LocalMember } from "./local-member.ts";
 import { failureText, type PeerClient, readErrorText } from "./peer-client.ts";
 import type { PeerCounters } from "./peer-events.ts";
-import type { PeerUrls } from "./peer-urls.ts";
 import type { StreamKind } from "./stream-kind.ts";
 
 const DIAL_INTERVAL_MS = 100;
+/** Below the default election timeout, so that backoff adds little to an outage. */
+const DIAL_INTERVAL_MS_MAX = 500;
 const MISMATCH_INTERVAL_MS = 10_000;
 
 export interface StreamReaderParts {
@@ -21,7 +24,7 @@ export interface StreamReaderParts {
   readonly peerId: bigint;
   readonly local: LocalMember;
   readonly client: PeerClient;
-  readonly urls: PeerUrls;
+  readonly urls: FailoverUrls;
   readonly activity: Activity;
   readonly counters: PeerCounters;
   onMessages(messages: Message[]): void;
@@ -35,6 +38,7 @@ export class StreamReader {
   private timer: NodeJS.Timeout | undefined;
   private dialledMs = Number.NEGATIVE_INFINITY;
   private mismatchToldMs = Number.NEGATIVE_INFINITY;
+  private readonly backoff = new Backoff(DIAL_INTERVAL_MS, DIAL_INTERVAL_MS_MAX);
   private stopped = false;
 
   constructor(parts: StreamReaderParts) {
@@ -51,19 +55,25 @@ export class StreamReader {
     this.log.info(HERE, "stopped stream reader with remote peer", this.place);
   }
 
+  /** Cuts the backoff short, because the peer has shown that it is up. */
+  resetBackoff(): void {
+    this.backoff.reset();
+    if (this.timer !== undefined) this.dialAgain();
+  }
+
   private dial(): void {
+    this.timer = undefined;
     const { kind, peerId, local, client, urls } = this.parts;
     this.dialledMs = performance.now();
     const url = urls.current;
     const path = `/raft/stream/${kind.path}/${hexId(local.id)}`;
     const request = client.open(url, "GET", path, { "X-Raft-To": hexId(peerId) });
     this.request = request;
-    request.setTimeout(local.dialTimeoutMs, () => request.destroy(new Error("i/o timeout")));
-    // The time starts with the connection: a member that has just started accepts connections
-    // before it serves them.
-    request.once("socket", (socket) => socket.once("connect", () => request.setTimeout(local.silenceMaxMs)));
+    request.setTimeout(local.silenceMaxMs, () => request.destroy(new Error("i/o timeout")));
     request.on("error", (error) => this.onDialFailure(url, failureText(error)));
     request.on("response", (response) => {
+      // From here on the response reports failures. Reporting one twice would dial twice.
+      request.removeAllListeners("error").on("error", () => {});
       if (response.statusCode === 200) this.read(request, response, url);
       else readErrorText(response, (text) => this.onRefused(url, response, text));
     });
@@ -105,7 +115,8 @@ export class StreamReader {
 
   private dialAgain(): void {
     if (this.stopped) return;
-    const waitMs = this.dialledMs + DIAL_INTERVAL_MS - performance.now();
+    const waitMs = this.dialledMs + this.backoff.next() - performance.now();
+    clearTimeout(this.timer);
     this.timer = setTimeout(() => this.dial(), Math.max(0, waitMs));
   }
 
@@ -114,6 +125,7 @@ export class StreamReader {
     const decoder = kind.newDecoder(peerId, local.id);
     this.log.info(HERE, "established TCP streaming connection with remote peer", this.place);
     activity.begin();
+    this.backoff.reset();
     let reason = "";
     response.on("data", (chunk: Buffer) => {
       counters.receivedBytes += chunk.length;
@@ -129,8 +141,6 @@ export class StreamReader {
       reason ||= failureText(error);
     });
     response.once("close", () => this.onLost(url, reason || (response.complete ? "EOF" : "unexpected EOF")));
-    request.removeAllListeners("error");
-    request.on("error", () => {});
   }
 
   private onLost(url: string, reason: string): void {

@@ -5,6 +5,7 @@
 
 import type { Readable } from "node:stream";
 import { HERE } from "@etcd-ts/base";
+import type { FailoverUrls } from "@etcd-ts/dialer";
 import type { Message } from "@etcd-ts/proto";
 import { withoutOldAcceptances } from "./append-responses.ts";
 import { hexId, identityHeaders, type LocalMember } from "./local-member.ts";
@@ -41,7 +42,7 @@ export class Transport {
 
   addPeer(id: bigint, urls: readonly string[]): void {
     const known = this.peers.get(id);
-    if (known !== undefined) return known.updateUrls(urls);
+    if (known !== undefined) return known.urls.replace(urls);
     const { local, events } = this.parts;
     const peer = new RemotePeer({
       id,
@@ -76,6 +77,11 @@ export class Transport {
 
   knows(id: bigint): boolean {
     return this.peers.has(id);
+  }
+
+  /** Shared by all traffic to the peer, so that a dead URL is found only once. */
+  urlsOf(id: bigint): FailoverUrls | undefined {
+    return this.peers.get(id)?.urls;
   }
 
   peerIds(): readonly bigint[] {

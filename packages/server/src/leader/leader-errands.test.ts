@@ -117,3 +117,18 @@ test("a leader that does not answer is asked again after a pause, until the time
   bench.tickAt(1100);
   assert.deepEqual(bench.told, [ERRORS.noLeader.message]);
 });
+
+test("a request in flight is resent to a new leader, and the old leader's response is ignored", () => {
+  const bench = leading();
+  bench.leader = OTHER;
+  bench.errands.send(bench.errand());
+  bench.leader = 3n;
+  bench.errands.onTurn();
+  assert.deepEqual(
+    bench.asked.map(({ to }) => to),
+    [OTHER, 3n],
+  );
+  bench.asked[0]!.then({ kind: "refused", error: ERRORS.leaseNotFound });
+  bench.asked[1]!.then({ kind: "lease-renewed", ttlSeconds: 30 });
+  assert.deepEqual(bench.told, ["lease-renewed"]);
+});

@@ -45,6 +45,9 @@ export class LeaderErrands {
   private readonly patienceMs: number;
   /** Errands that are neither done nor sent to the leader. */
   private waiting: WaitingErrand[] = [];
+  /** Requests that await a response from `forwardedTo`. */
+  private readonly inFlight = new Set<WaitingErrand>();
+  private forwardedTo = 0n;
   /** Set when the member has stopped: the error for all further errands. */
   private ended: Status | undefined;
 
@@ -58,8 +61,8 @@ export class LeaderErrands {
     if (this.ended !== undefined) return errand.fail(this.ended);
     const { nowMs, leadership } = this.context;
     if (leadership.isCertain) return errand.doHere();
-    this.waiting.push({ errand, endsAtMs: nowMs + this.patienceMs, nextTryMs: nowMs });
-    this.onTurn();
+    this.followLeader();
+    this.goOn({ errand, endsAtMs: nowMs + this.patienceMs, nextTryMs: nowMs });
   }
 
   onTick(nowMs: number): void {
@@ -72,6 +75,7 @@ export class LeaderErrands {
 
   /** Continues the waiting errands if possible. */
   onTurn(): void {
+    this.followLeader();
     if (this.waiting.length === 0) return;
     const { waiting } = this;
     this.waiting = [];
@@ -85,6 +89,21 @@ export class LeaderErrands {
     for (const { errand } of waiting) errand.fail(error);
   }
 
+  /**
+   * Takes back what was sent to a former leader, which may never respond: a lease could expire before
+   * its renewal times out. A promotion is not idempotent, so it keeps waiting for its response.
+   */
+  private followLeader(): void {
+    const { leader } = this.context.raft;
+    if (leader === 0n || leader === this.forwardedTo) return;
+    this.forwardedTo = leader;
+    for (const item of this.inFlight) {
+      if (item.errand.request.kind === "promote") continue;
+      this.inFlight.delete(item);
+      this.waiting.push({ ...item }); // A copy, so that a late response does not match it.
+    }
+  }
+
   private goOn(item: WaitingErrand): void {
     const { errand, endsAtMs, nextTryMs } = item;
     const { id, nowMs, leadership, raft } = this.context;
@@ -92,8 +111,9 @@ export class LeaderErrands {
     if (errand.gone) return;
     if (leadership.isCertain) return errand.doHere();
     if (leader === 0n || leader === id || nextTryMs > nowMs) return void this.waiting.push(item);
+    this.inFlight.add(item);
     this.context.ask(leader, errand.request, (answer) => {
-      if (errand.gone || errand.onAnswer(answer)) return;
+      if (!this.inFlight.delete(item) || errand.gone || errand.onAnswer(answer)) return;
       this.waiting.push({ errand, endsAtMs, nextTryMs: this.context.nowMs + RETRY_MS });
     });
   }

@@ -11,6 +11,7 @@ test("the environment names a proxy, and servers that need none", () => {
   });
   assert.deepEqual(proxyFor("a.org", 2379, { https_proxy: "proxy" }), { host: "proxy", port: 80 });
   assert.equal(proxyFor("a.org", 2379, { HTTP_PROXY: "proxy" }), undefined);
+  assert.equal(proxyFor("a.org", 2380, { HTTP_PROXY: "plain", HTTPS_PROXY }, "http")?.host, "plain");
   const direct: readonly (readonly [string, string, boolean])[] = [
     ["", "127.0.0.9", true],
     ["", "localhost", true],
@@ -24,6 +25,7 @@ test("the environment names a proxy, and servers that need none", () => {
     ["a.org:80", "a.org", false],
     ["10.0.0.0/8", "10.1.2.3", true],
     ["10.0.0.0/8", "11.1.2.3", false],
+    ["10.0.0.0/99", "10.1.2.3", false],
     ["10.1.2.3", "10.1.2.3", true],
     ["fd00::/8", "fd00::1", true],
     ["[fd00::1]:2379", "fd00::1", true],

@@ -1,0 +1,28 @@
+/**
+ * Exponential backoff with gRPC's factor and jitter. The jitter keeps clients that lost the same
+ * server from returning at the same moment.
+ */
+
+const FACTOR = 1.6;
+const JITTER = 0.2;
+
+export class Backoff {
+  private readonly initialMs: number;
+  private readonly maxMs: number;
+  private failures = 0;
+
+  constructor(initialMs: number, maxMs: number) {
+    this.initialMs = initialMs;
+    this.maxMs = maxMs;
+  }
+
+  /** Counts a failure, and returns the delay before the next attempt in milliseconds. */
+  next(): number {
+    const delayMs = Math.min(this.initialMs * FACTOR ** this.failures++, this.maxMs);
+    return delayMs * (1 + JITTER * (2 * Math.random() - 1));
+  }
+
+  reset(): void {
+    this.failures = 0;
+  }
+}

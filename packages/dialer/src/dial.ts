@@ -1,0 +1,188 @@
+/**
+ * Opens one connection: DNS lookup, TCP, proxy tunnel, TLS. The system's resolver bounds the lookup,
+ * and each later step has its own timeout, so a slow name server does not use up the time to connect.
+ * TLS starts only on an open connection, which makes dialing a dead server cheap.
+ *
+ * Which certificates to present and accept is the caller's decision.
+ */
+
+import { connect, isIP, type Socket } from "node:net";
+import { type ConnectionOptions, connect as connectTls } from "node:tls";
+import { joinHostPort, lookupHost } from "./dns.ts";
+import { type HttpProxy, requestTunnel } from "./proxy.ts";
+
+// Captured, so that an application's fake timers do not stop connections.
+const { setTimeout, clearTimeout, setImmediate } = globalThis;
+
+/** The head start of each address of a host over the next one (RFC 8305). */
+const ATTEMPT_DELAY_MS = 250;
+
+interface TcpAddress {
+  readonly host: string;
+  readonly port: number;
+}
+
+/** A TCP address, or the path of a Unix socket. */
+export type Address = TcpAddress | { readonly path: string };
+
+export interface DialOptions {
+  /** For each IP address. */
+  readonly connectTimeoutMs: number;
+  /** For the TLS handshake, and for the proxy's response. */
+  readonly handshakeTimeoutMs: number;
+  /** Called for each handshake, since certificates can be renewed. Undefined: plain text. */
+  readonly tls?: (() => ConnectionOptions) | undefined;
+  /** A proxy to tunnel through. Unix sockets do not use it. */
+  readonly proxy?: HttpProxy | undefined;
+  readonly localAddress?: string | undefined;
+  /** Use the last known addresses while the name server is slow or failing. */
+  readonly allowStaleDns?: boolean;
+  /** Abandons the attempt. It has no effect on a socket that was returned. */
+  readonly signal: AbortSignal;
+}
+
+/** At the stage `connect` the message is Go's. At `handshake`, `cause` is the TLS error. */
+export class DialError extends Error {
+  override readonly name = "DialError";
+  declare readonly cause: Error;
+  readonly stage: "connect" | "handshake";
+
+  constructor(stage: DialError["stage"], cause: Error) {
+    super(cause.message, { cause });
+    this.stage = stage;
+  }
+}
+
+/** Resolves to a socket that is ready for data. Rejects with a {@link DialError}. */
+export async function dial(address: Address, options: DialOptions): Promise<Socket> {
+  let stage: DialError["stage"] = "connect";
+  try {
+    const { proxy, tls } = options;
+    let socket: Socket;
+    if ("path" in address) socket = await connected(connect(address), `unix ${address.path}`, options);
+    else socket = await (proxy ? connectThrough(proxy, address, options) : connectHost(address, options));
+    if (tls === undefined) return socket;
+    stage = "handshake";
+    return await handshake(socket, "host" in address ? address.host : "localhost", tls, options);
+  } catch (error) {
+    throw new DialError(stage, error as Error);
+  }
+}
+
+async function connectThrough(
+  proxy: HttpProxy,
+  { host, port }: TcpAddress,
+  options: DialOptions,
+): Promise<Socket> {
+  const { scheme = "http" } = proxy;
+  if (!/^https?$/.test(scheme)) throw new Error(`proxyconnect tcp: unsupported proxy scheme "${scheme}"`);
+  let socket = await connectHost(proxy, options);
+  if (scheme === "https") socket = await handshake(socket, proxy.host, () => ({}), options);
+  requestTunnel(socket, proxy, joinHostPort(host, port));
+  return waitFor(socket, "tunnel", options.handshakeTimeoutMs, options.signal);
+}
+
+/**
+ * Races the addresses of a host. Node's `autoSelectFamily` abandons an attempt when it starts the
+ * next one, and so fails on links with a long round trip.
+ */
+async function connectHost({ host, port }: TcpAddress, options: DialOptions): Promise<Socket> {
+  const { localAddress, signal } = options;
+  const ips = await lookupHost(host, options.allowStaleDns).catch((cause: Error) => {
+    throw new Error(`dial tcp: ${cause.message}`, { cause });
+  });
+  const common = { port, noDelay: true, ...(localAddress && { localAddress }) };
+  const sockets: Socket[] = [];
+  const attempts: Promise<Socket>[] = [];
+  let winner: Socket | undefined;
+  try {
+    for (const ip of ips) {
+      signal.throwIfAborted();
+      const socket = connect({ ...common, host: ip });
+      sockets.push(socket);
+      attempts.push(connected(socket, `tcp ${joinHostPort(ip, port)}`, options));
+      const delay = new Promise<undefined>((resolve) =>
+        setTimeout(resolve, ATTEMPT_DELAY_MS, undefined).unref(),
+      );
+      winner = await Promise.race([Promise.any(attempts).catch(() => undefined), delay]);
+      if (winner !== undefined) return winner;
+    }
+    winner = await Promise.any(attempts).catch(({ errors }: AggregateError) =>
+      Promise.reject<Socket>(errors[0]),
+    );
+    return winner;
+  } finally {
+    for (const socket of sockets) if (socket !== winner) socket.destroy();
+  }
+}
+
+function connected(
+  socket: Socket,
+  target: string,
+  { connectTimeoutMs, signal }: DialOptions,
+): Promise<Socket> {
+  return waitFor(socket, "connect", connectTimeoutMs, signal).catch((cause: NodeJS.ErrnoException) => {
+    const call = cause.syscall === undefined ? "" : `${cause.syscall}: `;
+    throw new Error(`dial ${target}: ${call}${socketErrorText(cause.code) ?? cause.message}`, { cause });
+  });
+}
+
+async function handshake(
+  socket: Socket,
+  host: string,
+  tls: () => ConnectionOptions,
+  options: DialOptions,
+): Promise<Socket> {
+  try {
+    // SNI must not be an IP address.
+    const secure = connectTls({ host, ...(isIP(host) === 0 && { servername: host }), ...tls(), socket });
+    secure.disableRenegotiation();
+    return await waitFor(secure, "secureConnect", options.handshakeTimeoutMs, options.signal);
+  } catch (error) {
+    socket.destroy();
+    throw error;
+  }
+}
+
+/** Waits for an event of the socket. Destroys the socket on an error, a timeout or an abort. */
+function waitFor(socket: Socket, event: string, timeoutMs: number, signal: AbortSignal): Promise<Socket> {
+  return new Promise((resolve, reject) => {
+    let isSettled = false;
+    const settle = (error?: Error) => {
+      if (isSettled) return;
+      isSettled = true;
+      clearTimeout(timer);
+      signal.removeEventListener("abort", onAbort);
+      if (error === undefined) return resolve(socket);
+      socket.destroy();
+      reject(error);
+    };
+    const onAbort = () => settle(new Error("operation was canceled"));
+    // After a stall of this process, timers run before I/O that has long completed.
+    const timer = setTimeout(() => setImmediate(() => settle(new Error("i/o timeout"))), timeoutMs);
+    // The listener stays, so that an error before the caller adds its own is not thrown.
+    socket.on("error", settle);
+    socket.once("close", () => isSettled || settle(new Error("EOF")));
+    socket.once(event, () => settle());
+    if (signal.aborted) onAbort();
+    else signal.addEventListener("abort", onAbort);
+  });
+}
+
+const SOCKET_ERRORS: Readonly<Record<string, string>> = {
+  EACCES: "permission denied",
+  EADDRNOTAVAIL: "cannot assign requested address",
+  ECONNREFUSED: "connection refused",
+  ECONNRESET: "connection reset by peer",
+  EHOSTUNREACH: "no route to host",
+  EINVAL: "invalid argument",
+  EMFILE: "too many open files",
+  ENETUNREACH: "network is unreachable",
+  ENOENT: "no such file or directory",
+  ETIMEDOUT: "connection timed out",
+};
+
+/** Go's text for the code of a system error, which operators search for. */
+export function socketErrorText(code = ""): string | undefined {
+  return SOCKET_ERRORS[code];
+}
