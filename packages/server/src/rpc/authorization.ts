@@ -151,7 +151,14 @@ export function proposeFor(
       else if (body.length > member.requestBytesMax) reject(call, ERRORS.requestTooLarge);
       else if (isCurrent) reject(call, denied);
       // This member may lag behind the grant that permits the request.
-      else behindBarrier(member, call, () => attempt(true));
+      else {
+        const onEnd = onceOrOnCancel(call, (error) => {
+          // A leader change fails reads, but must not fail a write that has not been proposed yet.
+          if (error !== undefined && error !== ERRORS.leaderChanged) reject(call, error);
+          else if (!call.finished) attempt(error === undefined);
+        });
+        member.read(new BarrierRead(onEnd));
+      }
     });
   // No member checks this permission at apply, and this one may not have seen its revocation yet.
   if (need === "admin" && !isOpenToAll(member)) behindBarrier(member, call, () => attempt(true));

@@ -1,0 +1,210 @@
+/** Admission of the whole method table, over the in-process transport, with auth enabled. */
+
+import assert from "node:assert/strict";
+import { beforeEach, test } from "node:test";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
+import { asBuffer, utf8Bytes } from "@etcd-ts/base";
+import { type CallOrigin, LocalStreamCall, LocalUnaryCall, Router } from "@etcd-ts/grpc";
+import {
+  AuthService,
+  createPutRequest,
+  createWatchCreateRequest,
+  decodeAuthenticateResponse,
+  decodeWatchResponse,
+  ElectionService,
+  ERRORS,
+  KVService,
+  LockService,
+  type Method,
+  type Service,
+  services,
+  type WatchCreateRequest,
+  WatchService,
+} from "@etcd-ts/proto";
+import { AuditTrail } from "../audit/audit-trail.ts";
+import { Passwords, type PasswordWork } from "../auth/passwords.ts";
+import { addMethods } from "../rpc/admission.ts";
+import { callerWith } from "../testing/caller.ts";
+import { LoneMember } from "../testing/lone-member.ts";
+import { methodTable } from "./method-table.ts";
+
+const auth = AuthService.methods;
+const kv = KVService.methods;
+const key = utf8Bytes("k");
+const FUTURE_TOKEN = "abcdefghijklmnop.99999";
+
+let lone: LoneMember;
+let router: Router;
+let audited: Record<string, unknown>[];
+
+beforeEach(() => {
+  lone = new LoneMember();
+  const { member } = lone;
+  Object.defineProperty(member.logins, "takesCertificates", { value: true });
+  audited = [];
+  const audit = new AuditTrail(
+    (line) => audited.push(JSON.parse(line)),
+    () => "",
+  );
+  const work: PasswordWork = {
+    check: (password, hash, then) => member.atTurnEnd(() => then(password === hash)),
+    hash: (password, then) => member.atTurnEnd(() => then(password)),
+  };
+  const context = { member, audit, passwords: new Passwords(work, key) };
+  router = new Router({ tracer: audit });
+  addMethods(router, methodTable(context), context);
+  for (const name of ["root", "ann"]) call(auth.userAdd, { name, password: "p" });
+  call(auth.userGrantRole, { user: "root", role: "root" });
+  assert.equal(call(auth.authEnable, {}).error, "");
+});
+
+/** `error` is empty after a success, and undefined while the call is open. */
+function call<Request>(
+  method: Method<Request>,
+  request: Partial<NoInfer<Request>> | Buffer,
+  origin: CallOrigin = callerWith(),
+) {
+  const bytes = Buffer.isBuffer(request)
+    ? request
+    : asBuffer(method.request.encode(method.request.create(request)));
+  const seen = { error: undefined as string | undefined, messages: [] as Buffer[] };
+  const open =
+    method.kind === "unary"
+      ? new LocalUnaryCall(router, method.path, origin, ({ error, message }) => {
+          seen.error = error?.message ?? "";
+          if (message !== undefined) seen.messages.push(Buffer.concat(message));
+        })
+      : new LocalStreamCall(router, method.path, origin, {
+          queuedBytes: 0,
+          onMessage: (message) => seen.messages.push(message),
+          onEndOfCall({ message }) {
+            seen.error = message;
+          },
+          onReady() {},
+        });
+  open.start(bytes);
+  if (open instanceof LocalStreamCall) open.deliver(bytes);
+  lone.settle();
+  return Object.assign(seen, { open });
+}
+
+function logIn(name: string): CallOrigin {
+  const { messages } = call(auth.authenticate, { name, password: "p" });
+  return callerWith({ token: decodeAuthenticateResponse(messages[0]!).token });
+}
+
+function watch(request: Partial<WatchCreateRequest>, origin: CallOrigin) {
+  const method = WatchService.methods.watch;
+  const bytes = method.request.encode({ case: "createRequest", value: createWatchCreateRequest(request) });
+  return call(method, asBuffer(bytes), origin);
+}
+
+test("a caller without token or certificate can use only the public methods, and writes no entry", () => {
+  const leader = { name: key, key, rev: 1, lease: 1n };
+  const success = [{ case: "requestPut", value: createPutRequest({ key }) }];
+  const fields = { key, leader, success, peerUrls: ["http://127.0.0.1:2"] };
+  const { committedIndex } = lone.member.status;
+  const others = (services as readonly Service[])
+    .flatMap(({ methods }) => Object.values(methods))
+    .filter((method) => call(method, fields).error !== ERRORS.userEmpty.message)
+    .map(({ path }) => path.split(".").at(-1));
+  // Observe and Watch report a denial in other ways, which are tested below.
+  assert.deepEqual(others.sort(), [
+    "Auth/AuthStatus",
+    "Auth/Authenticate",
+    "Election/Observe",
+    "Health/Check",
+    "Health/List",
+    "Health/Watch",
+    "Watch/Watch",
+  ]);
+  assert.equal(lone.member.status.committedIndex, committedIndex);
+});
+
+test("a user's denied writes stay out of the log", () => {
+  const ann = logIn("ann");
+  const { committedIndex } = lone.member.status;
+  for (const { error } of [
+    call(kv.put, { key }, ann),
+    call(kv.deleteRange, { key }, ann),
+    call(auth.roleAdd, { name: "r" }, ann),
+  ])
+    assert.equal(error, ERRORS.permissionDenied.message);
+  assert.equal(lone.member.status.committedIndex, committedIndex);
+});
+
+test("a watch is checked for its revision first, and then for its caller", () => {
+  const reason = (startRevision: number, origin: CallOrigin) =>
+    decodeWatchResponse(watch({ key, startRevision }, origin).messages[0]!).cancelReason;
+  for (const token of ["invalid", FUTURE_TOKEN])
+    assert.equal(reason(-1, callerWith({ token })), ERRORS.compacted.message);
+  assert.match(reason(0, callerWith({ token: "invalid" })), /invalid auth token/);
+  assert.match(reason(0, callerWith()), /user name is empty/);
+});
+
+test("stream requests that wait for a token count toward the budget, and pause the stream", () => {
+  let held = 0;
+  const origin = {
+    ...callerWith({ token: FUTURE_TOKEN }),
+    hold(bytes: number) {
+      held += bytes;
+    },
+  };
+  const large = { key: Buffer.alloc(1_500_000, 1) };
+  const stream = watch(large, origin).open as LocalStreamCall;
+  call(kv.rangeStream, large, origin);
+  assert.deepEqual([held > 3_000_000, stream.takesRequests], [true, false]);
+  lone.pass(lone.member.requestTimeoutMs + 1000);
+  assert.deepEqual([held, stream.takesRequests], [0, true]);
+});
+
+test("a cancelled call that waited for a token does not stay in memory", async () => {
+  const cancelled = [kv.put, kv.range, kv.rangeStream, LockService.methods.unlock].map((method: Method) => {
+    const { open, error } = call(method, { key }, callerWith({ token: FUTURE_TOKEN }));
+    assert.equal(error, undefined);
+    open.cancel();
+    return new WeakRef(open);
+  });
+  lone.settle();
+  setFlagsFromString("--expose-gc");
+  await nextTurn();
+  runInNewContext("gc")();
+  assert.deepEqual(
+    cancelled.flatMap((it) => it.deref()?.path ?? []),
+    [],
+  );
+});
+
+test("the audit log shows the executed request, despite repeated, unknown and long fields", () => {
+  const root = logIn("root");
+  const { encode } = auth.userGrantRole.request;
+  const unknown = Buffer.from("7d00000000".repeat(2000), "hex");
+  const parts = [encode({ user: "ann", role: "viewer" }), unknown, encode({ user: "", role: "root" })];
+  assert.equal(call(auth.userGrantRole, Buffer.concat(parts), root).error, "");
+  assert.equal(audited.at(-1)!.request, 'user:"ann" role:"root"');
+  call(auth.userGrantRole, { user: "x".repeat(20_000), role: "root" }, root);
+  assert.match(String(audited.at(-1)!.request), /role:"root"$/);
+});
+
+test("a lock or election call has one audit line, with its user and the real code", () => {
+  const ann = logIn("ann");
+  audited.length = 0;
+  assert.deepEqual(call(ElectionService.methods.observe, { name: key }, { ...ann }).messages, []);
+  call(LockService.methods.unlock, { key }, { ...ann });
+  assert.deepEqual(
+    audited.map(({ user, code }) => `${user} ${code}`),
+    ["ann PermissionDenied", "ann PermissionDenied"],
+  );
+  assert.equal(router.find(kv.deleteRange.path)!.counters.started, 0);
+});
+
+test("long and invalid API versions do not become metric labels", () => {
+  for (const version of ["3.7", "v".repeat(65), "\xff"])
+    call(kv.range, { key }, callerWith({ "client-api-version": version }));
+  assert.deepEqual(
+    lone.member.metrics.requestCounters.map(({ version }) => version),
+    ["unknown", "3.7"],
+  );
+});
