@@ -17,7 +17,7 @@ import {
   type Recording,
   record,
 } from "@etcd-ts/sim";
-import { FaultyDisk } from "@etcd-ts/storage";
+import { FaultyDisk } from "@etcd-ts/storage/testing";
 import { KvClient } from "./kv-client.ts";
 
 const IS_LONG = process.env.ETCD_TS_LONG === "1";

@@ -4,7 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { IS_LONG } from "@etcd-ts/base";
+import { IS_LONG } from "@etcd-ts/base/testing";
 import { readCorpus } from "./corpus.mjs";
 import { countBranches } from "./count-branches.mjs";
 import { fuzz } from "./fuzz.mjs";

@@ -1,3 +1,7 @@
+/** Support for tests and fuzzers, exported as `@etcd-ts/base/testing`. */
+
+export type { FuzzTarget } from "./fuzz-target.ts";
+
 /**
  * How long the tests take. `npm test` tries a few seeds, images and planted bugs, in seconds.
  * `npm test -- --long` tries all of them, in minutes. CI does both in each run.

@@ -3,7 +3,8 @@
  * rest is the body, which must have the same result when it is read at once and in pieces.
  */
 
-import { assert, type FuzzTarget } from "@etcd-ts/base";
+import { assert } from "@etcd-ts/base";
+import type { FuzzTarget } from "@etcd-ts/base/testing";
 import { messagePlan } from "./message-plan.ts";
 import { type RequestForm, type RequestOutcome, RequestReader, readRequest } from "./request-reader.ts";
 

@@ -3,7 +3,8 @@
  * pieces, and little memory may be held.
  */
 
-import { assert, type FuzzTarget } from "@etcd-ts/base";
+import { assert } from "@etcd-ts/base";
+import type { FuzzTarget } from "@etcd-ts/base/testing";
 import { type RequestEvent, RequestReader } from "./request-reader.ts";
 
 const HEAD = "POST /a?b=%20c HTTP/1.1\r\nHost: h:1\r\nConnection: close, x\r\n";

@@ -52,5 +52,4 @@ export type {
   Task,
   WriteTask,
 } from "./state/store-types.ts";
-export { FakeBackend } from "./testing/fake-backend.ts";
 export { validateDeleteRange, validatePut, validateRange, validateTxn } from "./write/validation.ts";

@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SeededRandom, utf8Bytes } from "@etcd-ts/base";
-import { FaultyDisk } from "@etcd-ts/storage";
+import { FaultyDisk } from "@etcd-ts/storage/testing";
 import { World } from "./checkpoint/checkpoint-world.ts";
 
 const OVERWRITES = 60_000;

@@ -4,7 +4,8 @@
  * is the message.
  */
 
-import { crc32c, type FuzzTarget } from "@etcd-ts/base";
+import { crc32c } from "@etcd-ts/base";
+import type { FuzzTarget } from "@etcd-ts/base/testing";
 import fc from "fast-check";
 import type { Codec } from "./codec.ts";
 import { messageCodecs } from "./gen/codecs.ts";

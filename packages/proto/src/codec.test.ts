@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { IS_LONG } from "@etcd-ts/base";
+import { IS_LONG } from "@etcd-ts/base/testing";
 import fc from "fast-check";
 import type { Codec } from "./codec.ts";
 import { messageCodecs } from "./gen/codecs.ts";

@@ -5,7 +5,8 @@
  */
 
 import type { Random } from "@etcd-ts/base";
-import { dataDirectory, type FaultyDisk } from "@etcd-ts/storage";
+import { dataDirectory } from "@etcd-ts/storage";
+import type { FaultyDisk } from "@etcd-ts/storage/testing";
 
 const PATH = dataDirectory("/sim.etcd").checkpoint;
 

@@ -2,7 +2,7 @@
  * Planted bugs of a disk: syncs without effect, and a meta page that is written before its data.
  */
 
-import type { DiskOperation, Intercept } from "@etcd-ts/storage";
+import type { DiskOperation, Intercept } from "@etcd-ts/storage/testing";
 import type { PlantedBug } from "./planted-bugs.ts";
 
 const META_PAGES_END = 2 * 4096;

@@ -29,13 +29,13 @@ import {
   type TakeOver,
 } from "@etcd-ts/server";
 import {
-  type FaultyDisk,
   type InlineStorage,
   prepareDataDirectory,
   RecordChunk,
   RecordLoader,
   SnapFolder,
 } from "@etcd-ts/storage";
+import type { FaultyDisk } from "@etcd-ts/storage/testing";
 import { plantInHost } from "./host-fault.ts";
 import { LifeClock, type SimulatedProcess, UNDISTURBED } from "./life-clock.ts";
 import { plantInHandler, plantInMember } from "./member-fault.ts";

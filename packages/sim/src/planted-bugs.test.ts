@@ -5,7 +5,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { IS_LONG, someOf } from "@etcd-ts/base";
+import { IS_LONG, someOf } from "@etcd-ts/base/testing";
 import { type MemberBug, PLANTED_BUGS } from "./planted-bugs.ts";
 import { runSimulation } from "./run-simulation.ts";
 

@@ -5,7 +5,8 @@
 
 import { SeededRandom, setVerifying } from "@etcd-ts/base";
 import { NO_END, ONE_KEY } from "@etcd-ts/server";
-import { checkDatabase, type DiskOperation, FaultyDisk, type Intercept } from "@etcd-ts/storage";
+import { checkDatabase } from "@etcd-ts/storage";
+import { type DiskOperation, FaultyDisk, type Intercept } from "@etcd-ts/storage/testing";
 import { checkAtomicity, checkDurability, compactedAtMost } from "./checkers/durability.ts";
 import { checkLeases } from "./checkers/leases.ts";
 import { checkLinearizability } from "./checkers/linearizability.ts";

@@ -20,13 +20,8 @@ import {
   type ReadCheckpoint,
 } from "@etcd-ts/mvcc";
 import type { CheckpointPort, MemberEvent, RestoredState, WhenCommitted } from "@etcd-ts/server";
-import {
-  type CommittedRoot,
-  DatabaseError,
-  type DataDirectory,
-  DiskError,
-  type FaultyDisk,
-} from "@etcd-ts/storage";
+import { type CommittedRoot, DatabaseError, type DataDirectory, DiskError } from "@etcd-ts/storage";
+import type { FaultyDisk } from "@etcd-ts/storage/testing";
 import type { LifeClock } from "./life-clock.ts";
 import type { PlantedBug } from "./planted-bugs.ts";
 

@@ -11,14 +11,8 @@ import {
   type TakeOver,
   takeOverDatabase,
 } from "@etcd-ts/server";
-import {
-  dataDirectory,
-  type FaultyDisk,
-  InlineStorage,
-  type OpenedDatabase,
-  SnapFolder,
-  walExists,
-} from "@etcd-ts/storage";
+import { dataDirectory, InlineStorage, type OpenedDatabase, SnapFolder, walExists } from "@etcd-ts/storage";
+import type { FaultyDisk } from "@etcd-ts/storage/testing";
 
 /** Every simulated member has its own disk, with its data in this directory. */
 export const DIRECTORY = dataDirectory("/sim.etcd");

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { IS_LONG } from "@etcd-ts/base";
+import { IS_LONG } from "@etcd-ts/base/testing";
 import { runSimulation, type SimulationOptions } from "./run-simulation.ts";
 
 const OPTIONS: Omit<SimulationOptions, "seed"> = IS_LONG

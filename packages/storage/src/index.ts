@@ -13,7 +13,6 @@ export { decodeRecordKey, encodeRecordKey } from "./backend/record-key.ts";
 export { RecordLoader } from "./backend/record-loader.ts";
 export * from "./bbolt/index.ts";
 export * from "./disk/disk.ts";
-export * from "./disk/faulty-disk.ts";
 export * from "./disk/path.ts";
 export * from "./disk/real-disk.ts";
 export * from "./disk/real-folder.ts";

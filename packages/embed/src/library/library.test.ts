@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { after, test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
-import { IS_LONG } from "@etcd-ts/base";
+import { IS_LONG } from "@etcd-ts/base/testing";
 import type * as Library from "./index.ts";
 
 const BUNDLE = fileURLToPath(new URL("../../../../dist/bin/library.js", import.meta.url));

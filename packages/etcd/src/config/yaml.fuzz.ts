@@ -1,6 +1,6 @@
 /** Configuration files. */
 
-import type { FuzzTarget } from "@etcd-ts/base";
+import type { FuzzTarget } from "@etcd-ts/base/testing";
 import { type FileConfig, readConfigFile } from "./config-file.ts";
 
 const SEEDS = [

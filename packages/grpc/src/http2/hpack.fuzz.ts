@@ -3,7 +3,7 @@
  * block.
  */
 
-import type { FuzzTarget } from "@etcd-ts/base";
+import type { FuzzTarget } from "@etcd-ts/base/testing";
 import { HpackDecoder } from "./hpack-decoder.ts";
 import { fieldBytesMax, HpackEncoder } from "./hpack-encoder.ts";
 

@@ -6,7 +6,8 @@
  *     piece  ( type  flags  stream  length  payload )*
  */
 
-import { assert, ByteBudget, type FuzzTarget } from "@etcd-ts/base";
+import { assert, ByteBudget } from "@etcd-ts/base";
+import type { FuzzTarget } from "@etcd-ts/base/testing";
 import { FRAME_HEADER_BYTES, Setting } from "../http2/frame.ts";
 import type { AcceptOptions } from "./types.ts";
 import { frame, message, requestFields, settings, WireClient } from "./wire-client.ts";

@@ -3,7 +3,8 @@
 import assert from "node:assert/strict";
 import { keyString, type SeededRandom, utf8Bytes, utf8String } from "@etcd-ts/base";
 import { createDeleteRangeRequest } from "@etcd-ts/proto";
-import { type FaultyDisk, InlineStorage, PagedBackend } from "@etcd-ts/storage";
+import { InlineStorage, PagedBackend } from "@etcd-ts/storage";
+import type { FaultyDisk } from "@etcd-ts/storage/testing";
 import type { KeyIndex } from "../index/key-index.ts";
 import { MvccStore } from "../mvcc-store.ts";
 import type { CompactionMarks, ReadyIndex } from "../restore/restoration.ts";

@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { IS_LONG, SeededRandom } from "@etcd-ts/base";
-import { DiskError, FaultyDisk } from "@etcd-ts/storage";
+import { SeededRandom } from "@etcd-ts/base";
+import { IS_LONG } from "@etcd-ts/base/testing";
+import { DiskError } from "@etcd-ts/storage";
+import { FaultyDisk } from "@etcd-ts/storage/testing";
 import { contentsOf } from "../index/index-contents.ts";
 import { CheckpointDiscarded } from "./checkpoint-format.ts";
 import { CheckpointWriting, removeCheckpoint } from "./checkpoint-work.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SeededRandom } from "@etcd-ts/base";
-import { FaultyDisk } from "@etcd-ts/storage";
+import { FaultyDisk } from "@etcd-ts/storage/testing";
 import { contentsOf } from "../index/index-contents.ts";
 import { CheckpointWriting } from "./checkpoint-work.ts";
 import { CHECKPOINT, DATABASE, IDENTITY, readCheckpoint, World } from "./checkpoint-world.ts";

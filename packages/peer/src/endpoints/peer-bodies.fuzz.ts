@@ -4,7 +4,8 @@
  * written and read again.
  */
 
-import { assert, type FuzzTarget } from "@etcd-ts/base";
+import { assert } from "@etcd-ts/base";
+import type { FuzzTarget } from "@etcd-ts/base/testing";
 import { serveRequest } from "@etcd-ts/gateway";
 import { FakeExchange } from "@etcd-ts/gateway/testing";
 import {

@@ -3,7 +3,7 @@
  * one the size of the pieces in which the rest arrives.
  */
 
-import type { FuzzTarget } from "@etcd-ts/base";
+import type { FuzzTarget } from "@etcd-ts/base/testing";
 import { Entry, EntryType, Message, MessageType, RaftpbError } from "@etcd-ts/proto";
 import { APPENDS, MESSAGES } from "../transport/stream-kind.ts";
 import { FramingError, LINK_HEARTBEAT } from "./link.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { EMPTY_BYTES, keyBytes, utf8Bytes, utf8String } from "@etcd-ts/base";
-import { FakeBackend } from "@etcd-ts/mvcc";
+import { FakeBackend } from "@etcd-ts/mvcc/testing";
 import { ERRORS, encodeAuthUser, PermissionType } from "@etcd-ts/proto";
 import type { BucketName } from "@etcd-ts/storage";
 import { AuthStore } from "./auth-store.ts";

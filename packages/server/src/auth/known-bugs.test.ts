@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { beforeEach, test } from "node:test";
 import { keyString, SeededRandom, utf8Bytes } from "@etcd-ts/base";
-import { FakeBackend } from "@etcd-ts/mvcc";
+import { FakeBackend } from "@etcd-ts/mvcc/testing";
 import {
   AuthUserAddRequestCodec,
   createAuthUserAddRequest,

@@ -3,13 +3,13 @@ import { test } from "node:test";
 import { Entry, EntryType, encodeEntry, Message, MessageType } from "@etcd-ts/proto";
 import {
   dataDirectory,
-  FaultyDisk,
   InlineStorage,
   prepareDataDirectory,
   SnapFolder,
   Wal,
   WalBatch,
 } from "@etcd-ts/storage";
+import { FaultyDisk } from "@etcd-ts/storage/testing";
 import { addRecord } from "../host/add-record.ts";
 import { recordsOf } from "../node/log-appends.ts";
 import { openMemberLog } from "./member-log.ts";

@@ -12,7 +12,8 @@ import {
   RaftRequestField,
   type Status,
 } from "@etcd-ts/proto";
-import { dataDirectory, FaultyDisk, InlineStorage, LOG_START, prepareDataDirectory } from "@etcd-ts/storage";
+import { dataDirectory, InlineStorage, LOG_START, prepareDataDirectory } from "@etcd-ts/storage";
+import { FaultyDisk } from "@etcd-ts/storage/testing";
 import type { Member } from "../node/member.ts";
 import { OwnProposal } from "../proposal/own-proposal.ts";
 import { bootstrapCluster } from "../start/bootstrap.ts";

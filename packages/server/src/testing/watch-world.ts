@@ -5,7 +5,8 @@
 
 import assert from "node:assert/strict";
 import { keyBytes, SeededRandom } from "@etcd-ts/base";
-import { FakeBackend, MvccStore, type Task } from "@etcd-ts/mvcc";
+import { MvccStore, type Task } from "@etcd-ts/mvcc";
+import { FakeBackend } from "@etcd-ts/mvcc/testing";
 import { createDeleteRangeRequest, createPutRequest, createTxnRequest, type RequestOp } from "@etcd-ts/proto";
 import { ServerMetrics } from "../metrics/server-metrics.ts";
 import type { WatchLimits } from "../watch/limits.ts";

@@ -6,7 +6,8 @@
 
 import { keyBytes, SeededRandom } from "@etcd-ts/base";
 import type { EncodeInto } from "@etcd-ts/grpc";
-import { type ChangeListener, type Changes, FakeBackend, ResponseHeaders } from "@etcd-ts/mvcc";
+import { type ChangeListener, type Changes, ResponseHeaders } from "@etcd-ts/mvcc";
+import { FakeBackend } from "@etcd-ts/mvcc/testing";
 import { encodeKeyValue } from "@etcd-ts/proto";
 import { ServerMetrics } from "../metrics/server-metrics.ts";
 import { type WatchedStore, WatchHub } from "./watch-hub.ts";

@@ -4,7 +4,8 @@
 
 import { keyString, utf8String } from "@etcd-ts/base";
 import { decodeKeyValue } from "@etcd-ts/proto";
-import { type FaultyDisk, InlineStorage } from "@etcd-ts/storage";
+import { InlineStorage } from "@etcd-ts/storage";
+import type { FaultyDisk } from "@etcd-ts/storage/testing";
 
 export interface StoredRecord {
   readonly main: number;

@@ -13,7 +13,8 @@ import {
   EntryType,
   RaftRequestField,
 } from "@etcd-ts/proto";
-import { type FaultyDisk, InlineStorage } from "@etcd-ts/storage";
+import { InlineStorage } from "@etcd-ts/storage";
+import type { FaultyDisk } from "@etcd-ts/storage/testing";
 import type { History, RightUse } from "../workload/history.ts";
 
 /** `log`: the committed entries. */

@@ -5,7 +5,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { IS_LONG } from "@etcd-ts/base";
+import { IS_LONG } from "@etcd-ts/base/testing";
 import { runCluster } from "./run-cluster.ts";
 
 const SEEDS_TO_CATCH = 40;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { IS_LONG } from "@etcd-ts/base";
+import { IS_LONG } from "@etcd-ts/base/testing";
 import { reproducingLine } from "./report.ts";
 import { type ClusterRunOptions, runCluster } from "./run-cluster.ts";
 

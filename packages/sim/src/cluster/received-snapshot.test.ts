@@ -5,7 +5,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { IS_LONG, SeededRandom, setVerifying } from "@etcd-ts/base";
+import { SeededRandom, setVerifying } from "@etcd-ts/base";
+import { IS_LONG } from "@etcd-ts/base/testing";
 import { type Member, NO_END } from "@etcd-ts/server";
 import { checkDatabase } from "@etcd-ts/storage";
 import { readRecords } from "../checkers/record.ts";

@@ -8,7 +8,8 @@
 
 import { type Random, SeededRandom } from "@etcd-ts/base";
 import { computeClusterId, initialMemberRecords, type Member } from "@etcd-ts/server";
-import { DiskError, FaultyDisk } from "@etcd-ts/storage";
+import { DiskError } from "@etcd-ts/storage";
+import { FaultyDisk } from "@etcd-ts/storage/testing";
 import type { MemberPlace } from "../member-life.ts";
 import type { PlantedBug } from "../planted-bugs.ts";
 import { PowerCut } from "../power-cut.ts";

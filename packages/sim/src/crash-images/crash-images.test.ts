@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { IS_LONG } from "@etcd-ts/base";
+import { IS_LONG } from "@etcd-ts/base/testing";
 import type { PlantedBug } from "../planted-bugs.ts";
 import { LOADS } from "./loads.ts";
 import { runCrashImages } from "./run-crash-images.ts";

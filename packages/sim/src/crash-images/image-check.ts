@@ -6,7 +6,8 @@
 
 import { SeededRandom } from "@etcd-ts/base";
 import type { Member } from "@etcd-ts/server";
-import { checkDatabase, type FaultyDisk, newestWalSnapshot, readWal } from "@etcd-ts/storage";
+import { checkDatabase, newestWalSnapshot, readWal } from "@etcd-ts/storage";
+import type { FaultyDisk } from "@etcd-ts/storage/testing";
 import { checkAtomicity, checkDurability } from "../checkers/durability.ts";
 import { readRecords, type StoredRecord } from "../checkers/record.ts";
 import { Scheduler } from "../scheduler.ts";

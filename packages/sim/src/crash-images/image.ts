@@ -6,7 +6,7 @@
  */
 
 import { type Random, SeededRandom } from "@etcd-ts/base";
-import type { DiskOperation, FaultyDisk } from "@etcd-ts/storage";
+import type { DiskOperation, FaultyDisk } from "@etcd-ts/storage/testing";
 import type { Recording } from "./recording.ts";
 
 /**

@@ -6,8 +6,9 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { someOf } from "@etcd-ts/base";
-import { type FaultyDisk, InlineStorage } from "@etcd-ts/storage";
+import { someOf } from "@etcd-ts/base/testing";
+import { InlineStorage } from "@etcd-ts/storage";
+import type { FaultyDisk } from "@etcd-ts/storage/testing";
 import { readRecords } from "../checkers/record.ts";
 import { DIRECTORY } from "../simulated-storage.ts";
 import type { Call } from "./caller.ts";

@@ -4,7 +4,7 @@
  */
 
 import type { Random } from "@etcd-ts/base";
-import type { FaultyDisk } from "@etcd-ts/storage";
+import type { FaultyDisk } from "@etcd-ts/storage/testing";
 import type { Call } from "./caller.ts";
 import { oldDirectory } from "./old-directory.ts";
 

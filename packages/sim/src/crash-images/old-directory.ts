@@ -17,7 +17,8 @@ import {
   RaftRequestField,
 } from "@etcd-ts/proto";
 import { bootstrapCluster, type InitialMember, memberKey } from "@etcd-ts/server";
-import { BUCKETS, createDatabase, FaultyDisk, prepareDataDirectory, Wal, WalBatch } from "@etcd-ts/storage";
+import { BUCKETS, createDatabase, prepareDataDirectory, Wal, WalBatch } from "@etcd-ts/storage";
+import { FaultyDisk } from "@etcd-ts/storage/testing";
 import { DIRECTORY } from "../simulated-storage.ts";
 
 const MEMBERS: readonly InitialMember[] = [{ name: "sim", peerUrls: ["http://127.0.0.1:2380"] }];

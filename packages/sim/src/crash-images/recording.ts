@@ -4,7 +4,7 @@
  */
 
 import { SeededRandom } from "@etcd-ts/base";
-import { type DiskOperation, FaultyDisk } from "@etcd-ts/storage";
+import { type DiskOperation, FaultyDisk } from "@etcd-ts/storage/testing";
 import { readRecords } from "../checkers/record.ts";
 import { diskFault } from "../disk-fault.ts";
 import type { PlantedBug } from "../planted-bugs.ts";

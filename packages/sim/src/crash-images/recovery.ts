@@ -4,7 +4,7 @@
  */
 
 import type { Random } from "@etcd-ts/base";
-import type { FaultyDisk } from "@etcd-ts/storage";
+import type { FaultyDisk } from "@etcd-ts/storage/testing";
 import { PowerCut } from "../power-cut.ts";
 import { Scheduler } from "../scheduler.ts";
 import { SimulatedMember } from "../simulated-member.ts";

@@ -4,7 +4,7 @@
  */
 
 import { SeededRandom } from "@etcd-ts/base";
-import type { DiskOperation, FaultyDisk } from "@etcd-ts/storage";
+import type { DiskOperation, FaultyDisk } from "@etcd-ts/storage/testing";
 import type { PlantedBug } from "../planted-bugs.ts";
 import { ImageBuilder, type Loss } from "./image.ts";
 import { checkImage } from "./image-check.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { IS_LONG } from "@etcd-ts/base";
+import { IS_LONG } from "@etcd-ts/base/testing";
 import { DamageRun } from "./run-damage.ts";
 
 const VARIANTS = IS_LONG ? 300 : 12;

@@ -1,7 +1,8 @@
 /** Damages one file of a directory at a random place, like bad memory, a bad disk or a bad copy. */
 
 import type { Random } from "@etcd-ts/base";
-import { type FaultyDisk, parentOf } from "@etcd-ts/storage";
+import { parentOf } from "@etcd-ts/storage";
+import type { FaultyDisk } from "@etcd-ts/storage/testing";
 
 export type DamageKind = "truncated" | "zeroed" | "flipped" | "removed" | "renamed" | "folder-removed";
 

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SeededRandom } from "@etcd-ts/base";
-import { DiskError, FaultyDisk } from "@etcd-ts/storage";
+import { DiskError } from "@etcd-ts/storage";
+import { FaultyDisk } from "@etcd-ts/storage/testing";
 import { Caller } from "../crash-images/caller.ts";
 import { checkImage } from "../crash-images/image-check.ts";
 import { LOADS } from "../crash-images/loads.ts";

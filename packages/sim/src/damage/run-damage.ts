@@ -13,13 +13,8 @@
  */
 
 import { crc32c, SeededRandom } from "@etcd-ts/base";
-import {
-  checkDatabase,
-  dataDirectory,
-  FaultyDisk,
-  InlineStorage,
-  PAGE_BYTES_DEFAULT,
-} from "@etcd-ts/storage";
+import { checkDatabase, dataDirectory, InlineStorage, PAGE_BYTES_DEFAULT } from "@etcd-ts/storage";
+import { FaultyDisk } from "@etcd-ts/storage/testing";
 import { readRecords } from "../checkers/record.ts";
 import { Caller } from "../crash-images/caller.ts";
 import { LOADS } from "../crash-images/loads.ts";

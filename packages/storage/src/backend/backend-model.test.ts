@@ -10,7 +10,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { IS_LONG, keyString, SeededRandom, setVerifying, utf8Bytes } from "@etcd-ts/base";
+import { keyString, SeededRandom, setVerifying, utf8Bytes } from "@etcd-ts/base";
+import { IS_LONG } from "@etcd-ts/base/testing";
 import fc from "fast-check";
 import type { Database } from "../bbolt/index.ts";
 import { checkDatabase } from "../bbolt/page-check.ts";

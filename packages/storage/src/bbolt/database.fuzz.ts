@@ -4,7 +4,8 @@
  * valid afterwards.
  */
 
-import { type FuzzTarget, utf8Bytes } from "@etcd-ts/base";
+import { utf8Bytes } from "@etcd-ts/base";
+import type { FuzzTarget } from "@etcd-ts/base/testing";
 import { FaultyDisk } from "../disk/faulty-disk.ts";
 import { createDatabase } from "./create-database.ts";
 import { Database, type DatabaseOptions } from "./database.ts";

@@ -1,6 +1,7 @@
 import { strict as assert } from "node:assert";
 import { describe, it } from "node:test";
-import { IS_LONG, SeededRandom } from "@etcd-ts/base";
+import { SeededRandom } from "@etcd-ts/base";
+import { IS_LONG } from "@etcd-ts/base/testing";
 import fc from "fast-check";
 import type { Disk, DiskFile } from "../disk/disk.ts";
 import { type DiskOperation, FaultyDisk } from "../disk/faulty-disk.ts";

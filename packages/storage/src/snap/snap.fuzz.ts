@@ -3,7 +3,8 @@
  * it.
  */
 
-import { asBuffer, crc32c, EMPTY_BYTES, type FuzzTarget } from "@etcd-ts/base";
+import { asBuffer, crc32c, EMPTY_BYTES } from "@etcd-ts/base";
+import type { FuzzTarget } from "@etcd-ts/base/testing";
 import { EMPTY_CONF_STATE, encodeSnapshot } from "@etcd-ts/proto";
 import { varint } from "../wal/walpb.ts";
 import { decodeSnapFile, encodeSnapFile, SnapError } from "./snap-file.ts";

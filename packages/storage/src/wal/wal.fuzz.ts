@@ -6,7 +6,7 @@
  *     01  ( type  length u16 BE  data )*
  */
 
-import type { FuzzTarget } from "@etcd-ts/base";
+import type { FuzzTarget } from "@etcd-ts/base/testing";
 import { EMPTY_CONF_STATE, Entry, EntryType } from "@etcd-ts/proto";
 import { FaultyDisk } from "../disk/faulty-disk.ts";
 import { openWal } from "./open-wal.ts";
