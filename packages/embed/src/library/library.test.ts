@@ -59,7 +59,8 @@ test("a data directory outlives a kill and a close, and child processes inherit 
   assert.equal((await second.client().get("k"))?.value, "v");
 });
 
-test("the controls work with auth enabled", async () => {
+test("the controls work with auth enabled and with fake timers", async (t) => {
+  t.mock.timers.enable();
   await using server = await startEtcd({ flags: { "bcrypt-cost": 4 } });
   const { auth } = server.client();
   await auth.addUser("root", "secret");

@@ -31,6 +31,23 @@ const LICENSES = join(ROOT, "dist", "LICENSES.txt");
 const PACKAGE = '{ "type": "commonjs" }\n';
 const HEAD = '"use strict"; const bundleUrl = require("node:url").pathToFileURL(__filename).href;';
 
+/** The library binds these when it loads, so that an application's fake timers cannot stop it. */
+const TIMERS = [
+  "setTimeout",
+  "clearTimeout",
+  "setInterval",
+  "clearInterval",
+  "setImmediate",
+  "clearImmediate",
+];
+const LIBRARY_OPTIONS = {
+  banner: { js: `${HEAD} const nodeTimers = { ...require("node:timers"), performance };` },
+  define: {
+    "import.meta.url": "bundleUrl",
+    ...Object.fromEntries([...TIMERS, "performance"].map((name) => [name, `nodeTimers.${name}`])),
+  },
+} satisfies BuildOptions;
+
 export async function build(log: (line: string) => void) {
   placeForThisSystem();
   const entries = entryPoints();
@@ -94,7 +111,14 @@ async function bundle(entries: readonly { path: string; out: string }[]) {
   mkdirSync(OUT_DIR, { recursive: true });
   writeFileSync(join(OUT_DIR, "package.json"), PACKAGE);
   const results = await Promise.all(
-    entries.map(({ path, out }) => esbuild.build({ ...options, entryPoints: [path], outfile: out })),
+    entries.map(({ path, out }) =>
+      esbuild.build({
+        ...options,
+        ...(path === LIBRARY && LIBRARY_OPTIONS),
+        entryPoints: [path],
+        outfile: out,
+      }),
+    ),
   );
   const files = results.flatMap(({ metafile }) => Object.keys(metafile.inputs));
   writeFileSync(LICENSES, licensesText([...packagesOf(files), "koffi"]));
