@@ -11,7 +11,7 @@ export class CertificateDirectory {
   }
 
   /** Replaces the file in one step, so that no program reads half of it. Returns its path. */
-  write(name: string, text: string): string {
+  write(name: string, text: string | Uint8Array): string {
     const path = this.pathOf(name);
     writeFileSync(`${path}.new`, text);
     renameSync(`${path}.new`, path);
