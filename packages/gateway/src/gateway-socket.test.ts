@@ -86,3 +86,14 @@ test("a message that is not complete is on the connection's account, and goes wh
   for (let turns = 0; turns < 5; turns++) await nextTurn();
   assert.deepEqual([socket.countOf(TEXT), exchange.account.heldBytes], [1, 0]);
 });
+
+test("a slow client that pings stays connected, and its pongs do not pile up", async () => {
+  const { socket } = keepAliveSocket();
+  socket.cork();
+  socket.write(Buffer.alloc(1024 * 1024));
+  socket.receive(PING, "", 50);
+  for (let turns = 0; turns < 200; turns++) await nextTurn();
+  socket.uncork();
+  await nextTurn();
+  assert.deepEqual([socket.destroyed, socket.countOf(PONG)], [false, 2]);
+});

@@ -79,11 +79,4 @@ export const GATEWAY_LIMITS: readonly Limit[] = [
     reason: "each frame costs memory, even an empty one",
     whenFull: "the WebSocket is closed, code 1008",
   },
-  {
-    name: "lines queued for a gateway WebSocket that pings",
-    value: SOCKET_QUEUE_BYTES,
-    unit: "bytes",
-    reason: "answers to pings pile up when the client does not read",
-    whenFull: "the WebSocket is closed",
-  },
 ];

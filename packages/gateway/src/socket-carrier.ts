@@ -23,6 +23,8 @@ export class SocketCarrier implements StreamCarrier {
   private readonly holding: Holding;
   /** Bytes of an incomplete message. */
   private receivedBytes = 0;
+  /** Undefined unless a pong is being written. */
+  private latestPing: Buffer | undefined;
   private stream: GatewayStream | undefined;
 
   /** `exchange` is the handshake. */
@@ -79,10 +81,17 @@ export class SocketCarrier implements StreamCarrier {
     if (this.ws.readyState === WebSocket.OPEN) this.ws.send(text, () => this.ws.terminate());
   }
 
-  /** Closes the connection if the client sends pings but does not read. */
+  /** While a pong waits for a slow client, only the latest ping is kept (RFC 6455, 5.5.3). */
   private pong(data: Buffer): void {
-    if (this.queuedBytes > SOCKET_QUEUE_BYTES) this.ws.terminate();
-    else this.ws.pong(data);
+    const isSending = this.latestPing !== undefined;
+    const ping = Buffer.from(data);
+    this.latestPing = ping;
+    if (isSending) return;
+    this.ws.pong(ping, false, () => {
+      const latest = this.latestPing!;
+      this.latestPing = undefined;
+      if (latest !== ping) this.pong(latest);
+    });
   }
 
   private readonly onSent = (): void => {

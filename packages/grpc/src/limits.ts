@@ -80,7 +80,7 @@ export const UNREAD_OUTPUT: Limit = {
 
 export const IDLE_FRAMES: Limit = {
   name: "frames at once that bring nothing forward",
-  value: 10_000,
+  value: 100_000, // Three for each call that a connection can have open.
   unit: "count",
   reason:
     "PING, SETTINGS, PRIORITY, WINDOW_UPDATE and empty frames cost little to send and are work for nothing. All count alike.",
@@ -96,16 +96,15 @@ export const IDLE_FRAMES_PER_SECOND: Limit = {
 };
 
 export const RESETS: Limit = {
-  name: "calls reset at once",
+  name: "calls reset by the server at once",
   value: 10_000,
   unit: "count",
-  reason:
-    "A reset call is work for nothing. It counts whether the client resets it or makes the server do so by a breach of the protocol.",
+  reason: "A call that violates the protocol is wasted work. Calls that the client cancels do not count.",
   whenFull: "the connection ends with ENHANCE_YOUR_CALM, too_many_resets",
 };
 
 export const RESETS_PER_SECOND: Limit = {
-  name: "calls reset, in the long run",
+  name: "calls reset by the server, in the long run",
   value: 1000,
   unit: "count/s",
   reason: "As above.",

@@ -2,8 +2,8 @@
  * Limits on useless work that a peer can cause. Beyond them the connection ends with
  * ENHANCE_YOUR_CALM.
  *
- * - Streams that are reset before they were answered. The peer can reset them itself or break a
- *   rule so that we do; both count together.
+ * - Streams that we reset because the peer violated the protocol. Cancellations by the peer do not
+ *   count: a canceled call costs no more than a completed one.
  * - Frames without effect: PING, SETTINGS, PRIORITY, WINDOW_UPDATE, empty DATA, unknown types, and
  *   frames on closed streams. A peer that receives much must send many of them, so everything sent
  *   to it earns an allowance.
@@ -35,6 +35,11 @@ export class Conduct {
   countReset(): Breach | undefined {
     if (this.resets.take(this.nowMs())) return undefined;
     return breach(ErrorCode.ENHANCE_YOUR_CALM, "too_many_resets");
+  }
+
+  /** A canceled call earns the allowance that its response would have earned. */
+  onCancel(): void {
+    this.idleFrames.add(EARNED_FRAMES);
   }
 
   countIdleFrame(): Breach | undefined {

@@ -7,7 +7,7 @@
  * the turn, so nothing below is asynchronous. A breach of the protocol ends the connection with
  * GOAWAY (`fault`); a breach within a stream resets that stream.
  *
- * This class limits the work that a peer can cause: work per turn, resets by either side, frames
+ * This class limits the work that a peer can cause: work per turn, stream errors, frames
  * without effect. Limits on memory are in holdings.ts.
  */
 
@@ -476,7 +476,7 @@ export abstract class Http2Connection<Head extends object = object> implements F
     if (stream === undefined) return this.conduct.countIdleFrame();
     this.abandon(stream, CancelReason.RESET, readUint32(bytes, start) as ErrorCode);
     this.touch();
-    this.countReset();
+    this.conduct.onCancel();
     return undefined;
   }
 

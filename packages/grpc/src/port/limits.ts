@@ -18,14 +18,6 @@ export const ACCEPTED_AT_ONCE: Limit = {
   whenFull: "the others wait for the next turn",
 };
 
-export const HANDSHAKES_AT_ONCE: Limit = {
-  name: "TLS handshakes begun in a turn",
-  value: 1,
-  unit: "count",
-  reason: "Each takes a millisecond or two, and clients that are connected wait meanwhile.",
-  whenFull: "the others wait for the next turn",
-};
-
 export const HANDSHAKE_TIME: Limit = {
   name: "time for a TLS handshake",
   value: 10_000,
@@ -42,10 +34,4 @@ export const FIRST_BYTES_TIME: Limit = {
   whenFull: "the connection is closed",
 };
 
-export const PORT_LIMITS: readonly Limit[] = [
-  ACCEPTED_AT_ONCE,
-  HANDSHAKES_AT_ONCE,
-  STRANGERS,
-  HANDSHAKE_TIME,
-  FIRST_BYTES_TIME,
-];
+export const PORT_LIMITS: readonly Limit[] = [ACCEPTED_AT_ONCE, STRANGERS, HANDSHAKE_TIME, FIRST_BYTES_TIME];

@@ -10,7 +10,6 @@ import { PREFACE } from "../http2/frame.ts";
 import { ConnectionCount } from "./connection-count.ts";
 import { ACCEPTED_AT_ONCE } from "./limits.ts";
 import { type ListenAddress, ListeningSocket } from "./listening-socket.ts";
-import { PacedTasks } from "./paced-tasks.ts";
 import { type PortHandlers, PortListener, type PortOptions, type TlsHandshakes } from "./port-listener.ts";
 import { Strangers } from "./stranger.ts";
 
@@ -179,19 +178,6 @@ it("of many that come at once some are taken up in each turn", async () => {
   }
   assert.ok(Math.max(...perTurn) <= ACCEPTED_AT_ONCE.value, String(perTurn));
   assert.ok(perTurn.filter((count) => count > 0).length < 90 / 2, String(perTurn));
-});
-
-it("tasks that take long run a few in a turn, in order", async () => {
-  const done: number[] = [];
-  const tasks = new PacedTasks(2);
-  for (let i = 0; i < 5; i++) tasks.add(() => done.push(i));
-  const seen: number[] = [];
-  while (done.length < 5) {
-    await new Promise(setImmediate);
-    seen.push(done.length);
-  }
-  assert.deepEqual(done, [0, 1, 2, 3, 4]);
-  assert.deepEqual(seen, [2, 4, 5]);
 });
 
 it("beyond its bound a port accepts nothing until a connection closes", async () => {

@@ -15,9 +15,8 @@ import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
 import type { ConnectionCount, CountedPort } from "./connection-count.ts";
 import { protocolOf } from "./first-bytes.ts";
-import { FIRST_BYTES_TIME, HANDSHAKE_TIME, HANDSHAKES_AT_ONCE, STRANGERS } from "./limits.ts";
+import { FIRST_BYTES_TIME, HANDSHAKE_TIME, STRANGERS } from "./limits.ts";
 import type { ListeningSocket } from "./listening-socket.ts";
-import { PacedTasks } from "./paced-tasks.ts";
 import { type Stranger, Strangers } from "./stranger.ts";
 
 export type TakeOver = (socket: Socket, firstBytes: Buffer | undefined) => void;
@@ -52,7 +51,6 @@ export class PortListener implements CountedPort {
   readonly connectionsMax: number;
   private readonly listening: ListeningSocket;
   private readonly options: PortOptions;
-  private readonly handshakes = new PacedTasks(HANDSHAKES_AT_ONCE.value);
   private readonly strangers = new Strangers(STRANGERS.value);
 
   /** `listening` must not have accepted anything yet. */
@@ -102,7 +100,7 @@ export class PortListener implements CountedPort {
       (first, bytes) => {
         socket.unshift(bytes);
         if (first === TLS_HANDSHAKE_RECORD) {
-          this.handshakes.add(() => this.beginHandshake(stranger));
+          setImmediate(() => this.beginHandshake(stranger));
         } else if (plain !== undefined) sort(stranger, plain);
         else {
           tls.handshakes.onPlainText(socket);

@@ -20,7 +20,7 @@ function echoClient(options = {}): WireClient {
 }
 
 /** Returns after how many such frames the client is cut off, and with which text. */
-function endOf(client: WireClient, flood: (n: number) => Uint8Array, framesMax = 30_000): [number, string] {
+function endOf(client: WireClient, flood: (n: number) => Uint8Array, framesMax = 110_000): [number, string] {
   for (let i = 0; i < framesMax; i++) {
     client.send(flood(i));
     if (client.connection.ended) return [i + 1, client.read().at(-1)!];
@@ -54,7 +54,7 @@ describe("frames that bring nothing forward", () => {
       const id = client.openStream(STREAM);
       const [frames, end] = endOf(client, flood(client, id));
       assert.match(end, /ENHANCE_YOUR_CALM too_many_idle_frames/);
-      assert.ok(frames >= 9_990 && frames <= 10_001, String(frames));
+      assert.ok(frames >= 99_990 && frames <= 100_001, String(frames));
     });
   }
 
@@ -65,7 +65,7 @@ describe("frames that bring nothing forward", () => {
       frame(FrameType.WINDOW_UPDATE, 0, 0, uint32(6)),
       frame(FrameType.WINDOW_UPDATE, 0, id, uint32(6)),
     ];
-    for (let i = 0; i < 20_000; i++) {
+    for (let i = 0; i < 40_000; i++) {
       client.send(...updates(client.call(ECHO, "a")));
       if (i % 100 === 0) client.readBytes();
     }
@@ -75,7 +75,6 @@ describe("frames that bring nothing forward", () => {
 
 describe("streams that are reset", () => {
   const provoked: Record<string, (client: WireClient) => Buffer[]> = {
-    "by the client": (client) => [frame(FrameType.RST_STREAM, 0, client.openStream(STREAM), uint32(8))],
     "for a WINDOW_UPDATE of 0": (client) => [
       frame(FrameType.WINDOW_UPDATE, 0, client.openStream(STREAM), uint32(0)),
     ],
