@@ -2,7 +2,7 @@
 
 import type { Limit } from "@etcd-ts/base";
 
-export const STRANGERS: Limit = {
+export const PENDING_CONNECTIONS: Limit = {
   name: "connections of a port that have not said what they speak",
   value: 4096,
   unit: "connections",
@@ -26,12 +26,4 @@ export const HANDSHAKE_TIME: Limit = {
   whenFull: "the connection is closed",
 };
 
-export const FIRST_BYTES_TIME: Limit = {
-  name: "time for the first line of a connection",
-  value: 20_000,
-  unit: "ms",
-  reason: "Connections that say nothing would stay, and take descriptors from others.",
-  whenFull: "the connection is closed",
-};
-
-export const PORT_LIMITS: readonly Limit[] = [ACCEPTED_AT_ONCE, STRANGERS, HANDSHAKE_TIME, FIRST_BYTES_TIME];
+export const PORT_LIMITS: readonly Limit[] = [ACCEPTED_AT_ONCE, PENDING_CONNECTIONS, HANDSHAKE_TIME];

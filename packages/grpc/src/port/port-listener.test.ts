@@ -10,8 +10,8 @@ import { PREFACE } from "../http2/frame.ts";
 import { ConnectionCount } from "./connection-count.ts";
 import { ACCEPTED_AT_ONCE } from "./limits.ts";
 import { type ListenAddress, ListeningSocket } from "./listening-socket.ts";
+import { PendingConnections } from "./pending-connection.ts";
 import { type PortHandlers, PortListener, type PortOptions, type TlsHandshakes } from "./port-listener.ts";
-import { Strangers } from "./stranger.ts";
 
 const testdata = new URL("../../testdata/", import.meta.url);
 const key = readFileSync(new URL("localhost-key.pem", testdata));
@@ -220,16 +220,16 @@ it("a port with a higher bound is served when others are full", async () => {
   assert.equal(count.open, 2);
 });
 
-it("of too many strangers the oldest gives way", () => {
-  const strangers = new Strangers(2);
+it("of too many connections the oldest gives way", () => {
+  const connections = new PendingConnections(2);
   const accepted = Array.from({ length: 4 }, () => new Socket());
   const gone = () => accepted.map(({ destroyed }) => destroyed);
-  const [first] = accepted.slice(0, 2).map((socket) => strangers.add(socket));
+  const [first] = accepted.slice(0, 2).map((socket) => connections.add(socket));
   assert.deepEqual(gone(), [false, false, false, false]);
   first!.release();
-  strangers.add(accepted[2]!);
+  connections.add(accepted[2]!);
   assert.deepEqual(gone(), [false, false, false, false]);
-  strangers.add(accepted[3]!);
+  connections.add(accepted[3]!);
   assert.deepEqual(gone(), [false, true, false, false]);
 });
 

@@ -6,8 +6,8 @@
  *                     │                           none   └─> onHttp1
  *                     └────> first bytes: the preface, or a request line
  *
- * Until then a connection is a stranger. Strangers have limited time and number, and the oldest one
- * gives way. A connection is handed over paused, without listeners, and with the bytes that were
+ * Until then a connection is pending. If there are too many, the oldest one
+ * is closed. A connection is handed over paused, without listeners, and with the bytes that were
  * read from it.
  */
 
@@ -15,9 +15,9 @@ import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
 import type { ConnectionCount, CountedPort } from "./connection-count.ts";
 import { protocolOf } from "./first-bytes.ts";
-import { FIRST_BYTES_TIME, HANDSHAKE_TIME, STRANGERS } from "./limits.ts";
+import { HANDSHAKE_TIME, PENDING_CONNECTIONS } from "./limits.ts";
 import type { ListeningSocket } from "./listening-socket.ts";
-import { type Stranger, Strangers } from "./stranger.ts";
+import { type PendingConnection, PendingConnections } from "./pending-connection.ts";
 
 export type TakeOver = (socket: Socket, firstBytes: Buffer | undefined) => void;
 
@@ -51,7 +51,7 @@ export class PortListener implements CountedPort {
   readonly connectionsMax: number;
   private readonly listening: ListeningSocket;
   private readonly options: PortOptions;
-  private readonly strangers = new Strangers(STRANGERS.value);
+  private readonly pending = new PendingConnections(PENDING_CONNECTIONS.value);
 
   /** `listening` must not have accepted anything yet. */
   constructor(listening: ListeningSocket, options: PortOptions) {
@@ -65,7 +65,7 @@ export class PortListener implements CountedPort {
   close(): void {
     this.options.count.remove(this);
     this.listening.close();
-    this.strangers.close();
+    this.pending.close();
   }
 
   // ---- the count of connections -----------------------------------------------------------------
@@ -78,59 +78,59 @@ export class PortListener implements CountedPort {
     this.listening.accept((socket) => this.greet(socket));
   }
 
-  // ---- strangers --------------------------------------------------------------------------------
+  // ---- pending connections ----------------------------------------------------------------------
 
   private greet(socket: Socket): void {
     const { count, plain, tls } = this.options;
     socket.once("close", () => count.onClosed());
     count.onOpened();
-    const stranger = this.strangers.add(socket);
-    if (tls === undefined) sort(stranger, plain!);
-    else this.findTls(stranger);
+    const connection = this.pending.add(socket);
+    if (tls === undefined) sort(connection, plain!);
+    else this.findTls(connection);
   }
 
   /** The first byte tells whether a TLS handshake follows. */
-  private findTls(stranger: Stranger): void {
+  private findTls(connection: PendingConnection): void {
     const { plain } = this.options;
     const tls = this.options.tls!;
-    const { socket } = stranger;
-    stranger.allow(HANDSHAKE_TIME.value);
-    stranger.readFirst(
+    const { socket } = connection;
+    connection.setTimeout(HANDSHAKE_TIME.value);
+    connection.readFirst(
       ([first]) => first,
       (first, bytes) => {
         socket.unshift(bytes);
         if (first === TLS_HANDSHAKE_RECORD) {
-          setImmediate(() => this.beginHandshake(stranger));
-        } else if (plain !== undefined) sort(stranger, plain);
+          setImmediate(() => this.beginHandshake(connection));
+        } else if (plain !== undefined) sort(connection, plain);
         else {
           tls.handshakes.onPlainText(socket);
-          stranger.close();
+          connection.close();
         }
       },
     );
   }
 
-  private beginHandshake(stranger: Stranger): void {
-    if (stranger.socket.destroyed) return;
+  private beginHandshake(connection: PendingConnection): void {
+    if (connection.socket.destroyed) return;
     const tls = this.options.tls!;
-    tls.handshakes.begin(stranger.socket, (secured) => {
-      stranger.secure(secured);
-      sort(stranger, tls);
+    tls.handshakes.begin(connection.socket, (secured) => {
+      connection.secure(secured);
+      sort(connection, tls);
     });
   }
 }
 
 /** Hands over by what ALPN agreed on, or by the first bytes. */
-function sort(stranger: Stranger, { onHttp2, onHttp1 }: PortHandlers): void {
-  if (onHttp2 === undefined) return onHttp1!(stranger.release(), undefined);
-  if (onHttp1 === undefined) return onHttp2(stranger.release(), undefined);
-  const { alpnProtocol } = stranger.socket as Partial<TLSSocket>;
-  if (alpnProtocol === "h2") return onHttp2(stranger.release(), undefined);
-  if (alpnProtocol === "http/1.1") return onHttp1(stranger.release(), undefined);
-  stranger.allow(FIRST_BYTES_TIME.value);
-  stranger.readFirst(protocolOf, (protocol, bytes) => {
-    if (protocol === "http2") onHttp2(stranger.release(), bytes);
-    else if (protocol === "http1") onHttp1(stranger.release(), bytes);
-    else stranger.close();
+function sort(connection: PendingConnection, { onHttp2, onHttp1 }: PortHandlers): void {
+  if (onHttp2 === undefined) return onHttp1!(connection.release(), undefined);
+  if (onHttp1 === undefined) return onHttp2(connection.release(), undefined);
+  const { alpnProtocol } = connection.socket as Partial<TLSSocket>;
+  if (alpnProtocol === "h2") return onHttp2(connection.release(), undefined);
+  if (alpnProtocol === "http/1.1") return onHttp1(connection.release(), undefined);
+  connection.clearTimeout(); // Pools open connections long before they use them.
+  connection.readFirst(protocolOf, (protocol, bytes) => {
+    if (protocol === "http2") onHttp2(connection.release(), bytes);
+    else if (protocol === "http1") onHttp1(connection.release(), bytes);
+    else connection.close();
   });
 }

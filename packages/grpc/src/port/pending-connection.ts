@@ -5,34 +5,34 @@
 
 import type { Socket } from "node:net";
 
-/** The strangers of one port, the oldest first. */
-export class Strangers {
+/** The pending connections of one port, the oldest first. */
+export class PendingConnections {
   private readonly countMax: number;
-  private readonly all = new Set<Stranger>();
+  private readonly all = new Set<PendingConnection>();
 
   constructor(countMax: number) {
     this.countMax = countMax;
   }
 
   /** Adds a connection. If there are too many, the oldest is closed. */
-  add(accepted: Socket): Stranger {
+  add(accepted: Socket): PendingConnection {
     const { all } = this;
     if (all.size >= this.countMax) {
       const [oldest] = all;
       all.delete(oldest!);
       oldest!.close();
     }
-    const stranger: Stranger = new Stranger(accepted, () => all.delete(stranger));
-    all.add(stranger);
-    return stranger;
+    const connection: PendingConnection = new PendingConnection(accepted, () => all.delete(connection));
+    all.add(connection);
+    return connection;
   }
 
   close(): void {
-    for (const stranger of this.all) stranger.close();
+    for (const connection of this.all) connection.close();
   }
 }
 
-export class Stranger {
+export class PendingConnection {
   /** The accepted socket, or the TLS socket on top of it. */
   socket: Socket;
   private readonly accepted: Socket;
@@ -49,9 +49,13 @@ export class Stranger {
   }
 
   /** Sets the time that is left from now. */
-  allow(milliseconds: number): void {
+  setTimeout(milliseconds: number): void {
     clearTimeout(this.timer);
     this.timer = setTimeout(this.close, milliseconds);
+  }
+
+  clearTimeout(): void {
+    clearTimeout(this.timer);
   }
 
   /**
