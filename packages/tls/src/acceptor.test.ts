@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { type AddressInfo, createServer } from "node:net";
+import { type AddressInfo, createServer, Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, afterEach, describe, it } from "node:test";
@@ -227,4 +227,22 @@ describe("cipher suites", () => {
     assert.equal(await with1_2("ECDHE+AES256:ECDHE+AESGCM"), "ECDHE-ECDSA-AES128-GCM-SHA256");
     assert.equal(await with1_2("ECDHE+CHACHA20"), "none");
   });
+});
+
+it("a repeated rejection is a warning once per interval", (t) => {
+  const now = t.mock.method(performance, "now", () => 0);
+  const warn = t.mock.fn();
+  const checks = { revoked: undefined, allowedCommonNames: [], allowedHostnames: [], verifyAddress: false };
+  const identity = new ServerIdentity({ ...files, clientCertAuth: true }, {}, checks, SILENT_LOGGER);
+  const acceptor = new TlsAcceptor({
+    identity,
+    protocols: [],
+    log: { ...SILENT_LOGGER, warn },
+    endpoint: "peer",
+  });
+  for (const nowMs of [0, 100, 200, 6000, 6100]) {
+    now.mock.mockImplementation(() => nowMs);
+    acceptor.onPlainText(new Socket());
+  }
+  assert.equal(warn.mock.callCount(), 2);
 });

@@ -26,8 +26,8 @@ const DNS_NAME = 0x82;
 const IP_ADDRESS = 0x87;
 
 /** Throws a `DerError` if the bytes are not a certificate. */
-export function alternativeNames(certificate: Buffer): AlternativeNames {
-  const [outer] = readElements(certificate);
+export function alternativeNames(certificate: Uint8Array): AlternativeNames {
+  const [outer] = readElements(Buffer.from(certificate));
   const [content] = readElements(outer!.content);
   const extensions = readElements(content!.content).find(({ tag }) => tag === EXTENSIONS);
   const found = extensions === undefined ? [] : namesIn(extensions);
