@@ -5,3 +5,4 @@ export * from "./cluster.ts";
 export * from "./command.ts";
 export * from "./member.ts";
 export * from "./programs.ts";
+export * from "./faulty-proxy.ts";

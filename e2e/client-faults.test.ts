@@ -1,0 +1,318 @@
+/**
+ * Failures that have broken other etcd clients, on our server and upstream. The numbers are those
+ * of "Tested failures" in the client's README. `CLIENT_OUTAGE_SECONDS` lengthens scenario 11.
+ */
+import assert from "node:assert/strict";
+import { cpSync, renameSync, rmSync } from "node:fs";
+import { describe, type TestContext, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import { connect, type Etcd, LeaseLostError, type Lock, ResumableWatch } from "@etcd-ts/client";
+import { TestAuthority } from "@etcd-ts/tls/testing";
+import { CertificateDirectory, Cluster, freePort, LONG_TIMEOUTS, type Member, mustRun, ROOT } from "@etcd-ts/harness";
+import { abortReason, clientOf, concurrently, next, proxied, SERVERS, startMember, until } from "./client-fixtures.ts";
+
+const OUTAGE_MS = Number(process.env.CLIENT_OUTAGE_SECONDS ?? 5) * 1000;
+const FAST_PINGS = { keepaliveIntervalMs: 1000, keepaliveTimeoutMs: 3000 };
+
+async function watcherCount({ clientUrl }: Member): Promise<number> {
+  const metrics = await (await fetch(`${clientUrl}/metrics`)).text();
+  return Number(/^etcd_debugging_mvcc_watcher_total (.*)$/m.exec(metrics)![1]);
+}
+
+const queued = (etcd: Etcd, name: string, count: number) => until(async () => (await etcd.count({ prefix: `${name}/` })) === count);
+
+/** Runs a program in a process of its own, which must exit by itself. */
+function runProgram({ clientUrl }: Member, body: string): Promise<string> {
+  const source = `import { connect } from "@etcd-ts/client";
+    const etcd = await connect({ endpoints: "${clientUrl}", timeoutMs: 60000 }); ${body}`;
+  return mustRun(process.execPath, ["--input-type=module", "-e", source], { cwd: ROOT });
+}
+
+async function watchScenarios(t: TestContext, program: string): Promise<void> {
+  const member = await startMember(t, { program });
+
+  await t.test("1: cuts while catching up lose no event", async (t) => {
+    const { etcd, direct, proxy } = await proxied(t, member);
+    await concurrently(3000, () => direct.put("1", "x".repeat(2000)));
+    let version = 0;
+    for await (const { events } of etcd.watch({ key: "1", fromRevision: 1 })) {
+      assert.equal(events[0]?.type === "put" && events[0].version, ++version);
+      if (version % 1000 === 1) proxy.cut();
+      if (version === 3000) break;
+    }
+    assert.equal(version, 3000);
+  });
+
+  await t.test("2: a write during a disconnection before the first event is delivered", async (t) => {
+    const { etcd, direct, whileDisconnected } = await proxied(t, member);
+    const watch = etcd.watch({ key: "2", progressIntervalMs: 5 });
+    await watch.ready;
+    for (const value of ["a", "b", "c"]) {
+      const change = next(watch);
+      await direct.put("elsewhere", "");
+      await until(async () => (await watcherCount(member)) === 1);
+      await whileDisconnected(() => direct.put("2", value));
+      assert.equal((await change).events[0]?.value, value);
+    }
+  });
+
+  await t.test("3: progress carries a quiet watch past a compaction; a real gap is reported", async (t) => {
+    const { etcd, direct, whileDisconnected } = await proxied(t, member);
+    const { revision: first } = await direct.put("elsewhere", "");
+    const request = { key: Buffer.from("3"), startRevision: first };
+    const quiet = new ResumableWatch(etcd.keyspace.client, request, { progressIntervalMs: 10 }).responses();
+    const { revision } = await direct.put("elsewhere", "");
+    while ((await next(quiet)).header!.revision < revision);
+    await whileDisconnected(() => direct.maintenance.compact(revision).then(() => direct.put("3", "a")));
+    while ((await next(quiet)).events.length === 0);
+
+    const [watch, follow] = [etcd.watch({ key: "3" }), etcd.follow({ key: "3" })];
+    await Promise.all([watch.ready, follow.next()]);
+    await whileDisconnected(async () => {
+      await direct.put("3", "b");
+      await direct.maintenance.compact((await direct.put("3", "c")).revision);
+    });
+    await assert.rejects(watch.next(), { name: "WatchGapError", reason: "compacted" });
+    const reset = await next(follow);
+    assert.equal(reset.type === "reset" && reset.entries[0]?.value, "c");
+  });
+
+  await t.test("8: a stalled reader delays nobody; 10,000 abandoned loops leave no watcher", async (t) => {
+    const etcd = await clientOf(t, member.clientUrl);
+    const { revision: fromRevision } = await etcd.put("8", "");
+    const [stalled, active] = [etcd.watch({ key: "8", fromRevision }), etcd.watch({ key: "8", fromRevision })];
+    await Promise.all([stalled.next(), active.next()]);
+    await concurrently(100, () => etcd.put("8", "x".repeat(120_000)));
+    for (const watch of [active, stalled]) {
+      for (let i = 1; i <= 100; i++) assert.equal((await next(watch)).revision, fromRevision + i);
+      watch.close();
+    }
+    const { revision } = await etcd.put("8", "");
+    await concurrently(500, async () => {
+      for (let i = 0; i < 20; i++) for await (const _ of etcd.watch({ key: "8", fromRevision: revision })) break;
+    });
+    await until(async () => (await watcherCount(member)) === 0);
+  });
+
+  await t.test("4, 6: a watch outlasts a graceful restart, and reports a rollback", async (t) => {
+    const etcd = await clientOf(t, member.clientUrl);
+    const [watch, follow] = [etcd.watch({ key: "4" }), etcd.follow({ key: "4" })];
+    await Promise.all([watch.ready, follow.next()]);
+    const changes = Promise.all([next(watch), next(follow)]);
+    await member.stop();
+    cpSync(member.dataDir, `${member.dataDir}.old`, { recursive: true });
+    await member.start();
+    await etcd.put("4", "rolled back");
+    await changes;
+    await member.end();
+    rmSync(member.dataDir, { recursive: true });
+    renameSync(`${member.dataDir}.old`, member.dataDir);
+    await member.start();
+    await assert.rejects(watch.next(), { name: "WatchGapError", reason: "restored" });
+    const reset = await next(follow);
+    assert.deepEqual(reset.type === "reset" && reset.entries, []);
+  });
+}
+
+async function lockScenarios(t: TestContext, program: string, etcdctl: string): Promise<void> {
+  const member = await startMember(t, { program });
+
+  await t.test("12: an acquisition that is canceled at any step leaves no key", async (t) => {
+    const { etcd, direct, proxy, whileDisconnected } = await proxied(t, member);
+    const held = await direct.lock("12");
+    proxy.delayMs = 2;
+    for (let timeoutMs = 1; timeoutMs < 40; timeoutMs += 2)
+      await assert.rejects(etcd.lock("12", { timeoutMs, ttlSeconds: 3600 }), /deadline exceeded/);
+    await queued(direct, "12", 1);
+    const waiting = etcd.lock("12");
+    await queued(direct, "12", 2);
+    await whileDisconnected(async () => {
+      await held.release();
+      await direct.maintenance.compact((await direct.put("elsewhere", "")).revision);
+    });
+    assert.ok((await waiting).fencingToken > held.fencingToken);
+  });
+
+  await t.test("9: when packets vanish, the holder is notified before its successor starts", async (t) => {
+    const { etcd, direct, proxy } = await proxied(t, member);
+    const { signal } = await etcd.lock("9", { ttlSeconds: 4 });
+    proxy.mode = "blackhole";
+    proxy.blackhole();
+    await direct.lock("9");
+    assert.ok(signal.reason instanceof LeaseLostError);
+  });
+
+  await t.test("9: a guarded write fails after the event loop was blocked beyond the TTL", async () => {
+    const args = JSON.stringify([...LONG_TIMEOUTS, `--endpoints=${member.clientUrl}`, "lock", "blocked", "true"]);
+    const body = `const lock = await etcd.lock("blocked", { ttlSeconds: 4 });
+      (await import("node:child_process")).execFileSync(${JSON.stringify(etcdctl)}, ${args});
+      console.log(lock.signal.aborted, (await etcd.txn().check(lock).put("a", "").commit()).succeeded);
+      await etcd.close();`;
+    assert.equal(await runProgram(member, body), "true false\n");
+  });
+
+  await t.test("10: a waiting candidate that loses its lease fails at once", async (t) => {
+    const etcd = await clientOf(t, member.clientUrl);
+    const leader = await etcd.election("10").campaign("a");
+    const failed = assert.rejects(etcd.election("10").campaign("b", { ttlSeconds: 36_000 }), LeaseLostError);
+    await queued(etcd, "10", 2);
+    for await (const { lease } of etcd.keys({ prefix: "10/" })) if (lease !== leader.lease) await etcd.leases.revoke(lease);
+    await failed;
+  });
+
+  await t.test("13: a lock excludes etcdctl, the Lock service and its own session", async (t) => {
+    const etcd = await clientOf(t, member.clientUrl);
+    const session = await etcd.session();
+    const lock = await etcd.lock("13", { session });
+    assert.equal(await etcd.tryLock("13", { session }), undefined);
+    const flags = [...LONG_TIMEOUTS, `--endpoints=${member.clientUrl}`];
+    const other = mustRun(etcdctl, [...flags, "lock", "13", "printenv", "ETCD_LOCK_REV"]);
+    await queued(etcd, "13", 2);
+    const { revision } = await etcd.put("elsewhere", "");
+    await lock.release();
+    assert.ok(Number(await other) > revision);
+    await etcd.raw.lock.lock({ name: Buffer.from("13"), lease: session.id });
+    assert.equal(await etcd.tryLock("13"), undefined);
+  });
+}
+
+async function callScenarios(t: TestContext, program: string): Promise<void> {
+  const member = await startMember(t, { program });
+
+  await t.test("14: a write whose response is lost is sent once, with an unknown outcome", async (t) => {
+    const { etcd, direct, proxy, whileDisconnected } = await proxied(t, member);
+    const update = etcd.update("14", () => {
+      proxy.blackhole("responses");
+      return "once";
+    });
+    await until(async () => (await direct.get("14")) !== undefined);
+    await whileDisconnected(async () => {
+      await assert.rejects(update, { outcome: "unknown" });
+      await assert.rejects(etcd.put("14", "never", { timeoutMs: 200 }), { outcome: "not-applied" });
+    });
+    assert.equal((await etcd.get("14"))?.version, 1);
+  });
+
+  await t.test("15: failover verifies the name of each endpoint", async (t) => {
+    const [authority, directory] = [new TestAuthority("test"), new CertificateDirectory()];
+    t.after(() => directory.remove());
+    const { cert, key } = authority.issue({ names: ["localhost"] });
+    const flags = [`--cert-file=${directory.write("cert", cert)}`, `--key-file=${directory.write("key", key)}`];
+    const { clientUrl } = await startMember(t, { program, flags, clientScheme: "https" });
+    const tls = { ca: authority.cert };
+    const endpoints = [`127.0.0.1:${await freePort()}`, clientUrl, clientUrl.replace("127.0.0.1", "localhost")];
+    const changes: string[] = [];
+    await clientOf(t, endpoints, { tls, onConnectionChange: (c) => changes.push(`${c.endpoint} ${c.state} ${c.reason}`) });
+    await until(() => changes.some((text) => text.startsWith(`${clientUrl} failed`) && text.includes("x509")));
+  });
+
+  await t.test("16: an idle connection dies silently, and the endpoint leads elsewhere", async (t) => {
+    const { etcd, proxy } = await proxied(t, member, { keepaliveIntervalMs: 3_600_000 });
+    await etcd.put("16", "old address");
+    proxy.blackhole();
+    proxy.target = (await startMember(t, { program })).clientUrl;
+    await assert.rejects(etcd.get("16", { timeoutMs: 600 }), /deadline exceeded/);
+    assert.equal(await etcd.get("16"), undefined);
+  });
+
+  await t.test("17: a session outlives the timeout and signal of its grant", async (t) => {
+    const etcd = await clientOf(t, member.clientUrl);
+    const controller = new AbortController();
+    const session = await etcd.session({ ttlSeconds: 8, timeoutMs: 5000, signal: controller.signal });
+    controller.abort();
+    const longer = await etcd.leases.grant(9);
+    await until(async () => (await etcd.leases.get(longer.id)) === undefined);
+    assert.ok(!session.signal.aborted && (await etcd.leases.get(session.id)));
+    await etcd.leases.revoke(session.id);
+    assert.match(String(await abortReason(session.signal)), /revoked/);
+  });
+
+  await t.test("18: close settles every promise, and the process exits", async () => {
+    await assert.rejects(connect({ endpoints: "127.0.0.1:1", timeoutMs: 100 }), { name: "RequestError" });
+    const body = `await connect({ endpoints: "127.0.0.1:1", timeoutMs: 100 }).catch(() => {});
+      await etcd.lock("18");
+      etcd.watch();
+      const all = Promise.allSettled([etcd.lock("18"), etcd.watch({ key: "none" }).next(),
+        etcd.maintenance.status({ endpoint: "127.0.0.1:1", timeoutMs: Infinity })]);
+      await etcd.close();
+      console.log((await all).map(({ status }) => status).join(), await etcd.get("a").catch(String));`;
+    assert.equal(await runProgram(member, body), "rejected,fulfilled,rejected RequestError: the client is closed\n");
+  });
+}
+
+async function clusterScenarios(t: TestContext, program: string): Promise<void> {
+  const cluster = await Cluster.create(3, { program, flags: ["--grpc-keepalive-min-time=100ms"] });
+  t.after(() => cluster.dispose());
+  await cluster.start();
+  const { members } = cluster;
+  const urls = members.map(({ clientUrl }) => clientUrl);
+
+  await t.test("discovery adds the other members", async (t) => {
+    const etcd = await clientOf(t, urls[0]!, { discoveryIntervalMs: 100 });
+    await until(() => urls.every((url) => etcd.endpoints.includes(url)));
+  });
+
+  await t.test("5: a watch leaves a frozen member", async (t) => {
+    const lost: string[] = [];
+    const etcd = await clientOf(t, urls, { ...FAST_PINGS, onConnectionChange: (c) => c.state === "lost" && lost.push(c.endpoint) });
+    const watch = etcd.watch({ key: "5" });
+    const change = next(watch);
+    let index = -1;
+    await until(async () => {
+      index = (await Promise.all(members.map(watcherCount))).indexOf(1);
+      return index >= 0;
+    });
+    process.kill(members[index]!.pid, "SIGSTOP");
+    t.after(() => process.kill(members[index]!.pid, "SIGCONT"));
+    const writer = await clientOf(t, urls.toSpliced(index, 1));
+    await until(() => writer.put("5", "a", { timeoutMs: 2000 }).then(Boolean, () => false));
+    assert.equal((await change).events[0]?.value, "a");
+    assert.ok(lost.includes(urls[index]!));
+  });
+
+  await t.test("11: across an outage, at most one of three candidates leads", async (t) => {
+    const stop = new AbortController();
+    t.after(() => stop.abort());
+    const terms: AbortSignal[] = [];
+    let overlaps = 0;
+    const lead = ({ signal }: Lock) => {
+      overlaps += terms.filter(({ aborted }) => !aborted).length;
+      terms.push(signal);
+      return abortReason(signal);
+    };
+    const campaign = async (etcd: Etcd) => {
+      while (!stop.signal.aborted) await etcd.election("11").withLeadership("", lead, { ttlSeconds: 4 }).catch(() => {});
+    };
+    for (const url of urls) void campaign(await clientOf(t, url));
+    await until(() => terms.length > 0);
+    await Promise.all(members.map((member) => member.end()));
+    await sleep(OUTAGE_MS);
+    assert.ok(terms.every(({ aborted }) => aborted));
+    await cluster.start();
+    await until(() => terms.some(({ aborted }) => !aborted));
+    assert.equal(overlaps, 0);
+  });
+
+  await t.test("5: a member without a leader rejects writes as not applied", async (t) => {
+    const etcd = await clientOf(t, urls[0]!);
+    await Promise.all(members.slice(1).map((member) => member.end()));
+    await until(async () => (await etcd.maintenance.status()).leader === 0n);
+    const controller = new AbortController();
+    const writer = await clientOf(t, urls[0]!, { onFailedAttempt: ({ attempt }) => attempt === 2 && controller.abort() });
+    await assert.rejects(writer.put("5", "b", { signal: controller.signal }), { outcome: "not-applied" });
+    assert.equal((await etcd.get("5", { serializable: true }))?.value, "a");
+  });
+}
+
+// The watch scenarios load the event loop, so they do not run beside those with short leases.
+describe("watches", { concurrency: true }, () => {
+  for (const { name, program, skip } of SERVERS) test(`on ${name}`, { skip }, (t) => watchScenarios(t, program));
+});
+
+describe("locks, calls and clusters", { concurrency: true }, () => {
+  for (const { name, program, etcdctl, skip } of SERVERS) {
+    test(`locks on ${name}`, { skip }, (t) => lockScenarios(t, program, etcdctl));
+    test(`calls on ${name}`, { skip }, (t) => callScenarios(t, program));
+    test(`a cluster of ${name}`, { skip }, (t) => clusterScenarios(t, program));
+  }
+});

@@ -1,0 +1,102 @@
+/** What a real server cannot be made to do on demand, over the in-process transport. */
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { GrpcServer, LocalChannel } from "@etcd-ts/grpc";
+import { Code, createEvent, createKeyValue, createResponseHeader, createWatchResponse, decodeWatchRequest, ERRORS, encodeEvent, encodeKeyValue, encodeWatchResponse, KVService, RangeResponseCodec, type Status, type WatchResponse, WatchService } from "@etcd-ts/proto";
+import { createClient } from "./connect.ts";
+
+const header = (revision: number) => createResponseHeader({ revision });
+const event = (modRevision: number) => encodeEvent(createEvent({ kv: encodeKeyValue(createKeyValue({ modRevision })) }));
+
+function setUp(t: TestContext) {
+  const server = new GrpcServer({});
+  const current = RangeResponseCodec.encode(RangeResponseCodec.create({ header: header(100) }));
+  server.addUnary(KVService.methods.range.path, (call) => call.respond(current));
+  const etcd = createClient({ channel: () => new LocalChannel(server) });
+  t.after(() => etcd.close());
+  return { server, etcd };
+}
+
+test("a watch resumes after its last complete event or progress, and never earlier", async (t) => {
+  const { server, etcd } = setUp(t);
+  const streams: Partial<WatchResponse>[][] = [
+    [{ header: header(100), events: [event(7)] }],
+    [{ fragment: true, events: [event(9)] }],
+    [{ fragment: true, events: [event(9)] }, { events: [event(9)] }, { header: header(20) }],
+    [{ header: header(3) }],
+    [{ events: [event(21)] }],
+  ];
+  const starts: number[] = [];
+  server.addStream(WatchService.methods.watch.path, (call) => ({
+    onMessage(message) {
+      const request = decodeWatchRequest(message);
+      if (request.case === "createRequest") starts.push(request.value.startRevision);
+      // The member lags behind the linearizable read, and ends each stream without an error.
+      for (const response of [{ created: true, header: header(3) }, ...streams.shift()!])
+        call.send(encodeWatchResponse(createWatchResponse(response)));
+      call.end();
+    },
+    onHalfClose() {},
+    onCancel() {},
+    onDrain() {},
+  }));
+  const seen: string[] = [];
+  for await (const { revision, events } of etcd.watch({ fromRevision: 1 }))
+    if (seen.push(`${events.length} at ${revision}`) === 3) break;
+  assert.deepEqual(seen, ["1 at 7", "2 at 9", "1 at 21"]);
+  assert.deepEqual(starts, [1, 8, 8, 21, 21]);
+});
+
+test("a write is retried only after a certain rejection, and its error has the outcome", async (t) => {
+  const { server, etcd } = setUp(t);
+  let statuses: Status[] = [];
+  server.addUnary(KVService.methods.put.path, (call) => {
+    const { code, message } = statuses.shift()!;
+    call.fail(code, message);
+  });
+  for (const [last, outcome] of [
+    [ERRORS.noSpace, "unknown"],
+    [ERRORS.timeout, "unknown"],
+    [ERRORS.stopped, "unknown"],
+    [{ code: Code.NotFound, message: "from a proxy" }, "unknown"],
+    [ERRORS.permissionDenied, "not-applied"],
+  ] as const) {
+    statuses = [ERRORS.noLeader, ERRORS.tooManyRequests, last];
+    await assert.rejects(etcd.put("a", ""), { message: last.message, outcome });
+  }
+});
+
+test("wrong arguments from plain JavaScript are TypeErrors", async (t) => {
+  // biome-ignore lint/suspicious/noExplicitAny: the test bypasses the types
+  const [etcd, create]: any[] = [setUp(t).etcd, createClient];
+  for (const call of [
+    () => etcd.get(),
+    () => etcd.get(""),
+    () => etcd.get("\ud800"),
+    () => etcd.get("a", { revision: "1" }),
+    () => etcd.put("a", 1),
+    () => etcd.put("a", "", { lease: 1 }),
+    () => etcd.put("a", "", { ttl: 1 }),
+    () => etcd.json().put("a", undefined),
+    () => etcd.bytes().put("a", "text"),
+    () => etcd.deleteRange({ prefix: "" }),
+    () => etcd.deleteRange({ prefix: undefined }),
+    () => etcd.deleteRange({ from: "a" }),
+    () => etcd.list("a"),
+    () => etcd.watch({ prefx: "a" }),
+    () => etcd.namespace(),
+    () => etcd.txn().check(undefined),
+    () => etcd.txn().if("a", "version", ">=", 1),
+    () => etcd.lock("a", { timeoutMs: Number.NaN }),
+    () => etcd.auth.addUser("a"),
+    () => etcd.members.remove(1),
+    () => etcd.raw.kv.put({ key: "a" }),
+    () => etcd.raw.kv.range({ range_end: new Uint8Array(1) }),
+    () => etcd.raw.kv.txn({ success: [{ case: "requestPut", value: { key: "a" } }] }),
+    () => create({ hosts: "a:1" }),
+    () => create({ endpoints: [] }),
+    () => create({ endpoints: "http://a:1", tls: {} }),
+    () => create({ tls: { ca: "ca.pem" } }),
+  ])
+    await assert.rejects(async () => call(), TypeError, String(call));
+});
