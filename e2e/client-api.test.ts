@@ -3,14 +3,27 @@ import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { test } from "node:test";
 import { inspect } from "node:util";
-import { type ConnectOptions, decodeKeyValue, type Etcd, gateway, LeaseLostError, type ListOptions, type Schema } from "@etcd-ts/client";
+import {
+  type ConnectOptions,
+  decodeKeyValue,
+  type Etcd,
+  gateway,
+  LeaseLostError,
+  type ListOptions,
+  type Schema,
+} from "@etcd-ts/client";
 import { abortReason, clientOf, concurrently, next, SERVERS, startMember, until } from "./client-fixtures.ts";
 
 const COUNT: Schema<number> = {
-  "~standard": { validate: (value) => (typeof value === "number" ? { value } : { issues: [{ message: "not a number" }] }) },
+  "~standard": {
+    validate: (value) => (typeof value === "number" ? { value } : { issues: [{ message: "not a number" }] }),
+  },
 };
 
-const CASES: Record<string, (etcd: Etcd, another: (options: ConnectOptions) => Promise<Etcd>) => Promise<void>> = {
+const CASES: Record<
+  string,
+  (etcd: Etcd, another: (options: ConnectOptions) => Promise<Etcd>) => Promise<void>
+> = {
   async "keys and values round-trip as text and bytes"(etcd) {
     const store = etcd.namespace("é/");
     const { revision } = await store.put("k", "\ufeff✓");
@@ -29,7 +42,8 @@ const CASES: Record<string, (etcd: Etcd, another: (options: ConnectOptions) => P
   async "lists stay inside their namespace and at one revision"(etcd) {
     for (const key of ["n", "n/a", "n/b", "n/ba", "n/c", "n0"]) await etcd.put(key, "");
     const store = etcd.namespace("n/");
-    const keys = async (options: ListOptions) => (await store.keys(options).toArray()).map(({ key }) => key).join();
+    const keys = async (options: ListOptions) =>
+      (await store.keys(options).toArray()).map(({ key }) => key).join();
     assert.equal(await keys({ pageSize: 3 }), "a,b,ba,c");
     assert.equal(await keys({ pageSize: 2, reverse: true, limit: 3 }), "c,ba,b");
     assert.equal(await keys({ from: "b" }), "b,ba,c");
@@ -45,13 +59,25 @@ const CASES: Record<string, (etcd: Etcd, another: (options: ConnectOptions) => P
   },
   async "transactions have typed results across stores"(etcd) {
     const counts = etcd.namespace("c/").json(COUNT);
-    const create = () => etcd.txn().ifAbsent("a").put("a", "x").in(counts).put("n", 1).else((t) => t.get("n")).commit();
+    const create = () =>
+      etcd
+        .txn()
+        .ifAbsent("a")
+        .put("a", "x")
+        .in(counts)
+        .put("n", 1)
+        .else((t) => t.get("n"))
+        .commit();
     assert.ok((await create()).succeeded);
     const again = await create();
     assert.ok(!again.succeeded);
     const entry = again.results[0]!;
     assert.equal(entry.value satisfies number, 1);
-    const nested = await etcd.txn().check(entry).txn((t) => t.if("a", "value", "==", "x").delete("c/n")).commit();
+    const nested = await etcd
+      .txn()
+      .check(entry)
+      .txn((t) => t.if("a", "value", "==", "x").delete("c/n"))
+      .commit();
     assert.deepEqual(nested.results[0]?.results, [1]);
     assert.equal((await etcd.txn().check(entry).commit()).succeeded, false);
   },
@@ -78,7 +104,10 @@ const CASES: Record<string, (etcd: Etcd, another: (options: ConnectOptions) => P
     await watch.ready;
     await etcd.txn().put("a", "1").put("b", "true").put("c", "3").commit();
     await etcd.delete("a");
-    assert.deepEqual((await next(watch)).events.map(({ value }) => value), [1, 3]);
+    assert.deepEqual(
+      (await next(watch)).events.map(({ value }) => value),
+      [1, 3],
+    );
     const [deletion] = (await next(watch)).events;
     assert.deepEqual([deletion?.type, deletion?.previous?.value, invalid], ["delete", 1, ["b"]]);
     const waiting = watch.next();
@@ -96,7 +125,10 @@ const CASES: Record<string, (etcd: Etcd, another: (options: ConnectOptions) => P
     assert.ok(lock.signal.aborted);
     await until(async () => (await etcd.count()) === 0);
     assert.equal(await etcd.leases.get(id), undefined);
-    await assert.rejects(etcd.put("a", "", { lease: id }), { reason: "leaseNotFound", outcome: "not-applied" });
+    await assert.rejects(etcd.put("a", "", { lease: id }), {
+      reason: "leaseNotFound",
+      outcome: "not-applied",
+    });
   },
   async "withLock rejects if the lock was lost"(etcd) {
     const held = etcd.withLock("l", async (lock) => {

@@ -7,9 +7,26 @@ import { cpSync, renameSync, rmSync } from "node:fs";
 import { describe, type TestContext, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { connect, type Etcd, LeaseLostError, type Lock, ResumableWatch } from "@etcd-ts/client";
+import {
+  CertificateDirectory,
+  Cluster,
+  freePort,
+  LONG_TIMEOUTS,
+  type Member,
+  mustRun,
+  ROOT,
+} from "@etcd-ts/harness";
 import { TestAuthority } from "@etcd-ts/tls/testing";
-import { CertificateDirectory, Cluster, freePort, LONG_TIMEOUTS, type Member, mustRun, ROOT } from "@etcd-ts/harness";
-import { abortReason, clientOf, concurrently, next, proxied, SERVERS, startMember, until } from "./client-fixtures.ts";
+import {
+  abortReason,
+  clientOf,
+  concurrently,
+  next,
+  proxied,
+  SERVERS,
+  startMember,
+  until,
+} from "./client-fixtures.ts";
 
 const OUTAGE_MS = Number(process.env.CLIENT_OUTAGE_SECONDS ?? 5) * 1000;
 const FAST_PINGS = { keepaliveIntervalMs: 1000, keepaliveTimeoutMs: 3000 };
@@ -19,7 +36,8 @@ async function watcherCount({ clientUrl }: Member): Promise<number> {
   return Number(/^etcd_debugging_mvcc_watcher_total (.*)$/m.exec(metrics)![1]);
 }
 
-const queued = (etcd: Etcd, name: string, count: number) => until(async () => (await etcd.count({ prefix: `${name}/` })) === count);
+const queued = (etcd: Etcd, name: string, count: number) =>
+  until(async () => (await etcd.count({ prefix: `${name}/` })) === count);
 
 /** Runs a program in a process of its own, which must exit by itself. */
 function runProgram({ clientUrl }: Member, body: string): Promise<string> {
@@ -80,7 +98,10 @@ async function watchScenarios(t: TestContext, program: string): Promise<void> {
   await t.test("8: a stalled reader delays nobody; 10,000 abandoned loops leave no watcher", async (t) => {
     const etcd = await clientOf(t, member.clientUrl);
     const { revision: fromRevision } = await etcd.put("8", "");
-    const [stalled, active] = [etcd.watch({ key: "8", fromRevision }), etcd.watch({ key: "8", fromRevision })];
+    const [stalled, active] = [
+      etcd.watch({ key: "8", fromRevision }),
+      etcd.watch({ key: "8", fromRevision }),
+    ];
     await Promise.all([stalled.next(), active.next()]);
     await concurrently(100, () => etcd.put("8", "x".repeat(120_000)));
     for (const watch of [active, stalled]) {
@@ -89,7 +110,8 @@ async function watchScenarios(t: TestContext, program: string): Promise<void> {
     }
     const { revision } = await etcd.put("8", "");
     await concurrently(500, async () => {
-      for (let i = 0; i < 20; i++) for await (const _ of etcd.watch({ key: "8", fromRevision: revision })) break;
+      for (let i = 0; i < 20; i++)
+        for await (const _ of etcd.watch({ key: "8", fromRevision: revision })) break;
     });
     await until(async () => (await watcherCount(member)) === 0);
   });
@@ -143,7 +165,13 @@ async function lockScenarios(t: TestContext, program: string, etcdctl: string): 
   });
 
   await t.test("9: a guarded write fails after the event loop was blocked beyond the TTL", async () => {
-    const args = JSON.stringify([...LONG_TIMEOUTS, `--endpoints=${member.clientUrl}`, "lock", "blocked", "true"]);
+    const args = JSON.stringify([
+      ...LONG_TIMEOUTS,
+      `--endpoints=${member.clientUrl}`,
+      "lock",
+      "blocked",
+      "true",
+    ]);
     const body = `const lock = await etcd.lock("blocked", { ttlSeconds: 4 });
       (await import("node:child_process")).execFileSync(${JSON.stringify(etcdctl)}, ${args});
       console.log(lock.signal.aborted, (await etcd.txn().check(lock).put("a", "").commit()).succeeded);
@@ -156,7 +184,8 @@ async function lockScenarios(t: TestContext, program: string, etcdctl: string): 
     const leader = await etcd.election("10").campaign("a");
     const failed = assert.rejects(etcd.election("10").campaign("b", { ttlSeconds: 36_000 }), LeaseLostError);
     await queued(etcd, "10", 2);
-    for await (const { lease } of etcd.keys({ prefix: "10/" })) if (lease !== leader.lease) await etcd.leases.revoke(lease);
+    for await (const { lease } of etcd.keys({ prefix: "10/" }))
+      if (lease !== leader.lease) await etcd.leases.revoke(lease);
     await failed;
   });
 
@@ -197,13 +226,25 @@ async function callScenarios(t: TestContext, program: string): Promise<void> {
     const [authority, directory] = [new TestAuthority("test"), new CertificateDirectory()];
     t.after(() => directory.remove());
     const { cert, key } = authority.issue({ names: ["localhost"] });
-    const flags = [`--cert-file=${directory.write("cert", cert)}`, `--key-file=${directory.write("key", key)}`];
+    const flags = [
+      `--cert-file=${directory.write("cert", cert)}`,
+      `--key-file=${directory.write("key", key)}`,
+    ];
     const { clientUrl } = await startMember(t, { program, flags, clientScheme: "https" });
     const tls = { ca: authority.cert };
-    const endpoints = [`127.0.0.1:${await freePort()}`, clientUrl, clientUrl.replace("127.0.0.1", "localhost")];
+    const endpoints = [
+      `127.0.0.1:${await freePort()}`,
+      clientUrl,
+      clientUrl.replace("127.0.0.1", "localhost"),
+    ];
     const changes: string[] = [];
-    await clientOf(t, endpoints, { tls, onConnectionChange: (c) => changes.push(`${c.endpoint} ${c.state} ${c.reason}`) });
-    await until(() => changes.some((text) => text.startsWith(`${clientUrl} failed`) && text.includes("x509")));
+    await clientOf(t, endpoints, {
+      tls,
+      onConnectionChange: (c) => changes.push(`${c.endpoint} ${c.state} ${c.reason}`),
+    });
+    await until(() =>
+      changes.some((text) => text.startsWith(`${clientUrl} failed`) && text.includes("x509")),
+    );
   });
 
   await t.test("16: an idle connection dies silently, and the endpoint leads elsewhere", async (t) => {
@@ -236,7 +277,10 @@ async function callScenarios(t: TestContext, program: string): Promise<void> {
         etcd.maintenance.status({ endpoint: "127.0.0.1:1", timeoutMs: Infinity })]);
       await etcd.close();
       console.log((await all).map(({ status }) => status).join(), await etcd.get("a").catch(String));`;
-    assert.equal(await runProgram(member, body), "rejected,fulfilled,rejected RequestError: the client is closed\n");
+    assert.equal(
+      await runProgram(member, body),
+      "rejected,fulfilled,rejected RequestError: the client is closed\n",
+    );
   });
 }
 
@@ -254,7 +298,10 @@ async function clusterScenarios(t: TestContext, program: string): Promise<void> 
 
   await t.test("5: a watch leaves a frozen member", async (t) => {
     const lost: string[] = [];
-    const etcd = await clientOf(t, urls, { ...FAST_PINGS, onConnectionChange: (c) => c.state === "lost" && lost.push(c.endpoint) });
+    const etcd = await clientOf(t, urls, {
+      ...FAST_PINGS,
+      onConnectionChange: (c) => c.state === "lost" && lost.push(c.endpoint),
+    });
     const watch = etcd.watch({ key: "5" });
     const change = next(watch);
     let index = -1;
@@ -281,7 +328,11 @@ async function clusterScenarios(t: TestContext, program: string): Promise<void> 
       return abortReason(signal);
     };
     const campaign = async (etcd: Etcd) => {
-      while (!stop.signal.aborted) await etcd.election("11").withLeadership("", lead, { ttlSeconds: 4 }).catch(() => {});
+      while (!stop.signal.aborted)
+        await etcd
+          .election("11")
+          .withLeadership("", lead, { ttlSeconds: 4 })
+          .catch(() => {});
     };
     for (const url of urls) void campaign(await clientOf(t, url));
     await until(() => terms.length > 0);
@@ -298,7 +349,9 @@ async function clusterScenarios(t: TestContext, program: string): Promise<void> 
     await Promise.all(members.slice(1).map((member) => member.end()));
     await until(async () => (await etcd.maintenance.status()).leader === 0n);
     const controller = new AbortController();
-    const writer = await clientOf(t, urls[0]!, { onFailedAttempt: ({ attempt }) => attempt === 2 && controller.abort() });
+    const writer = await clientOf(t, urls[0]!, {
+      onFailedAttempt: ({ attempt }) => attempt === 2 && controller.abort(),
+    });
     await assert.rejects(writer.put("5", "b", { signal: controller.signal }), { outcome: "not-applied" });
     assert.equal((await etcd.get("5", { serializable: true }))?.value, "a");
   });
@@ -306,7 +359,8 @@ async function clusterScenarios(t: TestContext, program: string): Promise<void> 
 
 // The watch scenarios load the event loop, so they do not run beside those with short leases.
 describe("watches", { concurrency: true }, () => {
-  for (const { name, program, skip } of SERVERS) test(`on ${name}`, { skip }, (t) => watchScenarios(t, program));
+  for (const { name, program, skip } of SERVERS)
+    test(`on ${name}`, { skip }, (t) => watchScenarios(t, program));
 });
 
 describe("locks, calls and clusters", { concurrency: true }, () => {

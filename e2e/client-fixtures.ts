@@ -7,7 +7,12 @@ import { FaultyProxy, Member, type MemberOptions, ours, upstream, withoutUpstrea
 
 export const SERVERS = [
   { name: "our server", program: ours("etcd"), etcdctl: ours("etcdctl"), skip: false },
-  { name: "upstream", program: upstream("etcd"), etcdctl: upstream("etcdctl"), skip: withoutUpstream("etcd", "etcdctl") },
+  {
+    name: "upstream",
+    program: upstream("etcd"),
+    etcdctl: upstream("etcdctl"),
+    skip: withoutUpstream("etcd", "etcdctl"),
+  },
 ];
 
 export async function startMember(t: TestContext, options: MemberOptions): Promise<Member> {
@@ -17,7 +22,11 @@ export async function startMember(t: TestContext, options: MemberOptions): Promi
   return member;
 }
 
-export async function clientOf(t: TestContext, endpoints: string | string[], options: ConnectOptions = {}): Promise<Etcd> {
+export async function clientOf(
+  t: TestContext,
+  endpoints: string | string[],
+  options: ConnectOptions = {},
+): Promise<Etcd> {
   const etcd = await connect({ endpoints, timeoutMs: 60_000, ...options });
   t.after(() => etcd.close());
   return etcd;

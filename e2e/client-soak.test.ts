@@ -32,8 +32,19 @@ async function injectFault(proxy: FaultyProxy, index: number): Promise<void> {
 
 async function soak(t: TestContext, program: string): Promise<void> {
   const member = await startMember(t, { program, flags: ["--grpc-keepalive-min-time=100ms"] });
-  const { etcd, direct, proxy } = await proxied(t, member, { keepaliveIntervalMs: 1000, keepaliveTimeoutMs: 3000 });
-  const counts = { faults: 0, revisions: 0, acknowledged: 0, unknown: 0, "not-applied": 0, lostLeases: 0, socketsMax: 0 };
+  const { etcd, direct, proxy } = await proxied(t, member, {
+    keepaliveIntervalMs: 1000,
+    keepaliveTimeoutMs: 3000,
+  });
+  const counts = {
+    faults: 0,
+    revisions: 0,
+    acknowledged: 0,
+    unknown: 0,
+    "not-applied": 0,
+    lostLeases: 0,
+    socketsMax: 0,
+  };
   const heap: number[] = [];
   const stop = new AbortController();
   t.after(() => stop.abort());

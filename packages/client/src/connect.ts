@@ -1,7 +1,7 @@
 /** Creates a client that speaks gRPC, on Node, Bun and Deno. */
 
-import { createSecureContext } from "node:tls";
 import { asBuffer } from "@etcd-ts/base";
+import { clientTlsOptions } from "@etcd-ts/tls/client";
 import { channelTo, splitEndpoint, type Transport } from "./endpoint.ts";
 import {
   COMMON_RULES,
@@ -126,7 +126,7 @@ function tlsOf(options: TlsOptions | undefined): Pick<Transport, "tls"> {
   if ((cert === undefined) !== (key === undefined)) throw new TypeError("tls needs both cert and key");
   const pem = (value: TlsOptions["ca"]) => (typeof value === "object" ? asBuffer(value) : value);
   const material = { ca: pem(ca), cert: pem(cert), key: pem(key) };
-  createSecureContext(material); // throws here for a bad key, and not while reconnecting
+  clientTlsOptions(material); // throws here for a bad key, and not while reconnecting
   const name = serverName === undefined ? {} : { servername: serverName };
   return { tls: { ...material, ...name, rejectUnauthorized: !insecureSkipVerify } };
 }

@@ -2,11 +2,28 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { GrpcServer, LocalChannel } from "@etcd-ts/grpc";
-import { Code, createEvent, createKeyValue, createResponseHeader, createWatchResponse, decodeWatchRequest, ERRORS, encodeEvent, encodeKeyValue, encodeWatchResponse, KVService, RangeResponseCodec, type Status, type WatchResponse, WatchService } from "@etcd-ts/proto";
+import {
+  Code,
+  createEvent,
+  createKeyValue,
+  createResponseHeader,
+  createWatchResponse,
+  decodeWatchRequest,
+  ERRORS,
+  encodeEvent,
+  encodeKeyValue,
+  encodeWatchResponse,
+  KVService,
+  RangeResponseCodec,
+  type Status,
+  type WatchResponse,
+  WatchService,
+} from "@etcd-ts/proto";
 import { createClient } from "./connect.ts";
 
 const header = (revision: number) => createResponseHeader({ revision });
-const event = (modRevision: number) => encodeEvent(createEvent({ kv: encodeKeyValue(createKeyValue({ modRevision })) }));
+const event = (modRevision: number) =>
+  encodeEvent(createEvent({ kv: encodeKeyValue(createKeyValue({ modRevision })) }));
 
 function setUp(t: TestContext) {
   const server = new GrpcServer({});

@@ -17,7 +17,9 @@ export class FaultyProxy {
   /** Added to every chunk, in both directions. */
   delayMs = 0;
   private readonly connections = new Set<Connection>();
-  private readonly listener = createServer({ allowHalfOpen: true, noDelay: true }, (socket) => this.accept(socket));
+  private readonly listener = createServer({ allowHalfOpen: true, noDelay: true }, (socket) =>
+    this.accept(socket),
+  );
 
   private constructor(target: string) {
     this.target = target;

@@ -3,6 +3,6 @@
 export * from "./certificate-directory.ts";
 export * from "./cluster.ts";
 export * from "./command.ts";
+export * from "./faulty-proxy.ts";
 export * from "./member.ts";
 export * from "./programs.ts";
-export * from "./faulty-proxy.ts";

@@ -37,6 +37,9 @@ const HTTP1_LENGTH = 0x485454;
 const HTTP1_ANSWER = `http2: failed reading the frame payload: ${FRAME_TOO_LARGE}, note that the frame header looked like an HTTP/1.1 header`;
 /** `grpc-timeout` has at most eight digits. */
 const TIMEOUT_MS_MAX = 99_999_999;
+/** The fields before the timeout and the metadata, which may hold a secret. */
+const CONSTANT_FIELDS = 7;
+const CACHED_BLOCKS_MAX = 64;
 
 export class ClientConnection extends Http2Connection<ResponseHead> {
   declare readonly options: ClientConnectionOptions;
@@ -47,6 +50,8 @@ export class ClientConnection extends Http2Connection<ResponseHead> {
   isReady = false;
   /** Why nothing more can be read from the server, in the words of other gRPC clients. */
   loss = "EOF";
+  /** The last header block of each method. Most calls repeat it. */
+  private readonly blocks = new Map<string, { head: CallHead; generation: number; block: Uint8Array }>();
   private nextStreamId = 1;
   private concurrentCallsMax = Number.POSITIVE_INFINITY;
 
@@ -83,12 +88,24 @@ export class ClientConnection extends Http2Connection<ResponseHead> {
     const call = new ClientCall(this, this.nextStreamId, listener, head.gzip);
     this.nextStreamId += 2;
     this.streams.set(call.id, call);
-    this.outgoing.writer.headers(call.id, fieldsOf(head), false);
+    this.writeHead(call.id, head);
     this.touch();
     if (head.timeoutMs === Number.POSITIVE_INFINITY) return call;
     call.deadline = this.host.nowMs() + head.timeoutMs;
     this.host.addDeadline(call);
     return call;
+  }
+
+  private writeHead(streamId: number, head: CallHead): void {
+    const { writer } = this.outgoing;
+    const { generation } = writer.encoder.table;
+    const last = this.blocks.get(head.path);
+    if (last?.generation === generation && writer.encoder.settled && isSameCall(last.head, head))
+      return writer.repeatHeaders(streamId, last.block);
+    const block = writer.requestHeaders(streamId, fieldsOf(head), CONSTANT_FIELDS);
+    if (this.blocks.size >= CACHED_BLOCKS_MAX) this.blocks.clear();
+    if (block !== undefined)
+      this.blocks.set(head.path, { head: { ...head, metadata: [...head.metadata] }, generation, block });
   }
 
   isOver({ deadline }: ClientCall): boolean {
@@ -153,6 +170,15 @@ export class ClientConnection extends Http2Connection<ResponseHead> {
       this.cutStream(stream, ErrorCode.CANCEL);
     }
   }
+}
+
+/** Scheme, authority and compression are the same for all calls of a connection. */
+function isSameCall(a: CallHead, b: CallHead): boolean {
+  return (
+    a.timeoutMs === b.timeoutMs &&
+    a.metadata.length === b.metadata.length &&
+    a.metadata.every((text, i) => text === b.metadata[i])
+  );
 }
 
 function fieldsOf({ path, scheme, authority, metadata, timeoutMs, gzip }: CallHead): string[] {

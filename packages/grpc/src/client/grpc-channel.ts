@@ -81,6 +81,11 @@ export class GrpcChannel {
 
   /** Opens a call of any kind. `listener` receives its messages and its status. */
   open(path: string, listener: CallListener, options: CallOptions = {}): PendingCall {
+    if (this.link?.connection.hasRoom && this.waiting.size === 0 && !this.closed) {
+      const { metadata = [], timeoutMs = Number.POSITIVE_INFINITY } = options;
+      const { scheme, authority, gzip } = this.head;
+      return this.link.connection.begin({ scheme, authority, gzip, path, metadata, timeoutMs }, listener);
+    }
     const call = new WaitingCall(path, options, listener, this);
     if (this.closed) call.fail({ code: Code.Canceled, text: "the channel is closed" });
     else {

@@ -62,8 +62,27 @@ export class FrameWriter {
     return this.frame(length, FrameType.DATA, endStream ? Flag.END_STREAM : 0, streamId);
   }
 
-  /** Writes HEADERS whose fields will not repeat, except for those that every answer has. */
-  headers(streamId: number, fields: readonly string[], endStream: boolean): void {
+  /**
+   * Like `headers`, for a request. Returns the block if `repeatHeaders` can send it again, which
+   * holds until the encoder's table changes.
+   */
+  requestHeaders(streamId: number, fields: readonly string[], indexedFields: number): Uint8Array | undefined {
+    const { out, encoder } = this;
+    const { settled } = encoder;
+    const { generation } = encoder.table;
+    const length = this.headers(streamId, fields, false, indexedFields);
+    if (!settled || generation !== encoder.table.generation || length > MAX_FRAME_BYTES) return undefined;
+    return Buffer.from(out.bytes.subarray(out.length - length, out.length));
+  }
+
+  repeatHeaders(streamId: number, block: Uint8Array): void {
+    this.progress++;
+    const position = this.frame(block.length, FrameType.HEADERS, Flag.END_HEADERS, streamId);
+    this.out.bytes.set(block, position);
+  }
+
+  /** The first `indexedFields` fields enter the dynamic table. Returns the length of the block. */
+  headers(streamId: number, fields: readonly string[], endStream: boolean, indexedFields = 0): number {
     this.progress++;
     const { out, encoder } = this;
     let size = FRAME_HEADER_BYTES + 16;
@@ -72,16 +91,17 @@ export class FrameWriter {
     const start = out.length;
     let end = encoder.begin(out.bytes, start + FRAME_HEADER_BYTES);
     for (let i = 0; i < fields.length; i += 2) {
-      end = encoder.field(out.bytes, end, fields[i]!, fields[i + 1]!, false);
+      end = encoder.field(out.bytes, end, fields[i]!, fields[i + 1]!, i < 2 * indexedFields);
     }
     const length = end - start - FRAME_HEADER_BYTES;
     const endFlag = endStream ? Flag.END_STREAM : 0;
     if (length > MAX_FRAME_BYTES) {
       this.longHeaders(streamId, start + FRAME_HEADER_BYTES, end, endFlag);
-      return;
+      return length;
     }
     writeFrameHeader(out.bytes, start, length, FrameType.HEADERS, Flag.END_HEADERS | endFlag, streamId);
     out.length = end;
+    return length;
   }
 
   /** Writes a block that needs several frames: HEADERS first, then CONTINUATION. */
