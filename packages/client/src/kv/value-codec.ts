@@ -38,7 +38,6 @@ export class InvalidValueError extends Error {
   /** The revision that wrote the value. */
   readonly revision: number;
 
-  /** @internal */
   constructor(key: string, revision: number, cause: unknown) {
     const detail = cause instanceof Error ? cause.message : String(cause);
     super(`invalid value of ${JSON.stringify(key)} at revision ${revision}: ${detail}`, { cause });

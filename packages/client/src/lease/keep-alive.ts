@@ -16,7 +16,6 @@ export class LeaseLostError extends Error {
   /** The ID of the lease. */
   readonly lease: bigint;
 
-  /** @internal */
   constructor(lease: bigint, detail: string, cause?: unknown) {
     super(`lease ${lease.toString(16)} ${detail}`, cause === undefined ? undefined : { cause });
     this.lease = lease;

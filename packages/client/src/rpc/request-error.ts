@@ -21,7 +21,6 @@ export class RequestError extends EtcdError {
   /** Whether the last attempt reached no server. */
   readonly isUnsent: boolean;
 
-  /** @internal */
   constructor(status: Status, isUnsent: boolean, outcome?: Outcome, cause?: unknown) {
     super(status, cause);
     const { row } = this;

@@ -35,7 +35,6 @@ export class WatchGapError extends Error {
   /** The compaction revision, or the current revision of the restored cluster. */
   readonly revision: number;
 
-  /** @internal */
   constructor(reason: "compacted" | "restored", revision: number) {
     super(`the watch cannot continue: the cluster was ${reason} to revision ${revision}`);
     this.reason = reason;

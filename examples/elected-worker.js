@@ -1,0 +1,35 @@
+/** Three workers share a queue. Only the leader works, and another takes over when it is lost. */
+import { connect, LeaseLostError } from "@etcd-ts/client";
+
+const etcd = await connect({ endpoints: process.env.ETCD_ENDPOINTS });
+const jobs = etcd.namespace("examples/jobs/");
+const election = etcd.election("examples/worker");
+await jobs.txn().put("1", "resize").put("2", "index").put("3", "notify").commit();
+
+async function processJobs(leadership) {
+  for await (const job of jobs.list()) {
+    // The transaction fails if this worker no longer leads, even if it has not noticed yet.
+    const { succeeded } = await jobs.txn().check(leadership, job).delete(job.key).commit();
+    if (!succeeded) return;
+    console.log(`done: ${job.value}`);
+    if (job.key === "1") await etcd.leases.revoke(leadership.lease); // Simulates a partition.
+  }
+}
+
+async function runWorker(name) {
+  while ((await jobs.count()) > 0) {
+    try {
+      await election.withLeadership(name, processJobs);
+    } catch (error) {
+      if (!(error instanceof LeaseLostError)) throw error;
+    }
+  }
+}
+
+await Promise.all(["a", "b", "c"].map(runWorker));
+await etcd.close();
+
+// Output:
+// done: resize
+// done: index
+// done: notify
