@@ -6,6 +6,7 @@ import assert from "node:assert/strict";
 import { cpSync, renameSync, rmSync } from "node:fs";
 import { describe, type TestContext, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
+import { IS_LONG } from "@etcd-ts/base/testing";
 import { connect, type Etcd, LeaseLostError, type Lock, ResumableWatch } from "@etcd-ts/client";
 import {
   CertificateDirectory,
@@ -95,7 +96,7 @@ async function watchScenarios(t: TestContext, program: string): Promise<void> {
     assert.equal(reset.type === "reset" && reset.entries[0]?.value, "c");
   });
 
-  await t.test("8: a stalled reader delays nobody; 10,000 abandoned loops leave no watcher", async (t) => {
+  await t.test("8: a stalled reader delays nobody; abandoned loops leave no watcher", async (t) => {
     const etcd = await clientOf(t, member.clientUrl);
     const { revision: fromRevision } = await etcd.put("8", "");
     const [stalled, active] = [
@@ -110,7 +111,7 @@ async function watchScenarios(t: TestContext, program: string): Promise<void> {
     }
     const { revision } = await etcd.put("8", "");
     await concurrently(500, async () => {
-      for (let i = 0; i < 20; i++)
+      for (let i = 0; i < (IS_LONG ? 20 : 2); i++)
         for await (const _ of etcd.watch({ key: "8", fromRevision: revision })) break;
     });
     await until(async () => (await watcherCount(member)) === 0);
@@ -184,7 +185,7 @@ async function lockScenarios(t: TestContext, program: string, etcdctl: string): 
     const leader = await etcd.election("10").campaign("a");
     const failed = assert.rejects(etcd.election("10").campaign("b", { ttlSeconds: 36_000 }), LeaseLostError);
     await queued(etcd, "10", 2);
-    for await (const { lease } of etcd.keys({ prefix: "10/" }))
+    for await (const { lease } of etcd.list({ prefix: "10/" }))
       if (lease !== leader.lease) await etcd.leases.revoke(lease);
     await failed;
   });
@@ -225,7 +226,7 @@ async function callScenarios(t: TestContext, program: string): Promise<void> {
   await t.test("15: failover verifies the name of each endpoint", async (t) => {
     const [authority, directory] = [new TestAuthority("test"), new CertificateDirectory()];
     t.after(() => directory.remove());
-    const { cert, key } = authority.issue({ names: ["localhost"] });
+    const { cert, key } = authority.issue({ names: ["localhost"], usage: "both" });
     const flags = [
       `--cert-file=${directory.write("cert", cert)}`,
       `--key-file=${directory.write("key", key)}`,

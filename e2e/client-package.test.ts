@@ -12,7 +12,14 @@ import { startMember } from "./client-fixtures.ts";
 
 const BUN = `@oven/bun-${process.platform}-${process.arch.replace("arm64", "aarch64")}`;
 const DENO = `@deno/${process.platform}-${process.arch}${process.platform === "linux" ? "-glibc" : ""}`;
-const TOOLS = ["@arethetypeswrong/cli@0.18.5", "publint@0.3.25", "typescript@5.9.3", "zod@4", `${BUN}@1.5.0`, `${DENO}@2.9.6`];
+const TOOLS = [
+  "@arethetypeswrong/cli@0.18.5",
+  "publint@0.3.25",
+  "typescript@5.9.3",
+  "zod@4",
+  `${BUN}@1.5.0`,
+  `${DENO}@2.9.6`,
+];
 const BROWSER_GZIP_BYTES_MAX = 48 * 1024;
 
 const smokeTest = (endpoint: string) => `
@@ -34,7 +41,8 @@ test("the client's tarball", async (t) => {
   const run = (program: string, ...args: string[]) => mustRun(program, args, { cwd: project, env });
   const node = (...args: string[]) => run(process.execPath, ...args);
   const tool = (path: string, ...args: string[]) => run(join(project, "node_modules", path), ...args);
-  const install = (...names: string[]) => run("npm", "install", "--prefer-offline", "--ignore-scripts", "--no-audit", ...names);
+  const install = (...names: string[]) =>
+    run("npm", "install", "--prefer-offline", "--ignore-scripts", "--no-audit", ...names);
   const write = (name: string, text: string) => writeFileSync(join(project, name), text);
 
   const tarball = (await node(join(ROOT, "packages/tools/dist/client/pack.js"), "--check")).trim();
@@ -71,7 +79,19 @@ test("the client's tarball", async (t) => {
     const { text } = (await build({ ...bundle, platform: "browser", write: false })).outputFiles[0]!;
     t.diagnostic(`${text.length} bytes, ${gzipSync(text).length} with gzip`);
     assert.ok(gzipSync(text).length < BROWSER_GZIP_BYTES_MAX);
-    const web = { fetch, URL, AbortController, TextEncoder, TextDecoder, atob, btoa, crypto, performance, setTimeout, clearTimeout };
+    const web = {
+      fetch,
+      URL,
+      AbortController,
+      TextEncoder,
+      TextDecoder,
+      atob,
+      btoa,
+      crypto,
+      performance,
+      setTimeout,
+      clearTimeout,
+    };
     assert.equal(await new Promise((log) => runInNewContext(text, { ...web, console: { log } })), "✓");
   });
 
@@ -79,8 +99,17 @@ test("the client's tarball", async (t) => {
     const readme = readFileSync(join(ROOT, "packages/client/README.md"), "utf8");
     const code = [...readme.matchAll(/^```ts\n(.*?)^```/gms)].map(([, block]) => block).join("");
     write("readme.mts", code.replace("127.0.0.1:2379", clientUrl));
-    write("wrong.cts", `import { createClient } from "@etcd-ts/client/browser";\n// @ts-expect-error\ncreateClient().put("a", 1);`);
-    const compilerOptions = { strict: true, exactOptionalPropertyTypes: true, module: "nodenext", target: "es2022", types: [] };
+    write(
+      "wrong.cts",
+      `import { createClient } from "@etcd-ts/client/browser";\n// @ts-expect-error\ncreateClient().put("a", 1);`,
+    );
+    const compilerOptions = {
+      strict: true,
+      exactOptionalPropertyTypes: true,
+      module: "nodenext",
+      target: "es2022",
+      types: [],
+    };
     write("tsconfig.json", JSON.stringify({ compilerOptions }));
     await tool(".bin/tsc");
     assert.match(await node("readme.mjs"), /^hello\n/);

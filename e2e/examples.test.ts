@@ -13,6 +13,12 @@ test("examples", async (t) => {
       const path = join(ROOT, "examples", name);
       const output = await mustRun(process.execPath, [path], { env: { ETCD_ENDPOINTS: clientUrl } });
       if (name.endsWith(".test.js")) assert.match(output, /pass 1/);
-      else assert.equal(output, readFileSync(path, "utf8").split("// Output:\n")[1]?.replace(/^\/\/ /gm, ""));
+      else
+        assert.equal(
+          output,
+          readFileSync(path, "utf8")
+            .split("// Output:\n")[1]
+            ?.replace(/^\/\/ /gm, ""),
+        );
     });
 });

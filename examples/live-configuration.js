@@ -4,7 +4,8 @@ import { connect } from "@etcd-ts/client";
 // Any Standard Schema works here, such as Zod's `z.object({ rate: z.int() })`.
 const Limits = {
   "~standard": {
-    validate: (value) => (Number.isInteger(value?.rate) ? { value } : { issues: [{ path: ["rate"], message: "not an integer" }] }),
+    validate: (value) =>
+      Number.isInteger(value?.rate) ? { value } : { issues: [{ path: ["rate"], message: "not an integer" }] },
   },
 };
 

@@ -1,6 +1,5 @@
 /** The client object, independent of the transport and the runtime. */
 
-import { Code } from "@etcd-ts/proto";
 import { Auth } from "./admin/auth.ts";
 import { Maintenance } from "./admin/maintenance.ts";
 import { Members } from "./admin/members.ts";
@@ -10,7 +9,6 @@ import { Leases } from "./lease/leases.ts";
 import { type Session, type SessionOptions, SessionRegistry } from "./lease/session.ts";
 import type { Channel } from "./rpc/channel.ts";
 import { type RawApi, rawApi } from "./rpc/raw-api.ts";
-import { RequestError } from "./rpc/request-error.ts";
 import { type Credentials, type FailedAttempt, RpcClient } from "./rpc/rpc-client.ts";
 import {
   check,
@@ -164,10 +162,7 @@ export async function verifyConnection(etcd: Etcd): Promise<Etcd> {
     await etcd.keyspace.client.logIn();
     await etcd.maintenance.status().catch((error: unknown) => {
       // Status can require a role that this user lacks. The member has responded all the same.
-      const isDenied =
-        error instanceof RequestError &&
-        (error.code === Code.PermissionDenied || error.reason === "userEmpty");
-      if (!isDenied) throw error;
+      if (!/(etcdserver|auth): (permission denied|user name is empty)$/.test(String(error))) throw error;
     });
     return etcd;
   } catch (error) {

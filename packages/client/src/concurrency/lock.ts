@@ -10,7 +10,7 @@ import { LeaseLostError } from "../lease/keep-alive.ts";
 import { Session, type SessionRegistry } from "../lease/session.ts";
 import { RequestError } from "../rpc/request-error.ts";
 import { checkOptions, POSITIVE, REQUEST_RULES, type Rules } from "../runtime/arguments.ts";
-import { childController, onAbort, startTimer } from "../runtime/timers.ts";
+import { childController, onAbort, startTimer, waitFor } from "../runtime/timers.ts";
 import { WaitQueue } from "./wait-queue.ts";
 
 /** The options of a lock or a campaign. */
@@ -24,6 +24,11 @@ export interface LockOptions {
   /** Cancels the wait, which rejects with the signal's reason. It does not affect a held lock. */
   readonly signal?: AbortSignal | undefined;
 }
+
+/** Most locks are released sooner, and never need a watch on their own key. */
+const MONITOR_DELAY_MS = 100;
+/** A failed acquisition is reported after this long, and its cleanup continues in the background. */
+const CLEANUP_WAIT_MS = 250;
 
 const LOCK_RULES: Rules = {
   ...REQUEST_RULES,
@@ -98,7 +103,8 @@ export async function acquire<V>(
     }
     const lose = (cause?: unknown) =>
       keepAlive.stop(new LeaseLostError(id, "no longer holds its key", cause));
-    queue.waitForLoss(ticket, keepAlive.signal).then(lose, lose);
+    const monitor = () => queue.waitForLoss(ticket, keepAlive.signal).then(lose, lose);
+    onAbort(keepAlive.signal, startTimer(MONITOR_DELAY_MS, monitor));
     const own = await queue.waitForTurn(ticket, signal);
     if (own === undefined) lose();
     keepAlive.signal.throwIfAborted();
@@ -106,7 +112,7 @@ export async function acquire<V>(
     return { session, info: keyspace.info(decodeKeyValue(own!.kvs[0]!)) };
   } catch (error) {
     const reason: unknown = signal.aborted ? signal.reason : error;
-    await session?.close();
+    if (session !== undefined) await waitFor(session.close(), CLEANUP_WAIT_MS);
     throw reason;
   } finally {
     wait.abort();

@@ -36,7 +36,7 @@ export type ExplicitRange =
   | { readonly from: Key; readonly to: Key }
   | { readonly all: true };
 
-/** A key and its metadata. */
+/** A key and its revisions. It has no lease, which etcd 3.7 omits when it reads only keys. */
 export interface KeyInfo {
   /** Relative to the namespace. Bytes that are not UTF-8 appear as U+FFFD. */
   readonly key: string;
@@ -48,13 +48,13 @@ export interface KeyInfo {
   readonly modRevision: number;
   /** The number of writes since the key was created. */
   readonly version: number;
-  /** The ID of the attached lease, or `0n`. */
-  readonly lease: bigint;
 }
 
 /** A key with its value. */
 export interface Entry<V> extends KeyInfo {
   readonly value: V;
+  /** The ID of the attached lease, or `0n`. */
+  readonly lease: bigint;
 }
 
 /** The lease of a written key. By default, a put detaches the key from any lease. */
@@ -136,17 +136,17 @@ export class Keyspace<V> {
   }
 
   /** The result holds no view of the network buffer. */
-  info({ key: bytes, createRevision, modRevision, version, lease }: KeyValue): KeyInfo {
+  info({ key: bytes, createRevision, modRevision, version }: KeyValue): KeyInfo {
     const text = strictUtf8String(bytes);
     const key = (text ?? utf8String(bytes)).slice(this.prefix.length);
-    return { key, fullKey: text ?? new Uint8Array(bytes), createRevision, modRevision, version, lease };
+    return { key, fullKey: text ?? new Uint8Array(bytes), createRevision, modRevision, version };
   }
 
   entry(pair: KeyValue): Entry<V> {
-    const { key, fullKey, createRevision, modRevision, version, lease } = this.info(pair);
+    const { key, fullKey, createRevision, modRevision, version } = this.info(pair);
     try {
       const value = this.codec.decode(pair.value);
-      return { key, value, fullKey, createRevision, modRevision, version, lease };
+      return { key, value, fullKey, createRevision, modRevision, version, lease: pair.lease };
     } catch (error) {
       throw new InvalidValueError(key, modRevision, error);
     }

@@ -23,6 +23,9 @@ import {
   WaitingCall,
 } from "./waiting-call.ts";
 
+// Captured on import, so that an application's fake timers do not affect its client.
+const { setTimeout, clearTimeout } = globalThis;
+
 const MIB = 1_048_576;
 
 export interface ChannelOptions {
@@ -150,6 +153,12 @@ export class GrpcChannel {
         ? `${TOO_LATE} while waiting for connections to become ready`
         : `latest balancer error: ${this.failureStatus.text}`;
     return { code: Code.DeadlineExceeded, text };
+  }
+
+  /** The status of a call that stops waiting for this channel. An earlier failure explains why. */
+  get unreadyStatus(): CallStatus {
+    if (this.lastFailure !== "") return this.failureStatus;
+    return { code: Code.Unavailable, text: "the connection takes too long" };
   }
 
   private get failureStatus(): CallStatus {

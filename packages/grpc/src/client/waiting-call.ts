@@ -6,6 +6,9 @@ import type { CallHead, ClientConnection } from "./client-connection.ts";
 import type { GrpcChannel } from "./grpc-channel.ts";
 import type { CallStatus } from "./response-head.ts";
 
+// Captured on import, so that an application's fake timers do not affect its client.
+const { setTimeout, clearTimeout, setImmediate, performance } = globalThis;
+
 export interface CallOptions {
   /** Name, value, name, value, ...; names in lower case. */
   readonly metadata?: readonly string[];
@@ -33,7 +36,7 @@ export type SharedHead = Pick<CallHead, "scheme" | "authority" | "gzip">;
 
 export const TOO_LATE = "context deadline exceeded";
 const NO_TIME: CallStatus = { code: Code.DeadlineExceeded, text: TOO_LATE };
-const SLOW_CONNECTION: CallStatus = { code: Code.Unavailable, text: "the connection takes too long" };
+
 
 /** Keeps what is sent until there is a connection, then passes it to the real call. */
 export class WaitingCall implements PendingCall {
@@ -62,7 +65,7 @@ export class WaitingCall implements PendingCall {
     this.listener = listener;
     this.channel = channel;
     if (connectWaitMs !== undefined && connectWaitMs < timeoutMs)
-      this.timer = setTimeout(() => this.fail(SLOW_CONNECTION), connectWaitMs);
+      this.timer = setTimeout(() => this.fail(channel.unreadyStatus), connectWaitMs);
     else if (timeoutMs !== Number.POSITIVE_INFINITY)
       this.timer = setTimeout(() => this.onTimeout(), Math.min(timeoutMs, TIMER_MS_MAX));
   }

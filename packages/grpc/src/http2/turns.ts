@@ -9,6 +9,9 @@
 import { TURN_INPUT_TIME, TURN_OUTPUT_TIME } from "../limits.ts";
 import { DeadlineWheel, WHEEL_TICK_MS, type WheelEntry } from "./deadline-wheel.ts";
 
+// Captured on import, so that an application's fake timers do not affect its client.
+const { setInterval, clearInterval, setImmediate, performance } = globalThis;
+
 /** A connection with its socket. */
 export interface TurnMember {
   /** Continues with work that did not fit into the turn before. */

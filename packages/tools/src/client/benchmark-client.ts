@@ -83,10 +83,15 @@ function events(total: number): Promise<void> {
 await measure("puts", count, () => repeat(count, CONCURRENCY, (i) => library.put(`k/${i}`, VALUE)));
 await measure("gets", count, () => repeat(count, CONCURRENCY, (i) => library.get(`k/${i}`)));
 await measure("sequential gets", count / 10, () => repeat(count / 10, 1, (i) => library.get(`k/${i}`)));
-await measure("replayed watch events", 2 * count, () => Promise.all([events(2 * count), library.watch("k/", 1, () => onEvent())]));
+await measure("replayed watch events", 2 * count, () =>
+  Promise.all([events(2 * count), library.watch("k/", 1, () => onEvent())]),
+);
 await repeat(LIVE_WATCHES, 1, () => library.watch("live/", 0, () => onEvent()));
 const writes = Math.ceil(count / 10);
 await measure("live watch events", writes * LIVE_WATCHES, () =>
-  Promise.all([events(writes * LIVE_WATCHES), repeat(writes, CONCURRENCY, (i) => library.put(`live/${i}`, VALUE))]),
+  Promise.all([
+    events(writes * LIVE_WATCHES),
+    repeat(writes, CONCURRENCY, (i) => library.put(`live/${i}`, VALUE)),
+  ]),
 );
 process.stdout.write(JSON.stringify(figures), () => process.exit());

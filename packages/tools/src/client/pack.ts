@@ -16,6 +16,10 @@ await buildPackage();
 const reference = readFileSync(join(PACKAGE_DIR, "API.md"), "utf8");
 const tracked = join(ROOT, "packages/client/API.md");
 if (!values.check) writeFileSync(tracked, reference);
-else if (readFileSync(tracked, "utf8") !== reference) fail("packages/client/API.md is out of date: run `npm run client:pack`");
-const name = execFileSync("npm", ["pack", "--silent", "--pack-destination=.."], { cwd: PACKAGE_DIR, encoding: "utf8" });
+else if (readFileSync(tracked, "utf8") !== reference)
+  fail("packages/client/API.md is out of date: run `npm run client:pack`");
+const name = execFileSync("npm", ["pack", "--silent", "--pack-destination=.."], {
+  cwd: PACKAGE_DIR,
+  encoding: "utf8",
+});
 console.log(join(ROOT, "dist", name.trim()));

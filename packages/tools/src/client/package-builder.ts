@@ -11,7 +11,13 @@ import { ROOT } from "@etcd-ts/harness";
 import { build } from "esbuild";
 
 /** They need TypeScript 5's compiler API, so they are installed apart from the workspace. */
-const TOOLS = ["rollup@4.71.1", "rollup-plugin-dts@6.5.1", "typedoc@0.28.20", "typedoc-plugin-markdown@4.14.1", "typescript@5.9.3"];
+const TOOLS = [
+  "rollup@4.71.1",
+  "rollup-plugin-dts@6.5.1",
+  "typedoc@0.28.20",
+  "typedoc-plugin-markdown@4.14.1",
+  "typescript@5.9.3",
+];
 const TOOLS_DIR = join(ROOT, "dist/client-tools");
 const SOURCE_DIR = join(ROOT, "packages/client");
 export const PACKAGE_DIR = join(ROOT, "dist/client");
@@ -21,10 +27,21 @@ export async function buildPackage(): Promise<void> {
   rmSync(PACKAGE_DIR, { recursive: true, force: true });
   for (const platform of ["node", "browser"] as const) {
     const types = await bundleDeclarations(join(SOURCE_DIR, `dist/${platform}.d.ts`));
-    for (const [format, prefix] of [["esm", ""], ["cjs", "c"]] as const) {
+    for (const [format, prefix] of [
+      ["esm", ""],
+      ["cjs", "c"],
+    ] as const) {
       const entryPoints = [join(SOURCE_DIR, `dist/${platform}.js`)];
       const outfile = join(PACKAGE_DIR, `${platform}.${prefix}js`);
-      await build({ absWorkingDir: ROOT, entryPoints, outfile, platform, format, bundle: true, target: "es2023" });
+      await build({
+        absWorkingDir: ROOT,
+        entryPoints,
+        outfile,
+        platform,
+        format,
+        bundle: true,
+        target: "es2023",
+      });
       writeFileSync(join(PACKAGE_DIR, `${platform}.d.${prefix}ts`), types);
     }
   }
@@ -64,7 +81,14 @@ function installTools(): void {
   const stamp = join(TOOLS_DIR, "installed");
   if (existsSync(stamp) && readFileSync(stamp, "utf8") === TOOLS.join()) return;
   mkdirSync(TOOLS_DIR, { recursive: true });
-  execFileSync("npm", ["install", `--prefix=${TOOLS_DIR}`, "--prefer-offline", "--ignore-scripts", "--no-audit", ...TOOLS]);
+  execFileSync("npm", [
+    "install",
+    `--prefix=${TOOLS_DIR}`,
+    "--prefer-offline",
+    "--ignore-scripts",
+    "--no-audit",
+    ...TOOLS,
+  ]);
   writeFileSync(stamp, TOOLS.join());
 }
 
@@ -83,7 +107,12 @@ async function bundleDeclarations(input: string): Promise<string> {
         .replace(/^declare global \{.*?^\}/gms, ""),
   };
   const plugins = [workspace, require("rollup-plugin-dts").dts()];
-  const bundle = await require("rollup").rollup({ input, plugins, treeshake: { moduleSideEffects: false }, logLevel: "silent" });
+  const bundle = await require("rollup").rollup({
+    input,
+    plugins,
+    treeshake: { moduleSideEffects: false },
+    logLevel: "silent",
+  });
   const { output } = await bundle.generate({ format: "es" });
   return `/// <reference lib="es2022" />\n/// <reference lib="esnext.disposable" />\n${output[0].code}`;
 }
@@ -120,6 +149,9 @@ function reference(): string {
   execFileSync(join(TOOLS_DIR, "node_modules/.bin/typedoc"), { cwd: TOOLS_DIR });
   const text = readFileSync(join(TOOLS_DIR, "reference/README.md"), "utf8");
   // These sections only repeat the signature above them.
-  const brief = text.replace(/^#+ (Type Parameters|Parameters|Returns|Inherited from)\n.*?(?=^#|^\*\*\*)/gms, "");
+  const brief = text.replace(
+    /^#+ (Type Parameters|Parameters|Returns|Inherited from)\n.*?(?=^#|^\*\*\*)/gms,
+    "",
+  );
   return `<!-- Generated from the docstrings by \`npm run client:pack\`. -->\n\n${brief}`;
 }
