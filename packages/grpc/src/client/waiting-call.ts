@@ -37,7 +37,6 @@ export type SharedHead = Pick<CallHead, "scheme" | "authority" | "gzip">;
 export const TOO_LATE = "context deadline exceeded";
 const NO_TIME: CallStatus = { code: Code.DeadlineExceeded, text: TOO_LATE };
 
-
 /** Keeps what is sent until there is a connection, then passes it to the real call. */
 export class WaitingCall implements PendingCall {
   /** Whether the call may try another server. */
