@@ -123,6 +123,11 @@ export function setSocketOption(descriptor: number, level: number, name: number,
   mustSucceed("setsockopt", calls().setsockopt(descriptor, level, name, bytes, bytes.length));
 }
 
+/** Loads the native library now. By the first call, an upgrade may have removed its file. */
+export function loadSystemCalls(): void {
+  calls();
+}
+
 function calls(): Calls {
   loaded ??= load();
   return loaded;

@@ -6,6 +6,7 @@
  */
 
 import { parentPort, receiveMessageOnPort } from "node:worker_threads";
+import { loadSystemCalls } from "@etcd-ts/base";
 import { DiskError } from "../disk/disk.ts";
 import { RealDisk } from "../disk/real-disk.ts";
 import { Wal } from "./wal.ts";
@@ -94,6 +95,7 @@ function say(message: WalWorkerMessage): void {
 }
 
 function keepLog(data: WalWorkerData): void {
+  loadSystemCalls();
   const disk = new RealDisk();
   try {
     const files = data.files.map(({ path, descriptor }) => disk.adopt(path, descriptor));
