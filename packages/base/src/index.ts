@@ -16,6 +16,7 @@ export * from "./outcome.ts";
 export * from "./random.ts";
 export { ClientIdMap } from "./real-client-id-map.ts";
 export { loadKoffi } from "./real-koffi.ts";
+export { closeNativeGate, createNativeGate, selectNativeGate } from "./real-native-gate.ts";
 export * from "./real-shared-descriptors.ts";
 export { SharedTurns, type Step } from "./real-shared-turns.ts";
 export * from "./real-system-calls.ts";

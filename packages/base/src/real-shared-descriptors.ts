@@ -7,6 +7,7 @@
  */
 
 import { getEnvironmentData, setEnvironmentData } from "node:worker_threads";
+import { throughNativeGate } from "./real-native-gate.ts";
 import { closeDescriptor, duplicate } from "./real-system-calls.ts";
 
 const TABLE_KEY = "etcd-ts.shared-descriptors";
@@ -30,16 +31,20 @@ export function closeDescriptorTable(table: Int32Array): void {
 
 /** Returns a duplicate that any thread can use, and close with {@link closeSharedDescriptor}. */
 export function shareDescriptor(descriptor: number): number {
-  const shared = duplicate(descriptor);
-  if (replaceSlot(FREE, shared)) return shared;
-  closeDescriptor(shared);
-  throw Object.assign(new Error("too many shared descriptors"), { code: "EMFILE" });
+  return throughNativeGate(() => {
+    const shared = duplicate(descriptor);
+    if (replaceSlot(FREE, shared)) return shared;
+    closeDescriptor(shared);
+    throw Object.assign(new Error("too many shared descriptors"), { code: "EMFILE" });
+  });
 }
 
 export function closeSharedDescriptor(descriptor: number): void {
-  // The record goes first: once closed, the number can name a file of the application.
-  replaceSlot(descriptor, FREE);
-  closeDescriptor(descriptor);
+  throughNativeGate(() => {
+    // The record goes first: once closed, the number can name a file of the application.
+    replaceSlot(descriptor, FREE);
+    closeDescriptor(descriptor);
+  });
 }
 
 function replaceSlot(from: number, to: number): boolean {

@@ -8,6 +8,7 @@
 
 import { getSystemErrorName } from "node:util";
 import { loadKoffi } from "./real-koffi.ts";
+import { throughNativeGate } from "./real-native-gate.ts";
 
 const LOCK_SHARED = 1;
 const LOCK_EXCLUSIVE = 2;
@@ -129,24 +130,28 @@ export function loadSystemCalls(): void {
 }
 
 function calls(): Calls {
-  loaded ??= load();
+  loaded ??= throughNativeGate(load);
   return loaded;
 }
 
 function load(): Calls {
   const koffi = loadKoffi() as Koffi; // the library's own types describe only its JavaScript part
   const library = koffi.load(null);
+  const declare = (declaration: string) => {
+    const call = library.func(declaration);
+    return (...values: unknown[]) => throughNativeGate(() => call(...values));
+  };
   return {
-    errno: () => koffi.errno(),
-    flock: library.func("int flock(int descriptor, int how)"),
-    fcntl: library.func("int fcntl(int descriptor, int command, ...)"),
-    poll: library.func("int poll(void *descriptors, unsigned long count, int waitMs)"),
-    socket: library.func("int socket(int domain, int type, int protocol)"),
-    sendto: library.func(
+    errno: () => throughNativeGate(() => koffi.errno()),
+    flock: declare("int flock(int descriptor, int how)"),
+    fcntl: declare("int fcntl(int descriptor, int command, ...)"),
+    poll: declare("int poll(void *descriptors, unsigned long count, int waitMs)"),
+    socket: declare("int socket(int domain, int type, int protocol)"),
+    sendto: declare(
       "long sendto(int descriptor, void *message, size_t bytes, int flags, void *address, int size)",
     ),
-    close: library.func("int close(int descriptor)"),
-    setsockopt: library.func("int setsockopt(int descriptor, int level, int name, void *value, int bytes)"),
+    close: declare("int close(int descriptor)"),
+    setsockopt: declare("int setsockopt(int descriptor, int level, int name, void *value, int bytes)"),
   };
 }
 

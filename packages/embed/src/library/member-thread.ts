@@ -5,7 +5,12 @@
  */
 
 import { Worker } from "node:worker_threads";
-import { closeDescriptorTable, createDescriptorTable } from "@etcd-ts/base";
+import {
+  closeDescriptorTable,
+  closeNativeGate,
+  createDescriptorTable,
+  createNativeGate,
+} from "@etcd-ts/base";
 import type {
   FlagTexts,
   MemberCommands,
@@ -27,6 +32,7 @@ export class MemberThread {
   private readonly listener: MemberThreadListener;
   private readonly pending = new Map<number, { resolve(value: unknown): void; reject(error: Error): void }>();
   private readonly exited: Promise<void>;
+  private readonly nativeGate = createNativeGate();
   private lastId = 0;
   private isTerminated = false;
   /** Set when the thread begins to end. */
@@ -37,6 +43,7 @@ export class MemberThread {
     const workerData: MemberWorkerData = {
       flags,
       descriptors,
+      nativeGate: this.nativeGate,
       forwardsLog: listener.onLogLine !== undefined,
     };
     this.listener = listener;
@@ -88,6 +95,7 @@ export class MemberThread {
   terminate(): Promise<void> {
     this.endReason ??= new Error("the member was stopped");
     this.isTerminated = true;
+    closeNativeGate(this.nativeGate);
     void this.worker.terminate();
     return this.exited;
   }

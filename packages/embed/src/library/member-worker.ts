@@ -5,7 +5,7 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { parentPort, workerData } from "node:worker_threads";
-import { selectDescriptorTable, splitHostPort } from "@etcd-ts/base";
+import { closeNativeGate, selectDescriptorTable, selectNativeGate, splitHostPort } from "@etcd-ts/base";
 import { drainOutputs } from "@etcd-ts/logging";
 import {
   type Codec,
@@ -22,7 +22,7 @@ import { addressesOf, configure, withAdvertisedUrls } from "./member-config.ts";
 import { NetworkFaults } from "./network-faults.ts";
 import type { MemberCommands, MemberMessage, MemberRequest, MemberWorkerData } from "./protocol.ts";
 
-const { flags, forwardsLog, descriptors } = workerData as MemberWorkerData; // From MemberThread.
+const { flags, forwardsLog, descriptors, nativeGate } = workerData as MemberWorkerData; // From MemberThread.
 
 // `bind` sets these, and is always the first command.
 let running: Promise<RunningServer>;
@@ -114,6 +114,9 @@ function send(message: MemberMessage): void {
 }
 
 selectDescriptorTable(descriptors);
+selectNativeGate(nativeGate);
+// After an uncaught exception, Node terminates the storage threads.
+process.on("exit", () => closeNativeGate(nativeGate));
 parentPort!.on("message", ({ id, command, args }: MemberRequest) => {
   Reflect.apply(commands[command], undefined, args).then(
     (value: unknown) => send({ kind: "result", id, value }),

@@ -8,6 +8,8 @@ export interface MemberWorkerData {
   readonly forwardsLog: boolean;
   /** The table of shared descriptors. */
   readonly descriptors: Int32Array;
+  /** Closed before any of the member's threads is terminated. */
+  readonly nativeGate: Int32Array;
 }
 
 export interface MemberAddresses {
