@@ -1,0 +1,91 @@
+/**
+ * Uses the tarball as an application does: from strict TypeScript and from three test runners.
+ * The tools are installed into the temporary project, so that a checkout does not need them.
+ */
+import assert from "node:assert/strict";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { after, before, test } from "node:test";
+import { ROOT, runCommand } from "@etcd-ts/harness";
+
+const TOOLS = [
+  "@arethetypeswrong/cli@0.18.5",
+  "@types/node@20.19.43",
+  "jest@30.5.2",
+  "publint@0.3.25",
+  "typescript@5.9.3",
+  "vitest@3.2.7",
+];
+
+const SCENARIO = `async () => {
+  const server = await startEtcd();
+  const etcd = server.client();
+  await etcd.put("k", "v");
+  await server.kill();
+  await server.start();
+  expect((await etcd.get("k")).value).toBe("v");
+  await server.close();
+  await expect(startEtcd({ flags: { unknown: 1 } })).rejects.toBeInstanceOf(TypeError);
+}, 120000`;
+
+const project = mkdtempSync(join(tmpdir(), "etcd-e2e-"));
+let tarball: string;
+
+async function run(program: string, ...args: string[]): Promise<string> {
+  const { NODE_TEST_CONTEXT: _, ...env } = process.env as Record<string, string>; // No value is undefined.
+  const { code, stdout, stderr } = await runCommand(program, args, { cwd: project, env });
+  assert.equal(code, 0, stdout + stderr);
+  return stdout;
+}
+
+const tool = (name: string, ...args: string[]) => run(join(project, "node_modules/.bin", name), ...args);
+const write = (name: string, text: string) => writeFileSync(join(project, name), text);
+
+before(async () => {
+  write("package.json", "{}");
+  tarball = `./${(await run("npm", "pack", "--silent", "--ignore-scripts", ROOT)).trim()}`;
+  await run("npm", "install", "--prefer-offline", "--ignore-scripts", "--no-audit", tarball, ...TOOLS);
+});
+after(() => rmSync(project, { recursive: true }));
+
+test("Jest, by require, with fake timers", async () => {
+  write(
+    "jest.test.js",
+    `const { startEtcd } = require("etcd-ts"); jest.useFakeTimers(); test("etcd", ${SCENARIO});`,
+  );
+  await tool("jest", "--transform={}", "jest.test.js");
+});
+
+test("Vitest, by import, with fake timers, in processes and in threads", async () => {
+  write(
+    "vitest.test.js",
+    `import { startEtcd } from "etcd-ts"; vi.useFakeTimers(); test("etcd", ${SCENARIO});`,
+  );
+  for (const pool of ["forks", "threads"])
+    await tool("vitest", "run", "--globals", `--pool=${pool}`, "vitest.test.js");
+});
+
+test("the guide's examples compile as strict TypeScript, and run", async () => {
+  const guide = readFileSync(join(ROOT, "docs/guides/embedding.md"), "utf8");
+  const examples = [...guide.matchAll(/```ts\n(.*?)```/gs)].map(([, code], i) => {
+    write(`example-${i}.mts`, code!);
+    return `example-${i}`;
+  });
+  assert.ok(examples.length > 0);
+  write(
+    "typo.cts",
+    `import { startEtcd } from "etcd-ts";\n// @ts-expect-error\nstartEtcd({ flags: { "max-wal": 1 } });`,
+  );
+  await tool(
+    "tsc",
+    ..."--strict --module nodenext --target es2022 --lib es2022 --types node typo.cts".split(" "),
+    ...examples.map((name) => `${name}.mts`),
+  );
+  for (const name of examples) await run(process.execPath, `${name}.mjs`);
+});
+
+test("publint and attw find no problem", async () => {
+  await tool("publint", "run", "--strict", tarball);
+  await tool("attw", tarball);
+});
