@@ -107,13 +107,13 @@ export function sendDatagram(path: string, message: string): void {
   }
 }
 
-/** Returns another descriptor of the same open file or socket. Child processes do not inherit it. */
+/** Returns another descriptor of the same file or socket. Child processes do not inherit it. */
 export function duplicate(descriptor: number): number {
   const command = process.platform === "linux" ? DUPLICATE_ON_LINUX : DUPLICATE_ON_MACOS;
   return mustSucceed("dup", calls().fcntl(descriptor, command, "int", 0));
 }
 
-/** Closes a descriptor that `node:fs` did not open. In a worker, `closeSync` would print a warning. */
+/** Closes a descriptor that `node:fs` did not open. In a worker, `closeSync` would warn. */
 export function closeDescriptor(descriptor: number): void {
   mustSucceed("close", calls().close(descriptor));
 }

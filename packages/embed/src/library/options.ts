@@ -28,9 +28,9 @@ export interface LogEntry {
 export interface StartOptions {
   /** Further settings. `ETCD_*` variables are not read. */
   readonly flags?: ServerFlags | undefined;
-  /** Receives the log, from the `log-level` flag upward. Without it or a log flag, nothing is logged. */
+  /** Receives the log entries. Without it or a log flag, nothing is logged. */
   readonly onLog?: ((entry: LogEntry, memberName: string) => void) | undefined;
-  /** Cancels the start, which rejects with the signal's reason. After the start, it calls `close()`. */
+  /** Cancels the start, which rejects with the signal's reason. Later, it calls `close()`. */
   readonly signal?: AbortSignal | undefined;
 }
 
