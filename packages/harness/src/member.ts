@@ -244,7 +244,8 @@ function reserve(port: number): Promise<boolean> {
   });
 }
 
-function canBind(port: number): Promise<boolean> {
+/** Whether a TCP port of the loopback address is free at this moment. */
+export function canBind(port: number): Promise<boolean> {
   return new Promise((resolve) => {
     const probe = createServer();
     probe.once("error", () => resolve(false));

@@ -6,13 +6,13 @@
  */
 
 import type { History } from "../workload/history.ts";
-import type { StoredRecord } from "./record.ts";
+import { groupRecords, type StoredRecord } from "./record.ts";
 
 /** Returns the faults that it found. */
 export function checkDurability(history: History, records: readonly StoredRecord[]): string[] {
   const faults: string[] = [];
   const floor = compactedAtMost(history);
-  const byRevision = groupByRevision(records);
+  const byRevision = groupRecords(records, "main");
   for (const { operation, acknowledged } of history.entries) {
     if (acknowledged === undefined || acknowledged.revision <= floor) continue;
     const { revision } = acknowledged;
@@ -49,7 +49,7 @@ export function checkAtomicity(
 ): string[] {
   const faults: string[] = [];
   const floor = compactedAtMost(history);
-  for (const [revision, stored] of groupByRevision(records)) {
+  for (const [revision, stored] of groupRecords(records, "main")) {
     if (revision <= floor) continue;
     const ofGroups = stored.filter(({ key }) => key.startsWith("g"));
     if (ofGroups.length !== 0 && ofGroups.length !== groupKeys) {
@@ -58,16 +58,6 @@ export function checkAtomicity(
     if (stored.some(({ sub }, i) => sub !== i)) faults.push(`sub revisions of ${revision} have gaps`);
   }
   return faults;
-}
-
-function groupByRevision(records: readonly StoredRecord[]): Map<number, StoredRecord[]> {
-  const byRevision = new Map<number, StoredRecord[]>();
-  for (const record of records) {
-    const stored = byRevision.get(record.main);
-    if (stored === undefined) byRevision.set(record.main, [record]);
-    else stored.push(record);
-  }
-  return byRevision;
 }
 
 /** The highest requested compaction. Records above it cannot have been removed. */

@@ -6,7 +6,7 @@
 
 import type { History } from "../workload/history.ts";
 import { compactedAtMost } from "./durability.ts";
-import type { StoredRecord } from "./record.ts";
+import { groupRecords, type StoredRecord } from "./record.ts";
 
 export function checkLinearizability(history: History, records: readonly StoredRecord[]): string[] {
   return [...checkRealTime(history), ...checkReads(history, records)];
@@ -43,12 +43,13 @@ function checkReads(history: History, records: readonly StoredRecord[]): string[
   const faults: string[] = [];
   const floor = compactedAtMost(history);
   const written = writtenValues(history);
+  const byKey = groupRecords(records, "key");
   for (const { operation, acknowledged } of history.entries) {
     if (operation.kind !== "get" || acknowledged === undefined) continue;
     const { value } = acknowledged;
     const { key } = operation;
     const revision = operation.atRevision > 0 ? operation.atRevision : acknowledged.revision;
-    const stored = records.findLast((record) => record.key === key && record.main <= revision);
+    const stored = byKey.get(key)?.findLast(({ main }) => main <= revision);
     const isRight =
       stored !== undefined || revision >= floor
         ? stored?.value === value

@@ -34,3 +34,14 @@ export function readRecords(disk: FaultyDisk, path: string): StoredRecord[] {
   storage.close();
   return records;
 }
+
+/** Groups the records by key or by revision, keeping their order. */
+export function groupRecords<Field extends "key" | "main">(records: readonly StoredRecord[], field: Field) {
+  const groups = new Map<StoredRecord[Field], StoredRecord[]>();
+  for (const record of records) {
+    const group = groups.get(record[field]);
+    if (group === undefined) groups.set(record[field], [record]);
+    else group.push(record);
+  }
+  return groups;
+}

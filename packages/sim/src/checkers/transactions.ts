@@ -6,7 +6,7 @@
 import type { History } from "../workload/history.ts";
 import type { TxnCompare, TxnOperation, TxnOutcome, TxnStep } from "../workload/txn-request.ts";
 import { compactedAtMost } from "./durability.ts";
-import type { StoredRecord } from "./record.ts";
+import { groupRecords, type StoredRecord } from "./record.ts";
 
 export function checkTransactions(history: History, records: readonly StoredRecord[]): string[] {
   const floor = compactedAtMost(history);
@@ -83,16 +83,14 @@ class TxnModel {
 /** The history of each key according to the records. */
 class Past {
   private readonly floor: number;
-  private readonly byKey = new Map<string, StoredRecord[]>();
-  private readonly byRevision = new Map<number, StoredRecord[]>();
+  private readonly byKey: Map<string, StoredRecord[]>;
+  private readonly byRevision: Map<number, StoredRecord[]>;
 
   /** Records below `floor` may be compacted. */
   constructor(records: readonly StoredRecord[], floor: number) {
     this.floor = floor;
-    for (const record of records) {
-      push(this.byKey, record.key, record);
-      push(this.byRevision, record.main, record);
-    }
+    this.byKey = groupRecords(records, "key");
+    this.byRevision = groupRecords(records, "main");
   }
 
   valueAt(key: string, revision: number): string | undefined {
@@ -104,10 +102,4 @@ class Past {
     const changes = (this.byRevision.get(revision) ?? []).map(({ key, value }) => [key, value]);
     return changes.sort().join(" ");
   }
-}
-
-function push<K>(lists: Map<K, StoredRecord[]>, key: K, record: StoredRecord): void {
-  const list = lists.get(key);
-  if (list === undefined) lists.set(key, [record]);
-  else list.push(record);
 }

@@ -7,6 +7,7 @@ import { send } from "./endpoint.ts";
 import type { History, Operation } from "./history.ts";
 import type { OperationResult } from "./requests.ts";
 import { Transactor } from "./transactor.ts";
+import type { TxnOutcome } from "./txn-request.ts";
 
 const KEYS = 20;
 const GROUPS = 3;
@@ -17,19 +18,16 @@ export class Client {
   private readonly member: Endpoint;
   private readonly random: Random;
   private readonly history: History;
-  private readonly name: string;
-  private readonly transactor: Transactor;
+  private readonly operations: OperationGenerator;
   /** How long a client waits for an answer. Its member may have crashed or be paused. */
   patienceMs = 500;
-  private asked = 0;
 
   constructor(name: string, scheduler: Scheduler, member: Endpoint, random: Random, history: History) {
-    this.name = name;
     this.scheduler = scheduler;
     this.member = member;
     this.random = random;
     this.history = history;
-    this.transactor = new Transactor(random, history);
+    this.operations = new OperationGenerator(name, random, history);
   }
 
   start(): void {
@@ -43,7 +41,7 @@ export class Client {
       this.scheduler.after(10, () => this.ask());
       return;
     }
-    const operation = this.choose();
+    const operation = this.operations.next();
     const entry = this.history.ask(operation, this.scheduler.nowMs);
     let waiting = true;
     const goOn = () => {
@@ -54,7 +52,7 @@ export class Client {
     const onResult = (answer: OperationResult | undefined) => {
       if (waiting && answer !== undefined) {
         this.history.acknowledge(entry, { atMs: this.scheduler.nowMs, ...answer });
-        if (answer.txn !== undefined) this.transactor.onOutcome(answer.txn);
+        if (answer.txn !== undefined) this.operations.onTxnOutcome(answer.txn);
       }
       goOn();
     };
@@ -64,11 +62,31 @@ export class Client {
       goOn();
     });
   }
+}
 
-  private choose(): Operation {
+/** Chooses the operations of one client. It never writes the same value twice. */
+export class OperationGenerator {
+  private readonly name: string;
+  private readonly random: Random;
+  private readonly history: History;
+  private readonly transactor: Transactor;
+  private count = 0;
+
+  constructor(name: string, random: Random, history: History) {
+    this.name = name;
+    this.random = random;
+    this.history = history;
+    this.transactor = new Transactor(random, history);
+  }
+
+  onTxnOutcome(outcome: TxnOutcome): void {
+    this.transactor.onOutcome(outcome);
+  }
+
+  next(): Operation {
     const dice = this.random.below(100);
-    const value = `${this.name}.${++this.asked}.${"x".repeat(this.random.below(400))}`;
-    if (dice < 15) return this.transactor.next(`${this.name}.${this.asked}`);
+    const value = `${this.name}.${++this.count}.${"x".repeat(this.random.below(400))}`;
+    if (dice < 15) return this.transactor.next(`${this.name}.${this.count}`);
     if (dice < 50) return { kind: "put", key: `k/${this.random.below(KEYS)}`, value };
     if (dice < 75)
       return { kind: "get", key: `k/${this.random.below(KEYS)}`, atRevision: this.chooseRevision() };

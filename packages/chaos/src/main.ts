@@ -1,0 +1,92 @@
+/** `npm run chaos`: the command line, and the namespaces that contain a run. */
+import { spawnSync } from "node:child_process";
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import { parseArgs } from "node:util";
+import { ours, upstream } from "@etcd-ts/harness";
+import { FAULTS } from "./faults.ts";
+import { runChaos } from "./run.ts";
+
+const USAGE = `Usage: npm run chaos -- [OPTIONS] [-- SERVER FLAGS]
+
+Runs a cluster with mutual TLS, users and DNS names under load and faults, and
+checks its history. Needs Linux, root, ip, nft, dnsmasq and strace.
+
+  --members N      3 (default) or 5
+  --programs LIST  ours (default), upstream, or paths; ours,upstream is mixed
+  --minutes N      default 5; each fault is injected at least once
+  --seed N         determines the faults
+  --faults LIST    default: all of
+${Object.keys(FAULTS).join("\n").replace(/^/gm, " ".repeat(21))}`;
+
+const options = readOptions();
+const directory = process.env.ETCD_CHAOS_DIRECTORY;
+if (directory === undefined) process.exit(runInNamespaces());
+
+// The first process of a PID namespace ignores signals for which it has no handler.
+process.on("SIGINT", () => process.exit(130));
+print(`seed ${options.seed}`);
+const violations = await runChaos({ ...options, directory, print });
+for (const violation of violations.slice(0, 20)) print(`VIOLATION: ${violation}`);
+print(`${violations.length} violations`);
+process.exit(violations.length === 0 ? 0 : 1);
+
+/** No process, mount, address or firewall rule of the run is visible outside, or outlives it. */
+function runInNamespaces(): number {
+  if (process.platform !== "linux" || process.getuid?.() !== 0)
+    fail("network namespaces need Linux and root");
+  for (const tool of ["unshare", "ip", "nft", "dnsmasq", "strace"])
+    if (spawnSync(tool, ["--help"]).error !== undefined) fail(`${tool} is not installed`);
+  const directory = mkdtempSync(join(tmpdir(), "etcd-chaos-"));
+  const namespaces = ["--net", "--mount", "--pid", "--mount-proc", "--kill-child"];
+  const env = { ...process.env, ETCD_CHAOS_DIRECTORY: directory };
+  const { status } = spawnSync("unshare", [...namespaces, ...process.argv], { stdio: "inherit", env });
+  if (status === 0) rmSync(directory, { recursive: true });
+  else print(`The members' logs are in ${directory}`);
+  return status ?? 1;
+}
+
+function readOptions() {
+  try {
+    const { values, positionals } = parseArgs({
+      allowPositionals: true,
+      options: {
+        help: { type: "boolean" },
+        members: { type: "string", default: "3" },
+        programs: { type: "string", default: "ours" },
+        minutes: { type: "string", default: "5" },
+        seed: { type: "string", default: String(Date.now() % 1_000_000) },
+        faults: { type: "string", default: Object.keys(FAULTS).join() },
+      },
+    });
+    if (values.help) {
+      print(USAGE);
+      process.exit(0);
+    }
+    const [members, minutes, seed] = [Number(values.members), Number(values.minutes), Number(values.seed)];
+    if (members !== 3 && members !== 5) fail("--members must be 3 or 5");
+    if (!(minutes >= 0 && seed >= 0)) fail("--minutes and --seed must be numbers");
+    const faults = values.faults.split(",");
+    for (const name of faults) if (!Object.hasOwn(FAULTS, name)) fail(`unknown fault "${name}"`);
+    const paths = values.programs.split(",").map(pathOf);
+    const programs = Array.from({ length: members }, (_, i) => paths[i % paths.length]!);
+    return { programs, faults, seed, durationMs: minutes * 60_000, flags: positionals };
+  } catch (error) {
+    return fail((error as Error).message);
+  }
+}
+
+function pathOf(program: string): string {
+  const path = { ours: ours("etcd"), upstream: upstream("etcd") }[program] ?? resolve(program);
+  return existsSync(path) ? path : fail(`${path} does not exist`);
+}
+
+function print(line: string): void {
+  process.stdout.write(`${line}\n`);
+}
+
+function fail(message: string): never {
+  process.stderr.write(`chaos: ${message} (see --help)\n`);
+  process.exit(2);
+}

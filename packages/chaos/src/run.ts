@@ -1,0 +1,121 @@
+/**
+ * A chaos run: rounds of faults under load, each followed by a recovery, and then the checks.
+ *
+ * The first pass injects each fault alone; later passes combine two. The seed determines the faults
+ * and their parameters, so runs against different programs can be compared, but not the timing of
+ * threads and packets.
+ */
+import { setTimeout as sleep } from "node:timers/promises";
+import { inspect } from "node:util";
+import { type Random, SeededRandom } from "@etcd-ts/base";
+import { checkAgreement, checkHistory } from "./checks.ts";
+import { ChaosCluster, type ClusterOptions, eventually } from "./cluster.ts";
+import { FAULTS } from "./faults.ts";
+import type { Machine } from "./machine.ts";
+import { Workload } from "./workload.ts";
+
+export interface ChaosOptions extends Omit<ClusterOptions, "onCrash"> {
+  readonly seed: number;
+  /** The run ends after this time, but not before each fault was injected once. */
+  readonly durationMs: number;
+  /** Keys of `FAULTS`. */
+  readonly faults: readonly string[];
+  readonly print: (line: string) => void;
+}
+
+/** Returns the violations. Processes are left running: they end with the PID namespace. */
+export async function runChaos(options: ChaosOptions): Promise<string[]> {
+  const { seed, faults, print } = options;
+  const violations: string[] = [];
+  const onViolation = (description: string) => violations.push(description);
+  const cluster = await ChaosCluster.create({ ...options, onCrash: onViolation });
+  await cluster.start();
+  const workload = new Workload(cluster.machines, new SeededRandom(seed + 1), onViolation);
+  const { history } = workload;
+  const random = new SeededRandom(seed);
+  const programs = [...new Set(options.programs)].reverse();
+  const rounds: Round[] = [];
+
+  function awaitWrite(when: string) {
+    const sinceMs = performance.now();
+    return eventually(`write ${when}`, () => workload.lastPutSentAtMs > sinceMs);
+  }
+
+  async function inject(name: string, isAlone: boolean, random: Random): Promise<void> {
+    const fault = FAULTS[name]!;
+    await sleep(random.below(isAlone ? 200 : 2000));
+    const machines = await cluster.byRole();
+    const [leader, ...followers] = machines;
+    const minority = machines.slice(random.below(2)).slice(0, followers.length / 2) as [Machine];
+    const hold = async (...undos: (() => void)[]) => {
+      const written = isAlone && fault.keepsQuorum && awaitWrite(`during ${name}`);
+      await Promise.all([sleep(2000 + random.below(6000)), written]);
+      for (const undo of undos) undo();
+    };
+    await fault.inject({ cluster, random, leader, followers, minority, programs, hold });
+  }
+
+  try {
+    workload.start();
+    await awaitWrite("at the start");
+    const endMs = performance.now() + options.durationMs;
+    for (const names of schedule(faults, random)) {
+      if (performance.now() > endMs && rounds.length >= faults.length) break;
+      print(`${new Date().toISOString()} ${names.join(" + ")}`);
+      await Promise.all(
+        names.map((name) => inject(name, names.length === 1, new SeededRandom(random.uint32()))),
+      );
+      const healedAtMs = performance.now();
+      await cluster.recover();
+      const recoveryMs = performance.now() - healedAtMs;
+      violations.push(...(await checkAgreement(cluster.machines, history)));
+      if (violations.length > 0) break;
+      await awaitWrite("after the recovery");
+      const outageMs = workload.takeLongestOutageMs();
+      rounds.push({ names, outageMs, recoveryMs });
+      print(`  outage ${seconds(outageMs)}, all members serve after ${seconds(recoveryMs)}`);
+    }
+    if (violations.length === 0) {
+      await workload.stop();
+      (await checkHistory(cluster.machines, history)).forEach(onViolation);
+    }
+  } catch (error) {
+    violations.push(inspect(error, { depth: 1 }));
+  }
+  const acknowledged = history.entries.filter((entry) => entry.acknowledged !== undefined).length;
+  print(
+    `\n${history.entries.length} operations, ${acknowledged} acknowledged; ${history.leases.length} leases`,
+  );
+  print(`${rounds.flatMap(({ names }) => names).length} faults in ${rounds.length} rounds`);
+  print(`outage per round: ${distribution(rounds.map(({ outageMs }) => outageMs))}`);
+  print(`recovery per round: ${distribution(rounds.map(({ recoveryMs }) => recoveryMs))}`);
+  return violations;
+}
+
+interface Round {
+  readonly names: readonly string[];
+  /** The longest time in which no member acknowledged a put. */
+  readonly outageMs: number;
+  /** From the end of the faults until every member served reads again. */
+  readonly recoveryMs: number;
+}
+
+/** The faults of each round, without end. */
+function* schedule(faults: readonly string[], random: Random): Generator<string[]> {
+  for (const name of faults) yield [name];
+  const pick = () => faults[random.below(faults.length)]!;
+  for (;;) {
+    const names = [...new Set([pick(), pick()])];
+    yield names.some((name) => FAULTS[name]!.exclusive) ? names.slice(0, 1) : names;
+  }
+}
+
+function distribution(timesMs: readonly number[]): string {
+  const sorted = timesMs.toSorted((a, b) => a - b);
+  const totalMs = sorted.reduce((sum, ms) => sum + ms, 0);
+  return `median ${seconds(sorted[sorted.length >> 1])}, longest ${seconds(sorted.at(-1))}, total ${seconds(totalMs)}`;
+}
+
+function seconds(ms = 0): string {
+  return `${(ms / 1000).toFixed(1)} s`;
+}
