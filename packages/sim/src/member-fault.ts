@@ -81,15 +81,15 @@ export function plantInHandler(bug: PlantedBug | undefined, row: MethodRow): Met
   const { path } = row.method;
   const withHandler = (handle: MethodRow["handle"]) => ({ ...row, handle });
   if (bug === "put-handler-responds-early" && path === "/etcdserverpb.KV/Put") {
-    return withHandler((member, call, request, bytes) => {
-      row.handle(member, call, request, bytes);
+    return withHandler((member, call, request) => {
+      row.handle(member, call, request);
       const header = member.headers.at(member.store.currentRevision + 1);
       (call as UnaryCall).respond(encodePutResponse({ header, prevKv: undefined }));
     });
   }
   if (bug === "get-handler-drops-revision" && path === "/etcdserverpb.KV/Range") {
-    return withHandler((member, call, request, bytes) =>
-      row.handle(member, call, { ...(request as RangeRequest), revision: 0 }, bytes),
+    return withHandler((member, call, request) =>
+      row.handle(member, call, { ...(request as RangeRequest), revision: 0 }),
     );
   }
   if (bug === "watch-handler-drops-drain" && path === "/etcdserverpb.Watch/Watch") {

@@ -8,11 +8,10 @@ import { parentPort, workerData } from "node:worker_threads";
 import { closeNativeGate, selectDescriptorTable, selectNativeGate, splitHostPort } from "@etcd-ts/base";
 import { drainOutputs } from "@etcd-ts/logging";
 import {
-  type Codec,
-  CompactionRequestCodec,
   createCompactionRequest,
   createLeaseRevokeRequest,
-  LeaseRevokeRequestCodec,
+  type RaftBodies,
+  type RaftField,
   RaftRequestField,
 } from "@etcd-ts/proto";
 import { OwnProposal } from "@etcd-ts/server";
@@ -73,12 +72,11 @@ const commands: MemberCommands = {
 
   dropConnections: async () => faults.dropClientConnections(),
 
-  expireLease: (id) =>
-    propose(RaftRequestField.leaseRevoke, LeaseRevokeRequestCodec, createLeaseRevokeRequest({ id })),
+  expireLease: (id) => propose(RaftRequestField.leaseRevoke, createLeaseRevokeRequest({ id })),
 
   async compact(requested) {
     const revision = requested ?? (await running).member.store.currentRevision;
-    await propose(RaftRequestField.compaction, CompactionRequestCodec, createCompactionRequest({ revision }));
+    await propose(RaftRequestField.compaction, createCompactionRequest({ revision }));
     return revision;
   },
 };
@@ -90,11 +88,11 @@ function waitForCluster(config: Config): Promise<Config> {
 }
 
 /** Proposes as the member itself, so that no credentials are needed while auth is enabled. */
-async function propose<T>(field: number, codec: Codec<T>, request: T): Promise<void> {
+async function propose<F extends RaftField>(field: F, request: RaftBodies[F]): Promise<void> {
   const { member, expectTurnEnd } = await running;
   await new Promise<void>((resolve, reject) => {
     member.propose(
-      new OwnProposal(field, codec, request, (error) =>
+      new OwnProposal(field, request, (error) =>
         error === undefined ? resolve() : reject(new Error(error.message)),
       ),
     );

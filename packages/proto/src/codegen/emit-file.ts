@@ -235,12 +235,24 @@ function emitRaftRequestBodies(schema: readonly FileSchema[]): string {
   const codecs = bodies.map((field) => field.typeFullName as string);
   return `${header("proto/raft_internal.proto")}
 import type { Codec } from "../codec.ts";
-${codecImports(codecs, schema, false)}
+${codecImports(codecs, schema, true)}
 
 /** The fields of InternalRaftRequest with a body. Permanent: their numbers are in every log. */
 export const RaftRequestField = {
 ${bodies.map((field) => `  ${field.property}: ${field.number},`).join("\n")}
 } as const;
+
+/** The type of the body in each field. */
+export interface RaftBodies {
+${bodies.map((field) => `  ${field.number}: ${typeName(field.typeFullName as string)};`).join("\n")}
+}
+
+export type RaftField = keyof RaftBodies;
+
+/** A replicated request: a union that is discriminated by its field. */
+export type RaftCommand<Field extends RaftField = RaftField> = {
+  [F in Field]: { readonly field: F; readonly request: RaftBodies[F] };
+}[Field];
 
 /** How the body in a field is read. */
 export const raftRequestBodyCodecs: ReadonlyMap<number, Codec<unknown>> = new Map<number, Codec<unknown>>([

@@ -1,9 +1,9 @@
 /** Generated from proto/raft_internal.proto by `npm run generate -w @etcd-ts/proto`: change that, not this. */
 
 import type { Codec } from "../codec.ts";
-import { ClusterVersionSetRequestCodec, ClusterMemberAttrSetRequestCodec, DowngradeInfoSetRequestCodec } from "./membership.ts";
-import { RangeRequestCodec, PutRequestCodec, DeleteRangeRequestCodec, TxnRequestCodec, CompactionRequestCodec, LeaseGrantRequestCodec, LeaseRevokeRequestCodec, LeaseCheckpointRequestCodec, AlarmRequestCodec, DowngradeVersionTestRequestCodec, AuthEnableRequestCodec, AuthDisableRequestCodec, AuthStatusRequestCodec, AuthUserAddRequestCodec, AuthUserGetRequestCodec, AuthUserDeleteRequestCodec, AuthUserChangePasswordRequestCodec, AuthUserGrantRoleRequestCodec, AuthUserRevokeRoleRequestCodec, AuthRoleAddRequestCodec, AuthRoleGetRequestCodec, AuthUserListRequestCodec, AuthRoleListRequestCodec, AuthRoleDeleteRequestCodec, AuthRoleGrantPermissionRequestCodec, AuthRoleRevokePermissionRequestCodec } from "./rpc.ts";
-import { InternalAuthenticateRequestCodec } from "./raft-internal.ts";
+import { type ClusterVersionSetRequest, ClusterVersionSetRequestCodec, type ClusterMemberAttrSetRequest, ClusterMemberAttrSetRequestCodec, type DowngradeInfoSetRequest, DowngradeInfoSetRequestCodec } from "./membership.ts";
+import { type RangeRequest, RangeRequestCodec, type PutRequest, PutRequestCodec, type DeleteRangeRequest, DeleteRangeRequestCodec, type TxnRequest, TxnRequestCodec, type CompactionRequest, CompactionRequestCodec, type LeaseGrantRequest, LeaseGrantRequestCodec, type LeaseRevokeRequest, LeaseRevokeRequestCodec, type LeaseCheckpointRequest, LeaseCheckpointRequestCodec, type AlarmRequest, AlarmRequestCodec, type DowngradeVersionTestRequest, DowngradeVersionTestRequestCodec, type AuthEnableRequest, AuthEnableRequestCodec, type AuthDisableRequest, AuthDisableRequestCodec, type AuthStatusRequest, AuthStatusRequestCodec, type AuthUserAddRequest, AuthUserAddRequestCodec, type AuthUserGetRequest, AuthUserGetRequestCodec, type AuthUserDeleteRequest, AuthUserDeleteRequestCodec, type AuthUserChangePasswordRequest, AuthUserChangePasswordRequestCodec, type AuthUserGrantRoleRequest, AuthUserGrantRoleRequestCodec, type AuthUserRevokeRoleRequest, AuthUserRevokeRoleRequestCodec, type AuthRoleAddRequest, AuthRoleAddRequestCodec, type AuthRoleGetRequest, AuthRoleGetRequestCodec, type AuthUserListRequest, AuthUserListRequestCodec, type AuthRoleListRequest, AuthRoleListRequestCodec, type AuthRoleDeleteRequest, AuthRoleDeleteRequestCodec, type AuthRoleGrantPermissionRequest, AuthRoleGrantPermissionRequestCodec, type AuthRoleRevokePermissionRequest, AuthRoleRevokePermissionRequestCodec } from "./rpc.ts";
+import { type InternalAuthenticateRequest, InternalAuthenticateRequestCodec } from "./raft-internal.ts";
 
 /** The fields of InternalRaftRequest with a body. Permanent: their numbers are in every log. */
 export const RaftRequestField = {
@@ -38,6 +38,47 @@ export const RaftRequestField = {
   downgradeInfoSet: 1302,
   downgradeVersionTest: 9900,
 } as const;
+
+/** The type of the body in each field. */
+export interface RaftBodies {
+  3: RangeRequest;
+  4: PutRequest;
+  5: DeleteRangeRequest;
+  6: TxnRequest;
+  7: CompactionRequest;
+  8: LeaseGrantRequest;
+  9: LeaseRevokeRequest;
+  10: AlarmRequest;
+  11: LeaseCheckpointRequest;
+  1000: AuthEnableRequest;
+  1011: AuthDisableRequest;
+  1012: InternalAuthenticateRequest;
+  1013: AuthStatusRequest;
+  1100: AuthUserAddRequest;
+  1101: AuthUserDeleteRequest;
+  1102: AuthUserGetRequest;
+  1103: AuthUserChangePasswordRequest;
+  1104: AuthUserGrantRoleRequest;
+  1105: AuthUserRevokeRoleRequest;
+  1106: AuthUserListRequest;
+  1107: AuthRoleListRequest;
+  1200: AuthRoleAddRequest;
+  1201: AuthRoleDeleteRequest;
+  1202: AuthRoleGetRequest;
+  1203: AuthRoleGrantPermissionRequest;
+  1204: AuthRoleRevokePermissionRequest;
+  1300: ClusterVersionSetRequest;
+  1301: ClusterMemberAttrSetRequest;
+  1302: DowngradeInfoSetRequest;
+  9900: DowngradeVersionTestRequest;
+}
+
+export type RaftField = keyof RaftBodies;
+
+/** A replicated request: a union that is discriminated by its field. */
+export type RaftCommand<Field extends RaftField = RaftField> = {
+  [F in Field]: { readonly field: F; readonly request: RaftBodies[F] };
+}[Field];
 
 /** How the body in a field is read. */
 export const raftRequestBodyCodecs: ReadonlyMap<number, Codec<unknown>> = new Map<number, Codec<unknown>>([

@@ -169,7 +169,7 @@ export class Applier {
       return "done";
     }
     let proposal = entry.decoded as Proposal | undefined;
-    let request: RaftRequest | undefined = proposal;
+    let request = entry.decoded as RaftRequest | undefined;
     if (request === undefined) {
       const logged = decodeRaftRequest(data, entry.index);
       request = logged;

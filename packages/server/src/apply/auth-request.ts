@@ -4,19 +4,13 @@
  * changes nothing.
  */
 
+import { unreachable } from "@etcd-ts/base";
 import {
-  type AuthRoleAddRequest,
-  type AuthRoleDeleteRequest,
-  type AuthRoleGrantPermissionRequest,
-  type AuthRoleRevokePermissionRequest,
   type AuthUserAddRequest,
-  type AuthUserChangePasswordRequest,
-  type AuthUserDeleteRequest,
-  type AuthUserGrantRoleRequest,
-  type AuthUserRevokeRoleRequest,
   ERRORS,
   encodeAuthenticateResponse,
   type InternalAuthenticateRequest,
+  type RaftCommand,
   RaftRequestField,
   type Status,
 } from "@etcd-ts/proto";
@@ -36,23 +30,9 @@ export interface AuthContext {
   readonly nowMs: number;
 }
 
-const ASKING: ReadonlySet<number> = new Set([
-  RaftRequestField.authStatus,
-  RaftRequestField.authUserGet,
-  RaftRequestField.authUserList,
-  RaftRequestField.authRoleGet,
-  RaftRequestField.authRoleList,
-]);
+type Fields = typeof RaftRequestField;
 
-const AUTH_FIELDS: ReadonlySet<number> = new Set(
-  Object.values(RaftRequestField).filter(
-    (field) => field >= RaftRequestField.authEnable && field <= RaftRequestField.authRoleRevokePermission,
-  ),
-);
-
-export function isAuthRequest(field: number): boolean {
-  return AUTH_FIELDS.has(field);
-}
+export type AuthCommand = RaftCommand<Fields[Extract<keyof Fields, `auth${string}`>]>;
 
 /**
  * Returns the reason if it failed, or the answer if the request has its own kind. Undefined means
@@ -60,21 +40,41 @@ export function isAuthRequest(field: number): boolean {
  */
 export function applyAuthRequest(
   context: AuthContext,
-  field: number,
-  request: unknown,
+  command: AuthCommand,
 ): Status | Uint8Array | undefined {
-  if (ASKING.has(field)) return undefined;
-  if (field === RaftRequestField.authenticate) return logIn(context, request as InternalAuthenticateRequest);
+  switch (command.field) {
+    case RaftRequestField.authStatus:
+    case RaftRequestField.authUserGet:
+    case RaftRequestField.authUserList:
+    case RaftRequestField.authRoleGet:
+    case RaftRequestField.authRoleList:
+      return undefined;
+    case RaftRequestField.authenticate:
+      return logIn(context, command.request);
+  }
   const { auth, lines } = context;
-  const user = changedUser(field, request);
+  const user = changedUser(command);
   const roles = () => (user === undefined ? [] : (auth.user(user)?.roles ?? []));
   const [before, wasEnabled] = [roles(), auth.enabled];
-  const refusal = change(auth, field, request);
-  if (refusal === undefined) logAuthChange(lines.log, field, request, { before, after: roles() }, wasEnabled);
+  const refusal = change(auth, command);
+  if (refusal === undefined) logAuthChange(lines.log, command, { before, after: roles() }, wasEnabled);
   return refusal;
 }
 
-function change(auth: AuthStore, field: number, request: unknown): Status | undefined {
+type AuthChange = Exclude<
+  AuthCommand,
+  {
+    field: Fields[
+      | "authenticate"
+      | "authStatus"
+      | "authUserGet"
+      | "authUserList"
+      | "authRoleGet"
+      | "authRoleList"];
+  }
+>;
+
+function change(auth: AuthStore, { field, request }: AuthChange): Status | undefined {
   switch (field) {
     case RaftRequestField.authEnable:
       return auth.enable();
@@ -82,40 +82,35 @@ function change(auth: AuthStore, field: number, request: unknown): Status | unde
       auth.disable();
       return undefined;
     case RaftRequestField.authUserAdd:
-      return addUser(auth, request as AuthUserAddRequest);
+      return addUser(auth, request);
     case RaftRequestField.authUserDelete:
-      return auth.deleteUser((request as AuthUserDeleteRequest).name);
+      return auth.deleteUser(request.name);
     case RaftRequestField.authUserChangePassword: {
-      const { name, hashedPassword } = request as AuthUserChangePasswordRequest;
+      const { name, hashedPassword } = request;
       return auth.changePassword(name, isBase64(hashedPassword) ? storedPassword(hashedPassword) : undefined);
     }
     case RaftRequestField.authUserGrantRole: {
-      const { user, role } = request as AuthUserGrantRoleRequest;
+      const { user, role } = request;
       return auth.grantRole(user, role);
     }
     case RaftRequestField.authUserRevokeRole: {
-      const { name, role } = request as AuthUserRevokeRoleRequest;
+      const { name, role } = request;
       return auth.revokeRole(name, role);
     }
-    default:
-      return changeRole(auth, field, request);
-  }
-}
-
-function changeRole(auth: AuthStore, field: number, request: unknown): Status | undefined {
-  switch (field) {
     case RaftRequestField.authRoleAdd:
-      return auth.addRole((request as AuthRoleAddRequest).name);
+      return auth.addRole(request.name);
     case RaftRequestField.authRoleDelete:
-      return auth.deleteRole((request as AuthRoleDeleteRequest).role);
+      return auth.deleteRole(request.role);
     case RaftRequestField.authRoleGrantPermission: {
-      const { name, perm } = request as AuthRoleGrantPermissionRequest;
+      const { name, perm } = request;
       return auth.grantPermission(name, perm);
     }
-    default: {
-      const { role, key, rangeEnd } = request as AuthRoleRevokePermissionRequest;
+    case RaftRequestField.authRoleRevokePermission: {
+      const { role, key, rangeEnd } = request;
       return auth.revokePermission(role, key, rangeEnd);
     }
+    default:
+      return unreachable(field);
   }
 }
 

@@ -1,6 +1,6 @@
 /** Answers a write that took several slices. */
 
-import { ERRORS, type LeaseRevokeRequest, RaftRequestField } from "@etcd-ts/proto";
+import { ERRORS, RaftRequestField } from "@etcd-ts/proto";
 import { finishRevocation, type OpenWrite, type RequestContext } from "./request.ts";
 import { settleWithError } from "./settle.ts";
 import { statusOfStoreError, tooLargeToSend } from "./store-status.ts";
@@ -11,7 +11,7 @@ export function finishWrite(context: RequestContext, write: OpenWrite): void {
   const outcome = task.outcome!;
   context.metrics.applies.add(request.field, outcome.error === undefined);
   if (request.field === RaftRequestField.leaseRevoke)
-    return finishRevocation(context, (request.request as LeaseRevokeRequest).id, proposal);
+    return finishRevocation(context, request.request.id, proposal);
   // Every member that applies the write raises its own alarm, whether a caller waits or not.
   if (write.overQuota && outcome.error === undefined)
     return context.raiseNoSpace(() => settleWithError(proposal, ERRORS.noSpace));

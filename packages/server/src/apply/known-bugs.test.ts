@@ -11,7 +11,6 @@ import {
   ERRORS,
   RaftRequestField,
   type TxnRequest,
-  TxnRequestCodec,
 } from "@etcd-ts/proto";
 import { ALARM_NOSPACE } from "../alarm/alarm-store.ts";
 import { OwnProposal } from "../proposal/own-proposal.ts";
@@ -30,7 +29,7 @@ test("22139: what a txn costs counts against the quota however deeply it lies in
   for (const depth of [0, 1, 3]) {
     const lone = new LoneMember({ quotaBackendBytes: QUOTA_BYTES });
     const apply = (valueBytes: number): Proposed => {
-      const proposed = lone.propose(RaftRequestField.txn, TxnRequestCodec, nested(depth, valueBytes));
+      const proposed = lone.propose(RaftRequestField.txn, nested(depth, valueBytes));
       lone.pass(1000);
       return proposed;
     };
@@ -45,7 +44,7 @@ test("22139: what a txn costs counts against the quota however deeply it lies in
 test("a write for which there is no room raises the alarm, whether a client waits for it or not", () => {
   const lone = new LoneMember({ quotaBackendBytes: QUOTA_BYTES });
   const request = nested(0, QUOTA_BYTES);
-  const proposal = new OwnProposal(RaftRequestField.txn, TxnRequestCodec, request, () => {});
+  const proposal = new OwnProposal(RaftRequestField.txn, request, () => {});
   lone.member.propose(proposal);
   proposal.settled = true;
   lone.pass(1000);

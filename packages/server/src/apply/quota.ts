@@ -3,7 +3,13 @@
  * file plus the request's estimated cost is below the quota. A request without cost always fits.
  */
 
-import { type PutRequest, RaftRequestField, type RequestOp, type TxnRequest } from "@etcd-ts/proto";
+import {
+  type PutRequest,
+  type RaftCommand,
+  RaftRequestField,
+  type RequestOp,
+  type TxnRequest,
+} from "@etcd-ts/proto";
 
 const QUOTA_BYTES_DEFAULT = 2 * 1024 * 1024 * 1024;
 /** Estimated overhead of a stored key. */
@@ -25,12 +31,12 @@ export function reportedQuota(configured: number): number {
 }
 
 /** Estimated number of bytes that a request adds to the database. */
-export function costOf(field: number, request: unknown): number {
+export function costOf({ field, request }: RaftCommand): number {
   switch (field) {
     case RaftRequestField.put:
-      return costOfPut(request as PutRequest);
+      return costOfPut(request);
     case RaftRequestField.txn:
-      return costOfTxn(request as TxnRequest);
+      return costOfTxn(request);
     case RaftRequestField.leaseGrant:
       return LEASE_COST_BYTES;
     default:

@@ -7,29 +7,27 @@ import {
   decodeInternalRaftRequest,
   decodeV2Request,
   ProtoError,
+  type RaftCommand,
   raftRequestBodyCodecs,
   V2_REQUEST_FIELD,
 } from "@etcd-ts/proto";
 import { translateV2Request } from "./v2-request.ts";
 
-export interface RaftRequest {
-  /** A number from `RaftRequestField`. */
-  readonly field: number;
-  readonly request: unknown;
+export type RaftRequest = RaftCommand & {
   /**
    * The user who made the request, and the revision of the auth store at which the user's rights
    * were checked. Empty and 0 if auth was off.
    */
   readonly username?: string;
   readonly authRevision?: number;
-}
+};
 
 /** A request as it is stored in the log. */
-export interface LoggedRequest extends RaftRequest {
+export type LoggedRequest = RaftRequest & {
   /** The two words of the id by which the proposer finds its request again. */
   readonly idLo: number;
   readonly idHi: number;
-}
+};
 
 /** No release could have written this entry: the log is damaged, or from a newer release. */
 export class MalformedEntryError extends Error {
@@ -44,7 +42,8 @@ export function decodeRaftRequest(data: Uint8Array, index: number): LoggedReques
     if (field === V2_REQUEST_FIELD)
       return { idLo, idHi, username, authRevision, ...mustTranslate(body, index) };
     const request = raftRequestBodyCodecs.get(field)?.decode(body);
-    return { idLo, idHi, username, authRevision, field, request };
+    // The field chose the codec. An unknown field has no request, and fails `canApply`.
+    return { idLo, idHi, username, authRevision, field, request } as LoggedRequest;
   } catch (cause) {
     if (!(cause instanceof ProtoError)) throw cause;
     throw new MalformedEntryError(

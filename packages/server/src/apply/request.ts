@@ -6,25 +6,25 @@
  * returned as an {@link OpenWrite}, which the applier finishes.
  */
 
-import { keyBytes } from "@etcd-ts/base";
+import { AssertionError, keyBytes } from "@etcd-ts/base";
 import type { KeyValueStore, WriteTask } from "@etcd-ts/mvcc";
 import {
   type AlarmRequest,
   type ClusterMemberAttrSetRequest,
   type ClusterVersionSetRequest,
   type CompactionRequest,
-  type DeleteRangeRequest,
   type DowngradeInfoSetRequest,
   ERRORS,
   encodeAlarmResponse,
   encodeLeaseGrantResponse,
   type LeaseCheckpointRequest,
   type LeaseGrantRequest,
-  type LeaseRevokeRequest,
   type PutRequest,
+  type RaftCommand,
+  type RaftField,
   RaftRequestField,
+  raftRequestBodyCodecs,
   type Status,
-  type TxnRequest,
 } from "@etcd-ts/proto";
 import {
   ALARM_CORRUPT,
@@ -40,7 +40,7 @@ import type { Membership } from "../membership/membership.ts";
 import type { ServerMetrics } from "../metrics/server-metrics.ts";
 import type { Proposal } from "../proposal/proposal.ts";
 import type { Answers, Headers } from "./answers.ts";
-import { type AuthContext, applyAuthRequest, isAuthRequest } from "./auth-request.ts";
+import { type AuthCommand, type AuthContext, applyAuthRequest } from "./auth-request.ts";
 import { costOf } from "./quota.ts";
 import type { RaftRequest } from "./raft-request.ts";
 import { settle, settleWithError, settleWithHeader } from "./settle.ts";
@@ -93,25 +93,9 @@ export class UnsupportedEntryError extends Error {
   override readonly name = "UnsupportedEntryError";
 }
 
-/** The kinds of requests that {@link applyRequest} can apply. */
-const APPLICABLE: ReadonlySet<number> = new Set([
-  RaftRequestField.range,
-  RaftRequestField.put,
-  RaftRequestField.deleteRange,
-  RaftRequestField.txn,
-  RaftRequestField.compaction,
-  RaftRequestField.leaseGrant,
-  RaftRequestField.leaseRevoke,
-  RaftRequestField.leaseCheckpoint,
-  RaftRequestField.alarm,
-  RaftRequestField.clusterVersionSet,
-  RaftRequestField.clusterMemberAttrSet,
-  RaftRequestField.downgradeInfoSet,
-  RaftRequestField.downgradeVersionTest,
-]);
-
+/** Whether this build knows the kind of request. The compiler checks that it applies them all. */
 export function canApply(field: number): boolean {
-  return APPLICABLE.has(field) || isAuthRequest(field);
+  return raftRequestBodyCodecs.has(field);
 }
 
 export function applyRequest(
@@ -125,9 +109,9 @@ export function applyRequest(
     settleWithError(proposal, refused);
     return undefined;
   }
-  const overQuota = !context.hasRoomFor(costOf(request.field, request.request));
+  const overQuota = !context.hasRoomFor(costOf(request));
   if (request.field === RaftRequestField.put && !overQuota) {
-    if (applyPlainPut(context, request.request as PutRequest, proposal)) return undefined;
+    if (applyPlainPut(context, request.request, proposal)) return undefined;
   }
   if (request.field === RaftRequestField.leaseRevoke) return applyLeaseRevocation(context, request, proposal);
   const task = writeTaskOf(context, request, proposal);
@@ -141,27 +125,33 @@ export function applyRequest(
 function rightsRefusal({ auth, lessor }: RequestContext, request: RaftRequest): Status | undefined {
   if (!auth.enabled) return undefined;
   const { username = "", authRevision = 0 } = request;
-  return requestRefusal(auth, lessor, { user: username, authRevision }, request.field, request.request);
+  return requestRefusal(auth, lessor, { user: username, authRevision }, request);
 }
 
 /** The error of a request that an active alarm forbids, or undefined. CORRUPT takes precedence. */
-function alarmRefusal(alarms: AlarmStore, request: RaftRequest): Status | undefined {
-  if (alarms.isActive(ALARM_CORRUPT) && changesKeysOrLeases(request.field)) return ERRORS.corrupt;
+export function alarmRefusal(alarms: AlarmStore, request: RaftCommand): Status | undefined {
+  if (alarms.isActive(ALARM_CORRUPT) && BLOCKED_WHEN_CORRUPT.has(request.field)) return ERRORS.corrupt;
   if (!alarms.isActive(ALARM_NOSPACE)) return undefined;
   switch (request.field) {
     case RaftRequestField.put:
     case RaftRequestField.leaseGrant:
       return ERRORS.noSpace;
     case RaftRequestField.txn:
-      return costOf(request.field, request.request) > 0 ? ERRORS.noSpace : undefined;
+      return costOf(request) > 0 ? ERRORS.noSpace : undefined;
     default:
       return undefined;
   }
 }
 
-function changesKeysOrLeases(field: number): boolean {
-  return field >= RaftRequestField.range && field <= RaftRequestField.leaseRevoke;
-}
+const BLOCKED_WHEN_CORRUPT: ReadonlySet<RaftField> = new Set([
+  RaftRequestField.range,
+  RaftRequestField.put,
+  RaftRequestField.deleteRange,
+  RaftRequestField.txn,
+  RaftRequestField.compaction,
+  RaftRequestField.leaseGrant,
+  RaftRequestField.leaseRevoke,
+]);
 
 /** The hot path: a put without options needs no task. Returns false if the put has options. */
 function applyPlainPut(context: RequestContext, put: PutRequest, proposal: Proposal | undefined): boolean {
@@ -182,11 +172,11 @@ function writeTaskOf(
 ): WriteTask | undefined {
   switch (request.field) {
     case RaftRequestField.put:
-      return context.store.put(request.request as PutRequest);
+      return context.store.put(request.request);
     case RaftRequestField.deleteRange:
-      return context.store.deleteRange(request.request as DeleteRangeRequest);
+      return context.store.deleteRange(request.request);
     case RaftRequestField.txn:
-      return context.store.txn(request.request as TxnRequest, (answerBytes) =>
+      return context.store.txn(request.request, (answerBytes) =>
         awaitsAnswer(context, proposal, answerBytes),
       );
     default:
@@ -212,10 +202,10 @@ function awaitsAnswer(
  */
 function applyLeaseRevocation(
   context: RequestContext,
-  request: RaftRequest,
+  request: RaftCommand<typeof RaftRequestField.leaseRevoke>,
   proposal: Proposal | undefined,
 ): OpenWrite | undefined {
-  const { id } = request.request as LeaseRevokeRequest;
+  const { id } = request.request;
   const keys = context.lessor.takeKeys(id);
   if (keys !== undefined && keys.length > 1)
     return { task: context.store.deleteKeys(keys), request, proposal, overQuota: false };
@@ -253,38 +243,43 @@ function applyOther(
       settleWithHeader(context, proposal);
       return true;
     case RaftRequestField.compaction:
-      applyCompaction(context, request.request as CompactionRequest, proposal);
+      applyCompaction(context, request.request, proposal);
       return true;
     case RaftRequestField.leaseGrant:
-      return applyLeaseGrant(context, request.request as LeaseGrantRequest, proposal, overQuota);
+      return applyLeaseGrant(context, request.request, proposal, overQuota);
     case RaftRequestField.leaseCheckpoint:
-      applyLeaseCheckpoint(context, request.request as LeaseCheckpointRequest, proposal);
+      applyLeaseCheckpoint(context, request.request, proposal);
       return true;
     case RaftRequestField.alarm:
-      applyAlarm(context, request.request as AlarmRequest, proposal);
+      applyAlarm(context, request.request, proposal);
       return true;
     case RaftRequestField.clusterVersionSet:
-      applyClusterVersion(context, request.request as ClusterVersionSetRequest, proposal);
+      applyClusterVersion(context, request.request, proposal);
       return true;
     case RaftRequestField.clusterMemberAttrSet:
-      applyMemberAttributes(context, request.request as ClusterMemberAttrSetRequest, proposal);
+      applyMemberAttributes(context, request.request, proposal);
       return true;
     case RaftRequestField.downgradeInfoSet:
-      applyDowngrade(context, request.request as DowngradeInfoSetRequest, proposal);
+      applyDowngrade(context, request.request, proposal);
       return true;
     case RaftRequestField.downgradeVersionTest:
       settleWithHeader(context, proposal);
       return true;
+    case RaftRequestField.put:
+    case RaftRequestField.deleteRange:
+    case RaftRequestField.txn:
+    case RaftRequestField.leaseRevoke:
+      throw new AssertionError("writes of keys are applied as tasks");
     default:
-      if (isAuthRequest(request.field)) return applyAuth(context, request, proposal);
+      if (canApply(request.field)) return applyAuth(context, request, proposal);
       throw new UnsupportedEntryError(
         `the log holds a request of kind ${request.field} (see InternalRaftRequest), which this version cannot apply`,
       );
   }
 }
 
-function applyAuth(context: RequestContext, request: RaftRequest, proposal: Proposal | undefined): boolean {
-  const outcome = applyAuthRequest(context, request.field, request.request);
+function applyAuth(context: RequestContext, request: AuthCommand, proposal: Proposal | undefined): boolean {
+  const outcome = applyAuthRequest(context, request);
   if (outcome === undefined) settleWithHeader(context, proposal);
   else if (outcome instanceof Uint8Array) settle(proposal, outcome);
   else settleWithError(proposal, outcome);

@@ -9,6 +9,9 @@ import {
   createAuthUserAddRequest,
   ERRORS,
   PermissionType,
+  type RaftBodies,
+  type RaftCommand,
+  type RaftField,
   RaftRequestField,
 } from "@etcd-ts/proto";
 import { requestText } from "../log/request-text.ts";
@@ -43,8 +46,8 @@ beforeEach(() => {
   ann = { user: "ann", authRevision: auth.revision };
 });
 
-function apply(field: number, request: unknown) {
-  return requestRefusal(auth, leases, ann, field, request);
+function apply<F extends RaftField>(field: F, request: RaftBodies[F]) {
+  return requestRefusal(auth, leases, ann, { field, request } as RaftCommand);
 }
 
 test("GHSA-xg4h-6gfc-h4m8: the right to read one key is none to watch all keys from it on", () => {

@@ -3,15 +3,6 @@ import { beforeEach, test } from "node:test";
 import { utf8Bytes } from "@etcd-ts/base";
 import type { StreamCall, UnaryCall } from "@etcd-ts/grpc";
 import {
-  AuthEnableRequestCodec,
-  AuthRoleAddRequestCodec,
-  AuthRoleGrantPermissionRequestCodec,
-  AuthRoleRevokePermissionRequestCodec,
-  AuthUserAddRequestCodec,
-  AuthUserChangePasswordRequestCodec,
-  AuthUserGrantRoleRequestCodec,
-  type Codec,
-  CompactionRequestCodec,
   createAuthUserAddRequest,
   createCompactionRequest,
   createDeleteRangeRequest,
@@ -21,10 +12,10 @@ import {
   decodeLeaseKeepAliveResponse,
   ERRORS,
   encodeLeaseKeepAliveRequest,
-  InternalAuthenticateRequestCodec,
-  LeaseRevokeRequestCodec,
   PermissionType,
-  PutRequestCodec,
+  type RaftBodies,
+  type RaftCommand,
+  type RaftField,
   RaftRequestField,
   type Status,
 } from "@etcd-ts/proto";
@@ -49,27 +40,27 @@ let lone: LoneMember;
 beforeEach(() => {
   lone = new LoneMember();
   lone.grant(LEASE, 5);
-  done(RaftRequestField.put, PutRequestCodec, createPutRequest({ key: OTHER, lease: LEASE }));
+  done(RaftRequestField.put, createPutRequest({ key: OTHER, lease: LEASE }));
   addUser("root", "root");
-  done(RaftRequestField.authRoleAdd, AuthRoleAddRequestCodec, { name: "eater" });
+  done(RaftRequestField.authRoleAdd, { name: "eater" });
   const perm = createPermission({ permType: PermissionType.READWRITE, key: KEY });
-  done(RaftRequestField.authRoleGrantPermission, AuthRoleGrantPermissionRequestCodec, {
+  done(RaftRequestField.authRoleGrantPermission, {
     name: "eater",
     perm,
   });
   addUser("ann", "eater");
-  done(RaftRequestField.authEnable, AuthEnableRequestCodec, {});
+  done(RaftRequestField.authEnable, {});
 });
 
-function done<T>(field: number, codec: Codec<T>, request: T): void {
-  const proposed = lone.propose(field, codec, request);
+function done<F extends RaftField>(field: F, request: RaftBodies[F]): void {
+  const proposed = lone.propose(field, request);
   lone.settle();
   assert.deepEqual(proposed, { ended: true, error: undefined });
 }
 
 function addUser(name: string, role: string): void {
-  done(RaftRequestField.authUserAdd, AuthUserAddRequestCodec, createAuthUserAddRequest({ name }));
-  done(RaftRequestField.authUserGrantRole, AuthUserGrantRoleRequestCodec, { user: name, role });
+  done(RaftRequestField.authUserAdd, createAuthUserAddRequest({ name }));
+  done(RaftRequestField.authUserGrantRole, { user: name, role });
 }
 
 const LETTERS = "abcdefghijklmnop";
@@ -77,7 +68,7 @@ const LETTERS = "abcdefghijklmnop";
 /** Returns the token. */
 function logIn(name: string): string {
   const request = { name, password: "", simpleToken: LETTERS };
-  done(RaftRequestField.authenticate, InternalAuthenticateRequestCodec, request);
+  done(RaftRequestField.authenticate, request);
   return tokenMadeAt(lone.member.status.appliedIndex, LETTERS);
 }
 
@@ -93,7 +84,7 @@ function ask(token: string | undefined, operation: (client: LocalClient) => Oper
 }
 
 /** Returns the outcome of an entry in the log, whoever has checked it before. */
-function proposeAs<T>(proposer: Identity, field: number, codec: Codec<T>, request: T): string {
+function proposeAs<F extends RaftField>(proposer: Identity, field: F, request: RaftBodies[F]): string {
   let answer = "none";
   const end = (text: string) => {
     answer = text;
@@ -104,7 +95,7 @@ function proposeAs<T>(proposer: Identity, field: number, codec: Codec<T>, reques
     fail: (_: number, text: string) => end(text),
   };
   lone.member.propose(
-    new UnaryProposal(call as unknown as UnaryCall, field, request, codec.encode(request), proposer),
+    new UnaryProposal(call as unknown as UnaryCall, { field, request } as RaftCommand, proposer),
   );
   lone.settle();
   return answer;
@@ -140,26 +131,20 @@ test("no member refuses at apply what members of 3.7.1 check only before proposi
   const fail = (_code: number, text: string) => refusals.push(text);
   const compact = (token: string) => {
     const call = { ...callerWith({ token }), fail } as unknown as UnaryCall;
-    proposeFor(
-      lone.member,
-      call,
-      RaftRequestField.compaction,
-      COMPACTION,
-      CompactionRequestCodec.encode(COMPACTION),
-    );
+    proposeFor(lone.member, call, { field: RaftRequestField.compaction, request: COMPACTION });
     lone.settle();
   };
   compact(logIn("ann"));
   assert.deepEqual(refusals, [ERRORS.permissionDenied.message]);
   lone.grant(8n, 600);
-  assert.equal(proposeAs(NOBODY, RaftRequestField.compaction, CompactionRequestCodec, COMPACTION), "done");
-  assert.equal(proposeAs(NOBODY, RaftRequestField.leaseRevoke, LeaseRevokeRequestCodec, { id: 8n }), "done");
+  assert.equal(proposeAs(NOBODY, RaftRequestField.compaction, COMPACTION), "done");
+  assert.equal(proposeAs(NOBODY, RaftRequestField.leaseRevoke, { id: 8n }), "done");
 });
 
 test("an administrator's request ends a lease, though auth has changed since it was proposed", () => {
   const root = { user: "root", authRevision: lone.member.auth.revision - 1 };
   const request = { id: LEASE };
-  assert.equal(proposeAs(root, RaftRequestField.leaseRevoke, LeaseRevokeRequestCodec, request), "done");
+  assert.equal(proposeAs(root, RaftRequestField.leaseRevoke, request), "done");
 });
 
 test("a token of an entry to come is waited for, as long as a request may take", () => {
@@ -213,8 +198,7 @@ test("a range that waited for a slow client is forgotten when it has ended", () 
     sendInto: () => heard.push("chunk") > 1,
     end: () => heard.push("end"),
   } as unknown as StreamCall;
-  for (let i = 0; i < 20; i++)
-    done(RaftRequestField.put, PutRequestCodec, createPutRequest({ key: utf8Bytes(`x${i}`) }));
+  for (let i = 0; i < 20; i++) done(RaftRequestField.put, createPutRequest({ key: utf8Bytes(`x${i}`) }));
   const request = createRangeRequest({ key: utf8Bytes("x"), rangeEnd: utf8Bytes("y") });
   const read = new RangeStreamRead(call, lone.member, request);
   read.begin();
@@ -249,8 +233,8 @@ test("names are as long as a key of the database may be, and no longer", () => {
     const expected = { ended: true, error: name === longest ? undefined : ERRORS.requestTooLarge };
     const user = createAuthUserAddRequest({ name });
     const proposed = [
-      lone.propose(RaftRequestField.authUserAdd, AuthUserAddRequestCodec, user),
-      lone.propose(RaftRequestField.authRoleAdd, AuthRoleAddRequestCodec, { name }),
+      lone.propose(RaftRequestField.authUserAdd, user),
+      lone.propose(RaftRequestField.authRoleAdd, { name }),
     ];
     lone.pass(1000);
     assert.deepEqual(proposed, [expected, expected]);
@@ -262,11 +246,11 @@ test("a watch goes on after its user's right has ended, and no other one begins"
   const watch = () => client.watch({ key: KEY });
   const open = watch();
   const root = { user: "root", authRevision: Number.MAX_SAFE_INTEGER };
-  const change = <T>(field: number, codec: Codec<T>, request: T) =>
-    assert.equal(proposeAs(root, field, codec, request), "done");
+  const change = <F extends RaftField>(field: F, request: RaftBodies[F]) =>
+    assert.equal(proposeAs(root, field, request), "done");
   const right = { role: "eater", key: KEY, rangeEnd: new Uint8Array(0) };
-  change(RaftRequestField.authRoleRevokePermission, AuthRoleRevokePermissionRequestCodec, right);
-  change(RaftRequestField.put, PutRequestCodec, createPutRequest({ key: KEY }));
+  change(RaftRequestField.authRoleRevokePermission, right);
+  change(RaftRequestField.put, createPutRequest({ key: KEY }));
   lone.settle();
   const heard: string[] = [];
   for (const one of [open, watch()])
@@ -279,7 +263,6 @@ test("a hashed password that is no base64 is refused, and the old one stays", ()
     proposeAs(
       { user: "root", authRevision: lone.member.auth.revision },
       RaftRequestField.authUserChangePassword,
-      AuthUserChangePasswordRequestCodec,
       { name: "ann", password: "", hashedPassword },
     );
   const stored = () => Buffer.from(lone.member.auth.user("ann")!.password).toString();

@@ -7,7 +7,7 @@
  * not be made at apply.
  */
 
-import { RaftRequestField as Field } from "@etcd-ts/proto";
+import { RaftRequestField as Field, type RaftField } from "@etcd-ts/proto";
 
 /** Any user, or only users with the role root. */
 export type Need = "nothing" | "user" | "admin";
@@ -20,37 +20,44 @@ interface NeededRights {
   readonly atApply: NeedAtApply;
 }
 
-const TABLE: readonly (readonly [field: number, beforeProposing: Need, atApply: NeedAtApply])[] = [
-  [Field.range, "nothing", "keys"],
-  [Field.put, "nothing", "keys"],
-  [Field.deleteRange, "nothing", "keys"],
-  [Field.txn, "nothing", "keys"],
-  [Field.compaction, "admin", "nothing"],
-  [Field.leaseGrant, "user", "nothing"],
-  [Field.leaseRevoke, "user", "keys"],
-  [Field.alarm, "admin", "nothing"],
-  [Field.authEnable, "nothing", "admin"],
-  [Field.authDisable, "nothing", "admin"],
-  [Field.authUserAdd, "nothing", "admin"],
-  [Field.authUserDelete, "nothing", "admin"],
-  [Field.authUserChangePassword, "nothing", "admin"],
-  [Field.authUserGrantRole, "nothing", "admin"],
-  [Field.authUserRevokeRole, "nothing", "admin"],
-  [Field.authUserList, "nothing", "admin"],
-  [Field.authRoleAdd, "nothing", "admin"],
-  [Field.authRoleDelete, "nothing", "admin"],
-  [Field.authRoleGrantPermission, "nothing", "admin"],
-  [Field.authRoleRevokePermission, "nothing", "admin"],
-  [Field.authRoleList, "nothing", "admin"],
-];
-
-const BY_FIELD: ReadonlyMap<number, NeededRights> = new Map(
-  TABLE.map(([field, beforeProposing, atApply]) => [field, { beforeProposing, atApply }]),
-);
-
-/** All other kinds are proposed by the members themselves, or are open to everybody. */
+/** For requests that the members propose themselves, or that are open to everybody. */
 const NOTHING: NeededRights = { beforeProposing: "nothing", atApply: "nothing" };
 
-export function neededRights(field: number): NeededRights {
-  return BY_FIELD.get(field) ?? NOTHING;
+/** Exhaustive, so that a new kind of request cannot be left unprotected by omission. */
+const TABLE: Readonly<Record<RaftField, NeededRights>> = {
+  [Field.range]: { beforeProposing: "nothing", atApply: "keys" },
+  [Field.put]: { beforeProposing: "nothing", atApply: "keys" },
+  [Field.deleteRange]: { beforeProposing: "nothing", atApply: "keys" },
+  [Field.txn]: { beforeProposing: "nothing", atApply: "keys" },
+  [Field.compaction]: { beforeProposing: "admin", atApply: "nothing" },
+  [Field.leaseGrant]: { beforeProposing: "user", atApply: "nothing" },
+  [Field.leaseRevoke]: { beforeProposing: "user", atApply: "keys" },
+  [Field.alarm]: { beforeProposing: "admin", atApply: "nothing" },
+  [Field.leaseCheckpoint]: NOTHING,
+  [Field.authEnable]: { beforeProposing: "nothing", atApply: "admin" },
+  [Field.authDisable]: { beforeProposing: "nothing", atApply: "admin" },
+  [Field.authenticate]: NOTHING,
+  [Field.authStatus]: NOTHING,
+  [Field.authUserAdd]: { beforeProposing: "nothing", atApply: "admin" },
+  [Field.authUserDelete]: { beforeProposing: "nothing", atApply: "admin" },
+  [Field.authUserGet]: NOTHING,
+  [Field.authUserChangePassword]: { beforeProposing: "nothing", atApply: "admin" },
+  [Field.authUserGrantRole]: { beforeProposing: "nothing", atApply: "admin" },
+  [Field.authUserRevokeRole]: { beforeProposing: "nothing", atApply: "admin" },
+  [Field.authUserList]: { beforeProposing: "nothing", atApply: "admin" },
+  [Field.authRoleList]: { beforeProposing: "nothing", atApply: "admin" },
+  [Field.authRoleAdd]: { beforeProposing: "nothing", atApply: "admin" },
+  [Field.authRoleDelete]: { beforeProposing: "nothing", atApply: "admin" },
+  [Field.authRoleGet]: NOTHING,
+  [Field.authRoleGrantPermission]: { beforeProposing: "nothing", atApply: "admin" },
+  [Field.authRoleRevokePermission]: { beforeProposing: "nothing", atApply: "admin" },
+  [Field.clusterVersionSet]: NOTHING,
+  [Field.clusterMemberAttrSet]: NOTHING,
+  [Field.downgradeInfoSet]: NOTHING,
+  [Field.downgradeVersionTest]: NOTHING,
+};
+
+export function neededRights(field: RaftField): NeededRights {
+  // An entry of a newer release can have another field. Applying it stops the member.
+  return TABLE[field] ?? NOTHING;
 }

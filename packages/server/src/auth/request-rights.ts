@@ -11,9 +11,9 @@ import {
   type Compare,
   type DeleteRangeRequest,
   ERRORS,
-  type LeaseRevokeRequest,
   type LeaseTimeToLiveRequest,
   type PutRequest,
+  type RaftCommand,
   RaftRequestField,
   type RangeRequest,
   type RequestOp,
@@ -59,8 +59,7 @@ export function requestRefusal(
   auth: AuthStore,
   leases: LeaseKeys,
   identity: Identity,
-  field: number,
-  request: unknown,
+  { field, request }: RaftCommand,
 ): Status | undefined {
   const { atApply } = neededRights(field);
   if (!auth.enabled || atApply === "nothing") return undefined;
@@ -68,15 +67,17 @@ export function requestRefusal(
   const check = new RightsCheck(auth, leases, identity);
   switch (field) {
     case RaftRequestField.range:
-      return check.range(request as RangeRequest);
+      return check.range(request);
     case RaftRequestField.put:
-      return check.put(request as PutRequest);
+      return check.put(request);
     case RaftRequestField.deleteRange:
-      return check.deleteRange(request as DeleteRangeRequest);
+      return check.deleteRange(request);
     case RaftRequestField.txn:
-      return check.txn(request as TxnRequest);
+      return check.txn(request);
+    case RaftRequestField.leaseRevoke:
+      return check.leaseKeys(request.id);
     default:
-      return check.leaseKeys((request as LeaseRevokeRequest).id);
+      return ERRORS.permissionDenied;
   }
 }
 

@@ -29,7 +29,7 @@ class Clock {
       if (due === undefined) continue;
       const { revision } = due.request as CompactionRequest;
       this.compacted.push([this.nowMs / MINUTE, revision]);
-      if (this.outcome === undefined) (due as OwnProposal<unknown>).succeed();
+      if (this.outcome === undefined) (due as OwnProposal).succeed();
       else due.fail(this.outcome);
     }
   }

@@ -12,13 +12,7 @@
  */
 
 import { formatMilliseconds, HERE, type Logger } from "@etcd-ts/base";
-import {
-  CompactionRequestCodec,
-  createCompactionRequest,
-  ERRORS,
-  RaftRequestField,
-  type Status,
-} from "@etcd-ts/proto";
+import { createCompactionRequest, ERRORS, RaftRequestField, type Status } from "@etcd-ts/proto";
 import { OwnProposal } from "../proposal/own-proposal.ts";
 import type { Proposal } from "../proposal/proposal.ts";
 
@@ -72,7 +66,7 @@ export class AutoCompaction {
     this.underWay = true;
     this.log.info(HERE, `starting auto ${name} compaction`, { revision, ...fields });
     const request = createCompactionRequest({ revision });
-    return new OwnProposal(RaftRequestField.compaction, CompactionRequestCodec, request, (error) => {
+    return new OwnProposal(RaftRequestField.compaction, request, (error) => {
       this.underWay = false;
       this.onEnd(schedule, revision, startedAtMs, error);
     });

@@ -4,13 +4,7 @@
  * they do not start again under a new leader. Proposals that are refused or lost become due again.
  */
 
-import {
-  createLeaseCheckpointRequest,
-  createLeaseRevokeRequest,
-  LeaseCheckpointRequestCodec,
-  LeaseRevokeRequestCodec,
-  RaftRequestField,
-} from "@etcd-ts/proto";
+import { createLeaseCheckpointRequest, createLeaseRevokeRequest, RaftRequestField } from "@etcd-ts/proto";
 import type { Lessor } from "../lease/lessor.ts";
 import { OwnProposal } from "../proposal/own-proposal.ts";
 import type { Proposal } from "../proposal/proposal.ts";
@@ -61,7 +55,7 @@ export class LeaseKeeper {
     for (const id of expired) {
       const request = createLeaseRevokeRequest({ id });
       this.propose(
-        new OwnProposal(RaftRequestField.leaseRevoke, LeaseRevokeRequestCodec, request, (error) => {
+        new OwnProposal(RaftRequestField.leaseRevoke, request, (error) => {
           if (error === undefined) this.onExpired();
         }),
       );
@@ -75,7 +69,7 @@ export class LeaseKeeper {
     const checkpoints = due.map(({ id, remainingTtlSeconds }) => ({ id, remainingTtl: remainingTtlSeconds }));
     const request = createLeaseCheckpointRequest({ checkpoints });
     const field = RaftRequestField.leaseCheckpoint;
-    this.propose(new OwnProposal(field, LeaseCheckpointRequestCodec, request, () => {}));
+    this.propose(new OwnProposal(field, request, () => {}));
   }
 
   private nextCheckpointMs(): number {

@@ -9,10 +9,10 @@
  */
 
 import {
-  ClusterVersionSetRequestCodec,
   createClusterVersionSetRequest,
   createDowngradeInfoSetRequest,
-  DowngradeInfoSetRequestCodec,
+  type RaftBodies,
+  type RaftField,
   RaftRequestField,
 } from "@etcd-ts/proto";
 import type { DowngradeInfo } from "../membership/membership.ts";
@@ -119,26 +119,23 @@ export class VersionMonitor {
   private proposeVersion(before: string | undefined, ver: string): Proposal {
     const request = createClusterVersionSetRequest({ ver });
     this.lines?.settingVersion(before, ver);
-    return this.propose(RaftRequestField.clusterVersionSet, ClusterVersionSetRequestCodec, request, () =>
-      this.lines?.versionDecided(ver),
-    );
+    return this.propose(RaftRequestField.clusterVersionSet, request, () => this.lines?.versionDecided(ver));
   }
 
   private proposeDowngradeEnd(): Proposal {
     const request = createDowngradeInfoSetRequest({ enabled: false });
     this.lines?.downgraded(CLUSTER_VERSION);
-    return this.propose(RaftRequestField.downgradeInfoSet, DowngradeInfoSetRequestCodec, request);
+    return this.propose(RaftRequestField.downgradeInfoSet, request);
   }
 
   /** Runs one proposal of a kind at a time. If it fails, it becomes due again. */
-  private propose<T>(
-    field: number,
-    codec: ConstructorParameters<typeof OwnProposal<T>>[1],
-    request: T,
+  private propose<F extends RaftField>(
+    field: F,
+    request: RaftBodies[F],
     onDone: () => void = ignore,
   ): Proposal {
     this.underWay = true;
-    return new OwnProposal(field, codec, request, (error) => {
+    return new OwnProposal(field, request, (error) => {
       this.underWay = false;
       if (error === undefined) onDone();
     });

@@ -3,13 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { utf8Bytes, utf8String } from "@etcd-ts/base";
-import {
-  createPutRequest,
-  createRangeRequest,
-  decodeKeyValue,
-  PutRequestCodec,
-  RaftRequestField,
-} from "@etcd-ts/proto";
+import { createPutRequest, createRangeRequest, decodeKeyValue, RaftRequestField } from "@etcd-ts/proto";
 import { clientOf } from "../testing/caller.ts";
 import { LoneMember } from "../testing/lone-member.ts";
 
@@ -31,7 +25,7 @@ test("a value that has left memory is read from what is not committed yet, and t
   const { backend } = lone.member;
   const value = "v".repeat(1000);
   const put = createPutRequest({ key: KEY, value: utf8Bytes(value) });
-  lone.propose(RaftRequestField.put, PutRequestCodec, put);
+  lone.propose(RaftRequestField.put, put);
   lone.settle();
   assert.ok(backend.overlayBytes > value.length, "it has not reached the database");
   assert.equal(read(lone)(), value);

@@ -4,22 +4,17 @@ import { beforeEach, test } from "node:test";
 import { STILL_CLOCK, utf8Bytes } from "@etcd-ts/base";
 import type { UnaryCall } from "@etcd-ts/grpc";
 import {
-  AuthRoleAddRequestCodec,
   Code,
-  CompactionRequestCodec,
   createAuthRoleAddRequest,
   createCompactionRequest,
   createDeleteRangeRequest,
   createPutRequest,
   createRangeRequest,
   createTxnRequest,
-  DeleteRangeRequestCodec,
-  PutRequestCodec,
   RaftRequestField,
   type RangeResponse,
   SortOrder,
   SortTarget,
-  TxnRequestCodec,
 } from "@etcd-ts/proto";
 import { DEFAULT_COMPACTION_PACE } from "../disk/compactions.ts";
 import { READ_BYTES_PER_TURN } from "../limits.ts";
@@ -40,7 +35,7 @@ beforeEach(() => {
 
 test("linearizable reads see the store as it was while a large delete is applied", () => {
   const request = createDeleteRangeRequest({ key: FIRST, rangeEnd: BEHIND });
-  const deletion = lone.propose(RaftRequestField.deleteRange, DeleteRangeRequestCodec, request);
+  const deletion = lone.propose(RaftRequestField.deleteRange, request);
   const counts: number[] = [];
   while (!deletion.ended) {
     lone.turn();
@@ -55,20 +50,19 @@ test("linearizable reads see the store as it was while a large delete is applied
 test("a client that asked for a physical compaction waits for it, however long it takes", () => {
   const { member } = lone;
   const request = createDeleteRangeRequest({ key: FIRST, rangeEnd: BEHIND });
-  lone.propose(RaftRequestField.deleteRange, DeleteRangeRequestCodec, request);
+  lone.propose(RaftRequestField.deleteRange, request);
   lone.settle();
   // An open read delays the removal of the records that it needs.
   const pinning = member.store.range(createRangeRequest({ key: FIRST, rangeEnd: BEHIND, revision: 3 }));
   assert.equal(pinning.run(1), "more");
   const compaction = lone.propose(
     RaftRequestField.compaction,
-    CompactionRequestCodec,
     createCompactionRequest({ revision: member.store.currentRevision, physical: true }),
   );
   lone.pass(60_000);
   assert.equal(compaction.ended, false);
   const put = createPutRequest({ key: BEHIND });
-  for (let i = 0; i < 100; i++) lone.propose(RaftRequestField.put, PutRequestCodec, put);
+  for (let i = 0; i < 100; i++) lone.propose(RaftRequestField.put, put);
   lone.settle();
   assert.equal(member.pendingProposals, 1, "writes behind it are not kept");
   pinning.close();
@@ -80,10 +74,10 @@ test("a defragmentation behind a compaction copies nothing of what that removes"
   const { member } = lone;
   putKeys(DEFAULT_COMPACTION_PACE.sliceRecords);
   const request = createDeleteRangeRequest({ key: FIRST, rangeEnd: BEHIND });
-  lone.propose(RaftRequestField.deleteRange, DeleteRangeRequestCodec, request);
+  lone.propose(RaftRequestField.deleteRange, request);
   lone.settle();
   const compaction = createCompactionRequest({ revision: member.store.currentRevision });
-  const compacted = lone.propose(RaftRequestField.compaction, CompactionRequestCodec, compaction);
+  const compacted = lone.propose(RaftRequestField.compaction, compaction);
   while (!compacted.ended) lone.turn();
   assert.ok(member.store.compaction !== undefined, "the removal is still running");
   member.jobs.defragment(() => {});
@@ -97,9 +91,7 @@ test("of many entries that take long, each turn applies some", () => {
   lone = new LoneMember({ clock });
   const { member } = lone;
   const role = createAuthRoleAddRequest({ name: "r" });
-  const added = Array.from({ length: 50 }, () =>
-    lone.propose(RaftRequestField.authRoleAdd, AuthRoleAddRequestCodec, role),
-  );
+  const added = Array.from({ length: 50 }, () => lone.propose(RaftRequestField.authRoleAdd, role));
   const applied: number[] = [];
   for (let before = member.status.appliedIndex; !added.at(-1)!.ended; before = member.status.appliedIndex) {
     lone.turn();
@@ -110,12 +102,12 @@ test("of many entries that take long, each turn applies some", () => {
 
 test("a txn that asks for one large value again and again is not answered with all of them", () => {
   const value = new Uint8Array(1_000_000);
-  lone.propose(RaftRequestField.put, PutRequestCodec, createPutRequest({ key: FIRST, value }));
+  lone.propose(RaftRequestField.put, createPutRequest({ key: FIRST, value }));
   const get = { case: "requestRange" as const, value: createRangeRequest({ key: FIRST }) };
   const answerTo = (gets: number) => {
     const inner = createTxnRequest({ success: Array(gets).fill(get) });
     const success = [{ case: "requestTxn" as const, value: inner }];
-    const proposed = lone.propose(RaftRequestField.txn, TxnRequestCodec, createTxnRequest({ success }));
+    const proposed = lone.propose(RaftRequestField.txn, createTxnRequest({ success }));
     lone.settle();
     return proposed;
   };
@@ -152,7 +144,7 @@ test("all long reads together copy a limited number of bytes in a turn", () => {
   const value = new Uint8Array(1_000_000);
   for (let i = 0; i < 30; i++) {
     const put = createPutRequest({ key: utf8Bytes(`k${i}`), value });
-    lone.propose(RaftRequestField.put, PutRequestCodec, put);
+    lone.propose(RaftRequestField.put, put);
   }
   lone.settle();
   let held = 0;
@@ -180,7 +172,7 @@ test("gets of a large value are answered a few in a turn", () => {
   let nowMs = 0;
   lone = new LoneMember({ clock: { ...STILL_CLOCK, nowMs: () => nowMs++ } });
   const value = new Uint8Array(1_000_000);
-  lone.propose(RaftRequestField.put, PutRequestCodec, createPutRequest({ key: FIRST, value }));
+  lone.propose(RaftRequestField.put, createPutRequest({ key: FIRST, value }));
   lone.settle();
   let answered = 0;
   const call = {
@@ -203,7 +195,7 @@ test("gets of a large value are answered a few in a turn", () => {
 function putKeys(count: number): void {
   for (let i = 0; i < count; i++) {
     const put = createPutRequest({ key: utf8Bytes(`k${i}`), value: utf8Bytes("v") });
-    lone.propose(RaftRequestField.put, PutRequestCodec, put);
+    lone.propose(RaftRequestField.put, put);
   }
   lone.settle();
 }

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { utf8Bytes } from "@etcd-ts/base";
-import { createPutRequest, PutRequestCodec, RaftRequestField } from "@etcd-ts/proto";
+import { createPutRequest, RaftRequestField } from "@etcd-ts/proto";
 import { LoneMember } from "../testing/lone-member.ts";
 
 /** Puts once. Returns the kinds of records in each write to the log until the put is answered. */
 function writesOfPut(lone: LoneMember): string[][] {
   const { effects } = lone.member;
   const request = createPutRequest({ key: utf8Bytes("k") });
-  const put = lone.propose(RaftRequestField.put, PutRequestCodec, request);
+  const put = lone.propose(RaftRequestField.put, request);
   const writes: string[][] = [];
   while (!put.ended) {
     lone.turn();

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SeededRandom, utf8Bytes } from "@etcd-ts/base";
-import { createPutRequest, PutRequestCodec, RaftRequestField } from "@etcd-ts/proto";
+import { createPutRequest, RaftRequestField } from "@etcd-ts/proto";
 import { OwnProposal } from "../proposal/own-proposal.ts";
 import { ProposalQueue } from "../proposal/proposal-queue.ts";
 import { RequestIds } from "../proposal/request-ids.ts";
@@ -11,7 +11,7 @@ const PUT = createPutRequest({ key: utf8Bytes("k"), value: utf8Bytes("v") });
 
 test("an entry that comes back as bytes answers who proposed it", () => {
   const lone = new LoneMember();
-  const answered = [1, 2, 3].map(() => lone.propose(RaftRequestField.put, PutRequestCodec, PUT));
+  const answered = [1, 2, 3].map(() => lone.propose(RaftRequestField.put, PUT));
   lone.member.step({ kind: "turn-end" }, 0);
   const [append] = lone.member.effects.appends;
   const entries = append!.records.flatMap((record) => (record.kind === "entries" ? record.entries : []));
@@ -25,7 +25,7 @@ test("an entry that comes back as bytes answers who proposed it", () => {
 test("a proposal is found by its id as long as it is under way", () => {
   const queue = new ProposalQueue();
   const proposals = [3, 4, 9, 10].map((id) => {
-    const proposal = new OwnProposal(RaftRequestField.put, PutRequestCodec, PUT, () => {});
+    const proposal = new OwnProposal(RaftRequestField.put, PUT, () => {});
     proposal.id = id;
     queue.add(proposal);
     return proposal;

@@ -4,7 +4,6 @@
  */
 
 import {
-  ClusterMemberAttrSetRequestCodec,
   createClusterMemberAttrSetRequest,
   createMembershipAttributes,
   RaftRequestField,
@@ -41,13 +40,8 @@ export class Publication {
     const memberAttributes = createMembershipAttributes({ name, clientUrls: [...clientUrls] });
     const request = createClusterMemberAttrSetRequest({ memberId, memberAttributes });
     this.attributes = "proposed";
-    return new OwnProposal(
-      RaftRequestField.clusterMemberAttrSet,
-      ClusterMemberAttrSetRequestCodec,
-      request,
-      (error) => {
-        this.attributes = error === undefined ? "applied" : "due";
-      },
-    );
+    return new OwnProposal(RaftRequestField.clusterMemberAttrSet, request, (error) => {
+      this.attributes = error === undefined ? "applied" : "due";
+    });
   }
 }

@@ -1,15 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { utf8Bytes } from "@etcd-ts/base";
-import {
-  createPutRequest,
-  Entry,
-  EntryType,
-  Message,
-  MessageType,
-  PutRequestCodec,
-  RaftRequestField,
-} from "@etcd-ts/proto";
+import { createPutRequest, Entry, EntryType, Message, MessageType, RaftRequestField } from "@etcd-ts/proto";
 import { LOCAL_APPLY_THREAD } from "@etcd-ts/raft";
 import { LoneMember } from "../testing/lone-member.ts";
 import { faultOf } from "./received-message.ts";
@@ -50,7 +42,7 @@ for (const [what, fields] of Object.entries(MALFORMED)) {
     lone.pass(1000);
     assert.equal(lone.member.status.term, term);
     const put = createPutRequest({ key: utf8Bytes("a") });
-    const proposed = lone.propose(RaftRequestField.put, PutRequestCodec, put);
+    const proposed = lone.propose(RaftRequestField.put, put);
     lone.settle();
     assert.deepEqual(proposed, { ended: true, error: undefined });
   });

@@ -3,7 +3,7 @@
  * the database full meanwhile.
  */
 
-import { AlarmRequestCodec, createAlarmRequest, RaftRequestField } from "@etcd-ts/proto";
+import { createAlarmRequest, RaftRequestField } from "@etcd-ts/proto";
 import { ALARM_NOSPACE } from "../alarm/alarm-store.ts";
 import { OwnProposal } from "../proposal/own-proposal.ts";
 import type { Proposal } from "../proposal/proposal.ts";
@@ -29,7 +29,7 @@ export class SpaceAlarm {
     }
     this.waiters = [then];
     const request = createAlarmRequest({ action: ACTIVATE, memberId: this.memberId, alarm: ALARM_NOSPACE });
-    this.propose(new OwnProposal(RaftRequestField.alarm, AlarmRequestCodec, request, () => this.onEnd()));
+    this.propose(new OwnProposal(RaftRequestField.alarm, request, () => this.onEnd()));
   }
 
   private onEnd(): void {

@@ -20,10 +20,11 @@ function putWhileStalled(
   const outcomes: (Status | "put" | undefined)[] = new Array(count).fill(undefined);
   lone.isStalled = true;
   for (let i = 0; i < count; i++) {
-    const codec = { ...PutRequestCodec, encode: () => body };
-    const put = new OwnProposal(RaftRequestField.put, codec, request, (error) => {
+    const put = new OwnProposal(RaftRequestField.put, request, (error) => {
       outcomes[i] = error ?? "put";
     });
+    // One shared body keeps the test small in memory.
+    Object.assign(put, { body });
     lone.member.propose(put);
     // The first puts are already on their way to the disk.
     if (i < 5) lone.turn();
@@ -66,9 +67,7 @@ test("a write is not made if its caller gives up before it is proposed", () => {
   const outcomes: (Status | undefined)[] = [];
   const put = (gone: boolean) => {
     const request = createPutRequest({ key: utf8Bytes("k") });
-    const proposal = new OwnProposal(RaftRequestField.put, PutRequestCodec, request, (error) =>
-      outcomes.push(error),
-    );
+    const proposal = new OwnProposal(RaftRequestField.put, request, (error) => outcomes.push(error));
     lone.member.propose(Object.assign(proposal, { gone }));
   };
   const revision = lone.member.store.currentRevision;

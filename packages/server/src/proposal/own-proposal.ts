@@ -3,13 +3,13 @@
  * alarms, compactions, and revocations of leases. While auth is on, it acts as root.
  */
 
-import type { Codec, Status } from "@etcd-ts/proto";
+import type { RaftBodies, RaftField, Status } from "@etcd-ts/proto";
 import { ROOT } from "../auth/auth-store.ts";
-import type { Proposal } from "./proposal.ts";
+import { encodeBody, type Proposal } from "./proposal.ts";
 
-export class OwnProposal<T> implements Proposal {
-  readonly field: number;
-  readonly request: T;
+export class OwnProposal<F extends RaftField = RaftField> implements Proposal {
+  readonly field: F;
+  readonly request: RaftBodies[F];
   readonly body: Uint8Array;
   username = "";
   authRevision = 0;
@@ -20,10 +20,10 @@ export class OwnProposal<T> implements Proposal {
   private readonly onEnd: (error: Status | undefined) => void;
 
   /** `onEnd` gets undefined when the request is applied, or else the error. */
-  constructor(field: number, codec: Codec<T>, request: T, onEnd: (error: Status | undefined) => void) {
+  constructor(field: F, request: RaftBodies[F], onEnd: (error: Status | undefined) => void) {
     this.field = field;
     this.request = request;
-    this.body = codec.encode(request);
+    this.body = encodeBody(field, request);
     this.onEnd = onEnd;
   }
 

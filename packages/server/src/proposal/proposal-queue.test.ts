@@ -1,18 +1,18 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { createPutRequest, PutRequestCodec, RaftRequestField } from "@etcd-ts/proto";
+import { createPutRequest, RaftRequestField } from "@etcd-ts/proto";
 import { OwnProposal } from "./own-proposal.ts";
 import { ProposalQueue } from "./proposal-queue.ts";
 
-function proposed(queue: ProposalQueue, term: number, ...ids: number[]): OwnProposal<unknown>[] {
+function proposed(queue: ProposalQueue, term: number, ...ids: number[]): OwnProposal[] {
   const proposals = ids.map((id) => {
-    const proposal = new OwnProposal(RaftRequestField.put, PutRequestCodec, createPutRequest(), () => {});
+    const proposal = new OwnProposal(RaftRequestField.put, createPutRequest(), () => {});
     proposal.id = id;
     queue.add(proposal);
     return proposal;
   });
   queue.takeQueued(term, Number.POSITIVE_INFINITY);
-  return proposals as unknown as OwnProposal<unknown>[];
+  return proposals as unknown as OwnProposal[];
 }
 
 test("with the first entry of a term, what was proposed before it and has not come is lost", () => {
@@ -32,9 +32,7 @@ test("an append takes as many proposals as it has room for, and one at least", (
   const sizes = [10, 10, 50, 10];
   for (const size of sizes) {
     const request = createPutRequest({ value: new Uint8Array(size) });
-    queue.add(
-      new OwnProposal(RaftRequestField.put, PutRequestCodec, request, () => {}) as OwnProposal<unknown>,
-    );
+    queue.add(new OwnProposal(RaftRequestField.put, request, () => {}) as OwnProposal);
   }
   const taken = sizes.map(() => queue.takeQueued(1, 30).length);
   assert.deepEqual(taken, [2, 1, 1, 0]);

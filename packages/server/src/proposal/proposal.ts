@@ -7,13 +7,14 @@
 
 import type { EncodedMessage } from "@etcd-ts/mvcc";
 import type { Status } from "@etcd-ts/proto";
+import { type RaftBodies, type RaftField, raftRequestBodyCodecs } from "@etcd-ts/proto";
 
 export interface Proposal {
   /** The field of `InternalRaftRequest` that contains the request. */
-  readonly field: number;
+  readonly field: RaftField;
   /** The decoded request in that field. */
-  readonly request: unknown;
-  /** The request as the client encoded it. These bytes are copied into the entry. */
+  readonly request: RaftBodies[RaftField];
+  /** The result of `encodeBody`. These bytes are copied into the entry. */
   readonly body: Uint8Array;
   /** The user who made the request. Missing while auth is off. */
   readonly username?: string;
@@ -41,4 +42,13 @@ export interface Proposal {
   readonly refusal?: string;
   succeed(answer: EncodedMessage): void;
   fail(error: Status): void;
+}
+
+/**
+ * The canonical encoding of a request, at every depth. A client's own bytes must never enter the
+ * log: releases of etcd disagree about explicit defaults, repeated fields and wrong wire types, so
+ * the members of a mixed cluster would apply different requests.
+ */
+export function encodeBody<F extends RaftField>(field: F, request: RaftBodies[F]): Uint8Array {
+  return raftRequestBodyCodecs.get(field)!.encode(request);
 }

@@ -20,7 +20,17 @@ import type {
   StreamListener,
   UnaryCall,
 } from "@etcd-ts/grpc";
-import { Code, ERRORS, type Method, NESTED_TOO_DEEPLY, ProtoError, type Status } from "@etcd-ts/proto";
+import {
+  Code,
+  ERRORS,
+  type Method,
+  NESTED_TOO_DEEPLY,
+  ProtoError,
+  type RaftBodies,
+  type RaftCommand,
+  type RaftField,
+  type Status,
+} from "@etcd-ts/proto";
 import type { AuditTrail } from "../audit/audit-trail.ts";
 import type { RequestCounter } from "../metrics/server-metrics.ts";
 import type { ServedMember } from "../node/served-member.ts";
@@ -52,8 +62,8 @@ interface Rules<Request> {
 }
 
 interface Handled<Request, C extends Call, Listener> extends Rules<Request> {
-  /** Runs an admitted request. `bytes` is its encoding. */
-  handle(member: ServedMember, call: C, request: Request, bytes: Buffer): Listener;
+  /** Runs an admitted request. */
+  handle(member: ServedMember, call: C, request: Request): Listener;
 }
 
 /** A row of the method table. The functions that build rows check the types that it erases. */
@@ -66,15 +76,16 @@ export function unary<Request>(method: Method<Request>, row: Handled<Request, Un
 }
 
 /** A unary method whose request is proposed as it is, in `field` of the log entry. */
-export function replicated<Request>(
-  method: Method<Request>,
-  field: number,
-  rules: Partial<Rules<Request>> = {},
+export function replicated<F extends RaftField>(
+  method: Method<RaftBodies[F]>,
+  field: F,
+  rules: Partial<Rules<RaftBodies[F]>> = {},
 ): MethodRow {
   return unary(method, {
     access: "per-request",
     ...rules,
-    handle: (member, call, request, bytes) => proposeFor(member, call, field, request, bytes),
+    // The signature pairs the field with its request; the compiler cannot carry that into a union.
+    handle: (member, call, request) => proposeFor(member, call, { field, request } as RaftCommand),
   });
 }
 
@@ -138,9 +149,9 @@ function admit(
   if (row.cost !== undefined && !member.hasRoomFor(row.cost(request))) return rejectOverQuota(member, call);
   const invalid = row.validate?.(request, member);
   if (invalid !== undefined) return reject(call, invalid);
-  if (access === "anyone" || access === "per-request") return void handle(member, call, request, bytes);
+  if (access === "anyone" || access === "per-request") return void handle(member, call, request);
   // A closure here would make every call allocate its context, puts and gets included.
-  const run = handle.bind(undefined, member, call, request, bytes);
+  const run = handle.bind(undefined, member, call, request);
   if (access === "current-admin") authorizeChange(member, call, run);
   else authorize(member, call, access, run);
 }

@@ -13,8 +13,6 @@ import {
   encodeAuthRoleGetResponse,
   encodeAuthRoleListResponse,
   encodeAuthStatusResponse,
-  encodeAuthUserAddRequest,
-  encodeAuthUserChangePasswordRequest,
   encodeAuthUserGetResponse,
   encodeAuthUserListResponse,
   type Method,
@@ -66,7 +64,7 @@ function passwordChanges(passwords: Passwords): MethodRow[] {
         const field = RaftRequestField.authUserAdd;
         const propose = (hashedPassword: string) => {
           const hashed: AuthUserAddRequest = { ...request, password: "", hashedPassword };
-          proposeFor(member, call, field, hashed, encodeAuthUserAddRequest(hashed));
+          proposeFor(member, call, { field, request: hashed });
         };
         if (request.options?.noPassword) propose("");
         else hashForAdmin(member, call, passwords, request.password, propose);
@@ -74,12 +72,12 @@ function passwordChanges(passwords: Passwords): MethodRow[] {
     }),
     unary(methods.userChangePassword, {
       access: "per-request",
-      handle(member, call, request, bytes) {
+      handle(member, call, request) {
         const field = RaftRequestField.authUserChangePassword;
-        if (request.password === "") return proposeFor(member, call, field, request, bytes);
+        if (request.password === "") return proposeFor(member, call, { field, request });
         hashForAdmin(member, call, passwords, request.password, (hashedPassword) => {
           const hashed: AuthUserChangePasswordRequest = { ...request, password: "", hashedPassword };
-          proposeFor(member, call, field, hashed, encodeAuthUserChangePasswordRequest(hashed));
+          proposeFor(member, call, { field, request: hashed });
         });
       },
     }),

@@ -8,7 +8,8 @@
  */
 
 import type { Call, Metadata, Peer, UnaryCall } from "@etcd-ts/grpc";
-import { describeStatus, ERRORS, type Status } from "@etcd-ts/proto";
+import { describeStatus, ERRORS, type RaftCommand, raftRequestBodyCodecs, type Status } from "@etcd-ts/proto";
+import { alarmRefusal } from "../apply/request.ts";
 import { type Need, neededRights } from "../auth/needed-rights.ts";
 import {
   type Identity,
@@ -134,22 +135,16 @@ function certifiedIdentity({ auth, logins }: AuthMember, { peer, metadata }: Cal
  * Proposes a request in the name of its caller. A request that would be denied when it is applied
  * is rejected here, because its entry would take memory and WAL space outside of any quota.
  */
-export function proposeFor(
-  member: ServedMember,
-  call: UnaryCall,
-  field: number,
-  request: unknown,
-  body: Uint8Array,
-): void {
-  const need = neededRights(field).beforeProposing;
-  if (!member.auth.enabled && need !== "admin")
-    return member.propose(new UnaryProposal(call, field, request, body));
+export function proposeFor(member: ServedMember, call: UnaryCall, command: RaftCommand): void {
+  const need = neededRights(command.field).beforeProposing;
+  if (!member.auth.enabled && need !== "admin") return member.propose(new UnaryProposal(call, command));
   const attempt = (isCurrent: boolean): void =>
     authorize(member, call, need, (identity) => {
-      const denied = requestRefusal(member.auth, member.lessor, identity, field, request);
-      if (denied === undefined) member.propose(new UnaryProposal(call, field, request, body, identity));
-      else if (body.length > member.requestBytesMax) reject(call, ERRORS.requestTooLarge);
-      else if (isCurrent) reject(call, denied);
+      const denied = requestRefusal(member.auth, member.lessor, identity, command);
+      if (denied === undefined) member.propose(new UnaryProposal(call, command, identity));
+      else if (raftRequestBodyCodecs.get(command.field)!.sizeOf(command.request) > member.requestBytesMax)
+        reject(call, ERRORS.requestTooLarge);
+      else if (isCurrent) reject(call, alarmRefusal(member.alarms, command) ?? denied);
       // This member may lag behind the grant that permits the request.
       else {
         const onEnd = onceOrOnCancel(call, (error) => {

@@ -6,7 +6,6 @@
 import type { UnaryCall } from "@etcd-ts/grpc";
 import {
   createDowngradeInfoSetRequest,
-  DowngradeInfoSetRequestCodec,
   type DowngradeRequest,
   ERRORS,
   encodeDowngradeResponse,
@@ -76,9 +75,7 @@ function setDowngrade(
   onEnd: (error: Status | undefined) => void,
 ): void {
   const request = createDowngradeInfoSetRequest(info);
-  member.propose(
-    new OwnProposal(RaftRequestField.downgradeInfoSet, DowngradeInfoSetRequestCodec, request, onEnd),
-  );
+  member.propose(new OwnProposal(RaftRequestField.downgradeInfoSet, request, onEnd));
 }
 
 function respondWithVersion({ headers, membership }: ServedMember, call: UnaryCall): void {

@@ -73,13 +73,13 @@ function validateRangeStream(request: RangeRequest): Status | undefined {
   return filtered ? ERRORS.rangeStreamRevisionFilters : undefined;
 }
 
-function onTxn(member: ServedMember, call: UnaryCall, request: TxnRequest, bytes: Buffer): void {
+function onTxn(member: ServedMember, call: UnaryCall, request: TxnRequest): void {
   if (isReadOnly(request)) {
     const begin = () => member.store.readTxn(request);
     const read = new TaskRead(call, member, READ_TXN, !isSerializable(request), begin);
     return void readFor(member, call, read, (permissions) => permissions.txn(request));
   }
-  proposeFor(member, call, RaftRequestField.txn, request, bytes);
+  proposeFor(member, call, { field: RaftRequestField.txn, request });
 }
 
 /** Whether all operations are ranges. An empty list counts, a nested txn does not. */

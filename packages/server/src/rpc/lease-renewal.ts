@@ -1,12 +1,6 @@
 /** One renewal of a lease on the leader, requested by another member for its client. */
 
-import {
-  createLeaseCheckpointRequest,
-  ERRORS,
-  LeaseCheckpointRequestCodec,
-  RaftRequestField,
-  type Status,
-} from "@etcd-ts/proto";
+import { createLeaseCheckpointRequest, ERRORS, RaftRequestField, type Status } from "@etcd-ts/proto";
 import type { RenewOutcome } from "../lease/lessor.ts";
 import type { ServedMember } from "../node/served-member.ts";
 import { OwnProposal } from "../proposal/own-proposal.ts";
@@ -73,7 +67,7 @@ function clearCheckpoint(member: ServedMember, id: bigint, onEnd: (error: Status
   const request = createLeaseCheckpointRequest({ checkpoints: [{ id, remainingTtl: 0 }] });
   const onCleared = member.lessor.checkpoints.clearing(id);
   member.propose(
-    new OwnProposal(RaftRequestField.leaseCheckpoint, LeaseCheckpointRequestCodec, request, (error) => {
+    new OwnProposal(RaftRequestField.leaseCheckpoint, request, (error) => {
       if (error === undefined) onCleared();
       onEnd(error);
     }),

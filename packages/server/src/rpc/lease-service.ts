@@ -10,7 +10,6 @@ import {
   createLeaseLeasesResponse,
   createLeaseTimeToLiveResponse,
   ERRORS,
-  encodeLeaseGrantRequest,
   encodeLeaseLeasesResponse,
   encodeLeaseTimeToLiveResponse,
   type LeaseGrantRequest,
@@ -37,7 +36,7 @@ const { leaseGrant, leaseRevoke, leaseKeepAlive, leaseTimeToLive, leaseLeases } 
 export const LEASE_METHODS: readonly MethodRow[] = [
   unary(leaseGrant, {
     access: "per-request",
-    cost: (request) => costOf(RaftRequestField.leaseGrant, request),
+    cost: (request) => costOf({ field: RaftRequestField.leaseGrant, request }),
     handle: onGrant,
   }),
   replicated(leaseRevoke, RaftRequestField.leaseRevoke),
@@ -46,10 +45,9 @@ export const LEASE_METHODS: readonly MethodRow[] = [
   unary(leaseLeases, { access: "per-request", handle: onLeases }),
 ];
 
-function onGrant(member: ServedMember, call: UnaryCall, request: LeaseGrantRequest, bytes: Buffer): void {
+function onGrant(member: ServedMember, call: UnaryCall, request: LeaseGrantRequest): void {
   const chosen: LeaseGrantRequest = request.id === 0n ? { ...request, id: member.newLeaseId() } : request;
-  const body = chosen === request ? bytes : encodeLeaseGrantRequest(chosen);
-  proposeFor(member, call, RaftRequestField.leaseGrant, chosen, body);
+  proposeFor(member, call, { field: RaftRequestField.leaseGrant, request: chosen });
 }
 
 function onTimeToLive(member: ServedMember, call: UnaryCall, request: LeaseTimeToLiveRequest): void {

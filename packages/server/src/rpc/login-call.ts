@@ -10,7 +10,7 @@ import type { EncodedMessage } from "@etcd-ts/mvcc";
 import {
   type AuthenticateRequest,
   ERRORS,
-  InternalAuthenticateRequestCodec,
+  type InternalAuthenticateRequest,
   RaftRequestField,
   type Status,
 } from "@etcd-ts/proto";
@@ -73,9 +73,8 @@ export class Login {
     const { member, call } = this;
     if (call.cancelled) return;
     const request = { name: this.request.name, password: "", simpleToken: member.logins.newLetters() };
-    const body = InternalAuthenticateRequestCodec.encode(request);
     const isStillGood = () => member.auth.revision === checkedAt;
-    member.propose(new LoginProposal(call, request, body, isStillGood, () => this.begin()));
+    member.propose(new LoginProposal(call, request, isStillGood, () => this.begin()));
   }
 }
 
@@ -85,12 +84,11 @@ class LoginProposal extends UnaryProposal {
 
   constructor(
     call: UnaryCall,
-    request: unknown,
-    body: Uint8Array,
+    request: InternalAuthenticateRequest,
     isStillGood: () => boolean,
     repeat: () => void,
   ) {
-    super(call, RaftRequestField.authenticate, request, body);
+    super(call, { field: RaftRequestField.authenticate, request });
     this.isStillGood = isStillGood;
     this.repeat = repeat;
   }

@@ -61,14 +61,14 @@ export function maintenanceMethods(stopped: HealthStatus | undefined): MethodRow
   ];
 }
 
-function onAlarm(member: ServedMember, call: UnaryCall, request: AlarmRequest, bytes: Buffer): void {
+function onAlarm(member: ServedMember, call: UnaryCall, request: AlarmRequest): void {
   if (request.action < ALARM_ACTION_GET || request.action > ALARM_ACTION_MAX) {
     // No member could apply such an entry.
     return call.fail(Code.InvalidArgument, `etcdserver: unknown alarm action ${request.action}`);
   }
   if (request.action === ALARM_ACTION_GET)
     return authorize(member, call, "user", () => listAlarms(member, call, request));
-  proposeFor(member, call, RaftRequestField.alarm, request, bytes);
+  proposeFor(member, call, { field: RaftRequestField.alarm, request });
 }
 
 /** GET returns the alarms that this member has applied. */

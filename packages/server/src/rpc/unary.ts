@@ -5,11 +5,11 @@
 
 import type { UnaryCall } from "@etcd-ts/grpc";
 import type { EncodedMessage, ReadTask } from "@etcd-ts/mvcc";
-import type { Status } from "@etcd-ts/proto";
+import type { RaftBodies, RaftCommand, RaftField, Status } from "@etcd-ts/proto";
 import { statusOfStoreError, tooLargeToSend } from "../apply/store-status.ts";
 import { type Identity, NOBODY } from "../auth/request-rights.ts";
 import type { ServedMember } from "../node/served-member.ts";
-import type { Proposal } from "../proposal/proposal.ts";
+import { encodeBody, type Proposal } from "../proposal/proposal.ts";
 import type { Read, ReadProgress } from "../read/read.ts";
 import type { ReadTurn } from "../read/read-turn.ts";
 
@@ -42,8 +42,8 @@ function writeResponse(response: EncodedMessage, target: Buffer, position: numbe
 }
 
 export class UnaryProposal implements Proposal {
-  readonly field: number;
-  readonly request: unknown;
+  readonly field: RaftField;
+  readonly request: RaftBodies[RaftField];
   readonly body: Uint8Array;
   id = 0;
   proposedAtMs = 0;
@@ -55,19 +55,13 @@ export class UnaryProposal implements Proposal {
   readonly authRevision: number;
   protected readonly call: UnaryCall;
 
-  constructor(
-    call: UnaryCall,
-    field: number,
-    request: unknown,
-    body: Uint8Array,
-    { user, authRevision }: Identity = NOBODY,
-  ) {
+  constructor(call: UnaryCall, { field, request }: RaftCommand, { user, authRevision }: Identity = NOBODY) {
     this.username = user;
     this.authRevision = authRevision;
     this.call = call;
     this.field = field;
     this.request = request;
-    this.body = body;
+    this.body = encodeBody(field, request);
   }
 
   get gone(): boolean {

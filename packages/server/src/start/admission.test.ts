@@ -208,3 +208,33 @@ test("long and invalid API versions do not become metric labels", () => {
     ["unknown", "3.7"],
   );
 });
+
+test("entries hold canonical encodings at every depth, whatever the client sent", (t) => {
+  const root = logIn("root");
+  const { mock } = t.mock.method(lone.member, "propose");
+  const cases: readonly (readonly [Method, sent: string, logged: string])[] = [
+    // An explicit empty range end: alone, in a nested txn, and in a comparison.
+    [kv.deleteRange, "0a016b1200", "0a016b"],
+    [kv.txn, "120b220912071a050a016b1200", "1209220712051a030a016b"],
+    [kv.txn, "0a061a016b82040012051a030a016b", "0a031a016b12051a030a016b"],
+    // A oneof that is set twice, a wrong wire type, a repeated field, an unknown field.
+    [kv.txn, "120a12030a016b1a030a016b", "12051a030a016b"],
+    [kv.put, "0a016b1001", "0a016b"],
+    [kv.put, "0a01610a016b7a0100", "0a016b"],
+    [auth.roleRevokePermission, "0a017212016b1a00", "0a017212016b"],
+    // An overlong varint, and a revision that is clamped when it is decoded.
+    [kv.compact, "088100", "0801"],
+    [kv.compact, "08ffffffffffffffff7f", "08ffffffffffffff0f"],
+  ];
+  for (const [method, sent, logged] of cases) {
+    mock.resetCalls();
+    call(method, Buffer.from(sent, "hex"), root);
+    assert.equal(asBuffer(mock.calls[0]!.arguments[0].body).toString("hex"), logged, sent);
+  }
+});
+
+test("an alarm takes precedence over a denial, as it does at apply", () => {
+  lone.member.raiseNoSpace(() => {});
+  lone.settle();
+  assert.equal(call(kv.put, { key }).error, ERRORS.noSpace.message);
+});

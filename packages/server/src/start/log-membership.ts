@@ -5,15 +5,7 @@
  */
 
 import { EMPTY_BYTES } from "@etcd-ts/base";
-import {
-  type ClusterMemberAttrSetRequest,
-  type ClusterVersionSetRequest,
-  ConfChangeType,
-  decodeConfChange,
-  type Entry,
-  EntryType,
-  RaftRequestField,
-} from "@etcd-ts/proto";
+import { ConfChangeType, decodeConfChange, type Entry, EntryType, RaftRequestField } from "@etcd-ts/proto";
 import { decodeRaftRequest } from "../apply/raft-request.ts";
 import { isConfChange, memberContextOf, refusalOf } from "../membership/change-rules.ts";
 import type { MemberRecord } from "../membership/member-record.ts";
@@ -68,9 +60,9 @@ function change(present: Map<bigint, MemberRecord>, removed: Set<bigint>, entry:
 function applyRequest(members: Map<bigint, MemberRecord>, entry: Entry): string | undefined {
   if (entry.data === undefined || entry.data.length === 0) return undefined;
   const { field, request } = decodeRaftRequest(entry.data, entry.index);
-  if (field === RaftRequestField.clusterVersionSet) return (request as ClusterVersionSetRequest).ver;
+  if (field === RaftRequestField.clusterVersionSet) return request.ver;
   if (field !== RaftRequestField.clusterMemberAttrSet) return undefined;
-  const { memberId, memberAttributes } = request as ClusterMemberAttrSetRequest;
+  const { memberId, memberAttributes } = request;
   const member = members.get(memberId);
   if (member === undefined) return undefined;
   const { name = "", clientUrls = [] } = memberAttributes ?? {};

@@ -8,7 +8,7 @@
  */
 
 import { utf8String } from "@etcd-ts/base";
-import { type ClusterVersionSetRequest, type Entry, EntryType, RaftRequestField } from "@etcd-ts/proto";
+import { type Entry, EntryType, RaftRequestField } from "@etcd-ts/proto";
 import type { OpenedDatabase, WalContents, WalPosition } from "@etcd-ts/storage";
 import { decodeRaftRequest, isV2Request } from "../apply/raft-request.ts";
 import { canApply } from "../apply/request.ts";
@@ -168,7 +168,7 @@ function mustBeApplicable(entry: Entry): void {
       `the entry at index ${entry.index} of the log is a request of kind ${field}, which this version cannot apply: start the ` +
         "directory once under the release that wrote it",
     );
-  if (field === RaftRequestField.clusterVersionSet) mustNotBeNewer((request as ClusterVersionSetRequest).ver);
+  if (field === RaftRequestField.clusterVersionSet) mustNotBeNewer(request.ver);
 }
 
 function isV2(entry: Entry): boolean {

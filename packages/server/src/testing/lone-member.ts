@@ -6,9 +6,9 @@
 import { type Clock, SeededRandom, STILL_CLOCK } from "@etcd-ts/base";
 import { CHECKPOINT_PACE } from "@etcd-ts/mvcc";
 import {
-  type Codec,
   createLeaseGrantRequest,
-  LeaseGrantRequestCodec,
+  type RaftBodies,
+  type RaftField,
   RaftRequestField,
   type Status,
 } from "@etcd-ts/proto";
@@ -83,18 +83,18 @@ export class LoneMember {
   }
 
   /** Proposes a request. The returned object shows the outcome once it is known. */
-  propose<T>(field: number, codec: Codec<T>, request: T): Proposed {
+  propose<F extends RaftField>(field: F, request: RaftBodies[F]): Proposed {
     const proposed: Proposed = { ended: false, error: undefined };
     const onEnd = (error: Status | undefined) => {
       proposed.ended = true;
       proposed.error = error;
     };
-    this.member.propose(new OwnProposal(field, codec, request, onEnd));
+    this.member.propose(new OwnProposal(field, request, onEnd));
     return proposed;
   }
 
   grant(id: bigint, ttl: number): void {
-    this.propose(RaftRequestField.leaseGrant, LeaseGrantRequestCodec, createLeaseGrantRequest({ id, ttl }));
+    this.propose(RaftRequestField.leaseGrant, createLeaseGrantRequest({ id, ttl }));
     this.settle();
   }
 
