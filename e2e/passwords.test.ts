@@ -29,3 +29,22 @@ test("a new password can be given as its hash, and no new password lets nobody i
     await member.dispose();
   }
 });
+
+test("the log holds no token, and only the beginning of a long user name", async (t) => {
+  const flags = ["--bcrypt-cost=4", "--log-level=debug", "--warning-apply-duration=1ns"];
+  const member = await Member.create({ program: ours("etcd"), flags });
+  t.after(() => member.dispose());
+  await member.start();
+  await post(member, "user/add", { name: "root", password: PASSWORD });
+  await post(member, "user/grant", { user: "root", role: "root" });
+  await post(member, "enable", {});
+  const body = JSON.stringify({ name: "root", password: PASSWORD });
+  const response = await fetch(`${member.clientUrl}/v3/auth/authenticate`, { method: "POST", body });
+  const { token } = (await response.json()) as { token: string };
+  assert.equal(await post(member, "authenticate", { name: "x".repeat(1_000_000) }), 400);
+  await member.stop();
+  assert.match(member.log, /authenticate:\{name/);
+  assert.match(member.log, /"user":"x{256}\.\.\."/);
+  assert.ok(member.log.length < 500_000);
+  assert.ok(!member.log.includes(token.split(".")[0]!));
+});

@@ -5,8 +5,8 @@
  */
 
 import type { Limit } from "@etcd-ts/base";
-import { SIGNED_TOKENS_REMEMBERED, TOKENS_AWAITED } from "./auth/logins.ts";
-import { CREDENTIALS_REMEMBERED, PASSWORDS_OF_A_USER, PASSWORDS_WAITING } from "./auth/passwords.ts";
+import { SIGNED_TOKENS_REMEMBERED, TOKEN_BYTES, TOKENS_AWAITED } from "./auth/logins.ts";
+import { PASSWORDS_OF_A_USER, PASSWORDS_WAITING } from "./auth/passwords.ts";
 import { SIMPLE_TOKENS } from "./auth/simple-tokens.ts";
 import { DEFAULT_WATCH_LIMITS } from "./watch/limits.ts";
 import { STREAM_HIGH_WATER_BYTES } from "./watch/watch-stream.ts";
@@ -61,6 +61,15 @@ export const VALUES_IN_LIST: Limit = {
   unit: "count",
   reason: "A request of 2 MB can have a million, and all clients wait while they are decoded.",
   whenFull: "Refused.",
+};
+
+export const KEYLESS_TXNS: Limit = {
+  name: "nested txns in one request that have no comparison or key of their own",
+  value: 10_000,
+  unit: "count",
+  reason:
+    "They need no permission, and every member applies them. Twice `--max-txn-ops` are allowed if that is more.",
+  whenFull: "Rejected with `etcdserver: too many operations in txn request`.",
 };
 
 export const READS_WAITING: Limit = {
@@ -159,6 +168,7 @@ export const CORE_LIMITS: readonly Limit[] = [
   TXN_ANSWER_BYTES,
   REQUEST_TEXT,
   VALUES_IN_LIST,
+  KEYLESS_TXNS,
   READS_WAITING,
   READ_BYTES_PER_TURN,
   READ_TIME_PER_TURN,
@@ -170,7 +180,7 @@ export const CORE_LIMITS: readonly Limit[] = [
   ...WATCH_LIMITS,
   PASSWORDS_WAITING,
   PASSWORDS_OF_A_USER,
-  CREDENTIALS_REMEMBERED,
+  TOKEN_BYTES,
   SIMPLE_TOKENS,
   SIGNED_TOKENS_REMEMBERED,
   TOKENS_AWAITED,

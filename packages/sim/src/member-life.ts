@@ -189,13 +189,10 @@ export class MemberLife {
   /** Stands in for the bcrypt thread: a password is its own hash. */
   private passwords(): Passwords {
     const later = (then: () => void) => this.clock.within(PASSWORD_MS_MAX, () => this.handOver(then));
-    return new Passwords(
-      {
-        check: (password, hash, then) => later(() => then(password === hash)),
-        hash: (password, then) => later(() => then(password)),
-      },
-      new Uint8Array(32),
-    );
+    return new Passwords({
+      check: (password, hash, then) => later(() => then(password === hash)),
+      hash: (password, then) => later(() => then(password)),
+    });
   }
 
   private ports(log: MemberLog): HostPorts {

@@ -6,7 +6,6 @@
  * the executable exits, and `library/member-thread.ts` terminates its worker.
  */
 
-import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import { ByteBudget, HERE, type Logger } from "@etcd-ts/base";
 import { GrpcServer } from "@etcd-ts/grpc";
@@ -116,7 +115,7 @@ export async function runServer(requested: Config, log: Logger, hooks: ServerHoo
   const services = {
     member,
     audit: audit?.trail,
-    passwords: new Passwords(passwordThread, randomBytes(32)),
+    passwords: new Passwords(passwordThread),
     stopsToDefragment: config.featureGates.isOn("StopGRPCServiceOnDefrag"),
   };
   addMethods(server, methodTable(services), services);

@@ -68,15 +68,16 @@ export class JwtTokens {
 
   /** Returns undefined if this cluster did not sign the token. The caller must check the times. */
   read(token: string): JwtSession | undefined {
-    const [header = "", claims = "", signature = "", ...more] = token.split(".");
-    const { alg } = decodePart(header) ?? {};
-    if (more.length > 0 || alg !== this.algorithm) return undefined;
+    const [header = "", claims = "", signature = "", ...more] = token.split(".", 4);
+    if (more.length > 0) return undefined;
     const content = Buffer.from(`${header}.${claims}`);
     const bytes = Buffer.from(signature, "base64url");
     // Decoding ignores invalid characters. Without this comparison one valid token would have any
     // number of variants, of any length.
     if (bytes.toString("base64url") !== signature || !this.signature.verify(content, bytes)) return undefined;
-    return sessionOf(decodePart(claims));
+    // Only signed JSON is parsed.
+    const { alg } = decodePart(header) ?? {};
+    return alg === this.algorithm ? sessionOf(decodePart(claims)) : undefined;
   }
 }
 

@@ -7,6 +7,8 @@ import { FakeBackend } from "@etcd-ts/mvcc/testing";
 import {
   AuthUserAddRequestCodec,
   createAuthUserAddRequest,
+  createPutRequest,
+  createTxnRequest,
   ERRORS,
   PermissionType,
   type RaftBodies,
@@ -84,4 +86,17 @@ test("older: no line of a log shows a password or its hash", () => {
   const request = createAuthUserAddRequest({ name: "bob", password: "secret", hashedPassword: "secret" });
   const bytes = AuthUserAddRequestCodec.encode(request);
   assert.equal(requestText(AuthUserAddRequestCodec.typeName, bytes), 'name:"bob"');
+});
+
+test("a txn checks the keys of each lease once", (t) => {
+  const keysOf = t.mock.fn((id: bigint) => (id === LEASE ? ["secret"] : ["a"]));
+  const success = [1n, 2n, 1n, 2n, 1n, LEASE].map((lease) => ({
+    case: "requestPut" as const,
+    value: createPutRequest({ key: utf8Bytes("a"), lease }),
+  }));
+  assert.equal(
+    new RightsCheck(auth, { keysOf }, ann).txn(createTxnRequest({ success })),
+    ERRORS.permissionDenied,
+  );
+  assert.equal(keysOf.mock.callCount(), 3);
 });

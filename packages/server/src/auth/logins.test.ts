@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SeededRandom } from "@etcd-ts/base";
-import { defaultLogins, TOKENS_AWAITED } from "./logins.ts";
+import { JwtTokens } from "./jwt-tokens.ts";
+import { defaultLogins, Logins, TOKEN_BYTES, TOKENS_AWAITED } from "./logins.ts";
 
 test("made-up tokens cannot take the place of clients that have just logged in", () => {
   const logins = defaultLogins(new SeededRandom(1));
@@ -13,4 +14,21 @@ test("made-up tokens cannot take the place of clients that have just logged in",
   assert.deepEqual(ended, [1_000_000 + TOKENS_AWAITED.value - 1]);
   logins.onApplied(5);
   assert.deepEqual(ended.slice(1), [5]);
+});
+
+test("an oversized token is never verified, and a repeated invalid one only once", (t) => {
+  const tokens = new JwtTokens({
+    signMethod: "HS256",
+    publicKey: undefined,
+    privateKey: Buffer.from("key"),
+    ttlSeconds: 60,
+  });
+  const read = t.mock.method(tokens, "read");
+  const ports = { secrets: new SeededRandom(1), wallMs: () => 0, takesCertificates: false };
+  const logins = new Logins({ kind: "jwt", tokens }, ports);
+  for (const token of ["a".repeat(TOKEN_BYTES.value + 1), "a.b.c", "a.b.c"])
+    assert.equal(logins.find(token, 1, 1, 0), undefined);
+  assert.equal(read.mock.callCount(), 1);
+  const user = "u".repeat(10_000);
+  assert.deepEqual(logins.find(tokens.issue(user, 1, 0)!, 1, 1, 0), { user, authRevision: 1 });
 });

@@ -63,6 +63,14 @@ export const SIGNED_TOKENS_REMEMBERED: Limit = {
   whenFull: "the one that was remembered first is checked anew",
 };
 
+export const TOKEN_BYTES: Limit = {
+  name: "length of an auth token",
+  value: 16 * 1024,
+  unit: "bytes",
+  reason: "a stream's token is looked up for each of its messages",
+  whenFull: "the request is rejected with `etcdserver: invalid auth token`",
+};
+
 export class Logins implements AuthListener {
   private readonly kind: TokenKind;
   private readonly simple: SimpleTokens;
@@ -72,6 +80,8 @@ export class Logins implements AuthListener {
   private nextAwaited = Number.POSITIVE_INFINITY;
   /** Verified tokens, by token. */
   private readonly signed = new Map<string, JwtSession>();
+  /** A stream presents its token with each message, also after it failed verification. */
+  private lastRejected = "";
 
   constructor(kind: TokenKind, ports: LoginPorts) {
     this.kind = kind;
@@ -107,6 +117,7 @@ export class Logins implements AuthListener {
 
   /** Returns the user of a token, or undefined if it is not valid. */
   find(token: string, appliedIndex: number, authRevision: number, nowMs: number): LoginOutcome {
+    if (token.length > TOKEN_BYTES.value) return undefined;
     if (this.kind.kind === "jwt") return this.findSigned(this.kind.tokens, token);
     const index = indexOfToken(token);
     if (index === undefined) return undefined;
@@ -123,8 +134,11 @@ export class Logins implements AuthListener {
   }
 
   private readSigned(tokens: JwtTokens, token: string): JwtSession | undefined {
-    const session = tokens.read(token);
-    if (session === undefined) return undefined;
+    const session = token === this.lastRejected ? undefined : tokens.read(token);
+    if (session === undefined) {
+      this.lastRejected = token;
+      return undefined;
+    }
     if (this.signed.size >= SIGNED_TOKENS_REMEMBERED.value) {
       const [oldest] = this.signed.keys();
       this.signed.delete(oldest!);

@@ -26,27 +26,41 @@ function asker<Answer>(onAnswer: (answer: Answer | undefined) => void, isGone = 
 
 function newPasswords() {
   const work = new HeldWork();
-  return { work, passwords: new Passwords(work, Buffer.from("key")) };
+  return { work, passwords: new Passwords(work) };
 }
 
-test("a credential that was right is not worked out again", () => {
+function loginsOfAnn() {
   const { work, passwords } = newPasswords();
-  const answers: (boolean | undefined)[] = [];
-  const login = (password: string) =>
+  const results: (boolean | undefined)[] = [];
+  const login = (password: string, storedHash = "hash of x") =>
     passwords.check(
       "ann",
       password,
-      "hash of x",
-      asker((isRight) => answers.push(isRight)),
+      storedHash,
+      asker((isCorrect) => results.push(isCorrect)),
     );
+  return { work, results, login };
+}
+
+test("a correct password is forgotten once the queue has drained", () => {
+  const { work, results, login } = loginsOfAnn();
   login("x");
   work.answerAll();
   login("x");
-  assert.deepEqual(answers, [true, true]);
-  login("y");
-  assert.equal(work.answers.length, 1, "another password is checked in full");
+  assert.deepEqual(results, [true]);
   work.answerAll();
-  assert.deepEqual(answers, [true, true, false]);
+  assert.deepEqual(results, [true, true]);
+});
+
+test("a correct guess neither enters a full queue nor overtakes wrong ones", () => {
+  const { work, results, login } = loginsOfAnn();
+  for (const password of ["x", "y", "z", "x"]) login(password);
+  while (login("y"));
+  assert.equal(login("x"), false);
+  for (const expected of [[true], [true, false], [true, false, false, true]]) {
+    work.answerAll();
+    assert.deepEqual(results, expected);
+  }
 });
 
 test("a wrong credential is checked each time", () => {
@@ -63,23 +77,12 @@ test("a wrong credential is checked each time", () => {
   }
 });
 
-test("a new stored hash makes the old credential unknown", () => {
-  const { work, passwords } = newPasswords();
-  passwords.check(
-    "ann",
-    "x",
-    "hash of x",
-    asker(() => {}),
-  );
-  work.answerAll();
-  passwords.check(
-    "ann",
-    "x",
-    "hash of z",
-    asker((isRight) => assert.equal(isRight, false)),
-  );
-  assert.equal(work.answers.length, 1);
-  work.answerAll();
+test("a password that is changed during a burst is checked against the new hash", () => {
+  const { work, results, login } = loginsOfAnn();
+  login("x");
+  login("x", "hash of z");
+  for (const _ of [1, 2]) work.answerAll();
+  assert.deepEqual(results, [true, false]);
 });
 
 test("clients that log in with the same credential at the same time share one check", () => {
@@ -172,7 +175,7 @@ test("while the system has no thread, each caller is told, and later ones are se
     );
   work.hasThread = false;
   for (const _ of [1, 2]) login();
-  work.answerAll();
+  for (const _ of [1, 2]) work.answerAll();
   work.hasThread = true;
   login();
   work.answerAll();

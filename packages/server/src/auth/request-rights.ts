@@ -81,10 +81,13 @@ export function requestRefusal(
   }
 }
 
+/** Checks one request against the current state. An instance must not be reused for another. */
 export class RightsCheck {
   private readonly auth: AuthStore;
   private readonly leaseKeeper: LeaseKeys;
   private readonly identity: Identity;
+  /** Many puts of one txn can name the same lease. Its keys are checked once. */
+  private permittedLeases: Set<bigint> | undefined;
 
   constructor(auth: AuthStore, leases: LeaseKeys, identity: Identity) {
     this.auth = auth;
@@ -131,7 +134,13 @@ export class RightsCheck {
   leaseKeys(id: bigint): Status | undefined {
     if (this.auth.adminRefusal(this.identity.user) === undefined) return undefined;
     if (this.write(EVERYTHING, EVERYTHING) === undefined) return undefined;
-    return firstRefusal(this.leaseKeeper.keysOf(id), (key) => this.write(keyBytes(key), JUST_THE_KEY));
+    this.permittedLeases ??= new Set();
+    if (this.permittedLeases.has(id)) return undefined;
+    const denied = firstRefusal(this.leaseKeeper.keysOf(id), (key) =>
+      this.write(keyBytes(key), JUST_THE_KEY),
+    );
+    if (denied === undefined) this.permittedLeases.add(id);
+    return denied;
   }
 
   /** Renewing a lease needs the same rights as ending it. */

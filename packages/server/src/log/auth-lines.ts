@@ -98,9 +98,13 @@ function range(key: Uint8Array, rangeEnd: Uint8Array): LogFields {
   return { key: utf8String(key), "range-end": utf8String(rangeEnd) };
 }
 
+/** In characters. The name in a failed login comes from an unauthenticated client. */
+const LOGGED_NAME_MAX = 256;
+
 /** `isPasswordWrong`: the user exists, and may log in with a password. */
-export function logFailedLogin(log: Logger, user: string, reason: Status, isPasswordWrong: boolean): void {
+export function logFailedLogin(log: Logger, name: string, reason: Status, isPasswordWrong: boolean): void {
   if (reason === ERRORS.authNotEnabled) return;
+  const user = name.length > LOGGED_NAME_MAX ? `${name.slice(0, LOGGED_NAME_MAX)}...` : name;
   if (isPasswordWrong) log.info(HERE, "invalid password", { "user-name": user });
   const error = reason.message.replace(/^etcdserver: /, "auth: ");
   log.warn(HERE, "invalid authentication was requested", { user, error });

@@ -1,6 +1,6 @@
 /**
  * Formats requests for log lines about slow ones, in the original's text form of messages. Values
- * of keys are never shown, only their sizes. Passwords are left out. Three dots stand for what is
+ * of keys are never shown, only their sizes. Passwords and tokens are left out. Three dots stand for what is
  * beyond the length of a line.
  */
 
@@ -23,7 +23,7 @@ const ENTRY = "etcdserverpb.InternalRaftRequest";
 const HEADER_FIELD = 100;
 const PUT_VALUE_FIELD = 2;
 const COMPARE_VALUE_FIELD = 7;
-const SECRET = /^((hashed_?)?password|value)$/i;
+const SECRET = /^((hashed_?)?password|simple_token|value)$/i;
 
 /** Formats a request as a client sent it. */
 export function requestText(typeName: string, bytes: Uint8Array): string {

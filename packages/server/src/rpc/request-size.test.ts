@@ -47,6 +47,19 @@ test("of a million operations only the first are looked at", () => {
   assert.equal(hasTooManyOps(Buffer.alloc(100_000, 0xff), 128), false);
 });
 
+test("nested txns are bounded in total only if they name no key", () => {
+  const nest = (value: TxnRequest, count: number) =>
+    createTxnRequest({ success: Array(count).fill({ case: "requestTxn", value }) });
+  const isRejected = (leaf: TxnRequest, counts: number[], opsMax = 128) =>
+    hasTooManyOps(encodeTxnRequest(counts.reduce(nest, leaf)), opsMax);
+  const empty = createTxnRequest();
+  const put: RequestOp = { case: "requestPut", value: createPutRequest({ key: utf8Bytes("k") }) };
+  assert.equal(isRejected(empty, [30, 30, 30]), true);
+  assert.equal(isRejected(empty, [64, 64]), false);
+  assert.equal(isRejected(empty, [20_000], 20_000), false);
+  assert.equal(isRejected(createTxnRequest({ success: [put] }), [30, 30, 30]), false);
+});
+
 const watch = (request: Partial<WatchCreateRequest>) =>
   encodeWatchRequest({ case: "createRequest", value: createWatchCreateRequest(request) });
 

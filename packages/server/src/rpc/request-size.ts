@@ -4,7 +4,7 @@
  */
 
 import { BYTES, eachField, Reader } from "@etcd-ts/proto";
-import { VALUES_IN_LIST } from "../limits.ts";
+import { KEYLESS_TXNS, VALUES_IN_LIST } from "../limits.ts";
 
 /** Smaller requests are decoded quickly, whatever they contain. */
 const SMALL_BYTES = 16_384;
@@ -15,16 +15,16 @@ const [FIRST_LIST, LAST_LIST] = [1, 3];
 /** The field of RequestOp with a nested txn. */
 const NESTED_TXN = 4;
 
-/** The rule is that of `validateTxn`. False if the bytes are malformed. */
+/** Applies the rule of `validateTxn`, and {@link KEYLESS_TXNS}. False if the bytes are malformed. */
 export function hasTooManyOps(bytes: Uint8Array, opsMax: number): boolean {
   if (bytes.length <= SMALL_BYTES) return false;
   const reader = new Reader();
   reader.open(bytes, 0, bytes.length);
-  return exceeds(reader, opsMax, 0);
+  return exceeds(reader, opsMax, 0, { keyless: Math.max(KEYLESS_TXNS.value, 2 * opsMax) });
 }
 
 /** Looks at the txn from `reader.pos` to `reader.end`. */
-function exceeds(reader: Reader, opsMax: number, depth: number): boolean {
+function exceeds(reader: Reader, opsMax: number, depth: number, budget: { keyless: number }): boolean {
   if (depth > DEPTH_MAX) return false;
   const counts = [0, 0, 0, 0];
   /** Start and end of each nested txn. */
@@ -40,11 +40,13 @@ function exceeds(reader: Reader, opsMax: number, depth: number): boolean {
     return ++counts[list]! <= opsMax;
   });
   if (!isWhole) return true;
+  const isKeyless = counts[1] === 0 && counts[2]! + counts[3]! <= nested.length / 2;
+  if (isKeyless && depth > 0 && --budget.keyless < 0) return true;
   const opsLeft = opsMax - Math.max(...counts);
   for (let i = 0; i < nested.length; i += 2) {
     reader.pos = nested[i]!;
     reader.end = nested[i + 1]!;
-    if (exceeds(reader, opsLeft, depth + 1)) return true;
+    if (exceeds(reader, opsLeft, depth + 1, budget)) return true;
   }
   return false;
 }

@@ -52,7 +52,7 @@ beforeEach(() => {
     check: (password, hash, then) => member.atTurnEnd(() => then(password === hash)),
     hash: (password, then) => member.atTurnEnd(() => then(password)),
   };
-  const context = { member, audit, passwords: new Passwords(work, key) };
+  const context = { member, audit, passwords: new Passwords(work) };
   router = new Router({ tracer: audit });
   addMethods(router, methodTable(context), context);
   for (const name of ["root", "ann"]) call(auth.userAdd, { name, password: "p" });
