@@ -1,6 +1,6 @@
 /**
  * Shared ports: if this version of Node supports them, another process can open the same port. If
- * not, the server refuses to start and says so.
+ * not, the server starts with a warning.
  */
 import assert from "node:assert/strict";
 import { once } from "node:events";
@@ -16,7 +16,7 @@ test("--socket-reuse-port", async () => {
   try {
     member.launch();
     if (!isAble) {
-      assert.deepEqual(await member.ended(), { code: 1, signal: null });
+      await member.logged("ready to serve client requests");
       const reason = `--socket-reuse-port needs Node 22.12 or newer: this is ${process.versions.node}`;
       assert.ok(member.log.includes(reason), member.log);
       return;

@@ -8,7 +8,7 @@
 
 import { lookup, Resolver } from "node:dns/promises";
 import { readFile } from "node:fs/promises";
-import { isIP } from "node:net";
+import { isIP, isIPv4, SocketAddress } from "node:net";
 import { Backoff } from "./backoff.ts";
 
 // Captured, so that an application's fake timers do not stop connections.
@@ -80,6 +80,20 @@ export async function lookupHost(host: string, allowStale = false): Promise<Addr
     names.set(host, name);
   }
   return name.addresses(allowStale).catch((cause) => Promise.reject(lookupError(host, cause)));
+}
+
+/** Resolves an address to one canonical `ip:port`, IPv4 if possible, to compare it with others. */
+export async function resolveAddress({
+  host,
+  port,
+}: {
+  host: string;
+  port: number | string;
+}): Promise<string> {
+  // Sorted, because name servers rotate their records.
+  const ips = [...(await lookupHost(host))].sort();
+  const ip = ips.find(isIPv4) ?? new SocketAddress({ address: ips[0]!, family: "ipv6" }).address;
+  return joinHostPort(ip, Number(port));
 }
 
 /**

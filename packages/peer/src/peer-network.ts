@@ -10,6 +10,7 @@
 import { Readable } from "node:stream";
 import type { Logger } from "@etcd-ts/base";
 import type { Message } from "@etcd-ts/proto";
+import { MessageType } from "@etcd-ts/proto";
 import {
   type Member,
   type MemberEvent,
@@ -73,7 +74,8 @@ export class PeerNetwork implements PeerPort {
       },
       events: {
         onMessages: (messages) => {
-          for (const message of messages) parts.receive(message);
+          // A snapshot is valid only together with its database, which streams do not carry.
+          for (const message of messages) if (message.type !== MessageType.Snap) parts.receive(message);
         },
         onUnreachable: (member) => this.tell({ kind: "unreachable", member }),
         onSnapshotSent: (to, succeeded) => this.tell({ kind: "snapshot-sent", to, failed: !succeeded }),

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { parseUrls, type Url } from "@etcd-ts/base";
+import { parseUrls, SILENT_LOGGER, type Url } from "@etcd-ts/base";
 import {
+  advertisedUrlsError,
   type InitialCluster,
   initialClusterObjection,
   parseInitialCluster,
@@ -33,33 +34,42 @@ test("an address that is none is refused", () => {
     assert.deepEqual(parseInitialCluster(text), { ok: false, reason });
 });
 
-test("a member must be in it with what it advertises", () => {
+test("a member must be in it with what it advertises", async () => {
   const table: ReadonlyArray<readonly [string, string, string | undefined]> = [
-    ["m1=http://a:1,m2=http://b:1", "http://a:1", undefined],
-    ["m2=http://a:1", "http://a:1", `couldn't find local name "m1" in the initial cluster configuration`],
-    ["", "http://a:1", `couldn't find local name "m1" in the initial cluster configuration`],
+    ["m1=http://10.0.0.1:1,m2=http://10.0.0.2:1", "http://10.0.0.1:1", undefined],
     [
-      "m1=http://a:1,m2=http://a:1",
-      "http://a:1",
-      "initial cluster m1=http://a:1,m2=http://a:1 has duplicate url",
+      "m2=http://10.0.0.1:1",
+      "http://10.0.0.1:1",
+      `couldn't find local name "m1" in the initial cluster configuration`,
+    ],
+    ["m1=http://[fd00:0::1]:1", "http://[FD00::1]:1", undefined],
+    ["", "http://10.0.0.1:1", `couldn't find local name "m1" in the initial cluster configuration`],
+    [
+      "m1=http://10.0.0.1:1,m2=http://10.0.0.1:1",
+      "http://10.0.0.1:1",
+      "initial cluster m1=http://10.0.0.1:1,m2=http://10.0.0.1:1 has duplicate url",
     ],
     [
-      "m1=http://b:1",
-      "http://a:1",
-      '--initial-cluster has m1=http://b:1 but missing from --initial-advertise-peer-urls=http://a:1 (resolved urls: "http://a:1" != "http://b:1")',
+      "m1=http://10.0.0.2:1",
+      "http://10.0.0.1:1",
+      '--initial-cluster has m1=http://10.0.0.2:1 but missing from --initial-advertise-peer-urls=http://10.0.0.1:1 (resolved urls: "http://10.0.0.1:1" != "http://10.0.0.2:1")',
     ],
     [
-      "m1=http://a:1,m1=http://b:1",
-      "http://b:1",
-      '--initial-cluster has m1=http://a:1 but missing from --initial-advertise-peer-urls=http://b:1 (len(["http://b:1"]) != len(["http://a:1" "http://b:1"]))',
+      "m1=http://10.0.0.1:1,m1=http://10.0.0.2:1",
+      "http://10.0.0.2:1",
+      '--initial-cluster has m1=http://10.0.0.1:1 but missing from --initial-advertise-peer-urls=http://10.0.0.2:1 (len(["http://10.0.0.2:1"]) != len(["http://10.0.0.1:1" "http://10.0.0.2:1"]))',
     ],
     [
-      "m1=http://a:1",
-      "http://a:1,http://b:1",
-      "--initial-advertise-peer-urls has http://b:1 but missing from --initial-cluster=m1=http://a:1",
+      "m1=http://10.0.0.1:1",
+      "http://10.0.0.1:1,http://10.0.0.2:1",
+      "--initial-advertise-peer-urls has http://10.0.0.2:1 but missing from --initial-cluster=m1=http://10.0.0.1:1",
     ],
   ];
   for (const [text, advertised, expected] of table) {
-    assert.equal(initialClusterObjection(cluster(text), "m1", urls(advertised)), expected);
+    const members = cluster(text);
+    const error =
+      initialClusterObjection(members, "m1") ??
+      (await advertisedUrlsError("m1", members.get("m1")!, urls(advertised), SILENT_LOGGER));
+    assert.equal(error, expected);
   }
 });

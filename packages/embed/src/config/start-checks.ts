@@ -19,7 +19,6 @@ export interface StartObjection {
 export function startObjection(config: Config, isNewMember: boolean): StartObjection | undefined {
   return (
     of("start", reasonOf(tlsSettings(config))) ??
-    of("start", reusePortReason(config, process.versions.node)) ??
     of("peer listener", peerTlsReason(config)) ??
     of("start", clientTlsReason(config)) ??
     of("start", sharedUrlReason(config)) ??
@@ -45,7 +44,7 @@ function reasonOf(outcome: { readonly ok: boolean; readonly reason?: string }): 
   return outcome.ok ? undefined : outcome.reason;
 }
 
-/** Older versions of Node would ignore the option. */
+/** Returns why the option has no effect. Deployment tools set it by default, so it is not fatal. */
 export function reusePortReason({ socketReusePort }: Config, nodeVersion: string): string | undefined {
   const [major = 0, minor = 0] = nodeVersion.split(".").map(Number);
   const isAble = major > 22 ? major > 23 || minor >= 1 : major === 22 && minor >= 12;
@@ -88,10 +87,9 @@ function sharedUrlReason({ listenClientUrls, listenClientHttpUrls }: Config): st
 }
 
 function clusterReason(config: Config): string | undefined {
+  if (config.discoverySrv !== "" || config.discoveryEndpoints.length > 0) return undefined;
   const cluster = parseInitialCluster(config.initialCluster);
-  return cluster.ok
-    ? initialClusterObjection(cluster.value, config.name, config.initialAdvertisePeerUrls)
-    : cluster.reason;
+  return cluster.ok ? initialClusterObjection(cluster.value, config.name) : cluster.reason;
 }
 
 function metricsTlsReason({ listenMetricsUrls, certFile, keyFile, autoTls }: Config): string | undefined {

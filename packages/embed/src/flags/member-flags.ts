@@ -77,7 +77,7 @@ export const MEMBER_FLAGS = {
   ),
   "socket-reuse-port": flag(BOOL, false, "Listen with SO_REUSEPORT (Node 22.12 or newer).", {
     file: "socket-options.reuse-port",
-    partly: "refused on a Node older than 22.12, which cannot open sockets so",
+    partly: "only a warning on a Node older than 22.12, which cannot open sockets so",
   }),
   "socket-reuse-address": flag(BOOL, false, "Listen with SO_REUSEADDR.", {
     file: "socket-options.reuse-address",

@@ -9,8 +9,12 @@ import { peerClientIdentity } from "../config/tls-identities.ts";
 /** Throws a `ListenerError` if the files for TLS cannot be used. */
 export function peerConnectingOf(config: Config, log: Logger): PeerConnecting {
   const identity = peerClientIdentity(config, log);
+  // SRV records can be forged. Without a private CA, the peers they name must prove the domain.
+  const isFromSrv = config.discoverySrv !== "" && config.initialCluster !== "";
+  const domain = isFromSrv &&
+    config.peerTrustedCaFile === "" && { servername: config.discoverySrv, host: config.discoverySrv };
   return {
-    tlsOptions: () => identity.options(),
+    tlsOptions: () => ({ ...identity.options(), ...domain }),
     localAddress: localAddressOf(config),
     dialTimeoutMs: 1000 + config.electionTimeout,
   };

@@ -9,25 +9,25 @@
 import { join } from "node:path";
 import { ByteBudget, HERE, type Logger } from "@etcd-ts/base";
 import { GrpcServer } from "@etcd-ts/grpc";
-import { findCluster, peerHttp } from "@etcd-ts/peer";
+import { peerHttp } from "@etcd-ts/peer";
 import { addMethods, type Member, methodTable, Passwords } from "@etcd-ts/server";
 import { auditOf } from "../audit/audit.ts";
 import { bcryptCostOf, loginsOf } from "../auth/logins.ts";
 import { PasswordThread } from "../auth/password-thread.ts";
 import { type Config, effective } from "../config/config.ts";
 import { checkPermission, type DirKind, identifyDataDir } from "../config/data-dir.ts";
-import { logStartFailure, type StartObjection, startObjection } from "../config/start-checks.ts";
+import { reusePortReason, startObjection } from "../config/start-checks.ts";
 import { ClientHttp } from "../http/client-http.ts";
 import { fileDescriptorLimit } from "../http/debug-vars.ts";
 import { ToldFailure } from "../told-failure.ts";
 import { allOf } from "../tracing/all-tracers.ts";
 import { tracingOf } from "../tracing/tracing.ts";
+import { bootstrap, failStart, withInitialCluster } from "./bootstrap.ts";
 import { connectionRoom, DESCRIPTORS_LEFT_BY_CLIENTS } from "./connection-room.ts";
 import { DatabaseEvents, HostedMember } from "./hosted-member.ts";
 import { ClientListeners, ClientSockets, type ListenerParts } from "./listen.ts";
 import { clientBytesOf, memoryOfProcess } from "./memory-share.ts";
 import { openMember } from "./open-member.ts";
-import { peerConnectingOf } from "./peer-connecting.ts";
 import { PeerListeners } from "./peer-listener.ts";
 import { memberConfigOf, milliseconds } from "./server-config.ts";
 import { slowRequestsOf } from "./slow-requests-of.ts";
@@ -67,11 +67,12 @@ export async function runServer(requested: Config, log: Logger, hooks: ServerHoo
   const { onFatal, onRemoved, onDirectoryLocked } = hooks;
   const { kind, peers, room, sockets } = await openListeners(requested, log);
   const bound = { ...requested, ...sockets.urls, listenPeerUrls: peers.urls };
-  const config = (await hooks.onBound?.(bound)) ?? bound;
-  const lines = new StartLines(log, config);
+  const given = (await hooks.onBound?.(bound)) ?? bound;
+  const listed = kind === "empty" ? await withInitialCluster(given, log) : given;
+  const lines = new StartLines(log, listed);
   lines.starting(kind);
-  const found = kind === "empty" ? await findCluster(config, peerConnectingOf(config, log), log) : undefined;
-  if (found !== undefined && "reason" in found) refuse(found, log);
+  const { config, found } =
+    kind === "empty" ? await bootstrap(listed, log) : { config: listed, found: undefined };
   const audit = auditOf(config, log, onFatal);
   const logins = loginsOf(config, log);
   const bcryptCost = bcryptCostOf(config, log);
@@ -149,8 +150,10 @@ async function openListeners(config: Config, log: Logger) {
   const lines = new StartLines(log, config);
   const kind = inspectDirectory(config, log, lines);
   lines.peerListeners();
+  const error = reusePortReason(config, process.versions.node);
+  if (error !== undefined) log.warn(HERE, "listening without SO_REUSEPORT", { error });
   const objection = startObjection(config, kind === "empty");
-  if (objection !== undefined) refuse(objection, log);
+  if (objection !== undefined) failStart(objection, log);
   const peers = await PeerListeners.open(config, log);
   lines.clientListeners();
   const room = connectionRoom(descriptorLimit(log));
@@ -186,11 +189,6 @@ function descriptorLimit(log: Logger): number {
   const reason = "file descriptor limit of etcd process is too low; please set higher";
   log.fatal(HERE, reason, { limit, "recommended-limit": least });
   throw new ToldFailure(reason);
-}
-
-function refuse(objection: StartObjection, log: Logger): never {
-  logStartFailure(log, objection);
-  throw new ToldFailure(objection.reason);
 }
 
 function clientListeners(parts: ListenerParts): ClientListeners {

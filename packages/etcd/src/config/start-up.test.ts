@@ -162,7 +162,6 @@ test("a broken rule is logged and exits with 1", () => {
       "--tls-min-version=TLS1.3 --cipher-suites=x",
       "cipher suites cannot be configured when only TLS1.3 is enabled",
     ],
-    ["--discovery-srv=x", "--discovery-srv is not supported yet: discovery is a feature of a later version"],
     [
       "--experimental-corrupt-check-time=5s --corrupt-check-time=6s",
       "cannot set --experimental-corrupt-check-time and --corrupt-check-time at the same time, please use --corrupt-check-time only",

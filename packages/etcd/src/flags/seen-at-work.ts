@@ -51,6 +51,17 @@ export const SEEN_AT_WORK: Readonly<Record<string, readonly (FlagName | GateName
     "peer-client-key-file",
   ],
   "e2e/security.test.ts": ["cert-file", "client-cert-auth", "client-crl-file", "key-file", "trusted-ca-file"],
+  "e2e/bootstrap.test.ts": [
+    "discovery-srv",
+    "discovery-srv-name",
+    "discovery-token",
+    "discovery-endpoints",
+    "discovery-cert",
+    "discovery-key",
+    "discovery-cacert",
+    "discovery-user",
+    "discovery-password",
+  ],
   "e2e/socket-options.test.ts": ["socket-reuse-port"],
   "e2e/three-members.test.ts": [
     "advertise-client-urls",

@@ -1,8 +1,8 @@
 /** `--discovery-srv`: reads endpoints from the SRV records of a domain. */
 
-import { Resolver } from "node:dns/promises";
 import { errorText } from "@etcd-ts/client";
 import { CommandError, EXIT_ERROR } from "@etcd-ts/command-line";
+import { lookupSrv } from "@etcd-ts/dialer";
 import type { Session } from "./session.ts";
 
 const SERVICES = [
@@ -16,9 +16,7 @@ export async function discoveredEndpoints(session: Session): Promise<readonly st
   if (domain === "") return undefined;
   const name = session.text("discovery-srv-name");
   const lists = await Promise.allSettled(
-    SERVICES.map(({ service, scheme }) =>
-      endpointsOf(`_${service}${name && `-${name}`}._tcp.${domain}`, scheme),
-    ),
+    SERVICES.map(({ service, scheme }) => endpointsOf(service + (name && `-${name}`), domain, scheme)),
   );
   // One of the two services is enough.
   const found = lists.flatMap((list) => (list.status === "fulfilled" ? list.value : []));
@@ -28,14 +26,8 @@ export async function discoveredEndpoints(session: Session): Promise<readonly st
   return session.isSet("insecure-discovery") ? found : found.filter(isSecure);
 }
 
-async function endpointsOf(record: string, scheme: string): Promise<readonly string[]> {
-  const resolver = new Resolver();
-  const answers = await resolver.resolveSrv(record).catch(({ code }: NodeJS.ErrnoException) => {
-    // Nobody is asked for an invalid name.
-    const server = /^[\w.-]+$/.test(record) ? ` on ${resolver.getServers()[0]}:53` : "";
-    throw new Error(`lookup ${record}${server}: ${code === "ENOTFOUND" ? "no such host" : code}`);
-  });
-  return answers.map(({ name, port }) => `${scheme}://${name.replace(/\.$/, "")}:${port}`);
+async function endpointsOf(service: string, domain: string, scheme: string): Promise<readonly string[]> {
+  return (await lookupSrv(service, domain)).map(({ host, port }) => `${scheme}://${host}:${port}`);
 }
 
 function isSecure(endpoint: string): boolean {

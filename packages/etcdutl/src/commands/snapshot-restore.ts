@@ -4,8 +4,9 @@
  * fails, the new files are removed.
  */
 
-import { bad, good, HERE, type Outcome, parseUrls, type Url } from "@etcd-ts/base";
+import { bad, good, HERE, type Outcome, parseUrls } from "@etcd-ts/base";
 import {
+  advertisedUrlsError,
   CommandError,
   command,
   EXIT_BAD_ARGUMENTS,
@@ -86,13 +87,13 @@ function textFlag(name: string, initial: string, text: string) {
     : ({ name, kind: "string", initial, shown: JSON.stringify(initial), text } as const);
 }
 
-function restore({ args, flags }: Invocation): void {
+async function restore({ args, flags }: Invocation): Promise<void> {
   const [path] = args;
   if (path === undefined || args.length !== 1)
     throw new CommandError(EXIT_BAD_ARGUMENTS, "snapshot restore requires exactly one argument");
   if (Number(flags["bump-revision"]) > 0 !== flags["mark-compacted"])
     throw new CommandError(EXIT_BAD_ARGUMENTS, "--mark-compacted required if --revision-bump > 0");
-  const cluster = clusterOf(flags);
+  const cluster = await clusterOf(flags);
   if (!cluster.ok) throw new CommandError(EXIT_ERROR, cluster.reason);
   const disk = new RealDisk();
   const root = String(flags["data-dir"]) || `${cluster.value.name}.etcd`;
@@ -135,32 +136,19 @@ function isEmptyFolder(disk: Disk, path: string): boolean {
   }
 }
 
-function clusterOf(flags: FlagValues): Outcome<RestoredCluster> {
+async function clusterOf(flags: FlagValues): Promise<Outcome<RestoredCluster>> {
   const name = String(flags.name);
   const advertised = parseUrls(String(flags["initial-advertise-peer-urls"]));
   if (!advertised.ok) return advertised;
   const cluster = parseInitialCluster(String(flags["initial-cluster"]));
   if (!cluster.ok) return bad(cluster.reason.replace(/^error setting up initial cluster: /, ""));
-  const objection = initialClusterObjection(cluster.value, name, advertised.value);
-  if (objection !== undefined) {
-    if (objection.includes("resolved urls:"))
-      tellHosts([...advertised.value, ...(cluster.value.get(name) ?? [])]);
-    return bad(objection);
-  }
+  const error =
+    initialClusterObjection(cluster.value, name) ??
+    (await advertisedUrlsError(name, cluster.value.get(name)!, advertised.value, log));
+  if (error !== undefined) return bad(error);
   const members: InitialMember[] = [...cluster.value].map(([member, urls]) => ({
     name: member,
     peerUrls: urls.map(({ text }) => text),
   }));
   return good({ name, members, token: String(flags["initial-cluster-token"]) });
-}
-
-/** Hosts are compared as text, without a look-up of names. */
-function tellHosts(urls: readonly Url[]): void {
-  for (const { text, host } of urls) {
-    log.info(HERE, "resolved URL Host", {
-      url: text,
-      host,
-      "resolved-addr": host,
-    });
-  }
 }

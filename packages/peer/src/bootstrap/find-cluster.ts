@@ -4,9 +4,16 @@
  * members, and finds out which of them it is.
  */
 
-import { HERE, type Logger, type Url } from "@etcd-ts/base";
-import { parseInitialCluster } from "@etcd-ts/command-line";
-import { FailoverUrls } from "@etcd-ts/dialer";
+import { setTimeout as sleep } from "node:timers/promises";
+import { HERE, type Logger, parseEachUrl, showUrls, type Url } from "@etcd-ts/base";
+import {
+  advertisedUrlsError,
+  type InitialCluster,
+  initialClusterObjection,
+  parseInitialCluster,
+  urlDifference,
+} from "@etcd-ts/command-line";
+import { Backoff, FailoverUrls } from "@etcd-ts/dialer";
 import {
   CLUSTER_VERSION,
   computeMemberId,
@@ -22,7 +29,9 @@ import { PeerClient } from "../transport/peer-client.ts";
 
 const NEW_TIMEOUT_MS = 1000;
 const JOIN_TIMEOUT_MS = 10_000;
-const NOBODY_ANSWERS =
+/** A new machine can start before its network or its DNS records are ready. */
+const JOIN_RETRY_MS = 60_000;
+const UNREACHABLE =
   "cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs";
 
 /** The server flags of the same names. */
@@ -56,10 +65,14 @@ export async function findCluster(
   connecting: PeerConnecting,
   log: Logger,
 ): Promise<JoinedCluster | BootstrapFailure | undefined> {
+  const cluster = parseInitialCluster(config.initialCluster);
+  if (!cluster.ok) return failure(cluster.reason);
+  const error = initialClusterObjection(cluster.value, config.name);
+  if (error !== undefined) return failure(error);
   const client = new PeerClient(connecting);
   try {
     const isNew = config.initialClusterState !== "existing";
-    return await (isNew ? lostDiskObjection(config, client) : joinCluster(config, client, log));
+    return await (isNew ? checkNewMember : joinCluster)(config, cluster.value, client, log);
   } finally {
     client.close();
   }
@@ -69,21 +82,27 @@ export async function findCluster(
  * If a member of a new cluster has already run, it has lost its disk. It may have voted before, so
  * it must not vote again.
  */
-async function lostDiskObjection(
+async function checkNewMember(
   config: BootstrapConfig,
+  cluster: InitialCluster,
   client: PeerClient,
+  log: Logger,
 ): Promise<BootstrapFailure | undefined> {
+  const listed = cluster.get(config.name)!;
+  const error = await advertisedUrlsError(config.name, listed, config.initialAdvertisePeerUrls, log);
+  if (error !== undefined) return failure(error);
+  // Every member derives the IDs from the list's spelling.
   const own = computeMemberId(
-    config.initialAdvertisePeerUrls.map(({ text }) => text),
+    listed.map(({ text }) => text),
     config.initialClusterToken,
   );
   const answers = await Promise.all(
-    othersOf(config).map((url) => membersAt(url, client, NEW_TIMEOUT_MS, () => {})),
+    othersOf(cluster, config.name).map((url) => membersAt(url, client, NEW_TIMEOUT_MS, () => {})),
   );
   const isKnown = answers.some((found) =>
     found?.members.some(({ id, clientUrls }) => id === own && clientUrls.length > 0),
   );
-  return isKnown ? refusal(`member ${hex(own)} has already been bootstrapped`) : undefined;
+  return isKnown ? failure(`member ${hex(own)} has already been bootstrapped`) : undefined;
 }
 
 /**
@@ -92,42 +111,46 @@ async function lostDiskObjection(
  */
 async function joinCluster(
   config: BootstrapConfig,
+  cluster: InitialCluster,
   client: PeerClient,
   log: Logger,
 ): Promise<JoinedCluster | BootstrapFailure> {
-  const found = await firstAnswer(config, client, log);
-  if (found === undefined) return refusal(NOBODY_ANSWERS);
-  const own = ownRecord(config, found);
-  if (typeof own === "string") return refusal(`error validating peerURLs ${describe(found)}: ${own}`);
-  if (own.clientUrls.length > 0) return refusal(`member ${hex(own.id)} has already been bootstrapped`);
+  const found = await fetchCluster(othersOf(cluster, config.name), client, log);
+  if (found === undefined) return failure(UNREACHABLE);
+  const own = await ownRecord(cluster, config.name, found, log);
+  if (typeof own === "string") return failure(`error validating peerURLs ${describe(found)}: ${own}`);
+  if (own.clientUrls.length > 0) return failure(`member ${hex(own.id)} has already been bootstrapped`);
   if (found.members.filter(({ isLearner }) => isLearner).length > config.maxLearners)
-    return refusal("membership: too many learner members in cluster");
+    return failure("membership: too many learner members in cluster");
   if (!(await isCompatible(client, found, own.id)))
-    return refusal("incompatible with current running cluster");
+    return failure("incompatible with current running cluster");
   return { ...found, memberId: own.id };
 }
 
-function refusal(reason: string): BootstrapFailure {
+function failure(reason: string): BootstrapFailure {
   return { stage: "bootstrap", reason };
 }
 
-function othersOf({ initialCluster, name }: BootstrapConfig): readonly Url[] {
-  const cluster = parseInitialCluster(initialCluster);
-  if (!cluster.ok) return [];
-  const urls = [...cluster.value].flatMap(([member, list]) => (member === name ? [] : list));
+function othersOf(cluster: InitialCluster, name: string): readonly Url[] {
+  const urls = [...cluster].flatMap(([member, list]) => (member === name ? [] : list));
   return urls.sort((a, b) => (a.text < b.text ? -1 : 1));
 }
 
-async function firstAnswer(
-  config: BootstrapConfig,
+async function fetchCluster(
+  urls: readonly Url[],
   client: PeerClient,
   log: Logger,
 ): Promise<FoundCluster | undefined> {
-  for (const url of othersOf(config)) {
-    const found = await membersAt(url, client, JOIN_TIMEOUT_MS, (address, error) =>
-      log.warn(HERE, "failed to get cluster response", { address, error }),
-    );
-    if (found !== undefined) return found;
+  const deadlineMs = performance.now() + JOIN_RETRY_MS;
+  const backoff = new Backoff(250, 3000);
+  while (urls.length > 0 && performance.now() < deadlineMs) {
+    for (const url of urls) {
+      const found = await membersAt(url, client, JOIN_TIMEOUT_MS, (address, error) =>
+        log.warn(HERE, "failed to get cluster response", { address, error }),
+      );
+      if (found !== undefined) return found;
+    }
+    await sleep(backoff.next());
   }
   return undefined;
 }
@@ -152,35 +175,36 @@ async function membersAt(
 }
 
 /**
- * This member's record in the cluster, or the reason why the flags do not match the cluster. URLs
- * are compared as text.
+ * This member's record in the cluster, or the reason why the flags do not match the cluster. Equal
+ * spellings are paired first, so that the name of a member that is down need not resolve.
  */
-function ownRecord(config: BootstrapConfig, { members }: FoundCluster): MemberRecord | string {
-  const cluster = parseInitialCluster(config.initialCluster);
-  if (!cluster.ok) return cluster.reason;
-  const given = [...cluster.value].map(([name, urls]) => ({ name, urls: urls.map(({ text }) => text) }));
-  if (given.length !== members.length) return "member count is unequal";
-  let own: MemberRecord | undefined;
-  for (const member of members) {
-    const urls = [...member.peerUrls].sort();
-    const match = given.find((it) => it.urls.join() === urls.join());
-    if (match === undefined) return noMatch(member, urls, given.at(-1)!.urls);
-    if (match.name === config.name) own = member;
+async function ownRecord(
+  cluster: InitialCluster,
+  ownName: string,
+  { members }: FoundCluster,
+  log: Logger,
+): Promise<MemberRecord | string> {
+  if (cluster.size !== members.length) return "member count is unequal";
+  const paired = new Map<string, MemberRecord>();
+  const unpaired = new Set(members);
+  for (const [name, urls] of cluster) {
+    const member = members.find(({ peerUrls }) => [...peerUrls].sort().join() === showUrls(urls));
+    if (member !== undefined && unpaired.delete(member)) paired.set(name, member);
   }
-  return (
-    own ?? `couldn't find local name ${JSON.stringify(config.name)} in the initial cluster configuration`
-  );
-}
-
-function noMatch(member: MemberRecord, urls: readonly string[], compared: readonly string[]): string {
-  const list = `[${member.peerUrls.join(" ")}]`;
-  const quoted = (texts: readonly string[]) => `[${texts.map((text) => JSON.stringify(text)).join(" ")}]`;
-  const at = urls.findIndex((text, i) => text !== compared[i]);
-  const difference =
-    urls.length === compared.length
-      ? `resolved urls: ${JSON.stringify(urls[at])} != ${JSON.stringify(compared[at])}`
-      : `len(${quoted(urls)}) != len(${quoted(compared)})`;
-  return `PeerURLs: no match found for existing member (${hex(member.id)}, ${list}), last resolver error (${difference})`;
+  for (const member of unpaired) {
+    const urls = parseEachUrl(member.peerUrls);
+    let difference: string | undefined;
+    for (const [name, listed] of cluster) {
+      if (paired.has(name)) continue;
+      difference = urls.ok ? await urlDifference(urls.value, listed, log) : urls.reason;
+      if (difference !== undefined) continue;
+      paired.set(name, member);
+      break;
+    }
+    if (difference !== undefined)
+      return `PeerURLs: no match found for existing member (${hex(member.id)}, [${member.peerUrls.join(" ")}]), last resolver error (${difference})`;
+  }
+  return paired.get(ownName)!;
 }
 
 /**

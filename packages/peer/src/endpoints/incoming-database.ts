@@ -3,9 +3,12 @@
  * that the last sync of a large file is short.
  */
 
+import { once } from "node:events";
 import { type FileHandle, open, unlink } from "node:fs/promises";
+import { startThread } from "@etcd-ts/base";
 import { RealDisk, SnapFolder } from "@etcd-ts/storage";
 
+const WORKER_URL = new URL("./database-check-worker.js", import.meta.url);
 const PERMISSIONS = 0o600;
 const SYNC_BYTES = 32 * 1024 * 1024;
 
@@ -55,7 +58,8 @@ export class IncomingDatabase {
 
   /**
    * Makes the file durable, and gives it the name that belongs to the snapshot at `index`. Resolves
-   * to its new path, and how long the last sync took.
+   * to its new path, and how long the last sync took. Rejects if it is not an intact database: once
+   * raft has accepted the snapshot, the member's own database is lost.
    */
   async keep(index: number): Promise<KeptDatabase> {
     await this.work;
@@ -64,6 +68,8 @@ export class IncomingDatabase {
     await file.sync();
     const syncMs = performance.now() - begunAtMs;
     await file.close();
+    const [problem] = await once(startThread(WORKER_URL, { workerData: this.path }), "message");
+    if (problem !== undefined) throw new Error(problem);
     const folder = new SnapFolder(new RealDisk(), this.folder);
     folder.keepDatabase(this.name, index);
     return { path: folder.databasePath(index), syncMs };

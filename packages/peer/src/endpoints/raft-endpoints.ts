@@ -7,6 +7,7 @@
 import { HERE } from "@etcd-ts/base";
 import type { Routes } from "@etcd-ts/gateway";
 import { answerError, type Exchange, type Handler, only, PLAIN_TEXT } from "@etcd-ts/gateway";
+import { MessageType } from "@etcd-ts/proto";
 import { hex, SERVER_VERSION } from "@etcd-ts/server";
 import { MIN_CLUSTER_VERSION, parseHexId } from "../transport/local-member.ts";
 import { nameCluster } from "./cluster-endpoints.ts";
@@ -110,6 +111,8 @@ function takeMessage(exchange: Exchange, parts: PeerHttpParts): void {
     const message = body.length === 0 ? undefined : decodedMessage(body);
     if (message === undefined) return answerError(exchange, 400, "error unmarshalling raft message");
     if (!isFromMember(message, parts)) return answerError(exchange, 500, "error processing raft message");
+    // A snapshot is valid only together with its database.
+    if (message.type === MessageType.Snap) return answerError(exchange, 400, "wrong raft message type");
     parts.network.receive(message);
     exchange.answer(204, [], "");
   });

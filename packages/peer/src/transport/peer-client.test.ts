@@ -1,6 +1,9 @@
 import assert from "node:assert/strict";
-import { test } from "node:test";
-import { PeerClient } from "./peer-client.ts";
+import { once } from "node:events";
+import { createServer, type RequestListener, type ServerResponse } from "node:http";
+import type { AddressInfo } from "node:net";
+import { type TestContext, test } from "node:test";
+import { PEER_CONNECTIONS, PeerClient } from "./peer-client.ts";
 
 test("a member whose address leads nowhere cannot be reached, and nothing else happens", async () => {
   const client = new PeerClient({ tlsOptions: () => ({}), localAddress: undefined, dialTimeoutMs: 2000 });
@@ -16,4 +19,50 @@ test("a member whose address leads nowhere cannot be reached, and nothing else h
     });
   }
   client.close();
+});
+
+async function serve(t: TestContext, listener: RequestListener) {
+  const server = createServer(listener).listen(0, "127.0.0.1");
+  const client = new PeerClient({ tlsOptions: () => ({}), localAddress: undefined, dialTimeoutMs: 60_000 });
+  t.after(() => {
+    client.close();
+    server.close();
+  });
+  await once(server, "listening");
+  return { client, url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` };
+}
+
+test("a burst of requests shares a bounded number of connections", async (t) => {
+  const sockets = new Set();
+  const held: ServerResponse[] = [];
+  const { client, url } = await serve(t, ({ socket }, response) => {
+    held.push(response);
+    if (sockets.add(socket).size >= PEER_CONNECTIONS.value)
+      for (const it of held.splice(0)) it.end(it.req.url);
+  });
+  const paths = Array.from({ length: 400 }, (_, i) => `/${i}`);
+  const results = await Promise.all(paths.map((path) => client.request(url, { path, timeoutMs: 60_000 })));
+  assert.deepEqual(
+    results.map((result) => result.ok && String(result.body)),
+    paths,
+  );
+  assert.equal(sockets.size, PEER_CONNECTIONS.value);
+});
+
+test("requests to a silent peer time out, queued or not, and leave the pool usable", async (t) => {
+  const { client, url } = await serve(t, (request, response) => request.url === "/up" && response.end());
+  const requests = Array.from({ length: 200 }, () => client.request(url, { path: "/", timeoutMs: 200 }));
+  for (const result of await Promise.all(requests))
+    assert.deepEqual(result, { ok: false, reason: "i/o timeout" });
+  assert.ok((await client.request(url, { path: "/up", timeoutMs: 60_000 })).ok);
+});
+
+test("plain requests go to HTTP_PROXY with an absolute URL", async (t) => {
+  const { client, url } = await serve(t, (request, response) => response.end(request.url));
+  const { env } = process;
+  process.env = { HTTP_PROXY: url };
+  const pending = client.request("http://far.invalid:2380", { path: "/version", timeoutMs: 60_000 });
+  process.env = env;
+  const result = await pending;
+  assert.equal(result.ok && String(result.body), "http://far.invalid:2380/version");
 });

@@ -1,0 +1,76 @@
+/**
+ * How a member without data learns its cluster: from `--initial-cluster`, from DNS SRV records or from
+ * a discovery service. The code for the last two is loaded only when it is used.
+ */
+
+import { HERE, type Logger } from "@etcd-ts/base";
+import { initialClusterObjection, showInitialCluster } from "@etcd-ts/command-line";
+import { findCluster, type JoinedCluster } from "@etcd-ts/peer";
+import { computeMemberId } from "@etcd-ts/server";
+import type { Config } from "../config/config.ts";
+import { logStartFailure, type StartObjection } from "../config/start-checks.ts";
+import { ToldFailure } from "../told-failure.ts";
+import { peerConnectingOf } from "./peer-connecting.ts";
+
+/** Fills in `initialCluster`. With a discovery service, it lists only this member at first. */
+export async function withInitialCluster(config: Config, log: Logger): Promise<Config> {
+  if (config.discoveryEndpoints.length > 0) {
+    const initialCluster = showInitialCluster(new Map([[config.name, config.initialAdvertisePeerUrls]]));
+    return { ...config, initialCluster, initialClusterToken: config.discoveryToken };
+  }
+  if (config.discoverySrv === "") return config;
+  const { clusterFromSrv } = await import("@etcd-ts/discovery");
+  const cluster = await clusterFromSrv(config, log);
+  if (!cluster.ok)
+    failStart({ stage: "start", reason: `error setting up initial cluster: ${cluster.reason}` }, log);
+  return { ...config, initialCluster: cluster.value };
+}
+
+/** Returns the final configuration, and the running cluster if the member joins one. */
+export async function bootstrap(
+  given: Config,
+  log: Logger,
+): Promise<{ config: Config; found: JoinedCluster | undefined }> {
+  const config =
+    given.discoveryEndpoints.length > 0 ? { ...given, initialCluster: await discover(given, log) } : given;
+  const found = await findCluster(config, peerConnectingOf(config, log), log);
+  if (found !== undefined && "reason" in found) failStart(found, log);
+  return { config, found };
+}
+
+async function discover(config: Config, log: Logger): Promise<string> {
+  const fail = (reason: string) => failStart({ stage: "bootstrap", reason }, log);
+  if (config.initialClusterState === "existing")
+    fail("discovery URL should not be set when joining existing initial cluster");
+  log.info(HERE, "Bootstrapping cluster using v3 discovery.");
+  const { clusterFromService } = await import("@etcd-ts/discovery");
+  const id = computeMemberId(
+    config.initialAdvertisePeerUrls.map(({ text }) => text),
+    config.discoveryToken,
+  );
+  const cluster = await clusterFromService(config, id, config.initialCluster, log);
+  if (!cluster.ok) {
+    const error = `failed to join discovery cluster (${cluster.reason})`;
+    log.error(HERE, "bootstrap failed", { error });
+    log.warn(HERE, "failed to bootstrap; discovery token was already used", {
+      "discovery-token": config.discoveryToken,
+      "discovery-endpoints": config.discoveryEndpoints,
+      error,
+    });
+    log.warn(HERE, "do not reuse discovery token; generate a new one to bootstrap a cluster");
+    throw new ToldFailure(error);
+  }
+  const initialCluster = showInitialCluster(cluster.value);
+  const error = initialClusterObjection(cluster.value, config.name);
+  if (error !== undefined) fail(error.replace(/^initial/, "discovery"));
+  // Members that share a name would also share an ID.
+  if (cluster.value.get(config.name)!.length !== config.initialAdvertisePeerUrls.length)
+    fail(`discovery cluster ${initialCluster} has duplicate name`);
+  return initialCluster;
+}
+
+/** Logs why the member cannot start, and throws. */
+export function failStart(objection: StartObjection, log: Logger): never {
+  logStartFailure(log, objection);
+  throw new ToldFailure(objection.reason);
+}
