@@ -15,23 +15,23 @@ import {
   type Member,
   type MemberEvent,
   type MemberRecord,
+  type PeerCall,
   type PeerPort,
-  type PeerQuestion,
   SERVER_VERSION,
   type SnapshotToSend,
 } from "@etcd-ts/server";
 import type { ReaderThread, SnapshotReading } from "@etcd-ts/storage";
-import { answerOf } from "./peer-requests.ts";
+import { sendPeerRequest } from "./peer-requests.ts";
 import type { PeerConnecting } from "./transport/peer-client.ts";
 import { PeerClient } from "./transport/peer-client.ts";
 import type { StreamKind } from "./transport/stream-kind.ts";
 import type { OutgoingStream } from "./transport/stream-writer.ts";
 import { Transport } from "./transport/transport.ts";
 
-const SNAPSHOT_PIECE_BYTES = 256 * 1024;
+const SNAPSHOT_CHUNK_BYTES = 256 * 1024;
 /** Limit of the unknown senders. A cluster has fewer members than this. */
-const GUESTS_MAX = 16;
-const FAREWELL_MS = 1000;
+const UNKNOWN_SENDERS_MAX = 16;
+const EXIT_DELAY_MS = 1000;
 
 export interface PeerNetworkParts {
   readonly connecting: PeerConnecting;
@@ -46,7 +46,7 @@ export interface PeerNetworkParts {
   /** The members that were found when this one joined. */
   readonly found: readonly MemberRecord[];
   receive(message: Message): void;
-  tell(event: MemberEvent): void;
+  emit(event: MemberEvent): void;
   /** The cluster has removed this member. */
   onRemoved(): void;
 }
@@ -56,7 +56,7 @@ export class PeerNetwork implements PeerPort {
   private readonly transport: Transport;
   private readonly client: PeerClient;
   private members: readonly MemberRecord[] = [];
-  private guests = 0;
+  private unknownSenders = 0;
 
   constructor(parts: PeerNetworkParts) {
     const { connecting, log, member, clusterId } = parts;
@@ -69,7 +69,7 @@ export class PeerNetwork implements PeerPort {
         clusterId,
         version: SERVER_VERSION,
         peerUrls: parts.peerUrls,
-        silenceMaxMs: parts.readTimeoutMs,
+        readTimeoutMs: parts.readTimeoutMs,
         log,
       },
       events: {
@@ -77,10 +77,10 @@ export class PeerNetwork implements PeerPort {
           // A snapshot is valid only together with its database, which streams do not carry.
           for (const message of messages) if (message.type !== MessageType.Snap) parts.receive(message);
         },
-        onUnreachable: (member) => this.tell({ kind: "unreachable", member }),
-        onSnapshotSent: (to, succeeded) => this.tell({ kind: "snapshot-sent", to, failed: !succeeded }),
-        onActive: (member, isActive) => this.tell({ kind: "peer-active", member, isActive }),
-        onRemoved: (by) => this.onToldRemoved(by),
+        onUnreachable: (member) => this.emit({ kind: "unreachable", member }),
+        onSnapshotSent: (to, succeeded) => this.emit({ kind: "snapshot-sent", to, failed: !succeeded }),
+        onActive: (member, isActive) => this.emit({ kind: "peer-active", member, isActive }),
+        onRemoved: (by) => this.onRemovalReported(by),
       },
       countersOf: (id) => member.metrics.peer(id),
     });
@@ -95,7 +95,7 @@ export class PeerNetwork implements PeerPort {
     for (const { id, peerUrls } of members) this.add(id, peerUrls);
     if (this.parts.member.membership.isRemoved(this.parts.member.id)) this.leave();
     if (members.every(({ id }) => id !== this.parts.member.id)) return;
-    this.guests = 0;
+    this.unknownSenders = 0;
     const ids = new Set(members.map(({ id }) => id));
     for (const id of this.transport.peerIds()) if (!ids.has(id)) this.transport.removePeer(id);
   }
@@ -105,7 +105,7 @@ export class PeerNetwork implements PeerPort {
    * and the others would form a second cluster. A member that never started cannot know of one, so
    * a response from its URL comes from some other server.
    */
-  private onToldRemoved(by: bigint): boolean {
+  private onRemovalReported(by: bigint): boolean {
     const hasStarted = [...this.members, ...this.parts.found].some(
       ({ id, name }) => id === by && name !== "",
     );
@@ -115,7 +115,7 @@ export class PeerNetwork implements PeerPort {
 
   /** Waits, because other members may not know yet that the removal is committed. */
   private leave(): void {
-    setTimeout(() => this.parts.onRemoved(), FAREWELL_MS);
+    setTimeout(() => this.parts.onRemoved(), EXIT_DELAY_MS);
   }
 
   private add(id: bigint, urls: readonly string[]): void {
@@ -128,21 +128,21 @@ export class PeerNetwork implements PeerPort {
     this.transport.send(messages);
   }
 
-  ask({ job, to, request }: PeerQuestion): void {
+  callPeer({ job, to, request }: PeerCall): void {
     const urls = this.transport.urlsOf(to);
-    answerOf(this.client, urls, request, this.parts.member.requestTimeoutMs).then((answer) =>
-      this.parts.tell({ kind: "peer-answered", job, answer }),
+    sendPeerRequest(this.client, urls, request, this.parts.member.requestTimeoutMs).then((response) =>
+      this.parts.emit({ kind: "peer-response", job, response }),
     );
   }
 
   /** Delays the event, because the transport can report something while the member is sending. */
-  private tell(event: MemberEvent): void {
-    setImmediate(() => this.parts.tell(event));
+  private emit(event: MemberEvent): void {
+    setImmediate(() => this.parts.emit(event));
   }
 
   sendSnapshot({ message, root }: SnapshotToSend): void {
     const reading = this.parts.reader.snapshot(root);
-    const database = Readable.from(piecesOf(reading), { objectMode: false });
+    const database = Readable.from(chunksOf(reading), { objectMode: false });
     this.transport.sendSnapshot(message, database, reading.bytes);
   }
 
@@ -156,10 +156,10 @@ export class PeerNetwork implements PeerPort {
    * An unknown sender writes to this member as a member of the same cluster. This member may not
    * know yet that the sender was added.
    */
-  welcome(id: bigint, urls: readonly string[]): void {
+  addSender(id: bigint, urls: readonly string[]): void {
     const { membership } = this.parts.member;
-    if (this.knows(id) || membership.isRemoved(id) || this.guests === GUESTS_MAX) return;
-    this.guests++;
+    if (this.knows(id) || membership.isRemoved(id) || this.unknownSenders === UNKNOWN_SENDERS_MAX) return;
+    this.unknownSenders++;
     this.add(id, urls);
   }
 
@@ -178,10 +178,10 @@ export class PeerNetwork implements PeerPort {
   }
 }
 
-async function* piecesOf(reading: SnapshotReading): AsyncGenerator<Uint8Array> {
+async function* chunksOf(reading: SnapshotReading): AsyncGenerator<Uint8Array> {
   try {
     for (let left = reading.bytes; left > 0; ) {
-      const { bytes } = await reading.next(SNAPSHOT_PIECE_BYTES);
+      const { bytes } = await reading.next(SNAPSHOT_CHUNK_BYTES);
       left -= bytes.length;
       yield bytes;
     }

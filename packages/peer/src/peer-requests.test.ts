@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { concatBytes, keyBytes } from "@etcd-ts/base";
 import { FailoverUrls } from "@etcd-ts/dialer";
 import { createLeaseTimeToLiveResponse, encodeLeaseInternalResponse } from "@etcd-ts/proto";
-import { answerOf } from "./peer-requests.ts";
+import { sendPeerRequest } from "./peer-requests.ts";
 import type { PeerClient } from "./transport/peer-client.ts";
 
 test("the keys of a lease come in parts, and other work runs between them", async () => {
@@ -18,13 +18,13 @@ test("the keys of a lease come in parts, and other work runs between them", asyn
   setImmediate(() => {
     isOtherWorkDone = true;
   });
-  const answer = await answerOf(
+  const response = await sendPeerRequest(
     client,
     new FailoverUrls(["url"]),
     { kind: "time-to-live", lease: 7n, withKeys: true },
     1000,
   );
   const status = { ttlSeconds: 9, remainingSeconds: 5 };
-  assert.deepEqual(answer, { kind: "time-to-live", status, keys: [a, b, c] });
+  assert.deepEqual(response, { kind: "time-to-live", status, keys: [a, b, c] });
   assert.ok(isOtherWorkDone);
 });

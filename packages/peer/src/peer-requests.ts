@@ -1,5 +1,5 @@
 /**
- * Sends the core's questions to other members over HTTP (`peer-protocol.md` 8): versions, leases
+ * Sends the core's calls to other members over HTTP (`peer-protocol.md` 8): versions, leases
  * and promotions. The URLs of a member are tried in turn, starting with the one that last worked.
  */
 
@@ -14,46 +14,46 @@ import {
   Reader,
   type Status,
 } from "@etcd-ts/proto";
-import { decodeMemberList, type LeaseTimes, type PeerAnswer, type PeerRequest } from "@etcd-ts/server";
+import { decodeMemberList, type LeaseTimes, type PeerRequest, type PeerResponse } from "@etcd-ts/server";
 import type { HttpRequest, PeerClient } from "./transport/peer-client.ts";
 
-interface Inquiry extends Omit<HttpRequest, "timeoutMs"> {
-  /** Returns undefined if the body is not a valid answer, so that the next URL is tried. */
-  read(body: Buffer): PeerAnswer | undefined | Promise<PeerAnswer | undefined>;
+interface HttpCall extends Omit<HttpRequest, "timeoutMs"> {
+  /** Returns undefined if the body is not a valid response, so that the next URL is tried. */
+  read(body: Buffer): PeerResponse | undefined | Promise<PeerResponse | undefined>;
   /** The errors for status codes other than 200. */
-  readonly refusals?: ReadonlyMap<string, Status>;
+  readonly errors?: ReadonlyMap<string, Status>;
 }
 
-const SILENT: PeerAnswer = { kind: "silent" };
+const UNAVAILABLE: PeerResponse = { kind: "unavailable" };
 
-export async function answerOf(
+export async function sendPeerRequest(
   client: PeerClient,
   urls: FailoverUrls | undefined,
   request: PeerRequest,
   timeoutMs: number,
-): Promise<PeerAnswer> {
-  const { read, refusals, ...query } = inquiryOf(request);
-  const endsAtMs = performance.now() + timeoutMs;
+): Promise<PeerResponse> {
+  const { read, errors, ...query } = httpCallOf(request);
+  const deadlineMs = performance.now() + timeoutMs;
   for (const url of urls?.candidates ?? []) {
-    const leftMs = endsAtMs - performance.now();
-    if (leftMs <= 0) return SILENT;
+    const leftMs = deadlineMs - performance.now();
+    if (leftMs <= 0) return UNAVAILABLE;
     const reply = await client.request(url, { ...query, timeoutMs: leftMs });
     if (!reply.ok) {
       urls?.failed(url);
       continue;
     }
     if (reply.status !== 200) {
-      const error = refusals?.get(`${reply.status} ${reply.body.toString().trim()}`);
-      if (error !== undefined) return { kind: "refused", error };
+      const error = errors?.get(`${reply.status} ${reply.body.toString().trim()}`);
+      if (error !== undefined) return { kind: "rejected", error };
       continue;
     }
-    const answer = await orUndefined(() => read(reply.body));
-    if (answer !== undefined) return answer;
+    const response = await orUndefined(() => read(reply.body));
+    if (response !== undefined) return response;
   }
-  return SILENT;
+  return UNAVAILABLE;
 }
 
-function inquiryOf(request: PeerRequest): Inquiry {
+function httpCallOf(request: PeerRequest): HttpCall {
   switch (request.kind) {
     case "versions":
       return { path: "/version", read: versionsOf };
@@ -62,7 +62,7 @@ function inquiryOf(request: PeerRequest): Inquiry {
         path: "/leases",
         headers: PROTOBUF,
         body: encodeLeaseKeepAliveRequest({ id: request.lease }),
-        refusals: LEASE_REFUSALS,
+        errors: LEASE_ERRORS,
         read: (body) => ({ kind: "lease-renewed", ttlSeconds: decodeLeaseKeepAliveResponse(body).ttl }),
       };
     case "time-to-live":
@@ -72,7 +72,7 @@ function inquiryOf(request: PeerRequest): Inquiry {
         body: encodeLeaseInternalRequest({
           leaseTimeToLiveRequest: { id: request.lease, keys: request.withKeys },
         }),
-        refusals: LEASE_REFUSALS,
+        errors: LEASE_ERRORS,
         read: timeToLiveOf,
       };
     case "promote":
@@ -80,7 +80,7 @@ function inquiryOf(request: PeerRequest): Inquiry {
         path: `/members/promote/${request.learner}`,
         headers: request.token === undefined ? {} : { Authorization: request.token },
         body: new Uint8Array(0),
-        refusals: PROMOTION_REFUSALS,
+        errors: PROMOTION_ERRORS,
         read: promotionOf,
       };
   }
@@ -88,20 +88,20 @@ function inquiryOf(request: PeerRequest): Inquiry {
 
 const PROTOBUF = { "Content-Type": "application/protobuf" };
 
-const LEASE_REFUSALS: ReadonlyMap<string, Status> = new Map([
+const LEASE_ERRORS: ReadonlyMap<string, Status> = new Map([
   ["404 lease not found", ERRORS.leaseNotFound],
   ["408 waiting for node to catch up its applied index has timed out", ERRORS.timeoutWaitAppliedIndex],
   ["400 not a primary lessor", ERRORS.notPrimaryLessor],
   ["500 not a primary lessor", ERRORS.notPrimaryLessor],
 ]);
 
-const PROMOTION_REFUSALS: ReadonlyMap<string, Status> = new Map([
+const PROMOTION_ERRORS: ReadonlyMap<string, Status> = new Map([
   ["404 membership: ID not found", ERRORS.memberNotFound],
   ["412 membership: can only promote a learner member", ERRORS.memberNotLearner],
   [`412 ${ERRORS.learnerNotReady.message}`, ERRORS.learnerNotReady],
 ]);
 
-function versionsOf(body: Buffer): PeerAnswer | undefined {
+function versionsOf(body: Buffer): PeerResponse | undefined {
   const { etcdserver, etcdcluster } = JSON.parse(body.toString()) as Readonly<Record<string, unknown>>;
   if (typeof etcdserver !== "string") return undefined;
   const isDecided = typeof etcdcluster === "string" && /^\d/.test(etcdcluster);
@@ -112,7 +112,7 @@ function versionsOf(body: Buffer): PeerAnswer | undefined {
  * There can be millions of keys. A leader sends them in parts, and each part is decoded in a turn
  * of its own. The times are in the first part.
  */
-async function timeToLiveOf(body: Buffer): Promise<PeerAnswer | undefined> {
+async function timeToLiveOf(body: Buffer): Promise<PeerResponse | undefined> {
   const reader = new Reader();
   reader.open(body, 0, body.length);
   let status: LeaseTimes | undefined;
@@ -129,13 +129,13 @@ async function timeToLiveOf(body: Buffer): Promise<PeerAnswer | undefined> {
   return status && { kind: "time-to-live", status, keys };
 }
 
-function promotionOf(body: Buffer): PeerAnswer | undefined {
+function promotionOf(body: Buffer): PeerResponse | undefined {
   const members = decodeMemberList(body.toString());
   return members && { kind: "promoted", members };
 }
 
-/** Another release, or another program, could answer anything. */
-async function orUndefined(read: () => ReturnType<Inquiry["read"]>): Promise<PeerAnswer | undefined> {
+/** Another release, or another program, could return anything. */
+async function orUndefined(read: () => ReturnType<HttpCall["read"]>): Promise<PeerResponse | undefined> {
   try {
     return await read();
   } catch {

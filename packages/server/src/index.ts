@@ -27,7 +27,7 @@ export type {
 } from "./host/host-ports.ts";
 export { MemberHost, type MemberHostOptions } from "./host/member-host.ts";
 export type { AutoCompactionMode } from "./leader/auto-compaction.ts";
-export type { LeaseTimes, PeerAnswer, PeerQuestion, PeerRequest } from "./leader/peer-questions.ts";
+export type { LeaseTimes, PeerCall, PeerRequest, PeerResponse } from "./leader/peer-calls.ts";
 export type { LeaseRecord } from "./lease/lease.ts";
 export { Lessor, type LessorOptions } from "./lease/lessor.ts";
 export { CORE_LIMITS } from "./limits.ts";

@@ -82,7 +82,7 @@ export const ALONE: MemberPlace = {
   ...CLUSTER_OF_ONE,
   settings: {},
   process: UNDISTURBED,
-  peers: { follow: () => {}, send: () => {}, sendSnapshot: () => {}, ask: () => {} },
+  peers: { follow: () => {}, send: () => {}, sendSnapshot: () => {}, callPeer: () => {} },
   onBoot: () => {},
 };
 

@@ -140,7 +140,7 @@ function networkOf(
     reader: database.reader,
     found,
     receive: (message) => host.receive(message),
-    tell: (event) => host.tell(event),
+    emit: (event) => host.tell(event),
     onRemoved,
   });
 }

@@ -123,8 +123,8 @@ export async function runServer(requested: Config, log: Logger, hooks: ServerHoo
   const http = new ClientHttp({ config, log, member, server, budget, expectTurnEnd });
   const listeners = clientListeners({ config, log, sockets, room, server, http });
   const { clusterId } = opened;
-  const snapFolder = opened.directory.snap;
-  const forPeers = { member, clusterId, network: host.network, snapFolder, log, expectTurnEnd };
+  const snapDirectory = opened.directory.snap;
+  const forPeers = { member, clusterId, network: host.network, snapDirectory, log, expectTurnEnd };
   // A peer's connection has traffic in one direction only: requests are read, and streams are
   // written.
   const { raftReadTimeout, raftWriteTimeout } = effective(config);

@@ -22,7 +22,7 @@ import {
   isVersionAbove,
   type MemberRecord,
 } from "@etcd-ts/server";
-import { answerOf } from "../peer-requests.ts";
+import { sendPeerRequest } from "../peer-requests.ts";
 import { MIN_CLUSTER_VERSION, parseHexId } from "../transport/local-member.ts";
 import type { PeerConnecting } from "../transport/peer-client.ts";
 import { PeerClient } from "../transport/peer-client.ts";
@@ -96,18 +96,18 @@ async function checkNewMember(
     listed.map(({ text }) => text),
     config.initialClusterToken,
   );
-  const answers = await Promise.all(
+  const responses = await Promise.all(
     othersOf(cluster, config.name).map((url) => membersAt(url, client, NEW_TIMEOUT_MS, () => {})),
   );
-  const isKnown = answers.some((found) =>
+  const isKnown = responses.some((found) =>
     found?.members.some(({ id, clientUrls }) => id === own && clientUrls.length > 0),
   );
   return isKnown ? failure(`member ${hex(own)} has already been bootstrapped`) : undefined;
 }
 
 /**
- * Uses the list of members of the first one that answers. If this member has already run in that
- * cluster, it has lost its disk, and is refused too.
+ * Uses the list of members of the first one that responds. If this member has already run in that
+ * cluster, it has lost its disk, and is rejected too.
  */
 async function joinCluster(
   config: BootstrapConfig,
@@ -170,7 +170,7 @@ async function membersAt(
   const clusterId = parseHexId(String(reply.headers["x-etcd-cluster-id"] ?? ""));
   const members = decodeMemberList(reply.body.toString());
   if (members !== undefined && members.length > 0 && clusterId !== undefined) return { clusterId, members };
-  onFailure(address, "the answer is no list of members");
+  onFailure(address, "the response is no list of members");
   return undefined;
 }
 
@@ -213,13 +213,13 @@ async function ownRecord(
  */
 async function isCompatible(client: PeerClient, { members }: FoundCluster, ownId: bigint): Promise<boolean> {
   const others = members.filter(({ id }) => id !== ownId);
-  const answers = await Promise.all(
+  const responses = await Promise.all(
     others.map(({ peerUrls }) =>
-      answerOf(client, new FailoverUrls(peerUrls), { kind: "versions" }, JOIN_TIMEOUT_MS),
+      sendPeerRequest(client, new FailoverUrls(peerUrls), { kind: "versions" }, JOIN_TIMEOUT_MS),
     ),
   );
-  const known = answers.flatMap((answer) =>
-    answer.kind === "versions" && answer.cluster !== undefined ? [answer.cluster] : [],
+  const known = responses.flatMap((response) =>
+    response.kind === "versions" && response.cluster !== undefined ? [response.cluster] : [],
   );
   return known.length > 0 && known.every(isServed);
 }
@@ -228,7 +228,7 @@ function isServed(version: string): boolean {
   return !isVersionAbove(version, CLUSTER_VERSION) && !isVersionAbove(MIN_CLUSTER_VERSION, version);
 }
 
-/** Formats a cluster as in the original's messages. */
+/** Formats a cluster as in upstream's messages. */
 function describe({ clusterId, members }: FoundCluster): string {
   const list = members.map(
     ({ id, peerUrls, isLearner, name, clientUrls }) =>

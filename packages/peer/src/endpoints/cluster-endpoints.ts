@@ -26,32 +26,32 @@ export function addClusterEndpoints(routes: Routes, parts: PeerHttpParts): void 
   routes.add(
     "/members",
     onlyGet((exchange) => {
-      nameCluster(exchange, parts);
+      setClusterIdHeader(exchange, parts);
       exchange.answer(200, [JSON_TYPE], encodeMembers(parts.member.membership.list()));
     }),
   );
   routes.add(
     PROMOTE_ROOT,
     only("POST", (exchange, { path }) => {
-      nameCluster(exchange, parts);
+      setClusterIdHeader(exchange, parts);
       promote(exchange, parts, path.slice(PROMOTE_ROOT.length));
     }),
   );
   routes.add(
     "/downgrade/enabled",
     onlyGet((exchange) => {
-      nameCluster(exchange, parts);
-      tellDowngrade(exchange, parts);
+      setClusterIdHeader(exchange, parts);
+      serveDowngrade(exchange, parts);
     }),
   );
   routes.add(
     "/members/hashkv",
-    onlyGet((exchange) => answerHash(exchange, parts)),
+    onlyGet((exchange) => serveHash(exchange, parts)),
   );
 }
 
-/** All answers except for status 405 contain the id of the cluster. */
-export function nameCluster(exchange: Exchange, { clusterId }: PeerHttpParts): void {
+/** All responses except for status 405 contain the id of the cluster. */
+export function setClusterIdHeader(exchange: Exchange, { clusterId }: PeerHttpParts): void {
   exchange.extraHeaders.push([CLUSTER_ID, hex(clusterId)]);
 }
 
@@ -63,7 +63,7 @@ function encodeMembers(members: readonly MemberRecord[]): string {
 function promote(exchange: Exchange, { member, expectTurnEnd }: PeerHttpParts, text: string): void {
   if (!/^\d{1,20}$/.test(text)) return answerError(exchange, 404, `member ${text} not found in cluster`);
   const onRefused = (error: Pick<Status, "message">) => {
-    const [status, reason] = PROMOTION_REFUSALS.get(error.message) ?? [];
+    const [status, reason] = PROMOTION_ERRORS.get(error.message) ?? [];
     if (status === undefined) exchange.answer(500, [JSON_TYPE], '{"message":"Internal Server Error"}');
     else answerError(exchange, status, reason ?? error.message);
   };
@@ -89,13 +89,13 @@ function promote(exchange: Exchange, { member, expectTurnEnd }: PeerHttpParts, t
 }
 
 /** By the text for clients: the status, and the text for members if it differs. */
-const PROMOTION_REFUSALS = new Map<string, readonly [number, string?]>([
+const PROMOTION_ERRORS = new Map<string, readonly [number, string?]>([
   [ERRORS.memberNotFound.message, [404, "membership: ID not found"]],
   [ERRORS.memberNotLearner.message, [412, "membership: can only promote a learner member"]],
   [ERRORS.learnerNotReady.message, [412]],
 ]);
 
-function tellDowngrade(exchange: Exchange, { member, expectTurnEnd }: PeerHttpParts): void {
+function serveDowngrade(exchange: Exchange, { member, expectTurnEnd }: PeerHttpParts): void {
   member.read(
     new BarrierRead((error) => {
       if (error !== undefined) return answerError(exchange, 500, `failed linearized read: ${error.message}`);
@@ -105,7 +105,7 @@ function tellDowngrade(exchange: Exchange, { member, expectTurnEnd }: PeerHttpPa
   expectTurnEnd();
 }
 
-function answerHash(exchange: Exchange, parts: PeerHttpParts): void {
+function serveHash(exchange: Exchange, parts: PeerHttpParts): void {
   const asked = exchange.header("x-etcd-cluster-id");
   if (asked !== undefined && asked !== hex(parts.clusterId))
     return answerError(exchange, 412, "cluster ID mismatch");
@@ -135,7 +135,7 @@ function hashAt(exchange: Exchange, parts: PeerHttpParts, revision: number): voi
         if (outcome.error !== undefined)
           return answerError(exchange, 400, withoutService(outcome.error.message));
         const { hash, hashRevision, compactRevision, currentRevision } = outcome.result;
-        nameCluster(exchange, parts);
+        setClusterIdHeader(exchange, parts);
         const fields = {
           header: { revision: currentRevision },
           hash: hash || undefined,

@@ -17,8 +17,8 @@ export interface PeerHttpParts {
   readonly member: ServedMember;
   readonly clusterId: bigint;
   readonly network: PeerNetwork;
-  /** The folder for databases from the leader. */
-  readonly snapFolder: string;
+  /** The directory for databases from the leader. */
+  readonly snapDirectory: string;
   readonly log: Logger;
   /** Called when work begins outside of the gRPC engine's turn. */
   expectTurnEnd(): void;

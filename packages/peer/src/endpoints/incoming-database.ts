@@ -1,5 +1,5 @@
 /**
- * Writes a leader's database to a temporary file as it arrives. It is synced piece by piece, so
+ * Writes a leader's database to a temporary file as it arrives. It is synced chunk by chunk, so
  * that the last sync of a large file is short.
  */
 
@@ -21,14 +21,14 @@ export class IncomingDatabase {
   private static count = 0;
   /** Bytes that were received but not written yet. */
   waitingBytes = 0;
-  private readonly folder: string;
+  private readonly directory: string;
   private readonly name = `tmp-received-${process.pid}-${++IncomingDatabase.count}`;
   private readonly file: Promise<FileHandle>;
   private work: Promise<void> = Promise.resolve();
   private unsyncedBytes = 0;
 
-  constructor(folder: string) {
-    this.folder = folder;
+  constructor(directory: string) {
+    this.directory = directory;
     this.file = open(this.path, "wx", PERMISSIONS);
     this.file.catch(() => {});
   }
@@ -70,9 +70,9 @@ export class IncomingDatabase {
     await file.close();
     const [problem] = await once(startThread(WORKER_URL, { workerData: this.path }), "message");
     if (problem !== undefined) throw new Error(problem);
-    const folder = new SnapFolder(new RealDisk(), this.folder);
-    folder.keepDatabase(this.name, index);
-    return { path: folder.databasePath(index), syncMs };
+    const directory = new SnapFolder(new RealDisk(), this.directory);
+    directory.keepDatabase(this.name, index);
+    return { path: directory.databasePath(index), syncMs };
   }
 
   /** Deletes the file. */
@@ -84,6 +84,6 @@ export class IncomingDatabase {
   }
 
   private get path(): string {
-    return `${this.folder}/${this.name}`;
+    return `${this.directory}/${this.name}`;
   }
 }

@@ -1,6 +1,6 @@
 /**
  * Requests about leases from other members for their clients (`peer-protocol.md` 8), since only the
- * leader keeps the deadlines. An answer waits until everything that was committed at the request's
+ * leader keeps the deadlines. A response waits until everything that was committed at the request's
  * arrival is applied.
  */
 
@@ -28,14 +28,18 @@ const NOT_CAUGHT_UP = "waiting for node to catch up its applied index has timed 
 const SLICE_KEYS = 2000;
 
 export function addLeaseEndpoints(routes: Routes, parts: PeerHttpParts): void {
-  routes.add("/leases", answering(parts, decodeLeaseKeepAliveRequest, renew));
-  routes.add("/leases/internal", answering(parts, decodeLeaseInternalRequest, tellTimeToLive));
+  routes.add("/leases", leaseHandler(parts, decodeLeaseKeepAliveRequest, renew));
+  routes.add("/leases/internal", leaseHandler(parts, decodeLeaseInternalRequest, serveTimeToLive));
 }
 
-type Answer<R> = (exchange: Exchange, member: ServedMember, request: R, expectTurnEnd: () => void) => void;
+type Responder<R> = (exchange: Exchange, member: ServedMember, request: R, expectTurnEnd: () => void) => void;
 
-/** When these endpoints refuse a method, they do not list the allowed ones. */
-function answering<R>(parts: PeerHttpParts, decode: (bytes: Uint8Array) => R, answer: Answer<R>): Handler {
+/** When these endpoints reject a method, they do not list the allowed ones. */
+function leaseHandler<R>(
+  parts: PeerHttpParts,
+  decode: (bytes: Uint8Array) => R,
+  respond: Responder<R>,
+): Handler {
   return (exchange) => {
     if (exchange.method !== "POST") return answerError(exchange, 405, "Method Not Allowed");
     exchange.readBody(BODY_BYTES_MAX, (body) => {
@@ -45,7 +49,7 @@ function answering<R>(parts: PeerHttpParts, decode: (bytes: Uint8Array) => R, an
       const { member, expectTurnEnd } = parts;
       const onApplied = (error: Status | undefined) => {
         if (error !== undefined) answerError(exchange, 408, NOT_CAUGHT_UP);
-        else answer(exchange, member, request, expectTurnEnd);
+        else respond(exchange, member, request, expectTurnEnd);
       };
       member.read(new BarrierRead(onApplied));
       expectTurnEnd();
@@ -80,13 +84,13 @@ function renew(
   expectTurnEnd();
 }
 
-function tellTimeToLive(
+function serveTimeToLive(
   exchange: Exchange,
   member: ServedMember,
   { leaseTimeToLiveRequest: request }: { leaseTimeToLiveRequest: LeaseTimeToLiveRequest | undefined },
   expectTurnEnd: () => void,
 ): void {
-  // If the request is empty, the original never answers (known bugs).
+  // If the request is empty, upstream never responds (known bugs).
   if (request === undefined) return answerError(exchange, 400, "error unmarshalling request");
   const { lessor, nowMs, leadership } = member;
   if (!leadership.isCertain) return answerError(exchange, 500, "not a primary lessor");
@@ -98,12 +102,12 @@ function tellTimeToLive(
     ttl: status.remainingSeconds,
     grantedTtl: status.ttlSeconds,
   };
-  member.read(new LeaseKeysAnswer(exchange, times, request.keys ? lessor.keysOf(request.id) : []));
+  member.read(new LeaseKeysResponse(exchange, times, request.keys ? lessor.keysOf(request.id) : []));
   expectTurnEnd();
 }
 
-/** Answers with a lease and its keys. There can be millions, so every turn encodes only some. */
-export class LeaseKeysAnswer implements Read {
+/** Responds with a lease and its keys. There can be millions, so every turn encodes only some. */
+export class LeaseKeysResponse implements Read {
   readonly linearizable = false;
   arrivedAtMs = 0;
   private readonly exchange: Exchange;
@@ -111,7 +115,7 @@ export class LeaseKeysAnswer implements Read {
   private readonly keys: readonly string[];
   private readonly parts: Uint8Array[] = [];
 
-  /** `times`: the answer without keys. */
+  /** `times`: the response without keys. */
   constructor(exchange: Exchange, times: Partial<LeaseTimeToLiveResponse>, keys: readonly string[]) {
     this.exchange = exchange;
     this.times = times;
@@ -122,7 +126,7 @@ export class LeaseKeysAnswer implements Read {
     return this.exchange.gone;
   }
 
-  /** The client merges the parts of the answer when it decodes them. */
+  /** The client merges the parts of the response when it decodes them. */
   run(): ReadProgress {
     const from = this.parts.length * SLICE_KEYS;
     const keys = this.keys.slice(from, from + SLICE_KEYS).map(keyBytes);
@@ -137,6 +141,6 @@ export class LeaseKeysAnswer implements Read {
     answerError(this.exchange, 408, NOT_CAUGHT_UP);
   }
 
-  /** If it runs again, it goes on: the answer does not depend on the state any more. */
+  /** If it runs again, it goes on: the response does not depend on the state any more. */
   close(): void {}
 }

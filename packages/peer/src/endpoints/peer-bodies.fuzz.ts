@@ -1,6 +1,6 @@
 /**
  * Bodies of the requests that members send each other. The first byte of the input chooses the
- * path. Each request must be answered or handed on, and a message of raft must survive being
+ * path. Each request must be completed or passed on, and a message of raft must survive being
  * written and read again.
  */
 
@@ -64,7 +64,7 @@ export const target: FuzzTarget<Passed> = {
     const exchange = new FakeExchange({ method, target, headers, body: Buffer.from(bytes.subarray(1)) });
     const passed: Passed = {};
     serveRequest(exchange, peerRoutes(partsFor(target, passed)));
-    assert(exchange.ended || passed.read === true, "each request is answered, or waits for the member");
+    assert(exchange.ended || passed.read === true, "each request is completed, or waits for the member");
     if (passed.message !== undefined) mustComeBack(passed.message);
     return exchange.status >= 400 ? undefined : passed;
   },
@@ -86,7 +86,7 @@ function partsFor(path: string, passed: Passed): PeerHttpParts {
     },
   };
   const log = { warn() {}, info() {} };
-  const parts = { member, clusterId: CLUSTER, network, snapFolder: "", log, expectTurnEnd() {} };
+  const parts = { member, clusterId: CLUSTER, network, snapDirectory: "", log, expectTurnEnd() {} };
   // The handlers use nothing else of them.
   return parts as unknown as PeerHttpParts;
 }

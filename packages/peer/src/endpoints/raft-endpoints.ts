@@ -1,6 +1,6 @@
 /**
  * Raft's paths (`peer-protocol.md` 3 to 7): streams that other members open, single messages, and
- * snapshots. A sender with an incompatible release or from another cluster is refused before any of
+ * snapshots. A sender with an incompatible release or from another cluster is rejected before any of
  * its data is read.
  */
 
@@ -10,27 +10,27 @@ import { answerError, type Exchange, type Handler, only, PLAIN_TEXT } from "@etc
 import { MessageType } from "@etcd-ts/proto";
 import { hex, SERVER_VERSION } from "@etcd-ts/server";
 import { MIN_CLUSTER_VERSION, parseHexId } from "../transport/local-member.ts";
-import { nameCluster } from "./cluster-endpoints.ts";
+import { setClusterIdHeader } from "./cluster-endpoints.ts";
 import type { PeerHttpParts } from "./endpoint-context.ts";
 import { decodedMessage, isFromMember, PEER_MESSAGE } from "./endpoint-context.ts";
-import { takeSnapshot } from "./snapshot-endpoint.ts";
+import { receiveSnapshot } from "./snapshot-endpoint.ts";
 import { openStream, STREAM_ROOT } from "./stream-endpoint.ts";
 
 /** The assumed version of members that do not send one. */
 const OLDEST_VERSION = "2.0.0";
 
 export function addRaftEndpoints(routes: Routes, parts: PeerHttpParts): void {
-  const post = (handler: Handler) => only("POST", judged(parts, welcoming(parts, handler)));
+  const post = (handler: Handler) => only("POST", checkingSender(parts, addingSender(parts, handler)));
   routes.add("/raft/probing", probe);
   routes.add(
     "/raft",
-    post((exchange) => takeMessage(exchange, parts)),
+    post((exchange) => receiveMessage(exchange, parts)),
   );
   routes.add(
     "/raft/snapshot",
-    post((exchange) => takeSnapshot(exchange, parts)),
+    post((exchange) => receiveSnapshot(exchange, parts)),
   );
-  const stream = judged(parts, (exchange, { path }) => openStream(exchange, path, parts));
+  const stream = checkingSender(parts, (exchange, { path }) => openStream(exchange, path, parts));
   routes.add(
     STREAM_ROOT,
     only("GET", (exchange, url) => {
@@ -44,26 +44,26 @@ function probe(exchange: Exchange): void {
   exchange.answer(200, [PLAIN_TEXT], `${JSON.stringify({ OK: true, Now: new Date().toISOString() })}\n`);
 }
 
-/** Refuses senders with an incompatible release or from another cluster. */
-function judged(parts: PeerHttpParts, handler: Handler): Handler {
+/** Rejects senders with an incompatible release or from another cluster. */
+function checkingSender(parts: PeerHttpParts, handler: Handler): Handler {
   return (exchange, url) => {
-    nameCluster(exchange, parts);
-    const objection = objectionTo(exchange, hex(parts.clusterId));
-    if (objection === undefined) return handler(exchange, url);
-    tellRefused(exchange, parts, objection);
-    answerError(exchange, 412, objection.answer);
+    setClusterIdHeader(exchange, parts);
+    const rejection = checkSender(exchange, hex(parts.clusterId));
+    if (rejection === undefined) return handler(exchange, url);
+    logRejection(exchange, parts, rejection);
+    answerError(exchange, 412, rejection.response);
   };
 }
 
-interface Objection {
+interface Rejection {
   readonly line: string;
-  readonly answer: string;
+  readonly response: string;
 }
 
-const INCOMPATIBLE: Objection = { line: "request version incompatibility", answer: "incompatible version" };
-const OTHER_CLUSTER: Objection = { line: "request cluster ID mismatch", answer: "cluster ID mismatch" };
+const INCOMPATIBLE: Rejection = { line: "request version incompatibility", response: "incompatible version" };
+const OTHER_CLUSTER: Rejection = { line: "request cluster ID mismatch", response: "cluster ID mismatch" };
 
-function objectionTo(exchange: Exchange, clusterId: string): Objection | undefined {
+function checkSender(exchange: Exchange, clusterId: string): Rejection | undefined {
   const version = minorOf(exchange.header("x-server-version") ?? OLDEST_VERSION);
   const needed = minorOf(exchange.header("x-min-cluster-version") ?? OLDEST_VERSION);
   const isCompatible = version >= minorOf(MIN_CLUSTER_VERSION) && needed <= minorOf(SERVER_VERSION);
@@ -71,10 +71,10 @@ function objectionTo(exchange: Exchange, clusterId: string): Objection | undefin
   return exchange.header("x-etcd-cluster-id") === clusterId ? undefined : OTHER_CLUSTER;
 }
 
-function tellRefused(
+function logRejection(
   exchange: Exchange,
   { log, member, clusterId }: PeerHttpParts,
-  { line }: Objection,
+  { line }: Rejection,
 ): void {
   log.warn(HERE, line, {
     "local-member-id": hex(member.id),
@@ -94,17 +94,17 @@ function minorOf(version: string): number {
   return major === undefined ? -1 : Number(major) * 100_000 + Number(minor);
 }
 
-/** Adds an unknown sender as a peer if it sends its URLs, so that it can be answered. */
-function welcoming({ network }: PeerHttpParts, handler: Handler): Handler {
+/** Adds an unknown sender as a peer if it sends its URLs, so that responses can reach it. */
+function addingSender({ network }: PeerHttpParts, handler: Handler): Handler {
   return (exchange, url) => {
     const from = parseHexId(exchange.header("x-server-from"));
     const urls = (exchange.header("x-peerurls") ?? "").split(",").filter((text) => URL.canParse(text));
-    if (from !== undefined && urls.length > 0) network.welcome(from, urls);
+    if (from !== undefined && urls.length > 0) network.addSender(from, urls);
     handler(exchange, url);
   };
 }
 
-function takeMessage(exchange: Exchange, parts: PeerHttpParts): void {
+function receiveMessage(exchange: Exchange, parts: PeerHttpParts): void {
   exchange.readBody(PEER_MESSAGE.value, (body, broken) => {
     if (body === undefined || broken !== undefined)
       return answerError(exchange, 400, "error reading raft message");

@@ -16,7 +16,7 @@ const LENGTH_BYTES = 8;
 /** If more than this is not written yet, the sender must wait. */
 const WAITING_BYTES_MAX = 4 * 1024 * 1024;
 
-export function takeSnapshot(exchange: Exchange, parts: PeerHttpParts): void {
+export function receiveSnapshot(exchange: Exchange, parts: PeerHttpParts): void {
   const receipt = new SnapshotReceipt(exchange, parts);
   exchange.onGone = () => receipt.onBroken("the sender has left");
   exchange.receiveBody(receipt);
@@ -47,7 +47,7 @@ class SnapshotReceipt implements BodyListener {
       const length = this.head.takeWhole(LENGTH_BYTES)?.readBigUInt64BE();
       if (length === undefined) return;
       if (length > PEER_MESSAGE.value)
-        return this.refuse(400, "failed to decode raft message (error limit exceeded)");
+        return this.reject(400, "failed to decode raft message (error limit exceeded)");
       this.messageBytes = Number(length);
     }
     const message = this.head.takeWhole(this.messageBytes);
@@ -58,7 +58,7 @@ class SnapshotReceipt implements BodyListener {
     if (this.isOver) return;
     if (this.database === undefined) {
       const isEmpty = this.messageBytes === undefined && this.head.length === 0;
-      return this.refuse(400, `failed to decode raft message (${isEmpty ? "EOF" : "unexpected EOF"})`);
+      return this.reject(400, `failed to decode raft message (${isEmpty ? "EOF" : "unexpected EOF"})`);
     }
     this.isOver = true;
     const { message, database } = this;
@@ -75,11 +75,11 @@ class SnapshotReceipt implements BodyListener {
   }
 
   private beginDatabase(message: Message | undefined): void {
-    if (message === undefined) return this.refuse(400, "failed to decode raft message (malformed message)");
+    if (message === undefined) return this.reject(400, "failed to decode raft message (malformed message)");
     if (message.type !== MessageType.Snap || message.snapshot === undefined)
-      return this.refuse(400, "wrong raft message type");
+      return this.reject(400, "wrong raft message type");
     if (!isFromMember(message, this.parts))
-      return this.refuse(500, "failed to process raft message (no such peer)");
+      return this.reject(500, "failed to process raft message (no such peer)");
     this.message = message;
     this.parts.member.metrics.peer(message.from).receivedSnapshots.begin();
     this.parts.log.info(HERE, "receiving database snapshot", {
@@ -87,7 +87,7 @@ class SnapshotReceipt implements BodyListener {
       "incoming-snapshot-message-size-bytes": this.messageBytes,
       "incoming-snapshot-message-size": humanBytes(this.messageBytes!),
     });
-    this.database = new IncomingDatabase(this.parts.snapFolder);
+    this.database = new IncomingDatabase(this.parts.snapDirectory);
     const rest = this.head.take(this.head.length);
     if (rest.length > 0) this.store(rest);
   }
@@ -133,7 +133,7 @@ class SnapshotReceipt implements BodyListener {
     answerError(this.exchange, 500, `failed to save KV snapshot (${reason})`);
   }
 
-  private refuse(status: number, text: string): void {
+  private reject(status: number, text: string): void {
     this.isOver = true;
     answerError(this.exchange, status, text);
   }

@@ -1,6 +1,6 @@
 /**
  * A stream of messages to another member, which has requested it (`peer-protocol.md` 4.1). It is an
- * endless answer.
+ * endless response.
  */
 
 import { HERE } from "@etcd-ts/base";
@@ -43,10 +43,10 @@ export function openStream(
     return answerError(exchange, 412, "to field mismatch");
   }
   exchange.begin(200, []);
-  network.attach(from, kind, new AnswerStream(exchange));
+  network.attach(from, kind, new ResponseStream(exchange));
 }
 
-class AnswerStream implements OutgoingStream {
+class ResponseStream implements OutgoingStream {
   onClosed: () => void = () => {};
   private readonly exchange: Exchange;
 

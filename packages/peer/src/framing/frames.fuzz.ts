@@ -1,6 +1,6 @@
 /**
  * Decoders of both streams of a peer. The first byte of the input chooses the stream, the second
- * one the size of the pieces in which the rest arrives.
+ * one the size of the chunks in which the rest arrives.
  */
 
 import type { FuzzTarget } from "@etcd-ts/base/testing";
@@ -17,18 +17,18 @@ export const target: FuzzTarget<readonly Message[]> = {
     const first = append(1, [3, 0, 0]);
     const messages = [first, LINK_HEARTBEAT, append(4, [5]), new Message(MessageType.Vote, FOLLOWER, LEADER)];
     for (const [choice, kind] of [APPENDS, MESSAGES].entries())
-      for (const pieceBytes of [0, 7])
-        yield Buffer.concat([Buffer.of(choice, pieceBytes), kind.newEncoder().encode(messages)]);
+      for (const chunkBytes of [0, 7])
+        yield Buffer.concat([Buffer.of(choice, chunkBytes), kind.newEncoder().encode(messages)]);
   },
   read(bytes) {
     if (bytes.length < CHOICE_BYTES) return undefined;
     const kind = bytes[0]! % 2 === 0 ? APPENDS : MESSAGES;
     const decoder = kind.newDecoder(LEADER, FOLLOWER);
-    const pieceBytes = bytes[1]! || bytes.length;
+    const chunkBytes = bytes[1]! || bytes.length;
     const messages: Message[] = [];
     try {
-      for (let i = CHOICE_BYTES; i < bytes.length; i += pieceBytes)
-        messages.push(...decoder.push(bytes.subarray(i, i + pieceBytes)));
+      for (let i = CHOICE_BYTES; i < bytes.length; i += chunkBytes)
+        messages.push(...decoder.push(bytes.subarray(i, i + chunkBytes)));
     } catch (error) {
       if (error instanceof FramingError || error instanceof RaftpbError) return undefined;
       throw error;

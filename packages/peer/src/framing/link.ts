@@ -4,7 +4,7 @@
 
 import { Message, MessageType } from "@etcd-ts/proto";
 
-/** A longer message ends the connection, like in the original. */
+/** A longer message ends the connection, like in upstream. */
 export const MESSAGE_BYTES_MAX = 512 * 1024 * 1024;
 
 /** The other side has broken the format. */

@@ -11,7 +11,7 @@ export interface LocalMember extends PeerConnecting {
   /** The advertised URLs. */
   readonly peerUrls: readonly string[];
   /** A stream is dead if nothing arrives for this time. */
-  readonly silenceMaxMs: number;
+  readonly readTimeoutMs: number;
   readonly log: Logger;
 }
 

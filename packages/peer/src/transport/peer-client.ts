@@ -210,19 +210,19 @@ function requestOn(connect: () => Promise<Socket>, head: ClientRequestArgs): Cli
   });
 }
 
-/** Reads a whole answer. Rejects if it is cut off or too long. */
+/** Reads a whole response. Rejects if it is cut off or too long. */
 async function readBody(response: IncomingMessage): Promise<Buffer> {
   const parts: Buffer[] = [];
   let length = 0;
   for await (const part of response as AsyncIterable<Buffer>) {
     parts.push(part);
     length += part.length;
-    if (length > RESPONSE_BYTES_MAX) throw new Error("the answer is too long");
+    if (length > RESPONSE_BYTES_MAX) throw new Error("the response is too long");
   }
   return Buffer.concat(parts);
 }
 
-/** Reads the error text of an answer, which is empty if the connection breaks. */
+/** Reads the error text of a response, which is empty if the connection breaks. */
 export function readErrorText(response: IncomingMessage, then: (text: string) => void): void {
   readBody(response).then(
     (body) => then(textOf(body)),

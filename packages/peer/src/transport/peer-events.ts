@@ -4,14 +4,14 @@ import type { Message } from "@etcd-ts/proto";
 
 export interface PeerEvents {
   onMessages(messages: readonly Message[]): void;
-  /** A message to this member was lost. Raft probes the member until it answers. */
+  /** A message to this member was lost. Raft probes the member until it responds. */
   onUnreachable(id: bigint): void;
   /** A member has become reachable or unreachable. */
   onActive(id: bigint, isActive: boolean): void;
   onSnapshotSent(id: bigint, succeeded: boolean): void;
   /**
-   * This member answers that the cluster has removed the local one. Returns false if it cannot know
-   * that; its answer is a failure then.
+   * This member reports that the cluster has removed the local one. Returns false if it cannot know
+   * that; its response is a failure then.
    */
   onRemoved(id: bigint): boolean;
 }

@@ -19,19 +19,19 @@ export const PEER_PIPELINE_QUEUE: Limit = {
   whenFull: "the message is dropped, and raft hears that the member is unreachable",
 };
 
-const UNDER_WAY_MAX = 4;
+const IN_FLIGHT_MAX = 4;
 /** Without a timeout, a peer that vanished would block the pipeline until TCP gives up. */
 const TIMEOUT_MS = 15_000;
 const SLOWEST_BYTES_PER_MS = 4;
 const PROTOBUF = { "Content-Type": "application/protobuf" };
 
-/** How a peer answered a message or a snapshot. `removed`: the cluster has removed this member. */
+/** How a peer responded to a message or a snapshot. `removed`: the cluster has removed this member. */
 export type PostOutcome =
-  | { readonly kind: "taken" }
+  | { readonly kind: "accepted" }
   | { readonly kind: "removed" | "failed"; readonly reason: string };
 
-export function judgeAnswer(status: number | undefined, text: string): PostOutcome {
-  if (status === 204) return { kind: "taken" };
+export function outcomeOf(status: number | undefined, text: string): PostOutcome {
+  if (status === 204) return { kind: "accepted" };
   const reason = text === "" ? `status ${status}` : text;
   return { kind: status === 403 ? "removed" : "failed", reason };
 }
@@ -49,7 +49,7 @@ export interface PipelineParts {
 export class Pipeline {
   private readonly parts: PipelineParts;
   private readonly waiting: Message[] = [];
-  private underWay = 0;
+  private inFlight = 0;
 
   constructor(parts: PipelineParts) {
     this.parts = parts;
@@ -57,7 +57,7 @@ export class Pipeline {
 
   /** Returns false if too many messages wait; the message is dropped then. */
   send(message: Message): boolean {
-    if (this.underWay < UNDER_WAY_MAX) this.post(message);
+    if (this.inFlight < IN_FLIGHT_MAX) this.post(message);
     else if (this.waiting.length < PEER_PIPELINE_QUEUE.value) this.waiting.push(message);
     else return false;
     return true;
@@ -69,21 +69,21 @@ export class Pipeline {
 
   private post(message: Message): void {
     const { client, urls, counters } = this.parts;
-    this.underWay++;
+    this.inFlight++;
     const url = urls.current;
     const body = encodeMessage(message);
     counters.sentBytes += body.length;
     const timeoutMs = TIMEOUT_MS + body.length / SLOWEST_BYTES_PER_MS;
     client.request(url, { path: "/raft", headers: PROTOBUF, body, timeoutMs }).then((reply) => {
-      if (reply.ok) this.onEnd(url, judgeAnswer(reply.status, textOf(reply.body)));
+      if (reply.ok) this.onEnd(url, outcomeOf(reply.status, textOf(reply.body)));
       else this.onEnd(url, { kind: "failed", reason: reply.reason });
     });
   }
 
   private onEnd(url: string, outcome: PostOutcome): void {
     const { peerId, urls, activity, onLost, onRemoved } = this.parts;
-    this.underWay--;
-    if (outcome.kind === "taken") activity.begin();
+    this.inFlight--;
+    if (outcome.kind === "accepted") activity.begin();
     else if (outcome.kind === "failed" || !onRemoved()) {
       urls.failed(url);
       activity.end(`post raft message to ${hexId(peerId)}`, outcome.reason);

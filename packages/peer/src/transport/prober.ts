@@ -41,14 +41,14 @@ export class Prober {
     const url = urls.current;
     const reply = await client.request(url, { path: "/raft/probing", timeoutMs: INTERVAL_MS });
     if (this.isStopped) return;
-    if (reply.ok) return this.judge(reply.body.toString(), performance.now() - begunMs);
+    if (reply.ok) return this.onResponse(reply.body.toString(), performance.now() - begunMs);
     urls.failed(url);
-    this.tellFailure(reply.reason);
+    this.logFailure(reply.reason);
   }
 
-  private judge(text: string, tookMs: number): void {
+  private onResponse(text: string, tookMs: number): void {
     const remoteMs = clockOf(text);
-    if (remoteMs === undefined) return this.tellFailure("unexpected answer");
+    if (remoteMs === undefined) return this.logFailure("unexpected response");
     this.parts.counters.observeRoundTrip(tookMs / 1000);
     const differenceMs = Date.now() - tookMs / 2 - remoteMs;
     if (Math.abs(differenceMs) <= CLOCK_DIFFERENCE_MAX_MS) return;
@@ -59,7 +59,7 @@ export class Prober {
     });
   }
 
-  private tellFailure(error: string): void {
+  private logFailure(error: string): void {
     this.parts.log.warn(HERE, "prober detected unhealthy status", {
       "round-tripper-name": "ROUND_TRIPPER_RAFT_MESSAGE",
       "remote-peer-id": hexId(this.parts.peerId),
@@ -69,7 +69,7 @@ export class Prober {
   }
 }
 
-/** Milliseconds since 1970. Undefined if the answer did not come from a member. */
+/** Milliseconds since 1970. Undefined if the response did not come from a member. */
 function clockOf(text: string): number | undefined {
   try {
     const { OK, Now } = JSON.parse(text) as { readonly OK?: unknown; readonly Now?: unknown };

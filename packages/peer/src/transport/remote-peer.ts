@@ -117,8 +117,8 @@ export class RemotePeer {
     const begunAtMs = performance.now();
     counters.sentSnapshots.begin();
     postSnapshot(client, url, message, database, (outcome) => {
-      counters.sentSnapshots.end(outcome.kind === "taken", performance.now() - begunAtMs);
-      if (outcome.kind === "taken") {
+      counters.sentSnapshots.end(outcome.kind === "accepted", performance.now() - begunAtMs);
+      if (outcome.kind === "accepted") {
         this.activity.begin();
         this.log.info(HERE, "sent database snapshot", fields);
       } else if (outcome.kind === "failed" || !onRemoved()) {
@@ -129,7 +129,7 @@ export class RemotePeer {
           error: outcome.reason,
         });
       }
-      onSnapshotSent(outcome.kind === "taken");
+      onSnapshotSent(outcome.kind === "accepted");
     });
   }
 

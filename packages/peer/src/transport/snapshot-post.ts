@@ -12,13 +12,13 @@ import type { Limit } from "@etcd-ts/base";
 import { type Message, sizeOfMessage, writeMessage } from "@etcd-ts/proto";
 import { writeLength } from "../framing/link.ts";
 import { failureText, type PeerClient, readErrorText } from "./peer-client.ts";
-import { judgeAnswer, type PostOutcome } from "./pipeline.ts";
+import { outcomeOf, type PostOutcome } from "./pipeline.ts";
 
 const LENGTH_BYTES = 8;
 
-/** The original answers only after one sync of the whole file, which can take minutes. */
+/** Upstream responds only after one sync of the whole file, which can take minutes. */
 export const PEER_SNAPSHOT_IDLE: Limit = {
-  name: "time in which a member takes nothing of a database that it is sent, or does not answer",
+  name: "time in which a member takes nothing of a database that it is sent, or does not respond",
   value: 300_000,
   unit: "ms",
   reason: "The database's pages would be kept for it for ever, and it would get no other snapshot.",
@@ -44,7 +44,7 @@ export function postSnapshot(
     then(outcome);
   };
   request.on("response", (response) =>
-    readErrorText(response, (text) => end(judgeAnswer(response.statusCode, text))),
+    readErrorText(response, (text) => end(outcomeOf(response.statusCode, text))),
   );
   request.setTimeout(idleMs, () => request.destroy(new Error("i/o timeout")));
   request.on("error", (error) => end({ kind: "failed", reason: failureText(error) }));

@@ -37,7 +37,7 @@ export class StreamReader {
   private request: ClientRequest | undefined;
   private timer: NodeJS.Timeout | undefined;
   private dialledMs = Number.NEGATIVE_INFINITY;
-  private mismatchToldMs = Number.NEGATIVE_INFINITY;
+  private mismatchLoggedAtMs = Number.NEGATIVE_INFINITY;
   private readonly backoff = new Backoff(DIAL_INTERVAL_MS, DIAL_INTERVAL_MS_MAX);
   private stopped = false;
 
@@ -69,18 +69,18 @@ export class StreamReader {
     const path = `/raft/stream/${kind.path}/${hexId(local.id)}`;
     const request = client.open(url, "GET", path, { "X-Raft-To": hexId(peerId) });
     this.request = request;
-    request.setTimeout(local.silenceMaxMs, () => request.destroy(new Error("i/o timeout")));
+    request.setTimeout(local.readTimeoutMs, () => request.destroy(new Error("i/o timeout")));
     request.on("error", (error) => this.onDialFailure(url, failureText(error)));
     request.on("response", (response) => {
       // From here on the response reports failures. Reporting one twice would dial twice.
       request.removeAllListeners("error").on("error", () => {});
       if (response.statusCode === 200) this.read(request, response, url);
-      else readErrorText(response, (text) => this.onRefused(url, response, text));
+      else readErrorText(response, (text) => this.onRejected(url, response, text));
     });
     request.end();
   }
 
-  private onRefused(url: string, { statusCode: status, headers }: IncomingMessage, text: string): void {
+  private onRejected(url: string, { statusCode: status, headers }: IncomingMessage, text: string): void {
     const { peerId, local, onRemoved } = this.parts;
     if (status === 410 && onRemoved()) return this.stop();
     const peer = `peer ${hexId(peerId)}`;
@@ -88,14 +88,14 @@ export class StreamReader {
       404: `${peer} failed to find local node ${hexId(local.id)}`,
       412: text === "cluster ID mismatch" ? "cluster ID mismatch" : "incompatible version",
     };
-    if (text === "cluster ID mismatch") this.tellMismatch(String(headers["x-etcd-cluster-id"] ?? ""), text);
+    if (text === "cluster ID mismatch") this.logMismatch(String(headers["x-etcd-cluster-id"] ?? ""), text);
     this.onDialFailure(url, reasons[status ?? 0] ?? `unhandled stream request failure: ${text}`);
   }
 
   /** Limits how often the warning is logged: two clusters can stay mixed up for days. */
-  private tellMismatch(remoteClusterId: string, error: string): void {
-    if (performance.now() - this.mismatchToldMs < MISMATCH_INTERVAL_MS) return;
-    this.mismatchToldMs = performance.now();
+  private logMismatch(remoteClusterId: string, error: string): void {
+    if (performance.now() - this.mismatchLoggedAtMs < MISMATCH_INTERVAL_MS) return;
+    this.mismatchLoggedAtMs = performance.now();
     const { peerId, local } = this.parts;
     this.log.warn(HERE, "request sent was ignored by remote peer due to cluster ID mismatch", {
       "remote-peer-id": hexId(peerId),

@@ -16,7 +16,7 @@ export const PEER_STREAM_QUEUE: Limit = {
   value: 64 * 1024 * 1024,
   unit: "bytes",
   reason: "a member that reads slowly or not at all would fill the leader's memory",
-  whenFull: "messages to it are dropped, and raft probes it until it answers",
+  whenFull: "messages to it are dropped, and raft probes it until it responds",
 };
 
 /** The endless response to a peer's request. */

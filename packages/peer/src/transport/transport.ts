@@ -6,8 +6,7 @@
 import type { Readable } from "node:stream";
 import { HERE } from "@etcd-ts/base";
 import type { FailoverUrls } from "@etcd-ts/dialer";
-import type { Message } from "@etcd-ts/proto";
-import { withoutOldAcceptances } from "./append-responses.ts";
+import { type Message, MessageType } from "@etcd-ts/proto";
 import { hexId, identityHeaders, type LocalMember } from "./local-member.ts";
 import { PeerClient } from "./peer-client.ts";
 import type { PeerCounters, PeerEvents } from "./peer-events.ts";
@@ -129,4 +128,25 @@ function byReceiver(messages: readonly Message[]): ReadonlyMap<bigint, Message[]
     else group.push(message);
   }
   return groups;
+}
+
+/**
+ * Drops acceptances of appends to the same member that the furthest one includes. Rejections stay:
+ * without one, the leader would notice the gap in this member's log only after its next heartbeat.
+ */
+export function withoutOldAcceptances(messages: readonly Message[]): readonly Message[] {
+  let furthest: Message | undefined;
+  for (const message of messages) {
+    if (isAcceptance(message) && (furthest === undefined || includes(message, furthest))) furthest = message;
+  }
+  return messages.filter((message) => message === furthest || !isAcceptance(message));
+}
+
+function isAcceptance({ type, reject }: Message): boolean {
+  return type === MessageType.AppResp && !reject;
+}
+
+/** A response of an earlier term says nothing to a leader of a later one. */
+function includes(one: Message, other: Message): boolean {
+  return one.term > other.term || (one.term === other.term && one.index >= other.index);
 }

@@ -12,7 +12,7 @@ import type { Message } from "@etcd-ts/proto";
 import type { CommitBatch, CommittedRoot, PageFetch, WalWriter } from "@etcd-ts/storage";
 import type { SnapshotOrder } from "../disk/log-records.ts";
 import type { StorageOrder } from "../disk/storage-jobs.ts";
-import type { PeerQuestion } from "../leader/peer-questions.ts";
+import type { PeerCall } from "../leader/peer-calls.ts";
 import type { MemberRecord } from "../membership/member-record.ts";
 import type { SnapshotToSend } from "../node/snapshot-transfers.ts";
 
@@ -90,6 +90,6 @@ export interface PeerPort {
   send(messages: readonly Message[]): void;
   /** Answered once by `snapshot-sent`. */
   sendSnapshot(snapshot: SnapshotToSend): void;
-  /** Answered once by `peer-answered`. */
-  ask(question: PeerQuestion): void;
+  /** Completed once by `peer-response`. */
+  callPeer(call: PeerCall): void;
 }

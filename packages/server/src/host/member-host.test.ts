@@ -58,7 +58,7 @@ class Bench {
       },
       snapshots: { save: none },
       checkpoints: { carryOut: none, close: (_last, _when, then) => then() },
-      peers: { follow: none, send: none, sendSnapshot: none, ask: none },
+      peers: { follow: none, send: none, sendSnapshot: none, callPeer: none },
       expectTurnEnd: none,
       onFatal: (error) => assert.fail(error),
     };

@@ -143,8 +143,8 @@ export class MemberHost implements WalListener {
       for (const snapshot of effects.snapshots.splice(0)) ports.snapshots.save(snapshot);
     if (effects.snapshotsToSend.length > 0)
       for (const snapshot of effects.snapshotsToSend.splice(0)) ports.peers.sendSnapshot(snapshot);
-    if (effects.questions.length > 0)
-      for (const question of effects.questions.splice(0)) ports.peers.ask(question);
+    if (effects.peerCalls.length > 0)
+      for (const call of effects.peerCalls.splice(0)) ports.peers.callPeer(call);
     if (effects.orders.length > 0)
       for (const order of effects.orders.splice(0)) ports.database.carryOut(order);
     if (effects.checkpointOrders.length > 0)

@@ -13,7 +13,7 @@ import { SERVER_VERSION } from "../version.ts";
 import { AutoCompaction, type AutoCompactionMode } from "./auto-compaction.ts";
 import type { Leadership } from "./leadership.ts";
 import { LeaseKeeper } from "./lease-keeper.ts";
-import type { PeerQuestions } from "./peer-questions.ts";
+import type { PeerCalls } from "./peer-calls.ts";
 import { VersionMonitor } from "./version-monitor.ts";
 
 export interface DutiesContext {
@@ -28,7 +28,7 @@ export interface DutiesContext {
     readonly membership: Membership;
     readonly store: { readonly currentRevision: number };
   };
-  readonly questions: PeerQuestions;
+  readonly peerCalls: PeerCalls;
   readonly metrics: ServerMetrics;
   readonly lines: MemberLines;
   propose(proposal: Proposal): void;
@@ -51,7 +51,7 @@ export class LeaderDuties {
   constructor(context: DutiesContext, options: DutiesOptions) {
     this.context = context;
     this.electionMs = options.electionMs;
-    const { id, questions, metrics, lines } = context;
+    const { id, peerCalls, metrics, lines } = context;
     const lessorOwner = {
       get lessor() {
         return context.state.lessor;
@@ -65,7 +65,7 @@ export class LeaderDuties {
       options.downgradeCheckMs,
       (then) => {
         const others = context.state.membership.list().filter((member) => member.id !== id);
-        questions.askVersions(others, (versions) => then([SERVER_VERSION, ...versions]));
+        peerCalls.fetchVersions(others, (versions) => then([SERVER_VERSION, ...versions]));
       },
       lines,
     );

@@ -20,7 +20,7 @@ import type {
 } from "@etcd-ts/storage";
 import type { LogAppend, SnapshotOrder } from "../disk/log-records.ts";
 import type { StorageOrder } from "../disk/storage-jobs.ts";
-import type { PeerAnswer, PeerQuestion } from "../leader/peer-questions.ts";
+import type { PeerCall, PeerResponse } from "../leader/peer-calls.ts";
 import type { SnapshotToSend } from "./snapshot-transfers.ts";
 
 export type MemberEvent =
@@ -55,7 +55,7 @@ export type MemberEvent =
   | { readonly kind: "unreachable"; readonly member: bigint }
   /** A connection with this member works again, or the last one has failed. */
   | { readonly kind: "peer-active"; readonly member: bigint; readonly isActive: boolean }
-  | { readonly kind: "peer-answered"; readonly job: number; readonly answer: PeerAnswer }
+  | { readonly kind: "peer-response"; readonly job: number; readonly response: PeerResponse }
   /** Whether the member has received the whole snapshot. */
   | { readonly kind: "snapshot-sent"; readonly to: bigint; readonly failed: boolean }
   /** The database of a leader's snapshot has replaced the current one. */
@@ -72,7 +72,7 @@ export interface Effects {
   readonly appends: LogAppend[];
   readonly messages: Message[];
   readonly snapshotsToSend: SnapshotToSend[];
-  readonly questions: PeerQuestion[];
+  readonly peerCalls: PeerCall[];
   commit: CommitBatch | undefined;
   fetch: PageFetch | undefined;
   readonly snapshots: SnapshotOrder[];
@@ -93,7 +93,7 @@ export function newEffects(): Effects {
     appends: [],
     messages: [],
     snapshotsToSend: [],
-    questions: [],
+    peerCalls: [],
     commit: undefined,
     fetch: undefined,
     snapshots: [],

@@ -13,11 +13,11 @@ import type { SnapshotRecord } from "../disk/log-records.ts";
 import { StorageJobs } from "../disk/storage-jobs.ts";
 import { HeartbeatWatch } from "../leader/heartbeat-watch.ts";
 import { LeaderDuties } from "../leader/leader-duties.ts";
-import { LeaderErrands } from "../leader/leader-errands.ts";
+import { LeaderForwarder } from "../leader/leader-forwarder.ts";
 import { LeaderMonitor } from "../leader/leader-monitor.ts";
 import { LeaderTransfers } from "../leader/leader-transfers.ts";
 import { Leadership } from "../leader/leadership.ts";
-import { type PeerAnswer, PeerQuestions, type PeerRequest } from "../leader/peer-questions.ts";
+import { PeerCalls, type PeerRequest, type PeerResponse } from "../leader/peer-calls.ts";
 import { MemberLines } from "../log/member-lines.ts";
 import { raftLines } from "../log/raft-lines.ts";
 import type { SlowRequests } from "../log/slow-requests.ts";
@@ -66,13 +66,13 @@ export class MemberCore implements RaftSink, StateContext {
   readonly reads: ReadPath;
   readonly watches: WatchHub;
   readonly jobs: StorageJobs;
-  readonly questions = new PeerQuestions((question) => this.effects.questions.push(question));
+  readonly peerCalls = new PeerCalls((call) => this.effects.peerCalls.push(call));
   readonly reachable = new ReachableMembers();
   readonly transfers: SnapshotTransfers;
   readonly publication: Publication;
   readonly heartbeats: HeartbeatWatch;
   readonly leadership: Leadership;
-  readonly leaderErrands: LeaderErrands;
+  readonly forwarder: LeaderForwarder;
   readonly leaderDuties: LeaderDuties;
   readonly leaderMonitor: LeaderMonitor;
   readonly leaderTransfers: LeaderTransfers;
@@ -113,7 +113,7 @@ export class MemberCore implements RaftSink, StateContext {
       this.lines.heartbeatLate(to, heartbeatMs, exceededMs);
     });
     this.leadership = new Leadership(this, heartbeatMs);
-    this.leaderErrands = new LeaderErrands(this, this.requestTimeoutMs);
+    this.forwarder = new LeaderForwarder(this, this.requestTimeoutMs);
     this.leaderDuties = new LeaderDuties(this, {
       electionMs: this.electionMs,
       downgradeCheckMs: options.downgradeCheckMs,
@@ -168,8 +168,8 @@ export class MemberCore implements RaftSink, StateContext {
     return Math.max(this.nowMs, this.clock.turnMs());
   }
 
-  ask(to: bigint, request: PeerRequest, then: (answer: PeerAnswer) => void): void {
-    this.questions.ask(to, request, then);
+  callPeer(to: bigint, request: PeerRequest, then: (answer: PeerResponse) => void): void {
+    this.peerCalls.callPeer(to, request, then);
   }
 
   /** There is work for another turn, which no event will follow. */

@@ -19,7 +19,7 @@ import { reportedQuota } from "../apply/quota.ts";
 import type { AuthStore } from "../auth/auth-store.ts";
 import type { Logins } from "../auth/logins.ts";
 import type { StorageJobs } from "../disk/storage-jobs.ts";
-import type { LeaderErrands } from "../leader/leader-errands.ts";
+import type { LeaderForwarder } from "../leader/leader-forwarder.ts";
 import type { LeaderMonitor } from "../leader/leader-monitor.ts";
 import type { Leadership } from "../leader/leadership.ts";
 import type { Lessor } from "../lease/lessor.ts";
@@ -56,7 +56,7 @@ export class Member implements ServedMember {
   readonly watches: WatchHub;
   readonly jobs: StorageJobs;
   readonly leadership: Leadership;
-  readonly leaderErrands: LeaderErrands;
+  readonly forwarder: LeaderForwarder;
   readonly leaderMonitor: LeaderMonitor;
 
   constructor(options: MemberOptions, parts: MemberParts) {
@@ -76,7 +76,7 @@ export class Member implements ServedMember {
     this.watches = core.watches;
     this.jobs = core.jobs;
     this.leadership = core.leadership;
-    this.leaderErrands = core.leaderErrands;
+    this.forwarder = core.forwarder;
     this.leaderMonitor = core.leaderMonitor;
   }
 

@@ -9,7 +9,7 @@ import type { AuthStore } from "../auth/auth-store.ts";
 import type { Logins } from "../auth/logins.ts";
 import type { LeaseKeys } from "../auth/request-rights.ts";
 import type { StorageJobs } from "../disk/storage-jobs.ts";
-import type { LeaderErrands } from "../leader/leader-errands.ts";
+import type { LeaderForwarder } from "../leader/leader-forwarder.ts";
 import type { LeaderMonitor } from "../leader/leader-monitor.ts";
 import type { Leadership } from "../leader/leadership.ts";
 import type { Lessor } from "../lease/lessor.ts";
@@ -35,7 +35,7 @@ export interface ServedMember extends GuardedMember, AuthMember {
   readonly leaderMonitor: LeaderMonitor;
   readonly leadership: Leadership;
   /** Runs work that only the leader can do. */
-  readonly leaderErrands: LeaderErrands;
+  readonly forwarder: LeaderForwarder;
   /** Long work on committed pages. */
   readonly jobs: StorageJobs;
   /** The member's log lines. */

@@ -68,8 +68,8 @@ export class TurnLoop {
         return raft.reportUnreachable(event.member);
       case "peer-active":
         return this.onPeerActive(event.member, event.isActive);
-      case "peer-answered":
-        return this.after(() => core.questions.onAnswer(event.job, event.answer));
+      case "peer-response":
+        return this.after(() => core.peerCalls.onResponse(event.job, event.response));
       case "snapshot-sent":
         core.transfers.onEnd(event.to);
         return this.after(() => raft.reportSnapshot(event.to, event.failed));
@@ -84,11 +84,11 @@ export class TurnLoop {
   }
 
   private onTurnEnd(): void {
-    const { reads, writes, leaderDuties, leaderErrands, nowMs } = this.core;
+    const { reads, writes, leaderDuties, forwarder, nowMs } = this.core;
     this.runTurnTasks();
     reads.onTurn();
     leaderDuties.tendLeases();
-    leaderErrands.onTurn();
+    forwarder.onTurn();
     writes.propose();
     writes.proposeChange();
     reads.askRaft(nowMs);
@@ -105,7 +105,7 @@ export class TurnLoop {
     const { core } = this;
     const { nowMs, state, raft } = core;
     core.leadership.onTick(nowMs);
-    core.leaderErrands.onTick(nowMs);
+    core.forwarder.onTick(nowMs);
     raft.tick();
     this.publish();
     core.leaderDuties.onTick();
@@ -294,8 +294,8 @@ export class TurnLoop {
     const { raft, effects } = core;
     core.isStopped = true;
     core.writes.failAll(ERRORS.stopped);
-    core.questions.endAll();
-    core.leaderErrands.end(ERRORS.stopped);
+    core.peerCalls.endAll();
+    core.forwarder.end(ERRORS.stopped);
     core.reads.failAll(ERRORS.stopped);
     raft.pump();
     raft.appendHardState();

@@ -80,15 +80,15 @@ function change<Request>(
 /** Only the leader knows how much of the log a learner has. */
 function promote(member: ServedMember, learner: bigint, waiter: ChangeWaiter, metadata: Metadata): void {
   const token = metadata.get("token") ?? metadata.get("authorization");
-  member.leaderErrands.send({
+  member.forwarder.send({
     get gone() {
       return waiter.gone;
     },
     request: { kind: "promote", learner, token },
-    doHere: () => promoteMember(member, learner, waiter),
-    onAnswer(response) {
+    runLocally: () => promoteMember(member, learner, waiter),
+    onResponse(response) {
       if (response.kind === "promoted") waiter.onApplied(response.members);
-      else if (response.kind === "refused") waiter.onRefused(response.error);
+      else if (response.kind === "rejected") waiter.onRefused(response.error);
       else return false;
       return true;
     },

@@ -14,8 +14,8 @@ import {
   writeVarint,
 } from "@etcd-ts/proto";
 import { RightsCheck } from "../auth/request-rights.ts";
-import type { LeaderErrand } from "../leader/leader-errands.ts";
-import type { PeerAnswer, PeerRequest } from "../leader/peer-questions.ts";
+import type { LeaderTask } from "../leader/leader-forwarder.ts";
+import type { PeerRequest, PeerResponse } from "../leader/peer-calls.ts";
 import type { ServedMember } from "../node/served-member.ts";
 import { decodeRequest, monitorLeader } from "./admission.ts";
 import { identify } from "./authorization.ts";
@@ -132,7 +132,7 @@ export class KeepAliveCall implements StreamListener {
       return this.respond(id, renewal);
     }
     this.busy = true;
-    if (renewal === "not-primary") this.member.leaderErrands.send(new Renewal(this, this.call, id));
+    if (renewal === "not-primary") this.member.forwarder.send(new Renewal(this, this.call, id));
     else finishRenewal(this.member, id, renewal, (outcome) => this.onOutcome(id, outcome));
   }
 
@@ -186,7 +186,7 @@ export class KeepAliveCall implements StreamListener {
 }
 
 /** A renewal by another member, the leader. */
-class Renewal implements LeaderErrand {
+class Renewal implements LeaderTask {
   readonly request: PeerRequest;
   private readonly stream: KeepAliveCall;
   private readonly call: StreamCall;
@@ -203,12 +203,12 @@ class Renewal implements LeaderErrand {
     return this.call.finished;
   }
 
-  doHere(): void {
+  runLocally(): void {
     this.stream.retry(this.id, undefined);
   }
 
-  onAnswer(response: PeerAnswer): boolean {
-    const isUnknown = response.kind === "refused" && response.error === ERRORS.leaseNotFound;
+  onResponse(response: PeerResponse): boolean {
+    const isUnknown = response.kind === "rejected" && response.error === ERRORS.leaseNotFound;
     if (isUnknown) this.stream.onRenewed(this.id, 0);
     else if (response.kind === "lease-renewed") this.stream.onRenewed(this.id, response.ttlSeconds);
     else return false;

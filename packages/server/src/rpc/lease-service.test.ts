@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { EncodeInto, StreamCall, StreamListener } from "@etcd-ts/grpc";
 import { decodeLeaseKeepAliveResponse, ERRORS, encodeLeaseKeepAliveRequest } from "@etcd-ts/proto";
-import type { LeaderErrand } from "../leader/leader-errands.ts";
+import type { LeaderTask } from "../leader/leader-forwarder.ts";
 import type { RenewOutcome } from "../lease/lessor.ts";
 import { ServerMetrics } from "../metrics/server-metrics.ts";
 import type { ServedMember } from "../node/served-member.ts";
@@ -18,7 +18,7 @@ class Bench {
   paused = false;
   takes = true;
   /** Work for the leader. While the door is shut, another member is the leader. */
-  readonly errands: LeaderErrand[] = [];
+  readonly tasks: LeaderTask[] = [];
   readonly leadership = { isCertain: true };
   /** At the barrier. */
   readonly reads: Read[] = [];
@@ -31,7 +31,7 @@ class Bench {
       isLearner: false,
       hasLeader: true,
       leadership: this.leadership,
-      leaderErrands: { send: (errand: LeaderErrand) => this.errands.push(errand) },
+      forwarder: { send: (task: LeaderTask) => this.tasks.push(task) },
       auth: { enabled: false },
       nowMs: 0,
       metrics: new ServerMetrics(),
@@ -141,15 +141,15 @@ test("while another member leads, it is asked, and responses keep their order", 
   bench.leadership.isCertain = false;
   bench.ask(7n, 8n, 9n);
   bench.turn();
-  assert.equal(bench.errands.length, 1);
-  assert.equal(bench.errands[0]!.onAnswer({ kind: "silent" }), false);
+  assert.equal(bench.tasks.length, 1);
+  assert.equal(bench.tasks[0]!.onResponse({ kind: "unavailable" }), false);
   assert.deepEqual(bench.responses, []);
-  assert.equal(bench.errands[0]!.onAnswer({ kind: "lease-renewed", ttlSeconds: 30 }), true);
+  assert.equal(bench.tasks[0]!.onResponse({ kind: "lease-renewed", ttlSeconds: 30 }), true);
   bench.turn();
-  assert.equal(bench.errands[1]!.onAnswer({ kind: "refused", error: ERRORS.leaseNotFound }), true);
+  assert.equal(bench.tasks[1]!.onResponse({ kind: "rejected", error: ERRORS.leaseNotFound }), true);
   bench.turn();
   assert.deepEqual(bench.responses, ["7 30", "8 0"]);
-  bench.errands[2]!.fail(ERRORS.noLeader);
+  bench.tasks[2]!.fail(ERRORS.noLeader);
   assert.equal(bench.ended, ERRORS.noLeader.code);
 });
 
@@ -161,7 +161,7 @@ test("a leader that is replaced while a request waits for a revocation asks the 
   bench.leadership.isCertain = false;
   bench.remove(false);
   bench.turn();
-  assert.deepEqual(bench.errands[0]!.request, { kind: "renew-lease", lease: 7n });
+  assert.deepEqual(bench.tasks[0]!.request, { kind: "renew-lease", lease: 7n });
 });
 
 test("a half-close ends it behind the last response", () => {

@@ -21,8 +21,8 @@ import {
 } from "@etcd-ts/proto";
 import { costOf } from "../apply/quota.ts";
 import type { RightsCheck } from "../auth/request-rights.ts";
-import type { LeaderErrand } from "../leader/leader-errands.ts";
-import type { LeaseTimes, PeerAnswer, PeerRequest } from "../leader/peer-questions.ts";
+import type { LeaderTask } from "../leader/leader-forwarder.ts";
+import type { LeaseTimes, PeerRequest, PeerResponse } from "../leader/peer-calls.ts";
 import type { ServedMember } from "../node/served-member.ts";
 import type { Read, ReadProgress } from "../read/read.ts";
 import { bidiStream, type MethodRow, replicated, unary } from "./admission.ts";
@@ -62,7 +62,7 @@ function onTimeToLive(member: ServedMember, call: UnaryCall, request: LeaseTimeT
 }
 
 /** Only the leader knows how long a lease will live. Other members ask it. */
-class TimeToLiveRead implements Read, LeaderErrand {
+class TimeToLiveRead implements Read, LeaderTask {
   /**
    * The leader serves after the read barrier. A member that asks it must only wait for its own to
    * know who may see the keys.
@@ -91,18 +91,18 @@ class TimeToLiveRead implements Read, LeaderErrand {
   }
 
   run(): ReadProgress {
-    this.member.leaderErrands.send(this);
+    this.member.forwarder.send(this);
     return "done";
   }
 
-  doHere(): void {
+  runLocally(): void {
     const { lessor, nowMs } = this.member;
     const status = lessor.status(this.lease, nowMs);
     this.respond(status, this.withKeys ? lessor.keysOf(this.lease) : []);
   }
 
-  onAnswer(response: PeerAnswer): boolean {
-    const isUnknown = response.kind === "refused" && response.error === ERRORS.leaseNotFound;
+  onResponse(response: PeerResponse): boolean {
+    const isUnknown = response.kind === "rejected" && response.error === ERRORS.leaseNotFound;
     if (isUnknown) this.respond(undefined, []);
     else if (response.kind === "time-to-live") this.respond(response.status, response.keys);
     else return false;

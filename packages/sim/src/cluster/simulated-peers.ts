@@ -8,10 +8,10 @@
  */
 
 import type { Message } from "@etcd-ts/proto";
-import type { MemberRecord, PeerAnswer, PeerPort, PeerQuestion, SnapshotToSend } from "@etcd-ts/server";
+import type { MemberRecord, PeerCall, PeerPort, PeerResponse, SnapshotToSend } from "@etcd-ts/server";
 import { type PageStream, SnapFolder } from "@etcd-ts/storage";
 import { DIRECTORY } from "../simulated-storage.ts";
-import { answerPeer } from "./peer-answers.ts";
+import { answerPeer } from "./peer-responses.ts";
 import type { ClusterMember, SimulatedCluster } from "./simulated-cluster.ts";
 
 const LOOK_MS = 150;
@@ -19,7 +19,7 @@ const PIECE_BYTES = 32 * 1024;
 const PIECE_MS_MAX = 20;
 const SILENCE_MS = 200;
 const ANSWER_MS_MAX = 10;
-const QUESTION_MS_MAX = 2000;
+const CALL_TIMEOUT_MS = 2000;
 
 export class SimulatedPeers implements PeerPort {
   private readonly own: ClusterMember;
@@ -54,22 +54,22 @@ export class SimulatedPeers implements PeerPort {
     this.cluster.soon(PIECE_MS_MAX, () => transfer.goOn());
   }
 
-  ask({ job, to, request }: PeerQuestion): void {
+  callPeer({ job, to, request }: PeerCall): void {
     const { own, cluster } = this;
     const life = own.simulated.member;
     let isAnswered = false;
-    const answer = (said: PeerAnswer) => {
+    const answer = (said: PeerResponse) => {
       if (isAnswered) return;
       isAnswered = true;
       cluster.soon(ANSWER_MS_MAX, () => {
-        if (own.simulated.member === life) own.simulated.tell({ kind: "peer-answered", job, answer: said });
+        if (own.simulated.member === life) own.simulated.tell({ kind: "peer-response", job, response: said });
       });
     };
     cluster.soon(ANSWER_MS_MAX, () => {
-      if (!cluster.areConnected(own.id, to)) return answer({ kind: "silent" });
+      if (!cluster.areConnected(own.id, to)) return answer({ kind: "unavailable" });
       cluster.memberOf(to)!.simulated.handOver((member) => answerPeer(member, request, answer));
     });
-    cluster.after(QUESTION_MS_MAX, () => answer({ kind: "silent" }));
+    cluster.after(CALL_TIMEOUT_MS, () => answer({ kind: "unavailable" }));
   }
 
   /** Called for a new process, which does not know yet who can be reached. */

@@ -3,15 +3,15 @@
 import type { Status } from "@etcd-ts/proto";
 import {
   type Member,
-  type PeerAnswer,
   type PeerRequest,
+  type PeerResponse,
   promoteMember,
   renewLease,
   SERVER_VERSION,
 } from "@etcd-ts/server";
 
-export function answerPeer(member: Member, request: PeerRequest, then: (answer: PeerAnswer) => void): void {
-  const refuse = (error: Status) => then({ kind: "refused", error });
+export function answerPeer(member: Member, request: PeerRequest, then: (answer: PeerResponse) => void): void {
+  const refuse = (error: Status) => then({ kind: "rejected", error });
   switch (request.kind) {
     case "versions":
       return then({ kind: "versions", server: SERVER_VERSION, cluster: member.membership.version });
@@ -26,6 +26,6 @@ export function answerPeer(member: Member, request: PeerRequest, then: (answer: 
       return promoteMember(member, request.learner, { gone: false, onApplied, onRefused: refuse });
     }
     case "time-to-live":
-      return then({ kind: "silent" });
+      return then({ kind: "unavailable" });
   }
 }

@@ -3,24 +3,24 @@ import { test } from "node:test";
 import { ERRORS, type Status } from "@etcd-ts/proto";
 import type { Read } from "../read/read.ts";
 import { ReadTurn } from "../read/read-turn.ts";
-import { type ErrandContext, type LeaderErrand, LeaderErrands } from "./leader-errands.ts";
+import { type ForwarderContext, LeaderForwarder, type LeaderTask } from "./leader-forwarder.ts";
 import { Leadership, type LeadershipContext } from "./leadership.ts";
-import type { PeerAnswer, PeerRequest } from "./peer-questions.ts";
+import type { PeerRequest, PeerResponse } from "./peer-calls.ts";
 
 const OWN = 1n;
 const OTHER = 2n;
 
-/** A member with a tick every 100 ms, which records its questions to others. */
-class Bench implements ErrandContext, LeadershipContext {
+/** A member with a tick every 100 ms, which records its calls to others. */
+class Bench implements ForwarderContext, LeadershipContext {
   readonly id = OWN;
   nowMs = 0;
   leader = OWN;
   isOnlyVoter = false;
   readonly reads: Read[] = [];
-  readonly asked: { readonly to: bigint; readonly then: (answer: PeerAnswer) => void }[] = [];
-  readonly told: string[] = [];
+  readonly calls: { readonly to: bigint; readonly then: (response: PeerResponse) => void }[] = [];
+  readonly outcomes: string[] = [];
   readonly leadership = new Leadership(this, 100);
-  readonly errands = new LeaderErrands(this, 1000);
+  readonly forwarder = new LeaderForwarder(this, 1000);
 
   get raft() {
     const { leader } = this;
@@ -31,27 +31,27 @@ class Bench implements ErrandContext, LeadershipContext {
     this.reads.push(read);
   }
 
-  ask(to: bigint, _request: PeerRequest, then: (answer: PeerAnswer) => void): void {
-    this.asked.push({ to, then });
+  callPeer(to: bigint, _request: PeerRequest, then: (response: PeerResponse) => void): void {
+    this.calls.push({ to, then });
   }
 
   tickAt(nowMs: number): void {
     this.nowMs = nowMs;
     this.leadership.onTick(nowMs);
-    this.errands.onTick(nowMs);
-    this.errands.onTurn();
+    this.forwarder.onTick(nowMs);
+    this.forwarder.onTurn();
   }
 
-  errand(): LeaderErrand {
+  task(): LeaderTask {
     return {
       gone: false,
       request: { kind: "renew-lease", lease: 7n },
-      doHere: () => this.told.push("here"),
-      onAnswer: ({ kind }) => {
-        if (kind !== "silent") this.told.push(kind);
-        return kind !== "silent";
+      runLocally: () => this.outcomes.push("here"),
+      onResponse: ({ kind }) => {
+        if (kind !== "unavailable") this.outcomes.push(kind);
+        return kind !== "unavailable";
       },
-      fail: (error: Status) => this.told.push(error.message),
+      fail: (error: Status) => this.outcomes.push(error.message),
     };
   }
 }
@@ -67,33 +67,33 @@ function leading(): Bench {
 
 test("a leader does the work itself", () => {
   const bench = leading();
-  bench.errands.send(bench.errand());
-  assert.deepEqual(bench.told, ["here"]);
+  bench.forwarder.send(bench.task());
+  assert.deepEqual(bench.outcomes, ["here"]);
 });
 
 test("a leader that has stood still does nothing before a majority has confirmed it", () => {
   const bench = leading();
   bench.nowMs = 5000;
   assert.equal(bench.leadership.isCertain, false, "before the tick that is late");
-  bench.errands.send(bench.errand());
+  bench.forwarder.send(bench.task());
   bench.tickAt(5001);
   bench.tickAt(5101);
-  assert.deepEqual([bench.told, bench.reads.length], [[], 1]);
+  assert.deepEqual([bench.outcomes, bench.reads.length], [[], 1]);
   bench.reads[0]!.run(new ReadTurn());
-  bench.errands.onTurn();
-  assert.deepEqual(bench.told, ["here"]);
+  bench.forwarder.onTurn();
+  assert.deepEqual(bench.outcomes, ["here"]);
 });
 
 test("one that was replaced meanwhile asks the new leader", () => {
   const bench = leading();
   bench.tickAt(5000);
-  bench.errands.send(bench.errand());
+  bench.forwarder.send(bench.task());
   bench.leader = OTHER;
   bench.reads[0]!.fail(ERRORS.leaderChanged);
-  bench.errands.onTurn();
-  assert.equal(bench.asked[0]!.to, OTHER);
-  bench.asked[0]!.then({ kind: "lease-renewed", ttlSeconds: 30 });
-  assert.deepEqual(bench.told, ["lease-renewed"]);
+  bench.forwarder.onTurn();
+  assert.equal(bench.calls[0]!.to, OTHER);
+  bench.calls[0]!.then({ kind: "lease-renewed", ttlSeconds: 30 });
+  assert.deepEqual(bench.outcomes, ["lease-renewed"]);
 });
 
 test("the only voter need not ask anybody", () => {
@@ -103,32 +103,32 @@ test("the only voter need not ask anybody", () => {
   assert.equal(bench.leadership.isCertain, true);
 });
 
-test("a leader that does not answer is asked again after a pause, until the time is over", () => {
+test("a leader that does not respond is asked again after a pause, until the time is over", () => {
   const bench = leading();
   bench.leader = OTHER;
-  bench.errands.send(bench.errand());
-  bench.asked[0]!.then({ kind: "silent" });
-  bench.errands.onTurn();
-  assert.equal(bench.asked.length, 1);
+  bench.forwarder.send(bench.task());
+  bench.calls[0]!.then({ kind: "unavailable" });
+  bench.forwarder.onTurn();
+  assert.equal(bench.calls.length, 1);
   bench.tickAt(200);
-  assert.equal(bench.asked.length, 2);
-  bench.asked[1]!.then({ kind: "silent" });
+  assert.equal(bench.calls.length, 2);
+  bench.calls[1]!.then({ kind: "unavailable" });
   bench.leader = 0n;
   bench.tickAt(1100);
-  assert.deepEqual(bench.told, [ERRORS.noLeader.message]);
+  assert.deepEqual(bench.outcomes, [ERRORS.noLeader.message]);
 });
 
 test("a request in flight is resent to a new leader, and the old leader's response is ignored", () => {
   const bench = leading();
   bench.leader = OTHER;
-  bench.errands.send(bench.errand());
+  bench.forwarder.send(bench.task());
   bench.leader = 3n;
-  bench.errands.onTurn();
+  bench.forwarder.onTurn();
   assert.deepEqual(
-    bench.asked.map(({ to }) => to),
+    bench.calls.map(({ to }) => to),
     [OTHER, 3n],
   );
-  bench.asked[0]!.then({ kind: "refused", error: ERRORS.leaseNotFound });
-  bench.asked[1]!.then({ kind: "lease-renewed", ttlSeconds: 30 });
-  assert.deepEqual(bench.told, ["lease-renewed"]);
+  bench.calls[0]!.then({ kind: "rejected", error: ERRORS.leaseNotFound });
+  bench.calls[1]!.then({ kind: "lease-renewed", ttlSeconds: 30 });
+  assert.deepEqual(bench.outcomes, ["lease-renewed"]);
 });

@@ -5,88 +5,88 @@
 
 import { ERRORS, type Status } from "@etcd-ts/proto";
 import type { Leadership } from "./leadership.ts";
-import type { PeerAnswer, PeerRequest } from "./peer-questions.ts";
+import type { PeerRequest, PeerResponse } from "./peer-calls.ts";
 
-/** Pause before a leader that did not answer is asked again. */
+/** Pause before a leader that did not respond is asked again. */
 const RETRY_MS = 50;
 
-export interface ErrandContext {
+export interface ForwarderContext {
   readonly id: bigint;
   readonly nowMs: number;
   /** `leader`: 0 if there is none. */
   readonly raft: { readonly leader: bigint };
   readonly leadership: Pick<Leadership, "isCertain">;
-  ask(to: bigint, request: PeerRequest, then: (answer: PeerAnswer) => void): void;
+  callPeer(to: bigint, request: PeerRequest, then: (response: PeerResponse) => void): void;
 }
 
-export interface LeaderErrand {
+export interface LeaderTask {
   /** Whether the caller has given up. */
   readonly gone: boolean;
   /** The request to the leader if another member leads. */
   readonly request: PeerRequest;
   /** Does the work. Only called while this member is certain to lead. */
-  doHere(): void;
+  runLocally(): void;
   /**
-   * Takes the leader's answer. Returns false if it is not usable, for example because another
+   * Takes the leader's response. Returns false if it is not usable, for example because another
    * member leads now; the leader is then asked again.
    */
-  onAnswer(answer: PeerAnswer): boolean;
+  onResponse(response: PeerResponse): boolean;
   fail(error: Status): void;
 }
 
-interface WaitingErrand {
-  readonly errand: LeaderErrand;
-  readonly endsAtMs: number;
+interface PendingTask {
+  readonly task: LeaderTask;
+  readonly deadlineMs: number;
   nextTryMs: number;
 }
 
-export class LeaderErrands {
-  private readonly context: ErrandContext;
-  private readonly patienceMs: number;
-  /** Errands that are neither done nor sent to the leader. */
-  private waiting: WaitingErrand[] = [];
+export class LeaderForwarder {
+  private readonly context: ForwarderContext;
+  private readonly timeoutMs: number;
+  /** Tasks that are neither done nor sent to the leader. */
+  private waiting: PendingTask[] = [];
   /** Requests that await a response from `forwardedTo`. */
-  private readonly inFlight = new Set<WaitingErrand>();
+  private readonly inFlight = new Set<PendingTask>();
   private forwardedTo = 0n;
-  /** Set when the member has stopped: the error for all further errands. */
+  /** Set when the member has stopped: the error for all further tasks. */
   private ended: Status | undefined;
 
-  /** `patienceMs`: the longest time that an errand may take. */
-  constructor(context: ErrandContext, patienceMs: number) {
+  /** `timeoutMs`: the longest time that a task may take. */
+  constructor(context: ForwarderContext, timeoutMs: number) {
     this.context = context;
-    this.patienceMs = patienceMs;
+    this.timeoutMs = timeoutMs;
   }
 
-  send(errand: LeaderErrand): void {
-    if (this.ended !== undefined) return errand.fail(this.ended);
+  send(task: LeaderTask): void {
+    if (this.ended !== undefined) return task.fail(this.ended);
     const { nowMs, leadership } = this.context;
-    if (leadership.isCertain) return errand.doHere();
+    if (leadership.isCertain) return task.runLocally();
     this.followLeader();
-    this.goOn({ errand, endsAtMs: nowMs + this.patienceMs, nextTryMs: nowMs });
+    this.dispatch({ task, deadlineMs: nowMs + this.timeoutMs, nextTryMs: nowMs });
   }
 
   onTick(nowMs: number): void {
-    const overdue = this.waiting.filter(({ endsAtMs }) => endsAtMs <= nowMs);
+    const overdue = this.waiting.filter(({ deadlineMs }) => deadlineMs <= nowMs);
     if (overdue.length === 0) return;
-    this.waiting = this.waiting.filter(({ endsAtMs }) => endsAtMs > nowMs);
-    for (const { errand } of overdue)
-      errand.fail(this.context.raft.leader === 0n ? ERRORS.noLeader : ERRORS.timeout);
+    this.waiting = this.waiting.filter(({ deadlineMs }) => deadlineMs > nowMs);
+    for (const { task } of overdue)
+      task.fail(this.context.raft.leader === 0n ? ERRORS.noLeader : ERRORS.timeout);
   }
 
-  /** Continues the waiting errands if possible. */
+  /** Continues the waiting tasks if possible. */
   onTurn(): void {
     this.followLeader();
     if (this.waiting.length === 0) return;
     const { waiting } = this;
     this.waiting = [];
-    for (const item of waiting) this.goOn(item);
+    for (const item of waiting) this.dispatch(item);
   }
 
   end(error: Status): void {
     this.ended = error;
     const { waiting } = this;
     this.waiting = [];
-    for (const { errand } of waiting) errand.fail(error);
+    for (const { task } of waiting) task.fail(error);
   }
 
   /**
@@ -98,23 +98,23 @@ export class LeaderErrands {
     if (leader === 0n || leader === this.forwardedTo) return;
     this.forwardedTo = leader;
     for (const item of this.inFlight) {
-      if (item.errand.request.kind === "promote") continue;
+      if (item.task.request.kind === "promote") continue;
       this.inFlight.delete(item);
       this.waiting.push({ ...item }); // A copy, so that a late response does not match it.
     }
   }
 
-  private goOn(item: WaitingErrand): void {
-    const { errand, endsAtMs, nextTryMs } = item;
+  private dispatch(item: PendingTask): void {
+    const { task, deadlineMs, nextTryMs } = item;
     const { id, nowMs, leadership, raft } = this.context;
     const { leader } = raft;
-    if (errand.gone) return;
-    if (leadership.isCertain) return errand.doHere();
+    if (task.gone) return;
+    if (leadership.isCertain) return task.runLocally();
     if (leader === 0n || leader === id || nextTryMs > nowMs) return void this.waiting.push(item);
     this.inFlight.add(item);
-    this.context.ask(leader, errand.request, (answer) => {
-      if (!this.inFlight.delete(item) || errand.gone || errand.onAnswer(answer)) return;
-      this.waiting.push({ errand, endsAtMs, nextTryMs: this.context.nowMs + RETRY_MS });
+    this.context.callPeer(leader, task.request, (response) => {
+      if (!this.inFlight.delete(item) || task.gone || task.onResponse(response)) return;
+      this.waiting.push({ task, deadlineMs, nextTryMs: this.context.nowMs + RETRY_MS });
     });
   }
 }

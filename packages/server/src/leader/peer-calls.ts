@@ -1,6 +1,6 @@
 /**
- * Questions to other members outside of raft (`peer-protocol.md` 8): which versions they run, and
- * requests that only the leader can answer. The host sends them, and returns each answer as an
+ * Calls to other members outside of raft (`peer-protocol.md` 8): which versions they run, and
+ * requests that only the leader can serve. The host sends them, and returns each response as an
  * event.
  */
 
@@ -14,14 +14,14 @@ export type PeerRequest =
   /** `token`: the client's auth token, if it has one. */
   | { readonly kind: "promote"; readonly learner: bigint; readonly token: string | undefined };
 
-export interface PeerQuestion {
-  /** Number of the question. The answer has the same number. */
+export interface PeerCall {
+  /** Number of the call. The response has the same number. */
   readonly job: number;
   readonly to: bigint;
   readonly request: PeerRequest;
 }
 
-export type PeerAnswer =
+export type PeerResponse =
   /**
    * The versions of the program and of the cluster, as that member knows it. Undefined if the
    * cluster has not decided on one.
@@ -30,56 +30,56 @@ export type PeerAnswer =
   | { readonly kind: "lease-renewed"; readonly ttlSeconds: number }
   | { readonly kind: "time-to-live"; readonly status: LeaseTimes; readonly keys: readonly Uint8Array[] }
   | { readonly kind: "promoted"; readonly members: readonly MemberRecord[] }
-  | { readonly kind: "refused"; readonly error: Status }
-  /** None of the member's URLs gave a usable answer in time. */
-  | { readonly kind: "silent" };
+  | { readonly kind: "rejected"; readonly error: Status }
+  /** None of the member's URLs gave a usable response in time. */
+  | { readonly kind: "unavailable" };
 
 export interface LeaseTimes {
   readonly ttlSeconds: number;
   readonly remainingSeconds: number;
 }
 
-export class PeerQuestions {
-  private readonly send: (question: PeerQuestion) => void;
-  private readonly waiting = new Map<number, (answer: PeerAnswer) => void>();
+export class PeerCalls {
+  private readonly send: (call: PeerCall) => void;
+  private readonly waiting = new Map<number, (response: PeerResponse) => void>();
   private lastJob = 0;
 
-  constructor(send: (question: PeerQuestion) => void) {
+  constructor(send: (call: PeerCall) => void) {
     this.send = send;
   }
 
-  /** `then` is called once. The host answers every question, if only with `silent`. */
-  ask(to: bigint, request: PeerRequest, then: (answer: PeerAnswer) => void): void {
+  /** `then` is called once. The host completes every call, if only with `unavailable`. */
+  callPeer(to: bigint, request: PeerRequest, then: (response: PeerResponse) => void): void {
     const job = ++this.lastJob;
     this.waiting.set(job, then);
     this.send({ job, to, request });
   }
 
-  /** `then` gets one version for each member. Undefined if it did not answer. */
-  askVersions(
+  /** `then` gets one version for each member. Undefined if it did not respond. */
+  fetchVersions(
     members: readonly MemberRecord[],
     then: (versions: readonly (string | undefined)[]) => void,
   ): void {
     const versions: (string | undefined)[] = [];
     if (members.length === 0) return then(versions);
     for (const { id } of members) {
-      this.ask(id, { kind: "versions" }, (answer) => {
-        versions.push(answer.kind === "versions" ? answer.server : undefined);
+      this.callPeer(id, { kind: "versions" }, (response) => {
+        versions.push(response.kind === "versions" ? response.server : undefined);
         if (versions.length === members.length) then(versions);
       });
     }
   }
 
-  onAnswer(job: number, answer: PeerAnswer): void {
+  onResponse(job: number, response: PeerResponse): void {
     const then = this.waiting.get(job);
     this.waiting.delete(job);
-    then?.(answer);
+    then?.(response);
   }
 
-  /** Called when the member stops, since no more answers will come. */
+  /** Called when the member stops, since no more responses will come. */
   endAll(): void {
     const waiting = [...this.waiting.values()];
     this.waiting.clear();
-    for (const then of waiting) then({ kind: "silent" });
+    for (const then of waiting) then({ kind: "unavailable" });
   }
 }
