@@ -1,6 +1,9 @@
 import assert from "node:assert/strict";
+import { X509Certificate } from "node:crypto";
 import { test } from "node:test";
 import { DialError } from "@etcd-ts/dialer";
+import { clientTlsOptions } from "@etcd-ts/tls/client";
+import { TestAuthority } from "@etcd-ts/tls/testing";
 import { failureText, lossText } from "./connection-failure.ts";
 
 test("what TLS objects to, on either side, has the words of other clients", () => {
@@ -12,15 +15,17 @@ test("what TLS objects to, on either side, has the words of other clients", () =
   assert.equal(lossText("EPIPE"), "EOF");
   const cut = Object.assign(new Error("Client network socket disconnected"), { code: "ECONNRESET" });
   assert.match(failureText(new DialError("handshake", cut)), /handshake failed: EOF$/);
-  const names: readonly (readonly [string, string, RegExp])[] = [
-    ["10.0.0.1", "DNS:a, IP Address:10.0.0.9", /certificate is valid for 10\.0\.0\.9, not 10\.0\.0\.1$/],
-    ["10.0.0.1", "DNS:a", /doesn't contain any IP SANs$/],
-    ["b", "DNS:a, DNS:c", /certificate is valid for a, c, not b$/],
-    ["b", "", /use SANs instead$/],
+  const cases: readonly (readonly [string, string[], RegExp])[] = [
+    ["10.0.0.1", ["a", "10.0.0.9"], /certificate is valid for 10\.0\.0\.9, not 10\.0\.0\.1$/],
+    ["10.0.0.1", ["a"], /doesn't contain any IP SANs$/],
+    ["b", ["a", "c"], /certificate is valid for a, c, not b$/],
+    ["b", [], /use SANs instead$/],
   ];
-  for (const [host, subjectaltname, text] of names)
-    assert.match(
-      failureText(new DialError("handshake", Object.assign(new Error(), { host, cert: { subjectaltname } }))),
-      text,
-    );
+  const authority = new TestAuthority("authority");
+  const { checkServerIdentity } = clientTlsOptions({ ca: authority.cert });
+  for (const [host, names, text] of cases) {
+    const { cert } = authority.issue({ commonNames: [host], names, usage: "both" });
+    const error = checkServerIdentity!(host, new X509Certificate(cert).toLegacyObject());
+    assert.match(failureText(new DialError("handshake", error!)), text);
+  }
 });
