@@ -19,6 +19,8 @@ export interface SimulatedProcess {
   readonly clockAheadMs: number;
   /** By which factor its disk is slower than normal. */
   readonly diskSlowness: number;
+  /** The time that each sync of its WAL takes in addition. */
+  readonly syncDelayMs: number;
   /** Runs a task of its event loop, unless the process is paused. */
   run(task: () => void): void;
   /** Runs a task that waits for the disk, as soon as the disk is not stalled. */
@@ -29,6 +31,7 @@ export const UNDISTURBED: SimulatedProcess = {
   clockRate: 1,
   clockAheadMs: 0,
   diskSlowness: 1,
+  syncDelayMs: 0,
   run: (task) => task(),
   runOfDisk: (task) => task(),
 };
@@ -81,6 +84,10 @@ export class LifeClock implements HostClock {
         if (!this.ended) run();
       }),
     );
+  }
+
+  get syncDelayMs(): number {
+    return this.process.syncDelayMs;
   }
 
   /** Runs the task now, or when the process is resumed. */

@@ -56,6 +56,8 @@ const SNAPSHOT_MS_MAX = 20;
  */
 const STRAY_HEARTBEAT_MS_MAX = 10;
 const STRAY_MEMBER = 0xdeadn;
+/** No multiple of a heartbeat, so that the checks fall at different points between two ticks. */
+const INVARIANTS_INTERVAL_MS = 173;
 /** Short, so that the remaining TTL of short leases is also checkpointed. */
 const LEASE_CHECKPOINT_INTERVAL_MS = 700;
 /** Often enough for a short run. */
@@ -145,6 +147,7 @@ export class MemberLife {
     this.host = new MemberHost(this.member, { heartbeatMs, onPublished: () => {} });
     plantInHost(bug, this.host, this.member, this.clock);
     this.host.start(this.ports(log));
+    this.clock.every(INVARIANTS_INTERVAL_MS, () => this.member.core.invariants());
     this.defragmentLater();
     if (place === ALONE) this.hearStrayLater();
   }

@@ -17,6 +17,7 @@ export class SimulatedLog implements WalWriter {
   private readonly listener: WalListener;
   private readonly bug: PlantedBug | undefined;
   private isPlanned = false;
+  private syncEndsAtMs = 0;
   private onClosed: (() => void) | undefined;
 
   constructor(wal: Wal, clock: LifeClock, bug: PlantedBug | undefined, listener: WalListener) {
@@ -24,7 +25,7 @@ export class SimulatedLog implements WalWriter {
     this.bug = bug;
     this.listener = listener;
     this.writer = new InlineWalWriter(wal, {
-      onSynced: (upTo) => clock.within(REPORT_MS_MAX, () => this.report(upTo)),
+      onSynced: (upTo) => this.afterSync(() => clock.within(REPORT_MS_MAX, () => this.report(upTo))),
       onFailure: (error) => {
         throw error;
       },
@@ -59,11 +60,19 @@ export class SimulatedLog implements WalWriter {
   private plan(): void {
     if (this.isPlanned) return;
     this.isPlanned = true;
-    this.clock.withinOfDisk(WORK_MS_MAX, () => this.work());
+    this.afterSync(() => this.clock.withinOfDisk(WORK_MS_MAX, () => this.work()));
+  }
+
+  /** A slow sync delays its report, and the appends that arrive while it runs. */
+  private afterSync(run: () => void): void {
+    const leftMs = this.syncEndsAtMs - this.clock.nowMs();
+    if (leftMs > 0) this.clock.after(leftMs, run);
+    else run();
   }
 
   private work(): void {
     this.isPlanned = false;
+    this.syncEndsAtMs = this.clock.nowMs() + this.clock.syncDelayMs;
     this.writer.run();
     if (this.onClosed !== undefined) this.writer.close(this.onClosed);
   }

@@ -262,6 +262,8 @@ export interface KeyValueStore {
 
   /** Frees the memory of overwritten values. All earlier responses must have been written. */
   reclaim(): void;
+  /** Throws if the internal structures are inconsistent. For tests and the simulator. */
+  invariants(): void;
 }
 
 export interface CompactionHash {

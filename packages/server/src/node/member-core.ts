@@ -39,10 +39,14 @@ import { SpaceAlarm } from "./space-alarm.ts";
 import { type StateContext, StateMachine } from "./state-machine.ts";
 import { WritePath } from "./write-path.ts";
 
+/** A batch is encoded in one turn, while everything else waits. */
+const APPEND_BYTES_MAX = 1024 * 1024;
+
 export class MemberCore implements RaftSink, StateContext {
   readonly id: bigint;
   readonly options: MemberOptions;
   readonly requestBytesMax: number;
+  readonly appendBytesMax: number;
   readonly ranksRevocations: boolean;
   readonly electionMs: number;
   /** The longest time that a request may take. */
@@ -89,6 +93,7 @@ export class MemberCore implements RaftSink, StateContext {
     this.random = random;
     this.restore = parts.restore;
     this.requestBytesMax = options.requestBytesMax;
+    this.appendBytesMax = options.appendBytesMax ?? APPEND_BYTES_MAX;
     this.ranksRevocations = options.ranksRevocations ?? false;
     this.electionMs = electionTicks * heartbeatMs;
     this.requestTimeoutMs = 5000 + 2 * this.electionMs;
@@ -189,6 +194,12 @@ export class MemberCore implements RaftSink, StateContext {
 
   get isOnlyVoter(): boolean {
     return this.state.membership.cluster.onlyVoter === this.id;
+  }
+
+  /** Checks the invariants of every part, between two steps. Its cost grows with the state. */
+  invariants(): void {
+    for (const part of [this.raft, this.store, this.backend, this.state.lessor, this.watches])
+      part.invariants?.();
   }
 
   // ---- what raft reports ------------------------------------------------------------------------

@@ -32,6 +32,8 @@ export interface MemberOptions {
   readonly checkpointPace: CheckpointPace;
   /** How many keys a slice of a large write visits before other work gets a turn. */
   readonly applySliceKeys: number;
+  /** Size limit of a batch of proposals and of an append to a follower. Default: 1 MiB. */
+  readonly appendBytesMax?: number;
   /** `--watch-progress-notify-interval`. */
   readonly watchProgressIntervalMs: number;
   /** `--backend-batch-interval` and `--backend-batch-limit`. */

@@ -30,6 +30,7 @@ function restarted(effects = noEffects()): RaftDriver {
   const sink: RaftSink = {
     raftLog: SILENT_LOGGER,
     effects,
+    appendBytesMax: 1024 * 1024,
     metrics: new ServerMetrics(),
     lines: new MemberLines(NO_LOG, 1n, 1n),
     onCommittedEntries() {},

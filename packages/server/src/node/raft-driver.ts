@@ -43,7 +43,6 @@ import { faultOf } from "./received-message.ts";
 const CATCH_UP_ENTRIES_ALONE = 100;
 /** The log is trimmed only when it has this many entries too many. */
 const TRIM_ENTRIES_MAX = 1000;
-const MESSAGE_BYTES_MAX = 1024 * 1024;
 const INFLIGHT_MESSAGES_MAX = 512;
 
 /** The contents of the log when a member starts. */
@@ -65,6 +64,7 @@ export interface RaftStart {
 
 /** Receives the driver's output. */
 export interface RaftSink {
+  readonly appendBytesMax: number;
   readonly raftLog: RaftLogger;
   readonly effects: Effects;
   readonly metrics: { readonly writes: WriteTimes };
@@ -110,7 +110,7 @@ export class RaftDriver {
       electionTicks: start.electionTicks,
       heartbeatTicks: 1,
       asyncStorageWrites: true,
-      messageBytesMax: MESSAGE_BYTES_MAX,
+      messageBytesMax: sink.appendBytesMax,
       inflightMessagesMax: INFLIGHT_MESSAGES_MAX,
       checkQuorum: true,
       emptyRepeatedProbes: true,
@@ -185,6 +185,11 @@ export class RaftDriver {
 
   status(): RaftStatus {
     return this.node.status();
+  }
+
+  invariants(): void {
+    this.node.invariants();
+    this.storage.invariants();
   }
 
   tick(): void {

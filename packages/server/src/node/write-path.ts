@@ -34,8 +34,6 @@ import type { StateMachine } from "./state-machine.ts";
 
 /** With this many of the member's own batches waiting for the WAL, further proposals are queued. */
 const BATCHES_IN_FLIGHT_MAX = 2;
-/** The append of a turn is encoded while everybody else waits. */
-const BYTES_PER_APPEND = 1024 * 1024;
 
 export interface WriteContext {
   /** This member. */
@@ -50,6 +48,7 @@ export interface WriteContext {
   readonly ids: RequestIds;
   readonly metrics: ServerMetrics;
   readonly requestBytesMax: number;
+  readonly appendBytesMax: number;
   readonly requestTimeoutMs: number;
   /** Feature gate `PriorityRequest`: leases can still be revoked while other writes are refused. */
   readonly ranksRevocations: boolean;
@@ -171,7 +170,7 @@ export class WritePath {
 
   private proposeNext(): void {
     const { raft, ids, metrics } = this.context;
-    const proposals = this.proposals.takeQueued(raft.term, BYTES_PER_APPEND);
+    const proposals = this.proposals.takeQueued(raft.term, this.context.appendBytesMax);
     this.lastLeader = raft.leader;
     this.batchAppends.shift();
     this.batchAppends.push(raft.lastAppend + 1);

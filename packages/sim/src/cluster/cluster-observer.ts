@@ -4,6 +4,7 @@ import type { Entry, Message } from "@etcd-ts/proto";
 import { HashKvRead, type Member } from "@etcd-ts/server";
 import { CommitCheck } from "../checkers/committed-prefix.ts";
 import { HashCheck } from "../checkers/hash-kv.ts";
+import { LeaderProposalCheck } from "../checkers/leader-proposals.ts";
 import { LeaderCheck } from "../checkers/leaders.ts";
 import { LogCheck } from "../checkers/log-matching.ts";
 
@@ -12,17 +13,19 @@ export class ClusterObserver {
   readonly logs = new LogCheck();
   readonly commits = new CommitCheck();
   readonly hashes = new HashCheck();
+  readonly proposals = new LeaderProposalCheck();
   messages = 0;
 
   get faults(): readonly string[] {
-    const { leaders, logs, commits, hashes } = this;
-    return [...leaders.faults, ...logs.faults, ...commits.faults, ...hashes.faults];
+    const { leaders, logs, commits, hashes, proposals } = this;
+    return [...leaders.faults, ...logs.faults, ...commits.faults, ...hashes.faults, ...proposals.faults];
   }
 
   onSent(message: Message): void {
     this.messages++;
     this.leaders.onSent(message);
     this.logs.onSent(message);
+    this.proposals.onSent(message);
   }
 
   onBoot(name: string, { core }: Member): void {

@@ -25,6 +25,8 @@ export interface ClusterPlan {
 
 const MEMBERS = [1, 2, 3, 3, 3, 3, 3, 4, 5, 5, 5, 7] as const;
 const VALUE_BYTES_MAX = [Number.POSITIVE_INFINITY, 10_000, 2000, 0] as const;
+/** A small limit splits the clients' small writes into batches, as happens to large ones. */
+const APPEND_BYTES_MAX = [300, 4000, 1024 * 1024] as const;
 const USERS = [0, 0, 1, 2] as const;
 /** Longer than most election time-outs. */
 const CLOCK_JUMPS_MS = [0, 0, 0, 1500] as const;
@@ -43,7 +45,9 @@ export function drawPlan(random: Random): ClusterPlan {
       preVote: random.below(4) > 0,
       checksReconfigurations: random.below(2) === 0,
       snapshotEntries: 30 + random.below(300),
-      catchUpEntries: 10 + random.below(200),
+      // With a long log, a new member catches up from the entries instead of a snapshot.
+      catchUpEntries: random.below(4) === 0 ? 100_000 : 10 + random.below(200),
+      appendBytesMax: oneOf(APPEND_BYTES_MAX, random),
       applySliceKeys: 2 + random.below(30),
     },
     valueBytesMax: oneOf(VALUE_BYTES_MAX, random),

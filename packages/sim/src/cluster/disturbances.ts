@@ -15,6 +15,7 @@ const DURATION_MS_MAX = 4000;
 const DOWN_MS_MAX = 3000;
 const DISK_SLOWNESS_MAX = 40;
 const CHANGES_BEFORE_POWER_CUT_MAX = 60;
+const SYNC_DELAY_MS_MAX = 500;
 const FREE_BYTES_MAX = 200_000;
 
 type Disturbance = (member: ClusterMember) => void;
@@ -44,6 +45,9 @@ export class Disturbances {
     () => this.changeWeather(),
     () => this.transferLeadership(),
     () => this.operator.changeMembership(),
+    // Rarely, because the rest of the run has few members.
+    () => (this.random.below(8) === 0 ? this.operator.removeAll() : this.operator.changeMembership()),
+    () => this.deposeBusyLeader(),
     (member) => this.rivals(member),
   ];
 
@@ -72,9 +76,11 @@ export class Disturbances {
   /** After this, all members run and can reach each other. */
   end(): void {
     this.isOver = true;
+    this.operator.interruptsJoins = false;
     this.cluster.network.heal();
     for (const member of this.cluster.members) {
       member.process.diskSlowness = 1;
+      member.process.syncDelayMs = 0;
       member.process.resumeDisk();
       member.limitDisk(Number.POSITIVE_INFINITY);
       member.isDiskFailing = false;
@@ -133,6 +139,18 @@ export class Disturbances {
     member.process.diskSlowness = 2 + this.random.below(DISK_SLOWNESS_MAX);
     this.later(() => {
       member.process.diskSlowness = 1;
+    });
+  }
+
+  /** Proposals queue up behind the leader's slow syncs, and then it is paused. */
+  private deposeBusyLeader(): void {
+    const { leader } = this.cluster;
+    if (leader === undefined) return;
+    this.counts.add("slow syncs");
+    leader.process.syncDelayMs = this.random.below(SYNC_DELAY_MS_MAX);
+    this.later(() => {
+      leader.process.syncDelayMs = 0;
+      this.pause(leader);
     });
   }
 

@@ -103,3 +103,26 @@ test("a lease does not begin anew when raft ignores a change of the members", ()
   assert.ok(Math.abs(left - (TTL_SECONDS - USED_SECONDS)) <= SLACK_SECONDS, `${left} seconds are left`);
   assert.deepEqual(script.end(), []);
 });
+
+test("a deposed leader does not forward a revocation that was queued behind writes", () => {
+  const settings = {
+    appendBytesMax: 1,
+    leaseCheckpointIntervalMs: undefined,
+    heartbeatMs: 100,
+    electionMs: 1000,
+  };
+  const script = new ScriptedCluster(3, { members: 3, settings });
+  const { leader } = script;
+  script.until(script.ask(leader, { kind: "grant", id: LEASE, ttlSeconds: 5 }));
+  script.pass(4500);
+  leader.process.syncDelayMs = 200;
+  for (let i = 0; i < 40; i++) script.ask(leader, { kind: "put", key: "k", value: `${i}` });
+  script.pass(1200);
+  leader.process.syncDelayMs = 0;
+  leader.process.pause();
+  const next = nextLeader(script, leader);
+  leader.process.resume();
+  script.pass(2000);
+  assert.equal(next.lessor.exists(LEASE), true);
+  assert.deepEqual(script.end(), []);
+});

@@ -10,6 +10,7 @@ export class MemberProcess implements SimulatedProcess {
   readonly clockRate: number;
   clockAheadMs = 0;
   diskSlowness = 1;
+  syncDelayMs = 0;
   isPaused = false;
   private readonly onFailure: (error: unknown) => void;
   private backlog: (() => void)[] = [];

@@ -2,7 +2,15 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ConfChangeType, Entry, EntryType, ERRORS, encodeConfChange, type Status } from "@etcd-ts/proto";
+import {
+  ConfChangeType,
+  Entry,
+  EntryType,
+  ERRORS,
+  encodeConfChange,
+  MessageType,
+  type Status,
+} from "@etcd-ts/proto";
 import { addMember, removeMember } from "@etcd-ts/server";
 import { ScriptedCluster } from "./scripted-cluster.ts";
 
@@ -63,4 +71,26 @@ test("a lost change times out and is not proposed again", () => {
   script.until(() => results.length === 1);
   assert.deepEqual(results, [ERRORS.timeout]);
   assert.equal(leader.simulated.member!.membership.list().length, 3);
+});
+
+test("a new member that is killed before it has applied its own addition starts again", () => {
+  const settings = { appendBytesMax: 1, catchUpEntries: 1000, checksReconfigurations: false };
+  const script = new ScriptedCluster(1, { members: 2, settings });
+  const { leader, cluster } = script;
+  const waiter = { gone: false, onApplied() {}, onRefused() {} };
+  leader.simulated.handOver((member) => addMember(member, ["http://a:2380"], true, waiter));
+  script.pass(500);
+  const id = leader.simulated.member!.membership.learners()[0]!;
+  cluster.join(id);
+  const added = cluster.memberOf(id)!;
+  script.observer.onSent = ({ type, from, reject }) => {
+    if (type === MessageType.AppResp && from === id && !reject) cluster.isolate(added);
+  };
+  script.until(() => added.simulated.member!.backend.committedIndex > 0);
+  assert.equal(added.simulated.member!.membership.get(id), undefined);
+  script.observer.onSent = () => {};
+  added.kill();
+  cluster.network.heal();
+  added.boot();
+  script.until(() => added.simulated.member?.isPublished === true);
 });

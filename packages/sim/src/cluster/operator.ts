@@ -11,6 +11,8 @@ import type { SimulatedCluster } from "./simulated-cluster.ts";
 
 const ROUND_MS = 400;
 const MEMBERS_MAX = 7;
+/** About how often a new member changes its disk until it has caught up. */
+const CHANGES_WHILE_JOINING = 100;
 
 export class Operator {
   private readonly cluster: SimulatedCluster;
@@ -18,6 +20,8 @@ export class Operator {
   private readonly random: Random;
   private readonly counts: FaultCounts;
   private isOver = false;
+  /** False after the safety phase. */
+  interruptsJoins = true;
 
   constructor(cluster: SimulatedCluster, scheduler: Scheduler, random: Random, counts: FaultCounts) {
     this.cluster = cluster;
@@ -47,6 +51,24 @@ export class Operator {
     else leader?.simulated.handOver((member) => this.add(member));
   }
 
+  /** Requests the removal of every member at once. At least one voter must remain. */
+  removeAll(): void {
+    const { members, leader } = this.cluster;
+    if (leader === undefined) return;
+    this.counts.add("concurrent removals");
+    for (const { id } of members) if (id !== leader.id) this.remove(id);
+    this.remove(leader.id);
+  }
+
+  /** Starts an added member. Half of them lose power early, often while they catch up. */
+  private join(id: bigint): void {
+    const { cluster, random } = this;
+    if (cluster.memberOf(id) !== undefined) return;
+    cluster.join(id);
+    if (this.interruptsJoins && random.below(2) === 0)
+      cluster.memberOf(id)?.armPowerCut(random.below(CHANGES_WHILE_JOINING));
+  }
+
   private add(member: Member): void {
     const url = `http://m${this.cluster.nextNumber()}.added:2380`;
     addMember(member, [url], this.random.below(2) === 0, this.waiter("members added"));
@@ -62,7 +84,7 @@ export class Operator {
     for (const { simulated } of cluster.running) {
       if (simulated.member === undefined) continue;
       const { membership } = simulated.member;
-      for (const { id } of membership.list()) cluster.join(id);
+      for (const { id } of membership.list()) this.join(id);
       for (const { id } of [...cluster.members]) if (membership.isRemoved(id)) cluster.retire(id);
     }
     const learner = cluster.leader?.simulated.member?.membership.list().find(({ isLearner }) => isLearner);

@@ -35,6 +35,7 @@ import { FaultCounts } from "./fault-counts.ts";
 import { Operator } from "./operator.ts";
 import { type ClusterMember, SimulatedCluster } from "./simulated-cluster.ts";
 import { CALM } from "./simulated-network.ts";
+import { checkSlowSyncs } from "./slow-syncs.ts";
 
 export interface ClusterRunOptions {
   readonly seed: number;
@@ -161,6 +162,7 @@ class ClusterRun {
     disturbances.end();
     this.history.closed = true;
     if (this.isOver || !this.converge()) return [];
+    if (random.below(3) === 0 && !this.survivesSlowSyncs()) return [];
     operator.end();
     if (!this.stop()) return [];
     return this.judge();
@@ -213,6 +215,16 @@ class ClusterRun {
       CONVERGENCE_MS_MAX,
       "a HashKV is not told",
     );
+  }
+
+  /** Slows down the syncs of one member or of all, to between 0.3 and 0.7 election timeouts. */
+  private survivesSlowSyncs(): boolean {
+    const { cluster, scheduler, history, random, plan } = this;
+    const all = cluster.members;
+    const members = random.below(2) === 0 ? all : [all[random.below(all.length)]!];
+    const delayMs = ((plan.settings.electionMs ?? 1000) * (3 + random.below(5))) / 10;
+    this.faults.push(...checkSlowSyncs(cluster, scheduler, history, { members, delayMs }));
+    return this.converge();
   }
 
   private stop(): boolean {

@@ -1,8 +1,9 @@
-/** A member's disk stalls: another member leads. */
+/** Disks that are stalled or slow. */
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ScriptedCluster } from "./scripted-cluster.ts";
+import { checkSlowSyncs } from "./slow-syncs.ts";
 
 const ELECTION_MS = 1000;
 const settings = { heartbeatMs: 100, electionMs: ELECTION_MS };
@@ -33,3 +34,19 @@ test("a leader whose disk stalls is replaced, and does not lead again before the
   script.until(script.ask(old, { kind: "put", key: "k", value: "after" }));
   assert.deepEqual(script.end(), []);
 });
+
+for (const [slow, delayMs] of [
+  ["the leader", 200],
+  ["a follower", 200],
+  ["all members", 700],
+] as const) {
+  test(`with slow syncs on ${slow}, all writes succeed and the leader stays`, () => {
+    const { leader, cluster, scheduler, history } = new ScriptedCluster(2, { members: 3, settings });
+    const members = {
+      "the leader": [leader],
+      "a follower": [cluster.members.find((member) => member !== leader)!],
+      "all members": cluster.members,
+    }[slow];
+    assert.deepEqual(checkSlowSyncs(cluster, scheduler, history, { members, delayMs }), []);
+  });
+}

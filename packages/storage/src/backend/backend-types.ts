@@ -191,6 +191,8 @@ export interface Backend {
   readonly size: number;
   /** Size of the pages in use, which the original reports as `dbSizeInUse`. */
   readonly sizeInUse: number;
+  /** Throws if the internal structures are inconsistent. For tests and the simulator. */
+  invariants?(): void;
 }
 
 /** A durable meta page, from which a tree is read. */
