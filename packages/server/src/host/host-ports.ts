@@ -14,7 +14,7 @@ import type { SnapshotOrder } from "../disk/log-records.ts";
 import type { StorageOrder } from "../disk/storage-jobs.ts";
 import type { PeerCall } from "../leader/peer-calls.ts";
 import type { MemberRecord } from "../membership/member-record.ts";
-import type { SnapshotToSend } from "../node/snapshot-transfers.ts";
+import type { SnapshotToSend } from "../node/events.ts";
 
 export interface HostPorts {
   readonly clock: HostClock;

@@ -12,6 +12,7 @@ import type { Message } from "@etcd-ts/proto";
 import type {
   CommitBatch,
   CommitReport,
+  CommittedRoot,
   MoveReport,
   OpenedDatabase,
   PageFetch,
@@ -21,7 +22,6 @@ import type {
 import type { LogAppend, SnapshotOrder } from "../disk/log-records.ts";
 import type { StorageOrder } from "../disk/storage-jobs.ts";
 import type { PeerCall, PeerResponse } from "../leader/peer-calls.ts";
-import type { SnapshotToSend } from "./snapshot-transfers.ts";
 
 export type MemberEvent =
   /**
@@ -102,4 +102,12 @@ export function newEffects(): Effects {
     again: false,
     wakeAtMs: Number.POSITIVE_INFINITY,
   };
+}
+
+/**
+ * An order for the network: the message, and the root of its database. Answered by `snapshot-sent`.
+ */
+export interface SnapshotToSend {
+  readonly message: Message;
+  readonly root: CommittedRoot;
 }

@@ -7,7 +7,7 @@ import { type Clock, type Random, SILENT_LOGGER, STILL_CLOCK } from "@etcd-ts/ba
 import type { KeyValueStore } from "@etcd-ts/mvcc";
 import { type ConfChange, type ConfState, type Entry, ERRORS, type Message } from "@etcd-ts/proto";
 import type { Logger as RaftLogger, ReadState } from "@etcd-ts/raft";
-import type { Backend } from "@etcd-ts/storage";
+import type { Backend, FetchIds } from "@etcd-ts/storage";
 import { settleWithError } from "../apply/settle.ts";
 import type { SnapshotRecord } from "../disk/log-records.ts";
 import { StorageJobs } from "../disk/storage-jobs.ts";
@@ -30,17 +30,27 @@ import { ReadPath } from "../read/read-path.ts";
 import { WatchHub } from "../watch/watch-hub.ts";
 import { DatabaseArrival } from "./database-arrival.ts";
 import { type Effects, newEffects, type ReceivedDatabase } from "./events.ts";
-import type { MemberOptions, MemberParts } from "./member-options.ts";
+import type { MemberOptions } from "./member-options.ts";
 import { Publication } from "./publication.ts";
-import { RaftDriver, type RaftSink } from "./raft-driver.ts";
+import { RaftDriver, type RaftSink, type RaftStart } from "./raft-driver.ts";
 import { ReachableMembers } from "./reachable-members.ts";
 import { SnapshotTransfers } from "./snapshot-transfers.ts";
 import { SpaceAlarm } from "./space-alarm.ts";
-import { type StateContext, StateMachine } from "./state-machine.ts";
+import { type RestoredState, type StateContext, StateMachine } from "./state-machine.ts";
 import { WritePath } from "./write-path.ts";
 
 /** A batch is encoded in one turn, while everything else waits. */
 const APPEND_BYTES_MAX = 1024 * 1024;
+
+/** Parts that are created or restored before the member starts. */
+export interface MemberParts {
+  readonly raft: RaftStart;
+  readonly state: RestoredState;
+  /** Restores the state from a database that a leader has sent. */
+  readonly restore: (received: ReceivedDatabase, fetchIds: FetchIds) => RestoredState;
+  /** Clients are served only after a snapshot at or after this index. 0: none is needed. */
+  readonly snapshotIndexMin: number;
+}
 
 export class MemberCore implements RaftSink, StateContext {
   readonly id: bigint;

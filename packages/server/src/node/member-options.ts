@@ -1,16 +1,12 @@
-/** The settings of a member, and the parts that it is made of. */
+/** The settings of a member. */
 
 import type { Clock, Logger } from "@etcd-ts/base";
 import type { CheckpointPace } from "@etcd-ts/mvcc";
-import type { FetchIds } from "@etcd-ts/storage";
 import type { Logins } from "../auth/logins.ts";
 import type { CompactionPace } from "../disk/compactions.ts";
 import type { BatchPace } from "../disk/persistence.ts";
 import type { AutoCompactionMode } from "../leader/auto-compaction.ts";
 import type { SlowRequests } from "../log/slow-requests.ts";
-import type { ReceivedDatabase } from "./events.ts";
-import type { RaftStart } from "./raft-driver.ts";
-import type { RestoredState } from "./state-machine.ts";
 
 export interface MemberOptions {
   readonly clusterId: bigint;
@@ -56,14 +52,4 @@ export interface MemberOptions {
   readonly downgradeCheckMs: number;
   /** Feature gate `PriorityRequest`: leases can still be revoked while other writes are refused. */
   readonly ranksRevocations?: boolean;
-}
-
-/** Parts that are created or restored before the member starts. */
-export interface MemberParts {
-  readonly raft: RaftStart;
-  readonly state: RestoredState;
-  /** Restores the state from a database that a leader has sent. */
-  readonly restore: (received: ReceivedDatabase, fetchIds: FetchIds) => RestoredState;
-  /** Clients are served only after a snapshot at or after this index. 0: none is needed. */
-  readonly snapshotIndexMin: number;
 }

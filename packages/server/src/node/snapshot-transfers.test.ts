@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Message, MessageType } from "@etcd-ts/proto";
-import { type SnapshotToSend, SnapshotTransfers, type TransfersContext } from "./snapshot-transfers.ts";
+import type { SnapshotToSend } from "./events.ts";
+import { SnapshotTransfers, type TransfersContext } from "./snapshot-transfers.ts";
 import type { StateMachine } from "./state-machine.ts";
 
 /** A leader whose database is durable up to an index, and the snapshots that it sends. */

@@ -5,20 +5,12 @@
  */
 
 import type { Message } from "@etcd-ts/proto";
-import type { CommittedRoot } from "@etcd-ts/storage";
+import type { SnapshotToSend } from "./events.ts";
 import { type PinnedState, snapshotOf } from "./state-contents.ts";
 import type { StateMachine } from "./state-machine.ts";
 
 /** How long the log keeps the entries after a snapshot has been sent. */
 const CATCH_UP_MS = 30_000;
-
-/**
- * An order for the network: the message, and the root of its database. Answered by `snapshot-sent`.
- */
-export interface SnapshotToSend {
-  readonly message: Message;
-  readonly root: CommittedRoot;
-}
 
 export interface TransfersContext {
   readonly state: StateMachine;
