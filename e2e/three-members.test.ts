@@ -172,6 +172,14 @@ test("a member of a new cluster that has lost its disk does not begin anew: it m
     lost.launch();
     assert.equal((await lost.ended()).code, 1);
     assert.match(lost.log, /"error":"member [\da-f]+ has already been bootstrapped"/);
+
+    // Only a new leader has forgotten what the member acknowledged.
+    const others = cluster.members.slice(0, 2);
+    await Promise.all(others.map((member) => member.stop("SIGKILL")));
+    await Promise.all(others.map((member) => member.start()));
+    lost.flags.push("--strict-reconfig-check=false");
+    await lost.start();
+    await mustPut(lost, "k", "v");
   } finally {
     await cluster.dispose();
   }

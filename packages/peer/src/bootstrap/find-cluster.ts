@@ -42,6 +42,8 @@ export interface BootstrapConfig {
   readonly initialClusterToken: string;
   readonly initialAdvertisePeerUrls: readonly Url[];
   readonly maxLearners: number;
+  /** If false, a member that has lost its data may join again under its old ID. */
+  readonly strictReconfigCheck?: boolean;
 }
 
 export interface BootstrapFailure {
@@ -119,7 +121,8 @@ async function joinCluster(
   if (found === undefined) return failure(UNREACHABLE);
   const own = await ownRecord(cluster, config.name, found, log);
   if (typeof own === "string") return failure(`error validating peerURLs ${describe(found)}: ${own}`);
-  if (own.clientUrls.length > 0) return failure(`member ${hex(own.id)} has already been bootstrapped`);
+  if (own.clientUrls.length > 0 && config.strictReconfigCheck !== false)
+    return failure(`member ${hex(own.id)} has already been bootstrapped`);
   if (found.members.filter(({ isLearner }) => isLearner).length > config.maxLearners)
     return failure("membership: too many learner members in cluster");
   if (!(await isCompatible(client, found, own.id)))
