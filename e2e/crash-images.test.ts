@@ -3,6 +3,7 @@
  * must find no fault in the database, start with the directory, and have every acknowledged write.
  * So must this server. `ETCD_TS_LONG=1` tries 200 images instead of a few.
  */
+import { errorMessage } from "@etcd-ts/base";
 import assert from "node:assert/strict";
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
@@ -138,7 +139,7 @@ async function checkImage(recording: Recording, builder: ImageBuilder, loss: Los
       await member.stop("SIGKILL");
     }
   } catch (error) {
-    throw new Error(`${what}: ${error instanceof Error ? error.message : String(error)}`);
+    throw new Error(`${what}: ${errorMessage(error)}`);
   } finally {
     await member.dispose();
   }

@@ -6,6 +6,7 @@
 import type * as node from "./bytes.ts";
 
 export * from "./assert.ts";
+export * from "./errors.ts";
 export * from "./status-code.ts";
 export * from "./timer-limit.ts";
 

@@ -3,7 +3,7 @@
  * main process must send it, because a unit accepts no other sender by default.
  */
 
-import { HERE, type Logger, sendDatagram } from "@etcd-ts/base";
+import { HERE, type Logger, sendDatagram, errorMessage } from "@etcd-ts/base";
 
 export function notifyInitDaemon(log: Logger): void {
   log.info(HERE, "notifying init daemon");
@@ -12,7 +12,7 @@ export function notifyInitDaemon(log: Logger): void {
     if (socket !== "") sendDatagram(socket, "READY=1");
     log.info(HERE, "successfully notified init daemon");
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = errorMessage(error);
     log.error(HERE, "failed to notify systemd for readiness", { error: reason });
   }
 }

@@ -3,7 +3,7 @@
  * At the end it is stopped, and the checkers examine everything. A run depends only on its seed.
  */
 
-import { SeededRandom, setVerifying } from "@etcd-ts/base";
+import { SeededRandom, setVerifying, errorMessage } from "@etcd-ts/base";
 import { NO_END, ONE_KEY } from "@etcd-ts/server";
 import { checkDatabase } from "@etcd-ts/storage";
 import { type DiskOperation, FaultyDisk, type Intercept } from "@etcd-ts/storage/testing";
@@ -75,7 +75,7 @@ export function runSimulation(options: SimulationOptions): SimulationResult {
     const leasesLeft = liveAndCrash(options, disk, power, scheduler, member, random, history, faults);
     if (faults.length === 0) faults.push(...judge(disk, history, leasesLeft));
   } catch (error) {
-    faults.push(`the run ended: ${error instanceof Error ? error.message : String(error)}`);
+    faults.push(`the run ended: ${errorMessage(error)}`);
   }
   const acknowledged = history.entries.filter((entry) => entry.acknowledged !== undefined).length;
   const records = faults.length === 0 ? readRecords(disk, DATABASE).length : 0;

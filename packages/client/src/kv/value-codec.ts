@@ -1,6 +1,6 @@
 /** How values are stored: as text, as bytes, or as JSON with optional validation. */
 
-import { strictUtf8String, utf8Bytes } from "@etcd-ts/base";
+import { strictUtf8String, utf8Bytes, errorMessage } from "@etcd-ts/base";
 import { BYTES, check, FUNCTION, STRING } from "../runtime/arguments.ts";
 
 /** Converts between values and stored bytes. Both functions throw for an invalid value. */
@@ -39,7 +39,7 @@ export class InvalidValueError extends Error {
   readonly revision: number;
 
   constructor(key: string, revision: number, cause: unknown) {
-    const detail = cause instanceof Error ? cause.message : String(cause);
+    const detail = errorMessage(cause);
     super(`invalid value of ${JSON.stringify(key)} at revision ${revision}: ${detail}`, { cause });
     this.key = key;
     this.revision = revision;

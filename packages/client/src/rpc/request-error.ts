@@ -1,5 +1,6 @@
 /** The error of a failed request, and the rule that decides whether a write can have happened. */
 
+import { errorMessage } from "@etcd-ts/base";
 import { Code, describeStatus, ERRORS, EtcdError, errorByMessage, type Status } from "@etcd-ts/proto";
 
 /**
@@ -62,7 +63,7 @@ export function isUnsent(error: unknown): boolean {
 
 /** An error as Go's client prints it: etcd's own message, or else the whole status. */
 export function errorText(error: unknown): string {
-  if (!(error instanceof EtcdError)) return error instanceof Error ? error.message : String(error);
+  if (!(error instanceof EtcdError)) return errorMessage(error);
   if (error.code === Code.DeadlineExceeded) return "context deadline exceeded";
   if (error.code === Code.Canceled) return "context canceled";
   return error.row?.typed ? error.message : describeStatus(error.status);

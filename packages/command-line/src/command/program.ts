@@ -3,6 +3,7 @@
  * returns the exit code.
  */
 
+import { toError } from "@etcd-ts/base";
 import { ASKING, choicesFor, choicesText } from "./choices.ts";
 import { type Command, CommandError, EXIT_ERROR, type Invocation, type Program } from "./command.ts";
 import { helpText, suggestions, usageText } from "./help.ts";
@@ -65,7 +66,7 @@ async function runCommand(command: Command, invocation: Invocation, terminal: Te
     await command.run?.(invocation);
     return 0;
   } catch (error) {
-    const { message } = error instanceof Error ? error : new Error(String(error));
+    const { message } = toError(error);
     const exitCode = error instanceof CommandError ? error.exitCode : EXIT_ERROR;
     if (message !== "")
       terminal.error(message.startsWith("panic: ") ? `${message}\n` : `Error: ${message}\n`);

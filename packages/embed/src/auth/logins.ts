@@ -1,7 +1,7 @@
 /** Creates the logins from the server's flags. */
 
 import { randomInt } from "node:crypto";
-import { HERE, type Logger, type Random } from "@etcd-ts/base";
+import { HERE, type Logger, type Random, errorMessage } from "@etcd-ts/base";
 import { Logins } from "@etcd-ts/server";
 import { readAuthToken } from "../config/auth-token.ts";
 import type { Config } from "../config/config.ts";
@@ -25,7 +25,7 @@ export function loginsOf({ authToken, authTokenTtl, clientCertAuth }: Config, lo
       takesCertificates: clientCertAuth,
     });
   } catch (reason) {
-    const error = reason instanceof Error ? reason.message : String(reason);
+    const error = errorMessage(reason);
     log.warn(HERE, "failed to create token provider", { error });
     throw reason;
   }

@@ -3,7 +3,7 @@
  * use ends the start. Until the member serves, connections wait in the system's queue.
  */
 
-import { HERE, isTls, type Logger, type Url } from "@etcd-ts/base";
+import { HERE, isTls, type Logger, type Url, errorMessage } from "@etcd-ts/base";
 import { type ListeningSocket, PortListener, type TakeOver } from "@etcd-ts/grpc";
 import type { Http1Server } from "@etcd-ts/http1";
 import type { ServerIdentity } from "@etcd-ts/tls";
@@ -29,7 +29,7 @@ export class PeerListeners {
       for (const url of config.listenPeerUrls) peers.sockets.push(await openSocket(url, config));
       return peers;
     } catch (reason) {
-      const error = reason instanceof Error ? reason.message : String(reason);
+      const error = errorMessage(reason);
       log.error(HERE, "creating peer listener failed", { error });
       log.fatal(HERE, "discovery failed", { error });
       throw new ToldFailure(error);

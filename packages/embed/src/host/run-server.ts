@@ -7,7 +7,7 @@
  */
 
 import { join } from "node:path";
-import { ByteBudget, HERE, type Logger } from "@etcd-ts/base";
+import { ByteBudget, HERE, type Logger, errorMessage } from "@etcd-ts/base";
 import { GrpcServer } from "@etcd-ts/grpc";
 import { peerHttp } from "@etcd-ts/peer";
 import { addMethods, type Member, methodTable, Passwords } from "@etcd-ts/server";
@@ -166,7 +166,7 @@ async function openListeners(config: Config, log: Logger) {
  */
 function tellFault(log: Logger, error: unknown): void {
   log.error(HERE, "a client's request met a fault of this server", {
-    error: error instanceof Error ? error.message : String(error),
+    error: errorMessage(error),
     stacktrace: error instanceof Error ? error.stack : undefined,
   });
 }
@@ -195,7 +195,7 @@ function clientListeners(parts: ListenerParts): ClientListeners {
   try {
     return new ClientListeners(parts);
   } catch (reason) {
-    const error = reason instanceof Error ? reason.message : String(reason);
+    const error = errorMessage(reason);
     if (parts.config.enableGrpcGateway) parts.log.error(HERE, "registerGateway failed", { error });
     throw reason;
   }

@@ -1,6 +1,6 @@
 /** `endpoint health|status|hashkv`: sends the request to each endpoint separately. */
 
-import { formatDuration, humanBytes } from "@etcd-ts/base";
+import { formatDuration, humanBytes, errorMessage } from "@etcd-ts/base";
 import { type Client, errorText } from "@etcd-ts/client";
 import { type Command, CommandError, command, EXIT_ERROR } from "@etcd-ts/command-line";
 import {
@@ -105,7 +105,7 @@ async function healthOf(session: Session, endpoint: string): Promise<Health> {
     return activeAlarms(client, timeoutMs);
   });
   const took = formatDuration(Math.round((performance.now() - begunMs) * 1e6));
-  const error = outcome instanceof Error ? outcome.message : outcome;
+  const error = errorMessage(outcome);
   return { endpoint, healthy: error === "", took, error };
 }
 

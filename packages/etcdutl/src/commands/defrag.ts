@@ -1,6 +1,6 @@
 /** `defrag --data-dir DIR`: rewrites the database of a stopped member without free pages. */
 
-import { formatDuration, HERE, humanBytes } from "@etcd-ts/base";
+import { formatDuration, HERE, humanBytes, errorMessage } from "@etcd-ts/base";
 import {
   CommandError,
   command,
@@ -33,7 +33,7 @@ export const defragCommand = command({
       defragment(dataDirectory(folder).database, flags);
     } catch (error) {
       if (error instanceof CommandError) throw error;
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = errorMessage(error);
       throw new CommandError(EXIT_ERROR, `Failed to defragment etcd data[${folder}] (${reason})`);
     }
   },

@@ -3,6 +3,7 @@
  * Checkpoints are optional, so a failure is only reported, with its reason.
  */
 
+import { errorMessage } from "@etcd-ts/base";
 import { parentPort, workerData } from "node:worker_threads";
 import { RealDisk } from "@etcd-ts/storage";
 import type { CheckpointReply, CheckpointRequest, CheckpointWorkerData } from "./checkpoint-thread.ts";
@@ -25,7 +26,7 @@ function guarded(work: () => void): void {
   try {
     work();
   } catch (error) {
-    say({ kind: "failed", reason: error instanceof Error ? error.message : String(error) });
+    say({ kind: "failed", reason: errorMessage(error) });
     port.close();
   }
 }

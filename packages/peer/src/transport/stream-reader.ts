@@ -4,7 +4,7 @@
  */
 
 import type { ClientRequest, IncomingMessage } from "node:http";
-import { HERE, type Logger } from "@etcd-ts/base";
+import { HERE, type Logger, errorMessage } from "@etcd-ts/base";
 import type { FailoverUrls } from "@etcd-ts/dialer";
 import { Backoff } from "@etcd-ts/dialer";
 import type { Message } from "@etcd-ts/proto";
@@ -133,7 +133,7 @@ export class StreamReader {
         const messages = decoder.push(chunk);
         if (messages.length > 0) this.parts.onMessages(messages);
       } catch (error) {
-        reason = error instanceof Error ? error.message : String(error);
+        reason = errorMessage(error);
         request.destroy();
       }
     });

@@ -4,7 +4,7 @@
  * code.
  */
 
-import { AssertionError, Code, codeName } from "@etcd-ts/base";
+import { AssertionError, Code, codeName, errorMessage } from "@etcd-ts/base";
 import { ProtoError } from "../wire/proto-error.ts";
 import { type ErrorRow, errorByMessage, type Status } from "./error-table.ts";
 
@@ -46,7 +46,7 @@ export function statusOf(thrown: unknown): Status {
   if (thrown instanceof AssertionError) throw thrown;
   if (thrown instanceof EtcdError) return thrown.status;
   if (thrown instanceof ProtoError) return { code: Code.Internal, message: thrown.message };
-  return unknownStatus(thrown instanceof Error ? thrown.message : String(thrown));
+  return unknownStatus(errorMessage(thrown));
 }
 
 /** The form in which Go prints a status. It appears in the cancel reasons of watches. */

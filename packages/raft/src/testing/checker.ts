@@ -12,6 +12,7 @@
  *   linearizable reads       a read sees what was committed before it was requested
  */
 
+import { errorMessage } from "@etcd-ts/base";
 import type { Entry } from "@etcd-ts/proto";
 import type { RawNode } from "../core/raw-node.ts";
 import { Violation } from "./violation.ts";
@@ -61,7 +62,7 @@ export class Checker {
     } catch (error) {
       throw new Violation(
         "invariants",
-        `${error instanceof Error ? error.message : error} in ${node.describe()}`,
+        `${errorMessage(error)} in ${node.describe()}`,
       );
     }
   }

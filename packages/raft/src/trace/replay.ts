@@ -3,6 +3,7 @@
  * expected one.
  */
 
+import { errorMessage } from "@etcd-ts/base";
 import { CONFCHANGE_COMMANDS, confchangeTrace } from "./confchange-trace.ts";
 import { interactionTrace } from "./interaction-trace.ts";
 import { QUORUM_COMMANDS, quorumTrace } from "./quorum-trace.ts";
@@ -45,7 +46,7 @@ function runGuarded(run: (directive: Directive) => string, directive: Directive)
   try {
     return run(directive);
   } catch (error) {
-    return `panic: ${error instanceof Error ? error.message : String(error)}`;
+    return `panic: ${errorMessage(error)}`;
   }
 }
 

@@ -7,6 +7,7 @@
  *     a log                        taken over
  */
 
+import { errorMessage } from "@etcd-ts/base";
 import {
   type DataDirectory,
   type Disk,
@@ -106,7 +107,7 @@ export function takeOverDatabase(
     try {
       return decodeV2Store(found.data);
     } catch (cause) {
-      throw new SnapError(directory.snap, cause instanceof Error ? cause.message : String(cause));
+      throw new SnapError(directory.snap, errorMessage(cause));
     }
   };
   return inspect(log, opened, readV2Store);

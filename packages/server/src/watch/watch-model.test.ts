@@ -1,3 +1,4 @@
+import { errorStack } from "@etcd-ts/base";
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { IS_LONG } from "@etcd-ts/base/testing";
@@ -176,7 +177,7 @@ function play(seed: number, steps: number, limits: WatchLimits | undefined, sabo
     for (let n = 0; n < steps; n++) game.step();
     game.finish();
   } catch (error) {
-    throw new Error(`seed ${seed}, ${steps} steps: ${error instanceof Error ? error.stack : error}`);
+    throw new Error(`seed ${seed}, ${steps} steps: ${errorStack(error)}`);
   }
 }
 

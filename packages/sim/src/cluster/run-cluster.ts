@@ -4,7 +4,7 @@
  * clients: the liveness phase. At the end, the checkers examine everything.
  */
 
-import { type Random, SeededRandom, setVerifying } from "@etcd-ts/base";
+import { type Random, SeededRandom, setVerifying, errorStack } from "@etcd-ts/base";
 import { NO_END, ONE_KEY } from "@etcd-ts/server";
 import { checkDatabase, newestWalSnapshot, readWal } from "@etcd-ts/storage";
 import { checkAtomicity, checkDurability, compactedAtMost } from "../checkers/durability.ts";
@@ -136,7 +136,7 @@ class ClusterRun {
     try {
       return this.live();
     } catch (error) {
-      this.faults.push(`the run ended: ${error instanceof Error ? error.stack : String(error)}`);
+      this.faults.push(`the run ended: ${errorStack(error)}`);
       return [];
     }
   }

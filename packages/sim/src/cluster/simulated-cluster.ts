@@ -6,7 +6,7 @@
  * {@link SimulatedCluster.failure}.
  */
 
-import { type Random, SeededRandom } from "@etcd-ts/base";
+import { type Random, SeededRandom, errorStack } from "@etcd-ts/base";
 import { computeClusterId, initialMemberRecords, type Member } from "@etcd-ts/server";
 import { DiskError } from "@etcd-ts/storage";
 import { FaultyDisk } from "@etcd-ts/storage/testing";
@@ -141,7 +141,7 @@ export class SimulatedCluster {
       member.bootWithin(DOWN_MS_MAX);
       return;
     }
-    const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
+    const text = errorStack(error);
     this.failure ??= `${member.name} has failed: ${text}`;
     member.kill();
   }

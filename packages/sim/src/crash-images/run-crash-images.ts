@@ -3,7 +3,7 @@
  * done.
  */
 
-import { SeededRandom } from "@etcd-ts/base";
+import { SeededRandom, errorMessage } from "@etcd-ts/base";
 import type { DiskOperation, FaultyDisk } from "@etcd-ts/storage/testing";
 import type { PlantedBug } from "../planted-bugs.ts";
 import { ImageBuilder, type Loss } from "./image.ts";
@@ -122,6 +122,6 @@ function failStarts(image: FaultyDisk, seed: number, failuresMax: number): strin
     for (let left = random.below(failuresMax + 1); left > 0; left--) failDuringStart(image, random);
     return [];
   } catch (error) {
-    return [`while it started: ${error instanceof Error ? error.message : String(error)}`];
+    return [`while it started: ${errorMessage(error)}`];
   }
 }

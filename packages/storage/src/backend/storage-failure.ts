@@ -3,6 +3,7 @@
  * class on the way. All such failures are fatal.
  */
 
+import { toError } from "@etcd-ts/base";
 import { DatabaseError } from "../bbolt/index.ts";
 import { DiskError } from "../disk/disk.ts";
 
@@ -16,7 +17,7 @@ export interface StorageFailure {
 }
 
 export function describeFailure(error: unknown): StorageFailure {
-  const { name, message, stack } = error instanceof Error ? error : new Error(String(error));
+  const { name, message, stack } = toError(error);
   const { code, path } = error instanceof DiskError ? error : { code: "", path: "" };
   return { name, message, stack, code, path };
 }

@@ -7,7 +7,7 @@
  *     TTTTTTTTTTTTTTTT-IIIIIIIIIIIIIIII.snap      term, then index, 16 hex digits each
  */
 
-import { asBuffer, crc32c } from "@etcd-ts/base";
+import { asBuffer, crc32c, errorMessage } from "@etcd-ts/base";
 import { decodeSnapshot, encodeSnapshot, type Snapshot } from "@etcd-ts/proto";
 import { hex16 } from "../wal/segment-name.ts";
 import { decodeFields, varint } from "../wal/walpb.ts";
@@ -41,7 +41,7 @@ export function decodeSnapFile(path: string, bytes: Uint8Array): Snapshot {
     return decodeSnapshot(data);
   } catch (error) {
     if (error instanceof SnapError) throw error;
-    throw new SnapError(path, error instanceof Error ? error.message : String(error));
+    throw new SnapError(path, errorMessage(error));
   }
 }
 

@@ -5,6 +5,7 @@
  * the records after them are, since each holds the checksum of everything before.
  */
 
+import { errorMessage } from "@etcd-ts/base";
 import type { DiskFile } from "../disk/disk.ts";
 import type { RecordType } from "./record.ts";
 import { SegmentReader } from "./segment-reader.ts";
@@ -77,6 +78,6 @@ export function visitRecords(
     if (error instanceof WalError) throw error;
     // The checksum is right but the message invalid: the record's type was changed, which no
     // checksum covers.
-    fail(error instanceof Error ? error.message : String(error));
+    fail(errorMessage(error));
   }
 }

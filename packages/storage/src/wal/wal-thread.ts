@@ -8,7 +8,7 @@
  */
 
 import { MessageChannel, type MessagePort, type Worker } from "node:worker_threads";
-import { assert, startThread } from "@etcd-ts/base";
+import { assert, startThread, toError } from "@etcd-ts/base";
 import { DiskError } from "../disk/disk.ts";
 import { RealFile } from "../disk/real-disk.ts";
 import type { Wal } from "./wal.ts";
@@ -85,7 +85,7 @@ export class WalThread implements WalWriter {
     this.#worker.postMessage(data, [port2]);
     this.#worker.on("message", (message: WalWorkerMessage) => this.#onMessage(message));
     this.#worker.on("error", (error) =>
-      this.#fail(error instanceof Error ? error : new Error(String(error))),
+      this.#fail(toError(error)),
     );
     this.#worker.on("exit", (code) => this.#fail(new Error(`wal: the thread ended with ${code}`)));
   }

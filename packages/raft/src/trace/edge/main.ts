@@ -4,6 +4,7 @@
  * differs. `--rewrite` writes the present outputs into the files.
  */
 
+import { errorMessage } from "@etcd-ts/base";
 import { readFileSync, writeFileSync } from "node:fs";
 import { basename, resolve } from "node:path";
 import { describeMismatch, replayTrace } from "../replay.ts";
@@ -38,7 +39,7 @@ function replay(file: string, rewrite: boolean): boolean {
     for (const mismatch of mismatches) console.log(describeMismatch(mismatch));
     return rewrite;
   } catch (error) {
-    console.log(`not ok ${basename(file)}: ${error instanceof Error ? error.message : String(error)}`);
+    console.log(`not ok ${basename(file)}: ${errorMessage(error)}`);
     return false;
   }
 }
