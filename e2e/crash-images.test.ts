@@ -3,11 +3,12 @@
  * must find no fault in the database, start with the directory, and have every acknowledged write.
  * So must this server. `ETCD_TS_LONG=1` tries 200 images instead of a few.
  */
-import { errorMessage } from "@etcd-ts/base";
+
 import assert from "node:assert/strict";
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { describe, test } from "node:test";
+import { errorMessage } from "@etcd-ts/base";
 import { Member, mustRun, ours, upstream, upstreamOf, withoutUpstream } from "@etcd-ts/harness";
 import {
   type CrashImageResult,

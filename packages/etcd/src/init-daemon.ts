@@ -3,7 +3,7 @@
  * main process must send it, because a unit accepts no other sender by default.
  */
 
-import { HERE, type Logger, sendDatagram, errorMessage } from "@etcd-ts/base";
+import { errorMessage, HERE, type Logger, sendDatagram } from "@etcd-ts/base";
 
 export function notifyInitDaemon(log: Logger): void {
   log.info(HERE, "notifying init daemon");

@@ -6,8 +6,8 @@
  * If a message becomes larger than `bytesMax`, its bytes are dropped and only its size is computed.
  */
 
-const VARINT = 0;
-const BYTES = 2;
+import { BYTES, sizeOfBigVarint, sizeOfVarint, VARINT, writeBigVarint, writeVarint } from "@etcd-ts/proto";
+
 const FIRST_BYTES = 256;
 const NOTHING = Buffer.alloc(0);
 /** Memory of an entry in the two lists below. */
@@ -56,14 +56,12 @@ export class WireMessage {
     const size = this.size - this.open.pop()!;
     const inner = this.open.pop()!;
     if (inner < this.innerSize.length) this.innerSize[inner] = size;
-    this.grow(varintSize(size));
+    this.grow(sizeOfVarint(size));
   }
 
   varint(field: number, value: bigint): void {
     this.tag(field, VARINT);
-    let rest = BigInt.asUintN(64, value);
-    for (; rest > 0x7fn; rest >>= 7n) this.byte(Number(rest & 0x7fn) | 0x80);
-    this.byte(Number(rest));
+    if (this.extend(sizeOfBigVarint(value))) this.length = writeBigVarint(this.written, this.length, value);
   }
 
   /**
@@ -73,9 +71,7 @@ export class WireMessage {
   bytes(field: number, size: number, write: (target: Buffer, at: number) => void): void {
     this.tag(field, BYTES);
     this.smallVarint(size);
-    this.grow(size);
-    if (this.isTooLarge) return;
-    this.reserve(size);
+    if (!this.extend(size)) return;
     write(this.written, this.length);
     this.length += size;
   }
@@ -107,16 +103,15 @@ export class WireMessage {
   }
 
   private smallVarint(value: number): void {
-    let rest = value;
-    for (; rest > 0x7f; rest >>>= 7) this.byte((rest & 0x7f) | 0x80);
-    this.byte(rest);
+    if (this.extend(sizeOfVarint(value))) this.length = writeVarint(this.written, this.length, value);
   }
 
-  private byte(byte: number): void {
-    this.grow(1);
-    if (this.isTooLarge) return;
-    if (this.length === this.written.length) this.reserve(1);
-    this.written[this.length++] = byte;
+  /** Counts `count` more bytes and reserves them. Returns false if the message is too large. */
+  private extend(count: number): boolean {
+    this.grow(count);
+    if (this.isTooLarge) return false;
+    this.reserve(count);
+    return true;
   }
 
   private grow(count: number): void {
@@ -137,19 +132,4 @@ export class WireMessage {
     this.written.copy(grown, 0, 0, this.length);
     this.written = grown;
   }
-}
-
-function varintSize(value: number): number {
-  let size = 1;
-  for (let rest = value; rest > 0x7f; rest >>>= 7) size++;
-  return size;
-}
-
-/** Returns the position after it. */
-function writeVarint(target: Buffer, position: number, value: number): number {
-  let at = position;
-  let rest = value;
-  for (; rest > 0x7f; rest >>>= 7) target[at++] = (rest & 0x7f) | 0x80;
-  target[at++] = rest;
-  return at;
 }

@@ -3,7 +3,7 @@
  * At the end it is stopped, and the checkers examine everything. A run depends only on its seed.
  */
 
-import { SeededRandom, setVerifying, errorMessage } from "@etcd-ts/base";
+import { errorMessage, SeededRandom, setVerifying } from "@etcd-ts/base";
 import { NO_END, ONE_KEY } from "@etcd-ts/server";
 import { checkDatabase } from "@etcd-ts/storage";
 import { type DiskOperation, FaultyDisk, type Intercept } from "@etcd-ts/storage/testing";

@@ -1,6 +1,6 @@
 /** How values are stored: as text, as bytes, or as JSON with optional validation. */
 
-import { strictUtf8String, utf8Bytes, errorMessage } from "@etcd-ts/base";
+import { errorMessage, strictUtf8String, utf8Bytes } from "@etcd-ts/base";
 import { BYTES, check, FUNCTION, STRING } from "../runtime/arguments.ts";
 
 /** Converts between values and stored bytes. Both functions throw for an invalid value. */

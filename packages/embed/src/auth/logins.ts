@@ -1,7 +1,7 @@
 /** Creates the logins from the server's flags. */
 
 import { randomInt } from "node:crypto";
-import { HERE, type Logger, type Random, errorMessage } from "@etcd-ts/base";
+import { errorMessage, HERE, type Logger, type Random } from "@etcd-ts/base";
 import { Logins } from "@etcd-ts/server";
 import { readAuthToken } from "../config/auth-token.ts";
 import type { Config } from "../config/config.ts";

@@ -3,7 +3,7 @@
  * use ends the start. Until the member serves, connections wait in the system's queue.
  */
 
-import { HERE, isTls, type Logger, type Url, errorMessage } from "@etcd-ts/base";
+import { errorMessage, HERE, isTls, type Logger, type Url } from "@etcd-ts/base";
 import { type ListeningSocket, PortListener, type TakeOver } from "@etcd-ts/grpc";
 import type { Http1Server } from "@etcd-ts/http1";
 import type { ServerIdentity } from "@etcd-ts/tls";

@@ -7,7 +7,7 @@
  */
 
 import { join } from "node:path";
-import { ByteBudget, HERE, type Logger, errorMessage } from "@etcd-ts/base";
+import { ByteBudget, errorMessage, HERE, type Logger } from "@etcd-ts/base";
 import { GrpcServer } from "@etcd-ts/grpc";
 import { peerHttp } from "@etcd-ts/peer";
 import { addMethods, type Member, methodTable, Passwords } from "@etcd-ts/server";

@@ -1,6 +1,6 @@
 /** `endpoint health|status|hashkv`: sends the request to each endpoint separately. */
 
-import { formatDuration, humanBytes, errorMessage } from "@etcd-ts/base";
+import { errorMessage, formatDuration, humanBytes } from "@etcd-ts/base";
 import { type Client, errorText } from "@etcd-ts/client";
 import { type Command, CommandError, command, EXIT_ERROR } from "@etcd-ts/command-line";
 import {

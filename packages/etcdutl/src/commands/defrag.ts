@@ -1,6 +1,6 @@
 /** `defrag --data-dir DIR`: rewrites the database of a stopped member without free pages. */
 
-import { formatDuration, HERE, humanBytes, errorMessage } from "@etcd-ts/base";
+import { errorMessage, formatDuration, HERE, humanBytes } from "@etcd-ts/base";
 import {
   CommandError,
   command,

@@ -3,8 +3,8 @@
  * Checkpoints are optional, so a failure is only reported, with its reason.
  */
 
-import { errorMessage } from "@etcd-ts/base";
 import { parentPort, workerData } from "node:worker_threads";
+import { errorMessage } from "@etcd-ts/base";
 import { RealDisk } from "@etcd-ts/storage";
 import type { CheckpointReply, CheckpointRequest, CheckpointWorkerData } from "./checkpoint-thread.ts";
 import { CheckpointReading, CheckpointWriting, indexOfDatabase } from "./checkpoint-work.ts";

@@ -4,7 +4,7 @@
  */
 
 import type { ClientRequest, IncomingMessage } from "node:http";
-import { HERE, type Logger, errorMessage } from "@etcd-ts/base";
+import { errorMessage, HERE, type Logger } from "@etcd-ts/base";
 import type { FailoverUrls } from "@etcd-ts/dialer";
 import { Backoff } from "@etcd-ts/dialer";
 import type { Message } from "@etcd-ts/proto";

@@ -7,6 +7,7 @@
  * field with an unexpected wire type is skipped like an unknown one.
  */
 
+import { encodeVarint } from "../wire/writer.ts";
 import { typeName } from "./naming.ts";
 import type { FieldSchema, MessageSchema } from "./schema.ts";
 
@@ -354,11 +355,7 @@ function tagOf(field: FieldSchema): number {
 }
 
 function tagVarint(field: FieldSchema): number[] {
-  const parts: number[] = [];
-  for (let tag = tagOf(field); ; tag >>>= 7) {
-    if (tag < 0x80) return [...parts, tag];
-    parts.push((tag & 0x7f) | 0x80);
-  }
+  return [...encodeVarint(tagOf(field))];
 }
 
 function tagSize(field: FieldSchema): number {

@@ -9,6 +9,7 @@
  * change, which as V2 means: leave the joint configuration.
  */
 
+import { BYTES, sizeOfBigVarint, sizeOfVarint, VARINT, writeBigVarint, writeVarint } from "../wire/writer.ts";
 import type {
   ConfChange,
   ConfChangeSingle,
@@ -16,29 +17,19 @@ import type {
   ConfChangeType,
   ConfChangeV2,
 } from "./types.ts";
-import {
-  BYTES,
-  sizeOfDelimited,
-  sizeOfId,
-  sizeOfVarint,
-  VARINT,
-  WireReader,
-  writeBytesField,
-  writeId,
-  writeVarint,
-} from "./wire.ts";
+import { sizeOfDelimited, WireReader, writeBytesField } from "./wire.ts";
 
 export function encodeConfChange(change: ConfChange): Uint8Array {
   const context = change.context === undefined ? 0 : sizeOfDelimited(change.context.length);
   const out = new Uint8Array(
-    3 + sizeOfId(change.id) + sizeOfVarint(change.type) + sizeOfId(change.nodeId) + context,
+    3 + sizeOfBigVarint(change.id) + sizeOfVarint(change.type) + sizeOfBigVarint(change.nodeId) + context,
   );
   out[0] = 0x08;
-  let pos = writeId(change.id, out, 1);
+  let pos = writeBigVarint(out, 1, change.id);
   out[pos] = 0x10;
-  pos = writeVarint(change.type, out, pos + 1);
+  pos = writeVarint(out, pos + 1, change.type);
   out[pos] = 0x18;
-  pos = writeId(change.nodeId, out, pos + 1);
+  pos = writeBigVarint(out, pos + 1, change.nodeId);
   if (change.context !== undefined) writeBytesField(0x22, change.context, out, pos);
   return out;
 }
@@ -66,14 +57,14 @@ export function encodeConfChangeV2(change: ConfChangeV2): Uint8Array {
   if (change.context !== undefined) size += sizeOfDelimited(change.context.length);
   const out = new Uint8Array(size);
   out[0] = 0x08;
-  let pos = writeVarint(change.transition, out, 1);
+  let pos = writeVarint(out, 1, change.transition);
   for (const single of change.changes) {
     out[pos] = 0x12;
-    pos = writeVarint(sizeOfSingle(single), out, pos + 1);
+    pos = writeVarint(out, pos + 1, sizeOfSingle(single));
     out[pos] = 0x08;
-    pos = writeVarint(single.type, out, pos + 1);
+    pos = writeVarint(out, pos + 1, single.type);
     out[pos] = 0x10;
-    pos = writeId(single.nodeId, out, pos + 1);
+    pos = writeBigVarint(out, pos + 1, single.nodeId);
   }
   if (change.context !== undefined) writeBytesField(0x1a, change.context, out, pos);
   return out;
@@ -95,7 +86,7 @@ export function decodeConfChangeV2(bytes: Uint8Array): ConfChangeV2 {
 }
 
 function sizeOfSingle(single: ConfChangeSingle): number {
-  return 2 + sizeOfVarint(single.type) + sizeOfId(single.nodeId);
+  return 2 + sizeOfVarint(single.type) + sizeOfBigVarint(single.nodeId);
 }
 
 function readSingle(reader: WireReader): ConfChangeSingle {

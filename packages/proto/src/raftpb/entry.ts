@@ -9,8 +9,9 @@
  * buffer.
  */
 
+import { BYTES, sizeOfBigVarint, sizeOfVarint, VARINT, writeBigVarint, writeVarint } from "../wire/writer.ts";
 import { Entry, type EntryType, type HardState } from "./types.ts";
-import { BYTES, sizeOfId, sizeOfVarint, VARINT, WireReader, writeId, writeVarint } from "./wire.ts";
+import { WireReader } from "./wire.ts";
 
 export function sizeOfEntry(entry: Entry): number {
   const fixed = 3 + sizeOfVarint(entry.type) + sizeOfVarint(entry.term) + sizeOfVarint(entry.index);
@@ -25,15 +26,15 @@ export function sizeOfEntry(entry: Entry): number {
 export function writeEntry(entry: Entry, out: Uint8Array, position: number): number {
   let pos = position;
   out[pos] = 0x08;
-  pos = writeVarint(entry.type, out, pos + 1);
+  pos = writeVarint(out, pos + 1, entry.type);
   out[pos] = 0x10;
-  pos = writeVarint(entry.term, out, pos + 1);
+  pos = writeVarint(out, pos + 1, entry.term);
   out[pos] = 0x18;
-  pos = writeVarint(entry.index, out, pos + 1);
+  pos = writeVarint(out, pos + 1, entry.index);
   const data = entry.data;
   if (data === undefined) return pos;
   out[pos] = 0x22;
-  pos = writeVarint(data.length, out, pos + 1);
+  pos = writeVarint(out, pos + 1, data.length);
   // Short payloads are copied byte by byte, since `set` costs at least fifty nanoseconds.
   if (data.length > 32) out.set(data, pos);
   else for (let i = 0; i < data.length; i++) out[pos + i] = data[i]!;
@@ -69,17 +70,17 @@ export function readEntry(reader: WireReader): Entry {
 }
 
 export function sizeOfHardState(state: HardState): number {
-  return 3 + sizeOfVarint(state.term) + sizeOfId(state.vote) + sizeOfVarint(state.commit);
+  return 3 + sizeOfVarint(state.term) + sizeOfBigVarint(state.vote) + sizeOfVarint(state.commit);
 }
 
 export function writeHardState(state: HardState, out: Uint8Array, position: number): number {
   let pos = position;
   out[pos] = 0x08;
-  pos = writeVarint(state.term, out, pos + 1);
+  pos = writeVarint(out, pos + 1, state.term);
   out[pos] = 0x10;
-  pos = writeId(state.vote, out, pos + 1);
+  pos = writeBigVarint(out, pos + 1, state.vote);
   out[pos] = 0x18;
-  return writeVarint(state.commit, out, pos + 1);
+  return writeVarint(out, pos + 1, state.commit);
 }
 
 export function encodeHardState(state: HardState): Uint8Array {

@@ -10,21 +10,11 @@
  * alive.
  */
 
+import { BYTES, sizeOfBigVarint, sizeOfVarint, VARINT, writeBigVarint, writeVarint } from "../wire/writer.ts";
 import { readEntry, sizeOfEntry, writeEntry } from "./entry.ts";
 import { readSnapshot, sizeOfSnapshot, writeSnapshot } from "./snapshot.ts";
 import { type Entry, Message, type MessageType } from "./types.ts";
-import {
-  BYTES,
-  RaftpbError,
-  sizeOfDelimited,
-  sizeOfId,
-  sizeOfVarint,
-  VARINT,
-  WireReader,
-  writeBytesField,
-  writeId,
-  writeVarint,
-} from "./wire.ts";
+import { RaftpbError, sizeOfDelimited, WireReader, writeBytesField } from "./wire.ts";
 
 /** Responses contain no responses themselves. Deeper nesting is an attack on the stack. */
 const NESTING_MAX = 4;
@@ -37,9 +27,9 @@ const TERM_MAX = 2 ** 52;
 
 export function sizeOfMessage(message: Message): number {
   let size = 10 + 1; // ten tags of scalars, and the byte of the flag
-  size += sizeOfVarint(message.type) + sizeOfId(message.to) + sizeOfId(message.from);
+  size += sizeOfVarint(message.type) + sizeOfBigVarint(message.to) + sizeOfBigVarint(message.from);
   size += sizeOfVarint(message.term) + sizeOfVarint(message.logTerm) + sizeOfVarint(message.index);
-  size += sizeOfVarint(message.commit) + sizeOfVarint(message.rejectHint) + sizeOfId(message.vote);
+  size += sizeOfVarint(message.commit) + sizeOfVarint(message.rejectHint) + sizeOfBigVarint(message.vote);
   for (const entry of message.entries) size += sizeOfDelimited(sizeOfEntry(entry));
   if (message.snapshot !== undefined) size += sizeOfDelimited(sizeOfSnapshot(message.snapshot));
   if (message.context !== undefined) size += sizeOfDelimited(message.context.length);
@@ -55,26 +45,26 @@ export function writeMessage(message: Message, out: Uint8Array, position: number
   let pos = writeHead(message, out, position);
   for (const entry of message.entries) {
     out[pos] = 0x3a;
-    pos = writeVarint(sizeOfEntry(entry), out, pos + 1);
+    pos = writeVarint(out, pos + 1, sizeOfEntry(entry));
     pos = writeEntry(entry, out, pos);
   }
   out[pos] = 0x40;
-  pos = writeVarint(message.commit, out, pos + 1);
+  pos = writeVarint(out, pos + 1, message.commit);
   if (message.snapshot !== undefined) {
     out[pos] = 0x4a;
-    pos = writeVarint(sizeOfSnapshot(message.snapshot), out, pos + 1);
+    pos = writeVarint(out, pos + 1, sizeOfSnapshot(message.snapshot));
     pos = writeSnapshot(message.snapshot, out, pos);
   }
   out[pos] = 0x50;
   out[pos + 1] = message.reject ? 1 : 0;
   out[pos + 2] = 0x58;
-  pos = writeVarint(message.rejectHint, out, pos + 3);
+  pos = writeVarint(out, pos + 3, message.rejectHint);
   if (message.context !== undefined) pos = writeBytesField(0x62, message.context, out, pos);
   out[pos] = 0x68;
-  pos = writeId(message.vote, out, pos + 1);
+  pos = writeBigVarint(out, pos + 1, message.vote);
   for (const response of message.responses) {
     out[pos] = 0x72;
-    pos = writeVarint(sizeOfMessage(response), out, pos + 1);
+    pos = writeVarint(out, pos + 1, sizeOfMessage(response));
     pos = writeMessage(response, out, pos);
   }
   return pos;
@@ -82,17 +72,17 @@ export function writeMessage(message: Message, out: Uint8Array, position: number
 
 function writeHead(message: Message, out: Uint8Array, position: number): number {
   out[position] = 0x08;
-  let pos = writeVarint(message.type, out, position + 1);
+  let pos = writeVarint(out, position + 1, message.type);
   out[pos] = 0x10;
-  pos = writeId(message.to, out, pos + 1);
+  pos = writeBigVarint(out, pos + 1, message.to);
   out[pos] = 0x18;
-  pos = writeId(message.from, out, pos + 1);
+  pos = writeBigVarint(out, pos + 1, message.from);
   out[pos] = 0x20;
-  pos = writeVarint(message.term, out, pos + 1);
+  pos = writeVarint(out, pos + 1, message.term);
   out[pos] = 0x28;
-  pos = writeVarint(message.logTerm, out, pos + 1);
+  pos = writeVarint(out, pos + 1, message.logTerm);
   out[pos] = 0x30;
-  return writeVarint(message.index, out, pos + 1);
+  return writeVarint(out, pos + 1, message.index);
 }
 
 export function encodeMessage(message: Message): Uint8Array {

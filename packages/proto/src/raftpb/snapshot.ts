@@ -10,18 +10,9 @@
  * read.
  */
 
+import { BYTES, sizeOfBigVarint, sizeOfVarint, VARINT, writeBigVarint, writeVarint } from "../wire/writer.ts";
 import { type ConfState, EMPTY_CONF_STATE, type Snapshot, type SnapshotMetadata } from "./types.ts";
-import {
-  BYTES,
-  sizeOfDelimited,
-  sizeOfId,
-  sizeOfVarint,
-  VARINT,
-  WireReader,
-  writeBytesField,
-  writeId,
-  writeVarint,
-} from "./wire.ts";
+import { sizeOfDelimited, WireReader, writeBytesField } from "./wire.ts";
 
 export function sizeOfConfState(state: ConfState): number {
   return (
@@ -99,7 +90,7 @@ export function writeSnapshot(snapshot: Snapshot, out: Uint8Array, position: num
   let pos = position;
   if (snapshot.data !== undefined) pos = writeBytesField(0x0a, snapshot.data, out, pos);
   out[pos] = 0x12;
-  pos = writeVarint(sizeOfMetadata(snapshot.metadata), out, pos + 1);
+  pos = writeVarint(out, pos + 1, sizeOfMetadata(snapshot.metadata));
   return writeMetadata(snapshot.metadata, out, pos);
 }
 
@@ -133,12 +124,12 @@ function sizeOfMetadata(metadata: SnapshotMetadata): number {
 
 function writeMetadata(metadata: SnapshotMetadata, out: Uint8Array, position: number): number {
   out[position] = 0x0a;
-  let pos = writeVarint(sizeOfConfState(metadata.confState), out, position + 1);
+  let pos = writeVarint(out, position + 1, sizeOfConfState(metadata.confState));
   pos = writeConfState(metadata.confState, out, pos);
   out[pos] = 0x10;
-  pos = writeVarint(metadata.index, out, pos + 1);
+  pos = writeVarint(out, pos + 1, metadata.index);
   out[pos] = 0x18;
-  return writeVarint(metadata.term, out, pos + 1);
+  return writeVarint(out, pos + 1, metadata.term);
 }
 
 function readMetadata(reader: WireReader): SnapshotMetadata {
@@ -157,7 +148,7 @@ function readMetadata(reader: WireReader): SnapshotMetadata {
 
 function sizeOfIds(ids: readonly bigint[]): number {
   let size = 0;
-  for (const id of ids) size += 1 + sizeOfId(id);
+  for (const id of ids) size += 1 + sizeOfBigVarint(id);
   return size;
 }
 
@@ -165,7 +156,7 @@ function writeIds(tag: number, ids: readonly bigint[], out: Uint8Array, position
   let pos = position;
   for (const id of ids) {
     out[pos] = tag;
-    pos = writeId(id, out, pos + 1);
+    pos = writeBigVarint(out, pos + 1, id);
   }
   return pos;
 }

@@ -1,68 +1,16 @@
 /**
- * Reads and writes proto2 fields for the hot raftpb codecs: varints as safe integers or as 64-bit
- * ids, length-delimited fields as views of the input. Writers take a buffer and a position, and
- * return the next position; the caller has computed the exact size. Readers never read past their
- * end, and throw {@link RaftpbError} if anything is malformed.
+ * What the raftpb codecs need beyond `wire/writer.ts`. Their reader is stricter than that of client
+ * messages: it rejects an index or term beyond the safe integers instead of clamping it. It never
+ * reads past its end, and throws {@link RaftpbError} if anything is malformed.
  */
+
+import { BYTES, FIXED32, FIXED64, sizeOfVarint, VARINT, writeBytes } from "../wire/writer.ts";
 
 export class RaftpbError extends Error {
   override readonly name = "RaftpbError";
 }
 
-export const VARINT = 0;
-export const FIXED64 = 1;
-export const BYTES = 2;
-export const FIXED32 = 5;
-
-const TWO_28 = 2 ** 28;
 const TWO_32 = 2 ** 32;
-
-/** Size of `value` as a varint. It must be a safe integer, not negative. */
-export function sizeOfVarint(value: number): number {
-  if (value < 0x80) return 1;
-  if (value < 0x4000) return 2;
-  if (value < 0x200000) return 3;
-  if (value < TWO_28) return 4;
-  let size = 4;
-  for (let rest = Math.floor(value / TWO_28); rest > 0; rest = Math.floor(rest / 128)) size++;
-  return size;
-}
-
-export function writeVarint(value: number, out: Uint8Array, position: number): number {
-  let rest = value;
-  let pos = position;
-  while (rest >= TWO_28) {
-    out[pos++] = (rest % 128) | 0x80;
-    rest = Math.floor(rest / 128);
-  }
-  while (rest >= 0x80) {
-    out[pos++] = (rest & 0x7f) | 0x80;
-    rest >>>= 7;
-  }
-  out[pos++] = rest;
-  return pos;
-}
-
-export function sizeOfId(id: bigint): number {
-  if (id < 0x80n) return 1;
-  const high = Number(id >> 32n);
-  if (high === 0) return sizeOfVarint(Number(id));
-  // The high word holds bits 32 to 63. After the 4 bits of the low word, the fifth byte has room
-  // for 3 of them.
-  return high < 8 ? 5 : 5 + sizeOfVarint(Math.floor(high / 8));
-}
-
-export function writeId(id: bigint, out: Uint8Array, position: number): number {
-  let low = Number(id & 0xffffffffn);
-  let high = Number(id >> 32n);
-  let pos = position;
-  while (high > 0) {
-    out[pos++] = (low & 0x7f) | 0x80;
-    low = ((low >>> 7) | (high << 25)) >>> 0;
-    high >>>= 7;
-  }
-  return writeVarint(low, out, pos);
-}
 
 /**
  * Ids repeat in all messages. A small direct-mapped cache avoids creating them again, and makes
@@ -218,7 +166,5 @@ export function sizeOfDelimited(length: number): number {
 
 export function writeBytesField(tag: number, bytes: Uint8Array, out: Uint8Array, position: number): number {
   out[position] = tag;
-  const pos = writeVarint(bytes.length, out, position + 1);
-  out.set(bytes, pos);
-  return pos + bytes.length;
+  return writeBytes(out, position + 1, bytes);
 }

@@ -2,9 +2,7 @@
 
 import { ProtoError } from "./proto-error.ts";
 import type { Reader } from "./reader.ts";
-
-/** The wire type of bytes, strings, messages and packed numbers. */
-export const BYTES = 2;
+import { BYTES } from "./writer.ts";
 
 /**
  * Calls `visit` with the number and wire type of each field. The reader is at the value, which goes

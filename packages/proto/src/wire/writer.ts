@@ -4,8 +4,14 @@
  * integers; negative ones take ten bytes.
  */
 
-import { assert, utf8Length, writeUtf8 } from "@etcd-ts/base";
+import { assert, concatBytes, utf8Length, writeUtf8 } from "@etcd-ts/base";
 import { hiWord, loWord } from "./words.ts";
+
+// Wire types: the low three bits of a tag.
+export const VARINT = 0;
+export const FIXED64 = 1;
+export const BYTES = 2;
+export const FIXED32 = 5;
 
 const COPY_LOOP_MAX = 16;
 const TWO_31 = 2 ** 31;
@@ -124,4 +130,22 @@ function packedLength(values: readonly number[]): number {
   let length = 0;
   for (const value of values) length += sizeOfVarint(value);
   return length;
+}
+
+// The following functions allocate their result. They are for small, rare messages without a
+// generated codec, and write zero and empty values too.
+
+export function encodeVarint(value: number | bigint): Uint8Array {
+  const buf = new Uint8Array(10);
+  return buf.slice(0, typeof value === "bigint" ? writeBigVarint(buf, 0, value) : writeVarint(buf, 0, value));
+}
+
+/** A varint field, with its tag. */
+export function varintField(field: number, value: number | bigint): Uint8Array {
+  return concatBytes([encodeVarint(field * 8 + VARINT), encodeVarint(value)]);
+}
+
+/** A length-delimited field, with its tag. */
+export function bytesField(field: number, bytes: Uint8Array): Uint8Array {
+  return concatBytes([encodeVarint(field * 8 + BYTES), encodeVarint(bytes.length), bytes]);
 }

@@ -4,23 +4,15 @@
  * original's. Payload size: the data alone.
  */
 
-import type { Entry } from "@etcd-ts/proto";
-
-function varintSize(value: number): number {
-  if (value < 0x80) return 1;
-  if (value < 0x4000) return 2;
-  if (value < 0x200000) return 3;
-  if (value < 0x10000000) return 4;
-  return value === 0 ? 1 : Math.floor(Math.log2(value) / 7) + 1;
-}
+import { type Entry, sizeOfVarint } from "@etcd-ts/proto";
 
 export function encodedSize(entry: Entry): number {
   let size = 0;
   if (entry.type !== 0) size += 2;
-  if (entry.term !== 0) size += 1 + varintSize(entry.term);
-  if (entry.index !== 0) size += 1 + varintSize(entry.index);
+  if (entry.term !== 0) size += 1 + sizeOfVarint(entry.term);
+  if (entry.index !== 0) size += 1 + sizeOfVarint(entry.index);
   const data = entry.data;
-  return data === undefined ? size : size + 1 + varintSize(data.length) + data.length;
+  return data === undefined ? size : size + 1 + sizeOfVarint(data.length) + data.length;
 }
 
 export function encodedSizeOf(entries: readonly Entry[]): number {

@@ -60,10 +60,7 @@ export class Checker {
     try {
       node.invariants();
     } catch (error) {
-      throw new Violation(
-        "invariants",
-        `${errorMessage(error)} in ${node.describe()}`,
-      );
+      throw new Violation("invariants", `${errorMessage(error)} in ${node.describe()}`);
     }
   }
 

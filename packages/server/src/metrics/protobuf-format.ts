@@ -12,6 +12,7 @@
  *     Quantile     := quantile 1, value 2
  */
 
+import { bytesField, encodeVarint, varintField } from "@etcd-ts/proto";
 import type { Family, HistogramValue, MetricType, Sample, SummaryValue } from "./family.ts";
 import { sortedLabels, sortedSamples } from "./text-format.ts";
 
@@ -19,28 +20,28 @@ const TYPES: Readonly<Record<MetricType, number>> = { counter: 0, gauge: 1, summ
 const VALUE_FIELDS: Readonly<Record<MetricType, number>> = { gauge: 2, counter: 3, summary: 4, histogram: 7 };
 
 export function metricsProtobuf(families: readonly Family[]): Buffer {
-  const out: Buffer[] = [];
+  const out: Uint8Array[] = [];
   for (const family of families) {
     const bytes = familyBytes(family);
-    out.push(varint(bytes.length), bytes);
+    out.push(encodeVarint(bytes.length), bytes);
   }
   return Buffer.concat(out);
 }
 
 function familyBytes({ name, help, type, samples }: Family): Buffer {
   return Buffer.concat([
-    field(1, Buffer.from(name)),
-    field(2, Buffer.from(help)),
-    number(3, TYPES[type]),
-    ...sortedSamples(samples).map((sample) => field(4, metricBytes(type, sample))),
+    bytesField(1, Buffer.from(name)),
+    bytesField(2, Buffer.from(help)),
+    varintField(3, TYPES[type]),
+    ...sortedSamples(samples).map((sample) => bytesField(4, metricBytes(type, sample))),
   ]);
 }
 
 function metricBytes(type: MetricType, { labels, value }: Sample): Buffer {
   const pairs = sortedLabels(labels).map(([name, text]) =>
-    field(1, Buffer.concat([field(1, Buffer.from(name)), field(2, Buffer.from(text))])),
+    bytesField(1, Buffer.concat([bytesField(1, Buffer.from(name)), bytesField(2, Buffer.from(text))])),
   );
-  return Buffer.concat([...pairs, field(VALUE_FIELDS[type], valueBytes(value))]);
+  return Buffer.concat([...pairs, bytesField(VALUE_FIELDS[type], valueBytes(value))]);
 }
 
 function valueBytes(value: Sample["value"]): Buffer {
@@ -49,29 +50,21 @@ function valueBytes(value: Sample["value"]): Buffer {
 }
 
 function histogramBytes({ bounds, counts, sum }: HistogramValue): Buffer {
-  const buckets: Buffer[] = [];
+  const buckets: Uint8Array[] = [];
   let cumulative = 0;
   counts.forEach((count, i) => {
     cumulative += count;
     if (i === bounds.length) return;
-    buckets.push(field(3, Buffer.concat([number(1, cumulative), double(2, bounds[i]!)])));
+    buckets.push(bytesField(3, Buffer.concat([varintField(1, cumulative), double(2, bounds[i]!)])));
   });
-  return Buffer.concat([number(1, cumulative), double(2, sum), ...buckets]);
+  return Buffer.concat([varintField(1, cumulative), double(2, sum), ...buckets]);
 }
 
 function summaryBytes({ quantiles, sum, count }: SummaryValue): Buffer {
   const shown = quantiles.map(([quantile, value]) =>
-    field(3, Buffer.concat([double(1, quantile), double(2, value)])),
+    bytesField(3, Buffer.concat([double(1, quantile), double(2, value)])),
   );
-  return Buffer.concat([number(1, count), double(2, sum), ...shown]);
-}
-
-function field(fieldNumber: number, bytes: Buffer): Buffer {
-  return Buffer.concat([varint(fieldNumber * 8 + 2), varint(bytes.length), bytes]);
-}
-
-function number(fieldNumber: number, value: number): Buffer {
-  return Buffer.concat([varint(fieldNumber * 8), varint(value)]);
+  return Buffer.concat([varintField(1, count), double(2, sum), ...shown]);
 }
 
 function double(fieldNumber: number, value: number): Buffer {
@@ -79,12 +72,4 @@ function double(fieldNumber: number, value: number): Buffer {
   bytes[0] = fieldNumber * 8 + 1;
   bytes.writeDoubleLE(value, 1);
   return bytes;
-}
-
-function varint(value: number): Buffer {
-  const bytes: number[] = [];
-  let rest = value;
-  for (; rest > 127; rest = Math.floor(rest / 128)) bytes.push((rest % 128) + 128);
-  bytes.push(rest);
-  return Buffer.from(bytes);
 }

@@ -1,6 +1,6 @@
-import { errorStack } from "@etcd-ts/base";
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { errorStack } from "@etcd-ts/base";
 import { IS_LONG } from "@etcd-ts/base/testing";
 import type { WatchClient } from "../testing/watch-client.ts";
 import { type Operation, WatchWorld } from "../testing/watch-world.ts";

@@ -4,7 +4,7 @@
  * clients: the liveness phase. At the end, the checkers examine everything.
  */
 
-import { type Random, SeededRandom, setVerifying, errorStack } from "@etcd-ts/base";
+import { errorStack, type Random, SeededRandom, setVerifying } from "@etcd-ts/base";
 import { NO_END, ONE_KEY } from "@etcd-ts/server";
 import { checkDatabase, newestWalSnapshot, readWal } from "@etcd-ts/storage";
 import { checkAtomicity, checkDurability, compactedAtMost } from "../checkers/durability.ts";

@@ -6,7 +6,7 @@
  * {@link SimulatedCluster.failure}.
  */
 
-import { type Random, SeededRandom, errorStack } from "@etcd-ts/base";
+import { errorStack, type Random, SeededRandom } from "@etcd-ts/base";
 import { computeClusterId, initialMemberRecords, type Member } from "@etcd-ts/server";
 import { DiskError } from "@etcd-ts/storage";
 import { FaultyDisk } from "@etcd-ts/storage/testing";

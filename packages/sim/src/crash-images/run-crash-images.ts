@@ -3,7 +3,7 @@
  * done.
  */
 
-import { SeededRandom, errorMessage } from "@etcd-ts/base";
+import { errorMessage, SeededRandom } from "@etcd-ts/base";
 import type { DiskOperation, FaultyDisk } from "@etcd-ts/storage/testing";
 import type { PlantedBug } from "../planted-bugs.ts";
 import { ImageBuilder, type Loss } from "./image.ts";

@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { after, describe, it } from "node:test";
 import { utf8Bytes } from "@etcd-ts/base";
 import { upstream, withoutUpstream } from "@etcd-ts/harness";
+import { encodeVarint } from "@etcd-ts/proto";
 import { BUCKETS } from "../backend/backend-types.ts";
 import { NodeFile } from "../backend/node-file.ts";
 import { PageStream } from "../backend/page-stream.ts";
@@ -148,15 +149,23 @@ function revisionKey(revision: number): Uint8Array {
 /** A stored record: key 1, create revision 2, mod revision 3, version 4, value 5. */
 function keyValue(revision: number, bytes: number): Uint8Array {
   const key = utf8Bytes(`key${revision}`);
-  const number = varint(revision);
-  const head = [0x0a, key.length, ...key, 0x10, ...number, 0x18, ...number, 0x20, 1, 0x2a, ...varint(bytes)];
+  const number = encodeVarint(revision);
+  const head = [
+    0x0a,
+    key.length,
+    ...key,
+    0x10,
+    ...number,
+    0x18,
+    ...number,
+    0x20,
+    1,
+    0x2a,
+    ...encodeVarint(bytes),
+  ];
   const record = new Uint8Array(head.length + bytes).fill(0x76);
   record.set(head);
   return record;
-}
-
-function varint(value: number): number[] {
-  return value < 128 ? [value] : [(value & 127) | 128, ...varint(Math.floor(value / 128))];
 }
 
 function metaOf(database: Database): Meta {

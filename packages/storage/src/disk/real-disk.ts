@@ -13,7 +13,13 @@
  */
 
 import * as fs from "node:fs";
-import { closeSharedDescriptor, shareDescriptor, tryFlock, tryOpenFileLock, errorMessage } from "@etcd-ts/base";
+import {
+  closeSharedDescriptor,
+  errorMessage,
+  shareDescriptor,
+  tryFlock,
+  tryOpenFileLock,
+} from "@etcd-ts/base";
 import { type Disk, DiskError, type DiskFile, type LockKind, type OpenMode } from "./disk.ts";
 import { makeFolder } from "./real-folder.ts";
 
@@ -189,6 +195,6 @@ function diskError(what: string, path: string, error: unknown): DiskError {
   // All failures of node:fs are Errors with the system's name in `code`. Anything else is shown as
   // it is.
   const code = (error as NodeJS.ErrnoException).code ?? "EIO";
-  const meaning = WHAT_CODES_MEAN[code] ?? (errorMessage(error));
+  const meaning = WHAT_CODES_MEAN[code] ?? errorMessage(error);
   return new DiskError(code, path, `${what} ${path}: ${meaning}`, { cause: error });
 }

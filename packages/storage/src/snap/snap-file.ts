@@ -8,9 +8,9 @@
  */
 
 import { asBuffer, crc32c, errorMessage } from "@etcd-ts/base";
-import { decodeSnapshot, encodeSnapshot, type Snapshot } from "@etcd-ts/proto";
+import { decodeSnapshot, encodeSnapshot, encodeVarint, type Snapshot } from "@etcd-ts/proto";
 import { hex16 } from "../wal/segment-name.ts";
-import { decodeFields, varint } from "../wal/walpb.ts";
+import { decodeFields } from "../wal/walpb.ts";
 
 export class SnapError extends Error {
   override readonly name = "SnapError";
@@ -24,7 +24,7 @@ export class SnapError extends Error {
 
 export function encodeSnapFile(snapshot: Snapshot): Uint8Array {
   const data = encodeSnapshot(snapshot);
-  const head = [0x08, ...varint(BigInt(crc32c(data))), 0x12, ...varint(BigInt(data.length))];
+  const head = [0x08, ...encodeVarint(crc32c(data)), 0x12, ...encodeVarint(data.length)];
   return Buffer.concat([Uint8Array.from(head), asBuffer(data)]);
 }
 

@@ -5,8 +5,7 @@
 
 import { asBuffer, crc32c, EMPTY_BYTES } from "@etcd-ts/base";
 import type { FuzzTarget } from "@etcd-ts/base/testing";
-import { EMPTY_CONF_STATE, encodeSnapshot } from "@etcd-ts/proto";
-import { varint } from "../wal/walpb.ts";
+import { EMPTY_CONF_STATE, encodeSnapshot, encodeVarint } from "@etcd-ts/proto";
 import { decodeSnapFile, encodeSnapFile, SnapError } from "./snap-file.ts";
 import { decodeV2Store, encodeV2Store, type V2Membership } from "./v2-store.ts";
 
@@ -46,6 +45,6 @@ function membershipIn(bytes: Uint8Array): V2Membership | undefined {
 }
 
 function withChecksum(data: Uint8Array): Uint8Array {
-  const head = [0x08, ...varint(BigInt(crc32c(data))), 0x12, ...varint(BigInt(data.length))];
+  const head = [0x08, ...encodeVarint(crc32c(data)), 0x12, ...encodeVarint(data.length)];
   return Buffer.concat([Uint8Array.from(head), asBuffer(data)]);
 }

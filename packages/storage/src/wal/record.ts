@@ -12,6 +12,7 @@
  */
 
 import { crc32cUpdate } from "@etcd-ts/base";
+import { writeVarint } from "@etcd-ts/proto";
 
 export const RecordType = { Metadata: 1, Entry: 2, State: 3, Crc: 4, Snapshot: 5 } as const;
 export type RecordType = (typeof RecordType)[keyof typeof RecordType];
@@ -22,7 +23,6 @@ export const SECTOR_SIZE_BYTES = 512;
 export const SEGMENT_SIZE_BYTES = 64_000_000;
 
 const PADDING_FLAG = 0x80;
-const TWO_28 = 2 ** 28;
 
 /** The largest size of a record with `dataLength` bytes of data. */
 export function recordSizeMax(dataLength: number): number {
@@ -52,10 +52,10 @@ export function writeRecord(
   out[pos] = 0x08;
   out[pos + 1] = type;
   out[pos + 2] = 0x10;
-  pos = writeUint32(crc, out, pos + 3);
+  pos = writeVarint(out, pos + 3, crc);
   if (start < end) {
     out[pos] = 0x1a;
-    pos = writeUint32(end - start, out, pos + 1);
+    pos = writeVarint(out, pos + 1, end - start);
     pos = copyInto(out, pos, source, start, end);
   }
   const size = pos - position - LENGTH_FIELD_BYTES;
@@ -82,18 +82,6 @@ function writeLengthField(out: Uint8Array, position: number, size: number, paddi
   out[position + 5] = (high >>> 8) & 0xff;
   out[position + 6] = (high >>> 16) & 0xff;
   out[position + 7] = padding === 0 ? 0 : PADDING_FLAG | padding;
-}
-
-function writeUint32(value: number, out: Uint8Array, position: number): number {
-  let rest = value;
-  let pos = position;
-  if (rest >= TWO_28) {
-    out[pos++] = (rest & 0x7f) | 0x80;
-    rest = Math.floor(rest / 128);
-  }
-  for (; rest >= 0x80; rest >>>= 7) out[pos++] = (rest & 0x7f) | 0x80;
-  out[pos] = rest;
-  return pos + 1;
 }
 
 /** Size of the Record in a length field. Above 2^53 it is inexact, but too large anyway. */

@@ -84,9 +84,7 @@ export class WalThread implements WalWriter {
     this.#worker = worker;
     this.#worker.postMessage(data, [port2]);
     this.#worker.on("message", (message: WalWorkerMessage) => this.#onMessage(message));
-    this.#worker.on("error", (error) =>
-      this.#fail(toError(error)),
-    );
+    this.#worker.on("error", (error) => this.#fail(toError(error)));
     this.#worker.on("exit", (code) => this.#fail(new Error(`wal: the thread ended with ${code}`)));
   }
 

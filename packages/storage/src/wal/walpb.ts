@@ -8,7 +8,7 @@
  * Scalars are written even if zero. A missing one reads as zero.
  */
 
-import { type ConfState, decodeConfState, encodeConfState } from "@etcd-ts/proto";
+import { type ConfState, decodeConfState, encodeConfState, encodeVarint } from "@etcd-ts/proto";
 
 export interface WalMetadata {
   readonly nodeId: bigint;
@@ -23,7 +23,7 @@ export interface WalSnapshot {
 }
 
 export function encodeWalMetadata(metadata: WalMetadata): Uint8Array {
-  return Uint8Array.from([0x08, ...varint(metadata.nodeId), 0x10, ...varint(metadata.clusterId)]);
+  return Uint8Array.from([0x08, ...encodeVarint(metadata.nodeId), 0x10, ...encodeVarint(metadata.clusterId)]);
 }
 
 /** Throws a `RangeError` if the bytes are malformed, like {@link decodeWalSnapshot}. */
@@ -33,10 +33,10 @@ export function decodeWalMetadata(bytes: Uint8Array): WalMetadata {
 }
 
 export function encodeWalSnapshot(snapshot: WalSnapshot): Uint8Array {
-  const head = [0x08, ...varint(BigInt(snapshot.index)), 0x10, ...varint(BigInt(snapshot.term))];
+  const head = [0x08, ...encodeVarint(snapshot.index), 0x10, ...encodeVarint(snapshot.term)];
   if (snapshot.confState === undefined) return Uint8Array.from(head);
   const confState = encodeConfState(snapshot.confState);
-  return Uint8Array.from([...head, 0x1a, ...varint(BigInt(confState.length)), ...confState]);
+  return Uint8Array.from([...head, 0x1a, ...encodeVarint(confState.length), ...confState]);
 }
 
 export function decodeWalSnapshot(bytes: Uint8Array): WalSnapshot {
@@ -52,14 +52,6 @@ export function decodeWalSnapshot(bytes: Uint8Array): WalSnapshot {
 function safe(value: bigint): number {
   if (value > BigInt(Number.MAX_SAFE_INTEGER)) throw new RangeError("integer out of range");
   return Number(value);
-}
-
-export function varint(value: bigint): number[] {
-  const bytes: number[] = [];
-  let rest = value;
-  for (; rest >= 0x80n; rest >>= 7n) bytes.push(Number(rest & 0x7fn) | 0x80);
-  bytes.push(Number(rest));
-  return bytes;
 }
 
 export interface Fields {

@@ -4,9 +4,9 @@
  * differs. `--rewrite` writes the present outputs into the files.
  */
 
-import { errorMessage } from "@etcd-ts/base";
 import { readFileSync, writeFileSync } from "node:fs";
 import { basename, resolve } from "node:path";
+import { errorMessage } from "@etcd-ts/base";
 import { describeMismatch, replayTrace } from "../replay.ts";
 import { referenceTraces, traceFilesAt } from "./trace-files.ts";
 
