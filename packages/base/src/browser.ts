@@ -6,9 +6,9 @@
 import type * as node from "./bytes.ts";
 
 export * from "./assert.ts";
+export * from "./clock.ts";
 export * from "./errors.ts";
 export * from "./status-code.ts";
-export * from "./timer-limit.ts";
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });

@@ -82,3 +82,13 @@ export function strictUtf8String(bytes: Uint8Array, start = 0, end = bytes.lengt
   // Invalid bytes become the replacement character, so only text with one needs the exact check.
   return text.includes("\ufffd") && !isUtf8(bytes.subarray(start, end)) ? undefined : text;
 }
+
+/**
+ * Copies `bytes[start, end)`. The memory comes from Node's pool, which takes 0.2 us: a new
+ * `Uint8Array` of more than 64 bytes takes 0.8, mostly to allocate outside of the heap.
+ */
+export function copyBytes(bytes: Uint8Array, start: number, end: number): Uint8Array {
+  const copy = Buffer.allocUnsafe(end - start);
+  copy.set(bytes.subarray(start, end));
+  return copy;
+}

@@ -18,3 +18,8 @@ export const STILL_CLOCK: Clock = {
   unixSeconds: () => 0,
   afterTurn: (then) => then(),
 };
+
+/**
+ * The longest delay that Node's timers accept, 24 days. They fire at once if they get a longer one.
+ */
+export const TIMER_MS_MAX = 2 ** 31 - 1;

@@ -24,5 +24,4 @@ export * from "./real-system-calls.ts";
 export { startThread } from "./real-thread.ts";
 export * from "./sliced-sort.ts";
 export * from "./status-code.ts";
-export * from "./timer-limit.ts";
 export * from "./url.ts";

@@ -9,7 +9,7 @@ export { flagsOf, type Parsed, parse } from "./command/parse.ts";
 export { PROCESS_TERMINAL, runProgram, type Terminal } from "./command/program.ts";
 export { endWithOutput } from "./output/broken-output.ts";
 export * from "./output/line-format.ts";
-export { log } from "./output/log.ts";
+export { log } from "./output/line-format.ts";
 export * from "./output/printer.ts";
 export { outputWidth, tableText } from "./output/table.ts";
 export * from "./values/duration.ts";

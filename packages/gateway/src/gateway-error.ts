@@ -1,6 +1,6 @@
 /** The form of errors in the gateway, and the HTTP status of each gRPC code (`errors.md` 6). */
 
-import { Code } from "@etcd-ts/grpc";
+import { Code, type GrpcServerOptions } from "@etcd-ts/grpc";
 import type { Status } from "@etcd-ts/proto";
 import { type Exchange, type HeaderFields, JSON_TYPE } from "./http/exchange.ts";
 import { escapeForHtml } from "./json-printer.ts";
@@ -52,4 +52,19 @@ export function answerStatus(exchange: Exchange, status: Status): void {
 function errorHeaders(status: Status): HeaderFields {
   if (status.code !== Code.Unauthenticated) return [JSON_TYPE];
   return [JSON_TYPE, ["WWW-Authenticate", status.message]];
+}
+
+// Handles everything that is thrown while a client's request is decoded, run or answered. The gRPC
+// engine's listener logs it with its stack. Only that client gets an error.
+
+/** Without a listener, errors are thrown again. */
+export type FaultListener = Pick<GrpcServerOptions, "onUnexpected">;
+
+const INTERNAL_ERROR: Status = { code: Code.Internal, message: "internal error" };
+
+/** Returns the status for the client. What was thrown is only logged. */
+export function statusOfFault({ onUnexpected }: FaultListener, error: unknown): Status {
+  if (onUnexpected === undefined) throw error;
+  onUnexpected(error);
+  return INTERNAL_ERROR;
 }

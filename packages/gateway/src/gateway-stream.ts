@@ -3,17 +3,15 @@
  * lines. HTTP and WebSockets use the same code with different carriers.
  */
 
-import type { ByteAccount } from "@etcd-ts/base";
-import { CancelReason, Code, LocalStreamCall, type Peer, type StreamSink } from "@etcd-ts/grpc";
+import type { ByteAccount, SharedTurns } from "@etcd-ts/base";
+import { CancelReason, Code, LocalStreamCall, type Peer, type Router, type StreamSink } from "@etcd-ts/grpc";
 import type { Status } from "@etcd-ts/proto";
-import type { Gateway, OpenEndedCall } from "./gateway.ts";
-import { badRequest } from "./gateway-error.ts";
-import type { BodyListener } from "./http/exchange.ts";
+import { badRequest, errorLine, type FaultListener, httpStatusOf } from "./gateway-error.ts";
+import { type BodyListener, type Exchange, type HeaderFields, JSON_TYPE } from "./http/exchange.ts";
 import { JsonPrinter, type PrintForm } from "./json-printer.ts";
 import { type JsonTarget, JsonWriter } from "./json-writer.ts";
 import { LINE_CHARACTERS_MAX } from "./limits.ts";
-import type { CallContext } from "./request-metadata.ts";
-import { originOf } from "./request-metadata.ts";
+import { type CallContext, originOf } from "./request-metadata.ts";
 import type { RequestForm } from "./request-reader.ts";
 import { RequestSequence, type RequestTaker } from "./request-sequence.ts";
 
@@ -38,9 +36,22 @@ export interface StreamForms {
   readonly answers: PrintForm;
 }
 
+/** A call that continues until its client ends it. */
+export interface OpenEndedCall {
+  stop(status: Status): void;
+}
+
+/** What a stream needs from its `Gateway`. */
+interface StreamOwner {
+  readonly parts: { readonly server: Router };
+  readonly turns: SharedTurns;
+  readonly faults: FaultListener;
+  readonly openEnded: Set<OpenEndedCall>;
+}
+
 export class GatewayStream implements BodyListener, JsonTarget, OpenEndedCall, RequestTaker, StreamSink {
   readonly account: ByteAccount;
-  private readonly gateway: Gateway;
+  private readonly gateway: StreamOwner;
   private readonly carrier: StreamCarrier;
   private readonly answerForm: PrintForm;
   private readonly requests: RequestSequence;
@@ -49,7 +60,7 @@ export class GatewayStream implements BodyListener, JsonTarget, OpenEndedCall, R
   private hasRequests = false;
 
   constructor(
-    gateway: Gateway,
+    gateway: StreamOwner,
     carrier: StreamCarrier,
     path: string,
     context: CallContext,
@@ -174,5 +185,55 @@ export class GatewayStream implements BodyListener, JsonTarget, OpenEndedCall, R
 
   onRoom(): void {
     this.call.onDrain();
+  }
+}
+
+/**
+ * Sends a stream's lines as the answer to an HTTP request. The answer begins with the first line,
+ * so that a call that fails at once can have the HTTP status of its error.
+ */
+export class HttpStreamCarrier implements StreamCarrier {
+  private readonly exchange: Exchange;
+  private readonly headers: HeaderFields;
+  private isBegun = false;
+
+  /** `headers` are for an answer with lines. */
+  constructor(exchange: Exchange, headers: HeaderFields) {
+    this.exchange = exchange;
+    this.headers = headers;
+  }
+
+  get peer(): Peer {
+    return this.exchange.peer;
+  }
+
+  get account(): ByteAccount {
+    return this.exchange.account;
+  }
+
+  get queuedBytes(): number {
+    return this.exchange.queuedBytes;
+  }
+
+  write(chunk: string): boolean {
+    this.begin(200, this.headers);
+    return this.exchange.write(chunk);
+  }
+
+  end(status: Status): void {
+    const isError = status.code !== Code.OK;
+    this.begin(httpStatusOf(status.code), isError ? [JSON_TYPE] : []);
+    if (isError) this.exchange.write(`${errorLine(status)}\n`);
+    this.exchange.end();
+  }
+
+  onBacklog(waits: boolean): void {
+    if (waits) this.exchange.pauseBody();
+    else this.exchange.resumeBody();
+  }
+
+  private begin(status: number, headers: HeaderFields): void {
+    if (!this.isBegun) this.exchange.begin(status, headers);
+    this.isBegun = true;
   }
 }

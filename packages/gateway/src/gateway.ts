@@ -1,23 +1,38 @@
 /**
  * The JSON gateway. It turns `POST /v3/...` into calls of the services in the same process
- * (`http-endpoints.md` 8). Calls with one answer are in `unary-exchange.ts`, and streams in
- * `gateway-stream.ts`.
+ * (`http-endpoints.md` 8). Streaming calls are in `gateway-stream.ts`.
  */
 
-import { SharedTurns } from "@etcd-ts/base";
-import { Code, type Router } from "@etcd-ts/grpc";
-import type { Status } from "@etcd-ts/proto";
-import type { FaultListener } from "./fault.ts";
-import { answerStatus, METHOD_NOT_ALLOWED, NOT_FOUND } from "./gateway-error.ts";
-import { GatewayStream, type StreamCarrier } from "./gateway-stream.ts";
-import { type Exchange, type HeaderFields, JSON_TYPE, type RequestUrl } from "./http/exchange.ts";
-import { HttpStreamCarrier } from "./http-stream-carrier.ts";
+import { type ByteAccount, Holding, SharedTurns } from "@etcd-ts/base";
+import { Code, LocalUnaryCall, type Router, type UnaryResult } from "@etcd-ts/grpc";
+import { type MethodKind, type Service, type Status, services } from "@etcd-ts/proto";
+import {
+  answerStatus,
+  badRequest,
+  type FaultListener,
+  METHOD_NOT_ALLOWED,
+  NOT_FOUND,
+  statusOfFault,
+} from "./gateway-error.ts";
+import {
+  GatewayStream,
+  HttpStreamCarrier,
+  type OpenEndedCall,
+  type StreamCarrier,
+} from "./gateway-stream.ts";
+import {
+  type BodyListener,
+  type Exchange,
+  type HeaderFields,
+  JSON_TYPE,
+  type RequestUrl,
+} from "./http/exchange.ts";
+import { JsonPrinter } from "./json-printer.ts";
+import { type JsonTarget, JsonWriter } from "./json-writer.ts";
 import { STEPS_PER_TURN } from "./limits.ts";
-import { OneRequest } from "./one-request.ts";
-import { type CallContext, callContext } from "./request-metadata.ts";
-import type { RequestForm } from "./request-reader.ts";
-import { type GatewayRoute, gatewayRoutes } from "./routes-of-services.ts";
-import { UnaryExchange } from "./unary-exchange.ts";
+import { type MessagePlan, messagePlan } from "./message-plan.ts";
+import { type CallContext, callContext, originOf } from "./request-metadata.ts";
+import { type RequestForm, type RequestOutcome, RequestReader } from "./request-reader.ts";
 
 const SUCCESS_HEADERS: HeaderFields = [JSON_TYPE, ["Grpc-Metadata-Content-Type", "application/grpc"]];
 
@@ -36,11 +51,6 @@ export interface AskedCall {
   readonly context: CallContext;
   /** Whether keys and values are text, and not base64. */
   readonly textMode: boolean;
-}
-
-/** A call that continues until its client ends it. */
-export interface OpenEndedCall {
-  stop(status: Status): void;
 }
 
 /** The error text of the original's gateway when the server behind it stops. */
@@ -136,5 +146,181 @@ export class Gateway {
     exchange.onGone = () => stream.onGone();
     exchange.onDrain = () => stream.onDrain();
     return stream;
+  }
+}
+
+// The gateway's paths, from the tables of the services.
+
+export interface GatewayRoute {
+  /** The `:path` of the same call over gRPC. */
+  readonly path: string;
+  readonly kind: MethodKind;
+  readonly request: MessagePlan;
+  readonly response: MessagePlan;
+}
+
+/** By HTTP path. */
+function gatewayRoutes(): ReadonlyMap<string, GatewayRoute> {
+  const routes = new Map<string, GatewayRoute>();
+  for (const service of services as readonly Service[]) {
+    for (const { path, kind, request, response, gatewayPaths } of Object.values(service.methods)) {
+      if (gatewayPaths.length === 0) continue;
+      const route = {
+        path,
+        kind,
+        request: messagePlan(request.typeName),
+        response: messagePlan(response.typeName),
+      };
+      for (const gatewayPath of gatewayPaths) routes.set(gatewayPath, route);
+    }
+  }
+  return routes;
+}
+
+/** Shorter timeouts end before the call can be made. */
+const TIMEOUT_MS_MIN = 0.01;
+const DEADLINE_EXCEEDED: Status = { code: Code.DeadlineExceeded, message: "context deadline exceeded" };
+
+/**
+ * An HTTP request for a call with one answer. A long answer is sent in pieces, as fast as the
+ * client reads it.
+ */
+class UnaryExchange implements JsonTarget {
+  private readonly gateway: Gateway;
+  private readonly exchange: Exchange;
+  private readonly call: AskedCall;
+
+  constructor(gateway: Gateway, exchange: Exchange, call: AskedCall) {
+    this.gateway = gateway;
+    this.exchange = exchange;
+    this.call = call;
+  }
+
+  begin(request: Buffer): void {
+    const { gateway, exchange } = this;
+    const { route, context } = this.call;
+    const { server } = gateway.parts;
+    const method = server.find(route.path);
+    if (method?.kind !== "unary") return answerStatus(exchange, gateway.unknown(route));
+    if (context.timeoutMs < TIMEOUT_MS_MIN) return answerStatus(exchange, DEADLINE_EXCEEDED);
+    const call: LocalUnaryCall = new LocalUnaryCall(
+      server,
+      route.path,
+      originOf(context, exchange),
+      (result) => {
+        gateway.openEnded.delete(call);
+        this.answer(result);
+      },
+    );
+    exchange.openEnded = server.isOpenEnded(route.path);
+    if (exchange.openEnded) gateway.openEnded.add(call);
+    exchange.onGone = () => {
+      gateway.openEnded.delete(call);
+      call.cancel();
+    };
+    call.start(request);
+  }
+
+  private answer(result: UnaryResult): void {
+    if (result.error !== undefined) return answerStatus(this.exchange, result.error);
+    try {
+      this.print(result.message);
+    } catch (error) {
+      answerStatus(this.exchange, statusOfFault(this.gateway.faults, error));
+    }
+  }
+
+  private print(message: readonly Uint8Array[]): void {
+    const { exchange, gateway } = this;
+    const { route, textMode } = this.call;
+    const form = { plan: route.response, textMode, htmlSafe: false, before: "", after: "" };
+    const printer = new JsonPrinter(form, message);
+    const first = printer.next();
+    const headers = gateway.successHeaders(exchange);
+    // If trailers could follow, the length is not sent.
+    const wantsTrailers = /\btrailers\b/i.test(exchange.header("te") ?? "");
+    if (printer.isDone && !wantsTrailers) return exchange.answer(200, headers, first);
+    exchange.begin(200, headers);
+    exchange.write(first);
+    if (printer.isDone) exchange.end();
+    else this.writeRest(printer);
+  }
+
+  private writeRest(printer: JsonPrinter): void {
+    const { exchange } = this;
+    const writer = new JsonWriter(this, this.gateway, 0);
+    exchange.onGone = () => writer.stop();
+    exchange.onDrain = () => writer.onDrain();
+    writer.add(printer);
+    writer.end();
+  }
+
+  // ---- the target of a long answer --------------------------------------------------------------
+
+  get account(): ByteAccount {
+    return this.exchange.account;
+  }
+
+  write(chunk: string): boolean {
+    return this.exchange.write(chunk);
+  }
+
+  end(): void {
+    this.exchange.end();
+  }
+
+  onRoom(): void {}
+}
+
+const EMPTY = Buffer.alloc(0);
+
+/**
+ * Reads the single request in an HTTP body. Everything behind it is ignored. An empty body is an
+ * empty message. An invalid request is answered here.
+ */
+export class OneRequest implements BodyListener {
+  private readonly exchange: Exchange;
+  private readonly onRequest: (message: Buffer) => void;
+  private readonly reader: RequestReader;
+  private readonly holding: Holding;
+  private isAnswered = false;
+
+  constructor(exchange: Exchange, form: RequestForm, onRequest: (message: Buffer) => void) {
+    this.exchange = exchange;
+    this.onRequest = onRequest;
+    this.reader = new RequestReader(form);
+    this.holding = new Holding(exchange.account);
+  }
+
+  onData(bytes: Buffer): void {
+    if (this.isAnswered || this.reader.isDone) return;
+    this.reader.read(bytes, 0);
+    const { outcome } = this.reader;
+    if (outcome?.kind === "refused") this.refuse(outcome.status);
+    else this.holding.set(this.reader.heldBytes);
+  }
+
+  onEnd(): void {
+    if (!this.isAnswered) this.finish(this.reader.end());
+  }
+
+  /** If the request was complete before the body broke, it is served. */
+  onBroken(reason: string): void {
+    if (this.isAnswered) return;
+    const { outcome } = this.reader;
+    if (outcome === undefined) this.refuse(badRequest(reason));
+    else this.finish(outcome);
+  }
+
+  private finish(outcome: RequestOutcome): void {
+    if (outcome.kind === "refused") return this.refuse(outcome.status);
+    this.holding.set(0);
+    this.onRequest(outcome.kind === "nothing" ? EMPTY : outcome.message);
+  }
+
+  private refuse(status: Status): void {
+    this.isAnswered = true;
+    this.holding.set(0);
+    answerStatus(this.exchange, status);
   }
 }

@@ -3,11 +3,10 @@
  * protobuf form. It is converted piece by piece, each one when the last has been sent.
  */
 
-import type { ByteAccount, SharedTurns } from "@etcd-ts/base";
+import { type ByteAccount, Holding, type SharedTurns } from "@etcd-ts/base";
 import { Code } from "@etcd-ts/grpc";
 import type { Status } from "@etcd-ts/proto";
-import { type FaultListener, statusOfFault } from "./fault.ts";
-import { Holding } from "./holding.ts";
+import { type FaultListener, statusOfFault } from "./gateway-error.ts";
 import type { JsonPrinter } from "./json-printer.ts";
 
 /** Receives the text. */

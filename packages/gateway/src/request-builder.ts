@@ -7,10 +7,9 @@
  * ignored.
  */
 
-import { base64Size, base64Text, writeBase64 } from "./base64.ts";
-import { type IntegerType, integerOf } from "./json-number.ts";
 import type { TokenListener } from "./json-scanner.ts";
 import type { JsonToken, Place } from "./json-token.ts";
+import { NUMBER_CHARACTERS_MAX } from "./limits.ts";
 import type { FieldPlan, MessagePlan } from "./message-plan.ts";
 import { WireMessage } from "./wire-message.ts";
 
@@ -259,4 +258,82 @@ export class RequestBuilder implements TokenListener {
   private refuse(reason: string, { line, column }: Place): void {
     this.misfit = `proto: (line ${line}:${column}): ${reason}`;
   }
+}
+
+// Base64 in requests: the standard or the URL alphabet, with complete padding or none, and with
+// line breaks.
+
+/**
+ * Text with a valid length, padding and character set. Decoding shows whether every character is
+ * valid.
+ */
+export interface Base64Text {
+  readonly letters: string;
+  /** Size of the decoded bytes. */
+  readonly size: number;
+}
+
+/**
+ * Returns undefined if the text cannot be base64. Because it can be long, it is searched with
+ * native methods, not with regular expressions.
+ */
+function base64Text(text: string): Base64Text | undefined {
+  const isPadded = text.length % 4 === 0;
+  const letters = text.includes("\n") || text.includes("\r") ? text.replace(/[\r\n]/g, "") : text;
+  if (letters.length % 4 === 1 || (isPadded && letters.length % 4 !== 0)) return undefined;
+  const isUrl = letters.includes("-") || letters.includes("_");
+  if (isUrl && (letters.includes("+") || letters.includes("/"))) return undefined;
+  // The decoder uses only the low byte of a character, which could look like a letter.
+  if (Buffer.byteLength(letters) !== letters.length) return undefined;
+  return { letters, size: base64Size(letters.length, isPadded ? letters.slice(-2) : "") };
+}
+
+/** Size of the decoded bytes. `tail` contains the last two characters, which can be padding. */
+function base64Size(length: number, tail: string): number {
+  const padding = tail === "==" ? 2 : tail.endsWith("=") ? 1 : 0;
+  return Math.floor(((length - padding) * 3) / 4);
+}
+
+/** Returns false if a character is invalid. */
+function writeBase64({ letters, size }: Base64Text, target: Buffer, at: number): boolean {
+  return target.write(letters, at, size, "base64") === size;
+}
+
+// Integers in all forms that JSON allows: `7`, `7.0`, `70e-1`.
+
+export type IntegerType = "int32" | "int64" | "uint32" | "uint64";
+
+const RANGES: Readonly<Record<IntegerType, readonly [lowest: bigint, highest: bigint]>> = {
+  int32: [-(2n ** 31n), 2n ** 31n - 1n],
+  uint32: [0n, 2n ** 32n - 1n],
+  int64: [-(2n ** 63n), 2n ** 63n - 1n],
+  uint64: [0n, 2n ** 64n - 1n],
+};
+
+/**
+ * After a number in a string, the original ignores characters that cannot belong to it: `"5,"` is
+ * 5.
+ */
+const NUMBER = /^(-?)(0|[1-9]\d*)(?:\.(\d+))?(?:[eE]([+-]?\d+))?(?![-+.\w])/;
+/** No 64-bit integer has this many digits. */
+const EXPONENT_MAX = 40;
+
+/** Returns undefined if the text is not an integer, is out of the type's range, or is too long. */
+function integerOf(text: string, type: IntegerType): bigint | undefined {
+  const isPlain = text.length <= NUMBER_CHARACTERS_MAX && text.trim() === text;
+  const match = isPlain ? NUMBER.exec(text) : null;
+  if (match === null) return undefined;
+  const [, sign, whole = "", fraction = "", exponentText = "0"] = match;
+  let digits = (whole + fraction).replace(/^0+/, "");
+  if (digits === "") return 0n;
+  const exponent = Number(exponentText) - fraction.length;
+  if (exponent > EXPONENT_MAX) return undefined;
+  if (exponent < 0) {
+    const cut = Math.max(digits.length + exponent, 0);
+    if (/[1-9]/.test(digits.slice(cut))) return undefined;
+    digits = digits.slice(0, cut) || "0";
+  } else digits += "0".repeat(exponent);
+  const value = BigInt(`${sign}${digits}`);
+  const [lowest, highest] = RANGES[type];
+  return value < lowest || value > highest ? undefined : value;
 }

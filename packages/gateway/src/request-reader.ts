@@ -6,8 +6,7 @@
 
 import { Code } from "@etcd-ts/grpc";
 import type { Status } from "@etcd-ts/proto";
-import { type FaultListener, statusOfFault } from "./fault.ts";
-import { badRequest } from "./gateway-error.ts";
+import { badRequest, type FaultListener, statusOfFault } from "./gateway-error.ts";
 import { JsonScanner } from "./json-scanner.ts";
 import { JsonToken } from "./json-token.ts";
 import { JSON_BYTES_FACTOR, TOKEN_BYTES_FACTOR } from "./limits.ts";

@@ -4,9 +4,8 @@
  * body can contain thousands.
  */
 
-import type { ByteAccount, SharedTurns } from "@etcd-ts/base";
+import { type ByteAccount, Holding, type SharedTurns } from "@etcd-ts/base";
 import type { Status } from "@etcd-ts/proto";
-import { Holding } from "./holding.ts";
 import { READ_BYTES_PER_STEP, REQUESTS_PER_STEP } from "./limits.ts";
 import { type RequestForm, type RequestOutcome, RequestReader } from "./request-reader.ts";
 

@@ -1,20 +1,23 @@
 /** HTTP/2 and gRPC over `node:net` and `node:tls`. Knows nothing of etcd. */
 
 export { Code } from "@etcd-ts/base";
-export type { CallListener } from "./client/client-call.ts";
-export type { ConnectionChange } from "./client/connection-change.ts";
-export { CallError, type ChannelOptions, GrpcChannel } from "./client/grpc-channel.ts";
+export type { CallListener } from "./client/client-connection.ts";
+export {
+  CallError,
+  type CallOptions,
+  type ChannelOptions,
+  type ConnectionChange,
+  GrpcChannel,
+  type PendingCall,
+} from "./client/grpc-channel.ts";
 export { LocalChannel } from "./client/local-channel.ts";
 export type { CallStatus } from "./client/response-head.ts";
-export type { CallOptions, PendingCall } from "./client/waiting-call.ts";
 export { GRPC_LIMITS } from "./limits.ts";
 export { timeoutToMs } from "./message/timeout.ts";
-export * from "./port/connection-count.ts";
 export { PORT_LIMITS } from "./port/limits.ts";
 export * from "./port/listening-socket.ts";
 export * from "./port/port-listener.ts";
-export { DEFAULT_SERVER_OPTIONS, GrpcServer } from "./server/grpc-server.ts";
+export { DEFAULT_SERVER_OPTIONS, GrpcServer, SocketPeer } from "./server/grpc-server.ts";
 export * from "./server/local-call.ts";
-export { SocketPeer } from "./server/peer.ts";
 export { Router, type RouterOptions, type UnaryCancelHandler } from "./server/router.ts";
 export * from "./server/types.ts";

@@ -1,8 +1,7 @@
 /** The structured log of a server: levels, sampling, outputs and rotation. */
 
 export { drainOutputs, LOG_BACKLOG } from "./fd-output.ts";
-export { LineLogger } from "./line-logger.ts";
-export { parseLevel } from "./log-level.ts";
+export { LineLogger, parseLevel } from "./line-logger.ts";
 export { defaultLog, openLog } from "./open-log.ts";
 export { RotatingFile } from "./rotating-file.ts";
 export { parseRotationConfig, type RotationConfig } from "./rotation-config.ts";

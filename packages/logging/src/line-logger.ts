@@ -4,9 +4,24 @@
  */
 import { type LogFieldsOrMaker, type Logger, type LogLevel, madeFields } from "@etcd-ts/base";
 import type { LineFormat } from "@etcd-ts/command-line";
-import { rank } from "./log-level.ts";
-import { Sampler } from "./sampler.ts";
 import { nowMicros, Timestamps } from "./timestamp.ts";
+
+// The log levels in order, and their names in flags.
+
+const ORDER: readonly LogLevel[] = ["debug", "info", "warn", "error", "panic", "fatal"];
+
+const WORDS: Readonly<Record<string, LogLevel>> = { "": "info", warning: "warn", dpanic: "panic" };
+
+/** A higher rank is more severe. */
+export function rank(level: LogLevel): number {
+  return ORDER.indexOf(level);
+}
+
+/** Parses a level in upper or lower case. Undefined for any other word. */
+export function parseLevel(word: string): LogLevel | undefined {
+  const lower = word.toLowerCase();
+  return WORDS[lower] ?? ORDER.find((level) => level === lower);
+}
 
 /** Writes a whole line. Must not throw, since the error could not be reported. */
 export interface LogOutput {
@@ -90,4 +105,37 @@ class LogCore {
     const line = this.#format({ level, time, logger, caller, message, fields: madeFields(fields) });
     for (const output of this.#outputs) output.write(line);
   }
+}
+
+const COUNTERS = 4096;
+const FIRST = 100;
+const THEREAFTER = 100;
+const PERIOD_MICROS = 1e6;
+
+/**
+ * Limits repeated lines in the log. Within a second, the first hundred lines with the same message
+ * and level pass, and then every hundredth one. Counters are found by a hash, so two messages can
+ * share one. The memory is fixed.
+ */
+export class Sampler {
+  readonly #counts = new Uint32Array(COUNTERS);
+  readonly #ends = new Float64Array(COUNTERS);
+
+  /** Whether this line must be written. */
+  admits(levelRank: number, message: string, nowMicros: number): boolean {
+    const at = ((hash(message) ^ levelRank) >>> 0) % COUNTERS;
+    if (nowMicros >= this.#ends[at]!) {
+      this.#ends[at] = nowMicros + PERIOD_MICROS;
+      this.#counts[at] = 0;
+    }
+    const n = ++this.#counts[at]!;
+    return n <= FIRST || (n - FIRST) % THEREAFTER === 0;
+  }
+}
+
+/** FNV-1a over the UTF-16 code units. */
+function hash(text: string): number {
+  let h = 0x811c9dc5;
+  for (let i = 0; i < text.length; i++) h = Math.imul(h ^ text.charCodeAt(i), 0x01000193);
+  return h >>> 0;
 }

@@ -6,11 +6,10 @@ import { after, describe, test } from "node:test";
 import { gunzipSync } from "node:zlib";
 import type { LogLevel } from "@etcd-ts/base";
 import { consoleLine, jsonLine, type LineFormat } from "@etcd-ts/command-line";
-import { LineLogger } from "./line-logger.ts";
+import { LineLogger, Sampler } from "./line-logger.ts";
 import { openLog } from "./open-log.ts";
 import { RotatingFile } from "./rotating-file.ts";
 import { parseRotationConfig, type RotationConfig } from "./rotation-config.ts";
-import { Sampler } from "./sampler.ts";
 import { Timestamps, WallClock } from "./timestamp.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "etcd-log-"));

@@ -5,8 +5,7 @@
 import { bad, good, type LogLevel, type Outcome, systemReason } from "@etcd-ts/base";
 import { consoleLine, jsonLine, type LineFormat } from "@etcd-ts/command-line";
 import { FdOutput, openForAppend } from "./fd-output.ts";
-import { LineLogger, type LogOutput } from "./line-logger.ts";
-import { parseLevel } from "./log-level.ts";
+import { LineLogger, type LogOutput, parseLevel } from "./line-logger.ts";
 import { RotatingFile } from "./rotating-file.ts";
 import { parseRotationConfig, type RotationConfig } from "./rotation-config.ts";
 import { nowMicros, Timestamps } from "./timestamp.ts";

@@ -27,8 +27,8 @@ export {
 export { contentsOf } from "./index/index-contents.ts";
 export { PREFETCH_MAX } from "./index/key-hash.ts";
 export { INDEX_SHAPE, MvccStore } from "./mvcc-store.ts";
-export { type RecordSource, visitChecked } from "./records/checked-records.ts";
 export { keyLengthAt, keyStartAt, parsed, parseKeyValue } from "./records/key-value.ts";
+export { type RecordSource, visitChecked } from "./records/record-check.ts";
 export {
   type CompactionMarks,
   markedRevisions,
@@ -36,20 +36,20 @@ export {
   Restoration,
 } from "./restore/restoration.ts";
 export { ResponseHeaders } from "./state/response-header.ts";
-export { StoreCounters } from "./state/store-counters.ts";
-export type {
-  ChangeListener,
-  Changes,
-  CompactionHash,
-  EncodedMessage,
-  FinishedCompaction,
-  HashOutcome,
-  HashTask,
-  KeyValueStore,
-  RangeStreamTask,
-  ReadTask,
-  StoreError,
-  Task,
-  WriteTask,
+export {
+  type ChangeListener,
+  type Changes,
+  type CompactionHash,
+  type EncodedMessage,
+  type FinishedCompaction,
+  type HashOutcome,
+  type HashTask,
+  type KeyValueStore,
+  type RangeStreamTask,
+  type ReadTask,
+  StoreCounters,
+  type StoreError,
+  type Task,
+  type WriteTask,
 } from "./state/store-types.ts";
 export { validateDeleteRange, validatePut, validateRange, validateTxn } from "./write/validation.ts";

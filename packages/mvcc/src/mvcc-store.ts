@@ -28,7 +28,6 @@ import { revisionKey } from "./records/key-value.ts";
 import { RecordCheck } from "./records/record-check.ts";
 import { type CompactionMarks, Restoration } from "./restore/restoration.ts";
 import { ResponseHeaders } from "./state/response-header.ts";
-import type { StoreCounters } from "./state/store-counters.ts";
 import { StoreState } from "./state/store-state.ts";
 import type {
   AnswerCheck,
@@ -40,6 +39,7 @@ import type {
   RangeStreamTask,
   ReadTask,
   RestingIndex,
+  StoreCounters,
   StoreError,
   StoreOptions,
   Task,

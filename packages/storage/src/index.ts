@@ -13,20 +13,17 @@ export { decodeRecordKey, encodeRecordKey } from "./backend/record-key.ts";
 export { RecordLoader } from "./backend/record-loader.ts";
 export * from "./bbolt/index.ts";
 export * from "./disk/disk.ts";
-export * from "./disk/path.ts";
 export * from "./disk/real-disk.ts";
-export * from "./disk/real-folder.ts";
 export * from "./lock/data-directory.ts";
 export * from "./lock/real-patience.ts";
 export * from "./snap/snap-file.ts";
 export * from "./snap/snap-folder.ts";
 export * from "./snap/v2-store.ts";
 export * from "./wal/open-wal.ts";
-export { SEGMENT_SIZE_BYTES } from "./wal/record.ts";
+export { SEGMENT_SIZE_BYTES, WalError, type WalErrorCode } from "./wal/record.ts";
 export type { WalRepair } from "./wal/segment-file.ts";
 export * from "./wal/wal.ts";
 export * from "./wal/wal-batch.ts";
-export * from "./wal/wal-error.ts";
 export {
   LOG_START,
   listWalSnapshots,

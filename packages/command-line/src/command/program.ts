@@ -8,7 +8,7 @@ import { ASKING, choicesFor, choicesText } from "./choices.ts";
 import { type Command, CommandError, EXIT_ERROR, type Invocation, type Program } from "./command.ts";
 import { helpText, suggestions, usageText } from "./help.ts";
 import { parse } from "./parse.ts";
-import { slipText } from "./slips.ts";
+import { slipText } from "./suggestions.ts";
 
 export interface Terminal {
   out(text: string): void;

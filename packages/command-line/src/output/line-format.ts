@@ -5,7 +5,14 @@
  *     {"level":"info","ts":"2026-01-02T03:04:05.123456Z","logger":"raft","caller":"a.ts:1", …}
  *     2026-01-02T03:04:05.123456Z⇥info⇥raft⇥a.ts:1⇥text⇥{"field": 1}
  */
-import type { LogFields, LogLevel, LogValue } from "@etcd-ts/base";
+import {
+  type LogFields,
+  type LogFieldsOrMaker,
+  type Logger,
+  type LogLevel,
+  type LogValue,
+  madeFields,
+} from "@etcd-ts/base";
 
 export interface LogLine {
   readonly level: LogLevel;
@@ -55,4 +62,26 @@ function encode(value: LogValue, comma: string, colon: string): string {
 
 function isList(value: readonly LogValue[] | LogFields): value is readonly LogValue[] {
   return Array.isArray(value);
+}
+
+// The log of a tool: columns separated by tabs on standard error, with the time in seconds.
+
+export const log: Pick<Logger, "info" | "warn" | "panic"> = {
+  info: (caller, message, fields) => write("info", caller, message, fields),
+  warn: (caller, message, fields) => write("warn", caller, message, fields),
+  panic: (caller, message, fields) => write("panic", caller, message, fields),
+};
+
+function write(level: LogLevel, caller: string, message: string, fields: LogFieldsOrMaker | undefined): void {
+  const time = timeText(new Date());
+  process.stderr.write(consoleLine({ level, time, logger: "", caller, message, fields: madeFields(fields) }));
+}
+
+/** RFC 3339 with the local time zone's offset, or `Z` for UTC. */
+export function timeText(date: Date): string {
+  const offset = -date.getTimezoneOffset();
+  const local = new Date(date.getTime() + offset * 60_000).toISOString().slice(0, 19);
+  const two = (number: number) => String(Math.abs(number)).padStart(2, "0");
+  const zone = `${offset < 0 ? "-" : "+"}${two(Math.trunc(offset / 60))}:${two(offset % 60)}`;
+  return `${local}${offset === 0 ? "Z" : zone}`;
 }

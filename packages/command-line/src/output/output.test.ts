@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { timeText } from "./log.ts";
+import { timeText } from "./line-format.ts";
 import { type Column, resultText, writeOutOf } from "./printer.ts";
 
 const COLUMNS: readonly Column[] = [

@@ -23,7 +23,7 @@ export type Attributes = Readonly<Record<string, string | number>>;
 const KIND_SERVER = 2;
 const STATUS_ERROR = 2;
 
-export function encodeExport(resource: Attributes, scope: string, spans: readonly Span[]): Uint8Array {
+export function encodeExport(resource: Attributes, scope: string, spans: readonly Span[]): Buffer {
   const scopeSpans = [
     bytesField(1, bytesField(1, text(scope))),
     ...spans.map((span) => bytesField(2, encodeSpan(span))),
@@ -32,7 +32,7 @@ export function encodeExport(resource: Attributes, scope: string, spans: readonl
     bytesField(1, encodeAttributes(1, resource)),
     bytesField(2, Buffer.concat(scopeSpans)),
   ];
-  return bytesField(1, Buffer.concat(resourceSpans));
+  return Buffer.from(bytesField(1, Buffer.concat(resourceSpans)));
 }
 
 function encodeSpan(span: Span): Buffer {

@@ -15,11 +15,21 @@ import {
   log,
   parseFlagValue,
 } from "@etcd-ts/command-line";
+import { decodeInternalRaftRequest, EntryType, RaftRequestField } from "@etcd-ts/proto";
 import { SERVER_VERSION, storageVersionOf } from "@etcd-ts/server";
-import { BUCKETS, type Committer, dataDirectory, OperationPacker, RealDisk } from "@etcd-ts/storage";
+import {
+  BUCKETS,
+  type Committer,
+  dataDirectory,
+  LOG_START,
+  newestWalSnapshot,
+  OperationPacker,
+  RealDisk,
+  readWal,
+  walExists,
+} from "@etcd-ts/storage";
 import { mustExist } from "../file/database-file.ts";
 import { openForWriting } from "../file/locks.ts";
-import { logVersion } from "../file/log-version.ts";
 
 const META = BUCKETS.indexOf("meta");
 const STORAGE_VERSION = utf8Bytes("storageVersion");
@@ -140,4 +150,25 @@ function setVersion(committer: Committer, version: Version): void {
   const { database } = committer;
   database.apply(packer.finish());
   database.commit({ oldestReader: database.transaction });
+}
+
+// Finds the oldest release that understands the entries of a log after its last snapshot
+// (`disk-formats.md` 2.11). A database can be moved back to 3.5 at most; all entries are of 3.5 or
+// older, except for one kind that only tests of 3.6 write.
+
+const OLDEST_WAL_MINOR = 5;
+const MINOR_OF_VERSION_TEST = 6;
+
+/** Returns the minor version. */
+function logVersion(folder: string): number {
+  const disk = new RealDisk();
+  if (!walExists(disk, folder)) return OLDEST_WAL_MINOR;
+  const { entries } = readWal(disk, folder, newestWalSnapshot(disk, folder) ?? LOG_START);
+  const isNewer = entries.some(({ type, data }) => type === EntryType.Normal && isVersionTest(data));
+  return isNewer ? MINOR_OF_VERSION_TEST : OLDEST_WAL_MINOR;
+}
+
+function isVersionTest(data: Uint8Array | undefined): boolean {
+  if (data === undefined || data.length === 0) return false;
+  return decodeInternalRaftRequest(data).field === RaftRequestField.downgradeVersionTest;
 }

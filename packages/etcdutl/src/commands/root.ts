@@ -1,12 +1,21 @@
 /** The program and its commands. */
 
 import { command, completionCommand, type Program } from "@etcd-ts/command-line";
+import { SERVER_VERSION } from "@etcd-ts/server";
 import { defragCommand } from "./defrag.ts";
 import { hashKvCommand } from "./hashkv.ts";
 import { migrateCommand } from "./migrate.ts";
 import { restoreCommand } from "./snapshot-restore.ts";
 import { statusCommand } from "./snapshot-status.ts";
-import { versionCommand } from "./version.ts";
+
+export const versionCommand = command({
+  name: "version",
+  text: "Prints the version of etcdutl",
+  run: () => {
+    const api = SERVER_VERSION.split(".").slice(0, 2).join(".");
+    process.stdout.write(`etcdutl version: ${SERVER_VERSION}\nAPI version: ${api}\n`);
+  },
+});
 
 const SECOND = 1e9;
 

@@ -5,9 +5,7 @@ import { type AddressInfo, connect, createServer, type Server, type Socket } fro
 import { after, before, test } from "node:test";
 import { Code } from "@etcd-ts/base";
 import { GrpcServer } from "../server/grpc-server.ts";
-import type { ConnectionChange } from "./connection-change.ts";
-import { CallError, GrpcChannel } from "./grpc-channel.ts";
-import type { CallOptions } from "./waiting-call.ts";
+import { CallError, type CallOptions, type ConnectionChange, GrpcChannel } from "./grpc-channel.ts";
 
 const listeners: Server[] = [];
 

@@ -3,8 +3,8 @@ import { test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { Code } from "@etcd-ts/base";
 import { Router } from "../server/router.ts";
+import type { CallOptions, PendingCall } from "./grpc-channel.ts";
 import { LocalChannel } from "./local-channel.ts";
-import type { CallOptions, PendingCall } from "./waiting-call.ts";
 
 function send(channel: LocalChannel, path: string, request: string, options?: CallOptions) {
   const messages: string[] = [];

@@ -13,9 +13,9 @@ import {
   type StreamSink,
 } from "../server/local-call.ts";
 import type { Router } from "../server/router.ts";
-import type { CallListener } from "./client-call.ts";
+import type { CallListener } from "./client-connection.ts";
+import type { CallOptions, PendingCall } from "./grpc-channel.ts";
 import type { CallStatus } from "./response-head.ts";
-import type { CallOptions, PendingCall } from "./waiting-call.ts";
 
 const CLOSING: CallStatus = { code: Code.Canceled, text: "grpc: the client connection is closing" };
 

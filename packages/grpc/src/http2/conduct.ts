@@ -10,10 +10,8 @@
  */
 
 import { IDLE_FRAMES, IDLE_FRAMES_PER_SECOND } from "../limits.ts";
-import { type Breach, breach } from "./breach.ts";
-import { ErrorCode } from "./frame.ts";
+import { type Breach, breach, ErrorCode } from "./frame.ts";
 import type { FrameWriter } from "./frame-writer.ts";
-import { TokenBucket } from "./token-bucket.ts";
 
 /** Allowance for each HEADERS frame or piece of DATA that is sent to the peer. */
 const EARNED_FRAMES = 8;
@@ -48,5 +46,36 @@ export class Conduct {
     this.progressSeen = progress;
     if (this.idleFrames.take(this.nowMs())) return undefined;
     return breach(ErrorCode.ENHANCE_YOUR_CALM, "too_many_idle_frames");
+  }
+}
+
+/**
+ * Tokens that refill with time: limits how often a peer may do something at once, and on average.
+ */
+export class TokenBucket {
+  private tokens: number;
+  private filledMs: number;
+  private readonly tokensMax: number;
+  private readonly perSecond: number;
+
+  constructor(tokensMax: number, perSecond: number, nowMs: number) {
+    this.tokens = tokensMax;
+    this.tokensMax = tokensMax;
+    this.perSecond = perSecond;
+    this.filledMs = nowMs;
+  }
+
+  /** Adds tokens that were earned in another way. */
+  add(count: number): void {
+    this.tokens = Math.min(this.tokensMax, this.tokens + count);
+  }
+
+  /** Returns false if no token is left. */
+  take(nowMs: number): boolean {
+    this.add(((nowMs - this.filledMs) / 1000) * this.perSecond);
+    this.filledMs = nowMs;
+    if (this.tokens < 1) return false;
+    this.tokens--;
+    return true;
   }
 }

@@ -13,10 +13,11 @@
 
 import type { ByteBudget } from "@etcd-ts/base";
 import { TURN_WORK } from "../limits.ts";
-import { Breach, breach } from "./breach.ts";
 import { Conduct } from "./conduct.ts";
-import type { WheelEntry } from "./deadline-wheel.ts";
+import type { DeadlineHost } from "./deadline-wheel.ts";
 import {
+  Breach,
+  breach,
   ErrorCode,
   Flag,
   type Frame,
@@ -35,12 +36,11 @@ import { CancelReason, type Http2Stream } from "./stream.ts";
 import { StreamTable } from "./stream-table.ts";
 
 /** What the connection needs from its owner. */
-export interface ConnectionHost {
+export interface ConnectionHost extends DeadlineHost {
   /** The number of the current turn of the event loop. */
   readonly turn: number;
   /** The turn has taken long already: only a small part of a connection's input is handled. */
   readonly turnIsLong: boolean;
-  nowMs(): number;
   /** Output is waiting: call `endTurn` at the end of this turn. */
   onOutput(): void;
   /** The output has reached the size of a turn: write it now. */
@@ -51,8 +51,6 @@ export interface ConnectionHost {
   onParkedReady(): void;
   /** The peer's first SETTINGS have arrived. */
   onReady(): void;
-  addDeadline(entry: WheelEntry): void;
-  removeDeadline(entry: WheelEntry): void;
 }
 
 export interface Http2Options {

@@ -19,6 +19,13 @@ export interface WheelEntry {
   onDeadline(): void;
 }
 
+/** The owner of a wheel and of the clock that advances it. */
+export interface DeadlineHost {
+  nowMs(): number;
+  addDeadline(entry: WheelEntry): void;
+  removeDeadline(entry: WheelEntry): void;
+}
+
 export class DeadlineWheel {
   length = 0;
   private readonly slots: (WheelEntry | undefined)[] = new Array(SLOTS).fill(undefined);

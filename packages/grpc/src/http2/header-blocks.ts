@@ -7,8 +7,9 @@
  * more than that needs.
  */
 
-import { Breach, breach } from "./breach.ts";
 import {
+  Breach,
+  breach,
   ErrorCode,
   Flag,
   type Frame,

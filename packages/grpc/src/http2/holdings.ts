@@ -8,10 +8,13 @@
  */
 
 import { assert, type ByteAccount } from "@etcd-ts/base";
-import type { Http2Stream } from "./stream.ts";
 
 /** Memory of an idle connection: socket, header tables and everything else. */
 const CONNECTION_BYTES = 32_768;
+
+interface AccountedStream {
+  heldBytes: number;
+}
 
 /** A buffer that requests have views of. */
 export class Pin {
@@ -37,18 +40,18 @@ export class Holdings {
     this.account = account;
   }
 
-  hold(stream: Http2Stream, bytes: number): void {
+  hold(stream: AccountedStream, bytes: number): void {
     stream.heldBytes += bytes;
     this.bytes += bytes;
   }
 
-  release(stream: Http2Stream, bytes: number): void {
+  release(stream: AccountedStream, bytes: number): void {
     stream.heldBytes -= bytes;
     this.bytes -= bytes;
   }
 
   /** Releases everything that a finished stream held. */
-  releaseAll(stream: Http2Stream): void {
+  releaseAll(stream: AccountedStream): void {
     this.bytes -= stream.heldBytes;
     stream.heldBytes = 0;
   }
@@ -80,7 +83,7 @@ export class Holdings {
     else if (more < 0) this.account.release(-more);
   }
 
-  invariants(streams: Iterable<Http2Stream>): void {
+  invariants(streams: Iterable<AccountedStream>): void {
     let bytes = CONNECTION_BYTES;
     for (const stream of streams) bytes += stream.heldBytes;
     assert(bytes <= this.bytes, "what the streams hold is counted; pinned chunks come on top");

@@ -19,11 +19,23 @@ import { TURN_OUTPUT, TURN_WORK } from "../limits.ts";
 import { INITIAL_WINDOW_BYTES, MAX_FRAME_BYTES, WINDOW_BYTES_MAX } from "./frame.ts";
 import { FrameWriter } from "./frame-writer.ts";
 import type { Holdings } from "./holdings.ts";
-import { SendQueue } from "./send-queue.ts";
-import type { Http2Stream } from "./stream.ts";
 
 /** How much output a connection collects in a turn. DATA beyond it waits for the next turn. */
 export const TURN_BYTES_MAX: number = TURN_OUTPUT.value;
+
+/** The sending state of an `Http2Stream`, which documents the members. */
+export interface SendingStream {
+  readonly id: number;
+  readonly queuedBytes: number;
+  heldBytes: number;
+  sendCredit: number;
+  queue: SendQueue | undefined;
+  queueEnds: boolean;
+  inReady: boolean;
+  nextReady: SendingStream | undefined;
+  writeEnd(): void;
+  onQueueShrunk(): void;
+}
 
 export class Outgoing {
   readonly writer = new FrameWriter();
@@ -40,9 +52,9 @@ export class Outgoing {
   private windowsGrew = false;
   /** The largest amount that any stream was granted beyond the initial window. */
   private creditMax = 0;
-  private readonly waiting = new Set<Http2Stream>();
-  private firstReady: Http2Stream | undefined = undefined;
-  private lastReady: Http2Stream | undefined = undefined;
+  private readonly waiting = new Set<SendingStream>();
+  private firstReady: SendingStream | undefined = undefined;
+  private lastReady: SendingStream | undefined = undefined;
   private readonly holdings: Holdings;
   private readonly writeEarly: () => void;
 
@@ -56,7 +68,7 @@ export class Outgoing {
    * Returns true if DATA of this size can leave now without overtaking anything. The windows are
    * reduced, and the caller must write the data.
    */
-  claim(stream: Http2Stream, bytes: number): boolean {
+  claim(stream: SendingStream, bytes: number): boolean {
     if (bytes > this.window || bytes > this.streamWindow + stream.sendCredit || stream.queue !== undefined) {
       return false;
     }
@@ -74,7 +86,7 @@ export class Outgoing {
   }
 
   /** Queues the parts without copying. The caller must not change them afterwards. */
-  enqueue(stream: Http2Stream, parts: readonly Uint8Array[]): void {
+  enqueue(stream: SendingStream, parts: readonly Uint8Array[]): void {
     if (stream.queue === undefined) {
       stream.queue = new SendQueue();
       this.waiting.add(stream);
@@ -90,13 +102,13 @@ export class Outgoing {
   }
 
   /** Call after the last data of the stream. Its end is sent when the queue is empty. */
-  end(stream: Http2Stream): void {
+  end(stream: SendingStream): void {
     if (stream.queue === undefined) stream.writeEnd();
     else stream.queueEnds = true;
   }
 
   /** Drops what is queued. */
-  drop(stream: Http2Stream): void {
+  drop(stream: SendingStream): void {
     const { queue } = stream;
     if (queue === undefined) return;
     this.queuedBytes -= queue.length;
@@ -105,7 +117,7 @@ export class Outgoing {
   }
 
   /** Returns false if the window exceeds the largest allowed. */
-  openStreamWindow(stream: Http2Stream, bytes: number): boolean {
+  openStreamWindow(stream: SendingStream, bytes: number): boolean {
     stream.sendCredit += bytes;
     if (stream.sendCredit > this.creditMax) this.creditMax = stream.sendCredit;
     if (stream.queue !== undefined) this.makeReady(stream);
@@ -116,7 +128,7 @@ export class Outgoing {
    * Applies the difference to every open stream; windows can become negative. Returns false if a
    * window of `streams` exceeds the largest allowed.
    */
-  setStreamWindow(bytes: number, streams: Iterable<Http2Stream>): boolean {
+  setStreamWindow(bytes: number, streams: Iterable<SendingStream>): boolean {
     if (bytes > this.streamWindow) this.windowsGrew = true;
     this.streamWindow = bytes;
     if (bytes + this.creditMax <= WINDOW_BYTES_MAX) return true;
@@ -148,7 +160,7 @@ export class Outgoing {
     return !this.socketBusy || this.writer.out.length < TURN_BYTES_MAX;
   }
 
-  invariants(streams: Iterable<Http2Stream>): void {
+  invariants(streams: Iterable<SendingStream>): void {
     let queuedBytes = 0;
     for (const stream of streams) {
       queuedBytes += stream.queuedBytes;
@@ -171,7 +183,7 @@ export class Outgoing {
     }
   }
 
-  private sendFrame(stream: Http2Stream, queue: SendQueue): void {
+  private sendFrame(stream: SendingStream, queue: SendQueue): void {
     const streamWindow = this.streamWindow + stream.sendCredit;
     const count = Math.min(queue.length, MAX_FRAME_BYTES, streamWindow, this.window);
     if (count > 0) this.sendData(stream, queue, count);
@@ -184,7 +196,7 @@ export class Outgoing {
     if (count > 0) stream.onQueueShrunk();
   }
 
-  private sendData(stream: Http2Stream, queue: SendQueue, count: number): void {
+  private sendData(stream: SendingStream, queue: SendQueue, count: number): void {
     const { heldBytes } = queue;
     const position = this.writer.dataHeader(stream.id, count, false);
     queue.moveTo(this.writer.out.bytes, position, count);
@@ -194,12 +206,12 @@ export class Outgoing {
     stream.sendCredit -= count;
   }
 
-  private forgetQueue(stream: Http2Stream): void {
+  private forgetQueue(stream: SendingStream): void {
     stream.queue = undefined;
     this.waiting.delete(stream);
   }
 
-  private makeReady(stream: Http2Stream): void {
+  private makeReady(stream: SendingStream): void {
     if (stream.inReady) return;
     stream.inReady = true;
     if (this.lastReady === undefined) this.firstReady = stream;
@@ -207,3 +219,55 @@ export class Outgoing {
     this.lastReady = stream;
   }
 }
+
+/** Memory of a segment besides its bytes. */
+const SEGMENT_BYTES = 128;
+/** Segments that were sent are removed once there are this many and they are the majority. */
+const LEFT_MAX = 64;
+
+/**
+ * Bytes of one stream that wait for window or for the socket, in order. Segments are not copied.
+ */
+export class SendQueue {
+  /** Number of bytes waiting. */
+  length = 0;
+  /** Memory of the segments, including the part of the first that was already sent. */
+  heldBytes = 0;
+  private segments: Buffer[] = [];
+  /** Index of the first segment, and how much of it was sent. */
+  private first = 0;
+  private offset = 0;
+
+  push(segment: Buffer): void {
+    if (segment.length === 0) return;
+    this.segments.push(segment);
+    this.length += segment.length;
+    this.heldBytes += segment.length + SEGMENT_BYTES;
+  }
+
+  /** Moves the first `count` bytes to `target`. */
+  moveTo(target: Buffer, position: number, count: number): void {
+    assert(count <= this.length, "a queue gives no more than it has");
+    this.length -= count;
+    while (count > 0) {
+      const segment = this.segments[this.first]!;
+      const taken = Math.min(count, segment.length - this.offset);
+      segment.copy(target, position, this.offset, this.offset + taken);
+      position += taken;
+      count -= taken;
+      this.offset += taken;
+      if (this.offset === segment.length) this.dropFirst(segment);
+    }
+  }
+
+  private dropFirst(segment: Buffer): void {
+    this.heldBytes -= segment.length + SEGMENT_BYTES;
+    this.segments[this.first++] = NOTHING;
+    this.offset = 0;
+    if (this.first < LEFT_MAX || this.first * 2 < this.segments.length) return;
+    this.segments = this.segments.slice(this.first);
+    this.first = 0;
+  }
+}
+
+const NOTHING = Buffer.alloc(0);

@@ -1,7 +1,8 @@
 /** Reads the SETTINGS of a peer. Unknown settings are ignored. */
 
-import { type Breach, breach } from "./breach.ts";
 import {
+  type Breach,
+  breach,
   ErrorCode,
   Flag,
   type Frame,

@@ -14,8 +14,7 @@ import { UNREAD_OUTPUT } from "../limits.ts";
 import type { ConnectionHost, Http2Connection } from "./connection.ts";
 import type { WheelEntry } from "./deadline-wheel.ts";
 import { ErrorCode } from "./frame.ts";
-import { Liveness } from "./liveness.ts";
-import { recycle } from "./output-buffer.ts";
+import { recycle } from "./frame-writer.ts";
 import { CancelReason } from "./stream.ts";
 import type { TurnMember, Turns } from "./turns.ts";
 
@@ -302,4 +301,54 @@ function takeChunksEarly(socket: Socket, onChunk: (chunk: Buffer) => void): void
     onChunk(chunk);
     return true;
   };
+}
+
+/**
+ * The result of a liveness check: wait, send a ping, or end the connection; and when to check
+ * again.
+ */
+export type LivenessVerdict =
+  | { readonly kind: "wait" | "ping"; readonly checkInMs: number }
+  | { readonly kind: "dead" };
+
+/** The event loop reads the sockets within this time. */
+const LAST_LOOK_MS = 1;
+
+/**
+ * Pings silent peers to see whether they are alive. The caller passes the time in.
+ */
+export class Liveness {
+  private pingSentMs = -1;
+  private isOverdue = false;
+  private lastHeardMs: number;
+  private readonly intervalMs: number;
+  private readonly timeoutMs: number;
+
+  constructor(intervalMs: number, timeoutMs: number, nowMs: number) {
+    this.intervalMs = intervalMs;
+    this.timeoutMs = timeoutMs;
+    this.lastHeardMs = nowMs;
+  }
+
+  /** Call when anything arrives. */
+  heard(nowMs: number): void {
+    this.lastHeardMs = nowMs;
+    this.pingSentMs = -1;
+    this.isOverdue = false;
+  }
+
+  check(nowMs: number): LivenessVerdict {
+    if (this.pingSentMs >= 0) {
+      const leftMs = this.pingSentMs + this.timeoutMs - nowMs;
+      if (leftMs > 0) return { kind: "wait", checkInMs: leftMs };
+      if (this.isOverdue) return { kind: "dead" };
+      // After a long turn, timers run before the sockets are read, and the answer may be in one.
+      this.isOverdue = true;
+      return { kind: "wait", checkInMs: LAST_LOOK_MS };
+    }
+    const leftMs = this.lastHeardMs + this.intervalMs - nowMs;
+    if (leftMs > 0) return { kind: "wait", checkInMs: leftMs };
+    this.pingSentMs = nowMs;
+    return { kind: "ping", checkInMs: this.timeoutMs };
+  }
 }

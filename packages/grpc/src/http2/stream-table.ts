@@ -7,11 +7,10 @@
  */
 
 import { ClientIdMap } from "@etcd-ts/base";
-import { LINGERING_STREAMS } from "../limits.ts";
-import type { ConnectionHost } from "./connection.ts";
+import { CUT_STREAMS, LINGERING_STREAMS } from "../limits.ts";
+import type { DeadlineHost } from "./deadline-wheel.ts";
 import type { Holdings } from "./holdings.ts";
 import type { Outgoing } from "./outgoing.ts";
-import { RecentStreams } from "./recent-streams.ts";
 import type { Http2Stream } from "./stream.ts";
 
 /** How long a peer may take to end its side of a stream that we have ended. */
@@ -27,11 +26,11 @@ export class StreamTable {
   private readonly endedEarly: Http2Stream[] = [];
   /** The same for earlier turns. */
   private readonly lingering = new Set<Http2Stream>();
-  private readonly host: ConnectionHost;
+  private readonly host: DeadlineHost;
   private readonly outgoing: Outgoing;
   private readonly holdings: Holdings;
 
-  constructor(host: ConnectionHost, outgoing: Outgoing, holdings: Holdings) {
+  constructor(host: DeadlineHost, outgoing: Outgoing, holdings: Holdings) {
     this.host = host;
     this.outgoing = outgoing;
     this.holdings = holdings;
@@ -105,5 +104,28 @@ export class StreamTable {
 
   lingeringStreams(): Http2Stream[] {
     return [...this.lingering];
+  }
+}
+
+/**
+ * The streams that we reset recently. Frames that their peer sent before it learned of that may
+ * still arrive and are ignored. On any other closed stream they are a breach.
+ *
+ * Memory is bounded: there are two sets, and when the newer is full it replaces the older.
+ */
+class RecentStreams {
+  private newer = new Set<number>();
+  private older = new Set<number>();
+
+  add(streamId: number): void {
+    if (this.newer.size >= CUT_STREAMS.value) {
+      this.older = this.newer;
+      this.newer = new Set();
+    }
+    this.newer.add(streamId);
+  }
+
+  has(streamId: number): boolean {
+    return this.newer.has(streamId) || this.older.has(streamId);
   }
 }

@@ -6,10 +6,10 @@
  * end its side (`Http2Connection.onStreamEnded`).
  */
 
-import type { Http2Connection } from "./connection.ts";
 import type { WheelEntry } from "./deadline-wheel.ts";
 import type { ErrorCode } from "./frame.ts";
-import type { SendQueue } from "./send-queue.ts";
+import type { Holdings } from "./holdings.ts";
+import type { Outgoing, SendingStream, SendQueue } from "./outgoing.ts";
 
 /** Why a call ended before it was answered. */
 export const CancelReason = {
@@ -27,8 +27,24 @@ export const CancelReason = {
 
 export type CancelReason = (typeof CancelReason)[keyof typeof CancelReason];
 
-export abstract class Http2Stream implements WheelEntry {
-  readonly connection: Http2Connection;
+/** What a stream needs from its `Http2Connection`, which documents the members. */
+export interface StreamConnection {
+  readonly options: { readonly streamWindowBytes: number };
+  readonly outgoing: Outgoing;
+  readonly holdings: Holdings;
+  readonly turnIsLong: boolean;
+  readonly turnIsUsed: boolean;
+  touch(): void;
+  spend(units: number): void;
+  park(stream: Http2Stream): void;
+  onStreamEnded(stream: Http2Stream): void;
+  cutStream(stream: Http2Stream): void;
+  resetStream(stream: Http2Stream, code: ErrorCode): void;
+  tellUnexpected(error: unknown): void;
+}
+
+export abstract class Http2Stream implements SendingStream, WheelEntry {
+  readonly connection: StreamConnection;
   readonly id: number;
   /** The peer has sent END_STREAM, or the stream was removed. */
   remoteClosed = false;
@@ -46,7 +62,7 @@ export abstract class Http2Stream implements WheelEntry {
   /** Nothing follows what is queued. */
   queueEnds = false;
   inReady = false;
-  nextReady: Http2Stream | undefined = undefined;
+  nextReady: SendingStream | undefined = undefined;
 
   // See deadline-wheel.ts.
   deadline = Number.POSITIVE_INFINITY;
@@ -54,7 +70,7 @@ export abstract class Http2Stream implements WheelEntry {
   wheelNext: WheelEntry | undefined = undefined;
   wheelPrevious: WheelEntry | undefined = undefined;
 
-  constructor(connection: Http2Connection, id: number) {
+  constructor(connection: StreamConnection, id: number) {
     this.connection = connection;
     this.id = id;
     this.receiveWindow = connection.options.streamWindowBytes;

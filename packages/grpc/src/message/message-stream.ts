@@ -7,9 +7,8 @@
  */
 
 import { Code } from "@etcd-ts/base";
-import type { Http2Connection } from "../http2/connection.ts";
 import { readUint32, WINDOW_BYTES_MAX } from "../http2/frame.ts";
-import { Http2Stream } from "../http2/stream.ts";
+import { Http2Stream, type StreamConnection } from "../http2/stream.ts";
 import { decompress } from "./compression.ts";
 import { MESSAGE_PREFIX_BYTES, MessageAssembly } from "./message-assembly.ts";
 
@@ -47,7 +46,7 @@ export abstract class MessageStream extends Http2Stream {
   private heldFrom = 0;
   private heldPosition = 0;
 
-  constructor(connection: Http2Connection, id: number, messageBytesMax: number) {
+  constructor(connection: StreamConnection, id: number, messageBytesMax: number) {
     super(connection, id);
     this.messageBytesMax = messageBytesMax;
   }

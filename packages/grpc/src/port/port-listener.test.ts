@@ -7,11 +7,16 @@ import { join } from "node:path";
 import { afterEach, describe, it } from "node:test";
 import { createSecureContext, TLSSocket, connect as tlsConnect } from "node:tls";
 import { PREFACE } from "../http2/frame.ts";
-import { ConnectionCount } from "./connection-count.ts";
 import { ACCEPTED_AT_ONCE } from "./limits.ts";
 import { type ListenAddress, ListeningSocket } from "./listening-socket.ts";
 import { PendingConnections } from "./pending-connection.ts";
-import { type PortHandlers, PortListener, type PortOptions, type TlsHandshakes } from "./port-listener.ts";
+import {
+  ConnectionCount,
+  type PortHandlers,
+  PortListener,
+  type PortOptions,
+  type TlsHandshakes,
+} from "./port-listener.ts";
 
 const testdata = new URL("../../testdata/", import.meta.url);
 const key = readFileSync(new URL("localhost-key.pem", testdata));

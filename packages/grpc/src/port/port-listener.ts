@@ -13,8 +13,7 @@
 
 import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
-import type { ConnectionCount, CountedPort } from "./connection-count.ts";
-import { protocolOf } from "./first-bytes.ts";
+import { PREFACE } from "../http2/frame.ts";
 import { HANDSHAKE_TIME, PENDING_CONNECTIONS } from "./limits.ts";
 import type { ListeningSocket } from "./listening-socket.ts";
 import { type PendingConnection, PendingConnections } from "./pending-connection.ts";
@@ -133,4 +132,80 @@ function sort(connection: PendingConnection, { onHttp2, onHttp1 }: PortHandlers)
     else if (protocol === "http1") onHttp1(connection.release(), bytes);
     else connection.close();
   });
+}
+
+// Tells the protocol of a plain connection by its first bytes: HTTP/2 opens with its preface,
+// HTTP/1 with a request line. Anything else is cut off without an answer as soon as it is
+// recognised.
+
+export type Protocol = "http2" | "http1" | "neither";
+
+const SPACE = 0x20;
+const REQUEST_LINE_BYTES_MAX = 4096;
+/** The HTTP/1 server judges method and target, since it can answer. */
+const REQUEST_LINE = /^[^ ]* [^ ]* HTTP\/1\.[0-9]\r?$/;
+
+/** Undefined if more bytes are needed. */
+export function protocolOf(bytes: Buffer): Protocol | undefined {
+  const compared = Math.min(bytes.length, PREFACE.length);
+  if (PREFACE.compare(bytes, 0, compared, 0, compared) === 0) {
+    return compared === PREFACE.length ? "http2" : undefined;
+  }
+  const lineEnd = bytes.subarray(0, REQUEST_LINE_BYTES_MAX).indexOf(0x0a);
+  if (lineEnd >= 0) return REQUEST_LINE.test(bytes.latin1Slice(0, lineEnd)) ? "http1" : "neither";
+  if (bytes.length >= REQUEST_LINE_BYTES_MAX || bytes[0]! < SPACE) return "neither";
+  return undefined;
+}
+
+export interface CountedPort {
+  readonly connectionsMax: number;
+  /** Stops accepting connections. */
+  rest(): void;
+  /** Accepts connections again. */
+  wake(): void;
+}
+
+/**
+ * Counts the open connections of all ports of the process, since each takes a file descriptor.
+ * Every port has its own limit on that count. At its limit a port rests until a connection closes,
+ * so a port with a higher limit is served when others are full.
+ */
+export class ConnectionCount {
+  open = 0;
+  private readonly awake = new Set<CountedPort>();
+  private readonly resting = new Set<CountedPort>();
+
+  add(port: CountedPort): void {
+    this.resting.add(port);
+    this.wakePorts();
+  }
+
+  remove(port: CountedPort): void {
+    this.awake.delete(port);
+    this.resting.delete(port);
+  }
+
+  onOpened(): void {
+    this.open++;
+    for (const port of this.awake) {
+      if (this.open < port.connectionsMax) continue;
+      this.awake.delete(port);
+      this.resting.add(port);
+      port.rest();
+    }
+  }
+
+  onClosed(): void {
+    this.open--;
+    if (this.resting.size > 0) this.wakePorts();
+  }
+
+  private wakePorts(): void {
+    for (const port of this.resting) {
+      if (this.open >= port.connectionsMax) continue;
+      this.resting.delete(port);
+      this.awake.add(port);
+      port.wake();
+    }
+  }
 }

@@ -5,9 +5,10 @@
  */
 
 import { Code } from "@etcd-ts/base";
-import { Breach, breach } from "../http2/breach.ts";
 import { type ConnectionHost, Http2Connection } from "../http2/connection.ts";
 import {
+  Breach,
+  breach,
   ErrorCode,
   type Frame,
   INITIAL_WINDOW_BYTES,
@@ -19,10 +20,8 @@ import {
 import type { Http2Stream } from "../http2/stream.ts";
 import { STREAMS } from "../limits.ts";
 import { AnswerWriter, statusOnlyFields } from "./answer-writer.ts";
-import { HeadJudge } from "./head-judge.ts";
 import { HttpExchange } from "./http-exchange.ts";
-import { PingPolice } from "./ping-police.ts";
-import { areFields, type RequestHead } from "./request-head.ts";
+import { areFields, HeadJudge, type RequestHead } from "./request-head.ts";
 import type { Router } from "./router.ts";
 import { Stream } from "./stream.ts";
 import type { AcceptOptions, GrpcServerOptions, HttpRequestHandler, Peer } from "./types.ts";
@@ -269,5 +268,40 @@ export class Connection extends Http2Connection<RequestHead> {
       if (!openEnded) return true;
     }
     return false;
+  }
+}
+
+const PING_STRIKES_MAX = 2;
+const IDLE_PING_MIN_TIME_MS = 7_200_000;
+
+/**
+ * Ends connections whose client pings too often.
+ *
+ * A ping is a strike if it comes too soon after the last: within `minTimeMs` while a call is open,
+ * within two hours otherwise. Sending an answer clears the strikes, since clients ping to measure
+ * the connection while they receive. The caller passes the time in.
+ */
+class PingPolice {
+  private strikes = 0;
+  private lastPingMs = Number.NEGATIVE_INFINITY;
+  private readonly minTimeMs: number;
+
+  constructor(minTimeMs: number) {
+    this.minTimeMs = minTimeMs;
+  }
+
+  /**
+   * Returns true if this ping is one too many. `answered`: HEADERS or DATA were sent since the last
+   * ping.
+   */
+  onPing(nowMs: number, openCalls: number, answered: boolean): boolean {
+    const sinceLastMs = nowMs - this.lastPingMs;
+    this.lastPingMs = nowMs;
+    if (answered) {
+      this.strikes = 0;
+      return false;
+    }
+    if (sinceLastMs < (openCalls > 0 ? this.minTimeMs : IDLE_PING_MIN_TIME_MS)) this.strikes++;
+    return this.strikes > PING_STRIKES_MAX;
   }
 }

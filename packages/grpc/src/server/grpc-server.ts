@@ -5,6 +5,8 @@
  */
 
 import type { Socket } from "node:net";
+import { type PeerCertificate, TLSSocket } from "node:tls";
+import { remoteAddressOf } from "@etcd-ts/base";
 import { INITIAL_WINDOW_BYTES } from "../http2/frame.ts";
 import { type KeepaliveOptions, SocketLink } from "../http2/socket-link.ts";
 import { Turns } from "../http2/turns.ts";
@@ -17,9 +19,8 @@ import {
   UNREAD_REQUEST_BYTES,
 } from "../limits.ts";
 import { Connection } from "./connection.ts";
-import { SocketPeer } from "./peer.ts";
 import { DEFAULT_ROUTER_OPTIONS, Router } from "./router.ts";
-import { type AcceptOptions, CancelReason, type GrpcServerOptions } from "./types.ts";
+import { type AcceptOptions, CancelReason, type GrpcServerOptions, type Peer } from "./types.ts";
 
 /** How long a client may take to answer the ping of a graceful end. */
 const GRACE_PING_MS = 1000;
@@ -164,5 +165,27 @@ export class GrpcServer extends Router {
     this.options.onTurnEnd?.();
     this.turns.flush();
     if (this.stopped) this.endOpenEnded();
+  }
+}
+
+/** The other end of a socket. */
+export class SocketPeer implements Peer {
+  readonly address: string;
+  readonly tls: boolean;
+  memo: unknown = undefined;
+  /** Captured before the first request, so that nothing the client sends can change it. */
+  private readonly verified: PeerCertificate | undefined;
+
+  /** A TLS socket must have completed its handshake. */
+  constructor(socket: Socket) {
+    this.address = remoteAddressOf(socket);
+    this.tls = socket instanceof TLSSocket;
+    const certificate =
+      socket instanceof TLSSocket && socket.authorized ? socket.getPeerCertificate() : undefined;
+    this.verified = certificate?.raw === undefined ? undefined : certificate;
+  }
+
+  certificate(): PeerCertificate | undefined {
+    return this.verified;
   }
 }

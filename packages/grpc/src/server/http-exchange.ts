@@ -6,12 +6,12 @@
 import { assert, type ByteAccount } from "@etcd-ts/base";
 import { ErrorCode } from "../http2/frame.ts";
 import { Http2Stream } from "../http2/stream.ts";
-import type { Connection } from "./connection.ts";
 import type { RequestHead } from "./request-head.ts";
+import type { CallConnection } from "./stream.ts";
 import type { HttpRequest, HttpRequestHandler, Metadata, Peer } from "./types.ts";
 
 export class HttpExchange extends Http2Stream implements HttpRequest {
-  declare readonly connection: Connection;
+  declare readonly connection: CallConnection;
   readonly head: RequestHead;
   onData: (bytes: Buffer) => void = ignore;
   onEnd: () => void = ignore;
@@ -30,7 +30,7 @@ export class HttpExchange extends Http2Stream implements HttpRequest {
   /** How much of the announced body has not arrived yet. */
   private missingBytes: number;
 
-  constructor(connection: Connection, id: number, head: RequestHead) {
+  constructor(connection: CallConnection, id: number, head: RequestHead) {
     super(connection, id);
     this.head = head;
     this.bodyless = head.method === "HEAD";

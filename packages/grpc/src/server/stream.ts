@@ -14,17 +14,19 @@ import { Code } from "@etcd-ts/base";
 import type { ErrorCode } from "../http2/frame.ts";
 import type { Pin } from "../http2/holdings.ts";
 import { TURN_BYTES_MAX } from "../http2/outgoing.ts";
+import type { StreamConnection } from "../http2/stream.ts";
 import { quoted } from "../message/error-text.ts";
 import { MESSAGE_BYTES_MAX, MESSAGE_PREFIX_BYTES } from "../message/message-assembly.ts";
 import { sendMessage, sendParts } from "../message/message-frames.ts";
 import { MessageStream } from "../message/message-stream.ts";
-import type { Connection } from "./connection.ts";
+import type { AnswerWriter } from "./answer-writer.ts";
 import type { RequestHead } from "./request-head.ts";
 import type { Method } from "./router.ts";
 import {
   type CallSpan,
   CancelReason,
   type EncodeInto,
+  type GrpcServerOptions,
   type Metadata,
   type Peer,
   type ServerStreamListener,
@@ -36,8 +38,18 @@ import {
 /** What a service holds for a call was work: this many bytes count as much as one frame. */
 const HELD_BYTES_A_FRAME = 2048;
 
+/** What a call needs from the server's `Connection`, which documents the members. */
+export interface CallConnection extends StreamConnection {
+  readonly options: GrpcServerOptions;
+  readonly peer: Peer;
+  readonly answers: AnswerWriter;
+  readonly mustPark: boolean;
+  announcedBytes: number;
+  forgetDeadline(stream: Stream): void;
+}
+
 export class Stream extends MessageStream implements UnaryCall, StreamCall {
-  declare readonly connection: Connection;
+  declare readonly connection: CallConnection;
   readonly head: RequestHead;
   readonly method: Method;
   data: unknown = undefined;
@@ -68,7 +80,7 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
   private watchedSinceMs = -1;
   private span: CallSpan | undefined = undefined;
 
-  constructor(connection: Connection, id: number, head: RequestHead, method: Method) {
+  constructor(connection: CallConnection, id: number, head: RequestHead, method: Method) {
     super(connection, id, connection.options.maxReceiveMessageBytes);
     this.head = head;
     this.method = method;

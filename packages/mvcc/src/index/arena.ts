@@ -14,8 +14,6 @@
 
 import { assert } from "@etcd-ts/base";
 import { copyBytes, SHORT_BYTES } from "../records/key-value.ts";
-import { ClockHand } from "./clock-hand.ts";
-import { ReferenceQueue } from "./reference-queue.ts";
 import {
   FREE,
   LARGE_CLASS,
@@ -386,5 +384,94 @@ export class Arena {
     slab.words[1] = length;
     this.usedBytes += slotBytes;
     return (slab.id << SLAB_SHIFT) >>> 0;
+  }
+}
+
+/**
+ * Goes round through all values of an arena again and again, to find those that can be dropped from
+ * memory.
+ */
+class ClockHand {
+  private readonly slabs: readonly (Slab | undefined)[];
+  /** Where it continues: a slab, and an offset in it for slots of this size. */
+  private slab = 0;
+  private offset = 0;
+  private slotBytes = 0;
+
+  constructor(slabs: readonly (Slab | undefined)[]) {
+    this.slabs = slabs;
+  }
+
+  /** The reference of the next value. There must be one. */
+  next(): number {
+    for (;;) {
+      const slab = this.slabs[this.slab];
+      const reference = slab === undefined || slab.shelf < VALUES ? 0 : this.nextIn(slab);
+      if (reference !== 0) return reference;
+      this.slab = (this.slab + 1) % this.slabs.length;
+      this.offset = 0;
+    }
+  }
+
+  /** The next record in the present slab; 0 if there is none. */
+  private nextIn({ slotBytes, words, bump, id }: Slab): number {
+    if (slotBytes !== this.slotBytes) {
+      // The slab serves another class since the round entered it.
+      this.slotBytes = slotBytes;
+      this.offset = 0;
+    }
+    while (this.offset < bump) {
+      const { offset } = this;
+      this.offset += slotBytes;
+      if (words[(offset >> 2) + 1] !== FREE) return ((id << SLAB_SHIFT) | (offset >> 4)) >>> 0;
+    }
+    return 0;
+  }
+}
+
+const LENGTH_MIN = 256;
+/** An empty queue keeps room for this many. */
+const LENGTH_KEPT = 65_536;
+
+/** A queue of numbers in one typed array. */
+class ReferenceQueue {
+  private room = new Float64Array(LENGTH_MIN);
+  private first = 0;
+  private end = 0;
+
+  get length(): number {
+    return this.end - this.first;
+  }
+
+  push(reference: number): void {
+    if (this.end === this.room.length) this.makeRoom();
+    this.room[this.end++] = reference;
+  }
+
+  /** Must not be empty. */
+  shift(): number {
+    return this.room[this.first++] as number;
+  }
+
+  /** Releases unused memory if the queue is empty. */
+  trim(): void {
+    if (this.first < this.end) return;
+    this.first = 0;
+    this.end = 0;
+    if (this.room.length > LENGTH_KEPT) this.room = new Float64Array(LENGTH_MIN);
+  }
+
+  waiting(): Float64Array {
+    return this.room.subarray(this.first, this.end);
+  }
+
+  private makeRoom(): void {
+    const waiting = this.waiting();
+    const isHalfFree = waiting.length <= this.room.length >> 1;
+    const room = isHalfFree ? this.room : new Float64Array(this.room.length * 2);
+    room.set(waiting);
+    this.room = room;
+    this.end = waiting.length;
+    this.first = 0;
   }
 }

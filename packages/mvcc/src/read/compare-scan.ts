@@ -14,9 +14,8 @@ import { slotOf } from "../index/tree-nodes.ts";
 import { parsed, parseKeyValue, readLease } from "../records/key-value.ts";
 import type { StoreState } from "../state/store-state.ts";
 import type { Progress } from "../state/store-types.ts";
-import { costOfBytes } from "./cost-of-bytes.ts";
+import { costOfBytes, newestPair, storedPair } from "./pair-reader.ts";
 import { rangeHigh } from "./range-scan.ts";
-import { newestPair, storedPair } from "./stored-pair.ts";
 
 /** So many keys cost as much as one whose record is read, if only their revisions are compared. */
 const KEYS_AT_ONE = 8;

@@ -3,14 +3,13 @@
  * not loaded yet become gaps in the list, and are fetched together.
  */
 
-import { MISS } from "@etcd-ts/storage";
+import { MISS, type Miss } from "@etcd-ts/storage";
 import type { ResolvedChange } from "../index/key-index.ts";
 import { COLD, LIVE } from "../index/key-slots.ts";
 import { keyPrefixSize, writeKeyPrefix } from "../records/key-value.ts";
+import { damaged, mustBeRecordOf } from "../records/record-check.ts";
 import type { StoreState } from "../state/store-state.ts";
-import { FetchSize } from "./fetch-size.ts";
 import type { PairList } from "./pair-list.ts";
-import { storedPair } from "./stored-pair.ts";
 
 interface Gap {
   readonly gap: number;
@@ -124,4 +123,55 @@ export class PairReader {
   private keep(slot: number, pair: Uint8Array, main: number, sub: number): void {
     if (this.keepsValues) this.state.index.records.keepRead(slot, pair, main, sub);
   }
+}
+
+/** What copied bytes cost in a budget that counts keys: a key costs as much as a KiB. */
+export function costOfBytes(bytes: number): number {
+  return bytes >>> 10;
+}
+
+const FIRST_PAIRS = 4;
+const PAIRS_MAX = 512;
+const FETCH_BYTES = 1024 * 1024;
+
+/**
+ * How many pairs a read fetches from the database at a time. Their sizes are known only when they
+ * have arrived, so the number grows while they are small.
+ */
+export class FetchSize {
+  pairs = FIRST_PAIRS;
+
+  /** Called when the last fetch has brought this many bytes. */
+  onFetched(bytes: number): void {
+    if (bytes > FETCH_BYTES) this.pairs = Math.max(1, this.pairs >> 2);
+    else if (bytes < FETCH_BYTES / 8) this.pairs = Math.min(this.pairs * 8, PAIRS_MAX);
+  }
+}
+
+// Pairs from the database: those of older revisions, and newest ones whose values are not in
+// memory.
+
+/**
+ * The pair stored by a put that the index knows. It is checked here, since a start from a
+ * checkpoint does not read it.
+ */
+export function storedPair(state: StoreState, main: number, sub: number): Uint8Array | Miss {
+  const pair = state.backend.current().record(main, sub, false);
+  if (pair === MISS) return MISS;
+  if (pair === undefined) throw damaged(main, sub, "it is not there");
+  mustBeRecordOf(pair, main, sub);
+  return pair;
+}
+
+/**
+ * The newest pair of a live key. If it comes from memory, it is valid until the arena's next
+ * reclaim.
+ */
+export function newestPair(state: StoreState, slot: number): Uint8Array | Miss {
+  const { index } = state;
+  if (!index.records.isCold(slot)) {
+    index.records.noteRead(slot);
+    return index.arena.view(index.slots.record(slot));
+  }
+  return storedPair(state, index.slots.mod(slot), index.slots.sub(slot));
 }

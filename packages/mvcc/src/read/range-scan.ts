@@ -17,10 +17,9 @@ import { NODE_ENTRIES_LIMIT, slotOf } from "../index/tree-nodes.ts";
 import { withoutValue } from "../records/key-value.ts";
 import type { StoreState } from "../state/store-state.ts";
 import type { Progress } from "../state/store-types.ts";
-import { costOfBytes } from "./cost-of-bytes.ts";
 import { CountScan } from "./count-scan.ts";
 import { PairList } from "./pair-list.ts";
-import { PairReader } from "./pair-reader.ts";
+import { costOfBytes, PairReader } from "./pair-reader.ts";
 import { PAIRS_TAG } from "./responses.ts";
 import { SortedChanges } from "./sorted-changes.ts";
 

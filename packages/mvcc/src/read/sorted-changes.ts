@@ -12,9 +12,7 @@ import { MergeSort } from "../index/merge-sort.ts";
 import { parsed, parseKeyValue } from "../records/key-value.ts";
 import type { StoreState } from "../state/store-state.ts";
 import type { Progress } from "../state/store-types.ts";
-import { costOfBytes } from "./cost-of-bytes.ts";
-import { FetchSize } from "./fetch-size.ts";
-import { storedPair } from "./stored-pair.ts";
+import { costOfBytes, FetchSize, storedPair } from "./pair-reader.ts";
 
 const FIELDS = 5;
 /** By sort target: the field that it compares. */

@@ -4,6 +4,7 @@
  * revision. The format has no checksum for the contents of a pair (key, value, lease).
  */
 
+import { DatabaseError, describePage, type RecordChunk, type VisitRecord } from "@etcd-ts/storage";
 import { parsed, parseKeyValue } from "./key-value.ts";
 
 const REVISION_OF_EMPTY = 1;
@@ -96,4 +97,30 @@ export function mustBeRecordOf(pair: Uint8Array, main: number, sub: number): voi
 
 export function damaged(main: number, sub: number, fault: string): DamagedRecordError {
   return new DamagedRecordError(main, sub, fault);
+}
+
+// Passes records of the database to a function that checks them. An error for a damaged record
+// names its place in the file.
+
+/** Where the records come from. */
+export interface RecordSource {
+  readonly path: string;
+  readonly pageBytes: number;
+}
+
+/** Visits the records of the chunk, or a part of them. Throws a DatabaseError at a damaged one. */
+export function visitChecked(
+  chunk: RecordChunk,
+  visit: VisitRecord,
+  { path, pageBytes }: RecordSource,
+  lo = 0,
+  hi = chunk.count,
+): void {
+  try {
+    chunk.visit(visit, lo, hi);
+  } catch (error) {
+    if (!(error instanceof DamagedRecordError)) throw error;
+    const page = chunk.pageOf(error.main, error.sub, pageBytes);
+    throw new DatabaseError(`${path}: ${describePage(page, pageBytes)}: ${error.message}`);
+  }
 }

@@ -3,12 +3,11 @@
  * end moves `currentRevision`. So a reader between two slices of a write sees the state before it.
  */
 
+import { equalBytes } from "@etcd-ts/base";
 import type { Backend } from "@etcd-ts/storage";
 import type { KeyIndex } from "../index/key-index.ts";
-import { CountMemo } from "./count-memo.ts";
 import type { ResponseHeaders } from "./response-header.ts";
-import { StoreCounters } from "./store-counters.ts";
-import type { ChangeListener, LeaseAttachments } from "./store-types.ts";
+import { type ChangeListener, type LeaseAttachments, StoreCounters } from "./store-types.ts";
 
 /** A read that continues in a later turn. Compaction removes nothing that its revision sees. */
 export interface PinnedReader {
@@ -52,5 +51,47 @@ export class StoreState {
     if (this.listener !== undefined && this.listener.unservedRevision < revision) return true;
     for (const reader of this.readers) if (reader.revision < revision) return true;
     return false;
+  }
+}
+
+const ENTRIES = 64;
+
+interface Entry {
+  readonly revision: number;
+  readonly low: Uint8Array;
+  readonly high: Uint8Array | undefined;
+  readonly count: number;
+}
+
+/**
+ * Remembers counts of ranges that a client reads page by page at a pinned revision. After a page,
+ * the number of keys from its end on is the count before it less the page, whatever was written
+ * since. Without this, the count for each page would read every birth and death since that
+ * revision.
+ *
+ * A count at a revision never changes, so entries are never wrong. New ones overwrite the oldest.
+ */
+class CountMemo {
+  private readonly entries: Entry[] = [];
+  private next = 0;
+
+  /** Keeps the bytes, which must not change. */
+  remember(revision: number, low: Uint8Array, high: Uint8Array | undefined, count: number): void {
+    this.entries[this.next] = { revision, low, high, count };
+    this.next = (this.next + 1) % ENTRIES;
+  }
+
+  /** Returns −1 if the count is unknown. */
+  recall(revision: number, low: Uint8Array, high: Uint8Array | undefined): number {
+    for (const entry of this.entries) {
+      if (entry.revision !== revision || !equalBytes(entry.low, low)) continue;
+      if (
+        entry.high === high ||
+        (entry.high !== undefined && high !== undefined && equalBytes(entry.high, high))
+      ) {
+        return entry.count;
+      }
+    }
+    return -1;
   }
 }

@@ -20,7 +20,6 @@
 import type { DeleteRangeRequest, PutRequest, RangeRequest, TxnRequest } from "@etcd-ts/proto";
 import type { BackendView, VisitRecord } from "@etcd-ts/storage";
 import type { KeyIndex } from "../index/key-index.ts";
-import type { StoreCounters } from "./store-counters.ts";
 
 export type Progress = "done" | "more" | "miss";
 
@@ -278,4 +277,18 @@ export interface FinishedCompaction {
   /** Number of records removed. */
   readonly removed: number;
   readonly hash: CompactionHash | undefined;
+}
+
+/** What the store has done since its start, counted as the original does. */
+export class StoreCounters {
+  /** Operations, including those within txns. */
+  puts = 0;
+  deletes = 0;
+  ranges = 0;
+  /** Reads and writes with more than one operation. */
+  txns = 0;
+  /** Bytes of keys and values in puts. */
+  putBytes = 0;
+  /** Records that compactions removed. */
+  compactedRecords = 0;
 }

@@ -14,6 +14,7 @@
 import { assert, concatBytes, EMPTY_BYTES, strictUtf8String } from "@etcd-ts/base";
 import { failInvalid, INVALID_UTF8, NESTED_TOO_DEEPLY, ProtoError } from "./proto-error.ts";
 import { int64FromWords, int64Number, uint64FromWords, uint64Number } from "./words.ts";
+import { BYTES } from "./writer.ts";
 
 /**
  * Limit on nested messages. It is low enough that neither decoding nor using the result exhausts
@@ -276,4 +277,32 @@ export function setCase(
 ): void {
   message.case = name;
   message.value = value;
+}
+
+/**
+ * Calls `visit` with the number and wire type of each field. The reader is at the value, which goes
+ * to `reader.end`; `visit` may read it or not. Returns false if `visit` has returned false, which
+ * ends the search. Malformed bytes end it too.
+ */
+export function eachField(reader: Reader, visit: (field: number, type: number) => boolean): boolean {
+  const { end } = reader;
+  try {
+    while (reader.pos < end) {
+      const tag = reader.tag();
+      const valueAt = reader.pos;
+      reader.skip(tag);
+      const next = reader.pos;
+      reader.pos = valueAt;
+      if ((tag & 7) === BYTES) reader.varint(); // the length
+      reader.end = next;
+      const goesOn = visit(tag >>> 3, tag & 7);
+      reader.pos = next;
+      reader.end = end;
+      if (!goesOn) return false;
+    }
+  } catch (error) {
+    if (!(error instanceof ProtoError)) throw error;
+    reader.end = end;
+  }
+  return true;
 }

@@ -14,8 +14,7 @@
 
 import { assert } from "@etcd-ts/base";
 import { CompactedCopy, Database, OperationPacker, readNode, TreeDifference } from "../bbolt/index.ts";
-import { type Disk, DiskError, type DiskFile } from "../disk/disk.ts";
-import { parentOf } from "../disk/path.ts";
+import { type Disk, DiskError, type DiskFile, parentOf } from "../disk/disk.ts";
 import { BUCKETS, type CommittedRoot } from "./backend-types.ts";
 
 /** Names of unfinished files begin so. Those of an earlier run are removed. */

@@ -9,11 +9,10 @@
  * the small buckets are copied before a write if a view may use them.
  */
 
-import { assert } from "@etcd-ts/base";
+import { assert, copyBytes } from "@etcd-ts/base";
 import { KEY_BYTES_MAX } from "../bbolt/page-layout.ts";
 import { BUCKETS } from "./backend-types.ts";
 import { BatchWriter, type ChunkPool, placeOffset } from "./batch-writer.ts";
-import { copyBytes } from "./bytes-copy.ts";
 import { recordKeyBytes, writeRecordKey } from "./record-key.ts";
 import { DELETED, RecordRun, RUN_BYTES_PER_RECORD } from "./record-run.ts";
 import { SmallMap } from "./small-map.ts";

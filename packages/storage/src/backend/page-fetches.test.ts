@@ -7,8 +7,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SeededRandom } from "@etcd-ts/base";
 import { PageCache } from "./page-cache.ts";
-import { PageFetches } from "./page-fetches.ts";
-import { Readers } from "./readers.ts";
+import { PageFetches, Readers } from "./page-fetches.ts";
 
 const NODE = 4096;
 

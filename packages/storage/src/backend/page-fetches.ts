@@ -11,7 +11,6 @@
 import { assert } from "@etcd-ts/base";
 import type { FetchIds, PageFetch, PageNode } from "./backend-types.ts";
 import type { PageCache } from "./page-cache.ts";
-import type { Readers } from "./readers.ts";
 
 /** If a step misses more pages, its repetition will miss the rest. */
 const FETCH_PAGES_MAX = 4096;
@@ -114,5 +113,45 @@ export class PageFetches {
     for (const fetch of this.underWay.values()) if (fetch.epoch < from) from = fetch.epoch;
     this.cache.protectedFrom = from;
     this.cache.trim();
+  }
+}
+
+/**
+ * Counts the readers of each transaction: views, running fetches, pinned roots, and the loop's own
+ * root. A page that belongs to the tree of such a transaction is not overwritten.
+ */
+export class Readers {
+  /** Ascending. Each has at least one reader. */
+  private readonly transactions: number[] = [];
+  private readonly counts: number[] = [];
+
+  /** Total number of readers. */
+  get count(): number {
+    return this.counts.reduce((sum, count) => sum + count, 0);
+  }
+
+  /** Infinity if there are no readers. */
+  get oldest(): number {
+    return this.transactions[0] ?? Infinity;
+  }
+
+  add(transaction: number): void {
+    let at = this.transactions.length;
+    while (at > 0 && this.transactions[at - 1]! > transaction) at--;
+    if (at > 0 && this.transactions[at - 1] === transaction) {
+      this.counts[at - 1] = this.counts[at - 1]! + 1;
+      return;
+    }
+    this.transactions.splice(at, 0, transaction);
+    this.counts.splice(at, 0, 1);
+  }
+
+  remove(transaction: number): void {
+    const at = this.transactions.indexOf(transaction);
+    assert(at >= 0, "a reader ends that never began");
+    this.counts[at] = this.counts[at]! - 1;
+    if (this.counts[at]! > 0) return;
+    this.transactions.splice(at, 1);
+    this.counts.splice(at, 1);
   }
 }

@@ -22,10 +22,11 @@ import type {
   PageNode,
   PinnedRoot,
 } from "./backend-types.ts";
-import type { CommittedTree } from "./committed-tree.ts";
-import { FileReads } from "./file-reads.ts";
+import { CommittedTree, TreePages } from "./committed-tree.ts";
 import { Overlay } from "./overlay.ts";
 import { type OverlayLayer, RECORD_BUCKET } from "./overlay-part.ts";
+import { PageCache } from "./page-cache.ts";
+import { PageFetches, Readers } from "./page-fetches.ts";
 import { minorOf, recordKeyFault, recordMain, recordMinor } from "./record-key.ts";
 import { bucketIndex, StoreView } from "./store-view.ts";
 
@@ -299,4 +300,41 @@ function encodeUint64(value: number): Uint8Array {
   view.setUint32(0, Math.floor(value / 2 ** 32));
   view.setUint32(4, value >>> 0);
   return bytes;
+}
+
+/**
+ * The loop's side of one database file, present or replaced: which of its transactions are being
+ * read, its pages in memory, and pages being fetched. A replaced file stays until nothing reads it.
+ */
+class FileReads {
+  readonly number: number;
+  readonly readers = new Readers();
+  readonly cache: PageCache;
+  readonly fetches: PageFetches;
+  readonly pages: TreePages;
+  /** Of the newest root. Older roots have no higher mark. */
+  private highWaterMark: number;
+
+  constructor(root: CommittedRoot, cacheBytesMax: number, ids: FetchIds) {
+    this.number = root.file;
+    this.highWaterMark = root.highWaterMark;
+    this.cache = new PageCache(cacheBytesMax);
+    this.fetches = new PageFetches(this.cache, this.readers, root.file, ids);
+    this.pages = new TreePages(this.cache, this.fetches);
+  }
+
+  /** Returns the tree of a root. It counts as read until `letGo`. */
+  open(root: CommittedRoot): CommittedTree {
+    this.highWaterMark = root.highWaterMark;
+    this.readers.add(root.transaction);
+    return new CommittedTree(root, this.pages);
+  }
+
+  letGo(tree: CommittedTree): void {
+    this.readers.remove(tree.transaction);
+  }
+
+  takeFetch(): ReturnType<PageFetches["take"]> {
+    return this.fetches.take(this.highWaterMark);
+  }
 }

@@ -4,8 +4,7 @@
  * in order, so they are only sorted on request.
  */
 
-import { compareBytes, keyBytes, keyString } from "@etcd-ts/base";
-import { copyBytes } from "./bytes-copy.ts";
+import { compareBytes, copyBytes, keyBytes, keyString } from "@etcd-ts/base";
 
 /** Approximate memory of an entry in addition to its bytes. */
 export const SMALL_ENTRY_BYTES = 200;

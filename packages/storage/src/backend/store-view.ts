@@ -3,7 +3,7 @@
  * tree.
  */
 
-import { assert, compareBytes } from "@etcd-ts/base";
+import { assert, compareBytes, copyBytes } from "@etcd-ts/base";
 import { ABSENT, type Bucket, FOUND, MISSED, type TreeCursor } from "../bbolt/index.ts";
 import {
   type BackendView,
@@ -15,7 +15,6 @@ import {
   type Visit,
   type VisitRecord,
 } from "./backend-types.ts";
-import { copyBytes } from "./bytes-copy.ts";
 import type { CommittedTree, TreePages } from "./committed-tree.ts";
 import { type OverlayLayer, RECORD_BUCKET } from "./overlay-part.ts";
 import {

@@ -10,11 +10,10 @@
 
 import { assert, EMPTY_BYTES } from "@etcd-ts/base";
 import type { DiskFile } from "../disk/disk.ts";
-import { bucketHeader } from "./bucket-header.ts";
 import { ElementList } from "./element-list.ts";
 import { encodeMeta, type Meta } from "./meta-page.ts";
 import { encodeInlineLeaf } from "./node-encoder.ts";
-import { ELEMENT_BUCKET, PAGE_BYTES_DEFAULT } from "./page-layout.ts";
+import { bucketHeader, ELEMENT_BUCKET, PAGE_BYTES_DEFAULT } from "./page-layout.ts";
 import { PageStore } from "./page-store.ts";
 import { forEachNode } from "./split.ts";
 

@@ -7,9 +7,8 @@
 import { EMPTY_BYTES } from "@etcd-ts/base";
 import type { DiskFile } from "../disk/disk.ts";
 import { BulkWriter } from "./bulk-writer.ts";
-import { DatabaseError, describePage } from "./database-error.ts";
 import type { Meta } from "./meta-page.ts";
-import { pageId } from "./page-layout.ts";
+import { DatabaseError, describePage, pageId } from "./page-layout.ts";
 import { readNode } from "./page-store.ts";
 import { FOUND, rootBucket, TreeCursor } from "./tree-cursor.ts";
 

@@ -6,11 +6,10 @@
 
 import { compareBytes, utf8Bytes } from "@etcd-ts/base";
 import type { Disk, DiskFile } from "../disk/disk.ts";
-import { bucketHeader } from "./bucket-header.ts";
 import { ElementList } from "./element-list.ts";
 import { encodeMeta, type Meta } from "./meta-page.ts";
 import { encodeInlineLeaf, encodeNode } from "./node-encoder.ts";
-import { ELEMENT_BUCKET, PAGE_BYTES_DEFAULT } from "./page-layout.ts";
+import { bucketHeader, ELEMENT_BUCKET, PAGE_BYTES_DEFAULT } from "./page-layout.ts";
 
 const ROOT_PAGE = 2;
 

@@ -9,11 +9,10 @@ import type { FuzzTarget } from "@etcd-ts/base/testing";
 import { FaultyDisk } from "../disk/faulty-disk.ts";
 import { createDatabase } from "./create-database.ts";
 import { Database, type DatabaseOptions } from "./database.ts";
-import { DatabaseError } from "./database-error.ts";
 import { fnv1a64, META_BYTES } from "./meta-page.ts";
 import { OperationPacker } from "./operation-batch.ts";
 import { checkDatabase, type PageCheckReport } from "./page-check.ts";
-import { PAGE_HEADER_BYTES } from "./page-layout.ts";
+import { DatabaseError, PAGE_HEADER_BYTES } from "./page-layout.ts";
 
 const PATH = "/db";
 const PAGE_BYTES = 1024;

@@ -16,14 +16,12 @@
 
 import { assert, compareBytes, EMPTY_BYTES, utf8Bytes } from "@etcd-ts/base";
 import type { Disk, DiskFile } from "../disk/disk.ts";
-import { bucketHeader } from "./bucket-header.ts";
-import { DatabaseError } from "./database-error.ts";
 import { ElementList } from "./element-list.ts";
 import { FreeListWalk } from "./free-list-walk.ts";
 import { encodeMeta, findMeta, META_BYTES, type Meta } from "./meta-page.ts";
 import { OperationReader } from "./operation-batch.ts";
 import { OperationQueue } from "./operation-queue.ts";
-import { ELEMENT_BUCKET } from "./page-layout.ts";
+import { bucketHeader, DatabaseError, ELEMENT_BUCKET } from "./page-layout.ts";
 import { PageStore, type PageStoreOptions } from "./page-store.ts";
 import { readStoredFreeList } from "./stored-free-list.ts";
 import { type Bucket, FOUND, rootBucket, TreeCursor } from "./tree-cursor.ts";

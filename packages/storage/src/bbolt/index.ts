@@ -7,12 +7,18 @@ export { BulkWriter } from "./bulk-writer.ts";
 export { CompactedCopy } from "./compacted-copy.ts";
 export { createDatabase } from "./create-database.ts";
 export { type BucketOptions, type Commit, Database, type DatabaseOptions } from "./database.ts";
-export { DatabaseError, describePage } from "./database-error.ts";
 export { DatabaseHash, type SkippedRecord } from "./database-hash.ts";
 export { decodeMeta, encodeMeta, findMeta, type Meta } from "./meta-page.ts";
 export { OPERATION_DELETE, OPERATION_PUT, OperationPacker, OperationReader } from "./operation-batch.ts";
 export { checkDatabase, type PageCheckReport, type PageLists, type PageProblem } from "./page-check.ts";
-export { KEY_BYTES_MAX, nodeFault, PAGE_BYTES_DEFAULT, pageOverflow } from "./page-layout.ts";
+export {
+  DatabaseError,
+  describePage,
+  KEY_BYTES_MAX,
+  nodeFault,
+  PAGE_BYTES_DEFAULT,
+  pageOverflow,
+} from "./page-layout.ts";
 export { readNode } from "./page-store.ts";
 export {
   ABSENT,

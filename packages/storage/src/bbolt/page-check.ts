@@ -14,7 +14,6 @@
 
 import { compareBytes } from "@etcd-ts/base";
 import type { Disk, DiskFile } from "../disk/disk.ts";
-import { DatabaseError, describePage } from "./database-error.ts";
 import { findMeta, META_BYTES, type Meta } from "./meta-page.ts";
 import { PageBits } from "./page-bits.ts";
 import {
@@ -22,6 +21,8 @@ import {
   branchChild,
   branchKeyBytes,
   branchKeyStart,
+  DatabaseError,
+  describePage,
   ELEMENT_BUCKET,
   ELEMENTS_MAX,
   elementCount,

@@ -39,7 +39,7 @@ export function readUint64(bytes: Uint8Array, at: number): number {
   return readUint32(bytes, at) + readUint32(bytes, at + 4) * 2 ** 32;
 }
 
-export function writeUint16(bytes: Uint8Array, at: number, value: number): void {
+function writeUint16(bytes: Uint8Array, at: number, value: number): void {
   bytes[at] = value;
   bytes[at + 1] = value >>> 8;
 }
@@ -230,4 +230,38 @@ function branchFault(node: Uint8Array, count: number, dataStart: number): string
     if (branchChild(node, i) < 2) return `element ${i} points to meta page ${branchChild(node, i)}`;
   }
   return undefined;
+}
+
+// A bucket's entry in its parent's leaf: the key is its name, the value a header, followed by the
+// image of a leaf if the bucket is inline.
+//
+//     value = root page u64 (0: inline) · sequence u64 · image of a leaf (only inline)
+
+/** Name and value back to back, like the bytes of an element. */
+export function bucketHeader(
+  name: Uint8Array,
+  root: number,
+  sequence: number,
+  image: Uint8Array,
+): Uint8Array {
+  const entry = new Uint8Array(name.length + BUCKET_HEADER_BYTES + image.length);
+  entry.set(name);
+  writeUint64(entry, name.length, root);
+  writeUint64(entry, name.length + 8, sequence);
+  entry.set(image, name.length + BUCKET_HEADER_BYTES);
+  return entry;
+}
+
+/**
+ * The file is damaged, or is not a database. This is fatal: the member stops and logs the message,
+ * which names the file, the page and its offset. Nothing is overwritten. (I/O failures are
+ * `DiskError`, bugs are `AssertionError`.)
+ */
+export class DatabaseError extends Error {
+  override readonly name = "DatabaseError";
+}
+
+/** "page 17 at offset 69632", as all messages name a page. */
+export function describePage(page: number, pageBytes: number): string {
+  return `page ${page} at offset ${page * pageBytes}`;
 }

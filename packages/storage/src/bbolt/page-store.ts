@@ -9,12 +9,17 @@
 
 import { assert, EMPTY_BYTES } from "@etcd-ts/base";
 import type { DiskFile } from "../disk/disk.ts";
-import { DatabaseError, describePage } from "./database-error.ts";
 import type { ElementList } from "./element-list.ts";
 import { FreeList } from "./free-list.ts";
-import { NodeCache } from "./node-cache.ts";
 import { encodeNode } from "./node-encoder.ts";
-import { isLeaf, nodeFault, PAGE_HEADER_BYTES, pageOverflow } from "./page-layout.ts";
+import {
+  DatabaseError,
+  describePage,
+  isLeaf,
+  nodeFault,
+  PAGE_HEADER_BYTES,
+  pageOverflow,
+} from "./page-layout.ts";
 
 const STAGING_BYTES = 1024 * 1024;
 const SLAB_PAGES = 32;
@@ -223,4 +228,48 @@ function readFully(file: DiskFile, target: Uint8Array, page: number, pageBytes: 
 export function damaged(file: DiskFile, page: number, pageBytes: number, fault: string): DatabaseError {
   assert(fault.length > 0, "a fault has a text");
   return new DatabaseError(`${file.path}: ${describePage(page, pageBytes)} is damaged: ${fault}`);
+}
+
+/**
+ * Nodes that the writer will probably need again: branches, and the last leaf of each tree that it
+ * wrote. There is a limit in bytes; the least recently used node goes first. A node is dropped when
+ * its first page is rewritten.
+ */
+class NodeCache {
+  bytes = 0;
+  private readonly bytesMax: number;
+  /** In order of use. */
+  private readonly nodes = new Map<number, Uint8Array>();
+
+  constructor(bytesMax: number) {
+    this.bytesMax = bytesMax;
+  }
+
+  get(page: number): Uint8Array | undefined {
+    const node = this.nodes.get(page);
+    if (node !== undefined) {
+      this.nodes.delete(page);
+      this.nodes.set(page, node);
+    }
+    return node;
+  }
+
+  put(page: number, node: Uint8Array): void {
+    if (node.length > this.bytesMax / 8) return;
+    this.drop(page);
+    this.nodes.set(page, node);
+    this.bytes += node.length;
+    for (const [oldest, old] of this.nodes) {
+      if (this.bytes <= this.bytesMax) return;
+      this.nodes.delete(oldest);
+      this.bytes -= old.length;
+    }
+  }
+
+  drop(page: number): void {
+    const node = this.nodes.get(page);
+    if (node === undefined) return;
+    this.nodes.delete(page);
+    this.bytes -= node.length;
+  }
 }

@@ -11,7 +11,6 @@
  */
 
 import { assert, EMPTY_BYTES } from "@etcd-ts/base";
-import { DatabaseError, describePage } from "./database-error.ts";
 import {
   BUCKET_HEADER_BYTES,
   branchChild,
@@ -19,6 +18,8 @@ import {
   branchKeyBytes,
   branchKeyStart,
   compareAt,
+  DatabaseError,
+  describePage,
   ELEMENT_BUCKET,
   elementCount,
   isLeaf,

@@ -16,7 +16,6 @@
  * the result durable.
  */
 
-import { DatabaseError } from "./database-error.ts";
 import { addNode, ElementList } from "./element-list.ts";
 import { encodeInlineLeaf } from "./node-encoder.ts";
 import { OPERATION_DELETE } from "./operation-batch.ts";
@@ -24,6 +23,7 @@ import {
   branchChild,
   branchKeyBytes,
   branchKeyStart,
+  DatabaseError,
   ELEMENT_BUCKET,
   elementCount,
   isLeaf,

@@ -12,12 +12,11 @@ import {
   PlannedCrash,
   readContent,
 } from "./database-contract.ts";
-import { DatabaseError } from "./database-error.ts";
 import { DatabaseHash } from "./database-hash.ts";
 import { encodeMeta, type Meta } from "./meta-page.ts";
 import { OperationPacker } from "./operation-batch.ts";
 import { checkDatabase } from "./page-check.ts";
-import { writePageHeader, writeUint64 } from "./page-layout.ts";
+import { DatabaseError, writePageHeader, writeUint64 } from "./page-layout.ts";
 import { readNode } from "./page-store.ts";
 
 const PATH = "/db";

@@ -13,6 +13,7 @@
  */
 
 import * as fs from "node:fs";
+import { existsSync, mkdirSync, statSync } from "node:fs";
 import {
   closeSharedDescriptor,
   errorMessage,
@@ -20,8 +21,7 @@ import {
   tryFlock,
   tryOpenFileLock,
 } from "@etcd-ts/base";
-import { type Disk, DiskError, type DiskFile, type LockKind, type OpenMode } from "./disk.ts";
-import { makeFolder } from "./real-folder.ts";
+import { type Disk, DiskError, type DiskFile, type LockKind, type OpenMode, parentOf } from "./disk.ts";
 
 const { O_CREAT, O_RDONLY, O_RDWR, O_TRUNC } = fs.constants;
 
@@ -197,4 +197,23 @@ function diskError(what: string, path: string, error: unknown): DiskError {
   const code = (error as NodeJS.ErrnoException).code ?? "EIO";
   const meaning = WHAT_CODES_MEAN[code] ?? errorMessage(error);
   return new DiskError(code, path, `${what} ${path}: ${meaning}`, { cause: error });
+}
+
+// Creates a folder and its missing parents. Node's own function never returns if a parent exists
+// and the folder cannot be created, for example below `/proc`.
+
+/** Throws the system's error if the folder cannot be created. */
+export function makeFolder(path: string, mode: number): void {
+  if (isFolder(path)) return;
+  const parent = parentOf(path);
+  if (!existsSync(parent)) makeFolder(parent, mode);
+  try {
+    mkdirSync(path, { mode });
+  } catch (error) {
+    if (!isFolder(path)) throw error; // otherwise another process has just created it
+  }
+}
+
+function isFolder(path: string): boolean {
+  return statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
 }

@@ -7,8 +7,7 @@
  *     <data-dir>/member/index-checkpoint     our own: it makes a start faster
  */
 
-import type { Disk } from "../disk/disk.ts";
-import { parentOf, withoutTrailingSlash } from "../disk/path.ts";
+import { type Disk, parentOf, withoutTrailingSlash } from "../disk/disk.ts";
 
 export interface DataDirectory {
   readonly root: string;

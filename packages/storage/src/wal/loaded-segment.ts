@@ -7,9 +7,8 @@
 
 import { errorMessage } from "@etcd-ts/base";
 import type { DiskFile } from "../disk/disk.ts";
-import type { RecordType } from "./record.ts";
+import { type RecordType, WalError } from "./record.ts";
 import { SegmentReader } from "./segment-reader.ts";
-import { WalError } from "./wal-error.ts";
 
 export interface LoadedSegment {
   readonly path: string;

@@ -4,8 +4,8 @@
  */
 
 import type { Disk, DiskFile } from "../disk/disk.ts";
+import { WalError } from "./record.ts";
 import type { SegmentName } from "./segment-name.ts";
-import { WalError } from "./wal-error.ts";
 
 /** What a repair has cut off the log: the torn end of its last segment. A copy is kept. */
 export interface WalRepair {

@@ -20,8 +20,8 @@ import {
   RecordView,
   recordSizeAt,
   SECTOR_SIZE_BYTES,
+  WalError,
 } from "./record.ts";
-import { WalError } from "./wal-error.ts";
 
 export type ReadOutcome = "record" | "end" | "torn";
 

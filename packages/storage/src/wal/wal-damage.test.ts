@@ -9,9 +9,9 @@ import { IS_LONG } from "@etcd-ts/base/testing";
 import { EMPTY_CONF_STATE, Entry, EntryType } from "@etcd-ts/proto";
 import { FaultyDisk } from "../disk/faulty-disk.ts";
 import { openWal } from "./open-wal.ts";
+import { WalError } from "./record.ts";
 import { Wal } from "./wal.ts";
 import { WalBatch } from "./wal-batch.ts";
-import { WalError } from "./wal-error.ts";
 import { LOG_START, newestWalSnapshot, type WalContents } from "./wal-reader.ts";
 
 const NODE_ID = 0x628ed94ad692e8a1n;

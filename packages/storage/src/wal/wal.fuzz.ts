@@ -10,11 +10,10 @@ import type { FuzzTarget } from "@etcd-ts/base/testing";
 import { EMPTY_CONF_STATE, Entry, EntryType } from "@etcd-ts/proto";
 import { FaultyDisk } from "../disk/faulty-disk.ts";
 import { openWal } from "./open-wal.ts";
-import { chainCrc, type RecordType, recordSizeMax, writeRecord } from "./record.ts";
+import { chainCrc, type RecordType, recordSizeMax, WalError, writeRecord } from "./record.ts";
 import { SegmentReader } from "./segment-reader.ts";
 import { Wal } from "./wal.ts";
 import { WalBatch } from "./wal-batch.ts";
-import { WalError } from "./wal-error.ts";
 import { LOG_START, newestWalSnapshot, type WalContents } from "./wal-reader.ts";
 
 const DIRECTORY = "/member/wal";

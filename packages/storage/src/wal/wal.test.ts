@@ -3,12 +3,11 @@ import { describe, test } from "node:test";
 import { EMPTY_CONF_STATE, Entry, EntryType, type HardState } from "@etcd-ts/proto";
 import { FaultyDisk } from "../disk/faulty-disk.ts";
 import { openWal } from "./open-wal.ts";
-import { RecordType } from "./record.ts";
+import { RecordType, WalError } from "./record.ts";
 import { segmentName, segmentPositionAt, segmentsAmong } from "./segment-name.ts";
 import { SegmentReader } from "./segment-reader.ts";
 import { Wal } from "./wal.ts";
 import { WalBatch } from "./wal-batch.ts";
-import { WalError } from "./wal-error.ts";
 import { LOG_START, listWalSnapshots, newestWalSnapshot, readWal, walExists } from "./wal-reader.ts";
 import type { WalOptions } from "./wal-state.ts";
 

@@ -19,8 +19,7 @@
 
 import { assert } from "@etcd-ts/base";
 import { decodeEntry, decodeHardState, EMPTY_HARD_STATE, type HardState } from "@etcd-ts/proto";
-import type { Disk, DiskFile } from "../disk/disk.ts";
-import { parentOf } from "../disk/path.ts";
+import { type Disk, type DiskFile, parentOf } from "../disk/disk.ts";
 import { Preallocation } from "./preallocation.ts";
 import { chainCrc, RecordType, recordSizeMax, writeRecord } from "./record.ts";
 import { createSegment, reopen } from "./segment-file.ts";

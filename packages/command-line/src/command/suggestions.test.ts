@@ -4,7 +4,7 @@ import { type Command, command, type Flag, type FlagValues, type Program } from 
 import { helpText } from "./help.ts";
 import { parse } from "./parse.ts";
 import { runProgram } from "./program.ts";
-import { meantCommand } from "./slips.ts";
+import { meantCommand } from "./suggestions.ts";
 
 const leaf = (name: string, more: Partial<Command> = {}): Command =>
   command({ name, text: name, run: () => {}, ...more });
