@@ -34,69 +34,69 @@ export interface FdOutputOptions {
 }
 
 export class FdOutput implements LogOutput {
-  readonly #fd: number;
-  readonly #droppedLine: (count: number) => string;
-  readonly #bytesMax: number;
+  private readonly fd: number;
+  private readonly droppedLine: (count: number) => string;
+  private readonly bytesMax: number;
   /** Files always accept data; other descriptors may have to wait. */
-  readonly #isFile: boolean;
+  private readonly isFile: boolean;
   /** Waiting lines. The first one may be partly written. */
-  #waiting: Uint8Array[] = [];
-  #waitingBytes = 0;
-  #dropped = 0;
+  private waiting: Uint8Array[] = [];
+  private waitingBytes = 0;
+  private dropped = 0;
 
   constructor(
     fd: number,
     { droppedLine = () => "", backlogBytesMax = LOG_BACKLOG.value }: FdOutputOptions = {},
   ) {
-    this.#fd = fd;
-    this.#droppedLine = droppedLine;
-    this.#bytesMax = backlogBytesMax;
-    this.#isFile = isFile(fd);
+    this.fd = fd;
+    this.droppedLine = droppedLine;
+    this.bytesMax = backlogBytesMax;
+    this.isFile = isFile(fd);
   }
 
   write(line: string): void {
     const bytes = Buffer.from(line);
-    if (this.#isFile) {
-      writeWhole(this.#fd, bytes);
+    if (this.isFile) {
+      writeWhole(this.fd, bytes);
       return;
     }
-    if (this.#waitingBytes + bytes.length > this.#bytesMax) {
-      this.#dropped++;
+    if (this.waitingBytes + bytes.length > this.bytesMax) {
+      this.dropped++;
       return;
     }
-    this.#tellDropped();
-    this.#add(bytes);
-    if (!behind.has(this)) this.#writeOrWait();
+    this.tellDropped();
+    this.add(bytes);
+    if (!behind.has(this)) this.writeOrWait();
   }
 
   /** Writes what the reader accepts now. Returns whether everything is written. */
   drain(): boolean {
-    for (let [first] = this.#waiting; first !== undefined; [first] = this.#waiting) {
+    for (let [first] = this.waiting; first !== undefined; [first] = this.waiting) {
       const piece = first.subarray(0, PIECE_BYTES);
-      const written = takesBytes(this.#fd) ? writePiece(this.#fd, piece) : 0;
+      const written = takesBytes(this.fd) ? writePiece(this.fd, piece) : 0;
       if (written === 0) return false;
-      this.#waitingBytes -= written;
-      if (written === first.length) this.#waiting.shift();
-      else this.#waiting[0] = first.subarray(written);
+      this.waitingBytes -= written;
+      if (written === first.length) this.waiting.shift();
+      else this.waiting[0] = first.subarray(written);
     }
     return true;
   }
 
-  #tellDropped(): void {
-    if (this.#dropped === 0) return;
-    this.#add(Buffer.from(this.#droppedLine(this.#dropped)));
-    this.#dropped = 0;
+  private tellDropped(): void {
+    if (this.dropped === 0) return;
+    this.add(Buffer.from(this.droppedLine(this.dropped)));
+    this.dropped = 0;
   }
 
-  #add(bytes: Uint8Array): void {
-    this.#waiting.push(bytes);
-    this.#waitingBytes += bytes.length;
+  private add(bytes: Uint8Array): void {
+    this.waiting.push(bytes);
+    this.waitingBytes += bytes.length;
   }
 
-  #writeOrWait(): void {
+  private writeOrWait(): void {
     let isEmpty = this.drain();
-    if (isEmpty && this.#dropped > 0) {
-      this.#tellDropped();
+    if (isEmpty && this.dropped > 0) {
+      this.tellDropped();
       isEmpty = this.drain();
     }
     if (isEmpty) {
@@ -104,7 +104,7 @@ export class FdOutput implements LogOutput {
       return;
     }
     behind.add(this);
-    setTimeout(() => this.#writeOrWait(), RETRY_MS).unref();
+    setTimeout(() => this.writeOrWait(), RETRY_MS).unref();
   }
 }
 

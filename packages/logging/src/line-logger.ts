@@ -37,57 +37,57 @@ export interface LineLoggerOptions {
 }
 
 export class LineLogger implements Logger {
-  readonly #core: LogCore;
-  readonly #name: string;
+  private readonly core: LogCore;
+  private readonly name: string;
 
   constructor(options: LineLoggerOptions | LogCore, name = "") {
-    this.#core = options instanceof LogCore ? options : new LogCore(options);
-    this.#name = name;
+    this.core = options instanceof LogCore ? options : new LogCore(options);
+    this.name = name;
   }
 
   named(name: string): Logger {
-    return new LineLogger(this.#core, this.#name === "" ? name : `${this.#name}.${name}`);
+    return new LineLogger(this.core, this.name === "" ? name : `${this.name}.${name}`);
   }
 
   debug(caller: string, message: string, fields?: LogFieldsOrMaker): void {
-    this.#core.write("debug", this.#name, caller, message, fields);
+    this.core.write("debug", this.name, caller, message, fields);
   }
 
   info(caller: string, message: string, fields?: LogFieldsOrMaker): void {
-    this.#core.write("info", this.#name, caller, message, fields);
+    this.core.write("info", this.name, caller, message, fields);
   }
 
   warn(caller: string, message: string, fields?: LogFieldsOrMaker): void {
-    this.#core.write("warn", this.#name, caller, message, fields);
+    this.core.write("warn", this.name, caller, message, fields);
   }
 
   error(caller: string, message: string, fields?: LogFieldsOrMaker): void {
-    this.#core.write("error", this.#name, caller, message, fields);
+    this.core.write("error", this.name, caller, message, fields);
   }
 
   panic(caller: string, message: string, fields?: LogFieldsOrMaker): void {
-    this.#core.write("panic", this.#name, caller, message, fields);
+    this.core.write("panic", this.name, caller, message, fields);
   }
 
   fatal(caller: string, message: string, fields?: LogFieldsOrMaker): void {
-    this.#core.write("fatal", this.#name, caller, message, fields);
+    this.core.write("fatal", this.name, caller, message, fields);
   }
 }
 
 /** Shared by a log and all logs that were named after it. */
 class LogCore {
-  readonly #least: number;
-  readonly #format: LineFormat;
-  readonly #outputs: readonly LogOutput[];
-  readonly #now: () => number;
-  readonly #timestamps = new Timestamps();
-  readonly #sampler = new Sampler();
+  private readonly least: number;
+  private readonly format: LineFormat;
+  private readonly outputs: readonly LogOutput[];
+  private readonly now: () => number;
+  private readonly timestamps = new Timestamps();
+  private readonly sampler = new Sampler();
 
   constructor({ level, format, outputs, now = nowMicros }: LineLoggerOptions) {
-    this.#least = rank(level);
-    this.#format = format;
-    this.#outputs = outputs;
-    this.#now = now;
+    this.least = rank(level);
+    this.format = format;
+    this.outputs = outputs;
+    this.now = now;
   }
 
   write(
@@ -98,12 +98,12 @@ class LogCore {
     fields: LogFieldsOrMaker | undefined,
   ): void {
     const levelRank = rank(level);
-    if (levelRank < this.#least) return;
-    const now = this.#now();
-    if (!this.#sampler.admits(levelRank, message, now)) return;
-    const time = this.#timestamps.show(now);
-    const line = this.#format({ level, time, logger, caller, message, fields: madeFields(fields) });
-    for (const output of this.#outputs) output.write(line);
+    if (levelRank < this.least) return;
+    const now = this.now();
+    if (!this.sampler.admits(levelRank, message, now)) return;
+    const time = this.timestamps.show(now);
+    const line = this.format({ level, time, logger, caller, message, fields: madeFields(fields) });
+    for (const output of this.outputs) output.write(line);
   }
 }
 
@@ -118,17 +118,17 @@ const PERIOD_MICROS = 1e6;
  * share one. The memory is fixed.
  */
 export class Sampler {
-  readonly #counts = new Uint32Array(COUNTERS);
-  readonly #ends = new Float64Array(COUNTERS);
+  private readonly counts = new Uint32Array(COUNTERS);
+  private readonly ends = new Float64Array(COUNTERS);
 
   /** Whether this line must be written. */
   admits(levelRank: number, message: string, nowMicros: number): boolean {
     const at = ((hash(message) ^ levelRank) >>> 0) % COUNTERS;
-    if (nowMicros >= this.#ends[at]!) {
-      this.#ends[at] = nowMicros + PERIOD_MICROS;
-      this.#counts[at] = 0;
+    if (nowMicros >= this.ends[at]!) {
+      this.ends[at] = nowMicros + PERIOD_MICROS;
+      this.counts[at] = 0;
     }
-    const n = ++this.#counts[at]!;
+    const n = ++this.counts[at]!;
     return n <= FIRST || (n - FIRST) % THEREAFTER === 0;
   }
 }

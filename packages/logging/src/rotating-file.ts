@@ -28,20 +28,20 @@ const DAY_MS = 24 * 3600 * 1000;
 const COMPRESSED = ".gz";
 
 export class RotatingFile implements LogOutput {
-  readonly #path: string;
-  readonly #config: RotationConfig;
-  readonly #sizeMax: number;
-  readonly #now: () => Date;
-  #fd: number | undefined;
-  #size = 0;
+  private readonly path: string;
+  private readonly config: RotationConfig;
+  private readonly sizeMax: number;
+  private readonly now: () => Date;
+  private fd: number | undefined;
+  private size = 0;
   /** The last clean-up. The next one starts after it. */
-  #cleaned: Promise<void> = Promise.resolve();
+  private cleanup: Promise<void> = Promise.resolve();
 
   constructor(path: string, config: RotationConfig, { now = () => new Date(), sizeMax = 0 } = {}) {
-    this.#path = path;
-    this.#config = config;
-    this.#sizeMax = sizeMax || (config.maxsize || MAXSIZE_DEFAULT) * MEGABYTE;
-    this.#now = now;
+    this.path = path;
+    this.config = config;
+    this.sizeMax = sizeMax || (config.maxsize || MAXSIZE_DEFAULT) * MEGABYTE;
+    this.now = now;
   }
 
   /**
@@ -50,12 +50,12 @@ export class RotatingFile implements LogOutput {
    */
   write(line: string): boolean {
     const bytes = Buffer.from(line);
-    if (bytes.length > this.#sizeMax) return false;
+    if (bytes.length > this.sizeMax) return false;
     try {
-      this.#fd ??= this.#open();
-      if (this.#size + bytes.length > this.#sizeMax) this.#fd = this.#rotate(this.#fd);
-      const written = writeWhole(this.#fd, bytes);
-      this.#size += written;
+      this.fd ??= this.open();
+      if (this.size + bytes.length > this.sizeMax) this.fd = this.rotate(this.fd);
+      const written = writeWhole(this.fd, bytes);
+      this.size += written;
       return written === bytes.length;
     } catch {
       return false;
@@ -64,46 +64,46 @@ export class RotatingFile implements LogOutput {
 
   /** Resolves when the clean-up after the last rotation is done. */
   cleaned(): Promise<void> {
-    return this.#cleaned;
+    return this.cleanup;
   }
 
-  #open(): number {
-    makeFolder(dirname(this.#path), 0o755);
-    const isNew = !existsSync(this.#path);
-    const fd = isNew ? openSync(this.#path, "a", 0o600) : openForAppend(this.#path);
-    this.#size = fstatSync(fd).size;
+  private open(): number {
+    makeFolder(dirname(this.path), 0o755);
+    const isNew = !existsSync(this.path);
+    const fd = isNew ? openSync(this.path, "a", 0o600) : openForAppend(this.path);
+    this.size = fstatSync(fd).size;
     return fd;
   }
 
-  #rotate(fd: number): number {
-    const { mode } = statSync(this.#path);
+  private rotate(fd: number): number {
+    const { mode } = statSync(this.path);
     closeSync(fd);
-    this.#fd = undefined;
-    renameSync(this.#path, this.#backupPath());
-    const fresh = openSync(this.#path, "a", mode & 0o777);
-    this.#size = 0;
-    this.#cleaned = this.#cleaned.then(() => this.#cleanUp()).catch(() => {}); // A failed clean-up is repeated after the next rotation.
+    this.fd = undefined;
+    renameSync(this.path, this.backupPath());
+    const fresh = openSync(this.path, "a", mode & 0o777);
+    this.size = 0;
+    this.cleanup = this.cleanup.then(() => this.cleanUp()).catch(() => {}); // A failed clean-up is repeated after the next rotation.
     return fresh;
   }
 
-  #backupPath(): string {
-    const { prefix, suffix } = this.#nameParts();
-    return join(dirname(this.#path), `${prefix}${showTime(this.#now(), this.#config.localtime)}${suffix}`);
+  private backupPath(): string {
+    const { prefix, suffix } = this.nameParts();
+    return join(dirname(this.path), `${prefix}${showTime(this.now(), this.config.localtime)}${suffix}`);
   }
 
-  #nameParts(): { readonly prefix: string; readonly suffix: string } {
-    const suffix = extname(this.#path);
-    return { prefix: `${basename(this.#path, suffix)}-`, suffix };
+  private nameParts(): { readonly prefix: string; readonly suffix: string } {
+    const suffix = extname(this.path);
+    return { prefix: `${basename(this.path, suffix)}-`, suffix };
   }
 
-  async #cleanUp(): Promise<void> {
-    const dir = dirname(this.#path);
+  private async cleanUp(): Promise<void> {
+    const dir = dirname(this.path);
     const names = (await readdir(dir))
-      .filter((name) => this.#isBackup(name))
+      .filter((name) => this.isBackup(name))
       .sort()
       .reverse(); // Newest first.
-    const { maxbackups, maxage, compress } = this.#config;
-    const oldest = maxage > 0 ? this.#now().getTime() - maxage * DAY_MS : 0;
+    const { maxbackups, maxage, compress } = this.config;
+    const oldest = maxage > 0 ? this.now().getTime() - maxage * DAY_MS : 0;
     for (const [i, name] of names.entries()) {
       const path = join(dir, name);
       const isTooOld = maxage > 0 && (await stat(path)).mtimeMs < oldest;
@@ -112,8 +112,8 @@ export class RotatingFile implements LogOutput {
     }
   }
 
-  #isBackup(name: string): boolean {
-    const { prefix, suffix } = this.#nameParts();
+  private isBackup(name: string): boolean {
+    const { prefix, suffix } = this.nameParts();
     const bare = name.endsWith(COMPRESSED) ? name.slice(0, -COMPRESSED.length) : name;
     if (!bare.startsWith(prefix) || !bare.endsWith(suffix)) return false;
     return /^\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d\.\d{3}$/.test(

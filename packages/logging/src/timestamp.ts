@@ -9,21 +9,21 @@
  * between.
  */
 export class WallClock {
-  readonly #dateMs: () => number;
-  readonly #countMs: () => number;
+  private readonly dateMs: () => number;
+  private readonly countMs: () => number;
   /** The time at which `performance` began to count. */
-  #originMs = 0;
+  private originMs = 0;
 
   constructor(dateMs: () => number = Date.now, countMs: () => number = () => performance.now()) {
-    this.#dateMs = dateMs;
-    this.#countMs = countMs;
+    this.dateMs = dateMs;
+    this.countMs = countMs;
   }
 
   micros(): number {
-    const date = this.#dateMs();
-    const count = this.#countMs();
-    const within = Math.min(Math.max(this.#originMs + count, date), date + 0.999);
-    this.#originMs = within - count;
+    const date = this.dateMs();
+    const count = this.countMs();
+    const within = Math.min(Math.max(this.originMs + count, date), date + 0.999);
+    this.originMs = within - count;
     return Math.round(within * 1000);
   }
 }
@@ -35,27 +35,27 @@ export function nowMicros(): number {
 }
 
 export class Timestamps {
-  #second = Number.NaN;
-  #head = "";
-  #zone = "";
-  readonly #offsetMinutes: (second: number) => number;
+  private second = Number.NaN;
+  private head = "";
+  private zone = "";
+  private readonly offsetMinutes: (second: number) => number;
 
   constructor(offsetMinutes: (second: number) => number = localOffset) {
-    this.#offsetMinutes = offsetMinutes;
+    this.offsetMinutes = offsetMinutes;
   }
 
   show(micros: number): string {
     const second = Math.floor(micros / 1e6);
-    if (second !== this.#second) this.#turnTo(second);
-    return `${this.#head}.${String(micros - second * 1e6).padStart(6, "0")}${this.#zone}`;
+    if (second !== this.second) this.turnTo(second);
+    return `${this.head}.${String(micros - second * 1e6).padStart(6, "0")}${this.zone}`;
   }
 
-  #turnTo(second: number): void {
-    const offset = this.#offsetMinutes(second);
+  private turnTo(second: number): void {
+    const offset = this.offsetMinutes(second);
     const local = new Date((second + offset * 60) * 1000).toISOString();
-    this.#second = second;
-    this.#head = local.slice(0, local.indexOf("."));
-    this.#zone = offset === 0 ? "Z" : showOffset(offset);
+    this.second = second;
+    this.head = local.slice(0, local.indexOf("."));
+    this.zone = offset === 0 ? "Z" : showOffset(offset);
   }
 }
 

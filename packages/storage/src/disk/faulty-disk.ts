@@ -57,43 +57,43 @@ export class FaultyDisk implements Disk {
   /** Can be changed at any time, as if others filled or emptied the device. */
   capacityBytes: number;
 
-  readonly #record: boolean;
-  #root = new Folder();
-  #files: Inode[] = [];
+  private readonly record: boolean;
+  private root = new Folder();
+  private files: Inode[] = [];
   /** Increased by every crash and kill. Handles of an earlier epoch are dead. */
-  #epoch = 0;
+  private epoch = 0;
 
   constructor(options: FaultyDiskOptions = {}) {
-    this.#record = options.record ?? false;
+    this.record = options.record ?? false;
     this.capacityBytes = options.capacityBytes ?? Number.POSITIVE_INFINITY;
   }
 
   open(path: string, mode: OpenMode): DiskFile {
-    const [folder, name] = this.#parent("open", path);
+    const [folder, name] = this.parent("open", path);
     let inode = folder.entries.get(name);
     if (inode instanceof Folder) throw failure("EISDIR", "open", path);
     if (inode === undefined) {
       if (mode === "read" || mode === "write") throw failure("ENOENT", "open", path);
-      const made = new Inode(this.#files.length);
-      this.#change({ kind: "create", path, file: made.number }, () => {
+      const made = new Inode(this.files.length);
+      this.change({ kind: "create", path, file: made.number }, () => {
         folder.link(name, made);
-        this.#files.push(made);
+        this.files.push(made);
       });
       inode = made;
     } else if (mode === "create" && inode.length > 0) {
-      this.#truncate(inode, 0);
+      this.truncate(inode, 0);
     }
-    return new OpenFile(this.#host, path, inode, mode !== "read", this.#epoch);
+    return new OpenFile(this.host, path, inode, mode !== "read", this.epoch);
   }
 
   rename(from: string, to: string): void {
-    const [fromFolder, fromName] = this.#parent("rename", from);
-    const [toFolder, toName] = this.#parent("rename", to);
+    const [fromFolder, fromName] = this.parent("rename", from);
+    const [toFolder, toName] = this.parent("rename", to);
     const entry = fromFolder.entries.get(fromName);
     if (entry === undefined) throw failure("ENOENT", "rename", from);
     const target = toFolder.entries.get(toName);
     if (target instanceof Folder && target.entries.size > 0) throw failure("ENOTEMPTY", "rename", to);
-    this.#change({ kind: "rename", from, to }, () => {
+    this.change({ kind: "rename", from, to }, () => {
       if (fromFolder === toFolder) fromFolder.move(fromName, toName, entry);
       else {
         fromFolder.unlink(fromName);
@@ -103,11 +103,11 @@ export class FaultyDisk implements Disk {
   }
 
   remove(path: string): void {
-    const [folder, name] = this.#parent("remove", path);
+    const [folder, name] = this.parent("remove", path);
     const entry = folder.entries.get(name);
     if (entry === undefined) throw failure("ENOENT", "remove", path);
     if (entry instanceof Folder && entry.entries.size > 0) throw failure("ENOTEMPTY", "remove", path);
-    this.#change({ kind: "remove", path }, () => folder.unlink(name));
+    this.change({ kind: "remove", path }, () => folder.unlink(name));
   }
 
   removeTree(path: string): void {
@@ -117,7 +117,7 @@ export class FaultyDisk implements Disk {
   }
 
   makeDirectory(path: string): void {
-    let folder = this.#root;
+    let folder = this.root;
     let sofar = path.startsWith("/") ? "" : ".";
     for (const name of partsOf(path)) {
       sofar = sofar === "." ? name : `${sofar}/${name}`;
@@ -126,31 +126,31 @@ export class FaultyDisk implements Disk {
       if (entry === undefined) {
         const made = new Folder();
         const parent = folder;
-        this.#change({ kind: "make-directory", path: sofar }, () => parent.link(name, made));
+        this.change({ kind: "make-directory", path: sofar }, () => parent.link(name, made));
         folder = made;
       } else folder = entry;
     }
   }
 
   list(path: string): string[] {
-    const entry = this.#find(path);
+    const entry = this.find(path);
     if (entry === undefined) throw failure("ENOENT", "list", path);
     if (entry instanceof Inode) throw failure("ENOTDIR", "list", path);
     return [...entry.entries.keys()].sort();
   }
 
   exists(path: string): boolean {
-    return this.#find(path) !== undefined;
+    return this.find(path) !== undefined;
   }
 
   isDirectory(path: string): boolean {
-    return this.#find(path) instanceof Folder;
+    return this.find(path) instanceof Folder;
   }
 
   syncDirectory(path: string): void {
-    const entry = this.#find(path);
+    const entry = this.find(path);
     if (!(entry instanceof Folder)) throw failure("ENOENT", "sync directory", path);
-    this.#change({ kind: "sync-directory", path }, () => entry.sync());
+    this.change({ kind: "sync-directory", path }, () => entry.sync());
   }
 
   availableBytes(_path: string): number {
@@ -162,25 +162,25 @@ export class FaultyDisk implements Disk {
    * gone.
    */
   crash(random: Random): void {
-    this.#crash(chanceOf(random));
+    this.crashWith(chanceOf(random));
   }
 
   /** Cuts the power. The device has kept only what was synced. */
   crashForgettingAll(): void {
-    this.#crash(LOSES);
+    this.crashWith(LOSES);
   }
 
   /**
    * Cuts the power. Of the changes that were not synced, each file and folder keeps only the last.
    */
   crashKeepingLast(): void {
-    this.#crash({ keeps: (isLast) => isLast, tears: () => false });
+    this.crashWith({ keeps: (isLast) => isLast, tears: () => false });
   }
 
   /** Cuts the power. Of what was not synced, names are kept and bytes lost, or the reverse. */
   crashSparing(what: "names" | "bytes"): void {
-    if (what === "names") this.#crash(LOSES, KEEPS);
-    else this.#crash(KEEPS, LOSES);
+    if (what === "names") this.crashWith(LOSES, KEEPS);
+    else this.crashWith(KEEPS, LOSES);
   }
 
   /**
@@ -189,32 +189,32 @@ export class FaultyDisk implements Disk {
    */
   fork(options: FaultyDiskOptions = {}): FaultyDisk {
     const copy = new FaultyDisk({ capacityBytes: this.capacityBytes, ...options });
-    copy.#files = this.#files.map((inode) => inode.fork());
+    copy.files = this.files.map((inode) => inode.fork());
     const folders = new Map<Folder, Folder>();
     const copyOf = (entry: Inode | Folder): Inode | Folder => {
-      if (entry instanceof Inode) return copy.#files[entry.number]!;
+      if (entry instanceof Inode) return copy.files[entry.number]!;
       const known = folders.get(entry) ?? entry.fork(copyOf);
       folders.set(entry, known);
       return known;
     };
-    copy.#root = this.#root.fork(copyOf);
+    copy.root = this.root.fork(copyOf);
     return copy;
   }
 
   /** Kills the process but not the machine: nothing is lost, but all handles and locks are gone. */
   kill(): void {
-    this.#epoch++;
-    for (const inode of this.#files) inode.locks.clear();
+    this.epoch++;
+    for (const inode of this.files) inode.locks.clear();
   }
 
   /** Repeats recorded changes. Equal disks stay equal. */
   replay(operations: readonly DiskOperation[]): void {
-    for (const operation of operations) this.#replayOne(operation);
+    for (const operation of operations) this.replayOne(operation);
   }
 
   /** The whole contents of a file, for tests. */
   readFile(path: string): Uint8Array {
-    const entry = this.#find(path);
+    const entry = this.find(path);
     if (!(entry instanceof Inode)) throw failure("ENOENT", "read", path);
     const bytes = new Uint8Array(entry.length);
     bytes.set(entry.bytes.subarray(0, entry.length));
@@ -229,15 +229,15 @@ export class FaultyDisk implements Disk {
     const parts = partsOf(path);
     const name = parts.pop();
     assert(name !== undefined, "a file has a name");
-    let folder = this.#root;
+    let folder = this.root;
     for (const part of parts) {
       const entry = folder.entries.get(part) ?? new Folder();
       assert(entry instanceof Folder, "a file's parents are folders");
       folder.place(part, entry);
       folder = entry;
     }
-    const inode = new Inode(this.#files.length);
-    this.#files.push(inode);
+    const inode = new Inode(this.files.length);
+    this.files.push(inode);
     inode.write(bytes, 0);
     inode.truncate(length);
     inode.sync();
@@ -246,57 +246,57 @@ export class FaultyDisk implements Disk {
 
   /** Size of all written pages of files that have a name. */
   usedBytes(): number {
-    return this.#root.pageCount() * PAGE_SIZE_BYTES;
+    return this.root.pageCount() * PAGE_SIZE_BYTES;
   }
 
-  readonly #host: OpenFileHost = {
-    epoch: () => this.#epoch,
-    write: (inode, path, source, position) => this.#write(inode, path, source, position),
-    truncate: (inode, length) => this.#truncate(inode, length),
-    sync: (inode) => this.#change({ kind: "sync", file: inode.number }, () => inode.sync()),
+  private readonly host: OpenFileHost = {
+    epoch: () => this.epoch,
+    write: (inode, path, source, position) => this.write(inode, path, source, position),
+    truncate: (inode, length) => this.truncate(inode, length),
+    sync: (inode) => this.change({ kind: "sync", file: inode.number }, () => inode.sync()),
   };
 
-  #write(inode: Inode, path: string, source: Uint8Array, position: number): void {
+  private write(inode: Inode, path: string, source: Uint8Array, position: number): void {
     if (this.capacityBytes !== Number.POSITIVE_INFINITY) {
       const wanted = inode.newPages(position, source.length) * PAGE_SIZE_BYTES;
       if (wanted > 0 && this.usedBytes() + wanted > this.capacityBytes)
         throw failure("ENOSPC", "write", path);
     }
     const bytes = source.slice();
-    this.#change({ kind: "write", file: inode.number, position, bytes }, () => inode.write(bytes, position));
+    this.change({ kind: "write", file: inode.number, position, bytes }, () => inode.write(bytes, position));
   }
 
-  #truncate(inode: Inode, length: number): void {
-    this.#change({ kind: "truncate", file: inode.number, length }, () => inode.truncate(length));
+  private truncate(inode: Inode, length: number): void {
+    this.change({ kind: "truncate", file: inode.number, length }, () => inode.truncate(length));
   }
 
-  #change(operation: DiskOperation, apply: () => void): void {
+  private change(operation: DiskOperation, apply: () => void): void {
     const index = this.operationCount++;
     const verdict = this.intercept?.(operation, index);
     if (verdict === "skip") return;
-    if (this.#record) this.operations.push(operation);
+    if (this.record) this.operations.push(operation);
     apply();
   }
 
-  #crash(ofBytes: Chance, ofNames = ofBytes): void {
+  private crashWith(ofBytes: Chance, ofNames = ofBytes): void {
     this.kill();
-    this.#root.crash(ofNames);
-    for (const inode of this.#files) inode.crash(ofBytes);
+    this.root.crash(ofNames);
+    for (const inode of this.files) inode.crash(ofBytes);
   }
 
-  #replayOne(operation: DiskOperation): void {
+  private replayOne(operation: DiskOperation): void {
     switch (operation.kind) {
       case "create":
         this.open(operation.path, "create");
         return;
       case "write":
-        this.#write(this.#numbered(operation.file), "", operation.bytes, operation.position);
+        this.write(this.numbered(operation.file), "", operation.bytes, operation.position);
         return;
       case "truncate":
-        this.#truncate(this.#numbered(operation.file), operation.length);
+        this.truncate(this.numbered(operation.file), operation.length);
         return;
       case "sync":
-        this.#host.sync(this.#numbered(operation.file));
+        this.host.sync(this.numbered(operation.file));
         return;
       case "rename":
         this.rename(operation.from, operation.to);
@@ -313,14 +313,14 @@ export class FaultyDisk implements Disk {
     }
   }
 
-  #numbered(file: number): Inode {
-    const inode = this.#files[file];
+  private numbered(file: number): Inode {
+    const inode = this.files[file];
     assert(inode !== undefined, "a replayed change is of a file that was created");
     return inode;
   }
 
-  #find(path: string): Inode | Folder | undefined {
-    let entry: Inode | Folder | undefined = this.#root;
+  private find(path: string): Inode | Folder | undefined {
+    let entry: Inode | Folder | undefined = this.root;
     for (const name of partsOf(path)) {
       if (!(entry instanceof Folder)) return undefined;
       entry = entry.entries.get(name);
@@ -328,11 +328,11 @@ export class FaultyDisk implements Disk {
     return entry;
   }
 
-  #parent(what: string, path: string): [Folder, string] {
+  private parent(what: string, path: string): [Folder, string] {
     const parts = partsOf(path);
     const name = parts.pop();
     assert(name !== undefined, "the root is no file");
-    let folder = this.#root;
+    let folder = this.root;
     for (const part of parts) {
       const entry = folder.entries.get(part);
       if (entry === undefined) throw failure("ENOENT", what, path);
@@ -375,23 +375,23 @@ export interface OpenFileHost {
 /** An open file of the disk in memory. It reads for itself; changes go through the disk. */
 export class OpenFile implements DiskFile {
   readonly path: string;
-  readonly #host: OpenFileHost;
-  readonly #inode: Inode;
-  readonly #writable: boolean;
-  readonly #epoch: number;
-  #closed = false;
+  private readonly host: OpenFileHost;
+  private readonly inode: Inode;
+  private readonly writable: boolean;
+  private readonly epoch: number;
+  private closed = false;
 
   constructor(host: OpenFileHost, path: string, inode: Inode, writable: boolean, epoch: number) {
-    this.#host = host;
+    this.host = host;
     this.path = path;
-    this.#inode = inode;
-    this.#writable = writable;
-    this.#epoch = epoch;
+    this.inode = inode;
+    this.writable = writable;
+    this.epoch = epoch;
   }
 
   read(target: Uint8Array, offset: number, length: number, position: number): number {
-    this.#mustBeOpen();
-    const { bytes, length: size } = this.#inode;
+    this.mustBeOpen();
+    const { bytes, length: size } = this.inode;
     const count = Math.max(0, Math.min(length, size - position));
     const written = bytes.subarray(position, position + count);
     target.set(written, offset);
@@ -400,46 +400,46 @@ export class OpenFile implements DiskFile {
   }
 
   write(source: Uint8Array, offset: number, length: number, position: number): void {
-    this.#mustBeWritable("write");
-    this.#host.write(this.#inode, this.path, source.subarray(offset, offset + length), position);
+    this.mustBeWritable("write");
+    this.host.write(this.inode, this.path, source.subarray(offset, offset + length), position);
   }
 
   truncate(length: number): void {
-    this.#mustBeWritable("truncate");
-    this.#host.truncate(this.#inode, length);
+    this.mustBeWritable("truncate");
+    this.host.truncate(this.inode, length);
   }
 
   sync(): void {
-    this.#mustBeOpen();
-    this.#host.sync(this.#inode);
+    this.mustBeOpen();
+    this.host.sync(this.inode);
   }
 
   size(): number {
-    this.#mustBeOpen();
-    return this.#inode.length;
+    this.mustBeOpen();
+    return this.inode.length;
   }
 
   tryLock(kind: LockKind): boolean {
-    this.#mustBeOpen();
-    const { locks } = this.#inode;
+    this.mustBeOpen();
+    const { locks } = this.inode;
     for (const [holder, held] of locks) if (holder !== this && conflicts(kind, held)) return false;
     locks.set(this, kind);
     return true;
   }
 
   close(): void {
-    this.#mustBeOpen();
-    this.#closed = true;
-    this.#inode.locks.delete(this);
+    this.mustBeOpen();
+    this.closed = true;
+    this.inode.locks.delete(this);
   }
 
-  #mustBeOpen(): void {
-    if (this.#closed || this.#epoch !== this.#host.epoch()) throw failure("EBADF", "use", this.path);
+  private mustBeOpen(): void {
+    if (this.closed || this.epoch !== this.host.epoch()) throw failure("EBADF", "use", this.path);
   }
 
-  #mustBeWritable(what: string): void {
-    this.#mustBeOpen();
-    if (!this.#writable) throw failure("EBADF", what, this.path);
+  private mustBeWritable(what: string): void {
+    this.mustBeOpen();
+    if (!this.writable) throw failure("EBADF", what, this.path);
   }
 }
 

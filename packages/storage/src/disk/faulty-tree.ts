@@ -31,21 +31,21 @@ export class Inode {
   length = 0;
   /** Locks by the handle that holds them. */
   readonly locks = new Map<object, LockKind>();
-  #durable: Uint8Array = new Uint8Array(0);
-  #durableLength = 0;
-  #changes: FileChange[] = [];
+  private durable: Uint8Array = new Uint8Array(0);
+  private durableLength = 0;
+  private changes: FileChange[] = [];
   /** Another file uses the same array, so copy it before a write. */
-  #bytesAreShared = false;
-  #durableIsShared = false;
+  private bytesAreShared = false;
+  private durableIsShared = false;
   /** Pages with a written byte, which take space on the device. */
-  readonly #pages = new Set<number>();
+  private readonly pages = new Set<number>();
 
   constructor(number: number) {
     this.number = number;
   }
 
   get pageCount(): number {
-    return this.#pages.size;
+    return this.pages.size;
   }
 
   newPages(position: number, length: number): number {
@@ -55,30 +55,30 @@ export class Inode {
       page * PAGE_SIZE_BYTES < position + length;
       page++
     ) {
-      if (!this.#pages.has(page)) count++;
+      if (!this.pages.has(page)) count++;
     }
     return count;
   }
 
   write(bytes: Uint8Array, position: number): void {
     const end = position + bytes.length;
-    this.#ownBytes(end);
+    this.ownBytes(end);
     this.bytes.set(bytes, position);
     this.length = Math.max(this.length, end);
     for (let page = Math.floor(position / PAGE_SIZE_BYTES); page * PAGE_SIZE_BYTES < end; page++) {
-      this.#pages.add(page);
+      this.pages.add(page);
     }
-    this.#changes.push({ kind: "write", position, bytes });
+    this.changes.push({ kind: "write", position, bytes });
   }
 
   truncate(length: number): void {
     if (length < this.length) {
-      this.#ownBytes(0);
+      this.ownBytes(0);
       this.bytes.fill(0, length, this.length);
     }
     this.length = length;
-    for (const page of this.#pages) if (page * PAGE_SIZE_BYTES >= length) this.#pages.delete(page);
-    this.#changes.push({ kind: "truncate", length });
+    for (const page of this.pages) if (page * PAGE_SIZE_BYTES >= length) this.pages.delete(page);
+    this.changes.push({ kind: "truncate", length });
   }
 
   /** The same file with the same history, but without its locks. */
@@ -86,20 +86,20 @@ export class Inode {
     const copy = new Inode(this.number);
     copy.bytes = this.bytes;
     copy.length = this.length;
-    copy.#durable = this.#durable;
-    copy.#durableLength = this.#durableLength;
+    copy.durable = this.durable;
+    copy.durableLength = this.durableLength;
     for (const inode of [this, copy]) {
-      inode.#bytesAreShared = true;
-      inode.#durableIsShared = true;
+      inode.bytesAreShared = true;
+      inode.durableIsShared = true;
     }
-    copy.#changes = [...this.#changes];
-    for (const page of this.#pages) copy.#pages.add(page);
+    copy.changes = [...this.changes];
+    for (const page of this.pages) copy.pages.add(page);
     return copy;
   }
 
   sync(): void {
-    for (const change of this.#changes) this.#persist(change, undefined);
-    this.#changes = [];
+    for (const change of this.changes) this.persist(change, undefined);
+    this.changes = [];
   }
 
   /**
@@ -108,50 +108,50 @@ export class Inode {
    */
   crash(chance: Chance): void {
     const stale = new Set<number>();
-    const last = this.#changes.at(-1);
-    for (const change of this.#changes) {
-      this.#persist(change, { chance, stale, isKept: chance.keeps(change === last) });
+    const last = this.changes.at(-1);
+    for (const change of this.changes) {
+      this.persist(change, { chance, stale, isKept: chance.keeps(change === last) });
     }
-    this.#changes = [];
-    this.bytes = this.#durable;
-    this.length = this.#durableLength;
-    this.#bytesAreShared = true;
-    this.#durableIsShared = true;
+    this.changes = [];
+    this.bytes = this.durable;
+    this.length = this.durableLength;
+    this.bytesAreShared = true;
+    this.durableIsShared = true;
   }
 
-  #ownBytes(length: number): void {
-    this.bytes = this.#bytesAreShared ? copied(this.bytes, length) : grown(this.bytes, length);
-    this.#bytesAreShared = false;
+  private ownBytes(length: number): void {
+    this.bytes = this.bytesAreShared ? copied(this.bytes, length) : grown(this.bytes, length);
+    this.bytesAreShared = false;
   }
 
-  #ownDurable(length: number): void {
-    this.#durable = this.#durableIsShared ? copied(this.#durable, length) : grown(this.#durable, length);
-    this.#durableIsShared = false;
+  private ownDurable(length: number): void {
+    this.durable = this.durableIsShared ? copied(this.durable, length) : grown(this.durable, length);
+    this.durableIsShared = false;
   }
 
-  #persist(change: FileChange, fate: Fate | undefined): void {
-    if (change.kind === "write") this.#persistWrite(change.position, change.bytes, fate);
-    else if (fate?.isKept ?? true) this.#persistLength(change.length);
+  private persist(change: FileChange, fate: Fate | undefined): void {
+    if (change.kind === "write") this.persistWrite(change.position, change.bytes, fate);
+    else if (fate?.isKept ?? true) this.persistLength(change.length);
   }
 
-  #persistLength(length: number): void {
-    if (length < this.#durableLength) {
-      this.#ownDurable(0);
-      this.#durable.fill(0, length, this.#durableLength);
+  private persistLength(length: number): void {
+    if (length < this.durableLength) {
+      this.ownDurable(0);
+      this.durable.fill(0, length, this.durableLength);
     }
-    this.#durableLength = length;
+    this.durableLength = length;
   }
 
-  #persistWrite(position: number, bytes: Uint8Array, fate: Fate | undefined): void {
+  private persistWrite(position: number, bytes: Uint8Array, fate: Fate | undefined): void {
     const end = position + bytes.length;
     if (fate?.isKept ?? true) {
-      this.#ownDurable(end);
-      this.#durableLength = Math.max(this.#durableLength, end);
+      this.ownDurable(end);
+      this.durableLength = Math.max(this.durableLength, end);
     }
     for (let at = position; at < end; ) {
       const sector = Math.floor(at / SECTOR_SIZE_BYTES);
       const next = Math.min(end, (sector + 1) * SECTOR_SIZE_BYTES);
-      if (reaches(fate, sector)) this.#durable.set(bytes.subarray(at - position, next - position), at);
+      if (reaches(fate, sector)) this.durable.set(bytes.subarray(at - position, next - position), at);
       at = next;
     }
   }
@@ -180,26 +180,26 @@ type FolderChange =
 
 export class Folder {
   entries = new Map<string, Inode | Folder>();
-  #durable = new Map<string, Inode | Folder>();
-  #changes: FolderChange[] = [];
+  private durable = new Map<string, Inode | Folder>();
+  private changes: FolderChange[] = [];
 
   link(name: string, entry: Inode | Folder): void {
-    this.#change({ kind: "link", name, entry });
+    this.change({ kind: "link", name, entry });
   }
 
   unlink(name: string): void {
-    this.#change({ kind: "unlink", name });
+    this.change({ kind: "unlink", name });
   }
 
   /** A single change, kept or lost as a whole: a rename within a folder is atomic. */
   move(from: string, to: string, entry: Inode | Folder): void {
-    this.#change({ kind: "move", from, to, entry });
+    this.change({ kind: "move", from, to, entry });
   }
 
   /** Adds an entry that is durable at once. */
   place(name: string, entry: Inode | Folder): void {
     this.entries.set(name, entry);
-    this.#durable.set(name, entry);
+    this.durable.set(name, entry);
   }
 
   /**
@@ -208,25 +208,25 @@ export class Folder {
   fork(copyOf: (entry: Inode | Folder) => Inode | Folder): Folder {
     const copy = new Folder();
     for (const [name, entry] of this.entries) copy.entries.set(name, copyOf(entry));
-    for (const [name, entry] of this.#durable) copy.#durable.set(name, copyOf(entry));
-    copy.#changes = this.#changes.map((change) =>
+    for (const [name, entry] of this.durable) copy.durable.set(name, copyOf(entry));
+    copy.changes = this.changes.map((change) =>
       change.kind === "unlink" ? change : { ...change, entry: copyOf(change.entry) },
     );
     return copy;
   }
 
   sync(): void {
-    this.#durable = new Map(this.entries);
-    this.#changes = [];
+    this.durable = new Map(this.entries);
+    this.changes = [];
   }
 
   crash(chance: Chance): void {
-    const last = this.#changes.at(-1);
-    for (const change of this.#changes) {
-      if (chance.keeps(change === last)) applyTo(this.#durable, change);
+    const last = this.changes.at(-1);
+    for (const change of this.changes) {
+      if (chance.keeps(change === last)) applyTo(this.durable, change);
     }
-    this.#changes = [];
-    this.entries = new Map(this.#durable);
+    this.changes = [];
+    this.entries = new Map(this.durable);
     for (const entry of this.entries.values()) if (entry instanceof Folder) entry.crash(chance);
   }
 
@@ -238,9 +238,9 @@ export class Folder {
     return count;
   }
 
-  #change(change: FolderChange): void {
+  private change(change: FolderChange): void {
     applyTo(this.entries, change);
-    this.#changes.push(change);
+    this.changes.push(change);
   }
 }
 

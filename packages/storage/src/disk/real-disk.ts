@@ -161,7 +161,7 @@ export class RealFile implements DiskFile {
     return run("lock", this.path, () => {
       if (kind === "ofd-write") return tryOpenFileLock(this.descriptor);
       const how = kind === "flock-exclusive" ? "exclusive" : "shared";
-      return tryFlock(this.descriptor, how) && this.#hasItsName();
+      return tryFlock(this.descriptor, how) && this.hasItsName();
     });
   }
 
@@ -176,7 +176,7 @@ export class RealFile implements DiskFile {
     return descriptor;
   }
 
-  #hasItsName(): boolean {
+  private hasItsName(): boolean {
     const named = fs.statSync(this.path, { throwIfNoEntry: false });
     const own = fs.fstatSync(this.descriptor);
     return named !== undefined && named.ino === own.ino && named.dev === own.dev;

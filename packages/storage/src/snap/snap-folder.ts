@@ -27,10 +27,10 @@ export interface FoundSnapshot {
 
 export class SnapFolder {
   readonly path: string;
-  readonly #disk: Disk;
+  private readonly disk: Disk;
 
   constructor(disk: Disk, path: string) {
-    this.#disk = disk;
+    this.disk = disk;
     this.path = path;
   }
 
@@ -39,12 +39,12 @@ export class SnapFolder {
     const name = snapName(snapshot.metadata.term, snapshot.metadata.index);
     const temporary = `${this.path}/tmp-${name}`;
     const bytes = encodeSnapFile(snapshot);
-    const file = this.#disk.open(temporary, "create", SNAP_PERMISSIONS);
+    const file = this.disk.open(temporary, "create", SNAP_PERMISSIONS);
     file.write(bytes, 0, bytes.length, 0);
     file.sync();
     file.close();
-    this.#disk.rename(temporary, `${this.path}/${name}`);
-    this.#disk.syncDirectory(this.path);
+    this.disk.rename(temporary, `${this.path}/${name}`);
+    this.disk.syncDirectory(this.path);
   }
 
   /**
@@ -56,7 +56,7 @@ export class SnapFolder {
     onBroken: (error: SnapError) => void,
   ): FoundSnapshot | undefined {
     for (const { name } of this.list()) {
-      const snapshot = this.#load(name, onBroken);
+      const snapshot = this.load(name, onBroken);
       if (snapshot === undefined) continue;
       if (isWanted(snapshot.metadata.term, snapshot.metadata.index)) return { snapshot, name };
     }
@@ -69,12 +69,12 @@ export class SnapFolder {
    */
   at(term: number, index: number): Snapshot | undefined {
     const path = `${this.path}/${snapName(term, index)}`;
-    return this.#disk.exists(path) ? decodeSnapFile(path, this.#read(path)) : undefined;
+    return this.disk.exists(path) ? decodeSnapFile(path, this.read(path)) : undefined;
   }
 
   /** Newest first. */
   list(): SnapName[] {
-    return snapsAmong(this.#disk.list(this.path));
+    return snapsAmong(this.disk.list(this.path));
   }
 
   /**
@@ -82,15 +82,15 @@ export class SnapFolder {
    * files, a defragmentation.
    */
   removeLeftovers(): void {
-    for (const name of this.#disk.list(this.path)) {
-      if (name.startsWith("tmp") || name.startsWith("db.tmp.")) this.#disk.remove(`${this.path}/${name}`);
+    for (const name of this.disk.list(this.path)) {
+      if (name.startsWith("tmp") || name.startsWith("db.tmp.")) this.disk.remove(`${this.path}/${name}`);
     }
   }
 
   /** Keeps the newest `countMax` snapshots. 0 keeps all. */
   purge(countMax: number): void {
-    for (const name of snapNamesToPurge(this.#disk.list(this.path), countMax))
-      this.#disk.remove(`${this.path}/${name}`);
+    for (const name of snapNamesToPurge(this.disk.list(this.path), countMax))
+      this.disk.remove(`${this.path}/${name}`);
   }
 
   /**
@@ -98,9 +98,9 @@ export class SnapFolder {
    * member may still wait for the others: a leader can send several while the disk stalls.
    */
   releaseDatabases(index: number): void {
-    for (const name of this.#disk.list(this.path)) {
+    for (const name of this.disk.list(this.path)) {
       const received = snapDatabaseIndex(name);
-      if (received !== undefined && received < index) this.#disk.remove(`${this.path}/${name}`);
+      if (received !== undefined && received < index) this.disk.remove(`${this.path}/${name}`);
     }
   }
 
@@ -113,24 +113,24 @@ export class SnapFolder {
    * it.
    */
   keepDatabase(temporaryName: string, index: number): void {
-    this.#disk.rename(`${this.path}/${temporaryName}`, this.databasePath(index));
-    this.#disk.syncDirectory(this.path);
+    this.disk.rename(`${this.path}/${temporaryName}`, this.databasePath(index));
+    this.disk.syncDirectory(this.path);
   }
 
-  #load(name: string, onBroken: (error: SnapError) => void): Snapshot | undefined {
+  private load(name: string, onBroken: (error: SnapError) => void): Snapshot | undefined {
     const path = `${this.path}/${name}`;
     try {
-      return decodeSnapFile(path, this.#read(path));
+      return decodeSnapFile(path, this.read(path));
     } catch (error) {
       if (!(error instanceof SnapError)) throw error;
-      this.#disk.rename(path, `${path}.broken`);
+      this.disk.rename(path, `${path}.broken`);
       onBroken(error);
       return undefined;
     }
   }
 
-  #read(path: string): Uint8Array {
-    const file = this.#disk.open(path, "read");
+  private read(path: string): Uint8Array {
+    const file = this.disk.open(path, "read");
     const bytes = new Uint8Array(file.size());
     const count = file.read(bytes, 0, bytes.length, 0);
     file.close();

@@ -75,10 +75,10 @@ function attributesOf(member: V2Member): string {
 class TreeWriter {
   /** Counts the writes to the store. */
   index = 0;
-  readonly root: Node = this.#node("/", {});
+  readonly root: Node = this.node("/", {});
 
   constructor() {
-    for (const name of ["0", "1"]) this.root.Children![name] = this.#node(`/${name}`, {});
+    for (const name of ["0", "1"]) this.root.Children![name] = this.node(`/${name}`, {});
   }
 
   set(path: readonly string[], value: string): void {
@@ -87,14 +87,14 @@ class TreeWriter {
     let sofar = "";
     for (const name of path.slice(0, -1)) {
       sofar += `/${name}`;
-      folder.Children![name] ??= this.#node(sofar, {});
+      folder.Children![name] ??= this.node(sofar, {});
       folder = folder.Children![name]!;
     }
     const name = path.at(-1)!;
-    folder.Children![name] = this.#node(`${sofar}/${name}`, null, value);
+    folder.Children![name] = this.node(`${sofar}/${name}`, null, value);
   }
 
-  #node(path: string, children: Record<string, Node> | null, value = ""): Node {
+  private node(path: string, children: Record<string, Node> | null, value = ""): Node {
     const { index } = this;
     return {
       Path: path,

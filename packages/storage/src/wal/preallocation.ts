@@ -17,27 +17,27 @@ const ALIGNMENT_BYTES = 4096;
 const PIECES_AHEAD = 16;
 
 export class Preallocation {
-  readonly #disk: Disk;
-  readonly #sparePath: string;
-  readonly #options: Required<WalOptions>;
+  private readonly disk: Disk;
+  private readonly sparePath: string;
+  private readonly options: Required<WalOptions>;
   /** The growing segment has allocated blocks up to here. */
-  #filledEnd: number;
-  #spare: DiskFile | undefined;
-  #spareFilledEnd = 0;
+  private filledOffset: number;
+  private spare: DiskFile | undefined;
+  private spareFilledEnd = 0;
 
   constructor(disk: Disk, directory: string, options: Required<WalOptions>, filledEnd: number) {
-    this.#disk = disk;
-    this.#sparePath = `${directory}/${SPARE_NAME}`;
-    this.#options = options;
-    this.#filledEnd = filledEnd;
+    this.disk = disk;
+    this.sparePath = `${directory}/${SPARE_NAME}`;
+    this.options = options;
+    this.filledOffset = filledEnd;
   }
 
   get filledEnd(): number {
-    return this.#filledEnd;
+    return this.filledOffset;
   }
 
   get hasSpare(): boolean {
-    return this.#spare !== undefined;
+    return this.spare !== undefined;
   }
 
   /**
@@ -45,43 +45,43 @@ export class Preallocation {
    * Returns true if there is more to write.
    */
   fill(growing: DiskFile, end: number, idle: boolean): boolean {
-    const { segmentSizeBytes, fillPieceBytes } = this.#options;
+    const { segmentSizeBytes, fillPieceBytes } = this.options;
     if (fillPieceBytes === 0) return false;
-    this.#filledEnd = Math.max(this.#filledEnd, alignedUp(end));
+    this.filledOffset = Math.max(this.filledOffset, alignedUp(end));
     const wantedEnd = Math.min(segmentSizeBytes, end + fillPieceBytes * (idle ? PIECES_AHEAD : 1));
-    if (this.#filledEnd < wantedEnd) {
-      this.#filledEnd = this.#fillPiece(growing, this.#filledEnd);
+    if (this.filledOffset < wantedEnd) {
+      this.filledOffset = this.fillPiece(growing, this.filledOffset);
       return true;
     }
     const spareWantedEnd = Math.min(segmentSizeBytes, idle ? 2 * end : end);
-    if (this.#spareFilledEnd + fillPieceBytes > spareWantedEnd) return false;
-    this.#spare ??= this.#createSpare();
-    this.#spareFilledEnd = this.#fillPiece(this.#spare, this.#spareFilledEnd);
+    if (this.spareFilledEnd + fillPieceBytes > spareWantedEnd) return false;
+    this.spare ??= this.createSpare();
+    this.spareFilledEnd = this.fillPiece(this.spare, this.spareFilledEnd);
     return true;
   }
 
   /** Returns the spare segment, which grows from now on. The caller renames it. */
   takeSpare(): DiskFile {
-    const spare = this.#spare ?? this.#createSpare();
-    this.#filledEnd = this.#spareFilledEnd;
-    this.#spare = undefined;
-    this.#spareFilledEnd = 0;
+    const spare = this.spare ?? this.createSpare();
+    this.filledOffset = this.spareFilledEnd;
+    this.spare = undefined;
+    this.spareFilledEnd = 0;
     return spare;
   }
 
   removeSpare(): void {
-    if (this.#spare === undefined) return;
-    this.#spare.close();
-    this.#disk.remove(this.#sparePath);
-    this.#spare = undefined;
+    if (this.spare === undefined) return;
+    this.spare.close();
+    this.disk.remove(this.sparePath);
+    this.spare = undefined;
   }
 
-  #createSpare(): DiskFile {
-    return createSegment(this.#disk, this.#sparePath, this.#options.segmentSizeBytes);
+  private createSpare(): DiskFile {
+    return createSegment(this.disk, this.sparePath, this.options.segmentSizeBytes);
   }
 
-  #fillPiece(file: DiskFile, from: number): number {
-    const { segmentSizeBytes, fillPieceBytes, syncs } = this.#options;
+  private fillPiece(file: DiskFile, from: number): number {
+    const { segmentSizeBytes, fillPieceBytes, syncs } = this.options;
     const length = Math.min(fillPieceBytes, segmentSizeBytes - from);
     file.write(zeros(length), 0, length, from);
     if (syncs) file.sync();

@@ -37,40 +37,40 @@ export class SegmentReader {
   /** Start of the record that `next` has just read. */
   recordStart = 0;
   type: RecordType = RecordType.Crc;
-  readonly #file: DiskFile;
-  readonly #size: number;
-  readonly #isLast: boolean;
-  readonly #view = new RecordView();
-  #block: Uint8Array = new Uint8Array(0);
-  #blockStart = 0;
-  #blockLength = 0;
-  #isChecking = true;
+  private readonly file: DiskFile;
+  private readonly size: number;
+  private readonly isLast: boolean;
+  private readonly view = new RecordView();
+  private block: Uint8Array = new Uint8Array(0);
+  private blockStart = 0;
+  private blockLength = 0;
+  private isChecking = true;
   /** Block for skipped records, which is reused. */
-  #scratch: Uint8Array = new Uint8Array(0);
+  private scratch: Uint8Array = new Uint8Array(0);
 
   constructor(file: DiskFile, isLast: boolean) {
-    this.#file = file;
-    this.#size = file.size();
-    this.#isLast = isLast;
+    this.file = file;
+    this.size = file.size();
+    this.isLast = isLast;
   }
 
   /** Data of the last record. Empty if it has none. */
   data(): Uint8Array {
-    return this.#block.subarray(this.#view.dataStart, this.#view.dataEnd);
+    return this.block.subarray(this.view.dataStart, this.view.dataEnd);
   }
 
   /**
    * Index of the last record if it is an entry. 0 if its first fields are not those of an entry.
    */
   entryIndex(): number {
-    return entryIndexIn(this.#block, this.#view.dataStart, this.#view.dataEnd);
+    return entryIndexIn(this.block, this.view.dataStart, this.view.dataEnd);
   }
 
   /** Reads and checks the next record. */
   next(): ReadOutcome {
-    this.#isChecking = true;
-    if (this.#block === this.#scratch) this.#blockLength = 0;
-    return this.#next();
+    this.isChecking = true;
+    if (this.block === this.scratch) this.blockLength = 0;
+    return this.readNext();
   }
 
   /**
@@ -78,44 +78,44 @@ export class SegmentReader {
    * be checked. Its data are only valid until the next call.
    */
   skip(): ReadOutcome {
-    this.#isChecking = false;
-    return this.#next();
+    this.isChecking = false;
+    return this.readNext();
   }
 
-  #next(): ReadOutcome {
+  private readNext(): ReadOutcome {
     const start = this.validEnd;
-    const left = this.#size - start;
+    const left = this.size - start;
     if (left === 0) return "end";
-    if (left < LENGTH_FIELD_BYTES) return this.#cutShort(start);
-    const at = this.#load(start, Math.min(left, LENGTH_FIELD_BYTES + RECORD_HEADER_BYTES_MAX));
-    const size = recordSizeAt(this.#block, at);
-    const padding = paddingSizeAt(this.#block, at);
-    if (this.#isLengthZero(at)) return this.#endAtZero(start);
-    if (LENGTH_FIELD_BYTES + size + padding > left) return this.#overrun(start, size);
-    return this.#record(start, size, padding);
+    if (left < LENGTH_FIELD_BYTES) return this.cutShort(start);
+    const at = this.load(start, Math.min(left, LENGTH_FIELD_BYTES + RECORD_HEADER_BYTES_MAX));
+    const size = recordSizeAt(this.block, at);
+    const padding = paddingSizeAt(this.block, at);
+    if (this.isLengthZero(at)) return this.endAtZero(start);
+    if (LENGTH_FIELD_BYTES + size + padding > left) return this.overrun(start, size);
+    return this.record(start, size, padding);
   }
 
-  #record(start: number, size: number, padding: number): ReadOutcome {
-    const at = this.#load(start, LENGTH_FIELD_BYTES + size + padding) + LENGTH_FIELD_BYTES;
-    const view = this.#view;
-    if (!view.parse(this.#block, at, at + size))
-      return this.#bad(start, size + padding, "the record cannot be parsed");
+  private record(start: number, size: number, padding: number): ReadOutcome {
+    const at = this.load(start, LENGTH_FIELD_BYTES + size + padding) + LENGTH_FIELD_BYTES;
+    const view = this.view;
+    if (!view.parse(this.block, at, at + size))
+      return this.bad(start, size + padding, "the record cannot be parsed");
     if (view.type === RecordType.Crc) {
-      if (this.crc !== 0 && this.crc !== view.crc) this.#fail(start, "crc mismatch");
+      if (this.crc !== 0 && this.crc !== view.crc) this.fail(start, "crc mismatch");
       this.crc = view.crc;
-    } else if (!this.#isChecking) this.crc = view.crc;
+    } else if (!this.isChecking) this.crc = view.crc;
     else {
-      const crc = chainCrc(this.crc, this.#block, view.dataStart, view.dataEnd);
-      if (crc !== view.crc) return this.#bad(start, size + padding, "crc mismatch");
+      const crc = chainCrc(this.crc, this.block, view.dataStart, view.dataEnd);
+      if (crc !== view.crc) return this.bad(start, size + padding, "crc mismatch");
       this.crc = crc;
     }
-    this.type = this.#mustBeType(start, view.type);
+    this.type = this.mustBeType(start, view.type);
     this.recordStart = start;
     this.validEnd = start + LENGTH_FIELD_BYTES + size + padding;
     return "record";
   }
 
-  #mustBeType(start: number, type: number): RecordType {
+  private mustBeType(start: number, type: number): RecordType {
     switch (type) {
       case RecordType.Metadata:
       case RecordType.Entry:
@@ -124,12 +124,12 @@ export class SegmentReader {
       case RecordType.Snapshot:
         return type;
       default:
-        return this.#fail(start, `unexpected record type ${type}`);
+        return this.fail(start, `unexpected record type ${type}`);
     }
   }
 
-  #isLengthZero(at: number): boolean {
-    for (let i = 0; i < LENGTH_FIELD_BYTES; i++) if (this.#block[at + i] !== 0) return false;
+  private isLengthZero(at: number): boolean {
+    for (let i = 0; i < LENGTH_FIELD_BYTES; i++) if (this.block[at + i] !== 0) return false;
     return true;
   }
 
@@ -137,10 +137,10 @@ export class SegmentReader {
    * A length field of zero can be the result of a torn write, but then the rest of its sector is
    * zero too. Otherwise it is damage.
    */
-  #endAtZero(start: number): ReadOutcome {
-    const sectorEnd = Math.min(this.#size, (Math.floor(start / SECTOR_SIZE_BYTES) + 1) * SECTOR_SIZE_BYTES);
-    const at = this.#load(start, sectorEnd - start);
-    if (!isZero(this.#block, at, at + sectorEnd - start)) this.#fail(start, "a record's length is wiped");
+  private endAtZero(start: number): ReadOutcome {
+    const sectorEnd = Math.min(this.size, (Math.floor(start / SECTOR_SIZE_BYTES) + 1) * SECTOR_SIZE_BYTES);
+    const at = this.load(start, sectorEnd - start);
+    if (!isZero(this.block, at, at + sectorEnd - start)) this.fail(start, "a record's length is wiped");
     return "end";
   }
 
@@ -149,60 +149,59 @@ export class SegmentReader {
    * record, and the Record's own header then shows the same length. Otherwise the length field is
    * damaged.
    */
-  #overrun(start: number, size: number): ReadOutcome {
-    const headerEnd = Math.min(this.#size, start + LENGTH_FIELD_BYTES + RECORD_HEADER_BYTES_MAX);
-    const at = this.#load(start, headerEnd - start);
+  private overrun(start: number, size: number): ReadOutcome {
+    const headerEnd = Math.min(this.size, start + LENGTH_FIELD_BYTES + RECORD_HEADER_BYTES_MAX);
+    const at = this.load(start, headerEnd - start);
     const header = at + LENGTH_FIELD_BYTES;
-    if (isZero(this.#block, header, at + headerEnd - start)) return this.#cutShort(start);
-    const told = recordSizeByHeader(this.#block, header, at + headerEnd - start);
-    if (told !== undefined && told !== size)
-      this.#fail(start, `a record's length is damaged (${size} bytes)`);
-    return this.#cutShort(start);
+    if (isZero(this.block, header, at + headerEnd - start)) return this.cutShort(start);
+    const told = recordSizeByHeader(this.block, header, at + headerEnd - start);
+    if (told !== undefined && told !== size) this.fail(start, `a record's length is damaged (${size} bytes)`);
+    return this.cutShort(start);
   }
 
-  #cutShort(start: number): ReadOutcome {
-    if (!this.#isLast) this.#fail(start, "the segment ends inside a record, and it is not the last one");
+  private cutShort(start: number): ReadOutcome {
+    if (!this.isLast) this.fail(start, "the segment ends inside a record, and it is not the last one");
     return "torn";
   }
 
-  #bad(start: number, length: number, reason: string): ReadOutcome {
-    if (this.#isLast && this.#hasLostSector(start + LENGTH_FIELD_BYTES, length)) return "torn";
-    return this.#fail(start, reason);
+  private bad(start: number, length: number, reason: string): ReadOutcome {
+    if (this.isLast && this.hasLostSector(start + LENGTH_FIELD_BYTES, length)) return "torn";
+    return this.fail(start, reason);
   }
 
-  #hasLostSector(start: number, length: number): boolean {
-    const base = this.#load(start, length) - start;
+  private hasLostSector(start: number, length: number): boolean {
+    const base = this.load(start, length) - start;
     for (let piece = start; piece < start + length; ) {
       const boundary = (Math.floor(piece / SECTOR_SIZE_BYTES) + 1) * SECTOR_SIZE_BYTES;
       const end = Math.min(start + length, boundary);
-      if (isZero(this.#block, base + piece, base + end)) return true;
+      if (isZero(this.block, base + piece, base + end)) return true;
       piece = end;
     }
     return false;
   }
 
-  #fail(start: number, reason: string): never {
-    throw new WalError("damaged", this.#file.path, start, reason);
+  private fail(start: number, reason: string): never {
+    throw new WalError("damaged", this.file.path, start, reason);
   }
 
   /**
    * Makes sure that the block contains `length` bytes from `position`. Returns where they begin in
    * the block.
    */
-  #load(position: number, length: number): number {
-    const at = position - this.#blockStart;
-    if (at >= 0 && at + length <= this.#blockLength) return at;
-    const wanted = Math.min(this.#size - position, Math.max(length, BLOCK_SIZE_BYTES));
-    this.#block = this.#isChecking ? Buffer.allocUnsafeSlow(wanted) : this.#scratchOf(wanted);
-    this.#blockStart = position;
-    this.#blockLength = this.#file.read(this.#block, 0, wanted, position);
-    assert(this.#blockLength >= length, "a segment does not shrink while it is read");
+  private load(position: number, length: number): number {
+    const at = position - this.blockStart;
+    if (at >= 0 && at + length <= this.blockLength) return at;
+    const wanted = Math.min(this.size - position, Math.max(length, BLOCK_SIZE_BYTES));
+    this.block = this.isChecking ? Buffer.allocUnsafeSlow(wanted) : this.scratchOf(wanted);
+    this.blockStart = position;
+    this.blockLength = this.file.read(this.block, 0, wanted, position);
+    assert(this.blockLength >= length, "a segment does not shrink while it is read");
     return 0;
   }
 
-  #scratchOf(length: number): Uint8Array {
-    if (this.#scratch.length < length) this.#scratch = Buffer.allocUnsafeSlow(length);
-    return this.#scratch;
+  private scratchOf(length: number): Uint8Array {
+    if (this.scratch.length < length) this.scratch = Buffer.allocUnsafeSlow(length);
+    return this.scratch;
   }
 }
 

@@ -44,10 +44,10 @@ const PLAIN_BUFFERS: BufferSupply = {
 export class WalBatch {
   bytes: Uint8Array;
   length = 0;
-  readonly #supply: BufferSupply;
+  private readonly supply: BufferSupply;
 
   constructor(supply: BufferSupply = PLAIN_BUFFERS) {
-    this.#supply = supply;
+    this.supply = supply;
     this.bytes = supply.take(FIRST_SIZE_BYTES);
   }
 
@@ -57,7 +57,7 @@ export class WalBatch {
 
   addEntry(entry: Entry): void {
     const size = sizeOfEntry(entry);
-    const position = this.#beginRecord(RecordType.Entry, size);
+    const position = this.beginRecord(RecordType.Entry, size);
     writeEntry(entry, this.bytes, position);
   }
 
@@ -68,7 +68,7 @@ export class WalBatch {
   /** An empty state is not written. */
   addHardState(state: HardState): void {
     if (isEmptyHardState(state)) return;
-    const position = this.#beginRecord(RecordType.State, sizeOfHardState(state));
+    const position = this.beginRecord(RecordType.State, sizeOfHardState(state));
     writeHardState(state, this.bytes, position);
   }
 
@@ -82,13 +82,13 @@ export class WalBatch {
       "a snapshot record names its conf state",
     );
     const data = encodeWalSnapshot(snapshot);
-    this.bytes.set(data, this.#beginRecord(RecordType.Snapshot, data.length));
+    this.bytes.set(data, this.beginRecord(RecordType.Snapshot, data.length));
   }
 
   /** Returns the buffer with its contents. The batch continues, empty, in another one. */
   detach(): Uint8Array {
     const { bytes } = this;
-    this.bytes = this.#supply.take(FIRST_SIZE_BYTES);
+    this.bytes = this.supply.take(FIRST_SIZE_BYTES);
     this.length = 0;
     return bytes;
   }
@@ -97,10 +97,10 @@ export class WalBatch {
     this.length = 0;
   }
 
-  #beginRecord(type: RecordType, size: number): number {
+  private beginRecord(type: RecordType, size: number): number {
     const start = this.length;
     const end = start + BATCH_RECORD_HEADER_BYTES + size;
-    if (end > this.bytes.length) this.#grow(end);
+    if (end > this.bytes.length) this.grow(end);
     const { bytes } = this;
     bytes[start] = type;
     bytes[start + 1] = size & 0xff;
@@ -111,10 +111,10 @@ export class WalBatch {
     return start + BATCH_RECORD_HEADER_BYTES;
   }
 
-  #grow(sizeMin: number): void {
+  private grow(sizeMin: number): void {
     const narrow = this.bytes;
-    this.bytes = this.#supply.take(Math.max(sizeMin, narrow.length * 2));
+    this.bytes = this.supply.take(Math.max(sizeMin, narrow.length * 2));
     this.bytes.set(narrow.subarray(0, this.length));
-    this.#supply.giveBack(narrow);
+    this.supply.giveBack(narrow);
   }
 }

@@ -50,39 +50,39 @@ export interface BufferMessage {
 
 export class WalChannel {
   readonly memory: SharedArrayBuffer;
-  readonly #words: Int32Array;
-  readonly #slots: Float64Array;
+  private readonly words: Int32Array;
+  private readonly slots: Float64Array;
 
   constructor(
     memory: SharedArrayBuffer = new SharedArrayBuffer(WORD_COUNT * 4 + JOBS_ON_THE_WAY_MAX * SLOT_FIELDS * 8),
   ) {
     this.memory = memory;
-    this.#words = new Int32Array(memory, 0, WORD_COUNT);
-    this.#slots = new Float64Array(memory, WORD_COUNT * 4);
+    this.words = new Int32Array(memory, 0, WORD_COUNT);
+    this.slots = new Float64Array(memory, WORD_COUNT * 4);
   }
 
   /** Called by the loop. `number` must be one more than that of the last job. */
   post(number: number, buffer: number, length: number, release: number, close: boolean): void {
     const at = (number % JOBS_ON_THE_WAY_MAX) * SLOT_FIELDS;
-    this.#slots[at] = buffer;
-    this.#slots[at + 1] = length;
-    this.#slots[at + 2] = release;
-    this.#slots[at + 3] = close ? 1 : 0;
-    Atomics.store(this.#words, POSTED, number | 0);
-    Atomics.notify(this.#words, POSTED);
+    this.slots[at] = buffer;
+    this.slots[at + 1] = length;
+    this.slots[at + 2] = release;
+    this.slots[at + 3] = close ? 1 : 0;
+    Atomics.store(this.words, POSTED, number | 0);
+    Atomics.notify(this.words, POSTED);
   }
 
   read(number: number, job: Job): void {
     const at = (number % JOBS_ON_THE_WAY_MAX) * SLOT_FIELDS;
-    job.buffer = this.#slots[at]!;
-    job.length = this.#slots[at + 1]!;
-    job.release = this.#slots[at + 2]!;
-    job.close = this.#slots[at + 3] === 1;
+    job.buffer = this.slots[at]!;
+    job.length = this.slots[at + 1]!;
+    job.release = this.slots[at + 2]!;
+    job.close = this.slots[at + 3] === 1;
   }
 
   /** Number of jobs posted after `taken`. */
   postedBeyond(taken: number): number {
-    return (Atomics.load(this.#words, POSTED) - (taken | 0)) | 0;
+    return (Atomics.load(this.words, POSTED) - (taken | 0)) | 0;
   }
 
   /**
@@ -90,7 +90,7 @@ export class WalChannel {
    * over.
    */
   waitForJob(taken: number, timeoutMs: number): boolean {
-    return Atomics.wait(this.#words, POSTED, taken | 0, timeoutMs) !== "timed-out";
+    return Atomics.wait(this.words, POSTED, taken | 0, timeoutMs) !== "timed-out";
   }
 
   /**
@@ -99,41 +99,41 @@ export class WalChannel {
    */
   setTimes(number: number, writeMs: number, syncMs: number): void {
     const at = (number % JOBS_ON_THE_WAY_MAX) * SLOT_FIELDS;
-    this.#slots[at + WRITE_MS] = writeMs;
-    this.#slots[at + SYNC_MS] = syncMs;
+    this.slots[at + WRITE_MS] = writeMs;
+    this.slots[at + SYNC_MS] = syncMs;
   }
 
   /** Called by the loop, for a job that is done. */
   writeMs(number: number): number {
-    return this.#slots[(number % JOBS_ON_THE_WAY_MAX) * SLOT_FIELDS + WRITE_MS]!;
+    return this.slots[(number % JOBS_ON_THE_WAY_MAX) * SLOT_FIELDS + WRITE_MS]!;
   }
 
   syncMs(number: number): number {
-    return this.#slots[(number % JOBS_ON_THE_WAY_MAX) * SLOT_FIELDS + SYNC_MS]!;
+    return this.slots[(number % JOBS_ON_THE_WAY_MAX) * SLOT_FIELDS + SYNC_MS]!;
   }
 
   reportDone(number: number): void {
-    Atomics.store(this.#words, DONE, number | 0);
-    Atomics.notify(this.#words, DONE);
+    Atomics.store(this.words, DONE, number | 0);
+    Atomics.notify(this.words, DONE);
   }
 
   doneBeyond(seen: number): number {
-    return (Atomics.load(this.#words, DONE) - (seen | 0)) | 0;
+    return (Atomics.load(this.words, DONE) - (seen | 0)) | 0;
   }
 
   /**
    * Called by the loop: resolves when a job after `seen` is done. Returns "now" if one already is.
    */
   whenDone(seen: number): Promise<unknown> | "now" {
-    const result = Atomics.waitAsync(this.#words, DONE, seen | 0);
+    const result = Atomics.waitAsync(this.words, DONE, seen | 0);
     return result.async ? result.value : "now";
   }
 
   countBuffer(): void {
-    Atomics.add(this.#words, BUFFERS, 1);
+    Atomics.add(this.words, BUFFERS, 1);
   }
 
   buffersBeyond(seen: number): number {
-    return (Atomics.load(this.#words, BUFFERS) - (seen | 0)) | 0;
+    return (Atomics.load(this.words, BUFFERS) - (seen | 0)) | 0;
   }
 }

@@ -113,88 +113,88 @@ function validSnapshots(records: readonly ModelRecord[]): number[] {
 class Run {
   readonly disk = new FaultyDisk();
   readonly random: SeededRandom;
-  #wal: Wal | undefined;
+  private wal: Wal | undefined;
   /**
    * All records that were appended and may still exist, and how many of them are certainly durable.
    */
   records: ModelRecord[] = [];
   durable = 0;
-  #flushed = 0;
-  #needsSync = false;
-  #released = 0;
-  readonly #skips: (operation: DiskOperation) => boolean;
-  #crashIn = Number.POSITIVE_INFINITY;
+  private flushed = 0;
+  private needsSync = false;
+  private released = 0;
+  private readonly skips: (operation: DiskOperation) => boolean;
+  private crashIn = Number.POSITIVE_INFINITY;
 
   constructor(seed: number, skips: (operation: DiskOperation) => boolean = () => false) {
     this.random = new SeededRandom(seed);
-    this.#skips = skips;
+    this.skips = skips;
     this.disk.makeDirectory("/member");
     this.disk.syncDirectory("/");
     this.disk.intercept = (operation) => {
-      if (this.#crashIn-- <= 0) throw new PowerLoss();
-      return this.#skips(operation) ? "skip" : undefined;
+      if (this.crashIn-- <= 0) throw new PowerLoss();
+      return this.skips(operation) ? "skip" : undefined;
     };
   }
 
   execute(commands: readonly Command[]): void {
     for (const command of commands) {
-      this.#surviving(() => {
-        if (this.#wal === undefined) this.#start();
-        this.#do(command);
+      this.surviving(() => {
+        if (this.wal === undefined) this.start();
+        this.do(command);
       });
     }
-    this.#crashIn = Number.POSITIVE_INFINITY;
-    this.#crash();
-    this.#start();
+    this.crashIn = Number.POSITIVE_INFINITY;
+    this.crash();
+    this.start();
   }
 
-  #surviving(body: () => void): void {
+  private surviving(body: () => void): void {
     try {
       body();
     } catch (error) {
       if (!(error instanceof PowerLoss)) throw error;
-      this.#crash();
+      this.crash();
     }
   }
 
-  #crash(): void {
-    this.#crashIn = Number.POSITIVE_INFINITY;
-    this.#wal = undefined;
+  private crash(): void {
+    this.crashIn = Number.POSITIVE_INFINITY;
+    this.wal = undefined;
     this.disk.crash(this.random);
   }
 
-  #do(command: Command): void {
-    const wal = this.#wal!;
+  private do(command: Command): void {
+    const wal = this.wal!;
     switch (command.kind) {
       case "append":
-        this.#append(wal, command.count, command.size, command.back, command.commit);
+        this.append(wal, command.count, command.size, command.back, command.commit);
         return;
       case "flush":
-        this.#flush(wal);
+        this.flush(wal);
         return;
       case "idle":
-        this.#flush(wal);
+        this.flush(wal);
         while (wal.prepare(true));
         return;
       case "snapshot":
-        this.#snapshot(wal, command.back);
+        this.snapshot(wal, command.back);
         return;
       case "reopen":
         wal.close();
-        this.#noteFlush();
-        this.#wal = undefined;
+        this.noteFlush();
+        this.wal = undefined;
         return;
       case "kill":
         this.disk.kill();
-        this.#wal = undefined;
+        this.wal = undefined;
         return;
       case "crash-after":
-        this.#crashIn = command.operations;
+        this.crashIn = command.operations;
         return;
     }
   }
 
-  #last(): { index: number; term: number; commit: number; terms: Map<number, number> } {
+  private last(): { index: number; term: number; commit: number; terms: Map<number, number> } {
     const last = { index: 0, term: 1, commit: 0, terms: new Map<number, number>() };
     for (const record of this.records) {
       if (record.kind === "state") last.commit = record.commit;
@@ -207,76 +207,80 @@ class Run {
     return last;
   }
 
-  #append(wal: Wal, count: number, size: number, back: number, commit: number): void {
-    const last = this.#last();
+  private append(wal: Wal, count: number, size: number, back: number, commit: number): void {
+    const last = this.last();
     const index = Math.max(last.commit, last.index - back);
     const term = index < last.index ? last.term + 1 : last.term;
     const added: ModelRecord[] = [];
     for (let i = 1; i <= count; i++) added.push({ kind: "entry", index: index + i, term, size });
     const end = count > 0 ? index + count : last.index;
     added.push({ kind: "state", term, commit: Math.min(end, last.commit + commit) });
-    this.#write(wal, added);
-    if (count > 0 || term !== last.term || this.records.length === added.length) this.#needsSync = true;
+    this.write(wal, added);
+    if (count > 0 || term !== last.term || this.records.length === added.length) this.needsSync = true;
   }
 
-  #snapshot(wal: Wal, back: number): void {
-    this.#flush(wal);
-    const { commit, terms } = this.#last();
+  private snapshot(wal: Wal, back: number): void {
+    this.flush(wal);
+    const { commit, terms } = this.last();
     const index = Math.max(0, commit - back);
-    if (index <= this.#released) return;
-    this.#write(wal, [{ kind: "snapshot", index, term: terms.get(index)! }]);
-    this.#needsSync = true;
-    this.#flush(wal);
-    this.#released = index;
+    if (index <= this.released) return;
+    this.write(wal, [{ kind: "snapshot", index, term: terms.get(index)! }]);
+    this.needsSync = true;
+    this.flush(wal);
+    this.released = index;
     wal.release(index);
   }
 
-  #write(wal: Wal, added: readonly ModelRecord[]): void {
+  private write(wal: Wal, added: readonly ModelRecord[]): void {
     const batch = new WalBatch();
     for (const record of added) addTo(batch, record);
     this.records.push(...added);
     wal.append(batch.bytes, batch.length);
   }
 
-  #flush(wal: Wal): void {
+  private flush(wal: Wal): void {
     wal.flush();
-    this.#noteFlush();
+    this.noteFlush();
     wal.prepare(false);
   }
 
-  #noteFlush(): void {
-    this.#flushed = this.records.length;
-    if (this.#needsSync) this.durable = this.#flushed;
-    this.#needsSync = false;
+  private noteFlush(): void {
+    this.flushed = this.records.length;
+    if (this.needsSync) this.durable = this.flushed;
+    this.needsSync = false;
   }
 
   /**
    * Opens what the crash has left and compares it with the model. Then the model drops what was
    * lost.
    */
-  #start(): void {
+  private start(): void {
     if (!walExists(this.disk, DIRECTORY)) {
       assert.equal(this.durable, 0, "the log is gone");
       this.records = [];
-      this.#wal = Wal.create(this.disk, DIRECTORY, METADATA, OPTIONS);
-      this.#needsSync = false;
+      this.wal = Wal.create(this.disk, DIRECTORY, METADATA, OPTIONS);
+      this.needsSync = false;
       return;
     }
     const newest = newestWalSnapshot(this.disk, DIRECTORY);
-    assert.ok(newest !== undefined && newest.index >= this.#released, "the newest snapshot record is lost");
+    assert.ok(newest !== undefined && newest.index >= this.released, "the newest snapshot record is lost");
     const { wal, contents, position } = openWal(this.disk, DIRECTORY, "newest", OPTIONS);
     assert.equal(position.index, newest.index);
-    this.#wal = wal;
+    this.wal = wal;
     const found = describeContents(contents);
     const snapshots = listWalSnapshots(this.disk, DIRECTORY).map((snapshot) => snapshot.index);
-    const kept = this.#keptRecords(found, newest, snapshots);
+    const kept = this.keptRecords(found, newest, snapshots);
     assert.ok(kept >= 0, `no prefix of the history holds\n${found}`);
     this.records.length = kept;
     this.durable = kept;
-    this.#needsSync = false;
+    this.needsSync = false;
   }
 
-  #keptRecords(found: string, newest: { index: number; term: number }, snapshots: readonly number[]): number {
+  private keptRecords(
+    found: string,
+    newest: { index: number; term: number },
+    snapshots: readonly number[],
+  ): number {
     for (let kept = this.records.length; kept >= this.durable; kept--) {
       const prefix = this.records.slice(0, kept);
       const wanted = validSnapshots(prefix);

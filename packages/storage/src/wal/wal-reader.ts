@@ -256,47 +256,47 @@ function withFiles<T>(
 type Fail = (reason: string) => never;
 
 export class LogReader {
-  readonly #directory: string;
-  readonly #position: WalPosition;
-  readonly #entries: Entry[] = [];
-  #metadataRecord: Uint8Array | undefined;
-  #metadata: WalMetadata | undefined;
-  #stateRecord: Uint8Array | undefined;
-  #hardState = EMPTY_HARD_STATE;
-  #lastIndex = 0;
-  #snapshot: WalSnapshot | undefined;
-  #end: LoadedSegment | undefined;
+  private readonly directory: string;
+  private readonly position: WalPosition;
+  private readonly entries: Entry[] = [];
+  private metadataRecord: Uint8Array | undefined;
+  private metadata: WalMetadata | undefined;
+  private stateRecord: Uint8Array | undefined;
+  private hardState = EMPTY_HARD_STATE;
+  private lastIndex = 0;
+  private snapshot: WalSnapshot | undefined;
+  private end: LoadedSegment | undefined;
 
   constructor(directory: string, position: WalPosition) {
-    this.#directory = directory;
-    this.#position = position;
+    this.directory = directory;
+    this.position = position;
   }
 
   /** Reads consecutive segments. The first must begin at or before the position. */
   readAll(segments: readonly LoadedSegment[]): void {
-    for (const segment of segments) visitRecords(segment, this.#onRecord);
-    this.#end = segments.at(-1)!;
-    this.#mustBeWhole(this.#end);
+    for (const segment of segments) visitRecords(segment, this.onRecord);
+    this.end = segments.at(-1)!;
+    this.mustBeWhole(this.end);
   }
 
   contents(): WalContents {
     return {
-      metadata: this.#metadata!,
-      hardState: this.#reachedState(),
-      entries: this.#entries,
-      confState: this.#snapshot?.confState,
+      metadata: this.metadata!,
+      hardState: this.reachedState(),
+      entries: this.entries,
+      confState: this.snapshot?.confState,
     };
   }
 
   tail(): WalTail {
-    const { crc, end, isTorn } = this.#end!;
+    const { crc, end, isTorn } = this.end!;
     return {
       crc,
       end,
       isTorn,
-      metadataRecord: this.#metadataRecord!,
-      stateRecord: this.#stateRecord,
-      lastIndex: this.#lastIndex,
+      metadataRecord: this.metadataRecord!,
+      stateRecord: this.stateRecord,
+      lastIndex: this.lastIndex,
     };
   }
 
@@ -305,89 +305,84 @@ export class LogReader {
    * the last entry tells the term. This member has not voted in it, because a vote is durable
    * before it is sent. New segments begin with the old state until the next one is written.
    */
-  #reachedState(): HardState {
-    const term = this.#entries.at(-1)?.term ?? 0;
-    return term > this.#hardState.term ? { ...this.#hardState, term, vote: 0n } : this.#hardState;
+  private reachedState(): HardState {
+    const term = this.entries.at(-1)?.term ?? 0;
+    return term > this.hardState.term ? { ...this.hardState, term, vote: 0n } : this.hardState;
   }
 
-  readonly #onRecord = (type: RecordType, data: Uint8Array, fail: Fail): void => {
+  private readonly onRecord = (type: RecordType, data: Uint8Array, fail: Fail): void => {
     switch (type) {
       case RecordType.Entry:
-        this.#onEntry(decodeEntry(data), fail);
+        this.onEntry(decodeEntry(data), fail);
         break;
       case RecordType.State:
-        this.#onState(data, fail);
+        this.onState(data, fail);
         break;
       case RecordType.Metadata:
-        this.#onMetadata(data, fail);
+        this.onMetadata(data, fail);
         break;
       case RecordType.Snapshot:
-        this.#onSnapshot(decodeWalSnapshot(data), fail);
+        this.onSnapshot(decodeWalSnapshot(data), fail);
         break;
       case RecordType.Crc:
         break;
     }
   };
 
-  #onEntry(entry: Entry, fail: Fail): void {
+  private onEntry(entry: Entry, fail: Fail): void {
     if (entry.term === 0 || entry.index === 0 || entry.type > EntryType.ConfChangeV2) {
       fail("an entry record holds no entry");
     }
-    this.#lastIndex = entry.index;
-    const position = entry.index - this.#position.index - 1;
+    this.lastIndex = entry.index;
+    const position = entry.index - this.position.index - 1;
     // An entry below the position also removes everything after it. Otherwise an overwritten entry
     // could come back.
-    if (position < 0) this.#entries.length = 0;
+    if (position < 0) this.entries.length = 0;
     if (position < 0) return;
-    if (position > this.#entries.length) {
-      fail(`entry ${entry.index} follows entry ${this.#position.index + this.#entries.length}`);
+    if (position > this.entries.length) {
+      fail(`entry ${entry.index} follows entry ${this.position.index + this.entries.length}`);
     }
-    this.#entries.length = position;
-    this.#entries.push(entry);
+    this.entries.length = position;
+    this.entries.push(entry);
   }
 
-  #onState(data: Uint8Array, fail: Fail): void {
+  private onState(data: Uint8Array, fail: Fail): void {
     const state = decodeHardState(data);
-    const { term } = this.#hardState;
+    const { term } = this.hardState;
     if (state.term < term) fail(`the term falls from ${term} to ${state.term}`);
-    this.#hardState = state;
-    this.#stateRecord = data;
+    this.hardState = state;
+    this.stateRecord = data;
   }
 
-  #onMetadata(data: Uint8Array, fail: Fail): void {
-    if (this.#metadataRecord === undefined) {
-      this.#metadata = decodeWalMetadata(data);
-      this.#metadataRecord = data;
-    } else if (!equalBytes(this.#metadataRecord, data)) {
+  private onMetadata(data: Uint8Array, fail: Fail): void {
+    if (this.metadataRecord === undefined) {
+      this.metadata = decodeWalMetadata(data);
+      this.metadataRecord = data;
+    } else if (!equalBytes(this.metadataRecord, data)) {
       fail("the metadata differs from that of the segment before");
     }
   }
 
-  #onSnapshot(snapshot: WalSnapshot, fail: Fail): void {
-    this.#lastIndex = Math.max(this.#lastIndex, snapshot.index);
-    const { index, term } = this.#position;
+  private onSnapshot(snapshot: WalSnapshot, fail: Fail): void {
+    this.lastIndex = Math.max(this.lastIndex, snapshot.index);
+    const { index, term } = this.position;
     if (snapshot.index !== index) return;
     if (snapshot.term !== term)
       fail(`the snapshot at index ${index} has term ${term}, here ${snapshot.term}`);
-    this.#snapshot = snapshot;
+    this.snapshot = snapshot;
   }
 
-  #mustBeWhole(last: LoadedSegment): void {
-    const { index } = this.#position;
-    if (this.#metadataRecord === undefined) {
-      throw new WalError("missing", this.#directory, undefined, "no metadata record");
+  private mustBeWhole(last: LoadedSegment): void {
+    const { index } = this.position;
+    if (this.metadataRecord === undefined) {
+      throw new WalError("missing", this.directory, undefined, "no metadata record");
     }
-    if (this.#snapshot === undefined) {
-      throw new WalError(
-        "missing",
-        this.#directory,
-        undefined,
-        `no record of the snapshot at index ${index}`,
-      );
+    if (this.snapshot === undefined) {
+      throw new WalError("missing", this.directory, undefined, `no record of the snapshot at index ${index}`);
     }
-    const lastIndex = index + this.#entries.length;
-    if (this.#hardState.commit > lastIndex) {
-      const reason = `entries end at ${lastIndex}, but ${this.#hardState.commit} is committed`;
+    const lastIndex = index + this.entries.length;
+    if (this.hardState.commit > lastIndex) {
+      const reason = `entries end at ${lastIndex}, but ${this.hardState.commit} is committed`;
       throw new WalError("damaged", last.path, last.end, reason);
     }
   }

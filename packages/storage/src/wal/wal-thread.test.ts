@@ -22,14 +22,14 @@ class Log {
   readonly reports: number[] = [];
   readonly failures: Error[] = [];
   index = 0;
-  #wakers: (() => void)[] = [];
+  private wakers: (() => void)[] = [];
 
   constructor(options: WalOptions, wal?: (directory: string) => Wal) {
     this.directory = `${fs.mkdtempSync(`${home}/m-`)}/wal`;
     const opened = wal?.(this.directory) ?? Wal.create(new RealDisk(), this.directory, METADATA, options);
     this.thread = new WalThread(opened, {
-      onSynced: (upTo) => this.#woken(() => this.reports.push(upTo)),
-      onFailure: (error) => this.#woken(() => this.failures.push(error)),
+      onSynced: (upTo) => this.woken(() => this.reports.push(upTo)),
+      onFailure: (error) => this.woken(() => this.failures.push(error)),
     });
   }
 
@@ -41,16 +41,16 @@ class Log {
   }
 
   async until(condition: () => boolean): Promise<void> {
-    while (!condition()) await new Promise<void>((resolve) => this.#wakers.push(resolve));
+    while (!condition()) await new Promise<void>((resolve) => this.wakers.push(resolve));
   }
 
   close(): Promise<void> {
     return new Promise((resolve) => this.thread.close(resolve));
   }
 
-  #woken(note: () => void): void {
+  private woken(note: () => void): void {
     note();
-    for (const waker of this.#wakers.splice(0)) waker();
+    for (const waker of this.wakers.splice(0)) waker();
   }
 }
 

@@ -38,24 +38,24 @@ export class WalThread implements WalWriter {
   readonly batch: WalBatch;
   synced = 0;
   pendingBytes = 0;
-  readonly #channel = new WalChannel();
-  readonly #buffers: SharedBuffers;
-  readonly #worker: Worker;
-  readonly #listener: WalListener;
-  #appended = 0;
+  private readonly channel = new WalChannel();
+  private readonly buffers: SharedBuffers;
+  private readonly worker: Worker;
+  private readonly listener: WalListener;
+  private appended = 0;
   /** Number of jobs posted and done. A job covers the batches up to `#jobUpTo[job mod 2]`. */
-  #posted = 0;
-  #done = 0;
-  readonly #jobUpTo: number[] = [0, 0];
-  readonly #jobBuffer: (Uint8Array | undefined)[] = [undefined, undefined];
-  readonly #jobBytes: number[] = [0, 0];
+  private posted = 0;
+  private done = 0;
+  private readonly jobUpTo: number[] = [0, 0];
+  private readonly jobBuffer: (Uint8Array | undefined)[] = [undefined, undefined];
+  private readonly jobBytes: number[] = [0, 0];
   /** Length of the open batch that has been appended. */
-  #openEnd = 0;
-  #release = NO_RELEASE;
-  #closing: (() => void) | undefined;
-  #closePosted = false;
-  #ended = false;
-  #waiting = false;
+  private openEnd = 0;
+  private releaseIndex = NO_RELEASE;
+  private closing: (() => void) | undefined;
+  private closePosted = false;
+  private ended = false;
+  private waiting = false;
 
   /**
    * Starts a thread that waits for its log. Starting takes a while, and can happen while the log is
@@ -69,11 +69,11 @@ export class WalThread implements WalWriter {
   constructor(wal: Wal, listener: WalListener, worker = WalThread.begin()) {
     const { state, files } = wal.detach();
     const { port1, port2 } = new MessageChannel();
-    this.#listener = listener;
-    this.#buffers = new SharedBuffers(this.#channel, port1);
-    this.batch = new WalBatch(this.#buffers);
+    this.listener = listener;
+    this.buffers = new SharedBuffers(this.channel, port1);
+    this.batch = new WalBatch(this.buffers);
     const data: WalWorkerData = {
-      channel: this.#channel.memory,
+      channel: this.channel.memory,
       buffers: port2,
       state,
       files: files.map((file) => {
@@ -81,118 +81,120 @@ export class WalThread implements WalWriter {
         return { path: file.path, descriptor: file.detach() };
       }),
     };
-    this.#worker = worker;
-    this.#worker.postMessage(data, [port2]);
-    this.#worker.on("message", (message: WalWorkerMessage) => this.#onMessage(message));
-    this.#worker.on("error", (error) => this.#fail(toError(error)));
-    this.#worker.on("exit", (code) => this.#fail(new Error(`wal: the thread ended with ${code}`)));
+    this.worker = worker;
+    this.worker.postMessage(data, [port2]);
+    this.worker.on("message", (message: WalWorkerMessage) => this.onMessage(message));
+    this.worker.on("error", (error) => this.fail(toError(error)));
+    this.worker.on("exit", (code) => this.fail(new Error(`wal: the thread ended with ${code}`)));
   }
 
   append(): number {
-    assert(this.batch.length > this.#openEnd, "an empty batch is not appended");
-    assert(this.#closing === undefined, "a closing log takes no batches");
-    this.pendingBytes += this.batch.length - this.#openEnd;
-    this.#openEnd = this.batch.length;
-    const number = ++this.#appended;
-    this.#pump();
+    assert(this.batch.length > this.openEnd, "an empty batch is not appended");
+    assert(this.closing === undefined, "a closing log takes no batches");
+    this.pendingBytes += this.batch.length - this.openEnd;
+    this.openEnd = this.batch.length;
+    const number = ++this.appended;
+    this.pump();
     return number;
   }
 
   release(snapshotIndex: number): void {
-    this.#release = Math.max(this.#release, snapshotIndex);
-    this.#pump();
+    this.releaseIndex = Math.max(this.releaseIndex, snapshotIndex);
+    this.pump();
   }
 
   close(onClosed: () => void): void {
-    assert(this.#closing === undefined, "a log is closed once");
-    this.#closing = onClosed;
-    if (this.#ended) onClosed();
-    else this.#pump();
+    assert(this.closing === undefined, "a log is closed once");
+    this.closing = onClosed;
+    if (this.ended) onClosed();
+    else this.pump();
   }
 
   /** Handles reports now, without waiting for their event. */
   poll(): void {
-    const count = this.#channel.doneBeyond(this.#done);
-    if (count === 0 || this.#ended) return;
-    for (let i = 0; i < count; i++) this.#finishJob();
-    const upTo = this.#jobUpTo[this.#done % JOBS_ON_THE_WAY_MAX]!;
-    this.#pump();
+    const count = this.channel.doneBeyond(this.done);
+    if (count === 0 || this.ended) return;
+    for (let i = 0; i < count; i++) this.finishJob();
+    const upTo = this.jobUpTo[this.done % JOBS_ON_THE_WAY_MAX]!;
+    this.pump();
     if (upTo === this.synced) return;
     this.synced = upTo;
-    this.#listener.onSynced(upTo);
+    this.listener.onSynced(upTo);
   }
 
-  #finishJob(): void {
-    const slot = ++this.#done % JOBS_ON_THE_WAY_MAX;
-    this.pendingBytes -= this.#jobBytes[slot]!;
-    const syncMs = this.#channel.syncMs(this.#done);
-    if (this.#jobBytes[slot]! > 0 || syncMs > 0)
-      this.#listener.onWritten?.(this.#channel.writeMs(this.#done), syncMs);
-    const buffer = this.#jobBuffer[slot];
-    if (buffer !== undefined) this.#buffers.giveBack(buffer);
-    this.#jobBuffer[slot] = undefined;
+  private finishJob(): void {
+    const slot = ++this.done % JOBS_ON_THE_WAY_MAX;
+    this.pendingBytes -= this.jobBytes[slot]!;
+    const syncMs = this.channel.syncMs(this.done);
+    if (this.jobBytes[slot]! > 0 || syncMs > 0)
+      this.listener.onWritten?.(this.channel.writeMs(this.done), syncMs);
+    const buffer = this.jobBuffer[slot];
+    if (buffer !== undefined) this.buffers.giveBack(buffer);
+    this.jobBuffer[slot] = undefined;
   }
 
   /** Posts jobs as long as there is room. */
-  #pump(): void {
-    while (this.#posted - this.#done < JOBS_ON_THE_WAY_MAX && !this.#ended && this.#hasJob()) this.#post();
-    if (this.#posted > this.#done && !this.#waiting) this.#await();
+  private pump(): void {
+    while (this.posted - this.done < JOBS_ON_THE_WAY_MAX && !this.ended && this.hasJob()) this.post();
+    if (this.posted > this.done && !this.waiting) this.await();
   }
 
-  #hasJob(): boolean {
+  private hasJob(): boolean {
     return (
-      this.#openEnd > 0 || this.#release !== NO_RELEASE || (this.#closing !== undefined && !this.#closePosted)
+      this.openEnd > 0 ||
+      this.releaseIndex !== NO_RELEASE ||
+      (this.closing !== undefined && !this.closePosted)
     );
   }
 
-  #post(): void {
-    const number = ++this.#posted;
+  private post(): void {
+    const number = ++this.posted;
     const slot = number % JOBS_ON_THE_WAY_MAX;
-    const length = this.#openEnd;
+    const length = this.openEnd;
     // Anything added but not appended would be written too. The loop appends before it handles
     // reports, so there is nothing.
     assert(this.batch.length === length, "a batch is filled and appended in one go");
     const buffer = length > 0 ? this.batch.detach() : undefined;
-    this.#jobBuffer[slot] = buffer;
-    this.#jobBytes[slot] = length;
-    this.#jobUpTo[slot] = this.#appended;
-    this.#openEnd = 0;
-    this.#closePosted = this.#closing !== undefined;
-    const id = buffer === undefined ? 0 : this.#buffers.numberOf(buffer);
-    this.#channel.post(number, id, length, this.#release, this.#closePosted);
-    this.#release = NO_RELEASE;
+    this.jobBuffer[slot] = buffer;
+    this.jobBytes[slot] = length;
+    this.jobUpTo[slot] = this.appended;
+    this.openEnd = 0;
+    this.closePosted = this.closing !== undefined;
+    const id = buffer === undefined ? 0 : this.buffers.numberOf(buffer);
+    this.channel.post(number, id, length, this.releaseIndex, this.closePosted);
+    this.releaseIndex = NO_RELEASE;
   }
 
-  #await(): void {
-    this.#waiting = true;
-    const done = this.#channel.whenDone(this.#done);
-    if (done === "now") queueMicrotask(this.#onReport);
-    else done.then(this.#onReport);
+  private await(): void {
+    this.waiting = true;
+    const done = this.channel.whenDone(this.done);
+    if (done === "now") queueMicrotask(this.onReport);
+    else done.then(this.onReport);
   }
 
-  readonly #onReport = (): void => {
-    this.#waiting = false;
+  private readonly onReport = (): void => {
+    this.waiting = false;
     this.poll();
-    if (this.#posted > this.#done && !this.#waiting && !this.#ended) this.#await();
+    if (this.posted > this.done && !this.waiting && !this.ended) this.await();
   };
 
-  #onMessage(message: WalWorkerMessage): void {
+  private onMessage(message: WalWorkerMessage): void {
     if (message.kind === "failed") {
-      this.#fail(new DiskError(message.code, message.path, message.message));
+      this.fail(new DiskError(message.code, message.path, message.message));
       return;
     }
     this.poll();
-    this.#ended = true;
-    this.#buffers.close();
-    this.#closing!();
+    this.ended = true;
+    this.buffers.close();
+    this.closing!();
   }
 
-  #fail(error: Error): void {
-    if (this.#ended) return;
-    this.#ended = true;
-    this.#buffers.close();
-    this.#listener.onFailure(error);
-    this.#closing?.();
+  private fail(error: Error): void {
+    if (this.ended) return;
+    this.ended = true;
+    this.buffers.close();
+    this.listener.onFailure(error);
+    this.closing?.();
   }
 }
 
@@ -201,41 +203,41 @@ export class WalThread implements WalWriter {
  * reused.
  */
 class SharedBuffers {
-  readonly #channel: WalChannel;
-  readonly #port: MessagePort;
-  readonly #numbered: (Uint8Array | undefined)[] = [];
-  readonly #free: Uint8Array[] = [];
+  private readonly channel: WalChannel;
+  private readonly port: MessagePort;
+  private readonly numbered: (Uint8Array | undefined)[] = [];
+  private readonly free: Uint8Array[] = [];
 
   constructor(channel: WalChannel, port: MessagePort) {
-    this.#channel = channel;
-    this.#port = port;
+    this.channel = channel;
+    this.port = port;
   }
 
   take(sizeMin: number): Uint8Array {
-    const kept = this.#free.findIndex((buffer) => buffer.length >= sizeMin);
-    if (kept >= 0) return this.#free.splice(kept, 1)[0]!;
+    const kept = this.free.findIndex((buffer) => buffer.length >= sizeMin);
+    if (kept >= 0) return this.free.splice(kept, 1)[0]!;
     const memory = new SharedArrayBuffer(sizeMin);
     const buffer = new Uint8Array(memory);
-    const vacant = this.#numbered.indexOf(undefined);
-    const number = vacant < 0 ? this.#numbered.length : vacant;
-    this.#numbered[number] = buffer;
-    this.#port.postMessage({ buffer: number, memory } satisfies BufferMessage);
-    this.#channel.countBuffer();
+    const vacant = this.numbered.indexOf(undefined);
+    const number = vacant < 0 ? this.numbered.length : vacant;
+    this.numbered[number] = buffer;
+    this.port.postMessage({ buffer: number, memory } satisfies BufferMessage);
+    this.channel.countBuffer();
     return buffer;
   }
 
   giveBack(buffer: Uint8Array): void {
-    if (buffer.length <= KEPT_BUFFER_BYTES_MAX) this.#free.push(buffer);
-    else this.#numbered[this.numberOf(buffer)] = undefined;
+    if (buffer.length <= KEPT_BUFFER_BYTES_MAX) this.free.push(buffer);
+    else this.numbered[this.numberOf(buffer)] = undefined;
   }
 
   numberOf(buffer: Uint8Array): number {
-    const number = this.#numbered.indexOf(buffer);
+    const number = this.numbered.indexOf(buffer);
     assert(number >= 0, "a batch lies in a registered buffer");
     return number;
   }
 
   close(): void {
-    this.#port.close();
+    this.port.close();
   }
 }

@@ -45,63 +45,63 @@ export class InlineWalWriter implements WalWriter {
   readonly batch = new WalBatch();
   pendingBytes = 0;
   synced = 0;
-  readonly #wal: Wal;
-  readonly #listener: WalListener;
-  #appended = 0;
-  #waiting: (Uint8Array | number)[] = [];
-  #failed = false;
+  private readonly wal: Wal;
+  private readonly listener: WalListener;
+  private appended = 0;
+  private waiting: (Uint8Array | number)[] = [];
+  private failed = false;
 
   constructor(wal: Wal, listener: WalListener) {
-    this.#wal = wal;
-    this.#listener = listener;
+    this.wal = wal;
+    this.listener = listener;
   }
 
   append(): number {
     assert(!this.batch.isEmpty(), "an empty batch is not appended");
-    this.#waiting.push(this.batch.bytes.slice(0, this.batch.length));
+    this.waiting.push(this.batch.bytes.slice(0, this.batch.length));
     this.pendingBytes += this.batch.length;
     this.batch.clear();
-    return ++this.#appended;
+    return ++this.appended;
   }
 
   release(snapshotIndex: number): void {
-    this.#waiting.push(snapshotIndex);
+    this.waiting.push(snapshotIndex);
   }
 
   close(onClosed: () => void): void {
     this.run();
-    if (!this.#failed) this.#wal.close();
-    this.#failed = true;
+    if (!this.failed) this.wal.close();
+    this.failed = true;
     onClosed();
   }
 
   hasWork(): boolean {
-    return !this.#failed && this.#waiting.length > 0;
+    return !this.failed && this.waiting.length > 0;
   }
 
   run(): void {
     if (!this.hasWork()) return;
-    const work = this.#waiting;
-    this.#waiting = [];
-    const upTo = this.#appended;
+    const work = this.waiting;
+    this.waiting = [];
+    const upTo = this.appended;
     try {
-      this.#write(work);
+      this.write(work);
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
-      this.#failed = true;
-      this.#listener.onFailure(error);
+      this.failed = true;
+      this.listener.onFailure(error);
       return;
     }
     this.pendingBytes = 0;
     if (upTo === this.synced) return;
     this.synced = upTo;
-    this.#listener.onSynced(upTo);
+    this.listener.onSynced(upTo);
   }
 
-  #write(work: readonly (Uint8Array | number)[]): void {
-    for (const item of work) if (typeof item !== "number") this.#wal.append(item, item.length);
-    this.#wal.flush();
-    for (const item of work) if (typeof item === "number") this.#wal.release(item);
-    this.#wal.prepare(false);
+  private write(work: readonly (Uint8Array | number)[]): void {
+    for (const item of work) if (typeof item !== "number") this.wal.append(item, item.length);
+    this.wal.flush();
+    for (const item of work) if (typeof item === "number") this.wal.release(item);
+    this.wal.prepare(false);
   }
 }

@@ -36,28 +36,28 @@ const NOTHING = new Uint8Array(0);
 
 export class Wal {
   readonly directory: string;
-  readonly #disk: Disk;
-  readonly #options: Required<WalOptions>;
+  private readonly disk: Disk;
+  private readonly options: Required<WalOptions>;
   /** Segments that are open and locked. The last one is growing. */
-  readonly #segments: SegmentName[];
-  readonly #files: DiskFile[];
-  readonly #metadataRecord: Uint8Array;
-  #stateRecord: Uint8Array | undefined;
-  #state: HardState;
+  private readonly segments: SegmentName[];
+  private readonly files: DiskFile[];
+  private readonly metadataRecord: Uint8Array;
+  private stateRecord: Uint8Array | undefined;
+  private state: HardState;
   /** Index of the last entry or snapshot record. It gives the next segment its name. */
-  #lastIndex: number;
+  private lastIndex: number;
   /** Index of the last snapshot record. */
-  #snapshotIndex = 0;
+  private snapshotIndex = 0;
   /** Checksum of all data framed so far. */
-  #crc: number;
+  private crc: number;
   /** Where the growing segment ends, without the contents of the buffer. */
-  #end: number;
+  private endOffset: number;
   /** Framed records that are not written yet. */
-  #buffer = NOTHING;
-  #buffered = 0;
-  #needsSync = false;
-  readonly #ahead: Preallocation;
-  #failed = false;
+  private buffer = NOTHING;
+  private buffered = 0;
+  private needsSync = false;
+  private readonly ahead: Preallocation;
+  private failed = false;
 
   constructor(disk: Disk, state: WalState, files: DiskFile[]) {
     assert(
@@ -65,17 +65,17 @@ export class Wal {
       "every segment of an open log is open",
     );
     this.directory = state.directory;
-    this.#disk = disk;
-    this.#options = state.options;
-    this.#segments = [...state.segments];
-    this.#files = files;
-    this.#metadataRecord = state.metadataRecord;
-    this.#stateRecord = state.stateRecord;
-    this.#state = state.stateRecord === undefined ? EMPTY_HARD_STATE : decodeHardState(state.stateRecord);
-    this.#lastIndex = state.lastIndex;
-    this.#crc = state.crc;
-    this.#end = state.end;
-    this.#ahead = new Preallocation(disk, state.directory, state.options, state.filledEnd);
+    this.disk = disk;
+    this.options = state.options;
+    this.segments = [...state.segments];
+    this.files = files;
+    this.metadataRecord = state.metadataRecord;
+    this.stateRecord = state.stateRecord;
+    this.state = state.stateRecord === undefined ? EMPTY_HARD_STATE : decodeHardState(state.stateRecord);
+    this.lastIndex = state.lastIndex;
+    this.crc = state.crc;
+    this.endOffset = state.end;
+    this.ahead = new Preallocation(disk, state.directory, state.options, state.filledEnd);
   }
 
   /**
@@ -97,31 +97,31 @@ export class Wal {
     const building = new Wal(disk, emptyState(temporary, chosen, name, metadata), [
       createSegment(disk, `${temporary}/${name.name}`, chosen.segmentSizeBytes),
     ]);
-    building.#frameHead();
-    building.#frame(RecordType.Snapshot, encodeWalSnapshot({ index: 0, term: 0, confState: undefined }));
+    building.frameHead();
+    building.frame(RecordType.Snapshot, encodeWalSnapshot({ index: 0, term: 0, confState: undefined }));
     if (first !== undefined) building.append(first.bytes, first.length);
-    building.#needsSync = true;
+    building.needsSync = true;
     building.flush();
     disk.syncDirectory(temporary);
     disk.removeTree(directory);
     disk.rename(temporary, directory);
     disk.syncDirectory(parentOf(directory));
-    return building.#movedTo(directory);
+    return building.movedTo(directory);
   }
 
   /** Where the growing segment ends, in bytes. */
   get end(): number {
-    return this.#end;
+    return this.endOffset;
   }
 
   /** Names of the locked segments, oldest first. */
   segmentNames(): string[] {
-    return this.#segments.map((segment) => segment.name);
+    return this.segments.map((segment) => segment.name);
   }
 
   /** Frames the records of an encoded batch. They are durable after `flush`. */
   append(batch: Uint8Array, length: number): void {
-    assert(!this.#failed, "a log that failed is not written");
+    assert(!this.failed, "a log that failed is not written");
     let position = 0;
     let lastEntry = -1;
     while (position < length) {
@@ -131,13 +131,13 @@ export class Wal {
       const type = batch[position];
       if (type === RecordType.Entry) {
         lastEntry = position;
-        this.#needsSync = true;
-        this.#frameRange(type, batch, start, end);
-      } else this.#appendRare(type, batch.slice(start, end));
+        this.needsSync = true;
+        this.frameRange(type, batch, start, end);
+      } else this.appendRare(type, batch.slice(start, end));
       position = end;
     }
-    if (lastEntry >= 0) this.#noteEntry(batch, lastEntry);
-    assert(this.#snapshotIndex <= this.#state.commit, "a snapshot record does not lie above the commit");
+    if (lastEntry >= 0) this.noteEntry(batch, lastEntry);
+    assert(this.snapshotIndex <= this.state.commit, "a snapshot record does not lie above the commit");
   }
 
   /**
@@ -145,15 +145,15 @@ export class Wal {
    * called before the sync.
    */
   flush(onWritten?: () => void): void {
-    assert(!this.#failed, "a log that failed is not written");
-    this.#failed = true;
-    this.#write();
-    if (this.#needsSync) {
+    assert(!this.failed, "a log that failed is not written");
+    this.failed = true;
+    this.write();
+    if (this.needsSync) {
       onWritten?.();
-      this.#sync(this.#files.at(-1)!);
+      this.sync(this.files.at(-1)!);
     }
-    this.#needsSync = false;
-    this.#failed = false;
+    this.needsSync = false;
+    this.failed = false;
   }
 
   /**
@@ -162,11 +162,11 @@ export class Wal {
    * `idle`.
    */
   prepare(idle: boolean): boolean {
-    assert(!this.#failed && this.#buffered === 0, "a log is prepared between batches");
-    this.#failed = true;
-    if (this.#end >= this.#options.segmentSizeBytes) this.#cut();
-    const more = this.#ahead.fill(this.#files.at(-1)!, this.#end, idle);
-    this.#failed = false;
+    assert(!this.failed && this.buffered === 0, "a log is prepared between batches");
+    this.failed = true;
+    if (this.endOffset >= this.options.segmentSizeBytes) this.cut();
+    const more = this.ahead.fill(this.files.at(-1)!, this.endOffset, idle);
+    this.failed = false;
     return more;
   }
 
@@ -175,22 +175,22 @@ export class Wal {
    * earlier records, and removes the oldest files beyond the number to keep.
    */
   release(index: number): void {
-    assert(!this.#failed, "a log that failed is not written");
-    this.#failed = true;
+    assert(!this.failed, "a log that failed is not written");
+    this.failed = true;
     let needed = 0;
-    while (needed + 1 < this.#segments.length && this.#segments[needed + 1]!.index < index) needed++;
-    for (const file of this.#files.splice(0, needed)) file.close();
-    this.#segments.splice(0, needed);
-    this.#purge();
-    this.#failed = false;
+    while (needed + 1 < this.segments.length && this.segments[needed + 1]!.index < index) needed++;
+    for (const file of this.files.splice(0, needed)) file.close();
+    this.segments.splice(0, needed);
+    this.purge();
+    this.failed = false;
   }
 
   close(): void {
-    if (!this.#failed) this.flush();
-    this.#ahead.removeSpare();
-    for (const file of this.#files) file.close();
-    this.#files.length = 0;
-    this.#failed = true;
+    if (!this.failed) this.flush();
+    this.ahead.removeSpare();
+    for (const file of this.files) file.close();
+    this.files.length = 0;
+    this.failed = true;
   }
 
   /**
@@ -199,24 +199,24 @@ export class Wal {
    */
   detach(): { state: WalState; files: readonly DiskFile[] } {
     assert(
-      !this.#failed && this.#buffered === 0 && !this.#ahead.hasSpare,
+      !this.failed && this.buffered === 0 && !this.ahead.hasSpare,
       "a log is detached before it is used",
     );
-    this.#failed = true;
-    return { state: this.#stateNow(this.directory), files: this.#files };
+    this.failed = true;
+    return { state: this.stateNow(this.directory), files: this.files };
   }
 
-  #stateNow(directory: string): WalState {
+  private stateNow(directory: string): WalState {
     return {
       directory,
-      options: this.#options,
-      segments: this.#segments,
-      metadataRecord: this.#metadataRecord,
-      stateRecord: this.#stateRecord,
-      crc: this.#crc,
-      end: this.#end,
-      filledEnd: this.#ahead.filledEnd,
-      lastIndex: this.#lastIndex,
+      options: this.options,
+      segments: this.segments,
+      metadataRecord: this.metadataRecord,
+      stateRecord: this.stateRecord,
+      crc: this.crc,
+      end: this.endOffset,
+      filledEnd: this.ahead.filledEnd,
+      lastIndex: this.lastIndex,
     };
   }
 
@@ -224,115 +224,115 @@ export class Wal {
    * The same log after its folder was renamed. Its file is opened again, so that errors show the
    * right name.
    */
-  #movedTo(directory: string): Wal {
-    const file = reopen(this.#disk, this.#files[0]!, `${directory}/${this.#segments[0]!.name}`);
-    this.#failed = true;
-    return new Wal(this.#disk, this.#stateNow(directory), [file]);
+  private movedTo(directory: string): Wal {
+    const file = reopen(this.disk, this.files[0]!, `${directory}/${this.segments[0]!.name}`);
+    this.failed = true;
+    return new Wal(this.disk, this.stateNow(directory), [file]);
   }
 
-  #appendRare(type: number | undefined, data: Uint8Array): void {
+  private appendRare(type: number | undefined, data: Uint8Array): void {
     if (type === RecordType.State) {
       const state = decodeHardState(data);
-      if (state.term !== this.#state.term || state.vote !== this.#state.vote) this.#needsSync = true;
-      this.#state = state;
-      this.#stateRecord = data;
-      this.#frame(RecordType.State, data);
+      if (state.term !== this.state.term || state.vote !== this.state.vote) this.needsSync = true;
+      this.state = state;
+      this.stateRecord = data;
+      this.frame(RecordType.State, data);
     } else {
       assert(type === RecordType.Snapshot, "a batch holds entries, hard states and snapshot records");
-      this.#snapshotIndex = decodeWalSnapshot(data).index;
-      this.#lastIndex = Math.max(this.#lastIndex, this.#snapshotIndex);
-      this.#needsSync = true;
-      this.#frame(RecordType.Snapshot, data);
+      this.snapshotIndex = decodeWalSnapshot(data).index;
+      this.lastIndex = Math.max(this.lastIndex, this.snapshotIndex);
+      this.needsSync = true;
+      this.frame(RecordType.Snapshot, data);
     }
   }
 
-  #noteEntry(batch: Uint8Array, position: number): void {
+  private noteEntry(batch: Uint8Array, position: number): void {
     const start = position + BATCH_RECORD_HEADER_BYTES;
     const { index } = decodeEntry(batch.subarray(start, start + lengthAt(batch, position + 1)));
-    this.#lastIndex = Math.max(index, this.#snapshotIndex);
+    this.lastIndex = Math.max(index, this.snapshotIndex);
   }
 
-  #frameHead(): void {
-    this.#frame(RecordType.Crc, NOTHING);
-    this.#frame(RecordType.Metadata, this.#metadataRecord);
-    if (this.#stateRecord !== undefined) this.#frame(RecordType.State, this.#stateRecord);
+  private frameHead(): void {
+    this.frame(RecordType.Crc, NOTHING);
+    this.frame(RecordType.Metadata, this.metadataRecord);
+    if (this.stateRecord !== undefined) this.frame(RecordType.State, this.stateRecord);
   }
 
-  #frame(type: RecordType, data: Uint8Array): void {
-    this.#frameRange(type, data, 0, data.length);
+  private frame(type: RecordType, data: Uint8Array): void {
+    this.frameRange(type, data, 0, data.length);
   }
 
-  #frameRange(type: RecordType, source: Uint8Array, start: number, end: number): void {
+  private frameRange(type: RecordType, source: Uint8Array, start: number, end: number): void {
     const room = recordSizeMax(end - start);
-    if (this.#buffered + room > this.#buffer.length) this.#makeRoom(room);
-    this.#crc = chainCrc(this.#crc, source, start, end);
-    this.#buffered = writeRecord(this.#buffer, this.#buffered, type, this.#crc, source, start, end);
+    if (this.buffered + room > this.buffer.length) this.makeRoom(room);
+    this.crc = chainCrc(this.crc, source, start, end);
+    this.buffered = writeRecord(this.buffer, this.buffered, type, this.crc, source, start, end);
   }
 
-  #makeRoom(room: number): void {
-    const wanted = Math.max(BUFFER_BYTES_MIN, 2 * this.#buffer.length);
-    if (this.#buffered + room <= wanted && wanted <= BUFFER_BYTES_MAX) {
-      this.#buffer = widened(this.#buffer, wanted);
+  private makeRoom(room: number): void {
+    const wanted = Math.max(BUFFER_BYTES_MIN, 2 * this.buffer.length);
+    if (this.buffered + room <= wanted && wanted <= BUFFER_BYTES_MAX) {
+      this.buffer = widened(this.buffer, wanted);
       return;
     }
-    this.#failed = true;
-    this.#write();
-    this.#failed = false;
-    if (room > this.#buffer.length) this.#buffer = new Uint8Array(room);
+    this.failed = true;
+    this.write();
+    this.failed = false;
+    if (room > this.buffer.length) this.buffer = new Uint8Array(room);
   }
 
-  #write(): void {
-    if (this.#buffered === 0) return;
-    this.#files.at(-1)!.write(this.#buffer, 0, this.#buffered, this.#end);
-    this.#end += this.#buffered;
-    this.#buffered = 0;
-    if (this.#buffer.length > BUFFER_BYTES_MAX) this.#buffer = new Uint8Array(BUFFER_BYTES_MAX);
+  private write(): void {
+    if (this.buffered === 0) return;
+    this.files.at(-1)!.write(this.buffer, 0, this.buffered, this.endOffset);
+    this.endOffset += this.buffered;
+    this.buffered = 0;
+    if (this.buffer.length > BUFFER_BYTES_MAX) this.buffer = new Uint8Array(BUFFER_BYTES_MAX);
   }
 
   /**
    * Ends the full segment and begins a new one. The new name is durable before any record in it is
    * reported, and the old segment is cut to its records before there is a newer one.
    */
-  #cut(): void {
-    const full = this.#files.at(-1)!;
-    full.truncate(this.#end);
-    this.#sync(full);
-    const spare = this.#ahead.takeSpare();
-    const next = segmentName(this.#segments.at(-1)!.sequence + 1, this.#lastIndex + 1);
-    this.#files.push(spare);
-    this.#segments.push(next);
-    this.#end = 0;
-    this.#frameHead();
-    this.#write();
-    this.#sync(spare);
+  private cut(): void {
+    const full = this.files.at(-1)!;
+    full.truncate(this.endOffset);
+    this.sync(full);
+    const spare = this.ahead.takeSpare();
+    const next = segmentName(this.segments.at(-1)!.sequence + 1, this.lastIndex + 1);
+    this.files.push(spare);
+    this.segments.push(next);
+    this.endOffset = 0;
+    this.frameHead();
+    this.write();
+    this.sync(spare);
     const path = `${this.directory}/${next.name}`;
-    this.#disk.rename(spare.path, path);
-    if (this.#options.syncs) this.#disk.syncDirectory(this.directory);
-    this.#files[this.#files.length - 1] = reopen(this.#disk, spare, path);
+    this.disk.rename(spare.path, path);
+    if (this.options.syncs) this.disk.syncDirectory(this.directory);
+    this.files[this.files.length - 1] = reopen(this.disk, spare, path);
   }
 
   /**
    * Removes segments, oldest first. Each removal is durable before the next, so a crash leaves no
    * gap. It stops at a segment that is locked by a reader in another process.
    */
-  #purge(): void {
-    const { segmentsMax } = this.#options;
+  private purge(): void {
+    const { segmentsMax } = this.options;
     if (segmentsMax === 0) return;
-    const listed = listSegments(this.#disk, this.directory);
+    const listed = listSegments(this.disk, this.directory);
     for (const segment of listed.slice(0, Math.max(0, listed.length - segmentsMax))) {
-      if (segment.sequence >= this.#segments[0]!.sequence) return;
+      if (segment.sequence >= this.segments[0]!.sequence) return;
       const path = `${this.directory}/${segment.name}`;
-      const file = this.#disk.open(path, "write");
+      const file = this.disk.open(path, "write");
       const isFree = file.tryLock("ofd-write");
-      if (isFree) this.#disk.remove(path);
+      if (isFree) this.disk.remove(path);
       file.close();
       if (!isFree) return;
-      this.#disk.syncDirectory(this.directory);
+      this.disk.syncDirectory(this.directory);
     }
   }
 
-  #sync(file: DiskFile): void {
-    if (this.#options.syncs) file.sync();
+  private sync(file: DiskFile): void {
+    if (this.options.syncs) file.sync();
   }
 }
 
