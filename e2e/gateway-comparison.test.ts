@@ -3,11 +3,13 @@
  * order, and must give the same answers. ETCD_TS_SEED and ETCD_TS_BODIES select other requests and
  * their number.
  */
+
 import assert from "node:assert/strict";
 import { Agent, request } from "node:http";
 import { test } from "node:test";
 import { Member, ours, upstream, withoutUpstream } from "@etcd-ts/harness";
 import { GatewayBodies, type GatewayBody } from "./gateway-bodies.ts";
+import { normalizeJson } from "./protojson.ts";
 
 const SEED = Number(process.env.ETCD_TS_SEED ?? 1);
 const BODIES = Number(process.env.ETCD_TS_BODIES ?? 1500);
@@ -30,10 +32,11 @@ test(`random requests have the original's answers (seed ${SEED})`, {
     const different: string[] = [];
     for (let i = 0; i < BODIES && different.length < SHOWN_MAX; i++) {
       const sent = bodies.next();
-      const [theirs, own] = await Promise.all(
-        members.map(({ clientUrl }) => answerOf(clientUrl, sent, agent)),
-      );
-      if (theirs === own || (QUOTED_OTHERWISE.test(theirs!) && own!.startsWith("400"))) continue;
+      const [theirs, own] = await Promise.all([
+        answerOf(members[0].clientUrl, sent, agent).then(normalizeJson).then(withoutIds),
+        answerOf(members[1].clientUrl, sent, agent).then(withoutIds),
+      ]);
+      if (theirs === own || (QUOTED_OTHERWISE.test(theirs) && own.startsWith("400"))) continue;
       different.push(`${i}: ${sent.path} ${JSON.stringify(sent.body.toString())}\n  ${theirs}\n  ${own}`);
     }
     assert.equal(different.join("\n"), "");
@@ -43,7 +46,11 @@ test(`random requests have the original's answers (seed ${SEED})`, {
   }
 });
 
-/** Returns status and body, without the parts that differ between servers. */
+function withoutIds(response: string): string {
+  return response.replace(/"(cluster_id|member_id|raft_term)":"\d+",?/g, "");
+}
+
+/** Returns status and body. */
 function answerOf(url: string, { path, body }: GatewayBody, agent: Agent): Promise<string> {
   return new Promise((resolve, reject) => {
     const headers = { "Content-Length": body.length };
@@ -53,7 +60,7 @@ function answerOf(url: string, { path, body }: GatewayBody, agent: Agent): Promi
       answer.on("error", reject);
       answer.on("end", () => {
         const text = Buffer.concat(chunks).toString();
-        resolve(`${answer.statusCode} ${text.replace(/"(cluster_id|member_id|raft_term)":"\d+",?/g, "")}`);
+        resolve(`${answer.statusCode} ${text}`);
       });
     });
     sent.on("error", reject);

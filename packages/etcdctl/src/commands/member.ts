@@ -22,6 +22,8 @@ import { badArguments, memberId } from "./arguments.ts";
 
 interface MembersResponse {
   readonly header: ResponseHeader | undefined;
+  /** The new member, in the response to an addition. */
+  readonly member?: Member | undefined;
   readonly members: readonly Member[];
 }
 
@@ -45,7 +47,7 @@ function changeAnswer<T extends MembersResponse>(
 }
 
 /** With ids in hexadecimal. */
-function hexJson({ header, members }: MembersResponse): string {
+function hexJson({ header, member, members }: MembersResponse): string {
   const { clusterId = 0n, memberId: own = 0n, revision = 0, raftTerm = 0 } = header ?? {};
   return jsonText({
     header: {
@@ -54,14 +56,19 @@ function hexJson({ header, members }: MembersResponse): string {
       revision: revision || undefined,
       raft_term: raftTerm || undefined,
     },
-    members: members.map(({ id, name, peerUrls, clientUrls, isLearner }) => ({
-      ID: hex(id),
-      name: name || undefined,
-      peerURLs: peerUrls.length === 0 ? undefined : peerUrls,
-      clientURLs: clientUrls.length === 0 ? undefined : clientUrls,
-      isLearner: isLearner || undefined,
-    })),
+    member: member && hexMember(member),
+    members: members.map(hexMember),
   });
+}
+
+function hexMember({ id, name, peerUrls, clientUrls, isLearner }: Member) {
+  return {
+    ID: hex(id),
+    name: name || undefined,
+    peerURLs: peerUrls.length === 0 ? undefined : peerUrls,
+    clientURLs: clientUrls.length === 0 ? undefined : clientUrls,
+    isLearner: isLearner || undefined,
+  };
 }
 
 const PEER_URLS = {

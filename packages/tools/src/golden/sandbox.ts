@@ -1,0 +1,267 @@
+/**
+ * The servers of one gRPC or HTTP case. Unlike a member of the harness, these take arbitrary and
+ * invalid command lines, and their standard output is recorded.
+ */
+
+import { type ChildProcess, spawn } from "node:child_process";
+import { createHash } from "node:crypto";
+import { mkdtempSync, rmSync } from "node:fs";
+import http from "node:http";
+import https from "node:https";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { type Exit, freePort } from "@etcd-ts/harness";
+import type { Mask } from "./mask.ts";
+
+const READY_TIMEOUT_MS = 120_000;
+const STOP_TIMEOUT_MS = 60_000;
+const CLUSTER_TOKEN = "golden";
+
+/** Flags by name. `true` is a flag without a value, and `undefined` omits a flag. */
+export type Flags = Record<string, string | number | boolean | undefined>;
+type Env = NodeJS.ProcessEnv | undefined;
+
+// The id that a bootstrapped member gets: the first 8 bytes of SHA-1 over its peer URLs and the cluster token.
+function memberId(peerUrl: string) {
+  return createHash("sha1")
+    .update(peerUrl + CLUSTER_TOKEN)
+    .digest()
+    .readBigUInt64BE(0);
+}
+
+/** One process. `log` grows while it runs; `exit` is {code, signal} once it has ended. */
+export class Process {
+  stdout = "";
+  stderr = "";
+  exit: Exit | undefined;
+  readonly ended: Promise<Exit>;
+  readonly child: ChildProcess;
+
+  constructor(command: string, args: string[], { env = {}, cwd }: { env?: Env; cwd?: string } = {}) {
+    this.child = spawn(command, args, {
+      cwd,
+      env: { PATH: process.env.PATH, ...env },
+      stdio: ["ignore", "pipe", "pipe"],
+    });
+    this.child.stdout!.on("data", (data) => {
+      this.stdout += data;
+    });
+    this.child.stderr!.on("data", (data) => {
+      this.stderr += data;
+    });
+    this.ended = new Promise((resolve, reject) => {
+      this.child.once("error", reject);
+      this.child.once("close", (code, signal) => {
+        this.exit ??= { code, signal };
+        resolve(this.exit);
+      });
+    });
+  }
+
+  /** Ends the process; falls back to SIGKILL when it does not obey. */
+  async stop(signal: NodeJS.Signals = "SIGTERM") {
+    if (this.exit) return this.exit;
+    this.child.kill(signal);
+    const timer = setTimeout(() => this.child.kill("SIGKILL"), STOP_TIMEOUT_MS);
+    const exit = await this.ended;
+    clearTimeout(timer);
+    return exit;
+  }
+}
+
+/** A member: its addresses, its flags, and the process when it runs. */
+export class Member {
+  readonly name: string;
+  readonly clientPort: number;
+  readonly peerPort: number;
+  /** Set if HTTP has a port of its own. */
+  httpPort: number | undefined;
+  scheme = "http";
+  flags: Flags = {};
+  process!: Process;
+  private readonly sandbox: Sandbox;
+
+  constructor(sandbox: Sandbox, name: string, clientPort: number, peerPort: number) {
+    this.sandbox = sandbox;
+    this.name = name;
+    this.clientPort = clientPort;
+    this.peerPort = peerPort;
+  }
+
+  get clientUrl() {
+    return `${this.scheme}://127.0.0.1:${this.clientPort}`;
+  }
+  get peerUrl() {
+    return `http://127.0.0.1:${this.peerPort}`;
+  }
+  get dataDir() {
+    return join(this.sandbox.dir, this.name);
+  }
+
+  args() {
+    return Object.entries(this.flags)
+      .filter(([, value]) => value !== undefined)
+      .map(([flag, value]) => (value === true ? `--${flag}` : `--${flag}=${value}`));
+  }
+
+  spawn(env?: Env) {
+    this.process = new Process(this.sandbox.binary("etcd"), this.args(), { env, cwd: this.sandbox.dir });
+    this.sandbox.processes.add(this.process);
+    return this.process;
+  }
+
+  /** Starts the process and waits until it serves clients and the cluster version is settled. */
+  async start({ env, readyPort = this.httpPort ?? this.clientPort }: { env?: Env; readyPort?: number } = {}) {
+    this.spawn(env);
+    await this.ready(readyPort);
+    return this;
+  }
+
+  async ready(port = this.httpPort ?? this.clientPort) {
+    const giveUpAt = Date.now() + READY_TIMEOUT_MS;
+    const settleUntil = Date.now() + 30_000;
+    for (;;) {
+      if (this.process.exit) throw new Error(`server did not start: exit ${this.process.exit.code}`);
+      const version = await getVersion(this.scheme, port);
+      if (version && (isSettled(version) || Date.now() > settleUntil)) return;
+      if (Date.now() > giveUpAt) throw new Error("server did not become ready");
+      await sleep(25);
+    }
+  }
+
+  /** Waits only until some HTTP answer comes from the client port: for a member that refuses /version. */
+  async responds() {
+    for (const until = Date.now() + READY_TIMEOUT_MS; Date.now() < until; await sleep(50)) {
+      const answered = await fetch(this.clientUrl).then(
+        () => true,
+        () => false,
+      );
+      if (answered) return;
+    }
+    throw new Error("server did not become ready");
+  }
+
+  stop(signal?: NodeJS.Signals) {
+    return this.process.stop(signal);
+  }
+}
+
+function isSettled({ etcdcluster, storage }: Record<string, string>) {
+  if (etcdcluster === "not_decided") return false;
+  return storage === undefined || storage === etcdcluster;
+}
+
+function getVersion(scheme: string, port: number): Promise<Record<string, string> | undefined> {
+  const { get } = scheme === "https" ? https : http;
+  return new Promise((resolve) => {
+    const request = get(
+      { host: "127.0.0.1", port, path: "/version", agent: false, timeout: 2000, rejectUnauthorized: false },
+      (response) => {
+        let body = "";
+        response.on("data", (data) => {
+          body += data;
+        });
+        response.on("end", () => {
+          try {
+            resolve(response.statusCode === 200 ? JSON.parse(body) : undefined);
+          } catch {
+            resolve(undefined);
+          }
+        });
+        response.on("error", () => resolve(undefined));
+      },
+    );
+    request.on("timeout", () => request.destroy());
+    request.on("error", () => resolve(undefined));
+  });
+}
+
+/** Everything one case starts: a folder and the processes in it. `dispose` leaves nothing behind. */
+export class Sandbox {
+  readonly dir: string;
+  readonly processes = new Set<Process>();
+  private readonly binDir: string;
+  private readonly mask: Mask;
+
+  constructor(binDir: string, mask: Mask) {
+    this.binDir = binDir;
+    this.mask = mask;
+    this.dir = mkdtempSync(join(tmpdir(), "golden-"));
+    mask.literal(this.dir, "<dir>");
+  }
+
+  binary(name: string) {
+    return join(this.binDir, name);
+  }
+
+  /** A member with the usual flags; `flags` adds to them or (undefined) takes one away. */
+  async member(flags: Flags = {}, name = "m1") {
+    const member = new Member(this, name, await freePort(), await freePort());
+    this.mask.literal(`127.0.0.1:${member.clientPort}`, `<${name}-client>`);
+    this.mask.literal(`127.0.0.1:${member.peerPort}`, `<${name}-peer>`);
+    member.flags = {
+      name,
+      "data-dir": member.dataDir,
+      "listen-client-urls": member.clientUrl,
+      "advertise-client-urls": member.clientUrl,
+      "listen-peer-urls": member.peerUrl,
+      "initial-advertise-peer-urls": member.peerUrl,
+      "initial-cluster": `${name}=${member.peerUrl}`,
+      "initial-cluster-token": CLUSTER_TOKEN,
+      ...flags,
+    };
+    return member;
+  }
+
+  /** Members m1..mN (or of another prefix), named in ascending order of their ids so that lists come out alike in every run. */
+  async members(count: number, flags: Flags = {}, prefix = "m") {
+    const ports = await Promise.all(Array.from({ length: count }, () => freePort()));
+    ports.sort((a, b) => (memberId(`http://127.0.0.1:${a}`) < memberId(`http://127.0.0.1:${b}`) ? -1 : 1));
+    const members = [];
+    for (const [i, peerPort] of ports.entries()) {
+      const member = new Member(this, `${prefix}${i + 1}`, await freePort(), peerPort);
+      this.mask.literal(`127.0.0.1:${member.clientPort}`, `<${member.name}-client>`);
+      this.mask.literal(`127.0.0.1:${member.peerPort}`, `<${member.name}-peer>`);
+      members.push(member);
+    }
+    const initialCluster = members.map((m) => `${m.name}=${m.peerUrl}`).join(",");
+    for (const m of members) {
+      m.flags = {
+        name: m.name,
+        "data-dir": m.dataDir,
+        "listen-client-urls": m.clientUrl,
+        "advertise-client-urls": m.clientUrl,
+        "listen-peer-urls": m.peerUrl,
+        "initial-advertise-peer-urls": m.peerUrl,
+        "initial-cluster": initialCluster,
+        "initial-cluster-token": CLUSTER_TOKEN,
+        ...flags,
+      };
+    }
+    return members;
+  }
+
+  /** Runs a command until it ends, or serves /version on `port`, or `timeoutMs` are over; then ends it. */
+  async attempt(
+    name: string,
+    args: string[],
+    { env, port, timeoutMs = 60_000 }: { env?: Env; port: number; timeoutMs?: number },
+  ) {
+    const process = new Process(this.binary(name), args, { env, cwd: this.dir });
+    this.processes.add(process);
+    let serves = false;
+    for (const until = Date.now() + timeoutMs; !process.exit && !serves && Date.now() < until; ) {
+      await Promise.race([process.ended, sleep(40)]);
+      if (!process.exit) serves = (await getVersion("http", port)) !== undefined;
+    }
+    if (serves) await sleep(100);
+    await process.stop("SIGKILL");
+    return { process, serves };
+  }
+
+  async dispose() {
+    await Promise.all([...this.processes].map((process) => process.stop("SIGKILL")));
+    rmSync(this.dir, { recursive: true, force: true });
+  }
+}
