@@ -1,0 +1,37 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: true
+
+jobs:
+  test:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: "20.19"
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: packages/tools/upstream/3.7.1/go.mod
+          cache: false
+      - uses: actions/cache@v4
+        with:
+          path: .upstream
+          key: upstream-${{ runner.arch }}-${{ hashFiles('packages/tools/upstream/*/go.*') }}
+      # Some tests mount file systems and create namespaces, which needs root.
+      - run: |
+          sudo git config --global --add safe.directory "$PWD"
+          sudo env "PATH=$PATH" .ci/run
