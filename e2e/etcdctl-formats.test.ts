@@ -12,7 +12,7 @@ import { etcdctl, freePort, LONG_TIMEOUTS, Member, ours, upstream, withoutUpstre
 
 const FORMATS = ["simple", "json", "fields", "table", "protobuf"];
 const HEX = process.env.ETCD_TS_LONG ? [true, false] : [true];
-const TXN = 'mod("a") > "0"\n\nput t 1\nget a\ndel t\n\n\n';
+const TXN = 'mod("a") > "0"\n\nput t 1\nget a\ndel u\n\n\n';
 
 /** In an order in which each succeeds. Words in capitals are IDs. */
 const COMMANDS = [

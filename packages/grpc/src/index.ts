@@ -12,6 +12,7 @@ export {
 } from "./client/grpc-channel.ts";
 export { LocalChannel } from "./client/local-channel.ts";
 export type { CallStatus } from "./client/response-head.ts";
+export { HpackDecoder } from "./http2/hpack-decoder.ts";
 export { GRPC_LIMITS } from "./limits.ts";
 export { timeoutToMs } from "./message/timeout.ts";
 export { PORT_LIMITS } from "./port/limits.ts";

@@ -1,6 +1,6 @@
 /**
- * Inserts the places of log calls: each `HERE` in a compiled module becomes `"directory/file.ts:line"`
- * of its source.
+ * Inserts the places of log calls: each `HERE` in a compiled module becomes
+ * `"directory/file.ts:line"` of its source.
  */
 
 import { readFileSync } from "node:fs";

@@ -17,7 +17,9 @@ export function brokenSteps(text: string, read: (path: string) => string | undef
   return lost;
 }
 
-/** Returns the imports that contradict the table of directories, and the directories that it lacks. */
+/**
+ * Returns the imports that contradict the table of directories, and the directories that it lacks.
+ */
 export function upwardImports(text: string, sources: readonly Source[]) {
   const rows = text
     .split(/The (?:folders|directories) of `server`/)[1]!

@@ -1,5 +1,6 @@
 /**
- * `npm run client:bench`: compares the published client with npm's etcd3. Each round starts a fresh
+ * `node scripts/run.mjs tools/client/benchmark`
+ * compares the published client with npm's etcd3. Each round starts a fresh
  * member without fsync, so that the disk does not hide the client. Values have 256 bytes, and 128
  * requests are in flight. Live events go to 50 watches, and include the cost of their puts.
  *

@@ -1,13 +1,14 @@
 /**
- * Replaces what differs from run to run (ids, terms, ports, sizes, tokens) with stable names, given in order of
- * appearance, so that two runs can be compared as text. One Mask serves one case: equal values get equal names.
+ * Replaces what differs from run to run (ids, terms, ports, sizes, tokens) with stable names, given
+ * in order of appearance, so that two runs can be compared as text. One Mask serves one case: equal
+ * values get equal names.
  */
 const LONG_NUMBER = /^-?\d{15,20}$/;
 const HEX_ID = /\b[0-9a-f]{14,16}\b/g;
 const SIMPLE_TOKEN = /^[A-Za-z]{16}\.\d+$/;
 const JWT = /^[\w-]+\.[\w-]+\.[\w-]+$/;
 
-// Lists that the original makes from a map: alarms, and the errors of a status that name them.
+// Lists that upstream makes from a map: alarms, and the errors of a status that name them.
 const UNORDERED = new Set(["alarms", "errors"]);
 
 const KIND_BY_FIELD: Record<string, string> = {
@@ -41,9 +42,10 @@ export class Mask {
   private readonly literals = new Map<string, string>();
   private readonly ids = new Map<string, string>();
   private readonly kept = new Set(["9223372036854775807", "-9223372036854775808"]);
-  private readonly counts = new Map<string, number>();
+  private readonly startMs = Date.now();
+private readonly counts = new Map<string, number>();
 
-  /** Text that always becomes `name`: an address, a folder. */
+  /** Text that always becomes `name`: an address, a directory. */
   literal(text: string, name: string) {
     this.literals.set(text, name);
   }
@@ -99,7 +101,7 @@ export class Mask {
     return this.id(BigInt(`0x${hex}`).toString());
   }
 
-  /** Masks a decoded JSON answer, field by field. `hash` and `revision` say to hide those too. */
+  /** Masks a decoded JSON response, field by field. `hash` and `revision` say to hide those too. */
   json(
     value: Json,
     { hash = false, revision = false }: MaskOptions = {},
@@ -138,7 +140,7 @@ export class Mask {
     } // equal when made in one second
     if (value.length > 1000) return value;
     if (field === "TTL" && parent.grantedTTL !== undefined)
-      return remainingTtl(Number(value), Number(parent.grantedTTL), value);
+      return remainingTtl(Number(value), Number(parent.grantedTTL), value, (Date.now() - this.startMs) / 1000);
     return this.bytes(value) ?? this.text(value);
   }
 
@@ -158,11 +160,12 @@ const idKind = (parent: Json) =>
       ? "lease"
       : "id";
 
-function remainingTtl(ttl: number, granted: number, text: string) {
-  return ttl < granted && ttl >= granted - 4 && ttl >= 0 ? "<little less than grantedTTL>" : text;
+function remainingTtl(ttl: number, granted: number, text: string, elapsedSeconds: number) {
+  return ttl < granted && ttl >= granted - elapsedSeconds - 1 && ttl >= 0 ? "<little less than grantedTTL>" : text;
 }
 
-// Members come in ascending id; ids are hashes of ports and clocks, so the order of a list is judged, then undone.
+// Members come in ascending id; ids are hashes of ports and clocks, so the order of a list is
+// checked, then undone.
 function sortMembers(raw: Json[], masked: Json[]) {
   const ids = raw.map((member) => BigInt(member?.ID ?? 0));
   const ascending = ids.every((id, i) => i === 0 || ids[i - 1]! < id);

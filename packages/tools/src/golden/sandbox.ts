@@ -22,7 +22,8 @@ const CLUSTER_TOKEN = "golden";
 export type Flags = Record<string, string | number | boolean | undefined>;
 type Env = NodeJS.ProcessEnv | undefined;
 
-// The id that a bootstrapped member gets: the first 8 bytes of SHA-1 over its peer URLs and the cluster token.
+// The id that a bootstrapped member gets: the first 8 bytes of SHA-1 over its peer URLs and the
+// cluster token.
 function memberId(peerUrl: string) {
   return createHash("sha1")
     .update(peerUrl + CLUSTER_TOKEN)
@@ -130,7 +131,10 @@ export class Member {
     }
   }
 
-  /** Waits only until some HTTP answer comes from the client port: for a member that refuses /version. */
+  /**
+   * Waits only until some HTTP response comes from the client port: for a member that rejects
+   * /version.
+   */
   async responds() {
     for (const until = Date.now() + READY_TIMEOUT_MS; Date.now() < until; await sleep(50)) {
       const answered = await fetch(this.clientUrl).then(
@@ -177,7 +181,9 @@ function getVersion(scheme: string, port: number): Promise<Record<string, string
   });
 }
 
-/** Everything one case starts: a folder and the processes in it. `dispose` leaves nothing behind. */
+/**
+ * Everything one case starts: a directory and the processes in it. `dispose` leaves nothing behind.
+ */
 export class Sandbox {
   readonly dir: string;
   readonly processes = new Set<Process>();
@@ -214,7 +220,10 @@ export class Sandbox {
     return member;
   }
 
-  /** Members m1..mN (or of another prefix), named in ascending order of their ids so that lists come out alike in every run. */
+  /**
+   * Members m1..mN (or of another prefix), named in ascending order of their ids so that lists come
+   * out alike in every run.
+   */
   async members(count: number, flags: Flags = {}, prefix = "m") {
     const ports = await Promise.all(Array.from({ length: count }, () => freePort()));
     ports.sort((a, b) => (memberId(`http://127.0.0.1:${a}`) < memberId(`http://127.0.0.1:${b}`) ? -1 : 1));
@@ -242,7 +251,10 @@ export class Sandbox {
     return members;
   }
 
-  /** Runs a command until it ends, or serves /version on `port`, or `timeoutMs` are over; then ends it. */
+  /**
+   * Runs a command until it ends, or serves /version on `port`, or `timeoutMs` are over; then ends
+   * it.
+   */
   async attempt(
     name: string,
     args: string[],

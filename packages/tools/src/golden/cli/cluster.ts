@@ -1,6 +1,6 @@
 /**
  * Starts and stops the servers of one case: 1 or 3 members on loopback, each
- * with its data in the case's own folder ("m1.etcd", ...).
+ * with its data in the case's own directory ("m1.etcd", ...).
  *
  * Member ids depend on ports, so the order of members would change from run to
  * run. We search for a cluster token that gives ids with a fixed order and a
@@ -111,7 +111,7 @@ export class Cluster {
     else await this.ready(member);
   }
 
-  // Serves an existing data folder under the ports of an (ended) member.
+  // Serves an existing data directory under the ports of an (ended) member.
   async serve(name: string, dataDir: string) {
     const member = this.member(name);
     await this.stopMember(name);

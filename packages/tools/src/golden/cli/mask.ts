@@ -192,7 +192,9 @@ function varint(value: bigint) {
 export function visible(bytes: Buffer) {
   const text = bytes.toString("utf8");
   const exact = Buffer.from(text, "utf8").equals(bytes) ? text : bytes.toString("latin1");
+  // biome-ignore-start lint/suspicious/noControlCharactersInRegex: these are what it escapes
   const control =
     exact === text ? /[\u0000-\u0008\u000b-\u001f\u007f]/g : /[\u0000-\u0008\u000b-\u001f\u007f-\u00ff]/g;
+  // biome-ignore-end lint/suspicious/noControlCharactersInRegex: as above
   return exact.replace(control, (char) => `<0x${char.charCodeAt(0).toString(16).padStart(2, "0")}>`);
 }

@@ -1,10 +1,11 @@
 /**
- * gRPC over node:http2, at the level of frames and headers, and how a call is written down.
+ * gRPC over node:http2, at the level of frames and headers, and how a call is recorded.
  *
  *   call /etcdserverpb.KV/Put            the method, then request metadata if any
  *   send {...}                           a request message in proto3 JSON
  *   ----
- *   headers 200 content-type=...         response headers ("trailers-only" when they also end the stream)
+ *   headers 200 content-type=...         response headers ("trailers-only"
+ *         when they also end the stream)
  *   message {...}                        a response message
  *   status 0 OK                          from the trailers, then other trailers
  */
@@ -89,7 +90,7 @@ export class Grpc {
     return this.current;
   }
 
-  /** A unary call. Returns the decoded, unmasked answer, or undefined after an error. */
+  /** A unary call. Returns the decoded, unmasked response, or undefined after an error. */
   async call(title: string, method: string, request: object = {}, options: CallOptions = {}) {
     const stream = this.open(title, method, options);
     stream.send(request, options);
@@ -98,7 +99,7 @@ export class Grpc {
     return stream.messages[0];
   }
 
-  /** A call that is not written down. */
+  /** A call that is not recorded. */
   async quietly(method: string, request: object = {}, options: CallOptions = {}) {
     const stream = new Stream(this, undefined, method, options);
     stream.send(request, options);
@@ -256,7 +257,9 @@ export class Stream {
     this.out?.line(text);
   }
 
-  /** Sends a message: an object, or the bytes of one, or with `raw` bytes that are not even framed. */
+  /**
+   * Sends a message: an object, or the bytes of one, or with `raw` bytes that are not even framed.
+   */
   send(request: object, { gzip = false, raw = false } = {}) {
     const bytes = Buffer.isBuffer(request) ? request : encode(this.requestType, request);
     this.write(`send ${this.requestText(request, bytes)}`);
@@ -293,7 +296,7 @@ export class Stream {
     return messages;
   }
 
-  /** Watches for a while and writes down that nothing came, or what did. */
+  /** Watches for a while and records that nothing came, or what did. */
   async silence(ms = 400) {
     const came = await this.until(() => this.messages.length > this.shown || this.closed, ms);
     if (!came) {
@@ -308,7 +311,7 @@ export class Stream {
     return this.until(() => this.closed, timeoutMs);
   }
 
-  /** Awaits the end of the call and writes down the rest. */
+  /** Awaits the end of the call and records the rest. */
   async end({ timeoutMs = CALL_TIMEOUT_MS } = {}) {
     const done = await this.ended(timeoutMs);
     this.showMessages(this.messages.length);
@@ -350,7 +353,8 @@ export class Stream {
     for (const oddity of new Set(this.oddities.splice(0))) this.write(`odd: ${oddity}`);
   }
 
-  // In the original the handler, what it waits for and a timer of the transport race when a deadline passes.
+  // In upstream the handler, what it waits for and a timer of the transport race when a deadline
+  // passes.
   private deadlinePassed() {
     if (!this.timeout) return false;
     return (

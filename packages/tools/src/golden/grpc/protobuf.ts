@@ -1,12 +1,14 @@
 /**
- * A protobuf codec driven by the tables of schema.json, and the proto3 JSON form of a decoded message.
+ * A protobuf codec driven by the tables of schema.json, and the proto3 JSON form of a decoded
+ * message.
  *
  *   message = *( tag value )      tag = varint(field number << 3 | wire type)
  *   value   = varint | 8 bytes | varint length, bytes | 4 bytes        (wire types 0, 1, 2, 5)
  *
- * A decoded message is a plain object in the order of the table: int64 as decimal text, bytes as base64, enums by name
- * where the name is known, fields that are absent left out. What a canonical encoder would not have written (unknown
- * fields, explicit defaults, fields out of order) is reported as an oddity, because clients can see it.
+ * A decoded message is a plain object in the order of the table: int64 as decimal text, bytes as
+ * base64, enums by name where the name is known, fields that are absent left out. What a canonical
+ * encoder would not have written (unknown fields, explicit defaults, fields out of order) is
+ * reported as an oddity, because clients can see it.
  */
 
 import { readFileSync } from "node:fs";

@@ -1,5 +1,6 @@
 /**
- * HTTP requests of a case and how they are written down. A Web is bound to one server and one transcript.
+ * HTTP requests of a case and how they are recorded. A Web is bound to one server and one
+ * transcript.
  */
 
 import http from "node:http";
@@ -65,7 +66,7 @@ export interface StreamOptions extends SendOptions {
 
 export const base64 = (text: string | Buffer) => Buffer.from(text).toString("base64");
 
-/** One request, read to the end of the answer. Never throws: a broken connection is {error}. */
+/** One request, read to the end of the response. Never throws: a broken connection is {error}. */
 export function exchange({
   port,
   scheme = "http",
@@ -122,7 +123,10 @@ export function exchange({
 const broken = ({ code, message }: NodeJS.ErrnoException) =>
   /^(HPE_|ECONNRESET|EPIPE)/.test(code ?? "") ? "no HTTP answer, the connection broke" : (code ?? message);
 
-/** A request whose answer is read line by line while it is open. `send` writes more of the request body. */
+/**
+ * A request whose response is read line by line while it is open. `send` writes more of the request
+ * body.
+ */
 export class HttpStream {
   readonly lines: string[] = [];
   rest = "";
@@ -173,7 +177,7 @@ export class HttpStream {
     for (const check of this.waiting) check();
   }
 
-  /** True once the condition holds; false after `timeoutMs` or the end of the answer. */
+  /** True once the condition holds; false after `timeoutMs` or the end of the response. */
   until(condition: () => boolean, timeoutMs: number): Promise<boolean> {
     return new Promise((resolve) => {
       const finish = (result: boolean) => {
@@ -204,7 +208,10 @@ export class HttpStream {
   }
 }
 
-/** Bytes on a bare connection, for requests that no library would make. Reads until the end or `quietMs` of silence. */
+/**
+ * Bytes on a bare connection, for requests that no library would make. Reads until the end or
+ * `quietMs` of silence.
+ */
 export function rawExchange(
   port: number,
   text: string | Buffer,
@@ -255,7 +262,10 @@ export class Web {
     return new Web(t, { port: member.httpPort ?? member.clientPort, scheme: member.scheme, ...options });
   }
 
-  /** Sends a request and writes both sides down. An object body is sent as JSON. Returns the parsed answer if it is JSON. */
+  /**
+   * Sends a request and writes both sides down. An object body is sent as JSON. Returns the parsed
+   * response if it is JSON.
+   */
   async send(
     title: string,
     method: string,
@@ -265,7 +275,7 @@ export class Web {
     const text = typeof body === "object" && !Buffer.isBuffer(body) ? JSON.stringify(body) : body;
     const sent = { ...this.headers, ...headers };
     this.request(title, method, path, sent, text);
-    const answer = await exchange({
+    const response = await exchange({
       port: this.port,
       scheme: this.scheme,
       method,
@@ -274,9 +284,9 @@ export class Web {
       body: text,
       timeoutMs,
     });
-    this.answer(answer, { method, ...show });
+    this.response(response, { method, ...show });
     try {
-      return JSON.parse(String(answer.body));
+      return JSON.parse(String(response.body));
     } catch {
       return undefined;
     }
@@ -289,7 +299,10 @@ export class Web {
     return this.send(title, "POST", path, { ...options, body });
   }
 
-  /** Opens a streaming POST, waits for `lines` lines, and writes down what came. `act` runs once it is open. */
+  /**
+   * Opens a streaming POST, waits for `lines` lines, and records what came. `act` runs once it is
+   * open.
+   */
   async stream(
     title: string,
     path: string,
@@ -322,7 +335,7 @@ export class Web {
     });
   }
 
-  /** Writes down what a stream has got so far. */
+  /** Records what a stream has got so far. */
   streamed(stream: HttpStream, show: Show = {}) {
     if (!stream.response) return this.out.line(`---- ${stream.error ?? "no answer"}`);
     this.head(stream.response.statusCode, stream.response.headers, Buffer.alloc(0), show);
@@ -347,8 +360,8 @@ export class Web {
     if (text !== undefined && text !== "") this.out.line(this.mask.request(shorten(String(text))));
   }
 
-  /** Writes down an answer. `show.body` may turn the body into something else, or false hide it. */
-  answer({ error, status, headers, trailers = {}, body }: Response, show: Show = {}) {
+  /** Records a response. `show.body` may turn the body into something else, or false hide it. */
+  response({ error, status, headers, trailers = {}, body }: Response, show: Show = {}) {
     if (error) {
       this.out.line(`---- ${error}`);
       return;
@@ -386,7 +399,8 @@ export class Web {
     return this.mask.text(String(value));
   }
 
-  // JSON is written without spaces between its parts (the original's encoder may or may not put one) and masked by field.
+  // JSON is written without spaces between its parts (upstream's encoder may or may not put one)
+  // and masked by field.
   private jsonText(text: string, { hash }: Show = {}) {
     const trimmed = text
       .trim()
@@ -408,7 +422,7 @@ function shorten(text: string) {
   return text.length > 2000 ? `${text.slice(0, 100)}... (${text.length} characters)` : text;
 }
 
-/** The handler's answer and the transport's timer race in the original when a deadline passes. */
+/** The handler's response and the transport's timer race in upstream when a deadline passes. */
 export function maskDeadline(text: string) {
   return text.replace(
     /"(context deadline exceeded|stream terminated by RST_STREAM with error code: CANCEL)"/,

@@ -58,7 +58,9 @@ const FLOATING = [
   "compact tree index",
 ];
 
-/** Distinct lines in order of first appearance; then, sorted, those whose order is left to chance. */
+/**
+ * Distinct lines in order of first appearance; then, sorted, those whose order is left to chance.
+ */
 export function orderLines(lines: string[]) {
   const distinct = [...new Set(lines)];
   const floats = (line: string) => FLOATING.some((text) => line.includes(text));

@@ -39,7 +39,10 @@ export function parseMetrics(text: string) {
 /** Families that belong to the language runtime, the process or the client library. */
 export const isRuntime = (name: string) => /^(go|process|promhttp)_/.test(name);
 
-/** Lines `family type {label names}`, each with its label values below; ids and the version of the runtime are masked. */
+/**
+ * Lines `family type {label names}`, each with its label values below; ids and the version of the
+ * runtime are masked.
+ */
 export function describe(families: Map<string, Family>, mask: Mask) {
   const lines = [];
   for (const name of [...families.keys()].sort()) {

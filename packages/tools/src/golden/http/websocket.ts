@@ -1,5 +1,6 @@
 /**
- * A WebSocket client, just enough to talk JSON to the gateway: the handshake, masked text frames out, frames in.
+ * A WebSocket client, just enough to talk JSON to the gateway: the handshake, masked text frames
+ * out, frames in.
  */
 
 import { createHash, randomBytes } from "node:crypto";

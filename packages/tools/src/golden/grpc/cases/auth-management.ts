@@ -1,6 +1,4 @@
-/**
- * Auth: all management RPCs with auth off and on, enabling, disabling, revisions.
- */
+/** Auth: all management RPCs with auth off and on, enabling, disabling, revisions. */
 import type { CaseRun } from "../../case-run.ts";
 import type { CallOptions } from "../grpc.ts";
 import { Grpc } from "../grpc.ts";

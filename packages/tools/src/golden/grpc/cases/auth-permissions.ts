@@ -1,5 +1,6 @@
 /**
- * Auth: what users with different permissions may do with keys, leases, watches, locks and the cluster.
+ * Auth: what users with different permissions may do with keys, leases, watches, locks and the
+ * cluster.
  */
 import type { CaseRun } from "../../case-run.ts";
 import type { CallOptions } from "../grpc.ts";

@@ -1,6 +1,4 @@
-/**
- * Auth: simple tokens and JWT, in every place where a token may stand.
- */
+/** Auth: simple tokens and JWT, in every place where a token may stand. */
 
 import { createHmac } from "node:crypto";
 import { writeFileSync } from "node:fs";

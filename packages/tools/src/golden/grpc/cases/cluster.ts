@@ -1,6 +1,4 @@
-/**
- * Cluster on one member, and what a learner that never starts changes.
- */
+/** Cluster on one member, and what a learner that never starts changes. */
 
 import { setTimeout as sleep } from "node:timers/promises";
 import type { CaseRun } from "../../case-run.ts";

@@ -25,7 +25,8 @@ export default async function run(t: CaseRun) {
   out.line(await settingsOf(second));
   second.destroy();
 
-  // Pings: more often than --grpc-keepalive-min-time (5 s) is answered by GOAWAY; an idle connection may ping every 2 h.
+  // Pings: more often than --grpc-keepalive-min-time (5 s) is answered by GOAWAY; an idle
+  // connection may ping every 2 h.
   out.title("pings in a row without a stream");
   await pingAway(out, await connect(member));
   out.title("pings in a row with an open watch");

@@ -1,6 +1,4 @@
-/**
- * The standard gRPC health service.
- */
+/** The standard gRPC health service. */
 import type { CaseRun } from "../../case-run.ts";
 import { Grpc } from "../grpc.ts";
 

@@ -1,6 +1,4 @@
-/**
- * KV.Compact: edges, what stays readable, hashes before and after.
- */
+/** KV.Compact: edges, what stays readable, hashes before and after. */
 import type { CaseRun } from "../../case-run.ts";
 import { Grpc } from "../grpc.ts";
 

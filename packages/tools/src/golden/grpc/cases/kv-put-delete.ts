@@ -1,6 +1,4 @@
-/**
- * KV.Put and KV.DeleteRange: options, leases, revisions.
- */
+/** KV.Put and KV.DeleteRange: options, leases, revisions. */
 import type { CaseRun } from "../../case-run.ts";
 import { Grpc } from "../grpc.ts";
 

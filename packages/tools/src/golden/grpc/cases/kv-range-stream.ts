@@ -1,6 +1,4 @@
-/**
- * KV.RangeStream (3.7): chunks, last chunk, refusals.
- */
+/** KV.RangeStream (3.7): chunks, last chunk, rejections. */
 
 import type { CaseRun } from "../../case-run.ts";
 import type { Json } from "../../mask.ts";

@@ -1,5 +1,6 @@
 /**
- * KV.Range: range ends, revisions, limits, every combination of order, target and limit, revision filters.
+ * KV.Range: range ends, revisions, limits, every combination of order, target and limit, revision
+ * filters.
  */
 import type { CaseRun } from "../../case-run.ts";
 import type { CallOptions } from "../grpc.ts";

@@ -1,6 +1,4 @@
-/**
- * KV.Txn: compares, branches, nesting, validation, headers of inner answers.
- */
+/** KV.Txn: compares, branches, nesting, validation, headers of inner answers. */
 import type { CaseRun } from "../../case-run.ts";
 import { Grpc } from "../grpc.ts";
 
@@ -24,7 +22,8 @@ export default async function run(t: CaseRun) {
   ] as const)
     await grpc.quietly("/etcdserverpb.KV/Put", { key, value, lease });
 
-  // Compares on key a: version 2, created at 2, modified at 4, value 3, no lease; b has lease 7; x does not exist.
+  // Compares on key a: version 2, created at 2, modified at 4, value 3, no lease; b has lease 7; x
+  // does not exist.
   for (const result of ["EQUAL", "GREATER", "LESS", "NOT_EQUAL"]) {
     await check(`VERSION ${result} 2`, { key: "a", target: "VERSION", result, version: 2 });
     await check(`CREATE ${result} 3`, { key: "a", target: "CREATE", result, create_revision: 3 });

@@ -1,6 +1,4 @@
-/**
- * A running learner: what it serves, what it refuses, its promotion.
- */
+/** A running learner: what it serves, what it rejects, its promotion. */
 
 import { setTimeout as sleep } from "node:timers/promises";
 import type { CaseRun } from "../../case-run.ts";

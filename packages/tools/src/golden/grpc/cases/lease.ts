@@ -1,6 +1,4 @@
-/**
- * Lease: grants, renewals, time to live, revocation, expiry.
- */
+/** Lease: grants, renewals, time to live, revocation, expiry. */
 
 import { setTimeout as sleep } from "node:timers/promises";
 import type { CaseRun } from "../../case-run.ts";

@@ -1,6 +1,4 @@
-/**
- * The lock and election services, with leases of the client's choice and of the server's.
- */
+/** The lock and election services, with leases of the client's choice and of the server's. */
 
 import { setTimeout as sleep } from "node:timers/promises";
 import type { CaseRun } from "../../case-run.ts";

@@ -1,6 +1,4 @@
-/**
- * Maintenance: status, hashes, snapshot, defragmentation, alarms, downgrade.
- */
+/** Maintenance: status, hashes, snapshot, defragmentation, alarms, downgrade. */
 
 import { createHash } from "node:crypto";
 import type { CaseRun } from "../../case-run.ts";

@@ -1,6 +1,4 @@
-/**
- * The backend quota: what raises NOSPACE, what still works, how it is lifted.
- */
+/** The backend quota: what raises NOSPACE, what still works, how it is lifted. */
 
 import { setTimeout as sleep } from "node:timers/promises";
 import type { CaseRun } from "../../case-run.ts";

@@ -1,5 +1,6 @@
 /**
- * Watch.Watch: creating watchers with every option, ids, cancelling, requests that are ignored or refused.
+ * Watch.Watch: creating watchers with every option, ids, cancelling, requests that are ignored or
+ * rejected.
  */
 import type { CaseRun } from "../../case-run.ts";
 import type { CallOptions, Stream } from "../grpc.ts";
@@ -13,7 +14,9 @@ export default async function run(t: CaseRun) {
   const put = (key: string | Buffer, value: string | Buffer = "") =>
     grpc.quietly("/etcdserverpb.KV/Put", { key, value });
 
-  /** Opens a stream, sends the creates in turn, awaits an answer to each and then `more` messages. */
+  /**
+   * Opens a stream, sends the creates in turn, awaits a response to each and then `more` messages.
+   */
   const create = async (
     title: string,
     creates: object | object[],

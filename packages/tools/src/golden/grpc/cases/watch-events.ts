@@ -1,6 +1,4 @@
-/**
- * Watch.Watch: events as they happen, txns, leases, compaction, progress, fragments.
- */
+/** Watch.Watch: events as they happen, txns, leases, compaction, progress, fragments. */
 import type { CaseRun } from "../../case-run.ts";
 import type { Json } from "../../mask.ts";
 import type { Stream } from "../grpc.ts";

@@ -1,5 +1,6 @@
 /**
- * The other endpoints of the client port: version, debug, pprof, CORS, host whitelist, switched-off gateway, TLS.
+ * The other endpoints of the client port: version, debug, pprof, CORS, host whitelist, switched-off
+ * gateway, TLS.
  */
 import type { CaseRun } from "../../case-run.ts";
 import type { Json } from "../../mask.ts";

@@ -1,6 +1,4 @@
-/**
- * Auth through the gateway: every management path, then tokens in headers.
- */
+/** Auth through the gateway: every management path, then tokens in headers. */
 import type { CaseRun } from "../../case-run.ts";
 import type { Body, Headers, SendOptions } from "../http.ts";
 import { base64, Web } from "../http.ts";

@@ -1,6 +1,4 @@
-/**
- * Cluster and maintenance through the gateway.
- */
+/** Cluster and maintenance through the gateway. */
 
 import { createHash } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -57,7 +55,7 @@ export default async function run(t: CaseRun) {
   await maintenance("downgrade, a bad version", "downgrade", { action: "VALIDATE", version: "x" });
   await maintenance("downgrade, cancel", "downgrade", { action: "CANCEL" });
 
-  // Snapshot: the lines differ in size, so only what must hold between them is written down.
+  // Snapshot: the lines differ in size, so only what must hold between them is recorded.
   const answer = await fetch(`${member.clientUrl}/v3/maintenance/snapshot`, { method: "POST", body: "{}" });
   const lines = (await answer.text()).split("\n");
   const results = lines.filter(Boolean).map((line) => JSON.parse(line).result ?? {});

@@ -1,6 +1,4 @@
-/**
- * Routing of the gateway: methods, paths, aliases, metadata headers, deadlines.
- */
+/** Routing of the gateway: methods, paths, aliases, metadata headers, deadlines. */
 import type { CaseRun } from "../../case-run.ts";
 import type { Headers } from "../http.ts";
 import { base64, exchange, rawExchange, Web } from "../http.ts";
@@ -109,5 +107,5 @@ export default async function run(t: CaseRun) {
     headers: { X: "x".repeat(500_000) },
   });
   web.out.title("headers of 500 kB");
-  web.answer(large);
+  web.response(large);
 }

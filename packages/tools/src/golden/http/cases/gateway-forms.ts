@@ -1,5 +1,6 @@
 /**
- * The forms in which the gateway takes fields: spelling, numbers, bytes, enums, oneofs, unknown fields, bodies.
+ * The forms in which the gateway takes fields: spelling, numbers, bytes, enums, oneofs, unknown
+ * fields, bodies.
  */
 import type { CaseRun } from "../../case-run.ts";
 import type { Body, SendOptions } from "../http.ts";

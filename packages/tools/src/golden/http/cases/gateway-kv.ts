@@ -1,6 +1,4 @@
-/**
- * KV through the JSON gateway: range, put, delete, txn, compaction.
- */
+/** KV through the JSON gateway: range, put, delete, txn, compaction. */
 import type { CaseRun } from "../../case-run.ts";
 import type { Body, SendOptions } from "../http.ts";
 import { base64, Web } from "../http.ts";

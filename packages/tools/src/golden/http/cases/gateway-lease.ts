@@ -1,6 +1,4 @@
-/**
- * Leases, locks and elections through the gateway.
- */
+/** Leases, locks and elections through the gateway. */
 import type { CaseRun } from "../../case-run.ts";
 import { base64, maskDeadline, Web } from "../http.ts";
 

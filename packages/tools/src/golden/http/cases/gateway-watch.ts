@@ -1,6 +1,4 @@
-/**
- * Watch through the gateway: one JSON line for each message of the stream.
- */
+/** Watch through the gateway: one JSON line for each message of the stream. */
 import type { CaseRun } from "../../case-run.ts";
 import type { Body, StreamOptions } from "../http.ts";
 import { base64, exchange, maskDeadline, Web } from "../http.ts";

@@ -1,6 +1,4 @@
-/**
- * WebSockets on gateway paths: one text message for each JSON message, both ways.
- */
+/** WebSockets on gateway paths: one text message for each JSON message, both ways. */
 
 import { setTimeout as sleep } from "node:timers/promises";
 import type { CaseRun } from "../../case-run.ts";

@@ -1,6 +1,4 @@
-/**
- * /health, /livez and /readyz: forms, alarms, a learner, a member without a quorum.
- */
+/** /health, /livez and /readyz: forms, alarms, a learner, a member without a quorum. */
 
 import { setTimeout as sleep } from "node:timers/promises";
 import type { CaseRun } from "../../case-run.ts";

@@ -1,5 +1,6 @@
 /**
- * Which listener serves what: one port for both, split ports, metrics ports; HTTP/1.1 and HTTP/2 on one port.
+ * Which listener serves what: one port for both, split ports, metrics ports; HTTP/1.1 and HTTP/2 on
+ * one port.
  */
 
 import http2 from "node:http2";

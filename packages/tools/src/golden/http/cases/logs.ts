@@ -1,6 +1,6 @@
 /**
- * The log of a life: start, requests, slow requests, leader change, stop. Lines are listed in order of first appearance;
- * those of goroutines that race each other follow in order of the alphabet.
+ * The log of a life: start, requests, slow requests, leader change, stop. Lines are listed in order
+ * of first appearance; those of goroutines that race each other follow in order of the alphabet.
  */
 
 import { setTimeout as sleep } from "node:timers/promises";
@@ -121,7 +121,7 @@ const isSteady = (line: string) =>
 const RARE = /^trace$|slow fdatasync|leader failed to send|cannot campaign|has stalled/;
 const BUSY = new RegExp(`request stats|took too long|${RARE.source}`);
 
-/** Writes down, phase by phase, the lines that a member has logged since the last phase. */
+/** Records, phase by phase, the lines that a member has logged since the last phase. */
 function phases(t: CaseRun, member: Member, part: string, noise = BUSY) {
   const out = t.file(part);
   const seen: { process?: Member["process"]; at: number } = { at: 0 };

@@ -1,5 +1,6 @@
 /**
- * /metrics: which families, types, labels and label values there are, and the values that a fixed workload leaves.
+ * /metrics: which families, types, labels and label values there are, and the values that a fixed
+ * workload leaves.
  */
 
 import { setTimeout as sleep } from "node:timers/promises";

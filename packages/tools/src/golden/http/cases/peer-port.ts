@@ -1,6 +1,4 @@
-/**
- * What the peer port answers to strangers.
- */
+/** What the peer port answers to unknown peers. */
 
 import { createHash } from "node:crypto";
 import type { CaseRun } from "../../case-run.ts";

@@ -1,5 +1,6 @@
 /**
- * Servers that do not start, and warnings of those that do: exit code and what is printed. Each with a few flags only.
+ * Servers that do not start, and warnings of those that do: exit code and what is printed. Each
+ * with a few flags only.
  */
 
 import { chmodSync, mkdirSync, writeFileSync } from "node:fs";
@@ -40,7 +41,10 @@ export default async function run(t: CaseRun) {
     { env, port = 0, hidden = new Set() }: Partial<Plan> = {},
   ) => planned.push({ title, args, env, port, hidden });
 
-  /** Plans a server with the usual flags, of its own ports and directory, and `more`, which may depend on them. */
+  /**
+   * Plans a server with the usual flags, of its own ports and directory, and `more`, which may
+   * depend on them.
+   */
   const bad = async (
     title: string,
     more: Flags | ((urls: Urls) => Flags) = {},

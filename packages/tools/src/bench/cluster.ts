@@ -1,0 +1,45 @@
+/** The members of one measured program, by their role. */
+import type { MemberOptions } from "@etcd-ts/harness";
+import { programOf, Server } from "./server.ts";
+
+const POLL_MS = 50;
+
+export class Cluster {
+  /** Known after `start`. */
+  leader!: Server;
+  private readonly members: Server[] = [];
+
+  static async create(contender: string, size: number, options?: Partial<MemberOptions>) {
+    const cluster = new Cluster();
+    for (let i = 1; i <= size; i++)
+      cluster.members.push(
+        await Server.create(contender, programOf(contender), { ...options, name: `m${i}` }),
+      );
+    const initialCluster = cluster.members.map(({ member }) => member.initialCluster).join();
+    for (const { member } of cluster.members) member.initialCluster = initialCluster;
+    return cluster;
+  }
+
+  async start() {
+    await Promise.all(this.members.map((member) => member.start()));
+    while (this.leader === undefined) {
+      for (const member of this.members)
+        if (this.members.length === 1 || (await member.metric("etcd_server_is_leader")) === 1)
+          this.leader = member;
+      await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+    }
+  }
+
+  get follower() {
+    return this.members.find((member) => member !== this.leader)!;
+  }
+
+  /** The total of all members. */
+  cpuSeconds() {
+    return this.members.reduce((sum, member) => sum + member.cpuSeconds(), 0);
+  }
+
+  async dispose() {
+    await Promise.all(this.members.map(({ member }) => member.dispose()));
+  }
+}

@@ -1,0 +1,225 @@
+/**
+ * `npm run bench`: compares this server with upstream on this machine. The two take turns in
+ * each row, so that other work on the machine affects both. The median of the turns counts. Prints
+ * the table and writes docs/bench/results.json.
+ *
+ *     npm run bench -- [--rows put-hot,get-hot] [--seconds 5] [--alternations 5] [--keys 1000000]
+ *                      [--quick] [--contenders upstream,ours] [--no-write]
+ *
+ * A contender is `upstream`, `ours`, or the path of an etcd. `npm run upstream` installs
+ * upstream's programs. h2load comes from Debian's package nghttp2-client.
+ */
+
+import { spawnSync } from "node:child_process";
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { cpus } from "node:os";
+import { join } from "node:path";
+import { ROOT, upstream } from "@etcd-ts/harness";
+import { fail, log, readFlags } from "../command.ts";
+import { Cluster } from "./cluster.ts";
+import { generate } from "./load.ts";
+import { type Context, ROWS, type Row, STORES } from "./rows.ts";
+import { programOf, Server } from "./server.ts";
+import { markdown, type RowResult, type Run, shortTableOf, tableOf } from "./table.ts";
+
+const { values } = readFlags({
+  options: {
+    rows: { type: "string" },
+    seconds: { type: "string" },
+    alternations: { type: "string" },
+    keys: { type: "string" },
+    quick: { type: "boolean", default: false },
+    contenders: { type: "string", default: "upstream,ours" },
+    "no-write": { type: "boolean", default: false },
+  },
+});
+
+const contenders = values.contenders.split(",");
+const settings = {
+  keys: Number(values.keys ?? (values.quick ? 20_000 : 1_000_000)),
+  alternations: Number(values.alternations ?? (values.quick ? 2 : 5)),
+  time: { seconds: Number(values.seconds ?? (values.quick ? 2 : 5)), warmUpSeconds: 1 },
+  total: values.quick ? 20_000 : 100_000,
+};
+const chosen =
+  values.rows === undefined ? ROWS : ROWS.filter(({ id }) => values.rows!.split(",").includes(id));
+check();
+
+const TABLE_BEGINS = "<!-- bench: begin -->";
+const TABLE_ENDS = "<!-- bench: end -->";
+const results: RowResult[] = [];
+const memory: {
+  when: string;
+  contender: string;
+  startSeconds: number | undefined;
+  nowMb: number;
+  peakMb: number;
+}[] = [];
+for (const store of new Set(chosen.map((row) => row.store))) {
+  await measureStore(
+    store,
+    chosen.filter((row) => row.store === store),
+  );
+}
+finish();
+
+function check() {
+  if (contenders.length !== 2) fail("--contenders takes two names");
+  if (chosen.length === 0) fail(`no such rows; there are ${ROWS.map(({ id }) => id).join(", ")}`);
+  for (const path of [...contenders.map(programOf), upstream("benchmark")])
+    if (!existsSync(path)) fail(`${path} is missing`);
+  if (spawnSync("h2load", ["--version"]).error) fail("h2load is missing; Debian has it in nghttp2-client");
+}
+
+/**
+ * Starts both servers, fills them with the same keys, and runs the rows of this store on them in
+ * turns.
+ */
+async function measureStore(store: Row["store"], rows: Row[]) {
+  const tls = store === "tls" ? await certificate() : undefined;
+  const clusters: Cluster[] = [];
+  try {
+    for (const contender of contenders)
+      clusters.push(
+        await Cluster.create(
+          contender,
+          store === "three" ? 3 : 1,
+          tls && { clientScheme: "https", flags: tls.flags },
+        ),
+      );
+    const count = storeSize(store);
+    const fills = [];
+    for (const cluster of clusters) {
+      await cluster.start();
+      const server = cluster.leader;
+      if (count > 0) {
+        log(`filling ${server.label} with ${count} keys`);
+        fills.push(await generate(server, { call: "fill", keys: count, connections: 8, streams: 4 }));
+      }
+    }
+    const servers = clusters.map(({ leader }) => leader);
+    if (store === "full") noteMemory("after the load", servers);
+    // The first revision of the store is 1. Each txn of the fill adds one.
+    const filledRevision = 1 + (fills[0]?.requests ?? 0);
+    for (const row of rows)
+      results.push(
+        await measureRow(row, clusters, { ...settings, keys: count || settings.keys, filledRevision }),
+      );
+    if (store === "full") await measureRestarts(servers);
+  } finally {
+    for (const cluster of clusters) await cluster.dispose();
+    tls?.dispose();
+  }
+}
+
+function storeSize(store: Row["store"]) {
+  const size = STORES[store];
+  return typeof size === "string" ? Number(size) : Math.round(size * settings.keys);
+}
+
+async function measureRow(row: Row, clusters: Cluster[], context: Context) {
+  const servers = clusters.map((cluster) => cluster[row.at ?? "leader"]);
+  const runs = servers.map((): Run[] => []);
+  // The tool has no warm-up, so a shorter run comes first.
+  if (row.id.startsWith("tool-")) {
+    for (const server of servers) await row.load(server, { ...context, total: context.total / 5 });
+  }
+  for (let turn = 0; turn < (row.alternations ?? settings.alternations); turn++) {
+    for (const [i, server] of servers.entries()) {
+      const measured = row.cpuOf ? clusters[i]![row.cpuOf] : clusters[i]!;
+      const before = measured.cpuSeconds();
+      const run = await row.load(server, context);
+      const { requests, perSecond } = run;
+      // The CPU time includes some requests of the warm-up that are not in the count. Their number
+      // is computed from the rate.
+      const counted = row.id.startsWith("tool-")
+        ? requests
+        : requests + perSecond * context.time.warmUpSeconds;
+      runs[i]!.push({
+        ...run,
+        cpuPer100k: ((measured.cpuSeconds() - before) / counted) * 100_000,
+      });
+    }
+  }
+  const result = { ...row, runs };
+  log(tableOf(contenders, [result]).split("\n")[2]!);
+  return result;
+}
+
+/** Memory and duration of a start with the full store, after a clean stop and after a kill. */
+async function measureRestarts(servers: Server[]) {
+  for (const [signal, when] of [
+    ["SIGTERM", "after a clean stop"],
+    ["SIGKILL", "after a kill"],
+  ] as const) {
+    const seconds = [];
+    for (const server of servers) {
+      await server.member.stop(signal);
+      seconds.push(await server.start());
+    }
+    noteMemory(`after a restart ${when}`, servers, seconds);
+  }
+}
+
+function noteMemory(when: string, servers: Server[], startSeconds: number[] = []) {
+  for (const [i, server] of servers.entries())
+    memory.push({ when, contender: server.label, startSeconds: startSeconds[i], ...server.memory() });
+}
+
+/** A certificate for 127.0.0.1, which upstream generates. */
+async function certificate() {
+  const maker = await Server.create("certificate", upstream("etcd"), {
+    clientScheme: "https" as const,
+    flags: ["--auto-tls"],
+  });
+  await maker.start();
+  await maker.member.stop();
+  const dir = join(maker.dir, "m1.etcd", "fixtures", "client");
+  const flags = [`--cert-file=${join(dir, "cert.pem")}`, `--key-file=${join(dir, "key.pem")}`];
+  return { flags, dispose: () => maker.member.dispose() };
+}
+
+function finish() {
+  process.stdout.write(`\n${tableOf(contenders, results)}\n`);
+  if (memory.length > 0) process.stdout.write(`\n${memoryTable()}\n`);
+  if (values["no-write"]) return;
+  writeResults();
+  if (chosen === ROWS) showInReadme();
+}
+
+function memoryTable() {
+  const head = ["memory and start", "contender", "seconds to ready", "MB now", "MB peak"];
+  const lines = memory.map(({ when, contender, startSeconds, nowMb, peakMb }) => [
+    when,
+    contender,
+    startSeconds?.toFixed(2) ?? "",
+    nowMb,
+    peakMb,
+  ]);
+  return markdown(head, lines);
+}
+
+/** Updates the table in the README after a run with all rows. */
+function showInReadme() {
+  const path = join(ROOT, "README.md");
+  const [before, rest] = readFileSync(path, "utf8").split(TABLE_BEGINS);
+  const after = rest?.split(TABLE_ENDS)[1];
+  if (after === undefined) fail(`README.md has no ${TABLE_BEGINS} … ${TABLE_ENDS}`);
+  const text = `${TABLE_BEGINS}\n${shortTableOf(results)}\n\n${memoryTable()}\n${TABLE_ENDS}`;
+  writeFileSync(path, `${before}${text}${after}`);
+}
+
+function writeResults() {
+  const machine = {
+    cpus: cpus().length,
+    model: cpus()[0]?.model ?? "",
+    node: process.version,
+    platform: process.platform,
+  };
+  mkdirSync(join(ROOT, "docs", "bench"), { recursive: true });
+  const { keys, alternations, time, total } = settings;
+  writeFileSync(
+    join(ROOT, "docs", "bench", "results.json"),
+    `${JSON.stringify({ machine, contenders: contenders.map((name) => name.split("/").pop()), keys, alternations, ...time, total, results, memory }, null, 2)}\n`,
+  );
+}

@@ -1,0 +1,66 @@
+/** A measured server: its process, its address, and the resources that the kernel reports. */
+import { execFileSync } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { dirname } from "node:path";
+import { Member, type MemberOptions, ours, upstream } from "@etcd-ts/harness";
+
+const TICKS_PER_SECOND = Number(execFileSync("getconf", ["CLK_TCK"], { encoding: "utf8" }));
+
+/** A contender is `ours`, `upstream` (its newest pinned release), or the path of a server. */
+export function programOf(contender: string): string {
+  if (contender === "upstream") return upstream("etcd", "3.7.5");
+  return contender === "ours" ? ours("etcd") : contender;
+}
+
+export class Server {
+  readonly label: string;
+  readonly member: Member;
+  readonly url: string;
+  /** A temporary directory, which contains the data directory. */
+  readonly dir: string;
+
+  private constructor(label: string, member: Member) {
+    this.label = label;
+    this.member = member;
+    this.url = member.clientUrl;
+    this.dir = dirname(member.dataDir);
+  }
+
+  static async create(label: string, program: string, options: Partial<MemberOptions> = {}): Promise<Server> {
+    const flags = ["--quota-backend-bytes=8589934592", ...(options.flags ?? [])];
+    return new Server(label, await Member.create({ ...options, program, flags }));
+  }
+
+  /** Resolves to the seconds until the server served clients. */
+  async start(): Promise<number> {
+    const begin = performance.now();
+    await this.member.start();
+    return (performance.now() - begin) / 1000;
+  }
+
+  /** CPU seconds of all threads so far. */
+  cpuSeconds() {
+    const stat = readFileSync(`/proc/${this.member.pid}/stat`, "utf8");
+    const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
+    return (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND;
+  }
+
+  /** The sum of a metric over all labels. */
+  async metric(name: string) {
+    const response = await fetch(`${this.url}/metrics`);
+    let sum = 0;
+    for (const line of (await response.text()).split("\n")) {
+      if (line.startsWith(name) && /[ {]/.test(line[name.length]!))
+        sum += Number(line.slice(line.lastIndexOf(" ")));
+    }
+    return sum;
+  }
+
+  /** Resident megabytes, now and at the peak. */
+  memory() {
+    const status = readFileSync(`/proc/${this.member.pid}/status`, "utf8");
+    const megabytes = (name: string) =>
+      Math.round(Number(new RegExp(`${name}:\\s+(\\d+)`).exec(status)![1]) / 1024);
+    return { nowMb: megabytes("VmRSS"), peakMb: megabytes("VmHWM") };
+  }
+}

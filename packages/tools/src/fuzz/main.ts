@@ -1,0 +1,54 @@
+/**
+ * `npm run fuzz -- TARGET... [--minutes M] [--runs N] [--seed S]`: searches for inputs that break a
+ * decoder of foreign data. `all` runs every target in turn. Each finding is saved as a file of the
+ * corpus, and can be repeated with `npm run fuzz -- TARGET --input FILE`.
+ */
+
+import { readFileSync } from "node:fs";
+import { relative } from "node:path";
+import { ROOT } from "@etcd-ts/harness";
+import { fail, readFlags } from "../command.ts";
+import { keepInput, readCorpus } from "./corpus.ts";
+import { fuzz } from "./fuzz.ts";
+import { findTargets, prepareTarget } from "./targets.ts";
+
+const { values, positionals } = readFlags({
+  allowPositionals: true,
+  options: {
+    minutes: { type: "string" },
+    runs: { type: "string" },
+    seed: { type: "string", default: "1" },
+    input: { type: "string" },
+  },
+});
+const targets = findTargets();
+const names = positionals.includes("all") ? [...targets.keys()] : positionals;
+const unknown = names.filter((name) => !targets.has(name));
+if (names.length === 0 || unknown.length > 0)
+  fail(`usage: npm run fuzz -- TARGET [--minutes M]\ntargets: all ${[...targets.keys()].join(" ")}`);
+
+let findings = 0;
+for (const name of names) findings += await run(name);
+process.exit(findings > 0 ? 1 : 0);
+
+/** Returns the number of findings. */
+async function run(name: string) {
+  const prepared = await prepareTarget(name, targets.get(name)!);
+  const found = values.input === undefined ? readCorpus(name) : [readFileSync(values.input)];
+  const runs = values.input === undefined ? numberOf("runs", Infinity) : 0;
+  const minutes = numberOf("minutes", runs === Infinity ? 1 : Infinity);
+  const result = await fuzz(prepared, { found, seed: numberOf("seed", 1), runs, minutes });
+  for (const { kind, text, input } of result.findings) {
+    const path = values.input ?? relative(ROOT, keepInput(name, input));
+    console.log(`\n${kind}: ${text}\n  npm run fuzz -- ${name} --input ${path}\n`);
+  }
+  const { executions, branchesTaken } = result;
+  const reach = `${branchesTaken} of ${prepared.branches} branches`;
+  console.log(`${name}: ${executions} inputs, ${reach}, ${result.findings.length} findings`);
+  return result.findings.length;
+}
+
+function numberOf(option: keyof typeof values, otherwise: number) {
+  const number = values[option] === undefined ? otherwise : Number(values[option]);
+  return Number.isNaN(number) ? fail(`--${option} takes a number`) : number;
+}
