@@ -1,7 +1,8 @@
 /**
- * Every etcdctl command that has a printer writes the same bytes as upstream's, in every output
+ * etcdctl's commands write the same bytes as upstream's, in every output
  * format with `--hex`, and in a long run also without it. A proxy executes the RPCs of a command
  * once and replays the responses, so both programs print the same data and nothing needs a mask.
+ * `lock`, `elect` and `endpoint health` print values of their own; the golden cases cover them.
  */
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";

@@ -265,8 +265,8 @@ const STORIES: readonly Story[] = [
 ];
 
 for (const [whose, program, skip] of [
-  ["our server", ours("etcd"), false],
-  ["the original's server", upstream("etcd"), withoutUpstream("etcd")],
+  ["this server", ours("etcd"), false],
+  ["upstream", upstream("etcd"), withoutUpstream("etcd")],
 ] as const) {
   describe(`the npm client on ${whose}`, { skip }, () => {
     for (const { name, tell, expected } of STORIES) {

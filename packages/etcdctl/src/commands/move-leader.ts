@@ -35,6 +35,7 @@ export const moveLeaderCommand: Command = command({
         });
         return;
       } catch (error) {
+        if (error instanceof CommandError) throw error;
         throw new CommandError(EXIT_ERROR, errorText(error));
       } finally {
         client.close();

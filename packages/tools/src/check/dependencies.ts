@@ -13,9 +13,9 @@ const ALLOWED: Record<string, string[]> = {
   raft: ["base", "proto"],
   storage: ["base", "proto"],
   mvcc: ["base", "proto", "storage"],
-  grpc: ["base"],
+  grpc: ["base", "tls", "dialer"],
   http1: ["base"],
-  server: ["base", "proto", "raft", "storage", "mvcc", "grpc"],
+  server: ["base", "proto", "raft", "storage", "mvcc", "grpc", "tls", "dialer"],
 };
 
 /** `graph` has the direct dependencies of each package. Returns one line for each violation. */

@@ -3,8 +3,9 @@
  * takes a new branch, or takes a branch much more often than before. The same target, seed and
  * number of runs give the same search.
  */
-import type { FuzzTarget } from "@etcd-ts/base/testing";
+
 import type { SeededRandom } from "@etcd-ts/base";
+import type { FuzzTarget } from "@etcd-ts/base/testing";
 import { minimize } from "./minimize.ts";
 import { Mutator } from "./mutate.ts";
 import { evaluate } from "./oracle.ts";

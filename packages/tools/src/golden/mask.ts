@@ -43,7 +43,7 @@ export class Mask {
   private readonly ids = new Map<string, string>();
   private readonly kept = new Set(["9223372036854775807", "-9223372036854775808"]);
   private readonly startMs = Date.now();
-private readonly counts = new Map<string, number>();
+  private readonly counts = new Map<string, number>();
 
   /** Text that always becomes `name`: an address, a directory. */
   literal(text: string, name: string) {
@@ -140,7 +140,12 @@ private readonly counts = new Map<string, number>();
     } // equal when made in one second
     if (value.length > 1000) return value;
     if (field === "TTL" && parent.grantedTTL !== undefined)
-      return remainingTtl(Number(value), Number(parent.grantedTTL), value, (Date.now() - this.startMs) / 1000);
+      return remainingTtl(
+        Number(value),
+        Number(parent.grantedTTL),
+        value,
+        (Date.now() - this.startMs) / 1000,
+      );
     return this.bytes(value) ?? this.text(value);
   }
 
@@ -161,7 +166,9 @@ const idKind = (parent: Json) =>
       : "id";
 
 function remainingTtl(ttl: number, granted: number, text: string, elapsedSeconds: number) {
-  return ttl < granted && ttl >= granted - elapsedSeconds - 1 && ttl >= 0 ? "<little less than grantedTTL>" : text;
+  return ttl < granted && ttl >= granted - elapsedSeconds - 1 && ttl >= 0
+    ? "<little less than grantedTTL>"
+    : text;
 }
 
 // Members come in ascending id; ids are hashes of ports and clocks, so the order of a list is

@@ -282,7 +282,7 @@ export class Session {
   // ${newpeerX} the peer URL of a member to be added, ${newpeersX} two of them;
   // any other name is an id: of a member, or captured from an output.
   async variable(name: string) {
-    const number = name.match(/\d+$/)?.[0]!;
+    const number = name.match(/\d+$/)?.[0] ?? "";
     if (/^ep\d$/.test(name)) return this.endpoint(number);
     if (name === "eps") return this.cluster.members.map((m) => this.endpoint(m.name.slice(1))).join(",");
     if (/^peer\d$/.test(name)) return this.cluster.member(`m${number}`).peerUrl;

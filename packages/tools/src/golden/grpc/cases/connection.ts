@@ -87,7 +87,7 @@ async function settingsOf(session: http2.ClientHttp2Session) {
 }
 
 async function pingAway(out: Transcript, session: http2.ClientHttp2Session, gapMs = 0) {
-  let goaway;
+  let goaway: string | undefined;
   session.on("goaway", (code, _lastStream, data) => {
     goaway = `GOAWAY code ${code} ${JSON.stringify(data ? String(data) : "")}`;
   });

@@ -42,6 +42,9 @@ export default async function run(t: CaseRun) {
   await lease("time to live of an unknown lease", "TimeToLive", { ID: 99, keys: true });
   await lease("time to live of no lease", "TimeToLive", {});
   await lease("time to live of a negative id", "TimeToLive", { ID: -5 });
+  // On a busy machine, this lease has expired by now.
+  await grpc.quietly("/etcdserverpb.Lease/LeaseRevoke", { ID: 100 });
+  await grpc.quietly("/etcdserverpb.Lease/LeaseGrant", { ID: 100, TTL: 0 });
   await lease("time to live of the minimum", "TimeToLive", { ID: 100 });
 
   await lease("revoke", "Revoke", { ID: 7 });

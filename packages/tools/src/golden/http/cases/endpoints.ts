@@ -139,7 +139,7 @@ export default async function run(t: CaseRun) {
   await secure.post("tls: gateway", "/v3/kv/put", { key: "YQ==", value: "MQ==" });
   const clear = await exchange({ port: tls.clientPort, path: "/version" });
   secure.out.title("tls: a plain request");
-  secure.answer(clear);
+  secure.response(clear);
 }
 
 async function debugVars(web: Web) {

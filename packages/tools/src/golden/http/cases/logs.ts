@@ -113,6 +113,7 @@ export default async function run(t: CaseRun) {
 
 // Messages that depend on timing: they come in some runs only.
 const isSteady = (line: string) =>
+  !BUSY.test(line) &&
   !/lost TCP streaming|peer became (in)?active|established TCP|prober|failed to (read|dial|process|find remote)|stream (reader|writer)|MsgAppResp|rejected|ignored|dropped|votes|Vote|closed TCP|closed an existing|waiting/.test(
     line,
   );
