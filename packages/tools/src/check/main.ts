@@ -2,6 +2,7 @@
  * `npm run check -- [NAME...]`: checks types, and then runs all static checks or the named ones.
  *
  *     lint          Biome: format, lint rules, import cycles
+ *     unused        knip: unused files, exports and dependencies; undeclared imports
  *     dependencies  the direction of dependencies between packages
  *     core          the deterministic core uses no clock, promise or I/O
  *     text          no machine paths or registry addresses; the width of comments
@@ -27,6 +28,7 @@ const read = (path: string) => files.find((file) => file.path === path)?.text;
 /** Each check returns its violations. */
 const CHECKS: Record<string, () => string[]> = {
   lint: () => runTool("biome", "check", "--error-on-warnings", "."),
+  unused: () => runTool("knip", "--no-config-hints"),
   dependencies() {
     const graph = matching(/^packages\/[^/]+\/package\.json$/).map(({ path, text }) => {
       const names = Object.keys(JSON.parse(text).dependencies ?? {});
