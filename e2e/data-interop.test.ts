@@ -18,7 +18,7 @@ import {
   openWal,
   RealDisk,
   readWal,
-  SnapFolder,
+  Snapshotter,
   WalBatch,
 } from "@etcd-ts/storage";
 
@@ -109,7 +109,7 @@ describe("snapshots", { skip }, () => {
         const paths = dataDirectory(member.dataDir);
         const newest = newestWalSnapshot(disk, paths.wal);
         assert.ok(newest !== undefined && newest.index >= 10);
-        const folder = new SnapFolder(disk, paths.snap);
+        const folder = new Snapshotter(disk, paths.snap);
         const found = folder.newest(
           (term, index) => term === newest.term && index === newest.index,
           (error) => assert.fail(error.message),

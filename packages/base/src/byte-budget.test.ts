@@ -19,14 +19,14 @@ test("a full budget cuts off the account that hoards, and others go on", () => {
 
 test("many that each hold a little forever do not cut off one that gets a lot and takes it", () => {
   const budget = new ByteBudget(1000);
-  const hoarders = Array.from({ length: 95 }, () => budget.open(() => {}));
-  for (const hoarder of hoarders) hoarder.hold(10);
+  const heavyUsers = Array.from({ length: 95 }, () => budget.open(() => {}));
+  for (const heavyUser of heavyUsers) heavyUser.hold(10);
   const reader = budget.open(() => assert.fail("the reader was cut off"));
-  for (let answer = 0; answer < 100; answer++) {
+  for (let response = 0; response < 100; response++) {
     reader.hold(70);
     reader.release(70);
   }
-  assert.ok(hoarders.filter(({ closed }) => closed).length < 5);
+  assert.ok(heavyUsers.filter(({ closed }) => closed).length < 5);
 });
 
 test("an account that asks for more than the budget is cut off itself", () => {

@@ -110,7 +110,7 @@ export class ByteAccount {
 }
 
 /** Counts the memory that one request uses, on the account of its connection. */
-export class Holding {
+export class ByteReservation {
   private readonly account: ByteAccount;
   private bytes = 0;
 

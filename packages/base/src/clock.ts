@@ -12,7 +12,7 @@ export interface Clock {
 }
 
 /** No time passes on it. */
-export const STILL_CLOCK: Clock = {
+export const FROZEN_CLOCK: Clock = {
   nowMs: () => 0,
   turnMs: () => 0,
   unixSeconds: () => 0,

@@ -9,7 +9,7 @@
 
 const NEWLINE = 0x0a;
 const EMPTY = Buffer.alloc(0);
-const ROOM_BYTES_MIN = 256;
+const CAPACITY_BYTES_MIN = 256;
 
 export class InputBuffer {
   private bytes: Buffer = EMPTY;
@@ -94,9 +94,9 @@ export class InputBuffer {
   private move(more: number): void {
     const { length } = this;
     const searched = this.searched - this.start;
-    const room = Buffer.allocUnsafe(Math.max(2 * (length + more), ROOM_BYTES_MIN));
-    this.bytes.copy(room, 0, this.start, this.end);
-    this.use(room, length, true);
+    const grown = Buffer.allocUnsafe(Math.max(2 * (length + more), CAPACITY_BYTES_MIN));
+    this.bytes.copy(grown, 0, this.start, this.end);
+    this.use(grown, length, true);
     this.searched = searched;
   }
 }

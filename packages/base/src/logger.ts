@@ -30,7 +30,7 @@ export function madeFields(fields: LogFieldsOrMaker | undefined): LogFields | un
 }
 
 /**
- * The place of the log call, as `folder/file.ts:line`. The build fills it in
+ * The place of the log call, as `directory/file.ts:line`. The build fills it in
  * (`packages/tools/src/build/log-callers.ts`). It is empty in tests of single modules.
  */
 export const HERE: string = "";

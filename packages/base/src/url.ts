@@ -4,7 +4,7 @@
  * are refused, with the original's error texts. Accepted texts keep their spelling, because member
  * ids are hashes of them.
  */
-import { bad, good, type Outcome } from "./outcome.ts";
+import { bad, good, type ParseResult } from "./parse-result.ts";
 
 export type Scheme = "http" | "https" | "unix" | "unixs";
 
@@ -17,12 +17,12 @@ export interface Url {
 }
 
 /** Parses a list with commas, as flags have them. */
-export function parseUrls(list: string): Outcome<readonly Url[]> {
+export function parseUrls(list: string): ParseResult<readonly Url[]> {
   return parseEachUrl(list.split(","));
 }
 
 /** Sorts addresses by their text. Duplicates stay, as in lists of advertised peer addresses. */
-export function parseEachUrl(texts: readonly string[]): Outcome<readonly Url[]> {
+export function parseEachUrl(texts: readonly string[]): ParseResult<readonly Url[]> {
   const urls: Url[] = [];
   for (const part of texts) {
     const url = parseUrl(part.trim());
@@ -40,7 +40,7 @@ export function uniqueUrls(urls: readonly Url[]): readonly Url[] {
   return urls.filter(({ text }, i) => urls.findIndex((other) => other.text === text) === i);
 }
 
-export function parseUrl(text: string): Outcome<Url> {
+export function parseUrl(text: string): ParseResult<Url> {
   const parts = splitUrl(text);
   if (!parts.ok) return bad(`parse ${JSON.stringify(text)}: ${parts.reason}`);
   const { scheme, host, path, rest } = parts.value;
@@ -67,7 +67,7 @@ interface UrlParts {
   readonly rest: string;
 }
 
-function splitUrl(text: string): Outcome<UrlParts> {
+function splitUrl(text: string): ParseResult<UrlParts> {
   // biome-ignore lint/suspicious/noControlCharactersInRegex: they are what is looked for
   if (/[\x00-\x1f\x7f]/.test(text)) return bad("net/url: invalid control character in URL");
   if (text.startsWith(":")) return bad("missing protocol scheme");
@@ -82,11 +82,11 @@ function splitUrl(text: string): Outcome<UrlParts> {
   }
   const [, authority = "", path = ""] = /^\/\/([^/]*)(.*)$/s.exec(hierarchy) ?? [];
   const host = authority.slice(authority.lastIndexOf("@") + 1);
-  const reason = hostObjection(host);
+  const reason = validateHost(host);
   return reason === undefined ? good({ scheme: scheme.toLowerCase(), host, path, rest }) : bad(reason);
 }
 
-function hostObjection(host: string): string | undefined {
+function validateHost(host: string): string | undefined {
   const bracket = host.lastIndexOf("]");
   if (host.startsWith("[") && bracket === -1) return "missing ']' in host";
   const colon = host.startsWith("[") ? bracket + 1 : host.indexOf(":");
@@ -95,8 +95,8 @@ function hostObjection(host: string): string | undefined {
   // Only a percent sign and bytes beyond ASCII may be escaped.
   const badEscape = /%(?!25|[89a-fA-F][\da-fA-F]).{0,2}/s.exec(host);
   if (badEscape) return `invalid URL escape ${JSON.stringify(badEscape[0])}`;
-  const stranger = /[ \\^`{|}#?]/.exec(host);
-  if (stranger) return `invalid character ${JSON.stringify(stranger[0])} in host name`;
+  const unexpected = /[ \\^`{|}#?]/.exec(host);
+  if (unexpected) return `invalid character ${JSON.stringify(unexpected[0])} in host name`;
   const address = host.slice(1, bracket).replace(/%25.+$/, "");
   if (bracket === -1 || URL.canParse(`http://[${address}]`)) return undefined;
   return `invalid host: ParseAddr(${JSON.stringify(address)}): unable to parse IP`;

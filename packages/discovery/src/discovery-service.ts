@@ -17,7 +17,7 @@ import {
   HERE,
   type LogFields,
   type Logger,
-  type Outcome,
+  type ParseResult,
   systemReason,
   utf8Bytes,
   utf8String,
@@ -59,7 +59,7 @@ export async function clusterFromService(
   memberId: bigint,
   entry: string,
   log: Logger,
-): Promise<Outcome<InitialCluster>> {
+): Promise<ParseResult<InitialCluster>> {
   const fields = {
     "discovery-token": config.discoveryToken,
     "discovery-endpoints": config.discoveryEndpoints.join(","),

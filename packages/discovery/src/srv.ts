@@ -4,7 +4,7 @@
  * their own; member IDs depend only on URLs, so all members compute the same cluster.
  */
 
-import { bad, good, HERE, type Logger, type Outcome, splitHostPort, type Url } from "@etcd-ts/base";
+import { bad, good, HERE, type Logger, type ParseResult, splitHostPort, type Url } from "@etcd-ts/base";
 import { lookupSrv, resolveAddress } from "@etcd-ts/dialer";
 
 /** The server flags of the same names. */
@@ -23,7 +23,7 @@ interface Target {
 const SERVICES = { https: "etcd-server-ssl", http: "etcd-server" };
 
 /** Returns the members in the syntax of `--initial-cluster`. */
-export async function clusterFromSrv(config: SrvConfig, log: Logger): Promise<Outcome<string>> {
+export async function clusterFromSrv(config: SrvConfig, log: Logger): Promise<ParseResult<string>> {
   const { name, discoverySrvName: suffix } = config;
   const entries: string[] = [];
   const errors: string[] = [];

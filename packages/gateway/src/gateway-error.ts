@@ -45,8 +45,8 @@ export function errorLine(status: Status): string {
   return `{"error":${escapeForHtml(errorJson(status))}}`;
 }
 
-export function answerStatus(exchange: Exchange, status: Status): void {
-  exchange.answer(httpStatusOf(status.code), errorHeaders(status), errorJson(status));
+export function respondWithStatus(exchange: Exchange, status: Status): void {
+  exchange.respond(httpStatusOf(status.code), errorHeaders(status), errorJson(status));
 }
 
 function errorHeaders(status: Status): HeaderFields {

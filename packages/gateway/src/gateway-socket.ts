@@ -7,13 +7,13 @@
 
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
-import { type ByteAccount, Holding } from "@etcd-ts/base";
+import { type ByteAccount, ByteReservation } from "@etcd-ts/base";
 import { Code, LocalMetadata, type Peer } from "@etcd-ts/grpc";
 import type { Status } from "@etcd-ts/proto";
 import { type RawData, WebSocket, WebSocketServer } from "ws";
-import type { AskedCall, Gateway } from "./gateway.ts";
+import type { Gateway, GatewayCall } from "./gateway.ts";
 import { errorJson, errorLine, NOT_FOUND } from "./gateway-error.ts";
-import type { GatewayStream, StreamCarrier } from "./gateway-stream.ts";
+import type { GatewayStream, StreamTransport } from "./gateway-stream.ts";
 import type { Exchange, RequestUrl } from "./http/exchange.ts";
 import { SOCKET_PARTS_MAX, SOCKET_QUEUE_BYTES, TOKEN_BYTES_FACTOR } from "./limits.ts";
 import { callContext } from "./request-metadata.ts";
@@ -52,27 +52,27 @@ export class GatewaySockets {
   /** `exchange` is the handshake. The upgrade answers it. */
   accept(exchange: Exchange, url: RequestUrl, { socket, firstBytes }: TakenSocket): void {
     this.sockets.handleUpgrade(handshakeOf(exchange), socket, firstBytes, (ws) => {
-      const carrier = new SocketCarrier(ws, socket, exchange);
-      const call = this.askedCall(exchange, url);
-      if ("code" in call) carrier.refuse(call);
-      else if (call.route.kind === "bidi") this.stream(carrier, call);
-      else this.awaitEnd(carrier, call);
+      const transport = new WebSocketTransport(ws, socket, exchange);
+      const call = this.gatewayCall(exchange, url);
+      if ("code" in call) transport.reject(call);
+      else if (call.route.kind === "bidi") this.stream(transport, call);
+      else this.awaitEnd(transport, call);
     });
   }
 
-  private askedCall(exchange: Exchange, url: RequestUrl): AskedCall | Status {
+  private gatewayCall(exchange: Exchange, url: RequestUrl): GatewayCall | Status {
     const route = this.gateway.find(url.path);
     if (route === undefined) return NOT_FOUND;
     const outcome = callContext(exchange, url);
-    if (!outcome.ok) return outcome.refused;
+    if (!outcome.ok) return outcome.rejected;
     const context = { ...outcome.context, metadata: handshakeMetadata(exchange) };
     return { route, context, textMode: outcome.textMode };
   }
 
-  private stream(carrier: SocketCarrier, call: AskedCall): void {
-    const stream = this.gateway.openStream(carrier, call, "");
+  private stream(transport: WebSocketTransport, call: GatewayCall): void {
+    const stream = this.gateway.openStream(transport, call, "");
     if (stream === undefined) return;
-    carrier.serve(stream);
+    transport.serve(stream);
     stream.start();
   }
 
@@ -80,12 +80,12 @@ export class GatewaySockets {
    * The request is checked as it arrives. The call itself is never made: the request ends only with
    * the connection, and then it is too late for an answer.
    */
-  private awaitEnd(carrier: SocketCarrier, call: AskedCall): void {
+  private awaitEnd(transport: WebSocketTransport, call: GatewayCall): void {
     const reader = new RequestReader(this.gateway.requestForm(call));
-    carrier.onMessage = (bytes) => {
+    transport.onMessage = (bytes) => {
       if (reader.isDone) return;
       reader.read(bytes, 0);
-      if (reader.outcome?.kind === "refused") carrier.refuse(reader.outcome.status);
+      if (reader.outcome?.kind === "rejected") transport.reject(reader.outcome.status);
     };
   }
 }
@@ -124,13 +124,13 @@ function handshakeToken(exchange: Exchange): string | undefined {
  * Reads messages from a WebSocket and writes lines to it. It counts the memory that `ws` uses to
  * collect a message and to queue data for a slow client.
  */
-class SocketCarrier implements StreamCarrier {
+class WebSocketTransport implements StreamTransport {
   readonly peer: Peer;
   readonly account: ByteAccount;
   /** Set by the receiver of the requests. */
   onMessage: (bytes: Buffer) => void = () => {};
   private readonly ws: WebSocket;
-  private readonly holding: Holding;
+  private readonly reservation: ByteReservation;
   /** Bytes of an incomplete message. */
   private receivedBytes = 0;
   /** Undefined unless a pong is being written. */
@@ -142,7 +142,7 @@ class SocketCarrier implements StreamCarrier {
     this.ws = ws;
     this.peer = exchange.peer;
     this.account = exchange.account;
-    this.holding = new Holding(exchange.account);
+    this.reservation = new ByteReservation(exchange.account);
     // Must run before `ws` reads the bytes and reports the message that they complete.
     socket.prependListener("data", (bytes: Buffer) => this.count(bytes.length));
     ws.on("message", (data) => {
@@ -151,7 +151,7 @@ class SocketCarrier implements StreamCarrier {
       this.onMessage(bytesOf(data));
     });
     ws.on("ping", (data) => this.pong(data));
-    ws.on("close", () => this.stream?.onGone());
+    ws.on("close", () => this.stream?.onDisconnect());
     ws.on("error", () => ws.terminate());
   }
 
@@ -178,7 +178,7 @@ class SocketCarrier implements StreamCarrier {
   }
 
   /** Answers an error without a call. */
-  refuse(status: Status): void {
+  reject(status: Status): void {
     this.endWith(errorJson(status));
   }
 
@@ -211,7 +211,7 @@ class SocketCarrier implements StreamCarrier {
 
   private count(received: number): void {
     this.receivedBytes += received;
-    this.holding.set(this.receivedBytes + this.queuedBytes);
+    this.reservation.set(this.receivedBytes + this.queuedBytes);
   }
 }
 

@@ -3,7 +3,7 @@
  * lines. HTTP and WebSockets use the same code with different carriers.
  */
 
-import type { ByteAccount, SharedTurns } from "@etcd-ts/base";
+import type { ByteAccount, SliceScheduler } from "@etcd-ts/base";
 import { CancelReason, Code, LocalStreamCall, type Peer, type Router, type StreamSink } from "@etcd-ts/grpc";
 import type { Status } from "@etcd-ts/proto";
 import { badRequest, errorLine, type FaultListener, httpStatusOf } from "./gateway-error.ts";
@@ -13,10 +13,10 @@ import { type JsonTarget, JsonWriter } from "./json-writer.ts";
 import { LINE_CHARACTERS_MAX } from "./limits.ts";
 import { type CallContext, originOf } from "./request-metadata.ts";
 import type { RequestForm } from "./request-reader.ts";
-import { RequestSequence, type RequestTaker } from "./request-sequence.ts";
+import { type RequestConsumer, RequestSequence } from "./request-sequence.ts";
 
 /** Receives the stream's lines. */
-export interface StreamCarrier {
+export interface StreamTransport {
   readonly peer: Peer;
   readonly account: ByteAccount;
   /** Bytes that were written but not read by the client. */
@@ -33,7 +33,7 @@ export interface StreamCarrier {
 
 export interface StreamForms {
   readonly requests: RequestForm;
-  readonly answers: PrintForm;
+  readonly responses: PrintForm;
 }
 
 /** A call that continues until its client ends it. */
@@ -44,16 +44,16 @@ export interface OpenEndedCall {
 /** What a stream needs from its `Gateway`. */
 interface StreamOwner {
   readonly parts: { readonly server: Router };
-  readonly turns: SharedTurns;
+  readonly scheduler: SliceScheduler;
   readonly faults: FaultListener;
   readonly openEnded: Set<OpenEndedCall>;
 }
 
-export class GatewayStream implements BodyListener, JsonTarget, OpenEndedCall, RequestTaker, StreamSink {
+export class GatewayStream implements BodyListener, JsonTarget, OpenEndedCall, RequestConsumer, StreamSink {
   readonly account: ByteAccount;
   private readonly gateway: StreamOwner;
-  private readonly carrier: StreamCarrier;
-  private readonly answerForm: PrintForm;
+  private readonly transport: StreamTransport;
+  private readonly responseForm: PrintForm;
   private readonly requests: RequestSequence;
   private readonly writer: JsonWriter;
   private readonly call: LocalStreamCall;
@@ -61,19 +61,19 @@ export class GatewayStream implements BodyListener, JsonTarget, OpenEndedCall, R
 
   constructor(
     gateway: StreamOwner,
-    carrier: StreamCarrier,
+    transport: StreamTransport,
     path: string,
     context: CallContext,
     forms: StreamForms,
   ) {
-    const { turns, faults } = gateway;
+    const { scheduler, faults } = gateway;
     this.gateway = gateway;
-    this.carrier = carrier;
-    this.account = carrier.account;
-    this.answerForm = forms.answers;
-    this.requests = new RequestSequence(this, forms.requests, turns);
-    this.writer = new JsonWriter(this, { turns, faults }, LINE_CHARACTERS_MAX);
-    this.call = new LocalStreamCall(gateway.parts.server, path, originOf(context, carrier), this);
+    this.transport = transport;
+    this.account = transport.account;
+    this.responseForm = forms.responses;
+    this.requests = new RequestSequence(this, forms.requests, scheduler);
+    this.writer = new JsonWriter(this, { scheduler, faults }, LINE_CHARACTERS_MAX);
+    this.call = new LocalStreamCall(gateway.parts.server, path, originOf(context, transport), this);
     if (gateway.parts.server.isOpenEnded(this.call.path)) gateway.openEnded.add(this);
   }
 
@@ -112,7 +112,7 @@ export class GatewayStream implements BodyListener, JsonTarget, OpenEndedCall, R
     this.call.onDrain();
   }
 
-  onGone(): void {
+  onDisconnect(): void {
     this.gateway.openEnded.delete(this);
     this.requests.stop();
     this.writer.stop();
@@ -135,31 +135,31 @@ export class GatewayStream implements BodyListener, JsonTarget, OpenEndedCall, R
    * no request, the call would stay silent for ever, so the client gets the error. Before that, the
    * service has until the end of this turn to end the call.
    */
-  onLastRequest(refused: Status | undefined): void {
-    const isMalformed = refused?.code === Code.InvalidArgument;
-    if (refused === undefined || isMalformed) this.call.halfClose();
-    else this.call.abort(refused, CancelReason.REFUSED);
+  onLastRequest(rejected: Status | undefined): void {
+    const isMalformed = rejected?.code === Code.InvalidArgument;
+    if (rejected === undefined || isMalformed) this.call.halfClose();
+    else this.call.abort(rejected, CancelReason.REJECTED);
     if (!isMalformed || this.hasRequests) return;
-    setImmediate(() => this.gateway.turns.add(() => this.refuseSilence(refused)));
+    setImmediate(() => this.gateway.scheduler.add(() => this.rejectIfSilent(rejected)));
   }
 
-  private refuseSilence(refused: Status): false {
-    this.call.abort(refused, CancelReason.REFUSED);
+  private rejectIfSilent(rejected: Status): false {
+    this.call.abort(rejected, CancelReason.REJECTED);
     return false;
   }
 
   onBacklog(waits: boolean): void {
-    this.carrier.onBacklog(waits);
+    this.transport.onBacklog(waits);
   }
 
   // ---- the service ------------------------------------------------------------------------------
 
   get queuedBytes(): number {
-    return this.writer.heldBytes + this.carrier.queuedBytes;
+    return this.writer.heldBytes + this.transport.queuedBytes;
   }
 
   onMessage(message: Uint8Array): void {
-    this.writer.add(new JsonPrinter(this.answerForm, [message]));
+    this.writer.add(new JsonPrinter(this.responseForm, [message]));
   }
 
   onEndOfCall(status: Status, isLate: boolean): void {
@@ -175,15 +175,15 @@ export class GatewayStream implements BodyListener, JsonTarget, OpenEndedCall, R
   // ---- its lines --------------------------------------------------------------------------------
 
   write(chunk: string, endsLine: boolean): boolean {
-    return this.carrier.write(chunk, endsLine);
+    return this.transport.write(chunk, endsLine);
   }
 
   end(status: Status): void {
     this.gateway.openEnded.delete(this);
-    this.carrier.end(status);
+    this.transport.end(status);
   }
 
-  onRoom(): void {
+  onCapacity(): void {
     this.call.onDrain();
   }
 }
@@ -192,7 +192,7 @@ export class GatewayStream implements BodyListener, JsonTarget, OpenEndedCall, R
  * Sends a stream's lines as the answer to an HTTP request. The answer begins with the first line,
  * so that a call that fails at once can have the HTTP status of its error.
  */
-export class HttpStreamCarrier implements StreamCarrier {
+export class HttpStreamTransport implements StreamTransport {
   private readonly exchange: Exchange;
   private readonly headers: HeaderFields;
   private isBegun = false;

@@ -17,14 +17,14 @@ class Bench {
   readonly faults: unknown[] = [];
   readonly server: GrpcServer;
   readonly gateway: Gateway;
-  turns = 0;
+  scheduler = 0;
   lastUnary: UnaryCall | undefined;
 
   constructor(maxReceiveMessageBytes = 64) {
     const onUnexpected = (error: unknown) => this.faults.push(error);
     this.server = new GrpcServer({ maxReceiveMessageBytes, onUnexpected });
     this.server.expectTurnEnd = () => {
-      this.turns++;
+      this.scheduler++;
     };
     this.gateway = new Gateway({
       server: this.server,
@@ -74,16 +74,16 @@ test("a unary call is made in the process and answered on one line", () => {
   const exchange = bench.send({ body: '{"key":"YWI="}' });
   assert.deepEqual([exchange.status, exchange.body], [200, '{"count":"2"}']);
   assert.equal(exchange.headers["Grpc-Metadata-Content-Type"], "application/grpc");
-  assert.equal(bench.turns, 1);
+  assert.equal(bench.scheduler, 1);
   const [counters] = bench.server.counters();
   assert.deepEqual([counters?.started, counters?.handled[0], counters?.sent], [1, 1, 1]);
 });
 
 test("errors have the status of their code", () => {
   const bench = new Bench().withRange();
-  const refused = bench.send({ body: "" });
+  const rejected = bench.send({ body: "" });
   assert.deepEqual(
-    [refused.status, refused.body],
+    [rejected.status, rejected.body],
     [400, '{"code":3,"message":"etcdserver: key is not provided"}'],
   );
   assert.deepEqual(
@@ -206,7 +206,7 @@ test("a stream that ends without any request, at the end of the turn, has nothin
     onDrain() {},
   }));
   // Others have used the gateway in this turn.
-  bench.gateway.turns.time(() => {});
+  bench.gateway.scheduler.time(() => {});
   const exchange = bench.send({ target: "/v3/lease/keepalive", body: "[}" });
   while (!exchange.ended) await new Promise((resolve) => setImmediate(resolve));
   assert.deepEqual([exchange.status, exchange.body], [200, ""]);
@@ -225,9 +225,9 @@ test("a long request is read over many turns", async () => {
   let requests = 0;
   const bench = new Bench(1_000_000).withKeepAlive(() => requests++);
   const exchange = bench.send({ target: "/v3/lease/keepalive", body: `{"ID":${" ".repeat(1_000_000)}7}` });
-  let turns = 1;
-  for (; exchange.bodyPaused; turns++) await new Promise((resolve) => setImmediate(resolve));
-  assert.ok(turns > 10, `${turns} turns`);
+  let scheduler = 1;
+  for (; exchange.bodyPaused; scheduler++) await new Promise((resolve) => setImmediate(resolve));
+  assert.ok(scheduler > 10, `${scheduler} turns`);
   assert.deepEqual([requests, exchange.ended], [1, true]);
 });
 

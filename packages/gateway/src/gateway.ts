@@ -3,22 +3,22 @@
  * (`http-endpoints.md` 8). Streaming calls are in `gateway-stream.ts`.
  */
 
-import { type ByteAccount, Holding, SharedTurns } from "@etcd-ts/base";
+import { type ByteAccount, ByteReservation, SliceScheduler } from "@etcd-ts/base";
 import { Code, LocalUnaryCall, type Router, type UnaryResult } from "@etcd-ts/grpc";
 import { type MethodKind, type Service, type Status, services } from "@etcd-ts/proto";
 import {
-  answerStatus,
   badRequest,
   type FaultListener,
   METHOD_NOT_ALLOWED,
   NOT_FOUND,
+  respondWithStatus,
   statusOfFault,
 } from "./gateway-error.ts";
 import {
   GatewayStream,
-  HttpStreamCarrier,
+  HttpStreamTransport,
   type OpenEndedCall,
-  type StreamCarrier,
+  type StreamTransport,
 } from "./gateway-stream.ts";
 import {
   type BodyListener,
@@ -46,7 +46,7 @@ export interface GatewayParts {
 }
 
 /** A client's call. */
-export interface AskedCall {
+export interface GatewayCall {
   readonly route: GatewayRoute;
   readonly context: CallContext;
   /** Whether keys and values are text, and not base64. */
@@ -58,14 +58,14 @@ const STOPPED: Status = { code: Code.Unavailable, message: "error reading from s
 
 export class Gateway {
   readonly parts: GatewayParts;
-  readonly turns: SharedTurns;
+  readonly scheduler: SliceScheduler;
   /** Calls that continue until their clients end them. */
   readonly openEnded = new Set<OpenEndedCall>();
   private readonly routes = gatewayRoutes();
 
   constructor(parts: GatewayParts) {
     this.parts = parts;
-    this.turns = new SharedTurns({ ...parts.server.options, stepsPerTurn: STEPS_PER_TURN });
+    this.scheduler = new SliceScheduler({ ...parts.server.options, stepsPerTurn: STEPS_PER_TURN });
   }
 
   get faults(): FaultListener {
@@ -78,33 +78,39 @@ export class Gateway {
 
   serve(exchange: Exchange, url: RequestUrl): void {
     const route = this.find(url.path);
-    if (route === undefined) return answerStatus(exchange, NOT_FOUND);
-    if (exchange.method !== "POST") return answerStatus(exchange, METHOD_NOT_ALLOWED);
+    if (route === undefined) return respondWithStatus(exchange, NOT_FOUND);
+    if (exchange.method !== "POST") return respondWithStatus(exchange, METHOD_NOT_ALLOWED);
     const outcome = callContext(exchange, url);
-    if (!outcome.ok) return answerStatus(exchange, outcome.refused);
-    const call: AskedCall = { route, context: outcome.context, textMode: outcome.textMode };
+    if (!outcome.ok) return respondWithStatus(exchange, outcome.rejected);
+    const call: GatewayCall = { route, context: outcome.context, textMode: outcome.textMode };
     if (route.kind === "bidi") return this.streamBothWays(exchange, call);
     const onRequest = (request: Buffer): void => {
       if (route.kind === "unary") new UnaryExchange(this, exchange, call).begin(request);
       else this.openHttpStream(exchange, call)?.startWith(request);
     };
-    exchange.receiveBody(new OneRequest(exchange, this.requestForm(call), onRequest));
+    exchange.receiveBody(new SingleRequestReader(exchange, this.requestForm(call), onRequest));
   }
 
   /**
    * Returns undefined if this process does not serve the method. The carrier has the error then.
    */
-  openStream(carrier: StreamCarrier, call: AskedCall, lineEnd: "" | "\n"): GatewayStream | undefined {
+  openStream(transport: StreamTransport, call: GatewayCall, lineEnd: "" | "\n"): GatewayStream | undefined {
     const { server } = this.parts;
     const method = server.find(call.route.path);
     if (method === undefined || method.kind === "unary") {
-      carrier.end(this.unknown(call.route));
+      transport.end(this.unknown(call.route));
       return undefined;
     }
     const { textMode, route } = call;
-    return new GatewayStream(this, carrier, call.route.path, call.context, {
+    return new GatewayStream(this, transport, call.route.path, call.context, {
       requests: this.requestForm(call),
-      answers: { plan: route.response, textMode, htmlSafe: true, before: '{"result":', after: `}${lineEnd}` },
+      responses: {
+        plan: route.response,
+        textMode,
+        htmlSafe: true,
+        before: '{"result":',
+        after: `}${lineEnd}`,
+      },
     });
   }
 
@@ -116,7 +122,7 @@ export class Gateway {
     for (const call of this.openEnded) call.stop(STOPPED);
   }
 
-  requestForm({ route, textMode }: AskedCall): RequestForm {
+  requestForm({ route, textMode }: GatewayCall): RequestForm {
     const { maxReceiveMessageBytes, onUnexpected } = this.parts.server.options;
     return { plan: route.request, textMode, messageBytesMax: maxReceiveMessageBytes, onUnexpected };
   }
@@ -131,19 +137,19 @@ export class Gateway {
     return tls ? [...SUCCESS_HEADERS, ...this.parts.tlsHeaders] : SUCCESS_HEADERS;
   }
 
-  private streamBothWays(exchange: Exchange, call: AskedCall): void {
+  private streamBothWays(exchange: Exchange, call: GatewayCall): void {
     const stream = this.openHttpStream(exchange, call);
     if (stream === undefined) return;
     stream.start();
     exchange.receiveBody(stream);
   }
 
-  private openHttpStream(exchange: Exchange, call: AskedCall): GatewayStream | undefined {
-    const carrier = new HttpStreamCarrier(exchange, this.successHeaders(exchange));
-    const stream = this.openStream(carrier, call, "\n");
+  private openHttpStream(exchange: Exchange, call: GatewayCall): GatewayStream | undefined {
+    const transport = new HttpStreamTransport(exchange, this.successHeaders(exchange));
+    const stream = this.openStream(transport, call, "\n");
     if (stream === undefined) return undefined;
     exchange.openEnded = this.parts.server.isOpenEnded(call.route.path);
-    exchange.onGone = () => stream.onGone();
+    exchange.onDisconnect = () => stream.onDisconnect();
     exchange.onDrain = () => stream.onDrain();
     return stream;
   }
@@ -188,9 +194,9 @@ const DEADLINE_EXCEEDED: Status = { code: Code.DeadlineExceeded, message: "conte
 class UnaryExchange implements JsonTarget {
   private readonly gateway: Gateway;
   private readonly exchange: Exchange;
-  private readonly call: AskedCall;
+  private readonly call: GatewayCall;
 
-  constructor(gateway: Gateway, exchange: Exchange, call: AskedCall) {
+  constructor(gateway: Gateway, exchange: Exchange, call: GatewayCall) {
     this.gateway = gateway;
     this.exchange = exchange;
     this.call = call;
@@ -201,32 +207,32 @@ class UnaryExchange implements JsonTarget {
     const { route, context } = this.call;
     const { server } = gateway.parts;
     const method = server.find(route.path);
-    if (method?.kind !== "unary") return answerStatus(exchange, gateway.unknown(route));
-    if (context.timeoutMs < TIMEOUT_MS_MIN) return answerStatus(exchange, DEADLINE_EXCEEDED);
+    if (method?.kind !== "unary") return respondWithStatus(exchange, gateway.unknown(route));
+    if (context.timeoutMs < TIMEOUT_MS_MIN) return respondWithStatus(exchange, DEADLINE_EXCEEDED);
     const call: LocalUnaryCall = new LocalUnaryCall(
       server,
       route.path,
       originOf(context, exchange),
       (result) => {
         gateway.openEnded.delete(call);
-        this.answer(result);
+        this.respond(result);
       },
     );
     exchange.openEnded = server.isOpenEnded(route.path);
     if (exchange.openEnded) gateway.openEnded.add(call);
-    exchange.onGone = () => {
+    exchange.onDisconnect = () => {
       gateway.openEnded.delete(call);
       call.cancel();
     };
     call.start(request);
   }
 
-  private answer(result: UnaryResult): void {
-    if (result.error !== undefined) return answerStatus(this.exchange, result.error);
+  private respond(result: UnaryResult): void {
+    if (result.error !== undefined) return respondWithStatus(this.exchange, result.error);
     try {
       this.print(result.message);
     } catch (error) {
-      answerStatus(this.exchange, statusOfFault(this.gateway.faults, error));
+      respondWithStatus(this.exchange, statusOfFault(this.gateway.faults, error));
     }
   }
 
@@ -239,7 +245,7 @@ class UnaryExchange implements JsonTarget {
     const headers = gateway.successHeaders(exchange);
     // If trailers could follow, the length is not sent.
     const wantsTrailers = /\btrailers\b/i.test(exchange.header("te") ?? "");
-    if (printer.isDone && !wantsTrailers) return exchange.answer(200, headers, first);
+    if (printer.isDone && !wantsTrailers) return exchange.respond(200, headers, first);
     exchange.begin(200, headers);
     exchange.write(first);
     if (printer.isDone) exchange.end();
@@ -249,7 +255,7 @@ class UnaryExchange implements JsonTarget {
   private writeRest(printer: JsonPrinter): void {
     const { exchange } = this;
     const writer = new JsonWriter(this, this.gateway, 0);
-    exchange.onGone = () => writer.stop();
+    exchange.onDisconnect = () => writer.stop();
     exchange.onDrain = () => writer.onDrain();
     writer.add(printer);
     writer.end();
@@ -269,7 +275,7 @@ class UnaryExchange implements JsonTarget {
     this.exchange.end();
   }
 
-  onRoom(): void {}
+  onCapacity(): void {}
 }
 
 const EMPTY = Buffer.alloc(0);
@@ -278,49 +284,49 @@ const EMPTY = Buffer.alloc(0);
  * Reads the single request in an HTTP body. Everything behind it is ignored. An empty body is an
  * empty message. An invalid request is answered here.
  */
-export class OneRequest implements BodyListener {
+export class SingleRequestReader implements BodyListener {
   private readonly exchange: Exchange;
   private readonly onRequest: (message: Buffer) => void;
   private readonly reader: RequestReader;
-  private readonly holding: Holding;
-  private isAnswered = false;
+  private readonly reservation: ByteReservation;
+  private hasResponse = false;
 
   constructor(exchange: Exchange, form: RequestForm, onRequest: (message: Buffer) => void) {
     this.exchange = exchange;
     this.onRequest = onRequest;
     this.reader = new RequestReader(form);
-    this.holding = new Holding(exchange.account);
+    this.reservation = new ByteReservation(exchange.account);
   }
 
   onData(bytes: Buffer): void {
-    if (this.isAnswered || this.reader.isDone) return;
+    if (this.hasResponse || this.reader.isDone) return;
     this.reader.read(bytes, 0);
     const { outcome } = this.reader;
-    if (outcome?.kind === "refused") this.refuse(outcome.status);
-    else this.holding.set(this.reader.heldBytes);
+    if (outcome?.kind === "rejected") this.reject(outcome.status);
+    else this.reservation.set(this.reader.heldBytes);
   }
 
   onEnd(): void {
-    if (!this.isAnswered) this.finish(this.reader.end());
+    if (!this.hasResponse) this.finish(this.reader.end());
   }
 
   /** If the request was complete before the body broke, it is served. */
   onBroken(reason: string): void {
-    if (this.isAnswered) return;
+    if (this.hasResponse) return;
     const { outcome } = this.reader;
-    if (outcome === undefined) this.refuse(badRequest(reason));
+    if (outcome === undefined) this.reject(badRequest(reason));
     else this.finish(outcome);
   }
 
   private finish(outcome: RequestOutcome): void {
-    if (outcome.kind === "refused") return this.refuse(outcome.status);
-    this.holding.set(0);
+    if (outcome.kind === "rejected") return this.reject(outcome.status);
+    this.reservation.set(0);
     this.onRequest(outcome.kind === "nothing" ? EMPTY : outcome.message);
   }
 
-  private refuse(status: Status): void {
-    this.isAnswered = true;
-    this.holding.set(0);
-    answerStatus(this.exchange, status);
+  private reject(status: Status): void {
+    this.hasResponse = true;
+    this.reservation.set(0);
+    respondWithStatus(this.exchange, status);
   }
 }

@@ -3,7 +3,6 @@
 export { Gateway } from "./gateway.ts";
 export { GatewaySockets } from "./gateway-socket.ts";
 export {
-  answerError,
   type BodyListener,
   type Exchange,
   type Handler,
@@ -13,6 +12,7 @@ export {
   onlyGet,
   PLAIN_TEXT,
   type RequestUrl,
+  respondWithError,
 } from "./http/exchange.ts";
 export { Http1Exchange } from "./http/http1-exchange.ts";
 export { Http2Exchange } from "./http/http2-exchange.ts";

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { createKeyValue, createResponseHeader, encodeKeyValue, encodeRangeResponse } from "@etcd-ts/proto";
 import fc from "fast-check";
 import { JsonPrinter } from "./json-printer.ts";
-import { PIECE_CHARACTERS } from "./limits.ts";
+import { CHUNK_CHARACTERS } from "./limits.ts";
 import { messagePlan } from "./message-plan.ts";
 
 const plan = messagePlan("etcdserverpb.RangeResponse");
@@ -21,24 +21,24 @@ function rangeOf(values: readonly Uint8Array[]): Buffer {
 
 function print(parts: readonly Uint8Array[], textMode = false): string[] {
   const printer = new JsonPrinter({ plan, textMode, htmlSafe: false, before: "<", after: ">" }, parts);
-  const pieces: string[] = [];
-  while (!printer.isDone) pieces.push(printer.next());
+  const chunks: string[] = [];
+  while (!printer.isDone) chunks.push(printer.next());
   assert.equal(printer.heldBytes, 0);
-  return pieces;
+  return chunks;
 }
 
-function shown(pieces: readonly string[]): Shown {
-  const text = pieces.join("");
+function shown(chunks: readonly string[]): Shown {
+  const text = chunks.join("");
   assert.match(text.slice(0, 2) + text.slice(-2), /^<\{\}>$/);
   return JSON.parse(text.slice(1, -1));
 }
 
 test("a long answer comes in pieces of bounded length", () => {
   const values = [Buffer.alloc(1_000_000, 1), Buffer.alloc(0), Buffer.alloc(49_153, 2), Buffer.alloc(5, 3)];
-  const pieces = print([rangeOf(values)]);
-  assert.ok(pieces.length > 15);
-  for (const piece of pieces) assert.ok(piece.length < 2.1 * PIECE_CHARACTERS);
-  const { kvs, count } = shown(pieces);
+  const chunks = print([rangeOf(values)]);
+  assert.ok(chunks.length > 15);
+  for (const chunk of chunks) assert.ok(chunk.length < 2.1 * CHUNK_CHARACTERS);
+  const { kvs, count } = shown(chunks);
   assert.equal(count, "4");
   assert.deepEqual(
     kvs.map(({ value }) => value ?? ""),
@@ -48,21 +48,21 @@ test("a long answer comes in pieces of bounded length", () => {
 
 test("long text is not cut within a character", () => {
   const text = `a${"日本 \n😀".repeat(40_000)}`;
-  const pieces = print([rangeOf([Buffer.from(text), Buffer.alloc(100_000, 0xff)])], true);
-  assert.ok(pieces.length > 3);
-  const { kvs } = shown(pieces);
+  const chunks = print([rangeOf([Buffer.from(text), Buffer.alloc(100_000, 0xff)])], true);
+  assert.ok(chunks.length > 3);
+  const { kvs } = shown(chunks);
   assert.equal(kvs[0]?.value, text);
   assert.deepEqual(kvs[1]?.value, { base64: Buffer.alloc(100_000, 0xff).toString("base64") });
 });
 
 test("it does not matter in which parts the answer lies", () => {
-  const answer = rangeOf([Buffer.from("one"), Buffer.alloc(300, 7), Buffer.from("three")]);
-  const whole = print([answer]);
-  const cuts = fc.array(fc.integer({ min: 0, max: answer.length }), { maxLength: 8 });
+  const response = rangeOf([Buffer.from("one"), Buffer.alloc(300, 7), Buffer.from("three")]);
+  const whole = print([response]);
+  const cuts = fc.array(fc.integer({ min: 0, max: response.length }), { maxLength: 8 });
   fc.assert(
     fc.property(cuts, (places) => {
-      const ends = [...places.sort((a, b) => a - b), answer.length];
-      const parts = ends.map((end, i) => answer.subarray(ends[i - 1] ?? 0, end));
+      const ends = [...places.sort((a, b) => a - b), response.length];
+      const parts = ends.map((end, i) => response.subarray(ends[i - 1] ?? 0, end));
       assert.deepEqual(print(parts), whole);
     }),
   );

@@ -10,7 +10,7 @@
 
 import { isUtf8 } from "node:buffer";
 import { asBuffer, assert } from "@etcd-ts/base";
-import { PIECE_CHARACTERS } from "./limits.ts";
+import { CHUNK_CHARACTERS } from "./limits.ts";
 import type { FieldPlan, MessagePlan } from "./message-plan.ts";
 
 export interface PrintForm {
@@ -45,7 +45,7 @@ interface LongValue {
 }
 
 /** Three bytes become four characters of base64. */
-const SLICE_BYTES = (PIECE_CHARACTERS / 4) * 3;
+const SLICE_BYTES = (CHUNK_CHARACTERS / 4) * 3;
 const VARINT = 0;
 const BYTES = 2;
 
@@ -69,11 +69,11 @@ export class JsonPrinter {
     return this.source.length - this.source.position;
   }
 
-  /** Returns the next piece: about `PIECE_CHARACTERS` long, or the rest. */
+  /** Returns the next piece: about `CHUNK_CHARACTERS` long, or the rest. */
   next(): string {
     let json = this.isBegun ? "" : `${this.form.before}{`;
     this.isBegun = true;
-    while (!this.isDone && json.length < PIECE_CHARACTERS) {
+    while (!this.isDone && json.length < CHUNK_CHARACTERS) {
       json += this.long === undefined ? this.field() : this.sliceOf(this.long);
     }
     return json;

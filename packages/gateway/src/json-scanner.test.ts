@@ -5,36 +5,36 @@ import { JsonScanner } from "./json-scanner.ts";
 import { JsonToken } from "./json-token.ts";
 
 /** Scans the text and records the events. */
-function scan(text: string, pieceBytes = Number.POSITIVE_INFINITY) {
+function scan(text: string, chunkBytes = Number.POSITIVE_INFINITY) {
   const token = new JsonToken(1000);
-  const told: string[] = [];
+  const events: string[] = [];
   const scanner = new JsonScanner(
     {
-      onOpen: () => told.push(token.quoted()),
-      onClose: () => told.push("end"),
-      onName: () => told.push(`${token.text()}:`),
-      onScalar: () => told.push(`${token.quoted()} at ${token.line}:${token.column}`),
-      onTextFault: (reason) => told.push(reason),
+      onOpen: () => events.push(token.quoted()),
+      onClose: () => events.push("end"),
+      onName: () => events.push(`${token.text()}:`),
+      onScalar: () => events.push(`${token.quoted()} at ${token.line}:${token.column}`),
+      onTextFault: (reason) => events.push(reason),
     },
     token,
   );
   const bytes = Buffer.from(text);
   let end = 0;
   while (end < bytes.length && !scanner.isWhole && scanner.mistake === undefined) {
-    const piece = Buffer.from(bytes.subarray(end, end + pieceBytes));
-    end += scanner.read(piece, 0);
+    const chunk = Buffer.from(bytes.subarray(end, end + chunkBytes));
+    end += scanner.read(chunk, 0);
   }
   const { mistake } = scanner;
   if (mistake === undefined) scanner.end();
   const state = mistake ?? (scanner.isWhole ? "whole" : scanner.isEmpty ? "empty" : "cut off");
-  return { state, end, told };
+  return { state, end, events };
 }
 
 test("tokens are told in order, with their places", () => {
   assert.deepEqual(scan(' {"a":[1,\n "ä", "b"],"c\\n":{"d":null}} garbage'), {
     state: "whole",
     end: 39,
-    told: [
+    events: [
       ...["{", "a:", "[", "1 at 1:7", '"ä" at 2:2', '"b" at 2:7', "end"],
       ...["c\n:", "{", "d:", "null at 2:23", "end", "end"],
     ],
@@ -43,10 +43,10 @@ test("tokens are told in order, with their places", () => {
 
 test("every value of JSON is found whole, however it is cut into pieces", () => {
   fc.assert(
-    fc.property(fc.json(), fc.integer({ min: 1, max: 7 }), (text, pieceBytes) => {
+    fc.property(fc.json(), fc.integer({ min: 1, max: 7 }), (text, chunkBytes) => {
       const whole = scan(text);
       assert.deepEqual([whole.state, whole.end], ["whole", Buffer.byteLength(text)]);
-      assert.deepEqual(scan(text, pieceBytes), whole);
+      assert.deepEqual(scan(text, chunkBytes), whole);
     }),
   );
 });

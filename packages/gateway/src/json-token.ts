@@ -26,12 +26,12 @@ const LONE_SURROGATE = /[\ud800-\udbff](?![\udc00-\udfff])|(?<![\ud800-\udbff])[
 const NOTHING = Buffer.alloc(0);
 
 /** Both start at 1. A column is a character. */
-export interface Place {
+export interface TextPosition {
   readonly line: number;
   readonly column: number;
 }
 
-export class JsonToken implements Place {
+export class JsonToken implements TextPosition {
   kind: TokenKind = "null";
   /** The place where it begins. */
   line = 1;

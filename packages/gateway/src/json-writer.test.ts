@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ByteBudget, SharedTurns, STILL_CLOCK } from "@etcd-ts/base";
+import { ByteBudget, FROZEN_CLOCK, SliceScheduler } from "@etcd-ts/base";
 import type { Status } from "@etcd-ts/proto";
 import { createKeyValue, encodeKeyValue } from "@etcd-ts/proto";
 import { JsonPrinter } from "./json-printer.ts";
@@ -28,13 +28,13 @@ class SlowClient implements JsonTarget {
     this.ended = status;
   }
 
-  onRoom(): void {}
+  onCapacity(): void {}
 }
 
 function bench(chunkCharacters: number) {
   const client = new SlowClient();
   const parts = {
-    turns: new SharedTurns({ stepsPerTurn: STEPS_PER_TURN, clock: STILL_CLOCK }),
+    scheduler: new SliceScheduler({ stepsPerTurn: STEPS_PER_TURN, clock: FROZEN_CLOCK }),
     faults: { onUnexpected() {} },
   };
   const writer = new JsonWriter(client, parts, chunkCharacters);
@@ -55,9 +55,9 @@ test("a short answer leaves at once, a long one over several turns", async () =>
   add(Buffer.alloc(2_000_000));
   writer.end();
   assert.equal(client.chunks.length, 2);
-  let turns = 0;
-  for (; client.ended === undefined; turns++) await nextTurn();
-  assert.ok(turns >= 4 && client.chunks.length > 30);
+  let scheduler = 0;
+  for (; client.ended === undefined; scheduler++) await nextTurn();
+  assert.ok(scheduler >= 4 && client.chunks.length > 30);
   assert.equal(JSON.parse(client.chunks.slice(1).join("")).value.length, Math.ceil(2_000_000 / 3) * 4);
 });
 
@@ -67,9 +67,9 @@ test("a client that takes each chunk at once gets a long answer over several tur
   client.onChunk = () => process.nextTick(() => writer.onDrain());
   add(Buffer.alloc(2_000_000));
   writer.end();
-  let turns = 0;
-  for (; client.ended === undefined; turns++) await nextTurn();
-  assert.ok(turns >= 4);
+  let scheduler = 0;
+  for (; client.ended === undefined; scheduler++) await nextTurn();
+  assert.ok(scheduler >= 4);
 });
 
 test("answers wait in their own form while the client takes nothing", async () => {

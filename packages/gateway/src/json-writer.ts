@@ -3,7 +3,7 @@
  * protobuf form. It is converted piece by piece, each one when the last has been sent.
  */
 
-import { type ByteAccount, Holding, type SharedTurns } from "@etcd-ts/base";
+import { type ByteAccount, ByteReservation, type SliceScheduler } from "@etcd-ts/base";
 import { Code } from "@etcd-ts/grpc";
 import type { Status } from "@etcd-ts/proto";
 import { type FaultListener, statusOfFault } from "./gateway-error.ts";
@@ -13,18 +13,18 @@ import type { JsonPrinter } from "./json-printer.ts";
 export interface JsonTarget {
   readonly account: ByteAccount;
   /**
-   * `endsAnswer` is false if more chunks of the same answer follow. Returns false if the caller
+   * `endsResponse` is false if more chunks of the same answer follow. Returns false if the caller
    * must wait for `onDrain`.
    */
-  write(chunk: string, endsAnswer: boolean): boolean;
+  write(chunk: string, endsResponse: boolean): boolean;
   /** Called when no more text follows. */
   end(status: Status): void;
   /** Called when less data waits than before, even if the client has not read any. */
-  onRoom(): void;
+  onCapacity(): void;
 }
 
 export interface WriterParts {
-  readonly turns: SharedTurns;
+  readonly scheduler: SliceScheduler;
   readonly faults: FaultListener;
 }
 
@@ -34,7 +34,7 @@ export class JsonWriter {
   private readonly target: JsonTarget;
   private readonly parts: WriterParts;
   private readonly chunkCharacters: number;
-  private readonly holding: Holding;
+  private readonly reservation: ByteReservation;
   private readonly waiting: JsonPrinter[] = [];
   private waitingBytes = 0;
   /** The text that was printed of the first answer and not written yet. */
@@ -52,7 +52,7 @@ export class JsonWriter {
     this.target = target;
     this.parts = parts;
     this.chunkCharacters = chunkCharacters;
-    this.holding = new Holding(target.account);
+    this.reservation = new ByteReservation(target.account);
   }
 
   get heldBytes(): number {
@@ -64,7 +64,7 @@ export class JsonWriter {
     this.waiting.push(printer);
     this.waitingBytes += printer.heldBytes;
     this.goOn();
-    this.holding.set(this.heldBytes);
+    this.reservation.set(this.heldBytes);
   }
 
   /** Ends after all waiting answers. */
@@ -86,7 +86,7 @@ export class JsonWriter {
     this.waiting.length = 0;
     this.waitingBytes = 0;
     this.chunk = "";
-    this.holding.set(0);
+    this.reservation.set(0);
   }
 
   /**
@@ -100,13 +100,13 @@ export class JsonWriter {
 
   private goOn(): void {
     if (this.awaitsTurn || this.awaitsClient) return;
-    const { turns } = this.parts;
-    if (turns.mustWait(this.heldBytes) || turns.time(() => this.step())) this.waitForTurn();
+    const { scheduler } = this.parts;
+    if (scheduler.mustWait(this.heldBytes) || scheduler.time(() => this.step())) this.waitForTurn();
   }
 
   private waitForTurn(): void {
     this.awaitsTurn = true;
-    this.parts.turns.add(this.stepInTurn);
+    this.parts.scheduler.add(this.stepInTurn);
   }
 
   private get hasMore(): boolean {
@@ -115,8 +115,8 @@ export class JsonWriter {
 
   private readonly stepInTurn = (): boolean => {
     this.awaitsTurn = this.step();
-    this.holding.set(this.heldBytes);
-    this.target.onRoom();
+    this.reservation.set(this.heldBytes);
+    this.target.onCapacity();
     return this.awaitsTurn;
   };
 

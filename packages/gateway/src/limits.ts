@@ -20,7 +20,7 @@ export const JSON_BYTES_FACTOR = 32;
 export const TOKEN_BYTES_FACTOR = 4;
 
 /** JSON is printed and written in pieces of about this length. A multiple of 4. */
-export const PIECE_CHARACTERS = 65_536;
+export const CHUNK_CHARACTERS = 65_536;
 /**
  * A line of a stream is sent as one chunk, because some clients parse each chunk as a line. Longer
  * lines need several.

@@ -8,7 +8,7 @@
  */
 
 import type { TokenListener } from "./json-scanner.ts";
-import type { JsonToken, Place } from "./json-token.ts";
+import type { JsonToken, TextPosition } from "./json-token.ts";
 import { NUMBER_CHARACTERS_MAX } from "./limits.ts";
 import type { FieldPlan, MessagePlan } from "./message-plan.ts";
 import { WireMessage } from "./wire-message.ts";
@@ -33,7 +33,7 @@ interface ListContext {
 interface WrappedContext {
   readonly kind: "wrapped";
   readonly field: FieldPlan;
-  readonly place: Place;
+  readonly place: TextPosition;
   isGiven: boolean;
 }
 
@@ -48,7 +48,7 @@ export class RequestBuilder implements TokenListener {
   /** The field whose value comes next. Undefined if the value is ignored. */
   private member: FieldPlan | undefined;
   /** The name of a oneof's member: its place, and how it was written. */
-  private memberPlace: Place = { line: 1, column: 1 };
+  private memberPlace: TextPosition = { line: 1, column: 1 };
   private memberName = "";
   /** How many objects and lists are open within an ignored value. */
   private skippedDepth = 0;
@@ -66,7 +66,7 @@ export class RequestBuilder implements TokenListener {
     const context = this.contexts[this.contexts.length - 1]!;
     if (context.kind === "message") this.beginMember(context);
     else if (context.kind === "wrapped" && (context.isGiven || this.token.text() !== "base64"))
-      this.refuseWrapped(context);
+      this.rejectWrapped(context);
   }
 
   onOpen(): void {
@@ -74,7 +74,7 @@ export class RequestBuilder implements TokenListener {
     if (this.isOverlooked) return;
     const context = this.contexts[this.contexts.length - 1];
     if (context === undefined) return this.openMessage(this.plan, undefined);
-    if (context.kind === "wrapped") return this.refuseWrapped(context);
+    if (context.kind === "wrapped") return this.rejectWrapped(context);
     if (context.kind === "list") return this.openValue(context.field);
     const { member } = this;
     if (member === undefined) this.skippedDepth = 1;
@@ -90,17 +90,17 @@ export class RequestBuilder implements TokenListener {
   onScalar(): void {
     if (this.isOverlooked) return;
     const context = this.contexts[this.contexts.length - 1];
-    if (context === undefined) return this.refuseToken();
+    if (context === undefined) return this.rejectToken();
     if (context.kind === "wrapped") return this.wrappedValue(context);
     if (context.kind === "list") return this.scalar(context.field);
     const { member } = this;
     if (member === undefined || this.token.kind === "null") return;
-    if (member.field.repeated) this.refuseToken();
+    if (member.field.repeated) this.rejectToken();
     else if (this.claimOneof(context, member)) this.scalar(member);
   }
 
   onTextFault(reason: string): void {
-    if (this.misfit === undefined) this.refuseSyntax(reason);
+    if (this.misfit === undefined) this.rejectSyntax(reason);
   }
 
   private get isOverlooked(): boolean {
@@ -115,7 +115,7 @@ export class RequestBuilder implements TokenListener {
     this.member = member;
     if (member === undefined) return;
     const bit = 1 << member.index;
-    if ((context.seenFields & bit) !== 0) return this.refuse(`duplicate field ${token.quoted()}`, token);
+    if ((context.seenFields & bit) !== 0) return this.reject(`duplicate field ${token.quoted()}`, token);
     context.seenFields |= bit;
     if (member.field.oneof === undefined) return;
     this.memberPlace = { line: token.line, column: token.column };
@@ -130,20 +130,20 @@ export class RequestBuilder implements TokenListener {
       return true;
     }
     const oneof = `${context.plan.descriptor.typeName}.${field.oneof}`;
-    this.refuse(`error parsing ${this.memberName}, oneof ${oneof} is already set`, this.memberPlace);
+    this.reject(`error parsing ${this.memberName}, oneof ${oneof} is already set`, this.memberPlace);
     return false;
   }
 
   /** `number` is that of the field with the message. Undefined for the request itself. */
   private openMessage(plan: MessagePlan, number: number | undefined): void {
-    if (this.token.kind !== "{") return this.refuseToken();
+    if (this.token.kind !== "{") return this.rejectToken();
     this.contexts.push({ kind: "message", plan, seenFields: 0, seenOneof: undefined });
     if (number !== undefined) this.message.beginInner(number);
   }
 
   private openList(field: FieldPlan): void {
     if (this.token.kind === "[") this.contexts.push({ kind: "list", field });
-    else this.refuseToken();
+    else this.rejectToken();
   }
 
   private openValue(planned: FieldPlan): void {
@@ -151,12 +151,12 @@ export class RequestBuilder implements TokenListener {
     if (message !== undefined) return this.openMessage(message, field.number);
     const { kind, line, column } = this.token;
     const isWrapped = this.textMode && field.type === "bytes" && kind === "{";
-    if (!isWrapped) return this.refuseValue(planned);
+    if (!isWrapped) return this.rejectValue(planned);
     this.contexts.push({ kind: "wrapped", field: planned, place: { line, column }, isGiven: false });
   }
 
   private closeContext(context: Context): void {
-    if (context.kind === "wrapped" && !context.isGiven) this.refuseWrapped(context);
+    if (context.kind === "wrapped" && !context.isGiven) this.rejectWrapped(context);
     if (context.kind === "message" && this.contexts.length > 0) this.message.endInner();
   }
 
@@ -165,7 +165,7 @@ export class RequestBuilder implements TokenListener {
   private scalar(planned: FieldPlan): void {
     switch (planned.field.type) {
       case "message":
-        return this.refuseToken();
+        return this.rejectToken();
       case "enum":
         return this.enumValue(planned);
       case "bool":
@@ -181,13 +181,13 @@ export class RequestBuilder implements TokenListener {
 
   private bool(planned: FieldPlan): void {
     const { kind } = this.token;
-    if (kind !== "true" && kind !== "false") return this.refuseValue(planned);
+    if (kind !== "true" && kind !== "false") return this.rejectValue(planned);
     this.message.varint(planned.field.number, kind === "true" ? 1n : 0n);
   }
 
   private enumValue(planned: FieldPlan): void {
     if (this.token.kind === "number") return this.integer(planned, "int32");
-    if (this.token.kind !== "string") return this.refuseValue(planned);
+    if (this.token.kind !== "string") return this.rejectValue(planned);
     const name = this.token.text();
     const value = planned.enumType?.values.find((it) => it.name === name);
     if (value !== undefined) this.message.varint(planned.field.number, BigInt(value.number));
@@ -198,14 +198,14 @@ export class RequestBuilder implements TokenListener {
     const { token } = this;
     const isNumber = token.kind === "number" || token.kind === "string";
     const value = isNumber ? integerOf(token.text(), type) : undefined;
-    if (value === undefined) this.refuseValue(planned);
+    if (value === undefined) this.rejectValue(planned);
     else this.message.varint(planned.field.number, value);
   }
 
   private textValue(planned: FieldPlan): void {
     const { token, message } = this;
     const { number } = planned.field;
-    if (token.kind !== "string") return this.refuseValue(planned);
+    if (token.kind !== "string") return this.rejectValue(planned);
     if (token.isCut) return message.omit(number, token.textLength);
     const text = token.text();
     message.bytes(number, Buffer.byteLength(text), (target, at) => target.write(text, at));
@@ -224,38 +224,38 @@ export class RequestBuilder implements TokenListener {
         isBase64 = writeBase64(text, target, at);
       });
     }
-    if (!isBase64) this.refuseValue(planned);
+    if (!isBase64) this.rejectValue(planned);
   }
 
   private wrappedValue(context: WrappedContext): void {
     context.isGiven = this.token.kind === "string";
     if (context.isGiven) this.base64(context.field);
-    else this.refuseWrapped(context);
+    else this.rejectWrapped(context);
   }
 
   // ---- errors -----------------------------------------------------------------------------------
 
-  private refuseToken(): void {
-    this.refuseSyntax(`unexpected token ${this.token.quoted()}`);
+  private rejectToken(): void {
+    this.rejectSyntax(`unexpected token ${this.token.quoted()}`);
   }
 
-  private refuseValue({ field }: FieldPlan): void {
-    this.refuse(
+  private rejectValue({ field }: FieldPlan): void {
+    this.reject(
       `invalid value for ${field.type} field ${field.jsonName}: ${this.token.quoted()}`,
       this.token,
     );
   }
 
-  private refuseWrapped({ field: { field }, place }: WrappedContext): void {
-    this.refuse(`invalid value for ${field.type} field ${field.jsonName}: {`, place);
+  private rejectWrapped({ field: { field }, place }: WrappedContext): void {
+    this.reject(`invalid value for ${field.type} field ${field.jsonName}: {`, place);
   }
 
-  private refuseSyntax(reason: string): void {
+  private rejectSyntax(reason: string): void {
     const { line, column } = this.token;
     this.misfit = `proto: syntax error (line ${line}:${column}): ${reason}`;
   }
 
-  private refuse(reason: string, { line, column }: Place): void {
+  private reject(reason: string, { line, column }: TextPosition): void {
     this.misfit = `proto: (line ${line}:${column}): ${reason}`;
   }
 }

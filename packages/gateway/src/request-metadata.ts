@@ -33,23 +33,23 @@ export type ContextOutcome =
       /** Whether keys and values are text, and not base64. */
       readonly textMode: boolean;
     }
-  | { readonly ok: false; readonly refused: Status };
+  | { readonly ok: false; readonly rejected: Status };
 
 export function callContext(exchange: Exchange, { query }: RequestUrl): ContextOutcome {
   const fields: string[] = [];
   for (let i = 0; i < exchange.fields.length; i += 2) {
-    const refused = addField(fields, exchange.fields[i]!, exchange.fields[i + 1]!);
-    if (refused !== undefined) return { ok: false, refused };
+    const rejected = addField(fields, exchange.fields[i]!, exchange.fields[i + 1]!);
+    if (rejected !== undefined) return { ok: false, rejected };
   }
   fields.push("x-forwarded-for", forwardedFor(exchange), "x-forwarded-host", exchange.host);
   const timeout = exchange.header("grpc-timeout");
   const timeoutMs = timeout === undefined ? 0 : timeoutToMs(timeout);
-  if (timeoutMs === undefined) return { ok: false, refused: badRequest(`invalid grpc-timeout: ${timeout}`) };
+  if (timeoutMs === undefined) return { ok: false, rejected: badRequest(`invalid grpc-timeout: ${timeout}`) };
   // The original has no such choice, and ignores the query. A slip here would store bytes that the
   // client did not mean.
   const encoding = query.get("encoding") ?? exchange.header("etcd-encoding") ?? "base64";
   if (encoding !== "utf8" && encoding !== "base64")
-    return { ok: false, refused: badRequest("unknown encoding: it is utf8 or base64") };
+    return { ok: false, rejected: badRequest("unknown encoding: it is utf8 or base64") };
   // A timeout of zero means none.
   const context = { metadata: new LocalMetadata(fields), timeoutMs: timeoutMs || Number.POSITIVE_INFINITY };
   return { ok: true, context, textMode: encoding === "utf8" };

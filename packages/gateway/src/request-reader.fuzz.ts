@@ -12,7 +12,7 @@ const TYPES = ["RangeRequest", "PutRequest", "TxnRequest", "WatchRequest", "Leas
 const MESSAGE_BYTES_MAX = 500;
 /** For any input, the memory in use depends only on the largest message. */
 const HELD_BYTES_MAX = 20 * MESSAGE_BYTES_MAX;
-const PIECE_BYTES = 3;
+const CHUNK_BYTES = 3;
 
 const BODIES: readonly (readonly [type: number, body: string])[] = [
   [0, '{"key":"Zm9v","range_end":"Zm9w","limit":"7","sort_order":"DESCEND","keysOnly":true}'],
@@ -22,11 +22,11 @@ const BODIES: readonly (readonly [type: number, body: string])[] = [
   [4, '{"ID":"9223372036854775807","TTL":60}'],
 ];
 
-interface Outcome {
+interface FuzzResult {
   readonly message: Buffer;
 }
 
-export const target: FuzzTarget<Outcome> = {
+export const target: FuzzTarget<FuzzResult> = {
   *seeds() {
     for (const [type, body] of BODIES) {
       yield Buffer.concat([Buffer.from([type]), Buffer.from(body)]);
@@ -42,22 +42,22 @@ export const target: FuzzTarget<Outcome> = {
     };
     const body = bytes.subarray(1);
     const outcome = readRequest(body, form);
-    assert(textOf(outcome) === textOf(readInPieces(body, form)), "the outcome does not depend on the pieces");
+    assert(textOf(outcome) === textOf(readInChunks(body, form)), "the outcome does not depend on the pieces");
     return outcome.kind === "request" ? outcome : undefined;
   },
   isDeep: ({ message }) => message.length > 45,
 };
 
-function readInPieces(body: Buffer, form: RequestForm): RequestOutcome {
+function readInChunks(body: Buffer, form: RequestForm): RequestOutcome {
   const reader = new RequestReader(form);
-  for (let at = 0; at < body.length && reader.outcome === undefined; at += PIECE_BYTES) {
-    reader.read(Buffer.from(body.subarray(at, at + PIECE_BYTES)), 0);
+  for (let at = 0; at < body.length && reader.outcome === undefined; at += CHUNK_BYTES) {
+    reader.read(Buffer.from(body.subarray(at, at + CHUNK_BYTES)), 0);
     assert(reader.heldBytes <= HELD_BYTES_MAX, "little is held of a request");
   }
   return reader.end();
 }
 
 function textOf(outcome: RequestOutcome): string {
-  if (outcome.kind === "refused") return outcome.status.message;
+  if (outcome.kind === "rejected") return outcome.status.message;
   return outcome.kind === "request" ? outcome.message.toString("hex") : "";
 }

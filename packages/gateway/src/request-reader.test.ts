@@ -13,23 +13,23 @@ const formOf = (type: string, textMode = false) => ({
   messageBytesMax: MESSAGE_BYTES_MAX,
 });
 
-function refusal(outcome: RequestOutcome): string {
-  assert.ok(outcome.kind === "refused");
+function rejection(outcome: RequestOutcome): string {
+  assert.ok(outcome.kind === "rejected");
   return `${outcome.status.code} ${outcome.status.message}`;
 }
 
 /** Reads an endless input. Returns the largest memory in use, and how much was read. */
 function readEndless(type: string, start: string, more: string) {
   const reader = new RequestReader(formOf(type));
-  const piece = Buffer.from(more);
+  const chunk = Buffer.from(more);
   reader.read(Buffer.from(start), 0);
   let heldBytes = 0;
   let readBytes = 0;
-  for (; !reader.isDone && readBytes < 1e7; readBytes += piece.length) {
-    reader.read(piece, 0);
+  for (; !reader.isDone && readBytes < 1e7; readBytes += chunk.length) {
+    reader.read(chunk, 0);
     heldBytes = Math.max(heldBytes, reader.heldBytes);
   }
-  return { heldBytes, readBytes, refused: refusal(reader.end()) };
+  return { heldBytes, readBytes, rejected: rejection(reader.end()) };
 }
 
 test("a value as large as a message may be is taken in all forms of base64", () => {
@@ -55,9 +55,9 @@ test("a larger message is refused with its size, however large", () => {
     const size = 3 + 1 + (bytes < 16_384 ? 2 : 3) + bytes;
     const text = `8 grpc: received message larger than max (${size} vs. ${MESSAGE_BYTES_MAX})`;
     const body = `{"key":"YQ==","value":"${value}"}`;
-    assert.equal(refusal(readRequest(Buffer.from(body), formOf("PutRequest"))), text);
+    assert.equal(rejection(readRequest(Buffer.from(body), formOf("PutRequest"))), text);
     const escaped = body.replaceAll("/", "\\/");
-    assert.equal(refusal(readRequest(Buffer.from(escaped), formOf("PutRequest"))), text);
+    assert.equal(rejection(readRequest(Buffer.from(escaped), formOf("PutRequest"))), text);
   }
 });
 
@@ -70,17 +70,17 @@ test("JSON that never ends is cut off, and little of it is held", () => {
     list: readEndless("TxnRequest", '{"success":[{}', ",{}".repeat(300)),
     name: readEndless("RangeRequest", '{"', "a".repeat(1000)),
   };
-  for (const [name, { heldBytes, readBytes, refused }] of Object.entries(cases)) {
+  for (const [name, { heldBytes, readBytes, rejected }] of Object.entries(cases)) {
     assert.ok(heldBytes <= 10 * MESSAGE_BYTES_MAX, `${name} holds ${heldBytes} bytes`);
     assert.ok(readBytes <= 33 * MESSAGE_BYTES_MAX, `${name} reads ${readBytes} bytes`);
-    assert.match(refused, /^8 (grpc: received message larger than max|http: request body too large)/, name);
+    assert.match(rejected, /^8 (grpc: received message larger than max|http: request body too large)/, name);
   }
 });
 
 test("numbers longer than anybody writes them are refused, and not worked out", () => {
   for (const limit of [`${"9".repeat(7e6)}`, `"${"9".repeat(7e6)}"`, `1${"0".repeat(5000)}e-5000`]) {
     const form = { ...formOf("RangeRequest"), messageBytesMax: 2 ** 21 };
-    const text = refusal(readRequest(Buffer.from(`{"limit":${limit}}`), form));
+    const text = rejection(readRequest(Buffer.from(`{"limit":${limit}}`), form));
     assert.match(text, /^3 proto: \(line 1:10\): invalid value for int64 field limit: ["\d]\d*\.\.\.$/);
     assert.ok(text.length < 1200);
   }

@@ -17,7 +17,7 @@ export type RequestOutcome =
   | { readonly kind: "request"; readonly message: Buffer }
   /** Only white space. */
   | { readonly kind: "nothing" }
-  | { readonly kind: "refused"; readonly status: Status };
+  | { readonly kind: "rejected"; readonly status: Status };
 
 /** The expected type and mode of a request, and who receives exceptions while it is read. */
 export interface RequestForm extends FaultListener {
@@ -65,7 +65,7 @@ export class RequestReader {
     try {
       return this.scan(bytes, from);
     } catch (error) {
-      this.outcome = refused(statusOfFault(this.faults, error));
+      this.outcome = rejected(statusOfFault(this.faults, error));
       return bytes.length;
     }
   }
@@ -74,7 +74,7 @@ export class RequestReader {
     const to = this.scanner.read(bytes, from);
     this.jsonBytes += to - from;
     const { mistake, isWhole } = this.scanner;
-    if (mistake !== undefined) this.outcome = refused(badRequest(mistake));
+    if (mistake !== undefined) this.outcome = rejected(badRequest(mistake));
     else if (isWhole) this.outcome = this.whole();
     else if (this.jsonBytes > this.messageBytesMax * JSON_BYTES_FACTOR) this.outcome = this.endless();
     return to;
@@ -87,22 +87,22 @@ export class RequestReader {
       this.scanner.end();
       if (this.scanner.isWhole) return this.whole();
     } catch (error) {
-      return refused(statusOfFault(this.faults, error));
+      return rejected(statusOfFault(this.faults, error));
     }
-    return this.scanner.isEmpty ? { kind: "nothing" } : refused(badRequest("unexpected EOF"));
+    return this.scanner.isEmpty ? { kind: "nothing" } : rejected(badRequest("unexpected EOF"));
   }
 
   private whole(): RequestOutcome {
     const { misfit, message } = this.builder;
-    if (misfit !== undefined) return refused(badRequest(misfit));
-    if (message.isTooLarge) return refused(this.tooLarge(message.size));
+    if (misfit !== undefined) return rejected(badRequest(misfit));
+    if (message.isTooLarge) return rejected(this.tooLarge(message.size));
     return { kind: "request", message: message.finish() };
   }
 
   private endless(): RequestOutcome {
     const { message } = this.builder;
-    if (this.token.isCut) return refused(this.tooLarge(message.size + this.token.length));
-    return refused(message.isTooLarge ? this.tooLarge(message.size) : TOO_LONG);
+    if (this.token.isCut) return rejected(this.tooLarge(message.size + this.token.length));
+    return rejected(message.isTooLarge ? this.tooLarge(message.size) : TOO_LONG);
   }
 
   private tooLarge(size: number): Status {
@@ -111,8 +111,8 @@ export class RequestReader {
   }
 }
 
-function refused(status: Status): RequestOutcome {
-  return { kind: "refused", status };
+function rejected(status: Status): RequestOutcome {
+  return { kind: "rejected", status };
 }
 
 /** Reads the single request in a complete body. Everything behind it is ignored. */

@@ -4,31 +4,31 @@
  * body can contain thousands.
  */
 
-import { type ByteAccount, Holding, type SharedTurns } from "@etcd-ts/base";
+import { type ByteAccount, ByteReservation, type SliceScheduler } from "@etcd-ts/base";
 import type { Status } from "@etcd-ts/proto";
 import { READ_BYTES_PER_STEP, REQUESTS_PER_STEP } from "./limits.ts";
 import { type RequestForm, type RequestOutcome, RequestReader } from "./request-reader.ts";
 
 /** Receives the requests. */
-export interface RequestTaker {
+export interface RequestConsumer {
   readonly account: ByteAccount;
   /** If false, no requests are passed on until `goOn` is called. */
   readonly takesRequests: boolean;
   onRequest(message: Buffer): void;
-  /** Called after the last request. `refused` is the error if the next one was invalid. */
-  onLastRequest(refused: Status | undefined): void;
+  /** Called after the last request. `rejected` is the error if the next one was invalid. */
+  onLastRequest(rejected: Status | undefined): void;
   /** `waits`: whether bytes wait, so that the client should send no more. */
   onBacklog(waits: boolean): void;
 }
 
 export class RequestSequence {
-  private readonly taker: RequestTaker;
+  private readonly consumer: RequestConsumer;
   private readonly form: RequestForm;
-  private readonly turns: SharedTurns;
-  private readonly holding: Holding;
+  private readonly scheduler: SliceScheduler;
+  private readonly reservation: ByteReservation;
   private reader: RequestReader;
   /** Pieces that have not been read. The first one is read up to `at`. */
-  private readonly pieces: Buffer[] = [];
+  private readonly chunks: Buffer[] = [];
   private at = 0;
   private waitingBytes = 0;
   private hasBacklog = false;
@@ -36,18 +36,18 @@ export class RequestSequence {
   private isBodyOver = false;
   private isOver = false;
 
-  constructor(taker: RequestTaker, form: RequestForm, turns: SharedTurns) {
-    this.taker = taker;
+  constructor(consumer: RequestConsumer, form: RequestForm, scheduler: SliceScheduler) {
+    this.consumer = consumer;
     this.form = form;
-    this.turns = turns;
-    this.holding = new Holding(taker.account);
+    this.scheduler = scheduler;
+    this.reservation = new ByteReservation(consumer.account);
     this.reader = new RequestReader(form);
   }
 
   add(bytes: Buffer): void {
     if (this.isOver) return;
     for (let at = 0; at < bytes.length; at += READ_BYTES_PER_STEP) {
-      this.pieces.push(bytes.subarray(at, at + READ_BYTES_PER_STEP));
+      this.chunks.push(bytes.subarray(at, at + READ_BYTES_PER_STEP));
     }
     this.waitingBytes += bytes.length;
     this.goOn();
@@ -62,17 +62,17 @@ export class RequestSequence {
   /** Called when requests are no longer needed. */
   stop(): void {
     this.isOver = true;
-    this.pieces.length = 0;
-    this.holding.set(0);
-    this.tellBacklog();
+    this.chunks.length = 0;
+    this.reservation.set(0);
+    this.reportBacklog();
   }
 
   /** Called when requests are accepted again. */
   goOn(): void {
     if (this.awaitsTurn || this.isOver) return;
-    const { turns } = this;
-    this.awaitsTurn = turns.mustWait(this.waitingBytes) || turns.time(() => this.step());
-    if (this.awaitsTurn) turns.add(this.stepInTurn);
+    const { scheduler } = this;
+    this.awaitsTurn = scheduler.mustWait(this.waitingBytes) || scheduler.time(() => this.step());
+    if (this.awaitsTurn) scheduler.add(this.stepInTurn);
   }
 
   private readonly stepInTurn = (): boolean => {
@@ -85,20 +85,20 @@ export class RequestSequence {
     let bytesLeft = READ_BYTES_PER_STEP;
     for (let i = 0; i < REQUESTS_PER_STEP && bytesLeft > 0 && this.canRead(); i++) bytesLeft -= this.read();
     if (this.isOver) return false;
-    this.holding.set(this.waitingBytes + this.reader.heldBytes);
-    this.tellBacklog();
+    this.reservation.set(this.waitingBytes + this.reader.heldBytes);
+    this.reportBacklog();
     return this.canRead();
   }
 
-  private tellBacklog(): void {
-    const hasBacklog = this.pieces.length > 0;
+  private reportBacklog(): void {
+    const hasBacklog = this.chunks.length > 0;
     if (hasBacklog === this.hasBacklog) return;
     this.hasBacklog = hasBacklog;
-    this.taker.onBacklog(hasBacklog);
+    this.consumer.onBacklog(hasBacklog);
   }
 
   private canRead(): boolean {
-    return !this.isOver && this.taker.takesRequests && (this.pieces.length > 0 || this.isBodyOver);
+    return !this.isOver && this.consumer.takesRequests && (this.chunks.length > 0 || this.isBodyOver);
   }
 
   /**
@@ -106,17 +106,17 @@ export class RequestSequence {
    * were.
    */
   private read(): number {
-    const [piece] = this.pieces;
-    if (piece === undefined) {
+    const [chunk] = this.chunks;
+    if (chunk === undefined) {
       this.onOutcome(this.reader.end());
       return 0;
     }
     const before = this.at;
-    this.at = this.reader.read(piece, before);
+    this.at = this.reader.read(chunk, before);
     const count = this.at - before;
     this.waitingBytes -= count;
-    if (this.at === piece.length) {
-      this.pieces.shift();
+    if (this.at === chunk.length) {
+      this.chunks.shift();
       this.at = 0;
     }
     if (this.reader.outcome !== undefined) this.onOutcome(this.reader.outcome);
@@ -125,13 +125,13 @@ export class RequestSequence {
 
   private onOutcome(outcome: RequestOutcome): void {
     if (outcome.kind !== "request")
-      return this.finish(outcome.kind === "refused" ? outcome.status : undefined);
+      return this.finish(outcome.kind === "rejected" ? outcome.status : undefined);
     this.reader = new RequestReader(this.form);
-    this.taker.onRequest(outcome.message);
+    this.consumer.onRequest(outcome.message);
   }
 
-  private finish(refused: Status | undefined): void {
+  private finish(rejected: Status | undefined): void {
     this.stop();
-    this.taker.onLastRequest(refused);
+    this.consumer.onLastRequest(rejected);
   }
 }

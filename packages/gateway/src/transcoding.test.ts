@@ -24,7 +24,7 @@ import { readRequest } from "./request-reader.ts";
 /** Returns the request in wire form, or the error. */
 function onlyRequest(body: Buffer, plan: MessagePlan, textMode: boolean): Buffer | Status {
   const outcome = readRequest(body, { plan, textMode, messageBytesMax: 2 ** 21 });
-  if (outcome.kind === "refused") return outcome.status;
+  if (outcome.kind === "rejected") return outcome.status;
   return outcome.kind === "nothing" ? Buffer.alloc(0) : outcome.message;
 }
 
@@ -41,7 +41,7 @@ function wire(type: string, json: string, textMode = false): Buffer {
   return request;
 }
 
-function refusal(type: string, json: string | Buffer): string {
+function rejection(type: string, json: string | Buffer): string {
   const request = onlyRequest(Buffer.from(json), messagePlan(`etcdserverpb.${type}`), false);
   assert.ok(!Buffer.isBuffer(request));
   return request.message;
@@ -77,9 +77,9 @@ test("64-bit numbers keep their value", () => {
 test("what is no such number is told as it was written", () => {
   for (const limit of ["1.5", '" 1"', '""', '"0x1"', "true", '"9223372036854775808"', "1e99"]) {
     const reason = `proto: (line 1:10): invalid value for int64 field limit: ${limit}`;
-    assert.equal(refusal("RangeRequest", `{"limit":${limit}}`), reason);
+    assert.equal(rejection("RangeRequest", `{"limit":${limit}}`), reason);
   }
-  assert.match(refusal("RangeRequest", '{"limit":[1]}'), /field limit: \[$/);
+  assert.match(rejection("RangeRequest", '{"limit":[1]}'), /field limit: \[$/);
 });
 
 test("bytes: both alphabets, padding whole or none", () => {
@@ -88,7 +88,7 @@ test("bytes: both alphabets, padding whole or none", () => {
     assert.equal(Buffer.from(range(`{"key":${json}}`).key).toString("hex"), hex);
   }
   for (const json of ['"YQ="', '"a!b"', "5", "[97]", '"YQ\\n=="', '"Y"']) {
-    assert.match(refusal("RangeRequest", `{"key":${json}}`), /invalid value for bytes field key: /);
+    assert.match(rejection("RangeRequest", `{"key":${json}}`), /invalid value for bytes field key: /);
   }
 });
 
@@ -99,11 +99,11 @@ test("enums: by name or number; unknown names are overlooked", () => {
 
 test("a field twice, or two members of a oneof, are refused", () => {
   assert.equal(
-    refusal("RangeRequest", '{"key":"YQ==","key":"Yg=="}'),
+    rejection("RangeRequest", '{"key":"YQ==","key":"Yg=="}'),
     'proto: (line 1:15): duplicate field "key"',
   );
   assert.equal(
-    refusal("TxnRequest", '{"compare":[{"key":"YQ==","target":"VERSION","version":"1","value":"MQ=="}]}'),
+    rejection("TxnRequest", '{"compare":[{"key":"YQ==","target":"VERSION","version":"1","value":"MQ=="}]}'),
     'proto: (line 1:60): error parsing "value", oneof etcdserverpb.Compare.target_union is already set',
   );
 });
@@ -128,10 +128,10 @@ test("tokens out of place", () => {
     '{\n"success":[\n{"request_range":"YQ=="}]}': '(line 3:18): unexpected token "YQ=="',
   };
   for (const [json, reason] of Object.entries(cases)) {
-    assert.equal(refusal("TxnRequest", json), `proto: syntax error ${reason}`);
+    assert.equal(rejection("TxnRequest", json), `proto: syntax error ${reason}`);
   }
   assert.equal(
-    refusal("RangeRequest", Buffer.from('{"\xff":1}', "latin1")),
+    rejection("RangeRequest", Buffer.from('{"\xff":1}', "latin1")),
     "proto: syntax error (line 1:2): invalid UTF-8 in string",
   );
 });

@@ -116,10 +116,10 @@ export class WireMessage {
 
   private grow(count: number): void {
     this.size += count;
-    if (this.isTooLarge) this.letGo();
+    if (this.isTooLarge) this.releaseMemory();
   }
 
-  private letGo(): void {
+  private releaseMemory(): void {
     this.written = NOTHING;
     this.innerAt.length = 0;
     this.innerSize.length = 0;

@@ -46,9 +46,9 @@ const pem = (name: string) => readFileSync(new URL(`../testdata/${name}.pem`, im
 const [CERT, KEY] = [pem("localhost"), pem("localhost-key")];
 
 const TRANSPORTS = ["plain text", "TLS", "a unix socket, compressed"];
-const folder = mkdtempSync(join(tmpdir(), "grpc-"));
-const [OUR_SOCKET, THEIR_SOCKET] = [join(folder, "ours"), join(folder, "theirs")];
-after(() => rmSync(folder, { recursive: true }));
+const directory = mkdtempSync(join(tmpdir(), "grpc-"));
+const [OUR_SOCKET, THEIR_SOCKET] = [join(directory, "ours"), join(directory, "theirs")];
+after(() => rmSync(directory, { recursive: true }));
 
 describe("grpc-js as the client", () => {
   const server = new GrpcServer({ maxReceiveMessageBytes: 10_000_000 });
@@ -122,8 +122,8 @@ describe("grpc-js as the client", () => {
   function unary(client: grpcJs.Client, name: string, request: Buffer, deadlineMs = 20_000): Promise<Buffer> {
     return new Promise((resolve, reject) => {
       const options = { deadline: Date.now() + deadlineMs };
-      client.makeUnaryRequest(`/t.S/${name}`, same, same, request, options, (error, answer) =>
-        error === null ? resolve(answer!) : reject(error),
+      client.makeUnaryRequest(`/t.S/${name}`, same, same, request, options, (error, response) =>
+        error === null ? resolve(response!) : reject(error),
       );
     });
   }
@@ -147,14 +147,14 @@ describe("grpc-js as the client", () => {
     });
 
   test("a stream of requests with one answer", async () => {
-    const answer = await new Promise<Buffer>((resolve, reject) => {
+    const response = await new Promise<Buffer>((resolve, reject) => {
       const call = clients[0]!.makeClientStreamRequest("/t.S/Sum", same, same, (error, value) =>
         error === null ? resolve(value!) : reject(error),
       );
       for (const value of [1, 2, 3]) call.write(number(value));
       call.end();
     });
-    assert.equal(Number(answer), 6);
+    assert.equal(Number(response), 6);
   });
 });
 
@@ -164,24 +164,24 @@ describe("grpc-js as the server", () => {
 
   before(async () => {
     server.addService(SERVICE, {
-      Echo: (call: grpcJs.ServerUnaryCall<Buffer, Buffer>, answer: grpcJs.sendUnaryData<Buffer>) =>
-        answer(null, call.request),
+      Echo: (call: grpcJs.ServerUnaryCall<Buffer, Buffer>, respond: grpcJs.sendUnaryData<Buffer>) =>
+        respond(null, call.request),
       Count(call: grpcJs.ServerWritableStream<Buffer, Buffer>) {
         for (let i = 1; i <= Number(call.request); i++) call.write(number(i));
         call.end();
       },
-      async Sum(call: grpcJs.ServerReadableStream<Buffer, Buffer>, answer: grpcJs.sendUnaryData<Buffer>) {
+      async Sum(call: grpcJs.ServerReadableStream<Buffer, Buffer>, respond: grpcJs.sendUnaryData<Buffer>) {
         let sum = 0;
         for await (const value of call) sum += Number(value);
-        answer(null, number(sum));
+        respond(null, number(sum));
       },
       // Iterating over such a call never ends, with any client.
       Double(call: grpcJs.ServerDuplexStream<Buffer, Buffer>) {
         call.on("data", (value) => call.write(number(Number(value) * 2)));
         call.on("end", () => call.end());
       },
-      Fail: (_: unknown, answer: grpcJs.sendUnaryData<Buffer>) =>
-        answer({ code: grpcJs.status.NOT_FOUND, details: GREETING }),
+      Fail: (_: unknown, respond: grpcJs.sendUnaryData<Buffer>) =>
+        respond({ code: grpcJs.status.NOT_FOUND, details: GREETING }),
       Never() {},
     });
     const insecure = grpcJs.ServerCredentials.createInsecure();

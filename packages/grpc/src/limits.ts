@@ -21,7 +21,7 @@ export const UNREAD_REQUEST_BYTES: Limit = {
   whenFull: "the client has to wait for more window",
 };
 
-export const QUEUED_ANSWER_BYTES: Limit = {
+export const QUEUED_RESPONSE_BYTES: Limit = {
   name: "answers of a connection that wait for its client's windows",
   value: 16_777_216,
   unit: "bytes",
@@ -161,7 +161,7 @@ export const GRPC_LIMITS: readonly Limit[] = [
   TURN_OUTPUT,
   TURN_OUTPUT_TIME,
   UNREAD_OUTPUT,
-  QUEUED_ANSWER_BYTES,
+  QUEUED_RESPONSE_BYTES,
   QUEUED_STREAM_BYTES,
   IDLE_FRAMES,
   IDLE_FRAMES_PER_SECOND,

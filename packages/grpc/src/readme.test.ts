@@ -17,29 +17,29 @@ test("the README's server answers the README's client, in twenty lines each", as
   const blocks = [...readme.matchAll(/^```js\n([\s\S]*?)^```$/gm)].map(([, text]) => text!);
   assert.equal(blocks.length, 2);
   // Inside this package, so that its name resolves.
-  const folder = mkdtempSync(join(fileURLToPath(new URL(".", import.meta.url)), "readme-"));
+  const directory = mkdtempSync(join(fileURLToPath(new URL(".", import.meta.url)), "readme-"));
   const processes: ChildProcess[] = [];
   const run = (name: string, text: string) => {
     assert.ok(text.trimEnd().split("\n").length <= LINES_MAX, name);
-    const path = join(folder, `${name}.mjs`);
+    const path = join(directory, `${name}.mjs`);
     const onSocket = text
       .replace('host: "127.0.0.1", port: 8080', 'path: "socket"')
       .replace("8080", '"socket"');
     // On a busy machine, the server needs longer than a second to start.
     writeFileSync(path, onSocket.replace("timeoutMs: 1000", "timeoutMs: 300_000"));
-    const started = spawn(process.execPath, [path], { cwd: folder, stdio: ["ignore", "pipe", "inherit"] });
+    const started = spawn(process.execPath, [path], { cwd: directory, stdio: ["ignore", "pipe", "inherit"] });
     processes.push(started);
     return started;
   };
   try {
     const [server, client] = [run("server", blocks[0]!), run("client", blocks[1]!)];
-    const said = (await client.stdout.setEncoding("utf8").toArray()).join("");
-    assert.equal(said, "it says hello\nit repeats one\nit repeats two\nthat was all\n");
+    const received = (await client.stdout.setEncoding("utf8").toArray()).join("");
+    assert.equal(received, "it says hello\nit repeats one\nit repeats two\nthat was all\n");
     const ended = once(server, "exit");
     server.kill("SIGTERM");
     assert.deepEqual(await ended, [0, null]);
   } finally {
     for (const started of processes) started.kill("SIGKILL");
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
   }
 });

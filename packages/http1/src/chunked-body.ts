@@ -25,7 +25,7 @@ const SIZE_DIGITS_MAX = 16;
 const OVERHEAD_FREE_BYTES = 16;
 
 /** Data is passed on in such pieces, so that the connection can pause between them. */
-export const PIECE_BYTES: number = 16 * 1024;
+export const CHUNK_BYTES: number = 16 * 1024;
 const END: BodyEvent = { kind: "end" };
 
 export class ChunkedBody {
@@ -84,7 +84,7 @@ export class ChunkedBody {
 
   private readData(input: InputBuffer): BodyEvent | undefined {
     if (input.length === 0) return undefined;
-    const bytes = input.take(Math.min(this.leftBytes, PIECE_BYTES));
+    const bytes = input.take(Math.min(this.leftBytes, CHUNK_BYTES));
     this.leftBytes -= bytes.length;
     if (this.leftBytes === 0) this.phase = "behind data";
     return { kind: "data", bytes };

@@ -10,20 +10,20 @@
  */
 
 import type { Socket } from "node:net";
-import type { ByteAccount, ByteBudget, SharedTurns } from "@etcd-ts/base";
+import type { ByteAccount, ByteBudget, SliceScheduler } from "@etcd-ts/base";
 import type { BodyEvent } from "./chunked-body.ts";
 import { HALF_CLOSED_TIMEOUT, HEAD_TIMEOUT, LINGER_TIMEOUT, READ_AHEAD_BYTES, TURN_SHARE } from "./limits.ts";
-import { encodeRefusal, type Refusal } from "./refusal.ts";
+import { encodeRejection, type Rejection } from "./rejection.ts";
 import type { RequestHead } from "./request-head.ts";
 import { type RequestEvent, RequestReader } from "./request-reader.ts";
-import { type RequestCarrier, ServedRequest, type TakenSocket } from "./served-request.ts";
+import { type RequestTransport, ServedRequest, type TakenSocket } from "./served-request.ts";
 
 const NOTHING = Buffer.alloc(0);
 
 export interface ConnectionOwner {
   readonly budget: ByteBudget;
   /** Shared by all connections. */
-  readonly turns: SharedTurns;
+  readonly scheduler: SliceScheduler;
   readonly isDraining: boolean;
   /** Receives exceptions of the reader and of handlers. Undefined: they are thrown on. */
   readonly onUnexpected: ((error: unknown) => void) | undefined;
@@ -32,7 +32,7 @@ export interface ConnectionOwner {
   onLeft(connection: Connection): void;
 }
 
-export class Connection implements RequestCarrier {
+export class Connection implements RequestTransport {
   readonly socket: Socket;
   readonly account: ByteAccount;
   queuedBytes = 0;
@@ -71,7 +71,7 @@ export class Connection implements RequestCarrier {
   }
 
   /** A request is being answered, and the answer will end by itself. */
-  get awaitsAnswer(): boolean {
+  get awaitsResponse(): boolean {
     return this.request !== undefined && !this.request.openEnded;
   }
 
@@ -81,7 +81,7 @@ export class Connection implements RequestCarrier {
   }
 
   /** For an upgrade: socket and `account` now belong to the caller, until the socket closes. */
-  takeOver(): TakenSocket {
+  hijack(): TakenSocket {
     const { socket } = this;
     this.closing = true;
     clearTimeout(this.timer);
@@ -119,9 +119,9 @@ export class Connection implements RequestCarrier {
   private readonly onData = (chunk: Buffer): void => {
     if (this.closing) return;
     this.reader.add(chunk);
-    const { turns } = this.owner;
-    if (turns.mustWait(this.reader.heldBytes)) this.rest();
-    turns.time(() => this.pump());
+    const { scheduler } = this.owner;
+    if (scheduler.mustWait(this.reader.heldBytes)) this.rest();
+    scheduler.time(() => this.pump());
   };
 
   private readonly onEnd = (): void => {
@@ -191,7 +191,7 @@ export class Connection implements RequestCarrier {
 
   private onEvent(event: RequestEvent): void {
     if (event.kind === "head") this.beginRequest(event.head);
-    else if (event.kind === "refused") this.refuse(event.refusal);
+    else if (event.kind === "rejected") this.reject(event.rejection);
     else this.request!.onBody(event);
   }
 
@@ -199,12 +199,12 @@ export class Connection implements RequestCarrier {
     const request = new ServedRequest(head, this);
     this.request = request;
     if (this.reader.bodyLeft === 0) request.onBody(this.reader.next() as BodyEvent);
-    if (head.expectation === "unknown") request.answer(417, [["Connection", "close"]], "");
+    if (head.expectation === "unknown") request.respond(417, [["Connection", "close"]], "");
     else this.owner.onRequest(request);
   }
 
-  private refuse(refusal: Refusal): void {
-    this.send([Buffer.from(encodeRefusal(refusal))]);
+  private reject(rejection: Rejection): void {
+    this.send([Buffer.from(encodeRejection(rejection))]);
     this.close();
   }
 
@@ -222,7 +222,7 @@ export class Connection implements RequestCarrier {
   private rest(): void {
     if (this.resting) return;
     this.resting = true;
-    this.owner.turns.add(() => {
+    this.owner.scheduler.add(() => {
       this.resting = false;
       if (!this.closing) this.pump();
       return false;
@@ -285,17 +285,17 @@ export class Connection implements RequestCarrier {
   }
 
   /** Time limit for whatever the connection is waiting for; 0: none. */
-  private get patienceMs(): number {
+  private get timeoutMs(): number {
     if (this.closing) return LINGER_TIMEOUT.value;
     if (this.request !== undefined) return this.clientEnded ? HALF_CLOSED_TIMEOUT.value : 0;
     return this.hasServed && this.reader.isIdle ? 0 : HEAD_TIMEOUT.value;
   }
 
   private watchTime(): void {
-    const { patienceMs } = this;
-    if (patienceMs === this.timerMs) return;
+    const { timeoutMs } = this;
+    if (timeoutMs === this.timerMs) return;
     clearTimeout(this.timer);
-    this.timerMs = patienceMs;
-    this.timer = patienceMs === 0 ? undefined : setTimeout(() => this.socket.destroy(), patienceMs);
+    this.timerMs = timeoutMs;
+    this.timer = timeoutMs === 0 ? undefined : setTimeout(() => this.socket.destroy(), timeoutMs);
   }
 }

@@ -6,14 +6,14 @@
  */
 
 import { HEAD_FIELDS } from "./limits.ts";
-import { BAD_REQUEST, HEAD_TOO_LARGE, type Refusal } from "./refusal.ts";
+import { BAD_REQUEST, HEAD_TOO_LARGE, type Rejection } from "./rejection.ts";
 
 const NO_TOKEN = /[^!#$%&'*+\-.^_`|~\dA-Za-z]/;
 /** A name that contains a blank, usually before the colon, gets a different error text. */
 const NO_TOKEN_OR_BLANK = /[^!#$%&'*+\-.^_`|~\dA-Za-z ]/;
 const CONTROL = /[^\t\x20-\x7e\x80-\xff]/;
 
-export type LineOutcome = "more" | "end" | Refusal;
+export type LineOutcome = "more" | "end" | Rejection;
 
 export class HeaderFields {
   /** Name, value, name, value, ...; names as sent. */
@@ -27,15 +27,15 @@ export class HeaderFields {
       this.unfinished += ` ${trimBlanks(line)}`;
       return "more";
     }
-    const refusal = this.finish();
-    if (refusal !== undefined) return refusal;
+    const rejection = this.finish();
+    if (rejection !== undefined) return rejection;
     if (line === "") return "end";
     if (!line.includes(":")) return BAD_REQUEST;
     this.unfinished = trimBlanks(line);
     return "more";
   }
 
-  private finish(): Refusal | undefined {
+  private finish(): Rejection | undefined {
     const field = this.unfinished;
     if (field === undefined) return undefined;
     this.unfinished = undefined;

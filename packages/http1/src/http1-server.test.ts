@@ -12,14 +12,14 @@ const POST = "POST /post HTTP/1.1\r\nHost: h\r\n";
 
 /** Answers each request with its target, and a POST with its body. */
 const echo: RequestHandler = (request) => {
-  if (request.head.method !== "POST") return request.answer(200, [], request.head.target);
+  if (request.head.method !== "POST") return request.respond(200, [], request.head.target);
   let body = "";
   request.receiveBody({
     onData: (bytes) => {
       body += bytes;
     },
-    onEnd: () => request.answer(200, [], body),
-    onBroken: (reason) => request.answer(400, [], reason),
+    onEnd: () => request.respond(200, [], body),
+    onBroken: (reason) => request.respond(400, [], reason),
   });
 };
 
@@ -53,20 +53,20 @@ test("requests that come at once are served one after the other", async () => {
   const first = await waiting.next();
   for (let i = 0; i < 10; i++) await turn();
   assert.equal(waiting.requests.length, 0);
-  first.answer(200, [], "one");
+  first.respond(200, [], "one");
   const second = await waiting.next();
   assert.equal(second.head.target, "/second");
-  second.answer(200, [], "two");
+  second.respond(200, [], "two");
   const text = await client.received(/two$/);
   assert.match(text, /^HTTP\/1\.1 200 OK\r\nDate: .*\r\nContent-Length: 3\r\n\r\noneHTTP\/1\.1 200 OK\r\n/);
 });
 
 test("a client that takes no answers costs one answer and a little of its requests", async () => {
   let begun = 0;
-  const answer = Buffer.alloc(20_000_000);
+  const response = Buffer.alloc(20_000_000);
   using server = await TestServer.open((request) => {
     begun++;
-    request.answer(200, [], answer);
+    request.respond(200, [], response);
   });
   const client = await server.connect();
   client.socket.pause();
@@ -74,7 +74,7 @@ test("a client that takes no answers costs one answer and a little of its reques
   while (begun === 0) await turn();
   for (let i = 0; i < 100; i++) await turn();
   assert.equal(begun, 1);
-  assert.ok(server.budget.heldBytes < answer.length + 200_000, `${server.budget.heldBytes} bytes`);
+  assert.ok(server.budget.heldBytes < response.length + 200_000, `${server.budget.heldBytes} bytes`);
   client.socket.destroy();
   while (server.http.connectionCount > 0) await turn();
   assert.equal(server.budget.heldBytes, 0);
@@ -87,7 +87,7 @@ test("a stop does not wait for the rest of a body whose request is answered", as
   client.send(`${POST}Content-Length: 10\r\n\r\nabc`);
   const request = await waiting.next();
   const drained = server.http.drain();
-  request.answer(200, [], "answered");
+  request.respond(200, [], "answered");
   assert.match(await client.end(), /\r\nConnection: close\r\n.*answered$/s);
   client.socket.end();
   await drained;
@@ -97,7 +97,7 @@ test("a handler that throws costs its client the connection, and other clients n
   const fail = (): never => {
     throw new Error("a fault of ours");
   };
-  const handlers: Readonly<Record<string, readonly [RequestHandler, answer: RegExp]>> = {
+  const handlers: Readonly<Record<string, readonly [RequestHandler, response: RegExp]>> = {
     "/at-once": [fail, /^HTTP\/1\.1 500 .*internal error\n$/s],
     "/at-the-end": [
       (request) => request.receiveBody({ onData() {}, onEnd: fail, onBroken() {} }),
@@ -123,10 +123,10 @@ test("a handler that throws costs its client the connection, and other clients n
     handler(request);
   });
   const other = await server.connect();
-  for (const [target, [, answer]] of Object.entries(handlers)) {
+  for (const [target, [, response]] of Object.entries(handlers)) {
     const client = await server.connect();
     client.send(GET.replace("/get", target) + GET);
-    assert.match(await client.end(), answer, target);
+    assert.match(await client.end(), response, target);
     client.socket.destroy();
     other.send(GET);
     await other.received(/\/get$/);
@@ -143,7 +143,7 @@ test("a client that has closed its sending side gets its answer, and then the en
   const request = await waiting.next();
   for (let i = 0; i < 10; i++) await turn();
   assert.equal(request.gone, false);
-  request.answer(200, [], "here");
+  request.respond(200, [], "here");
   assert.match(await client.end(), /here$/);
 });
 
@@ -156,7 +156,7 @@ test("a client that has closed its sending side and hears nothing for long is ta
     client.socket.end(GET);
     const request = await waiting.next();
     const gone = new Promise<void>((resolve) => {
-      request.onGone = resolve;
+      request.onDisconnect = resolve;
     });
     await turn();
     request.begin(200, []);
@@ -211,21 +211,21 @@ test("an answer waits for the end of the body, unless the client has asked to go
   };
   using server = await TestServer.open(listen);
   const chunked = `${POST}Transfer-Encoding: chunked\r\n`;
-  const patient = await server.connect();
-  patient.send(`${chunked}\r\n3\r\none\r\n`);
-  const asking = await server.connect();
-  asking.send(`${chunked}Expect: 100-continue\r\n\r\n3\r\none\r\n`);
-  const begun = await asking.received(/got one/);
+  const waiting = await server.connect();
+  waiting.send(`${chunked}\r\n3\r\none\r\n`);
+  const requesting = await server.connect();
+  requesting.send(`${chunked}Expect: 100-continue\r\n\r\n3\r\none\r\n`);
+  const begun = await requesting.received(/got one/);
   assert.match(begun, /^HTTP\/1\.1 100 Continue\r\n\r\nHTTP\/1\.1 200 OK\r\nDate.*\r\nConnection: close\r\n/);
-  assert.equal(patient.text, "");
-  asking.send("3\r\ntwo\r\n0\r\n\r\n");
-  assert.match(await asking.end(), /got two\r\n0\r\n\r\n$/);
-  patient.send("3\r\ntwo\r\n0\r\n\r\n");
-  assert.match(await patient.received(/got two\r\n0\r\n\r\n$/), /^HTTP\/1\.1 200 OK\r\nDate.*\r\nTransfer/);
+  assert.equal(waiting.text, "");
+  requesting.send("3\r\ntwo\r\n0\r\n\r\n");
+  assert.match(await requesting.end(), /got two\r\n0\r\n\r\n$/);
+  waiting.send("3\r\ntwo\r\n0\r\n\r\n");
+  assert.match(await waiting.received(/got two\r\n0\r\n\r\n$/), /^HTTP\/1\.1 200 OK\r\nDate.*\r\nTransfer/);
 });
 
 test("a body that nobody wants is read up to a bound; beyond it the connection ends behind the answer", async () => {
-  using server = await TestServer.open((request) => request.answer(404, [], "no"));
+  using server = await TestServer.open((request) => request.respond(404, [], "no"));
   const small = await server.connect();
   small.send(`${POST}Content-Length: 262143\r\n\r\n`);
   small.send("x".repeat(262_143) + GET);
@@ -263,7 +263,7 @@ test("a paused body is not read", async () => {
     await turn();
   }
   await end;
-  request.answer(200, [], "");
+  request.respond(200, [], "");
   assert.equal(bytesRead, 30_000_000);
 });
 
@@ -271,7 +271,7 @@ test("nothing behind a malformed request is served, and answers begun before it 
   const targets: string[] = [];
   using server = await TestServer.open((request) => {
     targets.push(request.head.target);
-    setImmediate(() => request.answer(200, [], "fine"));
+    setImmediate(() => request.respond(200, [], "fine"));
   });
   const client = await server.connect();
   client.send(`${GET}GET /bad HTTP/1.1\r\n\r\n${GET}`);
@@ -287,7 +287,7 @@ test("a drain ends idle connections at once and busy ones behind their answer", 
   using server = await TestServer.open(waiting.handler);
   const idle = await server.connect();
   idle.send(GET);
-  (await waiting.next()).answer(200, [], "idle");
+  (await waiting.next()).respond(200, [], "idle");
   await idle.received(/idle/);
   const busy = await server.connect();
   busy.send(GET + GET);
@@ -302,7 +302,7 @@ test("a drain ends idle connections at once and busy ones behind their answer", 
   });
   await idle.end();
   assert.equal(gone, false);
-  request.answer(200, [], "busy");
+  request.respond(200, [], "busy");
   assert.match(await busy.end(), /\r\nConnection: close\r\n\r\nbusy$/);
   stream.write("last");
   stream.end();
@@ -318,10 +318,10 @@ test("who makes the process hold most is cut off when the budget is full", async
   const large = await server.connect();
   large.socket.pause();
   large.send(GET);
-  (await waiting.next()).answer(200, [], Buffer.alloc(30_000_000));
+  (await waiting.next()).respond(200, [], Buffer.alloc(30_000_000));
   const small = await server.connect();
   small.send(GET);
-  (await waiting.next()).answer(200, [], Buffer.alloc(20_000_000));
+  (await waiting.next()).respond(200, [], Buffer.alloc(20_000_000));
   large.socket.resume();
   await large.end();
   assert.ok(large.text.length < 30_000_000);
@@ -353,9 +353,9 @@ test("a socket that is taken over is whole: what came behind the request, and wh
   using server = await TestServer.open(waiting.handler);
   const client = await server.connect();
   client.send(`${GET}${GET}early `);
-  (await waiting.next()).answer(200, [], "first");
+  (await waiting.next()).respond(200, [], "first");
   const request = await waiting.next();
-  const { socket, firstBytes } = request.takeOver();
+  const { socket, firstBytes } = request.hijack();
   assert.equal(String(firstBytes), "early ");
   client.send("late");
   socket.resume();
@@ -374,12 +374,12 @@ test("a client that leaves is missed once", async () => {
   client.send(GET);
   const request = await waiting.next();
   const gone = new Promise<void>((resolve) => {
-    request.onGone = resolve;
+    request.onDisconnect = resolve;
   });
   client.socket.resetAndDestroy();
   await gone;
   assert.equal(request.gone, true);
-  request.answer(200, [], "too late");
+  request.respond(200, [], "too late");
   while (server.http.connectionCount > 0) await turn();
 });
 
@@ -399,22 +399,22 @@ test("a fault of ours that a client's bytes meet costs that client its connectio
 });
 
 test("input that takes long is handled over many turns", async () => {
-  let turns = 0;
+  let scheduler = 0;
   const seenIn: number[] = [];
   using server = await TestServer.open((request) =>
     request.receiveBody({
       onData: () => {
-        seenIn.push(turns);
+        seenIn.push(scheduler);
         const endsAtMs = performance.now() + TURN_SHARE.value;
         while (performance.now() < endsAtMs);
       },
-      onEnd: () => request.answer(200, [], "read"),
+      onEnd: () => request.respond(200, [], "read"),
       onBroken() {},
     }),
   );
   const client = await server.connect();
   client.send(`${POST}Content-Length: 1000000\r\n\r\n${"x".repeat(1_000_000)}`);
-  for (; !client.text.endsWith("read"); turns++) await turn();
+  for (; !client.text.endsWith("read"); scheduler++) await turn();
   assert.ok(seenIn.length > 10);
   // All connections together have 5 ms of a turn.
   const inOne = Math.max(...seenIn.map((seen) => seenIn.filter((other) => other === seen).length));

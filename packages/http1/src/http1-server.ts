@@ -2,12 +2,12 @@
  * Serves HTTP/1.x on sockets that somebody else has accepted. It does not listen, and knows nothing
  * about certificates.
  *
- *     const server = new Http1Server({ budget }, (request) => request.answer(200, [], "hello\n"));
+ *     const server = new Http1Server({ budget }, (request) => request.respond(200, [], "hello\n"));
  *     createServer((socket) => server.accept(socket)).listen(8080);
  */
 
 import type { Socket } from "node:net";
-import { type ByteBudget, SharedTurns } from "@etcd-ts/base";
+import { type ByteBudget, SliceScheduler } from "@etcd-ts/base";
 import { Connection, type ConnectionOwner } from "./connection.ts";
 import type { ServedRequest } from "./served-request.ts";
 
@@ -29,7 +29,7 @@ export class Http1Server implements ConnectionOwner {
   readonly budget: ByteBudget;
   readonly onRequest: RequestHandler;
   readonly onUnexpected: ((error: unknown) => void) | undefined;
-  readonly turns = new SharedTurns();
+  readonly scheduler = new SliceScheduler();
   isDraining = false;
   private readonly idleTimeoutMs: number;
   private readonly connections = new Set<Connection>();
@@ -74,8 +74,8 @@ export class Http1Server implements ConnectionOwner {
   }
 
   /** Whether a request is being answered whose answer will end by itself. */
-  get awaitsAnswers(): boolean {
-    for (const connection of this.connections) if (connection.awaitsAnswer) return true;
+  get awaitsResponses(): boolean {
+    for (const connection of this.connections) if (connection.awaitsResponse) return true;
     return false;
   }
 

@@ -14,7 +14,7 @@ const SEEDS = [
   `${HEAD}Expect: 100-continue\r\nA: b\r\n c\r\n\td\r\n\r\n`,
   "GET http://h:1/a HTTP/1.1\r\nHost:\r\nUpgrade: websocket\r\nConnection: upgrade\r\n\r\n\r\n",
 ];
-const PIECE_BYTES = 3;
+const CHUNK_BYTES = 3;
 /** Lines take more memory than bytes on the wire, but never more than this for each byte. */
 const HELD_BYTES_A_BYTE = 110;
 
@@ -24,19 +24,19 @@ export const target: FuzzTarget<readonly string[]> = {
   },
   read(bytes) {
     const whole = eventsOf(bytes, bytes.length);
-    const cut = eventsOf(bytes, PIECE_BYTES);
+    const cut = eventsOf(bytes, CHUNK_BYTES);
     assert(whole.join("\n") === cut.join("\n"), "what comes out does not depend on the pieces");
-    return whole.at(-1) === "refused" ? undefined : whole;
+    return whole.at(-1) === "rejected" ? undefined : whole;
   },
   isDeep: (events) => events.filter((event) => event === "end").length > 3,
   words: ["Content-Length: ", "Transfer-Encoding: ", "chunked", "HTTP/1.1", "\r\n\r\n", "0\r\n\r\n", ": "],
 };
 
-function eventsOf(bytes: Buffer, pieceBytes: number): string[] {
+function eventsOf(bytes: Buffer, chunkBytes: number): string[] {
   const reader = new RequestReader();
   const events: string[] = [];
-  for (let at = 0; at < bytes.length; at += pieceBytes) {
-    reader.add(Buffer.from(bytes.subarray(at, at + pieceBytes)));
+  for (let at = 0; at < bytes.length; at += chunkBytes) {
+    reader.add(Buffer.from(bytes.subarray(at, at + chunkBytes)));
     takeEvents(reader, events);
     assert(reader.heldBytes <= HELD_BYTES_A_BYTE * (bytes.length + 256), "little is held of what came");
   }

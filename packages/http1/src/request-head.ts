@@ -9,10 +9,10 @@ import {
   MALFORMED_HOST,
   MALFORMED_NAME,
   NO_HOST,
-  type Refusal,
+  type Rejection,
   UNKNOWN_ENCODING,
   UNKNOWN_VERSION,
-} from "./refusal.ts";
+} from "./rejection.ts";
 
 /** How the end of the body is found. A length of 0 means no body. */
 export type BodyFraming = { readonly kind: "length"; readonly bytes: number } | { readonly kind: "chunked" };
@@ -27,7 +27,7 @@ export interface RequestHead {
    * An HTTP/1.0 request: the answer has no chunks, and the connection ends unless the client asks
    * to keep it.
    */
-  readonly isOld: boolean;
+  readonly isHttp10: boolean;
   /** Name, value, name, value, ...; names as sent. */
   readonly fields: readonly string[];
   readonly framing: BodyFraming;
@@ -60,18 +60,18 @@ export class HeadParser {
   private readonly fields = new HeaderFields();
 
   /** Returns undefined while the head is incomplete. */
-  add(text: string): RequestHead | Refusal | undefined {
+  add(text: string): RequestHead | Rejection | undefined {
     if (this.line === undefined) {
       this.line = parseLine(text);
       return this.line === undefined ? BAD_REQUEST : undefined;
     }
     const outcome = this.fields.add(text);
     if (outcome === "more") return undefined;
-    return outcome === "end" ? judge(this.line, this.fields.list) : outcome;
+    return outcome === "end" ? validateHead(this.line, this.fields.list) : outcome;
   }
 }
 
-export function isRefusal(outcome: RequestHead | Refusal): outcome is Refusal {
+export function isRejection(outcome: RequestHead | Rejection): outcome is Rejection {
   return "status" in outcome;
 }
 
@@ -80,34 +80,34 @@ function parseLine(text: string): RequestLine | undefined {
   if (target === undefined || version === undefined || more.length > 0) return undefined;
   const [, major, minor] = VERSION.exec(version) ?? [];
   if (!isToken(method!) || major === undefined) return undefined;
-  const outcome = judgeTarget(method!, target);
+  const outcome = validateTarget(method!, target);
   if (!outcome.ok) return undefined;
   return { method: method!, target, major: Number(major), minor: Number(minor), host: outcome.host };
 }
 
-function judge(line: RequestLine, fields: readonly string[]): RequestHead | Refusal {
+function validateHead(line: RequestLine, fields: readonly string[]): RequestHead | Rejection {
   const hosts = allValues(fields, "host");
   if (hosts.length > 1) return BAD_REQUEST;
-  const isOld = line.major === 1 && line.minor === 0;
-  const framing = framingOf(fields, isOld);
+  const isHttp10 = line.major === 1 && line.minor === 0;
+  const framing = framingOf(fields, isHttp10);
   if ("status" in framing) return framing;
   if (line.major !== 1) return UNKNOWN_VERSION;
-  const refusal = hostRefusal(line, hosts[0]) ?? nameRefusal(fields);
-  if (refusal !== undefined) return refusal;
+  const rejection = validateHost(line, hosts[0]) ?? validateName(fields);
+  if (rejection !== undefined) return rejection;
   return {
     method: line.method,
     target: line.target,
     host: line.host || (hosts[0] ?? ""),
-    isOld,
+    isHttp10,
     fields,
     framing,
-    persistent: persists(fields, framing, isOld),
-    expectation: expectationOf(fields, framing, isOld),
+    persistent: persists(fields, framing, isHttp10),
+    expectation: expectationOf(fields, framing, isHttp10),
   };
 }
 
-function framingOf(fields: readonly string[], isOld: boolean): BodyFraming | Refusal {
-  const encodings = isOld ? [] : allValues(fields, "transfer-encoding");
+function framingOf(fields: readonly string[], isHttp10: boolean): BodyFraming | Rejection {
+  const encodings = isHttp10 ? [] : allValues(fields, "transfer-encoding");
   const isChunked = encodings.length === 1 && encodings[0]!.toLowerCase() === "chunked";
   if (encodings.length > 0 && !isChunked) return UNKNOWN_ENCODING;
   const lengths = allValues(fields, "content-length");
@@ -126,26 +126,26 @@ function lengthOf(values: readonly string[]): BodyFraming | undefined {
   return BigInt(first) > LENGTH_MAX ? undefined : { kind: "length", bytes: Number(first) };
 }
 
-function hostRefusal({ method, minor }: RequestLine, host: string | undefined): Refusal | undefined {
+function validateHost({ method, minor }: RequestLine, host: string | undefined): Rejection | undefined {
   if (host === undefined) return minor > 0 && method !== "CONNECT" ? NO_HOST : undefined;
   return isHost(host) ? undefined : MALFORMED_HOST;
 }
 
 /** Refuses names with a blank before the colon, which earlier checks let pass. */
-function nameRefusal(fields: readonly string[]): Refusal | undefined {
+function validateName(fields: readonly string[]): Rejection | undefined {
   return fields.some((name, i) => i % 2 === 0 && !isToken(name)) ? MALFORMED_NAME : undefined;
 }
 
 function expectationOf(
   fields: readonly string[],
   framing: BodyFraming,
-  isOld: boolean,
+  isHttp10: boolean,
 ): RequestHead["expectation"] {
   const expected = firstValue(fields, "expect") ?? "";
   if (expected === "") return "none";
   if (!hasWord(expected, "100-continue")) return "unknown";
   const hasBody = framing.kind === "chunked" || framing.bytes > 0;
-  return hasBody && !isOld ? "continue" : "none";
+  return hasBody && !isHttp10 ? "continue" : "none";
 }
 
 /**
@@ -153,12 +153,12 @@ function expectationOf(
  * in HTTP/1.0. But then nothing after the request is served: a proxy in front that sees another end
  * could mix up the requests of two clients.
  */
-function persists(fields: readonly string[], framing: BodyFraming, isOld: boolean): boolean {
+function persists(fields: readonly string[], framing: BodyFraming, isHttp10: boolean): boolean {
   const connection = allValues(fields, "connection");
   if (connection.some((list) => hasWord(list, "close"))) return false;
-  const isDoubtful = firstValue(fields, isOld ? "transfer-encoding" : "content-length") !== undefined;
-  if (isDoubtful && (isOld || framing.kind === "chunked")) return false;
-  return !isOld || connection.some((list) => hasWord(list, "keep-alive"));
+  const isDoubtful = firstValue(fields, isHttp10 ? "transfer-encoding" : "content-length") !== undefined;
+  if (isDoubtful && (isHttp10 || framing.kind === "chunked")) return false;
+  return !isHttp10 || connection.some((list) => hasWord(list, "keep-alive"));
 }
 
 // The target of a request line: `/path?query`, `http://host/path?query`, `*`, or `host:port` for
@@ -180,22 +180,22 @@ export interface TargetOutcome {
 const MALFORMED: TargetOutcome = { ok: false };
 const PLAIN: TargetOutcome = { ok: true };
 
-function judgeTarget(method: string, target: string): TargetOutcome {
+function validateTarget(method: string, target: string): TargetOutcome {
   if (target === "" || CONTROL.test(target)) return MALFORMED;
   if (target === "*") return PLAIN;
-  const question = target.indexOf("?");
-  const path = question < 0 ? target : target.slice(0, question);
+  const queryStart = target.indexOf("?");
+  const path = queryStart < 0 ? target : target.slice(0, queryStart);
   if (target.startsWith("/")) return BROKEN_ESCAPE.test(path) ? MALFORMED : PLAIN;
-  if (method === "CONNECT") return judgeAuthority(path);
+  if (method === "CONNECT") return validateAuthority(path);
   const scheme = SCHEME.exec(path)?.[0];
   if (scheme === undefined) return MALFORMED;
   const rest = path.slice(scheme.length);
   if (!rest.startsWith("/")) return PLAIN;
   if (BROKEN_ESCAPE.test(rest)) return MALFORMED;
-  return rest.startsWith("//") ? judgeAuthority(rest.slice(2)) : PLAIN;
+  return rest.startsWith("//") ? validateAuthority(rest.slice(2)) : PLAIN;
 }
 
-function judgeAuthority(text: string): TargetOutcome {
+function validateAuthority(text: string): TargetOutcome {
   const [authority = ""] = text.split("/", 1);
   const host = authority.slice(authority.lastIndexOf("@") + 1);
   return isHost(host) && HOST.test(host) ? { ok: true, host } : MALFORMED;

@@ -12,38 +12,38 @@ const NEXT = "GET /b HTTP/1.1\r\nHost: h\r\n\r\n";
  */
 function read(text: string, cut: (bytes: Buffer) => Buffer[] = (bytes) => [bytes], ends = true): string[] {
   const reader = new RequestReader();
-  const told: string[] = [];
-  const tell = () => {
-    for (let event = reader.next(); event !== undefined; event = reader.next()) add(told, event);
+  const events: string[] = [];
+  const collect = () => {
+    for (let event = reader.next(); event !== undefined; event = reader.next()) add(events, event);
   };
-  for (const piece of cut(Buffer.from(text, "latin1"))) {
-    reader.add(piece);
-    tell();
+  for (const chunk of cut(Buffer.from(text, "latin1"))) {
+    reader.add(chunk);
+    collect();
   }
   if (ends) reader.end();
-  tell();
-  assert.ok(reader.isIdle || !ends || /^(?:\d{3} |broken)/.test(told.at(-1) ?? ""));
-  return told;
+  collect();
+  assert.ok(reader.isIdle || !ends || /^(?:\d{3} |broken)/.test(events.at(-1) ?? ""));
+  return events;
 }
 
-function add(told: string[], event: RequestEvent): void {
+function add(events: string[], event: RequestEvent): void {
   switch (event.kind) {
     case "head":
-      told.push(`${event.head.method} ${event.head.target}`);
+      events.push(`${event.head.method} ${event.head.target}`);
       break;
     case "data": {
-      const before = told.at(-1)!.startsWith('"') ? told.pop()!.slice(1, -1) : "";
-      told.push(`"${before}${event.bytes.toString("latin1")}"`);
+      const before = events.at(-1)!.startsWith('"') ? events.pop()!.slice(1, -1) : "";
+      events.push(`"${before}${event.bytes.toString("latin1")}"`);
       break;
     }
     case "end":
-      told.push("end");
+      events.push("end");
       break;
-    case "refused":
-      told.push(event.refusal.status);
+    case "rejected":
+      events.push(event.rejection.status);
       break;
     case "broken":
-      told.push(`broken: ${event.reason}`);
+      events.push(`broken: ${event.reason}`);
   }
 }
 
@@ -155,8 +155,8 @@ const CASES: Readonly<Record<string, readonly [string, readonly string[]]>> = {
 for (const [name, [text, expected]] of Object.entries(CASES)) {
   test(`read whole or in pieces: ${name}`, () => {
     assert.deepEqual(read(text), expected);
-    const pieces = text.length < LONG_BYTES ? byByte : byPage;
-    assert.deepEqual(read(text, pieces), expected);
+    const chunks = text.length < LONG_BYTES ? byByte : byPage;
+    assert.deepEqual(read(text, chunks), expected);
   });
 }
 
@@ -190,17 +190,17 @@ test("what comes out does not depend on how the bytes were cut", () => {
   const texts = fc.array(fc.constantFrom(...parts, ...more), { maxLength: 30 }).map((it) => it.join(""));
   fc.assert(
     fc.property(texts, fc.array(fc.nat(40), { maxLength: 10 }), fc.boolean(), (text, sizes, ends) => {
-      const pieces = (bytes: Buffer) => {
+      const chunks = (bytes: Buffer) => {
         const cuts = sizes.map((size) => {
-          const piece = bytes.subarray(0, size);
+          const chunk = bytes.subarray(0, size);
           bytes = bytes.subarray(size);
-          return Buffer.from(piece);
+          return Buffer.from(chunk);
         });
         return [...cuts, bytes];
       };
       const whole = read(text, undefined, ends);
       assert.deepEqual(read(text, byByte, ends), whole);
-      assert.deepEqual(read(text, pieces, ends), whole);
+      assert.deepEqual(read(text, chunks, ends), whole);
     }),
     { numRuns: 2000 },
   );

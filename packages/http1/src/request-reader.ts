@@ -3,19 +3,19 @@
  * which do not depend on how the bytes were cut.
  *
  * A request gives `head`, then `data` as the body arrives, then `end`. Instead of a head there can
- * be `refused`, and instead of an end `broken`; nothing follows these two. The caller of `next`
+ * be `rejected`, and instead of an end `broken`; nothing follows these two. The caller of `next`
  * decides when the next request begins. Until then its bytes wait here.
  */
 
 import { InputBuffer } from "@etcd-ts/base";
-import { type BodyEvent, ChunkedBody, PIECE_BYTES, withoutReturn } from "./chunked-body.ts";
+import { type BodyEvent, CHUNK_BYTES, ChunkedBody, withoutReturn } from "./chunked-body.ts";
 import { HEAD_BYTES } from "./limits.ts";
-import { BAD_REQUEST, HEAD_TOO_LARGE, type Refusal } from "./refusal.ts";
-import { HeadParser, isRefusal, type RequestHead } from "./request-head.ts";
+import { BAD_REQUEST, HEAD_TOO_LARGE, type Rejection } from "./rejection.ts";
+import { HeadParser, isRejection, type RequestHead } from "./request-head.ts";
 
 export type RequestEvent =
   | { readonly kind: "head"; readonly head: RequestHead }
-  | { readonly kind: "refused"; readonly refusal: Refusal }
+  | { readonly kind: "rejected"; readonly rejection: Rejection }
   | BodyEvent;
 
 const RETURN = 0x0d;
@@ -125,20 +125,20 @@ export class RequestReader {
     for (;;) {
       const line = this.input.takeLine();
       if (line === undefined)
-        return this.input.length >= this.headBytesLeft ? refused(HEAD_TOO_LARGE) : undefined;
+        return this.input.length >= this.headBytesLeft ? rejected(HEAD_TOO_LARGE) : undefined;
       this.headBytesLeft -= line.length + 1;
-      if (this.headBytesLeft < 0) return refused(HEAD_TOO_LARGE);
+      if (this.headBytesLeft < 0) return rejected(HEAD_TOO_LARGE);
       this.headHeldBytes += line.length + LINE_HELD_BYTES;
       const outcome = parser.add(withoutReturn(line));
       if (outcome !== undefined)
-        return isRefusal(outcome) ? refused(outcome) : { kind: "head", head: outcome };
+        return isRejection(outcome) ? rejected(outcome) : { kind: "head", head: outcome };
     }
   }
 
   private readBody(): RequestEvent | undefined {
     if (this.bodyBytesLeft === 0) return { kind: "end" };
     if (this.input.length === 0) return undefined;
-    const bytes = this.input.take(Math.min(this.bodyBytesLeft, PIECE_BYTES));
+    const bytes = this.input.take(Math.min(this.bodyBytesLeft, CHUNK_BYTES));
     this.bodyBytesLeft -= bytes.length;
     return { kind: "data", bytes };
   }
@@ -153,7 +153,7 @@ export class RequestReader {
       case "end":
         this.phase = "before";
         return;
-      case "refused":
+      case "rejected":
       case "broken":
         this.phase = "over";
         this.parser = undefined;
@@ -172,14 +172,14 @@ export class RequestReader {
 
   private cutOff(): RequestEvent {
     const event: RequestEvent =
-      this.phase === "head" ? refused(BAD_REQUEST) : { kind: "broken", reason: "unexpected EOF" };
+      this.phase === "head" ? rejected(BAD_REQUEST) : { kind: "broken", reason: "unexpected EOF" };
     this.follow(event);
     return event;
   }
 }
 
-function refused(refusal: Refusal): RequestEvent {
-  return { kind: "refused", refusal };
+function rejected(rejection: Rejection): RequestEvent {
+  return { kind: "rejected", rejection };
 }
 
 function isLineEnd(byte: number): boolean {

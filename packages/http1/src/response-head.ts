@@ -11,9 +11,9 @@ export interface ResponseHead {
 }
 
 /** What the request and its connection require of the answer. */
-export interface ResponseTerms {
+export interface ResponseConstraints {
   /** The request is HTTP/1.0. */
-  readonly isOld: boolean;
+  readonly isHttp10: boolean;
   /** The request was a HEAD. */
   readonly isHeadOnly: boolean;
   /** The connection serves further requests. */
@@ -29,8 +29,8 @@ export function hasBody(status: number): boolean {
   return status >= 200 && status !== 204 && status !== 304;
 }
 
-export function encodeHead(head: ResponseHead, terms: ResponseTerms): string {
-  const lines = [`HTTP/1.${terms.isOld ? 0 : 1} ${head.status} ${reasonOf(head.status)}`];
+export function encodeHead(head: ResponseHead, terms: ResponseConstraints): string {
+  const lines = [`HTTP/1.${terms.isHttp10 ? 0 : 1} ${head.status} ${reasonOf(head.status)}`];
   for (const [name, value] of head.fields) {
     if (name !== "Connection") lines.push(`${name}: ${value.replace(LINE_END, " ")}`);
   }
@@ -42,8 +42,8 @@ export function encodeHead(head: ResponseHead, terms: ResponseTerms): string {
  * Whether only the end of the connection can mark the end of the answer. This is so for HTTP/1.0
  * and an unknown length.
  */
-export function endsWithConnection({ status, length }: ResponseHead, terms: ResponseTerms): boolean {
-  return terms.isOld && length === undefined && hasBody(status) && !terms.isHeadOnly;
+export function endsWithConnection({ status, length }: ResponseHead, terms: ResponseConstraints): boolean {
+  return terms.isHttp10 && length === undefined && hasBody(status) && !terms.isHeadOnly;
 }
 
 /** Encodes one chunk. It is copied into one piece if that is cheaper than two more writes. */
@@ -55,21 +55,21 @@ export function encodeChunk(bytes: Uint8Array): Uint8Array[] {
 
 const COPIED_BYTES_MAX = 16 * 1024;
 
-function framingFields({ status, length }: ResponseHead, terms: ResponseTerms): string[] {
+function framingFields({ status, length }: ResponseHead, terms: ResponseConstraints): string[] {
   const fields: string[] = [];
   const isEmptyHead = terms.isHeadOnly && length === 0;
   if (hasBody(status) && length !== undefined && !isEmptyHead) fields.push(`Content-Length: ${length}`);
-  if (terms.persistent && terms.isOld) fields.push("Connection: keep-alive");
-  if (!terms.persistent && !terms.isOld) fields.push("Connection: close");
+  if (terms.persistent && terms.isHttp10) fields.push("Connection: keep-alive");
+  if (!terms.persistent && !terms.isHttp10) fields.push("Connection: close");
   if (isChunked({ status, length }, terms)) fields.push("Transfer-Encoding: chunked");
   return fields;
 }
 
 export function isChunked(
   { status, length }: Pick<ResponseHead, "status" | "length">,
-  { isOld, isHeadOnly }: ResponseTerms,
+  { isHttp10, isHeadOnly }: ResponseConstraints,
 ): boolean {
-  return length === undefined && !isOld && !isHeadOnly && hasBody(status);
+  return length === undefined && !isHttp10 && !isHeadOnly && hasBody(status);
 }
 
 function reasonOf(status: number): string {

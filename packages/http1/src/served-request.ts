@@ -1,7 +1,7 @@
 /**
  * One request and its answer, for a handler.
  *
- * The answer is either sent whole (`answer`), or begun and written in pieces (`begin`, `write`,
+ * The answer is either sent whole (`response`), or begun and written in pieces (`begin`, `write`,
  * `end`). It leaves when the body of the request has ended: many clients send everything before
  * they read, and only then is it known whether the connection can serve another request. It leaves
  * at once if the connection ends after it anyway, or if the client has asked whether to send the
@@ -23,9 +23,9 @@ import {
   hasBody,
   isChunked,
   LAST_CHUNK,
+  type ResponseConstraints,
   type ResponseField,
   type ResponseHead,
-  type ResponseTerms,
 } from "./response-head.ts";
 
 /** Receives a body piece by piece. */
@@ -46,7 +46,7 @@ export interface TakenSocket {
 }
 
 /** The connection, as its request sees it. */
-export interface RequestCarrier {
+export interface RequestTransport {
   readonly socket: Socket;
   readonly account: ByteAccount;
   /** Bytes written that the system has not accepted yet. */
@@ -58,7 +58,7 @@ export interface RequestCarrier {
   send(parts: readonly Uint8Array[]): void;
   /** Call when the request wants its body, or is finished. */
   onChange(): void;
-  takeOver(): TakenSocket;
+  hijack(): TakenSocket;
 }
 
 /** `write` returns false above this. */
@@ -68,7 +68,7 @@ const CLOSE = /^close$/i;
 export class ServedRequest {
   readonly head: RequestHead;
   /** Set by the handler. Called if the client leaves before the answer has ended. */
-  onGone: () => void = ignore;
+  onDisconnect: () => void = ignore;
   /** Set by the handler. Called when fewer bytes wait to leave than before. */
   onDrain: () => void = ignore;
   gone = false;
@@ -79,7 +79,7 @@ export class ServedRequest {
   openEnded = false;
   /** Whether the connection will serve another request after this one. */
   persistent: boolean;
-  private readonly carrier: RequestCarrier;
+  private readonly transport: RequestTransport;
   private listener: BodyListener | undefined;
   private bodyPaused = false;
   private bodyEnded = false;
@@ -92,26 +92,26 @@ export class ServedRequest {
   /** Body bytes that arrived without a reader; the answer waits for the end of the body. */
   private unreadBytes = 0;
 
-  constructor(head: RequestHead, carrier: RequestCarrier) {
+  constructor(head: RequestHead, transport: RequestTransport) {
     this.head = head;
     this.persistent = head.persistent;
-    this.carrier = carrier;
+    this.transport = transport;
   }
 
   /**
    * Counts the memory that the client makes the process hold. A handler adds what it holds itself.
    */
   get account(): ByteAccount {
-    return this.carrier.account;
+    return this.transport.account;
   }
 
   get socket(): Socket {
-    return this.carrier.socket;
+    return this.transport.socket;
   }
 
   /** Bytes of the answer that have not left this process. */
   get queuedBytes(): number {
-    return this.carrier.queuedBytes + this.waitingBytes;
+    return this.transport.queuedBytes + this.waitingBytes;
   }
 
   /** The answer is complete and on its way, so the connection can continue or end. */
@@ -128,8 +128,8 @@ export class ServedRequest {
     if (this.gone || this.ended) return;
     if (this.bodyEnded) return listener.onEnd();
     this.listener = listener;
-    if (this.head.expectation === "continue" && !this.headSent) this.carrier.send([CONTINUE]);
-    this.carrier.onChange();
+    if (this.head.expectation === "continue" && !this.headSent) this.transport.send([CONTINUE]);
+    this.transport.onChange();
   }
 
   pauseBody(): void {
@@ -139,10 +139,10 @@ export class ServedRequest {
   resumeBody(): void {
     if (!this.bodyPaused) return;
     this.bodyPaused = false;
-    this.carrier.onChange();
+    this.transport.onChange();
   }
 
-  answer(status: number, fields: readonly ResponseField[], body: string | Uint8Array): void {
+  respond(status: number, fields: readonly ResponseField[], body: string | Uint8Array): void {
     if (this.gone || this.ended) return;
     const bytes = bytesOf(body);
     this.response = responseHead(status, fields, bytes.length);
@@ -176,9 +176,9 @@ export class ServedRequest {
    * Takes over the socket in place of an answer, to change its protocol. `account` lives as long as
    * the socket.
    */
-  takeOver(): TakenSocket {
+  hijack(): TakenSocket {
     assert(this.response === undefined, "a request is answered or taken over");
-    return this.carrier.takeOver();
+    return this.transport.hijack();
   }
 
   // ---- called by the connection -----------------------------------------------------------------
@@ -196,7 +196,7 @@ export class ServedRequest {
   fail(): boolean {
     if (this.gone || this.response !== undefined) return false;
     this.persistent = false;
-    this.answer(500, [["Content-Type", "text/plain; charset=utf-8"]], "internal error\n");
+    this.respond(500, [["Content-Type", "text/plain; charset=utf-8"]], "internal error\n");
     return true;
   }
 
@@ -205,14 +205,14 @@ export class ServedRequest {
     if (this.gone) return;
     this.gone = true;
     this.waiting = [];
-    if (!this.isThrough) this.onGone();
+    if (!this.isThrough) this.onDisconnect();
   }
 
   // ---- internal ---------------------------------------------------------------------------------
 
-  private get terms(): ResponseTerms {
-    const { isOld, method } = this.head;
-    return { isOld, isHeadOnly: method === "HEAD", persistent: this.persistent };
+  private get terms(): ResponseConstraints {
+    const { isHttp10, method } = this.head;
+    return { isHttp10, isHeadOnly: method === "HEAD", persistent: this.persistent };
   }
 
   private get isChunked(): boolean {
@@ -226,7 +226,7 @@ export class ServedRequest {
   private onData(bytes: Buffer): void {
     if (this.response !== undefined && !this.headSent) {
       this.unreadBytes += bytes.length;
-      if (this.unreadBytes > UNREAD_BODY_BYTES.value) this.giveUpBody();
+      if (this.unreadBytes > UNREAD_BODY_BYTES.value) this.abandonBody();
     }
     this.listener?.onData(bytes);
   }
@@ -235,11 +235,11 @@ export class ServedRequest {
     this.ended = true;
     this.listener = undefined;
     this.sendWhenFree();
-    this.carrier.onChange();
+    this.transport.onChange();
   }
 
   private put(parts: readonly Uint8Array[]): void {
-    if (this.headSent) return this.carrier.send(parts);
+    if (this.headSent) return this.transport.send(parts);
     this.waiting.push(...parts);
     const bytes = sizeOf(parts);
     this.waitingBytes += bytes;
@@ -248,13 +248,13 @@ export class ServedRequest {
 
   private sendWhenFree(): void {
     if (this.headSent) return;
-    if (this.bodyEnded || !this.persistent || this.carrier.isDraining) return this.sendHead();
-    const asks = this.head.expectation === "continue";
-    if (asks || (this.carrier.bodyLeft ?? 0) >= UNREAD_BODY_BYTES.value) this.giveUpBody();
+    if (this.bodyEnded || !this.persistent || this.transport.isDraining) return this.sendHead();
+    const expectsContinue = this.head.expectation === "continue";
+    if (expectsContinue || (this.transport.bodyLeft ?? 0) >= UNREAD_BODY_BYTES.value) this.abandonBody();
   }
 
   /** The answer does not wait for the body, so no other request can follow. */
-  private giveUpBody(): void {
+  private abandonBody(): void {
     this.persistent = false;
     this.sendHead();
   }
@@ -262,15 +262,15 @@ export class ServedRequest {
   private sendHead(): void {
     if (this.headSent) return;
     const response = this.response!;
-    const asksToClose = response.fields.some(([name, value]) => name === "Connection" && CLOSE.test(value));
-    if (asksToClose || this.carrier.isDraining || endsWithConnection(response, this.terms))
+    const requestsClose = response.fields.some(([name, value]) => name === "Connection" && CLOSE.test(value));
+    if (requestsClose || this.transport.isDraining || endsWithConnection(response, this.terms))
       this.persistent = false;
     this.headSent = true;
     const parts = [Buffer.from(encodeHead(response, this.terms)), ...this.waiting];
     this.account.release(this.waitingBytes);
     this.waiting = [];
     this.waitingBytes = 0;
-    this.carrier.send(parts);
+    this.transport.send(parts);
   }
 }
 

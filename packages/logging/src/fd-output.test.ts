@@ -46,9 +46,9 @@ for (const [name, flags] of [
       const lines = Array.from({ length: 2000 }, (_, i) => `${String(i).padStart(99)}\n`);
       for (const line of lines) output.write(line);
       let text = read();
-      for (let piece = text; piece !== ""; text += piece) {
+      for (let chunk = text; chunk !== ""; text += chunk) {
         output.drain();
-        piece = read();
+        chunk = read();
       }
       output.write("last\n");
       drainOutputs();

@@ -18,7 +18,7 @@ export const LOG_BACKLOG: Limit = {
 };
 
 /** If a descriptor is ready, it accepts this many bytes without blocking. */
-const PIECE_BYTES = 4096;
+const CHUNK_BYTES = 4096;
 const RETRY_MS = 20;
 /** How often the last lines are tried again when the process ends. */
 const LAST_TRIES = 1000;
@@ -57,14 +57,14 @@ export class FdOutput implements LogOutput {
   write(line: string): void {
     const bytes = Buffer.from(line);
     if (this.isFile) {
-      writeWhole(this.fd, bytes);
+      writeAll(this.fd, bytes);
       return;
     }
     if (this.waitingBytes + bytes.length > this.bytesMax) {
       this.dropped++;
       return;
     }
-    this.tellDropped();
+    this.reportDropped();
     this.add(bytes);
     if (!behind.has(this)) this.writeOrWait();
   }
@@ -72,8 +72,8 @@ export class FdOutput implements LogOutput {
   /** Writes what the reader accepts now. Returns whether everything is written. */
   drain(): boolean {
     for (let [first] = this.waiting; first !== undefined; [first] = this.waiting) {
-      const piece = first.subarray(0, PIECE_BYTES);
-      const written = takesBytes(this.fd) ? writePiece(this.fd, piece) : 0;
+      const chunk = first.subarray(0, CHUNK_BYTES);
+      const written = takesBytes(this.fd) ? writeChunk(this.fd, chunk) : 0;
       if (written === 0) return false;
       this.waitingBytes -= written;
       if (written === first.length) this.waiting.shift();
@@ -82,7 +82,7 @@ export class FdOutput implements LogOutput {
     return true;
   }
 
-  private tellDropped(): void {
+  private reportDropped(): void {
     if (this.dropped === 0) return;
     this.add(Buffer.from(this.droppedLine(this.dropped)));
     this.dropped = 0;
@@ -96,7 +96,7 @@ export class FdOutput implements LogOutput {
   private writeOrWait(): void {
     let isEmpty = this.drain();
     if (isEmpty && this.dropped > 0) {
-      this.tellDropped();
+      this.reportDropped();
       isEmpty = this.drain();
     }
     if (isEmpty) {
@@ -125,7 +125,7 @@ export function openForAppend(path: string): number {
 /**
  * For files. Returns the number of written bytes, which is lower only if the disk accepts no more.
  */
-export function writeWhole(fd: number, bytes: Uint8Array): number {
+export function writeAll(fd: number, bytes: Uint8Array): number {
   let written = 0;
   try {
     while (written < bytes.length) written += writeSync(fd, bytes, written);
@@ -136,11 +136,11 @@ export function writeWhole(fd: number, bytes: Uint8Array): number {
 }
 
 /** If the reader is gone, the whole piece counts as written. */
-function writePiece(fd: number, piece: Uint8Array): number {
+function writeChunk(fd: number, chunk: Uint8Array): number {
   try {
-    return writeSync(fd, piece);
+    return writeSync(fd, chunk);
   } catch (error) {
-    return (error as NodeJS.ErrnoException).code === "EAGAIN" ? 0 : piece.length; // Errors of node:fs have a code.
+    return (error as NodeJS.ErrnoException).code === "EAGAIN" ? 0 : chunk.length; // Errors of node:fs have a code.
   }
 }
 

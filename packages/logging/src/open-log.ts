@@ -2,7 +2,7 @@
  * Creates the logger from the log's settings. They are checked before anything is opened. The
  * messages for mistakes are the original's.
  */
-import { bad, good, type LogLevel, type Outcome, systemReason } from "@etcd-ts/base";
+import { bad, good, type LogLevel, type ParseResult, systemReason } from "@etcd-ts/base";
 import { consoleLine, jsonLine, type LineFormat } from "@etcd-ts/command-line";
 import { FdOutput, openForAppend } from "./fd-output.ts";
 import { LineLogger, type LogOutput, parseLevel } from "./line-logger.ts";
@@ -22,7 +22,7 @@ export interface LogSettings {
 /**
  * For an unknown level the original panics, so the exit code differs from that of other mistakes.
  */
-export type LogOutcome = Outcome<LineLogger> | { readonly ok: false; readonly panic: string };
+export type LogOutcome = ParseResult<LineLogger> | { readonly ok: false; readonly panic: string };
 
 const STDOUT = 1;
 const STDERR = 2;
@@ -42,8 +42,8 @@ export function defaultLog(): LineLogger {
 
 /** `underSystemd`: whether standard error is connected to the journal. */
 export function openLog(settings: LogSettings, underSystemd: boolean): LogOutcome {
-  const objection = objectionTo(settings, underSystemd);
-  if (objection !== undefined) return bad(objection);
+  const validationError = validateSettings(settings, underSystemd);
+  if (validationError !== undefined) return bad(validationError);
   const rotation = settings.enableLogRotation
     ? parseRotationConfig(settings.logRotationConfigJson)
     : good(undefined);
@@ -56,7 +56,7 @@ export function openLog(settings: LogSettings, underSystemd: boolean): LogOutcom
   return open(settings.logOutputs, level, format.value, rotation.value);
 }
 
-function objectionTo(
+function validateSettings(
   { logger, logOutputs, enableLogRotation }: LogSettings,
   underSystemd: boolean,
 ): string | undefined {
@@ -73,7 +73,7 @@ function objectionTo(
   return undefined;
 }
 
-function formatOf(name: string): Outcome<LineFormat> {
+function formatOf(name: string): ParseResult<LineFormat> {
   if (name === "json" || name === "") return good(jsonLine);
   if (name === "console") return good(consoleLine);
   return bad(`unknown log format: ${name}, supported values json, console`);
@@ -84,7 +84,7 @@ function open(
   level: LogLevel,
   format: LineFormat,
   rotation: RotationConfig | undefined,
-): Outcome<LineLogger> {
+): ParseResult<LineLogger> {
   const outputs: LogOutput[] = [];
   for (const name of names.length > 0 ? names : [DEFAULT]) {
     const stream = STREAMS[name];
@@ -113,7 +113,7 @@ function outputTo(fd: number, format: LineFormat): LogOutput {
   return new FdOutput(fd, { droppedLine });
 }
 
-function openFile(path: string, format: LineFormat): Outcome<LogOutput> {
+function openFile(path: string, format: LineFormat): ParseResult<LogOutput> {
   try {
     return good(outputTo(openForAppend(path), format));
   } catch (error) {

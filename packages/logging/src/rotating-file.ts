@@ -17,8 +17,8 @@ import { readdir, rm, stat } from "node:fs/promises";
 import { basename, dirname, extname, join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { createGzip } from "node:zlib";
-import { makeFolder } from "@etcd-ts/storage";
-import { openForAppend, writeWhole } from "./fd-output.ts";
+import { ensureDirectory } from "@etcd-ts/storage";
+import { openForAppend, writeAll } from "./fd-output.ts";
 import type { LogOutput } from "./line-logger.ts";
 import type { RotationConfig } from "./rotation-config.ts";
 
@@ -54,7 +54,7 @@ export class RotatingFile implements LogOutput {
     try {
       this.fd ??= this.open();
       if (this.size + bytes.length > this.sizeMax) this.fd = this.rotate(this.fd);
-      const written = writeWhole(this.fd, bytes);
+      const written = writeAll(this.fd, bytes);
       this.size += written;
       return written === bytes.length;
     } catch {
@@ -68,7 +68,7 @@ export class RotatingFile implements LogOutput {
   }
 
   private open(): number {
-    makeFolder(dirname(this.path), 0o755);
+    ensureDirectory(dirname(this.path), 0o755);
     const isNew = !existsSync(this.path);
     const fd = isNew ? openSync(this.path, "a", 0o600) : openForAppend(this.path);
     this.size = fstatSync(fd).size;

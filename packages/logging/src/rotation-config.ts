@@ -1,5 +1,5 @@
 /** Parses `--log-rotation-config-json` like the original, with its messages for mistakes. */
-import { bad, good, type Outcome } from "@etcd-ts/base";
+import { bad, good, type ParseResult } from "@etcd-ts/base";
 
 export interface RotationConfig {
   /** Size in megabytes at which a file is rotated. 0: 100. */
@@ -16,7 +16,7 @@ export interface RotationConfig {
 
 const INITIAL: RotationConfig = { maxsize: 0, maxage: 0, maxbackups: 0, localtime: false, compress: false };
 
-export function parseRotationConfig(text: string): Outcome<RotationConfig> {
+export function parseRotationConfig(text: string): ParseResult<RotationConfig> {
   let json: unknown;
   try {
     json = JSON.parse(text);
@@ -54,8 +54,8 @@ function typeName(value: unknown): string {
 
 function syntaxReason(text: string): string {
   if (isPrefixOfJson(text)) return "unexpected end of JSON input";
-  const stranger = text.trim()[0];
-  return `invalid character ${JSON.stringify(stranger).replaceAll('"', "'")} looking for beginning of value`;
+  const unexpected = text.trim()[0];
+  return `invalid character ${JSON.stringify(unexpected).replaceAll('"', "'")} looking for beginning of value`;
 }
 
 /** Whether the text is incomplete but otherwise valid. */

@@ -8,18 +8,18 @@ export {
   makeIndex,
 } from "./checkpoint/checkpoint-thread.ts";
 export {
-  type CheckpointDemand,
   CheckpointReading,
+  type CheckpointRequirements,
   CheckpointWriting,
   type CommittedDatabase,
-  type IndexDemand,
+  type IndexRequirements,
   indexOfDatabase,
   type ReadCheckpoint,
   removeCheckpoint,
 } from "./checkpoint/checkpoint-work.ts";
 export {
   CHECKPOINT_PACE,
-  type CheckpointOrder,
+  type CheckpointCommand,
   type CheckpointPace,
   Checkpoints,
   type LastCheckpoint,

@@ -12,7 +12,7 @@ import {
 } from "@etcd-ts/proto";
 import type { MvccStore } from "./mvcc-store.ts";
 import { FakeBackend } from "./testing/fake-backend.ts";
-import { bytesOf, compact, hash, openStore, pairs, put, remove, restored } from "./testing/store-calls.ts";
+import { bytesOf, compact, hash, kvs, openStore, put, remove, restored } from "./testing/store-calls.ts";
 
 test("17780: the revision outlives its records, which older releases took to the last one", () => {
   const backend = new FakeBackend();
@@ -62,16 +62,16 @@ function apply(store: MvccStore, request: TxnRequest): string {
   if (task.outcome?.error !== undefined) return task.outcome.error;
   const response = decodeTxnResponse(bytesOf(task.outcome?.response)).responses[1];
   assert.ok(response?.case === "responseRange");
-  return pairs(response.value).join();
+  return kvs(response.value).join();
 }
 
 test("18667: a txn reads an old revision alike however far a member's removal has come", () => {
   const members = [0, 1, 4, 100].map(memberWith);
   assert.equal(members.at(-1)?.compaction, undefined);
   for (let revision = 1; revision <= NEWEST; revision++) {
-    const answers = members.map((store) => apply(store, txnReading(revision)));
+    const responses = members.map((store) => apply(store, txnReading(revision)));
     const expected = revision < COMPACTED ? "ErrGRPCCompacted" : valuesAt(revision);
-    assert.deepEqual(new Set(answers), new Set([expected]), `revision ${revision}`);
+    assert.deepEqual(new Set(responses), new Set([expected]), `revision ${revision}`);
   }
   const hashes = members.map((store) => hash(store, 0));
   for (const other of hashes) assert.deepEqual(other, hashes[0]);

@@ -22,8 +22,8 @@ import {
   bytesOf,
   compact,
   hash,
+  kvs,
   openStore,
-  pairs,
   put,
   range,
   remove,
@@ -118,7 +118,7 @@ test("a record without a value raises the revision", () => {
   assert.equal(store.currentRevision, 1_000_000);
   assert.equal(store.compactRevision, 1_000_000);
   while (store.compaction !== undefined) store.compaction.run(10);
-  assert.deepEqual(pairs(range(store, WHOLE)), ["a=1"]);
+  assert.deepEqual(kvs(range(store, WHOLE)), ["a=1"]);
   // The original treats the record as a key with an empty name: compactions keep it and hashes
   // include it.
   assert.equal(backend.records.length, 2);
@@ -190,7 +190,7 @@ test("while many keys are deleted readers see them all", () => {
     store.reclaim();
     assert.equal(store.currentRevision, before);
     assert.equal(range(store, { ...WHOLE, countOnly: true }).count, 1000);
-    assert.deepEqual(pairs(range(store, { ...WHOLE, limit: 2 })), ["k0=v", "k1=v"]);
+    assert.deepEqual(kvs(range(store, { ...WHOLE, limit: 2 })), ["k0=v", "k1=v"]);
   }
   assert.ok(slices > 20);
   assert.equal(task.revision, before + 1);
@@ -214,11 +214,11 @@ test("a range in slices shows one revision, and a compaction waits for it", () =
   assert.equal(store.compaction?.run(1000), "more");
   runAll(task, 10);
   const whole = bytesOf(task.outcome?.response);
-  assert.deepEqual(Buffer.concat(task.outcome?.response?.pieces?.() ?? []), Buffer.from(whole));
+  assert.deepEqual(Buffer.concat(task.outcome?.response?.chunks?.() ?? []), Buffer.from(whole));
   const response = decodeRangeResponse(whole);
   assert.equal(response.header?.revision, 501);
   assert.equal(response.count, 500);
-  assert.ok(pairs(response).every((pair) => pair.endsWith("=old")));
+  assert.ok(kvs(response).every((kv) => kv.endsWith("=old")));
   while (store.compaction !== undefined) store.compaction.run(1000);
   store.invariants();
 });
@@ -232,7 +232,7 @@ test("pages at a pinned revision count right while keys come and go", () => {
   for (let page = 0; ; page++) {
     const response = range(store, { key, rangeEnd: WHOLE.rangeEnd, limit: 25, revision });
     assert.equal(response.count, 300 - seen.length);
-    seen.push(...pairs(response));
+    seen.push(...kvs(response));
     if (!response.more) break;
     key = utf8Bytes(`${(seen.at(-1) as string).slice(0, 4)}\0`);
     put(store, `k${page}-new`, "v");
@@ -267,11 +267,11 @@ test("a key with very many revisions is read, put and compacted like any other",
   const backend = new FakeBackend();
   const store = openStore(backend);
   for (let i = 0; i < 5000; i++) put(store, "k", `v${i}`);
-  assert.deepEqual(pairs(range(store, { key: utf8Bytes("k"), revision: 1234 })), ["k=v1232"]);
+  assert.deepEqual(kvs(range(store, { key: utf8Bytes("k"), revision: 1234 })), ["k=v1232"]);
   compact(store, 4990);
   assert.equal(backend.records.length, 12);
-  assert.deepEqual(pairs(range(store, { key: utf8Bytes("k"), revision: 4990 })), ["k=v4988"]);
-  assert.deepEqual(pairs(range(store, { key: utf8Bytes("k") })), ["k=v4999"]);
+  assert.deepEqual(kvs(range(store, { key: utf8Bytes("k"), revision: 4990 })), ["k=v4988"]);
+  assert.deepEqual(kvs(range(store, { key: utf8Bytes("k") })), ["k=v4999"]);
   assert.equal(put(store, "k", "x"), 5002);
 });
 
@@ -288,7 +288,7 @@ test("a slice of a range is bounded in bytes as well as in keys", () => {
   assert.ok(runAll(task, 500).length >= 3);
   const response = task.outcome?.response;
   assert.equal(decodeRangeResponse(bytesOf(response)).kvs.length, 20);
-  assert.deepEqual(Buffer.concat(response?.pieces?.() ?? []), Buffer.from(bytesOf(response)));
+  assert.deepEqual(Buffer.concat(response?.chunks?.() ?? []), Buffer.from(bytesOf(response)));
 });
 
 test("a slice of a sort compares few long values that begin alike", () => {
@@ -299,8 +299,8 @@ test("a slice of a sort compares few long values that begin alike", () => {
   const slices = runAll(task, 1000).length;
   // To load and to return them takes 27 slices.
   assert.ok(slices >= 80, `${slices} slices`);
-  const sorted = pairs(decodeRangeResponse(bytesOf(task.outcome?.response)));
-  const order = sorted.map((pair) => pair.replace(/.*v/, ""));
+  const sorted = kvs(decodeRangeResponse(bytesOf(task.outcome?.response)));
+  const order = sorted.map((kv) => kv.replace(/.*v/, ""));
   assert.deepEqual(
     order,
     ["", "1", "12", "2", "22"].flatMap((end) => Array(8).fill(end)),
@@ -322,8 +322,8 @@ test("a range that wants the first of many keys keeps no others", () => {
   ] as const) {
     const task = store.range(createRangeRequest({ ...WHOLE, sortTarget, sortOrder, limit: 1 }));
     while (task.run(100) !== "done") assert.ok(task.heldBytes < 5000);
-    const answer = decodeRangeResponse(bytesOf(task.outcome?.response));
-    assert.deepEqual([pairs(answer), answer.more, Number(answer.count)], [[first], true, 1004]);
+    const response = decodeRangeResponse(bytesOf(task.outcome?.response));
+    assert.deepEqual([kvs(response), response.more, Number(response.count)], [[first], true, 1004]);
   }
 });
 
@@ -334,7 +334,7 @@ test("a stream in another order than by key has each key once", () => {
   runAll(task);
   assert.equal(task.ended, true);
   const chunk = decodeRangeStreamResponse(bytesOf(task.outcome?.response)).rangeResponse;
-  const values = pairs(chunk as RangeResponse).map((pair) => pair.replace(/.*v/, ""));
+  const values = kvs(chunk as RangeResponse).map((kv) => kv.replace(/.*v/, ""));
   assert.deepEqual(
     values,
     Array.from({ length: 12 }, (_, i) => `${11 + i}`),

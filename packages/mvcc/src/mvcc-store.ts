@@ -23,22 +23,22 @@ import { KeyIndex, ResolvedChange } from "./index/key-index.ts";
 import { COLD, LIVE } from "./index/key-slots.ts";
 import { HashScan, KnownHash } from "./read/hash-scan.ts";
 import { RangeTask, StreamTask } from "./read/read-tasks.ts";
-import { PAIRS_TAG } from "./read/responses.ts";
+import { KVS_TAG } from "./read/responses.ts";
 import { revisionKey } from "./records/key-value.ts";
 import { RecordCheck } from "./records/record-check.ts";
 import { type CompactionMarks, Restoration } from "./restore/restoration.ts";
 import { ResponseHeaders } from "./state/response-header.ts";
 import { StoreState } from "./state/store-state.ts";
 import type {
-  AnswerCheck,
   ChangeListener,
   CompactionHash,
   FinishedCompaction,
   HashTask,
   KeyValueStore,
+  QuiescentIndex,
   RangeStreamTask,
   ReadTask,
-  RestingIndex,
+  ResponseCheck,
   StoreCounters,
   StoreError,
   StoreOptions,
@@ -144,7 +144,7 @@ export class MvccStore implements KeyValueStore {
     if (this.preparedSlot < 0) return position;
     const record = index.slots.record(this.preparedSlot);
     const length = index.arena.length(record);
-    target[position++] = PAIRS_TAG;
+    target[position++] = KVS_TAG;
     position = writeVarint(target, position, length);
     position = index.arena.copyTo(target, position, record, length);
     target[position++] = COUNT_ONE[0];
@@ -204,10 +204,10 @@ export class MvccStore implements KeyValueStore {
     const slot = index.find(key);
     if (slot < 0 || !index.resolve(slot, revision, change)) return undefined;
     if (change.isNewest && !index.records.isCold(slot)) return index.arena.view(index.slots.record(slot));
-    const pair = view.record(change.main, change.sub, false);
-    if (pair === MISS) return "miss";
-    assert(pair !== undefined, "the database holds every revision that the index knows");
-    return pair;
+    const kv = view.record(change.main, change.sub, false);
+    if (kv === MISS) return "miss";
+    assert(kv !== undefined, "the database holds every revision that the index knows");
+    return kv;
   }
 
   // ---- writes -----------------------------------------------------------------------------------
@@ -220,7 +220,7 @@ export class MvccStore implements KeyValueStore {
     return new DeleteRangeTask(this.state, this.writer, request);
   }
 
-  txn(request: TxnRequest, awaits: AnswerCheck = () => true): WriteTask {
+  txn(request: TxnRequest, awaits: ResponseCheck = () => true): WriteTask {
     return new TxnTask(this.state, this.writer, request, awaits);
   }
 
@@ -263,22 +263,22 @@ export class MvccStore implements KeyValueStore {
     return new Restoration(this.state, marks, (revision) => this.schedule(revision, false));
   }
 
-  get restingIndex(): RestingIndex | undefined {
+  get restingIndex(): QuiescentIndex | undefined {
     const { index, currentRevision: revision, finishedMark, scheduledMark, isWriting } = this.state;
     if (isWriting || this.removals.length > 0) return undefined;
     return { index, revision, finishedMark, scheduledMark };
   }
 
-  get hasRoomForValues(): boolean {
-    return this.state.index.records.hasRoom;
+  get hasValueCacheCapacity(): boolean {
+    return this.state.index.records.hasCapacity;
   }
 
   warming(): VisitRecord {
     const { index } = this.state;
     const check = new RecordCheck();
     return (main, sub, tombstone, bytes, start, end) => {
-      const isPair = check.next(index.livesFrom, main, sub, tombstone, bytes, start, end);
-      if (isPair && !tombstone) index.warmRecord(bytes, start, end, main, sub);
+      const isKeyValue = check.next(index.generationsFrom, main, sub, tombstone, bytes, start, end);
+      if (isKeyValue && !tombstone) index.warmRecord(bytes, start, end, main, sub);
       return true;
     };
   }

@@ -40,8 +40,8 @@ const key = Buffer.alloc(31, "k");
 const value = Buffer.alloc(256, "v");
 const put = encodePutRequest(createPutRequest({ key, value }));
 const get = encodeRangeRequest(createRangeRequest({ key }));
-const pair = createKeyValue({ key, value, createRevision: 1_000_000, modRevision: 2_000_000, version: 3 });
-const stored = encodeKeyValue(pair);
+const kv = createKeyValue({ key, value, createRevision: 1_000_000, modRevision: 2_000_000, version: 3 });
+const stored = encodeKeyValue(kv);
 const txn = encodeTxnRequest(
   createTxnRequest({
     compare: [
@@ -87,12 +87,12 @@ const cases: Readonly<Record<string, () => unknown>> = {
   "write RangeResponse (1 stored pair)": () =>
     sizeOfRangeResponse(rangeResponse) + writeRangeResponse(rangeResponse, out, 0),
   "write PutResponse": () => sizeOfPutResponse(putResponse) + writePutResponse(putResponse, out, 0),
-  "write KeyValue": () => sizeOfKeyValue(pair) + writeKeyValue(pair, out, 0),
+  "write KeyValue": () => sizeOfKeyValue(kv) + writeKeyValue(kv, out, 0),
   "write InternalRaftRequest (spliced)": () =>
     sizeOfInternalRaftRequest(request) + writeInternalRaftRequest(request, out, 0),
   "encode RangeResponse (1 stored pair)": () => encodeRangeResponse(rangeResponse),
   "encode PutResponse": () => encodePutResponse(putResponse),
-  "encode KeyValue": () => encodeKeyValue(pair),
+  "encode KeyValue": () => encodeKeyValue(kv),
   "decode KeyValue": () => decodeKeyValue(stored),
   "encode InternalRaftRequest (spliced)": () => encodeInternalRaftRequest(request),
   "decode InternalRaftRequest": () => decodeInternalRaftRequest(entry),

@@ -16,7 +16,7 @@ import { ProtoError } from "./wire/proto-error.ts";
 type Message = Readonly<Record<string, unknown>>;
 
 /** `readBytes` can be larger than what is written again, since unknown fields are skipped. */
-interface Outcome {
+interface FuzzResult {
   readonly readBytes: number;
   readonly writtenBytes: number;
 }
@@ -33,7 +33,7 @@ const TYPES = [...messageCodecs.values(), raftRequestCodec]
   .map((codec) => ({ codec: codec as Codec<Message>, hash: hashOf(codec.typeName) }))
   .sort((a, b) => a.hash - b.hash);
 
-export const target: FuzzTarget<Outcome> = {
+export const target: FuzzTarget<FuzzResult> = {
   *seeds() {
     for (const { codec, hash } of TYPES) {
       if (codec.typeName === RAFT_REQUEST) continue;
@@ -45,7 +45,7 @@ export const target: FuzzTarget<Outcome> = {
     if (bytes.length < HASH_BYTES) return undefined;
     const hash = bytes.readUInt16BE();
     const { codec } = TYPES.find((type) => type.hash >= hash) ?? TYPES[0]!;
-    const message = orRefused(() => codec.decode(bytes, HASH_BYTES));
+    const message = orRejected(() => codec.decode(bytes, HASH_BYTES));
     if (message === undefined) return undefined;
     return { readBytes: bytes.length - HASH_BYTES, writtenBytes: mustComeBack(codec, message) };
   },
@@ -63,7 +63,7 @@ function wordOf(hash: number): Buffer {
   return word;
 }
 
-function orRefused<T>(decode: () => T): T | undefined {
+function orRejected<T>(decode: () => T): T | undefined {
   try {
     return decode();
   } catch (error) {

@@ -33,7 +33,7 @@ import {
   prepareDataDirectory,
   RecordChunk,
   RecordLoader,
-  SnapFolder,
+  Snapshotter,
 } from "@etcd-ts/storage";
 import type { FaultyDisk } from "@etcd-ts/storage/testing";
 import { plantInHost } from "./host-fault.ts";
@@ -215,7 +215,7 @@ export class MemberLife {
   }
 
   private saveSnapshot({ index, term, confState, data }: SnapshotOrder): void {
-    const folder = new SnapFolder(this.disk, DIRECTORY.snap);
+    const folder = new Snapshotter(this.disk, DIRECTORY.snap);
     folder.save({ data, metadata: { index, term, confState } });
     folder.purge(SNAPSHOTS_MAX);
     this.tell({ kind: "snapshot-saved", index });
@@ -266,7 +266,7 @@ export class MemberLife {
       const loader = new RecordLoader(this.storage.fileOf(pinned), pinned);
       const warm = store.warming();
       const warmSlice = (): void => {
-        if (loader.isDone || !store.hasRoomForValues) return pinned.release();
+        if (loader.isDone || !store.hasValueCacheCapacity) return pinned.release();
         const chunk = new RecordChunk(RecordChunk.memoryFor(loader.nodeBytes));
         loader.fill(chunk);
         this.clock.within(5, () => {

@@ -10,9 +10,9 @@
 import { isDeepStrictEqual } from "node:util";
 import {
   type CheckpointBlock,
-  type CheckpointDemand,
-  type CheckpointOrder,
+  type CheckpointCommand,
   CheckpointReading,
+  type CheckpointRequirements,
   CheckpointWriting,
   contentsOf,
   INDEX_SHAPE,
@@ -51,7 +51,7 @@ export class SimulatedCheckpoint implements CheckpointPort {
     this.tell = tell;
   }
 
-  carryOut(order: CheckpointOrder): void {
+  carryOut(order: CheckpointCommand): void {
     this.inTurn(() => {
       if (order.kind === "checkpoint-block") this.add(order.block);
       else if (order.kind === "end-checkpoint") this.finish(order.revision, order.root);
@@ -120,7 +120,7 @@ export function readSimulatedCheckpoint(
   disk: FaultyDisk,
   path: string,
   hashSeed: number,
-  demand: CheckpointDemand,
+  demand: CheckpointRequirements,
   bug: PlantedBug | undefined,
 ): ReadCheckpoint | undefined {
   if (!disk.exists(path)) return undefined;

@@ -12,7 +12,7 @@ import {
   type Disk,
   type InlineStorage,
   type PageFetch,
-  SnapFolder,
+  Snapshotter,
 } from "@etcd-ts/storage";
 import type { LifeClock } from "./life-clock.ts";
 import type { PlantedBug } from "./planted-bugs.ts";
@@ -120,7 +120,7 @@ export class SimulatedDatabase implements DatabasePort {
     this.clock.within(COMMIT_MS_MAX, () => {
       removeCheckpoint(this.disk, this.directory.checkpoint);
       this.endDefragmentation("the database is closed");
-      const folder = new SnapFolder(this.disk, this.directory.snap);
+      const folder = new Snapshotter(this.disk, this.directory.snap);
       const opened = this.storage.replace(folder.databasePath(index));
       folder.releaseDatabases(index);
       const keys = indexOfDatabase(this.disk, indexDemandOf(opened, hashSeed));

@@ -11,7 +11,7 @@ import {
   type TakeOver,
   takeOverDatabase,
 } from "@etcd-ts/server";
-import { dataDirectory, InlineStorage, type OpenedDatabase, SnapFolder, walExists } from "@etcd-ts/storage";
+import { dataDirectory, InlineStorage, type OpenedDatabase, Snapshotter, walExists } from "@etcd-ts/storage";
 import type { FaultyDisk } from "@etcd-ts/storage/testing";
 
 /** Every simulated member has its own disk, with its data in this directory. */
@@ -50,7 +50,7 @@ export function openSimulatedStorage(disk: FaultyDisk, place: ClusterPlace): Sim
   const log = openLog(disk, place, found?.opened);
   if (log.takeOver !== undefined) return { storage: found ?? open(), log, takeOver: log.takeOver };
   found?.close();
-  const storage = open(new SnapFolder(disk, DIRECTORY.snap).databasePath(log.snapshot.index));
+  const storage = open(new Snapshotter(disk, DIRECTORY.snap).databasePath(log.snapshot.index));
   return { storage, log, takeOver: takeOverDatabase(disk, DIRECTORY, log, storage.opened) };
 }
 
@@ -64,7 +64,7 @@ function openLog(
     initialCluster,
     joins,
     initialClusterToken: CLUSTER_TOKEN,
-    wal: { segmentSizeBytes: SEGMENT_BYTES, fillPieceBytes: 4096 },
+    wal: { segmentSizeBytes: SEGMENT_BYTES, fillChunkBytes: 4096 },
   };
   return openMemberLog(disk, DIRECTORY, settings, opened);
 }

@@ -58,7 +58,7 @@ async function serve(
   const acceptor = new TlsAcceptor({
     identity,
     protocols: ["h2"],
-    log: { ...SILENT_LOGGER, warn, debug: warn },
+    logger: { ...SILENT_LOGGER, warn, debug: warn },
     endpoint: "client",
   });
   const server = createServer((socket) =>
@@ -237,7 +237,7 @@ it("a repeated rejection is a warning once per interval", (t) => {
   const acceptor = new TlsAcceptor({
     identity,
     protocols: [],
-    log: { ...SILENT_LOGGER, warn },
+    logger: { ...SILENT_LOGGER, warn },
     endpoint: "peer",
   });
   for (const nowMs of [0, 100, 200, 6000, 6100]) {

@@ -19,7 +19,7 @@ export interface TlsAcceptorOptions {
   readonly identity: ServerIdentity;
   /** The protocols that are offered by ALPN. */
   readonly protocols: readonly string[];
-  readonly log: Logger;
+  readonly logger: Logger;
   /** As in `rejected connection on client endpoint`. */
   readonly endpoint: "client" | "peer";
 }
@@ -99,13 +99,13 @@ export class TlsAcceptor {
   }
 
   private logRejection(address: string, socket: Socket | TLSSocket, rejection: Rejection): void {
-    const { log, endpoint } = this.options;
+    const { logger, endpoint } = this.options;
     const message = `rejected connection on ${endpoint} endpoint`;
     const serverName = ("servername" in socket && socket.servername) || "";
     const fields = { "remote-addr": address, "server-name": serverName, ...rejection };
     const key = `${address.replace(/:\d+$/, "")} ${rejection.error}`;
-    if (rejection.error === "EOF" || this.isRepeat(key)) log.debug(HERE, message, fields);
-    else log.warn(HERE, message, fields);
+    if (rejection.error === "EOF" || this.isRepeat(key)) logger.debug(HERE, message, fields);
+    else logger.warn(HERE, message, fields);
   }
 
   private isRepeat(key: string): boolean {

@@ -32,8 +32,11 @@ function make(name: string, hosts: readonly string[] = ["127.0.0.1:2379"], forPe
 
 const CHECKS = { revoked: undefined, allowedCommonNames: [], allowedHostnames: [], verifyAddress: false };
 
-function identity(files: { certFile: string; keyFile: string; trustedCaFile?: string }, log = SILENT_LOGGER) {
-  return new ServerIdentity({ trustedCaFile: "", ...files, clientCertAuth: false }, {}, CHECKS, log);
+function identity(
+  files: { certFile: string; keyFile: string; trustedCaFile?: string },
+  logger = SILENT_LOGGER,
+) {
+  return new ServerIdentity({ trustedCaFile: "", ...files, clientCertAuth: false }, {}, CHECKS, logger);
 }
 
 test("a certificate of one's own: for its hosts, signed by itself, with its key", () => {

@@ -27,21 +27,21 @@ export interface SelfSignedOptions {
   readonly now: Date;
 }
 
-export function ensureSelfSigned(options: SelfSignedOptions, log: Logger): CertificatePaths {
+export function ensureSelfSigned(options: SelfSignedOptions, logger: Logger): CertificatePaths {
   const directory = resolve(options.directory);
   const certFile = join(directory, "cert.pem");
   const keyFile = join(directory, "key.pem");
   if (existsSync(certFile) && existsSync(keyFile)) return { certFile, keyFile };
   const notAfter = yearsLater(options.now, options.validityYears);
-  log.warn(HERE, "automatically generate certificates", {
+  logger.warn(HERE, "automatically generate certificates", {
     "certificate-validity-bound-not-after": notAfter.toISOString(),
   });
   const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "P-521" });
   const certificate = signedCertificate(options, notAfter, publicKey, privateKey);
   writeFileSync(certFile, pem("CERTIFICATE", certificate));
-  log.info(HERE, "created cert file", { path: certFile });
+  logger.info(HERE, "created cert file", { path: certFile });
   writeFileSync(keyFile, privateKey.export({ type: "sec1", format: "pem" }), { mode: 0o600 });
-  log.info(HERE, "created key file", { path: keyFile });
+  logger.info(HERE, "created key file", { path: keyFile });
   return { certFile, keyFile };
 }
 

@@ -4,7 +4,7 @@
  */
 
 import type { TlsOptions } from "node:tls";
-import { bad, good, type Outcome } from "@etcd-ts/base";
+import { bad, good, type ParseResult } from "@etcd-ts/base";
 
 const VERSIONS = { "TLS1.2": "TLSv1.2", "TLS1.3": "TLSv1.3" } as const;
 
@@ -63,7 +63,11 @@ interface TlsFlags {
 }
 
 /** Translates flags into options of a secure context. Fails for an unknown cipher suite. */
-export function tlsSettings({ tlsMinVersion, tlsMaxVersion, cipherSuites }: TlsFlags): Outcome<TlsSettings> {
+export function tlsSettings({
+  tlsMinVersion,
+  tlsMaxVersion,
+  cipherSuites,
+}: TlsFlags): ParseResult<TlsSettings> {
   const unknown = cipherSuites.find((name) => !(name in SUITES) && !SUITES_OF_1_3.includes(name));
   if (unknown !== undefined) return bad(`unexpected TLS cipher suite ${JSON.stringify(unknown)}`);
   return good({

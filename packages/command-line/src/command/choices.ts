@@ -12,7 +12,7 @@ import type { Command, Flag } from "./command.ts";
 import { findCommand, flagsOf, HELP_COMMAND, valueFlag } from "./parse.ts";
 
 /** The second one leaves out the texts. */
-export const ASKING = ["__complete", "__completeNoDesc"];
+export const COMPLETION_COMMANDS = ["__complete", "__completeNoDesc"];
 const FILES = ":0";
 const NO_FILES = ":4";
 

@@ -44,7 +44,7 @@ export interface Command {
   readonly flags: readonly Flag[];
   readonly commands: readonly Command[];
   /** Returns why these arguments are invalid. Called before anything else. */
-  readonly objection?: (args: readonly string[]) => string | undefined;
+  readonly validateArgs?: (args: readonly string[]) => string | undefined;
   readonly run?: (invocation: Invocation) => void | Promise<void>;
   /** The title under which the program's help lists the command. */
   readonly group?: string;
@@ -63,7 +63,7 @@ export interface Command {
 /** The top command, and how its program words its messages. */
 export interface Program extends Command {
   /** Print the error again at the end of the usage text. */
-  readonly repeatsRefusals: boolean;
+  readonly repeatsUsageErrors: boolean;
   /** Help refers to the command `options` for the program's own flags. */
   readonly hasOptionsCommand: boolean;
 }

@@ -36,12 +36,12 @@ test("what can follow on a command line", () => {
     "help endpoint h": "health :4",
     "-- e": ":0",
   };
-  for (const [line, answer] of Object.entries(lines))
+  for (const [line, response] of Object.entries(lines))
     assert.equal(
       choicesText(choicesFor(TOOL, line.split(" ")), false)
         .trim()
         .replaceAll("\n", " "),
-      answer,
+      response,
       line,
     );
   assert.match(choicesText(choicesFor(TOOL, ["e"]), true), /^endpoint\tof endpoints$/m);

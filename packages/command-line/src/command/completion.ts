@@ -24,14 +24,14 @@ To try it in this one:
 
   source <(${program} completion bash)`,
     choices: SHELLS,
-    objection: (args) => objection(program, args),
+    validateArgs: (args) => validateArgs(program, args),
     run: ({ args }) => {
-      process.stdout.write(SCRIPTS[args[0] as Shell](program)); // checked by `objection`
+      process.stdout.write(SCRIPTS[args[0] as Shell](program)); // checked by `validateArgs`
     },
   });
 }
 
-function objection(program: string, args: readonly string[]): string | undefined {
+function validateArgs(program: string, args: readonly string[]): string | undefined {
   if (args.length !== 1) return `accepts 1 arg(s), received ${args.length}`;
   const isShell = SHELLS.some((shell) => shell === args[0]);
   return isShell ? undefined : `invalid argument ${JSON.stringify(args[0])} for "${program} completion"`;

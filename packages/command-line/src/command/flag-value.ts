@@ -1,6 +1,6 @@
 /** Parses the value of a flag. The error texts are those of Go's flag library, which users know. */
 
-import { bad, good, type Outcome } from "@etcd-ts/base";
+import { bad, good, type ParseResult } from "@etcd-ts/base";
 import { parseDuration } from "../values/duration.ts";
 import { parseBool, parseInteger } from "../values/number.ts";
 import type { FlagKind, FlagValue } from "./command.ts";
@@ -9,7 +9,7 @@ const INT64_MIN = -(2n ** 63n);
 const INT64_MAX = 2n ** 63n - 1n;
 const UINT64_MAX = 2n ** 64n - 1n;
 
-export function parseFlagValue(kind: FlagKind, text: string): Outcome<FlagValue> {
+export function parseFlagValue(kind: FlagKind, text: string): ParseResult<FlagValue> {
   switch (kind) {
     case "string":
       return good(text);
@@ -20,15 +20,15 @@ export function parseFlagValue(kind: FlagKind, text: string): Outcome<FlagValue>
       return value === undefined ? bad(`strconv.ParseBool: ${syntax(text)}`) : good(value);
     }
     case "uint":
-      return parseWhole("ParseUint", text, 0n, UINT64_MAX);
+      return parseIntegerFlag("ParseUint", text, 0n, UINT64_MAX);
     case "int":
-      return parseWhole("ParseInt", text, INT64_MIN, INT64_MAX);
+      return parseIntegerFlag("ParseInt", text, INT64_MIN, INT64_MAX);
     case "duration":
       return parseDuration(text);
   }
 }
 
-function parseWhole(name: string, text: string, lo: bigint, hi: bigint): Outcome<number> {
+function parseIntegerFlag(name: string, text: string, lo: bigint, hi: bigint): ParseResult<number> {
   const value = parseInteger(text, lo, hi);
   if (value.ok) return value;
   const reason = value.reason === "parse error" ? "invalid syntax" : value.reason;
@@ -47,7 +47,7 @@ const QUOTED = /"(?:[^"]|"")*"?/y;
  * when a variable comes from a file that keeps its quotes. The error texts are those of Go's
  * `encoding/csv`.
  */
-export function parseList(text: string): Outcome<readonly string[]> {
+export function parseList(text: string): ParseResult<readonly string[]> {
   if (text === "") return good([]);
   const items: string[] = [];
   for (let at = 0; at <= text.length; at = ITEM.lastIndex + 1) {

@@ -23,7 +23,7 @@ export type Parsed =
   | { readonly kind: "help"; readonly path: readonly Command[]; readonly stray?: string | undefined }
   | { readonly kind: "unknown-topic"; readonly topic: readonly string[] }
   | { readonly kind: "unknown-command"; readonly word: string }
-  | { readonly kind: "refused"; readonly path: readonly Command[]; readonly reason: string };
+  | { readonly kind: "rejected"; readonly path: readonly Command[]; readonly reason: string };
 
 /** `help endpoint health` is the same as `endpoint health --help`. All programs have it. */
 export const HELP_COMMAND = command({
@@ -49,14 +49,14 @@ export function parse(root: Command, words: readonly string[]): Parsed {
       behindDashes: undefined,
     };
   const reason = values.read(rest);
-  if (reason !== undefined) return { kind: "refused", path, reason };
+  if (reason !== undefined) return { kind: "rejected", path, reason };
   if (values.flags.help === true) return { kind: "help", path };
   if (command === HELP_COMMAND) return parseTopic(root, values.args);
   if (command.run === undefined)
     return { kind: "help", path, stray: values.args.find((word) => word !== "") };
   const { args, flags, given, behindDashes } = values;
-  const refused = command.objection?.(args) ?? values.missing();
-  if (refused !== undefined) return { kind: "refused", path, reason: refused };
+  const rejection = command.validateArgs?.(args) ?? values.missing();
+  if (rejection !== undefined) return { kind: "rejected", path, reason: rejection };
   return { kind: "run", command, args, flags, given, behindDashes };
 }
 
@@ -180,8 +180,8 @@ class FlagReader {
     const flag = this.known.find((candidate) => candidate.short === short);
     if (flag === undefined) return `unknown shorthand flag: '${short}' in ${word}`;
     if (flag.kind === "bool" && word[2] !== "=") {
-      const refused = this.set(flag, "true");
-      return refused ?? (word.length > 2 ? this.readShort(`-${word.slice(2)}`, next) : false);
+      const rejection = this.set(flag, "true");
+      return rejection ?? (word.length > 2 ? this.readShort(`-${word.slice(2)}`, next) : false);
     }
     if (word.length > 2) return this.set(flag, word.slice(word[2] === "=" ? 3 : 2)) ?? false;
     if (next === undefined) return `flag needs an argument: '${short}' in ${word}`;

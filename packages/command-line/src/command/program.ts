@@ -4,11 +4,11 @@
  */
 
 import { toError } from "@etcd-ts/base";
-import { ASKING, choicesFor, choicesText } from "./choices.ts";
+import { COMPLETION_COMMANDS, choicesFor, choicesText } from "./choices.ts";
 import { type Command, CommandError, EXIT_ERROR, type Invocation, type Program } from "./command.ts";
 import { helpText, suggestions, usageText } from "./help.ts";
 import { parse } from "./parse.ts";
-import { slipText } from "./suggestions.ts";
+import { suggestionText } from "./suggestions.ts";
 
 export interface Terminal {
   out(text: string): void;
@@ -34,8 +34,8 @@ export async function runProgram(
   words: readonly string[],
   terminal: Terminal,
 ): Promise<number> {
-  if (ASKING.includes(words[0] ?? "")) {
-    terminal.out(choicesText(choicesFor(root, words.slice(1)), words[0] === ASKING[0]));
+  if (COMPLETION_COMMANDS.includes(words[0] ?? "")) {
+    terminal.out(choicesText(choicesFor(root, words.slice(1)), words[0] === COMPLETION_COMMANDS[0]));
     return 0;
   }
   const parsed = parse(root, words);
@@ -45,7 +45,7 @@ export async function runProgram(
     case "help":
       terminal.out(helpText(root, parsed.path));
       if (parsed.stray !== undefined && terminal.isPerson)
-        terminal.error(`\n${slipText(parsed.path, parsed.stray)}`);
+        terminal.error(`\n${suggestionText(parsed.path, parsed.stray)}`);
       return 0;
     case "unknown-topic":
       terminal.error(`Unknown help topic [${parsed.topic.map((word) => `\`${word}\``).join(" ")}]\n`);
@@ -53,10 +53,10 @@ export async function runProgram(
       return 0;
     case "unknown-command":
       terminal.error(unknownCommandText(root, parsed.word));
-      if (terminal.isPerson) terminal.error(slipText([root], parsed.word));
+      if (terminal.isPerson) terminal.error(suggestionText([root], parsed.word));
       return EXIT_ERROR;
-    case "refused":
-      terminal.error(refusalText(root, parsed.path, parsed.reason));
+    case "rejected":
+      terminal.error(usageErrorText(root, parsed.path, parsed.reason));
       return EXIT_ERROR;
   }
 }
@@ -74,9 +74,9 @@ async function runCommand(command: Command, invocation: Invocation, terminal: Te
   }
 }
 
-function refusalText(root: Program, path: readonly Command[], reason: string): string {
+function usageErrorText(root: Program, path: readonly Command[], reason: string): string {
   const error = `Error: ${reason}\n`;
-  return `${error}${usageText(root, path)}\n${root.repeatsRefusals ? error : ""}`;
+  return `${error}${usageText(root, path)}\n${root.repeatsUsageErrors ? error : ""}`;
 }
 
 function unknownCommandText(root: Program, word: string): string {
@@ -84,5 +84,5 @@ function unknownCommandText(root: Program, word: string): string {
   const meant = suggestions(root, word);
   const hint =
     meant.length === 0 ? "" : `\nDid you mean this?\n${meant.map((name) => `\t${name}\n`).join("")}\n`;
-  return `${error}${hint}Run '${root.name} --help' for usage.\n${root.repeatsRefusals ? error : ""}`;
+  return `${error}${hint}Run '${root.name} --help' for usage.\n${root.repeatsUsageErrors ? error : ""}`;
 }

@@ -11,7 +11,7 @@ const leaf = (name: string, more: Partial<Command> = {}): Command =>
 const group = (name: string, ...commands: Command[]): Command => command({ name, text: name, commands });
 
 const ROOT: Program = {
-  repeatsRefusals: false,
+  repeatsUsageErrors: false,
   hasOptionsCommand: false,
   ...group(
     "tool",
@@ -46,9 +46,9 @@ test("empty words are passed over where a command is named", () => {
 });
 
 test("a command's own help tells more than the list of commands", () => {
-  const told = leaf("put", { more: "How to put." });
-  const program: Program = { ...ROOT, commands: [told] };
-  assert.match(helpText(program, [program, told]), /^put\n\nHow to put\.\n\nUsage:\n/);
+  const documented = leaf("put", { more: "How to put." });
+  const program: Program = { ...ROOT, commands: [documented] };
+  assert.match(helpText(program, [program, documented]), /^put\n\nHow to put\.\n\nUsage:\n/);
   assert.doesNotMatch(helpText(program, [program]), /How to put/);
 });
 
@@ -98,7 +98,7 @@ test("the value of a flag before the command is not taken for it", async () => {
 });
 
 test("help is a command with a flag like any other", async () => {
-  const answers: Readonly<Record<string, readonly [number, RegExp]>> = {
+  const responses: Readonly<Record<string, readonly [number, RegExp]>> = {
     "help del": [0, /^del\n/],
     "hel endpoint health": [0, /^health\n/],
     "help -h": [0, /tool help \[command\]/],
@@ -107,7 +107,7 @@ test("help is a command with a flag like any other", async () => {
     "del --help=false": [0, /^$/],
     "del --help --nosuch": [1, /unknown flag/],
   };
-  for (const [line, [exitCode, text]] of Object.entries(answers)) {
+  for (const [line, [exitCode, text]] of Object.entries(responses)) {
     let said = "";
     const say = (part: string) => {
       said += part;

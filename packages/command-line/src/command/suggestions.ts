@@ -13,7 +13,7 @@ export function meantCommand(path: readonly Command[], word: string): string | u
 }
 
 /** One line with a suggestion; empty if there is none. */
-export function slipText(path: readonly Command[], word: string): string {
+export function suggestionText(path: readonly Command[], word: string): string {
   const meant = meantCommand(path, word);
   const where = path.map(({ name }) => name).join(" ");
   return meant === undefined

@@ -20,14 +20,14 @@ export interface Column {
 export type WriteOut = "simple" | "fields" | "json" | "table" | "protobuf";
 
 export function writeOutOf(flags: FlagValues): WriteOut {
-  const asked = String(flags["write-out"]);
-  switch (asked) {
+  const requested = String(flags["write-out"]);
+  switch (requested) {
     case "simple":
     case "fields":
     case "json":
     case "table":
     case "protobuf":
-      return asked;
+      return requested;
     default:
       throw new CommandError(EXIT_BAD_FEATURE, "unsupported output format");
   }

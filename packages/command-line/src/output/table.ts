@@ -44,13 +44,13 @@ function turnedText(
   width = Number.POSITIVE_INFINITY,
 ): string {
   const headWidth = Math.max(...headers.map(({ length }) => length));
-  const room = Math.max(width - headWidth - FRAME_WIDTH, 1);
+  const available = Math.max(width - headWidth - FRAME_WIDTH, 1);
   const lines = headers.flatMap((header, i) => {
     const cells = rows.map((row) => row[i]!);
-    const parts = Math.max(1, ...cells.map(({ length }) => Math.ceil(length / room)));
+    const parts = Math.max(1, ...cells.map(({ length }) => Math.ceil(length / available)));
     return Array.from({ length: parts }, (_, part) => [
       part === 0 ? header : "",
-      ...cells.map((cell) => cell.slice(part * room, (part + 1) * room)),
+      ...cells.map((cell) => cell.slice(part * available, (part + 1) * available)),
     ]);
   });
   const widths = [0, ...rows.keys()].map((_, i) => Math.max(...lines.map((cells) => cells[i]!.length)));

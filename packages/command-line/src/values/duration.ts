@@ -2,7 +2,7 @@
  * Durations in Go's notation ("1h15m30.5s", "100ms"): decimal numbers with units. They are held as
  * nanoseconds in a `number`, exact up to 104 days.
  */
-import { bad, good, type Outcome } from "@etcd-ts/base";
+import { bad, good, type ParseResult } from "@etcd-ts/base";
 
 export { formatDuration } from "@etcd-ts/base";
 
@@ -31,7 +31,7 @@ const UNITS: Readonly<Record<string, number>> = {
 const WHOLE = /^[-+]?(?:(?:\d+\.?\d*|\.\d+)(?:ns|us|\u00b5s|\u03bcs|ms|s|m|h))+$/;
 const PART = /(\d+\.?\d*|\.\d+)(ns|us|\u00b5s|\u03bcs|ms|s|m|h)/g;
 
-export function parseDuration(text: string): Outcome<Nanoseconds> {
+export function parseDuration(text: string): ParseResult<Nanoseconds> {
   if (/^[-+]?0$/.test(text)) return good(0);
   if (!WHOLE.test(text)) return bad(reasonFor(text));
   let total = 0;

@@ -4,9 +4,9 @@ import { parseUrls, SILENT_LOGGER, type Url } from "@etcd-ts/base";
 import {
   advertisedUrlsError,
   type InitialCluster,
-  initialClusterObjection,
   parseInitialCluster,
   showInitialCluster,
+  validateInitialCluster,
 } from "./initial-cluster.ts";
 
 function cluster(text: string): InitialCluster {
@@ -68,7 +68,7 @@ test("a member must be in it with what it advertises", async () => {
   for (const [text, advertised, expected] of table) {
     const members = cluster(text);
     const error =
-      initialClusterObjection(members, "m1") ??
+      validateInitialCluster(members, "m1") ??
       (await advertisedUrlsError("m1", members.get("m1")!, urls(advertised), SILENT_LOGGER));
     assert.equal(error, expected);
   }

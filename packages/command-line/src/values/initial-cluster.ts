@@ -9,7 +9,7 @@ import {
   HERE,
   isUnix,
   type Logger,
-  type Outcome,
+  type ParseResult,
   parseUrls,
   showUrls,
   sortUrls,
@@ -25,7 +25,7 @@ const RESOLVE_INTERVAL_MS = 1000;
 /** Maps names to sorted peer addresses. */
 export type InitialCluster = ReadonlyMap<string, readonly Url[]>;
 
-export function parseInitialCluster(text: string): Outcome<InitialCluster> {
+export function parseInitialCluster(text: string): ParseResult<InitialCluster> {
   const texts = new Map<string, string[]>();
   for (const part of text.split(",").filter((item) => item !== "")) {
     const at = part.indexOf("=");
@@ -48,7 +48,7 @@ export function showInitialCluster(cluster: InitialCluster): string {
 }
 
 /** Returns an error text unless the cluster lists this member, and every URL only once. */
-export function initialClusterObjection(cluster: InitialCluster, name: string): string | undefined {
+export function validateInitialCluster(cluster: InitialCluster, name: string): string | undefined {
   if (!cluster.has(name))
     return `couldn't find local name ${JSON.stringify(name)} in the initial cluster configuration`;
   const all = [...cluster.values()].flat();
@@ -103,7 +103,7 @@ async function resolveUrl(
   url: Url,
   deadlineMs: number,
   log: Pick<Logger, "info" | "warn">,
-): Promise<Outcome<Url>> {
+): Promise<ParseResult<Url>> {
   const address = isUnix(url) ? undefined : splitHostPort(url.host);
   if (address === undefined || address.host === "localhost") return good(url);
   const fields = { url: url.text, host: url.host };

@@ -2,7 +2,7 @@
  * Parses integers and booleans as Go's flag library does: a prefix can give the base, underscores
  * can separate digits, and the error texts are the same.
  */
-import { bad, good, type Outcome } from "@etcd-ts/base";
+import { bad, good, type ParseResult } from "@etcd-ts/base";
 
 const TRUE = new Set(["1", "t", "T", "true", "TRUE", "True"]);
 const FALSE = new Set(["0", "f", "F", "false", "FALSE", "False"]);
@@ -19,7 +19,7 @@ const INTEGER =
  * Parses an integer in [lo, hi]. Values that a number cannot hold exactly become the nearest safe
  * one; no flag needs them.
  */
-export function parseInteger(text: string, lo: bigint, hi: bigint): Outcome<number> {
+export function parseInteger(text: string, lo: bigint, hi: bigint): ParseResult<number> {
   const negative = text.startsWith("-");
   const digits = /^[-+]/.test(text) ? text.slice(1) : text;
   const unsigned = lo === 0n;
@@ -31,7 +31,7 @@ export function parseInteger(text: string, lo: bigint, hi: bigint): Outcome<numb
 }
 
 /** Parses decimal digits only. The error texts are those of Go's `strconv`. */
-export function parseDecimal(text: string, hi: bigint): Outcome<number> {
+export function parseDecimal(text: string, hi: bigint): ParseResult<number> {
   const named = `strconv.ParseUint: parsing ${JSON.stringify(text)}:`;
   if (!/^\d+$/.test(text)) return bad(`${named} invalid syntax`);
   const value = BigInt(text);

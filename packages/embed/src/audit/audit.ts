@@ -5,7 +5,7 @@ import { dirname } from "node:path";
 import { HERE, type Logger, systemReason } from "@etcd-ts/base";
 import { parseRotationConfig, type RotationConfig, Timestamps } from "@etcd-ts/logging";
 import { AuditTrail } from "@etcd-ts/server";
-import { makeFolder } from "@etcd-ts/storage";
+import { ensureDirectory } from "@etcd-ts/storage";
 import type { Config } from "../config/config.ts";
 import { ToldFailure } from "../told-failure.ts";
 import { AuditFile } from "./audit-file.ts";
@@ -29,7 +29,7 @@ export function auditOf(config: Config, log: Logger, onFailure: (error: Error) =
   const rotation = parseRotationConfig(config.logRotationConfigJson);
   if (!rotation.ok) return refuse(rotation.reason);
   try {
-    makeFolder(dirname(path), 0o755);
+    ensureDirectory(dirname(path), 0o755);
     closeSync(openSync(path, "a", 0o600));
   } catch (error) {
     return refuse(systemReason(error));

@@ -4,7 +4,7 @@
  * (milliseconds) and `authTokenTtl` (seconds). Where 0 means a default of the storage or of
  * compaction, `effective` returns the real value.
  */
-import { bad, good, type Outcome } from "@etcd-ts/base";
+import { bad, good, type ParseResult } from "@etcd-ts/base";
 import { HOUR, MILLISECOND, MINUTE, type Nanoseconds, parseDuration, SECOND } from "@etcd-ts/command-line";
 import type { FlagName, Settings } from "../flags/server-flags.ts";
 
@@ -53,7 +53,7 @@ export function effective(config: Config): EffectiveLimits {
 export function compactionRetention({
   autoCompactionMode,
   autoCompactionRetention,
-}: Config): Outcome<number> {
+}: Config): ParseResult<number> {
   // Unfilled templates contain an empty value.
   if (autoCompactionRetention === "") return good(0);
   if (/^\+?\d+$/.test(autoCompactionRetention)) {

@@ -3,7 +3,7 @@
  * Each is reported at its stage, like in the original.
  */
 import { HERE, isTls, type Logger, type Url } from "@etcd-ts/base";
-import { initialClusterObjection, parseInitialCluster } from "@etcd-ts/command-line";
+import { parseInitialCluster, validateInitialCluster } from "@etcd-ts/command-line";
 import { tlsSettings } from "@etcd-ts/tls";
 import { type Config, compactionRetention } from "./config.ts";
 
@@ -89,7 +89,7 @@ function sharedUrlReason({ listenClientUrls, listenClientHttpUrls }: Config): st
 function clusterReason(config: Config): string | undefined {
   if (config.discoverySrv !== "" || config.discoveryEndpoints.length > 0) return undefined;
   const cluster = parseInitialCluster(config.initialCluster);
-  return cluster.ok ? initialClusterObjection(cluster.value, config.name) : cluster.reason;
+  return cluster.ok ? validateInitialCluster(cluster.value, config.name) : cluster.reason;
 }
 
 function metricsTlsReason({ listenMetricsUrls, certFile, keyFile, autoTls }: Config): string | undefined {

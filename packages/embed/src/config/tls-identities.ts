@@ -5,7 +5,7 @@
 
 import { join } from "node:path";
 import { HERE, isTls, type Logger, type Url } from "@etcd-ts/base";
-import { makeFolder } from "@etcd-ts/storage";
+import { ensureDirectory } from "@etcd-ts/storage";
 import {
   type CertificatePaths,
   ClientIdentity,
@@ -106,7 +106,7 @@ function ownFiles(config: Config, log: Logger, { given, auto, name, hosts }: Own
     return given;
   }
   const directory = join(config.dataDir, "fixtures", name);
-  makeFolder(directory, 0o700);
+  ensureDirectory(directory, 0o700);
   return ensureSelfSigned(
     {
       directory,

@@ -3,7 +3,7 @@
  * `AllAlpha` and `AllBeta` switch all gates of their stage, except for those that are set
  * individually.
  */
-import { bad, good, type Outcome } from "@etcd-ts/base";
+import { bad, good, type ParseResult } from "@etcd-ts/base";
 import { parseBool } from "@etcd-ts/command-line";
 
 export type GateStage = "ALPHA" | "BETA";
@@ -77,7 +77,7 @@ export class FeatureGates {
   }
 }
 
-export function parseFeatureGates(text: string): Outcome<FeatureGates> {
+export function parseFeatureGates(text: string): ParseResult<FeatureGates> {
   const asked = new Map<string, boolean>();
   for (const part of text.split(",").map((item) => item.trim())) {
     if (part === "") continue;

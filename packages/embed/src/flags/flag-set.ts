@@ -4,7 +4,7 @@
  * not check values against each other.
  */
 
-import { good, type Outcome } from "@etcd-ts/base";
+import { good, type ParseResult } from "@etcd-ts/base";
 import { nearestName } from "@etcd-ts/command-line";
 import { BOOL } from "./kind.ts";
 import { BECAME_GATE, GONE, IGNORED, RENAMED } from "./old-flags.ts";
@@ -59,7 +59,7 @@ export class FlagSet {
    * Sets a flag. Returns `UNKNOWN` if there is no such flag, or if an old flag no longer accepts
    * this value.
    */
-  set(name: string, text: string): Outcome<undefined> | typeof UNKNOWN {
+  set(name: string, text: string): ParseResult<undefined> | typeof UNKNOWN {
     if (IGNORED.has(name)) return good(undefined);
     if (name in GONE) return this.#setGone(name, text);
     if (name in BECAME_GATE) return this.#setGate(name, text);
@@ -68,7 +68,7 @@ export class FlagSet {
     return this.#setFlag(renamed ?? (name as FlagName), text, renamed === undefined); // No other names are left here.
   }
 
-  #setFlag(name: FlagName, text: string, byItself: boolean): Outcome<undefined> {
+  #setFlag(name: FlagName, text: string, byItself: boolean): ParseResult<undefined> {
     const key = settingKey(name);
     const value = FLAGS[name].kind.parse(text, this.settings[key]);
     if (!value.ok) return value;
@@ -77,14 +77,14 @@ export class FlagSet {
     return good(undefined);
   }
 
-  #setGate(name: string, text: string): Outcome<undefined> {
+  #setGate(name: string, text: string): ParseResult<undefined> {
     const on = BOOL.parse(text, false);
     if (!on.ok) return on;
     this.#old.set(name, String(on.value));
     return good(undefined);
   }
 
-  #setGone(name: string, text: string): Outcome<undefined> | typeof UNKNOWN {
+  #setGone(name: string, text: string): ParseResult<undefined> | typeof UNKNOWN {
     const harmless = GONE[name]?.harmless;
     if (harmless !== undefined && !harmless.includes(text)) return UNKNOWN;
     this.#old.set(name, text);

@@ -2,7 +2,7 @@
  * The kinds of values of flags: how to read each kind from the command line, its JSON type in the
  * configuration file, and how to show it. A kind knows nothing about flags.
  */
-import { bad, good, type Outcome, parseUrls, type Url, uniqueUrls } from "@etcd-ts/base";
+import { bad, good, type ParseResult, parseUrls, type Url, uniqueUrls } from "@etcd-ts/base";
 import {
   type Nanoseconds,
   parseBool,
@@ -14,11 +14,11 @@ import { FeatureGates, parseFeatureGates } from "./feature-gates.ts";
 
 export interface Kind<T> {
   /** Reads the text of a flag or variable. `current` is the previous value. */
-  parse(text: string, current: T): Outcome<T>;
+  parse(text: string, current: T): ParseResult<T>;
   /** The type that the value must have in the file, in the words of the original's messages. */
   readonly fileType: FileType;
   /** Converts the file's value, which already has that type. Default: no conversion. */
-  fromFile?(value: FileValue): Outcome<T>;
+  fromFile?(value: FileValue): ParseResult<T>;
   /** Whether the flag can be given without a value, which means true. */
   readonly isBool?: boolean;
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { type Outcome, parseUrls, splitHostPort } from "@etcd-ts/base";
+import { type ParseResult, parseUrls, splitHostPort } from "@etcd-ts/base";
 import {
   formatDuration,
   HOUR,
@@ -14,12 +14,12 @@ import {
 import fc from "fast-check";
 import { GATE_NAMES, GATES, parseFeatureGates } from "./feature-gates.ts";
 
-function valueIn<T>(outcome: Outcome<T>): T {
+function valueIn<T>(outcome: ParseResult<T>): T {
   assert.ok(outcome.ok, outcome.ok ? "" : outcome.reason);
   return outcome.value;
 }
 
-function reasonOf(outcome: Outcome<unknown>): string {
+function reasonOf(outcome: ParseResult<unknown>): string {
   assert.ok(!outcome.ok);
   return outcome.reason;
 }

@@ -4,7 +4,7 @@
  */
 
 import { HERE, type Logger } from "@etcd-ts/base";
-import { initialClusterObjection, showInitialCluster } from "@etcd-ts/command-line";
+import { showInitialCluster, validateInitialCluster } from "@etcd-ts/command-line";
 import { findCluster, type JoinedCluster } from "@etcd-ts/peer";
 import { computeMemberId } from "@etcd-ts/server";
 import type { Config } from "../config/config.ts";
@@ -61,7 +61,7 @@ async function discover(config: Config, log: Logger): Promise<string> {
     throw new ToldFailure(error);
   }
   const initialCluster = showInitialCluster(cluster.value);
-  const error = initialClusterObjection(cluster.value, config.name);
+  const error = validateInitialCluster(cluster.value, config.name);
   if (error !== undefined) fail(error.replace(/^initial/, "discovery"));
   // Members that share a name would also share an ID.
   if (cluster.value.get(config.name)!.length !== config.initialAdvertisePeerUrls.length)

@@ -4,7 +4,7 @@
  */
 
 import { HERE, type Logger } from "@etcd-ts/base";
-import { type CheckpointOrder, CheckpointWriter, type LastCheckpoint } from "@etcd-ts/mvcc";
+import { type CheckpointCommand, CheckpointWriter, type LastCheckpoint } from "@etcd-ts/mvcc";
 import type { CheckpointPort, MemberEvent, WhenCommitted } from "@etcd-ts/server";
 import type { CommittedRoot } from "@etcd-ts/storage";
 
@@ -26,7 +26,7 @@ export class CheckpointFile implements CheckpointPort {
     this.tell = tell;
   }
 
-  carryOut(order: CheckpointOrder): void {
+  carryOut(order: CheckpointCommand): void {
     switch (order.kind) {
       case "checkpoint-block":
         this.writer ??= this.begin(true);

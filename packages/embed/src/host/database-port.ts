@@ -12,8 +12,8 @@ import {
   type DataDirectory,
   type PageFetch,
   RealDisk,
-  SnapFolder,
   type SnapshotReading,
+  Snapshotter,
 } from "@etcd-ts/storage";
 import type { DatabaseThreads } from "./database.ts";
 
@@ -82,7 +82,7 @@ export class ThreadedDatabase implements DatabasePort {
     const { directory, threads } = this;
     const disk = new RealDisk();
     removeCheckpoint(disk, directory.checkpoint);
-    const folder = new SnapFolder(disk, directory.snap);
+    const folder = new Snapshotter(disk, directory.snap);
     const opened = await threads.replace(folder.databasePath(index));
     folder.releaseDatabases(index);
     const keys = await makeIndex(indexDemandOf(opened, hashSeed));

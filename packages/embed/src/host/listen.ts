@@ -135,8 +135,8 @@ export class ClientListeners {
     const { onHttpRequest } = service;
     const options = {
       grpc: {},
-      http: { onHttpRequest, servesGrpc: false, policesPings: false },
-      "grpc+http": { onHttpRequest, policesPings: false },
+      http: { onHttpRequest, servesGrpc: false, enforcesKeepalive: false },
+      "grpc+http": { onHttpRequest, enforcesKeepalive: false },
     }[traffic];
     return {
       ...this.plainHandlers(traffic, service),
@@ -144,7 +144,7 @@ export class ClientListeners {
       handshakes: new TlsAcceptor({
         identity: this.identity!,
         protocols: PROTOCOLS,
-        log,
+        logger: log,
         endpoint: "client",
       }),
     };

@@ -30,7 +30,7 @@ import {
   dataDirectory,
   prepareDataDirectory,
   RealDisk,
-  SnapFolder,
+  Snapshotter,
   type Wal,
   WalThread,
   walExists,
@@ -103,7 +103,7 @@ export async function openMember(
     checkpoint = new StartCheckpoint(disk, directory.checkpoint, config.random.uint32(), logger);
   }
   tell(logger, log);
-  new SnapFolder(disk, directory.snap).removeLeftovers();
+  new Snapshotter(disk, directory.snap).removeLeftovers();
   const settings = { ...config, databasePath: directory.database };
   const { nodeId: memberId, clusterId } = log.metadata;
   const restore = new StateRestore(settings, { clusterId, memberId }, database.opened, takeOver.membership);
@@ -172,7 +172,7 @@ async function openStorage(
   }
   await found?.close();
   removeCheckpoint(disk, directory.checkpoint);
-  const database = await open(new SnapFolder(disk, directory.snap).databasePath(log.snapshot.index));
+  const database = await open(new Snapshotter(disk, directory.snap).databasePath(log.snapshot.index));
   return {
     isNew,
     log,

@@ -4,7 +4,7 @@
  */
 
 import { errorMessage, HERE, isTls, type Logger, type Url } from "@etcd-ts/base";
-import { type ListeningSocket, PortListener, type TakeOver } from "@etcd-ts/grpc";
+import { type ConnectionHandler, type ListeningSocket, PortListener } from "@etcd-ts/grpc";
 import type { Http1Server } from "@etcd-ts/http1";
 import type { ServerIdentity } from "@etcd-ts/tls";
 import { TlsAcceptor } from "@etcd-ts/tls";
@@ -49,7 +49,7 @@ export class PeerListeners {
 
   serve(http: Http1Server, { count, membersMax }: ConnectionRoom): void {
     const { identity, log } = this;
-    const onHttp1: TakeOver = (socket, bytes) => http.accept(socket, bytes);
+    const onHttp1: ConnectionHandler = (socket, bytes) => http.accept(socket, bytes);
     this.http = http;
     this.listeners = this.config.listenPeerUrls.map((url, i) => {
       const secured = isTls(url) && identity !== undefined;
@@ -57,7 +57,7 @@ export class PeerListeners {
       const tls = secured
         ? {
             onHttp1,
-            handshakes: new TlsAcceptor({ identity, protocols: ["http/1.1"], log, endpoint: "peer" }),
+            handshakes: new TlsAcceptor({ identity, protocols: ["http/1.1"], logger: log, endpoint: "peer" }),
           }
         : undefined;
       return new PortListener(this.sockets[i]!, { plain, tls, count, connectionsMax: membersMax });

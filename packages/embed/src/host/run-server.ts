@@ -91,7 +91,7 @@ export async function runServer(requested: Config, log: Logger, hooks: ServerHoo
     keepaliveMinTimeMs: milliseconds(config.grpcKeepaliveMinTime),
     keepaliveIntervalMs: milliseconds(config.grpcKeepaliveInterval),
     keepaliveTimeoutMs: milliseconds(config.grpcKeepaliveTimeout),
-    unaryWatch: slow,
+    slowCallMonitor: slow,
     tracer: allOf([tracing?.tracer, audit?.trail]),
     onTurnEnd: () => host.endTurn(),
     onUnexpected: (error) => tellFault(log, error),

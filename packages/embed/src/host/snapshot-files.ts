@@ -1,6 +1,6 @@
 /**
  * Writes `.snap` files without blocking the event loop, on Node's thread pool, which no client
- * waits for. The steps are the same as in `SnapFolder.save`: write to a temporary name, sync,
+ * waits for. The steps are the same as in `Snapshotter.save`: write to a temporary name, sync,
  * rename, and sync the folder.
  */
 

@@ -5,7 +5,12 @@
  */
 
 import { HERE, type Logger } from "@etcd-ts/base";
-import { type CheckpointDemand, CheckpointReader, INDEX_SHAPE, type ReadCheckpoint } from "@etcd-ts/mvcc";
+import {
+  CheckpointReader,
+  type CheckpointRequirements,
+  INDEX_SHAPE,
+  type ReadCheckpoint,
+} from "@etcd-ts/mvcc";
 import type { Disk } from "@etcd-ts/storage";
 
 export class StartCheckpoint {
@@ -22,7 +27,10 @@ export class StartCheckpoint {
   }
 
   /** Returns undefined if all records must be read. */
-  async complete(isReceived: boolean, demand: () => CheckpointDemand): Promise<ReadCheckpoint | undefined> {
+  async complete(
+    isReceived: boolean,
+    demand: () => CheckpointRequirements,
+  ): Promise<ReadCheckpoint | undefined> {
     if (this.reader === undefined) return undefined;
     if (isReceived) {
       this.abandon();

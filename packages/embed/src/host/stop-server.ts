@@ -45,7 +45,7 @@ export async function stopServer(parts: ServerParts): Promise<void> {
   listeners.close();
   server.drain();
   http.drain();
-  await until(() => !server.awaitsCalls && !http.awaitsAnswers, leftMs());
+  await until(() => !server.awaitsCalls && !http.awaitsResponses, leftMs());
   // Only watches and similar streams are left. They have received the last events by now.
   await Promise.all([http.stop(leftMs()), server.stop(leftMs())]);
   await lastProposals(parts, Math.max(leftMs(), LAST_PROPOSALS_MS));

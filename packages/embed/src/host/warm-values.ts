@@ -26,7 +26,7 @@ export async function warmValues(
   if (isStopped()) return;
   const visit = store.warming();
   const warm = (chunk: RecordChunk, lo: number, hi: number) => visitChecked(chunk, visit, source, lo, hi);
-  const isMoreWanted = () => store.hasRoomForValues && !isStopped();
+  const isMoreWanted = () => store.hasValueCacheCapacity && !isStopped();
   let before: Promise<unknown> = Promise.resolve();
   await reader.load(root, (chunk) => {
     const visited = before.then(() => warmChunk(chunk, store, warm, isMoreWanted));

@@ -4,7 +4,7 @@
  * (`http-endpoints.md` 1).
  */
 
-import { answerError, type Exchange, type RequestUrl } from "@etcd-ts/gateway";
+import { type Exchange, type RequestUrl, respondWithError } from "@etcd-ts/gateway";
 
 const OLD_PREFIX = "/v3beta/";
 const GATEWAY_PREFIX = "/v3/";
@@ -28,17 +28,17 @@ export interface AccessRules {
 export function passAccess(rules: AccessRules, exchange: Exchange, url: RequestUrl): RequestUrl | undefined {
   const routed = withNewPrefix(url);
   if (!isAllowedHost(rules, exchange)) {
-    answerError(exchange, MISDIRECTED, strangeHostText(hostName(exchange.host)));
+    respondWithError(exchange, MISDIRECTED, strangeHostText(hostName(exchange.host)));
     return undefined;
   }
   if (routed.path.startsWith(GATEWAY_PREFIX) && rules.certificatesAreUsers() && hasCommonName(exchange)) {
-    answerError(exchange, 400, NAMED_BY_CERTIFICATE);
+    respondWithError(exchange, 400, NAMED_BY_CERTIFICATE);
     return undefined;
   }
   const origin = allowedOrigin(rules.origins, exchange.header("origin"));
   if (origin !== undefined) exchange.extraHeaders.push(...corsFields(origin));
   if (exchange.method !== "OPTIONS") return routed;
-  exchange.answer(200, [], "");
+  exchange.respond(200, [], "");
   return undefined;
 }
 

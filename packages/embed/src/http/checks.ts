@@ -5,7 +5,14 @@
 
 import { HERE, type Logger } from "@etcd-ts/base";
 import type { Routes } from "@etcd-ts/gateway";
-import { answerError, type Exchange, NO_SNIFF, onlyGet, PLAIN_TEXT, type RequestUrl } from "@etcd-ts/gateway";
+import {
+  type Exchange,
+  NO_SNIFF,
+  onlyGet,
+  PLAIN_TEXT,
+  type RequestUrl,
+  respondWithError,
+} from "@etcd-ts/gateway";
 import { type ProbedMember, probe } from "./health.ts";
 
 /** Calls `onEnd` once, with undefined or with the reason why the check failed. */
@@ -77,7 +84,7 @@ export class CheckEndpoints {
     const finish = () => {
       const text = [...checks.keys()].map((name) => `${lines.get(name)}\n`).join("");
       if (failures.length > 0) return this.refuse(kind, exchange, text, failures);
-      exchange.answer(200, [PLAIN_TEXT, NO_SNIFF], query.has("verbose") ? `${text}ok\n` : "ok\n");
+      exchange.respond(200, [PLAIN_TEXT, NO_SNIFF], query.has("verbose") ? `${text}ok\n` : "ok\n");
     };
     let waiting = checks.size;
     if (waiting === 0) return finish();
@@ -98,7 +105,7 @@ export class CheckEndpoints {
       "failed-checks": failures.join(","),
       "status-code": 503,
     });
-    answerError(exchange, 503, lines);
+    respondWithError(exchange, 503, lines);
   }
 
   private count(kind: CheckKind, name: string, passes: boolean): void {

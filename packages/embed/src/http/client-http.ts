@@ -116,8 +116,8 @@ export class ClientHttp {
   }
 
   /** Whether answers are in progress that will end without help. */
-  get awaitsAnswers(): boolean {
-    return this.clients.http1.awaitsAnswers || this.metrics.http1.awaitsAnswers;
+  get awaitsResponses(): boolean {
+    return this.clients.http1.awaitsResponses || this.metrics.http1.awaitsResponses;
   }
 
   /**
@@ -150,10 +150,10 @@ function gatewayOf({ config, server }: ClientHttpParts): Gateway {
 function addGateway(routes: Routes, gateway: Gateway): void {
   const sockets = new GatewaySockets(gateway);
   routes.add(GATEWAY_ROOT, (exchange, url) => {
-    const { takeOver } = exchange;
-    if (takeOver === undefined || !asksForWebSocket(exchange)) return gateway.serve(exchange, url);
+    const { hijack } = exchange;
+    if (hijack === undefined || !asksForWebSocket(exchange)) return gateway.serve(exchange, url);
     if (handshakeRefused(exchange)) return;
-    const taken = takeOver();
+    const taken = hijack();
     sockets.accept(exchange, url, taken);
     taken.socket.resume();
   });

@@ -4,7 +4,7 @@
  */
 
 import { HERE, type Logger } from "@etcd-ts/base";
-import { answerError, type Exchange, PLAIN_TEXT, type RequestUrl } from "@etcd-ts/gateway";
+import { type Exchange, PLAIN_TEXT, type RequestUrl, respondWithError } from "@etcd-ts/gateway";
 import type { Status } from "@etcd-ts/proto";
 import { ProbeRead, type ServedMember } from "@etcd-ts/server";
 
@@ -59,14 +59,14 @@ export class HealthEndpoint {
   private succeed(exchange: Exchange): void {
     this.counters.success++;
     this.log.debug(HERE, "/health OK", { "status-code": 200 });
-    exchange.answer(200, [PLAIN_TEXT], '{"health":"true","reason":""}');
+    exchange.respond(200, [PLAIN_TEXT], '{"health":"true","reason":""}');
   }
 
   private fail(exchange: Exchange, reason: string): void {
     this.counters.failures++;
     const output = JSON.stringify({ health: "false", reason });
     this.log.warn(HERE, "/health error", { output, "status-code": 503 });
-    answerError(exchange, 503, output);
+    respondWithError(exchange, 503, output);
   }
 }
 

@@ -6,8 +6,8 @@ import { type AccessRules, passAccess } from "./access.ts";
 
 function serve(request: FakeRequest): FakeExchange {
   const routes = new Routes();
-  routes.add("/version", (exchange) => exchange.answer(200, [], "exact"));
-  routes.add("/v3/", (exchange, { path }) => exchange.answer(200, [], `subtree ${path}`));
+  routes.add("/version", (exchange) => exchange.respond(200, [], "exact"));
+  routes.add("/v3/", (exchange, { path }) => exchange.respond(200, [], `subtree ${path}`));
   const exchange = new FakeExchange(request);
   const url = parseTarget(exchange.target);
   if (url !== undefined) routes.serve(exchange, url);

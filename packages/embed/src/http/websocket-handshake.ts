@@ -1,6 +1,6 @@
 /** Checks WebSocket handshakes, and refuses invalid ones like the original. */
 
-import { answerError, type Exchange } from "@etcd-ts/gateway";
+import { type Exchange, respondWithError } from "@etcd-ts/gateway";
 import { hasWord } from "@etcd-ts/http1";
 
 const VERSION = "13";
@@ -16,8 +16,8 @@ export function handshakeRefused(exchange: Exchange): boolean {
     names(exchange, "sec-websocket-version", VERSION) && KEY.test(exchange.header("sec-websocket-key") ?? "");
   if (exchange.method === "GET" && isWhole) return false;
   exchange.extraHeaders.push(["Sec-Websocket-Version", VERSION]);
-  if (exchange.method === "GET") answerError(exchange, 400, "Bad Request");
-  else answerError(exchange, 405, "Method Not Allowed");
+  if (exchange.method === "GET") respondWithError(exchange, 400, "Bad Request");
+  else respondWithError(exchange, 405, "Method Not Allowed");
   return true;
 }
 

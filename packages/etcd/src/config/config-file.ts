@@ -5,7 +5,7 @@
  * flags had in earlier releases are still valid keys here, although 3.7 ignores them.
  */
 
-import { bad, good, type Outcome } from "@etcd-ts/base";
+import { bad, good, type ParseResult } from "@etcd-ts/base";
 import { clampToSafe, nearestName } from "@etcd-ts/command-line";
 import {
   BECAME_GATE,
@@ -52,7 +52,7 @@ export interface FileConfig {
 }
 
 /** A mistake with `printed` is written to standard error as it is, and not to the log. */
-export type FileOutcome = Outcome<FileConfig> | { readonly ok: false; readonly printed: string };
+export type FileOutcome = ParseResult<FileConfig> | { readonly ok: false; readonly printed: string };
 
 interface Entry {
   readonly key: SettingKey;
@@ -240,7 +240,7 @@ function settleOldNames(
   return undefined;
 }
 
-function assign(settings: Settings, found: Found["values"], name: string): Outcome<undefined> {
+function assign(settings: Settings, found: Found["values"], name: string): ParseResult<undefined> {
   const given = found.get(name);
   if (
     given === undefined ||
@@ -266,7 +266,7 @@ const DOCUMENT_END = /^(?:---|\.\.\.)\s/m;
  * Parses YAML to plain values. Integers become bigints, and dates stay text, as in JSON. If there
  * are several documents, only the first one counts.
  */
-function parseYaml(text: string): Outcome<unknown> {
+function parseYaml(text: string): ParseResult<unknown> {
   // biome-ignore lint/suspicious/noControlCharactersInRegex: they are what is looked for
   if (/[\x00-\x08\x0b\x0c\x0e-\x1f\x7f]/.test(text)) return bad("yaml: control characters are not allowed");
   const lines = new LineCounter();
@@ -291,7 +291,7 @@ function parseYaml(text: string): Outcome<unknown> {
 }
 
 /** The library refuses nested aliases, because they could expand to more than the memory. */
-function plainValue(document: Document): Outcome<unknown> {
+function plainValue(document: Document): ParseResult<unknown> {
   try {
     return good(document.toJS());
   } catch (error) {

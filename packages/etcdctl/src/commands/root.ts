@@ -28,7 +28,7 @@ import { watchCommand } from "./watch.ts";
 const UTILITY = { group: "Utility commands" };
 
 export const ROOT: Program = {
-  repeatsRefusals: false,
+  repeatsUsageErrors: false,
   hasOptionsCommand: true,
   ...command({
     name: "etcdctl",

@@ -72,7 +72,7 @@ Keys are compared by value, create, mod or ver, with =, !=, < or >. Requests are
 
 /** The commands that are valid in a txn. */
 const OPERATIONS: Program = {
-  repeatsRefusals: false,
+  repeatsUsageErrors: false,
   hasOptionsCommand: true,
   ...command({ name: "", text: "", commands: [getCommand, putCommand, delCommand] }),
 };
@@ -82,7 +82,7 @@ function operationOf(line: string): RequestOp {
   if (words.length < 2) throw new CommandError(EXIT_BAD_INPUT, `invalid txn compare request: ${line}`);
   const parsed = parse(OPERATIONS, words);
   if (parsed.kind !== "run") {
-    if (parsed.kind === "refused") process.stderr.write(`${usageText(OPERATIONS, parsed.path)}\n`);
+    if (parsed.kind === "rejected") process.stderr.write(`${usageText(OPERATIONS, parsed.path)}\n`);
     throw new CommandError(EXIT_BAD_INPUT, `invalid txn request: ${line}`);
   }
   const { args, flags } = parsed;

@@ -203,7 +203,7 @@ function eventFields(bytes: Uint8Array, hex: boolean): string {
 
 /** The commands that a line can begin with. */
 const LINE_COMMANDS: Program = {
-  repeatsRefusals: false,
+  repeatsUsageErrors: false,
   hasOptionsCommand: true,
   ...command({ name: "watch", text: "", commands: [] }),
 };
@@ -227,7 +227,7 @@ async function watchLines(session: Session): Promise<void> {
 /** Returns undefined if the line was refused. Further lines can follow. */
 function planOfLine(words: readonly string[], line: string): WatchPlan | undefined {
   const parsed = parse({ ...LINE_COMMANDS, commands: [watchCommand] }, words);
-  if (parsed.kind !== "run") throw badArguments(parsed.kind === "refused" ? parsed.reason : line);
+  if (parsed.kind !== "run") throw badArguments(parsed.kind === "rejected" ? parsed.reason : line);
   try {
     return planOf(parsed.args, parsed.flags, parsed.behindDashes);
   } catch (error) {

@@ -7,10 +7,10 @@ function parsed(line: string): ReturnType<typeof parse> {
   return parse(ROOT, line.split(" ").filter(Boolean));
 }
 
-function refusal(line: string): string {
+function rejection(line: string): string {
   const result = parsed(line);
-  assert.equal(result.kind, "refused", line);
-  return result.kind === "refused" ? result.reason : "";
+  assert.equal(result.kind, "rejected", line);
+  return result.kind === "rejected" ? result.reason : "";
 }
 
 function running(line: string): { name: string; args: readonly string[]; flags: Record<string, unknown> } {
@@ -49,26 +49,26 @@ test("a unique beginning names a command, an ambiguous or unknown word does not"
 });
 
 test("what is refused, in the words that users know", () => {
-  assert.equal(refusal("hashkv"), "accepts 1 arg(s), received 0");
-  assert.equal(refusal("defrag"), 'required flag(s) "data-dir" not set');
-  assert.equal(refusal("migrate"), 'required flag(s) "data-dir", "target-version" not set');
-  assert.equal(refusal("version --bogus"), "unknown flag: --bogus");
-  assert.equal(refusal("version -x"), "unknown shorthand flag: 'x' in -x");
-  assert.equal(refusal("defrag --data-dir"), "flag needs an argument: --data-dir");
-  assert.equal(refusal("version -w"), "flag needs an argument: 'w' in -w");
+  assert.equal(rejection("hashkv"), "accepts 1 arg(s), received 0");
+  assert.equal(rejection("defrag"), 'required flag(s) "data-dir" not set');
+  assert.equal(rejection("migrate"), 'required flag(s) "data-dir", "target-version" not set');
+  assert.equal(rejection("version --bogus"), "unknown flag: --bogus");
+  assert.equal(rejection("version -x"), "unknown shorthand flag: 'x' in -x");
+  assert.equal(rejection("defrag --data-dir"), "flag needs an argument: --data-dir");
+  assert.equal(rejection("version -w"), "flag needs an argument: 'w' in -w");
   assert.equal(
-    refusal("hashkv f --rev x"),
+    rejection("hashkv f --rev x"),
     'invalid argument "x" for "--rev" flag: strconv.ParseInt: parsing "x": invalid syntax',
   );
   assert.equal(
-    refusal("version --timeout 5"),
+    rejection("version --timeout 5"),
     'invalid argument "5" for "--timeout" flag: time: missing unit in duration "5"',
   );
   assert.equal(
-    refusal("snapshot restore f --bump-revision=-1"),
+    rejection("snapshot restore f --bump-revision=-1"),
     'invalid argument "-1" for "--bump-revision" flag: strconv.ParseUint: parsing "-1": invalid syntax',
   );
-  assert.equal(refusal("completion tcsh"), 'invalid argument "tcsh" for "etcdutl completion"');
+  assert.equal(rejection("completion tcsh"), 'invalid argument "tcsh" for "etcdutl completion"');
 });
 
 test("help of every command names its flags; help of what is none says so", () => {

@@ -22,13 +22,13 @@ import { encodeKeyValue } from "@etcd-ts/proto";
 import { BUCKETS, Committer, encodeRecordKey, OperationPacker, RealDisk, readWal } from "@etcd-ts/storage";
 import { ROOT } from "./root.ts";
 
-const original = upstream("etcdutl");
-const folder = mkdtempSync(join(tmpdir(), "etcdutl-"));
+const upstreamProgram = upstream("etcdutl");
+const directory = mkdtempSync(join(tmpdir(), "etcdutl-"));
 const home = process.cwd();
-process.chdir(folder);
+process.chdir(directory);
 after(() => {
   process.chdir(home);
-  rmSync(folder, { recursive: true });
+  rmSync(directory, { recursive: true });
 });
 
 interface Ran {
@@ -57,8 +57,8 @@ async function run(...words: string[]): Promise<Ran> {
   }
 }
 
-function originalOutput(...words: string[]): string {
-  return spawnSync(original, words, { cwd: folder, encoding: "utf8" }).stdout;
+function upstreamOutput(...words: string[]): string {
+  return spawnSync(upstreamProgram, words, { cwd: directory, encoding: "utf8" }).stdout;
 }
 
 /**
@@ -69,7 +69,7 @@ function writeDatabase(path: string, compactedAt?: number): void {
   const committer = Committer.open(new RealDisk(), path, { sync: false })!;
   const packer = new OperationPacker();
   const put = (main: number, key: string, value: string) => {
-    const pair = {
+    const kv = {
       key: utf8Bytes(key),
       value: utf8Bytes(value),
       createRevision: main,
@@ -77,7 +77,7 @@ function writeDatabase(path: string, compactedAt?: number): void {
       version: 1,
       lease: 0n,
     };
-    packer.put(BUCKETS.indexOf("key"), encodeRecordKey(main, 0, false), encodeKeyValue(pair));
+    packer.put(BUCKETS.indexOf("key"), encodeRecordKey(main, 0, false), encodeKeyValue(kv));
   };
   put(2, "a", "1");
   put(3, "b", "2");
@@ -104,8 +104,8 @@ function writeDatabase(path: string, compactedAt?: number): void {
 }
 
 before(() => {
-  writeDatabase(join(folder, "s.db"));
-  writeDatabase(join(folder, "compacted.db"), 4);
+  writeDatabase(join(directory, "s.db"));
+  writeDatabase(join(directory, "compacted.db"), 4);
 });
 
 describe("commands on files", () => {
@@ -117,7 +117,7 @@ describe("commands on files", () => {
       { ...status, hash: 0, totalSize: 0 },
       { hash: 0, revision: 5, totalKey: 1, totalSize: 0, version: "3.7.0" },
     );
-    writeFileSync(join(folder, "text.db"), "hello");
+    writeFileSync(join(directory, "text.db"), "hello");
     assert.deepEqual(await run("snapshot", "status", "text.db"), {
       code: 1,
       out: "",
@@ -129,13 +129,13 @@ describe("commands on files", () => {
       out: "",
       error: "Error: stat missing.db: no such file or directory\n",
     });
-    copyFileSync(join(folder, "s.db"), join(folder, "short.db"));
-    truncateSync(join(folder, "short.db"), 8192);
+    copyFileSync(join(directory, "s.db"), join(directory, "short.db"));
+    truncateSync(join(directory, "short.db"), 8192);
     assert.match((await run("snapshot", "status", "short.db")).error, /short\.db is cut off: 8192 bytes/);
   });
 
   it("hashkv answers for a revision and leaves the file as it is", async () => {
-    const bytes = readFileSync(join(folder, "compacted.db"));
+    const bytes = readFileSync(join(directory, "compacted.db"));
     assert.match((await run("hashkv", "compacted.db")).out, /^\d+, 5, 4\n$/);
     assert.equal(
       (await run("hashkv", "compacted.db", "--rev", "3")).error,
@@ -146,7 +146,7 @@ describe("commands on files", () => {
       "Error: mvcc: required revision is a future revision\n",
     );
     assert.equal((await run("hashkv", "s.db", "--rev=-1")).out, "1084519789, -1, -1\n");
-    assert.ok(bytes.equals(readFileSync(join(folder, "compacted.db"))));
+    assert.ok(bytes.equals(readFileSync(join(directory, "compacted.db"))));
   });
 
   it("a restore makes a member of a new cluster; what fails leaves nothing", async () => {
@@ -154,18 +154,18 @@ describe("commands on files", () => {
       (await run("snapshot", "restore", "s.db", "--data-dir", "r")).error,
       /snapshot missing hash/,
     );
-    assert.ok(!existsSync(join(folder, "r/member")));
+    assert.ok(!existsSync(join(directory, "r/member")));
     const cluster = ["--name", "n", "--initial-cluster", "n=http://127.0.0.1:7,o=http://127.0.0.1:8"];
     const flags = [...cluster, "--initial-advertise-peer-urls", "http://127.0.0.1:7", "--skip-hash-check"];
     const bump = ["--bump-revision", "1000", "--mark-compacted"];
     assert.equal((await run("snapshot", "restore", "s.db", "--data-dir", "r", ...flags, ...bump)).code, 0);
-    const { entries, hardState } = readWal(new RealDisk(), join(folder, "r/member/wal"), {
+    const { entries, hardState } = readWal(new RealDisk(), join(directory, "r/member/wal"), {
       index: 0,
       term: 0,
     });
     assert.equal(entries.length, 2);
     assert.equal(hardState.commit, 2);
-    const committer = Committer.open(new RealDisk(), join(folder, "r/member/snap/db"), { sync: false })!;
+    const committer = Committer.open(new RealDisk(), join(directory, "r/member/snap/db"), { sync: false })!;
     const members = committer.opened.small.filter(({ bucket }) => bucket === "members");
     assert.deepEqual(
       members.map(({ value }) => (JSON.parse(utf8String(value)) as { name: string }).name).sort(),
@@ -181,7 +181,7 @@ describe("commands on files", () => {
   });
 
   it("a locked file is a clear error after --timeout", async () => {
-    const committer = Committer.open(new RealDisk(), join(folder, "r/member/snap/db"), { sync: false })!;
+    const committer = Committer.open(new RealDisk(), join(directory, "r/member/snap/db"), { sync: false })!;
     const status = await run("snapshot", "status", "r/member/snap/db", "--timeout=1ms");
     assert.equal(status.code, 1);
     assert.match(status.error, /is in use/);
@@ -212,12 +212,12 @@ describe("commands on files", () => {
 describe("beside the original's tool", { skip: withoutUpstream("etcdutl") }, () => {
   it("finds the same in our files: status, hashes at every revision", async () => {
     for (const name of ["s.db", "compacted.db"]) {
-      assert.equal((await run("snapshot", "status", name)).out, originalOutput("snapshot", "status", name));
+      assert.equal((await run("snapshot", "status", name)).out, upstreamOutput("snapshot", "status", name));
       for (const revision of [0, 4, 5]) {
-        const copy = join(folder, "copy.db");
-        copyFileSync(join(folder, name), copy);
+        const copy = join(directory, "copy.db");
+        copyFileSync(join(directory, name), copy);
         const words = ["hashkv", "copy.db", "--rev", String(revision)];
-        assert.equal((await run(...words)).out, originalOutput(...words), `${name} at ${revision}`);
+        assert.equal((await run(...words)).out, upstreamOutput(...words), `${name} at ${revision}`);
       }
     }
   });
@@ -233,14 +233,14 @@ describe("beside the original's tool", { skip: withoutUpstream("etcdutl") }, () 
       "--mark-compacted",
     ];
     assert.equal((await run(...words, "--data-dir", "ours")).code, 0);
-    originalOutput(...words, "--data-dir", "theirs");
+    upstreamOutput(...words, "--data-dir", "theirs");
     const status = (dir: string) =>
-      originalOutput("snapshot", "status", `${dir}/member/snap/db`, "-w", "json");
+      upstreamOutput("snapshot", "status", `${dir}/member/snap/db`, "-w", "json");
     const { hash, revision } = JSON.parse(status("ours")) as { hash: number; revision: number };
     const theirs = JSON.parse(status("theirs")) as { hash: number; revision: number };
     assert.deepEqual([hash, revision], [theirs.hash, theirs.revision]);
     assert.ok(
-      statSync(join(folder, "ours/member/wal/0000000000000000-0000000000000000.wal")).size >= 64_000_000,
+      statSync(join(directory, "ours/member/wal/0000000000000000-0000000000000000.wal")).size >= 64_000_000,
     );
   });
 });

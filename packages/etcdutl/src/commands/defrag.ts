@@ -28,13 +28,13 @@ export const defragCommand = command({
     },
   ],
   run: ({ flags }: Invocation) => {
-    const folder = String(flags["data-dir"]);
+    const directory = String(flags["data-dir"]);
     try {
-      defragment(dataDirectory(folder).database, flags);
+      defragment(dataDirectory(directory).database, flags);
     } catch (error) {
       if (error instanceof CommandError) throw error;
       const reason = errorMessage(error);
-      throw new CommandError(EXIT_ERROR, `Failed to defragment etcd data[${folder}] (${reason})`);
+      throw new CommandError(EXIT_ERROR, `Failed to defragment etcd data[${directory}] (${reason})`);
     }
   },
 });

@@ -30,7 +30,7 @@ export const hashKvCommand = command({
   flags: [
     { name: "rev", kind: "int", initial: 0, text: "maximum revision to hash (default: latest revision)" },
   ],
-  objection: (args) => (args.length === 1 ? undefined : `accepts 1 arg(s), received ${args.length}`),
+  validateArgs: (args) => (args.length === 1 ? undefined : `accepts 1 arg(s), received ${args.length}`),
   run: printHash,
 });
 
@@ -43,10 +43,10 @@ function printHash({ args, flags }: Invocation): void {
   process.stdout.write(resultText(form, hashColumns(hash, options)));
 }
 
-function hashOptions(database: DatabaseFile, asked: number): RecordHashOptions {
+function hashOptions(database: DatabaseFile, requested: number): RecordHashOptions {
   const compacted = compactRevision(database);
   const current = Math.max(1, lastRevision(database), compacted);
-  const revision = asked === 0 ? current : asked;
+  const revision = requested === 0 ? current : requested;
   if (revision > current) throw new CommandError(EXIT_ERROR, "mvcc: required revision is a future revision");
   if (revision > 0 && revision < compacted)
     throw new CommandError(EXIT_ERROR, "mvcc: required revision has been compacted");

@@ -70,10 +70,10 @@ function migrate(flags: FlagValues): void {
   mustExist(new RealDisk(), directory.database);
   const committer = openForWriting(directory.database, flags);
   try {
-    const refused = move(committer, target, directory.wal);
-    if (refused === undefined) return;
-    if (flags.force !== true) throw new CommandError(EXIT_ERROR, refused);
-    log.info(HERE, "normal migrate failed, trying with force", { error: refused });
+    const rejection = move(committer, target, directory.wal);
+    if (rejection === undefined) return;
+    if (flags.force !== true) throw new CommandError(EXIT_ERROR, rejection);
+    log.info(HERE, "normal migrate failed, trying with force", { error: rejection });
     setVersion(committer, target);
     if (isStored(target))
       log.warn(HERE, "forcefully set storage version", {
@@ -110,7 +110,7 @@ function parseTarget(text: string): Version {
 function move(
   committer: Committer,
   { major, minor: target }: Version,
-  walFolder: string,
+  walDirectory: string,
 ): string | undefined {
   const stored = storageVersionOf(committer.opened);
   // Not even --force overrides this, because the layout of the database is unknown.
@@ -127,7 +127,7 @@ function move(
     const unknown = target < current ? current : Math.max(current, NEWEST_MINOR) + 1;
     return `cannot create migration plan: version "${major}.${unknown}.0" is not supported`;
   }
-  const ofLog = logVersion(walFolder);
+  const ofLog = logVersion(walDirectory);
   if (target < current && ofLog > target) {
     return `cannot downgrade storage, WAL contains newer entries, as the target version (3.${target}.0) is lower than the version (3.${ofLog}.0) detected from WAL logs`;
   }
@@ -160,10 +160,10 @@ const OLDEST_WAL_MINOR = 5;
 const MINOR_OF_VERSION_TEST = 6;
 
 /** Returns the minor version. */
-function logVersion(folder: string): number {
+function logVersion(directory: string): number {
   const disk = new RealDisk();
-  if (!walExists(disk, folder)) return OLDEST_WAL_MINOR;
-  const { entries } = readWal(disk, folder, newestWalSnapshot(disk, folder) ?? LOG_START);
+  if (!walExists(disk, directory)) return OLDEST_WAL_MINOR;
+  const { entries } = readWal(disk, directory, newestWalSnapshot(disk, directory) ?? LOG_START);
   const isNewer = entries.some(({ type, data }) => type === EntryType.Normal && isVersionTest(data));
   return isNewer ? MINOR_OF_VERSION_TEST : OLDEST_WAL_MINOR;
 }

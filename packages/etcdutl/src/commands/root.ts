@@ -20,7 +20,7 @@ export const versionCommand = command({
 const SECOND = 1e9;
 
 export const ROOT: Program = {
-  repeatsRefusals: true,
+  repeatsUsageErrors: true,
   hasOptionsCommand: false,
   ...command({
     name: "etcdutl",

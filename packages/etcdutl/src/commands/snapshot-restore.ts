@@ -5,7 +5,7 @@
  */
 
 import { createHash } from "node:crypto";
-import { bad, good, HERE, type Outcome, parseUrls } from "@etcd-ts/base";
+import { bad, good, HERE, type ParseResult, parseUrls } from "@etcd-ts/base";
 import {
   advertisedUrlsError,
   CommandError,
@@ -14,9 +14,9 @@ import {
   EXIT_ERROR,
   type FlagValues,
   type Invocation,
-  initialClusterObjection,
   log,
   parseInitialCluster,
+  validateInitialCluster,
 } from "@etcd-ts/command-line";
 import type { InitialMember } from "@etcd-ts/server";
 import {
@@ -108,14 +108,14 @@ async function restore({ args, flags }: Invocation): Promise<void> {
   const occupied = occupation(disk, root, walDir);
   if (occupied !== undefined) throw new CommandError(EXIT_ERROR, occupied);
   const directory = dataDirectory(root, walDir);
-  const told = {
+  const logFields = {
     path,
     "wal-dir": directory.wal,
     "data-dir": directory.root,
     "snap-dir": directory.snap,
     "initial-memory-map-size": Number(flags["initial-memory-map-size"]) || MEMORY_MAP_BYTES,
   };
-  log.info(HERE, "restoring snapshot", told);
+  log.info(HERE, "restoring snapshot", logFields);
   try {
     copySnapshot(disk, path, directory, flags["skip-hash-check"] === true);
     writeRestored(disk, directory, cluster.value, Number(flags["bump-revision"]));
@@ -124,18 +124,18 @@ async function restore({ args, flags }: Invocation): Promise<void> {
     disk.removeTree(directory.wal);
     throw error;
   }
-  log.info(HERE, "restored snapshot", told);
+  log.info(HERE, "restored snapshot", logFields);
 }
 
 /** Returns the folder that is in the way, or undefined if both folders are free. */
 function occupation(disk: Disk, root: string, walDir: string): string | undefined {
-  if (disk.exists(root) && !isEmptyFolder(disk, root)) {
+  if (disk.exists(root) && !isEmptyDirectory(disk, root)) {
     return `data-dir ${JSON.stringify(root)} not empty or could not be read`;
   }
   return walDir !== "" && disk.exists(walDir) ? `wal-dir ${JSON.stringify(walDir)} exists` : undefined;
 }
 
-function isEmptyFolder(disk: Disk, path: string): boolean {
+function isEmptyDirectory(disk: Disk, path: string): boolean {
   try {
     return disk.list(path).length === 0;
   } catch {
@@ -143,14 +143,14 @@ function isEmptyFolder(disk: Disk, path: string): boolean {
   }
 }
 
-async function clusterOf(flags: FlagValues): Promise<Outcome<RestoredCluster>> {
+async function clusterOf(flags: FlagValues): Promise<ParseResult<RestoredCluster>> {
   const name = String(flags.name);
   const advertised = parseUrls(String(flags["initial-advertise-peer-urls"]));
   if (!advertised.ok) return advertised;
   const cluster = parseInitialCluster(String(flags["initial-cluster"]));
   if (!cluster.ok) return bad(cluster.reason.replace(/^error setting up initial cluster: /, ""));
   const error =
-    initialClusterObjection(cluster.value, name) ??
+    validateInitialCluster(cluster.value, name) ??
     (await advertisedUrlsError(name, cluster.value.get(name)!, advertised.value, log));
   if (error !== undefined) return bad(error);
   const members: InitialMember[] = [...cluster.value].map(([member, urls]) => ({
@@ -162,7 +162,7 @@ async function clusterOf(flags: FlagValues): Promise<Outcome<RestoredCluster>> {
 
 const DIGEST_BYTES = 32;
 const SECTOR_BYTES = 512;
-const PIECE_BYTES = 1024 * 1024;
+const CHUNK_BYTES = 1024 * 1024;
 
 /**
  * Copies the database out of a snapshot file and checks it on the way. A snapshot from a server
@@ -194,12 +194,12 @@ function copySnapshot(disk: Disk, path: string, directory: DataDirectory, skipsC
 /** Copies the first `bytes` bytes and returns their SHA-256. */
 function copy(source: DiskFile, target: DiskFile, bytes: number): Uint8Array {
   const hash = createHash("sha256");
-  const piece = new Uint8Array(PIECE_BYTES);
+  const chunk = new Uint8Array(CHUNK_BYTES);
   for (let at = 0; at < bytes; ) {
-    const length = source.read(piece, 0, Math.min(PIECE_BYTES, bytes - at), at);
+    const length = source.read(chunk, 0, Math.min(CHUNK_BYTES, bytes - at), at);
     if (length === 0) throw new Error(`read ${source.path}: unexpected EOF`);
-    target.write(piece, 0, length, at);
-    hash.update(piece.subarray(0, length));
+    target.write(chunk, 0, length, at);
+    hash.update(chunk.subarray(0, length));
     at += length;
   }
   return hash.digest();

@@ -5,17 +5,17 @@
 
 import { HERE } from "@etcd-ts/base";
 import { CommandError, EXIT_PANIC, type FlagValues, log } from "@etcd-ts/command-line";
-import { Committer, RealDisk, realPatience } from "@etcd-ts/storage";
+import { Committer, RealDisk, retryFor } from "@etcd-ts/storage";
 
 const NANOSECONDS_PER_MS = 1e6;
 
 /** Calls `take` until it returns a value or `--timeout` is over (0: no timeout). */
 export function waitFor<T>(flags: FlagValues, take: () => T | undefined): T | undefined {
   const timeout = Number(flags.timeout);
-  const patience = realPatience(timeout === 0 ? Number.POSITIVE_INFINITY : timeout / NANOSECONDS_PER_MS);
+  const shouldRetry = retryFor(timeout === 0 ? Number.POSITIVE_INFINITY : timeout / NANOSECONDS_PER_MS);
   for (;;) {
     const taken = take();
-    if (taken !== undefined || !patience()) return taken;
+    if (taken !== undefined || !shouldRetry()) return taken;
   }
 }
 

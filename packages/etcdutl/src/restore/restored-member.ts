@@ -30,7 +30,7 @@ import {
   encodeV2Store,
   OperationPacker,
   RealDisk,
-  SnapFolder,
+  Snapshotter,
   Wal,
   WalBatch,
 } from "@etcd-ts/storage";
@@ -56,7 +56,7 @@ export function writeRestored(
   const records = initialMemberRecords(cluster.members, cluster.token);
   rewriteDatabase(directory.database, records, bump);
   const { clusterId, memberId, entries } = bootstrapCluster(cluster.name, cluster.members, cluster.token);
-  for (const record of records) tellAdded(clusterId, record);
+  for (const record of records) logAdded(clusterId, record);
   const last = entries.length;
   const hardState = { term: FIRST_TERM, vote: records[0]!.id, commit: last };
   const first = new WalBatch();
@@ -65,7 +65,10 @@ export function writeRestored(
   const wal = Wal.create(disk, directory.wal, { nodeId: memberId, clusterId }, {}, first);
   const confState = confStateOf(records);
   const data = encodeV2Store({ members: records, removed: [], version: undefined });
-  new SnapFolder(disk, directory.snap).save({ data, metadata: { index: last, term: FIRST_TERM, confState } });
+  new Snapshotter(disk, directory.snap).save({
+    data,
+    metadata: { index: last, term: FIRST_TERM, confState },
+  });
   const marked = new WalBatch();
   marked.addSnapshot({ index: last, term: FIRST_TERM, confState });
   wal.append(marked.bytes, marked.length);
@@ -137,7 +140,7 @@ function bumpRevision(path: string, packer: OperationPacker, bump: number): void
   packer.put(BUCKETS.indexOf("meta"), utf8Bytes("scheduledCompactRev"), key);
 }
 
-function tellAdded(clusterId: bigint, { id, peerUrls, isLearner }: MemberRecord): void {
+function logAdded(clusterId: bigint, { id, peerUrls, isLearner }: MemberRecord): void {
   log.info(HERE, "added member", {
     "cluster-id": clusterId.toString(16),
     "local-member-id": "0",

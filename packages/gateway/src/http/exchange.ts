@@ -3,7 +3,7 @@
  * engine (`http2-exchange.ts`). Handlers only use this interface, so one set of routes serves every
  * port.
  *
- * An answer is either sent at once (`answer`), or begun and written in pieces (`begin`, `write`,
+ * An answer is either sent at once (`response`), or begun and written in pieces (`begin`, `write`,
  * `end`), but never both. If the client is gone, answering does nothing. An answer can begin before
  * the body has ended. It is then sent at once over HTTP/2 and after `Expect: 100-continue`.
  * Otherwise it is sent when the body ends, since HTTP/1.1 clients read only after they have sent
@@ -49,7 +49,7 @@ export interface Exchange {
   /** Added to the headers of every answer. */
   readonly extraHeaders: [string, string][];
   /** Called when the client has left before the end of the answer. Set by the handler. */
-  onGone: () => void;
+  onDisconnect: () => void;
   /**
    * Called when the client accepts more data after a `write` that returned false, and possibly each
    * time that the queue becomes shorter. Set by the handler.
@@ -75,7 +75,7 @@ export interface Exchange {
   resumeBody(): void;
   /** Collects the body. `then` is not called if the client leaves before the end. */
   readBody(bytesMax: number, then: BodyReceiver): void;
-  answer(status: number, headers: HeaderFields, body: string | Uint8Array): void;
+  respond(status: number, headers: HeaderFields, body: string | Uint8Array): void;
   begin(status: number, headers: HeaderFields): void;
   /** Returns false if the queue is full. Over HTTP/1.1, each call makes one chunk. */
   write(chunk: string | Uint8Array): boolean;
@@ -84,7 +84,7 @@ export interface Exchange {
    * Continues the connection with another protocol, instead of an answer. Undefined if the
    * connection does not allow it.
    */
-  readonly takeOver: (() => TakenSocket) | undefined;
+  readonly hijack: (() => TakenSocket) | undefined;
 }
 
 export type Handler = (exchange: Exchange, url: RequestUrl) => void;
@@ -101,8 +101,8 @@ export const NO_SNIFF: readonly [string, string] = ["X-Content-Type-Options", "n
 export const JSON_TYPE: readonly [string, string] = ["Content-Type", "application/json"];
 
 /** Answers an error as plain text. */
-export function answerError(exchange: Exchange, status: number, text: string): void {
-  exchange.answer(status, [PLAIN_TEXT, NO_SNIFF], `${text}\n`);
+export function respondWithError(exchange: Exchange, status: number, text: string): void {
+  exchange.respond(status, [PLAIN_TEXT, NO_SNIFF], `${text}\n`);
 }
 
 /** Refuses all methods but GET. All client endpoints except for metrics do this. */
@@ -114,7 +114,7 @@ export function only(method: "GET" | "POST", handler: Handler): Handler {
   return (exchange, url) => {
     if (exchange.method === method) return handler(exchange, url);
     exchange.extraHeaders.push(["Allow", method]);
-    answerError(exchange, 405, "Method Not Allowed");
+    respondWithError(exchange, 405, "Method Not Allowed");
   };
 }
 

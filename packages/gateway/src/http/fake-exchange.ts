@@ -28,11 +28,11 @@ export class FakeExchange implements Exchange {
   readonly peer: Peer;
   readonly fields: readonly string[];
   readonly extraHeaders: [string, string][] = [];
-  onGone: () => void = () => {};
+  onDisconnect: () => void = () => {};
   onDrain: () => void = () => {};
   gone = false;
   openEnded = false;
-  readonly takeOver = undefined;
+  readonly hijack = undefined;
   queuedBytes: number;
   readonly account: ByteAccount = new ByteBudget(Number.POSITIVE_INFINITY).open(() => this.leave());
   /** Whether `pauseBody` was called. */
@@ -90,7 +90,7 @@ export class FakeExchange implements Exchange {
     then(this.requestBody.length > bytesMax ? undefined : this.requestBody);
   }
 
-  answer(status: number, headers: HeaderFields, body: string | Uint8Array): void {
+  respond(status: number, headers: HeaderFields, body: string | Uint8Array): void {
     this.begin(status, headers);
     this.write(body);
     this.end();
@@ -113,7 +113,7 @@ export class FakeExchange implements Exchange {
   /** The client closes the connection. */
   leave(): void {
     this.gone = true;
-    this.onGone();
+    this.onDisconnect();
   }
 }
 

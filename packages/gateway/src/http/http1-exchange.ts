@@ -25,9 +25,9 @@ export class Http1Exchange implements Exchange {
   readonly peer: Peer;
   readonly fields: readonly string[];
   readonly extraHeaders: [string, string][] = [];
-  onGone: () => void = ignore;
+  onDisconnect: () => void = ignore;
   onDrain: () => void = ignore;
-  readonly takeOver: () => TakenSocket;
+  readonly hijack: () => TakenSocket;
   private readonly request: ServedRequest;
 
   constructor(request: ServedRequest) {
@@ -37,8 +37,8 @@ export class Http1Exchange implements Exchange {
     this.host = request.head.host;
     this.fields = request.head.fields;
     this.peer = peerOf(request);
-    this.takeOver = () => request.takeOver();
-    request.onGone = () => this.onGone();
+    this.hijack = () => request.hijack();
+    request.onDisconnect = () => this.onDisconnect();
     request.onDrain = () => this.onDrain();
   }
 
@@ -86,8 +86,8 @@ export class Http1Exchange implements Exchange {
     this.receiveBody(new BodyCollector(this.account, bytesMax, then));
   }
 
-  answer(status: number, headers: HeaderFields, body: string | Uint8Array): void {
-    this.request.answer(status, sortedFields(this.extraHeaders, headers), body);
+  respond(status: number, headers: HeaderFields, body: string | Uint8Array): void {
+    this.request.respond(status, sortedFields(this.extraHeaders, headers), body);
   }
 
   begin(status: number, headers: HeaderFields): void {

@@ -19,10 +19,10 @@ export class Http2Exchange implements Exchange {
   readonly peer: Peer;
   readonly fields: readonly string[];
   readonly extraHeaders: [string, string][] = [];
-  onGone: () => void = ignore;
+  onDisconnect: () => void = ignore;
   onDrain: () => void = ignore;
   gone = false;
-  readonly takeOver = undefined;
+  readonly hijack = undefined;
   readonly account: ByteAccount;
   private body: BodyCollector | undefined;
   private readonly request: HttpRequest;
@@ -39,7 +39,7 @@ export class Http2Exchange implements Exchange {
     request.onCancel = () => {
       this.gone = true;
       this.body?.drop();
-      this.onGone();
+      this.onDisconnect();
     };
     request.onDrain = () => this.onDrain();
   }
@@ -82,7 +82,7 @@ export class Http2Exchange implements Exchange {
     this.receiveBody(this.body);
   }
 
-  answer(status: number, headers: HeaderFields, body: string | Uint8Array): void {
+  respond(status: number, headers: HeaderFields, body: string | Uint8Array): void {
     if (this.gone) return;
     const bytes = typeof body === "string" ? Buffer.from(body) : body;
     this.head(status, [...headers, ["Content-Length", String(bytes.length)]]);

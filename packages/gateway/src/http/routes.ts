@@ -5,7 +5,7 @@
  */
 
 import type { Limit } from "@etcd-ts/base";
-import { answerError, type Exchange, type Handler, type RequestUrl } from "./exchange.ts";
+import { type Exchange, type Handler, type RequestUrl, respondWithError } from "./exchange.ts";
 
 export const TARGET_LENGTH: Limit = {
   name: "path and query of an HTTP request",
@@ -34,7 +34,7 @@ export class Routes {
   }
 
   serve(exchange: Exchange, url: RequestUrl): void {
-    if (url.path === "*") return refuseStar(exchange);
+    if (url.path === "*") return rejectStar(exchange);
     const clean = exchange.method === "CONNECT" ? url.path : cleanPath(url.path);
     if (clean !== url.path) return redirect(exchange, clean);
     const handler =
@@ -54,33 +54,33 @@ export function serveRequest(
   routes: Routes,
   pass: (url: RequestUrl) => RequestUrl | undefined = (url) => url,
 ): void {
-  if (exchange.method === "OPTIONS" && exchange.target === "*") return exchange.answer(200, [], "");
-  if (exchange.target.length > TARGET_LENGTH.value) return answerError(exchange, 414, "URI Too Long");
+  if (exchange.method === "OPTIONS" && exchange.target === "*") return exchange.respond(200, [], "");
+  if (exchange.target.length > TARGET_LENGTH.value) return respondWithError(exchange, 414, "URI Too Long");
   const url = parseTarget(exchange.target);
-  if (url === undefined) return exchange.answer(400, [], "");
+  if (url === undefined) return exchange.respond(400, [], "");
   const passed = pass(url);
   if (passed !== undefined) routes.serve(exchange, passed);
 }
 
 /** Refuses the target `*`, which is only valid for OPTIONS. */
-function refuseStar(exchange: Exchange): void {
+function rejectStar(exchange: Exchange): void {
   exchange.extraHeaders.push(["Connection", "close"]);
-  exchange.answer(400, [], "");
+  exchange.respond(400, [], "");
 }
 
 function notFound(exchange: Exchange): void {
-  answerError(exchange, 404, "404 page not found");
+  respondWithError(exchange, 404, "404 page not found");
 }
 
 /** Undefined if a percent escape is invalid. */
 export function parseTarget(target: string): RequestUrl | undefined {
   const origin = /^[A-Za-z][A-Za-z\d+.-]*:\/\/[^/?#]*/.exec(target)?.[0] ?? "";
   const rest = target.slice(origin.length);
-  const question = rest.indexOf("?");
-  const path = question < 0 ? rest : rest.slice(0, question);
+  const queryStart = rest.indexOf("?");
+  const path = queryStart < 0 ? rest : rest.slice(0, queryStart);
   const decoded = decodePath(path);
   if (decoded === undefined) return undefined;
-  return { path: decoded, query: new URLSearchParams(question < 0 ? "" : rest.slice(question + 1)) };
+  return { path: decoded, query: new URLSearchParams(queryStart < 0 ? "" : rest.slice(queryStart + 1)) };
 }
 
 /** Escaped bytes that are not UTF-8 cannot match any route. */
@@ -108,7 +108,7 @@ function redirect(exchange: Exchange, path: string): void {
   const location = encodeURI(path).replaceAll("?", "%3F").replaceAll("#", "%23") + query;
   const isRead = exchange.method === "GET" || exchange.method === "HEAD";
   const body = exchange.method === "GET" ? `<a href="${htmlText(location)}">Temporary Redirect</a>.\n\n` : "";
-  exchange.answer(REDIRECT, isRead ? [HTML, ["Location", location]] : [["Location", location]], body);
+  exchange.respond(REDIRECT, isRead ? [HTML, ["Location", location]] : [["Location", location]], body);
 }
 
 export function htmlText(text: string): string {

@@ -5,17 +5,24 @@
 
 import { Code } from "@etcd-ts/base";
 import { type ConnectionHost, Http2Connection, type Http2Options } from "../http2/connection.ts";
-import { Breach, breach, ErrorCode, PREFACE, Setting, STREAM_ID_MAX } from "../http2/frame.ts";
+import {
+  ConnectionError,
+  connectionError,
+  ErrorCode,
+  PREFACE,
+  Setting,
+  STREAM_ID_MAX,
+} from "../http2/frame.ts";
 import type { PeerSettings } from "../http2/settings.ts";
 import { CancelReason } from "../http2/stream.ts";
 import { sendMessage } from "../message/message-frames.ts";
 import { MessageStream } from "../message/message-stream.ts";
-import { type CallStatus, judgeResponse, type ResponseHead } from "./response-head.ts";
+import { type CallStatus, type ResponseHead, validateResponse } from "./response-head.ts";
 
 export interface ClientConnectionOptions extends Http2Options {
   readonly maxReceiveMessageBytes: number;
   /** Called when more calls can be opened, or when the connection takes no new ones. */
-  readonly onRoom: () => void;
+  readonly onCapacity: () => void;
 }
 
 /** What a call sends in its request headers. */
@@ -35,7 +42,7 @@ export interface CallHead {
 const FRAME_TOO_LARGE = "http2: frame too large";
 /** "HTT", read as the length of a frame: the port speaks HTTP/1 only, like those for members. */
 const HTTP1_LENGTH = 0x485454;
-const HTTP1_ANSWER = `http2: failed reading the frame payload: ${FRAME_TOO_LARGE}, note that the frame header looked like an HTTP/1.1 header`;
+const HTTP1_RESPONSE = `http2: failed reading the frame payload: ${FRAME_TOO_LARGE}, note that the frame header looked like an HTTP/1.1 header`;
 /** `grpc-timeout` has at most eight digits. */
 const TIMEOUT_MS_MAX = 99_999_999;
 /** The fields before the timeout and the metadata, which may hold a secret. */
@@ -57,7 +64,7 @@ export class ClientConnection extends Http2Connection<ResponseHead> {
   private concurrentCallsMax = Number.POSITIVE_INFINITY;
 
   constructor(options: ClientConnectionOptions, host: ConnectionHost) {
-    super(options, host, judgeResponse);
+    super(options, host, validateResponse);
   }
 
   open(): void {
@@ -71,7 +78,7 @@ export class ClientConnection extends Http2Connection<ResponseHead> {
     ]);
   }
 
-  get hasRoom(): boolean {
+  get hasCapacity(): boolean {
     return this.isReady && this.takesCalls && this.streams.size < this.concurrentCallsMax;
   }
 
@@ -84,7 +91,7 @@ export class ClientConnection extends Http2Connection<ResponseHead> {
     return this.draining && this.streams.size === 0;
   }
 
-  /** Requires `hasRoom`. */
+  /** Requires `hasCapacity`. */
   begin(head: CallHead, listener: CallListener): ClientCall {
     const call = new ClientCall(this, this.nextStreamId, listener, head.gzip);
     this.nextStreamId += 2;
@@ -122,7 +129,7 @@ export class ClientConnection extends Http2Connection<ResponseHead> {
 
   override endTurn(): void {
     super.endTurn();
-    if (!this.takesCalls || this.hasRoom) this.options.onRoom();
+    if (!this.takesCalls || this.hasCapacity) this.options.onCapacity();
   }
 
   // ---- frames -----------------------------------------------------------------------------------
@@ -131,16 +138,18 @@ export class ClientConnection extends Http2Connection<ResponseHead> {
     return streamId % 2 === 0 || streamId >= this.nextStreamId;
   }
 
-  protected admitHeaders(streamId: number): Breach | undefined {
-    return this.isIdle(streamId) ? breach(ErrorCode.PROTOCOL_ERROR, "an answer to no call") : undefined;
+  protected admitHeaders(streamId: number): ConnectionError | undefined {
+    return this.isIdle(streamId)
+      ? connectionError(ErrorCode.PROTOCOL_ERROR, "an answer to no call")
+      : undefined;
   }
 
-  protected onBlock(streamId: number): Breach | undefined {
+  protected onBlock(streamId: number): ConnectionError | undefined {
     const head = this.headers.takeHead();
-    if (head instanceof Breach) return head;
+    if (head instanceof ConnectionError) return head;
     // no other streams are opened
     const call = this.streams.get(streamId) as ClientCall | undefined;
-    if (call === undefined) return this.conduct.countIdleFrame();
+    if (call === undefined) return this.floodGuard.countIdleFrame();
     if (head === undefined) return this.resetStream(call, ErrorCode.FRAME_SIZE_ERROR);
     if (head.isInterim) return undefined;
     call.takeHead(head);
@@ -154,10 +163,10 @@ export class ClientConnection extends Http2Connection<ResponseHead> {
 
   override onOversizedFrame(length: number): void {
     super.onOversizedFrame(length);
-    this.loss = length === HTTP1_LENGTH ? HTTP1_ANSWER : FRAME_TOO_LARGE;
+    this.loss = length === HTTP1_LENGTH ? HTTP1_RESPONSE : FRAME_TOO_LARGE;
   }
 
-  protected override onPeerSettings({ concurrentStreamsMax }: PeerSettings): Breach | undefined {
+  protected override onPeerSettings({ concurrentStreamsMax }: PeerSettings): ConnectionError | undefined {
     this.isReady = true;
     if (concurrentStreamsMax !== undefined) this.concurrentCallsMax = concurrentStreamsMax;
     return undefined;
@@ -246,7 +255,7 @@ export class ClientCall extends MessageStream {
     // Trailers say nothing of it, and messages can still wait when they come.
     this.inflates ||= head.gzip;
     this.status = head.status;
-    if (head.refusal !== undefined) this.giveUp(head.refusal);
+    if (head.rejection !== undefined) this.giveUp(head.rejection);
   }
 
   onRemoteEnd(): void {
@@ -291,7 +300,7 @@ export class ClientCall extends MessageStream {
     this.listener.onMessage(message);
   }
 
-  protected refuse(code: Code, text: string): void {
+  protected reject(code: Code, text: string): void {
     this.giveUp({ code, text });
   }
 

@@ -46,8 +46,8 @@ after(async () => {
   for (const listener of listeners) listener.close();
 });
 
-async function failure(answer: Promise<unknown>): Promise<string> {
-  const error = await answer.then(
+async function failure(response: Promise<unknown>): Promise<string> {
+  const error = await response.then(
     () => undefined,
     (thrown: unknown) => thrown,
   );
@@ -97,11 +97,11 @@ test("with gzip, requests and answers are sent compressed", async () => {
 });
 
 test("many calls at once get their own answers", async () => {
-  const answers = await Promise.all(
+  const responses = await Promise.all(
     Array.from({ length: 500 }, (_, i) => channel.unary("/t.S/Echo", Buffer.from(String(i)))),
   );
   assert.deepEqual(
-    answers.map(String),
+    responses.map(String),
     Array.from({ length: 500 }, (_, i) => String(i)),
   );
 });
@@ -141,9 +141,9 @@ test("a call that the server resets after its deadline was too late", async () =
 
 test("a time limit can be longer than a timer's longest delay", async () => {
   const timeoutMs = 2 ** 40;
-  const patient = new GrpcChannel({ address, connectTimeoutMs: timeoutMs });
-  assert.deepEqual(await patient.unary("/t.S/Echo", Buffer.from("x"), { timeoutMs }), Buffer.from("x"));
-  patient.close();
+  const waiting = new GrpcChannel({ address, connectTimeoutMs: timeoutMs });
+  assert.deepEqual(await waiting.unary("/t.S/Echo", Buffer.from("x"), { timeoutMs }), Buffer.from("x"));
+  waiting.close();
 });
 
 test("without a server a call waits for one, and tells why there was none", async () => {
@@ -174,10 +174,10 @@ test("a proxy opens the connection, or tells why not", async () => {
   const client = new GrpcChannel({ address: far, proxy: { ...way, login: "me:secret" } });
   assert.equal(String(await client.unary("/t.S/Echo", Buffer.from("x"))), "x");
   client.close();
-  const stranger = new GrpcChannel({ address: far, proxy: way });
-  const refused = stranger.unary("/t.S/Echo", Buffer.alloc(0), { connectWaitMs: 20_000 });
-  assert.match(await failure(refused), /failed to do connect handshake, response: .*407/);
-  stranger.close();
+  const unknownClient = new GrpcChannel({ address: far, proxy: way });
+  const rejected = unknownClient.unary("/t.S/Echo", Buffer.alloc(0), { connectWaitMs: 20_000 });
+  assert.match(await failure(rejected), /failed to do connect handshake, response: .*407/);
+  unknownClient.close();
 });
 
 test("a channel tells the states of its connection", async () => {

@@ -84,7 +84,7 @@ export class GrpcChannel {
 
   /** Opens a call of any kind. `listener` receives its messages and its status. */
   open(path: string, listener: CallListener, options: CallOptions = {}): PendingCall {
-    if (this.link?.connection.hasRoom && this.waiting.size === 0 && !this.closed) {
+    if (this.link?.connection.hasCapacity && this.waiting.size === 0 && !this.closed) {
       const { metadata = [], timeoutMs = Number.POSITIVE_INFINITY } = options;
       const { scheme, authority, gzip } = this.head;
       return this.link.connection.begin({ scheme, authority, gzip, path, metadata, timeoutMs }, listener);
@@ -105,17 +105,17 @@ export class GrpcChannel {
     options?: CallOptions & { signal?: AbortSignal },
   ): Promise<Buffer> {
     return new Promise((resolve, reject) => {
-      let answer: Buffer | undefined;
+      let response: Buffer | undefined;
       const stop = () => call.stop();
       const listener: CallListener = {
         onMessage(received) {
-          answer = received;
+          response = received;
         },
         onStatus(status, isUnsent) {
           options?.signal?.removeEventListener("abort", stop);
           if (status.code !== Code.OK) reject(new CallError(status, isUnsent));
-          else if (answer === undefined) reject(new CallError(NO_ANSWER, false));
-          else resolve(answer);
+          else if (response === undefined) reject(new CallError(NO_RESPONSE, false));
+          else resolve(response);
         },
       };
       const call = this.open(path, listener, options);
@@ -128,7 +128,7 @@ export class GrpcChannel {
 
   /** Whether a call would begin at once. */
   get isReady(): boolean {
-    return this.link?.connection.hasRoom === true;
+    return this.link?.connection.hasCapacity === true;
   }
 
   /** Cancels all open calls. */
@@ -177,7 +177,7 @@ export class GrpcChannel {
     if (connection !== undefined && !connection.takesCalls) this.link = undefined;
     for (const call of this.waiting) {
       if (this.link === undefined) return this.connect();
-      if (!this.link.connection.hasRoom) return;
+      if (!this.link.connection.hasCapacity) return;
       this.waiting.delete(call);
       call.begin(this.link.connection, this.head);
     }
@@ -237,7 +237,7 @@ export class GrpcChannel {
             resetsPerSecond: 0,
             budget: this.budget,
             maxReceiveMessageBytes: this.options.maxReceiveMessageBytes ?? 2 ** 31 - 1,
-            onRoom: () => this.onRoom(link),
+            onCapacity: () => this.onCapacity(link),
           },
           host,
         ),
@@ -249,7 +249,7 @@ export class GrpcChannel {
     link.start(undefined);
   }
 
-  private onRoom({ connection }: Link): void {
+  private onCapacity({ connection }: Link): void {
     if (connection.isReady) {
       this.enter("ready");
       this.backoff.reset();
@@ -279,7 +279,7 @@ export class GrpcChannel {
   }
 }
 
-const NO_ANSWER: CallStatus = {
+const NO_RESPONSE: CallStatus = {
   code: Code.Internal,
   text: "cardinality violation: received no response message",
 };

@@ -10,7 +10,7 @@ export interface ResponseHead {
   /** The status that ends the call, if the block has one. */
   readonly status: CallStatus | undefined;
   /** Why no messages can follow: the answer does not come from a gRPC server. */
-  readonly refusal: CallStatus | undefined;
+  readonly rejection: CallStatus | undefined;
   readonly fields: readonly string[];
 }
 
@@ -31,7 +31,7 @@ const HTTP_CODES: Readonly<Record<string, Code>> = {
   "504": Code.Unavailable,
 };
 
-export function judgeResponse(fields: readonly string[]): ResponseHead {
+export function validateResponse(fields: readonly string[]): ResponseHead {
   const fieldOf = (name: string): string | undefined => {
     for (let i = 0; i < fields.length; i += 2) if (fields[i] === name) return fields[i + 1];
     return undefined;
@@ -43,7 +43,7 @@ export function judgeResponse(fields: readonly string[]): ResponseHead {
     isInterim: http !== undefined && /^1..$/.test(http),
     gzip: fieldOf("grpc-encoding") === "gzip",
     status,
-    refusal: isForeign ? foreignStatus(http) : undefined,
+    rejection: isForeign ? foreignStatus(http) : undefined,
     fields,
   };
 }

@@ -8,16 +8,16 @@
  * GOAWAY (`fault`); a breach within a stream resets that stream.
  *
  * This class limits the work that a peer can cause: work per turn, stream errors, frames
- * without effect. Limits on memory are in holdings.ts.
+ * without effect. Limits on memory are in memory-accounting.ts.
  */
 
 import type { ByteBudget } from "@etcd-ts/base";
 import { TURN_WORK } from "../limits.ts";
-import { Conduct } from "./conduct.ts";
 import type { DeadlineHost } from "./deadline-wheel.ts";
+import { FloodGuard } from "./flood-guard.ts";
 import {
-  Breach,
-  breach,
+  ConnectionError,
+  connectionError,
   ErrorCode,
   Flag,
   type Frame,
@@ -28,8 +28,8 @@ import {
   WINDOW_BYTES_MAX,
 } from "./frame.ts";
 import { type FrameSink, FrameSplitter } from "./frame-splitter.ts";
-import { HeaderBlocks, type JudgeFields } from "./header-blocks.ts";
-import { Holdings } from "./holdings.ts";
+import { HeaderBlocks, type ValidateFields } from "./header-blocks.ts";
+import { MemoryAccounting } from "./memory-accounting.ts";
 import { Outgoing } from "./outgoing.ts";
 import { PeerSettings, readSettings } from "./settings.ts";
 import { CancelReason, type Http2Stream } from "./stream.ts";
@@ -48,7 +48,7 @@ export interface ConnectionHost extends DeadlineHost {
   /** This turn has no time for the remaining work: call `resume` in the next one. */
   onTurnFull(): void;
   /** Parked streams can continue: call `resume` in the next turn. */
-  onParkedReady(): void;
+  onUnblocked(): void;
   /** The peer's first SETTINGS have arrived. */
   onReady(): void;
 }
@@ -80,14 +80,14 @@ export interface Http2Options {
  * decides whether there is time for another.
  */
 const WORK_PORTION = 64;
-const LIVENESS_PING = Buffer.from("alive?..");
+const KEEPALIVE_PING = Buffer.from("alive?..");
 /** Decoding this many bytes of header lists counts as much work as one frame. */
 const HEADER_BYTES_A_FRAME = 512;
 
 export abstract class Http2Connection<Head extends object = object> implements FrameSink {
   readonly options: Http2Options;
   readonly outgoing: Outgoing;
-  readonly holdings: Holdings;
+  readonly memory: MemoryAccounting;
   /** No input is handled any more. Output that was written still leaves. */
   ended = false;
   /** The connection is in the host's list of connections to flush. */
@@ -100,7 +100,7 @@ export abstract class Http2Connection<Head extends object = object> implements F
   /** The connection is closing, and no stream lingers. */
   protected draining = false;
   protected readonly splitter = new FrameSplitter(this);
-  protected readonly conduct: Conduct;
+  protected readonly floodGuard: FloodGuard;
   private turn = -1;
   /** What this connection has done in this turn, counted in frames. */
   private work = 0;
@@ -110,15 +110,17 @@ export abstract class Http2Connection<Head extends object = object> implements F
   /** How much the peer may still send. */
   private receiveWindow = INITIAL_WINDOW_BYTES;
 
-  constructor(options: Http2Options, host: ConnectionHost, judge: JudgeFields<Head>) {
+  constructor(options: Http2Options, host: ConnectionHost, validate: ValidateFields<Head>) {
     this.options = options;
     this.host = host;
-    this.holdings = new Holdings(options.budget.open(() => this.onBudgetFull()));
-    this.outgoing = new Outgoing(this.holdings, () => host.writeEarly());
-    this.streams = new StreamTable(host, this.outgoing, this.holdings);
-    this.headers = new HeaderBlocks(options.maxHeaderListBytes, judge);
+    this.memory = new MemoryAccounting(options.budget.open(() => this.onBudgetFull()));
+    this.outgoing = new Outgoing(this.memory, () => host.writeEarly());
+    this.streams = new StreamTable(host, this.outgoing, this.memory);
+    this.headers = new HeaderBlocks(options.maxHeaderListBytes, validate);
     const { resetBurstMax, resetsPerSecond } = options;
-    this.conduct = new Conduct(this.outgoing.writer, resetBurstMax, resetsPerSecond, () => host.nowMs());
+    this.floodGuard = new FloodGuard(this.outgoing.writer, resetBurstMax, resetsPerSecond, () =>
+      host.nowMs(),
+    );
   }
 
   // ---- implemented by each side -----------------------------------------------------------------
@@ -126,23 +128,23 @@ export abstract class Http2Connection<Head extends object = object> implements F
   /** Sends the first bytes of the connection. */
   abstract open(): void;
   /** Called when HEADERS arrive for this stream; their block follows. */
-  protected abstract admitHeaders(streamId: number): Breach | undefined;
+  protected abstract admitHeaders(streamId: number): ConnectionError | undefined;
   /** Called when `headers` has a complete block for this stream. */
-  protected abstract onBlock(streamId: number): Breach | undefined;
+  protected abstract onBlock(streamId: number): ConnectionError | undefined;
   /** The stream was never opened, so only HEADERS may arrive on it. */
   protected abstract isIdle(streamId: number): boolean;
   /** Whether parked streams must keep waiting. */
   protected get mustWait(): boolean {
     return false;
   }
-  protected onPeerSettings(_settings: PeerSettings): Breach | undefined {
+  protected onPeerSettings(_settings: PeerSettings): ConnectionError | undefined {
     return undefined;
   }
   /** Called after the ping was answered. */
-  protected onPing(): Breach | undefined {
+  protected onPing(): ConnectionError | undefined {
     return undefined;
   }
-  protected onPingAnswer(_frame: Frame): void {}
+  protected onPingAck(_frame: Frame): void {}
   protected onGoAway(_lastStreamId: number, _code: number, _text: string): void {}
   /** No stream is open any more, and none will come. */
   abstract get drained(): boolean;
@@ -166,16 +168,16 @@ export abstract class Http2Connection<Head extends object = object> implements F
     this.splitter.push(chunk);
   }
 
-  /** Continues with waiting work, in the turn after `onTurnFull` or `onParkedReady`. */
+  /** Continues with waiting work, in the turn after `onTurnFull` or `onUnblocked`. */
   resume(): void {
     this.beginTurn();
-    const { parked } = this.streams;
-    for (const stream of parked) {
+    const { blocked } = this.streams;
+    for (const stream of blocked) {
       if (this.turnIsUsed) return this.host.onTurnFull();
       if (this.mustWait) break;
-      parked.delete(stream);
+      blocked.delete(stream);
       this.spend(1);
-      stream.goOn();
+      stream.onUnblocked();
     }
     this.splitter.resume();
   }
@@ -185,15 +187,13 @@ export abstract class Http2Connection<Head extends object = object> implements F
     this.outgoing.endTurn();
     this.streams.endTurn();
     if (this.draining || this.streams.lingersTooMany) this.cutLingering();
-    if (this.hasParked && !this.mustWait) this.host.onParkedReady();
+    if (this.hasBlocked && !this.mustWait) this.host.onUnblocked();
   }
 
   /** Reports to the process's budget how much is held. `besides`: bytes held by the socket. */
   settle(besides: number): void {
     const { heldBytes } = this.splitter;
-    this.holdings.settle(
-      besides + heldBytes + this.headers.heldBytes + this.outgoing.writer.out.bytes.length,
-    );
+    this.memory.settle(besides + heldBytes + this.headers.heldBytes + this.outgoing.writer.out.bytes.length);
   }
 
   touch(): void {
@@ -219,13 +219,13 @@ export abstract class Http2Connection<Head extends object = object> implements F
    * All errors that were thrown while the peer's input was handled go through here. The caller ends
    * the call or the connection.
    */
-  tellUnexpected(error: unknown): void {
+  reportUnexpected(error: unknown): void {
     if (this.options.onUnexpected === undefined) throw error;
     this.options.onUnexpected(error);
   }
 
   sendLivenessPing(): void {
-    this.outgoing.writer.ping(LIVENESS_PING, 0, false);
+    this.outgoing.writer.ping(KEEPALIVE_PING, 0, false);
     this.touch();
   }
 
@@ -244,7 +244,7 @@ export abstract class Http2Connection<Head extends object = object> implements F
   }
 
   invariants(): void {
-    this.holdings.invariants(this.streams.values());
+    this.memory.invariants(this.streams.values());
     this.outgoing.invariants(this.streams.values());
   }
 
@@ -270,13 +270,13 @@ export abstract class Http2Connection<Head extends object = object> implements F
     return this.host.turnIsLong;
   }
 
-  /** Calls the stream's `goOn` in a later turn, once it can continue. */
-  park(stream: Http2Stream): void {
-    this.streams.parked.add(stream);
+  /** Calls the stream's `onUnblocked` in a later turn, once it can continue. */
+  block(stream: Http2Stream): void {
+    this.streams.blocked.add(stream);
   }
 
-  get hasParked(): boolean {
-    return this.streams.parked.size > 0;
+  get hasBlocked(): boolean {
+    return this.streams.blocked.size > 0;
   }
 
   /** Called when the stream's last frame is written. */
@@ -296,12 +296,12 @@ export abstract class Http2Connection<Head extends object = object> implements F
 
   /** Resets a stream because its peer broke a rule. */
   resetStream(stream: Http2Stream, code: ErrorCode): undefined {
-    this.abandon(stream, CancelReason.REFUSED, code);
-    return this.refuseStream(stream.id, code);
+    this.abandon(stream, CancelReason.REJECTED, code);
+    return this.rejectStream(stream.id, code);
   }
 
   /** Sends RST_STREAM for a stream that is not open. */
-  protected refuseStream(streamId: number, code: ErrorCode): undefined {
+  protected rejectStream(streamId: number, code: ErrorCode): undefined {
     this.writeReset(streamId, code);
     this.countReset();
     return undefined;
@@ -314,8 +314,8 @@ export abstract class Http2Connection<Head extends object = object> implements F
   }
 
   private countReset(): void {
-    const breached = this.conduct.countReset();
-    if (breached !== undefined) this.fault(breached.code, breached.text);
+    const violation = this.floodGuard.countReset();
+    if (violation !== undefined) this.fault(violation.code, violation.text);
   }
 
   /** We reset the stream, and its peer may not have known that when it sent this frame. */
@@ -338,8 +338,8 @@ export abstract class Http2Connection<Head extends object = object> implements F
   // ---- frames -----------------------------------------------------------------------------------
 
   onFrame(frame: Frame): boolean {
-    const breached = this.handleFrame(frame);
-    if (breached !== undefined) this.fault(breached.code, breached.text);
+    const violation = this.handleFrame(frame);
+    if (violation !== undefined) this.fault(violation.code, violation.text);
     if (this.ended) return false;
     this.work++;
     if (!this.turnIsUsed) return true;
@@ -359,13 +359,13 @@ export abstract class Http2Connection<Head extends object = object> implements F
     this.fault(ErrorCode.FRAME_SIZE_ERROR, `frame of ${length} bytes`);
   }
 
-  private handleFrame(frame: Frame): Breach | undefined {
+  private handleFrame(frame: Frame): ConnectionError | undefined {
     const { openStreamId } = this.headers;
     if (openStreamId !== 0 && (frame.type !== FrameType.CONTINUATION || frame.streamId !== openStreamId)) {
-      return breach(ErrorCode.PROTOCOL_ERROR, "header block interrupted");
+      return connectionError(ErrorCode.PROTOCOL_ERROR, "header block interrupted");
     }
     if (!this.settingsSeen && frame.type !== FrameType.SETTINGS) {
-      return breach(ErrorCode.PROTOCOL_ERROR, "SETTINGS expected first");
+      return connectionError(ErrorCode.PROTOCOL_ERROR, "SETTINGS expected first");
     }
     switch (frame.type) {
       case FrameType.DATA:
@@ -387,21 +387,21 @@ export abstract class Http2Connection<Head extends object = object> implements F
       case FrameType.PRIORITY:
         return this.onPriority(frame);
       case FrameType.PUSH_PROMISE:
-        return breach(ErrorCode.PROTOCOL_ERROR, "unexpected PUSH_PROMISE");
+        return connectionError(ErrorCode.PROTOCOL_ERROR, "unexpected PUSH_PROMISE");
       default:
-        return this.conduct.countIdleFrame(); // unknown frames are ignored
+        return this.floodGuard.countIdleFrame(); // unknown frames are ignored
     }
   }
 
-  private onData(frame: Frame): Breach | undefined {
+  private onData(frame: Frame): ConnectionError | undefined {
     const { streamId, length } = frame;
     if (streamId === 0 || this.isIdle(streamId)) return neverOpened("DATA");
     if (length > this.receiveWindow) {
-      return breach(ErrorCode.FLOW_CONTROL_ERROR, "connection window exceeded");
+      return connectionError(ErrorCode.FLOW_CONTROL_ERROR, "connection window exceeded");
     }
     this.receiveWindow -= length;
     if (this.receiveWindow <= this.options.connectionWindowBytes / 2) this.grantWindow();
-    if (!frame.stripPadding()) return breach(ErrorCode.PROTOCOL_ERROR, "more padding than payload");
+    if (!frame.stripPadding()) return connectionError(ErrorCode.PROTOCOL_ERROR, "more padding than payload");
     const stream = this.streams.get(streamId);
     if (stream === undefined) return this.onLateFrame(streamId, ErrorCode.STREAM_CLOSED);
     if (stream.remoteClosed) return this.resetStream(stream, ErrorCode.STREAM_CLOSED);
@@ -410,14 +410,14 @@ export abstract class Http2Connection<Head extends object = object> implements F
     return this.giveData(stream, frame);
   }
 
-  private giveData(stream: Http2Stream, frame: Frame): Breach | undefined {
+  private giveData(stream: Http2Stream, frame: Frame): ConnectionError | undefined {
     const { bytes, start, end } = frame;
     const lingers = stream.localClosed;
     const last = frame.has(Flag.END_STREAM);
     if (last) stream.remoteClosed = true;
     stream.receive(bytes, start, end);
     if (last) this.onRemoteEnd(stream, lingers);
-    else if (start === end) return this.conduct.countIdleFrame();
+    else if (start === end) return this.floodGuard.countIdleFrame();
     return undefined;
   }
 
@@ -429,37 +429,37 @@ export abstract class Http2Connection<Head extends object = object> implements F
   /**
    * A frame on a closed stream: sent before the peer learned that we reset the stream, or a breach.
    */
-  private onLateFrame(streamId: number, code: ErrorCode): Breach | undefined {
-    return this.wasCut(streamId) ? this.conduct.countIdleFrame() : this.refuseStream(streamId, code);
+  private onLateFrame(streamId: number, code: ErrorCode): ConnectionError | undefined {
+    return this.wasCut(streamId) ? this.floodGuard.countIdleFrame() : this.rejectStream(streamId, code);
   }
 
-  private onHeaders(frame: Frame): Breach | undefined {
+  private onHeaders(frame: Frame): ConnectionError | undefined {
     const { streamId } = frame;
     return this.admitHeaders(streamId) ?? this.headers.onHeaders(frame) ?? this.onBlockFrame(streamId);
   }
 
-  private onBlockFrame(streamId: number): Breach | undefined {
+  private onBlockFrame(streamId: number): ConnectionError | undefined {
     const { headers } = this;
     if (headers.openStreamId !== 0) return undefined;
-    const breached = headers.dependsOnItself ? this.onSelfDependence(streamId) : this.onBlock(streamId);
+    const violation = headers.dependsOnItself ? this.onSelfDependence(streamId) : this.onBlock(streamId);
     this.spend(Math.floor(headers.decodedBytes / HEADER_BYTES_A_FRAME));
     headers.decodedBytes = 0;
-    return breached;
+    return violation;
   }
 
   /** Decodes the block anyway, since it may change the dynamic table. */
-  private onSelfDependence(streamId: number): Breach | undefined {
+  private onSelfDependence(streamId: number): ConnectionError | undefined {
     const fields = this.headers.takeFields();
-    return fields instanceof Breach ? fields : this.resetAny(streamId, ErrorCode.PROTOCOL_ERROR);
+    return fields instanceof ConnectionError ? fields : this.resetAny(streamId, ErrorCode.PROTOCOL_ERROR);
   }
 
-  private resetAny(streamId: number, code: ErrorCode): Breach | undefined {
+  private resetAny(streamId: number, code: ErrorCode): ConnectionError | undefined {
     const stream = this.streams.get(streamId);
-    return stream === undefined ? this.refuseStream(streamId, code) : this.resetStream(stream, code);
+    return stream === undefined ? this.rejectStream(streamId, code) : this.resetStream(stream, code);
   }
 
   /** The peer ends its side with trailers. */
-  protected onTrailers(stream: Http2Stream): Breach | undefined {
+  protected onTrailers(stream: Http2Stream): ConnectionError | undefined {
     if (stream.remoteClosed) return this.resetStream(stream, ErrorCode.STREAM_CLOSED);
     if (!this.headers.endsStream) return this.resetStream(stream, ErrorCode.PROTOCOL_ERROR);
     stream.remoteClosed = true;
@@ -467,23 +467,23 @@ export abstract class Http2Connection<Head extends object = object> implements F
     return undefined;
   }
 
-  private onReset({ streamId, length, bytes, start }: Frame): Breach | undefined {
-    if (length !== 4) return breach(ErrorCode.FRAME_SIZE_ERROR, "RST_STREAM of wrong length");
+  private onReset({ streamId, length, bytes, start }: Frame): ConnectionError | undefined {
+    if (length !== 4) return connectionError(ErrorCode.FRAME_SIZE_ERROR, "RST_STREAM of wrong length");
     if (streamId === 0 || this.isIdle(streamId)) return neverOpened("RST_STREAM");
     const stream = this.streams.get(streamId);
-    if (stream === undefined) return this.conduct.countIdleFrame();
+    if (stream === undefined) return this.floodGuard.countIdleFrame();
     this.abandon(stream, CancelReason.RESET, readUint32(bytes, start) as ErrorCode);
     this.touch();
-    this.conduct.onCancel();
+    this.floodGuard.onCancel();
     return undefined;
   }
 
-  private onSettings(frame: Frame): Breach | undefined {
-    if (frame.streamId !== 0) return breach(ErrorCode.PROTOCOL_ERROR, "SETTINGS on a stream");
+  private onSettings(frame: Frame): ConnectionError | undefined {
+    if (frame.streamId !== 0) return connectionError(ErrorCode.PROTOCOL_ERROR, "SETTINGS on a stream");
     const settings = readSettings(frame);
-    if (!(settings instanceof PeerSettings)) return settings ?? this.conduct.countIdleFrame();
-    const breached = this.takeSettings(settings) ?? this.conduct.countIdleFrame();
-    if (breached !== undefined) return breached;
+    if (!(settings instanceof PeerSettings)) return settings ?? this.floodGuard.countIdleFrame();
+    const violation = this.takeSettings(settings) ?? this.floodGuard.countIdleFrame();
+    if (violation !== undefined) return violation;
     this.outgoing.writer.settingsAck();
     this.touch();
     if (this.settingsSeen) return undefined;
@@ -492,7 +492,7 @@ export abstract class Http2Connection<Head extends object = object> implements F
     return undefined;
   }
 
-  private takeSettings(settings: PeerSettings): Breach | undefined {
+  private takeSettings(settings: PeerSettings): ConnectionError | undefined {
     const { headerTableBytes, streamWindowBytes } = settings;
     if (headerTableBytes !== undefined) {
       this.outgoing.writer.encoder.limitTable(settings.headerTableBytesLeast);
@@ -500,54 +500,55 @@ export abstract class Http2Connection<Head extends object = object> implements F
     }
     if (streamWindowBytes !== undefined) {
       const fits = this.outgoing.setStreamWindow(streamWindowBytes, this.streams.values());
-      if (!fits) return breach(ErrorCode.FLOW_CONTROL_ERROR, "stream window overflow");
+      if (!fits) return connectionError(ErrorCode.FLOW_CONTROL_ERROR, "stream window overflow");
     }
     return this.onPeerSettings(settings);
   }
 
-  private onPingFrame(frame: Frame): Breach | undefined {
-    if (frame.streamId !== 0) return breach(ErrorCode.PROTOCOL_ERROR, "PING on a stream");
-    if (frame.length !== 8) return breach(ErrorCode.FRAME_SIZE_ERROR, "PING of wrong length");
+  private onPingFrame(frame: Frame): ConnectionError | undefined {
+    if (frame.streamId !== 0) return connectionError(ErrorCode.PROTOCOL_ERROR, "PING on a stream");
+    if (frame.length !== 8) return connectionError(ErrorCode.FRAME_SIZE_ERROR, "PING of wrong length");
     if (frame.has(Flag.ACK)) {
-      this.onPingAnswer(frame);
-      return this.conduct.countIdleFrame();
+      this.onPingAck(frame);
+      return this.floodGuard.countIdleFrame();
     }
     this.outgoing.writer.ping(frame.bytes, frame.start, true);
     this.touch();
-    return this.onPing() ?? this.conduct.countIdleFrame();
+    return this.onPing() ?? this.floodGuard.countIdleFrame();
   }
 
-  private onGoAwayFrame({ streamId, length, bytes, start, end }: Frame): Breach | undefined {
-    if (streamId !== 0) return breach(ErrorCode.PROTOCOL_ERROR, "GOAWAY on a stream");
-    if (length < 8) return breach(ErrorCode.FRAME_SIZE_ERROR, "GOAWAY of wrong length");
+  private onGoAwayFrame({ streamId, length, bytes, start, end }: Frame): ConnectionError | undefined {
+    if (streamId !== 0) return connectionError(ErrorCode.PROTOCOL_ERROR, "GOAWAY on a stream");
+    if (length < 8) return connectionError(ErrorCode.FRAME_SIZE_ERROR, "GOAWAY of wrong length");
     this.onGoAway(readUint31(bytes, start), readUint32(bytes, start + 4), bytes.latin1Slice(start + 8, end));
-    return this.conduct.countIdleFrame();
+    return this.floodGuard.countIdleFrame();
   }
 
-  private onPriority({ streamId, length, bytes, start }: Frame): Breach | undefined {
-    if (streamId === 0) return breach(ErrorCode.PROTOCOL_ERROR, "PRIORITY without a stream");
-    if (length !== 5) return breach(ErrorCode.FRAME_SIZE_ERROR, "PRIORITY of wrong length");
+  private onPriority({ streamId, length, bytes, start }: Frame): ConnectionError | undefined {
+    if (streamId === 0) return connectionError(ErrorCode.PROTOCOL_ERROR, "PRIORITY without a stream");
+    if (length !== 5) return connectionError(ErrorCode.FRAME_SIZE_ERROR, "PRIORITY of wrong length");
     if (readUint31(bytes, start) === streamId) return this.resetAny(streamId, ErrorCode.PROTOCOL_ERROR);
-    return this.conduct.countIdleFrame();
+    return this.floodGuard.countIdleFrame();
   }
 
-  private onWindowUpdate({ streamId, length, bytes, start }: Frame): Breach | undefined {
-    if (length !== 4) return breach(ErrorCode.FRAME_SIZE_ERROR, "WINDOW_UPDATE of wrong length");
+  private onWindowUpdate({ streamId, length, bytes, start }: Frame): ConnectionError | undefined {
+    if (length !== 4) return connectionError(ErrorCode.FRAME_SIZE_ERROR, "WINDOW_UPDATE of wrong length");
     const increment = readUint31(bytes, start);
     if (streamId !== 0 && this.isIdle(streamId)) return neverOpened("WINDOW_UPDATE");
-    const breached = streamId === 0 ? this.openWindow(increment) : this.openStreamWindow(streamId, increment);
+    const violation =
+      streamId === 0 ? this.openWindow(increment) : this.openStreamWindow(streamId, increment);
     this.touch();
-    return breached ?? this.conduct.countIdleFrame();
+    return violation ?? this.floodGuard.countIdleFrame();
   }
 
-  private openWindow(increment: number): Breach | undefined {
-    if (increment === 0) return breach(ErrorCode.PROTOCOL_ERROR, "WINDOW_UPDATE of 0");
+  private openWindow(increment: number): ConnectionError | undefined {
+    if (increment === 0) return connectionError(ErrorCode.PROTOCOL_ERROR, "WINDOW_UPDATE of 0");
     this.outgoing.window += increment;
     if (this.outgoing.window <= WINDOW_BYTES_MAX) return undefined;
-    return breach(ErrorCode.FLOW_CONTROL_ERROR, "connection window overflow");
+    return connectionError(ErrorCode.FLOW_CONTROL_ERROR, "connection window overflow");
   }
 
-  private openStreamWindow(streamId: number, increment: number): Breach | undefined {
+  private openStreamWindow(streamId: number, increment: number): ConnectionError | undefined {
     const stream = this.streams.get(streamId);
     if (stream === undefined) {
       return increment === 0 ? this.onLateFrame(streamId, ErrorCode.PROTOCOL_ERROR) : undefined;
@@ -570,6 +571,6 @@ export abstract class Http2Connection<Head extends object = object> implements F
   }
 }
 
-function neverOpened(frame: string): Breach {
-  return breach(ErrorCode.PROTOCOL_ERROR, `${frame} on a stream that was never opened`);
+function neverOpened(frame: string): ConnectionError {
+  return connectionError(ErrorCode.PROTOCOL_ERROR, `${frame} on a stream that was never opened`);
 }

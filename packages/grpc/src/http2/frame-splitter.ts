@@ -90,7 +90,7 @@ export class FrameSplitter {
       if (length > LONG_FRAME_BYTES && this.sink.defers(chunk[position + TYPE]!)) {
         return this.stopAt(chunk, position);
       }
-      this.handOver(chunk, position, length);
+      this.deliver(chunk, position, length);
       position = end;
     }
     this.frame.clear();
@@ -105,7 +105,7 @@ export class FrameSplitter {
     this.waitingBytes += chunk.length - position;
   }
 
-  private handOver(bytes: Buffer, position: number, length: number): void {
+  private deliver(bytes: Buffer, position: number, length: number): void {
     this.frame.read(bytes, position, length);
     if (!this.sink.onFrame(this.frame)) this.stopped = true;
   }
@@ -140,7 +140,7 @@ export class FrameSplitter {
     const frame = this.partial;
     this.partial = NOTHING;
     this.partialLength = 0;
-    this.handOver(frame, 0, frame.length - FRAME_HEADER_BYTES);
+    this.deliver(frame, 0, frame.length - FRAME_HEADER_BYTES);
     return position;
   }
 

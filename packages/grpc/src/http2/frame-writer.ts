@@ -108,13 +108,13 @@ export class FrameWriter {
     const { out } = this;
     const block = Buffer.from(out.bytes.subarray(start, end));
     for (let at = 0; at < block.length; at += MAX_FRAME_BYTES) {
-      const piece = block.subarray(at, at + MAX_FRAME_BYTES);
-      const last = at + piece.length === block.length ? Flag.END_HEADERS : 0;
+      const chunk = block.subarray(at, at + MAX_FRAME_BYTES);
+      const last = at + chunk.length === block.length ? Flag.END_HEADERS : 0;
       const position =
         at === 0
-          ? this.frame(piece.length, FrameType.HEADERS, last | endFlag, streamId)
-          : this.frame(piece.length, FrameType.CONTINUATION, last, streamId);
-      piece.copy(out.bytes, position);
+          ? this.frame(chunk.length, FrameType.HEADERS, last | endFlag, streamId)
+          : this.frame(chunk.length, FrameType.CONTINUATION, last, streamId);
+      chunk.copy(out.bytes, position);
     }
   }
 

@@ -181,7 +181,7 @@ export class Frame {
 }
 
 /** A breach of the protocol that ends the connection. GOAWAY carries its code and text. */
-export class Breach {
+export class ConnectionError {
   readonly code: ErrorCode;
   readonly text: string;
 
@@ -191,6 +191,6 @@ export class Breach {
   }
 }
 
-export function breach(code: ErrorCode, text: string): Breach {
-  return new Breach(code, text);
+export function connectionError(code: ErrorCode, text: string): ConnectionError {
+  return new ConnectionError(code, text);
 }

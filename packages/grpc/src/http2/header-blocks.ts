@@ -1,15 +1,15 @@
 /**
- * Turns HEADERS and CONTINUATION frames into heads; `judge` says what the fields mean. Every block
- * must pass the decoder, wanted or not, because it can change the dynamic table. Only blocks that
- * the cache knows not to change it are skipped.
+ * Turns HEADERS and CONTINUATION frames into heads; `validate` says what the fields mean. Every
+ * block must pass the decoder, wanted or not, because it can change the dynamic table. Only blocks
+ * that the cache knows not to change it are skipped.
  *
  * Limits: a block is no longer than the header list it may hold, and it may use only a few frames
  * more than that needs.
  */
 
 import {
-  Breach,
-  breach,
+  ConnectionError,
+  connectionError,
   ErrorCode,
   Flag,
   type Frame,
@@ -28,7 +28,7 @@ const NO_BYTES = Buffer.alloc(0);
  * Gets name, value, name, value, ... `listBytes`: size of the list as RFC 9113 counts it, with 32
  * extra bytes a field.
  */
-export type JudgeFields<Head> = (fields: readonly string[], listBytes: number) => Head;
+export type ValidateFields<Head> = (fields: readonly string[], listBytes: number) => Head;
 
 export class HeaderBlocks<Head extends object> {
   /** The stream of the unfinished block, which only its own CONTINUATION may follow. 0: none. */
@@ -53,11 +53,11 @@ export class HeaderBlocks<Head extends object> {
   private readonly listBytesMax: number;
   private readonly decoder: HpackDecoder;
   private readonly cache = new HeaderCache<Head>();
-  private readonly judge: JudgeFields<Head>;
+  private readonly validate: ValidateFields<Head>;
 
-  constructor(listBytesMax: number, judge: JudgeFields<Head>) {
+  constructor(listBytesMax: number, validate: ValidateFields<Head>) {
     this.listBytesMax = listBytesMax;
-    this.judge = judge;
+    this.validate = validate;
     this.decoder = new HpackDecoder(INITIAL_HEADER_TABLE_BYTES, listBytesMax);
   }
 
@@ -66,10 +66,10 @@ export class HeaderBlocks<Head extends object> {
   }
 
   /** Handles a HEADERS frame. The block is then complete, unless `openStreamId` is set. */
-  onHeaders(frame: Frame): Breach | undefined {
+  onHeaders(frame: Frame): ConnectionError | undefined {
     const { streamId, bytes } = frame;
     const whole = frame.stripPadding() && this.stripPriority(frame);
-    if (!whole) return breach(ErrorCode.PROTOCOL_ERROR, "more padding than payload");
+    if (!whole) return connectionError(ErrorCode.PROTOCOL_ERROR, "more padding than payload");
     this.endsStream = frame.has(Flag.END_STREAM);
     if (frame.has(Flag.END_HEADERS)) {
       this.complete(bytes, frame.start, frame.end);
@@ -91,10 +91,11 @@ export class HeaderBlocks<Head extends object> {
     return true;
   }
 
-  onContinuation(frame: Frame): Breach | undefined {
-    if (this.openStreamId === 0) return breach(ErrorCode.PROTOCOL_ERROR, "CONTINUATION without HEADERS");
-    const breached = this.collect(frame);
-    if (breached !== undefined || !frame.has(Flag.END_HEADERS)) return breached;
+  onContinuation(frame: Frame): ConnectionError | undefined {
+    if (this.openStreamId === 0)
+      return connectionError(ErrorCode.PROTOCOL_ERROR, "CONTINUATION without HEADERS");
+    const violation = this.collect(frame);
+    if (violation !== undefined || !frame.has(Flag.END_HEADERS)) return violation;
     this.complete(this.collected, 0, this.collectedLength);
     this.collected = NO_BYTES;
     this.openStreamId = 0;
@@ -102,7 +103,7 @@ export class HeaderBlocks<Head extends object> {
   }
 
   /** The complete block as a head. Undefined if its list is too large: then refuse the stream. */
-  takeHead(): Head | Breach | undefined {
+  takeHead(): Head | ConnectionError | undefined {
     const { bytes, start, end } = this;
     const { table } = this.decoder;
     const { generation } = table;
@@ -112,20 +113,20 @@ export class HeaderBlocks<Head extends object> {
       return known;
     }
     const fields = this.takeFields();
-    if (fields === undefined || fields instanceof Breach) return fields;
-    const head = this.judge(fields, this.decoder.listBytes);
+    if (fields === undefined || fields instanceof ConnectionError) return fields;
+    const head = this.validate(fields, this.decoder.listBytes);
     if (table.generation === generation) this.cache.add(generation, bytes, start, end, head);
     return head;
   }
 
   /** The fields of the complete block. Undefined if the list is too large. */
-  takeFields(): readonly string[] | Breach | undefined {
+  takeFields(): readonly string[] | ConnectionError | undefined {
     const fields: string[] = [];
     const broken = this.decoder.decode(this.bytes, this.start, this.end, fields);
     this.bytes = NO_BYTES; // do not keep the chunk alive
     this.decodedBytes += this.decoder.listBytes;
-    if (broken === ENDLESS_LIST) return breach(ErrorCode.ENHANCE_YOUR_CALM, broken);
-    if (broken !== undefined) return breach(ErrorCode.COMPRESSION_ERROR, broken);
+    if (broken === ENDLESS_LIST) return connectionError(ErrorCode.ENHANCE_YOUR_CALM, broken);
+    if (broken !== undefined) return connectionError(ErrorCode.COMPRESSION_ERROR, broken);
     return this.decoder.tooLarge ? undefined : fields;
   }
 
@@ -135,11 +136,11 @@ export class HeaderBlocks<Head extends object> {
     this.end = end;
   }
 
-  private collect({ bytes, start, end }: Frame): Breach | undefined {
+  private collect({ bytes, start, end }: Frame): ConnectionError | undefined {
     const length = this.collectedLength + end - start;
     const framesMax = this.listBytesMax / MAX_FRAME_BYTES + CONTINUATION_FRAMES_SPARE;
     if (length > this.listBytesMax || ++this.frames > framesMax) {
-      return breach(ErrorCode.ENHANCE_YOUR_CALM, "header block too long");
+      return connectionError(ErrorCode.ENHANCE_YOUR_CALM, "header block too long");
     }
     if (length > this.collected.length) {
       const larger = Buffer.allocUnsafeSlow(Math.max(length, this.collected.length * 2));

@@ -17,13 +17,13 @@ const BLOCKS: readonly (readonly string[])[] = [
   ["x-long", "v".repeat(100), "x-longer", "ABCDEFGH".repeat(20), "content-type", "application/grpc"],
 ];
 
-interface Outcome {
+interface FuzzResult {
   readonly blocks: number;
   readonly evicted: boolean;
   readonly fields: readonly string[];
 }
 
-export const target: FuzzTarget<Outcome> = {
+export const target: FuzzTarget<FuzzResult> = {
   *seeds() {
     for (const index of [true, false]) {
       const encoder = new HpackEncoder();

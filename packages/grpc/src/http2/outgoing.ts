@@ -18,7 +18,7 @@ import { asBuffer, assert } from "@etcd-ts/base";
 import { TURN_OUTPUT, TURN_WORK } from "../limits.ts";
 import { INITIAL_WINDOW_BYTES, MAX_FRAME_BYTES, WINDOW_BYTES_MAX } from "./frame.ts";
 import { FrameWriter } from "./frame-writer.ts";
-import type { Holdings } from "./holdings.ts";
+import type { MemoryAccounting } from "./memory-accounting.ts";
 
 /** How much output a connection collects in a turn. DATA beyond it waits for the next turn. */
 export const TURN_BYTES_MAX: number = TURN_OUTPUT.value;
@@ -55,12 +55,12 @@ export class Outgoing {
   private readonly waiting = new Set<SendingStream>();
   private firstReady: SendingStream | undefined = undefined;
   private lastReady: SendingStream | undefined = undefined;
-  private readonly holdings: Holdings;
+  private readonly memory: MemoryAccounting;
   private readonly writeEarly: () => void;
 
   /** `writeEarly` writes the output within the turn, so that large answers need no queue. */
-  constructor(holdings: Holdings, writeEarly: () => void) {
-    this.holdings = holdings;
+  constructor(memory: MemoryAccounting, writeEarly: () => void) {
+    this.memory = memory;
     this.writeEarly = writeEarly;
   }
 
@@ -72,13 +72,13 @@ export class Outgoing {
     if (bytes > this.window || bytes > this.streamWindow + stream.sendCredit || stream.queue !== undefined) {
       return false;
     }
-    if (this.writer.out.length + bytes > TURN_BYTES_MAX && !this.makeRoom(bytes)) return false;
+    if (this.writer.out.length + bytes > TURN_BYTES_MAX && !this.ensureCapacity(bytes)) return false;
     this.window -= bytes;
     stream.sendCredit -= bytes;
     return true;
   }
 
-  private makeRoom(bytes: number): boolean {
+  private ensureCapacity(bytes: number): boolean {
     if (bytes > TURN_BYTES_MAX || this.socketBusy) return false;
     this.turnIsUsed = true;
     this.writeEarly();
@@ -95,7 +95,7 @@ export class Outgoing {
     const { length, heldBytes } = queue;
     for (const part of parts) queue.push(asBuffer(part));
     this.queuedBytes += queue.length - length;
-    this.holdings.hold(stream, queue.heldBytes - heldBytes);
+    this.memory.hold(stream, queue.heldBytes - heldBytes);
     this.makeReady(stream);
     // What fills a turn is copied when it is the connection's turn to write.
     if (queue.length <= TURN_BYTES_MAX) this.pump();
@@ -112,7 +112,7 @@ export class Outgoing {
     const { queue } = stream;
     if (queue === undefined) return;
     this.queuedBytes -= queue.length;
-    this.holdings.release(stream, queue.heldBytes);
+    this.memory.release(stream, queue.heldBytes);
     this.forgetQueue(stream); // the ready list drops it later
   }
 
@@ -200,7 +200,7 @@ export class Outgoing {
     const { heldBytes } = queue;
     const position = this.writer.dataHeader(stream.id, count, false);
     queue.moveTo(this.writer.out.bytes, position, count);
-    this.holdings.release(stream, heldBytes - queue.heldBytes);
+    this.memory.release(stream, heldBytes - queue.heldBytes);
     this.queuedBytes -= count;
     this.window -= count;
     stream.sendCredit -= count;

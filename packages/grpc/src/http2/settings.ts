@@ -1,8 +1,8 @@
 /** Reads the SETTINGS of a peer. Unknown settings are ignored. */
 
 import {
-  type Breach,
-  breach,
+  type ConnectionError,
+  connectionError,
   ErrorCode,
   Flag,
   type Frame,
@@ -26,22 +26,22 @@ export class PeerSettings {
 }
 
 /** Returns undefined for an acknowledgement. */
-export function readSettings(frame: Frame): PeerSettings | Breach | undefined {
+export function readSettings(frame: Frame): PeerSettings | ConnectionError | undefined {
   const { bytes, start, end, length } = frame;
   const ack = frame.has(Flag.ACK);
   if (length % SETTING_BYTES !== 0 || (ack && length !== 0)) {
-    return breach(ErrorCode.FRAME_SIZE_ERROR, "SETTINGS of wrong length");
+    return connectionError(ErrorCode.FRAME_SIZE_ERROR, "SETTINGS of wrong length");
   }
   if (ack) return undefined;
   const settings = new PeerSettings();
   for (let at = start; at < end; at += SETTING_BYTES) {
-    const breached = take(settings, (bytes[at]! << 8) | bytes[at + 1]!, readUint32(bytes, at + 2));
-    if (breached !== undefined) return breached;
+    const violation = take(settings, (bytes[at]! << 8) | bytes[at + 1]!, readUint32(bytes, at + 2));
+    if (violation !== undefined) return violation;
   }
   return settings;
 }
 
-function take(settings: PeerSettings, id: number, value: number): Breach | undefined {
+function take(settings: PeerSettings, id: number, value: number): ConnectionError | undefined {
   switch (id) {
     case Setting.HEADER_TABLE_SIZE:
       settings.headerTableBytes = value;
@@ -50,17 +50,19 @@ function take(settings: PeerSettings, id: number, value: number): Breach | undef
     case Setting.INITIAL_WINDOW_SIZE:
       settings.streamWindowBytes = value;
       if (value <= WINDOW_BYTES_MAX) return undefined;
-      return breach(ErrorCode.FLOW_CONTROL_ERROR, "initial window too large");
+      return connectionError(ErrorCode.FLOW_CONTROL_ERROR, "initial window too large");
     case Setting.MAX_CONCURRENT_STREAMS:
       settings.concurrentStreamsMax = value;
       return undefined;
     case Setting.ENABLE_PUSH:
       settings.enablesPush = value === 1;
-      return value <= 1 ? undefined : breach(ErrorCode.PROTOCOL_ERROR, "ENABLE_PUSH is neither 0 nor 1");
+      return value <= 1
+        ? undefined
+        : connectionError(ErrorCode.PROTOCOL_ERROR, "ENABLE_PUSH is neither 0 nor 1");
     case Setting.MAX_FRAME_SIZE:
       // we never send larger frames
       if (value >= MAX_FRAME_BYTES && value < 2 ** 24) return undefined;
-      return breach(ErrorCode.PROTOCOL_ERROR, "MAX_FRAME_SIZE out of range");
+      return connectionError(ErrorCode.PROTOCOL_ERROR, "MAX_FRAME_SIZE out of range");
     default:
       return undefined;
   }

@@ -55,7 +55,7 @@ export class SocketLink<C extends Http2Connection> implements ConnectionHost, Tu
   private takesAtOnce = true;
   /** The buffer of the write under way. It returns to the pool once the socket has accepted it. */
   private inFlight: Buffer | undefined = undefined;
-  private readonly liveness: Liveness | undefined;
+  private readonly liveness: Keepalive | undefined;
   private timer: NodeJS.Timeout | undefined;
 
   constructor(turns: Turns, socket: Socket, options: LinkOptions, connect: (host: ConnectionHost) => C) {
@@ -65,7 +65,7 @@ export class SocketLink<C extends Http2Connection> implements ConnectionHost, Tu
     const { keepaliveIntervalMs, keepaliveTimeoutMs } = options.keepalive;
     this.liveness =
       keepaliveIntervalMs > 0
-        ? new Liveness(keepaliveIntervalMs, keepaliveTimeoutMs, turns.nowMs())
+        ? new Keepalive(keepaliveIntervalMs, keepaliveTimeoutMs, turns.nowMs())
         : undefined;
     this.connection = connect(this);
     this.timer = setTimeout(() => this.destroy(), options.handshakeMs);
@@ -82,13 +82,13 @@ export class SocketLink<C extends Http2Connection> implements ConnectionHost, Tu
   start(firstBytes: Buffer | undefined): void {
     this.connection.open();
     if (firstBytes !== undefined) this.onChunk(firstBytes);
-    this.readIfRoom();
+    this.maybeResumeReading();
   }
 
   resume(): void {
     this.turnFull = false;
     this.guard(() => this.connection.resume());
-    this.readIfRoom();
+    this.maybeResumeReading();
   }
 
   /** Ends the turn: writes its output, and reports the memory that is held. */
@@ -106,7 +106,7 @@ export class SocketLink<C extends Http2Connection> implements ConnectionHost, Tu
     try {
       work();
     } catch (error) {
-      this.connection.tellUnexpected(error);
+      this.connection.reportUnexpected(error);
       if (this.connection.ended) this.destroy();
       this.connection.fault(ErrorCode.INTERNAL_ERROR, "internal error");
     }
@@ -157,7 +157,7 @@ export class SocketLink<C extends Http2Connection> implements ConnectionHost, Tu
     this.turns.resumeNext(this);
   }
 
-  onParkedReady(): void {
+  onUnblocked(): void {
     this.turns.resumeNext(this);
   }
 
@@ -179,12 +179,12 @@ export class SocketLink<C extends Http2Connection> implements ConnectionHost, Tu
 
   private onChunk(chunk: Buffer): void {
     if (this.ending) return;
-    this.liveness?.heard(this.turns.nowMs());
+    this.liveness?.onActivity(this.turns.nowMs());
     this.connection.touch();
     this.guard(() => this.connection.receive(chunk));
   }
 
-  private readIfRoom(): void {
+  private maybeResumeReading(): void {
     if (!this.turnFull && !this.unread && !this.socket.destroyed) this.socket.resume();
   }
 
@@ -226,7 +226,7 @@ export class SocketLink<C extends Http2Connection> implements ConnectionHost, Tu
     this.connection.touch();
     if (!this.unread) return;
     this.unread = false;
-    this.readIfRoom();
+    this.maybeResumeReading();
   };
 
   // ---- the end ----------------------------------------------------------------------------------
@@ -261,7 +261,7 @@ export class SocketLink<C extends Http2Connection> implements ConnectionHost, Tu
   private onClose(): void {
     clearTimeout(this.timer);
     this.endCalls();
-    this.connection.holdings.account.close();
+    this.connection.memory.account.close();
     this.inFlight = undefined;
     this.options.onClosed();
   }
@@ -274,7 +274,7 @@ export class SocketLink<C extends Http2Connection> implements ConnectionHost, Tu
   private checkLiveness(): void {
     const { onlyDuringCalls, keepaliveIntervalMs } = this.options.keepalive;
     if (onlyDuringCalls && this.connection.openStreams === 0) {
-      this.liveness?.heard(this.turns.nowMs());
+      this.liveness?.onActivity(this.turns.nowMs());
       return this.checkLivenessIn(keepaliveIntervalMs);
     }
     const verdict = this.liveness?.check(this.turns.nowMs());
@@ -307,7 +307,7 @@ function takeChunksEarly(socket: Socket, onChunk: (chunk: Buffer) => void): void
  * The result of a liveness check: wait, send a ping, or end the connection; and when to check
  * again.
  */
-export type LivenessVerdict =
+export type KeepaliveAction =
   | { readonly kind: "wait" | "ping"; readonly checkInMs: number }
   | { readonly kind: "dead" };
 
@@ -317,27 +317,27 @@ const LAST_LOOK_MS = 1;
 /**
  * Pings silent peers to see whether they are alive. The caller passes the time in.
  */
-export class Liveness {
+export class Keepalive {
   private pingSentMs = -1;
   private isOverdue = false;
-  private lastHeardMs: number;
+  private lastActivityMs: number;
   private readonly intervalMs: number;
   private readonly timeoutMs: number;
 
   constructor(intervalMs: number, timeoutMs: number, nowMs: number) {
     this.intervalMs = intervalMs;
     this.timeoutMs = timeoutMs;
-    this.lastHeardMs = nowMs;
+    this.lastActivityMs = nowMs;
   }
 
   /** Call when anything arrives. */
-  heard(nowMs: number): void {
-    this.lastHeardMs = nowMs;
+  onActivity(nowMs: number): void {
+    this.lastActivityMs = nowMs;
     this.pingSentMs = -1;
     this.isOverdue = false;
   }
 
-  check(nowMs: number): LivenessVerdict {
+  check(nowMs: number): KeepaliveAction {
     if (this.pingSentMs >= 0) {
       const leftMs = this.pingSentMs + this.timeoutMs - nowMs;
       if (leftMs > 0) return { kind: "wait", checkInMs: leftMs };
@@ -346,7 +346,7 @@ export class Liveness {
       this.isOverdue = true;
       return { kind: "wait", checkInMs: LAST_LOOK_MS };
     }
-    const leftMs = this.lastHeardMs + this.intervalMs - nowMs;
+    const leftMs = this.lastActivityMs + this.intervalMs - nowMs;
     if (leftMs > 0) return { kind: "wait", checkInMs: leftMs };
     this.pingSentMs = nowMs;
     return { kind: "ping", checkInMs: this.timeoutMs };

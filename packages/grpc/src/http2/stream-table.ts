@@ -9,7 +9,7 @@
 import { ClientIdMap } from "@etcd-ts/base";
 import { CUT_STREAMS, LINGERING_STREAMS } from "../limits.ts";
 import type { DeadlineHost } from "./deadline-wheel.ts";
-import type { Holdings } from "./holdings.ts";
+import type { MemoryAccounting } from "./memory-accounting.ts";
 import type { Outgoing } from "./outgoing.ts";
 import type { Http2Stream } from "./stream.ts";
 
@@ -20,7 +20,7 @@ export class StreamTable {
   /** The streams that we have reset. */
   readonly cut = new RecentStreams();
   /** Streams whose received data waits for a later turn, in order. */
-  readonly parked = new Set<Http2Stream>();
+  readonly blocked = new Set<Http2Stream>();
   private readonly open = new ClientIdMap<Http2Stream>();
   /** Streams that we ended in this turn and the peer has not ended yet. */
   private readonly endedEarly: Http2Stream[] = [];
@@ -28,12 +28,12 @@ export class StreamTable {
   private readonly lingering = new Set<Http2Stream>();
   private readonly host: DeadlineHost;
   private readonly outgoing: Outgoing;
-  private readonly holdings: Holdings;
+  private readonly memory: MemoryAccounting;
 
-  constructor(host: DeadlineHost, outgoing: Outgoing, holdings: Holdings) {
+  constructor(host: DeadlineHost, outgoing: Outgoing, memory: MemoryAccounting) {
     this.host = host;
     this.outgoing = outgoing;
-    this.holdings = holdings;
+    this.memory = memory;
   }
 
   get size(): number {
@@ -70,9 +70,9 @@ export class StreamTable {
     stream.localClosed = true;
     if (stream.wheelSlot >= 0) this.host.removeDeadline(stream);
     if (this.lingering.size > 0) this.lingering.delete(stream);
-    if (this.parked.size > 0) this.parked.delete(stream);
+    if (this.blocked.size > 0) this.blocked.delete(stream);
     this.outgoing.drop(stream);
-    this.holdings.releaseAll(stream);
+    this.memory.releaseAll(stream);
   }
 
   /** Empties the table. The caller cancels and removes each of the returned streams. */
@@ -81,7 +81,7 @@ export class StreamTable {
     this.open.clear();
     this.endedEarly.length = 0;
     this.lingering.clear();
-    this.parked.clear();
+    this.blocked.clear();
     return streams;
   }
 

@@ -8,7 +8,7 @@
 
 import type { WheelEntry } from "./deadline-wheel.ts";
 import type { ErrorCode } from "./frame.ts";
-import type { Holdings } from "./holdings.ts";
+import type { MemoryAccounting } from "./memory-accounting.ts";
 import type { Outgoing, SendingStream, SendQueue } from "./outgoing.ts";
 
 /** Why a call ended before it was answered. */
@@ -22,7 +22,7 @@ export const CancelReason = {
   /** The server was stopped. */
   STOPPED: 4,
   /** The peer broke the protocol of this stream or exceeded a limit. The engine has answered. */
-  REFUSED: 5,
+  REJECTED: 5,
 } as const;
 
 export type CancelReason = (typeof CancelReason)[keyof typeof CancelReason];
@@ -31,16 +31,16 @@ export type CancelReason = (typeof CancelReason)[keyof typeof CancelReason];
 export interface StreamConnection {
   readonly options: { readonly streamWindowBytes: number };
   readonly outgoing: Outgoing;
-  readonly holdings: Holdings;
+  readonly memory: MemoryAccounting;
   readonly turnIsLong: boolean;
   readonly turnIsUsed: boolean;
   touch(): void;
   spend(units: number): void;
-  park(stream: Http2Stream): void;
+  block(stream: Http2Stream): void;
   onStreamEnded(stream: Http2Stream): void;
   cutStream(stream: Http2Stream): void;
   resetStream(stream: Http2Stream, code: ErrorCode): void;
-  tellUnexpected(error: unknown): void;
+  reportUnexpected(error: unknown): void;
 }
 
 export abstract class Http2Stream implements SendingStream, WheelEntry {
@@ -52,7 +52,7 @@ export abstract class Http2Stream implements SendingStream, WheelEntry {
   localClosed = false;
   /** How much the peer may still send. */
   receiveWindow: number;
-  /** Memory that the stream makes the process hold (see holdings.ts). */
+  /** Memory that the stream makes the process hold (see memory-accounting.ts). */
   heldBytes = 0;
 
   // Sending: see outgoing.ts.
@@ -90,8 +90,8 @@ export abstract class Http2Stream implements SendingStream, WheelEntry {
    * sent. Must not write.
    */
   abstract cancel(reason: CancelReason, code: ErrorCode): void;
-  /** Called after `Http2Connection.park`, when received data can be handled. */
-  abstract goOn(): void;
+  /** Called after `Http2Connection.block`, when received data can be handled. */
+  abstract onUnblocked(): void;
   /** Called when the time of the call is over. */
   protected abstract onTimeout(): void;
   /** Writes what ends the stream. Called after its last byte has left. */

@@ -31,7 +31,7 @@ export class Turns {
   private readonly unwritten = new Set<TurnMember>();
   private endExpected = false;
   /** When this turn began to read connections. Undefined until then. */
-  private begunAtMs: number | undefined = undefined;
+  private startedAtMs: number | undefined = undefined;
   private readonly deadlines = new DeadlineWheel(performance.now());
   private deadlineTimer: NodeJS.Timeout | undefined = undefined;
   private readonly onTurnEnd: () => void;
@@ -46,7 +46,7 @@ export class Turns {
 
   /** No more time of this turn is for input, except for the small part that is always handled. */
   get isLong(): boolean {
-    return this.begunAtMs !== undefined && this.nowMs() - this.begunAtMs >= TURN_INPUT_TIME.value;
+    return this.startedAtMs !== undefined && this.nowMs() - this.startedAtMs >= TURN_INPUT_TIME.value;
   }
 
   flushAtEnd(member: TurnMember): void {
@@ -87,7 +87,7 @@ export class Turns {
   expectEnd(): void {
     if (this.endExpected) return;
     this.endExpected = true;
-    this.begunAtMs ??= this.nowMs();
+    this.startedAtMs ??= this.nowMs();
     setImmediate(this.endTurn);
   }
 
@@ -101,13 +101,13 @@ export class Turns {
   private readonly endTurn = (): void => {
     this.endExpected = false;
     this.number++;
-    this.begunAtMs = undefined;
+    this.startedAtMs = undefined;
     if (this.waiting.size > 0) this.resumeWaiting();
     this.onTurnEnd();
   };
 
   private resumeWaiting(): void {
-    this.begunAtMs = this.nowMs();
+    this.startedAtMs = this.nowMs();
     this.serve(this.waiting, (member) => {
       member.resume();
       return !this.isLong;

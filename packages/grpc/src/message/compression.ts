@@ -12,7 +12,7 @@ const GZIP_HEADER_BYTES = 10;
 /** Two fixed bytes, and the method deflate. */
 const GZIP_MAGIC = Buffer.from([0x1f, 0x8b, 8]);
 
-export interface Refusal {
+export interface Rejection {
   readonly code: Code;
   readonly text: string;
 }
@@ -21,15 +21,15 @@ export function compress(message: Uint8Array): Buffer | undefined {
   return message.length > GZIP_MESSAGE.value ? undefined : gzipSync(message);
 }
 
-export function decompress(body: Buffer, bytesMax: number): Buffer | Refusal {
+export function decompress(body: Buffer, bytesMax: number): Buffer | Rejection {
   try {
     return gunzipSync(body, { maxOutputLength: bytesMax });
   } catch (error) {
-    return refusalOf(error as NodeJS.ErrnoException, body, bytesMax); // zlib throws no other errors
+    return rejectionOf(error as NodeJS.ErrnoException, body, bytesMax); // zlib throws no other errors
   }
 }
 
-function refusalOf(error: NodeJS.ErrnoException, body: Buffer, bytesMax: number): Refusal {
+function rejectionOf(error: NodeJS.ErrnoException, body: Buffer, bytesMax: number): Rejection {
   if (error.code === "ERR_BUFFER_TOO_LARGE") {
     const text = `grpc: received message after decompression larger than max ${bytesMax}`;
     return { code: Code.ResourceExhausted, text };

@@ -56,9 +56,11 @@ export abstract class MessageStream extends Http2Stream {
   /** Receives a whole message. It lies in `owner`, which it keeps alive. */
   protected abstract onMessage(message: Buffer, owner: Buffer): void;
   /** The peer broke the rules of messages. Ends the call with this status. */
-  protected abstract refuse(code: Code, text: string): void;
+  protected abstract reject(code: Code, text: string): void;
 
-  /** Nothing is read now. `goOn` will read, and then also report the end of the peer's side. */
+  /**
+   * Nothing is read now. `onUnblocked` will read, and then also report the end of the peer's side.
+   */
   protected get waits(): boolean {
     return this.paused || this.yielding;
   }
@@ -81,10 +83,10 @@ export abstract class MessageStream extends Http2Stream {
   resume(): void {
     if (!this.paused) return;
     this.paused = false;
-    this.goOn();
+    this.onUnblocked();
   }
 
-  goOn(): void {
+  onUnblocked(): void {
     this.yielding = false;
     if (this.deaf || this.paused) return;
     if (this.assembly?.complete) this.deliverAssembled(this.assembly);
@@ -131,7 +133,7 @@ export abstract class MessageStream extends Http2Stream {
 
   private wait(): void {
     this.yielding = true;
-    this.connection.park(this);
+    this.connection.block(this);
   }
 
   /** Counts work as `Http2Connection.spend` does. Once the turn is used up, messages wait. */
@@ -145,7 +147,7 @@ export abstract class MessageStream extends Http2Stream {
     bytes.copy(copy, 0, start, end);
     if (this.held.length === 0) this.held = [];
     this.held.push(copy);
-    this.connection.holdings.hold(this, copy.length);
+    this.connection.memory.hold(this, copy.length);
   }
 
   private readHeld(): void {
@@ -163,7 +165,7 @@ export abstract class MessageStream extends Http2Stream {
   }
 
   private release(bytes: Buffer): void {
-    this.connection.holdings.release(this, bytes.length);
+    this.connection.memory.release(this, bytes.length);
   }
 
   /** Reads a message that begins here, in place if it is complete. */
@@ -193,7 +195,7 @@ export abstract class MessageStream extends Http2Stream {
     }
     const before = assembly.body.length;
     position = assembly.takeBody(bytes, position, end);
-    this.connection.holdings.hold(this, assembly.body.length - before);
+    this.connection.memory.hold(this, assembly.body.length - before);
     if (assembly.complete) this.deliverAssembled(assembly);
     return position;
   }
@@ -208,15 +210,15 @@ export abstract class MessageStream extends Http2Stream {
   private tooLarge(length: number): boolean {
     if (length <= this.messageBytesMax) return false;
     const text = `grpc: received message larger than max (${length} vs. ${this.messageBytesMax})`;
-    this.refuse(Code.ResourceExhausted, text);
+    this.reject(Code.ResourceExhausted, text);
     return true;
   }
 
   private deliver(flag: number, body: Buffer, owner: Buffer): void {
     if (flag === 0) this.onMessage(body, owner);
-    else if (flag !== 1) this.refuse(Code.Internal, `grpc: received unexpected payload format ${flag}`);
+    else if (flag !== 1) this.reject(Code.Internal, `grpc: received unexpected payload format ${flag}`);
     else if (this.gzip) this.inflate(body);
-    else this.refuse(Code.Internal, "grpc: compressed flag set with identity or empty encoding");
+    else this.reject(Code.Internal, "grpc: compressed flag set with identity or empty encoding");
   }
 
   private inflate(body: Buffer): void {
@@ -224,7 +226,7 @@ export abstract class MessageStream extends Http2Stream {
     if (!Buffer.isBuffer(message)) {
       // it may have been inflated up to the limit
       this.connection.spend(this.messageBytesMax / INFLATED_BYTES_A_FRAME);
-      this.refuse(message.code, message.text);
+      this.reject(message.code, message.text);
       return;
     }
     this.onMessage(message, message);

@@ -28,12 +28,12 @@ afterEach(() => {
 });
 
 /** Answers each connection with the protocol it was recognised as, and the bytes read from it. */
-const TELL: PortHandlers = {
-  onHttp2: (socket, bytes) => answer(socket, `http2 ${bytes?.length}`),
-  onHttp1: (socket, bytes) => answer(socket, `http1 ${bytes?.toString("latin1")}`),
+const REPORTING_HANDLERS: PortHandlers = {
+  onHttp2: (socket, bytes) => respond(socket, `http2 ${bytes?.length}`),
+  onHttp1: (socket, bytes) => respond(socket, `http1 ${bytes?.toString("latin1")}`),
 };
 
-function answer(socket: Socket, text: string): void {
+function respond(socket: Socket, text: string): void {
   socket.on("error", () => {});
   socket.resume();
   socket.end(text);
@@ -72,7 +72,7 @@ async function serve(options: Partial<PortOptions> = {}, host = "127.0.0.1") {
   const count = new ConnectionCount();
   const begin = () => {
     const listener = new PortListener(socket, {
-      plain: TELL,
+      plain: REPORTING_HANDLERS,
       tls: undefined,
       count,
       connectionsMax: 100,
@@ -91,7 +91,7 @@ function client(port: number, host = "127.0.0.1"): Socket {
   return socket;
 }
 
-async function said(socket: Socket): Promise<string> {
+async function received(socket: Socket): Promise<string> {
   let text = "";
   socket.on("data", (part) => {
     text += part;
@@ -100,62 +100,62 @@ async function said(socket: Socket): Promise<string> {
   return text;
 }
 
-async function tell(port: number, ...parts: (string | Buffer)[]): Promise<string> {
+async function probe(port: number, ...parts: (string | Buffer)[]): Promise<string> {
   const socket = client(port);
-  const answered = said(socket);
+  const responded = received(socket);
   for (const part of parts) {
     socket.write(part);
     await new Promise(setImmediate);
   }
-  return answered;
+  return responded;
 }
 
 describe("a port finds out what a connection speaks", () => {
   it("in plain text by its first bytes, however they come", async () => {
     const { port, begin } = await serve();
     begin();
-    assert.equal(await tell(port, PREFACE), "http2 24");
-    assert.equal(await tell(port, PREFACE.subarray(0, 5), PREFACE.subarray(5)), "http2 24");
-    assert.equal(await tell(port, "GET / HT", "TP/1.1\r\n"), "http1 GET / HTTP/1.1\r\n");
-    assert.equal(await tell(port, "\0\x01"), "");
+    assert.equal(await probe(port, PREFACE), "http2 24");
+    assert.equal(await probe(port, PREFACE.subarray(0, 5), PREFACE.subarray(5)), "http2 24");
+    assert.equal(await probe(port, "GET / HT", "TP/1.1\r\n"), "http1 GET / HTTP/1.1\r\n");
+    assert.equal(await probe(port, "\0\x01"), "");
   });
 
   it("over TLS by what was agreed on, or by the first bytes", async () => {
-    const { port, begin } = await serve({ plain: undefined, tls: { ...TELL, handshakes } });
+    const { port, begin } = await serve({ plain: undefined, tls: { ...REPORTING_HANDLERS, handshakes } });
     begin();
     const secured = (protocols: string[], first: string) => {
       const options = { ca: cert, servername: "localhost", port, host: "127.0.0.1" };
       const socket = tlsConnect({ ...options, ALPNProtocols: protocols });
       socket.write(first);
-      return said(socket);
+      return received(socket);
     };
     assert.equal(await secured(["h2"], ""), "http2 undefined");
     assert.equal(await secured(["http/1.1"], ""), "http1 undefined");
     assert.equal(await secured([], "GET / HTTP/1.0\r\n"), "http1 GET / HTTP/1.0\r\n");
-    assert.equal(await tell(port, "GET / HTTP/1.0\r\n"), "TLS, please");
+    assert.equal(await probe(port, "GET / HTTP/1.0\r\n"), "TLS, please");
   });
 
   it("plain text and TLS stand side by side", async () => {
-    const { port, begin } = await serve({ tls: { ...TELL, handshakes } });
+    const { port, begin } = await serve({ tls: { ...REPORTING_HANDLERS, handshakes } });
     begin();
-    assert.equal(await tell(port, "GET / HTTP/1.0\r\n"), "http1 GET / HTTP/1.0\r\n");
+    assert.equal(await probe(port, "GET / HTTP/1.0\r\n"), "http1 GET / HTTP/1.0\r\n");
     const socket = tlsConnect({ ca: cert, servername: "localhost", port, ALPNProtocols: ["h2"] });
-    assert.equal(await said(socket), "http2 undefined");
+    assert.equal(await received(socket), "http2 undefined");
   });
 
   it("where there is one protocol, the server may speak first", async () => {
-    const { port, begin } = await serve({ plain: { onHttp2: TELL.onHttp2! } });
+    const { port, begin } = await serve({ plain: { onHttp2: REPORTING_HANDLERS.onHttp2! } });
     begin();
-    assert.equal(await said(client(port)), "http2 undefined");
+    assert.equal(await received(client(port)), "http2 undefined");
   });
 });
 
 it("connections that come before the port serves wait, and lose nothing", async () => {
   const { port, begin } = await serve();
-  const answers = ["first", "second"].map((path) => tell(port, `GET /${path} HTTP/1.1\r\n`));
+  const responses = ["first", "second"].map((path) => probe(port, `GET /${path} HTTP/1.1\r\n`));
   await new Promise((resolve) => setTimeout(resolve, 20));
   begin();
-  assert.deepEqual(await Promise.all(answers), [
+  assert.deepEqual(await Promise.all(responses), [
     "http1 GET /first HTTP/1.1\r\n",
     "http1 GET /second HTTP/1.1\r\n",
   ]);
@@ -171,7 +171,7 @@ it("of many that come at once some are taken up in each turn", async () => {
   let taken = 0;
   const onHttp2 = (socket: Socket) => {
     taken++;
-    answer(socket, "");
+    respond(socket, "");
   };
   const { port, begin } = await serve({ plain: { onHttp2 } });
   await Promise.all(Array.from({ length: 90 }, () => once(client(port), "connect")));
@@ -240,31 +240,31 @@ it("of too many connections the oldest gives way", () => {
 
 it("0.0.0.0 and :: stand for all addresses of both families", async () => {
   for (const host of ["0.0.0.0", "::", "0:0:0:0:0:0:0:0", "::ffff:0.0.0.0"]) {
-    const { port, begin } = await serve({ plain: { onHttp2: TELL.onHttp2! } }, host);
+    const { port, begin } = await serve({ plain: { onHttp2: REPORTING_HANDLERS.onHttp2! } }, host);
     begin();
-    assert.equal(await said(client(port, "127.0.0.1")), "http2 undefined", host);
-    assert.equal(await said(client(port, "::1")), "http2 undefined", host);
+    assert.equal(await received(client(port, "127.0.0.1")), "http2 undefined", host);
+    assert.equal(await received(client(port, "::1")), "http2 undefined", host);
   }
-  const one = await serve({ plain: { onHttp2: TELL.onHttp2! } }, "localhost");
+  const one = await serve({ plain: { onHttp2: REPORTING_HANDLERS.onHttp2! } }, "localhost");
   one.begin();
-  assert.equal(await said(client(one.port, "127.0.0.1")), "http2 undefined");
+  assert.equal(await received(client(one.port, "127.0.0.1")), "http2 undefined");
 });
 
 describe("a socket file", () => {
   it("is there as long as the port is open", async () => {
-    const folder = mkdtempSync(join(tmpdir(), "etcd-ts-port-"));
-    closers.push(() => rmSync(folder, { recursive: true }));
-    const path = join(folder, "s");
+    const directory = mkdtempSync(join(tmpdir(), "etcd-ts-port-"));
+    closers.push(() => rmSync(directory, { recursive: true }));
+    const path = join(directory, "s");
     const socket = await ListeningSocket.open({ kind: "unix", path });
     const listener = new PortListener(socket, {
-      plain: TELL,
+      plain: REPORTING_HANDLERS,
       tls: undefined,
       count: new ConnectionCount(),
       connectionsMax: 10,
     });
     const socketToIt = connect(path);
     socketToIt.write(PREFACE);
-    assert.equal(await said(socketToIt), "http2 24");
+    assert.equal(await received(socketToIt), "http2 24");
     listener.close();
     assert.equal(existsSync(path), false);
   });

@@ -18,12 +18,12 @@ import { HANDSHAKE_TIME, PENDING_CONNECTIONS } from "./limits.ts";
 import type { ListeningSocket } from "./listening-socket.ts";
 import { type PendingConnection, PendingConnections } from "./pending-connection.ts";
 
-export type TakeOver = (socket: Socket, firstBytes: Buffer | undefined) => void;
+export type ConnectionHandler = (socket: Socket, firstBytes: Buffer | undefined) => void;
 
 /** Receives connections, by protocol. If there is only one handler, it gets all of them. */
 export interface PortHandlers {
-  readonly onHttp2?: TakeOver;
-  readonly onHttp1?: TakeOver;
+  readonly onHttp2?: ConnectionHandler;
+  readonly onHttp1?: ConnectionHandler;
 }
 
 export interface TlsHandshakes {

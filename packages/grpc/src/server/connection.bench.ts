@@ -11,7 +11,7 @@ const CALLS_PER_CHUNK = 20;
 const CHUNKS_PER_BATCH = 500;
 const BATCHES = 20;
 const PATH = "/bench.Echo/Fixed";
-const ANSWER = Buffer.alloc(28, 1);
+const RESPONSE = Buffer.alloc(28, 1);
 
 /** The fields of the nth call. */
 type Changes = (n: number) => Record<string, string>;
@@ -32,8 +32,8 @@ function chunkOf(client: WireClient, firstId: number, changes: Changes): Buffer 
 
 function run(name: string, changes: Changes): void {
   const client = new WireClient();
-  client.addUnary(PATH, (call) => call.respond(ANSWER));
-  client.shakeHands();
+  client.addUnary(PATH, (call) => call.respond(RESPONSE));
+  client.handshake();
   client.call(PATH, "", changes(0)); // the fields enter the table
   let nextId = 3;
   let microseconds = 0;

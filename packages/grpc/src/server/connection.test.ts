@@ -26,7 +26,7 @@ describe("opening", () => {
 
   it("the client's header table may shrink and grow; the next answer says so", () => {
     const client = echoClient();
-    const answer = (id: number) => [
+    const response = (id: number) => [
       `HEADERS ${id} ${HEAD}`,
       `DATA ${id} 000000000161`,
       `HEADERS ${id} END_STREAM grpc-status=0`,
@@ -36,11 +36,11 @@ describe("opening", () => {
     client.read();
     client.send(settings([Setting.HEADER_TABLE_SIZE, 0], [Setting.HEADER_TABLE_SIZE, 100_000]));
     client.call(ECHO, "a");
-    assert.deepEqual(client.read(), ["SETTINGS ACK", ...answer(5)]);
+    assert.deepEqual(client.read(), ["SETTINGS ACK", ...response(5)]);
     client.send(settings([Setting.HEADER_TABLE_SIZE, 50]));
     client.call(ECHO, "a");
     client.call(ECHO, "a");
-    assert.deepEqual(client.read(), ["SETTINGS ACK", ...answer(7), ...answer(9)]);
+    assert.deepEqual(client.read(), ["SETTINGS ACK", ...response(7), ...response(9)]);
     client.send(settings([Setting.HEADER_TABLE_SIZE, 0]));
     client.call(ECHO, "a");
     assert.equal(client.readBytes().toString("hex").includes("2088"), true, "a size update leads the block");
@@ -57,7 +57,7 @@ describe("opening", () => {
 
 describe("pings and the end", () => {
   const ping = frame(FrameType.PING, 0, 0, Buffer.from("abcdefgh"));
-  const answer = "PING ACK 6162636465666768";
+  const response = "PING ACK 6162636465666768";
 
   it("the third early ping is one too many", () => {
     const client = echoClient();
@@ -65,10 +65,10 @@ describe("pings and the end", () => {
     for (let i = 0; i < 3; i++) {
       client.send(ping);
       client.time += 6000;
-      assert.deepEqual(client.read(), [answer]);
+      assert.deepEqual(client.read(), [response]);
     }
     client.send(ping);
-    assert.deepEqual(client.read(), [answer, "GOAWAY 0 ENHANCE_YOUR_CALM too_many_pings"]);
+    assert.deepEqual(client.read(), [response, "GOAWAY 0 ENHANCE_YOUR_CALM too_many_pings"]);
   });
 
   it("with an open call pings may come as often as allowed", () => {
@@ -97,7 +97,7 @@ describe("pings and the end", () => {
     const client = new WireClient();
     const calls: UnaryCall[] = [];
     client.addUnary(ECHO, (call) => calls.push(call));
-    client.shakeHands();
+    client.handshake();
     client.call(ECHO, "a");
     client.connection.drain();
     const graceful = Buffer.from("graceful");

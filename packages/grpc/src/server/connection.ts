@@ -7,8 +7,8 @@
 import { Code } from "@etcd-ts/base";
 import { type ConnectionHost, Http2Connection } from "../http2/connection.ts";
 import {
-  Breach,
-  breach,
+  ConnectionError,
+  connectionError,
   ErrorCode,
   type Frame,
   INITIAL_WINDOW_BYTES,
@@ -19,9 +19,9 @@ import {
 } from "../http2/frame.ts";
 import type { Http2Stream } from "../http2/stream.ts";
 import { STREAMS } from "../limits.ts";
-import { AnswerWriter, statusOnlyFields } from "./answer-writer.ts";
 import { HttpExchange } from "./http-exchange.ts";
-import { areFields, HeadJudge, type RequestHead } from "./request-head.ts";
+import { areFields, HeadValidator, type RequestHead } from "./request-head.ts";
+import { ResponseWriter, statusOnlyFields } from "./response-writer.ts";
 import type { Router } from "./router.ts";
 import { Stream } from "./stream.ts";
 import type { AcceptOptions, GrpcServerOptions, HttpRequestHandler, Peer } from "./types.ts";
@@ -41,14 +41,14 @@ const GRACE_PING = Buffer.from("graceful");
 export class Connection extends Http2Connection<RequestHead> {
   declare readonly options: GrpcServerOptions;
   readonly peer: Peer;
-  readonly answers: AnswerWriter;
+  readonly responses: ResponseWriter;
   /** Size of the answers that services have announced. */
   announcedBytes = 0;
   private readonly methods: Router;
   /** Handles requests that are not gRPC. */
   private readonly onHttpRequest: HttpRequestHandler | undefined;
   private readonly servesGrpc: boolean;
-  private readonly pings: PingPolice | undefined = undefined;
+  private readonly pings: KeepaliveEnforcer | undefined = undefined;
   /** Progress of the output when the client last sent a ping. */
   private progressAtPing = 0;
   private prefaceSeen = 0;
@@ -59,13 +59,13 @@ export class Connection extends Http2Connection<RequestHead> {
 
   constructor(context: ConnectionContext, peer: Peer) {
     const { options, accepted } = context;
-    super(options, context.host, new HeadJudge().judge);
+    super(options, context.host, new HeadValidator().validate);
     this.methods = context.methods;
     this.onHttpRequest = accepted.onHttpRequest;
     this.servesGrpc = accepted.servesGrpc ?? true;
     this.peer = peer;
-    this.answers = new AnswerWriter(this.outgoing.writer);
-    if (accepted.policesPings ?? true) this.pings = new PingPolice(options.keepaliveMinTimeMs);
+    this.responses = new ResponseWriter(this.outgoing.writer);
+    if (accepted.enforcesKeepalive ?? true) this.pings = new KeepaliveEnforcer(options.keepaliveMinTimeMs);
   }
 
   open(): void {
@@ -102,31 +102,31 @@ export class Connection extends Http2Connection<RequestHead> {
     return streamId > this.lastPeerStreamId || streamId % 2 === 0;
   }
 
-  protected admitHeaders(streamId: number): Breach | undefined {
+  protected admitHeaders(streamId: number): ConnectionError | undefined {
     this.opens = streamId > this.lastPeerStreamId;
     const isKnown = this.opens || this.streams.has(streamId) || this.wasCut(streamId);
     if (streamId % 2 === 0 || !isKnown) {
-      return breach(ErrorCode.PROTOCOL_ERROR, `received an illegal stream id: ${streamId}`);
+      return connectionError(ErrorCode.PROTOCOL_ERROR, `received an illegal stream id: ${streamId}`);
     }
     if (this.opens) this.lastPeerStreamId = streamId;
     return undefined;
   }
 
-  protected onBlock(streamId: number): Breach | undefined {
+  protected onBlock(streamId: number): ConnectionError | undefined {
     if (!this.opens) return this.onTrailerBlock(streamId);
     const head = this.headers.takeHead();
-    if (head instanceof Breach) return head;
-    if (head === undefined) return this.refuseStream(streamId, ErrorCode.FRAME_SIZE_ERROR);
+    if (head instanceof ConnectionError) return head;
+    if (head === undefined) return this.rejectStream(streamId, ErrorCode.FRAME_SIZE_ERROR);
     if (streamId > this.lastServedId) return undefined; // sent after our GOAWAY
     return this.openStream(streamId, head);
   }
 
-  private onTrailerBlock(streamId: number): Breach | undefined {
+  private onTrailerBlock(streamId: number): ConnectionError | undefined {
     const fields = this.headers.takeFields();
-    if (fields instanceof Breach) return fields;
+    if (fields instanceof ConnectionError) return fields;
     const stream = this.streams.get(streamId);
     // we have reset it in the meantime
-    if (stream === undefined) return this.conduct.countIdleFrame();
+    if (stream === undefined) return this.floodGuard.countIdleFrame();
     if (fields === undefined || !areFields(fields)) {
       return this.resetStream(stream, ErrorCode.PROTOCOL_ERROR);
     }
@@ -136,13 +136,13 @@ export class Connection extends Http2Connection<RequestHead> {
   private openStream(streamId: number, head: RequestHead): undefined {
     const { fault } = head;
     const { endsStream } = this.headers;
-    if (fault?.kind === "reset") return this.refuseStream(streamId, fault.code);
-    if (!this.hasRoom()) return this.refuseStream(streamId, ErrorCode.REFUSED_STREAM);
+    if (fault?.kind === "reset") return this.rejectStream(streamId, fault.code);
+    if (!this.hasCapacity()) return this.rejectStream(streamId, ErrorCode.REFUSED_STREAM);
     if (this.onHttpRequest !== undefined && !(head.mentionsGrpc && this.servesGrpc)) {
       return this.openHttpExchange(streamId, head, endsStream, this.onHttpRequest);
     }
     const method = fault === undefined ? this.methods.find(head.path) : undefined;
-    if (method === undefined) return this.refuseRequest(streamId, head, endsStream);
+    if (method === undefined) return this.rejectRequest(streamId, head, endsStream);
     const stream = new Stream(this, streamId, head, method);
     this.add(stream, head, endsStream);
     if (head.timeoutMs !== Number.POSITIVE_INFINITY) this.setDeadline(stream, head.timeoutMs);
@@ -152,7 +152,7 @@ export class Connection extends Http2Connection<RequestHead> {
     return undefined;
   }
 
-  private hasRoom(): boolean {
+  private hasCapacity(): boolean {
     const streamsMax = Math.min(this.options.maxConcurrentStreams, STREAMS.value);
     return this.streams.size < streamsMax || (this.cutLingering() && this.streams.size < streamsMax);
   }
@@ -160,7 +160,7 @@ export class Connection extends Http2Connection<RequestHead> {
   private add(stream: Http2Stream, head: RequestHead, endsStream: boolean): void {
     stream.remoteClosed = endsStream;
     this.streams.set(stream.id, stream);
-    this.holdings.hold(stream, CALL_BYTES + head.listBytes);
+    this.memory.hold(stream, CALL_BYTES + head.listBytes);
   }
 
   private openHttpExchange(
@@ -183,7 +183,7 @@ export class Connection extends Http2Connection<RequestHead> {
   }
 
   /** Answers with the status that the head or its path requires. */
-  private refuseRequest(streamId: number, head: RequestHead, endsStream: boolean): undefined {
+  private rejectRequest(streamId: number, head: RequestHead, endsStream: boolean): undefined {
     const { fault, contentSubtype } = head;
     const [http, code, text] =
       fault?.kind === "status"
@@ -191,23 +191,23 @@ export class Connection extends Http2Connection<RequestHead> {
         : [200, Code.Unimplemented, this.methods.unknownText(head.path)];
     this.touch();
     if (endsStream && !head.isHttpGet) {
-      this.answers.statusOnly(streamId, http, contentSubtype, code, text);
+      this.responses.statusOnly(streamId, http, contentSubtype, code, text);
       return undefined;
     }
     // The rest of the request is still checked, but ignored.
     const exchange = new HttpExchange(this, streamId, head);
     this.add(exchange, head, endsStream);
-    exchange.refuse(statusOnlyFields(http, contentSubtype, code, text), head.isHttpGet ? `${text}\n` : "");
+    exchange.reject(statusOnlyFields(http, contentSubtype, code, text), head.isHttpGet ? `${text}\n` : "");
     return undefined;
   }
 
-  protected override onPing(): Breach | undefined {
+  protected override onPing(): ConnectionError | undefined {
     if (this.pings === undefined) return undefined;
     const { progress } = this.outgoing.writer;
-    const answered = progress !== this.progressAtPing;
+    const responded = progress !== this.progressAtPing;
     this.progressAtPing = progress;
-    const tooMany = this.pings.onPing(this.host.nowMs(), this.streams.size, answered);
-    return tooMany ? breach(ErrorCode.ENHANCE_YOUR_CALM, "too_many_pings") : undefined;
+    const tooMany = this.pings.onPing(this.host.nowMs(), this.streams.size, responded);
+    return tooMany ? connectionError(ErrorCode.ENHANCE_YOUR_CALM, "too_many_pings") : undefined;
   }
 
   // ---- for calls --------------------------------------------------------------------------------
@@ -217,8 +217,8 @@ export class Connection extends Http2Connection<RequestHead> {
   }
 
   /** Requests wait while too many answers wait for the client. */
-  get mustPark(): boolean {
-    return this.hasParked || this.mustWait;
+  get mustBlock(): boolean {
+    return this.hasBlocked || this.mustWait;
   }
 
   protected override get mustWait(): boolean {
@@ -241,7 +241,7 @@ export class Connection extends Http2Connection<RequestHead> {
     this.touch();
   }
 
-  protected override onPingAnswer({ bytes, start }: Frame): void {
+  protected override onPingAck({ bytes, start }: Frame): void {
     if (GRACE_PING.compare(bytes, start, start + 8) === 0) this.nameLastServed();
   }
 
@@ -281,7 +281,7 @@ const IDLE_PING_MIN_TIME_MS = 7_200_000;
  * within two hours otherwise. Sending an answer clears the strikes, since clients ping to measure
  * the connection while they receive. The caller passes the time in.
  */
-class PingPolice {
+class KeepaliveEnforcer {
   private strikes = 0;
   private lastPingMs = Number.NEGATIVE_INFINITY;
   private readonly minTimeMs: number;
@@ -291,13 +291,13 @@ class PingPolice {
   }
 
   /**
-   * Returns true if this ping is one too many. `answered`: HEADERS or DATA were sent since the last
-   * ping.
+   * Returns true if this ping is one too many. `responded`: HEADERS or DATA were sent since the
+   * last ping.
    */
-  onPing(nowMs: number, openCalls: number, answered: boolean): boolean {
+  onPing(nowMs: number, openCalls: number, responded: boolean): boolean {
     const sinceLastMs = nowMs - this.lastPingMs;
     this.lastPingMs = nowMs;
-    if (answered) {
+    if (responded) {
       this.strikes = 0;
       return false;
     }

@@ -9,27 +9,27 @@ export const HEAD = ":status=200 content-type=application/grpc";
 export function echoClient(options = {}): WireClient {
   const client = new WireClient(options);
   client.addUnary(ECHO, (call, request) => call.respond(request));
-  return client.shakeHands();
+  return client.handshake();
 }
 
 /** Records as text what a service receives on a stream. */
 export class Listening implements StreamListener {
-  readonly heard: string[] = [];
+  readonly events: string[] = [];
   readonly call: StreamCall;
   constructor(call: StreamCall) {
     this.call = call;
   }
   onMessage(bytes: Buffer): void {
-    this.heard.push(bytes.length > 20 ? `${bytes.length} bytes` : bytes.toString());
+    this.events.push(bytes.length > 20 ? `${bytes.length} bytes` : bytes.toString());
   }
   onHalfClose(): void {
-    this.heard.push("half-close");
+    this.events.push("half-close");
   }
   onCancel(reason: CancelReason): void {
-    this.heard.push(`cancel ${reason}`);
+    this.events.push(`cancel ${reason}`);
   }
   onDrain(): void {
-    this.heard.push("drain");
+    this.events.push("drain");
   }
 }
 
@@ -43,11 +43,11 @@ export function streamClient(options = {}): { client: WireClient; calls: Listeni
     calls.push(listening);
     return listening;
   });
-  return { client: client.shakeHands(), calls };
+  return { client: client.handshake(), calls };
 }
 
 /** Sends bytes after the handshake, and returns the frames of the answer. */
-export function answerTo(...frames: Uint8Array[]): string[] {
+export function responseTo(...frames: Uint8Array[]): string[] {
   const client = echoClient();
   client.send(...frames);
   return client.read();

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { TokenBucket } from "../http2/conduct.ts";
+import { TokenBucket } from "../http2/flood-guard.ts";
 import { PREFACE } from "../http2/frame.ts";
-import { Liveness } from "../http2/socket-link.ts";
+import { Keepalive } from "../http2/socket-link.ts";
 import { percentEncode, quoted } from "../message/error-text.ts";
 import { protocolOf } from "../port/port-listener.ts";
 
@@ -38,7 +38,7 @@ describe("the first bytes", () => {
 
 describe("liveness of a silent client", () => {
   it("is pinged after the interval and given up after the timeout", () => {
-    const liveness = new Liveness(1000, 200, 0);
+    const liveness = new Keepalive(1000, 200, 0);
     assert.deepEqual(liveness.check(600), { kind: "wait", checkInMs: 400 });
     assert.deepEqual(liveness.check(1000), { kind: "ping", checkInMs: 200 });
     assert.deepEqual(liveness.check(1150), { kind: "wait", checkInMs: 50 });
@@ -47,17 +47,17 @@ describe("liveness of a silent client", () => {
   });
 
   it("is not given up by a busy server that has not read its answer yet", () => {
-    const liveness = new Liveness(1000, 200, 0);
+    const liveness = new Keepalive(1000, 200, 0);
     liveness.check(1000);
     assert.deepEqual(liveness.check(9000), { kind: "wait", checkInMs: 1 });
-    liveness.heard(9000);
+    liveness.onActivity(9000);
     assert.deepEqual(liveness.check(9001), { kind: "wait", checkInMs: 999 });
   });
 
   it("any sign of life will do", () => {
-    const liveness = new Liveness(1000, 200, 0);
+    const liveness = new Keepalive(1000, 200, 0);
     liveness.check(1000);
-    liveness.heard(1100);
+    liveness.onActivity(1100);
     assert.deepEqual(liveness.check(1200), { kind: "wait", checkInMs: 900 });
   });
 });

@@ -8,11 +8,11 @@ const ECHO = "/test.Echo/Unary";
 function echoClient(options = {}): WireClient {
   const client = new WireClient(options);
   client.addUnary(ECHO, (call, request) => call.respond(request));
-  return client.shakeHands();
+  return client.handshake();
 }
 
 /** A call that is answered before the client has ended its side. */
-function answeredEarly(client: WireClient): number {
+function respondedEarly(client: WireClient): number {
   const id = client.openStream(ECHO);
   client.send(client.data(id, message("a")));
   client.read();
@@ -22,7 +22,7 @@ function answeredEarly(client: WireClient): number {
 describe("a call that was answered before the client ended its side", () => {
   it("waits for the client's end for half a second", () => {
     const client = echoClient();
-    answeredEarly(client);
+    respondedEarly(client);
     client.pass(400);
     assert.deepEqual(client.read(), []);
     client.pass(100);
@@ -32,14 +32,14 @@ describe("a call that was answered before the client ended its side", () => {
 
   it("gives no more window meanwhile", () => {
     const client = echoClient();
-    const id = answeredEarly(client);
+    const id = respondedEarly(client);
     client.send(client.data(id, Buffer.alloc(16_000)), client.data(id, Buffer.alloc(16_000)));
     assert.deepEqual(client.read(), []);
   });
 
   it("makes room for the next where there is none", () => {
     const client = echoClient({ maxConcurrentStreams: 1 });
-    answeredEarly(client);
+    respondedEarly(client);
     client.call(ECHO, "b");
     const lines = client.read();
     assert.equal(lines[0], "RST_STREAM 1 NO_ERROR");
@@ -48,7 +48,7 @@ describe("a call that was answered before the client ended its side", () => {
 
   it("is one of a few hundred at most", () => {
     const client = echoClient();
-    for (let i = 0; i < 257; i++) answeredEarly(client);
+    for (let i = 0; i < 257; i++) respondedEarly(client);
     assert.equal(client.connection.openStreams, 0);
   });
 });
@@ -56,7 +56,7 @@ describe("a call that was answered before the client ended its side", () => {
 describe("frames on a stream that is over", () => {
   it("DATA and trailers that were on their way when we reset it are ignored", () => {
     const client = echoClient();
-    const id = answeredEarly(client);
+    const id = respondedEarly(client);
     client.pass(1000);
     client.read();
     client.send(client.data(id, Buffer.alloc(5)));

@@ -17,13 +17,13 @@ import type { UnaryCall } from "./types.ts";
 const waiting: UnaryCall[] = [];
 const server = new GrpcServer({
   onTurnEnd() {
-    for (const call of waiting) call.respond(ANSWER);
+    for (const call of waiting) call.respond(RESPONSE);
     waiting.length = 0;
   },
 });
-const ANSWER = Buffer.alloc(28, 1);
+const RESPONSE = Buffer.alloc(28, 1);
 
-server.addUnary("/bench.Echo/Fixed", (call) => call.respond(ANSWER));
+server.addUnary("/bench.Echo/Fixed", (call) => call.respond(RESPONSE));
 server.addUnary("/bench.Echo/Later", (call) => waiting.push(call));
 server.addUnary("/bench.Echo/Size", (call, request) => {
   call.respondInto(request.readUInt32BE(0), fill, 7);

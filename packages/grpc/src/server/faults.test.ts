@@ -34,19 +34,19 @@ describe("a service that throws", () => {
   const services: Record<string, (client: WireClient) => void> = {
     "in a unary call": (client) => {
       client.addUnary(FAULTY, fail);
-      client.shakeHands().call(FAULTY, "");
+      client.handshake().call(FAULTY, "");
     },
     "as a stream begins": (client) => {
       client.addStream(FAULTY, fail);
-      client.shakeHands().openStream(FAULTY);
+      client.handshake().openStream(FAULTY);
     },
     "at a message": (client) => {
       client.addStream(FAULTY, () => ({ ...sound, onMessage: fail }));
-      client.shakeHands().call(FAULTY, "");
+      client.handshake().call(FAULTY, "");
     },
     "as the client half-closes": (client) => {
       client.addStream(FAULTY, () => ({ ...sound, onHalfClose: fail }));
-      client.shakeHands().openStream(FAULTY, {}, true);
+      client.handshake().openStream(FAULTY, {}, true);
     },
     "as it may write on": (client) => {
       let stream: StreamCall | undefined;
@@ -54,13 +54,13 @@ describe("a service that throws", () => {
         stream = call;
         return { ...sound, onDrain: fail };
       });
-      client.shakeHands([Setting.INITIAL_WINDOW_SIZE, 0]).openStream(FAULTY);
+      client.handshake([Setting.INITIAL_WINDOW_SIZE, 0]).openStream(FAULTY);
       stream!.send(Buffer.alloc(100));
       client.send(settings([Setting.INITIAL_WINDOW_SIZE, 1000]));
     },
     "with the request of a server stream": (client) => {
       client.addServerStream(FAULTY, fail);
-      client.shakeHands().call(FAULTY, "");
+      client.handshake().call(FAULTY, "");
     },
   };
 
@@ -79,7 +79,7 @@ describe("a service that throws", () => {
     const { client, errors } = faultyClient();
     client.addUnary(FAULTY, () => {}, fail);
     client.addStream(FAULTY.toLowerCase(), () => ({ ...sound, onCancel: fail }));
-    client.shakeHands();
+    client.handshake();
     for (const path of [FAULTY, FAULTY.toLowerCase()]) {
       client.send(frame(FrameType.RST_STREAM, 0, client.call(path, ""), uint32(8)));
     }
@@ -89,7 +89,7 @@ describe("a service that throws", () => {
 
   it("at an HTTP request: the stream is reset", () => {
     const { client, errors } = faultyClient();
-    client.shakeHands().openStream("/", { "content-type": undefined });
+    client.handshake().openStream("/", { "content-type": undefined });
     assert.deepEqual(client.read(), ["RST_STREAM 1 INTERNAL_ERROR"]);
     assert.deepEqual(errors, [FAULT]);
   });
@@ -97,7 +97,7 @@ describe("a service that throws", () => {
   it("is not forgiven where nobody wants to hear of it", () => {
     const client = new WireClient();
     client.addUnary(FAULTY, fail);
-    client.shakeHands();
+    client.handshake();
     assert.throws(() => client.call(FAULTY, ""), FAULT);
   });
 });

@@ -13,10 +13,10 @@ const ECHO = "/test.Echo/Unary";
 const STREAM = "/test.Echo/Stream";
 
 function echoClient(options = {}): WireClient {
-  const client = new WireClient(options, { policesPings: false });
+  const client = new WireClient(options, { enforcesKeepalive: false });
   client.addUnary(ECHO, (call, request) => call.respond(request));
   client.addStream(STREAM, () => ({ onMessage() {}, onHalfClose() {}, onCancel() {}, onDrain() {} }));
-  return client.shakeHands();
+  return client.handshake();
 }
 
 /** Returns after how many such frames the client is cut off, and with which text. */
@@ -122,7 +122,7 @@ describe("headers", () => {
     const client = new WireClient();
     let served = 0;
     client.addUnary(ECHO, () => void served++);
-    client.shakeHands();
+    client.handshake();
     const long = Buffer.concat([client.block(requestFields(ECHO)), Buffer.alloc(10_000, 0x80 | 16)]);
     for (let i = 0; i < 20; i++) {
       const { id } = client.headers([]);
@@ -144,7 +144,7 @@ describe("what inflates", () => {
     const client = new WireClient();
     let served = 0;
     client.addUnary(ECHO, () => void served++);
-    client.shakeHands();
+    client.handshake();
     for (let i = 0; i < 10; i++) {
       const { id, frame: head } = client.headers(requestFields(ECHO, gzip));
       client.send(head, client.data(id, bomb, true));
@@ -159,37 +159,37 @@ describe("what inflates", () => {
 
   it("messages of a stream too, though they lie in one frame", () => {
     const client = new WireClient();
-    const heard: string[] = [];
+    const events: string[] = [];
     client.addStream(STREAM, () => ({
-      onMessage: (bytes) => heard.push(String(bytes.length)),
-      onHalfClose: () => heard.push("end"),
+      onMessage: (bytes) => events.push(String(bytes.length)),
+      onHalfClose: () => events.push("end"),
       onCancel() {},
       onDrain() {},
     }));
-    client.shakeHands();
+    client.handshake();
     const id = client.openStream(STREAM, gzip);
     client.send(client.data(id, Buffer.concat([bomb, bomb, bomb, bomb]), true));
     for (let turn = 1; turn < 4; turn++) {
-      assert.ok(heard.length <= 2 * turn, `${heard.length} in turn ${turn}`);
+      assert.ok(events.length <= 2 * turn, `${events.length} in turn ${turn}`);
       client.read();
     }
-    assert.deepEqual(heard, ["1900000", "1900000", "1900000", "1900000", "end"]);
+    assert.deepEqual(events, ["1900000", "1900000", "1900000", "1900000", "end"]);
   });
 });
 
 it("small messages are read over many turns, though they lie in one frame", () => {
   const client = new WireClient();
-  let heard = 0;
-  const listener = { onMessage: () => void heard++, onHalfClose() {}, onCancel() {}, onDrain() {} };
+  let events = 0;
+  const listener = { onMessage: () => void events++, onHalfClose() {}, onCancel() {}, onDrain() {} };
   client.addStream(STREAM, () => listener);
-  client.shakeHands();
+  client.handshake();
   const id = client.openStream(STREAM);
   client.send(client.data(id, Buffer.concat(Array(3000).fill(message("")))));
   for (let turn = 1; turn <= 3; turn++) {
-    assert.ok(heard <= turn * TURN_WORK.value, `${heard} in turn ${turn}`);
+    assert.ok(events <= turn * TURN_WORK.value, `${events} in turn ${turn}`);
     client.read();
   }
-  assert.equal(heard, 3000);
+  assert.equal(events, 3000);
 });
 
 it("a turn that has taken long handles little more of each connection", () => {
@@ -199,7 +199,7 @@ it("a turn that has taken long handles little more of each connection", () => {
     served++;
     call.respond(Buffer.alloc(0));
   });
-  client.shakeHands();
+  client.handshake();
   client.turnIsLong = true;
   const calls = Array.from({ length: 100 }, () => client.headers(requestFields(ECHO)));
   client.send(...calls.flatMap(({ id, frame }) => [frame, client.data(id, message(""), true)]));
@@ -215,7 +215,7 @@ it("what can be costly waits while a turn is long: long and compressed messages,
     served.push(request.length);
     call.respond(Buffer.alloc(0));
   });
-  client.shakeHands();
+  client.handshake();
   client.turnIsLong = true;
   const gzip = { "grpc-encoding": "gzip" };
   const { id: compressed, frame: head } = client.headers(requestFields(ECHO, gzip));
@@ -241,7 +241,7 @@ it("large answers that the client's window holds back are made over many turns",
     served++;
     call.respond(Buffer.alloc(1_000_000));
   });
-  client.shakeHands([Setting.INITIAL_WINDOW_SIZE, 0]);
+  client.handshake([Setting.INITIAL_WINDOW_SIZE, 0]);
   const calls = Array.from({ length: 10 }, () => client.headers(requestFields(ECHO)));
   client.send(...calls.flatMap(({ id, frame }) => [frame, client.data(id, message(""), true)]));
   for (let turn = 1; turn <= 5; turn++) {
@@ -258,7 +258,7 @@ it("requests that waited for the client's window are served over many turns", ()
     served++;
     call.respond(Buffer.alloc(served === 1 ? 10_000 : 1));
   });
-  client.shakeHands([Setting.INITIAL_WINDOW_SIZE, 0]);
+  client.handshake([Setting.INITIAL_WINDOW_SIZE, 0]);
   for (let i = 0; i < 5000; i++) {
     client.call(ECHO, "");
     if (i % 100 === 0) client.readBytes();

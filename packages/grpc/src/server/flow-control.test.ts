@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { FrameType, Setting } from "../http2/frame.ts";
 import { TURN_WORK } from "../limits.ts";
-import { answerTo, ECHO, echoClient, STREAM, streamClient } from "./echo-client.ts";
+import { ECHO, echoClient, responseTo, STREAM, streamClient } from "./echo-client.ts";
 import { CancelReason, type UnaryCall } from "./types.ts";
 import { frame, message, settings, uint32, WireClient } from "./wire-client.ts";
 
@@ -17,7 +17,7 @@ describe("flow control", () => {
   it("an answer waits for the stream's window, then for the connection's", () => {
     const client = new WireClient();
     client.addUnary(ECHO, (call) => call.respond(Buffer.alloc(99_995)));
-    client.shakeHands([Setting.INITIAL_WINDOW_SIZE, 20_000]);
+    client.handshake([Setting.INITIAL_WINDOW_SIZE, 20_000]);
     client.call(ECHO, "");
     assert.equal(bytesOf(client.read()), 20_000);
     client.send(frame(FrameType.WINDOW_UPDATE, 0, 1, uint32(80_000)));
@@ -32,7 +32,7 @@ describe("flow control", () => {
   it("a change of the initial window applies to open streams, also below zero", () => {
     const client = new WireClient();
     client.addUnary(ECHO, (call) => call.respond(Buffer.alloc(10_995)));
-    client.shakeHands([Setting.INITIAL_WINDOW_SIZE, 1000]);
+    client.handshake([Setting.INITIAL_WINDOW_SIZE, 1000]);
     client.call(ECHO, "");
     assert.equal(bytesOf(client.read()), 1000);
     client.send(settings([Setting.INITIAL_WINDOW_SIZE, 0]));
@@ -48,7 +48,7 @@ describe("flow control", () => {
     const client = new WireClient();
     const calls: UnaryCall[] = [];
     client.addUnary(ECHO, (call) => calls.push(call));
-    client.shakeHands([Setting.INITIAL_WINDOW_SIZE, 0]);
+    client.handshake([Setting.INITIAL_WINDOW_SIZE, 0]);
     client.send(frame(FrameType.WINDOW_UPDATE, 0, 0, uint32(1_000_000)));
     client.call(ECHO, "");
     client.call(ECHO, "");
@@ -65,7 +65,7 @@ describe("flow control", () => {
   it("a turn writes no more than its share", () => {
     const client = new WireClient();
     client.addUnary(ECHO, (call) => call.respond(Buffer.alloc(2_000_000)));
-    client.shakeHands([Setting.INITIAL_WINDOW_SIZE, 10_000_000]);
+    client.handshake([Setting.INITIAL_WINDOW_SIZE, 10_000_000]);
     client.send(frame(FrameType.WINDOW_UPDATE, 0, 0, uint32(10_000_000)));
     client.call(ECHO, "");
     const first = client.readBytes().length;
@@ -97,15 +97,15 @@ describe("flow control", () => {
     client.read();
     client.send(client.data(id, Buffer.alloc(1)));
     assert.deepEqual(client.read().at(-1), "RST_STREAM 1 FLOW_CONTROL_ERROR");
-    assert.deepEqual(calls[0]!.heard, [`cancel ${CancelReason.REFUSED}`]);
+    assert.deepEqual(calls[0]!.events, [`cancel ${CancelReason.REJECTED}`]);
   });
 
   it("window updates of zero and overflows", () => {
     const zero = uint32(0);
     const most = uint32(2 ** 31 - 1);
     const update = (id: number, bytes: Buffer) => frame(FrameType.WINDOW_UPDATE, 0, id, bytes);
-    assert.deepEqual(answerTo(update(0, zero)), ["GOAWAY 0 PROTOCOL_ERROR WINDOW_UPDATE of 0"]);
-    assert.deepEqual(answerTo(update(0, most)), ["GOAWAY 0 FLOW_CONTROL_ERROR connection window overflow"]);
+    assert.deepEqual(responseTo(update(0, zero)), ["GOAWAY 0 PROTOCOL_ERROR WINDOW_UPDATE of 0"]);
+    assert.deepEqual(responseTo(update(0, most)), ["GOAWAY 0 FLOW_CONTROL_ERROR connection window overflow"]);
     for (const [bytes, code] of [
       [zero, "PROTOCOL_ERROR"],
       [most, "FLOW_CONTROL_ERROR"],
@@ -120,17 +120,17 @@ describe("flow control", () => {
   it("a service that sends without regard is told, and cut off at the hard limit", () => {
     const { client, calls } = streamClient({ streamHighWaterBytes: 100_000, streamQueueBytesMax: 300_000 });
     client.openStream(STREAM);
-    const { call, heard } = calls[0]!;
+    const { call, events } = calls[0]!;
     const send = () => call.send(Buffer.alloc(60_000));
     assert.deepEqual([send(), send(), send()], [true, true, false]);
     client.read();
     client.send(frame(FrameType.WINDOW_UPDATE, 0, 0, uint32(50_000)));
     client.send(frame(FrameType.WINDOW_UPDATE, 0, 1, uint32(50_000)));
     client.read();
-    assert.deepEqual(heard, ["drain"]);
+    assert.deepEqual(events, ["drain"]);
     for (let i = 0; i < 6; i++) send();
     assert.equal(call.finished, true);
-    assert.deepEqual(heard, ["drain", `cancel ${CancelReason.REFUSED}`]);
+    assert.deepEqual(events, ["drain", `cancel ${CancelReason.REJECTED}`]);
     assert.equal(client.connection.outgoing.queuedBytes, 0);
     assert.ok(client.read().some((line) => line.includes("grpc-status=8")));
   });
@@ -142,7 +142,7 @@ describe("flow control", () => {
       served++;
       call.respond(Buffer.alloc(120_000));
     });
-    client.shakeHands([Setting.INITIAL_WINDOW_SIZE, 1_000_000]);
+    client.handshake([Setting.INITIAL_WINDOW_SIZE, 1_000_000]);
     for (let i = 0; i < 5; i++) client.call(ECHO, "");
     assert.equal(served, 2);
     client.send(frame(FrameType.RST_STREAM, 0, 7, uint32(8)));
@@ -159,7 +159,7 @@ describe("flow control", () => {
       calls.push(call);
       call.announce(60_000);
     });
-    client.shakeHands();
+    client.handshake();
     for (let i = 0; i < 5; i++) client.call(ECHO, "");
     assert.equal(calls.length, 2);
     for (const call of calls.splice(0)) call.respond(Buffer.alloc(0));
@@ -174,7 +174,7 @@ describe("flow control", () => {
       served++;
       call.respond(Buffer.alloc(300_000));
     });
-    client.shakeHands([Setting.INITIAL_WINDOW_SIZE, 1_000_000]);
+    client.handshake([Setting.INITIAL_WINDOW_SIZE, 1_000_000]);
     client.send(frame(FrameType.WINDOW_UPDATE, 0, 0, uint32(10_000_000)));
     client.connection.outgoing.socketBusy = true;
     for (let i = 0; i < 3; i++) client.call(ECHO, "");
@@ -192,7 +192,7 @@ describe("flow control", () => {
       served++;
       call.respond(Buffer.alloc(200_000));
     });
-    client.shakeHands([Setting.INITIAL_WINDOW_SIZE, 1_000_000]);
+    client.handshake([Setting.INITIAL_WINDOW_SIZE, 1_000_000]);
     client.send(frame(FrameType.WINDOW_UPDATE, 0, 0, uint32(10_000_000)));
     for (let i = 0; i < 6; i++) client.call(ECHO, "");
     assert.equal(served, 3);
@@ -204,9 +204,9 @@ describe("flow control", () => {
   it("windows that open by a byte make many small frames, of which a turn sends a part", () => {
     const client = new WireClient();
     client.addUnary(ECHO, (call) => call.respond(Buffer.alloc(10)));
-    client.shakeHands([Setting.INITIAL_WINDOW_SIZE, 0]);
-    const answers = TURN_WORK.value + 100;
-    for (let i = 0; i < answers; i++) {
+    client.handshake([Setting.INITIAL_WINDOW_SIZE, 0]);
+    const responses = TURN_WORK.value + 100;
+    for (let i = 0; i < responses; i++) {
       client.call(ECHO, "");
       client.read();
     }
@@ -219,7 +219,7 @@ describe("flow control", () => {
     const client = new WireClient();
     const parts = [Buffer.alloc(400_000, 1), Buffer.alloc(0), Buffer.alloc(300_000, 2)];
     client.addUnary(ECHO, (call) => call.respondParts(parts));
-    client.shakeHands([Setting.INITIAL_WINDOW_SIZE, 1_000_000]);
+    client.handshake([Setting.INITIAL_WINDOW_SIZE, 1_000_000]);
     client.send(frame(FrameType.WINDOW_UPDATE, 0, 0, uint32(10_000_000)));
     client.call(ECHO, "");
     const lines = [...client.read(), ...client.read()];

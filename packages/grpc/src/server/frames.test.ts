@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import fc from "fast-check";
 import { Flag, FrameType, Setting } from "../http2/frame.ts";
-import { answerTo, ECHO, echoClient, STREAM, streamClient } from "./echo-client.ts";
+import { ECHO, echoClient, responseTo, STREAM, streamClient } from "./echo-client.ts";
 import { CancelReason } from "./types.ts";
 import { frame, message, requestFields, settings, uint32, WireClient } from "./wire-client.ts";
 
@@ -10,7 +10,7 @@ describe("frames", () => {
   const openTwo = (): WireClient => {
     const client = new WireClient();
     client.addUnary(ECHO, () => {});
-    return client.shakeHands();
+    return client.handshake();
   };
 
   it("padding and priority are stripped", () => {
@@ -40,11 +40,11 @@ describe("frames", () => {
   });
 
   it("a header block without end", () => {
-    const client = new WireClient({ maxHeaderListBytes: 1000 }).shakeHands();
+    const client = new WireClient({ maxHeaderListBytes: 1000 }).handshake();
     client.send(frame(FrameType.HEADERS, 0, 1, Buffer.alloc(600)));
     client.send(frame(FrameType.CONTINUATION, 0, 1, Buffer.alloc(600)));
     assert.deepEqual(client.read(), ["GOAWAY 1 ENHANCE_YOUR_CALM header block too long"]);
-    const small = new WireClient({ maxHeaderListBytes: 1000 }).shakeHands();
+    const small = new WireClient({ maxHeaderListBytes: 1000 }).handshake();
     small.send(frame(FrameType.HEADERS, 0, 1));
     for (let i = 0; i < 20; i++) small.send(frame(FrameType.CONTINUATION, 0, 1));
     assert.deepEqual(small.read(), ["GOAWAY 1 ENHANCE_YOUR_CALM header block too long"]);
@@ -62,7 +62,7 @@ describe("frames", () => {
   it("more streams than allowed", () => {
     const client = new WireClient({ maxConcurrentStreams: 1 });
     client.addUnary(ECHO, () => {});
-    client.shakeHands();
+    client.handshake();
     client.call(ECHO, "a");
     client.call(ECHO, "b");
     assert.deepEqual(client.read(), ["RST_STREAM 3 REFUSED_STREAM"]);
@@ -146,16 +146,16 @@ describe("frames", () => {
       [FrameType.CONTINUATION, 4, 1, Buffer.alloc(4), "PROTOCOL_ERROR CONTINUATION without HEADERS"],
     ];
     for (const [type, flags, id, payload, text] of table) {
-      assert.deepEqual(answerTo(frame(type, flags, id, payload)), [`GOAWAY 0 ${text}`]);
+      assert.deepEqual(responseTo(frame(type, flags, id, payload)), [`GOAWAY 0 ${text}`]);
     }
-    assert.deepEqual(answerTo(Buffer.from("004001000000000001", "hex")), [
+    assert.deepEqual(responseTo(Buffer.from("004001000000000001", "hex")), [
       "GOAWAY 0 FRAME_SIZE_ERROR frame of 16385 bytes",
     ]);
-    assert.deepEqual(answerTo(frame(FrameType.HEADERS, 4, 1, Buffer.from("80", "hex"))), [
+    assert.deepEqual(responseTo(frame(FrameType.HEADERS, 4, 1, Buffer.from("80", "hex"))), [
       "GOAWAY 1 COMPRESSION_ERROR index 0",
     ]);
     const padded = Flag.PADDED | Flag.END_HEADERS;
-    assert.deepEqual(answerTo(frame(FrameType.HEADERS, padded, 1, Buffer.from([9, 0x82]))), [
+    assert.deepEqual(responseTo(frame(FrameType.HEADERS, padded, 1, Buffer.from([9, 0x82]))), [
       "GOAWAY 1 PROTOCOL_ERROR more padding than payload",
     ]);
   });
@@ -217,11 +217,11 @@ describe("frames", () => {
     }
     client.send(...parts);
     assert.equal(client.resumes, true);
-    const answers = (): number => client.read().filter((line) => line.startsWith("DATA")).length;
+    const responses = (): number => client.read().filter((line) => line.startsWith("DATA")).length;
     client.resumes = false;
-    assert.equal(answers(), 512);
+    assert.equal(responses(), 512);
     client.connection.resume();
-    assert.equal(answers(), 488);
+    assert.equal(responses(), 488);
     assert.equal(client.resumes, false);
   });
 

@@ -41,12 +41,13 @@ describe("with another HTTP/2 client", () => {
   it("many calls at once on several connections", async () => {
     const { server, port } = await start();
     const clients = [1, 2, 3].map(() => session(`http://127.0.0.1:${port}`));
-    const answers = await Promise.all(
+    const responses = await Promise.all(
       Array.from({ length: 600 }, (_, i) =>
         call(clients[i % 3]!, ECHO, message(`${i}`), { "x-number": `${i}` }),
       ),
     );
-    for (const [i, answer] of answers.entries()) assert.equal(answer.body.subarray(5).toString(), `${i}`);
+    for (const [i, response] of responses.entries())
+      assert.equal(response.body.subarray(5).toString(), `${i}`);
     assert.equal(server.counters()[0]!.handled[0], 600);
     assert.equal(server.connectionCount, 3);
   });
@@ -100,8 +101,8 @@ describe("with another HTTP/2 client", () => {
       },
     );
     const client = session(`http://127.0.0.1:${await serve(server)}`);
-    const answer = await call(client, "/test.Echo/Never", message(""), { "grpc-timeout": "20m" });
-    assert.deepEqual([answer.status, answer.text], ["4", "context deadline exceeded"]);
+    const response = await call(client, "/test.Echo/Never", message(""), { "grpc-timeout": "20m" });
+    assert.deepEqual([response.status, response.text], ["4", "context deadline exceeded"]);
     assert.equal(cancelled?.cancelled, true);
   });
 
@@ -152,10 +153,10 @@ describe("with another HTTP/2 client", () => {
     const [accepted] = (await once(listener, "connection")) as [Socket];
     server.accept(accepted, PREFACE.subarray(0, 10));
     client.write(Buffer.concat([PREFACE.subarray(10), settings(), frame(6, 0, 0, Buffer.from("whatever"))]));
-    let answer = Buffer.alloc(0);
-    while (!answer.includes("whatever")) {
+    let response = Buffer.alloc(0);
+    while (!response.includes("whatever")) {
       const [part] = (await once(client, "data")) as [Buffer];
-      answer = Buffer.concat([answer, part]);
+      response = Buffer.concat([response, part]);
     }
     assert.equal(server.connectionCount, 1);
   });
@@ -209,9 +210,9 @@ describe("a connection", () => {
 
   it("that speaks HTTP/1.1 sees HTTP/2 and the end", async () => {
     const { port } = await start();
-    const answer = await raw(port, "GET /version HTTP/1.1\r\nHost: x\r\n\r\n");
-    assert.equal(answer[3], 4, "a SETTINGS frame");
-    assert.ok(answer.includes("not HTTP/2"));
+    const response = await raw(port, "GET /version HTTP/1.1\r\nHost: x\r\n\r\n");
+    assert.equal(response[3], 4, "a SETTINGS frame");
+    assert.ok(response.includes("not HTTP/2"));
   });
 
   it("silence is not waited for without end", async () => {
@@ -223,8 +224,8 @@ describe("a connection", () => {
 
   it("a breach is answered by GOAWAY before the connection closes", async () => {
     const { port } = await start();
-    const answer = await raw(port, PREFACE, settings(), frame(6, 0, 1, Buffer.alloc(8)));
-    assert.ok(answer.includes("PING on a stream"));
+    const response = await raw(port, PREFACE, settings(), frame(6, 0, 1, Buffer.alloc(8)));
+    assert.ok(response.includes("PING on a stream"));
   });
 
   it("a client that asks and does not read is not read either, until it reads", async () => {
@@ -253,18 +254,18 @@ describe("a connection", () => {
       await Promise.race([pausing, new Promise((resolve) => client.write(flood(), resolve))]);
     }
     assert.ok(server.options.budget.heldBytes < 4_000_000);
-    let answers = 0;
+    let responses = 0;
     const frames = new FrameSplitter({
       onFrame: ({ type }) => {
-        if (type === 1) answers++;
+        if (type === 1) responses++;
         return true;
       },
       defers: () => false,
       onOversizedFrame: () => assert.fail("no frame is that long"),
     });
     client.on("data", (bytes: Buffer) => frames.push(bytes));
-    while (answers < calls) await once(client, "data");
-    assert.equal(answers, calls);
+    while (responses < calls) await once(client, "data");
+    assert.equal(responses, calls);
   });
 });
 
@@ -312,8 +313,8 @@ describe("TLS", () => {
 
 it("a silent client is pinged, and cut off when it does not answer", async () => {
   const { port } = await start({ keepaliveIntervalMs: 20, keepaliveTimeoutMs: 20 });
-  const answer = await raw(port, PREFACE, settings());
-  assert.ok(answer.includes("alive?.."));
+  const response = await raw(port, PREFACE, settings());
+  assert.ok(response.includes("alive?.."));
 });
 
 it("a silent client that answers is pinged again", async () => {

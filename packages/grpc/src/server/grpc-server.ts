@@ -13,7 +13,7 @@ import { Turns } from "../http2/turns.ts";
 import {
   HEADER_LIST_BYTES,
   PING_PAUSE,
-  QUEUED_ANSWER_BYTES,
+  QUEUED_RESPONSE_BYTES,
   RESETS,
   RESETS_PER_SECOND,
   UNREAD_REQUEST_BYTES,
@@ -36,7 +36,7 @@ export const DEFAULT_SERVER_OPTIONS: GrpcServerOptions = {
   handshakeTimeoutMs: 20_000,
   streamWindowBytes: INITIAL_WINDOW_BYTES,
   connectionWindowBytes: UNREAD_REQUEST_BYTES.value,
-  connectionQueueBytesMax: QUEUED_ANSWER_BYTES.value,
+  connectionQueueBytesMax: QUEUED_RESPONSE_BYTES.value,
   resetBurstMax: RESETS.value,
   resetsPerSecond: RESETS_PER_SECOND.value,
 };
@@ -74,7 +74,7 @@ export class GrpcServer extends Router {
     const { options } = this;
     const peer = new SocketPeer(socket);
     const linkOptions = {
-      keepalive: (accepted.policesPings ?? true) ? options : NO_KEEPALIVE,
+      keepalive: (accepted.enforcesKeepalive ?? true) ? options : NO_KEEPALIVE,
       handshakeMs: options.handshakeTimeoutMs,
       onClosed: () => this.onClosed(link),
     };

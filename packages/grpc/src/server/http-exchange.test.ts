@@ -5,7 +5,7 @@ import type { GrpcServerOptions, HttpRequestHandler } from "./types.ts";
 import { frame, uint32, WireClient } from "./wire-client.ts";
 
 function httpClient(onHttpRequest: HttpRequestHandler, options: Partial<GrpcServerOptions> = {}): WireClient {
-  return new WireClient(options, { onHttpRequest }).shakeHands();
+  return new WireClient(options, { onHttpRequest }).handshake();
 }
 
 describe("HTTP requests over HTTP/2", () => {
@@ -88,7 +88,7 @@ describe("HTTP requests over HTTP/2", () => {
   });
 
   it("what answers without a body sends none, whatever is written", () => {
-    const answer = (method: string, status: number): string[] => {
+    const response = (method: string, status: number): string[] => {
       const client = httpClient((request) => {
         request.respond(status, [["content-length", "3"]]);
         assert.equal(request.write(Buffer.from("abc")), true);
@@ -97,17 +97,17 @@ describe("HTTP requests over HTTP/2", () => {
       client.openStream("/metrics", { ":method": method, "content-type": undefined }, true);
       return client.read();
     };
-    assert.deepEqual(answer("HEAD", 200), ["HEADERS 1 END_STREAM :status=200 content-length=3"]);
-    assert.deepEqual(answer("GET", 204), ["HEADERS 1 END_STREAM :status=204 content-length=3"]);
-    assert.deepEqual(answer("GET", 304), ["HEADERS 1 END_STREAM :status=304 content-length=3"]);
-    assert.equal(answer("GET", 200).length, 3);
+    assert.deepEqual(response("HEAD", 200), ["HEADERS 1 END_STREAM :status=200 content-length=3"]);
+    assert.deepEqual(response("GET", 204), ["HEADERS 1 END_STREAM :status=204 content-length=3"]);
+    assert.deepEqual(response("GET", 304), ["HEADERS 1 END_STREAM :status=304 content-length=3"]);
+    assert.equal(response("GET", 200).length, 3);
   });
 
   it("a body that is not as long as announced breaks its stream, answered or not", () => {
-    for (const answers of [true, false]) {
+    for (const responses of [true, false]) {
       const send = (...sizes: number[]): string | undefined => {
         const client = httpClient((request) => {
-          if (!answers) return;
+          if (!responses) return;
           request.respond(200, []);
           request.end();
         });
@@ -146,13 +146,13 @@ describe("HTTP requests over HTTP/2", () => {
       { servesGrpc: false, onHttpRequest: (request) => void paths.push(request.path) },
     );
     client.addUnary("/test.Echo/Unary", () => assert.fail("not served"));
-    client.shakeHands().call("/test.Echo/Unary", "");
+    client.handshake().call("/test.Echo/Unary", "");
     assert.deepEqual(paths, ["/test.Echo/Unary"]);
   });
 
   it("what a handler holds for its client is counted on the connection's account", () => {
     const client = httpClient((request) => request.account.hold(1000));
-    const { account } = client.connection.holdings;
+    const { account } = client.connection.memory;
     const before = account.heldBytes;
     client.openStream("/x", { "content-type": undefined }, true);
     assert.equal(account.heldBytes, before + 1000);
@@ -160,7 +160,7 @@ describe("HTTP requests over HTTP/2", () => {
 });
 
 it("where there is no HTTP, a browser's GET is told so in words", () => {
-  const client = new WireClient().shakeHands();
+  const client = new WireClient().handshake();
   client.openStream("/", { ":method": "GET", "content-type": undefined }, true);
   const [head, body, end] = client.read();
   assert.match(head!, /^HEADERS 1 :status=415 content-type=application.grpc grpc-status=3 /);

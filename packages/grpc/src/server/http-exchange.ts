@@ -25,7 +25,7 @@ export class HttpExchange extends Http2Stream implements HttpRequest {
   private paused = false;
   private endSeen = false;
   private held: Buffer[] = [];
-  private owesDrain = false;
+  private needsDrain = false;
   private writing = false;
   /** How much of the announced body has not arrived yet. */
   private missingBytes: number;
@@ -58,7 +58,7 @@ export class HttpExchange extends Http2Stream implements HttpRequest {
   }
 
   get account(): ByteAccount {
-    return this.connection.holdings.account;
+    return this.connection.memory.account;
   }
 
   respond(status: number, headers: readonly (readonly [string, string])[]): void {
@@ -83,8 +83,8 @@ export class HttpExchange extends Http2Stream implements HttpRequest {
     if (bytes.length > 0) this.connection.outgoing.enqueue(this, [copyOf(bytes)]);
     this.writing = false;
     this.connection.touch();
-    this.owesDrain = this.queuedBytes > this.connection.options.streamHighWaterBytes;
-    return !this.owesDrain;
+    this.needsDrain = this.queuedBytes > this.connection.options.streamHighWaterBytes;
+    return !this.needsDrain;
   }
 
   end(): void {
@@ -96,11 +96,11 @@ export class HttpExchange extends Http2Stream implements HttpRequest {
   }
 
   start(handler: HttpRequestHandler): void {
-    this.tell(() => handler(this));
+    this.notify(() => handler(this));
   }
 
   /** Answers without a handler. */
-  refuse(fields: readonly string[], body: string): void {
+  reject(fields: readonly string[], body: string): void {
     const { outgoing } = this.connection;
     this.finish();
     this.bodyless ||= body === "";
@@ -116,7 +116,7 @@ export class HttpExchange extends Http2Stream implements HttpRequest {
   resume(): void {
     if (!this.paused || this.finished) return;
     this.paused = false;
-    this.goOn();
+    this.onUnblocked();
   }
 
   // ---- the connection tells ---------------------------------------------------------------------
@@ -136,14 +136,14 @@ export class HttpExchange extends Http2Stream implements HttpRequest {
     }
     if (this.finished || this.paused || this.endSeen) return;
     this.endSeen = true;
-    this.tell(() => this.onEnd());
+    this.notify(() => this.onEnd());
   }
 
-  goOn(): void {
+  onUnblocked(): void {
     const { held } = this;
     this.held = [];
     for (const bytes of held) {
-      this.connection.holdings.release(this, bytes.length);
+      this.connection.memory.release(this, bytes.length);
       if (this.paused) this.hold(bytes);
       else this.give(bytes);
     }
@@ -153,7 +153,7 @@ export class HttpExchange extends Http2Stream implements HttpRequest {
   cancel(): void {
     if (this.finished) return;
     this.finish();
-    this.tell(() => this.onCancel());
+    this.notify(() => this.onCancel());
   }
 
   writeEnd(): void {
@@ -167,36 +167,36 @@ export class HttpExchange extends Http2Stream implements HttpRequest {
    */
   onQueueShrunk(): void {
     if (this.writing) return;
-    if (this.owesDrain && this.queuedBytes > this.connection.options.streamHighWaterBytes) return;
-    this.owesDrain = false;
-    if (!this.finished) this.tell(() => this.onDrain());
+    if (this.needsDrain && this.queuedBytes > this.connection.options.streamHighWaterBytes) return;
+    this.needsDrain = false;
+    if (!this.finished) this.notify(() => this.onDrain());
   }
 
   protected onTimeout(): void {} // there is never a deadline
 
   private finish(): void {
     this.finished = true;
-    for (const bytes of this.held) this.connection.holdings.release(this, bytes.length);
+    for (const bytes of this.held) this.connection.memory.release(this, bytes.length);
     this.held = [];
   }
 
   private hold(bytes: Buffer): void {
     this.held.push(bytes);
-    this.connection.holdings.hold(this, bytes.length);
+    this.connection.memory.hold(this, bytes.length);
   }
 
   private give(bytes: Buffer): void {
     if (this.finished) return;
-    this.tell(() => this.onData(bytes));
+    this.notify(() => this.onData(bytes));
     this.grantWindow();
   }
 
   /** Calls the handler. If it throws, its client loses only this exchange. */
-  private tell(what: () => void): void {
+  private notify(what: () => void): void {
     try {
       what();
     } catch (error) {
-      this.connection.tellUnexpected(error);
+      this.connection.reportUnexpected(error);
       this.connection.resetStream(this, ErrorCode.INTERNAL_ERROR);
     }
   }

@@ -41,14 +41,14 @@ export const target: FuzzTarget<readonly string[]> = {
   },
   read(bytes) {
     const frames = framesIn(bytes);
-    const heard = serve(frames, frames.length);
+    const events = serve(frames, frames.length);
     assert(
-      heard.join("\n") === serve(frames, bytes[0] || 3).join("\n"),
+      events.join("\n") === serve(frames, bytes[0] || 3).join("\n"),
       "services hear the same, whatever the pieces",
     );
-    return heard;
+    return events;
   },
-  isDeep: (heard) => heard.length > 3,
+  isDeep: (events) => events.length > 3,
 };
 
 function inputOf(frames: readonly Buffer[]): Buffer {
@@ -70,36 +70,39 @@ function framesIn(input: Buffer): Buffer {
 }
 
 /** Returns what reached the services. */
-function serve(frames: Buffer, pieceBytes: number): readonly string[] {
-  const heard: string[] = [];
-  const client = new WireClient({ budget: new ByteBudget(BYTES_MAX) }, { onHttpRequest: answerHttp(heard) });
+function serve(frames: Buffer, chunkBytes: number): readonly string[] {
+  const events: string[] = [];
+  const client = new WireClient(
+    { budget: new ByteBudget(BYTES_MAX) },
+    { onHttpRequest: respondHttp(events) },
+  );
   client.addUnary(UNARY, (call, request) => {
-    heard.push(`unary ${request.toString("hex")}`);
+    events.push(`unary ${request.toString("hex")}`);
     call.respond(request);
   });
   client.addStream(STREAM, (call) => ({
     onMessage: (bytes) => {
-      heard.push(`stream ${bytes.toString("hex")}`);
+      events.push(`stream ${bytes.toString("hex")}`);
       call.send(bytes);
     },
     onHalfClose: () => call.end(),
     onCancel() {},
     onDrain() {},
   }));
-  for (let at = 0; at < frames.length; at += pieceBytes)
-    client.connection.receive(Buffer.from(frames.subarray(at, at + pieceBytes)));
+  for (let at = 0; at < frames.length; at += chunkBytes)
+    client.connection.receive(Buffer.from(frames.subarray(at, at + chunkBytes)));
   let turns = 0;
   do {
     client.readBytes();
     client.connection.invariants();
   } while (client.resumes && ++turns < TURNS_MAX);
   assert(!client.resumes, "little input is handled in a few turns");
-  return heard;
+  return events;
 }
 
-function answerHttp(heard: string[]): NonNullable<AcceptOptions["onHttpRequest"]> {
+function respondHttp(events: string[]): NonNullable<AcceptOptions["onHttpRequest"]> {
   return (request) => {
-    heard.push(`${request.method} ${request.path}`);
+    events.push(`${request.method} ${request.path}`);
     request.onData = (bytes) => void request.write(bytes);
     request.onEnd = () => request.end();
     request.respond(200, []);

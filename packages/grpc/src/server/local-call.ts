@@ -15,10 +15,10 @@ import {
   type Metadata,
   type MethodCounters,
   type Peer,
+  type SlowCallMonitor,
   type StreamCall,
   type StreamListener,
   type UnaryCall,
-  type UnaryWatch,
 } from "./types.ts";
 
 interface Status {
@@ -75,7 +75,7 @@ abstract class LocalCall {
   finished = false;
   data: unknown = undefined;
   protected readonly counters: MethodCounters;
-  private readonly begunAtMs: number;
+  private readonly startedAtMs: number;
   private span: CallSpan | undefined;
   private readonly timer: NodeJS.Timeout | undefined;
   private readonly router: Router;
@@ -94,7 +94,7 @@ abstract class LocalCall {
     this.deadline = limited ? performance.now() + timeoutMs : timeoutMs;
     this.timer = limited ? setTimeout(() => this.onDeadline(), Math.min(timeoutMs, TIMER_MS_MAX)) : undefined;
     this.counters.started++;
-    this.begunAtMs = this.counters.times?.begin() ?? 0;
+    this.startedAtMs = this.counters.times?.begin() ?? 0;
   }
 
   get caller(): string {
@@ -139,7 +139,7 @@ abstract class LocalCall {
     clearTimeout(this.timer);
     if (this.heldBytes !== 0) this.origin.hold?.(-this.heldBytes);
     this.counters.handled[code]!++;
-    this.counters.times?.end(this.begunAtMs);
+    this.counters.times?.end(this.startedAtMs);
     this.span?.end(code);
     return true;
   }
@@ -164,7 +164,7 @@ export class LocalUnaryCall extends LocalCall implements UnaryCall {
   private readonly method: Extract<Method, { kind: "unary" }>;
   private readonly onResult: (result: UnaryResult) => void;
   readonly responseBytesMax: number;
-  private readonly watch: UnaryWatch | undefined;
+  private readonly watch: SlowCallMonitor | undefined;
   private watchedSinceMs = 0;
   private request: Buffer = NOTHING;
 
@@ -175,7 +175,7 @@ export class LocalUnaryCall extends LocalCall implements UnaryCall {
     super(router, method, origin);
     this.method = method;
     this.responseBytesMax = router.options.budget.bytesMax;
-    this.watch = router.options.unaryWatch;
+    this.watch = router.options.slowCallMonitor;
     this.onResult = onResult;
   }
 
@@ -274,7 +274,7 @@ export class LocalStreamCall extends LocalCall implements StreamCall {
   private listener: Partial<StreamListener> | undefined;
   private paused = false;
   /** Whether `send` has returned false, so that the service waits for `onDrain`. */
-  private owesDrain = false;
+  private needsDrain = false;
 
   /** `path` must name a streaming method. */
   constructor(router: Router, path: string, origin: CallOrigin, sink: StreamSink) {
@@ -336,8 +336,8 @@ export class LocalStreamCall extends LocalCall implements StreamCall {
   /** Called when the queue has become shorter. */
   onDrain(): void {
     if (this.finished || this.queuedBytes > this.highWaterBytes) return;
-    if (this.owesDrain) {
-      this.owesDrain = false;
+    if (this.needsDrain) {
+      this.needsDrain = false;
       this.enter(() => this.listener?.onDrain?.());
     }
     if (this.takesRequests) this.sink.onReady();
@@ -384,14 +384,14 @@ export class LocalStreamCall extends LocalCall implements StreamCall {
     this.sent(message.length);
     this.sink.onMessage(message);
     if (this.queuedBytes > this.queueBytesMax) this.cutOff();
-    this.owesDrain ||= this.queuedBytes > this.highWaterBytes;
-    return !this.owesDrain;
+    this.needsDrain ||= this.queuedBytes > this.highWaterBytes;
+    return !this.needsDrain;
   }
 
   /** The service has sent more than the client reads. */
   private cutOff(): void {
     const status = { code: Code.ResourceExhausted, message: "the client does not read the stream" };
-    if (this.abandon(status.code, CancelReason.REFUSED)) this.sink.onEndOfCall(status, true);
+    if (this.abandon(status.code, CancelReason.REJECTED)) this.sink.onEndOfCall(status, true);
   }
 
   protected onDeadline(): void {
@@ -400,7 +400,7 @@ export class LocalStreamCall extends LocalCall implements StreamCall {
   }
 
   protected onFault(status: Status): void {
-    this.abort(status, CancelReason.REFUSED);
+    this.abort(status, CancelReason.REJECTED);
   }
 
   /** Returns false if the call has ended before. */

@@ -68,7 +68,7 @@ export class RequestHead implements Metadata {
     if (model !== undefined) this.copy(model);
     else {
       this.fieldsStart = this.takePseudoHeaders(list);
-      if (this.fault === undefined) this.judge();
+      if (this.fault === undefined) this.validate();
     }
   }
 
@@ -153,7 +153,7 @@ export class RequestHead implements Metadata {
     return i;
   }
 
-  private judge(): void {
+  private validate(): void {
     const { list } = this;
     let validType = false;
     let contentType = "";
@@ -270,11 +270,11 @@ const MODEL_BYTES_MAX = 4096;
  * Turns the fields of header blocks into request heads. Calls with a deadline usually differ only
  * in their time-out. So a few heads are kept as models, and later ones copy their results.
  */
-export class HeadJudge {
+export class HeadValidator {
   private readonly models: RequestHead[] = [];
   private nextModel = 0;
 
-  readonly judge = (fields: readonly string[], listBytes: number): RequestHead => {
+  readonly validate = (fields: readonly string[], listBytes: number): RequestHead => {
     for (const model of this.models) {
       const head = model.withTimeoutOf(fields);
       if (head !== undefined) return head;

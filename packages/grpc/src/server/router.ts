@@ -58,7 +58,7 @@ export type RouterOptions = Pick<
   | "maxReceiveMessageBytes"
   | "streamHighWaterBytes"
   | "streamQueueBytesMax"
-  | "unaryWatch"
+  | "slowCallMonitor"
   | "tracer"
   | "onUnexpected"
 >;

@@ -24,11 +24,11 @@ describe("stopping", () => {
     const server = new GrpcServer();
     const seen = new Promise<UnaryCall>((resolve) => server.addUnary(ECHO, (unary) => resolve(unary)));
     const port = await serve(server);
-    const answer = call(session(`http://127.0.0.1:${port}`), ECHO, message(""));
+    const response = call(session(`http://127.0.0.1:${port}`), ECHO, message(""));
     const unary = await seen;
     const stopped = server.stop(60_000);
     unary.respond(Buffer.from("done"));
-    assert.equal((await answer).status, "0");
+    assert.equal((await response).status, "0");
     await stopped;
     assert.equal(server.connectionCount, 0);
     assert.equal((await raw(port)).length, 0, "others are turned away");
@@ -47,23 +47,23 @@ describe("stopping", () => {
     watcher.on("error", () => {});
     watcher.write(message("first"));
     await once(watcher, "data");
-    const answer = call(session(`http://127.0.0.1:${port}`), ECHO, message(""));
+    const response = call(session(`http://127.0.0.1:${port}`), ECHO, message(""));
     const unary = await seen;
     const stopped = server.stop(60_000);
     watcher.write(message("during the stop"));
     assert.match(String((await once(watcher, "data"))[0]), /during the stop/);
     unary.respond(Buffer.from("done"));
-    assert.equal((await answer).status, "0");
+    assert.equal((await response).status, "0");
     await stopped;
   });
 
   it("a client that does not answer hears nevertheless which call was the last", async () => {
     const { server, port } = await start();
-    const answer = raw(port, PREFACE, settings());
+    const response = raw(port, PREFACE, settings());
     while (server.connectionCount === 0) await new Promise(setImmediate);
     await server.stop(60_000);
     const LAST_SERVED_0 = frame(7, 0, 0, Buffer.alloc(8));
-    assert.ok((await answer).includes(LAST_SERVED_0));
+    assert.ok((await response).includes(LAST_SERVED_0));
   });
 
   it("what does not end in time is cut off", async () => {
@@ -77,12 +77,12 @@ describe("stopping", () => {
       );
     });
     const port = await serve(server);
-    const answer = call(session(`http://127.0.0.1:${port}`), ECHO, message(""));
-    const stranger: Socket = connect(port, "127.0.0.1");
-    stranger.on("error", () => {});
+    const response = call(session(`http://127.0.0.1:${port}`), ECHO, message(""));
+    const unknownClient: Socket = connect(port, "127.0.0.1");
+    unknownClient.on("error", () => {});
     await seen;
     await server.stop(10);
-    await answer;
+    await response;
     assert.deepEqual(reasons, [4]);
   });
 

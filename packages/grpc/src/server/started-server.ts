@@ -84,7 +84,7 @@ export async function staysPaused(socket: Socket): Promise<void> {
   }
 }
 
-export interface Answer {
+export interface CallResponse {
   headers: http2.IncomingHttpHeaders;
   body: Buffer;
   status: string;
@@ -96,7 +96,7 @@ export function call(
   path: string,
   body: Buffer,
   headers: http2.OutgoingHttpHeaders = {},
-): Promise<Answer> {
+): Promise<CallResponse> {
   return new Promise((resolve, reject) => {
     const stream = client.request({
       ":method": "POST",
@@ -105,21 +105,21 @@ export function call(
       te: "trailers",
       ...headers,
     });
-    const answer: Answer = { headers: {}, body: Buffer.alloc(0), status: "", text: "" };
+    const response: CallResponse = { headers: {}, body: Buffer.alloc(0), status: "", text: "" };
     const takeStatus = (fields: http2.IncomingHttpHeaders): void => {
-      answer.status = String(fields["grpc-status"] ?? answer.status);
-      answer.text = String(fields["grpc-message"] ?? answer.text);
+      response.status = String(fields["grpc-status"] ?? response.status);
+      response.text = String(fields["grpc-message"] ?? response.text);
     };
     const parts: Buffer[] = [];
     stream.on("response", (fields) => {
-      answer.headers = fields;
+      response.headers = fields;
       takeStatus(fields);
     });
     stream.on("trailers", takeStatus);
     stream.on("data", (part: Buffer) => parts.push(part));
     stream.on("close", () => {
-      answer.body = Buffer.concat(parts);
-      resolve(answer);
+      response.body = Buffer.concat(parts);
+      resolve(response);
     });
     stream.on("error", reject);
     stream.end(body);

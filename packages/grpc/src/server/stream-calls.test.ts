@@ -11,11 +11,11 @@ describe("streams", () => {
     const { client, calls } = streamClient();
     const id = client.openStream(STREAM);
     client.send(client.data(id, Buffer.concat([message("a"), message("bc")])));
-    const { call, heard } = calls[0]!;
+    const { call, events } = calls[0]!;
     assert.equal(call.send(Buffer.from("x")), true);
     assert.deepEqual(client.read(), [`HEADERS 1 ${HEAD}`, "DATA 1 000000000178"]);
     client.send(client.data(id, message("d"), true));
-    assert.deepEqual(heard, ["a", "bc", "d", "half-close"]);
+    assert.deepEqual(events, ["a", "bc", "d", "half-close"]);
     call.end(Code.Aborted, "enough");
     assert.deepEqual(client.read(), ["HEADERS 1 END_STREAM grpc-status=10 grpc-message=enough"]);
   });
@@ -49,14 +49,14 @@ describe("streams", () => {
     client.send(
       frame(FrameType.HEADERS, Flag.END_HEADERS | Flag.END_STREAM, id, client.block(["foo", "bar"])),
     );
-    assert.deepEqual(calls[0]!.heard, ["half-close"]);
+    assert.deepEqual(calls[0]!.events, ["half-close"]);
   });
 
   it("a broken message ends the stream and the service hears of it", () => {
     const { client, calls } = streamClient({ maxReceiveMessageBytes: 5 });
     const id = client.openStream(STREAM);
     client.send(client.data(id, Buffer.concat([message("ok"), message("too long")])));
-    assert.deepEqual(calls[0]!.heard, ["ok", `cancel ${CancelReason.REFUSED}`]);
+    assert.deepEqual(calls[0]!.events, ["ok", `cancel ${CancelReason.REJECTED}`]);
     assert.equal(
       client.read()[0],
       `HEADERS 1 END_STREAM ${HEAD} grpc-status=8 grpc-message=grpc: received message larger than max (8 vs. 5)`,
@@ -66,14 +66,14 @@ describe("streams", () => {
   it("a paused stream takes no messages and gets no window", () => {
     const { client, calls } = streamClient();
     const id = client.openStream(STREAM);
-    const { call, heard } = calls[0]!;
+    const { call, events } = calls[0]!;
     call.pause();
     for (let i = 0; i < 4; i++) client.send(client.data(id, message(Buffer.alloc(16_000))));
     client.send(client.data(id, message("last"), true));
-    assert.deepEqual(heard, []);
+    assert.deepEqual(events, []);
     assert.deepEqual(client.read(), []);
     call.resume();
-    assert.deepEqual(heard, [
+    assert.deepEqual(events, [
       "16000 bytes",
       "16000 bytes",
       "16000 bytes",
@@ -86,42 +86,42 @@ describe("streams", () => {
 
   it("a stream that pauses itself at each message hears one at a time", () => {
     const client = new WireClient();
-    const heard: string[] = [];
+    const events: string[] = [];
     let stream: StreamCall | undefined;
     client.addStream(STREAM, (call) => {
       stream = call;
       const onMessage = (bytes: Buffer) => {
-        heard.push(bytes.toString());
+        events.push(bytes.toString());
         call.pause();
       };
-      return { onMessage, onHalfClose: () => heard.push("end"), onCancel() {}, onDrain() {} };
+      return { onMessage, onHalfClose: () => events.push("end"), onCancel() {}, onDrain() {} };
     });
-    client.shakeHands();
+    client.handshake();
     const id = client.openStream(STREAM);
     client.send(client.data(id, Buffer.concat(["a", "b", "c"].map((text) => message(text))), true));
-    assert.deepEqual(heard, ["a"]);
+    assert.deepEqual(events, ["a"]);
     stream!.resume();
-    assert.deepEqual(heard, ["a", "b"]);
+    assert.deepEqual(events, ["a", "b"]);
     stream!.resume();
     stream!.resume();
-    assert.deepEqual(heard, ["a", "b", "c", "end"]);
+    assert.deepEqual(events, ["a", "b", "c", "end"]);
   });
 
   it("server streams get their one request when the client has half-closed", () => {
     const client = new WireClient();
-    const heard: string[] = [];
+    const events: string[] = [];
     client.addServerStream(STREAM, (call, request) => {
-      heard.push(request.toString());
+      events.push(request.toString());
       call.send(request);
-      return { onCancel: (reason) => heard.push(`cancel ${reason}`), onDrain() {} };
+      return { onCancel: (reason) => events.push(`cancel ${reason}`), onDrain() {} };
     });
-    client.shakeHands();
+    client.handshake();
     const id = client.openStream(STREAM);
     client.send(client.data(id, message("go")));
-    assert.deepEqual(heard, []);
+    assert.deepEqual(events, []);
     client.send(client.data(id, Buffer.alloc(0), true));
     client.send(frame(FrameType.RST_STREAM, 0, id, uint32(8)));
-    assert.deepEqual(heard, ["go", `cancel ${CancelReason.RESET}`]);
+    assert.deepEqual(events, ["go", `cancel ${CancelReason.RESET}`]);
     assert.deepEqual(client.read(), [`HEADERS 1 ${HEAD}`, "DATA 1 0000000002676f"]);
   });
 
@@ -129,7 +129,7 @@ describe("streams", () => {
     const statusOf = (body: Buffer): string => {
       const client = new WireClient();
       client.addServerStream(STREAM, () => assert.fail("not served"));
-      client.shakeHands();
+      client.handshake();
       const id = client.openStream(STREAM);
       client.send(client.data(id, body, true));
       return client.read()[0]!.replace(`HEADERS 1 END_STREAM ${HEAD} grpc-status=`, "");
@@ -147,7 +147,7 @@ describe("streams", () => {
     const { client, calls } = streamClient();
     const id = client.openStream(STREAM);
     client.send(client.data(id, message("abc").subarray(0, 6), true));
-    assert.deepEqual(calls[0]!.heard, [`cancel ${CancelReason.REFUSED}`]);
+    assert.deepEqual(calls[0]!.events, [`cancel ${CancelReason.REJECTED}`]);
     assert.ok(client.read()[0]!.endsWith("grpc-status=13 grpc-message=unexpected EOF"));
   });
 });

@@ -12,15 +12,15 @@
 
 import { Code } from "@etcd-ts/base";
 import type { ErrorCode } from "../http2/frame.ts";
-import type { Pin } from "../http2/holdings.ts";
+import type { Pin } from "../http2/memory-accounting.ts";
 import { TURN_BYTES_MAX } from "../http2/outgoing.ts";
 import type { StreamConnection } from "../http2/stream.ts";
 import { quoted } from "../message/error-text.ts";
 import { MESSAGE_BYTES_MAX, MESSAGE_PREFIX_BYTES } from "../message/message-assembly.ts";
 import { sendMessage, sendParts } from "../message/message-frames.ts";
 import { MessageStream } from "../message/message-stream.ts";
-import type { AnswerWriter } from "./answer-writer.ts";
 import type { RequestHead } from "./request-head.ts";
+import type { ResponseWriter } from "./response-writer.ts";
 import type { Method } from "./router.ts";
 import {
   type CallSpan,
@@ -42,8 +42,8 @@ const HELD_BYTES_A_FRAME = 2048;
 export interface CallConnection extends StreamConnection {
   readonly options: GrpcServerOptions;
   readonly peer: Peer;
-  readonly answers: AnswerWriter;
-  readonly mustPark: boolean;
+  readonly responses: ResponseWriter;
+  readonly mustBlock: boolean;
   announcedBytes: number;
   forgetDeadline(stream: Stream): void;
 }
@@ -71,12 +71,12 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
   private endCode: Code = Code.OK;
   private endText = "";
   /** `send` has returned false, and `onDrain` was not called since. */
-  private owesDrain = false;
+  private needsDrain = false;
 
   // Observers:
   /** When the call began, by the clock of `MethodCounters.times`. 0: not measured. */
-  private begunAtMs = 0;
-  /** When the call began, by the clock of the option `unaryWatch`. -1: not watched. */
+  private startedAtMs = 0;
+  /** When the call began, by the clock of the option `slowCallMonitor`. -1: not watched. */
   private watchedSinceMs = -1;
   private span: CallSpan | undefined = undefined;
 
@@ -138,18 +138,18 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
   respondInto<T>(size: number, encode: EncodeInto<T>, message: T): void {
     if (this.finished) return;
     const tookMs = this.watchedMs();
-    if (tookMs === 0) return this.answer(size, encode, message);
+    if (tookMs === 0) return this.sendResponse(size, encode, message);
     const request = this.request!;
-    this.answer(size, encodeSlow, { stream: this, request, tookMs, encode, message });
+    this.sendResponse(size, encodeSlow, { stream: this, request, tookMs, encode, message });
   }
 
-  private answer<T>(size: number, encode: EncodeInto<T>, message: T): void {
+  private sendResponse<T>(size: number, encode: EncodeInto<T>, message: T): void {
     this.finish(Code.OK);
     this.countSent(size);
-    const { outgoing, answers } = this.connection;
+    const { outgoing, responses } = this.connection;
     const { encoding, contentSubtype } = this.head;
     if (encoding === "" && contentSubtype === "" && outgoing.claim(this, size + MESSAGE_PREFIX_BYTES)) {
-      answers.unary(this.id, size, encode, message);
+      responses.unary(this.id, size, encode, message);
       this.connection.onStreamEnded(this);
     } else {
       this.writeHead();
@@ -186,7 +186,7 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
   private beginMessage(size: number): boolean {
     if (this.finished) return false;
     if (this.queuedBytes > this.connection.options.streamQueueBytesMax) {
-      this.refuse(Code.ResourceExhausted, "grpc: the client does not read what the server sends");
+      this.reject(Code.ResourceExhausted, "grpc: the client does not read what the server sends");
       return false;
     }
     this.countSent(size);
@@ -198,13 +198,13 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
   private endMessage(): boolean {
     this.connection.touch();
     if (this.queuedBytes <= this.highWaterBytes) return true;
-    this.owesDrain = true;
+    this.needsDrain = true;
     return false;
   }
 
   hold(bytes: number): void {
     if (this.finished) return;
-    this.connection.holdings.hold(this, bytes);
+    this.connection.memory.hold(this, bytes);
     if (bytes > 0) this.connection.spend(Math.floor(bytes / HELD_BYTES_A_FRAME));
     this.connection.touch();
   }
@@ -212,7 +212,7 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
   end(code: Code = Code.OK, text = ""): void {
     if (this.finished) return;
     const tookMs = code === Code.OK ? 0 : this.watchedMs();
-    if (tookMs > 0) this.tellSlow(this.request!, tookMs, undefined, text);
+    if (tookMs > 0) this.reportSlow(this.request!, tookMs, undefined, text);
     this.finish(code);
     this.endCode = code;
     this.endText = text;
@@ -244,23 +244,23 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
     if (this.deaf || this.waits || this.remoteEndSeen) return;
     this.remoteEndSeen = true;
     const { kind } = this.method;
-    if (this.withinMessage) this.refuse(kind === "unary" ? Code.Unknown : Code.Internal, "unexpected EOF");
-    else if (kind === "unary") this.refuse(Code.Unknown, "EOF");
+    if (this.withinMessage) this.reject(kind === "unary" ? Code.Unknown : Code.Internal, "unexpected EOF");
+    else if (kind === "unary") this.reject(Code.Unknown, "EOF");
     else if (kind === "server_stream") this.dispatchKept();
-    else this.tell((listener) => listener.onHalfClose());
+    else this.notify((listener) => listener.onHalfClose());
   }
 
-  override goOn(): void {
+  override onUnblocked(): void {
     const { request } = this;
     if (request !== undefined && !this.served) this.serve(request);
-    else super.goOn();
+    else super.onUnblocked();
   }
 
   cancel(reason: CancelReason, _code: ErrorCode): void {
     if (this.finished) return;
     this.cancelled = true;
     this.finish(Code.Canceled);
-    this.tellCancelled(reason);
+    this.notifyCancelled(reason);
   }
 
   protected onTimeout(): void {
@@ -270,17 +270,17 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
   }
 
   writeEnd(): void {
-    const { answers } = this.connection;
+    const { responses } = this.connection;
     const { endCode, endText, head } = this;
-    if (this.headSent) answers.trailers(this.id, endCode, endText);
-    else answers.statusOnly(this.id, 200, head.contentSubtype, endCode, endText);
+    if (this.headSent) responses.trailers(this.id, endCode, endText);
+    else responses.statusOnly(this.id, 200, head.contentSubtype, endCode, endText);
     this.connection.onStreamEnded(this);
   }
 
   onQueueShrunk(): void {
-    if (!this.owesDrain || this.queuedBytes > this.highWaterBytes) return;
-    this.owesDrain = false;
-    if (!this.finished) this.tell((listener) => listener.onDrain());
+    if (!this.needsDrain || this.queuedBytes > this.highWaterBytes) return;
+    this.needsDrain = false;
+    if (!this.finished) this.notify((listener) => listener.onDrain());
   }
 
   // ---- requests ---------------------------------------------------------------------------------
@@ -289,7 +289,7 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
     const { counters, kind } = this.method;
     counters.received++;
     counters.receivedBytes += message.length;
-    if (this.listener !== undefined) this.tellMessage(this.listener, message);
+    if (this.listener !== undefined) this.notifyMessage(this.listener, message);
     else if (kind === "server_stream") this.keepRequest(message, owner);
     else {
       this.keep(message, owner);
@@ -301,23 +301,23 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
   private keepRequest(message: Buffer, owner: Buffer): void {
     if (this.request === undefined) return this.keep(message, owner);
     const text = "cardinality violation: received multiple request messages for non-client-streaming RPC";
-    this.refuse(Code.Internal, text);
+    this.reject(Code.Internal, text);
   }
 
   private dispatchKept(): void {
     if (this.request !== undefined) return this.dispatch(this.request);
     const text = "cardinality violation: received no request message from non-client-streaming RPC";
-    this.refuse(Code.Internal, text);
+    this.reject(Code.Internal, text);
   }
 
   private keep(request: Buffer, owner: Buffer): void {
     this.request = request;
-    this.pin = this.connection.holdings.pin(owner);
+    this.pin = this.connection.memory.pin(owner);
   }
 
   private dispatch(request: Buffer): void {
     this.deaf = true;
-    if (this.connection.mustPark) this.connection.park(this);
+    if (this.connection.mustBlock) this.connection.block(this);
     else this.serve(request);
   }
 
@@ -328,8 +328,8 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
     this.countStart(request);
     try {
       if (method.kind === "unary") {
-        const { unaryWatch } = this.connection.options;
-        if (unaryWatch !== undefined) this.watchedSinceMs = unaryWatch.nowMs();
+        const { slowCallMonitor } = this.connection.options;
+        if (slowCallMonitor !== undefined) this.watchedSinceMs = slowCallMonitor.nowMs();
         method.handler(this, request);
       } else if (method.kind === "server_stream") {
         this.listener = new ServerStreamEvents(method.handler(this, request));
@@ -342,13 +342,13 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
 
   private dropRequest(): void {
     this.request = undefined;
-    if (this.pin !== undefined) this.connection.holdings.unpin(this.pin);
+    if (this.pin !== undefined) this.connection.memory.unpin(this.pin);
     this.pin = undefined;
   }
 
   // ---- calls to the service ---------------------------------------------------------------------
 
-  private tellMessage(listener: StreamListener, message: Buffer): void {
+  private notifyMessage(listener: StreamListener, message: Buffer): void {
     try {
       listener.onMessage(message);
     } catch (error) {
@@ -356,7 +356,7 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
     }
   }
 
-  private tell(what: (listener: StreamListener) => void): void {
+  private notify(what: (listener: StreamListener) => void): void {
     if (this.listener === undefined) return;
     try {
       what(this.listener);
@@ -365,9 +365,9 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
     }
   }
 
-  private tellCancelled(reason: CancelReason): void {
+  private notifyCancelled(reason: CancelReason): void {
     const { method } = this;
-    if (this.listener !== undefined) this.tell((listener) => listener.onCancel(reason));
+    if (this.listener !== undefined) this.notify((listener) => listener.onCancel(reason));
     else if (method.kind === "unary" && this.served) {
       try {
         method.onCancel?.(this, reason);
@@ -378,8 +378,8 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
   }
 
   private onServiceError(error: unknown): void {
-    this.connection.tellUnexpected(error);
-    this.refuse(Code.Internal, "internal error");
+    this.connection.reportUnexpected(error);
+    this.reject(Code.Internal, "internal error");
   }
 
   // ---- slow calls -------------------------------------------------------------------------------
@@ -387,32 +387,32 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
   /** How long the call took, if it is watched; otherwise 0. */
   private watchedMs(): number {
     if (this.watchedSinceMs < 0) return 0;
-    const watch = this.connection.options.unaryWatch!;
-    const tookMs = watch.nowMs() - this.watchedSinceMs;
-    return tookMs > watch.limitMs ? tookMs : 0;
+    const monitor = this.connection.options.slowCallMonitor!;
+    const tookMs = monitor.nowMs() - this.watchedSinceMs;
+    return tookMs > monitor.limitMs ? tookMs : 0;
   }
 
   /** If the watch throws, the call still gets its answer. */
-  tellSlow(request: Buffer, tookMs: number, answer: Buffer | undefined, error: string): void {
+  reportSlow(request: Buffer, tookMs: number, response: Buffer | undefined, error: string): void {
     this.watchedSinceMs = -1;
     try {
-      this.connection.options.unaryWatch!.onSlow(this, request, tookMs, answer, error);
+      this.connection.options.slowCallMonitor!.onSlow(this, request, tookMs, response, error);
     } catch (unexpected) {
-      this.connection.tellUnexpected(unexpected);
+      this.connection.reportUnexpected(unexpected);
     }
   }
 
   // ---- endings ----------------------------------------------------------------------------------
 
   /** Ends the call with a status because the client broke a rule. */
-  protected refuse(code: Code, text: string): void {
-    if (!this.finished) this.endWith(code, text, CancelReason.REFUSED);
+  protected reject(code: Code, text: string): void {
+    if (!this.finished) this.endWith(code, text, CancelReason.REJECTED);
   }
 
   private endWith(code: Code, text: string, reason: CancelReason): void {
     this.connection.outgoing.drop(this);
     this.end(code, text);
-    this.tellCancelled(reason);
+    this.notifyCancelled(reason);
   }
 
   private finish(code: Code): void {
@@ -423,21 +423,21 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
     this.connection.announcedBytes -= this.announcedBytes;
     const { counters } = this.method;
     counters.handled[code]!++;
-    if (this.begunAtMs > 0) counters.times?.end(this.begunAtMs);
+    if (this.startedAtMs > 0) counters.times?.end(this.startedAtMs);
     this.span?.end(code);
   }
 
   private countStart(request: Buffer | undefined): void {
     const { counters } = this.method;
     counters.started++;
-    if (counters.times !== undefined) this.begunAtMs = counters.times.begin();
+    if (counters.times !== undefined) this.startedAtMs = counters.times.begin();
     this.span = this.connection.options.tracer?.begin(this, request);
   }
 
   private writeHead(): void {
     if (this.headSent) return;
     this.headSent = true;
-    this.connection.answers.head(this.id, this.head.contentSubtype, this.gzip);
+    this.connection.responses.head(this.id, this.head.contentSubtype, this.gzip);
   }
 
   private countSent(size: number): void {
@@ -468,7 +468,7 @@ class ServerStreamEvents implements StreamListener {
   }
 }
 
-interface SlowAnswer<T> {
+interface SlowResponse<T> {
   readonly stream: Stream;
   readonly request: Buffer;
   readonly tookMs: number;
@@ -477,9 +477,9 @@ interface SlowAnswer<T> {
 }
 
 /** Encodes an answer, and shows it to the watch before it is divided into frames. */
-function encodeSlow<T>(slow: SlowAnswer<T>, target: Buffer, position: number): number {
+function encodeSlow<T>(slow: SlowResponse<T>, target: Buffer, position: number): number {
   const end = slow.encode(slow.message, target, position);
-  slow.stream.tellSlow(slow.request, slow.tookMs, target.subarray(position, end), "");
+  slow.stream.reportSlow(slow.request, slow.tookMs, target.subarray(position, end), "");
   return end;
 }
 

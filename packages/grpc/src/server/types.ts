@@ -177,7 +177,7 @@ export interface CallTimes {
   /** Returns the time in milliseconds when a call reaches its handler. */
   begin(): number;
   /** Called when a call that began at that time has ended. */
-  end(begunAtMs: number): void;
+  end(startedAtMs: number): void;
 }
 
 export type MethodKind = "unary" | "server_stream" | "client_stream" | "bidi_stream";
@@ -240,23 +240,23 @@ export interface AcceptOptions {
    * If false, the client may ping as often as it likes and is never pinged. The original behaves so
    * on ports that its HTTP library serves (TLS, with HTTP on the same port).
    */
-  readonly policesPings?: boolean;
+  readonly enforcesKeepalive?: boolean;
 }
 
 /** Reports unary calls that took long. */
-export interface UnaryWatch {
+export interface SlowCallMonitor {
   /** Returns milliseconds. Called when a request reaches its handler and when it is answered. */
   nowMs(): number;
   readonly limitMs: number;
   /**
-   * Called before the answer leaves. If the call failed, `answer` is undefined and `error` is set.
-   * Both buffers are valid only during the call.
+   * Called before the answer leaves. If the call failed, `response` is undefined and `error` is
+   * set. Both buffers are valid only during the call.
    */
   onSlow(
     call: UnaryCall,
     request: Buffer,
     tookMs: number,
-    answer: Uint8Array | undefined,
+    response: Uint8Array | undefined,
     error: string,
   ): void;
 }
@@ -297,7 +297,7 @@ export interface GrpcServerOptions extends Http2Options, KeepaliveOptions, Messa
    * Limit on answers that wait for the client's window, per connection. Above it, requests wait.
    */
   readonly connectionQueueBytesMax: number;
-  readonly unaryWatch?: UnaryWatch | undefined;
+  readonly slowCallMonitor?: SlowCallMonitor | undefined;
   readonly tracer?: CallTracer | undefined;
   /**
    * Called at the end of every turn in which something arrived or was answered, before the output

@@ -10,13 +10,13 @@ import { frame, message, requestFields, uint32, WireClient } from "./wire-client
 describe("unary calls", () => {
   it("an ordinary answer; from the second on its headers are indexes", () => {
     const client = echoClient();
-    const answer = [`HEADERS 1 ${HEAD}`, "DATA 1 00000000026869", "HEADERS 1 END_STREAM grpc-status=0"];
+    const response = [`HEADERS 1 ${HEAD}`, "DATA 1 00000000026869", "HEADERS 1 END_STREAM grpc-status=0"];
     client.call(ECHO, "hi");
-    assert.deepEqual(client.read(), answer);
+    assert.deepEqual(client.read(), response);
     client.call(ECHO, "hi");
     assert.deepEqual(
       client.read(),
-      answer.map((line) => line.replace(" 1", " 3")),
+      response.map((line) => line.replace(" 1", " 3")),
     );
     client.call(ECHO, "hi");
     assert.equal(client.readBytes().length, 9 + 2 + 9 + 7 + 9 + 1);
@@ -92,7 +92,7 @@ describe("unary calls", () => {
     const client = new WireClient();
     const calls: UnaryCall[] = [];
     client.addUnary(ECHO, (call) => calls.push(call));
-    client.shakeHands();
+    client.handshake();
     client.call(ECHO, "");
     client.call(ECHO, "");
     assert.deepEqual(client.read(), []);
@@ -109,7 +109,7 @@ describe("unary calls", () => {
   it("a failure is a response of headers alone, its text percent-encoded", () => {
     const client = new WireClient();
     client.addUnary(ECHO, (call) => call.fail(Code.NotFound, "100 % weg: ä\n"));
-    client.shakeHands();
+    client.handshake();
     client.call(ECHO, "");
     assert.deepEqual(client.read(), [
       `HEADERS 1 END_STREAM ${HEAD} grpc-status=5 grpc-message=100 %25 weg: %C3%A4%0A`,
@@ -133,7 +133,7 @@ describe("unary calls", () => {
       seen.push(metadata.memo);
       call.respond(Buffer.alloc(0));
     });
-    client.shakeHands();
+    client.handshake();
     for (let i = 0; i < 3; i++) client.call(ECHO, "", { token: "t", hasleader: "true", "some-bin": "YWI" });
     assert.deepEqual(seen.slice(0, 7), ["t", undefined, true, ECHO, "test:1", "ab", 1]);
     assert.equal(seen.at(-1), 2, "the third block was the second over again");
@@ -149,7 +149,7 @@ describe("unary calls", () => {
       seen.push(`${call.deadline} ${timeout} ${call.metadata.get("token")} ${call.metadata.memo}`);
       call.respond(Buffer.alloc(0));
     });
-    client.shakeHands();
+    client.handshake();
     const call = (timeout: string, token = "t") => client.call(ECHO, "", { "grpc-timeout": timeout, token });
     call("1S");
     call("2S");
@@ -167,7 +167,7 @@ describe("unary calls", () => {
       if (request.length === 0) call.fail(Code.Unavailable, "no");
       else call.respond(Buffer.alloc(10));
     });
-    client.shakeHands();
+    client.handshake();
     client.call(ECHO, "abc");
     client.call(ECHO, "");
     assert.deepEqual([counters.started, counters.received, counters.sent], [2, 2, 1]);
@@ -186,7 +186,7 @@ describe("cancelling", () => {
       (call) => calls.push(call),
       (_call, reason) => reasons.push(reason),
     );
-    return { client: client.shakeHands(), calls, reasons };
+    return { client: client.handshake(), calls, reasons };
   }
 
   it("by RST_STREAM", () => {
@@ -229,7 +229,7 @@ describe("cancelling", () => {
   it("a client may cancel any number of calls", () => {
     const client = new WireClient({ resetBurstMax: 3, resetsPerSecond: 1 });
     client.addUnary(ECHO, () => {});
-    client.shakeHands();
+    client.handshake();
     for (let i = 0; i < 100; i++)
       client.send(frame(FrameType.RST_STREAM, 0, client.call(ECHO, "a"), uint32(8)));
     assert.deepEqual(client.read(), []);

@@ -128,7 +128,7 @@ export class WireClient implements ConnectionHost {
   }
 
   /** Sends SETTINGS and drops the opening frames of both sides. */
-  shakeHands(...pairs: [number, number][]): this {
+  handshake(...pairs: [number, number][]): this {
     this.send(settings(...pairs));
     this.read();
     return this;
@@ -262,7 +262,7 @@ export class WireClient implements ConnectionHost {
     this.resumes = true;
   }
 
-  onParkedReady(): void {
+  onUnblocked(): void {
     this.resumes = true;
   }
 

@@ -11,7 +11,7 @@ export const MAGIC = utf8Bytes("etcdtsIX");
 export const VERSION = 5;
 export const FRAME_BYTES = 12;
 
-export const BlockKind = { head: 1, keys: 2, histories: 3, lives: 4, end: 5 } as const;
+export const BlockKind = { head: 1, keys: 2, histories: 3, generations: 4, end: 5 } as const;
 export type BlockKind = (typeof BlockKind)[keyof typeof BlockKind];
 
 export interface Block {
@@ -24,7 +24,7 @@ export const CHANGE_NUMBERS = 4;
 /** The number of the key, and one change. */
 export const HISTORY_NUMBERS = 1 + CHANGE_NUMBERS;
 /** A revision and an entry. */
-export const LIFE_BYTES = 12;
+export const GENERATION_ENTRY_BYTES = 12;
 
 /** The member that the checkpoint belongs to. */
 export interface CheckpointIdentity {

@@ -7,10 +7,10 @@ import { BlockKind } from "./checkpoint-format.ts";
 import { CheckpointWriter } from "./checkpoint-thread.ts";
 
 test("a block that goes to the thread stays whole here: a transfer would slow down the event loop", async () => {
-  const folder = mkdtempSync(join(tmpdir(), "etcd-checkpoint-"));
+  const directory = mkdtempSync(join(tmpdir(), "etcd-checkpoint-"));
   const payload = new Uint8Array(100);
   const failure = await new Promise<string | undefined>((resolve) => {
-    const writer = new CheckpointWriter(join(folder, "checkpoint"), false, {
+    const writer = new CheckpointWriter(join(directory, "checkpoint"), false, {
       onWritten: () => writer.abandon(),
       onSaved: () => resolve("saved"),
       onLost: resolve,
@@ -18,6 +18,6 @@ test("a block that goes to the thread stays whole here: a transfer would slow do
     writer.add({ kind: BlockKind.keys, payload });
     assert.equal(payload.length, 100);
   });
-  rmSync(folder, { recursive: true });
+  rmSync(directory, { recursive: true });
   assert.equal(failure, undefined);
 });

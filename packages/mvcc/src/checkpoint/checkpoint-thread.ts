@@ -8,9 +8,9 @@ import { startThread } from "@etcd-ts/base";
 import type { ReadyIndex } from "../restore/restoration.ts";
 import type { Block } from "./checkpoint-format.ts";
 import type {
-  CheckpointDemand,
+  CheckpointRequirements,
   CommittedDatabase,
-  IndexDemand,
+  IndexRequirements,
   IndexShape,
   ReadCheckpoint,
 } from "./checkpoint-work.ts";
@@ -19,10 +19,10 @@ export type CheckpointWorkerData =
   | { readonly kind: "read"; readonly path: string; readonly shape: IndexShape }
   | { readonly kind: "write"; readonly path: string; readonly syncs: boolean }
   /** Builds the index of a database without a checkpoint. */
-  | { readonly kind: "make"; readonly demand: IndexDemand };
+  | { readonly kind: "make"; readonly demand: IndexRequirements };
 
 export type CheckpointRequest =
-  | { readonly kind: "complete"; readonly demand: CheckpointDemand }
+  | { readonly kind: "complete"; readonly demand: CheckpointRequirements }
   | { readonly kind: "block"; readonly block: Block }
   | { readonly kind: "finish"; readonly revision: number; readonly database: CommittedDatabase }
   /** The result is no longer needed. */
@@ -65,7 +65,7 @@ export class CheckpointReader {
     });
   }
 
-  complete(demand: CheckpointDemand): Promise<CheckpointOutcome> {
+  complete(demand: CheckpointRequirements): Promise<CheckpointOutcome> {
     this.worker.postMessage({ kind: "complete", demand } satisfies CheckpointRequest);
     return this.outcome;
   }
@@ -76,7 +76,7 @@ export class CheckpointReader {
 }
 
 /** Builds the index of a database on a separate thread. Rejects if the database is damaged. */
-export function makeIndex(demand: IndexDemand): Promise<ReadyIndex> {
+export function makeIndex(demand: IndexRequirements): Promise<ReadyIndex> {
   const workerData: CheckpointWorkerData = { kind: "make", demand };
   const worker = startThread(WORKER_URL, { workerData });
   return new Promise((resolve, reject) => {

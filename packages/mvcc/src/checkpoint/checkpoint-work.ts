@@ -18,7 +18,7 @@ import {
 import { PREFETCH_MAX } from "../index/key-hash.ts";
 import { KeyIndex, type KeyIndexOptions } from "../index/key-index.ts";
 import { IndexRestore } from "../restore/index-restore.ts";
-import { livesFromOf, type MarkedRevisions, type ReadyIndex } from "../restore/restoration.ts";
+import { generationsFromOf, type MarkedRevisions, type ReadyIndex } from "../restore/restoration.ts";
 import {
   type Block,
   BlockKind,
@@ -48,7 +48,7 @@ export interface CommittedDatabase {
 }
 
 /** What a checkpoint must match to be used. */
-export interface CheckpointDemand extends CheckpointIdentity {
+export interface CheckpointRequirements extends CheckpointIdentity {
   readonly database: CommittedDatabase;
   readonly consistentIndex: number;
 }
@@ -130,16 +130,16 @@ export interface ReadCheckpoint extends ReadyIndex {
 }
 
 /** A database whose index must be built without a checkpoint. */
-export interface IndexDemand {
+export interface IndexRequirements {
   readonly database: CommittedDatabase;
   readonly marks: MarkedRevisions;
   readonly shape: IndexShape;
 }
 
 /** Builds the index from all records. Values stay in the database. */
-export function indexOfDatabase(disk: Disk, { database, marks, shape }: IndexDemand): ReadyIndex {
+export function indexOfDatabase(disk: Disk, { database, marks, shape }: IndexRequirements): ReadyIndex {
   const index = new KeyIndex({ ...shape, valueBytesMax: 0 });
-  index.livesFrom = livesFromOf(marks);
+  index.generationsFrom = generationsFromOf(marks);
   const records = new IndexRestore(index, { staysCold: true });
   visitRecords(disk, database, 0, records.add, (chunk, lo, hi) => records.prefetch(chunk, lo, hi));
   records.end();
@@ -161,7 +161,7 @@ export class CheckpointReading {
       const blocks = new BlockReader(file);
       this.head = decodeHead(blocks.next());
       this.index = new KeyIndex({ ...shape, valueBytesMax: 0 });
-      this.index.livesFrom = livesFromOf({
+      this.index.generationsFrom = generationsFromOf({
         finished: this.head.finishedMark,
         scheduled: this.head.scheduledMark,
       });
@@ -176,7 +176,7 @@ export class CheckpointReading {
   }
 
   /** Returns the index with everything that the database holds. */
-  complete(disk: Disk, demand: CheckpointDemand): ReadCheckpoint {
+  complete(disk: Disk, demand: CheckpointRequirements): ReadCheckpoint {
     this.mustFit(demand);
     this.mustHaveRecordsOf(disk, demand.database);
     const { lastMain, count: added } = this.addRecordsBehind(disk, demand.database);
@@ -207,7 +207,7 @@ export class CheckpointReading {
     return records;
   }
 
-  private mustFit(demand: CheckpointDemand): void {
+  private mustFit(demand: CheckpointRequirements): void {
     const { head } = this;
     if (head.clusterId !== demand.clusterId || head.memberId !== demand.memberId)
       throw new CheckpointDiscarded("it is another member's");

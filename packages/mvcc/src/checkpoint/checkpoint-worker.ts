@@ -11,7 +11,7 @@ import type { CheckpointReply, CheckpointRequest, CheckpointWorkerData } from ".
 import { CheckpointReading, CheckpointWriting, indexOfDatabase } from "./checkpoint-work.ts";
 
 /** The memory blocks of a dismantled index, for transfer to another thread. */
-function partsMemory({ arena, slots, tree, hash, history, lives }: IndexParts): ArrayBuffer[] {
+function partsMemory({ arena, slots, tree, hash, history, generations }: IndexParts): ArrayBuffer[] {
   const memory: ArrayBuffer[] = [
     ...slots.chunks,
     ...tree.leaves.chunks,
@@ -22,8 +22,8 @@ function partsMemory({ arena, slots, tree, hash, history, lives }: IndexParts): 
     for (const slab of slabs) memory.push(slab.memory);
   for (const { words } of hash.segments) memory.push(words.buffer);
   for (const { chunks } of history.long.values()) for (const chunk of chunks) memory.push(chunk.buffer);
-  for (const revisions of lives.revisions) memory.push(revisions.buffer);
-  for (const entries of lives.slots) memory.push(entries.buffer);
+  for (const revisions of generations.revisions) memory.push(revisions.buffer);
+  for (const entries of generations.slots) memory.push(entries.buffer);
   return memory;
 }
 
@@ -31,7 +31,7 @@ const port = parentPort!;
 const disk = new RealDisk();
 const task = workerData as CheckpointWorkerData;
 
-function say(reply: CheckpointReply, transfer: readonly ArrayBuffer[] = []): void {
+function post(reply: CheckpointReply, transfer: readonly ArrayBuffer[] = []): void {
   port.postMessage(reply, transfer);
 }
 
@@ -43,7 +43,7 @@ function guarded(work: () => void): void {
   try {
     work();
   } catch (error) {
-    say({ kind: "failed", reason: errorMessage(error) });
+    post({ kind: "failed", reason: errorMessage(error) });
     port.close();
   }
 }
@@ -54,7 +54,7 @@ function read({ path, shape }: Extract<CheckpointWorkerData, { readonly kind: "r
     guarded(() => {
       if (request.kind === "complete") {
         const ready = reading.complete(disk, request.demand);
-        say({ kind: "ready", ready }, partsMemory(ready.parts));
+        post({ kind: "ready", ready }, partsMemory(ready.parts));
       }
       port.close();
     }),
@@ -68,15 +68,15 @@ function write({ path, syncs }: Extract<CheckpointWorkerData, { readonly kind: "
       switch (request.kind) {
         case "block":
           writing.add(request.block);
-          say({ kind: "written" });
+          post({ kind: "written" });
           return;
         case "finish":
           writing.finish(request.revision, request.database);
-          say({ kind: "ended", isSaved: true });
+          post({ kind: "ended", isSaved: true });
           break;
         default:
           writing.abandon();
-          say({ kind: "ended", isSaved: false });
+          post({ kind: "ended", isSaved: false });
       }
       port.close();
     }),
@@ -85,7 +85,7 @@ function write({ path, syncs }: Extract<CheckpointWorkerData, { readonly kind: "
 
 function make({ demand }: Extract<CheckpointWorkerData, { readonly kind: "make" }>): void {
   const keys = indexOfDatabase(disk, demand);
-  say({ kind: "made", keys }, partsMemory(keys.parts));
+  post({ kind: "made", keys }, partsMemory(keys.parts));
   port.close();
 }
 

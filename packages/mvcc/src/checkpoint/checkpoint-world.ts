@@ -12,8 +12,8 @@ import type { LeaseAttachments, Task } from "../state/store-types.ts";
 import type { Block } from "./checkpoint-format.ts";
 import { encodeHead } from "./checkpoint-format.ts";
 import {
-  type CheckpointDemand,
   CheckpointReading,
+  type CheckpointRequirements,
   CheckpointWriting,
   type ReadCheckpoint,
 } from "./checkpoint-work.ts";
@@ -171,14 +171,17 @@ export class World {
 /**
  * The index from the checkpoint and the later records of the database. Throws CheckpointDiscarded.
  */
-export function readCheckpoint(disk: FaultyDisk, change: Partial<CheckpointDemand> = {}): ReadCheckpoint {
+export function readCheckpoint(
+  disk: FaultyDisk,
+  change: Partial<CheckpointRequirements> = {},
+): ReadCheckpoint {
   const reading = new CheckpointReading(disk, CHECKPOINT, INDEX_OPTIONS);
   const storage = InlineStorage.open(disk, DATABASE, { sync: true })!;
   try {
     const { opened } = storage;
     const mark = (name: string, none: number) => {
-      const pair = opened.small.find(({ key }) => utf8String(key) === name);
-      return pair === undefined ? none : Number(Buffer.from(pair.value).readBigInt64BE(0));
+      const kv = opened.small.find(({ key }) => utf8String(key) === name);
+      return kv === undefined ? none : Number(Buffer.from(kv.value).readBigInt64BE(0));
     };
     return reading.complete(disk, {
       ...IDENTITY,

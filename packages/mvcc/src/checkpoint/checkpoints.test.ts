@@ -5,7 +5,7 @@ import { FaultyDisk } from "@etcd-ts/storage/testing";
 import { contentsOf } from "../index/index-contents.ts";
 import { CheckpointWriting } from "./checkpoint-work.ts";
 import { CHECKPOINT, DATABASE, IDENTITY, readCheckpoint, World } from "./checkpoint-world.ts";
-import { type CheckpointOrder, Checkpoints } from "./checkpoints.ts";
+import { type CheckpointCommand, Checkpoints } from "./checkpoints.ts";
 
 const PACE = {
   keysMin: 10,
@@ -43,7 +43,7 @@ class Host {
       store,
       backend,
       pace: PACE,
-      order: (order) => this.obey(order),
+      command: (command) => this.obey(command),
       clockMs: () => 0,
       whenCommitted: (index, then) => {
         if (backend.committedIndex >= index) then();
@@ -73,19 +73,19 @@ class Host {
     return [...this.kinds];
   }
 
-  private obey(order: CheckpointOrder): void {
-    this.kinds.push(order.kind);
+  private obey(command: CheckpointCommand): void {
+    this.kinds.push(command.kind);
     if (this.isHeldUp) return;
-    if (order.kind === "checkpoint-block") {
+    if (command.kind === "checkpoint-block") {
       this.writing ??= new CheckpointWriting(this.world.disk, CHECKPOINT);
-      this.writing.add(order.block);
+      this.writing.add(command.block);
       this.checkpoints.onBlockWritten();
       return;
     }
-    if (order.kind === "abandon-checkpoint") this.writing?.abandon();
+    if (command.kind === "abandon-checkpoint") this.writing?.abandon();
     else {
       const { pageBytes } = this.world.storage.opened;
-      this.writing?.finish(order.revision, { path: DATABASE, pageBytes, root: order.root });
+      this.writing?.finish(command.revision, { path: DATABASE, pageBytes, root: command.root });
       this.checkpoints.onEnd(this.nowMs);
     }
     this.writing = undefined;

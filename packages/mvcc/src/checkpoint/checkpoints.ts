@@ -11,7 +11,7 @@
 
 import { assert } from "@etcd-ts/base";
 import type { Backend, CommittedRoot, PinnedRoot } from "@etcd-ts/storage";
-import type { KeyValueStore, RestingIndex } from "../state/store-types.ts";
+import type { KeyValueStore, QuiescentIndex } from "../state/store-types.ts";
 import { type Block, encodeHead } from "./checkpoint-format.ts";
 import { IndexImage } from "./index-image.ts";
 
@@ -53,10 +53,10 @@ const SLICE = 1000;
 /** The shortest pause after a slice, and the pause in proportion to the time of that slice. */
 const SLICE_PAUSE_MS = 2;
 const PAUSE_PER_SLICE = 4;
-const BLOCKS_UNDER_WAY_MAX = 4;
+const BLOCKS_IN_FLIGHT_MAX = 4;
 
 /** Orders to the host about the checkpoint that is being written. */
-export type CheckpointOrder =
+export type CheckpointCommand =
   | { readonly kind: "checkpoint-block"; readonly block: Block }
   /** The last order: the checkpoint is complete and the database durable. */
   | { readonly kind: "end-checkpoint"; readonly revision: number; readonly root: CommittedRoot }
@@ -68,7 +68,7 @@ export interface CheckpointsContext {
   readonly store: KeyValueStore;
   readonly backend: Backend;
   readonly pace: CheckpointPace;
-  order(order: CheckpointOrder): void;
+  command(command: CheckpointCommand): void;
   /** Milliseconds. Only used to pace the slices. */
   clockMs(): number;
   /** Runs `then` when the database is durable at or past the index. */
@@ -84,7 +84,7 @@ interface Writing {
   readonly image: IndexImage;
   readonly consistentIndex: number;
   readonly compactionsScheduled: number;
-  blocksUnderWay: number;
+  blocksInFlight: number;
   /** Whether all blocks are written. Undefined until the database is durable. */
   ending: "no" | "waits" | PinnedRoot;
 }
@@ -134,12 +134,12 @@ export class Checkpoints {
   get wakeAtMs(): number {
     const { writing } = this;
     const isWaiting =
-      writing === undefined || writing.ending !== "no" || writing.blocksUnderWay >= BLOCKS_UNDER_WAY_MAX;
+      writing === undefined || writing.ending !== "no" || writing.blocksInFlight >= BLOCKS_IN_FLIGHT_MAX;
     return isWaiting ? Number.POSITIVE_INFINITY : this.resumesAtMs;
   }
 
   onBlockWritten(): void {
-    if (this.writing !== undefined) this.writing.blocksUnderWay--;
+    if (this.writing !== undefined) this.writing.blocksInFlight--;
   }
 
   /** Call when the checkpoint is durable or has failed. */
@@ -188,7 +188,7 @@ export class Checkpoints {
     return this.isBehind(resting, sinceMs < leisureMs ? changes : changesAtLeisure);
   }
 
-  private isBehind({ index }: RestingIndex, changes: number): boolean {
+  private isBehind({ index }: QuiescentIndex, changes: number): boolean {
     if (index.slots.count < this.context.pace.keysMin) return false;
     return (
       index.changes - this.lastChanges >= changes || this.context.store.compactRevision !== this.lastMark
@@ -205,13 +205,13 @@ export class Checkpoints {
       image,
       consistentIndex: this.context.backend.consistentIndex,
       compactionsScheduled: this.context.store.compactionsScheduled,
-      blocksUnderWay: 0,
+      blocksInFlight: 0,
       ending: "no",
     };
     this.hand(this.writing, head);
   }
 
-  private imageOf({ index, revision, finishedMark, scheduledMark }: RestingIndex): {
+  private imageOf({ index, revision, finishedMark, scheduledMark }: QuiescentIndex): {
     head: Block;
     image: IndexImage;
   } {
@@ -236,7 +236,7 @@ export class Checkpoints {
       this.abandon(this.resumesAtMs);
       return;
     }
-    if (writing.ending !== "no" || writing.blocksUnderWay >= BLOCKS_UNDER_WAY_MAX) return;
+    if (writing.ending !== "no" || writing.blocksInFlight >= BLOCKS_IN_FLIGHT_MAX) return;
     // During a write that takes several slices, the index is ahead of the revision. The image skips
     // those changes.
     const block = writing.image.run(SLICE);
@@ -245,8 +245,8 @@ export class Checkpoints {
   }
 
   private hand(writing: Writing, block: Block): void {
-    writing.blocksUnderWay++;
-    this.context.order({ kind: "checkpoint-block", block });
+    writing.blocksInFlight++;
+    this.context.command({ kind: "checkpoint-block", block });
   }
 
   private end(writing: Writing): void {
@@ -257,7 +257,7 @@ export class Checkpoints {
       const pinned = this.context.backend.pinCommitted();
       writing.ending = pinned;
       const { file, transaction, root, highWaterMark } = pinned;
-      this.context.order({
+      this.context.command({
         kind: "end-checkpoint",
         revision: writing.image.revision,
         root: { file, transaction, root, highWaterMark },
@@ -271,7 +271,7 @@ export class Checkpoints {
    */
   private abandon(nowMs: number): void {
     if (this.writing === undefined || typeof this.writing.ending !== "string") return;
-    this.context.order({ kind: "abandon-checkpoint" });
+    this.context.command({ kind: "abandon-checkpoint" });
     this.lastMark = Number.NaN;
     this.close(nowMs);
   }

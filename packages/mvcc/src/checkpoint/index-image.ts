@@ -16,7 +16,13 @@ import { sharedLength } from "../index/record-keys.ts";
 import { TreeCursor } from "../index/tree-cursor.ts";
 import { slotOf } from "../index/tree-nodes.ts";
 import { copyBytes } from "../records/key-value.ts";
-import { type Block, BlockKind, CHANGE_NUMBERS, HISTORY_NUMBERS, LIFE_BYTES } from "./checkpoint-format.ts";
+import {
+  type Block,
+  BlockKind,
+  CHANGE_NUMBERS,
+  GENERATION_ENTRY_BYTES,
+  HISTORY_NUMBERS,
+} from "./checkpoint-format.ts";
 
 const LOWEST_KEY = new Uint8Array(0);
 const KEYS_PER_BLOCK = 16 * 1024;
@@ -24,13 +30,13 @@ const FIRST_KEY_BYTES = 512 * 1024;
 /** A 64-bit varint and two lengths. */
 const KEY_OVERHEAD_BYTES = 32;
 const HISTORIES_PER_BLOCK = 16 * 1024;
-const LIVES_PER_BLOCK = 8 * 1024;
+const GENERATION_ENTRIES_PER_BLOCK = 8 * 1024;
 
 export class IndexImage implements SupersededLeases {
   readonly revision: number;
   private readonly index: KeyIndex;
   private readonly leases = new Map<number, bigint>();
-  private phase: "keys" | "histories" | "lives" | "done" = "keys";
+  private phase: "keys" | "histories" | "generations" | "done" = "keys";
 
   // The keys of the present block.
   private changes = new Float64Array(KEYS_PER_BLOCK * CHANGE_NUMBERS);
@@ -57,7 +63,7 @@ export class IndexImage implements SupersededLeases {
   private readonly histories = new Float64Array(HISTORIES_PER_BLOCK * HISTORY_NUMBERS);
   private historyCount = 0;
 
-  private lifePosition: number;
+  private generationPosition: number;
 
   constructor(index: KeyIndex, revision: number) {
     assert(index.supersededLeases === undefined, "one image at a time");
@@ -65,7 +71,7 @@ export class IndexImage implements SupersededLeases {
     this.revision = revision;
     this.slotOfNumber = new Int32Array(index.slots.count);
     this.numberOfSlot = new Int32Array(index.slots.end);
-    this.lifePosition = index.lives.positionAfter(-1);
+    this.generationPosition = index.generations.positionAfter(-1);
     index.supersededLeases = this;
   }
 
@@ -90,8 +96,8 @@ export class IndexImage implements SupersededLeases {
         return this.runKeys(budget);
       case "histories":
         return this.runHistories(budget);
-      case "lives":
-        return this.runLives();
+      case "generations":
+        return this.runGenerations();
       case "done":
         return undefined;
     }
@@ -153,7 +159,7 @@ export class IndexImage implements SupersededLeases {
     const shared = sharedLength(this.keyBefore, key);
     this.keyBefore = key;
     const rest = key.length - shared;
-    this.makeKeyRoom(rest + KEY_OVERHEAD_BYTES);
+    this.ensureKeyCapacity(rest + KEY_OVERHEAD_BYTES);
     const { keys } = this;
     let at = writeVarint(keys, this.keysEnd, shared);
     at = writeVarint(keys, at, rest);
@@ -161,7 +167,7 @@ export class IndexImage implements SupersededLeases {
     this.keysEnd = writeBigVarint(keys, at, lease);
   }
 
-  private makeKeyRoom(bytes: number): void {
+  private ensureKeyCapacity(bytes: number): void {
     if (this.keysEnd + bytes <= this.keys.length) return;
     const larger = new Uint8Array(Math.max(this.keys.length * 2, this.keysEnd + bytes));
     larger.set(this.keys.subarray(0, this.keysEnd));
@@ -189,7 +195,7 @@ export class IndexImage implements SupersededLeases {
       if (left-- <= 0) return undefined;
       this.addHistoryEntry(this.slotOfNumber[this.number] as number);
     }
-    this.phase = "lives";
+    this.phase = "generations";
     return this.historyCount > 0 ? this.takeHistories() : undefined;
   }
 
@@ -218,27 +224,27 @@ export class IndexImage implements SupersededLeases {
 
   // ---- births and deaths ------------------------------------------------------------------------
 
-  private runLives(): Block | undefined {
-    const { lives } = this.index;
-    const end = lives.positionAfter(this.revision);
-    const count = Math.min(end - this.lifePosition, LIVES_PER_BLOCK);
+  private runGenerations(): Block | undefined {
+    const { generations } = this.index;
+    const end = generations.positionAfter(this.revision);
+    const count = Math.min(end - this.generationPosition, GENERATION_ENTRIES_PER_BLOCK);
     if (count === 0) {
       this.close();
       return undefined;
     }
-    const payload = new Uint8Array(8 + LIFE_BYTES * count);
+    const payload = new Uint8Array(8 + GENERATION_ENTRY_BYTES * count);
     new DataView(payload.buffer).setUint32(0, count, true);
     const revisions = new Float64Array(payload.buffer, 8, count);
     const entries = new Int32Array(payload.buffer, 8 + 8 * count, count);
     for (let i = 0; i < count; i++) {
-      const position = this.lifePosition++;
-      const entry = lives.entryAt(position);
+      const position = this.generationPosition++;
+      const entry = generations.entryAt(position);
       const number = this.numberOfSlot[slotOf(entry)] as number;
       assert(this.slotOfNumber[number] === slotOf(entry), "who was born or died is known");
-      revisions[i] = lives.revisionAt(position);
+      revisions[i] = generations.revisionAt(position);
       entries[i] = entry < 0 ? ~number : number;
     }
-    return { kind: BlockKind.lives, payload };
+    return { kind: BlockKind.generations, payload };
   }
 }
 

@@ -12,8 +12,8 @@ import {
   BlockKind,
   CHANGE_NUMBERS,
   CheckpointDiscarded,
+  GENERATION_ENTRY_BYTES,
   HISTORY_NUMBERS,
-  LIFE_BYTES,
 } from "./checkpoint-format.ts";
 
 const FIRST_KEYS = 1024;
@@ -38,8 +38,8 @@ export class IndexReader {
         return this.addKeys(payload);
       case BlockKind.histories:
         return this.addHistories(payload);
-      case BlockKind.lives:
-        return this.addLives(payload);
+      case BlockKind.generations:
+        return this.addGenerations(payload);
       default:
         throw new CheckpointDiscarded(`it has a block of kind ${kind}`);
     }
@@ -83,7 +83,7 @@ export class IndexReader {
       changes[change + 3] as number,
       bytes[leaseAt] === 0 ? 0n : readLease(bytes, leaseAt),
     );
-    if (slot === this.hashes.length) this.makeRoom();
+    if (slot === this.hashes.length) this.ensureCapacity();
     this.hashes[slot] = hashBytes(this.key, 0, length, this.index.hash.seed);
     return afterVarint(bytes, leaseAt);
   }
@@ -123,15 +123,15 @@ export class IndexReader {
     }
   }
 
-  private addLives({ buffer, byteOffset, length }: Uint8Array<ArrayBuffer>): void {
+  private addGenerations({ buffer, byteOffset, length }: Uint8Array<ArrayBuffer>): void {
     const count = new DataView(buffer).getUint32(byteOffset, true);
-    if (length !== 8 + LIFE_BYTES * count)
+    if (length !== 8 + GENERATION_ENTRY_BYTES * count)
       throw new CheckpointDiscarded("a block is not as long as its lives");
     const revisions = new Float64Array(buffer, byteOffset + 8, count);
-    this.index.lives.append(revisions, new Int32Array(buffer, byteOffset + 8 + 8 * count, count));
+    this.index.generations.append(revisions, new Int32Array(buffer, byteOffset + 8 + 8 * count, count));
   }
 
-  private makeRoom(): void {
+  private ensureCapacity(): void {
     const wider = new Int32Array(Math.max(2 * this.hashes.length, FIRST_KEYS));
     wider.set(this.hashes);
     this.hashes = wider;

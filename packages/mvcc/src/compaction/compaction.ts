@@ -89,8 +89,8 @@ export class Removal implements Task, FinishedCompaction {
       const keepsNothing = this.counting.count === 0 && !this.hasTombstoneAt(this.revision);
       this.hashing = new RevisionHash(this.previousRevision, keepsNothing);
     }
-    index.lives.trim(this.revision + 1);
-    index.livesFrom = this.revision + 1;
+    index.generations.trim(this.revision + 1);
+    index.generationsFrom = this.revision + 1;
     this.hasBegun = true;
     return true;
   }
@@ -98,10 +98,10 @@ export class Removal implements Task, FinishedCompaction {
   /** Whether a key was deleted exactly at the revision, with no later change at or below it. */
   private hasTombstoneAt(revision: number): boolean {
     const { index } = this.state;
-    const { lives, slots, history } = index;
-    for (let position = lives.positionAfter(revision - 1); position < lives.end; position++) {
-      if (lives.revisionAt(position) !== revision) break;
-      const entry = lives.entryAt(position);
+    const { generations, slots, history } = index;
+    for (let position = generations.positionAfter(revision - 1); position < generations.end; position++) {
+      if (generations.revisionAt(position) !== revision) break;
+      const entry = generations.entryAt(position);
       if (entry >= 0) continue;
       const slot = ~entry;
       const isDead =

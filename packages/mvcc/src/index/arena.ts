@@ -81,7 +81,7 @@ export class Arena {
     const shelf = isValue ? VALUES + sizeClassOf(slotBytes) : sizeClassOf(slotBytes);
     let slab = this.current[shelf];
     if (slab === undefined || (slab.freeHead < 0 && slab.bump + slab.slotBytes > SLAB_BYTES)) {
-      slab = this.slabWithRoom(shelf);
+      slab = this.slabWithSpace(shelf);
     }
     let unit = slab.freeHead;
     if (unit >= 0) {
@@ -287,9 +287,9 @@ export class Arena {
       let free = 0;
       for (let unit = slab.freeHead; unit >= 0; unit = slab.words[unit << 2] as number) free++;
       assert(free + slab.live === slab.bump / slab.slotBytes, "every slot used before is live or free");
-      const hasRoom = free > 0;
+      const hasCapacity = free > 0;
       const reachable = slab.listed || slab === this.current[slab.shelf];
-      assert(!hasRoom || reachable, "a slab with room is found by its class");
+      assert(!hasCapacity || reachable, "a slab with room is found by its class");
     }
     assert(used === this.usedBytes, "used bytes are the live slots'");
     assert(this.valueBytes === this.countedValueBytes(), "value bytes are the values' that are not retired");
@@ -307,7 +307,7 @@ export class Arena {
     return bytes;
   }
 
-  private slabWithRoom(shelf: number): Slab {
+  private slabWithSpace(shelf: number): Slab {
     const previous = this.current[shelf];
     const list = this.roomy[shelf] as Slab[];
     let slab = list.pop();
@@ -435,7 +435,7 @@ const LENGTH_KEPT = 65_536;
 
 /** A queue of numbers in one typed array. */
 class ReferenceQueue {
-  private room = new Float64Array(LENGTH_MIN);
+  private buffer = new Float64Array(LENGTH_MIN);
   private first = 0;
   private end = 0;
 
@@ -444,13 +444,13 @@ class ReferenceQueue {
   }
 
   push(reference: number): void {
-    if (this.end === this.room.length) this.makeRoom();
-    this.room[this.end++] = reference;
+    if (this.end === this.buffer.length) this.ensureCapacity();
+    this.buffer[this.end++] = reference;
   }
 
   /** Must not be empty. */
   shift(): number {
-    return this.room[this.first++] as number;
+    return this.buffer[this.first++] as number;
   }
 
   /** Releases unused memory if the queue is empty. */
@@ -458,19 +458,19 @@ class ReferenceQueue {
     if (this.first < this.end) return;
     this.first = 0;
     this.end = 0;
-    if (this.room.length > LENGTH_KEPT) this.room = new Float64Array(LENGTH_MIN);
+    if (this.buffer.length > LENGTH_KEPT) this.buffer = new Float64Array(LENGTH_MIN);
   }
 
   waiting(): Float64Array {
-    return this.room.subarray(this.first, this.end);
+    return this.buffer.subarray(this.first, this.end);
   }
 
-  private makeRoom(): void {
+  private ensureCapacity(): void {
     const waiting = this.waiting();
-    const isHalfFree = waiting.length <= this.room.length >> 1;
-    const room = isHalfFree ? this.room : new Float64Array(this.room.length * 2);
-    room.set(waiting);
-    this.room = room;
+    const isHalfFree = waiting.length <= this.buffer.length >> 1;
+    const buffer = isHalfFree ? this.buffer : new Float64Array(this.buffer.length * 2);
+    buffer.set(waiting);
+    this.buffer = buffer;
     this.end = waiting.length;
     this.first = 0;
   }

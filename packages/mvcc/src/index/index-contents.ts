@@ -15,7 +15,7 @@ export function contentsOf(index: KeyIndex): unknown {
     for (; cursor.entry < cursor.end; cursor.entry++)
       keys.push(keyContents(index, slotOf(cursor.words[cursor.slots + cursor.entry] as number)));
   } while (cursor.nextLeaf());
-  return { keys, lives: livesOf(index), newest: index.newestRevision, live: index.tree.live };
+  return { keys, generations: generationsOf(index), newest: index.newestRevision, live: index.tree.live };
 }
 
 function keyContents(index: KeyIndex, slot: number): unknown {
@@ -38,13 +38,13 @@ function keyContents(index: KeyIndex, slot: number): unknown {
   };
 }
 
-function livesOf(index: KeyIndex): string[] {
-  const { lives } = index;
+function generationsOf(index: KeyIndex): string[] {
+  const { generations } = index;
   const entries: string[] = [];
-  for (let position = lives.positionAfter(-1); position < lives.end; position++) {
-    const entry = lives.entryAt(position);
+  for (let position = generations.positionAfter(-1); position < generations.end; position++) {
+    const entry = generations.entryAt(position);
     const key = keyString(index.records.key(slotOf(entry)));
-    entries.push(`${lives.revisionAt(position)} ${entry < 0 ? "died" : "born"} ${key}`);
+    entries.push(`${generations.revisionAt(position)} ${entry < 0 ? "died" : "born"} ${key}`);
   }
   return entries;
 }

@@ -249,13 +249,13 @@ function depthFor(keys: number): number {
  * wait for memory. Slots that find no place are added to `crowded`.
  */
 function* buildSegments(hashes: Int32Array, depth: number, crowded: number[]): Generator<Segment> {
-  const { pairs, ends } = bySegment(hashes, depth);
+  const { kvs, ends } = bySegment(hashes, depth);
   let at = 0;
   for (const segmentEnd of ends) {
     const segment = newSegment(depth);
     for (const end = 2 * segmentEnd; at < end; at += 2) {
-      const slot = pairs[at + 1] as number;
-      if (segment.count < FILL_MAX && place(segment, pairs[at] as number, slot)) continue;
+      const slot = kvs[at + 1] as number;
+      if (segment.count < FILL_MAX && place(segment, kvs[at] as number, slot)) continue;
       crowded.push(slot);
     }
     yield segment;
@@ -263,7 +263,7 @@ function* buildSegments(hashes: Int32Array, depth: number, crowded: number[]): G
 }
 
 /** Pairs of hash and slot, sorted by segment, and where each segment ends. */
-function bySegment(hashes: Int32Array, depth: number): { pairs: Int32Array; ends: Int32Array } {
+function bySegment(hashes: Int32Array, depth: number): { kvs: Int32Array; ends: Int32Array } {
   const shift = 31 - depth;
   const ends = new Int32Array(1 << depth);
   for (let slot = 0; slot < hashes.length; slot++) {
@@ -276,16 +276,16 @@ function bySegment(hashes: Int32Array, depth: number): { pairs: Int32Array; ends
     ends[number] = sum;
     sum += count;
   }
-  const pairs = new Int32Array(2 * hashes.length);
+  const kvs = new Int32Array(2 * hashes.length);
   for (let slot = 0; slot < hashes.length; slot++) {
     const hash = hashes[slot] as number;
     const number = (hash >>> 1) >>> shift;
     const at = ends[number] as number;
     ends[number] = at + 1;
-    pairs[2 * at] = hash;
-    pairs[2 * at + 1] = slot;
+    kvs[2 * at] = hash;
+    kvs[2 * at + 1] = slot;
   }
-  return { pairs, ends };
+  return { kvs, ends };
 }
 
 function newSegment(depth: number): Segment {

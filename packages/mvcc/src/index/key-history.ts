@@ -73,13 +73,13 @@ export class KeyHistory {
       return;
     }
     const reference = this.slots.history(slot);
-    const room = reference === 0 ? this.moveShort(slot, 0, 1) : this.withRoom(slot, reference);
-    if (room === 0) {
+    const target = reference === 0 ? this.moveShort(slot, 0, 1) : this.withCapacity(slot, reference);
+    if (target === 0) {
       addLong(this.long.get(slot) as LongHistory, main, storedSub, create, version);
       return;
     }
-    const doubles = this.doubles(room);
-    const at = this.at(room);
+    const doubles = this.doubles(target);
+    const at = this.at(target);
     const end = doubles[at + 1] as number;
     writeEntry(doubles, at + HEAD + end * ENTRY, main, storedSub, create, version);
     doubles[at + 1] = end + 1;
@@ -171,7 +171,7 @@ export class KeyHistory {
   }
 
   /** Makes room for one more entry at the back. Returns 0 if the history has become a long one. */
-  private withRoom(slot: number, reference: number): number {
+  private withCapacity(slot: number, reference: number): number {
     const doubles = this.doubles(reference);
     const at = this.at(reference);
     const capacity = this.capacity(reference);

@@ -3,12 +3,12 @@ import { test } from "node:test";
 import { compareBytes, SeededRandom, utf8Bytes } from "@etcd-ts/base";
 import { keyFieldSize, writeKeyField } from "../records/key-value.ts";
 import { Arena } from "./arena.ts";
+import { GenerationLog } from "./generation-log.ts";
 import { hashBytes, KeyHash } from "./key-hash.ts";
 import { KeyHistory } from "./key-history.ts";
 import { KeyIndex, ResolvedChange } from "./key-index.ts";
 import { KeySlots } from "./key-slots.ts";
 import { KeySort } from "./key-sort.ts";
-import { LifeLog } from "./life-log.ts";
 import { MergeSort } from "./merge-sort.ts";
 import { recordKey } from "./record-keys.ts";
 import { SLAB_BYTES } from "./slab.ts";
@@ -135,17 +135,17 @@ test("a cold value that a client reads comes back, and values that are hardly lo
   const [old, small] = [utf8Bytes("old"), utf8Bytes("small")];
   const slot = index.put(old, Buffer.alloc(300, "v"), 0n, 2, 0);
   index.put(small, Buffer.alloc(40), 0n, 3, 0);
-  const pair = Uint8Array.from(index.arena.view(index.slots.record(slot)));
+  const kv = Uint8Array.from(index.arena.view(index.slots.record(slot)));
   for (let i = 0; i < 10; i++) {
     index.put(utf8Bytes(`key-${i}`), Buffer.alloc(300, "v"), 0n, i + 4, 0);
     index.records.keepWithinBound();
   }
   assert.deepEqual([index.records.isCold(slot), index.records.isCold(index.find(small))], [true, false]);
-  index.records.keepRead(slot, pair, 1, 0);
+  index.records.keepRead(slot, kv, 1, 0);
   assert.equal(index.records.isCold(slot), true, "that was an older one");
-  index.records.keepRead(slot, pair, 2, 0);
+  index.records.keepRead(slot, kv, 2, 0);
   assert.equal(index.records.isCold(slot), false);
-  assert.deepEqual(index.arena.view(index.slots.record(slot)), pair);
+  assert.deepEqual(index.arena.view(index.slots.record(slot)), kv);
   assert.ok(index.arena.valueBytes <= 1000);
   index.invariants();
 });
@@ -322,15 +322,15 @@ test("a merge sort in slices is stable", () => {
 });
 
 test("the log of lives keeps positions when it is trimmed", () => {
-  const lives = new LifeLog();
+  const generations = new GenerationLog();
   for (let revision = 1; revision <= 20_000; revision++) {
-    if (revision % 3 === 0) lives.died(revision, revision);
-    else lives.born(revision, revision);
+    if (revision % 3 === 0) generations.died(revision, revision);
+    else generations.born(revision, revision);
   }
-  const position = lives.positionAfter(15_000);
-  lives.trim(9000);
-  assert.equal(lives.positionAfter(15_000), position);
-  assert.equal(lives.revisionAt(position), 15_001);
-  assert.equal(lives.entryAt(position), 15_001);
-  assert.equal(lives.length, 20_000 - 8999);
+  const position = generations.positionAfter(15_000);
+  generations.trim(9000);
+  assert.equal(generations.positionAfter(15_000), position);
+  assert.equal(generations.revisionAt(position), 15_001);
+  assert.equal(generations.entryAt(position), 15_001);
+  assert.equal(generations.length, 20_000 - 8999);
 });

@@ -13,12 +13,12 @@
 import { assert } from "@etcd-ts/base";
 import { keyIn, parsed, parseKeyValue } from "../records/key-value.ts";
 import { Arena, type ArenaParts } from "./arena.ts";
+import { GenerationLog, type GenerationParts } from "./generation-log.ts";
 import { type HashParts, KEY_END_WORDS, KeyHash } from "./key-hash.ts";
 import { type HistoryParts, KeyHistory } from "./key-history.ts";
 import { KeyRecords } from "./key-records.ts";
 import { COLD, KeySlots, LEASED, LIVE, READ_LATELY, type SlotsParts } from "./key-slots.ts";
 import { KeyTree, type TreeParts } from "./key-tree.ts";
-import { LifeLog, type LifeParts } from "./life-log.ts";
 import { recordKey } from "./record-keys.ts";
 import { SLAB_SHIFT, type Slab, UNIT_MASK } from "./slab.ts";
 import { TreeCursor } from "./tree-cursor.ts";
@@ -33,7 +33,7 @@ export interface IndexParts {
   readonly tree: TreeParts;
   readonly hash: HashParts;
   readonly history: HistoryParts;
-  readonly lives: LifeParts;
+  readonly generations: GenerationParts;
   readonly newestRevision: number;
 }
 
@@ -66,12 +66,12 @@ export class KeyIndex {
   readonly tree: KeyTree;
   readonly hash: KeyHash;
   readonly history: KeyHistory;
-  readonly lives = new LifeLog();
+  readonly generations = new GenerationLog();
   /**
    * Births and deaths below this revision are not kept: it is compacted. The restore at a start
    * moves it.
    */
-  livesFrom = 0;
+  generationsFrom = 0;
   /**
    * Main revision of the newest change. A reader at or above it sees the newest change of each key.
    */
@@ -114,15 +114,15 @@ export class KeyIndex {
     sub: number,
     version: number,
   ): void {
-    const { slots, history, lives } = this;
+    const { slots, history, generations } = this;
     const wasLive = (slots.flags(slot) & LIVE) !== 0;
     if (isKnown)
       history.add(slot, slots.mod(slot), slots.sub(slot), !wasLive, slots.create(slot), slots.version(slot));
     slots.setChange(slot, create, main, sub, version);
     this.newestRevision = main;
-    if (wasLive === isPut || main < this.livesFrom) return;
-    if (isPut) lives.born(main, slot);
-    else lives.died(main, slot);
+    if (wasLive === isPut || main < this.generationsFrom) return;
+    if (isPut) generations.born(main, slot);
+    else generations.died(main, slot);
   }
 
   /** Updates the tree after a key was born or died. */
@@ -150,7 +150,7 @@ export class KeyIndex {
     this.changes++;
     this.change(slot, isKnown, true, create, main, sub, version);
     if (isKnown) this.arena.retire(slots.record(slot));
-    this.records.setPair(slot, key, create, main, version, value, lease);
+    this.records.setKv(slot, key, create, main, version, value, lease);
     if (!isKnown) this.hash.insert(key, slot);
     if (!wasLive) this.place(slot, key, true, isKnown);
     return slot;
@@ -216,7 +216,7 @@ export class KeyIndex {
       tree: this.tree.dismantle(),
       hash: this.hash.dismantle(),
       history: this.history.dismantle(),
-      lives: this.lives.dismantle(),
+      generations: this.generations.dismantle(),
       newestRevision: this.newestRevision,
     };
   }
@@ -227,7 +227,7 @@ export class KeyIndex {
     this.tree.adoptParts(parts.tree);
     this.hash.adopt(parts.hash);
     this.history.adopt(parts.history);
-    this.lives.adopt(parts.lives);
+    this.generations.adopt(parts.generations);
     this.newestRevision = parts.newestRevision;
   }
 
@@ -312,7 +312,7 @@ export class KeyIndex {
   }
 
   describe(): string {
-    return `${this.tree.describe()} lives ${this.lives.length} arena ${this.arena.usedBytes}/${this.arena.slabBytes} history ${this.history.slabBytes}`;
+    return `${this.tree.describe()} lives ${this.generations.length} arena ${this.arena.usedBytes}/${this.arena.slabBytes} history ${this.history.slabBytes}`;
   }
 
   invariants(): void {
@@ -349,8 +349,12 @@ export class KeyIndex {
     const reference = slots.record(slot);
     assert(this.arena.owner(reference) === slot, "a record knows its slot");
     const start = this.arena.start(reference);
-    const isPair = parseKeyValue(this.arena.bytes(reference), start, start + this.arena.length(reference));
-    assert(isPair, "a record is a pair");
+    const isKeyValue = parseKeyValue(
+      this.arena.bytes(reference),
+      start,
+      start + this.arena.length(reference),
+    );
+    assert(isKeyValue, "a record is a pair");
     assert((parsed.leaseStart !== 0) === ((slots.flags(slot) & LEASED) !== 0), "the flag tells of the lease");
     if (!isLive || this.records.isCold(slot)) return;
     assert(parsed.mod === slots.mod(slot) && parsed.create === slots.create(slot), "record and slot agree");

@@ -83,7 +83,7 @@ export class KeyRecords {
   // ---- writing; the caller retires the previous record ------------------------------------------
 
   /** Writes the pair of a live key. */
-  setPair(
+  setKv(
     slot: number,
     key: Uint8Array,
     create: number,
@@ -109,7 +109,7 @@ export class KeyRecords {
   }
 
   /** Copies the pair `bytes[start, end)`. Does not change the slot's flags. */
-  copyPair(slot: number, bytes: Uint8Array, start: number, end: number, keyLength: number): void {
+  copyKv(slot: number, bytes: Uint8Array, start: number, end: number, keyLength: number): void {
     const record = this.arena.allocate(end - start, slot, mayLeave(end - start, keyLength));
     copyBytes(this.arena.bytes(record), this.arena.start(record), bytes, start, end - start);
     this.slots.setRecord(slot, record);
@@ -136,7 +136,7 @@ export class KeyRecords {
     const { arena, valueBytesMax } = this;
     while (arena.hasMoreValuesThan(valueBytesMax)) this.makeCold(this.leastWanted());
     // The compiler would treat a field that is never written as a constant.
-    if (this.hasRoom === this.notesReads) this.notesReads = !this.hasRoom;
+    if (this.hasCapacity === this.notesReads) this.notesReads = !this.hasCapacity;
   }
 
   /** The slot of the next value that was not read since the last round. */
@@ -159,12 +159,12 @@ export class KeyRecords {
   }
 
   /** Whether there is room to bring back values that nobody has asked for. */
-  get hasRoom(): boolean {
+  get hasCapacity(): boolean {
     return this.arena.valueBytes <= this.quietBytesMax;
   }
 
   /** Whether there is room for a pair of this size. */
-  hasRoomFor(keyLength: number, size: number): boolean {
+  hasCapacityFor(keyLength: number, size: number): boolean {
     return !mayLeave(size, keyLength) || !this.arena.hasMoreValuesThan(this.valueBytesMax - size);
   }
 
@@ -173,7 +173,8 @@ export class KeyRecords {
    * its key, cold, and there is room.
    */
   warm(slot: number, bytes: Uint8Array, start: number, end: number, main: number, sub: number): void {
-    if (!this.isColdPair(slot, main, sub) || !this.hasRoomFor(keyLengthAt(bytes, start), end - start)) return;
+    if (!this.isColdKv(slot, main, sub) || !this.hasCapacityFor(keyLengthAt(bytes, start), end - start))
+      return;
     this.bringBack(slot, bytes, start, end);
   }
 
@@ -181,20 +182,20 @@ export class KeyRecords {
    * Called when a client's read has fetched a pair from the database. If it is cold, it comes back
    * into memory, and others leave.
    */
-  keepRead(slot: number, pair: Uint8Array, main: number, sub: number): void {
-    if (!this.isColdPair(slot, main, sub) || pair.length > this.valueBytesMax) return;
-    this.bringBack(slot, pair, 0, pair.length);
+  keepRead(slot: number, kv: Uint8Array, main: number, sub: number): void {
+    if (!this.isColdKv(slot, main, sub) || kv.length > this.valueBytesMax) return;
+    this.bringBack(slot, kv, 0, kv.length);
     this.keepWithinBound();
   }
 
-  private isColdPair(slot: number, main: number, sub: number): boolean {
+  private isColdKv(slot: number, main: number, sub: number): boolean {
     const { slots } = this;
     return (slots.flags(slot) & COLD) !== 0 && slots.mod(slot) === main && slots.sub(slot) === sub;
   }
 
   private bringBack(slot: number, bytes: Uint8Array, start: number, end: number): void {
     const previous = this.slots.record(slot);
-    this.copyPair(slot, bytes, start, end, keyLengthAt(bytes, start));
+    this.copyKv(slot, bytes, start, end, keyLengthAt(bytes, start));
     this.arena.retire(previous);
     this.slots.setFlags(slot, 0, COLD | READ_LATELY);
   }

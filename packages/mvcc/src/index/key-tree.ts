@@ -50,7 +50,7 @@ export class KeyTree {
   live = 0;
 
   /** The leaf of the path is at the left or right edge. */
-  private leafOnRim = true;
+  private leafAtEdge = true;
   /** The last key searched for does not begin with the prefix of its leaf. */
   private foreignPrefix = false;
 
@@ -79,34 +79,34 @@ export class KeyTree {
    */
   find(key: Uint8Array): number {
     let node = this.root;
-    let leftRim = true;
-    let rightRim = true;
+    let atLeftEdge = true;
+    let atRightEdge = true;
     const height = this.height;
     for (let level = 0; level < height; level++) {
       const words = this.branches.words(node);
       const at = this.branches.at(node);
-      const entry = this.childFor(words, at, key, leftRim || rightRim);
+      const entry = this.childFor(words, at, key, atLeftEdge || atRightEdge);
       this.pathNodes[level] = node;
       this.pathEntries[level] = entry;
-      if (entry > 0) leftRim = false;
-      if (entry < (words[at] as number) - 1) rightRim = false;
+      if (entry > 0) atLeftEdge = false;
+      if (entry < (words[at] as number) - 1) atRightEdge = false;
       node = words[at + NODE_HEADER + this.capacity + entry] as number;
     }
     this.pathNodes[height] = node;
-    this.leafOnRim = leftRim || rightRim;
+    this.leafAtEdge = atLeftEdge || atRightEdge;
     return this.findInLeaf(node, key);
   }
 
   /** Inserts a key where {@link find} has just searched for it in vain. */
   insert(slot: number, key: Uint8Array, isLive: boolean): void {
-    if (this.leafIsFull) this.balance.makeRoom(key);
+    if (this.leafIsFull) this.balance.ensureCapacity(key);
     const leaf = this.pathNodes[this.height] as number;
     const entry = this.pathEntries[this.height] as number;
     const words = this.leaves.words(leaf);
     const at = this.leaves.at(leaf);
     const entries = words[at] as number;
     if (this.foreignPrefix) this.nodes.setLeafPrefix(leaf, sharedLength(this.nodes.leafKey(leaf, 0), key));
-    else if (entries === 0 && this.leafOnRim) words[at + NODE_PREFIX] = key.length;
+    else if (entries === 0 && this.leafAtEdge) words[at + NODE_PREFIX] = key.length;
     const heads = at + NODE_HEADER;
     const slots = heads + this.capacity;
     for (let i = entries; i > entry; i--) {
@@ -250,7 +250,7 @@ export class KeyTree {
     const slots = heads + this.capacity;
     const prefix = words[at + NODE_PREFIX] as number;
     this.foreignPrefix = false;
-    if (this.leafOnRim && prefix > 0 && entries > 0) {
+    if (this.leafAtEdge && prefix > 0 && entries > 0) {
       const order = this.comparePrefix(
         this.arena,
         this.slots.record(slotOf(words[slots] as number)),
@@ -384,7 +384,7 @@ class TreeBalance {
   // ---- splits -----------------------------------------------------------------------------------
 
   /** Splits full nodes on the path, top down, until the leaf has room. */
-  makeRoom(key: Uint8Array): void {
+  ensureCapacity(key: Uint8Array): void {
     while (this.entriesAt(this.tree.height) === this.capacity) {
       let level = this.tree.height;
       while (level > 0 && this.entriesAt(level - 1) === this.capacity) level--;
@@ -530,7 +530,7 @@ class TreeBalance {
    */
   mergeLeaf(): void {
     if (this.tree.height === 0) return;
-    const left = this.leftOfPair(this.tree.height);
+    const left = this.leftOfKv(this.tree.height);
     if (left < 0) return;
     const level = this.tree.height - 1;
     const parent = this.tree.pathNodes[level] as number;
@@ -562,7 +562,7 @@ class TreeBalance {
       return;
     }
     if (entries >= this.capacity >> 2 && entries > 1) return;
-    const left = this.leftOfPair(level);
+    const left = this.leftOfKv(level);
     if (left < 0) return;
     const parent = this.tree.pathNodes[level - 1] as number;
     const a = this.nodes.child(parent, left);
@@ -601,7 +601,7 @@ class TreeBalance {
    * Entry in the parent of the left one of two siblings, one of which is the path's node at
    * `level`. −1: it has no sibling.
    */
-  private leftOfPair(level: number): number {
+  private leftOfKv(level: number): number {
     const entry = this.tree.pathEntries[level - 1] as number;
     if (entry + 1 < this.entriesAt(level - 1)) return entry;
     return entry - 1;

@@ -13,7 +13,7 @@ export interface BuiltTree {
 /** The nodes of one level from left to right, with the separator before each but the first. */
 interface BuiltLevel {
   readonly nodes: number[];
-  readonly lives: number[];
+  readonly liveCounts: number[];
   readonly separators: (Uint8Array | undefined)[];
 }
 
@@ -27,7 +27,7 @@ function evenParts(count: number, capacity: number): number[] {
 export function buildTree(nodes: TreeNodes, entries: Int32Array): BuiltTree {
   let level = buildLeaves(nodes, entries);
   let height = 0;
-  const live = level.lives.reduce((sum, count) => sum + count, 0);
+  const live = level.liveCounts.reduce((sum, count) => sum + count, 0);
   while (level.nodes.length > 1) {
     level = buildBranches(nodes, level);
     height++;
@@ -36,7 +36,7 @@ export function buildTree(nodes: TreeNodes, entries: Int32Array): BuiltTree {
 }
 
 function buildLeaves(nodes: TreeNodes, entries: Int32Array): BuiltLevel {
-  const level: BuiltLevel = { nodes: [], lives: [], separators: [] };
+  const level: BuiltLevel = { nodes: [], liveCounts: [], separators: [] };
   const bounds = evenParts(entries.length, nodes.capacity);
   for (let part = 0; part + 1 < bounds.length; part++) {
     const leaf = nodes.leaves.allocate();
@@ -59,7 +59,7 @@ function buildLeaves(nodes: TreeNodes, entries: Int32Array): BuiltLevel {
         : new Uint8Array(shortestBetween(nodes.lastKey(before), nodes.leafKey(leaf, 0))),
     );
     level.nodes.push(leaf);
-    level.lives.push(live);
+    level.liveCounts.push(live);
   }
   level.nodes.forEach((leaf, i) => {
     nodes.refreshLeafPrefix(leaf, level.separators[i], level.separators[i + 1]);
@@ -68,7 +68,7 @@ function buildLeaves(nodes: TreeNodes, entries: Int32Array): BuiltLevel {
 }
 
 function buildBranches(nodes: TreeNodes, below: BuiltLevel): BuiltLevel {
-  const level: BuiltLevel = { nodes: [], lives: [], separators: [] };
+  const level: BuiltLevel = { nodes: [], liveCounts: [], separators: [] };
   const bounds = evenParts(below.nodes.length, nodes.capacity);
   for (let part = 0; part + 1 < bounds.length; part++) {
     const branch = nodes.branches.allocate();
@@ -81,15 +81,15 @@ function buildBranches(nodes: TreeNodes, below: BuiltLevel): BuiltLevel {
     for (let i = from; i < to; i++) {
       const separator = below.separators[i];
       words[children + i - from] = below.nodes[i] as number;
-      words[children + nodes.capacity + i - from] = below.lives[i] as number;
+      words[children + nodes.capacity + i - from] = below.liveCounts[i] as number;
       words[children + 2 * nodes.capacity + i - from] =
         i === from || separator === undefined ? 0 : nodes.storeSeparator(separator);
-      live += below.lives[i] as number;
+      live += below.liveCounts[i] as number;
     }
     words[at] = to - from;
     nodes.refreshBranchPrefix(branch, below.separators[from], below.separators[to]);
     level.nodes.push(branch);
-    level.lives.push(live);
+    level.liveCounts.push(live);
     level.separators.push(below.separators[from]);
   }
   return level;

@@ -14,7 +14,7 @@ import { slotOf } from "../index/tree-nodes.ts";
 import { parsed, parseKeyValue, readLease } from "../records/key-value.ts";
 import type { StoreState } from "../state/store-state.ts";
 import type { Progress } from "../state/store-types.ts";
-import { costOfBytes, newestPair, storedPair } from "./pair-reader.ts";
+import { costOfBytes, newestKv, storedKv } from "./key-value-reader.ts";
 import { rangeHigh } from "./range-scan.ts";
 
 /** So many keys cost as much as one whose record is read, if only their revisions are compared. */
@@ -118,11 +118,11 @@ export class CompareScan {
   private holdsFor(slot: number): boolean | Miss {
     const { target } = this.compare;
     if (target === CompareTarget.VALUE) {
-      const pair = this.pairOf(slot);
-      if (pair === MISS) return MISS;
-      const isPair = parseKeyValue(pair, 0, pair.length);
-      assert(isPair, "a record is a pair");
-      const value = pair.subarray(parsed.valueStart, parsed.valueEnd);
+      const kv = this.kvOf(slot);
+      if (kv === MISS) return MISS;
+      const isKeyValue = parseKeyValue(kv, 0, kv.length);
+      assert(isKeyValue, "a record is a pair");
+      const value = kv.subarray(parsed.valueStart, parsed.valueEnd);
       return this.satisfies(compareBytes(value, valueOperand(this.compare)));
     }
     if (target === CompareTarget.LEASE) {
@@ -139,17 +139,17 @@ export class CompareScan {
     );
   }
 
-  private pairOf(slot: number): Uint8Array | Miss {
-    if (this.isNewest(slot)) return newestPair(this.state, slot);
-    return storedPair(this.state, change.main, change.sub);
+  private kvOf(slot: number): Uint8Array | Miss {
+    if (this.isNewest(slot)) return newestKv(this.state, slot);
+    return storedKv(this.state, change.main, change.sub);
   }
 
   private leaseOf(slot: number): bigint | Miss {
     if (this.isNewest(slot)) return this.state.index.records.lease(slot);
-    const pair = storedPair(this.state, change.main, change.sub);
-    if (pair === MISS) return MISS;
-    parseKeyValue(pair, 0, pair.length);
-    return parsed.leaseStart === 0 ? 0n : readLease(pair, parsed.leaseStart);
+    const kv = storedKv(this.state, change.main, change.sub);
+    if (kv === MISS) return MISS;
+    parseKeyValue(kv, 0, kv.length);
+    return parsed.leaseStart === 0 ? 0n : readLease(kv, parsed.leaseStart);
   }
 
   private satisfies(order: number): boolean {

@@ -24,16 +24,16 @@ export class CountScan {
     this.high = high;
     this.isEverything = high === undefined && (low.length === 0 || (low.length === 1 && low[0] === 0));
     this.count = index.countLive(low, high);
-    this.end = index.lives.end;
-    this.position = revision >= index.newestRevision ? this.end : index.lives.positionAfter(revision);
+    this.end = index.generations.end;
+    this.position = revision >= index.newestRevision ? this.end : index.generations.positionAfter(revision);
   }
 
   /** Returns true when the count is known. */
   run(budget: number): boolean {
     const stop = Math.min(this.end, this.position + budget * ENTRIES_PER_UNIT);
-    const { lives } = this.index;
+    const { generations } = this.index;
     for (let position = this.position; position < stop; position++) {
-      const entry = lives.entryAt(position);
+      const entry = generations.entryAt(position);
       if (entry >= 0) {
         if (this.isInRange(entry)) this.count--;
       } else if (this.isInRange(~entry)) this.count++;

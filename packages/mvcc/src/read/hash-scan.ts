@@ -16,11 +16,11 @@ const BYTES_PER_RECORD = 128;
 const EVERYTHING = new Uint8Array(0);
 const change = new ResolvedChange();
 
-type Outcome = NonNullable<HashTask["outcome"]>;
+type HashResult = NonNullable<HashTask["outcome"]>;
 
 /** A hash that is already known, from a compaction. */
 export class KnownHash implements HashTask {
-  readonly outcome: Outcome;
+  readonly outcome: HashResult;
 
   constructor(result: HashOutcome) {
     this.outcome = { error: undefined, result };
@@ -36,7 +36,7 @@ export class KnownHash implements HashTask {
 }
 
 export class HashScan implements HashTask {
-  outcome: Outcome | undefined;
+  outcome: HashResult | undefined;
   /** The requested revision. The first slice replaces it by the real one. */
   private revision: number;
   /**
@@ -106,7 +106,7 @@ export class HashScan implements HashTask {
     const hashing = this.hashing as RevisionHash;
     // A record without a value marks a raised revision. The original treats it as a key that stays
     // live.
-    const isKept = hashing.asksForKept(main) && (end === start || this.isKept(main, sub, bytes, start));
+    const isKept = hashing.needsKeepCheck(main) && (end === start || this.isKept(main, sub, bytes, start));
     hashing.add(main, sub, tombstone, isKept, bytes, start, end);
     this.left -= 1 + Math.floor((end - start) / BYTES_PER_RECORD);
     return this.left > 0;

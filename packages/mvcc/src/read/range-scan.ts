@@ -18,9 +18,9 @@ import { withoutValue } from "../records/key-value.ts";
 import type { StoreState } from "../state/store-state.ts";
 import type { Progress } from "../state/store-types.ts";
 import { CountScan } from "./count-scan.ts";
-import { PairList } from "./pair-list.ts";
-import { costOfBytes, PairReader } from "./pair-reader.ts";
-import { PAIRS_TAG } from "./responses.ts";
+import { KeyValueList } from "./key-value-list.ts";
+import { costOfBytes, KeyValueReader } from "./key-value-reader.ts";
+import { KVS_TAG } from "./responses.ts";
 import { SortedChanges } from "./sorted-changes.ts";
 
 /**
@@ -38,7 +38,7 @@ const chosen = new Int32Array(NODE_ENTRIES_LIMIT);
 
 export class RangeScan {
   readonly revision: number;
-  readonly pairs: PairList;
+  readonly kvs: KeyValueList;
   count = 0;
   more = false;
   /** What remained of the last slice's budget. */
@@ -51,7 +51,7 @@ export class RangeScan {
   private readonly limit: number;
   /** Number of pairs or changes to collect on the walk. */
   private readonly walkLimit: number;
-  private readonly reader: PairReader;
+  private readonly reader: KeyValueReader;
   private changes: SortedChanges | undefined;
   private phase: Phase = "count";
   private counting: CountScan | undefined;
@@ -59,17 +59,17 @@ export class RangeScan {
   private low: Uint8Array;
   private fetched = 0;
 
-  /** The store must be readable at `revision`. `tag`: see {@link PairList}. */
-  constructor(state: StoreState, request: RangeRequest, revision: number, tag = PAIRS_TAG) {
+  /** The store must be readable at `revision`. `tag`: see {@link KeyValueList}. */
+  constructor(state: StoreState, request: RangeRequest, revision: number, tag = KVS_TAG) {
     this.state = state;
     this.request = request;
     this.revision = revision;
-    this.pairs = new PairList(state.index.arena, tag);
+    this.kvs = new KeyValueList(state.index.arena, tag);
     this.low = request.key;
     this.high = rangeHigh(request.key, request.rangeEnd);
     this.limit = request.limit > 0 ? request.limit : Number.POSITIVE_INFINITY;
     const keysOnly = request.keysOnly && request.sortTarget !== SortTarget.VALUE;
-    this.reader = new PairReader(state, this.pairs, keysOnly, request.rangeEnd.length === 0);
+    this.reader = new KeyValueReader(state, this.kvs, keysOnly, request.rangeEnd.length === 0);
     const isFiltered = hasFilters(request);
     const isKeyOrder = request.sortTarget === SortTarget.KEY && request.sortOrder !== SortOrder.DESCEND;
     if (!request.countOnly && (isFiltered || !isKeyOrder)) {
@@ -101,17 +101,17 @@ export class RangeScan {
       case "count":
         return this.runCount(budget);
       case "walk":
-        return this.changes === undefined ? this.walkPairs(budget) : this.walkChanges(budget, this.changes);
+        return this.changes === undefined ? this.walkKvs(budget) : this.walkChanges(budget, this.changes);
       case "sort":
         return this.runSort(budget, this.changes as SortedChanges);
       case "fetch":
-        return this.fetchPairs(budget, this.changes as SortedChanges);
+        return this.fetchKvs(budget, this.changes as SortedChanges);
     }
   }
 
   /** Memory of what was collected so far. */
   get heldBytes(): number {
-    return this.pairs.size + (this.changes?.heldBytes ?? 0);
+    return this.kvs.size + (this.changes?.heldBytes ?? 0);
   }
 
   /**
@@ -124,7 +124,7 @@ export class RangeScan {
 
   /** Makes the pairs collected so far independent of the arena. */
   detach(): void {
-    this.pairs.detach();
+    this.kvs.detach();
   }
 
   private pause(progress: Progress): Progress {
@@ -181,12 +181,12 @@ export class RangeScan {
       return 1;
     }
     this.reader.add(slot, shared);
-    return 1 + costOfBytes(this.pairs.size);
+    return 1 + costOfBytes(this.kvs.size);
   }
 
   // ---- walking ----------------------------------------------------------------------------------
 
-  private walkPairs(budget: number): number {
+  private walkKvs(budget: number): number {
     const { index } = this.state;
     const isNewest = this.revision >= index.newestRevision;
     const cursor = this.openCursor(isNewest);
@@ -195,22 +195,22 @@ export class RangeScan {
     let batch = FIRST_BATCH;
     for (;;) {
       while (cursor.entry < cursor.end) {
-        const room = Math.min(this.walkLimit - this.pairs.count, budget - visited, batch);
-        if (room <= 0 || this.reader.mustWait) break;
+        const capacity = Math.min(this.walkLimit - this.kvs.count, budget - visited, batch);
+        if (capacity <= 0 || this.reader.mustWait) break;
         const from = cursor.entry;
-        const sizeBefore = this.pairs.size;
-        cursor.entry = Math.min(cursor.end, from + room);
+        const sizeBefore = this.kvs.size;
+        cursor.entry = Math.min(cursor.end, from + capacity);
         last = slotOf(cursor.words[cursor.slots + cursor.entry - 1] as number);
         if (isNewest) this.addNewestOf(cursor, from);
         else this.addVisibleOf(cursor, from);
-        const bytes = this.pairs.size - sizeBefore;
+        const bytes = this.kvs.size - sizeBefore;
         visited += cursor.entry - from + costOfBytes(bytes);
         batch =
           bytes > BATCH_BYTES || this.reader.hasGaps
             ? Math.max(1, batch >> 2)
             : Math.min(batch * 8, NODE_ENTRIES_LIMIT);
       }
-      if (this.pairs.count >= this.walkLimit) return this.endWalk(visited, last);
+      if (this.kvs.count >= this.walkLimit) return this.endWalk(visited, last);
       if (cursor.entry < cursor.end) {
         this.keepPlace(last);
         return visited;
@@ -258,7 +258,7 @@ export class RangeScan {
     this.phase = "done";
     if (this.more && this.isSettled) {
       const { low, high, revision } = this;
-      this.state.countMemo.remember(revision, low, high, this.count - this.pairs.count);
+      this.state.countMemo.remember(revision, low, high, this.count - this.kvs.count);
     }
     return Math.max(visited, 1);
   }
@@ -313,17 +313,17 @@ export class RangeScan {
     return 1;
   }
 
-  private fetchPairs(budget: number, changes: SortedChanges): number {
+  private fetchKvs(budget: number, changes: SortedChanges): number {
     const wanted = Math.min(changes.count, this.limit);
     let done = 0;
     let last = -1;
     while (this.fetched < wanted && done < budget && !this.reader.mustWait) {
-      const sizeBefore = this.pairs.size;
+      const sizeBefore = this.kvs.size;
       last = changes.read(this.fetched++, shared);
-      const pair = changes.pair;
-      if (pair === undefined) this.reader.add(last, shared);
-      else this.pairs.addBytes(this.request.keysOnly ? withoutValue(pair, 0, pair.length) : pair);
-      done += 1 + costOfBytes(this.pairs.size - sizeBefore);
+      const kv = changes.kv;
+      if (kv === undefined) this.reader.add(last, shared);
+      else this.kvs.addBytes(this.request.keysOnly ? withoutValue(kv, 0, kv.length) : kv);
+      done += 1 + costOfBytes(this.kvs.size - sizeBefore);
     }
     this.keepPlace(last);
     if (this.fetched === wanted) {

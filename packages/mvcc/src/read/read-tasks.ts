@@ -2,7 +2,7 @@
 
 import { createRangeRequest, type RangeRequest, SortTarget } from "@etcd-ts/proto";
 import type { PinnedReader, StoreState } from "../state/store-state.ts";
-import type { Outcome, Progress, RangeStreamTask, ReadTask, StoreError } from "../state/store-types.ts";
+import type { Progress, RangeStreamTask, ReadTask, StoreError, TaskResult } from "../state/store-types.ts";
 import { RangeScan } from "./range-scan.ts";
 import { rangeResponse, rangeStreamResponse } from "./responses.ts";
 
@@ -11,13 +11,13 @@ const NO_HEADER = new Uint8Array(0);
 const FIRST_CHUNK_KEYS = 10;
 
 /** Why a read at `revision` is refused. 0 or below means the newest revision. */
-export function readRefusal(state: StoreState, revision: number): StoreError | undefined {
+export function readError(state: StoreState, revision: number): StoreError | undefined {
   if (revision > state.currentRevision) return "ErrGRPCFutureRev";
   return revision > 0 && revision < state.compactRevision ? "ErrGRPCCompacted" : undefined;
 }
 
 export class RangeTask implements ReadTask, PinnedReader {
-  outcome: Outcome | undefined;
+  outcome: TaskResult | undefined;
   /** Fixed by the first slice. */
   revision = 0;
   private readonly state: StoreState;
@@ -31,7 +31,7 @@ export class RangeTask implements ReadTask, PinnedReader {
   }
 
   get readBytes(): number {
-    return this.reading?.pairs.size ?? 0;
+    return this.reading?.kvs.size ?? 0;
   }
 
   get heldBytes(): number {
@@ -46,9 +46,9 @@ export class RangeTask implements ReadTask, PinnedReader {
       this.state.readers.add(this);
       return progress;
     }
-    const { pairs, more, count } = this.reading;
+    const { kvs, more, count } = this.reading;
     const header = this.state.headers.encode(this.currentRevision);
-    this.outcome = { error: undefined, response: rangeResponse(header, pairs, more, count) };
+    this.outcome = { error: undefined, response: rangeResponse(header, kvs, more, count) };
     this.close();
     return "done";
   }
@@ -59,7 +59,7 @@ export class RangeTask implements ReadTask, PinnedReader {
 
   private begin(): RangeScan | undefined {
     const { state, request } = this;
-    const error = readRefusal(state, request.revision);
+    const error = readError(state, request.revision);
     if (error !== undefined) {
       this.outcome = { error, response: undefined };
       return undefined;
@@ -75,7 +75,7 @@ export class RangeTask implements ReadTask, PinnedReader {
  * slow receiver can get an error after some chunks, because of a compaction.
  */
 export class StreamTask implements RangeStreamTask, PinnedReader {
-  outcome: Outcome | undefined;
+  outcome: TaskResult | undefined;
   ended = false;
   /** The requested revision, until the first slice fixes it. */
   revision: number;
@@ -105,7 +105,7 @@ export class StreamTask implements RangeStreamTask, PinnedReader {
   }
 
   get readBytes(): number {
-    return this.reading?.pairs.size ?? 0;
+    return this.reading?.kvs.size ?? 0;
   }
 
   get heldBytes(): number {
@@ -114,7 +114,7 @@ export class StreamTask implements RangeStreamTask, PinnedReader {
 
   run(budget: number): Progress {
     if (this.reading === undefined) {
-      const error = readRefusal(this.state, this.revision);
+      const error = readError(this.state, this.revision);
       if (error !== undefined) {
         this.outcome = { error, response: undefined };
         this.ended = true;
@@ -157,12 +157,12 @@ export class StreamTask implements RangeStreamTask, PinnedReader {
 
   private endChunk(chunk: RangeScan): void {
     if (this.total < 0) this.total = chunk.count;
-    this.keysLeft -= chunk.pairs.count;
+    this.keysLeft -= chunk.kvs.count;
     this.low = chunk.nextLow;
     this.ended = !chunk.more || this.keysLeft <= 0;
     const response = this.ended
-      ? rangeResponse(this.state.headers.encode(this.currentRevision), chunk.pairs, chunk.more, this.total)
-      : rangeResponse(NO_HEADER, chunk.pairs, false, 0);
+      ? rangeResponse(this.state.headers.encode(this.currentRevision), chunk.kvs, chunk.more, this.total)
+      : rangeResponse(NO_HEADER, chunk.kvs, false, 0);
     this.outcome = { error: undefined, response: rangeStreamResponse(response) };
     if (response.size < this.requestBytesMax / 2) this.chunkKeys *= 2;
     else if (response.size > this.requestBytesMax * 2)

@@ -12,12 +12,12 @@
 
 import { sizeOfVarint, writeVarint } from "@etcd-ts/proto";
 import type { EncodedMessage } from "../state/store-types.ts";
-import type { PairList } from "./pair-list.ts";
+import type { KeyValueList } from "./key-value-list.ts";
 
 /** Tag of `kvs` and of `prev_kv`: field 2, bytes. */
-export const PAIRS_TAG = 0x12;
+export const KVS_TAG = 0x12;
 /** Tag of `prev_kvs`: field 3, bytes. */
-export const DELETED_PAIRS_TAG = 0x1a;
+export const PREV_KVS_TAG = 0x1a;
 const MORE_TAG = 0x18;
 const COUNT_TAG = 0x20;
 const DELETED_TAG = 0x10;
@@ -34,29 +34,29 @@ export const OP_TXN = 0x22;
 const NOTHING = new Uint8Array(0);
 
 /** Bytes, then pairs, then bytes. */
-class PairsMessage implements EncodedMessage {
+class KeyValuesMessage implements EncodedMessage {
   readonly size: number;
   private readonly before: Uint8Array;
-  private readonly pairs: PairList | undefined;
+  private readonly kvs: KeyValueList | undefined;
   private readonly after: Uint8Array;
 
-  constructor(before: Uint8Array, pairs: PairList | undefined, after: Uint8Array) {
+  constructor(before: Uint8Array, kvs: KeyValueList | undefined, after: Uint8Array) {
     this.before = before;
-    this.pairs = pairs;
+    this.kvs = kvs;
     this.after = after;
-    this.size = before.length + (pairs?.size ?? 0) + after.length;
+    this.size = before.length + (kvs?.size ?? 0) + after.length;
   }
 
   writeTo(target: Uint8Array, position: number): number {
     target.set(this.before, position);
     position += this.before.length;
-    if (this.pairs !== undefined) position = this.pairs.writeTo(target, position);
+    if (this.kvs !== undefined) position = this.kvs.writeTo(target, position);
     target.set(this.after, position);
     return position + this.after.length;
   }
 
-  pieces(): readonly Uint8Array[] {
-    return [this.before, ...(this.pairs?.toPieces() ?? []), this.after];
+  chunks(): readonly Uint8Array[] {
+    return [this.before, ...(this.kvs?.toChunks() ?? []), this.after];
   }
 }
 
@@ -78,11 +78,11 @@ class WrappedMessage implements EncodedMessage {
     return this.inner.writeTo(target, position);
   }
 
-  pieces(): readonly Uint8Array[] {
+  chunks(): readonly Uint8Array[] {
     const head = new Uint8Array(1 + sizeOfVarint(this.inner.size));
     head[0] = this.tag;
     writeVarint(head, 1, this.inner.size);
-    return [head, ...piecesOf(this.inner)];
+    return [head, ...chunksOf(this.inner)];
   }
 }
 
@@ -112,14 +112,14 @@ class TxnMessage implements EncodedMessage {
     return position;
   }
 
-  pieces(): readonly Uint8Array[] {
+  chunks(): readonly Uint8Array[] {
     const succeeded = this.succeeded ? [new Uint8Array([SUCCEEDED_TAG, 1])] : [];
-    return [this.header, ...succeeded, ...this.responses.flatMap(piecesOf)];
+    return [this.header, ...succeeded, ...this.responses.flatMap(chunksOf)];
   }
 }
 
-function piecesOf(message: EncodedMessage): readonly Uint8Array[] {
-  if (message.pieces !== undefined) return message.pieces();
+function chunksOf(message: EncodedMessage): readonly Uint8Array[] {
+  if (message.chunks !== undefined) return message.chunks();
   const bytes = new Uint8Array(message.size);
   message.writeTo(bytes, 0);
   return [bytes];
@@ -127,28 +127,28 @@ function piecesOf(message: EncodedMessage): readonly Uint8Array[] {
 
 export function rangeResponse(
   header: Uint8Array,
-  pairs: PairList | undefined,
+  kvs: KeyValueList | undefined,
   more: boolean,
   count: number,
 ): EncodedMessage {
-  return new PairsMessage(header, pairs, moreAndCount(more, count));
+  return new KeyValuesMessage(header, kvs, moreAndCount(more, count));
 }
 
-export function putResponse(header: Uint8Array, previous: PairList | undefined): EncodedMessage {
-  return new PairsMessage(header, previous, NOTHING);
+export function putResponse(header: Uint8Array, previous: KeyValueList | undefined): EncodedMessage {
+  return new KeyValuesMessage(header, previous, NOTHING);
 }
 
 export function deleteRangeResponse(
   header: Uint8Array,
   deleted: number,
-  previous: PairList | undefined,
+  previous: KeyValueList | undefined,
 ): EncodedMessage {
-  if (deleted === 0) return new PairsMessage(header, undefined, NOTHING);
+  if (deleted === 0) return new KeyValuesMessage(header, undefined, NOTHING);
   const before = new Uint8Array(header.length + 1 + sizeOfVarint(deleted));
   before.set(header);
   before[header.length] = DELETED_TAG;
   writeVarint(before, header.length + 1, deleted);
-  return new PairsMessage(before, previous, NOTHING);
+  return new KeyValuesMessage(before, previous, NOTHING);
 }
 
 export function txnResponse(

@@ -12,7 +12,7 @@ import { MergeSort } from "../index/merge-sort.ts";
 import { parsed, parseKeyValue } from "../records/key-value.ts";
 import type { StoreState } from "../state/store-state.ts";
 import type { Progress } from "../state/store-types.ts";
-import { costOfBytes, FetchSize, storedPair } from "./pair-reader.ts";
+import { costOfBytes, FetchSize, storedKv } from "./key-value-reader.ts";
 
 const FIELDS = 5;
 /** By sort target: the field that it compares. */
@@ -24,7 +24,7 @@ const SORT_FIELD: Readonly<Record<number, number>> = {
 /** How much of two values is compared at a time. */
 const BLOCK_BYTES = 8 * 1024;
 /** What a loaded pair takes in addition to its bytes. */
-const PAIR_OVERHEAD_BYTES = 500;
+const KV_OVERHEAD_BYTES = 500;
 
 export class SortedChanges {
   /** Number of changes that were found. */
@@ -36,7 +36,7 @@ export class SortedChanges {
   private kept = 0;
   private readonly keepsFirst: boolean;
   /** The pair of the change last read, if the order needed it. */
-  pair: Uint8Array | undefined;
+  kv: Uint8Array | undefined;
   private readonly state: StoreState;
   private readonly target: number;
   private readonly descending: boolean;
@@ -47,9 +47,9 @@ export class SortedChanges {
   /**
    * For an order by value: the pairs, in key order, and the indexes of those that wait for pages.
    */
-  private pairs: (Uint8Array | undefined)[] = [];
+  private kvs: (Uint8Array | undefined)[] = [];
   private values: (Uint8Array | undefined)[] = [];
-  private pairBytes = 0;
+  private kvBytes = 0;
   private missing: number[] = [];
   private readonly fetchSize = new FetchSize();
   private sorting: MergeSort | undefined;
@@ -63,7 +63,7 @@ export class SortedChanges {
   }
 
   get heldBytes(): number {
-    return this.fields.byteLength + this.pairBytes;
+    return this.fields.byteLength + this.kvBytes;
   }
 
   add(slot: number, change: ResolvedChange): void {
@@ -92,20 +92,20 @@ export class SortedChanges {
   /** Loads the values that an order by value compares. */
   load(budget: number): Progress {
     if (this.target !== SortTarget.VALUE) return "done";
-    const bytesBefore = this.pairBytes;
-    const missing = this.missing.filter((at) => !this.loadPair(at));
-    if (missing.length < this.missing.length) this.fetchSize.onFetched(this.pairBytes - bytesBefore);
+    const bytesBefore = this.kvBytes;
+    const missing = this.missing.filter((at) => !this.loadKv(at));
+    if (missing.length < this.missing.length) this.fetchSize.onFetched(this.kvBytes - bytesBefore);
     this.missing = missing;
     let left = budget;
-    while (this.pairs.length < this.kept && left-- > 0 && missing.length < this.fetchSize.pairs) {
-      const at = this.pairs.length;
-      this.pairs.push(undefined);
+    while (this.kvs.length < this.kept && left-- > 0 && missing.length < this.fetchSize.kvs) {
+      const at = this.kvs.length;
+      this.kvs.push(undefined);
       this.values.push(undefined);
-      if (this.loadPair(at)) left -= costOfBytes((this.pairs[at] as Uint8Array).length);
+      if (this.loadKv(at)) left -= costOfBytes((this.kvs[at] as Uint8Array).length);
       else missing.push(at);
     }
     if (missing.length > 0) return "miss";
-    return this.pairs.length < this.kept ? "more" : "done";
+    return this.kvs.length < this.kept ? "more" : "done";
   }
 
   /** Returns true when everything is sorted. */
@@ -125,7 +125,7 @@ export class SortedChanges {
     change.sub = this.fields[at + 2] as number;
     change.create = this.fields[at + 3] as number;
     change.version = this.fields[at + 4] as number;
-    this.pair = this.pairs[item];
+    this.kv = this.kvs[item];
     return this.fields[at] as number;
   }
 
@@ -155,7 +155,7 @@ export class SortedChanges {
   }
 
   /** Copies a pair from memory or from the database. Returns false if its page is missing. */
-  private loadPair(item: number): boolean {
+  private loadKv(item: number): boolean {
     const at = item * FIELDS;
     const slot = this.fields[at] as number;
     const main = this.fields[at + 1] as number;
@@ -163,25 +163,25 @@ export class SortedChanges {
     const { index } = this.state;
     if (index.slots.mod(slot) === main && index.slots.sub(slot) === sub && !index.records.isCold(slot)) {
       // A buffer of the pool: memory of its own for each pair takes ten times as long.
-      this.setPair(item, Buffer.from(index.arena.view(index.slots.record(slot))));
+      this.setKv(item, Buffer.from(index.arena.view(index.slots.record(slot))));
       return true;
     }
-    const pair = storedPair(this.state, main, sub);
-    if (pair === MISS) return false;
-    this.setPair(item, pair);
+    const kv = storedKv(this.state, main, sub);
+    if (kv === MISS) return false;
+    this.setKv(item, kv);
     return true;
   }
 
-  private setPair(item: number, pair: Uint8Array): void {
-    this.pairs[item] = pair;
-    this.pairBytes += pair.length + PAIR_OVERHEAD_BYTES;
-    this.values[item] = valueIn(pair);
+  private setKv(item: number, kv: Uint8Array): void {
+    this.kvs[item] = kv;
+    this.kvBytes += kv.length + KV_OVERHEAD_BYTES;
+    this.values[item] = valueIn(kv);
   }
 }
 
 /** The value within an encoded pair. */
-function valueIn(pair: Uint8Array): Uint8Array {
-  const isPair = parseKeyValue(pair, 0, pair.length);
-  assert(isPair, "a record is a pair");
-  return pair.subarray(parsed.valueStart, parsed.valueEnd);
+function valueIn(kv: Uint8Array): Uint8Array {
+  const isKeyValue = parseKeyValue(kv, 0, kv.length);
+  assert(isKeyValue, "a record is a pair");
+  return kv.subarray(parsed.valueStart, parsed.valueEnd);
 }

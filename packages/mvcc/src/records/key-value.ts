@@ -241,15 +241,15 @@ export function readLease(bytes: Uint8Array, position: number): bigint {
 
 /** The lease of an encoded pair; 0n: none. */
 export function leaseOf(bytes: Uint8Array, start: number, end: number): bigint {
-  const isPair = parseKeyValue(bytes, start, end);
-  assert(isPair, "a record is a pair");
+  const isKeyValue = parseKeyValue(bytes, start, end);
+  assert(isKeyValue, "a record is a pair");
   return parsed.leaseStart === 0 ? 0n : readLease(bytes, parsed.leaseStart);
 }
 
 /** A copy of an encoded pair without its value. */
 export function withoutValue(bytes: Uint8Array, start: number, end: number): Uint8Array {
-  const isPair = parseKeyValue(bytes, start, end);
-  assert(isPair, "a record is a pair");
+  const isKeyValue = parseKeyValue(bytes, start, end);
+  assert(isKeyValue, "a record is a pair");
   if (parsed.valueEnd === parsed.valueStart) return new Uint8Array(bytes.subarray(start, end));
   const tail = parsed.valueEnd;
   const head =

@@ -37,7 +37,7 @@ export class RecordCheck {
    * raises the revision.
    */
   next(
-    livesFrom: number,
+    generationsFrom: number,
     main: number,
     sub: number,
     tombstone: boolean,
@@ -45,15 +45,15 @@ export class RecordCheck {
     start: number,
     end: number,
   ): boolean {
-    this.mustFollow(livesFrom, main, sub);
+    this.mustFollow(generationsFrom, main, sub);
     this.lastMain = main;
     this.lastSub = sub;
     if (end === start) {
-      mustBeRaised(livesFrom, main, sub, tombstone);
+      mustBeRaised(generationsFrom, main, sub, tombstone);
       return false;
     }
     if (!parseKeyValue(bytes, start, end)) throw damaged(main, sub, "it is no key-value pair");
-    if (!tombstone) mustBePairOf(main, sub);
+    if (!tombstone) mustBeKvOf(main, sub);
     return true;
   }
 
@@ -61,27 +61,27 @@ export class RecordCheck {
    * Revisions must ascend. Above the last compaction none may be missing, since each of them
    * changed something.
    */
-  private mustFollow(livesFrom: number, main: number, sub: number): void {
+  private mustFollow(generationsFrom: number, main: number, sub: number): void {
     const { lastMain, lastSub } = this;
     const isNext = main === lastMain ? sub > lastSub : main > lastMain;
     if (!isNext) throw damaged(main, sub, `it follows revision ${lastMain}.${lastSub}`);
-    if (main < livesFrom) return;
+    if (main < generationsFrom) return;
     const isWhole =
       main === lastMain
         ? sub === lastSub + 1
-        : sub === 0 && main === Math.max(lastMain, livesFrom - 1, REVISION_OF_EMPTY) + 1;
+        : sub === 0 && main === Math.max(lastMain, generationsFrom - 1, REVISION_OF_EMPTY) + 1;
     if (!isWhole) throw damaged(main, sub, "the one before it is missing");
   }
 }
 
 /** A record without a value raises the revision. Everything up to it must count as compacted. */
-function mustBeRaised(livesFrom: number, main: number, sub: number, tombstone: boolean): void {
-  const isRaised = sub === 0 && !tombstone && main < livesFrom;
+function mustBeRaised(generationsFrom: number, main: number, sub: number, tombstone: boolean): void {
+  const isRaised = sub === 0 && !tombstone && main < generationsFrom;
   if (!isRaised) throw damaged(main, sub, "it is empty");
 }
 
 /** The pair that was just parsed must name this revision. */
-function mustBePairOf(main: number, sub: number): void {
+function mustBeKvOf(main: number, sub: number): void {
   const { create, mod, version } = parsed;
   if (mod !== main) throw damaged(main, sub, `its pair is of revision ${mod}`);
   if (create < 1 || create > main || version < 1) {
@@ -90,9 +90,9 @@ function mustBePairOf(main: number, sub: number): void {
 }
 
 /** Checks a single record. */
-export function mustBeRecordOf(pair: Uint8Array, main: number, sub: number): void {
-  if (!parseKeyValue(pair, 0, pair.length)) throw damaged(main, sub, "it is no key-value pair");
-  mustBePairOf(main, sub);
+export function mustBeRecordOf(kv: Uint8Array, main: number, sub: number): void {
+  if (!parseKeyValue(kv, 0, kv.length)) throw damaged(main, sub, "it is no key-value pair");
+  mustBeKvOf(main, sub);
 }
 
 export function damaged(main: number, sub: number, fault: string): DamagedRecordError {

@@ -30,7 +30,7 @@ export class RevisionHash {
   }
 
   /** Whether {@link add} needs to know if the record is kept. */
-  asksForKept(main: number): boolean {
+  needsKeepCheck(main: number): boolean {
     return main <= this.compactRevision && !this.keepsNothing;
   }
 
@@ -43,7 +43,7 @@ export class RevisionHash {
     start: number,
     end: number,
   ): void {
-    if (this.asksForKept(main) && !isKept) return;
+    if (this.needsKeepCheck(main) && !isKept) return;
     if (tombstone && main === this.compactRevision) return;
     const keyLength = writeRevisionKey(scratch, main, sub, tombstone);
     this.crc = crc32cUpdate(this.crc, scratch, 0, keyLength);

@@ -52,7 +52,7 @@ export class IndexRestore {
   readonly add: VisitRecord = (main, sub, tombstone, bytes, start, end) => {
     const { index } = this;
     this.count++;
-    if (!this.check.next(index.livesFrom, main, sub, tombstone, bytes, start, end)) return true;
+    if (!this.check.next(index.generationsFrom, main, sub, tombstone, bytes, start, end)) return true;
     if (tombstone) this.addTombstone(keyIn(bytes, start), main, sub);
     else this.addPut(bytes, start, end, main, sub);
     this.untilReclaim -= 1 + ((end - start) >>> 10);
@@ -95,9 +95,9 @@ export class IndexRestore {
     leaseStart: number,
   ): void {
     const { records, slots } = this.index;
-    const isCold = this.staysCold || !records.hasRoomFor(key.length, end - start);
+    const isCold = this.staysCold || !records.hasCapacityFor(key.length, end - start);
     if (isCold) records.setKey(slot, key, leaseStart === 0 ? 0n : readLease(bytes, leaseStart));
-    else records.copyPair(slot, bytes, start, end, key.length);
+    else records.copyKv(slot, bytes, start, end, key.length);
     const flags = LIVE | (leaseStart === 0 ? 0 : LEASED) | (isCold ? COLD : 0);
     slots.setFlags(slot, flags, LEASED | COLD | READ_LATELY);
   }

@@ -37,7 +37,7 @@ export function markedRevisions({ finished, scheduled }: CompactionMarks): Marke
 }
 
 /** Births and deaths below this revision are not kept. */
-export function livesFromOf({ finished, scheduled }: MarkedRevisions): number {
+export function generationsFromOf({ finished, scheduled }: MarkedRevisions): number {
   return Math.max(finished, scheduled) + 1;
 }
 
@@ -60,7 +60,7 @@ export class Restoration {
     this.resume = resume;
     this.marks = markedRevisions(marks);
     this.records = new IndexRestore(state.index);
-    state.index.livesFrom = livesFromOf(this.marks);
+    state.index.generationsFrom = generationsFromOf(this.marks);
   }
 
   /** Prepares for these records, at most 256, which must come next. */

@@ -39,10 +39,10 @@ export interface EncodedMessage {
    * The same bytes in memory of their own, which stay valid after the next reclaim. For messages
    * too large to be written at once. What a read collected in earlier slices is not copied again.
    */
-  pieces?(): readonly Uint8Array[];
+  chunks?(): readonly Uint8Array[];
 }
 
-export type Outcome =
+export type TaskResult =
   | { readonly error: undefined; readonly response: EncodedMessage }
   | { readonly error: StoreError; readonly response: undefined };
 
@@ -52,7 +52,7 @@ export interface Task {
 
 /** A read. Its outcome is set after `done`. */
 export interface ReadTask extends Task {
-  readonly outcome: Outcome | undefined;
+  readonly outcome: TaskResult | undefined;
   /** Size of what it has read so far. */
   readonly readBytes: number;
   /** Memory that it uses, which is more if it must sort. */
@@ -65,7 +65,7 @@ export interface ReadTask extends Task {
 }
 
 export interface WriteTask extends Task {
-  readonly outcome: Outcome | undefined;
+  readonly outcome: TaskResult | undefined;
   /** The revision that the write made; 0 if it changed nothing or was refused. */
   readonly revision: number;
 }
@@ -153,7 +153,7 @@ export interface StoreOptions {
 /**
  * An index between two writes, with the marks of compactions that the database has or will have.
  */
-export interface RestingIndex {
+export interface QuiescentIndex {
   readonly index: KeyIndex;
   readonly revision: number;
   /** −1 and 0 if there are none. */
@@ -162,7 +162,7 @@ export interface RestingIndex {
 }
 
 /** Tells whether somebody waits for an answer that has at least so many bytes. */
-export type AnswerCheck = (answerBytes: number) => boolean;
+export type ResponseCheck = (responseBytes: number) => boolean;
 
 export interface KeyValueStore {
   readonly currentRevision: number;
@@ -216,7 +216,7 @@ export interface KeyValueStore {
   put(request: PutRequest): WriteTask;
   deleteRange(request: DeleteRangeRequest): WriteTask;
   /** Once nobody waits for the answer, the txn only writes, and its answer is empty. */
-  txn(request: TxnRequest, awaits?: AnswerCheck): WriteTask;
+  txn(request: TxnRequest, awaits?: ResponseCheck): WriteTask;
   /**
    * Deletes these keys in one revision, in order of keys, however they are given. For the
    * revocation of a lease.
@@ -249,7 +249,7 @@ export interface KeyValueStore {
   keyValueAt(key: Uint8Array, revision: number, view: BackendView): Uint8Array | undefined | "miss";
 
   /** The index, for a checkpoint. Undefined while a write is open or a removal is due. */
-  readonly restingIndex: RestingIndex | undefined;
+  readonly restingIndex: QuiescentIndex | undefined;
   /**
    * Returns a function that takes all database records in order, and brings values back into
    * memory. A start from a checkpoint has not read them, so they are checked now. Throws a
@@ -257,7 +257,7 @@ export interface KeyValueStore {
    */
   warming(): VisitRecord;
   /** False if {@link warming} would bring back little more. */
-  readonly hasRoomForValues: boolean;
+  readonly hasValueCacheCapacity: boolean;
 
   /** Frees the memory of overwritten values. All earlier responses must have been written. */
   reclaim(): void;

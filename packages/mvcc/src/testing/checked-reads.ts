@@ -8,8 +8,8 @@ import {
 } from "@etcd-ts/proto";
 import type { MvccStore } from "../mvcc-store.ts";
 import type { RandomRequests } from "./random-requests.ts";
-import type { ModelPair, StoreModel } from "./store-model.ts";
-import { modelPair, type StoreWorld } from "./store-world.ts";
+import type { ModelKeyValue, StoreModel } from "./store-model.ts";
+import { modelKv, type StoreWorld } from "./store-world.ts";
 
 /** Random reads of the store, whose answers must be those of the model. */
 export class CheckedReads {
@@ -28,7 +28,7 @@ export class CheckedReads {
     return this.world.store;
   }
 
-  refusedRead(revision: number): string | undefined {
+  readError(revision: number): string | undefined {
     if (revision > this.model.revision) return "ErrGRPCFutureRev";
     return revision > 0 && revision < this.model.compacted ? "ErrGRPCCompacted" : undefined;
   }
@@ -36,18 +36,18 @@ export class CheckedReads {
   range(): void {
     const request = this.requests.rangeRequest();
     const task = this.store.range(request);
-    const refused = this.refusedRead(request.revision);
+    const rejected = this.readError(request.revision);
     const current = this.model.revision;
     const at = request.revision > 0 ? request.revision : current;
-    const expected = refused === undefined ? this.model.range(request, at) : undefined;
+    const expected = rejected === undefined ? this.model.range(request, at) : undefined;
     const check = () => {
-      assert.equal(task.outcome?.error, refused);
-      if (refused !== undefined) return;
-      const response = decodeRangeResponse(this.world.answer(task));
+      assert.equal(task.outcome?.error, rejected);
+      if (rejected !== undefined) return;
+      const response = decodeRangeResponse(this.world.responseOf(task));
       this.world.checkHeader(response.header, current);
       assert.deepEqual(
-        response.kvs.map((pair) => modelPair(pair)),
-        expected?.pairs,
+        response.kvs.map((kv) => modelKv(kv)),
+        expected?.kvs,
       );
       assert.equal(response.count, expected?.count);
       assert.equal(response.more, expected?.more);
@@ -64,8 +64,8 @@ export class CheckedReads {
   checkRange(response: RangeResponse, request: RangeRequest, revision: number): void {
     const expected = this.model.range(request, revision);
     assert.deepEqual(
-      response.kvs.map((pair) => modelPair(pair)),
-      expected.pairs,
+      response.kvs.map((kv) => modelKv(kv)),
+      expected.kvs,
     );
     assert.equal(response.count, expected.count);
     assert.equal(response.more, expected.more);
@@ -93,15 +93,15 @@ export class CheckedReads {
     const current = this.model.revision;
     const at = request.revision > 0 ? request.revision : current;
     const task = this.store.rangeStream(request, 2000);
-    const pairs: ModelPair[] = [];
+    const kvs: ModelKeyValue[] = [];
     for (;;) {
       this.world.run(task);
-      const refused = this.refusedRead(request.revision);
-      assert.equal(task.outcome?.error, refused);
-      if (refused !== undefined) return;
-      const chunk = decodeRangeStreamResponse(this.world.answer(task)).rangeResponse;
+      const rejected = this.readError(request.revision);
+      assert.equal(task.outcome?.error, rejected);
+      if (rejected !== undefined) return;
+      const chunk = decodeRangeStreamResponse(this.world.responseOf(task)).rangeResponse;
       assert.ok(chunk !== undefined);
-      pairs.push(...chunk.kvs.map((pair) => modelPair(pair)));
+      kvs.push(...chunk.kvs.map((kv) => modelKv(kv)));
       if (!task.ended) {
         assert.equal(chunk.header, undefined);
         assert.equal(chunk.count, 0);
@@ -111,7 +111,7 @@ export class CheckedReads {
       }
       const expected = this.model.range(request, at);
       this.world.checkHeader(chunk.header, current);
-      assert.deepEqual(pairs, expected.pairs);
+      assert.deepEqual(kvs, expected.kvs);
       assert.equal(chunk.count, expected.count);
       assert.equal(chunk.more, expected.more);
       return;
@@ -137,9 +137,9 @@ export class CheckedReads {
       });
       return;
     }
-    const refused = this.refusedRead(revision);
-    assert.equal(task.outcome?.error, refused);
-    if (refused !== undefined || task.outcome?.error !== undefined) return;
+    const rejected = this.readError(revision);
+    assert.equal(task.outcome?.error, rejected);
+    if (rejected !== undefined || task.outcome?.error !== undefined) return;
     const at = revision === 0 ? this.model.revision : revision;
     assert.equal(task.outcome?.result.hash, this.model.hashKv(at));
     assert.equal(task.outcome?.result.compactRevision, this.model.compacted);

@@ -14,8 +14,8 @@ import type { ReadTask, WriteTask } from "../state/store-types.ts";
 import { validateTxn } from "../write/validation.ts";
 import type { CheckedReads } from "./checked-reads.ts";
 import type { RandomRequests } from "./random-requests.ts";
-import type { ModelPair, StoreModel } from "./store-model.ts";
-import { modelPair, type StoreWorld } from "./store-world.ts";
+import type { ModelKeyValue, StoreModel } from "./store-model.ts";
+import { modelKv, type StoreWorld } from "./store-world.ts";
 
 /** Random writes to the store and to the model. Both must give the same answers. */
 export class CheckedWrites {
@@ -58,20 +58,20 @@ export class CheckedWrites {
     const request = this.requests.putRequest();
     const task = this.runWrite(this.store.put(request));
     this.model.begin();
-    const refused = this.model.refusal([{ case: "requestPut", value: request }]);
-    if (refused !== undefined) {
-      assert.equal(task.outcome?.error, refused);
+    const rejected = this.model.rejection([{ case: "requestPut", value: request }]);
+    if (rejected !== undefined) {
+      assert.equal(task.outcome?.error, rejected);
       assert.equal(task.revision, 0);
       return;
     }
     const old = this.modelPut(request);
     const revision = this.model.end();
-    const response = decodePutResponse(this.world.answer(task));
+    const response = decodePutResponse(this.world.responseOf(task));
     this.world.checkHeader(response.header, revision);
-    assert.deepEqual(response.prevKv === undefined ? undefined : modelPair(response.prevKv), old);
+    assert.deepEqual(response.prevKv === undefined ? undefined : modelKv(response.prevKv), old);
   }
 
-  modelPut(request: PutRequest): ModelPair | undefined {
+  modelPut(request: PutRequest): ModelKeyValue | undefined {
     const key = keyString(request.key);
     const old = this.model.find(key);
     const value = request.ignoreValue ? (old?.value ?? "") : keyString(request.value);
@@ -89,18 +89,18 @@ export class CheckedWrites {
     this.model.begin();
     const old = this.modelDelete(request.key, request.rangeEnd);
     this.model.end();
-    const response = decodeDeleteRangeResponse(this.world.answer(task));
+    const response = decodeDeleteRangeResponse(this.world.responseOf(task));
     this.world.checkHeader(response.header, this.model.revision);
     assert.equal(response.deleted, old.length);
     assert.deepEqual(
-      response.prevKvs.map((pair) => modelPair(pair)),
+      response.prevKvs.map((kv) => modelKv(kv)),
       request.prevKv ? old : [],
     );
   }
 
-  modelDelete(key: Uint8Array, rangeEnd: Uint8Array): ModelPair[] {
+  modelDelete(key: Uint8Array, rangeEnd: Uint8Array): ModelKeyValue[] {
     const old = this.model.inRange(key, rangeEnd, this.model.revision + 1);
-    for (const pair of old) this.model.delete(pair.key);
+    for (const kv of old) this.model.delete(kv.key);
     return old;
   }
 
@@ -118,14 +118,14 @@ export class CheckedWrites {
   }
 
   deleteOne(key: string): number {
-    this.world.heard = [];
+    this.world.events = [];
     return this.store.deleteOne(keyBytes(key));
   }
 
   /** Runs a write. Between its slices, readers see the revision before. */
   runWrite(task: WriteTask): WriteTask {
     const before = this.model.revision;
-    this.world.heard = [];
+    this.world.events = [];
     for (;;) {
       const progress = task.run(this.world.budget());
       if (progress === "done") return task;
@@ -145,18 +145,18 @@ export class CheckedWrites {
     const { model } = this;
     const before = model.revision;
     const succeeded = model.holds(request);
-    const refused = model.refusal(succeeded ? request.success : request.failure);
+    const rejected = model.rejection(succeeded ? request.success : request.failure);
     let task: WriteTask | ReadTask;
     if (readOnly) {
       task = this.store.readTxn(request);
       this.world.run(task);
     } else task = this.runWrite(this.store.txn(request));
-    if (refused !== undefined) {
-      assert.equal(task.outcome?.error, refused);
+    if (rejected !== undefined) {
+      assert.equal(task.outcome?.error, rejected);
       assert.equal(this.store.currentRevision, before);
       return;
     }
-    const response = decodeTxnResponse(this.world.answer(task));
+    const response = decodeTxnResponse(this.world.responseOf(task));
     // Comparisons of nested txns see the state before the txn, so the path is chosen first.
     const chosen = new Map<TxnRequest, boolean>();
     this.choose(request, chosen);
@@ -181,28 +181,28 @@ export class CheckedWrites {
     const ops = succeeded ? request.success : request.failure;
     assert.equal(response.responses.length, ops.length);
     ops.forEach((op, i) => {
-      const answer = response.responses[i] as TxnResponse["responses"][number];
-      if (op.case === "requestRange" && answer.case === "responseRange") {
+      const result = response.responses[i] as TxnResponse["responses"][number];
+      if (op.case === "requestRange" && result.case === "responseRange") {
         const visible = model.revision + (model.changedSoFar ? 1 : 0);
-        this.reads.checkRange(answer.value, op.value, op.value.revision > 0 ? op.value.revision : visible);
-        assert.equal(answer.value.header?.revision, visible);
-        assert.equal(answer.value.header?.memberId, 0n);
-      } else if (op.case === "requestPut" && answer.case === "responsePut") {
+        this.reads.checkRange(result.value, op.value, op.value.revision > 0 ? op.value.revision : visible);
+        assert.equal(result.value.header?.revision, visible);
+        assert.equal(result.value.header?.memberId, 0n);
+      } else if (op.case === "requestPut" && result.case === "responsePut") {
         const old = this.modelPut(op.value);
-        const { prevKv, header } = answer.value;
-        assert.deepEqual(prevKv === undefined ? undefined : modelPair(prevKv), old);
+        const { prevKv, header } = result.value;
+        assert.deepEqual(prevKv === undefined ? undefined : modelKv(prevKv), old);
         assert.equal(header?.revision, model.revision + 1);
-      } else if (op.case === "requestDeleteRange" && answer.case === "responseDeleteRange") {
+      } else if (op.case === "requestDeleteRange" && result.case === "responseDeleteRange") {
         const old = this.modelDelete(op.value.key, op.value.rangeEnd);
-        assert.equal(answer.value.deleted, old.length);
+        assert.equal(result.value.deleted, old.length);
         assert.deepEqual(
-          answer.value.prevKvs.map((pair) => modelPair(pair)),
+          result.value.prevKvs.map((kv) => modelKv(kv)),
           op.value.prevKv ? old : [],
         );
-        assert.equal(answer.value.header?.revision, model.revision + (model.changedSoFar ? 1 : 0));
-      } else if (op.case === "requestTxn" && answer.case === "responseTxn") {
-        assert.equal(answer.value.header?.revision, 0);
-        this.checkTxn(op.value, answer.value, chosen);
+        assert.equal(result.value.header?.revision, model.revision + (model.changedSoFar ? 1 : 0));
+      } else if (op.case === "requestTxn" && result.case === "responseTxn") {
+        assert.equal(result.value.header?.revision, 0);
+        this.checkTxn(op.value, result.value, chosen);
       } else assert.fail("an answer is of its operation's kind");
     });
   }

@@ -47,9 +47,9 @@ export class DiscardingBackend extends UncommittedBackend {
 
   record(main: number): Uint8Array | undefined | Miss {
     if (this.stored === undefined) return MISS;
-    const pair = new Uint8Array(keyValueSize(KEY.length, main, main, 1, this.stored.length, 0n));
-    writeKeyValue(pair, 0, KEY, main, main, 1, this.stored, 0n);
-    return pair;
+    const kv = new Uint8Array(keyValueSize(KEY.length, main, main, 1, this.stored.length, 0n));
+    writeKeyValue(kv, 0, KEY, main, main, 1, this.stored, 0n);
+    return kv;
   }
 
   scan(): ScanResult {

@@ -61,8 +61,8 @@ export class RandomRequests {
   }
 
   compareRequest(): Compare {
-    const pairs = this.model.pairs(this.model.revision);
-    const some = pairs[this.random.below(Math.max(1, pairs.length))];
+    const kvs = this.model.kvs(this.model.revision);
+    const some = kvs[this.random.below(Math.max(1, kvs.length))];
     const isOf = some !== undefined && this.chance(2);
     const unions = ["version", "createRevision", "modRevision", "value", "lease"] as const;
     const target = this.random.below(5);

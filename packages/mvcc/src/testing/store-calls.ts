@@ -70,10 +70,10 @@ export function range(store: MvccStore, request: Partial<RangeRequest>): RangeRe
   return decodeRangeResponse(bytesOf(task.outcome?.response));
 }
 
-export function pairs(response: RangeResponse): string[] {
+export function kvs(response: RangeResponse): string[] {
   return response.kvs.map((bytes) => {
-    const pair = decodeKeyValue(bytes);
-    return `${utf8String(pair.key)}=${utf8String(pair.value)}`;
+    const kv = decodeKeyValue(bytes);
+    return `${utf8String(kv.key)}=${utf8String(kv.value)}`;
   });
 }
 

@@ -79,7 +79,7 @@ class Comparison {
     for (let step = 0; step < steps; step++) {
       const before = this.model.revision;
       this.step();
-      if (this.model.revision > before) this.world.checkHeard();
+      if (this.model.revision > before) this.world.checkEvents();
       if (this.world.requests.chance(2)) this.world.resume();
       assert.equal(this.store.currentRevision, this.model.revision);
       if (step % 20 === 0) {
@@ -91,7 +91,7 @@ class Comparison {
     this.world.finishCompactions();
     this.store.invariants();
     const stored = this.world.backend.records.map((record) => [record.main, record.sub, record.tombstone]);
-    const modelled = this.model.changes.map((change) => [change.main, change.sub, change.pair === undefined]);
+    const modelled = this.model.changes.map((change) => [change.main, change.sub, change.kv === undefined]);
     assert.deepEqual(stored, modelled, "the database holds what the model holds");
   }
 }

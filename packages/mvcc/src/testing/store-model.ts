@@ -7,7 +7,7 @@
 import { compareBytes, crc32cUpdate, keyBytes, keyString, utf8Bytes } from "@etcd-ts/base";
 import type { Compare, RangeRequest, RequestOp, TxnRequest } from "@etcd-ts/proto";
 
-export interface ModelPair {
+export interface ModelKeyValue {
   readonly key: string;
   readonly create: number;
   readonly mod: number;
@@ -20,13 +20,13 @@ interface ModelChange {
   readonly main: number;
   readonly sub: number;
   /** Undefined for a delete. */
-  readonly pair: ModelPair | undefined;
+  readonly kv: ModelKeyValue | undefined;
   readonly key: string;
   readonly bytes: Uint8Array;
 }
 
 export interface ModelRange {
-  readonly pairs: readonly ModelPair[];
+  readonly kvs: readonly ModelKeyValue[];
   readonly count: number;
   readonly more: boolean;
 }
@@ -41,11 +41,11 @@ export class StoreModel {
   revision = 1;
   compacted = -1;
   readonly leases = new Set<bigint>();
-  private readonly encode: (pair: ModelPair) => Uint8Array;
+  private readonly encode: (kv: ModelKeyValue) => Uint8Array;
   private readonly encodeKey: (key: string) => Uint8Array;
   private sub = 0;
 
-  constructor(encode: (pair: ModelPair) => Uint8Array, encodeKey: (key: string) => Uint8Array) {
+  constructor(encode: (kv: ModelKeyValue) => Uint8Array, encodeKey: (key: string) => Uint8Array) {
     this.encode = encode;
     this.encodeKey = encodeKey;
   }
@@ -59,16 +59,15 @@ export class StoreModel {
     return newest;
   }
 
-  pairs(revision: number): ModelPair[] {
-    const pairs: ModelPair[] = [];
-    for (const change of this.newest(revision).values())
-      if (change.pair !== undefined) pairs.push(change.pair);
-    return pairs.sort(byKey);
+  kvs(revision: number): ModelKeyValue[] {
+    const kvs: ModelKeyValue[] = [];
+    for (const change of this.newest(revision).values()) if (change.kv !== undefined) kvs.push(change.kv);
+    return kvs.sort(byKey);
   }
 
-  inRange(key: Uint8Array, rangeEnd: Uint8Array, revision: number): ModelPair[] {
-    return this.pairs(revision).filter((pair) => {
-      const bytes = keyBytes(pair.key);
+  inRange(key: Uint8Array, rangeEnd: Uint8Array, revision: number): ModelKeyValue[] {
+    return this.kvs(revision).filter((kv) => {
+      const bytes = keyBytes(kv.key);
       if (rangeEnd.length === 0) return compareBytes(bytes, key) === 0;
       if (compareBytes(bytes, key) < 0) return false;
       return (rangeEnd.length === 1 && rangeEnd[0] === 0) || compareBytes(bytes, rangeEnd) < 0;
@@ -76,26 +75,26 @@ export class StoreModel {
   }
 
   range(request: RangeRequest, revision: number): ModelRange {
-    let pairs = this.inRange(request.key, request.rangeEnd, revision);
-    const count = pairs.length;
-    if (request.countOnly) return { pairs: [], count, more: false };
+    let kvs = this.inRange(request.key, request.rangeEnd, revision);
+    const count = kvs.length;
+    if (request.countOnly) return { kvs: [], count, more: false };
     const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision, limit } = request;
     const isFiltered = (minModRevision || maxModRevision || minCreateRevision || maxCreateRevision) !== 0;
     const isKeyAscending = request.sortTarget === 0 && request.sortOrder !== 2;
     const isAll = isFiltered || (request.sortOrder !== 0 && !isKeyAscending);
-    if (!isAll && limit > 0) pairs = pairs.slice(0, limit + 1);
-    if (maxModRevision !== 0) pairs = pairs.filter((pair) => pair.mod <= maxModRevision);
-    if (minModRevision !== 0) pairs = pairs.filter((pair) => pair.mod >= minModRevision);
-    if (maxCreateRevision !== 0) pairs = pairs.filter((pair) => pair.create <= maxCreateRevision);
-    if (minCreateRevision !== 0) pairs = pairs.filter((pair) => pair.create >= minCreateRevision);
-    if (!isKeyAscending) pairs = sorted(pairs, request);
-    const more = limit > 0 && pairs.length > limit;
-    if (more) pairs = pairs.slice(0, limit);
+    if (!isAll && limit > 0) kvs = kvs.slice(0, limit + 1);
+    if (maxModRevision !== 0) kvs = kvs.filter((kv) => kv.mod <= maxModRevision);
+    if (minModRevision !== 0) kvs = kvs.filter((kv) => kv.mod >= minModRevision);
+    if (maxCreateRevision !== 0) kvs = kvs.filter((kv) => kv.create <= maxCreateRevision);
+    if (minCreateRevision !== 0) kvs = kvs.filter((kv) => kv.create >= minCreateRevision);
+    if (!isKeyAscending) kvs = sorted(kvs, request);
+    const more = limit > 0 && kvs.length > limit;
+    if (more) kvs = kvs.slice(0, limit);
     if (request.keysOnly) {
       const withLease = request.sortTarget === 4;
-      pairs = pairs.map((pair) => ({ ...pair, value: "", lease: withLease ? pair.lease : 0n }));
+      kvs = kvs.map((kv) => ({ ...kv, value: "", lease: withLease ? kv.lease : 0n }));
     }
-    return { pairs, count, more };
+    return { kvs, count, more };
   }
 
   // ---- writes: `begin`, operations, `end` -------------------------------------------------------
@@ -113,14 +112,14 @@ export class StoreModel {
     return ++this.revision;
   }
 
-  find(key: string): ModelPair | undefined {
-    return this.newest(this.revision + 1).get(key)?.pair;
+  find(key: string): ModelKeyValue | undefined {
+    return this.newest(this.revision + 1).get(key)?.kv;
   }
 
   put(key: string, value: string, lease: bigint): void {
     const old = this.find(key);
     const main = this.revision + 1;
-    const pair = {
+    const kv = {
       key,
       value,
       lease,
@@ -128,11 +127,11 @@ export class StoreModel {
       create: old?.create ?? main,
       version: (old?.version ?? 0) + 1,
     };
-    this.changes.push({ main, sub: this.sub++, key, pair, bytes: this.encode(pair) });
+    this.changes.push({ main, sub: this.sub++, key, kv, bytes: this.encode(kv) });
   }
 
   delete(key: string): void {
-    const change = { main: this.revision + 1, sub: this.sub++, key, pair: undefined };
+    const change = { main: this.revision + 1, sub: this.sub++, key, kv: undefined };
     this.changes.push({ ...change, bytes: this.encodeKey(key) });
   }
 
@@ -144,14 +143,14 @@ export class StoreModel {
   }
 
   private holdsOne(compare: Compare): boolean {
-    const pairs = this.inRange(compare.key, compare.rangeEnd, this.revision);
-    if (pairs.length > 0) return pairs.every((pair) => satisfies(compare, pair));
+    const kvs = this.inRange(compare.key, compare.rangeEnd, this.revision);
+    if (kvs.length > 0) return kvs.every((kv) => satisfies(compare, kv));
     if (compare.target === 3) return false;
     return satisfies(compare, { key: "", create: 0, mod: 0, version: 0, value: "", lease: 0n });
   }
 
   /** The name of the error that refuses the chosen path. */
-  refusal(ops: readonly RequestOp[]): string | undefined {
+  rejection(ops: readonly RequestOp[]): string | undefined {
     for (const op of ops) {
       if (op.case === "requestRange" && op.value.revision !== 0) {
         if (op.value.revision > this.revision) return "ErrGRPCFutureRev";
@@ -162,14 +161,14 @@ export class StoreModel {
         if (lease !== 0n && !this.leases.has(lease)) return "ErrGRPCLeaseNotFound";
         if (
           (ignoreLease || ignoreValue) &&
-          this.pairs(this.revision).every((pair) => pair.key !== keyString(key))
+          this.kvs(this.revision).every((kv) => kv.key !== keyString(key))
         ) {
           return "ErrGRPCKeyNotFound";
         }
       }
       if (op.case === "requestTxn") {
         const inner = this.holds(op.value) ? op.value.success : op.value.failure;
-        const error = this.refusal(inner);
+        const error = this.rejection(inner);
         if (error !== undefined) return error;
       }
     }
@@ -185,7 +184,7 @@ export class StoreModel {
   private kept(revision: number, tombstones: boolean): Set<ModelChange> {
     const kept = new Set<ModelChange>();
     for (const change of this.newest(revision).values()) {
-      if (change.pair !== undefined || (tombstones && change.main === revision)) kept.add(change);
+      if (change.kv !== undefined || (tombstones && change.main === revision)) kept.add(change);
     }
     return kept;
   }
@@ -208,7 +207,7 @@ export class StoreModel {
     for (const change of this.changes) {
       if (change.main > revision) continue;
       if (change.main <= compacted && kept.size > 0 && !kept.has(change)) continue;
-      const isTombstone = change.pair === undefined;
+      const isTombstone = change.kv === undefined;
       if (isTombstone && change.main === compacted) continue;
       const key = Buffer.alloc(isTombstone ? 18 : 17);
       key.writeBigInt64BE(BigInt(change.main), 0);
@@ -221,9 +220,9 @@ export class StoreModel {
   }
 }
 
-function sorted(pairs: readonly ModelPair[], request: RangeRequest): ModelPair[] {
+function sorted(kvs: readonly ModelKeyValue[], request: RangeRequest): ModelKeyValue[] {
   const sign = request.sortOrder === 2 ? -1 : 1;
-  const order = (a: ModelPair, b: ModelPair): number => {
+  const order = (a: ModelKeyValue, b: ModelKeyValue): number => {
     switch (request.sortTarget) {
       case 1:
         return a.version - b.version;
@@ -237,21 +236,21 @@ function sorted(pairs: readonly ModelPair[], request: RangeRequest): ModelPair[]
         return byKey(a, b);
     }
   };
-  return [...pairs].sort((a, b) => sign * order(a, b));
+  return [...kvs].sort((a, b) => sign * order(a, b));
 }
 
-function satisfies(compare: Compare, pair: ModelPair): boolean {
+function satisfies(compare: Compare, kv: ModelKeyValue): boolean {
   let order = 0;
   const { targetUnion } = compare;
-  if (compare.target === 0) order = pair.version - (targetUnion === "version" ? compare.version : 0);
+  if (compare.target === 0) order = kv.version - (targetUnion === "version" ? compare.version : 0);
   if (compare.target === 1)
-    order = pair.create - (targetUnion === "createRevision" ? compare.createRevision : 0);
-  if (compare.target === 2) order = pair.mod - (targetUnion === "modRevision" ? compare.modRevision : 0);
+    order = kv.create - (targetUnion === "createRevision" ? compare.createRevision : 0);
+  if (compare.target === 2) order = kv.mod - (targetUnion === "modRevision" ? compare.modRevision : 0);
   if (compare.target === 3) {
     const given = targetUnion === "value" ? compare.value : new Uint8Array(0);
-    order = compareBytes(keyBytes(pair.value), given);
+    order = compareBytes(keyBytes(kv.value), given);
   }
-  if (compare.target === 4) order = Number(pair.lease - (targetUnion === "lease" ? compare.lease : 0n));
+  if (compare.target === 4) order = Number(kv.lease - (targetUnion === "lease" ? compare.lease : 0n));
   if (compare.result === 0) return order === 0;
   if (compare.result === 1) return order > 0;
   if (compare.result === 2) return order < 0;

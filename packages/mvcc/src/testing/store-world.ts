@@ -6,19 +6,19 @@ import { MvccStore } from "../mvcc-store.ts";
 import type { Changes, EncodedMessage, HashTask, ReadTask, Task, WriteTask } from "../state/store-types.ts";
 import { FakeBackend } from "./fake-backend.ts";
 import { RandomRequests } from "./random-requests.ts";
-import { type ModelPair, StoreModel } from "./store-model.ts";
+import { type ModelKeyValue, StoreModel } from "./store-model.ts";
 
 const CLUSTER = 0xddcdf4f4fbba999bn;
 const MEMBER = 0x628ed94ad692e8a1n;
 
-const encodePair = (pair: ModelPair): Uint8Array =>
+const encodeKv = (kv: ModelKeyValue): Uint8Array =>
   encodeKeyValue({
-    key: keyBytes(pair.key),
-    createRevision: pair.create,
-    modRevision: pair.mod,
-    version: pair.version,
-    value: keyBytes(pair.value),
-    lease: pair.lease,
+    key: keyBytes(kv.key),
+    createRevision: kv.create,
+    modRevision: kv.mod,
+    version: kv.version,
+    value: keyBytes(kv.value),
+    lease: kv.lease,
   });
 const encodeKey = (key: string): Uint8Array =>
   encodeKeyValue({
@@ -30,15 +30,15 @@ const encodeKey = (key: string): Uint8Array =>
     lease: 0n,
   });
 
-export function modelPair(bytes: Uint8Array): ModelPair {
-  const pair = decodeKeyValue(bytes);
+export function modelKv(bytes: Uint8Array): ModelKeyValue {
+  const kv = decodeKeyValue(bytes);
   return {
-    key: keyString(pair.key),
-    create: pair.createRevision,
-    mod: pair.modRevision,
-    version: pair.version,
-    value: keyString(pair.value),
-    lease: pair.lease,
+    key: keyString(kv.key),
+    create: kv.createRevision,
+    mod: kv.modRevision,
+    version: kv.version,
+    value: keyString(kv.value),
+    lease: kv.lease,
   };
 }
 
@@ -60,14 +60,14 @@ export class StoreWorld {
   readonly random: SeededRandom;
   readonly requests: RandomRequests;
   readonly backend: FakeBackend;
-  readonly model = new StoreModel(encodePair, encodeKey);
+  readonly model = new StoreModel(encodeKv, encodeKey);
   /** Hashes at compacted revisions, which must not change later. */
   readonly hashes = new Map<number, { hash: number; compact: number }>();
   store: MvccStore;
   misses = 0;
   slices = 0;
   /** The changes of the last revision, as the store has reported them. */
-  heard: string[] = [];
+  events: string[] = [];
   /** Suspended reads, with the checks of their answers. */
   readonly suspended: { task: ReadTask | HashTask; check: () => void }[] = [];
   private readonly attached = new Map<string, bigint>();
@@ -131,7 +131,7 @@ export class StoreWorld {
     return target.subarray(3);
   }
 
-  answer(task: WriteTask | ReadTask): Uint8Array {
+  responseOf(task: WriteTask | ReadTask): Uint8Array {
     assert.equal(task.outcome?.error, undefined);
     return this.bytes(task.outcome?.response as EncodedMessage);
   }
@@ -193,27 +193,27 @@ export class StoreWorld {
 
   onChange(revision: number, changes: Changes): void {
     assert.equal(revision, this.store.currentRevision);
-    this.heard = [];
+    this.events = [];
     for (let i = 0; i < changes.length; i++) {
       const kind = changes.isDelete(i) ? "delete" : changes.isCreate(i) ? "create" : "put";
-      const pair = Buffer.from(changes.keyValue(i)).toString("hex");
-      this.heard.push(`${kind} ${keyString(changes.key(i))} ${pair}`);
+      const kv = Buffer.from(changes.keyValue(i)).toString("hex");
+      this.events.push(`${kind} ${keyString(changes.key(i))} ${kv}`);
     }
   }
 
-  checkHeard(): void {
+  checkEvents(): void {
     const { changes, revision } = this.model;
     const expected = changes
       .filter((change) => change.main === revision)
-      .map(({ pair, key, bytes }) => {
-        if (pair === undefined) {
-          const gone = { ...EMPTY_PAIR, key, mod: revision };
-          return `delete ${key} ${Buffer.from(encodePair(gone)).toString("hex")}`;
+      .map(({ kv, key, bytes }) => {
+        if (kv === undefined) {
+          const gone = { ...EMPTY_KV, key, mod: revision };
+          return `delete ${key} ${Buffer.from(encodeKv(gone)).toString("hex")}`;
         }
-        const kind = pair.version === 1 ? "create" : "put";
+        const kind = kv.version === 1 ? "create" : "put";
         return `${kind} ${key} ${Buffer.from(bytes).toString("hex")}`;
       });
-    assert.deepEqual(this.heard, expected);
+    assert.deepEqual(this.events, expected);
   }
 
   checkHeader(header: PutHeader, revision: number): void {
@@ -222,12 +222,12 @@ export class StoreWorld {
 
   checkLeases(): void {
     const expected = new Map<string, bigint>();
-    for (const pair of this.model.pairs(this.model.revision)) {
-      if (pair.lease !== 0n) expected.set(pair.key, pair.lease);
+    for (const kv of this.model.kvs(this.model.revision)) {
+      if (kv.lease !== 0n) expected.set(kv.key, kv.lease);
     }
     assert.deepEqual(new Map([...this.attached].sort()), new Map([...expected].sort()));
   }
 }
 
 type PutHeader = ReturnType<typeof decodePutResponse>["header"];
-const EMPTY_PAIR = { create: 0, version: 0, value: "", lease: 0n };
+const EMPTY_KV = { create: 0, version: 0, value: "", lease: 0n };

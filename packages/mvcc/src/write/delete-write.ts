@@ -5,9 +5,9 @@
 
 import { createRangeRequest, type DeleteRangeRequest } from "@etcd-ts/proto";
 import { TreeCursor } from "../index/tree-cursor.ts";
-import type { PairList } from "../read/pair-list.ts";
+import type { KeyValueList } from "../read/key-value-list.ts";
 import { RangeScan, rangeHigh } from "../read/range-scan.ts";
-import { DELETED_PAIRS_TAG } from "../read/responses.ts";
+import { PREV_KVS_TAG } from "../read/responses.ts";
 import type { StoreState } from "../state/store-state.ts";
 import type { Progress } from "../state/store-types.ts";
 import { liveSlot } from "./put-write.ts";
@@ -39,14 +39,14 @@ export class RangeDeletion {
     if (request.prevKv) {
       state.counters.ranges++;
       const range = createRangeRequest({ key: request.key, rangeEnd: request.rangeEnd });
-      this.previous = new RangeScan(state, range, writer.visibleRevision, DELETED_PAIRS_TAG);
+      this.previous = new RangeScan(state, range, writer.visibleRevision, PREV_KVS_TAG);
     }
     this.isPreviousReady = this.previous === undefined;
   }
 
   /** The previous pairs, once the deletion is done. */
-  get previousPairs(): PairList | undefined {
-    return this.previous?.pairs;
+  get previousKvs(): KeyValueList | undefined {
+    return this.previous?.kvs;
   }
 
   run(budget: number): Progress {

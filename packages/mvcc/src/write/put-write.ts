@@ -3,16 +3,16 @@
 import type { PutRequest } from "@etcd-ts/proto";
 import { MISS } from "@etcd-ts/storage";
 import { LIVE } from "../index/key-slots.ts";
-import { PairList } from "../read/pair-list.ts";
-import { newestPair } from "../read/pair-reader.ts";
-import { PAIRS_TAG } from "../read/responses.ts";
+import { KeyValueList } from "../read/key-value-list.ts";
+import { newestKv } from "../read/key-value-reader.ts";
+import { KVS_TAG } from "../read/responses.ts";
 import { parsed, parseKeyValue } from "../records/key-value.ts";
 import type { StoreState } from "../state/store-state.ts";
 import type { StoreError } from "../state/store-types.ts";
 import type { Writer } from "./writer.ts";
 
 /** Why the state before the write refuses the put. Undefined if it does not. */
-export function putRefusal(state: StoreState, request: PutRequest): StoreError | undefined {
+export function putError(state: StoreState, request: PutRequest): StoreError | undefined {
   if (request.lease !== 0n && !state.leases.exists(request.lease)) return "ErrGRPCLeaseNotFound";
   if (!request.ignoreValue && !request.ignoreLease) return undefined;
   return liveSlot(state, request.key) < 0 ? "ErrGRPCKeyNotFound" : undefined;
@@ -27,7 +27,7 @@ export function applyPut(
   state: StoreState,
   writer: Writer,
   request: PutRequest,
-): PairList | undefined | typeof MISS {
+): KeyValueList | undefined | typeof MISS {
   const { index } = state;
   const slot = readsFirst(request) ? liveSlot(state, request.key) : -1;
   if (slot < 0) {
@@ -35,17 +35,17 @@ export function applyPut(
     return undefined;
   }
   let { value } = request;
-  let previous: PairList | undefined;
+  let previous: KeyValueList | undefined;
   if (request.prevKv || request.ignoreValue) {
-    const pair = newestPair(state, slot);
-    if (pair === MISS) return MISS;
+    const kv = newestKv(state, slot);
+    if (kv === MISS) return MISS;
     if (request.ignoreValue) {
-      parseKeyValue(pair, 0, pair.length);
-      value = pair.subarray(parsed.valueStart, parsed.valueEnd);
+      parseKeyValue(kv, 0, kv.length);
+      value = kv.subarray(parsed.valueStart, parsed.valueEnd);
     }
     if (request.prevKv) {
-      previous = new PairList(index.arena, PAIRS_TAG);
-      previous.addBytes(pair);
+      previous = new KeyValueList(index.arena, KVS_TAG);
+      previous.addBytes(kv);
     }
   }
   writer.put(request.key, value, request.ignoreLease ? index.records.lease(slot) : request.lease);

@@ -8,7 +8,7 @@ import type { RangeRequest, RequestOp, TxnRequest } from "@etcd-ts/proto";
 import { CompareScan } from "../read/compare-scan.ts";
 import type { StoreState } from "../state/store-state.ts";
 import type { Progress, StoreError } from "../state/store-types.ts";
-import { putRefusal } from "./put-write.ts";
+import { putError } from "./put-write.ts";
 
 /** A txn with its chosen branch. If `ops[i]` is a txn, `nested[i]` is its plan. */
 export interface TxnPlan {
@@ -78,23 +78,23 @@ export class TxnPlanning {
 }
 
 /** Why the chosen path cannot run. */
-export function planRefusal(state: StoreState, plan: TxnPlan, revision: number): StoreError | undefined {
+export function planError(state: StoreState, plan: TxnPlan, revision: number): StoreError | undefined {
   for (let i = 0; i < plan.ops.length; i++) {
-    const error = opRefusal(state, plan, i, revision);
+    const error = opError(state, plan, i, revision);
     if (error !== undefined) return error;
   }
   return undefined;
 }
 
-function opRefusal(state: StoreState, plan: TxnPlan, i: number, revision: number): StoreError | undefined {
+function opError(state: StoreState, plan: TxnPlan, i: number, revision: number): StoreError | undefined {
   const op = plan.ops[i] as RequestOp;
   switch (op.case) {
     case "requestRange":
-      return rangeRefusal(state, op.value, revision);
+      return rangeError(state, op.value, revision);
     case "requestPut":
-      return putRefusal(state, op.value);
+      return putError(state, op.value);
     case "requestTxn":
-      return planRefusal(state, plan.nested[i] as TxnPlan, revision);
+      return planError(state, plan.nested[i] as TxnPlan, revision);
     default:
       return undefined;
   }
@@ -104,7 +104,7 @@ function opRefusal(state: StoreState, plan: TxnPlan, i: number, revision: number
  * Within a txn, a negative revision is refused as compacted. A range of its own treats it as the
  * newest revision.
  */
-function rangeRefusal(state: StoreState, request: RangeRequest, revision: number): StoreError | undefined {
+function rangeError(state: StoreState, request: RangeRequest, revision: number): StoreError | undefined {
   if (request.revision === 0) return undefined;
   if (request.revision > revision) return "ErrGRPCFutureRev";
   return request.revision < state.compactRevision ? "ErrGRPCCompacted" : undefined;

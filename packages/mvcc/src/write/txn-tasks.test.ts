@@ -11,7 +11,7 @@ import {
 } from "@etcd-ts/proto";
 import type { StoreState } from "../state/store-state.ts";
 import { FakeBackend } from "../testing/fake-backend.ts";
-import { openStore, pairs, put, range, runAll, WHOLE } from "../testing/store-calls.ts";
+import { kvs, openStore, put, range, runAll, WHOLE } from "../testing/store-calls.ts";
 
 test("all comparisons of a txn share the budget of a slice", () => {
   const store = openStore(new FakeBackend());
@@ -35,7 +35,7 @@ test("a txn for whose answer nobody waits writes, and reads no ranges", () => {
     { case: "requestPut", value: createPutRequest({ key: utf8Bytes("new"), value: utf8Bytes("v") }) },
   ];
   assert.equal(store.txn(createTxnRequest({ success }), () => false).run(10), "done");
-  assert.deepEqual(pairs(range(store, { key: utf8Bytes("new") })), ["new=v"]);
+  assert.deepEqual(kvs(range(store, { key: utf8Bytes("new") })), ["new=v"]);
 });
 
 test("a txn whose answer grows too long reads no more, and writes all the same", () => {
@@ -52,7 +52,7 @@ test("a txn whose answer grows too long reads no more, and writes all the same",
   runAll(task, 30);
   assert.ok(longest < 300_000, `${longest} bytes`);
   assert.ok(task.outcome!.response!.size < 100);
-  assert.deepEqual(pairs(range(store, WHOLE)), []);
+  assert.deepEqual(kvs(range(store, WHOLE)), []);
 });
 
 test("each slice of a txn copies what it has read, so that the last one has little to copy", () => {
@@ -69,6 +69,6 @@ test("each slice of a txn copies what it has read, so that the last one has litt
     copied++;
     return bytes(reference);
   };
-  assert.ok(task.outcome!.response!.pieces!()!.length > 50);
+  assert.ok(task.outcome!.response!.chunks!()!.length > 50);
   assert.ok(copied < 10, `${copied} of 50 pairs`);
 });

@@ -21,17 +21,17 @@ import {
 import { EMPTY_HEADER, revisionHeader } from "../state/response-header.ts";
 import type { PinnedReader, StoreState } from "../state/store-state.ts";
 import type {
-  AnswerCheck,
   EncodedMessage,
-  Outcome,
   Progress,
   ReadTask,
+  ResponseCheck,
   StoreError,
+  TaskResult,
   WriteTask,
 } from "../state/store-types.ts";
 import { RangeDeletion } from "./delete-write.ts";
 import { applyPut, readsFirst } from "./put-write.ts";
-import { planRefusal, type TxnPlan, TxnPlanning } from "./txn-plan.ts";
+import { planError, type TxnPlan, TxnPlanning } from "./txn-plan.ts";
 import type { Writer } from "./writer.ts";
 
 /** An operation that is not a txn. Steps run in order. */
@@ -61,7 +61,7 @@ function responsesOf(plan: TxnPlan, responses: Iterator<EncodedMessage>): Encode
   });
 }
 
-function answerOf(header: Uint8Array, plan: TxnPlan, steps: readonly Step[]): Outcome {
+function responseOf(header: Uint8Array, plan: TxnPlan, steps: readonly Step[]): TaskResult {
   const responses = steps.map((step) => step.response as EncodedMessage);
   const response = txnResponse(header, plan.succeeded, responsesOf(plan, responses.values()));
   return { error: undefined, response };
@@ -77,7 +77,7 @@ function operationsOf(steps: readonly Step[]): number {
   return count;
 }
 
-function refusal(error: StoreError): Outcome {
+function rejection(error: StoreError): TaskResult {
   return { error, response: undefined };
 }
 
@@ -95,8 +95,8 @@ function runRange(
   }
   const progress = step.reading.run(budget);
   if (progress !== "done") return progress;
-  const { pairs, more, count } = step.reading;
-  step.response = responseOp(OP_RANGE, rangeResponse(revisionHeader(newest), pairs, more, count));
+  const { kvs, more, count } = step.reading;
+  step.response = responseOp(OP_RANGE, rangeResponse(revisionHeader(newest), kvs, more, count));
   return "done";
 }
 
@@ -106,22 +106,22 @@ function leftBy(step: Step, budget: number): number {
 }
 
 export class TxnTask implements WriteTask {
-  outcome: Outcome | undefined;
+  outcome: TaskResult | undefined;
   revision = 0;
   private readonly state: StoreState;
   private readonly writer: Writer;
   private readonly request: TxnRequest;
-  private readonly awaits: AnswerCheck;
+  private readonly awaits: ResponseCheck;
   private isAwaited = true;
   /** Size of the responses so far. */
-  private answerBytes = 0;
+  private responseBytes = 0;
   private planning: TxnPlanning | undefined;
   private steps: Step[] | undefined;
   private next = 0;
   /** Number of steps whose pairs are copied. */
   private copied = 0;
 
-  constructor(state: StoreState, writer: Writer, request: TxnRequest, awaits: AnswerCheck) {
+  constructor(state: StoreState, writer: Writer, request: TxnRequest, awaits: ResponseCheck) {
     this.state = state;
     this.writer = writer;
     this.request = request;
@@ -138,9 +138,9 @@ export class TxnTask implements WriteTask {
       if (progress !== "done") return progress;
       left = planning.left;
       this.isAwaited = this.awaits(0);
-      const error = planRefusal(state, planning.root, state.currentRevision);
+      const error = planError(state, planning.root, state.currentRevision);
       if (error !== undefined) {
-        this.outcome = refusal(error);
+        this.outcome = rejection(error);
         return "done";
       }
       this.steps = stepsOf(planning.root, []);
@@ -148,21 +148,21 @@ export class TxnTask implements WriteTask {
     }
     for (; this.next < this.steps.length; this.next++) {
       if (left <= 0) {
-        this.copyPairs(this.steps);
+        this.copyKvs(this.steps);
         return "more";
       }
       const step = this.steps[this.next] as Step;
       const progress = this.runStep(step, left);
       if (progress !== "done") return progress;
       left = leftBy(step, left);
-      if (this.isAwaited) this.answerBytes += step.response!.size;
+      if (this.isAwaited) this.responseBytes += step.response!.size;
       else step.response = undefined;
     }
     if (operationsOf(this.steps) > 1) state.counters.txns++;
     this.revision = writer.end();
     const header = state.headers.encode(state.currentRevision);
     this.outcome = this.isAwaited
-      ? answerOf(header, planning.root, this.steps)
+      ? responseOf(header, planning.root, this.steps)
       : { error: undefined, response: txnResponse(header, planning.root.succeeded, []) };
     return "done";
   }
@@ -171,7 +171,7 @@ export class TxnTask implements WriteTask {
    * Copies what this slice has read. Otherwise an answer of many slices would be copied at once
    * when it is sent.
    */
-  private copyPairs(steps: readonly Step[]): void {
+  private copyKvs(steps: readonly Step[]): void {
     for (; this.copied < this.next; this.copied++) steps[this.copied]?.reading?.detach();
   }
 
@@ -179,9 +179,9 @@ export class TxnTask implements WriteTask {
    * Whether the step must collect a response. When the answer is no longer wanted, nothing more is
    * read for it, and what it has is dropped. The writes go on.
    */
-  private isAnswered({ reading }: Step): boolean {
+  private hasResponse({ reading }: Step): boolean {
     if (!this.isAwaited) return false;
-    this.isAwaited = this.awaits(this.answerBytes + (reading?.pairs.size ?? 0));
+    this.isAwaited = this.awaits(this.responseBytes + (reading?.kvs.size ?? 0));
     if (this.isAwaited) return true;
     for (const step of this.steps!) {
       step.reading = undefined;
@@ -196,7 +196,7 @@ export class TxnTask implements WriteTask {
     const { op } = step;
     switch (op.case) {
       case "requestRange":
-        if (this.isAnswered(step)) return runRange(state, step, op.value, writer.visibleRevision, budget);
+        if (this.hasResponse(step)) return runRange(state, step, op.value, writer.visibleRevision, budget);
         state.counters.ranges++;
         return "done";
       case "requestPut": {
@@ -210,13 +210,13 @@ export class TxnTask implements WriteTask {
         step.deletion ??= new RangeDeletion(
           state,
           writer,
-          this.isAnswered(step) ? op.value : { ...op.value, prevKv: false },
+          this.hasResponse(step) ? op.value : { ...op.value, prevKv: false },
         );
         const progress = step.deletion.run(budget);
         if (progress !== "done") return progress;
-        const { deleted, previousPairs } = step.deletion;
+        const { deleted, previousKvs } = step.deletion;
         const header = revisionHeader(writer.visibleRevision);
-        step.response = responseOp(OP_DELETE_RANGE, deleteRangeResponse(header, deleted, previousPairs));
+        step.response = responseOp(OP_DELETE_RANGE, deleteRangeResponse(header, deleted, previousKvs));
         return "done";
       }
       default:
@@ -226,7 +226,7 @@ export class TxnTask implements WriteTask {
 }
 
 export class ReadTxnTask implements ReadTask, PinnedReader {
-  outcome: Outcome | undefined;
+  outcome: TaskResult | undefined;
   readBytes = 0;
   /** Fixed by the first slice. */
   revision = 0;
@@ -271,9 +271,9 @@ export class ReadTxnTask implements ReadTask, PinnedReader {
       const progress = planning.run(budget);
       if (progress !== "done") return progress;
       left = planning.left;
-      const error = planRefusal(state, planning.root, this.revision);
+      const error = planError(state, planning.root, this.revision);
       if (error !== undefined) {
-        this.outcome = refusal(error);
+        this.outcome = rejection(error);
         return "done";
       }
       this.steps = stepsOf(planning.root, []);
@@ -288,7 +288,7 @@ export class ReadTxnTask implements ReadTask, PinnedReader {
       left = leftBy(step, left);
     }
     if (this.steps.length > 1) state.counters.txns++;
-    this.outcome = answerOf(state.headers.encode(this.revision), planning.root, this.steps);
+    this.outcome = responseOf(state.headers.encode(this.revision), planning.root, this.steps);
     return "done";
   }
 }

@@ -8,13 +8,13 @@ import type { DeleteRangeRequest, PutRequest } from "@etcd-ts/proto";
 import { MISS } from "@etcd-ts/storage";
 import { deleteRangeResponse, putResponse } from "../read/responses.ts";
 import type { StoreState } from "../state/store-state.ts";
-import type { Outcome, Progress, WriteTask } from "../state/store-types.ts";
+import type { Progress, TaskResult, WriteTask } from "../state/store-types.ts";
 import { RangeDeletion } from "./delete-write.ts";
-import { applyPut, liveSlot, putRefusal, readsFirst } from "./put-write.ts";
+import { applyPut, liveSlot, putError, readsFirst } from "./put-write.ts";
 import type { Writer } from "./writer.ts";
 
 export class PutTask implements WriteTask {
-  outcome: Outcome | undefined;
+  outcome: TaskResult | undefined;
   revision = 0;
   private readonly state: StoreState;
   private readonly writer: Writer;
@@ -28,7 +28,7 @@ export class PutTask implements WriteTask {
 
   run(): Progress {
     const { state, writer } = this;
-    const error = putRefusal(state, this.request);
+    const error = putError(state, this.request);
     if (error !== undefined) {
       this.outcome = { error, response: undefined };
       return "done";
@@ -48,7 +48,7 @@ export class PutTask implements WriteTask {
 }
 
 export class DeleteRangeTask implements WriteTask {
-  outcome: Outcome | undefined;
+  outcome: TaskResult | undefined;
   revision = 0;
   private readonly state: StoreState;
   private readonly writer: Writer;
@@ -72,8 +72,8 @@ export class DeleteRangeTask implements WriteTask {
     if (this.request.prevKv) state.counters.txns++;
     this.revision = writer.end();
     const header = state.headers.encode(state.currentRevision);
-    const { deleted, previousPairs } = this.deletion;
-    this.outcome = { error: undefined, response: deleteRangeResponse(header, deleted, previousPairs) };
+    const { deleted, previousKvs } = this.deletion;
+    this.outcome = { error: undefined, response: deleteRangeResponse(header, deleted, previousKvs) };
     return "done";
   }
 }
@@ -83,7 +83,7 @@ const SORTED_AT_ONCE = 2000;
 
 /** Deletes keys that are named one by one. The response is a DeleteRangeResponse. */
 export class DeleteKeysTask implements WriteTask {
-  outcome: Outcome | undefined;
+  outcome: TaskResult | undefined;
   revision = 0;
   private readonly state: StoreState;
   private readonly writer: Writer;

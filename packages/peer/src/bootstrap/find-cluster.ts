@@ -9,9 +9,9 @@ import { HERE, type Logger, parseEachUrl, showUrls, type Url } from "@etcd-ts/ba
 import {
   advertisedUrlsError,
   type InitialCluster,
-  initialClusterObjection,
   parseInitialCluster,
   urlDifference,
+  validateInitialCluster,
 } from "@etcd-ts/command-line";
 import { Backoff, FailoverUrls } from "@etcd-ts/dialer";
 import {
@@ -69,7 +69,7 @@ export async function findCluster(
 ): Promise<JoinedCluster | BootstrapFailure | undefined> {
   const cluster = parseInitialCluster(config.initialCluster);
   if (!cluster.ok) return failure(cluster.reason);
-  const error = initialClusterObjection(cluster.value, config.name);
+  const error = validateInitialCluster(cluster.value, config.name);
   if (error !== undefined) return failure(error);
   const client = new PeerClient(connecting);
   try {

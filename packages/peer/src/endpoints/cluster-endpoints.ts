@@ -4,7 +4,7 @@
  */
 
 import type { Routes } from "@etcd-ts/gateway";
-import { answerError, type Exchange, JSON_TYPE, only, onlyGet } from "@etcd-ts/gateway";
+import { type Exchange, JSON_TYPE, only, onlyGet, respondWithError } from "@etcd-ts/gateway";
 import { LocalMetadata, withoutCertificate } from "@etcd-ts/grpc";
 import { ERRORS, type Status } from "@etcd-ts/proto";
 import {
@@ -27,7 +27,7 @@ export function addClusterEndpoints(routes: Routes, parts: PeerHttpParts): void 
     "/members",
     onlyGet((exchange) => {
       setClusterIdHeader(exchange, parts);
-      exchange.answer(200, [JSON_TYPE], encodeMembers(parts.member.membership.list()));
+      exchange.respond(200, [JSON_TYPE], encodeMembers(parts.member.membership.list()));
     }),
   );
   routes.add(
@@ -61,11 +61,11 @@ function encodeMembers(members: readonly MemberRecord[]): string {
 
 /** Another member requests this for its client, and sends the client's token. */
 function promote(exchange: Exchange, { member, expectTurnEnd }: PeerHttpParts, text: string): void {
-  if (!/^\d{1,20}$/.test(text)) return answerError(exchange, 404, `member ${text} not found in cluster`);
+  if (!/^\d{1,20}$/.test(text)) return respondWithError(exchange, 404, `member ${text} not found in cluster`);
   const onRefused = (error: Pick<Status, "message">) => {
     const [status, reason] = PROMOTION_ERRORS.get(error.message) ?? [];
-    if (status === undefined) exchange.answer(500, [JSON_TYPE], '{"message":"Internal Server Error"}');
-    else answerError(exchange, status, reason ?? error.message);
+    if (status === undefined) exchange.respond(500, [JSON_TYPE], '{"message":"Internal Server Error"}');
+    else respondWithError(exchange, status, reason ?? error.message);
   };
   const token = exchange.header("authorization");
   const caller = {
@@ -81,7 +81,7 @@ function promote(exchange: Exchange, { member, expectTurnEnd }: PeerHttpParts, t
       get gone() {
         return exchange.gone;
       },
-      onApplied: (members) => exchange.answer(200, [JSON_TYPE], encodeMembers(members)),
+      onApplied: (members) => exchange.respond(200, [JSON_TYPE], encodeMembers(members)),
       onRefused,
     }),
   );
@@ -98,8 +98,9 @@ const PROMOTION_ERRORS = new Map<string, readonly [number, string?]>([
 function serveDowngrade(exchange: Exchange, { member, expectTurnEnd }: PeerHttpParts): void {
   member.read(
     new BarrierRead((error) => {
-      if (error !== undefined) return answerError(exchange, 500, `failed linearized read: ${error.message}`);
-      exchange.answer(200, [["Content-Type", "text/plain"]], String(member.membership.downgrade.enabled));
+      if (error !== undefined)
+        return respondWithError(exchange, 500, `failed linearized read: ${error.message}`);
+      exchange.respond(200, [["Content-Type", "text/plain"]], String(member.membership.downgrade.enabled));
     }),
   );
   expectTurnEnd();
@@ -108,10 +109,10 @@ function serveDowngrade(exchange: Exchange, { member, expectTurnEnd }: PeerHttpP
 function serveHash(exchange: Exchange, parts: PeerHttpParts): void {
   const asked = exchange.header("x-etcd-cluster-id");
   if (asked !== undefined && asked !== hex(parts.clusterId))
-    return answerError(exchange, 412, "cluster ID mismatch");
+    return respondWithError(exchange, 412, "cluster ID mismatch");
   exchange.readBody(BODY_BYTES_MAX, (body) => {
     const revision = body === undefined ? undefined : revisionOf(body.toString());
-    if (revision === undefined) return answerError(exchange, 400, "error unmarshalling request");
+    if (revision === undefined) return respondWithError(exchange, 400, "error unmarshalling request");
     hashAt(exchange, parts, revision);
   });
 }
@@ -133,7 +134,7 @@ function hashAt(exchange: Exchange, parts: PeerHttpParts, revision: number): voi
       isGone: () => exchange.gone,
       onEnd: (outcome) => {
         if (outcome.error !== undefined)
-          return answerError(exchange, 400, withoutService(outcome.error.message));
+          return respondWithError(exchange, 400, withoutService(outcome.error.message));
         const { hash, hashRevision, compactRevision, currentRevision } = outcome.result;
         setClusterIdHeader(exchange, parts);
         const fields = {
@@ -142,7 +143,7 @@ function hashAt(exchange: Exchange, parts: PeerHttpParts, revision: number): voi
           compact_revision: compactRevision || undefined,
           hash_revision: hashRevision || undefined,
         };
-        exchange.answer(200, [JSON_TYPE], JSON.stringify(fields));
+        exchange.respond(200, [JSON_TYPE], JSON.stringify(fields));
       },
     }),
   );

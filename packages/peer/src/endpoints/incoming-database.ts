@@ -6,7 +6,7 @@
 import { once } from "node:events";
 import { type FileHandle, open, unlink } from "node:fs/promises";
 import { startThread } from "@etcd-ts/base";
-import { RealDisk, SnapFolder } from "@etcd-ts/storage";
+import { RealDisk, Snapshotter } from "@etcd-ts/storage";
 
 const WORKER_URL = new URL("./database-check-worker.js", import.meta.url);
 const PERMISSIONS = 0o600;
@@ -70,7 +70,7 @@ export class IncomingDatabase {
     await file.close();
     const [problem] = await once(startThread(WORKER_URL, { workerData: this.path }), "message");
     if (problem !== undefined) throw new Error(problem);
-    const directory = new SnapFolder(new RealDisk(), this.directory);
+    const directory = new Snapshotter(new RealDisk(), this.directory);
     directory.keepDatabase(this.name, index);
     return { path: directory.databasePath(index), syncMs };
   }

@@ -7,7 +7,7 @@ import { LeaseKeysResponse } from "./lease-endpoints.ts";
 test("another member gets many keys of a lease once each, encoded over several turns", (t) => {
   const keys = Array.from({ length: 10_001 }, (_, i) => `key ${i}`);
   const exchange = new FakeExchange();
-  const respond = t.mock.method(exchange, "answer", () => {});
+  const respond = t.mock.method(exchange, "respond", () => {});
   const read = new LeaseKeysResponse(exchange, { id: 7n, ttl: 5 }, keys);
   let turns = 1;
   while (read.run() === "more") turns++;

@@ -6,7 +6,7 @@
 
 import { concatBytes, keyBytes } from "@etcd-ts/base";
 import type { Routes } from "@etcd-ts/gateway";
-import { answerError, type Exchange, type Handler } from "@etcd-ts/gateway";
+import { type Exchange, type Handler, respondWithError } from "@etcd-ts/gateway";
 import {
   createLeaseTimeToLiveResponse,
   decodeLeaseInternalRequest,
@@ -41,14 +41,14 @@ function leaseHandler<R>(
   respond: Responder<R>,
 ): Handler {
   return (exchange) => {
-    if (exchange.method !== "POST") return answerError(exchange, 405, "Method Not Allowed");
+    if (exchange.method !== "POST") return respondWithError(exchange, 405, "Method Not Allowed");
     exchange.readBody(BODY_BYTES_MAX, (body) => {
-      if (body === undefined) return answerError(exchange, 413, "request body too large");
+      if (body === undefined) return respondWithError(exchange, 413, "request body too large");
       const request = decoded(decode, body);
-      if (request === undefined) return answerError(exchange, 400, "error unmarshalling request");
+      if (request === undefined) return respondWithError(exchange, 400, "error unmarshalling request");
       const { member, expectTurnEnd } = parts;
       const onApplied = (error: Status | undefined) => {
-        if (error !== undefined) answerError(exchange, 408, NOT_CAUGHT_UP);
+        if (error !== undefined) respondWithError(exchange, 408, NOT_CAUGHT_UP);
         else respond(exchange, member, request, expectTurnEnd);
       };
       member.read(new BarrierRead(onApplied));
@@ -73,13 +73,13 @@ function renew(
 ): void {
   renewLease(member, id, (outcome) => {
     if (outcome.error === undefined)
-      exchange.answer(
+      exchange.respond(
         200,
         PROTOBUF,
         encodeLeaseKeepAliveResponse({ header: undefined, id, ttl: outcome.ttlSeconds }),
       );
-    else if (outcome.error === ERRORS.leaseNotFound) answerError(exchange, 404, "lease not found");
-    else answerError(exchange, 400, "not a primary lessor");
+    else if (outcome.error === ERRORS.leaseNotFound) respondWithError(exchange, 404, "lease not found");
+    else respondWithError(exchange, 400, "not a primary lessor");
   });
   expectTurnEnd();
 }
@@ -91,11 +91,11 @@ function serveTimeToLive(
   expectTurnEnd: () => void,
 ): void {
   // If the request is empty, upstream never responds (known bugs).
-  if (request === undefined) return answerError(exchange, 400, "error unmarshalling request");
+  if (request === undefined) return respondWithError(exchange, 400, "error unmarshalling request");
   const { lessor, nowMs, leadership } = member;
-  if (!leadership.isCertain) return answerError(exchange, 500, "not a primary lessor");
+  if (!leadership.isCertain) return respondWithError(exchange, 500, "not a primary lessor");
   const status = lessor.status(request.id, nowMs);
-  if (status === undefined) return answerError(exchange, 404, "lease not found");
+  if (status === undefined) return respondWithError(exchange, 404, "lease not found");
   const times = {
     header: { clusterId: 0n, memberId: 0n, revision: 0, raftTerm: 0 },
     id: request.id,
@@ -133,12 +133,12 @@ export class LeaseKeysResponse implements Read {
     const part = createLeaseTimeToLiveResponse(from === 0 ? { ...this.times, keys } : { keys });
     this.parts.push(encodeLeaseInternalResponse({ leaseTimeToLiveResponse: part }));
     if (from + SLICE_KEYS < this.keys.length) return "more";
-    this.exchange.answer(200, PROTOBUF, concatBytes(this.parts));
+    this.exchange.respond(200, PROTOBUF, concatBytes(this.parts));
     return "done";
   }
 
   fail(): void {
-    answerError(this.exchange, 408, NOT_CAUGHT_UP);
+    respondWithError(this.exchange, 408, NOT_CAUGHT_UP);
   }
 
   /** If it runs again, it goes on: the response does not depend on the state any more. */

@@ -6,7 +6,7 @@
 
 import { HERE } from "@etcd-ts/base";
 import type { Routes } from "@etcd-ts/gateway";
-import { answerError, type Exchange, type Handler, only, PLAIN_TEXT } from "@etcd-ts/gateway";
+import { type Exchange, type Handler, only, PLAIN_TEXT, respondWithError } from "@etcd-ts/gateway";
 import { MessageType } from "@etcd-ts/proto";
 import { hex, SERVER_VERSION } from "@etcd-ts/server";
 import { MIN_CLUSTER_VERSION, parseHexId } from "../transport/local-member.ts";
@@ -41,7 +41,7 @@ export function addRaftEndpoints(routes: Routes, parts: PeerHttpParts): void {
 }
 
 function probe(exchange: Exchange): void {
-  exchange.answer(200, [PLAIN_TEXT], `${JSON.stringify({ OK: true, Now: new Date().toISOString() })}\n`);
+  exchange.respond(200, [PLAIN_TEXT], `${JSON.stringify({ OK: true, Now: new Date().toISOString() })}\n`);
 }
 
 /** Rejects senders with an incompatible release or from another cluster. */
@@ -51,7 +51,7 @@ function checkingSender(parts: PeerHttpParts, handler: Handler): Handler {
     const rejection = checkSender(exchange, hex(parts.clusterId));
     if (rejection === undefined) return handler(exchange, url);
     logRejection(exchange, parts, rejection);
-    answerError(exchange, 412, rejection.response);
+    respondWithError(exchange, 412, rejection.response);
   };
 }
 
@@ -107,13 +107,14 @@ function addingSender({ network }: PeerHttpParts, handler: Handler): Handler {
 function receiveMessage(exchange: Exchange, parts: PeerHttpParts): void {
   exchange.readBody(PEER_MESSAGE.value, (body, broken) => {
     if (body === undefined || broken !== undefined)
-      return answerError(exchange, 400, "error reading raft message");
+      return respondWithError(exchange, 400, "error reading raft message");
     const message = body.length === 0 ? undefined : decodedMessage(body);
-    if (message === undefined) return answerError(exchange, 400, "error unmarshalling raft message");
-    if (!isFromMember(message, parts)) return answerError(exchange, 500, "error processing raft message");
+    if (message === undefined) return respondWithError(exchange, 400, "error unmarshalling raft message");
+    if (!isFromMember(message, parts))
+      return respondWithError(exchange, 500, "error processing raft message");
     // A snapshot is valid only together with its database.
-    if (message.type === MessageType.Snap) return answerError(exchange, 400, "wrong raft message type");
+    if (message.type === MessageType.Snap) return respondWithError(exchange, 400, "wrong raft message type");
     parts.network.receive(message);
-    exchange.answer(204, [], "");
+    exchange.respond(204, [], "");
   });
 }

@@ -5,7 +5,7 @@
  */
 
 import { formatMilliseconds, HERE, humanBytes, InputBuffer } from "@etcd-ts/base";
-import { answerError, type BodyListener, type Exchange } from "@etcd-ts/gateway";
+import { type BodyListener, type Exchange, respondWithError } from "@etcd-ts/gateway";
 import { type Message, MessageType } from "@etcd-ts/proto";
 import { hex } from "@etcd-ts/server";
 import type { PeerHttpParts } from "./endpoint-context.ts";
@@ -18,7 +18,7 @@ const WAITING_BYTES_MAX = 4 * 1024 * 1024;
 
 export function receiveSnapshot(exchange: Exchange, parts: PeerHttpParts): void {
   const receipt = new SnapshotReceipt(exchange, parts);
-  exchange.onGone = () => receipt.onBroken("the sender has left");
+  exchange.onDisconnect = () => receipt.onBroken("the sender has left");
   exchange.receiveBody(receipt);
 }
 
@@ -117,7 +117,7 @@ class SnapshotReceipt implements BodyListener {
       "download-took": formatMilliseconds(tookMs),
     });
     network.receive(message);
-    this.exchange.answer(204, [], "");
+    this.exchange.respond(204, [], "");
   }
 
   private fail(reason: string): void {
@@ -130,12 +130,12 @@ class SnapshotReceipt implements BodyListener {
       ...this.fields,
       error: reason,
     });
-    answerError(this.exchange, 500, `failed to save KV snapshot (${reason})`);
+    respondWithError(this.exchange, 500, `failed to save KV snapshot (${reason})`);
   }
 
   private reject(status: number, text: string): void {
     this.isOver = true;
-    answerError(this.exchange, status, text);
+    respondWithError(this.exchange, status, text);
   }
 
   private get fields() {

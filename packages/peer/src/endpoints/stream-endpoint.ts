@@ -4,7 +4,7 @@
  */
 
 import { HERE } from "@etcd-ts/base";
-import { answerError, type Exchange } from "@etcd-ts/gateway";
+import { type Exchange, respondWithError } from "@etcd-ts/gateway";
 import { hex } from "@etcd-ts/server";
 import { parseHexId } from "../transport/local-member.ts";
 import { APPENDS, MESSAGES } from "../transport/stream-kind.ts";
@@ -20,10 +20,10 @@ export function openStream(
 ): void {
   const [type, fromText, ...more] = path.slice(STREAM_ROOT.length).split("/");
   const kind = [APPENDS, MESSAGES].find((it) => it.path === type);
-  if (kind === undefined || more.length > 0) return answerError(exchange, 404, "invalid path");
+  if (kind === undefined || more.length > 0) return respondWithError(exchange, 404, "invalid path");
   const from = parseHexId(fromText);
-  if (from === undefined) return answerError(exchange, 404, "invalid from");
-  if (member.membership.isRemoved(from)) return answerError(exchange, 410, "removed member");
+  if (from === undefined) return respondWithError(exchange, 404, "invalid from");
+  if (member.membership.isRemoved(from)) return respondWithError(exchange, 410, "removed member");
   const ids = {
     "local-member-id": hex(member.id),
     "remote-peer-id-from": hex(from),
@@ -32,7 +32,7 @@ export function openStream(
   };
   if (!network.knows(from)) {
     log.warn(HERE, "failed to find remote peer in cluster", ids);
-    return answerError(exchange, 404, "error sender not found");
+    return respondWithError(exchange, 404, "error sender not found");
   }
   const to = exchange.header("x-raft-to") ?? "";
   if (to !== hex(member.id)) {
@@ -40,7 +40,7 @@ export function openStream(
       ...ids,
       "remote-peer-id-header": to,
     });
-    return answerError(exchange, 412, "to field mismatch");
+    return respondWithError(exchange, 412, "to field mismatch");
   }
   exchange.begin(200, []);
   network.attach(from, kind, new ResponseStream(exchange));
@@ -52,7 +52,7 @@ class ResponseStream implements OutgoingStream {
 
   constructor(exchange: Exchange) {
     this.exchange = exchange;
-    exchange.onGone = () => this.onClosed();
+    exchange.onDisconnect = () => this.onClosed();
   }
 
   get queuedBytes(): number {

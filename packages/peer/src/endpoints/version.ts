@@ -10,6 +10,6 @@ export function versionEndpoint(member: ServedMember): Handler {
       etcdcluster: member.membership.version ?? "not_decided",
       storage: member.status.storageVersion || "unknown",
     };
-    exchange.answer(200, [JSON_TYPE], JSON.stringify(versions));
+    exchange.respond(200, [JSON_TYPE], JSON.stringify(versions));
   };
 }

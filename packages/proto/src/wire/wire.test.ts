@@ -55,8 +55,8 @@ test("numbers: negative, large, and beyond what a number holds", () => {
   assert.equal(revisions("80808080 10"), 2 ** 32);
   assert.equal(revisions("8000"), 0, "a longer form than needed");
   for (const revision of [127, 128, 2 ** 31, 2 ** 32 - 1, 2 ** 35, 2 ** 42, 2 ** 49, -5, -(2 ** 40)]) {
-    const pair = createKeyValue({ modRevision: revision });
-    assert.equal(decodeKeyValue(encodeKeyValue(pair)).modRevision, revision);
+    const kv = createKeyValue({ modRevision: revision });
+    assert.equal(decodeKeyValue(encodeKeyValue(kv)).modRevision, revision);
   }
 });
 
@@ -77,9 +77,9 @@ test("the last value of a field counts, submessages are merged, a oneof holds it
   assert.equal(text(rpc.decodePutRequest(bytes("0a0161 0a0162")).key), "b");
   const response = rpc.decodePutResponse(bytes("0a020801 0a021002"));
   assert.deepEqual(response.header, { clusterId: 1n, memberId: 2n, revision: 0, raftTerm: 0 });
-  const pair = rpc.decodePutResponse(bytes("12030a0161 12021003")).prevKv as Uint8Array;
-  assert.equal(decodeKeyValue(pair).createRevision, 3);
-  assert.equal(text(decodeKeyValue(pair).key), "a");
+  const kv = rpc.decodePutResponse(bytes("12030a0161 12021003")).prevKv as Uint8Array;
+  assert.equal(decodeKeyValue(kv).createRevision, 3);
+  assert.equal(text(decodeKeyValue(kv).key), "a");
 
   const op = rpc.decodeRequestOp(bytes("0a030a0161 12030a0162"));
   assert.equal(op.case === "requestPut" && text(op.value.key), "b");

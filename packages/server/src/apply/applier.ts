@@ -214,8 +214,8 @@ export class Applier {
     if (!this.isTimed || slow === undefined) return;
     const tookMs = metrics.clock.nowMs() - this.begunAtMs;
     if (tookMs <= slow.applyLimitMs) return;
-    const { answerBytes = -1, refusal = "" } = proposal ?? {};
-    slow.onApplied({ data, tookMs, answerBytes, error: refusal });
+    const { responseBytes = -1, refusal = "" } = proposal ?? {};
+    slow.onApplied({ data, tookMs, responseBytes, error: refusal });
   }
 
   private count(proposal: Proposal | undefined): void {

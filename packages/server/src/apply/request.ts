@@ -176,8 +176,8 @@ function writeTaskOf(
     case RaftRequestField.deleteRange:
       return context.store.deleteRange(request.request);
     case RaftRequestField.txn:
-      return context.store.txn(request.request, (answerBytes) =>
-        awaitsAnswer(context, proposal, answerBytes),
+      return context.store.txn(request.request, (responseBytes) =>
+        awaitsAnswer(context, proposal, responseBytes),
       );
     default:
       return undefined;
@@ -188,11 +188,11 @@ function writeTaskOf(
 function awaitsAnswer(
   { txnAnswerBytesMax }: RequestContext,
   proposal: Proposal | undefined,
-  answerBytes: number,
+  responseBytes: number,
 ): boolean {
   if (proposal === undefined || proposal.settled || proposal.gone) return false;
-  if (answerBytes <= txnAnswerBytesMax) return true;
-  settleWithError(proposal, tooLargeToSend(answerBytes, txnAnswerBytesMax));
+  if (responseBytes <= txnAnswerBytesMax) return true;
+  settleWithError(proposal, tooLargeToSend(responseBytes, txnAnswerBytesMax));
   return false;
 }
 

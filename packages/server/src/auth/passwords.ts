@@ -11,7 +11,7 @@
  */
 
 import { createHash } from "node:crypto";
-import { FairLine, type Limit } from "@etcd-ts/base";
+import { FairQueue, type Limit } from "@etcd-ts/base";
 
 export const PASSWORDS_WAITING: Limit = {
   name: "passwords waiting to be checked or hashed",
@@ -62,7 +62,7 @@ interface Task {
 export class Passwords {
   private readonly work: PasswordWork;
   /** By user. */
-  private readonly queue = new FairLine<string, Task>();
+  private readonly queue = new FairQueue<string, Task>();
   /** By user: a digest of the stored hash and the password that matched it in the current burst. */
   private readonly verified = new Map<string, string>();
   private isBusy = false;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Backend, PinnedRoot, SnapshotPiece } from "@etcd-ts/storage";
+import type { Backend, PinnedRoot, SnapshotChunk } from "@etcd-ts/storage";
 import { type SnapshotJob, StorageJobs, type StorageOrder } from "./storage-jobs.ts";
 
 /** A database of 40,960 bytes. The test decides when the next commit happens. */
@@ -52,7 +52,7 @@ const ROOT = { file: 1, transaction: 7, root: 3, highWaterMark: 10 };
 class Taker {
   job: SnapshotJob | undefined;
   bytes = -1;
-  readonly pieces: SnapshotPiece[] = [];
+  readonly pieces: SnapshotChunk[] = [];
   isCutOff = false;
 
   onOpen(job: SnapshotJob, bytes: number): void {
@@ -60,7 +60,7 @@ class Taker {
     this.bytes = bytes;
   }
 
-  onPiece(piece: SnapshotPiece): void {
+  onPiece(piece: SnapshotChunk): void {
     this.pieces.push(piece);
   }
 
@@ -69,7 +69,7 @@ class Taker {
   }
 }
 
-const PIECE: SnapshotPiece = { bytes: new Uint8Array(8), digest: undefined };
+const PIECE: SnapshotChunk = { bytes: new Uint8Array(8), digest: undefined };
 
 test("a hash waits for the commit, pins the root while it is computed, and lets it go", () => {
   const bench = new Bench();

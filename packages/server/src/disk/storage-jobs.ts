@@ -11,7 +11,7 @@
  */
 
 import { assert } from "@etcd-ts/base";
-import type { Backend, CommittedRoot, PinnedRoot, SnapshotPiece } from "@etcd-ts/storage";
+import type { Backend, CommittedRoot, PinnedRoot, SnapshotChunk } from "@etcd-ts/storage";
 import { SNAPSHOT_IDLE, SNAPSHOTS_SENT } from "../limits.ts";
 
 /**
@@ -45,7 +45,7 @@ export interface SnapshotTaker {
    * returns.
    */
   onOpen(job: SnapshotJob, bytes: number): void;
-  onPiece(piece: SnapshotPiece): void;
+  onPiece(piece: SnapshotChunk): void;
   /** The snapshot has ended because it was not read for too long. */
   onCutOff(): void;
 }
@@ -156,7 +156,7 @@ export class StorageJobs {
   }
 
   /** The snapshot may have ended since the request. */
-  onPiece(job: number, piece: SnapshotPiece): void {
+  onPiece(job: number, piece: SnapshotChunk): void {
     this.snapshots.get(job)?.onPiece(piece);
   }
 
@@ -223,7 +223,7 @@ class Snapshot implements SnapshotJob {
     this.pinned.release();
   }
 
-  onPiece(piece: SnapshotPiece): void {
+  onPiece(piece: SnapshotChunk): void {
     this.waitingSinceMs = this.context.nowMs;
     this.taker.onPiece(piece);
   }

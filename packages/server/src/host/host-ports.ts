@@ -7,7 +7,7 @@
  * MemberHost.tell}), or for the log with a call of `WalListener`.
  */
 
-import type { CheckpointOrder, LastCheckpoint } from "@etcd-ts/mvcc";
+import type { CheckpointCommand, LastCheckpoint } from "@etcd-ts/mvcc";
 import type { Message } from "@etcd-ts/proto";
 import type { CommitBatch, CommittedRoot, PageFetch, WalWriter } from "@etcd-ts/storage";
 import type { SnapshotOrder } from "../disk/log-records.ts";
@@ -64,7 +64,7 @@ export interface SnapshotPort {
 export type WhenCommitted = (then: (root: CommittedRoot) => void) => void;
 
 export interface CheckpointPort {
-  carryOut(order: CheckpointOrder): void;
+  carryOut(order: CheckpointCommand): void;
   /**
    * Called when the member stops. Finishes running work, writes `last` if it is given, and closes
    * the file.

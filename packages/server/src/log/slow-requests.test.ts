@@ -100,7 +100,7 @@ test("an entry that took long to apply is logged as it is in the log", () => {
   const { told, slow } = world(100, 300);
   const put = encodePutRequest(createPutRequest({ key: utf8Bytes("a"), value: utf8Bytes("1") }));
   const data = Uint8Array.from([0x22, put.length, ...put, 0xa2, 0x06, 0x02, 0x08, 0x07]);
-  slow.onApplied({ data, tookMs: 101, answerBytes: 28, error: "" });
+  slow.onApplied({ data, tookMs: 101, responseBytes: 28, error: "" });
   assert.equal(told[0]!.request, 'header:<ID:7> put:<key:"a" value_size:1 >');
   assert.equal(told[0]!.response, "size:28");
 });

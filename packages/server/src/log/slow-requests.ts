@@ -8,7 +8,7 @@
  */
 
 import { formatMilliseconds, HERE, type Logger } from "@etcd-ts/base";
-import type { UnaryCall, UnaryWatch } from "@etcd-ts/grpc";
+import type { SlowCallMonitor, UnaryCall } from "@etcd-ts/grpc";
 import { KVService } from "@etcd-ts/proto";
 import { entryText, keyText, requestText } from "./request-text.ts";
 import { bytesFields, countField, firstBytesField, numberField, wireFields } from "./wire-fields.ts";
@@ -38,11 +38,11 @@ export interface AppliedRequest {
   readonly data: Uint8Array;
   readonly tookMs: number;
   /** Size of the answer. -1 if no caller on this member waited for one. */
-  readonly answerBytes: number;
+  readonly responseBytes: number;
   readonly error: string;
 }
 
-export class SlowRequests implements UnaryWatch {
+export class SlowRequests implements SlowCallMonitor {
   /** Number of lines "apply request took too long" so far. */
   slowApplies = 0;
   private traces = 0;
@@ -77,12 +77,12 @@ export class SlowRequests implements UnaryWatch {
     return this.clockMs();
   }
 
-  onApplied({ data, tookMs, answerBytes, error }: AppliedRequest): void {
+  onApplied({ data, tookMs, responseBytes, error }: AppliedRequest): void {
     this.slowApplies++;
     this.tellApply(tookMs, error, () => ({
       prefix: "",
       request: entryText(data),
-      response: answerBytes < 0 ? "" : `size:${answerBytes}`,
+      response: responseBytes < 0 ? "" : `size:${responseBytes}`,
     }));
   }
 

@@ -4,7 +4,7 @@
  * original.
  */
 
-import { type Clock, STILL_CLOCK } from "@etcd-ts/base";
+import { type Clock, FROZEN_CLOCK } from "@etcd-ts/base";
 import { APPLY_SECONDS, DISK_SECONDS, exponentialBounds, Histogram } from "./histogram.ts";
 import { OperationTable } from "./operation-times.ts";
 import { WriteTimes } from "./write-times.ts";
@@ -143,7 +143,7 @@ export class ServerMetrics {
   authRevision: () => number = () => 1;
   readonly knownClusterVersions = new Set<string>();
 
-  constructor(clock = STILL_CLOCK) {
+  constructor(clock = FROZEN_CLOCK) {
     this.clock = clock;
     this.writes = new WriteTimes(clock);
   }

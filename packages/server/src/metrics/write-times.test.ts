@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { STILL_CLOCK } from "@etcd-ts/base";
+import { FROZEN_CLOCK } from "@etcd-ts/base";
 import type { Histogram } from "./histogram.ts";
 import { WriteTimes } from "./write-times.ts";
 
@@ -11,7 +11,7 @@ function measured() {
   let nowMs = 0;
   let atTurnEnd = () => {};
   const times = new WriteTimes({
-    ...STILL_CLOCK,
+    ...FROZEN_CLOCK,
     nowMs: () => nowMs,
     afterTurn: (then) => {
       atTurnEnd = then;

@@ -7,7 +7,7 @@
  * `caller.ts`), because they copy bytes that the next write may move.
  */
 
-import type { CheckpointOrder, ReadyIndex } from "@etcd-ts/mvcc";
+import type { CheckpointCommand, ReadyIndex } from "@etcd-ts/mvcc";
 import type { Message } from "@etcd-ts/proto";
 import type {
   CommitBatch,
@@ -17,7 +17,7 @@ import type {
   OpenedDatabase,
   PageFetch,
   PageNode,
-  SnapshotPiece,
+  SnapshotChunk,
 } from "@etcd-ts/storage";
 import type { LogAppend, SnapshotOrder } from "../disk/log-records.ts";
 import type { StorageOrder } from "../disk/storage-jobs.ts";
@@ -39,7 +39,7 @@ export type MemberEvent =
   | { readonly kind: "moved"; readonly report: MoveReport }
   /** Answers to `StorageOrder`s. */
   | { readonly kind: "hashed"; readonly job: number; readonly hash: number }
-  | { readonly kind: "snapshot-piece"; readonly job: number; readonly piece: SnapshotPiece }
+  | { readonly kind: "snapshot-piece"; readonly job: number; readonly piece: SnapshotChunk }
   | { readonly kind: "defragmented"; readonly job: number; readonly failure: string | undefined }
   /** The `.snap` file of this index is durable. */
   | { readonly kind: "snapshot-saved"; readonly index: number }
@@ -79,7 +79,7 @@ export interface Effects {
   /** For the database's threads, in order. */
   readonly orders: StorageOrder[];
   /** For the thread that writes checkpoints, in order. */
-  readonly checkpointOrders: CheckpointOrder[];
+  readonly checkpointOrders: CheckpointCommand[];
   /**
    * There is more work that needs no event. Step `turn-end` again after the sockets have been read.
    */

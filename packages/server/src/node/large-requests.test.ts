@@ -1,7 +1,7 @@
 /** Requests that take many turns, and other requests at the same time. */
 import assert from "node:assert/strict";
 import { beforeEach, test } from "node:test";
-import { STILL_CLOCK, utf8Bytes } from "@etcd-ts/base";
+import { FROZEN_CLOCK, utf8Bytes } from "@etcd-ts/base";
 import type { UnaryCall } from "@etcd-ts/grpc";
 import {
   Code,
@@ -87,7 +87,7 @@ test("a defragmentation behind a compaction copies nothing of what that removes"
 
 test("of many entries that take long, each turn applies some", () => {
   let nowMs = 0;
-  const clock = { ...STILL_CLOCK, nowMs: () => nowMs++ };
+  const clock = { ...FROZEN_CLOCK, nowMs: () => nowMs++ };
   lone = new LoneMember({ clock });
   const { member } = lone;
   const role = createAuthRoleAddRequest({ name: "r" });
@@ -170,7 +170,7 @@ test("all long reads together copy a limited number of bytes in a turn", () => {
 
 test("gets of a large value are answered a few in a turn", () => {
   let nowMs = 0;
-  lone = new LoneMember({ clock: { ...STILL_CLOCK, nowMs: () => nowMs++ } });
+  lone = new LoneMember({ clock: { ...FROZEN_CLOCK, nowMs: () => nowMs++ } });
   const value = new Uint8Array(1_000_000);
   lone.propose(RaftRequestField.put, createPutRequest({ key: FIRST, value }));
   lone.settle();

@@ -3,7 +3,7 @@
  * what services and the host see of them.
  */
 
-import { type Clock, type Random, SILENT_LOGGER, STILL_CLOCK } from "@etcd-ts/base";
+import { type Clock, FROZEN_CLOCK, type Random, SILENT_LOGGER } from "@etcd-ts/base";
 import type { KeyValueStore } from "@etcd-ts/mvcc";
 import { type ConfChange, type ConfState, type Entry, ERRORS, type Message } from "@etcd-ts/proto";
 import type { Logger as RaftLogger, ReadState } from "@etcd-ts/raft";
@@ -95,7 +95,7 @@ export class MemberCore implements RaftSink, StateContext {
   private readonly restore: MemberParts["restore"];
 
   constructor(options: MemberOptions, parts: MemberParts) {
-    const { heartbeatMs, name, clientUrls, clock = STILL_CLOCK, log = SILENT_LOGGER } = options;
+    const { heartbeatMs, name, clientUrls, clock = FROZEN_CLOCK, log = SILENT_LOGGER } = options;
     const { memberId: id, random, electionTicks, snapshot } = parts.raft;
     this.id = id;
     this.options = options;

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { STILL_CLOCK, utf8Bytes } from "@etcd-ts/base";
+import { FROZEN_CLOCK, utf8Bytes } from "@etcd-ts/base";
 import { createPutRequest, RaftRequestField } from "@etcd-ts/proto";
 import { OwnProposal } from "../proposal/own-proposal.ts";
 import { LoneMember } from "../testing/lone-member.ts";
 
 test("the time of a request begins when it arrives, not with the last event of the member before", () => {
   let arrivesAtMs = 0;
-  const lone = new LoneMember({ clock: { ...STILL_CLOCK, turnMs: () => arrivesAtMs } });
+  const lone = new LoneMember({ clock: { ...FROZEN_CLOCK, turnMs: () => arrivesAtMs } });
   arrivesAtMs = lone.member.nowMs + 90;
   const request = createPutRequest({ key: utf8Bytes("k") });
   const put = new OwnProposal(RaftRequestField.put, request, () => {});

@@ -169,7 +169,7 @@ export class StateMachine implements ApplierContext {
       store: this.store,
       backend: this.backend,
       pace: options.checkpointPace,
-      order: (order) => context.effects.checkpointOrders.push(order),
+      command: (order) => context.effects.checkpointOrders.push(order),
       clockMs: () => this.metrics.clock.nowMs(),
       whenCommitted: (index, then) => this.persistence.whenCommitted(index, then),
     });

@@ -38,7 +38,7 @@ export interface Proposal {
   /** The caller has given up. What is not proposed by then need not be. */
   readonly gone?: boolean;
   /** Size of the answer, and the error, for log lines about slow requests. */
-  readonly answerBytes?: number;
+  readonly responseBytes?: number;
   readonly refusal?: string;
   succeed(answer: EncodedMessage): void;
   fail(error: Status): void;

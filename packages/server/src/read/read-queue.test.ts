@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { STILL_CLOCK } from "@etcd-ts/base";
+import { FROZEN_CLOCK } from "@etcd-ts/base";
 import type { ReadTask } from "@etcd-ts/mvcc";
 import { READ_TIME_PER_TURN, READS_WAITING } from "../limits.ts";
 import type { Read, ReadProgress } from "./read.ts";
@@ -117,7 +117,7 @@ test("of many long reads that arrive at once, some begin in each turn, and short
 test("reads whose slices take long share the time of a turn, and one goes on in each", () => {
   let nowMs = 0;
   let slices = 0;
-  const queue = new ReadQueue(() => {}, { ...STILL_CLOCK, nowMs: () => nowMs });
+  const queue = new ReadQueue(() => {}, { ...FROZEN_CLOCK, nowMs: () => nowMs });
   const run = () => {
     nowMs += READ_TIME_PER_TURN.value * 0.6;
     slices++;
@@ -137,7 +137,7 @@ test("reads whose slices take long share the time of a turn, and one goes on in 
 });
 
 test("clients take turns with their long reads, however many one of them has", () => {
-  const queue = new ReadQueue(() => {}, { ...STILL_CLOCK, nowMs: () => 0 });
+  const queue = new ReadQueue(() => {}, { ...FROZEN_CLOCK, nowMs: () => 0 });
   const read = (client: object, slices: number): Read & { slices: number } => ({
     linearizable: false,
     gone: false,

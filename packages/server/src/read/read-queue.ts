@@ -7,7 +7,7 @@
  * pages were already requested, it is repeated after the next response.
  */
 
-import { type Clock, FairLine } from "@etcd-ts/base";
+import { type Clock, FairQueue } from "@etcd-ts/base";
 import { ERRORS, type Status } from "@etcd-ts/proto";
 import { READS_WAITING } from "../limits.ts";
 import type { Read } from "./read.ts";
@@ -30,9 +30,9 @@ export class ReadQueue {
    */
   private missed: Read[] = [];
   /** Both by client. */
-  private readonly sliced = new FairLine<object | undefined, Read>();
+  private readonly sliced = new FairQueue<object | undefined, Read>();
   /** Reads that arrived when enough long ones had begun in the turn. */
-  private readonly late = new FairLine<object | undefined, Read>();
+  private readonly late = new FairQueue<object | undefined, Read>();
   /** Number of long reads that began in this turn. */
   private begun = 0;
   /** Reads that wait for their clients. */

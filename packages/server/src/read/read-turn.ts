@@ -6,7 +6,7 @@
  * another copy.
  */
 
-import { type Clock, STILL_CLOCK } from "@etcd-ts/base";
+import { type Clock, FROZEN_CLOCK } from "@etcd-ts/base";
 import type { ReadTask } from "@etcd-ts/mvcc";
 import { READ_BYTES_PER_TURN, READ_TIME_PER_TURN } from "../limits.ts";
 
@@ -18,7 +18,7 @@ export class ReadTurn {
   private msLeft = READ_TIME_PER_TURN.value;
   private readonly clock: Clock;
 
-  constructor(clock: Clock = STILL_CLOCK) {
+  constructor(clock: Clock = FROZEN_CLOCK) {
     this.clock = clock;
   }
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { STILL_CLOCK } from "@etcd-ts/base";
+import { FROZEN_CLOCK } from "@etcd-ts/base";
 import type { GrpcServer, UnaryCall, UnaryHandler } from "@etcd-ts/grpc";
 import { decodeLeaseTimeToLiveResponse, LeaseService } from "@etcd-ts/proto";
 import { READ_TIME_PER_TURN } from "../limits.ts";
@@ -42,7 +42,7 @@ test("a chunk has few long items", () => {
 test("of many responses that take long, some are made in each turn", () => {
   let nowMs = 0;
   let handled = 0;
-  const queue = new ReadQueue(() => {}, { ...STILL_CLOCK, nowMs: () => nowMs });
+  const queue = new ReadQueue(() => {}, { ...FROZEN_CLOCK, nowMs: () => nowMs });
   const call = { hold() {}, respondInto() {}, responseBytesMax: 100 } as unknown as UnaryCall;
   const response = () => {
     nowMs += READ_TIME_PER_TURN.value * 0.4;
@@ -58,7 +58,7 @@ test("of many responses that take long, some are made in each turn", () => {
 test("of many hashes that are asked for at once, each turn computes a part", () => {
   let nowMs = 0;
   let slices = 0;
-  const queue = new ReadQueue(() => {}, { ...STILL_CLOCK, nowMs: () => nowMs });
+  const queue = new ReadQueue(() => {}, { ...FROZEN_CLOCK, nowMs: () => nowMs });
   const run = () => {
     nowMs += READ_TIME_PER_TURN.value * 0.6;
     slices++;

@@ -55,7 +55,7 @@ export class ChunkedRead implements Read {
     this.memory.set(done ? 0 : this.size);
     if (!done) return "more";
     const { chunks, size } = this;
-    respond(this.call, { size, writeTo: joinInto(chunks), pieces: () => chunks });
+    respond(this.call, { size, writeTo: joinInto(chunks), chunks: () => chunks });
     return "done";
   }
 

@@ -72,7 +72,8 @@ export class KeepAliveCall implements StreamListener {
   }
 
   onCancel(reason: CancelReason): void {
-    if (reason === CancelReason.REFUSED) this.member.metrics.countStreamFailure("receive", "lease-keepalive");
+    if (reason === CancelReason.REJECTED)
+      this.member.metrics.countStreamFailure("receive", "lease-keepalive");
     this.waiting.length = 0;
     this.forgetLeader();
   }

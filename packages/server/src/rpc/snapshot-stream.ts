@@ -6,7 +6,7 @@
 
 import { Code, type ServerStreamListener, type StreamCall } from "@etcd-ts/grpc";
 import { ERRORS, type SnapshotResponse, sizeOfSnapshotResponse, writeSnapshotResponse } from "@etcd-ts/proto";
-import type { SnapshotPiece } from "@etcd-ts/storage";
+import type { SnapshotChunk } from "@etcd-ts/storage";
 import type { SnapshotJob, SnapshotTaker, StorageJobs } from "../disk/storage-jobs.ts";
 import type { MemberLines } from "../log/member-lines.ts";
 import type { ServerMetrics } from "../metrics/server-metrics.ts";
@@ -55,7 +55,7 @@ export class SnapshotStream implements SnapshotTaker, ServerStreamListener {
     this.readNextChunk();
   }
 
-  onPiece({ bytes, digest }: SnapshotPiece): void {
+  onPiece({ bytes, digest }: SnapshotChunk): void {
     let taken = true;
     for (let at = 0; at < bytes.length; at += BLOB_BYTES) {
       const blob = bytes.subarray(at, at + BLOB_BYTES);

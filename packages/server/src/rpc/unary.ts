@@ -18,7 +18,7 @@ const CHUNKED_BYTES = 512 * 1024;
 
 export function respond(call: UnaryCall, response: EncodedMessage): void {
   if (isTooLarge(call, response.size)) return;
-  if (response.size > CHUNKED_BYTES && response.pieces !== undefined) call.respondParts(response.pieces());
+  if (response.size > CHUNKED_BYTES && response.chunks !== undefined) call.respondParts(response.chunks());
   else call.respondInto(response.size, writeResponse, response);
 }
 
@@ -49,7 +49,7 @@ export class UnaryProposal implements Proposal {
   proposedAtMs = 0;
   settled = false;
   awaitsRemoval = false;
-  answerBytes = -1;
+  responseBytes = -1;
   refusal = "";
   readonly username: string;
   readonly authRevision: number;
@@ -69,7 +69,7 @@ export class UnaryProposal implements Proposal {
   }
 
   succeed(result: EncodedMessage): void {
-    this.answerBytes = result.size;
+    this.responseBytes = result.size;
     respond(this.call, result);
   }
 

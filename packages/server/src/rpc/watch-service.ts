@@ -84,7 +84,7 @@ class WatchCall implements StreamListener {
   onHalfClose(): void {}
 
   onCancel(reason: CancelReason): void {
-    if (reason === CancelReason.REFUSED) this.metrics.countStreamFailure("receive", "watch");
+    if (reason === CancelReason.REJECTED) this.metrics.countStreamFailure("receive", "watch");
     this.close();
   }
 

@@ -5,7 +5,7 @@ import {
   dataDirectory,
   InlineStorage,
   prepareDataDirectory,
-  SnapFolder,
+  Snapshotter,
   Wal,
   WalBatch,
 } from "@etcd-ts/storage";
@@ -65,7 +65,7 @@ test("a log may end behind any record of the append that brings a leader's snaps
   const found = [0, 1, 2, 3, 4, 5].map((frames) => {
     const { disk, storage } = begin();
     const { wal } = openMemberLog(disk, DIRECTORY, settings("t"), storage.opened);
-    disk.open(new SnapFolder(disk, DIRECTORY.snap).databasePath(50), "create").close();
+    disk.open(new Snapshotter(disk, DIRECTORY.snap).databasePath(50), "create").close();
     const { end } = wal;
     wal.append(batch.bytes, batch.length);
     wal.flush();

@@ -16,7 +16,7 @@ import {
   type OpenedDatabase,
   openWal,
   SnapError,
-  SnapFolder,
+  Snapshotter,
   Wal,
   WalBatch,
   type WalMetadata,
@@ -99,7 +99,7 @@ export function takeOverDatabase(
 ): TakeOver {
   const { term, index } = log.snapshot;
   const readV2Store = () => {
-    const found = new SnapFolder(disk, directory.snap).at(term, index);
+    const found = new Snapshotter(disk, directory.snap).at(term, index);
     if (found?.data === undefined)
       throw new CannotStartError(
         `${directory.snap} has no snapshot of index ${index}, and the database does not say who is in the cluster`,
@@ -159,7 +159,7 @@ function mustBeSameMember(directory: DataDirectory, found: WalMetadata, cluster:
 }
 
 function mustHaveReceivedDatabase(disk: Disk, directory: DataDirectory, index: number): void {
-  const path = new SnapFolder(disk, directory.snap).databasePath(index);
+  const path = new Snapshotter(disk, directory.snap).databasePath(index);
   if (disk.exists(path)) return;
   throw new CannotStartError(
     "failed to recover v3 backend from snapshot: failed to find database snapshot file " +

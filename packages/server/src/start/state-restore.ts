@@ -6,10 +6,10 @@
 
 import { type Random, utf8String } from "@etcd-ts/base";
 import {
-  type CheckpointDemand,
+  type CheckpointRequirements,
   type CompactionMarks,
   INDEX_SHAPE,
-  type IndexDemand,
+  type IndexRequirements,
   MvccStore,
   markedRevisions,
   PREFETCH_MAX,
@@ -117,7 +117,7 @@ export class StateRestore {
   }
 
   /** The conditions for a checkpoint that can replace reading the records. */
-  checkpointDemand(databasePath: string): CheckpointDemand {
+  checkpointDemand(databasePath: string): CheckpointRequirements {
     const { opened, owner } = this;
     const { finished, scheduled } = this.restoration.marks;
     return {
@@ -178,7 +178,7 @@ export class StateRestore {
 }
 
 /** The parts of the database from which the index of its keys is built. `hashSeed`: any 32 bits. */
-export function indexDemandOf(opened: OpenedDatabase, hashSeed: number): IndexDemand {
+export function indexDemandOf(opened: OpenedDatabase, hashSeed: number): IndexRequirements {
   return {
     database: { path: opened.path, pageBytes: opened.pageBytes, root: rootOf(opened) },
     marks: markedRevisions(compactionMarksOf(opened)),

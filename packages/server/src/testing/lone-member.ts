@@ -3,7 +3,7 @@
  * test runs its turns.
  */
 
-import { type Clock, SeededRandom, STILL_CLOCK } from "@etcd-ts/base";
+import { type Clock, FROZEN_CLOCK, SeededRandom } from "@etcd-ts/base";
 import { CHECKPOINT_PACE } from "@etcd-ts/mvcc";
 import {
   createLeaseGrantRequest,
@@ -120,7 +120,7 @@ export class LoneMember {
 function settingsOf({
   quotaBackendBytes = 0,
   valueBytesMax = Number.POSITIVE_INFINITY,
-  clock = STILL_CLOCK,
+  clock = FROZEN_CLOCK,
 }: LoneMemberOptions): MemberSettings {
   return {
     name: "lone",

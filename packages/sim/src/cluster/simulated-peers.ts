@@ -9,7 +9,7 @@
 
 import type { Message } from "@etcd-ts/proto";
 import type { MemberRecord, PeerCall, PeerPort, PeerResponse, SnapshotToSend } from "@etcd-ts/server";
-import { type PageStream, SnapFolder } from "@etcd-ts/storage";
+import { type PageStream, Snapshotter } from "@etcd-ts/storage";
 import { DIRECTORY } from "../simulated-storage.ts";
 import { answerPeer } from "./peer-responses.ts";
 import type { ClusterMember, SimulatedCluster } from "./simulated-cluster.ts";
@@ -160,7 +160,7 @@ class SnapshotTransfer {
 
   private finish(): void {
     const { receiver, message } = this;
-    new SnapFolder(receiver.disk, DIRECTORY.snap).keepDatabase(this.name, message.snapshot!.metadata.index);
+    new Snapshotter(receiver.disk, DIRECTORY.snap).keepDatabase(this.name, message.snapshot!.metadata.index);
     this.cluster.network.hand(message);
     this.end(false);
   }

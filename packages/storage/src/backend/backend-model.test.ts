@@ -69,7 +69,7 @@ class World {
   report: CommitReport | undefined;
   root = 0;
   fetches: PageFetch[] = [];
-  answers: { id: number; nodes: PageNode[] }[] = [];
+  responses: { id: number; nodes: PageNode[] }[] = [];
   readonly plant: Plant;
 
   constructor(plant: Plant = {}) {
@@ -160,12 +160,12 @@ class World {
 
   read(pick: number): void {
     const [fetch] = this.fetches.splice(pick % Math.max(1, this.fetches.length), 1);
-    if (fetch !== undefined) this.answers.push({ id: fetch.id, nodes: this.storage.read(fetch) });
+    if (fetch !== undefined) this.responses.push({ id: fetch.id, nodes: this.storage.read(fetch) });
   }
 
   deliverPages(pick: number): void {
-    const [answer] = this.answers.splice(pick % Math.max(1, this.answers.length), 1);
-    if (answer !== undefined) this.backend.onPages(answer.id, answer.nodes);
+    const [response] = this.responses.splice(pick % Math.max(1, this.responses.length), 1);
+    if (response !== undefined) this.backend.onPages(response.id, response.nodes);
   }
 
   /** Fetches pages until `attempt` succeeds. */
@@ -175,7 +175,7 @@ class World {
       if (result !== MISS) return result;
       this.takeMisses();
       while (this.fetches.length > 0) this.read(0);
-      while (this.answers.length > 0) this.deliverPages(0);
+      while (this.responses.length > 0) this.deliverPages(0);
     }
     assert.fail("a read starves");
   }
@@ -239,7 +239,7 @@ class World {
     if (this.report !== undefined) allowed.splice(0, 1, this.batchIndex);
     this.views = [];
     this.fetches = [];
-    this.answers = [];
+    this.responses = [];
     this.batch = undefined;
     this.report = undefined;
     this.inEntry = false;
@@ -256,10 +256,10 @@ class World {
     this.checkView(this.backend.current(), this.state, 0);
     while (this.views.length > 0) this.closeView(0);
     while (this.fetches.length > 0) this.read(0);
-    while (this.answers.length > 0) this.deliverPages(0);
+    while (this.responses.length > 0) this.deliverPages(0);
     this.takeMisses();
     while (this.fetches.length > 0) this.read(0);
-    while (this.answers.length > 0) this.deliverPages(0);
+    while (this.responses.length > 0) this.deliverPages(0);
     assert.equal(this.backend.openReaders, 0);
     this.backend.invariants();
     const { database } = this.storage.committer as unknown as { database: Database };
@@ -408,7 +408,7 @@ function churn(plant: Plant, seed: number): void {
  * Reads pages at once but delivers them rounds later, when their contents have been freed and
  * overwritten.
  */
-function lateAnswers(plant: Plant, seed: number): void {
+function lateResponses(plant: Plant, seed: number): void {
   const random = new SeededRandom(seed);
   const world = new World(plant);
   for (let round = 0; round < 60; round++) {
@@ -422,7 +422,7 @@ function lateAnswers(plant: Plant, seed: number): void {
     world.storage.committer.work();
     world.commit();
     world.deliverReport();
-    if (world.answers.length > 3) world.deliverPages(0);
+    if (world.responses.length > 3) world.deliverPages(0);
     if (round % 5 === 4) world.checkView(world.backend.current(), world.state, round);
   }
   world.finish();
@@ -446,7 +446,7 @@ function caught(plant: Plant, scenario = churn): number {
 
 test("the churn that the planted bugs run in passes without them", () => {
   assert.equal(caught({}), 0);
-  assert.equal(caught({}, lateAnswers), 0);
+  assert.equal(caught({}, lateResponses), 0);
 });
 
 test("planted: pages that a view still reads are written again", () => {
@@ -458,7 +458,7 @@ test("planted: the overlay part is dropped before the root moves", () => {
 });
 
 test("planted: pages are written again while a fetch is on its way", () => {
-  assert.ok(caught({ forgetsFetches: true }, lateAnswers) > SEEDS / 4);
+  assert.ok(caught({ forgetsFetches: true }, lateResponses) > SEEDS / 4);
 });
 
 test("planted: a batch is cut inside an entry", () => {

@@ -15,9 +15,9 @@ import { PagedBackend } from "./paged-backend.ts";
 const BATCH = 10_000;
 const ROUNDS = 20;
 const record = new Uint8Array(400).fill(7);
-const folder = mkdtempSync(join(process.argv[2] ?? tmpdir(), "backend-"));
+const directory = mkdtempSync(join(process.argv[2] ?? tmpdir(), "backend-"));
 
-const storage = InlineStorage.open(new RealDisk(), join(folder, "db"), { sync: true })!;
+const storage = InlineStorage.open(new RealDisk(), join(directory, "db"), { sync: true })!;
 const backend = new PagedBackend(storage.opened, { cacheBytesMax: 256 * 1024 * 1024 });
 let revision = 1;
 let index = storage.opened.consistentIndex;
@@ -98,4 +98,4 @@ console.log(`get from the tree, pages to fetch   ${cold.toFixed(3)} us`);
 console.log(`get from the tree, pages cached     ${warm.toFixed(3)} us`);
 console.log(`scan of ${scanned} records            ${scan.toFixed(3)} us a record`);
 storage.close();
-rmSync(folder, { recursive: true });
+rmSync(directory, { recursive: true });

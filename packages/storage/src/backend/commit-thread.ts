@@ -25,7 +25,7 @@ export type CommitRequest =
 export type CommitReply =
   | { readonly kind: "waiting" }
   | { readonly kind: "opened"; readonly opened: OpenedDatabase }
-  | { readonly kind: "committed"; readonly report: CommitReport }
+  | { readonly kind: "batch-committed"; readonly report: CommitReport }
   | { readonly kind: "defragmented"; readonly end: DefragmentationEnd }
   | { readonly kind: "closed" }
   | { readonly kind: "failed"; readonly failure: StorageFailure };
@@ -129,7 +129,7 @@ export class CommitThread {
   }
 
   private onReply(reply: CommitReply): void {
-    if (reply.kind === "committed") this.listener.onCommitted(reply.report);
+    if (reply.kind === "batch-committed") this.listener.onCommitted(reply.report);
     else if (reply.kind === "defragmented") this.endDefragmentation(reply.end);
     else if (reply.kind === "failed") this.fail(failureError(reply.failure));
     else if (reply.kind === "closed") {

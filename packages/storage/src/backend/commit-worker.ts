@@ -6,7 +6,7 @@
 
 import { parentPort, workerData } from "node:worker_threads";
 import { RealDisk } from "../disk/real-disk.ts";
-import { realPatience } from "../lock/real-patience.ts";
+import { retryFor } from "../lock/real-retry.ts";
 import type { CommitReply, CommitRequest, CommitWorkerData } from "./commit-thread.ts";
 import { Committer } from "./committer.ts";
 import { describeFailure } from "./storage-failure.ts";
@@ -21,21 +21,21 @@ const PAUSE_MS_MAX = 50;
 
 const nowMs = () => performance.now();
 
-function say(reply: CommitReply): void {
+function post(reply: CommitReply): void {
   port.postMessage(reply);
 }
 
 /** Waits while another process has the file locked. */
 function open(): Committer {
-  const patience = realPatience(Number.POSITIVE_INFINITY);
+  const shouldRetry = retryFor(Number.POSITIVE_INFINITY);
   const disk = new RealDisk();
   for (let tries = 0; ; tries++) {
     const isFirst = tries === 0;
     const options = { sync, defragmentBytesMin, received: isFirst ? received : undefined, file, nowMs };
     const committer = Committer.open(disk, path, options);
     if (committer !== undefined) return committer;
-    if (isFirst) say({ kind: "waiting" });
-    patience();
+    if (isFirst) post({ kind: "waiting" });
+    shouldRetry();
   }
 }
 
@@ -43,7 +43,7 @@ function guarded(work: () => void): void {
   try {
     work();
   } catch (error) {
-    say({ kind: "failed", failure: describeFailure(error) });
+    post({ kind: "failed", failure: describeFailure(error) });
     port.close();
   }
 }
@@ -59,7 +59,7 @@ function serve(committer: Committer): void {
       const beganAtMs = performance.now();
       working = committer.work();
       const end = committer.takeDefragmentationEnd();
-      if (end !== undefined) say({ kind: "defragmented", end });
+      if (end !== undefined) post({ kind: "defragmented", end });
       if (!working) return;
       if (committer.isCopying) setTimeout(work, Math.min(performance.now() - beganAtMs, PAUSE_MS_MAX));
       else setImmediate(work);
@@ -69,7 +69,7 @@ function serve(committer: Committer): void {
       if (request.kind === "commit") {
         const report = committer.commit(request.batch);
         const transfer = report.branches.map(({ bytes }) => bytes.buffer as ArrayBuffer);
-        port.postMessage({ kind: "committed", report } satisfies CommitReply, transfer);
+        port.postMessage({ kind: "batch-committed", report } satisfies CommitReply, transfer);
         if (!working) setImmediate(work);
         working = true;
       } else if (request.kind === "defragment") {
@@ -79,7 +79,7 @@ function serve(committer: Committer): void {
       } else {
         closed = true;
         committer.close();
-        say({ kind: "closed" });
+        post({ kind: "closed" });
         port.close();
       }
     }),
@@ -88,6 +88,6 @@ function serve(committer: Committer): void {
 
 guarded(() => {
   const committer = open();
-  say({ kind: "opened", opened: committer.opened });
+  post({ kind: "opened", opened: committer.opened });
   serve(committer);
 });

@@ -233,9 +233,9 @@ test("a snapshot in pieces of any size is a database of its own, though commits 
   let main = 10_000;
   for (let size = 100; stream.position < stream.bytes; size = Math.min(2 * size, 20_000)) {
     const at = stream.position;
-    const piece = stream.next(size);
-    copy.write(piece, 0, piece.length, at);
-    backend.putRecord(main++, 0, false, piece, 0, piece.length);
+    const chunk = stream.next(size);
+    copy.write(chunk, 0, chunk.length, at);
+    backend.putRecord(main++, 0, false, chunk, 0, chunk.length);
     for (let i = 0; i < 20; i++) backend.deleteRecord(2 + ((main * 31 + i) % 600), 0, false);
     backend.onCommitted(storage.commit(backend.takeBatch()!));
     storage.committer.work();

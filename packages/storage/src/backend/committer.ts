@@ -56,7 +56,7 @@ export interface CommitterOptions {
 /** The result of a defragmentation: the new file, or why there is none. */
 export type DefragmentationEnd = { readonly moved: MoveReport } | { readonly failure: string };
 
-export interface SmallPair {
+export interface SmallEntry {
   readonly bucket: BucketName;
   readonly key: Uint8Array;
   readonly value: Uint8Array;
@@ -72,7 +72,7 @@ export interface OpenedDatabase extends BackendStart {
    * All pairs of the nine small buckets, in order. Whoever has restored a state from them empties
    * the list: there can be a million leases.
    */
-  readonly small: SmallPair[];
+  readonly small: SmallEntry[];
   /** Buckets that an old file lacks. The first write to one creates it, even a deletion. */
   readonly missingBuckets: readonly BucketName[];
 }
@@ -82,7 +82,7 @@ export class Committer {
   private readonly disk: Disk;
   private readonly path: string;
   private readonly options: CommitterOptions;
-  private place: Place;
+  private current: CurrentFile;
   private fileNumber: number;
   private defragmentation: Defragmentation | undefined;
   private defragmentationEnd: DefragmentationEnd | undefined;
@@ -103,8 +103,14 @@ export class Committer {
     const file = new NodeFile(disk.open(path, "read"), database.pageBytes);
     try {
       Defragmentation.removeLeftovers(disk, path);
-      const place = defragmentedAtStart(disk, path, { database, file }, options);
-      return new Committer(disk, path, options, place, describe(place, created, options.file ?? FIRST_FILE));
+      const current = defragmentedAtStart(disk, path, { database, file }, options);
+      return new Committer(
+        disk,
+        path,
+        options,
+        current,
+        describe(current, created, options.file ?? FIRST_FILE),
+      );
     } catch (error) {
       file.close();
       database.close();
@@ -116,19 +122,19 @@ export class Committer {
     disk: Disk,
     path: string,
     options: CommitterOptions,
-    place: Place,
+    current: CurrentFile,
     opened: OpenedDatabase,
   ) {
     this.disk = disk;
     this.path = path;
     this.options = options;
-    this.place = place;
+    this.current = current;
     this.opened = opened;
     this.fileNumber = opened.file;
   }
 
   commit(batch: CommitBatch): CommitReport {
-    const { database, file } = this.place;
+    const { database, file } = this.current;
     const { nowMs = () => 0 } = this.options;
     const beganAtMs = nowMs();
     for (const chunk of batch.chunks) database.apply(chunk);
@@ -152,15 +158,15 @@ export class Committer {
    */
   defragment(): void {
     assert(this.defragmentation === undefined, "one defragmentation at a time");
-    const { database } = this.place;
-    const failure = Defragmentation.refusal(this.disk, this.path, database.sizeInUse);
+    const { database } = this.current;
+    const failure = Defragmentation.rejection(this.disk, this.path, database.sizeInUse);
     if (failure === undefined) this.unlessDiskFails(() => this.beginDefragmentation());
     else this.defragmentationEnd = { failure };
   }
 
   /** Runs one slice of background work. Returns false if there is none left. */
   work(): boolean {
-    if (!this.place.database.findFreePages(SLICE_BYTES)) return true;
+    if (!this.current.database.findFreePages(SLICE_BYTES)) return true;
     if (this.defragmentation !== undefined) this.advance(this.defragmentation);
     return this.defragmentation !== undefined;
   }
@@ -179,27 +185,27 @@ export class Committer {
 
   close(): void {
     this.defragmentation?.abandon();
-    closePlace(this.place);
+    closeCurrent(this.current);
   }
 
   /** The writer of the present file, for checks. */
   get database(): Database {
-    return this.place.database;
+    return this.current.database;
   }
 
   private beginDefragmentation(): void {
-    this.defragmentation = newDefragmentation(this.disk, this.path, this.place, this.options);
+    this.defragmentation = newDefragmentation(this.disk, this.path, this.current, this.options);
   }
 
   private advance(defragmentation: Defragmentation): void {
     let isWhole = false;
     this.unlessDiskFails(() => {
-      isWhole = defragmentation.advance(rootOf(this.place.database, this.fileNumber));
+      isWhole = defragmentation.advance(rootOf(this.current.database, this.fileNumber));
     });
     if (!isWhole) return;
-    this.place = move(this.disk, this.path, this.place, defragmentation);
+    this.current = move(this.disk, this.path, this.current, defragmentation);
     this.defragmentation = undefined;
-    const { database } = this.place;
+    const { database } = this.current;
     const { size, sizeInUse } = database;
     this.fileNumber++;
     this.defragmentationEnd = { moved: { ...rootOf(database, this.fileNumber), size, sizeInUse } };
@@ -224,12 +230,12 @@ export class Committer {
 const FIRST_FILE = 1;
 
 /** The present file: its writer, and what reads its committed pages here. */
-interface Place {
+interface CurrentFile {
   readonly database: Database;
   readonly file: NodeFile;
 }
 
-function closePlace({ database, file }: Place): void {
+function closeCurrent({ database, file }: CurrentFile): void {
   file.close();
   database.close();
 }
@@ -241,7 +247,7 @@ function rootOf({ transaction, root, highWaterMark }: Database, file: number): C
 function newDefragmentation(
   disk: Disk,
   path: string,
-  { database, file }: Place,
+  { database, file }: CurrentFile,
   options: CommitterOptions,
 ): Defragmentation {
   const from = { file: file.file, pageBytes: database.pageBytes, root: rootOf(database, FIRST_FILE) };
@@ -249,27 +255,32 @@ function newDefragmentation(
 }
 
 /** Replaces the old file, which others may still read, by the new one. */
-function move(disk: Disk, path: string, old: Place, defragmentation: Defragmentation): Place {
+function move(disk: Disk, path: string, old: CurrentFile, defragmentation: Defragmentation): CurrentFile {
   const database = defragmentation.takePlace();
   const file = new NodeFile(disk.open(path, "read"), database.pageBytes);
-  closePlace(old);
+  closeCurrent(old);
   return { database, file };
 }
 
 /** Defragments all at once, before anything reads the database. */
-function defragmentedAtStart(disk: Disk, path: string, place: Place, options: CommitterOptions): Place {
+function defragmentedAtStart(
+  disk: Disk,
+  path: string,
+  current: CurrentFile,
+  options: CommitterOptions,
+): CurrentFile {
   const { defragmentBytesMin = 0 } = options;
-  const { database } = place;
-  if (defragmentBytesMin === 0) return place;
+  const { database } = current;
+  if (defragmentBytesMin === 0) return current;
   while (!database.findFreePages(SLICE_BYTES));
-  if (database.size - database.sizeInUse < defragmentBytesMin) return place;
-  if (Defragmentation.refusal(disk, path, database.sizeInUse) !== undefined) return place;
-  const defragmentation = newDefragmentation(disk, path, place, options);
+  if (database.size - database.sizeInUse < defragmentBytesMin) return current;
+  if (Defragmentation.rejection(disk, path, database.sizeInUse) !== undefined) return current;
+  const defragmentation = newDefragmentation(disk, path, current, options);
   while (!defragmentation.advance(rootOf(database, FIRST_FILE)));
-  return move(disk, path, place, defragmentation);
+  return move(disk, path, current, defragmentation);
 }
 
-function describe({ database, file }: Place, created: boolean, number: number): OpenedDatabase {
+function describe({ database, file }: CurrentFile, created: boolean, number: number): OpenedDatabase {
   const { size, sizeInUse, pageBytes } = database;
   const { path } = file.file;
   const root = rootOf(database, number);
@@ -279,8 +290,8 @@ function describe({ database, file }: Place, created: boolean, number: number): 
   return { ...root, path, size, sizeInUse, pageBytes, created, small, missingBuckets, consistentIndex, term };
 }
 
-function readSmallBuckets(walk: TreeWalk): { small: SmallPair[]; missingBuckets: BucketName[] } {
-  const small: SmallPair[] = [];
+function readSmallBuckets(walk: TreeWalk): { small: SmallEntry[]; missingBuckets: BucketName[] } {
+  const small: SmallEntry[] = [];
   const missingBuckets: BucketName[] = [];
   for (const bucket of BUCKETS) {
     if (!walk.enter(utf8Bytes(bucket))) missingBuckets.push(bucket);
@@ -292,7 +303,7 @@ function readSmallBuckets(walk: TreeWalk): { small: SmallPair[]; missingBuckets:
 }
 
 /** Reads a number from bucket `meta`, u64 big-endian. 0 if it is missing. */
-function metaNumber(path: string, small: readonly SmallPair[], name: string): number {
+function metaNumber(path: string, small: readonly SmallEntry[], name: string): number {
   const pair = small.find(({ bucket, key }) => bucket === "meta" && utf8String(key) === name);
   if (pair === undefined) return 0;
   const { value } = pair;

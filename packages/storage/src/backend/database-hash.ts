@@ -42,7 +42,7 @@ export class BackendHash implements HashJob {
   run(): boolean {
     const { windowsRead } = this.walk;
     while (this.walk.windowsRead === windowsRead) {
-      if (this.entered > 0 && this.walk.step()) this.addPair();
+      if (this.entered > 0 && this.walk.step()) this.addKeyValue();
       else if (this.entered === this.names.length) return true;
       else this.enterNext();
     }
@@ -56,7 +56,7 @@ export class BackendHash implements HashJob {
     this.hash = crc32cUpdate(this.hash, name);
   }
 
-  private addPair(): void {
+  private addKeyValue(): void {
     const { node, keyStart, keyEnd, valueEnd } = this.walk.cursor;
     if (this.isMeta) {
       const key = node.subarray(keyStart, keyEnd);

@@ -76,7 +76,7 @@ export class Defragmentation {
   private readonly packer = new OperationPacker();
 
   /** Returns why a defragmentation would fail. Undefined if there is enough space. */
-  static refusal(disk: Disk, path: string, sizeInUse: number): string | undefined {
+  static rejection(disk: Disk, path: string, sizeInUse: number): string | undefined {
     const needed = sizeInUse + Math.min(sizeInUse, SPARE_BYTES_MAX);
     const available = disk.availableBytes(parentOf(path));
     if (available >= needed) return undefined;
@@ -85,8 +85,8 @@ export class Defragmentation {
 
   /** Removes files that earlier runs left. Requires the database's lock. */
   static removeLeftovers(disk: Disk, path: string): void {
-    const folder = parentOf(path);
-    for (const name of disk.list(folder)) if (name.startsWith(PREFIX)) disk.remove(`${folder}/${name}`);
+    const directory = parentOf(path);
+    for (const name of disk.list(directory)) if (name.startsWith(PREFIX)) disk.remove(`${directory}/${name}`);
   }
 
   constructor(disk: Disk, path: string, from: FragmentedDatabase, options: DefragmentationOptions) {

@@ -15,8 +15,8 @@ import { ReaderThread } from "./reader-thread.ts";
 const RECORDS = 1_000_000;
 const BATCH = 20_000;
 const record = new Uint8Array(300).fill(7);
-const folder = mkdtempSync(join(process.argv[2] ?? tmpdir(), "load-"));
-const path = join(folder, "db");
+const directory = mkdtempSync(join(process.argv[2] ?? tmpdir(), "load-"));
+const path = join(directory, "db");
 
 const storage = InlineStorage.open(new RealDisk(), path, { sync: false })!;
 const backend = new PagedBackend(storage.opened, { cacheBytesMax: 1024 * 1024 });
@@ -51,4 +51,4 @@ for (let round = 0; round < 3; round++) {
   );
   await reader.close();
 }
-rmSync(folder, { recursive: true });
+rmSync(directory, { recursive: true });

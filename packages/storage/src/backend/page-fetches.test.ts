@@ -59,7 +59,7 @@ test("a fetch reads for the oldest transaction that missed, from the first miss 
   fetches.note(6, 9);
   assert.equal(fetches.take(100), undefined, "a page under way is not asked for again");
   assert.equal(readers.oldest, 4);
-  fetches.answer(fetch.id, nodes([5, 6, 7]));
+  fetches.complete(fetch.id, nodes([5, 6, 7]));
   assert.equal(readers.oldest, 9);
   assert.equal(fetches.count, 0);
 });
@@ -68,8 +68,8 @@ test("answers that do not fit their fetch trip an assertion", () => {
   const { fetches } = setUp(10);
   fetches.note(5, 1);
   const fetch = fetches.take(100)!;
-  assert.throws(() => fetches.answer(fetch.id + 1, nodes([5])), /not under way/);
-  assert.throws(() => fetches.answer(fetch.id, nodes([])), /in part/);
+  assert.throws(() => fetches.complete(fetch.id + 1, nodes([5])), /not under way/);
+  assert.throws(() => fetches.complete(fetch.id, nodes([])), /in part/);
 });
 
 /** A read that needs all its pages at once. Returns true if it found them. */
@@ -87,15 +87,15 @@ test("reads that together exceed the cache by far all come to an end, whatever t
   const { cache, fetches } = setUp(2);
   const reads = Array.from({ length: 8 }, (_, i) => Array.from({ length: 6 }, (_, j) => 100 * i + j));
   const open = new Set(reads);
-  const underWay: { id: number; pages: readonly number[] }[] = [];
+  const inFlight: { id: number; pages: readonly number[] }[] = [];
   let rounds = 0;
   for (const read of open) attempt(read, cache, fetches);
   for (; open.size > 0; rounds++) {
     assert.ok(rounds < 100, "reads starve");
     const fetch = fetches.take(1000);
-    if (fetch !== undefined) underWay.push(fetch);
-    const [answered] = underWay.splice(random.below(underWay.length), 1);
-    fetches.answer(answered!.id, nodes(answered!.pages));
+    if (fetch !== undefined) inFlight.push(fetch);
+    const [responded] = inFlight.splice(random.below(inFlight.length), 1);
+    fetches.complete(responded!.id, nodes(responded!.pages));
     for (const read of open) if (attempt(read, cache, fetches)) open.delete(read);
     cache.invariants();
   }

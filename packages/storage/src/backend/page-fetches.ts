@@ -28,8 +28,8 @@ export class PageFetches {
   private readonly ids: FetchIds;
   private readonly missing = new Set<number>();
   private missingTransaction = Infinity;
-  private readonly underWay = new Map<number, Fetch>();
-  private readonly pagesUnderWay = new Set<number>();
+  private readonly inFlight = new Map<number, Fetch>();
+  private readonly pagesInFlight = new Set<number>();
   /**
    * Epochs of the fetches that were answered since the last `take`. Their reads are now being
    * repeated.
@@ -45,17 +45,17 @@ export class PageFetches {
   }
 
   has(id: number): boolean {
-    return this.underWay.has(id);
+    return this.inFlight.has(id);
   }
 
   /** Number of fetches without an answer. */
   get count(): number {
-    return this.underWay.size;
+    return this.inFlight.size;
   }
 
   /** Notes that a read in a tree of `transaction` misses this page. */
   note(page: number, transaction: number): void {
-    if (this.pagesUnderWay.has(page)) return;
+    if (this.pagesInFlight.has(page)) return;
     if (this.missing.size >= FETCH_PAGES_MAX) return;
     this.missing.add(page);
     if (transaction < this.missingTransaction) this.readFrom(transaction);
@@ -72,16 +72,16 @@ export class PageFetches {
     return fetch;
   }
 
-  answer(id: number, nodes: readonly PageNode[]): void {
-    const fetch = this.underWay.get(id);
+  complete(id: number, nodes: readonly PageNode[]): void {
+    const fetch = this.inFlight.get(id);
     assert(fetch !== undefined, "pages of a fetch that is not under way");
     assert(nodes.length === fetch.pages.size, "a fetch is answered in part");
-    this.underWay.delete(id);
+    this.inFlight.delete(id);
     this.readers.remove(fetch.transaction);
     if (fetch.epoch < this.repeatedEpoch) this.repeatedEpoch = fetch.epoch;
     for (const node of nodes) {
       assert(fetch.pages.has(node.id), "a fetch is answered with another page");
-      this.pagesUnderWay.delete(node.id);
+      this.pagesInFlight.delete(node.id);
       this.cache.insert(node.id, node.bytes);
     }
     this.protect();
@@ -90,8 +90,8 @@ export class PageFetches {
   private begin(highWaterMark: number): PageFetch {
     const id = ++this.ids.last;
     const pages = new Set(this.missing);
-    this.underWay.set(id, { transaction: this.missingTransaction, epoch: this.cache.epoch, pages });
-    for (const page of pages) this.pagesUnderWay.add(page);
+    this.inFlight.set(id, { transaction: this.missingTransaction, epoch: this.cache.epoch, pages });
+    for (const page of pages) this.pagesInFlight.add(page);
     this.missing.clear();
     this.missingTransaction = Infinity;
     this.cache.epoch++;
@@ -110,7 +110,7 @@ export class PageFetches {
 
   private protect(): void {
     let from = this.repeatedEpoch;
-    for (const fetch of this.underWay.values()) if (fetch.epoch < from) from = fetch.epoch;
+    for (const fetch of this.inFlight.values()) if (fetch.epoch < from) from = fetch.epoch;
     this.cache.protectedFrom = from;
     this.cache.trim();
   }

@@ -35,22 +35,22 @@ export class PageStream {
   /** Returns the next piece: `bytesMax` bytes, or the rest. Empty at the end. */
   next(bytesMax: number): Uint8Array<ArrayBuffer> {
     const { pageBytes, highWaterMark } = this.meta;
-    const piece = new Uint8Array(Math.min(bytesMax, this.bytes - this.position));
+    const chunk = new Uint8Array(Math.min(bytesMax, this.bytes - this.position));
     assert(highWaterMark >= 2, "a database has two meta pages");
-    const read = this.file.file.read(piece, 0, piece.length, this.position);
-    assert(read === piece.length, "the database is shorter than its high-water mark");
-    for (const page of [0, 1] as const) this.placeMeta(piece, page, pageBytes);
-    this.position += piece.length;
-    return piece;
+    const read = this.file.file.read(chunk, 0, chunk.length, this.position);
+    assert(read === chunk.length, "the database is shorter than its high-water mark");
+    for (const page of [0, 1] as const) this.placeMeta(chunk, page, pageBytes);
+    this.position += chunk.length;
+    return chunk;
   }
 
   /** Writes the part of a meta page that falls into the piece. */
-  private placeMeta(piece: Uint8Array, page: 0 | 1, pageBytes: number): void {
+  private placeMeta(chunk: Uint8Array, page: 0 | 1, pageBytes: number): void {
     const from = Math.max(this.position, page * pageBytes);
-    const to = Math.min(this.position + piece.length, (page + 1) * pageBytes);
+    const to = Math.min(this.position + chunk.length, (page + 1) * pageBytes);
     if (from >= to) return;
     const image = new Uint8Array(pageBytes);
     encodeMeta(image, 0, page, { ...this.meta, transaction: this.meta.transaction - page });
-    piece.set(image.subarray(from - page * pageBytes, to - page * pageBytes), from - this.position);
+    chunk.set(image.subarray(from - page * pageBytes, to - page * pageBytes), from - this.position);
   }
 }

@@ -176,7 +176,7 @@ export class PagedBackend implements Backend {
 
   onPages(fetch: number, nodes: readonly PageNode[]): void {
     const file = this.oldFiles.find(({ fetches }) => fetches.has(fetch)) ?? this.file;
-    file.fetches.answer(fetch, nodes);
+    file.fetches.complete(fetch, nodes);
   }
 
   get overlayBytes(): number {
@@ -224,7 +224,7 @@ export class PagedBackend implements Backend {
     cache.trim();
     const before = this.tree;
     this.tree = this.file.open(report);
-    this.file.letGo(before);
+    this.file.releaseMemory(before);
     this.overlay.dropInFlight();
     this.committedIndex = this.indexInFlight;
     this.size = report.size;
@@ -233,7 +233,7 @@ export class PagedBackend implements Backend {
 
   onMoved(report: MoveReport): void {
     assert(report.file > this.file.number, "a move to an older file");
-    this.file.letGo(this.tree);
+    this.file.releaseMemory(this.tree);
     this.oldFiles.push(this.file);
     this.file = new FileReads(report, this.options.cacheBytesMax, this.fetchIds);
     this.tree = this.file.open(report);
@@ -242,7 +242,7 @@ export class PagedBackend implements Backend {
   }
 
   retire(): void {
-    this.file.letGo(this.tree);
+    this.file.releaseMemory(this.tree);
     this.oldFiles.push(this.file);
   }
 
@@ -323,14 +323,14 @@ class FileReads {
     this.pages = new TreePages(this.cache, this.fetches);
   }
 
-  /** Returns the tree of a root. It counts as read until `letGo`. */
+  /** Returns the tree of a root. It counts as read until `releaseMemory`. */
   open(root: CommittedRoot): CommittedTree {
     this.highWaterMark = root.highWaterMark;
     this.readers.add(root.transaction);
     return new CommittedTree(root, this.pages);
   }
 
-  letGo(tree: CommittedTree): void {
+  releaseMemory(tree: CommittedTree): void {
     this.readers.remove(tree.transaction);
   }
 

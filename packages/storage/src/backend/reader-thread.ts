@@ -37,7 +37,7 @@ export interface ReaderThreadListener {
  */
 export type VisitChunk = ((chunk: RecordChunk) => void) | ((chunk: RecordChunk) => Promise<boolean>);
 
-export interface SnapshotPiece {
+export interface SnapshotChunk {
   readonly bytes: Uint8Array;
   /** SHA-256 of all pieces. Only set in the last one. */
   readonly digest: Uint8Array | undefined;
@@ -50,7 +50,7 @@ export interface SnapshotPiece {
 export interface SnapshotReading {
   /** Size of all pieces together. */
   readonly bytes: number;
-  next(bytesMax: number): Promise<SnapshotPiece>;
+  next(bytesMax: number): Promise<SnapshotChunk>;
   /** Ends the snapshot, complete or not. Afterwards the root can be released. */
   end(): void;
 }
@@ -118,12 +118,12 @@ export class ReaderThread {
 
   /** The hash over all buckets. */
   async hash(root: CommittedRoot): Promise<number> {
-    return hashOf(await this.ask((job) => ({ kind: "hash", job, root: plain(root) })));
+    return hashOf(await this.send((job) => ({ kind: "hash", job, root: plain(root) })));
   }
 
   /** The hash over the records up to a revision (HashKV). */
   async hashRecords(root: CommittedRoot, options: RecordHashOptions): Promise<number> {
-    return hashOf(await this.ask((job) => ({ kind: "hash-records", job, root: plain(root), options })));
+    return hashOf(await this.send((job) => ({ kind: "hash-records", job, root: plain(root), options })));
   }
 
   snapshot(root: CommittedRoot): SnapshotReading {
@@ -131,7 +131,8 @@ export class ReaderThread {
     this.post({ kind: "snapshot", job, root: plain(root) });
     return {
       bytes: root.highWaterMark * this.pageBytes.get(root.file)!,
-      next: async (bytesMax) => pieceOf(await this.askFor(job, { kind: "next-piece", job, bytesMax })),
+      next: async (bytesMax) =>
+        chunkOf(await this.sendFor(job, { kind: "next-snapshot-chunk", job, bytesMax })),
       end: () => this.post({ kind: "end-snapshot", job }),
     };
   }
@@ -141,7 +142,7 @@ export class ReaderThread {
    */
   async openFile(file: number, pageBytes: number): Promise<void> {
     this.pageBytes.set(file, pageBytes);
-    await this.ask((job) => ({ kind: "open-file", job, file, pageBytes }));
+    await this.send((job) => ({ kind: "open-file", job, file, pageBytes }));
   }
 
   /** Closes a file that nothing reads any more. */
@@ -163,12 +164,12 @@ export class ReaderThread {
     this.worker?.postMessage(request);
   }
 
-  private ask(request: (job: number) => ReaderRequest): Promise<ReaderReply> {
+  private send(request: (job: number) => ReaderRequest): Promise<ReaderReply> {
     const job = this.nextJob++;
-    return this.askFor(job, request(job));
+    return this.sendFor(job, request(job));
   }
 
-  private askFor(job: number, request: ReaderRequest): Promise<ReaderReply> {
+  private sendFor(job: number, request: ReaderRequest): Promise<ReaderReply> {
     return new Promise((resolve, reject) => {
       if (this.ended !== undefined) reject(this.ended);
       else {
@@ -194,8 +195,8 @@ export class ReaderThread {
         return;
       case "hashed":
       case "file-opened":
-      case "piece":
-        this.answer(reply.job, reply);
+      case "snapshot-chunk":
+        this.complete(reply.job, reply);
         return;
       case "closed":
         this.ended = new Error("the reader thread is closed");
@@ -223,7 +224,7 @@ export class ReaderThread {
     this.post({ kind: "end-load" });
   }
 
-  private answer(job: number, reply: ReaderReply): void {
+  private complete(job: number, reply: ReaderReply): void {
     this.waiters.get(job)?.resolve(reply);
     this.waiters.delete(job);
   }
@@ -249,7 +250,7 @@ function hashOf(reply: ReaderReply): number {
   return reply.hash;
 }
 
-function pieceOf(reply: ReaderReply): SnapshotPiece {
-  if (reply.kind !== "piece") throw new Error("the reader thread answered something else");
+function chunkOf(reply: ReaderReply): SnapshotChunk {
+  if (reply.kind !== "snapshot-chunk") throw new Error("the reader thread answered something else");
   return reply;
 }

@@ -35,7 +35,7 @@ export type ReaderRequest =
       readonly options: RecordHashOptions;
     }
   | { readonly kind: "snapshot"; readonly job: number; readonly root: CommittedRoot }
-  | { readonly kind: "next-piece"; readonly job: number; readonly bytesMax: number }
+  | { readonly kind: "next-snapshot-chunk"; readonly job: number; readonly bytesMax: number }
   /** Ends a snapshot, complete or not. */
   | { readonly kind: "end-snapshot"; readonly job: number }
   /** The present file of the database now has this number. */
@@ -49,7 +49,7 @@ export type ReaderReply =
   | { readonly kind: "hashed"; readonly job: number; readonly hash: number }
   | { readonly kind: "file-opened"; readonly job: number }
   | {
-      readonly kind: "piece";
+      readonly kind: "snapshot-chunk";
       readonly job: number;
       readonly bytes: Uint8Array<ArrayBuffer>;
       /** SHA-256 of all pieces. Only set in the last one. */
@@ -111,8 +111,8 @@ export class ReaderWork {
       case "snapshot":
         this.startSnapshot(request.job, request.root);
         return;
-      case "next-piece":
-        this.nextPiece(request.job, request.bytesMax);
+      case "next-snapshot-chunk":
+        this.nextChunk(request.job, request.bytesMax);
         return;
       case "end-snapshot":
         this.snapshots.delete(request.job);
@@ -194,13 +194,13 @@ export class ReaderWork {
     this.snapshots.set(job, { stream, digest: createHash("sha256") });
   }
 
-  private nextPiece(job: number, bytesMax: number): void {
+  private nextChunk(job: number, bytesMax: number): void {
     const snapshot = this.snapshots.get(job);
     assert(snapshot !== undefined, "a piece of a snapshot that has ended");
     const bytes = snapshot.stream.next(bytesMax);
     snapshot.digest.update(bytes);
     const isLast = snapshot.stream.position === snapshot.stream.bytes;
     const digest = isLast ? Uint8Array.from(snapshot.digest.digest()) : undefined;
-    this.reply({ kind: "piece", job, bytes, digest }, [bytes.buffer]);
+    this.reply({ kind: "snapshot-chunk", job, bytes, digest }, [bytes.buffer]);
   }
 }

@@ -13,7 +13,7 @@ const port = parentPort!;
 const { path, pageBytes } = workerData as ReaderWorkerData;
 let scheduled = false;
 
-function say(reply: ReaderThreadReply, transfer: readonly ArrayBuffer[]): void {
+function post(reply: ReaderThreadReply, transfer: readonly ArrayBuffer[]): void {
   port.postMessage(reply, transfer);
 }
 
@@ -21,14 +21,14 @@ function guarded(task: () => void): void {
   try {
     task();
   } catch (error) {
-    say({ kind: "failed", failure: describeFailure(error) }, []);
+    post({ kind: "failed", failure: describeFailure(error) }, []);
     port.close();
   }
 }
 
 guarded(() => {
-  const reader = new ReaderWork(new RealDisk(), path, pageBytes, say);
-  say({ kind: "opened" }, []);
+  const reader = new ReaderWork(new RealDisk(), path, pageBytes, post);
+  post({ kind: "opened" }, []);
   const slice = () =>
     guarded(() => {
       scheduled = reader.work();
@@ -38,7 +38,7 @@ guarded(() => {
     guarded(() => {
       if (request.kind === "close") {
         reader.close();
-        say({ kind: "closed" }, []);
+        post({ kind: "closed" }, []);
         port.close();
         return;
       }

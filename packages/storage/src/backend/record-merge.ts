@@ -4,7 +4,14 @@
  * record.
  */
 
-import { type Bucket, DatabaseError, FOUND, MISSED, type Outcome, type TreeCursor } from "../bbolt/index.ts";
+import {
+  type Bucket,
+  DatabaseError,
+  FOUND,
+  MISSED,
+  type SeekResult,
+  type TreeCursor,
+} from "../bbolt/index.ts";
 import type { VisitRecord } from "./backend-types.ts";
 import { placeOffset } from "./batch-writer.ts";
 import type { CommittedTree } from "./committed-tree.ts";
@@ -37,7 +44,7 @@ export class RecordMerge {
   private readonly bucket: Bucket | null;
   private readonly cursor: TreeCursor;
   private readonly hi: RecordBound;
-  private outcome: Outcome = FOUND;
+  private outcome: SeekResult = FOUND;
   /** Everything before this place was visited. */
   private main: number;
   private minor: number;

@@ -18,8 +18,8 @@ import { PagedBackend } from "./paged-backend.ts";
 import { ReaderThread } from "./reader-thread.ts";
 import { encodeRecordKey } from "./record-key.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "storage-threads-"));
-after(() => rmSync(folder, { recursive: true }));
+const directory = mkdtempSync(join(tmpdir(), "storage-threads-"));
+after(() => rmSync(directory, { recursive: true }));
 
 const hosts: Host[] = [];
 after(() => Promise.all(hosts.map((host) => host.close())));
@@ -115,7 +115,7 @@ function fill(backend: Backend, from: number, to: number): void {
 }
 
 test("what is committed by the thread is read by page, loaded whole, hashed and streamed", async () => {
-  const path = join(folder, "db");
+  const path = join(directory, "db");
   const host = await Host.open(path);
   assert.equal(host.commits.opened.created, true);
   const { backend, reader } = host;
@@ -176,7 +176,7 @@ test("what is committed by the thread is read by page, loaded whole, hashed and 
   assert.equal(backend.openReaders, 0);
   await host.close();
 
-  const copyPath = join(folder, "copy");
+  const copyPath = join(directory, "copy");
   writeFileSync(copyPath, copy);
   const copied = await Host.open(copyPath);
   assert.equal(copied.commits.opened.consistentIndex, 2999);
@@ -190,7 +190,7 @@ test("what is committed by the thread is read by page, loaded whole, hashed and 
 });
 
 test("a received database can have pages of another size than the one before", async () => {
-  const path = join(folder, "sizes");
+  const path = join(directory, "sizes");
   const host = await Host.open(path);
   fill(host.backend, 2, 3000);
   await host.commit();
@@ -215,23 +215,23 @@ async function snapshot(
   meanwhile: () => Promise<void>,
 ): Promise<Buffer> {
   const reading = host.reader.snapshot(pin);
-  const pieces: Uint8Array[] = [];
+  const chunks: Uint8Array[] = [];
   let digest: Uint8Array | undefined;
   for (let size = 1000; digest === undefined; size = Math.min(size * 2, 100_000)) {
-    const piece = await reading.next(size);
-    pieces.push(piece.bytes);
-    digest = piece.digest;
-    if (pieces.length === 3) await meanwhile();
+    const chunk = await reading.next(size);
+    chunks.push(chunk.bytes);
+    digest = chunk.digest;
+    if (chunks.length === 3) await meanwhile();
   }
   reading.end();
-  const whole = Buffer.concat(pieces);
+  const whole = Buffer.concat(chunks);
   assert.equal(whole.length, reading.bytes);
   assert.deepEqual(createHash("sha256").update(whole).digest(), Buffer.from(digest));
   return whole;
 }
 
 test("a second opener is notified that it waits, and continues when the first has closed", async () => {
-  const path = join(folder, "locked");
+  const path = join(directory, "locked");
   const first = await Host.open(path);
   fill(first.backend, 2, 400);
   await first.commit();
@@ -244,12 +244,12 @@ test("a second opener is notified that it waits, and continues when the first ha
 });
 
 test("a damaged file is refused with its name", async () => {
-  const path = join(folder, "damaged");
+  const path = join(directory, "damaged");
   writeFileSync(path, Buffer.alloc(64 * 1024, 1));
   await assert.rejects(Host.open(path), (error: Error) => {
     return error instanceof DatabaseError && error.message.includes(path);
   });
-  const cut = join(folder, "cut");
+  const cut = join(directory, "cut");
   const host = await Host.open(cut);
   fill(host.backend, 2, 400);
   await host.commit();
@@ -259,13 +259,13 @@ test("a damaged file is refused with its name", async () => {
 });
 
 test("a failure of the disk keeps its code on the way to the loop", async () => {
-  await assert.rejects(Host.open(join(folder, "missing", "db")), (error: Error) => {
+  await assert.rejects(Host.open(join(directory, "missing", "db")), (error: Error) => {
     return error instanceof DiskError && error.code === "ENOENT" && error.message.includes("missing");
   });
 });
 
 test("a damaged page that a fetch reads ends the reader with page and offset", async () => {
-  const path = join(folder, "damaged-page");
+  const path = join(directory, "damaged-page");
   const host = await Host.open(path);
   const failure = new Promise<Error>((resolve) => {
     const reader = new ReaderThread(path, host.commits.opened.pageBytes, {
@@ -279,7 +279,7 @@ test("a damaged page that a fetch reads ends the reader with page and offset", a
 });
 
 test("the threads defragment while batches come and a snapshot is read", async () => {
-  const path = join(folder, "defragmented");
+  const path = join(directory, "defragmented");
   const host = await Host.open(path);
   const { backend, reader } = host;
   fill(backend, 2, 4000);

@@ -10,9 +10,9 @@ import {
   type Bucket,
   DatabaseError,
   MISSED,
-  type Outcome,
   type PageSource,
   rootBucket,
+  type SeekResult,
   TreeCursor,
 } from "../bbolt/index.ts";
 import { ELEMENT_BUCKET, isLeaf } from "../bbolt/page-layout.ts";
@@ -66,7 +66,7 @@ export class TreeWalk {
   private readonly windowPages: number;
   private readonly root: CommittedRoot;
   private bucket: Bucket = rootBucket(0);
-  private outcome: Outcome = ABSENT;
+  private outcome: SeekResult = ABSENT;
   private begun = false;
   /**
    * The flags that elements of the bucket must have: elements of the root bucket are buckets, all

@@ -258,7 +258,7 @@ function sameModel(a: Model, b: Model): boolean {
 }
 
 /** A random story: the database grows, then shrinks, with everything else mixed in. */
-export function randomStory(random: Random, length: number, crashes: boolean): Step[] {
+export function randomScenario(random: Random, length: number, crashes: boolean): Step[] {
   return Array.from({ length }, (_, i) => randomStep(random, i / length, crashes));
 }
 

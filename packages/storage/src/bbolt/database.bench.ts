@@ -14,8 +14,8 @@ import { OperationPacker } from "./operation-batch.ts";
 
 const PUTS = 10_000;
 const batches = Number(process.argv[2] ?? 100);
-const folder = mkdtempSync(join(process.argv[3] ?? tmpdir(), "bbolt-bench-"));
-const path = join(folder, "db");
+const directory = mkdtempSync(join(process.argv[3] ?? tmpdir(), "bbolt-bench-"));
+const path = join(directory, "db");
 const disk = new RealDisk();
 const names = ["key", "meta"];
 createDatabase(disk, path, names);
@@ -60,4 +60,4 @@ console.log(
   `us per put: apply ${us(apply * 1000)}, commit ${us(commit * 1000)} (wall); CPU user ${us(cpuUser)}, system ${us(cpuSystem)}`,
 );
 database.close();
-rmSync(folder, { recursive: true });
+rmSync(directory, { recursive: true });

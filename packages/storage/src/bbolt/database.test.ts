@@ -11,7 +11,7 @@ import {
   type CrashingDisk,
   PlannedCrash,
   type RunOfKeys,
-  randomStory,
+  randomScenario,
   type Step,
 } from "./database-contract.ts";
 import { FreeList } from "./free-list.ts";
@@ -49,11 +49,11 @@ function play(host: CrashingDisk, steps: readonly Step[], options: Partial<Contr
 }
 
 /** In how many of `count` stories a planted bug was noticed. */
-function caught(count: number, story: (seed: number) => void): number {
+function caught(count: number, scenario: (seed: number) => void): number {
   let failures = 0;
   for (let seed = 1; seed <= count; seed++) {
     try {
-      story(seed);
+      scenario(seed);
     } catch (error) {
       // Only these errors count: a mistake in the planted bug itself proves nothing.
       if (!(error instanceof Error) || !/^(Assertion|Database)Error$/.test(error.name)) throw error;
@@ -92,13 +92,13 @@ describe("database against the reference model", () => {
   it("keeps them through long random stories with crashes at any change of the disk", () => {
     for (let seed = 1; seed <= (IS_LONG ? 12 : 3); seed++) {
       const pageBytes = seed % 3 === 0 ? 4096 : 1024;
-      play(crashingDisk(seed), randomStory(new SeededRandom(seed), 60, true), { pageBytes });
+      play(crashingDisk(seed), randomScenario(new SeededRandom(seed), 60, true), { pageBytes });
     }
   });
 
   it("keeps them with a cache that holds almost nothing", () => {
     for (let seed = 100; seed < 103; seed++) {
-      play(crashingDisk(seed), randomStory(new SeededRandom(seed), 50, true), {
+      play(crashingDisk(seed), randomScenario(new SeededRandom(seed), 50, true), {
         database: { cacheBytes: 1 },
       });
     }
@@ -106,8 +106,8 @@ describe("database against the reference model", () => {
 });
 
 describe("planted bugs are caught", () => {
-  const STORIES = 6;
-  const story = (seed: number, crashes: boolean) => randomStory(new SeededRandom(seed), 40, crashes);
+  const SCENARIOS = 6;
+  const scenario = (seed: number, crashes: boolean) => randomScenario(new SeededRandom(seed), 40, crashes);
 
   it("sync skipped", () => {
     const host = (seed: number) => {
@@ -116,7 +116,7 @@ describe("planted bugs are caught", () => {
         operation.kind === "sync" && syncs++ > 0 ? "skip" : undefined,
       );
     };
-    assert.ok(caught(STORIES, (seed) => play(host(seed), story(seed, true))) > 0);
+    assert.ok(caught(SCENARIOS, (seed) => play(host(seed), scenario(seed, true))) > 0);
   });
 
   it("only the sync before the meta page skipped", () => {
@@ -128,17 +128,17 @@ describe("planted bugs are caught", () => {
           : undefined,
       );
     };
-    assert.ok(caught(STORIES, (seed) => play(host(seed), story(seed, true))) > 0);
+    assert.ok(caught(SCENARIOS, (seed) => play(host(seed), scenario(seed, true))) > 0);
   });
 
   it("meta page before data", () => {
     const host = (seed: number) => crashingDisk(seed, undefined, (disk) => new MetaFirstDisk(disk));
-    assert.ok(caught(STORIES, (seed) => play(host(seed), story(seed, true))) > 0);
+    assert.ok(caught(SCENARIOS, (seed) => play(host(seed), scenario(seed, true))) > 0);
   });
 
   it("early page reuse: readers forgotten", () => {
     const options = { forgetsReaders: true };
-    assert.ok(caught(STORIES, (seed) => play(crashingDisk(seed), story(seed, false), options)) > 0);
+    assert.ok(caught(SCENARIOS, (seed) => play(crashingDisk(seed), scenario(seed, false), options)) > 0);
   });
 
   it("early page reuse: before the meta page is durable", () => {
@@ -147,7 +147,7 @@ describe("planted bugs are caught", () => {
       this.giveBack(page, pages);
     };
     try {
-      assert.ok(caught(STORIES, (seed) => play(crashingDisk(seed), story(seed, true))) > 0);
+      assert.ok(caught(SCENARIOS, (seed) => play(crashingDisk(seed), scenario(seed, true))) > 0);
     } finally {
       FreeList.prototype.freed = freed;
     }
@@ -155,7 +155,7 @@ describe("planted bugs are caught", () => {
 
   it("none of them is seen without a bug", () => {
     assert.equal(
-      caught(STORIES, (seed) => play(crashingDisk(seed), story(seed, seed % 2 === 0))),
+      caught(SCENARIOS, (seed) => play(crashingDisk(seed), scenario(seed, seed % 2 === 0))),
       0,
     );
   });

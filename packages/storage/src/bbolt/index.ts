@@ -25,9 +25,9 @@ export {
   type Bucket,
   FOUND,
   MISSED,
-  type Outcome,
   type PageSource,
   rootBucket,
+  type SeekResult,
   TreeCursor,
 } from "./tree-cursor.ts";
 export { type ReadNode, TreeDifference } from "./tree-difference.ts";

@@ -192,7 +192,7 @@ export class PageStore {
 }
 
 /**
- * Reads and checks the complete node of a page. It goes into `room` if it is one page. Throws a
+ * Reads and checks the complete node of a page. It goes into `buffer` if it is one page. Throws a
  * {@link DatabaseError} if it is damaged.
  */
 export function readNode(
@@ -200,12 +200,12 @@ export function readNode(
   page: number,
   pageBytes: number,
   highWaterMark: number,
-  room: Uint8Array = new Uint8Array(pageBytes),
+  buffer: Uint8Array = new Uint8Array(pageBytes),
 ): Uint8Array {
   if (page < 2 || page >= highWaterMark) {
     throw new DatabaseError(`${file.path}: a branch or bucket points to page ${page}, outside of the file`);
   }
-  let node = room;
+  let node = buffer;
   readFully(file, node, page, pageBytes);
   const overflow = pageOverflow(node);
   if (overflow > 0) {

@@ -64,7 +64,7 @@ describe("tree cursor", () => {
   it("names the page that it lacks, and goes on where it was when the page has come", () => {
     const { cursor, fetch, large, nodes } = threeLevels();
     let misses = 0;
-    const patiently = (step: () => number): number => {
+    const retryOnMiss = (step: () => number): number => {
       for (;;) {
         const outcome = step();
         if (outcome !== MISSED) return outcome;
@@ -74,9 +74,9 @@ describe("tree cursor", () => {
     };
     let count = 0;
     for (
-      let step = patiently(() => cursor.seek(large, name(50)));
+      let step = retryOnMiss(() => cursor.seek(large, name(50)));
       step === FOUND;
-      step = patiently(() => cursor.next())
+      step = retryOnMiss(() => cursor.next())
     ) {
       assert.equal(keyHere(cursor), utf8String(name(50 + count++)));
     }
@@ -85,11 +85,11 @@ describe("tree cursor", () => {
     assert.ok(misses > 20);
     nodes.clear();
     assert.equal(
-      patiently(() => cursor.last(large)),
+      retryOnMiss(() => cursor.last(large)),
       FOUND,
     );
     assert.equal(
-      patiently(() => cursor.get(large, name(3))),
+      retryOnMiss(() => cursor.get(large, name(3))),
       FOUND,
     );
   });

@@ -56,7 +56,7 @@ export interface Bucket {
 export const FOUND = 1;
 export const ABSENT = 0;
 export const MISSED = -1;
-export type Outcome = typeof FOUND | typeof ABSENT | typeof MISSED;
+export type SeekResult = typeof FOUND | typeof ABSENT | typeof MISSED;
 
 /**
  * No valid tree is deeper: 2^48 pages with two children each. A deeper path is a cycle of damaged
@@ -93,7 +93,7 @@ export class TreeCursor {
   }
 
   /** FOUND if the key exists in the bucket. */
-  get(bucket: Bucket, key: Uint8Array): Outcome {
+  get(bucket: Bucket, key: Uint8Array): SeekResult {
     if (!this.descend(bucket, key)) return MISSED;
     const leaf = this.path[this.depth - 1]!;
     const index = this.indexes[this.depth - 1]!;
@@ -106,13 +106,13 @@ export class TreeCursor {
    * Moves to the first element at or after `key`; an empty key means the first of all. ABSENT at
    * the end of the bucket.
    */
-  seek(bucket: Bucket, key: Uint8Array): Outcome {
+  seek(bucket: Bucket, key: Uint8Array): SeekResult {
     if (!this.descend(bucket, key)) return MISSED;
     return this.settle();
   }
 
   /** Moves to the last element of the bucket. ABSENT if it is empty. */
-  last(bucket: Bucket): Outcome {
+  last(bucket: Bucket): SeekResult {
     let node = this.rootNode(bucket);
     this.depth = 0;
     while (node !== undefined) {
@@ -129,7 +129,7 @@ export class TreeCursor {
   }
 
   /** Moves to the next element. After MISSED, call it again. */
-  next(): Outcome {
+  next(): SeekResult {
     assert(this.depth > 0, "next needs a seek before");
     const leaf = this.path[this.depth - 1]!;
     const index = this.indexes[this.depth - 1]! + 1;
@@ -219,7 +219,7 @@ export class TreeCursor {
    * Moves from `index` of the present leaf, which may be past its end, to the element there or in a
    * later leaf.
    */
-  private settle(index = this.indexes[this.depth - 1]!): Outcome {
+  private settle(index = this.indexes[this.depth - 1]!): SeekResult {
     for (;;) {
       const leaf = this.path[this.depth - 1]!;
       if (index < elementCount(leaf)) {
@@ -237,7 +237,7 @@ export class TreeCursor {
    * Moves the path to the first element of the next leaf. The path changes only if the result is
    * FOUND.
    */
-  private nextLeaf(): Outcome {
+  private nextLeaf(): SeekResult {
     let level = this.depth - 2;
     while (level >= 0 && this.indexes[level]! + 1 >= elementCount(this.path[level]!)) level--;
     if (level < 0) return ABSENT;

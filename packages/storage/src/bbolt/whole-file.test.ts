@@ -170,7 +170,7 @@ describe("a damaged file", () => {
     database.close();
     const good = disk.readFile(PATH);
     const random = new SeededRandom(7);
-    let refused = 0;
+    let rejected = 0;
     for (let variant = 0; variant < 400; variant++) {
       const bad = damage(good.slice(), random);
       const victim = new FaultyDisk();
@@ -181,10 +181,10 @@ describe("a damaged file", () => {
       } catch (error) {
         assert.ok(error instanceof DatabaseError, String(error));
         assert.match(error.message, /damaged|database|cut off|bucket|outside/);
-        refused++;
+        rejected++;
       }
     }
-    assert.ok(refused > 100 && refused < 400, `${refused} refused`);
+    assert.ok(rejected > 100 && rejected < 400, `${rejected} refused`);
   });
 
   it("is seen by the page check when keys are out of order or pages are used twice", () => {

@@ -19,7 +19,7 @@
 
 import { assert, type Random } from "@etcd-ts/base";
 import { type Disk, DiskError, type DiskFile, type LockKind, type OpenMode } from "./disk.ts";
-import { type Chance, Folder, Inode, PAGE_SIZE_BYTES } from "./faulty-tree.ts";
+import { type CrashPolicy, Directory, Inode, PAGE_SIZE_BYTES } from "./faulty-tree.ts";
 
 /**
  * A change, as `intercept` and the record get it. `file` numbers the files in order of creation.
@@ -58,7 +58,7 @@ export class FaultyDisk implements Disk {
   capacityBytes: number;
 
   private readonly record: boolean;
-  private root = new Folder();
+  private root = new Directory();
   private files: Inode[] = [];
   /** Increased by every crash and kill. Handles of an earlier epoch are dead. */
   private epoch = 0;
@@ -69,14 +69,14 @@ export class FaultyDisk implements Disk {
   }
 
   open(path: string, mode: OpenMode): DiskFile {
-    const [folder, name] = this.parent("open", path);
-    let inode = folder.entries.get(name);
-    if (inode instanceof Folder) throw failure("EISDIR", "open", path);
+    const [directory, name] = this.parent("open", path);
+    let inode = directory.entries.get(name);
+    if (inode instanceof Directory) throw failure("EISDIR", "open", path);
     if (inode === undefined) {
       if (mode === "read" || mode === "write") throw failure("ENOENT", "open", path);
       const made = new Inode(this.files.length);
       this.change({ kind: "create", path, file: made.number }, () => {
-        folder.link(name, made);
+        directory.link(name, made);
         this.files.push(made);
       });
       inode = made;
@@ -87,27 +87,27 @@ export class FaultyDisk implements Disk {
   }
 
   rename(from: string, to: string): void {
-    const [fromFolder, fromName] = this.parent("rename", from);
-    const [toFolder, toName] = this.parent("rename", to);
-    const entry = fromFolder.entries.get(fromName);
+    const [fromDirectory, fromName] = this.parent("rename", from);
+    const [toDirectory, toName] = this.parent("rename", to);
+    const entry = fromDirectory.entries.get(fromName);
     if (entry === undefined) throw failure("ENOENT", "rename", from);
-    const target = toFolder.entries.get(toName);
-    if (target instanceof Folder && target.entries.size > 0) throw failure("ENOTEMPTY", "rename", to);
+    const target = toDirectory.entries.get(toName);
+    if (target instanceof Directory && target.entries.size > 0) throw failure("ENOTEMPTY", "rename", to);
     this.change({ kind: "rename", from, to }, () => {
-      if (fromFolder === toFolder) fromFolder.move(fromName, toName, entry);
+      if (fromDirectory === toDirectory) fromDirectory.move(fromName, toName, entry);
       else {
-        fromFolder.unlink(fromName);
-        toFolder.link(toName, entry);
+        fromDirectory.unlink(fromName);
+        toDirectory.link(toName, entry);
       }
     });
   }
 
   remove(path: string): void {
-    const [folder, name] = this.parent("remove", path);
-    const entry = folder.entries.get(name);
+    const [directory, name] = this.parent("remove", path);
+    const entry = directory.entries.get(name);
     if (entry === undefined) throw failure("ENOENT", "remove", path);
-    if (entry instanceof Folder && entry.entries.size > 0) throw failure("ENOTEMPTY", "remove", path);
-    this.change({ kind: "remove", path }, () => folder.unlink(name));
+    if (entry instanceof Directory && entry.entries.size > 0) throw failure("ENOTEMPTY", "remove", path);
+    this.change({ kind: "remove", path }, () => directory.unlink(name));
   }
 
   removeTree(path: string): void {
@@ -117,18 +117,18 @@ export class FaultyDisk implements Disk {
   }
 
   makeDirectory(path: string): void {
-    let folder = this.root;
+    let directory = this.root;
     let sofar = path.startsWith("/") ? "" : ".";
     for (const name of partsOf(path)) {
       sofar = sofar === "." ? name : `${sofar}/${name}`;
-      const entry = folder.entries.get(name);
+      const entry = directory.entries.get(name);
       if (entry instanceof Inode) throw failure("ENOTDIR", "make directory", path);
       if (entry === undefined) {
-        const made = new Folder();
-        const parent = folder;
+        const made = new Directory();
+        const parent = directory;
         this.change({ kind: "make-directory", path: sofar }, () => parent.link(name, made));
-        folder = made;
-      } else folder = entry;
+        directory = made;
+      } else directory = entry;
     }
   }
 
@@ -144,12 +144,12 @@ export class FaultyDisk implements Disk {
   }
 
   isDirectory(path: string): boolean {
-    return this.find(path) instanceof Folder;
+    return this.find(path) instanceof Directory;
   }
 
   syncDirectory(path: string): void {
     const entry = this.find(path);
-    if (!(entry instanceof Folder)) throw failure("ENOENT", "sync directory", path);
+    if (!(entry instanceof Directory)) throw failure("ENOENT", "sync directory", path);
     this.change({ kind: "sync-directory", path }, () => entry.sync());
   }
 
@@ -190,11 +190,11 @@ export class FaultyDisk implements Disk {
   fork(options: FaultyDiskOptions = {}): FaultyDisk {
     const copy = new FaultyDisk({ capacityBytes: this.capacityBytes, ...options });
     copy.files = this.files.map((inode) => inode.fork());
-    const folders = new Map<Folder, Folder>();
-    const copyOf = (entry: Inode | Folder): Inode | Folder => {
+    const directories = new Map<Directory, Directory>();
+    const copyOf = (entry: Inode | Directory): Inode | Directory => {
       if (entry instanceof Inode) return copy.files[entry.number]!;
-      const known = folders.get(entry) ?? entry.fork(copyOf);
-      folders.set(entry, known);
+      const known = directories.get(entry) ?? entry.fork(copyOf);
+      directories.set(entry, known);
       return known;
     };
     copy.root = this.root.fork(copyOf);
@@ -229,19 +229,19 @@ export class FaultyDisk implements Disk {
     const parts = partsOf(path);
     const name = parts.pop();
     assert(name !== undefined, "a file has a name");
-    let folder = this.root;
+    let directory = this.root;
     for (const part of parts) {
-      const entry = folder.entries.get(part) ?? new Folder();
-      assert(entry instanceof Folder, "a file's parents are folders");
-      folder.place(part, entry);
-      folder = entry;
+      const entry = directory.entries.get(part) ?? new Directory();
+      assert(entry instanceof Directory, "a file's parents are folders");
+      directory.place(part, entry);
+      directory = entry;
     }
     const inode = new Inode(this.files.length);
     this.files.push(inode);
     inode.write(bytes, 0);
     inode.truncate(length);
     inode.sync();
-    folder.place(name, inode);
+    directory.place(name, inode);
   }
 
   /** Size of all written pages of files that have a name. */
@@ -278,7 +278,7 @@ export class FaultyDisk implements Disk {
     apply();
   }
 
-  private crashWith(ofBytes: Chance, ofNames = ofBytes): void {
+  private crashWith(ofBytes: CrashPolicy, ofNames = ofBytes): void {
     this.kill();
     this.root.crash(ofNames);
     for (const inode of this.files) inode.crash(ofBytes);
@@ -319,27 +319,27 @@ export class FaultyDisk implements Disk {
     return inode;
   }
 
-  private find(path: string): Inode | Folder | undefined {
-    let entry: Inode | Folder | undefined = this.root;
+  private find(path: string): Inode | Directory | undefined {
+    let entry: Inode | Directory | undefined = this.root;
     for (const name of partsOf(path)) {
-      if (!(entry instanceof Folder)) return undefined;
+      if (!(entry instanceof Directory)) return undefined;
       entry = entry.entries.get(name);
     }
     return entry;
   }
 
-  private parent(what: string, path: string): [Folder, string] {
+  private parent(what: string, path: string): [Directory, string] {
     const parts = partsOf(path);
     const name = parts.pop();
     assert(name !== undefined, "the root is no file");
-    let folder = this.root;
+    let directory = this.root;
     for (const part of parts) {
-      const entry = folder.entries.get(part);
+      const entry = directory.entries.get(part);
       if (entry === undefined) throw failure("ENOENT", what, path);
       if (entry instanceof Inode) throw failure("ENOTDIR", what, path);
-      folder = entry;
+      directory = entry;
     }
-    return [folder, name];
+    return [directory, name];
   }
 }
 
@@ -347,10 +347,10 @@ export class FaultyDisk implements Disk {
  * Each crash has its own probabilities, so that "all but one lost" and "all but one kept" both
  * happen often.
  */
-const KEEPS: Chance = { keeps: () => true, tears: () => false };
-const LOSES: Chance = { keeps: () => false, tears: () => false };
+const KEEPS: CrashPolicy = { keeps: () => true, tears: () => false };
+const LOSES: CrashPolicy = { keeps: () => false, tears: () => false };
 
-function chanceOf(random: Random): Chance {
+function chanceOf(random: Random): CrashPolicy {
   const keepPercent = [0, 10, 50, 90, 100][random.below(5)]!;
   const tearPercent = [0, 0, 10, 50][random.below(4)]!;
   return {

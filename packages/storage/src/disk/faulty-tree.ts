@@ -13,7 +13,7 @@ export const SECTOR_SIZE_BYTES = 512;
 export const PAGE_SIZE_BYTES = 4096;
 
 /** Decides about each change that was not synced at a crash. */
-export interface Chance {
+export interface CrashPolicy {
   /** `isLast`: the last change of the file or folder. */
   keeps(isLast: boolean): boolean;
   /** Whether one sector of a kept write is lost anyway. */
@@ -106,7 +106,7 @@ export class Inode {
    * Each sector is left as it was at some moment: if it misses one change, it misses all later
    * ones.
    */
-  crash(chance: Chance): void {
+  crash(chance: CrashPolicy): void {
     const stale = new Set<number>();
     const last = this.changes.at(-1);
     for (const change of this.changes) {
@@ -129,9 +129,9 @@ export class Inode {
     this.durableIsShared = false;
   }
 
-  private persist(change: FileChange, fate: Fate | undefined): void {
-    if (change.kind === "write") this.persistWrite(change.position, change.bytes, fate);
-    else if (fate?.isKept ?? true) this.persistLength(change.length);
+  private persist(change: FileChange, effect: CrashEffect | undefined): void {
+    if (change.kind === "write") this.persistWrite(change.position, change.bytes, effect);
+    else if (effect?.isKept ?? true) this.persistLength(change.length);
   }
 
   private persistLength(length: number): void {
@@ -142,48 +142,48 @@ export class Inode {
     this.durableLength = length;
   }
 
-  private persistWrite(position: number, bytes: Uint8Array, fate: Fate | undefined): void {
+  private persistWrite(position: number, bytes: Uint8Array, effect: CrashEffect | undefined): void {
     const end = position + bytes.length;
-    if (fate?.isKept ?? true) {
+    if (effect?.isKept ?? true) {
       this.ownDurable(end);
       this.durableLength = Math.max(this.durableLength, end);
     }
     for (let at = position; at < end; ) {
       const sector = Math.floor(at / SECTOR_SIZE_BYTES);
       const next = Math.min(end, (sector + 1) * SECTOR_SIZE_BYTES);
-      if (reaches(fate, sector)) this.durable.set(bytes.subarray(at - position, next - position), at);
+      if (reaches(effect, sector)) this.durable.set(bytes.subarray(at - position, next - position), at);
       at = next;
     }
   }
 }
 
 /** What happens to one change in a crash. */
-interface Fate {
-  readonly chance: Chance;
+interface CrashEffect {
+  readonly chance: CrashPolicy;
   readonly isKept: boolean;
   /** Sectors that have missed a change. */
   readonly stale: Set<number>;
 }
 
-function reaches(fate: Fate | undefined, sector: number): boolean {
-  if (fate === undefined) return true;
-  if (fate.stale.has(sector)) return false;
-  if (fate.isKept && !fate.chance.tears()) return true;
-  fate.stale.add(sector);
+function reaches(effect: CrashEffect | undefined, sector: number): boolean {
+  if (effect === undefined) return true;
+  if (effect.stale.has(sector)) return false;
+  if (effect.isKept && !effect.chance.tears()) return true;
+  effect.stale.add(sector);
   return false;
 }
 
-type FolderChange =
-  | { readonly kind: "link"; readonly name: string; readonly entry: Inode | Folder }
+type DirectoryChange =
+  | { readonly kind: "link"; readonly name: string; readonly entry: Inode | Directory }
   | { readonly kind: "unlink"; readonly name: string }
-  | { readonly kind: "move"; readonly from: string; readonly to: string; readonly entry: Inode | Folder };
+  | { readonly kind: "move"; readonly from: string; readonly to: string; readonly entry: Inode | Directory };
 
-export class Folder {
-  entries = new Map<string, Inode | Folder>();
-  private durable = new Map<string, Inode | Folder>();
-  private changes: FolderChange[] = [];
+export class Directory {
+  entries = new Map<string, Inode | Directory>();
+  private durable = new Map<string, Inode | Directory>();
+  private changes: DirectoryChange[] = [];
 
-  link(name: string, entry: Inode | Folder): void {
+  link(name: string, entry: Inode | Directory): void {
     this.change({ kind: "link", name, entry });
   }
 
@@ -192,12 +192,12 @@ export class Folder {
   }
 
   /** A single change, kept or lost as a whole: a rename within a folder is atomic. */
-  move(from: string, to: string, entry: Inode | Folder): void {
+  move(from: string, to: string, entry: Inode | Directory): void {
     this.change({ kind: "move", from, to, entry });
   }
 
   /** Adds an entry that is durable at once. */
-  place(name: string, entry: Inode | Folder): void {
+  place(name: string, entry: Inode | Directory): void {
     this.entries.set(name, entry);
     this.durable.set(name, entry);
   }
@@ -205,8 +205,8 @@ export class Folder {
   /**
    * The same folder with the same history. `copyOf` must return the same copy for the same entry.
    */
-  fork(copyOf: (entry: Inode | Folder) => Inode | Folder): Folder {
-    const copy = new Folder();
+  fork(copyOf: (entry: Inode | Directory) => Inode | Directory): Directory {
+    const copy = new Directory();
     for (const [name, entry] of this.entries) copy.entries.set(name, copyOf(entry));
     for (const [name, entry] of this.durable) copy.durable.set(name, copyOf(entry));
     copy.changes = this.changes.map((change) =>
@@ -220,31 +220,31 @@ export class Folder {
     this.changes = [];
   }
 
-  crash(chance: Chance): void {
+  crash(chance: CrashPolicy): void {
     const last = this.changes.at(-1);
     for (const change of this.changes) {
       if (chance.keeps(change === last)) applyTo(this.durable, change);
     }
     this.changes = [];
     this.entries = new Map(this.durable);
-    for (const entry of this.entries.values()) if (entry instanceof Folder) entry.crash(chance);
+    for (const entry of this.entries.values()) if (entry instanceof Directory) entry.crash(chance);
   }
 
   pageCount(): number {
     let count = 0;
     for (const entry of this.entries.values()) {
-      count += entry instanceof Folder ? entry.pageCount() : entry.pageCount;
+      count += entry instanceof Directory ? entry.pageCount() : entry.pageCount;
     }
     return count;
   }
 
-  private change(change: FolderChange): void {
+  private change(change: DirectoryChange): void {
     applyTo(this.entries, change);
     this.changes.push(change);
   }
 }
 
-function applyTo(entries: Map<string, Inode | Folder>, change: FolderChange): void {
+function applyTo(entries: Map<string, Inode | Directory>, change: DirectoryChange): void {
   switch (change.kind) {
     case "link":
       entries.set(change.name, change.entry);

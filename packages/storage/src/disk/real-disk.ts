@@ -73,7 +73,7 @@ export class RealDisk implements Disk {
   }
 
   makeDirectory(path: string): void {
-    run("make directory", path, () => makeFolder(path, 0o700));
+    run("make directory", path, () => ensureDirectory(path, 0o700));
   }
 
   list(path: string): string[] {
@@ -203,17 +203,17 @@ function diskError(what: string, path: string, error: unknown): DiskError {
 // and the folder cannot be created, for example below `/proc`.
 
 /** Throws the system's error if the folder cannot be created. */
-export function makeFolder(path: string, mode: number): void {
-  if (isFolder(path)) return;
+export function ensureDirectory(path: string, mode: number): void {
+  if (isDirectory(path)) return;
   const parent = parentOf(path);
-  if (!existsSync(parent)) makeFolder(parent, mode);
+  if (!existsSync(parent)) ensureDirectory(parent, mode);
   try {
     mkdirSync(path, { mode });
   } catch (error) {
-    if (!isFolder(path)) throw error; // otherwise another process has just created it
+    if (!isDirectory(path)) throw error; // otherwise another process has just created it
   }
 }
 
-function isFolder(path: string): boolean {
+function isDirectory(path: string): boolean {
   return statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
 }

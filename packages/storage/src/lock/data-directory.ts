@@ -39,17 +39,17 @@ export function dataDirectory(root: string, walDirectory?: string): DataDirector
  */
 export function prepareDataDirectory(disk: Disk, directory: DataDirectory): void {
   disk.makeDirectory(directory.snap);
-  for (const folder of [directory.root, directory.member, directory.snap]) proveWritable(disk, folder);
+  for (const dir of [directory.root, directory.member, directory.snap]) proveWritable(disk, dir);
   disk.makeDirectory(parentOf(directory.wal));
   proveWritable(disk, disk.exists(directory.wal) ? directory.wal : parentOf(directory.wal));
-  for (const folder of [directory.snap, directory.member, directory.root, parentOf(directory.wal)]) {
-    disk.syncDirectory(parentOf(folder));
+  for (const dir of [directory.snap, directory.member, directory.root, parentOf(directory.wal)]) {
+    disk.syncDirectory(parentOf(dir));
   }
 }
 
 /** Throws the `DiskError` that a write in this folder would cause. */
-export function proveWritable(disk: Disk, folder: string): void {
-  const path = `${folder}/.touch`;
+export function proveWritable(disk: Disk, dir: string): void {
+  const path = `${dir}/.touch`;
   disk.open(path, "create").close();
   disk.remove(path);
 }

@@ -4,7 +4,7 @@ import { asBuffer, crc32c, SeededRandom, utf8String } from "@etcd-ts/base";
 import { EMPTY_CONF_STATE, encodeSnapshot, type Snapshot } from "@etcd-ts/proto";
 import { FaultyDisk } from "../disk/faulty-disk.ts";
 import { decodeSnapFile, encodeSnapFile, SnapError } from "./snap-file.ts";
-import { SnapFolder } from "./snap-folder.ts";
+import { Snapshotter } from "./snapshotter.ts";
 import { decodeV2Store, encodeV2Store, type V2Membership } from "./v2-store.ts";
 
 const PATH = "/member/snap";
@@ -28,12 +28,12 @@ function snapshotAt(index: number, term = 2): Snapshot {
   return { data: encodeV2Store(MEMBERSHIP), metadata: { confState, index, term } };
 }
 
-function newFolder(): { disk: FaultyDisk; folder: SnapFolder } {
+function newDirectory(): { disk: FaultyDisk; directory: Snapshotter } {
   const disk = new FaultyDisk();
   disk.makeDirectory(PATH);
   disk.syncDirectory("/");
   disk.syncDirectory("/member");
-  return { disk, folder: new SnapFolder(disk, PATH) };
+  return { disk, directory: new Snapshotter(disk, PATH) };
 }
 
 describe("the data of a snapshot", () => {
@@ -103,10 +103,10 @@ describe("a snapshot file", () => {
 
 describe("the snapshot folder", () => {
   test("finds the newest snapshot that is wanted and sets broken ones aside", () => {
-    const { disk, folder } = newFolder();
-    for (const index of [5, 9, 12]) folder.save(snapshotAt(index));
+    const { disk, directory } = newDirectory();
+    for (const index of [5, 9, 12]) directory.save(snapshotAt(index));
     assert.deepEqual(
-      folder.list().map((snap) => snap.index),
+      directory.list().map((snap) => snap.index),
       [12, 9, 5],
     );
     const newest = `${PATH}/0000000000000002-000000000000000c.snap`;
@@ -114,7 +114,7 @@ describe("the snapshot folder", () => {
     bytes[30]! ^= 1;
     disk.writeFile(newest, bytes);
     const broken: string[] = [];
-    const found = folder.newest(
+    const found = directory.newest(
       (_term, index) => index !== 9,
       (error) => broken.push(error.message),
     );
@@ -122,7 +122,7 @@ describe("the snapshot folder", () => {
     assert.deepEqual(broken, [`snap: ${newest}: crc mismatch`]);
     assert.ok(disk.exists(`${newest}.broken`) && !disk.exists(newest));
     assert.equal(
-      folder.newest(
+      directory.newest(
         () => false,
         () => {},
       ),
@@ -133,8 +133,8 @@ describe("the snapshot folder", () => {
   test("holds a whole snapshot after a crash at any operation, or none", () => {
     for (let operations = 0; operations < 6; operations++) {
       for (let seed = 0; seed < 20; seed++) {
-        const { disk, folder } = newFolder();
-        folder.save(snapshotAt(5));
+        const { disk, directory } = newDirectory();
+        directory.save(snapshotAt(5));
         const start = disk.operationCount;
         disk.intercept = (_operation, index) => {
           if (index >= start + operations) throw new Error("the power fails");
@@ -142,52 +142,52 @@ describe("the snapshot folder", () => {
         };
         let isSaved = true;
         try {
-          folder.save(snapshotAt(9));
+          directory.save(snapshotAt(9));
         } catch {
           isSaved = false;
         }
         disk.intercept = undefined;
         disk.crash(new SeededRandom(seed));
-        const found = folder.newest(
+        const found = directory.newest(
           () => true,
           () => assert.fail("nothing is broken"),
         );
         assert.ok(found?.snapshot.metadata.index === 9 || (found?.snapshot.metadata.index === 5 && !isSaved));
-        folder.removeLeftovers();
+        directory.removeLeftovers();
         assert.ok(disk.list(PATH).every((name) => name.endsWith(".snap")));
       }
     }
   });
 
   test("betrays a rename without a sync of the folder", () => {
-    const { disk, folder } = newFolder();
+    const { disk, directory } = newDirectory();
     disk.intercept = (operation) => (operation.kind === "sync-directory" ? "skip" : undefined);
-    folder.save(snapshotAt(9));
+    directory.save(snapshotAt(9));
     disk.crashForgettingAll();
-    assert.equal(folder.list().length, 0);
+    assert.equal(directory.list().length, 0);
   });
 
   test("keeps the newest files of each kind and removes what was left over", () => {
-    const { disk, folder } = newFolder();
+    const { disk, directory } = newDirectory();
     for (const index of [1, 2, 3, 4]) {
-      folder.save(snapshotAt(index));
+      directory.save(snapshotAt(index));
       disk.writeFile(`${PATH}/tmp${index}`, Buffer.from("db"));
-      folder.keepDatabase(`tmp${index}`, index);
+      directory.keepDatabase(`tmp${index}`, index);
     }
     disk.writeFile(`${PATH}/tmp-x`, Buffer.from("x"));
     disk.writeFile(`${PATH}/db.tmp.1`, Buffer.from("x"));
     disk.writeFile(`${PATH}/db`, Buffer.from("x"));
-    folder.removeLeftovers();
-    folder.purge(2);
-    assert.ok(disk.exists(folder.databasePath(1)), "a member may wait for it");
-    folder.releaseDatabases(4);
+    directory.removeLeftovers();
+    directory.purge(2);
+    assert.ok(disk.exists(directory.databasePath(1)), "a member may wait for it");
+    directory.releaseDatabases(4);
     assert.deepEqual(disk.list(PATH), [
       "0000000000000002-0000000000000003.snap",
       "0000000000000002-0000000000000004.snap",
       "0000000000000004.snap.db",
       "db",
     ]);
-    folder.purge(0);
+    directory.purge(0);
     assert.equal(disk.list(PATH).length, 4);
   });
 });

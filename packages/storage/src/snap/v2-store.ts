@@ -83,15 +83,15 @@ class TreeWriter {
 
   set(path: readonly string[], value: string): void {
     this.index++;
-    let folder = this.root;
+    let directory = this.root;
     let sofar = "";
     for (const name of path.slice(0, -1)) {
       sofar += `/${name}`;
-      folder.Children![name] ??= this.node(sofar, {});
-      folder = folder.Children![name]!;
+      directory.Children![name] ??= this.node(sofar, {});
+      directory = directory.Children![name]!;
     }
     const name = path.at(-1)!;
-    folder.Children![name] = this.node(`${sofar}/${name}`, null, value);
+    directory.Children![name] = this.node(`${sofar}/${name}`, null, value);
   }
 
   private node(path: string, children: Record<string, Node> | null, value = ""): Node {

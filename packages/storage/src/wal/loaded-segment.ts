@@ -27,12 +27,12 @@ export interface LoadedSegment {
 }
 
 /** Numbers of the records to leave out. The record after them is kept. */
-export interface LeftOut {
+export interface SkippedRange {
   readonly first: number;
   readonly end: number;
 }
 
-export function loadSegment(file: DiskFile, isLast: boolean, leftOut?: LeftOut): LoadedSegment {
+export function loadSegment(file: DiskFile, isLast: boolean, leftOut?: SkippedRange): LoadedSegment {
   const reader = new SegmentReader(file, isLast);
   const types: RecordType[] = [];
   const offsets: number[] = [];

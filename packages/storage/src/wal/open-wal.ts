@@ -9,7 +9,6 @@ import type { SegmentName } from "./segment-name.ts";
 import { Wal } from "./wal.ts";
 import {
   type LoadedLog,
-  LogReader,
   lastRunOf,
   listSegments,
   loadAll,
@@ -17,6 +16,7 @@ import {
   segmentsFrom,
   type WalContents,
   type WalPosition,
+  WalReader,
 } from "./wal-reader.ts";
 import { DEFAULT_WAL_OPTIONS, type WalOptions } from "./wal-state.ts";
 
@@ -92,7 +92,7 @@ function openForAppend(
   files: DiskFile[],
   inspect: InspectLog,
 ): OpenedWal {
-  const reader = new LogReader(directory, log.position);
+  const reader = new WalReader(directory, log.position);
   reader.readAll(log.loaded);
   inspect(reader.contents(), log.position);
   const tail = reader.tail();

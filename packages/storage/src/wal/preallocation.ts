@@ -14,7 +14,7 @@ import type { WalOptions } from "./wal-state.ts";
 const SPARE_NAME = "0.tmp";
 const ALIGNMENT_BYTES = 4096;
 /** How many pieces of zeros an idle log keeps ahead of its tail. */
-const PIECES_AHEAD = 16;
+const CHUNKS_AHEAD = 16;
 
 export class Preallocation {
   private readonly disk: Disk;
@@ -45,18 +45,18 @@ export class Preallocation {
    * Returns true if there is more to write.
    */
   fill(growing: DiskFile, end: number, idle: boolean): boolean {
-    const { segmentSizeBytes, fillPieceBytes } = this.options;
-    if (fillPieceBytes === 0) return false;
+    const { segmentSizeBytes, fillChunkBytes } = this.options;
+    if (fillChunkBytes === 0) return false;
     this.filledOffset = Math.max(this.filledOffset, alignedUp(end));
-    const wantedEnd = Math.min(segmentSizeBytes, end + fillPieceBytes * (idle ? PIECES_AHEAD : 1));
+    const wantedEnd = Math.min(segmentSizeBytes, end + fillChunkBytes * (idle ? CHUNKS_AHEAD : 1));
     if (this.filledOffset < wantedEnd) {
-      this.filledOffset = this.fillPiece(growing, this.filledOffset);
+      this.filledOffset = this.fillChunk(growing, this.filledOffset);
       return true;
     }
     const spareWantedEnd = Math.min(segmentSizeBytes, idle ? 2 * end : end);
-    if (this.spareFilledEnd + fillPieceBytes > spareWantedEnd) return false;
+    if (this.spareFilledEnd + fillChunkBytes > spareWantedEnd) return false;
     this.spare ??= this.createSpare();
-    this.spareFilledEnd = this.fillPiece(this.spare, this.spareFilledEnd);
+    this.spareFilledEnd = this.fillChunk(this.spare, this.spareFilledEnd);
     return true;
   }
 
@@ -80,9 +80,9 @@ export class Preallocation {
     return createSegment(this.disk, this.sparePath, this.options.segmentSizeBytes);
   }
 
-  private fillPiece(file: DiskFile, from: number): number {
-    const { segmentSizeBytes, fillPieceBytes, syncs } = this.options;
-    const length = Math.min(fillPieceBytes, segmentSizeBytes - from);
+  private fillChunk(file: DiskFile, from: number): number {
+    const { segmentSizeBytes, fillChunkBytes, syncs } = this.options;
+    const length = Math.min(fillChunkBytes, segmentSizeBytes - from);
     file.write(zeros(length), 0, length, from);
     if (syncs) file.sync();
     return from + length;

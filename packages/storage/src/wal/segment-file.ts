@@ -14,7 +14,7 @@ export interface WalRepair {
   readonly copy: string;
 }
 
-const COPY_PIECE_BYTES = 1_048_576;
+const COPY_CHUNK_BYTES = 1_048_576;
 
 export function createSegment(disk: Disk, path: string, sizeBytes: number): DiskFile {
   const file = disk.open(path, "create");
@@ -56,11 +56,11 @@ export function setAside(
 ): WalRepair {
   const copyPath = `${directory}/${segment.name}.broken`;
   const copy = disk.open(copyPath, "create");
-  const piece = new Uint8Array(Math.min(file.size(), COPY_PIECE_BYTES));
+  const chunk = new Uint8Array(Math.min(file.size(), COPY_CHUNK_BYTES));
   for (let position = 0; ; ) {
-    const count = file.read(piece, 0, piece.length, position);
+    const count = file.read(chunk, 0, chunk.length, position);
     if (count === 0) break;
-    copy.write(piece, 0, count, position);
+    copy.write(chunk, 0, count, position);
     position += count;
   }
   copy.sync();

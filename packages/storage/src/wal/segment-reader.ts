@@ -154,8 +154,9 @@ export class SegmentReader {
     const at = this.load(start, headerEnd - start);
     const header = at + LENGTH_FIELD_BYTES;
     if (isZero(this.block, header, at + headerEnd - start)) return this.cutShort(start);
-    const told = recordSizeByHeader(this.block, header, at + headerEnd - start);
-    if (told !== undefined && told !== size) this.fail(start, `a record's length is damaged (${size} bytes)`);
+    const declared = recordSizeByHeader(this.block, header, at + headerEnd - start);
+    if (declared !== undefined && declared !== size)
+      this.fail(start, `a record's length is damaged (${size} bytes)`);
     return this.cutShort(start);
   }
 
@@ -171,11 +172,11 @@ export class SegmentReader {
 
   private hasLostSector(start: number, length: number): boolean {
     const base = this.load(start, length) - start;
-    for (let piece = start; piece < start + length; ) {
-      const boundary = (Math.floor(piece / SECTOR_SIZE_BYTES) + 1) * SECTOR_SIZE_BYTES;
+    for (let chunk = start; chunk < start + length; ) {
+      const boundary = (Math.floor(chunk / SECTOR_SIZE_BYTES) + 1) * SECTOR_SIZE_BYTES;
       const end = Math.min(start + length, boundary);
-      if (isZero(this.block, base + piece, base + end)) return true;
-      piece = end;
+      if (isZero(this.block, base + chunk, base + end)) return true;
+      chunk = end;
     }
     return false;
   }

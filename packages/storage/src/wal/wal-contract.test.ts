@@ -18,7 +18,7 @@ import type { WalOptions } from "./wal-state.ts";
 
 const METADATA = { nodeId: 0x628ed94ad692e8a1n, clusterId: 2n };
 const DIRECTORY = "/member/wal";
-const OPTIONS = { segmentSizeBytes: 12_288, fillPieceBytes: 1024, segmentsMax: 3 } satisfies WalOptions;
+const OPTIONS = { segmentSizeBytes: 12_288, fillChunkBytes: 1024, segmentsMax: 3 } satisfies WalOptions;
 
 class PowerLoss extends Error {}
 
@@ -322,17 +322,17 @@ describe("any history of a log, crashed anywhere", () => {
     );
   });
 
-  const isFolderSync = (operation: DiskOperation, path: string) =>
+  const isDirectorySync = (operation: DiskOperation, path: string) =>
     operation.kind === "sync-directory" && operation.path === path;
   for (const [bug, skips] of [
     ["a skipped sync", (operation: DiskOperation) => operation.kind === "sync" && operation.file > 0],
     [
       "a log renamed without a sync of its parent",
-      (operation: DiskOperation) => isFolderSync(operation, "/member"),
+      (operation: DiskOperation) => isDirectorySync(operation, "/member"),
     ],
     [
       "a segment renamed without a sync of the log",
-      (operation: DiskOperation) => isFolderSync(operation, DIRECTORY),
+      (operation: DiskOperation) => isDirectorySync(operation, DIRECTORY),
     ],
   ] as const) {
     test(`betrays ${bug}`, () => {

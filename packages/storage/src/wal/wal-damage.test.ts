@@ -16,7 +16,7 @@ import { LOG_START, newestWalSnapshot, type WalContents } from "./wal-reader.ts"
 
 const NODE_ID = 0x628ed94ad692e8a1n;
 const DIRECTORY = "/member/wal";
-const OPTIONS = { segmentSizeBytes: 2048, fillPieceBytes: 0 };
+const OPTIONS = { segmentSizeBytes: 2048, fillChunkBytes: 0 };
 
 /**
  * A log of `segmentCount` segments with entries, terms, an overwritten entry, and a snapshot
@@ -61,10 +61,10 @@ function linesOf(contents: WalContents): string[] {
   );
 }
 
-type Outcome = "whole" | "cut" | "refused";
+type RecoveryResult = "whole" | "cut" | "rejected";
 
 /** Opens the changed log. The result must be a prefix of what was written. */
-function outcomeOf(disk: FaultyDisk, whole: WalContents): Outcome {
+function outcomeOf(disk: FaultyDisk, whole: WalContents): RecoveryResult {
   let contents: WalContents;
   try {
     newestWalSnapshot(disk, DIRECTORY);
@@ -72,7 +72,7 @@ function outcomeOf(disk: FaultyDisk, whole: WalContents): Outcome {
   } catch (error) {
     assert.ok(error instanceof WalError, `refused without a clear line: ${error}`);
     assert.ok(error.message.startsWith("wal: /member/wal"), error.message);
-    return "refused";
+    return "rejected";
   }
   const [lines, wholeLines] = [linesOf(contents), linesOf(whole)];
   // The overwritten third entry can be the last one left.
@@ -93,8 +93,8 @@ function withFile(base: FaultyDisk, path: string, bytes: Uint8Array): FaultyDisk
   return disk;
 }
 
-function count(outcomes: readonly Outcome[]): Record<Outcome, number> {
-  const counts = { whole: 0, cut: 0, refused: 0 };
+function count(outcomes: readonly RecoveryResult[]): Record<RecoveryResult, number> {
+  const counts = { whole: 0, cut: 0, rejected: 0 };
   for (const outcome of outcomes) counts[outcome]++;
   return counts;
 }
@@ -106,26 +106,26 @@ describe("a damaged log", () => {
 
   test("cut anywhere in its last segment, it loses its end or is refused", () => {
     const bytes = base.readFile(last);
-    const outcomes: Outcome[] = [];
+    const outcomes: RecoveryResult[] = [];
     for (let length = 0; length < bytes.length; length++) {
       outcomes.push(outcomeOf(withFile(base, last, bytes.slice(0, length)), whole));
     }
     const counts = count(outcomes);
-    assert.equal(counts.refused, 0);
+    assert.equal(counts.rejected, 0);
     assert.ok(counts.cut > 1000 && counts.whole > 100);
   });
 
   test("cut anywhere in an earlier segment, it is refused", () => {
     const bytes = base.readFile(first);
     for (let length = 0; length < bytes.length; length++) {
-      assert.equal(outcomeOf(withFile(base, first, bytes.slice(0, length)), whole), "refused");
+      assert.equal(outcomeOf(withFile(base, first, bytes.slice(0, length)), whole), "rejected");
     }
   });
 
   test("changed in any bit, it is read as it was, or cut, or refused", () => {
     for (const path of [first, last]) {
       const bytes = base.readFile(path);
-      const outcomes: Outcome[] = [];
+      const outcomes: RecoveryResult[] = [];
       // All sectors after the records are alike, so only the first of them is tried.
       const end = bytes.findLastIndex((byte) => byte !== 0) + 512;
       // A short run tries one bit of each byte, another one in each.
@@ -135,7 +135,7 @@ describe("a damaged log", () => {
         outcomes.push(outcomeOf(withFile(base, path, changed), whole));
       }
       const counts = count(outcomes);
-      assert.ok(counts.cut * 100 < counts.refused, `cut ${counts.cut}, refused ${counts.refused}`);
+      assert.ok(counts.cut * 100 < counts.rejected, `cut ${counts.cut}, refused ${counts.rejected}`);
     }
   });
 

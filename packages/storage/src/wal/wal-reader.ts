@@ -18,7 +18,13 @@ import {
   type HardState,
 } from "@etcd-ts/proto";
 import type { Disk, DiskFile } from "../disk/disk.ts";
-import { type LeftOut, type LoadedSegment, loadSegment, mustFollow, visitRecords } from "./loaded-segment.ts";
+import {
+  type LoadedSegment,
+  loadSegment,
+  mustFollow,
+  type SkippedRange,
+  visitRecords,
+} from "./loaded-segment.ts";
 import { RecordType, WalError } from "./record.ts";
 import { type SegmentName, segmentPositionAt, segmentsAmong } from "./segment-name.ts";
 import { SegmentReader } from "./segment-reader.ts";
@@ -103,7 +109,7 @@ export function lastRunOf(segments: readonly SegmentName[]): SegmentName[] {
 /** For tools: takes no lock, changes nothing, and stops silently at a torn end. */
 export function readWal(disk: Disk, directory: string, position: WalPosition): WalContents {
   const segments = segmentsFrom(disk, directory, position);
-  const log = new LogReader(directory, position);
+  const log = new WalReader(directory, position);
   log.readAll(withFiles(disk, directory, segments, loadAll));
   return log.contents();
 }
@@ -208,7 +214,7 @@ function loadWhole(
 }
 
 /** Loads the next earlier segment, and adds it at the front. */
-function loadBefore(loaded: LoadedSegment[], files: readonly DiskFile[], leftOut?: LeftOut): void {
+function loadBefore(loaded: LoadedSegment[], files: readonly DiskFile[], leftOut?: SkippedRange): void {
   const file = files[files.length - 1 - loaded.length];
   assert(file !== undefined, "there is a segment before the loaded ones");
   const segment = loadSegment(file, loaded.length === 0, leftOut);
@@ -255,7 +261,7 @@ function withFiles<T>(
 
 type Fail = (reason: string) => never;
 
-export class LogReader {
+export class WalReader {
   private readonly directory: string;
   private readonly position: WalPosition;
   private readonly entries: Entry[] = [];
@@ -443,7 +449,7 @@ function outline(reader: SegmentReader): SegmentOutline | undefined {
  * follow it: everything between the segment's head and the last entry that the snapshot covers,
  * except for the snapshot's record and the last hard state.
  */
-function beforeSnapshot(outline: SegmentOutline, { index }: WalSnapshot): LeftOut | undefined {
+function beforeSnapshot(outline: SegmentOutline, { index }: WalSnapshot): SkippedRange | undefined {
   const { entryIndexes, headRecords, snapshots, stateRecord } = outline;
   let end = entryIndexes.findLastIndex((entry) => entry !== 0 && entry <= index);
   if (stateRecord >= 0) end = Math.min(end, stateRecord);

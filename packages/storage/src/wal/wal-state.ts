@@ -17,7 +17,7 @@ export interface WalOptions {
    * Size of the pieces in which zeros are written in advance. It limits how long a batch waits for
    * one. 0: none are written.
    */
-  readonly fillPieceBytes?: number;
+  readonly fillChunkBytes?: number;
   /** How many segments are kept when older ones are no longer needed. 0: all. */
   readonly segmentsMax?: number;
   /** False with `--unsafe-no-fsync`. */
@@ -39,7 +39,7 @@ export interface WalState {
 
 export const DEFAULT_WAL_OPTIONS: Required<WalOptions> = {
   segmentSizeBytes: SEGMENT_SIZE_BYTES,
-  fillPieceBytes: 262_144,
+  fillChunkBytes: 262_144,
   segmentsMax: 5,
   syncs: true,
 };

@@ -56,7 +56,7 @@ class Log {
 
 describe("the log's thread", () => {
   test("reports batches in order and leaves them on disk", async () => {
-    const log = new Log({ segmentSizeBytes: 1_000_000, fillPieceBytes: 65_536 });
+    const log = new Log({ segmentSizeBytes: 1_000_000, fillChunkBytes: 65_536 });
     for (let round = 0; round < 20; round++) {
       let number = 0;
       for (let i = 0; i < 50; i++) number = log.put(1000 + i);
@@ -112,7 +112,7 @@ describe("the log's thread", () => {
   });
 
   test("tells a failing disk once, and nothing after it", async () => {
-    const log = new Log({ segmentSizeBytes: 1_000_000, fillPieceBytes: 0 }, (directory) => {
+    const log = new Log({ segmentSizeBytes: 1_000_000, fillChunkBytes: 0 }, (directory) => {
       const wal = Wal.create(new RealDisk(), directory, METADATA, {});
       const state = { ...wal.detach().state, filledEnd: 0 };
       const name = `${directory}/${state.segments[0]!.name}`;

@@ -40,15 +40,15 @@ class LogJobs {
   /** Runs until a job closes the log. */
   run(): void {
     const { wal, channel } = this;
-    let patienceMs = IDLE_AFTER_MS;
+    let timeoutMs = IDLE_AFTER_MS;
     for (let taken = 0; ; ) {
       const posted = channel.postedBeyond(taken);
       if (posted === 0) {
-        if (!channel.waitForJob(taken, patienceMs))
-          patienceMs = wal.prepare(true) ? 0 : Number.POSITIVE_INFINITY;
+        if (!channel.waitForJob(taken, timeoutMs))
+          timeoutMs = wal.prepare(true) ? 0 : Number.POSITIVE_INFINITY;
         continue;
       }
-      patienceMs = IDLE_AFTER_MS;
+      timeoutMs = IDLE_AFTER_MS;
       const closes = this.work(taken, taken + posted);
       taken += posted;
       if (closes) wal.close();
@@ -90,7 +90,7 @@ class LogJobs {
   }
 }
 
-function say(message: WalWorkerMessage): void {
+function post(message: WalWorkerMessage): void {
   parentPort!.postMessage(message);
 }
 
@@ -100,11 +100,11 @@ function keepLog(data: WalWorkerData): void {
   try {
     const files = data.files.map(({ path, descriptor }) => disk.adopt(path, descriptor));
     new LogJobs(new Wal(disk, data.state, files), data).run();
-    say({ kind: "closed" });
+    post({ kind: "closed" });
   } catch (error) {
     // Any other error is a bug, and reaches the loop as the thread's error.
     if (!(error instanceof DiskError)) throw error;
-    say({ kind: "failed", code: error.code, path: error.path, message: `wal: ${error.message}` });
+    post({ kind: "failed", code: error.code, path: error.path, message: `wal: ${error.message}` });
   }
   data.buffers.close();
   parentPort!.close();

@@ -9,41 +9,41 @@ import type { WalOptions } from "./wal-state.ts";
 import { InlineWalWriter } from "./wal-writer.ts";
 
 const DIRECTORY = "/member/wal";
-const OPTIONS = { segmentSizeBytes: 2048, fillPieceBytes: 512, segmentsMax: 1 };
+const OPTIONS = { segmentSizeBytes: 2048, fillChunkBytes: 512, segmentsMax: 1 };
 
 function setUp(options: WalOptions = OPTIONS) {
   const disk = new FaultyDisk();
   disk.makeDirectory("/member");
   const wal = Wal.create(disk, DIRECTORY, { nodeId: 1n, clusterId: 2n }, options);
-  const heard: string[] = [];
+  const events: string[] = [];
   const writer = new InlineWalWriter(wal, {
-    onSynced: (upTo) => heard.push(`synced ${upTo}`),
-    onFailure: (error) => heard.push(`failed: ${error.message}`),
+    onSynced: (upTo) => events.push(`synced ${upTo}`),
+    onFailure: (error) => events.push(`failed: ${error.message}`),
   });
   const put = (index: number, size = 100): number => {
     writer.batch.addEntry(new Entry(EntryType.Normal, 1, index, Buffer.alloc(size)));
     writer.batch.addHardState({ term: 1, vote: 1n, commit: index });
     return writer.append();
   };
-  return { disk, writer, heard, put };
+  return { disk, writer, events, put };
 }
 
 describe("the log in the caller's thread", () => {
   test("reports what waits together, after one sync", () => {
-    const { disk, writer, heard, put } = setUp();
+    const { disk, writer, events, put } = setUp();
     let syncs = 0;
     disk.intercept = (operation) => {
       if (operation.kind === "sync" && operation.file === 0) syncs++;
       return undefined;
     };
     assert.deepEqual([put(1), put(2), put(3)], [1, 2, 3]);
-    assert.ok(writer.hasWork() && writer.pendingBytes > 300 && heard.length === 0);
+    assert.ok(writer.hasWork() && writer.pendingBytes > 300 && events.length === 0);
     writer.run();
-    assert.deepEqual([heard, writer.synced, writer.pendingBytes, syncs], [["synced 3"], 3, 0, 1]);
+    assert.deepEqual([events, writer.synced, writer.pendingBytes, syncs], [["synced 3"], 3, 0, 1]);
     writer.run();
     put(4);
-    writer.close(() => heard.push("closed"));
-    assert.deepEqual(heard, ["synced 3", "synced 4", "closed"]);
+    writer.close(() => events.push("closed"));
+    assert.deepEqual(events, ["synced 3", "synced 4", "closed"]);
     assert.equal(readWal(disk, DIRECTORY, LOG_START).entries.length, 4);
   });
 
@@ -74,7 +74,7 @@ describe("the log in the caller's thread", () => {
   });
 
   test("tells a failure once and then nothing", () => {
-    const { disk, writer, heard, put } = setUp();
+    const { disk, writer, events, put } = setUp();
     disk.intercept = (operation) => {
       if (operation.kind === "sync") throw new DiskError("EIO", DIRECTORY, "sync: input/output error");
       return undefined;
@@ -85,7 +85,7 @@ describe("the log in the caller's thread", () => {
     put(2);
     assert.equal(writer.hasWork(), false);
     writer.run();
-    writer.close(() => heard.push("closed"));
-    assert.deepEqual(heard, ["failed: sync: input/output error", "closed"]);
+    writer.close(() => events.push("closed"));
+    assert.deepEqual(events, ["failed: sync: input/output error", "closed"]);
   });
 });

@@ -18,7 +18,7 @@ import { LOG_START, newestWalSnapshot, type WalContents } from "./wal-reader.ts"
 
 const DIRECTORY = "/member/wal";
 const SEGMENT = `${DIRECTORY}/0000000000000000-0000000000000000.wal`;
-const OPTIONS = { segmentSizeBytes: 1 << 20, fillPieceBytes: 0 };
+const OPTIONS = { segmentSizeBytes: 1 << 20, fillChunkBytes: 0 };
 const RAW = 0;
 const RECORDS = 1;
 

@@ -41,7 +41,7 @@ function newDisk(): FaultyDisk {
 
 function newWal(
   disk: FaultyDisk,
-  options: WalOptions = { segmentSizeBytes: 8192, fillPieceBytes: 1024 },
+  options: WalOptions = { segmentSizeBytes: 8192, fillChunkBytes: 1024 },
 ): Wal {
   return Wal.create(disk, DIRECTORY, METADATA, options);
 }
@@ -85,7 +85,7 @@ describe("the log's bytes", () => {
 
   test("begin a later segment with crc, metadata and state", () => {
     const disk = newDisk();
-    const wal = newWal(disk, { segmentSizeBytes: 4096, fillPieceBytes: 512 });
+    const wal = newWal(disk, { segmentSizeBytes: 4096, fillChunkBytes: 512 });
     save(wal, (batch) => {
       batch.addEntry(normal(1, 1, "x".repeat(5000)));
       batch.addHardState(state(1, 1));
@@ -155,7 +155,7 @@ describe("a log opened again", () => {
 
   test("reads from a snapshot on, over several segments, and keeps as many as it is told", () => {
     const disk = newDisk();
-    const options = { segmentSizeBytes: 2048, fillPieceBytes: 512, segmentsMax: 2 };
+    const options = { segmentSizeBytes: 2048, fillChunkBytes: 512, segmentsMax: 2 };
     const wal = newWal(disk, options);
     for (let index = 1; index <= 60; index++) {
       save(wal, (batch) => {
@@ -220,7 +220,7 @@ describe("a log opened again", () => {
 describe("saving", () => {
   test("syncs for entries, term, vote and snapshots, not for a commit index alone", () => {
     const disk = newDisk();
-    const wal = newWal(disk, { segmentSizeBytes: 100_000, fillPieceBytes: 0 });
+    const wal = newWal(disk, { segmentSizeBytes: 100_000, fillChunkBytes: 0 });
     const syncsOf = (fill: (batch: WalBatch) => void): number => {
       let syncs = 0;
       disk.intercept = (operation) => {
@@ -288,7 +288,7 @@ describe("saving", () => {
 
   test("fills the segment and its successor with zeros ahead", () => {
     const disk = newDisk();
-    const wal = newWal(disk, { segmentSizeBytes: 65_536, fillPieceBytes: 4096 });
+    const wal = newWal(disk, { segmentSizeBytes: 65_536, fillChunkBytes: 4096 });
     save(wal, (batch) => batch.addEntry(normal(1, 1, "x".repeat(40_000))));
     while (wal.prepare(true));
     assert.deepEqual(disk.list(DIRECTORY), ["0.tmp", segmentName(0, 0).name]);

@@ -263,22 +263,22 @@ export class Wal {
   }
 
   private frameRange(type: RecordType, source: Uint8Array, start: number, end: number): void {
-    const room = recordSizeMax(end - start);
-    if (this.buffered + room > this.buffer.length) this.makeRoom(room);
+    const needed = recordSizeMax(end - start);
+    if (this.buffered + needed > this.buffer.length) this.ensureCapacity(needed);
     this.crc = chainCrc(this.crc, source, start, end);
     this.buffered = writeRecord(this.buffer, this.buffered, type, this.crc, source, start, end);
   }
 
-  private makeRoom(room: number): void {
+  private ensureCapacity(needed: number): void {
     const wanted = Math.max(BUFFER_BYTES_MIN, 2 * this.buffer.length);
-    if (this.buffered + room <= wanted && wanted <= BUFFER_BYTES_MAX) {
+    if (this.buffered + needed <= wanted && wanted <= BUFFER_BYTES_MAX) {
       this.buffer = widened(this.buffer, wanted);
       return;
     }
     this.failed = true;
     this.write();
     this.failed = false;
-    if (room > this.buffer.length) this.buffer = new Uint8Array(room);
+    if (needed > this.buffer.length) this.buffer = new Uint8Array(needed);
   }
 
   private write(): void {

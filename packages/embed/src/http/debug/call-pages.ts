@@ -16,14 +16,14 @@ export function callsPage(server: GrpcServer): Handler {
       .filter(({ started }) => started > 0)
       .map(row);
     const head = "<tr><th>method</th><th>begun</th><th>under way</th><th>OK</th><th>failed</th></tr>";
-    exchange.answer(200, [HTML], page("/debug/requests", `<table>\n${head}\n${rows.join("\n")}\n</table>`));
+    exchange.respond(200, [HTML], page("/debug/requests", `<table>\n${head}\n${rows.join("\n")}\n</table>`));
   };
 }
 
 export function eventsPage(server: GrpcServer): Handler {
   return (exchange) => {
     const body = `<p>open connections over HTTP/2: ${server.connectionCount}</p>`;
-    exchange.answer(200, [HTML], page("/debug/events", body));
+    exchange.respond(200, [HTML], page("/debug/events", body));
   };
 }
 

@@ -9,7 +9,6 @@
 import { monitorEventLoopDelay } from "node:perf_hooks";
 import { getHeapStatistics } from "node:v8";
 import {
-  answerError,
   type Exchange,
   type Handler,
   htmlText,
@@ -17,6 +16,7 @@ import {
   PLAIN_TEXT,
   type RequestUrl,
   type Routes,
+  respondWithError,
 } from "@etcd-ts/gateway";
 import { Profiler } from "./profiler.ts";
 
@@ -43,9 +43,11 @@ export function addProfiles(routes: Routes): void {
   const profiler = new Profiler();
   routes.add(ROOT, (exchange, url) => serveNamed(profiler, exchange, url));
   routes.add(`${ROOT}cmdline`, (exchange) =>
-    exchange.answer(200, [PLAIN_TEXT, NO_SNIFF], process.argv.slice(1).join("\0")),
+    exchange.respond(200, [PLAIN_TEXT, NO_SNIFF], process.argv.slice(1).join("\0")),
   );
-  routes.add(`${ROOT}symbol`, (exchange) => exchange.answer(200, [PLAIN_TEXT, NO_SNIFF], "num_symbols: 1\n"));
+  routes.add(`${ROOT}symbol`, (exchange) =>
+    exchange.respond(200, [PLAIN_TEXT, NO_SNIFF], "num_symbols: 1\n"),
+  );
   routes.add(
     `${ROOT}profile`,
     recorded("profile", (seconds) => profiler.cpuProfile(seconds)),
@@ -58,12 +60,12 @@ export function addProfiles(routes: Routes): void {
 
 function serveNamed(profiler: Profiler, exchange: Exchange, url: RequestUrl): void {
   const name = url.path.slice(ROOT.length);
-  if (name === "") return exchange.answer(200, [NO_SNIFF, HTML], indexPage());
+  if (name === "") return exchange.respond(200, [NO_SNIFF, HTML], indexPage());
   const tell = NAMED[name];
-  if (tell === undefined) return answerError(exchange, 404, "Unknown profile");
-  if (Number(url.query.get("debug") ?? 0) !== 0) return exchange.answer(200, [PLAIN_TEXT, NO_SNIFF], tell());
+  if (tell === undefined) return respondWithError(exchange, 404, "Unknown profile");
+  if (Number(url.query.get("debug") ?? 0) !== 0) return exchange.respond(200, [PLAIN_TEXT, NO_SNIFF], tell());
   if (name === "heap" || name === "allocs") return sendProfile(exchange, name, profiler.heapProfile());
-  exchange.answer(200, binaryFields(name), tell());
+  exchange.respond(200, binaryFields(name), tell());
 }
 
 function recorded(
@@ -75,7 +77,7 @@ function recorded(
     const seconds = asked > 0 ? Math.min(asked, SECONDS_MAX) : SECONDS_DEFAULT[name];
     const recording = record(seconds);
     if (recording === undefined) {
-      return answerError(exchange, 500, "Could not enable profiling: profiling already in use");
+      return respondWithError(exchange, 500, "Could not enable profiling: profiling already in use");
     }
     sendProfile(exchange, name, recording);
   };
@@ -83,8 +85,8 @@ function recorded(
 
 function sendProfile(exchange: Exchange, name: string, recording: Promise<string>): void {
   recording.then(
-    (profile) => exchange.answer(200, binaryFields(name), profile),
-    (error: Error) => answerError(exchange, 500, error.message),
+    (profile) => exchange.respond(200, binaryFields(name), profile),
+    (error: Error) => respondWithError(exchange, 500, error.message),
   );
 }
 

@@ -3,11 +3,11 @@
  * users.
  */
 
-export type Outcome<T> =
+export type ParseResult<T> =
   | { readonly ok: true; readonly value: T }
   | { readonly ok: false; readonly reason: string };
 
-export function good<T>(value: T): Outcome<T> {
+export function good<T>(value: T): ParseResult<T> {
   return { ok: true, value };
 }
 

@@ -46,34 +46,34 @@ class UnlockedDisk extends RealDisk {
 
 describe("files of ours before the original's check", { skip }, () => {
   const disk = new UnlockedDisk();
-  const folder = mkdtempSync(join(tmpdir(), "bbolt-judge-"));
-  after(() => rmSync(folder, { recursive: true }));
+  const directory = mkdtempSync(join(tmpdir(), "bbolt-judge-"));
+  after(() => rmSync(directory, { recursive: true }));
 
   it("a history of puts, overwrites, deletions and large values; then the original's rewriting of it", () => {
-    const path = newDatabase(disk, folder, "history");
+    const path = newDatabase(disk, directory, "history");
     const database = open(disk, path);
     writeHistory(database);
-    assertJudged(disk, path, database);
+    assertUpstreamAccepts(disk, path, database);
     const meta = metaOf(database);
     const before = hashOf(disk, path, meta);
     database.close();
 
-    execFileSync(etcdutl, ["defrag", "--data-dir", join(folder, "history")], { stdio: "pipe" });
+    execFileSync(etcdutl, ["defrag", "--data-dir", join(directory, "history")], { stdio: "pipe" });
     const rewritten = open(disk, path);
     assert.deepEqual(checkDatabase(disk, path, rewritten).problems, []);
     assert.equal(hashOf(disk, path, metaOf(rewritten)), before);
     for (let i = 0; i < 30; i++) commitPuts(rewritten, 40_000 + i * 50, 50, 200);
-    assertJudged(disk, path, rewritten);
+    assertUpstreamAccepts(disk, path, rewritten);
     rewritten.close();
   });
 
   it("a compacted copy and a hot copy", () => {
-    const path = newDatabase(disk, folder, "copies");
+    const path = newDatabase(disk, directory, "copies");
     const database = open(disk, path);
     writeHistory(database);
     const meta = metaOf(database);
     const source = disk.open(path, "read");
-    const compacted = join(folder, "compacted.db");
+    const compacted = join(directory, "compacted.db");
     const target = disk.open(compacted, "create");
     const copy = new CompactedCopy(source, meta, target);
     while (!copy.advance(100_000));
@@ -84,13 +84,13 @@ describe("files of ours before the original's check", { skip }, () => {
     assert.deepEqual(checkDatabase(disk, compacted).problems, []);
     assert.ok(copied.highWaterMark < meta.highWaterMark);
 
-    const hot = join(folder, "hot.db");
+    const hot = join(directory, "hot.db");
     const hotFile = disk.open(hot, "create");
     const pages = new PageStream(new NodeFile(source, meta.pageBytes), { ...meta, file: 1 });
     while (pages.position < pages.bytes) {
       const at = pages.position;
-      const piece = pages.next(32_768);
-      hotFile.write(piece, 0, piece.length, at);
+      const chunk = pages.next(32_768);
+      hotFile.write(chunk, 0, chunk.length, at);
     }
     hotFile.close();
     assert.equal(status(hot).hash, hashOf(disk, path, meta));
@@ -100,9 +100,9 @@ describe("files of ours before the original's check", { skip }, () => {
 });
 
 /** Creates a file where a member's data directory has it. */
-function newDatabase(disk: RealDisk, folder: string, name: string): string {
-  mkdirSync(join(folder, name, "member/snap"), { recursive: true });
-  const path = join(folder, name, "member/snap/db");
+function newDatabase(disk: RealDisk, directory: string, name: string): string {
+  mkdirSync(join(directory, name, "member/snap"), { recursive: true });
+  const path = join(directory, name, "member/snap/db");
   assert.ok(createDatabase(disk, path, BUCKETS));
   return path;
 }
@@ -173,11 +173,11 @@ function metaOf(database: Database): Meta {
   return { pageBytes, root, highWaterMark, transaction, sequence: 0, freeList: undefined };
 }
 
-function assertJudged(disk: RealDisk, path: string, database: Database): void {
+function assertUpstreamAccepts(disk: RealDisk, path: string, database: Database): void {
   assert.deepEqual(checkDatabase(disk, path, database).problems, []);
-  const judged = status(path);
-  assert.equal(judged.hash, hashOf(disk, path, metaOf(database)));
-  assert.equal(judged.totalSize, database.size);
+  const upstreamStatus = status(path);
+  assert.equal(upstreamStatus.hash, hashOf(disk, path, metaOf(database)));
+  assert.equal(upstreamStatus.totalSize, database.size);
 }
 
 function hashOf(disk: RealDisk, path: string, meta: Meta): number {

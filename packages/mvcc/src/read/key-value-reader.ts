@@ -9,7 +9,7 @@ import { COLD, LIVE } from "../index/key-slots.ts";
 import { keyPrefixSize, writeKeyPrefix } from "../records/key-value.ts";
 import { damaged, mustBeRecordOf } from "../records/record-check.ts";
 import type { StoreState } from "../state/store-state.ts";
-import type { PairList } from "./pair-list.ts";
+import type { KeyValueList } from "./key-value-list.ts";
 
 interface Gap {
   readonly gap: number;
@@ -18,9 +18,9 @@ interface Gap {
   readonly slot: number;
 }
 
-export class PairReader {
+export class KeyValueReader {
   private readonly state: StoreState;
-  private readonly pairs: PairList;
+  private readonly kvs: KeyValueList;
   private readonly keysOnly: boolean;
   /**
    * A single key that was requested is likely to be requested again, so its value returns to
@@ -32,9 +32,9 @@ export class PairReader {
   /** Size of the list before the first gap. */
   private sizeBefore = 0;
 
-  constructor(state: StoreState, pairs: PairList, keysOnly: boolean, keepsValues: boolean) {
+  constructor(state: StoreState, kvs: KeyValueList, keysOnly: boolean, keepsValues: boolean) {
     this.state = state;
-    this.pairs = pairs;
+    this.kvs = kvs;
     this.keysOnly = keysOnly;
     this.keepsValues = keepsValues;
   }
@@ -45,7 +45,7 @@ export class PairReader {
 
   /** Whether the gaps must be filled before more pairs are added. */
   get mustWait(): boolean {
-    return this.gaps.length >= this.fetchSize.pairs;
+    return this.gaps.length >= this.fetchSize.kvs;
   }
 
   /** Returns false if pages are still missing. */
@@ -53,23 +53,23 @@ export class PairReader {
     if (this.gaps.length === 0) return true;
     const missing: Gap[] = [];
     for (const gap of this.gaps) {
-      const pair = storedPair(this.state, gap.main, gap.sub);
-      if (pair === MISS) missing.push(gap);
+      const kv = storedKv(this.state, gap.main, gap.sub);
+      if (kv === MISS) missing.push(gap);
       else {
-        this.pairs.fillGap(gap.gap, pair);
-        this.keep(gap.slot, pair, gap.main, gap.sub);
+        this.kvs.fillGap(gap.gap, kv);
+        this.keep(gap.slot, kv, gap.main, gap.sub);
       }
     }
     this.gaps = missing;
     if (missing.length > 0) return false;
-    this.fetchSize.onFetched(this.pairs.size - this.sizeBefore);
+    this.fetchSize.onFetched(this.kvs.size - this.sizeBefore);
     return true;
   }
 
   /** Adds the newest pairs of the first `count` slots, which must be live. */
   addNewest(slots: Int32Array, count: number): void {
     const { index } = this.state;
-    if (this.pairs.addSlots(index.slots, slots, count, this.keysOnly)) {
+    if (this.kvs.addSlots(index.slots, slots, count, this.keysOnly)) {
       if (index.records.notesReads)
         for (let i = 0; i < count; i++) index.records.noteRead(slots[i] as number);
       return;
@@ -93,11 +93,11 @@ export class PairReader {
     const reference = slots.record(slot);
     const isWhole = (slots.flags(slot) & COLD) === 0;
     if (this.keysOnly) {
-      if (isWhole) this.pairs.addRecord(reference, index.records.prefixSize(slot));
+      if (isWhole) this.kvs.addRecord(reference, index.records.prefixSize(slot));
       else this.addPrefix(slot, slots.create(slot), slots.mod(slot), slots.version(slot));
     } else if (isWhole) {
       index.records.noteRead(slot);
-      this.pairs.addRecord(reference, arena.length(reference));
+      this.kvs.addRecord(reference, arena.length(reference));
     } else this.addStored(slot, slots.mod(slot), slots.sub(slot));
   }
 
@@ -106,22 +106,22 @@ export class PairReader {
     const key = this.state.index.records.key(slot);
     const bytes = new Uint8Array(keyPrefixSize(key.length, create, mod, version));
     writeKeyPrefix(bytes, 0, key, create, mod, version);
-    this.pairs.addBytes(bytes);
+    this.kvs.addBytes(bytes);
   }
 
   private addStored(slot: number, main: number, sub: number): void {
-    const pair = storedPair(this.state, main, sub);
-    if (pair === MISS) {
-      if (this.gaps.length === 0) this.sizeBefore = this.pairs.size;
-      this.gaps.push({ gap: this.pairs.addGap(), main, sub, slot });
+    const kv = storedKv(this.state, main, sub);
+    if (kv === MISS) {
+      if (this.gaps.length === 0) this.sizeBefore = this.kvs.size;
+      this.gaps.push({ gap: this.kvs.addGap(), main, sub, slot });
       return;
     }
-    this.pairs.addBytes(pair);
-    this.keep(slot, pair, main, sub);
+    this.kvs.addBytes(kv);
+    this.keep(slot, kv, main, sub);
   }
 
-  private keep(slot: number, pair: Uint8Array, main: number, sub: number): void {
-    if (this.keepsValues) this.state.index.records.keepRead(slot, pair, main, sub);
+  private keep(slot: number, kv: Uint8Array, main: number, sub: number): void {
+    if (this.keepsValues) this.state.index.records.keepRead(slot, kv, main, sub);
   }
 }
 
@@ -130,8 +130,8 @@ export function costOfBytes(bytes: number): number {
   return bytes >>> 10;
 }
 
-const FIRST_PAIRS = 4;
-const PAIRS_MAX = 512;
+const FIRST_KVS = 4;
+const KVS_MAX = 512;
 const FETCH_BYTES = 1024 * 1024;
 
 /**
@@ -139,12 +139,12 @@ const FETCH_BYTES = 1024 * 1024;
  * have arrived, so the number grows while they are small.
  */
 export class FetchSize {
-  pairs = FIRST_PAIRS;
+  kvs = FIRST_KVS;
 
   /** Called when the last fetch has brought this many bytes. */
   onFetched(bytes: number): void {
-    if (bytes > FETCH_BYTES) this.pairs = Math.max(1, this.pairs >> 2);
-    else if (bytes < FETCH_BYTES / 8) this.pairs = Math.min(this.pairs * 8, PAIRS_MAX);
+    if (bytes > FETCH_BYTES) this.kvs = Math.max(1, this.kvs >> 2);
+    else if (bytes < FETCH_BYTES / 8) this.kvs = Math.min(this.kvs * 8, KVS_MAX);
   }
 }
 
@@ -155,23 +155,23 @@ export class FetchSize {
  * The pair stored by a put that the index knows. It is checked here, since a start from a
  * checkpoint does not read it.
  */
-export function storedPair(state: StoreState, main: number, sub: number): Uint8Array | Miss {
-  const pair = state.backend.current().record(main, sub, false);
-  if (pair === MISS) return MISS;
-  if (pair === undefined) throw damaged(main, sub, "it is not there");
-  mustBeRecordOf(pair, main, sub);
-  return pair;
+export function storedKv(state: StoreState, main: number, sub: number): Uint8Array | Miss {
+  const kv = state.backend.current().record(main, sub, false);
+  if (kv === MISS) return MISS;
+  if (kv === undefined) throw damaged(main, sub, "it is not there");
+  mustBeRecordOf(kv, main, sub);
+  return kv;
 }
 
 /**
  * The newest pair of a live key. If it comes from memory, it is valid until the arena's next
  * reclaim.
  */
-export function newestPair(state: StoreState, slot: number): Uint8Array | Miss {
+export function newestKv(state: StoreState, slot: number): Uint8Array | Miss {
   const { index } = state;
   if (!index.records.isCold(slot)) {
     index.records.noteRead(slot);
     return index.arena.view(index.slots.record(slot));
   }
-  return storedPair(state, index.slots.mod(slot), index.slots.sub(slot));
+  return storedKv(state, index.slots.mod(slot), index.slots.sub(slot));
 }

@@ -27,7 +27,7 @@ export class Pin {
   }
 }
 
-export class Holdings {
+export class MemoryAccounting {
   readonly account: ByteAccount;
   /** Total memory held now. */
   bytes = CONNECTION_BYTES;

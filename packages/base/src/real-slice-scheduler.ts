@@ -13,9 +13,9 @@ const QUICK_BYTES = 1024;
 /** How long all steps of a turn together may take. */
 const TURN_MS = 5;
 /** How long a turn may take if thousands of clients have a little work each. */
-const CROWDED_TURN_MS = 20;
+const BUSY_TURN_MS = 20;
 
-export interface SharedTurnsOptions {
+export interface SliceSchedulerOptions {
   /** How many steps one turn may have, however short they are. */
   readonly stepsPerTurn?: number;
   /** Receives what a step throws. Without this function it is thrown on. */
@@ -25,14 +25,14 @@ export interface SharedTurnsOptions {
 
 const REAL_CLOCK = { nowMs: () => performance.now() };
 
-export class SharedTurns {
+export class SliceScheduler {
   private readonly steps: Step[] = [];
-  private readonly options: SharedTurnsOptions;
+  private readonly options: SliceSchedulerOptions;
   private readonly clock: Pick<Clock, "nowMs">;
   private usedMs = 0;
   private isScheduled = false;
 
-  constructor(options: SharedTurnsOptions = {}) {
+  constructor(options: SliceSchedulerOptions = {}) {
     this.options = options;
     this.clock = options.clock ?? REAL_CLOCK;
   }
@@ -46,7 +46,7 @@ export class SharedTurns {
    * used up. Little work has more time, so that hundreds of costly clients do not hold up others.
    */
   mustWait(bytes: number): boolean {
-    return this.usedMs >= (bytes > QUICK_BYTES ? TURN_MS : CROWDED_TURN_MS);
+    return this.usedMs >= (bytes > QUICK_BYTES ? TURN_MS : BUSY_TURN_MS);
   }
 
   /** Calls `step` in a later turn, and again as long as it returns true. */
@@ -57,9 +57,9 @@ export class SharedTurns {
 
   /** Does work at once, and counts its time. */
   time<Result>(work: () => Result): Result {
-    const begunAtMs = this.clock.nowMs();
+    const startedAtMs = this.clock.nowMs();
     const result = work();
-    this.usedMs += this.clock.nowMs() - begunAtMs;
+    this.usedMs += this.clock.nowMs() - startedAtMs;
     this.schedule();
     return result;
   }

@@ -24,11 +24,11 @@ class Service {
       this.streams.push(call);
       return { onMessage: (bytes) => void call.send(bytes), onHalfClose() {}, onCancel() {}, onDrain() {} };
     });
-    this.client.shakeHands();
+    this.client.handshake();
   }
 
   get heldBytes(): number {
-    return this.client.connection.holdings.bytes;
+    return this.client.connection.memory.bytes;
   }
 }
 
@@ -179,7 +179,7 @@ describe("the budget of the process", () => {
   it("counts what waits in header blocks and in frames that are not whole", () => {
     const service = new Service({ budget: new ByteBudget(10_000_000) });
     const { client } = service;
-    const { account } = client.connection.holdings;
+    const { account } = client.connection.memory;
     const before = account.heldBytes;
     client.send(frame(FrameType.HEADERS, 0, 1, Buffer.alloc(10_000)));
     client.read();

@@ -25,7 +25,7 @@ export interface FoundSnapshot {
   readonly name: string;
 }
 
-export class SnapFolder {
+export class Snapshotter {
   readonly path: string;
   private readonly disk: Disk;
 
@@ -139,7 +139,7 @@ export class SnapFolder {
   }
 }
 
-/** The names in the folder that {@link SnapFolder.purge} removes. */
+/** The names in the folder that {@link Snapshotter.purge} removes. */
 export function snapNamesToPurge(names: readonly string[], countMax: number): string[] {
   if (countMax === 0) return [];
   const snaps = names.filter((name) => name.endsWith(".snap")).sort();

@@ -11,13 +11,13 @@ import { assert } from "@etcd-ts/base";
 
 const CHUNK = 4096;
 
-export interface LifeParts {
+export interface GenerationParts {
   readonly revisions: readonly Float64Array<ArrayBuffer>[];
   readonly slots: readonly Int32Array<ArrayBuffer>[];
   readonly length: number;
 }
 
-export class LifeLog {
+export class GenerationLog {
   private revisions: Float64Array<ArrayBuffer>[] = [];
   private slots: Int32Array<ArrayBuffer>[] = [];
   /**
@@ -95,12 +95,12 @@ export class LifeLog {
   }
 
   /** For transfer to another thread. Nothing may ever have been trimmed. */
-  dismantle(): LifeParts {
+  dismantle(): GenerationParts {
     assert(this.first === 0, "lives are taken apart when none is forgotten");
     return { revisions: this.revisions, slots: this.slots, length: this.endPosition };
   }
 
-  adopt({ revisions, slots, length }: LifeParts): void {
+  adopt({ revisions, slots, length }: GenerationParts): void {
     assert(this.endPosition === 0, "only a new log takes another's lives");
     this.revisions = [...revisions];
     this.slots = [...slots];

@@ -10,13 +10,13 @@
  */
 
 import { IDLE_FRAMES, IDLE_FRAMES_PER_SECOND } from "../limits.ts";
-import { type Breach, breach, ErrorCode } from "./frame.ts";
+import { type ConnectionError, connectionError, ErrorCode } from "./frame.ts";
 import type { FrameWriter } from "./frame-writer.ts";
 
 /** Allowance for each HEADERS frame or piece of DATA that is sent to the peer. */
 const EARNED_FRAMES = 8;
 
-export class Conduct {
+export class FloodGuard {
   private readonly nowMs: () => number;
   private readonly writer: FrameWriter;
   private progressSeen = 0;
@@ -30,9 +30,9 @@ export class Conduct {
     this.idleFrames = new TokenBucket(IDLE_FRAMES.value, IDLE_FRAMES_PER_SECOND.value, nowMs());
   }
 
-  countReset(): Breach | undefined {
+  countReset(): ConnectionError | undefined {
     if (this.resets.take(this.nowMs())) return undefined;
-    return breach(ErrorCode.ENHANCE_YOUR_CALM, "too_many_resets");
+    return connectionError(ErrorCode.ENHANCE_YOUR_CALM, "too_many_resets");
   }
 
   /** A canceled call earns the allowance that its response would have earned. */
@@ -40,12 +40,12 @@ export class Conduct {
     this.idleFrames.add(EARNED_FRAMES);
   }
 
-  countIdleFrame(): Breach | undefined {
+  countIdleFrame(): ConnectionError | undefined {
     const { progress } = this.writer;
     this.idleFrames.add((progress - this.progressSeen) * EARNED_FRAMES);
     this.progressSeen = progress;
     if (this.idleFrames.take(this.nowMs())) return undefined;
-    return breach(ErrorCode.ENHANCE_YOUR_CALM, "too_many_idle_frames");
+    return connectionError(ErrorCode.ENHANCE_YOUR_CALM, "too_many_idle_frames");
   }
 }
 

@@ -15,7 +15,7 @@ const CONTENT_TYPE = "application/grpc";
 /** Our own texts are never longer. Text that repeats a client's input is cut. */
 const STATUS_TEXT_MAX = 4000;
 
-export class AnswerWriter {
+export class ResponseWriter {
   private readonly writer: FrameWriter;
   private readonly ordinaryHead = new HeadersTemplate(Flag.END_HEADERS, [
     [":status", "200"],

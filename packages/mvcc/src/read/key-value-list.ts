@@ -15,9 +15,9 @@ import { copyBytes, keyLengthAt, keyPrefixSize } from "../records/key-value.ts";
 
 const FIRST_CAPACITY = 16;
 /** Detached pairs are joined into pieces of about this size. */
-const PIECE_BYTES = 256 * 1024;
+const CHUNK_BYTES = 256 * 1024;
 
-export class PairList {
+export class KeyValueList {
   /** Number of pairs, including gaps. */
   count = 0;
   /** Encoded size: tags, lengths and pairs, without gaps. */
@@ -27,7 +27,7 @@ export class PairList {
   private readonly arena: Arena;
   private readonly tag: number;
   /** Encoded bytes of the first pairs. */
-  private readonly pieces: Uint8Array[] = [];
+  private readonly chunks: Uint8Array[] = [];
   /** The remaining pairs: arena references, or −1 − index into `owned`. */
   private references = new Float64Array(FIRST_CAPACITY);
   private lengths = new Int32Array(FIRST_CAPACITY);
@@ -116,17 +116,17 @@ export class PairList {
 
   writeTo(target: Uint8Array, position: number): number {
     assert(this.gaps === 0, "a list is written when it has no gaps");
-    for (const piece of this.pieces) {
-      target.set(piece, position);
-      position += piece.length;
+    for (const chunk of this.chunks) {
+      target.set(chunk, position);
+      position += chunk.length;
     }
     return this.writeLoose(target, position, 0, this.loose);
   }
 
   /** The encoded field, in memory of its own. */
-  toPieces(): readonly Uint8Array[] {
+  toChunks(): readonly Uint8Array[] {
     this.detach();
-    return this.pieces;
+    return this.chunks;
   }
 
   private writeLoose(target: Uint8Array, position: number, from: number, to: number): number {
@@ -150,14 +150,14 @@ export class PairList {
     while (from < this.loose) {
       let bytes = 0;
       let to = from;
-      while (to < this.loose && (bytes < PIECE_BYTES || to === from)) {
+      while (to < this.loose && (bytes < CHUNK_BYTES || to === from)) {
         const length = this.lengths[to] as number;
         bytes += 1 + sizeOfVarint(length) + length;
         to++;
       }
-      const piece = new Uint8Array(bytes);
-      this.writeLoose(piece, 0, from, to);
-      this.pieces.push(piece);
+      const chunk = new Uint8Array(bytes);
+      this.writeLoose(chunk, 0, from, to);
+      this.chunks.push(chunk);
       from = to;
     }
     this.loose = 0;
