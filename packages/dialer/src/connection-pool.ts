@@ -8,7 +8,7 @@
 
 import type { Socket } from "node:net";
 
-const DIALS_MAX = 4;
+const DIALS_MAX = 16;
 
 export interface PoolOptions {
   readonly connectionsMax: number;

@@ -1,7 +1,7 @@
 /**
- * Opens one connection: DNS lookup, TCP, proxy tunnel, TLS. The system's resolver bounds the lookup,
- * and each later step has its own timeout, so a slow name server does not use up the time to connect.
- * TLS starts only on an open connection, which makes dialing a dead server cheap.
+ * Opens one connection: DNS lookup, TCP, proxy tunnel, TLS. The system's resolver bounds the
+ * lookup, and each later step has its own timeout, so a slow name server does not use up the time
+ * to connect. TLS starts only on an open connection, which makes dialing a dead server cheap.
  *
  * Which certificates to present and accept is the caller's decision.
  */

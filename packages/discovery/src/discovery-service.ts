@@ -51,8 +51,9 @@ const WATCH_TIMEOUT_MS = 30_000;
 const STATUS_CHECK = "cluster status check";
 
 /**
- * Registers `entry` (`name=url,...`) and waits until the cluster is complete. An unavailable service
- * is retried without limit. Fails if the size is missing or invalid, or if the cluster is full.
+ * Registers `entry` (`name=url,...`) and waits until the cluster is complete. An unavailable
+ * service is retried without limit. Fails if the size is missing or invalid, or if the cluster is
+ * full.
  */
 export async function clusterFromService(
   config: DiscoveryConfig,

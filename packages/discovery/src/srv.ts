@@ -1,7 +1,7 @@
 /**
  * `--discovery-srv`: the members are the targets of a domain's SRV records. A member recognizes its
- * own record by the address that it resolves to. The others have numbers as names until they publish
- * their own; member IDs depend only on URLs, so all members compute the same cluster.
+ * own record by the address that it resolves to. The others have numbers as names until they
+ * publish their own; member IDs depend only on URLs, so all members compute the same cluster.
  */
 
 import { bad, good, HERE, type Logger, type ParseResult, splitHostPort, type Url } from "@etcd-ts/base";

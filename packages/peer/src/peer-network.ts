@@ -101,9 +101,9 @@ export class PeerNetwork implements PeerPort {
   }
 
   /**
-   * One member's report is enough: after `--force-new-cluster` only one member knows of the removal,
-   * and the others would form a second cluster. A member that never started cannot know of one, so
-   * a response from its URL comes from some other server.
+   * One member's report is enough: after `--force-new-cluster` only one member knows of the
+   * removal, and the others would form a second cluster. A member that never started cannot know of
+   * one, so a response from its URL comes from some other server.
    */
   private onRemovalReported(by: bigint): boolean {
     const hasStarted = [...this.members, ...this.parts.found].some(

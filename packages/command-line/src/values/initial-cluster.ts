@@ -58,7 +58,9 @@ export function validateInitialCluster(cluster: InitialCluster, name: string): s
   return undefined;
 }
 
-/** Returns an error text unless the member's URLs in the cluster, `own`, are those it advertises. */
+/**
+ * Returns an error text unless the member's URLs in the cluster, `own`, are those it advertises.
+ */
 export async function advertisedUrlsError(
   name: string,
   own: readonly Url[],

@@ -1,6 +1,6 @@
 /**
- * How a member without data learns its cluster: from `--initial-cluster`, from DNS SRV records or from
- * a discovery service. The code for the last two is loaded only when it is used.
+ * How a member without data learns its cluster: from `--initial-cluster`, from DNS SRV records or
+ * from a discovery service. The code for the last two is loaded only when it is used.
  */
 
 import { HERE, type Logger } from "@etcd-ts/base";

@@ -1,7 +1,7 @@
 /**
  * Raft's paths (`peer-protocol.md` 3 to 7): streams that other members open, single messages, and
- * snapshots. A sender with an incompatible release or from another cluster is rejected before any of
- * its data is read.
+ * snapshots. A sender with an incompatible release or from another cluster is rejected before any
+ * of its data is read.
  */
 
 import { HERE } from "@etcd-ts/base";

@@ -25,7 +25,9 @@ const TIMEOUT_MS = 15_000;
 const SLOWEST_BYTES_PER_MS = 4;
 const PROTOBUF = { "Content-Type": "application/protobuf" };
 
-/** How a peer responded to a message or a snapshot. `removed`: the cluster has removed this member. */
+/**
+ * How a peer responded to a message or a snapshot. `removed`: the cluster has removed this member.
+ */
 export type PostOutcome =
   | { readonly kind: "accepted" }
   | { readonly kind: "removed" | "failed"; readonly reason: string };

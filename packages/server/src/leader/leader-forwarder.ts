@@ -90,8 +90,9 @@ export class LeaderForwarder {
   }
 
   /**
-   * Takes back what was sent to a former leader, which may never respond: a lease could expire before
-   * its renewal times out. A promotion is not idempotent, so it keeps waiting for its response.
+   * Takes back what was sent to a former leader, which may never respond: a lease could expire
+   * before its renewal times out. A promotion is not idempotent, so it keeps waiting for its
+   * response.
    */
   private followLeader(): void {
     const { leader } = this.context.raft;
