@@ -7,9 +7,10 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { get } from "node:https";
 import type { AddressInfo } from "node:net";
+import { dirname } from "node:path";
 import { after, describe, type TestContext, test } from "node:test";
 import { createServer, type TlsOptions } from "node:tls";
-import { CertificateDirectory, Member, ours, upstream, withoutUpstream } from "@etcd-ts/harness";
+import { CertificateDirectory, Member, ours, runCommand, upstream, withoutUpstream } from "@etcd-ts/harness";
 import { TestAuthority } from "@etcd-ts/tls/testing";
 
 const directory = new CertificateDirectory();
@@ -27,6 +28,7 @@ const SHAPES = {
   otherAddress: root.issue({ ...SUBJECT, names: ["192.0.2.1"] }),
   clientOnly: root.issue({ ...SUBJECT, usage: "client" }),
   serverOnly: root.issue({ ...SUBJECT, usage: "server" }),
+  noSignatureUsage: root.issue({ ...SUBJECT, usage: "client", enciphermentOnly: true }),
   expired: root.issue({ ...SUBJECT, expired: true }),
   expiredIssuer: new TestAuthority("expired", root, true).issue(SUBJECT),
   untrusted: new TestAuthority("other").issue(SUBJECT),
@@ -35,8 +37,8 @@ type Shape = keyof typeof SHAPES;
 const ALL = Object.keys(SHAPES) as Shape[];
 const VALID: readonly Shape[] = ["plain", "chained", "tls12", "otherCn"];
 /** The accepted shapes when only the root CA is configured. */
-const CLIENTS: readonly Shape[] = [...VALID, "cnOnly", "otherAddress", "clientOnly"];
-const PEERS: readonly Shape[] = [...VALID, "cnOnly", "clientOnly"];
+const CLIENTS: readonly Shape[] = [...VALID, "cnOnly", "otherAddress", "clientOnly", "noSignatureUsage"];
+const PEERS: readonly Shape[] = [...VALID, "cnOnly", "clientOnly", "noSignatureUsage"];
 const SERVERS: readonly Shape[] = [...VALID, "serverOnly"];
 
 const rootFile = directory.write("root.pem", root.cert);
@@ -109,6 +111,62 @@ for (const [name, program, skip] of [
       });
     }
 
+    for (const version of ["TLS1.2", "TLS1.3"]) {
+      test(`a peer that we reject over ${version} logs the alert`, async (t) => {
+        const flags = ["--peer-cert-allowed-cn=other", `--tls-max-version=${version}`];
+        const strict = await createMember(t, ours("etcd"), { flags });
+        await strict.start();
+        const joiner = await createMember(t, program("etcd"), {
+          flags: ["--initial-cluster-state=existing"],
+        });
+        joiner.initialCluster += `,strict=${strict.peerUrl}`;
+        joiner.launch();
+        await joiner.logged("remote error: tls: bad certificate");
+      });
+    }
+
+    test("a Unix socket needs a certificate for its file name", async (t) => {
+      const cwd = dirname(rootFile);
+      const peer = createServer(root.issue({ ...SUBJECT, names: ["peer.test"] })).listen(
+        `${cwd}/peer.test:1`,
+      );
+      t.after(() => peer.close());
+      const requested = new Promise((resolve, reject) => {
+        peer.on("secureConnection", (socket) => {
+          socket.on("error", () => {}).on("data", () => resolve(socket.destroy()));
+          if (socket.servername !== "peer.test") reject(new Error(`server name: ${socket.servername}`));
+        });
+      });
+      const flags = ["--listen-client-urls=unixs://localhost:1,unixs://other:1"];
+      const member = await createMember(t, program("etcd"), { flags });
+      await member.start();
+      const files = [`--cacert=${rootFile}`, `--cert=${certFile}`, `--key=${keyFile}`];
+      const etcdctl = (name: string, timeout: string, ...args: string[]) =>
+        runCommand(
+          program("etcdctl"),
+          [
+            `--endpoints=unixs://${name}:1`,
+            `--dial-timeout=${timeout}`,
+            `--command-timeout=${timeout}`,
+            ...files,
+            ...args,
+          ],
+          { cwd },
+        );
+      assert.notEqual((await etcdctl("other", "1s", "get", "k")).code, 0);
+      const added = await etcdctl(
+        "localhost",
+        "1m",
+        "member",
+        "add",
+        "peer",
+        "--learner",
+        "--peer-urls=unixs://peer.test:1",
+      );
+      assert.equal(added.code, 0, added.stderr);
+      await requested;
+    });
+
     for (const [title, flags, env, expected] of [
       ["an intermediate CA", [`--cacert=${intermediateFile}`], {}, ["chained"]],
       ["SSL_CERT_FILE", [], { SSL_CERT_FILE: rootFile }, SERVERS],
@@ -136,10 +194,27 @@ for (const [name, program, skip] of [
   });
 }
 
-async function createMember(t: TestContext, program: string, { flags = [], caFile = rootFile }: Row) {
+test("auto TLS does not cancel a trusted CA, in either direction", async (t) => {
+  const flags = ["--peer-auto-tls", "--peer-cert-file=", "--peer-key-file="];
+  const member = await createMember(t, ours("etcd"), { flags });
+  const { url, isTrusted } = await listen(t, SHAPES.untrusted);
+  member.initialCluster += `,other=${url}`;
+  member.launch();
+  await member.logged("peers cannot verify the certificate of --peer-auto-tls");
+  assert.equal(await isTrusted, false);
+  const request = get(`${member.peerUrl}/version`, { agent: false, rejectUnauthorized: false });
+  await assert.rejects(once(request, "response"), /certificate required/);
+});
+
+async function createMember(
+  t: TestContext,
+  program: string,
+  { flags = [], caFile = rootFile }: Partial<Row>,
+) {
   const files = [`cert-file=${certFile}`, `key-file=${keyFile}`, `trusted-ca-file=${caFile}`];
   const member = await Member.create({
     program,
+    cwd: dirname(rootFile),
     clientScheme: "https",
     peerScheme: "https",
     flags: [...files.flatMap((flag) => [`--${flag}`, `--peer-${flag}`]), ...flags],

@@ -1,7 +1,5 @@
 /** An endpoint as users write it, and the channel to it. */
 
-import { isIP } from "node:net";
-import { basename } from "node:path";
 import type { ConnectionOptions } from "node:tls";
 import { proxyFor } from "@etcd-ts/dialer";
 import { type ChannelOptions, GrpcChannel } from "@etcd-ts/grpc";
@@ -36,12 +34,11 @@ export function channelTo(
   const isSecure = scheme === "https" || scheme === "unixs" || (scheme === "unix" && tlsByDefault);
   const address = scheme.startsWith("unix") ? { path: rest } : hostAndPort(rest);
   const proxy = "host" in address ? proxyFor(address.host, address.port, process.env) : undefined;
-  const name = "path" in address ? socketName(address.path) : {};
   return new GrpcChannel({
     proxy,
     ...channel,
     address,
-    tls: isSecure ? clientTlsOptions({ ...name, ...tls }) : undefined,
+    tls: isSecure ? clientTlsOptions(tls) : undefined,
   });
 }
 
@@ -57,10 +54,4 @@ function hostAndPort(text: string): ChannelOptions["address"] {
   if (!/^\d*$/.test(port)) return { fault: `lookup tcp/${port}: unknown port` };
   if (Number(port) > 65_535) return { fault: `address ${port}: invalid port` };
   return { host: ipv6 || name || "127.0.0.1", port: Number(port) };
-}
-
-/** The certificate of a Unix socket names its file, without a port. */
-function socketName(path: string): ConnectionOptions {
-  const host = basename(path).replace(/:\d+$/, "");
-  return { host, servername: isIP(host) === 0 ? host : "" };
 }

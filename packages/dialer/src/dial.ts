@@ -7,6 +7,7 @@
  */
 
 import { connect, isIP, type Socket } from "node:net";
+import { basename } from "node:path";
 import { type ConnectionOptions, connect as connectTls } from "node:tls";
 import { joinHostPort, lookupHost } from "./dns.ts";
 import { type HttpProxy, requestTunnel } from "./proxy.ts";
@@ -63,10 +64,15 @@ export async function dial(address: Address, options: DialOptions): Promise<Sock
     else socket = await (proxy ? connectThrough(proxy, address, options) : connectHost(address, options));
     if (tls === undefined) return socket;
     stage = "handshake";
-    return await handshake(socket, "host" in address ? address.host : "localhost", tls, options);
+    return await handshake(socket, "host" in address ? address.host : socketName(address.path), tls, options);
   } catch (error) {
     throw new DialError(stage, error as Error);
   }
+}
+
+/** A Unix socket's certificate must be valid for its file name, without a port. */
+function socketName(path: string): string {
+  return basename(path).replace(/:\d*$/, "");
 }
 
 async function connectThrough(
@@ -77,7 +83,7 @@ async function connectThrough(
   const { scheme = "http" } = proxy;
   if (!/^https?$/.test(scheme)) throw new Error(`proxyconnect tcp: unsupported proxy scheme "${scheme}"`);
   let socket = await connectHost(proxy, options);
-  if (scheme === "https") socket = await handshake(socket, proxy.host, () => ({}), options);
+  if (scheme === "https") socket = await handshake(socket, proxy.host, options.tls ?? (() => ({})), options);
   requestTunnel(socket, proxy, joinHostPort(host, port));
   return waitFor(socket, "tunnel", options.handshakeTimeoutMs, options.signal);
 }
@@ -134,8 +140,11 @@ async function handshake(
   options: DialOptions,
 ): Promise<Socket> {
   try {
-    // SNI must not be an IP address.
-    const secure = connectTls({ host, ...(isIP(host) === 0 && { servername: host }), ...tls(), socket });
+    const given = tls();
+    const name = given.servername || host;
+    // SNI must not be an IP address or end with a dot (RFC 6066). Go servers reject the dot.
+    const servername = isIP(name) === 0 ? name.replace(/\.$/, "") : "";
+    const secure = connectTls({ host: name, ...given, servername, socket });
     secure.disableRenegotiation();
     return await waitFor(secure, "secureConnect", options.handshakeTimeoutMs, options.signal);
   } catch (error) {

@@ -1,13 +1,16 @@
 import assert from "node:assert/strict";
+import { X509Certificate } from "node:crypto";
 import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { type AddressInfo, createServer, Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, afterEach, describe, it } from "node:test";
-import { type ConnectionOptions, connect, type TLSSocket } from "node:tls";
+import { type ConnectionOptions, connect, createServer as createTlsServer, type TLSSocket } from "node:tls";
 import { type LogFields, SILENT_LOGGER } from "@etcd-ts/base";
+import { dial as dialHost } from "@etcd-ts/dialer";
 import { TlsAcceptor } from "./acceptor.ts";
+import { serialAndSubjectOf } from "./certificate.ts";
 import type { ClientChecks } from "./identity.ts";
 import { ServerIdentity } from "./identity.ts";
 import { RevocationFile } from "./revocation.ts";
@@ -31,7 +34,6 @@ const file = (name: string, text: string) => {
 const files = {
   certFile: file("cert", own.cert),
   keyFile: file("key", own.key),
-  trustedCaFile: file("ca", authority.cert),
 };
 
 interface Served {
@@ -43,11 +45,16 @@ interface Served {
 async function serve(
   checks: Partial<ClientChecks> = {},
   flags: Partial<Parameters<typeof tlsSettings>[0]> = {},
+  trusted = authority.cert,
 ): Promise<Served> {
   const settings = tlsSettings({ tlsMinVersion: "TLS1.2", tlsMaxVersion: "", cipherSuites: [], ...flags });
   assert.ok(settings.ok);
   const identity = new ServerIdentity(
-    { ...files, trustedCaFile: checks.required === false ? "" : files.trustedCaFile, clientCertAuth: false },
+    {
+      ...files,
+      trustedCaFile: checks.required === false ? "" : file(`ca-${closers.length}`, trusted),
+      clientCertAuth: false,
+    },
     settings.value,
     { revoked: undefined, allowedCommonNames: [], allowedHostnames: [], verifyAddress: false, ...checks },
     SILENT_LOGGER,
@@ -98,8 +105,9 @@ function alertOf({ code, message }: NodeJS.ErrnoException): string {
 }
 
 const VERSIONS = ["TLSv1.3", "TLSv1.2"] as const;
+const BAD_CERTIFICATE = "ERR_SSL_SSLV3_ALERT_BAD_CERTIFICATE";
 
-describe("a rejected client is disconnected, and the reason is logged", () => {
+describe("a rejected client receives an alert, and the reason is logged", () => {
   const outcomes = async (client: ConnectionOptions, checks: Partial<ClientChecks> = {}) => {
     const { port, rejected } = await serve(checks);
     const seen = [];
@@ -118,20 +126,33 @@ describe("a rejected client is disconnected, and the reason is logged", () => {
 
   it("with one of another authority, an old one, or one for other uses", async () => {
     const unverified = "tls: failed to verify certificate: x509: certificate";
-    const both = (reason: string) => ["closed", "closed", `${unverified} ${reason}`];
-    assert.deepEqual(await outcomes(untrusted.issue({})), both("signed by unknown authority"));
+    const both = (alert: string, reason: string) => [alert, alert, `${unverified} ${reason}`];
+    assert.deepEqual(
+      await outcomes(untrusted.issue({})),
+      both("ERR_SSL_TLSV1_ALERT_UNKNOWN_CA", "signed by unknown authority"),
+    );
     assert.deepEqual(
       await outcomes(authority.issue({ expired: true })),
-      both("has expired or is not yet valid"),
+      both("ERR_SSL_SSLV3_ALERT_CERTIFICATE_EXPIRED", "has expired or is not yet valid"),
     );
     assert.deepEqual(
       await outcomes(authority.issue({ usage: "server" })),
-      both("specifies an incompatible key usage"),
+      both(BAD_CERTIFICATE, "specifies an incompatible key usage"),
     );
   });
 
+  it("in every cipher suite of TLS 1.3", async () => {
+    const { port } = await serve({ allowedCommonNames: ["alice"] });
+    for (const ciphers of [
+      "TLS_AES_128_GCM_SHA256",
+      "TLS_AES_256_GCM_SHA384",
+      "TLS_CHACHA20_POLY1305_SHA256",
+    ])
+      assert.equal(await greeting(port, { ...authority.issue({}), ciphers }), BAD_CERTIFICATE);
+  });
+
   it("with a name that is not allowed", async () => {
-    const rejected = ["closed", "closed", "client certificate authentication failed"];
+    const rejected = [BAD_CERTIFICATE, BAD_CERTIFICATE, "client certificate authentication failed"];
     const allowed = { allowedHostnames: ["api.example.com"] };
     const onlyCommonName = authority.issue({ commonNames: ["api.example.com"] });
     assert.deepEqual(await outcomes(onlyCommonName, allowed), rejected);
@@ -160,6 +181,29 @@ it("an allowed certificate is accepted, but its session alone is not", async () 
   assert.equal(await greeting(named.port, authority.issue({ commonNames: ["bob"] })), "welcome");
 });
 
+it("the dialer sends an absolute server name without its dot", async () => {
+  const tls = () => ({ servername: "etcd.example.", rejectUnauthorized: false });
+  const server = createTlsServer(own).listen(0, "127.0.0.1");
+  closers.push(() => server.close());
+  await once(server, "listening");
+  const address = { host: "127.0.0.1", port: (server.address() as AddressInfo).port };
+  const options = {
+    tls,
+    connectTimeoutMs: 60_000,
+    handshakeTimeoutMs: 60_000,
+    signal: new AbortController().signal,
+  };
+  const [[accepted], socket] = await Promise.all([
+    once(server, "secureConnection"),
+    dialHost(address, options),
+  ]);
+  closers.push(
+    () => socket.destroy(),
+    () => accepted.destroy(),
+  );
+  assert.equal(accepted.servername, "etcd.example");
+});
+
 it("renegotiation fails", async () => {
   const socket = dial((await serve()).port, { ...authority.issue({}), maxVersion: "TLSv1.2" });
   await once(socket, "data");
@@ -177,6 +221,53 @@ it("a revoked intermediate CA is rejected, also behind a forged one of the same 
   file("crl", authority.revoke([intermediate]));
   assert.equal(await greeting(port, client), "closed");
   assert.equal(await greeting(port, hidden), "closed");
+});
+
+it("the key usage is ignored, and hides no other defect", async () => {
+  const expiredCa = new TestAuthority("expired", undefined, true);
+  const { port } = await serve({}, {}, authority.cert + expiredCa.cert);
+  const forged = new TestAuthority("the authority");
+  for (const subject of [{ enciphermentOnly: true }, { usage: "any" }] as const) {
+    assert.equal(await greeting(port, authority.issue(subject)), "welcome");
+    for (const issuer of [untrusted, forged, expiredCa, new TestAuthority("the authority", untrusted)])
+      assert.match(await greeting(port, issuer.issue(subject)), /ALERT/);
+    for (const defect of [{ expired: true }, { unknownExtension: true }, { usage: "server" }] as const)
+      assert.match(await greeting(port, authority.issue({ ...subject, ...defect })), /ALERT/);
+  }
+});
+
+it("every list in a CRL file applies, also to a negative serial number", async () => {
+  const revoked = [authority.issue({}), authority.issue({ serial: "f6" })];
+  const lists = untrusted.revoke([]) + authority.revoke(revoked);
+  const { port } = await serve({ revoked: new RevocationFile(file("crl", lists)) });
+  for (const client of revoked) assert.equal(await greeting(port, client), "closed");
+  assert.equal(await greeting(port, authority.issue({})), "welcome");
+});
+
+it("an intermediate CA in the trusted file is revoked by its issuer, not by a leaf with the same serial", async () => {
+  const intermediate = new TestAuthority("intermediate", authority);
+  const { cert, key } = intermediate.issue({});
+  const client = { cert: cert.replace(intermediate.cert, ""), key };
+  const { serial } = serialAndSubjectOf(new X509Certificate(intermediate.cert).raw);
+  const sameSerial = intermediate.issue({ serial: serial.toString("hex") });
+  const revoked = new RevocationFile(file("crl", intermediate.revoke([sameSerial])));
+  const { port } = await serve({ revoked }, {}, authority.cert + intermediate.cert);
+  assert.equal(await greeting(port, client), "welcome");
+  assert.equal(await greeting(port, sameSerial), "closed");
+  file("crl", authority.revoke([intermediate]));
+  assert.equal(await greeting(port, client), "closed");
+});
+
+it("a lone certificate is sent with its issuer if that is in the trusted file", async () => {
+  for (const [trusted, issuer] of [
+    [authority, "the authority"],
+    [untrusted, undefined],
+  ] as const) {
+    const { port } = await serve({}, {}, trusted.cert);
+    const socket = dial(port, { ...trusted.issue({}), ca: [], rejectUnauthorized: false });
+    await once(socket, "data");
+    assert.equal(socket.getPeerCertificate(true).issuerCertificate?.subject.CN, issuer);
+  }
 });
 
 it("versions of TLS are those between the lowest and the highest that flags name", async () => {
@@ -220,6 +311,13 @@ describe("cipher suites", () => {
     }
   });
 
+  it("that a flag does not name are never used for TLS 1.2", async () => {
+    const cipherSuites = ["TLS_AES_128_GCM_SHA256", "TLS_RSA_WITH_3DES_EDE_CBC_SHA"];
+    const { port } = await serve({ required: false }, { cipherSuites });
+    assert.equal(await agreed(port, { maxVersion: "TLSv1.2" }), "none");
+    assert.equal(await agreed(port, {}), "TLS_AES_128_GCM_SHA256");
+  });
+
   it("that a flag names are in the server's order", async () => {
     const named = ["TLS_ECDHE_ECDSA_WITH_AES_256_CBC_SHA", "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256"];
     const { port } = await serve({ required: false }, { cipherSuites: named });
@@ -233,7 +331,12 @@ it("a repeated rejection is a warning once per interval", (t) => {
   const now = t.mock.method(performance, "now", () => 0);
   const warn = t.mock.fn();
   const checks = { revoked: undefined, allowedCommonNames: [], allowedHostnames: [], verifyAddress: false };
-  const identity = new ServerIdentity({ ...files, clientCertAuth: true }, {}, checks, SILENT_LOGGER);
+  const identity = new ServerIdentity(
+    { ...files, trustedCaFile: file("ca", authority.cert), clientCertAuth: true },
+    {},
+    checks,
+    SILENT_LOGGER,
+  );
   const acceptor = new TlsAcceptor({
     identity,
     protocols: [],

@@ -2,14 +2,16 @@
  * Secures incoming connections. After the handshake, and before any request is read, it checks the
  * client's certificate: chain, allowed names, revocation, address.
  *
- * Node cannot fail a handshake because of a certificate's content. A rejected client therefore sees
- * a closed connection, not an alert, and the reason is in this member's log.
+ * As in upstream, a client that fails one of the first two checks receives an alert, and the other
+ * two only close the connection.
  */
 
 import type { Socket } from "node:net";
-import { TLSSocket } from "node:tls";
+import { type PeerCertificate, TLSSocket } from "node:tls";
 import { HERE, type LogFields, type Logger, remoteAddressOf, systemReason } from "@etcd-ts/base";
-import { NO_CERTIFICATE, NOT_TLS, tlsErrorText, UNVERIFIED } from "./error-text.ts";
+import { Alert, alertSender } from "./alert.ts";
+import { checkClientChain } from "./client-chain.ts";
+import { EXPIRED, NO_CERTIFICATE, NOT_TLS, tlsErrorText, UNKNOWN_AUTHORITY } from "./error-text.ts";
 import type { ServerContext, ServerIdentity } from "./identity.ts";
 import { alternativeNames, checkAllowedNames } from "./names.ts";
 import { checkPeerAddress, SYSTEM_NAMES } from "./peer-address.ts";
@@ -45,8 +47,11 @@ export class TlsAcceptor {
     this.options = options;
   }
 
-  /** Calls `onSecure` if the client is accepted, and closes the socket otherwise. */
-  begin(accepted: Socket, onSecure: (socket: TLSSocket) => void): void {
+  /**
+   * Calls `onSecure` if the client is accepted, and closes the socket otherwise. `onHandshake` is
+   * called earlier, when the client has done its part; DNS lookups may follow.
+   */
+  begin(accepted: Socket, onSecure: (socket: TLSSocket) => void, onHandshake?: () => void): void {
     const { identity, protocols } = this.options;
     const address = remoteAddressOf(accepted);
     const context = identity.context();
@@ -71,10 +76,27 @@ export class TlsAcceptor {
       onSecure(socket.off("error", onError));
     };
     socket.on("error", onError);
+    const sendAlert = required ? alertSender(socket, accepted) : undefined;
     socket.once("secure", () => {
+      onHandshake?.();
       this.overhead.watch(socket, accepted);
       if (!required) return finish();
-      this.verify(socket, context).then(finish, (error) => reject({ error: systemReason(error) }));
+      const onFailure = (error: unknown) => reject({ error: systemReason(error) });
+      try {
+        const certificate = socket.getPeerCertificate();
+        if (certificate?.raw === undefined) return reject({ error: NO_CERTIFICATE });
+        const error =
+          checkClientChain(socket, certificate.raw, context.anchors) ??
+          checkAllowedNames(certificate, identity.checks);
+        if (error === undefined)
+          this.checkRevocationAndAddress(socket, certificate, context).then(finish, onFailure);
+        else {
+          sendAlert?.(alertFor(error));
+          reject({ error });
+        }
+      } catch (error) {
+        onFailure(error);
+      }
     });
   }
 
@@ -83,12 +105,12 @@ export class TlsAcceptor {
     this.logRejection(remoteAddressOf(socket), socket, { error: NOT_TLS });
   }
 
-  private async verify(socket: TLSSocket, { anchors }: ServerContext): Promise<Rejection | undefined> {
+  private async checkRevocationAndAddress(
+    socket: TLSSocket,
+    certificate: PeerCertificate,
+    { anchors }: ServerContext,
+  ): Promise<Rejection | undefined> {
     const { checks } = this.options.identity;
-    const certificate = socket.getPeerCertificate();
-    if (certificate?.raw === undefined) return { error: NO_CERTIFICATE };
-    const untrusted = checkChain(socket) ?? checkAllowedNames(certificate, checks);
-    if (untrusted !== undefined) return { error: untrusted };
     const names = alternativeNames(certificate.raw);
     let error = checks.revoked?.checkChain(socket.getPeerCertificate(true), anchors);
     if (checks.verifyAddress)
@@ -121,13 +143,7 @@ export class TlsAcceptor {
   }
 }
 
-/**
- * OpenSSL's result for the client's chain. Only `tls.Server` copies it to `socket.authorized`, and
- * that class ignores `allowPartialTrustChain`. On a runtime without `ssl.verifyError` this throws,
- * which rejects the client.
- */
-function checkChain(socket: TLSSocket): string | undefined {
-  const { ssl } = socket as unknown as { ssl: { verifyError(): Error | null | undefined } }; // Not in Node's types.
-  const error = ssl.verifyError();
-  return error ? (tlsErrorText(error) ?? `${UNVERIFIED} x509: ${error.message}`) : undefined;
+function alertFor(error: string): Alert {
+  if (error === UNKNOWN_AUTHORITY) return Alert.UNKNOWN_CA;
+  return error === EXPIRED ? Alert.CERTIFICATE_EXPIRED : Alert.BAD_CERTIFICATE;
 }

@@ -4,7 +4,7 @@ export const UNVERIFIED = "tls: failed to verify certificate:";
 export const NO_CERTIFICATE = "tls: client didn't provide a certificate";
 export const NOT_TLS = "tls: first record does not look like a TLS handshake";
 export const UNKNOWN_AUTHORITY = `${UNVERIFIED} x509: certificate signed by unknown authority`;
-const EXPIRED = `${UNVERIFIED} x509: certificate has expired or is not yet valid`;
+export const EXPIRED = `${UNVERIFIED} x509: certificate has expired or is not yet valid`;
 
 /** By Node's error code. */
 const TEXTS: Readonly<Record<string, string>> = {

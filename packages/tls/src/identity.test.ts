@@ -18,7 +18,7 @@ import { element, integer, sequence, Tag, time } from "./der.ts";
 import { tlsErrorText } from "./error-text.ts";
 import { ListenerError } from "./files.ts";
 import { ClientIdentity, ServerIdentity } from "./identity.ts";
-import { RevocationFile, revokedSerials, serialText } from "./revocation.ts";
+import { parseRevocationLists, RevocationFile, serialText } from "./revocation.ts";
 import { ensureSelfSigned, pem } from "./self-signed.ts";
 
 const directory = mkdtempSync(join(tmpdir(), "etcd-ts-tls-"));
@@ -129,6 +129,8 @@ test("invalid files have upstream's error texts", () => {
     );
   }
 });
+
+const revokedSerials = (file: Buffer) => parseRevocationLists(file)[0]?.serials;
 
 function revocationList(serials: readonly string[]): Buffer {
   const now = time(new Date(0));

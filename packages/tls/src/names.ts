@@ -2,15 +2,13 @@
  * Reads the names in a certificate (RFC 5280, 4.2.1.6) and matches them by Go's rules. They are read
  * from DER: in Node's text form, a single name that contains a comma could look like two.
  *
- *     Certificate     := { TBSCertificate, algorithm, signature }
- *     TBSCertificate  := { …, [3] { Extension … } }
- *     Extension       := { id, critical?, value }
- *     SubjectAltName  := { [2] DNS name | [7] address | … } …
+ *     SubjectAltName := { [2] DNS name | [7] address | … } …
  */
 
 import { isIPv4, isIPv6 } from "node:net";
 import type { PeerCertificate } from "node:tls";
-import { type DerElement, readElements, Tag } from "./der.ts";
+import { extensionsOf } from "./certificate.ts";
+import { oid, readElements } from "./der.ts";
 import { UNVERIFIED } from "./error-text.ts";
 
 export interface AlternativeNames {
@@ -19,33 +17,19 @@ export interface AlternativeNames {
   readonly addresses: readonly string[];
 }
 
-const EXTENSIONS = 0xa3;
-/** OID 2.5.29.17 */
-const SUBJECT_ALT_NAME = Buffer.of(0x55, 0x1d, 0x11);
+const SUBJECT_ALT_NAME = oid("2.5.29.17");
 const DNS_NAME = 0x82;
 const IP_ADDRESS = 0x87;
 
 /** Throws a `DerError` if the bytes are not a certificate. */
 export function alternativeNames(certificate: Uint8Array): AlternativeNames {
-  const [outer] = readElements(Buffer.from(certificate));
-  const [content] = readElements(outer!.content);
-  const extensions = readElements(content!.content).find(({ tag }) => tag === EXTENSIONS);
-  const found = extensions === undefined ? [] : namesIn(extensions);
+  const extension = extensionsOf(certificate).find(({ id }) => id.equals(SUBJECT_ALT_NAME));
+  const found = extension === undefined ? [] : readElements(readElements(extension.value)[0]!.content);
   const of = (tag: number) => found.filter((name) => name.tag === tag);
   return {
     names: of(DNS_NAME).map((name) => name.content.toString("latin1")),
     addresses: of(IP_ADDRESS).map((address) => addressText(address.content)),
   };
-}
-
-function namesIn({ content }: DerElement): readonly DerElement[] {
-  for (const extension of readElements(readElements(content)[0]!.content)) {
-    const parts = readElements(extension.content);
-    const value = parts.at(-1);
-    if (!parts[0]?.content.equals(SUBJECT_ALT_NAME) || value?.tag !== Tag.OCTET_STRING) continue;
-    return readElements(readElements(value.content)[0]!.content);
-  }
-  return [];
 }
 
 function addressText(bytes: Buffer): string {

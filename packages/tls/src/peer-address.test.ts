@@ -5,7 +5,7 @@ import { checkPeerAddress, type NameService } from "./peer-address.ts";
 const NAMES: NameService = {
   async addressesOf(name) {
     if (name === "m1.example") return ["192.0.2.1", "2001:db8::1"];
-    throw new Error("unknown");
+    throw new Error(`lookup ${name}: no such host`);
   },
   async namesOf(address) {
     if (address === "192.0.2.1") return ["m1.cluster.example."];

@@ -4,22 +4,23 @@
  * wildcard matches any number of labels. A certificate without names is valid for every address.
  */
 
-import { lookup, Resolver } from "node:dns/promises";
+import { Resolver } from "node:dns/promises";
 import { readFileSync } from "node:fs";
+import { lookupHost } from "@etcd-ts/dialer";
 import { type AlternativeNames, normalizeAddress } from "./names.ts";
 
-/** The lookups reject if there is no record. */
+/** The lookups reject if there is no record, `addressesOf` with upstream's text. */
 export interface NameService {
   addressesOf(name: string): Promise<readonly string[]>;
   namesOf(address: string): Promise<readonly string[]>;
 }
 
-/** Leaves time for forward lookups within the handshake timeout. */
+/** A name server that ignores reverse lookups delays each connection by this time. */
 const REVERSE_TIMEOUT_MS = 3000;
 
 /** The hosts file, then DNS. */
 export const SYSTEM_NAMES: NameService = {
-  addressesOf: shared(async (name) => (await lookup(name, { all: true })).map(({ address }) => address)),
+  addressesOf: lookupHost,
   namesOf: shared(async (address) => {
     const names = namesInHostsFile(address);
     return names.length > 0
@@ -47,8 +48,8 @@ export async function checkPeerAddress(
   for (const name of names.filter((name) => !isWildcard(name))) {
     try {
       if ((await service.addressesOf(name)).map(normalizeAddress).includes(remote)) return undefined;
-    } catch {
-      failure = ` (lookup ${name}: no such host)`;
+    } catch (error) {
+      failure = ` (${(error as Error).message})`;
     }
   }
   const quoted = names.map((name) => JSON.stringify(name)).join(" ");

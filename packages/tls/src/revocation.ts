@@ -1,6 +1,6 @@
 /**
  * Certificate revocation lists, in DER or PEM. As in upstream, only serial numbers count: the
- * issuer, signature and age of a list are ignored.
+ * signature and age of a list are ignored. A PEM file may hold several lists.
  *
  *     CertificateList := { TBSCertList, algorithm, signature }
  *     TBSCertList     := { version?, algorithm, issuer, thisUpdate, nextUpdate?,
@@ -11,15 +11,23 @@
 import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import type { DetailedPeerCertificate } from "node:tls";
+import { isSignedBy, serialAndSubjectOf } from "./certificate.ts";
 import { type DerElement, DerError, readElements, Tag } from "./der.ts";
 import { UNKNOWN_AUTHORITY } from "./error-text.ts";
 import { fileVersion } from "./files.ts";
+
+interface RevocationList {
+  /** The content of the issuer's name, in DER. */
+  readonly issuer: Buffer;
+  /** As `serialText` writes them. */
+  readonly serials: ReadonlySet<string>;
+}
 
 /** A CRL that is reloaded when it changes. While it is invalid, every certificate is rejected. */
 export class RevocationFile {
   private readonly path: string;
   private version = "";
-  private serials: ReadonlySet<string> = new Set();
+  private lists: readonly RevocationList[] = [];
 
   constructor(path: string) {
     this.path = path;
@@ -35,7 +43,10 @@ export class RevocationFile {
     for (let link = leaf; ; link = link.issuerCertificate) {
       const issuer: DetailedPeerCertificate | undefined = link.issuerCertificate;
       if (issuer === link && isAnchored) return undefined;
-      const revoked = this.checkSerial(link.serialNumber);
+      const { serial, subject } = serialAndSubjectOf(link.raw);
+      // Many CAs count from the same number, so an entry of a CA's own list may equal its serial.
+      const isTrustedCa = link !== leaf && anchors.some((anchor) => anchor.raw.equals(link.raw));
+      const revoked = this.checkSerial(serial.toString("hex"), isTrustedCa ? subject : undefined);
       if (revoked !== undefined) return revoked;
       const certificate = new X509Certificate(link.raw);
       isAnchored ||= anchors.some((anchor) => anchor.raw.equals(link.raw) || isSignedBy(certificate, anchor));
@@ -46,40 +57,39 @@ export class RevocationFile {
   }
 
   /** Returns an error text if this hexadecimal serial number is revoked. */
-  checkSerial(serialNumber: string): string | undefined {
+  checkSerial(serialNumber: string, exceptByIssuer?: Buffer): string | undefined {
     const version = fileVersion(this.path);
     try {
-      if (version !== this.version) this.serials = revokedSerials(readFileSync(this.path));
+      if (version !== this.version) this.lists = parseRevocationLists(readFileSync(this.path));
     } catch (error) {
       return `transport: ${(error as Error).message}`;
     }
     this.version = version;
     const serial = serialText(serialNumber);
-    return this.serials.has(serial) ? `transport: certificate serial ${serial} revoked` : undefined;
+    const isRevoked = this.lists.some(
+      ({ issuer, serials }) => serials.has(serial) && !exceptByIssuer?.equals(issuer),
+    );
+    return isRevoked ? `transport: certificate serial ${serial} revoked` : undefined;
   }
 }
 
-function isSignedBy(certificate: X509Certificate, issuer: X509Certificate): boolean {
-  return certificate.checkIssued(issuer) && certificate.verify(issuer.publicKey);
+/** Throws a {@link DerError}. */
+export function parseRevocationLists(file: Buffer): RevocationList[] {
+  const blocks = file.toString("latin1").split("-----BEGIN X509 CRL-----").slice(1);
+  if (blocks.length === 0) return [parseList(file)];
+  return blocks.map((block) => parseList(Buffer.from(block.split("-", 1)[0]!, "base64")));
 }
 
-/** In hexadecimal, without leading zeros. Throws a {@link DerError}. */
-export function revokedSerials(file: Buffer): ReadonlySet<string> {
-  const [list] = readElements(derOf(file));
+function parseList(der: Buffer): RevocationList {
+  const [list] = readElements(der);
   const [content] = readElements(elementOf(list, Tag.SEQUENCE));
   const fields = readElements(elementOf(content, Tag.SEQUENCE));
   const times = fields.findLastIndex(({ tag }) => tag === Tag.UTC_TIME || tag === Tag.GENERALIZED_TIME);
   const revoked = fields[times + 1];
   if (times < 0) throw new DerError("the list has no date");
-  if (revoked === undefined || revoked.tag !== Tag.SEQUENCE) return new Set();
-  return new Set(readElements(revoked.content).map(serialOf));
-}
-
-function derOf(file: Buffer): Buffer {
-  const armored = /-----BEGIN X509 CRL-----([A-Za-z\d+/=\s]*)-----END X509 CRL-----/.exec(
-    file.toString("latin1"),
-  );
-  return armored === null ? file : Buffer.from(armored[1]!, "base64");
+  const [, issuer] = fields.filter(({ tag }) => tag === Tag.SEQUENCE);
+  const entries = revoked?.tag === Tag.SEQUENCE ? readElements(revoked.content) : [];
+  return { issuer: elementOf(issuer, Tag.SEQUENCE), serials: new Set(entries.map(serialOf)) };
 }
 
 function elementOf(element: DerElement | undefined, tag: number): Buffer {

@@ -44,6 +44,9 @@ const DEFAULT_SUITES = Object.keys(SUITES).filter((name) =>
  */
 const SUITES_OF_1_3 = ["TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256"];
 
+/** Upstream still accepts these names. OpenSSL no longer has the suites, so no client gets one. */
+const OBSOLETE_SUITE = /^TLS_(?:(?:ECDHE_)?RSA_WITH_(?:3DES_EDE_CBC|RC4_128)|ECDHE_ECDSA_WITH_RC4_128)_SHA$/;
+
 /** Key exchanges. The ones that are safe against quantum computers need OpenSSL 3.5. */
 const GROUPS = ["X25519", "P-256", "P-384", "P-521"];
 const POST_QUANTUM_GROUPS = ["X25519MLKEM768", "SecP256r1MLKEM768", "SecP384r1MLKEM1024"];
@@ -63,12 +66,10 @@ interface TlsFlags {
 }
 
 /** Translates flags into options of a secure context. Fails for an unknown cipher suite. */
-export function tlsSettings({
-  tlsMinVersion,
-  tlsMaxVersion,
-  cipherSuites,
-}: TlsFlags): ParseResult<TlsSettings> {
-  const unknown = cipherSuites.find((name) => !(name in SUITES) && !SUITES_OF_1_3.includes(name));
+export function tlsSettings({ tlsMinVersion, tlsMaxVersion, cipherSuites }: TlsFlags): Outcome<TlsSettings> {
+  const unknown = cipherSuites.find(
+    (name) => !Object.hasOwn(SUITES, name) && !OBSOLETE_SUITE.test(name) && !SUITES_OF_1_3.includes(name),
+  );
   if (unknown !== undefined) return bad(`unexpected TLS cipher suite ${JSON.stringify(unknown)}`);
   return good({
     minVersion: tlsMinVersion === "TLS1.3" ? VERSIONS["TLS1.3"] : VERSIONS["TLS1.2"],
@@ -83,7 +84,7 @@ export function tlsSettings({
 }
 
 function suitesOf1_2(chosen: readonly string[]): readonly string[] {
-  const names = chosen.some((name) => name in SUITES) ? chosen : DEFAULT_SUITES;
+  const names = chosen.length > 0 ? chosen : DEFAULT_SUITES;
   return [
     ...new Set(
       Object.keys(SUITES)

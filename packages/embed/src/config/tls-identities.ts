@@ -83,12 +83,17 @@ export function peerClientIdentity(config: Config, log: Logger): ClientIdentity 
     trustedCaFile: config.peerTrustedCaFile,
   };
   const checks = {
-    // Given certificates take precedence over --peer-auto-tls.
-    verify: !config.peerAutoTls || config.peerCertFile !== "" || config.peerKeyFile !== "",
+    verify: !config.peerAutoTls || hasPeerAuthentication(config),
     allowedCommonNames: config.peerCertAllowedCn,
     allowedHostnames: config.peerCertAllowedHostname,
   };
   return new ClientIdentity(files, settingsOf(config), checks, log);
+}
+
+/** Each of these flags takes precedence over `--peer-auto-tls`, in both directions. */
+function hasPeerAuthentication(config: Config): boolean {
+  const { peerCertFile, peerKeyFile, peerTrustedCaFile, peerClientCertAuth } = config;
+  return peerClientCertAuth || [peerCertFile, peerKeyFile, peerTrustedCaFile].some((path) => path !== "");
 }
 
 interface OwnFiles {
@@ -105,6 +110,11 @@ function ownFiles(config: Config, log: Logger, { given, auto, name, hosts }: Own
     log.warn(HERE, `ignoring ${name} auto TLS since certs given`);
     return given;
   }
+  if (name === "peer" && hasPeerAuthentication(config))
+    log.warn(
+      HERE,
+      "peers cannot verify the certificate of --peer-auto-tls; set --peer-cert-file, or remove --peer-trusted-ca-file and --peer-client-cert-auth",
+    );
   const directory = join(config.dataDir, "fixtures", name);
   ensureDirectory(directory, 0o700);
   return ensureSelfSigned(

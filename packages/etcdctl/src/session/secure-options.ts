@@ -14,6 +14,8 @@ export interface SecureOptions {
   readonly cert: Buffer | undefined;
   readonly key: Buffer | undefined;
   readonly skipsVerification: boolean;
+  /** The name that every server must have. Empty: the host of each endpoint. */
+  readonly serverName: string;
 }
 
 /** Flags with the prefix `dest-` are for the destination of a mirror. */
@@ -32,7 +34,11 @@ export function secureOptions(session: Session, prefix: FlagPrefix = ""): Secure
     throw new CommandError(EXIT_BAD_ARGUMENTS, `KeyFile and CertFile must both be present${files}`);
   }
   const skipsVerification = session.isSet("insecure-skip-tls-verify");
-  const isSecure = !session.isSet(`${prefix}insecure-transport`) || caFile !== "" || certFile !== "";
+  // SRV records are not authenticated, so their targets must have a certificate for the domain.
+  const serverName =
+    prefix !== "" || session.isSet("insecure-discovery") ? "" : session.text("discovery-srv");
+  const isSecure =
+    !session.isSet(`${prefix}insecure-transport`) || caFile !== "" || certFile !== "" || serverName !== "";
   const [cert, key, ca] = [certFile, keyFile, caFile].map((path) => read(path!));
   try {
     if (cert !== undefined && key !== undefined) checkKeyPair(cert, key);
@@ -43,7 +49,7 @@ export function secureOptions(session: Session, prefix: FlagPrefix = ""): Secure
   } catch (error) {
     throw new CommandError(EXIT_BAD_ARGUMENTS, (error as Error).message);
   }
-  return { tlsByDefault: isSecure || skipsVerification, cert, key, ca, skipsVerification };
+  return { tlsByDefault: isSecure || skipsVerification, cert, key, ca, skipsVerification, serverName };
 }
 
 function read(path: string): Buffer | undefined {
@@ -58,11 +64,12 @@ function read(path: string): Buffer | undefined {
 }
 
 /** In the form for `node:tls`. */
-export function tlsOptions({ ca, cert, key, skipsVerification }: SecureOptions) {
+export function tlsOptions({ ca, cert, key, skipsVerification, serverName }: SecureOptions) {
   return {
     ...(ca === undefined ? {} : { ca }),
     ...(cert === undefined ? {} : { cert }),
     ...(key === undefined ? {} : { key }),
+    ...(serverName === "" ? {} : { servername: serverName }),
     rejectUnauthorized: !skipsVerification,
   };
 }

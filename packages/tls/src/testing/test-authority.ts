@@ -2,11 +2,12 @@
 
 import { generateKeyPairSync, type KeyObject, randomBytes, sign, X509Certificate } from "node:crypto";
 import { isIPv4 } from "node:net";
+import { serialAndSubjectOf } from "../certificate.ts";
 import { bitString, context, element, integer, oid, sequence, Tag, time } from "../der.ts";
 import { pem } from "../self-signed.ts";
 
 const ECDSA_WITH_SHA256 = sequence(oid("1.2.840.10045.4.3.2"));
-const USAGES = { client: "1.3.6.1.5.5.7.3.2", server: "1.3.6.1.5.5.7.3.1" } as const;
+const USAGES = { client: "1.3.6.1.5.5.7.3.2", server: "1.3.6.1.5.5.7.3.1", any: "2.5.29.37.0" } as const;
 const DAY_MS = 24 * 60 * 60 * 1000;
 
 /** In PEM. */
@@ -21,6 +22,12 @@ export interface TestSubject {
   readonly names?: readonly string[];
   readonly usage?: keyof typeof USAGES | "both";
   readonly expired?: boolean;
+  /** The content of the DER integer, in hexadecimal. Default: random. */
+  readonly serial?: string;
+  /** Adds a key usage without `digitalSignature`. */
+  readonly enciphermentOnly?: boolean;
+  /** Adds a critical extension that no verifier knows. */
+  readonly unknownExtension?: boolean;
 }
 
 export class TestAuthority {
@@ -40,14 +47,31 @@ export class TestAuthority {
     this.chain = parent === undefined ? "" : this.cert + parent.chain;
   }
 
-  issue({ commonNames = [], names = [], usage = "client", expired = false }: TestSubject): TestCertificate {
+  issue({
+    commonNames = [],
+    names = [],
+    usage = "client",
+    expired = false,
+    serial,
+    enciphermentOnly,
+    unknownExtension,
+  }: TestSubject): TestCertificate {
     const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
-    const usages = usage === "both" ? Object.values(USAGES) : [USAGES[usage]];
+    const usages = usage === "both" ? [USAGES.client, USAGES.server] : [USAGES[usage]];
     const extensions = [extension("2.5.29.37", sequence(...usages.map(oid)))];
     if (names.length > 0) extensions.push(extension("2.5.29.17", sequence(...names.map(generalName))));
+    if (enciphermentOnly) extensions.push(extension("2.5.29.15", bitString(Buffer.of(0x30), 4)));
+    if (unknownExtension)
+      extensions.push(
+        sequence(
+          oid("1.2.3.4"),
+          element(Tag.BOOLEAN, Buffer.of(0xff)),
+          element(Tag.OCTET_STRING, sequence()),
+        ),
+      );
     const key = privateKey.export({ type: "pkcs8", format: "pem" }) as string;
     return {
-      cert: this.sign(distinguishedName(commonNames), publicKey, extensions, expired) + this.chain,
+      cert: this.sign(distinguishedName(commonNames), publicKey, extensions, expired, serial) + this.chain,
       key,
     };
   }
@@ -56,8 +80,8 @@ export class TestAuthority {
   revoke(certificates: readonly { readonly cert: string }[]): string {
     const now = new Date();
     const revoked = certificates.map(({ cert }) => {
-      const serial = Buffer.from(new X509Certificate(cert).serialNumber, "hex");
-      return sequence(integer(serial), time(now));
+      const { serial } = serialAndSubjectOf(new X509Certificate(cert).raw);
+      return sequence(element(Tag.INTEGER, serial), time(now));
     });
     const content = sequence(
       integer(Buffer.of(1)),
@@ -71,12 +95,18 @@ export class TestAuthority {
     return pem("X509 CRL", sequence(content, ECDSA_WITH_SHA256, signature));
   }
 
-  private sign(subject: Buffer, key: KeyObject, extensions: readonly Buffer[], expired: boolean): string {
+  private sign(
+    subject: Buffer,
+    key: KeyObject,
+    extensions: readonly Buffer[],
+    expired: boolean,
+    serial?: string,
+  ): string {
     const now = Date.now();
     const end = new Date(now + (expired ? -DAY_MS : DAY_MS));
     const content = sequence(
       context(0, integer(Buffer.of(2))),
-      integer(randomBytes(8)),
+      serial === undefined ? integer(randomBytes(8)) : element(Tag.INTEGER, Buffer.from(serial, "hex")),
       ECDSA_WITH_SHA256,
       this.name,
       sequence(time(new Date(now - 2 * DAY_MS)), time(end)),
