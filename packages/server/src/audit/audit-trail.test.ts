@@ -33,17 +33,18 @@ function newTrail() {
   return { trail, lines };
 }
 
-/** The audit line of a call by the user ann. */
+/** The audit line of a call by `user`. An empty name means that auth is disabled. */
 function lineOf<Request>(
   method: Method<Request>,
   request: Request,
   code: Code = Code.OK,
+  user = "ann",
 ): Record<string, unknown> {
   const { trail, lines } = newTrail();
   const call = { ...callerWith({ token: TOKEN }), path: method.path };
   const span = trail.begin(call);
-  trail.onRequest(call, method, request);
-  call.caller = "ann";
+  trail.onRequest(call, method, request, user !== "");
+  call.caller = user;
   span.end(code);
   assert.equal(lines.length, 1);
   const [line = ""] = lines;
@@ -104,7 +105,8 @@ test("keys that are no text are in base64; long ones and many are cut, and the l
     value: createPutRequest({ key, value }),
   }));
   for (const code of [Code.OK, Code.Canceled])
-    assert.equal((lineOf(txn, createTxnRequest({ success }), code).writes as unknown[]).length, 130);
+    for (const user of ["ann", ""])
+      assert.equal((lineOf(txn, createTxnRequest({ success }), code, user).writes as unknown[]).length, 130);
   const many = lineOf(txn, createTxnRequest({ success }), Code.PermissionDenied);
   assert.deepEqual([(many.writes as unknown[]).length, many.keys_not_shown], [100, 30]);
 });

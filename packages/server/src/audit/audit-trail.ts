@@ -25,6 +25,7 @@ const FIELD_LENGTH_SHOWN = 1024;
 interface AuditedRequest {
   readonly method: Method;
   readonly request: unknown;
+  readonly isAuthEnabled: boolean;
   failure: Code | undefined;
 }
 
@@ -43,8 +44,8 @@ export class AuditTrail implements CallTracer {
   }
 
   /** Called when the request of a call is decoded. */
-  onRequest(call: TracedCall, method: Method, request: unknown): void {
-    call.data = { method, request, failure: undefined } satisfies AuditedRequest;
+  onRequest(call: TracedCall, method: Method, request: unknown, isAuthEnabled: boolean): void {
+    call.data = { method, request, isAuthEnabled, failure: undefined } satisfies AuditedRequest;
   }
 
   /** Records an error whose code the client will not see. Must follow `onRequest`. */
@@ -58,8 +59,9 @@ export class AuditTrail implements CallTracer {
     call.data = undefined;
     if (audited === undefined) return this.log(call, "", code);
     const { method, request, failure = code } = audited;
-    // A request that timed out may still be executed. Only anonymous and denied ones are abridged.
-    const mayAbridge = code !== Code.OK && (call.caller === "" || code === Code.PermissionDenied);
+    // A request that was canceled or timed out may still be executed, so its line is complete.
+    const isUnidentified = audited.isAuthEnabled && call.caller === "" && code !== Code.OK;
+    const mayAbridge = isUnidentified || code === Code.PermissionDenied || code === Code.InvalidArgument;
     this.log(call, touchedKeys(method.path, request, mayAbridge) ?? subjectText(audited), failure);
   }
 

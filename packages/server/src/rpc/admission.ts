@@ -140,7 +140,7 @@ function admit(
   // A request that lives long must not keep the connection's whole input chunk in memory.
   const request = decodeRequest(call, method, row.openEnded ? Buffer.from(bytes) : bytes);
   if (request === undefined) return;
-  context.audit?.onRequest(call, method, request);
+  context.audit?.onRequest(call, method, request, member.auth.enabled);
   if (member.isLearner && !row.onLearner?.(request)) return reject(call, ERRORS.notSupportedForLearner);
   if (!row.ignoresMetadata && !context.isInternal) {
     const error = checkMetadata(member, call.metadata, method);
