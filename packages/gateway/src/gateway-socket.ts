@@ -15,7 +15,7 @@ import type { Gateway, GatewayCall } from "./gateway.ts";
 import { errorJson, errorLine, NOT_FOUND } from "./gateway-error.ts";
 import type { GatewayStream, StreamTransport } from "./gateway-stream.ts";
 import type { Exchange, RequestUrl } from "./http/exchange.ts";
-import { SOCKET_PARTS_MAX, SOCKET_QUEUE_BYTES, TOKEN_BYTES_FACTOR } from "./limits.ts";
+import { SOCKET_PART_BYTES, SOCKET_PARTS_MAX, SOCKET_QUEUE_BYTES, TOKEN_BYTES_FACTOR } from "./limits.ts";
 import { callContext } from "./request-metadata.ts";
 import { RequestReader } from "./request-reader.ts";
 
@@ -34,6 +34,8 @@ export class GatewaySockets {
 
   constructor(gateway: Gateway) {
     this.gateway = gateway;
+    const maxPayload = gateway.parts.server.options.maxReceiveMessageBytes * TOKEN_BYTES_FACTOR;
+    const partsMax = Math.max(SOCKET_PARTS_MAX, Math.ceil(maxPayload / SOCKET_PART_BYTES));
     this.sockets = new WebSocketServer({
       noServer: true,
       clientTracking: false,
@@ -42,9 +44,9 @@ export class GatewaySockets {
       // Handles one message or ping in each turn. A piece of 64 KiB can contain thousands of them,
       // and other work must get a turn.
       allowSynchronousEvents: false,
-      maxPayload: gateway.parts.server.options.maxReceiveMessageBytes * TOKEN_BYTES_FACTOR,
-      maxFragments: SOCKET_PARTS_MAX,
-      maxBufferedChunks: SOCKET_PARTS_MAX,
+      maxPayload,
+      maxFragments: partsMax,
+      maxBufferedChunks: partsMax,
       handleProtocols: (protocols) => (protocols.has(BEARER) ? BEARER : false),
     });
   }

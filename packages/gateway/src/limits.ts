@@ -37,6 +37,8 @@ export const READ_BYTES_PER_STEP = 8192;
 export const SOCKET_QUEUE_BYTES = 65_536;
 /** How many frames, and pieces of frames, one WebSocket message can have. */
 export const SOCKET_PARTS_MAX = 16_384;
+/** With a larger message limit, one part per this many bytes: less than a TCP segment. */
+export const SOCKET_PART_BYTES = 512;
 
 /** With the default of `--max-request-bytes`. */
 const MESSAGE_BYTES = 2 * 1024 * 1024;
@@ -78,5 +80,6 @@ export const GATEWAY_LIMITS: readonly Limit[] = [
     unit: "count",
     reason: "each frame costs memory, even an empty one",
     whenFull: "the WebSocket is closed, code 1008",
+    flag: "--max-request-bytes",
   },
 ];

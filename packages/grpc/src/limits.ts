@@ -29,14 +29,6 @@ export const QUEUED_RESPONSE_BYTES: Limit = {
   whenFull: "its further requests wait",
 };
 
-export const QUEUED_STREAM_BYTES: Limit = {
-  name: "answers of one stream that wait for its client",
-  value: 268_435_456,
-  unit: "bytes",
-  reason: "A service may have to send more than its client takes.",
-  whenFull: "the stream ends with RESOURCE_EXHAUSTED",
-};
-
 export const TURN_WORK: Limit = {
   name: "frames of a connection handled in a turn, and DATA frames written to it",
   value: 1024,
@@ -162,7 +154,6 @@ export const GRPC_LIMITS: readonly Limit[] = [
   TURN_OUTPUT_TIME,
   UNREAD_OUTPUT,
   QUEUED_RESPONSE_BYTES,
-  QUEUED_STREAM_BYTES,
   IDLE_FRAMES,
   IDLE_FRAMES_PER_SECOND,
   RESETS,

@@ -121,22 +121,6 @@ export const BYTES_UNCOMMITTED: Limit = {
   whenFull: "Applying waits, then writes are refused.",
 };
 
-export const SNAPSHOTS_SENT: Limit = {
-  name: "snapshots that clients read at a time",
-  value: 4,
-  unit: "count",
-  reason: "Each keeps the pages of its moment from being used again, so the file grows.",
-  whenFull: "Refused: too many requests.",
-};
-
-export const SNAPSHOT_IDLE: Limit = {
-  name: "time that a snapshot's client takes nothing",
-  value: 60_000,
-  unit: "ms",
-  reason: "A client that has stopped reading would keep the pages for ever.",
-  whenFull: "The snapshot is cut off.",
-};
-
 const WATCH_LIMITS: readonly Limit[] = [
   {
     name: "events that wait for a watching client",
@@ -175,8 +159,6 @@ export const CORE_LIMITS: readonly Limit[] = [
   ENTRIES_BEHIND,
   LOG_BYTES_FOLLOWED,
   BYTES_UNCOMMITTED,
-  SNAPSHOTS_SENT,
-  SNAPSHOT_IDLE,
   ...WATCH_LIMITS,
   PASSWORDS_WAITING,
   PASSWORDS_OF_A_USER,

@@ -66,7 +66,11 @@ interface TlsFlags {
 }
 
 /** Translates flags into options of a secure context. Fails for an unknown cipher suite. */
-export function tlsSettings({ tlsMinVersion, tlsMaxVersion, cipherSuites }: TlsFlags): Outcome<TlsSettings> {
+export function tlsSettings({
+  tlsMinVersion,
+  tlsMaxVersion,
+  cipherSuites,
+}: TlsFlags): ParseResult<TlsSettings> {
   const unknown = cipherSuites.find(
     (name) => !Object.hasOwn(SUITES, name) && !OBSOLETE_SUITE.test(name) && !SUITES_OF_1_3.includes(name),
   );

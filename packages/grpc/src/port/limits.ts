@@ -2,14 +2,6 @@
 
 import type { Limit } from "@etcd-ts/base";
 
-export const PENDING_CONNECTIONS: Limit = {
-  name: "connections of a port that have not said what they speak",
-  value: 4096,
-  unit: "connections",
-  reason: "A TLS handshake that is never finished takes as much memory as a client.",
-  whenFull: "the oldest of them is closed",
-};
-
 export const ACCEPTED_AT_ONCE: Limit = {
   name: "connections accepted in a turn",
   value: 8,
@@ -26,4 +18,4 @@ export const HANDSHAKE_TIME: Limit = {
   whenFull: "the connection is closed",
 };
 
-export const PORT_LIMITS: readonly Limit[] = [ACCEPTED_AT_ONCE, PENDING_CONNECTIONS, HANDSHAKE_TIME];
+export const PORT_LIMITS: readonly Limit[] = [ACCEPTED_AT_ONCE, HANDSHAKE_TIME];

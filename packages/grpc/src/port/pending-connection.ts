@@ -5,33 +5,6 @@
 
 import type { Socket } from "node:net";
 
-/** The pending connections of one port, the oldest first. */
-export class PendingConnections {
-  private readonly countMax: number;
-  private readonly all = new Set<PendingConnection>();
-
-  constructor(countMax: number) {
-    this.countMax = countMax;
-  }
-
-  /** Adds a connection. If there are too many, the oldest is closed. */
-  add(accepted: Socket): PendingConnection {
-    const { all } = this;
-    if (all.size >= this.countMax) {
-      const [oldest] = all;
-      all.delete(oldest!);
-      oldest!.close();
-    }
-    const connection: PendingConnection = new PendingConnection(accepted, () => all.delete(connection));
-    all.add(connection);
-    return connection;
-  }
-
-  close(): void {
-    for (const connection of this.all) connection.close();
-  }
-}
-
 export class PendingConnection {
   /** The accepted socket, or the TLS socket on top of it. */
   socket: Socket;

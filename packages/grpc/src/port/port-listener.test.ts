@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
-import { type AddressInfo, connect, createServer, Socket } from "node:net";
+import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, describe, it } from "node:test";
@@ -9,7 +9,6 @@ import { createSecureContext, TLSSocket, connect as tlsConnect } from "node:tls"
 import { PREFACE } from "../http2/frame.ts";
 import { ACCEPTED_AT_ONCE } from "./limits.ts";
 import { type ListenAddress, ListeningSocket } from "./listening-socket.ts";
-import { PendingConnections } from "./pending-connection.ts";
 import {
   ConnectionCount,
   type PortHandlers,
@@ -225,17 +224,23 @@ it("a port with a higher bound is served when others are full", async () => {
   assert.equal(count.open, 2);
 });
 
-it("of too many connections the oldest gives way", () => {
-  const connections = new PendingConnections(2);
-  const accepted = Array.from({ length: 4 }, () => new Socket());
-  const gone = () => accepted.map(({ destroyed }) => destroyed);
-  const [first] = accepted.slice(0, 2).map((socket) => connections.add(socket));
-  assert.deepEqual(gone(), [false, false, false, false]);
-  first!.release();
-  connections.add(accepted[2]!);
-  assert.deepEqual(gone(), [false, false, false, false]);
-  connections.add(accepted[3]!);
-  assert.deepEqual(gone(), [false, true, false, false]);
+it("the handshake timeout does not cover the checks after the handshake", async (t) => {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const slow: TlsHandshakes = {
+    ...handshakes,
+    begin(accepted, then, onHandshake) {
+      const check = (secured: TLSSocket) => {
+        onHandshake();
+        t.mock.timers.tick(60_000);
+        then(secured);
+      };
+      handshakes.begin(accepted, check, () => {});
+    },
+  };
+  const { port, begin } = await serve({ plain: undefined, tls: { ...REPORTING_HANDLERS, handshakes: slow } });
+  begin();
+  const socket = tlsConnect({ ca: cert, servername: "localhost", port, ALPNProtocols: ["h2"] });
+  assert.equal(await received(socket), "http2 undefined");
 });
 
 it("0.0.0.0 and :: stand for all addresses of both families", async () => {

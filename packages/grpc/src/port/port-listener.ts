@@ -6,17 +6,16 @@
  *                     │                           none   └─> onHttp1
  *                     └────> first bytes: the preface, or a request line
  *
- * Until then a connection is pending. If there are too many, the oldest one
- * is closed. A connection is handed over paused, without listeners, and with the bytes that were
- * read from it.
+ * Until then a connection is pending. Its handler receives it paused, without listeners, and with
+ * the bytes that were read from it.
  */
 
 import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
 import { PREFACE } from "../http2/frame.ts";
-import { HANDSHAKE_TIME, PENDING_CONNECTIONS } from "./limits.ts";
+import { HANDSHAKE_TIME } from "./limits.ts";
 import type { ListeningSocket } from "./listening-socket.ts";
-import { type PendingConnection, PendingConnections } from "./pending-connection.ts";
+import { PendingConnection } from "./pending-connection.ts";
 
 export type ConnectionHandler = (socket: Socket, firstBytes: Buffer | undefined) => void;
 
@@ -29,8 +28,9 @@ export interface PortHandlers {
 export interface TlsHandshakes {
   /**
    * Starts TLS on `socket`. If the connection is refused it is closed, and `then` is not called.
+   * `onHandshake` ends the handshake timeout, which must not cover checks that wait for DNS.
    */
-  begin(socket: Socket, then: (secured: TLSSocket) => void): void;
+  begin(socket: Socket, then: (secured: TLSSocket) => void, onHandshake: () => void): void;
   /** The client did not begin with a TLS handshake. */
   onPlainText(socket: Socket): void;
 }
@@ -50,7 +50,7 @@ export class PortListener implements CountedPort {
   readonly connectionsMax: number;
   private readonly listening: ListeningSocket;
   private readonly options: PortOptions;
-  private readonly pending = new PendingConnections(PENDING_CONNECTIONS.value);
+  private readonly pending = new Set<PendingConnection>();
 
   /** `listening` must not have accepted anything yet. */
   constructor(listening: ListeningSocket, options: PortOptions) {
@@ -64,7 +64,7 @@ export class PortListener implements CountedPort {
   close(): void {
     this.options.count.remove(this);
     this.listening.close();
-    this.pending.close();
+    for (const connection of this.pending) connection.close();
   }
 
   // ---- the count of connections -----------------------------------------------------------------
@@ -83,7 +83,10 @@ export class PortListener implements CountedPort {
     const { count, plain, tls } = this.options;
     socket.once("close", () => count.onClosed());
     count.onOpened();
-    const connection = this.pending.add(socket);
+    const connection: PendingConnection = new PendingConnection(socket, () =>
+      this.pending.delete(connection),
+    );
+    this.pending.add(connection);
     if (tls === undefined) sort(connection, plain!);
     else this.findTls(connection);
   }
@@ -93,7 +96,7 @@ export class PortListener implements CountedPort {
     const { plain } = this.options;
     const tls = this.options.tls!;
     const { socket } = connection;
-    connection.setTimeout(HANDSHAKE_TIME.value);
+    if (plain === undefined) connection.setTimeout(HANDSHAKE_TIME.value);
     connection.readFirst(
       ([first]) => first,
       (first, bytes) => {
@@ -112,10 +115,12 @@ export class PortListener implements CountedPort {
   private beginHandshake(connection: PendingConnection): void {
     if (connection.socket.destroyed) return;
     const tls = this.options.tls!;
-    tls.handshakes.begin(connection.socket, (secured) => {
+    connection.setTimeout(HANDSHAKE_TIME.value);
+    const onSecure = (secured: TLSSocket): void => {
       connection.secure(secured);
       sort(connection, tls);
-    });
+    };
+    tls.handshakes.begin(connection.socket, onSecure, () => connection.clearTimeout());
   }
 }
 
@@ -126,7 +131,6 @@ function sort(connection: PendingConnection, { onHttp2, onHttp1 }: PortHandlers)
   const { alpnProtocol } = connection.socket as Partial<TLSSocket>;
   if (alpnProtocol === "h2") return onHttp2(connection.release(), undefined);
   if (alpnProtocol === "http/1.1") return onHttp1(connection.release(), undefined);
-  connection.clearTimeout(); // Pools open connections long before they use them.
   connection.readFirst(protocolOf, (protocol, bytes) => {
     if (protocol === "http2") onHttp2(connection.release(), bytes);
     else if (protocol === "http1") onHttp1(connection.release(), bytes);

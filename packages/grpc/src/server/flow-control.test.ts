@@ -117,8 +117,8 @@ describe("flow control", () => {
     }
   });
 
-  it("a service that sends without regard is told, and cut off at the hard limit", () => {
-    const { client, calls } = streamClient({ streamHighWaterBytes: 100_000, streamQueueBytesMax: 300_000 });
+  it("send returns false above the high-water mark, and the service is notified of the drain", () => {
+    const { client, calls } = streamClient({ streamHighWaterBytes: 100_000 });
     client.openStream(STREAM);
     const { call, events } = calls[0]!;
     const send = () => call.send(Buffer.alloc(60_000));
@@ -128,11 +128,6 @@ describe("flow control", () => {
     client.send(frame(FrameType.WINDOW_UPDATE, 0, 1, uint32(50_000)));
     client.read();
     assert.deepEqual(events, ["drain"]);
-    for (let i = 0; i < 6; i++) send();
-    assert.equal(call.finished, true);
-    assert.deepEqual(events, ["drain", `cancel ${CancelReason.REJECTED}`]);
-    assert.equal(client.connection.outgoing.queuedBytes, 0);
-    assert.ok(client.read().some((line) => line.includes("grpc-status=8")));
   });
 
   it("while too many answers wait, requests wait too", () => {

@@ -270,7 +270,6 @@ export class LocalStreamCall extends LocalCall implements StreamCall {
   highWaterBytes: number;
   private readonly method: Exclude<Method, { kind: "unary" }>;
   private readonly sink: StreamSink;
-  private readonly queueBytesMax: number;
   private listener: Partial<StreamListener> | undefined;
   private paused = false;
   /** Whether `send` has returned false, so that the service waits for `onDrain`. */
@@ -286,7 +285,6 @@ export class LocalStreamCall extends LocalCall implements StreamCall {
     super(router, method, origin);
     this.method = method;
     this.highWaterBytes = router.options.streamHighWaterBytes;
-    this.queueBytesMax = router.options.streamQueueBytesMax;
     this.sink = sink;
   }
 
@@ -383,15 +381,8 @@ export class LocalStreamCall extends LocalCall implements StreamCall {
     if (this.finished) return true;
     this.sent(message.length);
     this.sink.onMessage(message);
-    if (this.queuedBytes > this.queueBytesMax) this.cutOff();
     this.needsDrain ||= this.queuedBytes > this.highWaterBytes;
     return !this.needsDrain;
-  }
-
-  /** The service has sent more than the client reads. */
-  private cutOff(): void {
-    const status = { code: Code.ResourceExhausted, message: "the client does not read the stream" };
-    if (this.abandon(status.code, CancelReason.REJECTED)) this.sink.onEndOfCall(status, true);
   }
 
   protected onDeadline(): void {

@@ -4,7 +4,6 @@
  */
 
 import { ByteBudget, CODE_COUNT } from "@etcd-ts/base";
-import { QUEUED_STREAM_BYTES } from "../limits.ts";
 import { quoted, textOf } from "../message/error-text.ts";
 import type {
   CancelReason,
@@ -54,13 +53,7 @@ export function newCounters(path: string, kind: MethodKind): MethodCounters {
 /** The options that apply to every transport. */
 export type RouterOptions = Pick<
   GrpcServerOptions,
-  | "budget"
-  | "maxReceiveMessageBytes"
-  | "streamHighWaterBytes"
-  | "streamQueueBytesMax"
-  | "slowCallMonitor"
-  | "tracer"
-  | "onUnexpected"
+  "budget" | "maxReceiveMessageBytes" | "streamHighWaterBytes" | "slowCallMonitor" | "tracer" | "onUnexpected"
 >;
 
 const MIB = 1_048_576;
@@ -69,7 +62,6 @@ export const DEFAULT_ROUTER_OPTIONS: RouterOptions = {
   budget: new ByteBudget(1024 * MIB),
   maxReceiveMessageBytes: 4 * MIB,
   streamHighWaterBytes: MIB,
-  streamQueueBytesMax: QUEUED_STREAM_BYTES.value,
 };
 
 export class Router {

@@ -185,10 +185,6 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
   /** Returns false if the stream takes no more messages. */
   private beginMessage(size: number): boolean {
     if (this.finished) return false;
-    if (this.queuedBytes > this.connection.options.streamQueueBytesMax) {
-      this.reject(Code.ResourceExhausted, "grpc: the client does not read what the server sends");
-      return false;
-    }
     this.countSent(size);
     this.writeHead();
     return true;

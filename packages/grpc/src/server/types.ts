@@ -107,8 +107,8 @@ export interface UnaryCall extends Call {
 export interface StreamCall extends Call {
   /**
    * Sends a message (copied at once). False when more than the high-water mark waits to leave: the
-   * message is taken nevertheless, but the service should wait for `onDrain`. A service that never
-   * waits is cut off at the hard limit (`streamQueueBytesMax`) with ResourceExhausted.
+   * message is taken nevertheless, but the service should wait for `onDrain`. Queued messages count
+   * toward the client's memory budget.
    */
   send(message: Uint8Array): boolean;
   /** Large messages are not copied, so the service must not change the parts afterwards. */
@@ -288,11 +288,6 @@ export interface GrpcServerOptions extends Http2Options, KeepaliveOptions, Messa
   readonly handshakeTimeoutMs: number;
   /** `StreamCall.send` returns false above this. */
   readonly streamHighWaterBytes: number;
-  /**
-   * A stream with a longer queue is ended with ResourceExhausted: its service does not wait for
-   * `onDrain`.
-   */
-  readonly streamQueueBytesMax: number;
   /**
    * Limit on answers that wait for the client's window, per connection. Above it, requests wait.
    */

@@ -48,7 +48,7 @@ const CREDENTIALS = ["token", "authorization", "grpcgateway-accept"];
 
 /** The router for all `LocalClient`s of a member. */
 export function internalRouter(member: ServedMember): Router {
-  const router = new Router({ streamQueueBytesMax: Number.POSITIVE_INFINITY });
+  const router = new Router();
   addMethods(router, [...KV_METHODS, ...LEASE_METHODS, ...watchMethods()], { member, isInternal: true });
   return router;
 }

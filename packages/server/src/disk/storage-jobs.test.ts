@@ -53,7 +53,6 @@ class Taker {
   job: SnapshotJob | undefined;
   bytes = -1;
   readonly pieces: SnapshotChunk[] = [];
-  isCutOff = false;
 
   onOpen(job: SnapshotJob, bytes: number): void {
     this.job = job;
@@ -62,10 +61,6 @@ class Taker {
 
   onPiece(piece: SnapshotChunk): void {
     this.pieces.push(piece);
-  }
-
-  onCutOff(): void {
-    this.isCutOff = true;
   }
 }
 
@@ -120,7 +115,7 @@ test("a snapshot is read a piece at a time, and its root is held to its end", ()
 test("a snapshot that ends before the commit never begins; a piece that comes too late is dropped", () => {
   const bench = new Bench();
   const early = new Taker();
-  bench.jobs.openSnapshot(early)!.end();
+  bench.jobs.openSnapshot(early).end();
   bench.commit();
   assert.deepEqual(bench.takeOrders(), []);
   assert.equal(early.bytes, -1);
@@ -133,22 +128,12 @@ test("a snapshot that ends before the commit never begins; a piece that comes to
   assert.deepEqual(late.pieces, []);
 });
 
-test("few snapshots run at once; a client that takes nothing for a minute is cut off, a slow disk is not", () => {
+test("snapshots stay open, however many there are and however slowly they are read", () => {
   const bench = new Bench();
-  const takers = Array.from({ length: 4 }, () => new Taker());
-  for (const taker of takers) bench.jobs.openSnapshot(taker);
-  assert.equal(bench.jobs.openSnapshot(new Taker()), undefined);
+  for (let i = 0; i < 20; i++) bench.jobs.openSnapshot(new Taker());
   bench.commit();
-  takers[0]!.job!.next(512);
-  bench.jobs.onTick(59_999);
-  assert.equal(bench.pins, 4);
-  bench.jobs.onTick(60_000);
-  assert.deepEqual(
-    takers.map(({ isCutOff }) => isCutOff),
-    [false, true, true, true],
-  );
-  assert.equal(bench.pins, 1);
-  assert.notEqual(bench.jobs.openSnapshot(new Taker()), undefined);
+  bench.jobs.onTick(3_600_000);
+  assert.equal(bench.pins, 20);
 });
 
 test("a defragmentation waits for the compactions before it", () => {

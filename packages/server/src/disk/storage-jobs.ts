@@ -3,16 +3,14 @@
  * defragmentation. Threads of the host do it. This class is the core's side: it waits for a commit,
  * pins a root, sends orders, and passes the results on.
  *
- * A snapshot is read one piece at a time, so a slow client costs the memory of one piece. Because
- * its root keeps pages from being reused, only a few snapshots can run at once, and a snapshot is
- * cut off if its client reads nothing for {@link SNAPSHOT_IDLE}.
+ * A snapshot is read one piece at a time, so a slow client costs the memory of one piece. As in
+ * upstream, its pages are not reused until it ends, and a slow snapshot is logged.
  *
  * Not responsible for: the content of a piece, threads, and files.
  */
 
 import { assert } from "@etcd-ts/base";
 import type { Backend, CommittedRoot, PinnedRoot, SnapshotChunk } from "@etcd-ts/storage";
-import { SNAPSHOT_IDLE, SNAPSHOTS_SENT } from "../limits.ts";
 
 /**
  * A snapshot is reported as slow after this time, or after the time that its bytes take at this
@@ -46,8 +44,6 @@ export interface SnapshotTaker {
    */
   onOpen(job: SnapshotJob, bytes: number): void;
   onPiece(piece: SnapshotChunk): void;
-  /** The snapshot has ended because it was not read for too long. */
-  onCutOff(): void;
 }
 
 /** A snapshot that is being read. */
@@ -116,9 +112,8 @@ export class StorageJobs {
     });
   }
 
-  /** Opens a snapshot with everything that is applied now. Undefined if too many are being read. */
-  openSnapshot(taker: SnapshotTaker): SnapshotJob | undefined {
-    if (this.snapshots.size >= SNAPSHOTS_SENT.value) return undefined;
+  /** Opens a snapshot with everything that is applied now. */
+  openSnapshot(taker: SnapshotTaker): SnapshotJob {
     const job = ++this.lastJob;
     const snapshot = new Snapshot(job, this.context, taker, () => this.snapshots.delete(job));
     this.snapshots.set(job, snapshot);
@@ -185,8 +180,8 @@ class Snapshot implements SnapshotJob {
   private openedAtMs = 0;
   /** When to report that the snapshot is slow. */
   private slowAtMs = 0;
-  /** Since when the taker has had the last piece. Undefined while a piece is being read. */
-  private waitingSinceMs: number | undefined;
+  /** Whether the snapshot is open and no read is in flight. */
+  private isReadable = false;
 
   constructor(job: number, context: StorageJobsContext, taker: SnapshotTaker, forget: () => void) {
     this.job = job;
@@ -201,7 +196,7 @@ class Snapshot implements SnapshotJob {
     const { backend, orders, nowMs } = this.context;
     this.pinned = backend.pinCommitted();
     orders.push({ kind: "open-snapshot", job: this.job, root: plainRoot(this.pinned) });
-    this.waitingSinceMs = nowMs;
+    this.isReadable = true;
     this.openedAtMs = nowMs;
     this.bytes = backend.size;
     this.slowAtMs = nowMs + slowSnapshotMs(this.bytes);
@@ -209,8 +204,8 @@ class Snapshot implements SnapshotJob {
   }
 
   next(bytesMax: number): void {
-    assert(this.waitingSinceMs !== undefined && !this.ended, "one piece of an open snapshot at a time");
-    this.waitingSinceMs = undefined;
+    assert(this.isReadable && !this.ended, "one piece of an open snapshot at a time");
+    this.isReadable = false;
     this.context.orders.push({ kind: "next-piece", job: this.job, bytesMax });
   }
 
@@ -224,25 +219,14 @@ class Snapshot implements SnapshotJob {
   }
 
   onPiece(piece: SnapshotChunk): void {
-    this.waitingSinceMs = this.context.nowMs;
+    this.isReadable = true;
     this.taker.onPiece(piece);
   }
 
   onTick(nowMs: number): void {
-    this.tellWhenSlow(nowMs);
-    this.cutOffWhenStalled(nowMs);
-  }
-
-  private tellWhenSlow(nowMs: number): void {
     if (this.pinned === undefined || nowMs < this.slowAtMs) return;
     this.context.onSlowSnapshot(nowMs - this.openedAtMs, this.bytes);
     this.slowAtMs = nowMs + slowSnapshotMs(this.bytes);
-  }
-
-  private cutOffWhenStalled(nowMs: number): void {
-    if (this.waitingSinceMs === undefined || nowMs - this.waitingSinceMs < SNAPSHOT_IDLE.value) return;
-    this.end();
-    this.taker.onCutOff();
   }
 }
 

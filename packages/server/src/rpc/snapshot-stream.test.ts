@@ -18,7 +18,6 @@ class Bench {
   taker!: SnapshotTaker;
   asked = 0;
   jobEnded = false;
-  isFull = false;
   readonly job: SnapshotJob = {
     next: () => {
       this.asked++;
@@ -29,9 +28,13 @@ class Bench {
   };
   readonly stream: SnapshotStream;
 
-  constructor(isFull = false) {
+  constructor(budgetBytes = Number.POSITIVE_INFINITY) {
     const call = {
       highWaterBytes: 0,
+      finished: false,
+      hold(bytes: number) {
+        this.finished = bytes > budgetBytes;
+      },
       sendInto: <T>(size: number, encode: (m: T, target: Buffer, at: number) => number, message: T) => {
         const bytes = Buffer.alloc(size);
         assert.equal(encode(message, bytes, 0), size);
@@ -45,7 +48,7 @@ class Bench {
     const jobs = {
       openSnapshot: (taker: SnapshotTaker) => {
         this.taker = taker;
-        return isFull ? undefined : this.job;
+        return this.job;
       },
     };
     const member: SnapshotMember = {
@@ -92,14 +95,10 @@ test("nothing more is read while the client does not take what was sent", () => 
   assert.equal(bench.asked, 2);
 });
 
-test("a client that leaves ends the job, one that stops reading gets an error, one too many is rejected", () => {
+test("a client that leaves ends the job, and one over its memory budget starts none", () => {
   const left = new Bench();
   left.taker.onOpen(left.job, BLOB_BYTES);
   left.stream.onCancel();
   assert.ok(left.jobEnded);
-  const stalled = new Bench();
-  stalled.taker.onCutOff();
-  assert.equal(stalled.ended?.code, 8);
-  const rejection = new Bench(true);
-  assert.equal(rejection.ended?.code, 2);
+  assert.equal(new Bench(BLOB_BYTES).taker, undefined);
 });

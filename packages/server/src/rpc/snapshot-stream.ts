@@ -1,11 +1,10 @@
 /**
  * A Snapshot call (`bbolt-file.md` 9.1). It sends the database's pages in messages of 32 KiB, and
- * then the SHA-256 of all of them. It reads only as fast as the client does. A client that stops
- * reading is cut off, because its snapshot prevents the reuse of pages.
+ * then the SHA-256 of all of them. It reads only as fast as the client does.
  */
 
-import { Code, type ServerStreamListener, type StreamCall } from "@etcd-ts/grpc";
-import { ERRORS, type SnapshotResponse, sizeOfSnapshotResponse, writeSnapshotResponse } from "@etcd-ts/proto";
+import type { ServerStreamListener, StreamCall } from "@etcd-ts/grpc";
+import { type SnapshotResponse, sizeOfSnapshotResponse, writeSnapshotResponse } from "@etcd-ts/proto";
 import type { SnapshotChunk } from "@etcd-ts/storage";
 import type { SnapshotJob, SnapshotTaker, StorageJobs } from "../disk/storage-jobs.ts";
 import type { MemberLines } from "../log/member-lines.ts";
@@ -40,8 +39,8 @@ export class SnapshotStream implements SnapshotTaker, ServerStreamListener {
     this.call = call;
     this.member = member;
     call.highWaterBytes = CHUNK_BYTES;
-    this.job = member.jobs.openSnapshot(this);
-    if (this.job === undefined) call.end(ERRORS.tooManyRequests.code, ERRORS.tooManyRequests.message);
+    call.hold(CHUNK_BYTES); // For the read in flight. This can end the call.
+    if (!call.finished) this.job = member.jobs.openSnapshot(this);
   }
 
   onOpen(job: SnapshotJob, bytes: number): void {
@@ -65,10 +64,6 @@ export class SnapshotStream implements SnapshotTaker, ServerStreamListener {
     if (digest !== undefined) this.finish(digest);
     else if (taken) this.readNextChunk();
     else this.isParked = true;
-  }
-
-  onCutOff(): void {
-    this.call.end(Code.ResourceExhausted, "etcdserver: snapshot is cut off: its client stopped reading");
   }
 
   onDrain(): void {
