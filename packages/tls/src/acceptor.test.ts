@@ -5,6 +5,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { type AddressInfo, createServer, Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { Duplex } from "node:stream";
 import { after, afterEach, describe, it } from "node:test";
 import { type ConnectionOptions, connect, createServer as createTlsServer, type TLSSocket } from "node:tls";
 import { type LogFields, SILENT_LOGGER } from "@etcd-ts/base";
@@ -202,6 +203,19 @@ it("the dialer sends an absolute server name without its dot", async () => {
     () => accepted.destroy(),
   );
   assert.equal(accepted.servername, "etcd.example");
+});
+
+it("a corrupt record closes the connection", async () => {
+  const wire = new Socket().connect((await serve()).port, "127.0.0.1");
+  const relay = new Duplex({ read() {}, write: (bytes, _, done) => wire.write(bytes, done) });
+  const forward = (bytes: Buffer) => relay.push(bytes);
+  wire.on("data", forward);
+  await once(dial(0, { ...authority.issue({}), socket: relay }), "data");
+  wire
+    .off("data", forward)
+    .resume()
+    .write(Buffer.concat([Buffer.of(23, 3, 3, 0, 32), Buffer.alloc(32)]));
+  await once(wire, "close");
 });
 
 it("renegotiation fails", async () => {

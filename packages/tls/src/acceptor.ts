@@ -79,6 +79,8 @@ export class TlsAcceptor {
     const sendAlert = required ? alertSender(socket, accepted) : undefined;
     socket.once("secure", () => {
       onHandshake?.();
+      // Outside a `tls.Server`, Node reports a corrupt record only by this event, and keeps reading.
+      socket.on("_tlsError", () => socket.destroy());
       this.overhead.watch(socket, accepted);
       if (!required) return finish();
       const onFailure = (error: unknown) => reject({ error: systemReason(error) });
