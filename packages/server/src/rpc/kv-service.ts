@@ -74,7 +74,7 @@ function validateRangeStream(request: RangeRequest): Status | undefined {
 }
 
 function onTxn(member: ServedMember, call: UnaryCall, request: TxnRequest): void {
-  if (isReadOnly(request)) {
+  if (isReadOnly(request) || (member.auth.enabled && hasNoKeys(request))) {
     const begin = () => member.store.readTxn(request);
     const read = new TaskRead(call, member, READ_TXN, !isSerializable(request), begin);
     return void readFor(member, call, read, (permissions) => permissions.txn(request));
@@ -85,6 +85,14 @@ function onTxn(member: ServedMember, call: UnaryCall, request: TxnRequest): void
 /** Whether all operations are ranges. An empty list counts, a nested txn does not. */
 function isReadOnly(request: TxnRequest): boolean {
   return [request.success, request.failure].every((ops) => ops.every((op) => op.case === "requestRange"));
+}
+
+/** Nested empty txns need no permission, so anybody could fill the log with them. */
+function hasNoKeys({ compare, success, failure }: TxnRequest): boolean {
+  return (
+    compare.length === 0 &&
+    [success, failure].every((ops) => ops.every((op) => op.case === "requestTxn" && hasNoKeys(op.value)))
+  );
 }
 
 /** For a read-only txn. A txn without operations is serializable. */

@@ -10,6 +10,7 @@ import { type CallOrigin, LocalStreamCall, LocalUnaryCall, Router } from "@etcd-
 import {
   AuthService,
   createPutRequest,
+  createTxnRequest,
   createWatchCreateRequest,
   decodeAuthenticateResponse,
   decodeWatchResponse,
@@ -132,6 +133,18 @@ test("a user's denied writes stay out of the log", () => {
     call(auth.roleAdd, { name: "r" }, ann),
   ])
     assert.equal(error, ERRORS.permissionDenied.message);
+  assert.equal(lone.member.status.committedIndex, committedIndex);
+});
+
+test("an anonymous txn without keys succeeds, and stays out of the log", () => {
+  const { committedIndex } = lone.member.status;
+  const { error, messages } = call(
+    kv.txn,
+    { success: [{ case: "requestTxn", value: createTxnRequest({}) }] },
+    callerWith(),
+  );
+  assert.equal(error, "");
+  assert.equal(kv.txn.response.decode(messages[0]!).responses[0]?.case, "responseTxn");
   assert.equal(lone.member.status.committedIndex, committedIndex);
 });
 
