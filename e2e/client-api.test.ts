@@ -1,6 +1,7 @@
 /** The features of the client library, over gRPC and the gateway, on our server and upstream. */
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
+import { existsSync } from "node:fs";
 import { test } from "node:test";
 import { inspect } from "node:util";
 import {
@@ -12,6 +13,7 @@ import {
   type ListOptions,
   type Schema,
 } from "@etcd-ts/client";
+import { upstreamOf } from "@etcd-ts/harness";
 import { abortReason, clientOf, concurrently, next, SERVERS, startMember, until } from "./client-fixtures.ts";
 
 const COUNT: Schema<number> = {
@@ -193,7 +195,13 @@ const CASES: Record<
   },
 };
 
-for (const { name, program, skip } of SERVERS)
+const OLDER_SERVERS = (["3.5", "3.6"] as const).map((minor) => ({
+  name: `upstream ${minor}`,
+  program: upstreamOf(minor),
+  skip: !existsSync(upstreamOf(minor)) && `upstream ${minor} is not installed (npm run upstream)`,
+}));
+
+for (const { name, program, skip } of [...SERVERS, ...OLDER_SERVERS])
   for (const [transport, options] of Object.entries({ gRPC: {}, gateway: { channel: gateway() } }))
     test(`the client over ${transport}, on ${name}`, { skip }, async (t) => {
       const { clientUrl } = await startMember(t, { program, flags: ["--bcrypt-cost=4"] });

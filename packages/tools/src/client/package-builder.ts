@@ -18,6 +18,8 @@ const TOOLS = [
   "typedoc-plugin-markdown@4.14.1",
   "typescript@5.9.3",
 ];
+const INTRODUCTION =
+  "[connect](#connect) returns an [Etcd](#etcd). Most of its methods are those of [Store](#store).";
 const TOOLS_DIR = join(ROOT, "dist/client-tools");
 const SOURCE_DIR = join(ROOT, "packages/client");
 export const PACKAGE_DIR = join(ROOT, "dist/client");
@@ -41,6 +43,7 @@ export async function buildPackage(): Promise<void> {
         format,
         bundle: true,
         target: "es2023",
+        logLevel: "error",
       });
       writeFileSync(join(PACKAGE_DIR, `${platform}.d.${prefix}ts`), types);
     }
@@ -153,5 +156,5 @@ function reference(): string {
     /^#+ (Type Parameters|Parameters|Returns|Inherited from)\n.*?(?=^#|^\*\*\*)/gms,
     "",
   );
-  return `<!-- Generated from the docstrings by \`npm run client:pack\`. -->\n\n${brief}`;
+  return `<!-- Generated from the docstrings by \`npm run client:pack\`. -->\n\n${brief.replace("\n", `\n\n${INTRODUCTION}\n`)}`;
 }
