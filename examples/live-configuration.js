@@ -1,4 +1,6 @@
-/** Applies configuration changes as they happen, and keeps the last valid value after a bad edit. */
+/**
+ * Applies configuration changes as they happen, and keeps the last valid value after a bad edit.
+ */
 import { connect } from "@etcd-ts/client";
 
 // Any Standard Schema works here, such as Zod's `z.object({ rate: z.int() })`.

@@ -71,7 +71,9 @@ export const COMMON_RULES: Rules = {
   channel: FUNCTION,
 };
 
-/** A client of a cluster, and the {@link Store} of all its keys as text. Create it with `connect`. */
+/**
+ * A client of a cluster, and the {@link Store} of all its keys as text. Create it with `connect`.
+ */
 export class Etcd extends Store<string> {
   /** Leases without automatic renewal. */
   readonly leases: Leases;

@@ -136,7 +136,9 @@ export class Store<V> {
     return this.keyspace.maybeEntry(kvs[0]);
   }
 
-  /** Writes a key. If the request fails, the error's `outcome` says whether it may have happened. */
+  /**
+   * Writes a key. If the request fails, the error's `outcome` says whether it may have happened.
+   */
   async put(key: Key, value: V, options: LeaseOption & RequestOptions = {}): Promise<WriteResult> {
     const request = this.keyspace.putRequest(key, value, checkOptions(options, PUT_RULES));
     const { header } = await this.keyspace.client.invoke(KVService.methods.put, request, options);
@@ -231,7 +233,8 @@ export class Store<V> {
 
   /**
    * Waits for a lock, in order of arrival. It excludes Go's `concurrency.Mutex` and `etcdctl lock`
-   * of the same name, and is not reentrant. Store nothing else under `NAME/`, including other locks.
+   * of the same name, and is not reentrant. Store nothing else under `NAME/`, including other
+   * locks.
    */
   async lock(name: Key, options: LockOptions = {}): Promise<Lock> {
     const claim = { name, value: EMPTY_BYTES, waits: true };

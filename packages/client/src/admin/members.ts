@@ -31,7 +31,9 @@ export class Members {
       .member!;
   }
 
-  /** Makes a learner a voter. Rejects with the reason `"learnerNotReady"` until it has caught up. */
+  /**
+   * Makes a learner a voter. Rejects with the reason `"learnerNotReady"` until it has caught up.
+   */
   async promote(id: bigint, options?: RequestOptions): Promise<void> {
     await this.rpc.memberPromote({ id: check("id", id, ID) }, options);
   }

@@ -27,7 +27,9 @@ export interface LockOptions {
 
 /** Most locks are released sooner, and never need a watch on their own key. */
 const MONITOR_DELAY_MS = 100;
-/** A failed acquisition is reported after this long, and its cleanup continues in the background. */
+/**
+ * A failed acquisition is reported after this long, and its cleanup continues in the background.
+ */
 const CLEANUP_WAIT_MS = 250;
 
 const LOCK_RULES: Rules = {

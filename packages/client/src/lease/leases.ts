@@ -47,7 +47,9 @@ export class Leases {
     return { id, ttlSeconds: ttl };
   }
 
-  /** Ends a lease and deletes its keys. Rejects with the reason `"leaseNotFound"` if it has ended. */
+  /**
+   * Ends a lease and deletes its keys. Rejects with the reason `"leaseNotFound"` if it has ended.
+   */
   async revoke(id: bigint, options: RequestOptions = {}): Promise<void> {
     await this.client.invoke(leaseRevoke, { id: check("id", id, ID) }, checkOptions(options, REQUEST_RULES));
   }

@@ -40,7 +40,9 @@ export function oneOf(...choices: readonly string[]): Rule {
   return [`one of "${choices.join('", "')}"`, (value) => choices.some((choice) => choice === value)];
 }
 
-/** Returns `value`, or throws a TypeError. The message never quotes a string: it may be a secret. */
+/**
+ * Returns `value`, or throws a TypeError. The message never quotes a string: it may be a secret.
+ */
 export function check<T>(name: string, value: T, rule: Rule): T {
   if (rule[1](value)) return value;
   const actual = value === null || typeof value === "number" ? String(value) : typeof value;

@@ -77,7 +77,9 @@ export function waitFor(
   });
 }
 
-/** Exponential backoff with jitter, so that clients do not retry in step. `failures` starts at 0. */
+/**
+ * Exponential backoff with jitter, so that clients do not retry in step. `failures` starts at 0.
+ */
 export function backoffMs(failures: number, firstMs = 25, limitMs = 1000): number {
   return Math.min(firstMs * 2 ** failures, limitMs) * (0.5 + Math.random() / 2);
 }

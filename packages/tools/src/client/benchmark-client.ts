@@ -1,4 +1,6 @@
-/** One round of `benchmark.ts` for one library, in a process of its own. Prints its figures as JSON. */
+/**
+ * One round of `benchmark.ts` for one library, in a process of its own. Prints its figures as JSON.
+ */
 import { pathToFileURL } from "node:url";
 
 interface Library {
