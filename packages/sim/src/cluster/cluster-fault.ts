@@ -68,10 +68,20 @@ export function plantInClusterMember(bug: PlantedBug | undefined, name: string, 
         range.call(store, request.maxCreateRevision === 0 ? request : { ...request, maxCreateRevision: 1 });
       return;
     }
-    case "rights-ignored":
-      member.auth.readRefusal = () => undefined;
-      member.auth.writeRefusal = () => undefined;
+    case "rights-ignored": {
+      const plant = () => {
+        member.auth.readRefusal = () => undefined;
+        member.auth.writeRefusal = () => undefined;
+      };
+      plant();
+      // A snapshot replaces the auth store. Without the bug there, the members would diverge first.
+      const { onDatabaseReceived } = core;
+      core.onDatabaseReceived = (received) => {
+        onDatabaseReceived.call(core, received);
+        plant();
+      };
       return;
+    }
     case "roles-forgotten":
       if (name === "m1") member.auth.addRole = () => undefined;
       return;
