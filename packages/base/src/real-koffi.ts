@@ -1,7 +1,7 @@
 /**
  * Loads koffi's binary for this system. It calls the C library, and nothing has to be compiled at
- * installation. In the bundles, `packages/tools/src/build/plugins.ts` replaces this file, since the binaries
- * lie beside them.
+ * installation. In the bundles, `packages/tools/src/build/plugins.ts` replaces this file, since the
+ * binaries lie beside them.
  */
 
 import { createRequire } from "node:module";

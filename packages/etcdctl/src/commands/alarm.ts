@@ -11,7 +11,7 @@ import {
   MaintenanceService,
 } from "@etcd-ts/proto";
 import { type Answer, messageForms } from "../output/answer.ts";
-import { field, headerFields, idField } from "../output/fields.ts";
+import { field, headerFields } from "../output/fields.ts";
 import { action } from "../session/session.ts";
 import { badArguments } from "./arguments.ts";
 
@@ -33,7 +33,7 @@ function alarmAnswer(response: AlarmResponse, hex: boolean): Answer {
     fields: () => {
       const parts = alarms.map(
         ({ memberId, alarm }) =>
-          `${idField("MemberID", memberId, hex)}${field("AlarmType", alarmName(alarm))}\n`,
+          `${field("MemberID", hex ? memberId.toString(16) : memberId)}${field("AlarmType", alarmName(alarm))}\n`,
       );
       return `${headerFields(header, hex)}${parts.join("")}`;
     },

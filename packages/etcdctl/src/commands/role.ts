@@ -63,23 +63,26 @@ const getCommand = command({
   use: "get <role name> [flags]",
   text: "Gets detailed information of a role",
   run: action(async (session, args) => {
-    const role = onlyName("get", args);
-    const answer = await session.unary(AuthService.methods.roleGet, { role });
-    session.print({
-      ...messageForms(AuthRoleGetResponseCodec, answer),
-      simple: () => roleLines(role, answer),
-      fields: () =>
-        `${headerFields(answer.header, session.hex)}${answer.perm.map(permissionFields).join("")}`,
-    });
+    await printRole(session, onlyName("get", args));
   }),
 });
+
+/** Fetches a role and prints it in the requested format. */
+export async function printRole(session: Session, role: string): Promise<void> {
+  const response = await session.unary(AuthService.methods.roleGet, { role });
+  session.print({
+    ...messageForms(AuthRoleGetResponseCodec, response),
+    simple: () => roleLines(role, response),
+    fields: () => headerFields(response.header, session.hex) + response.perm.map(permissionFields).join(""),
+  });
+}
 
 function permissionFields({ permType, key, rangeEnd }: Permission): string {
   const type = `"PermType" :  ${TYPE_NAMES[permType] ?? permType}\n`;
   return `${type}${field("Key", quoted(key))}${field("RangeEnd", quoted(rangeEnd))}`;
 }
 
-export function roleLines(role: string, { perm }: AuthRoleGetResponse): Text {
+function roleLines(role: string, { perm }: AuthRoleGetResponse): Text {
   const granted = (type: PermissionType): Text =>
     perm
       .filter(({ permType }) => permType === type || permType === PermissionType.READWRITE)

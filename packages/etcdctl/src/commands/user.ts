@@ -13,11 +13,10 @@ import {
 } from "@etcd-ts/proto";
 import { nextLine } from "../input/lines.ts";
 import { headerAnswer, messageForms } from "../output/answer.ts";
-import { textBytes } from "../output/text.ts";
 import { askPassword } from "../session/prompt.ts";
 import { action, type Session } from "../session/session.ts";
 import { badArguments } from "./arguments.ts";
-import { roleLines } from "./role.ts";
+import { printRole } from "./role.ts";
 
 const INTERACTIVE = {
   name: "interactive",
@@ -115,12 +114,12 @@ const getCommand = command({
   }),
 });
 
-/** Always prints text, whatever form was requested, like the original. */
+/** As upstream, only the roles are in the requested format. */
 async function printDetails(session: Session, name: string, roles: readonly string[]): Promise<void> {
   process.stdout.write(`User: ${name}\n`);
   for (const role of roles) {
-    const answer = await session.unary(AuthService.methods.roleGet, { role });
-    process.stdout.write(textBytes(["\n", ...roleLines(role, answer)]));
+    process.stdout.write("\n");
+    await printRole(session, role);
   }
 }
 

@@ -11,10 +11,3 @@ export function encodedBytes(bytes: Uint8Array): EncodedMessage {
     },
   };
 }
-
-/** Copies the message's bytes into new memory. */
-export function copyOf(message: EncodedMessage): Uint8Array {
-  const bytes = Buffer.allocUnsafeSlow(message.size);
-  message.writeTo(bytes, 0);
-  return bytes;
-}

@@ -1,8 +1,9 @@
 /**
- * `node scripts/run.mjs sim/crash-images/main`: records loads, and starts a member from every disk that a power failure
- * could leave.
+ * `node scripts/run.mjs sim/crash-images/main`: records loads, and starts a member from every disk
+ * that a power failure could leave.
  *
- *     node scripts/run.mjs sim/crash-images/main [--minutes M] [--seed N] [--load NAME] [--stride N] [--part I/N]
+ *     node scripts/run.mjs sim/crash-images/main [--minutes M] [--seed N] [--load NAME]
+ *         [--stride N] [--part I/N]
  *                             [--subsets N] [--recoveries N] [--bug NAME]
  *
  * For random subsets, up to `--recoveries` starts fail too before one succeeds. Continues with new

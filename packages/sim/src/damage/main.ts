@@ -1,6 +1,7 @@
 /**
- * `node scripts/run.mjs sim/damage/main [--variants N] [--seed N]`: damages files of a directory, starts a
- * member with each, and prints a table of the results. The exit code is 1 if there was a fault.
+ * `node scripts/run.mjs sim/damage/main [--variants N] [--seed N]`: damages files of a directory,
+ * starts a member with each, and prints a table of the results. The exit code is 1 if there was a
+ * fault.
  */
 
 import { parseArgs } from "node:util";

@@ -1,6 +1,6 @@
 /**
- * `node scripts/run.mjs sim/recorded-log/main`: records a log for the present release. Run it once a release, and commit
- * the file: the tests of all later releases replay it.
+ * `node scripts/run.mjs sim/recorded-log/main`: records a log for the present release. Run it once
+ * a release, and commit the file: the tests of all later releases replay it.
  */
 
 import { readFileSync, writeFileSync } from "node:fs";
