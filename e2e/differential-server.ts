@@ -30,11 +30,19 @@ export class ComparedServer {
   readonly #session: ClientHttp2Session;
 
   constructor(url: string) {
-    this.#session = connect(url);
+    // A connection error also fails each call.
+    this.#session = connect(url).on("error", () => {});
   }
 
-  call({ path, bytes }: UnaryRequest): Promise<Answer> {
+  async call({ path, bytes }: UnaryRequest): Promise<Answer> {
+    const { status, message } = await this.send(path, bytes);
+    return answerOf(status, path.endsWith("TimeToLive") ? inOrder(message) : message);
+  }
+
+  /** `status` is the gRPC code and message, separated by a space. Rejects if the server hangs. */
+  send(path: string, bytes: Uint8Array): Promise<{ status: string; message: Buffer }> {
     const stream = this.#open(path);
+    stream.setTimeout(TIMEOUT_MS, () => stream.destroy(new Error(`no response to ${path}`)));
     stream.end(framed(bytes));
     return new Promise((resolve, reject) => {
       const chunks: Buffer[] = [];
@@ -47,10 +55,7 @@ export class ComparedServer {
       stream.on("response", onHeaders);
       stream.on("trailers", onHeaders);
       stream.on("error", reject);
-      stream.on("close", () => {
-        const message = Buffer.concat(chunks).subarray(5);
-        resolve(answerOf(status, path.endsWith("TimeToLive") ? inOrder(message) : message));
-      });
+      stream.on("close", () => resolve({ status, message: Buffer.concat(chunks).subarray(5) }));
     });
   }
 
@@ -77,7 +82,7 @@ export class ComparedServer {
 const FIRST_WATCH_ID = 99n;
 const LOOK_AGAIN_MS = 10;
 /** Only a server that hangs takes this long. */
-const PATIENCE_MS = 120_000;
+const TIMEOUT_MS = 120_000;
 
 /** A Watch stream. For each watch id it records the events in order. */
 export class WatchCall {
@@ -162,7 +167,7 @@ export class WatchCall {
 }
 
 async function until(otherwise: string, isDone: () => boolean): Promise<void> {
-  const limit = performance.now() + PATIENCE_MS;
+  const limit = performance.now() + TIMEOUT_MS;
   while (!isDone()) {
     if (performance.now() > limit) throw new Error(otherwise);
     await passed(LOOK_AGAIN_MS);

@@ -49,7 +49,7 @@ function fieldsOf(typeName: string, message: PlainMessage): [FieldDescriptor, Pl
   });
 }
 
-const VARINT = 0;
+export const VARINT = 0;
 const BYTES = 2;
 
 function encodeField(field: FieldDescriptor, value: PlainValue): Buffer {
@@ -66,7 +66,7 @@ function encodeField(field: FieldDescriptor, value: PlainValue): Buffer {
   return Buffer.concat([varint(number * 8 + VARINT), varint(value as number | bigint | boolean)]);
 }
 
-function varint(value: number | bigint | boolean): Buffer {
+export function varint(value: number | bigint | boolean): Buffer {
   const bytes: number[] = [];
   let rest = BigInt(value);
   for (; rest >= 128n; rest >>= 7n) bytes.push(Number(rest & 127n) + 128);
