@@ -61,7 +61,7 @@ export function addProfiles(routes: Routes): void {
 function serveNamed(profiler: Profiler, exchange: Exchange, url: RequestUrl): void {
   const name = url.path.slice(ROOT.length);
   if (name === "") return exchange.respond(200, [NO_SNIFF, HTML], indexPage());
-  const tell = NAMED[name];
+  const tell = Object.hasOwn(NAMED, name) ? NAMED[name] : undefined;
   if (tell === undefined) return respondWithError(exchange, 404, "Unknown profile");
   if (Number(url.query.get("debug") ?? 0) !== 0) return exchange.respond(200, [PLAIN_TEXT, NO_SNIFF], tell());
   if (name === "heap" || name === "allocs") return sendProfile(exchange, name, profiler.heapProfile());
