@@ -27,9 +27,8 @@ import type { Backend } from "@etcd-ts/storage";
 import type { SlowRequests } from "../log/slow-requests.ts";
 import type { Proposal } from "../proposal/proposal.ts";
 import { applyConfChange, type ConfChangeContext, tellReplayedChange } from "./conf-change.ts";
-import { finishWrite } from "./finish-write.ts";
 import { decodeRaftRequest, type RaftRequest } from "./raft-request.ts";
-import { applyRequest, type OpenWrite, type RequestContext } from "./request.ts";
+import { applyRequest, finishWrite, type OpenWrite, type RequestContext } from "./request.ts";
 
 /** Puts of more bytes are not quick. */
 const QUICK_PUT_BYTES = 32 * 1024;

@@ -43,8 +43,7 @@ import type { Answers, Headers } from "./answers.ts";
 import { type AuthCommand, type AuthContext, applyAuthRequest } from "./auth-request.ts";
 import { costOf } from "./quota.ts";
 import type { RaftRequest } from "./raft-request.ts";
-import { settle, settleWithError, settleWithHeader } from "./settle.ts";
-import { statusOfStoreError, tooLargeToSend } from "./store-status.ts";
+import { settle, settleWithError, settleWithHeader, statusOfStoreError, tooLargeToSend } from "./settle.ts";
 
 export interface RequestContext extends AuthContext {
   readonly metrics: ServerMetrics;
@@ -220,7 +219,7 @@ function applyLeaseRevocation(
 }
 
 /** Removes the lease after its keys were deleted. */
-export function finishRevocation(
+function finishRevocation(
   context: Pick<RequestContext, "lessor" | "metrics" | "answers">,
   id: bigint,
   proposal: Proposal | undefined,
@@ -388,4 +387,23 @@ function applyDowngrade(
   if (request.enabled) context.lines.readyToDowngrade(request.ver);
   context.membership.setDowngrade({ targetVersion: request.ver, enabled: request.enabled });
   settleWithHeader(context, proposal);
+}
+
+/** Called when the task of the write is done. */
+export function finishWrite(context: RequestContext, write: OpenWrite): void {
+  const { proposal, task, request } = write;
+  const outcome = task.outcome!;
+  context.metrics.applies.add(request.field, outcome.error === undefined);
+  if (request.field === RaftRequestField.leaseRevoke)
+    return finishRevocation(context, request.request.id, proposal);
+  // Every member that applies the write raises its own alarm, whether a caller waits or not.
+  if (write.overQuota && outcome.error === undefined)
+    return context.raiseNoSpace(() => settleWithError(proposal, ERRORS.noSpace));
+  if (proposal === undefined || proposal.settled) return;
+  if (outcome.error !== undefined) return settleWithError(proposal, statusOfStoreError(outcome.error));
+  const { size } = outcome.response;
+  if (request.field === RaftRequestField.txn && size > context.txnAnswerBytesMax)
+    return settleWithError(proposal, tooLargeToSend(size, context.txnAnswerBytesMax));
+  proposal.settled = true;
+  proposal.succeed(outcome.response);
 }

@@ -1,9 +1,12 @@
-/** Answers proposals. Each is answered once, and only on the member whose client waits for it. */
+/**
+ * Completes proposals, each once and only on the member whose client waits for it, and translates
+ * the errors of the store into statuses.
+ */
 
-import type { Status } from "@etcd-ts/proto";
+import type { EncodedMessage, StoreError } from "@etcd-ts/mvcc";
+import { Code, ERRORS, type Status } from "@etcd-ts/proto";
 import type { Proposal } from "../proposal/proposal.ts";
 import type { Answers } from "./answers.ts";
-import { encodedBytes } from "./encoded-bytes.ts";
 
 export function settle(proposal: Proposal | undefined, bytes: Uint8Array): void {
   if (proposal === undefined || proposal.settled) return;
@@ -24,4 +27,31 @@ export function settleWithError(proposal: Proposal | undefined, error: Status): 
   if (proposal === undefined || proposal.settled) return;
   proposal.settled = true;
   proposal.fail(error);
+}
+
+function encodedBytes(bytes: Uint8Array): EncodedMessage {
+  return {
+    size: bytes.length,
+    writeTo(target, position) {
+      target.set(bytes, position);
+      return position + bytes.length;
+    },
+  };
+}
+
+const STATUS: Readonly<Record<StoreError, Status>> = {
+  ErrGRPCCompacted: ERRORS.compacted,
+  ErrGRPCFutureRev: ERRORS.futureRev,
+  ErrGRPCKeyNotFound: ERRORS.keyNotFound,
+  ErrGRPCLeaseNotFound: ERRORS.leaseNotFound,
+};
+
+export function statusOfStoreError(error: StoreError): Status {
+  return STATUS[error];
+}
+
+/** The original's error for an answer that is longer than a message may be. */
+export function tooLargeToSend(size: number, bytesMax: number): Status {
+  const message = `grpc: trying to send message larger than max (${size} vs. ${bytesMax})`;
+  return { code: Code.ResourceExhausted, message };
 }

@@ -5,7 +5,7 @@
 
 import type { ReadTask } from "@etcd-ts/mvcc";
 import { createRangeRequest, type Status } from "@etcd-ts/proto";
-import { statusOfStoreError } from "../apply/store-status.ts";
+import { statusOfStoreError } from "../apply/settle.ts";
 import { READ_RANGE } from "../metrics/server-metrics.ts";
 import type { ServedMember } from "../node/served-member.ts";
 import type { Read, ReadProgress } from "../read/read.ts";

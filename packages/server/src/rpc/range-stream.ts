@@ -7,7 +7,7 @@
 import type { ServerStreamListener, StreamCall } from "@etcd-ts/grpc";
 import type { EncodedMessage, RangeStreamTask } from "@etcd-ts/mvcc";
 import type { RangeRequest, Status } from "@etcd-ts/proto";
-import { statusOfStoreError } from "../apply/store-status.ts";
+import { statusOfStoreError } from "../apply/settle.ts";
 import type { ServedMember } from "../node/served-member.ts";
 import type { Read, ReadProgress } from "../read/read.ts";
 import type { ReadTurn } from "../read/read-turn.ts";

@@ -6,7 +6,7 @@
 import type { UnaryCall } from "@etcd-ts/grpc";
 import type { EncodedMessage, ReadTask } from "@etcd-ts/mvcc";
 import type { RaftBodies, RaftCommand, RaftField, Status } from "@etcd-ts/proto";
-import { statusOfStoreError, tooLargeToSend } from "../apply/store-status.ts";
+import { statusOfStoreError, tooLargeToSend } from "../apply/settle.ts";
 import { type Identity, NOBODY } from "../auth/request-rights.ts";
 import type { ServedMember } from "../node/served-member.ts";
 import { encodeBody, type Proposal } from "../proposal/proposal.ts";
