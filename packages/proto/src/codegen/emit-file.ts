@@ -26,6 +26,7 @@ const WIRE_NAMES = [
   "sizeOfVarint",
   "writeBigVarint",
   "writeBytes",
+  "writeLengthBefore",
   "writePacked",
   "writeString",
   "writeVarint",

@@ -338,10 +338,15 @@ function sizeExpression(field: FieldSchema, value: string): string {
   return inner === undefined ? scalarOf(field).size(value) : `sizeOfLengthAnd(sizeOf${inner}(${value}))`;
 }
 
+/** These contain each other. Sizing them at every level would cost depth times operations. */
+const RECURSIVE = ["TxnRequest", "RequestOp"];
+
 function writeStatements(field: FieldSchema, value: string): string[] {
   if (field.packed) return [`pos = writePacked(buf, pos, ${value});`];
   const inner = decodedMessage(field);
   if (inner === undefined) return [`pos = ${scalarOf(field).write(value)};`];
+  if (RECURSIVE.includes(inner))
+    return [`pos = writeLengthBefore(buf, pos, write${inner}(${value}, buf, pos + 1));`];
   return [
     `pos = writeVarint(buf, pos, sizeOf${inner}(${value}));`,
     `pos = write${inner}(${value}, buf, pos);`,

@@ -3,7 +3,7 @@
 import { allocateBytes, assert, EMPTY_BYTES } from "@etcd-ts/base";
 import type { Codec } from "../codec.ts";
 import { openReader, type Reader, readNested, setCase } from "../wire/reader.ts";
-import { sizeOfBigVarint, sizeOfBytes, sizeOfLengthAnd, sizeOfPacked, sizeOfString, sizeOfVarint, writeBigVarint, writeBytes, writePacked, writeString, writeVarint } from "../wire/writer.ts";
+import { sizeOfBigVarint, sizeOfBytes, sizeOfLengthAnd, sizeOfPacked, sizeOfString, sizeOfVarint, writeBigVarint, writeBytes, writeLengthBefore, writePacked, writeString, writeVarint } from "../wire/writer.ts";
 import { type UserAddOptions, type Permission, createUserAddOptions, readUserAddOptions, sizeOfUserAddOptions, writeUserAddOptions, createPermission, readPermission, sizeOfPermission, writePermission } from "./auth.ts";
 
 /** Open: other numbers survive decoding and encoding. */
@@ -969,8 +969,7 @@ export function writeRequestOp(message: RequestOp, buf: Uint8Array, pos: number)
     }
     case "requestTxn": {
       buf[pos++] = 34;
-      pos = writeVarint(buf, pos, sizeOfTxnRequest(message.value));
-      pos = writeTxnRequest(message.value, buf, pos);
+      pos = writeLengthBefore(buf, pos, writeTxnRequest(message.value, buf, pos + 1));
       break;
     }
   }
@@ -1350,13 +1349,11 @@ export function writeTxnRequest(message: TxnRequest, buf: Uint8Array, pos: numbe
   }
   for (const item of message.success) {
     buf[pos++] = 18;
-    pos = writeVarint(buf, pos, sizeOfRequestOp(item));
-    pos = writeRequestOp(item, buf, pos);
+    pos = writeLengthBefore(buf, pos, writeRequestOp(item, buf, pos + 1));
   }
   for (const item of message.failure) {
     buf[pos++] = 26;
-    pos = writeVarint(buf, pos, sizeOfRequestOp(item));
-    pos = writeRequestOp(item, buf, pos);
+    pos = writeLengthBefore(buf, pos, writeRequestOp(item, buf, pos + 1));
   }
   return pos;
 }

@@ -115,6 +115,16 @@ export function sizeOfLengthAnd(size: number): number {
   return sizeOfVarint(size) + size;
 }
 
+/**
+ * Writes at `pos` the length of the submessage in `buf[pos + 1, end)`, which is moved if the length
+ * takes more than one byte. Returns its new end.
+ */
+export function writeLengthBefore(buf: Uint8Array, pos: number, end: number): number {
+  const length = end - pos - 1;
+  if (length >= 0x80) buf.copyWithin(pos + sizeOfVarint(length), pos + 1, end);
+  return writeVarint(buf, pos, length) + length;
+}
+
 /** Size of packed numbers, including their length. */
 export function sizeOfPacked(values: readonly number[]): number {
   return sizeOfLengthAnd(packedLength(values));
