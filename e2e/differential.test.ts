@@ -6,12 +6,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { Member, ours, upstream, withoutUpstream } from "@etcd-ts/harness";
-import {
-  createWatchCancelRequest,
-  createWatchCreateRequest,
-  type RangeRequest,
-  type WatchRequest,
-} from "@etcd-ts/proto";
+import { createWatchCancelRequest, createWatchCreateRequest, type WatchRequest } from "@etcd-ts/proto";
 import { RequestSource, type UnaryRequest } from "./differential-requests.ts";
 import { ComparedServer, type WatchCall } from "./differential-server.ts";
 
@@ -39,10 +34,7 @@ class Comparison {
 
   /** Makes calls, and no watches. */
   async call(times: number): Promise<void> {
-    for (let i = 0; i < times; i++) {
-      const request = this.#source.next();
-      if (!hasReversedRange(request.request)) await this.#call(request);
-    }
+    for (let i = 0; i < times; i++) await this.#call(this.#source.next());
   }
 
   async run(steps: number): Promise<void> {
@@ -115,18 +107,6 @@ class Comparison {
       );
     }
   }
-}
-
-/**
- * Whether a range ends before its first key. It holds no key, and whether the original refuses it
- * depends on the order in which rights were granted.
- */
-function hasReversedRange(request: unknown): boolean {
-  if (typeof request !== "object" || request === null || request instanceof Uint8Array) return false;
-  const { key, rangeEnd } = request as Partial<RangeRequest>;
-  const hasEnd = rangeEnd !== undefined && rangeEnd.length > 0 && !Buffer.from([0]).equals(rangeEnd);
-  if (key !== undefined && hasEnd && Buffer.compare(rangeEnd, key) < 0) return true;
-  return Object.values(request).some(hasReversedRange);
 }
 
 function describeRequest(request: unknown): string {

@@ -25,7 +25,8 @@ import {
   type Status,
 } from "@etcd-ts/proto";
 import { type Backend, type BucketName, KEY_BYTES_MAX } from "@etcd-ts/storage";
-import { type KeyRange, KeyRangeSet, keyRange } from "./key-range-set.ts";
+import { type KeyRange, KeyRangeSet, keyRange, type TieOrder } from "./key-range-set.ts";
+import { insertByKey } from "./permission-order.ts";
 import { placeOf, SortedNames } from "./sorted-names.ts";
 
 /**
@@ -75,8 +76,11 @@ export class AuthStore {
   private revisionNow = 0;
   private readonly backend: Backend;
   private readonly listener: AuthListener;
+  private readonly tieOrder: () => TieOrder;
 
-  constructor(backend: Backend, listener: AuthListener) {
+  /** `tieOrder` affects apply, so it must depend on replicated state only. */
+  constructor(backend: Backend, listener: AuthListener, tieOrder: () => TieOrder = () => "end") {
+    this.tieOrder = tieOrder;
     this.backend = backend;
     this.listener = listener;
   }
@@ -178,8 +182,8 @@ export class AuthStore {
     if (known !== undefined) return known;
     const permissions = user.roles.flatMap((role) => this.roles.get(role)?.keyPermission ?? []);
     const rights = {
-      read: rangesOf(permissions, PermissionType.READ),
-      write: rangesOf(permissions, PermissionType.WRITE),
+      read: rangesOf(permissions, PermissionType.READ, this.tieOrder),
+      write: rangesOf(permissions, PermissionType.WRITE, this.tieOrder),
     };
     this.rights.set(name, rights);
     return rights;
@@ -315,13 +319,7 @@ export class AuthStore {
     const order = (at: number) => compareBytes(held[at]!.key, permission.key);
     const at = firstIndex(held.length, (at) => order(at) >= 0);
     const isSame = at < held.length && isSameRange(held[at]!, permission);
-    const keyPermission = isSame
-      ? held.with(at, copyOf(permission))
-      : held.toSpliced(
-          firstIndex(held.length, (at) => order(at) > 0),
-          0,
-          copyOf(permission),
-        );
+    const keyPermission = isSame ? held.with(at, copyOf(permission)) : insertByKey(held, copyOf(permission));
     this.putRole(name, { ...role, keyPermission });
     return undefined;
   }
@@ -375,11 +373,18 @@ function hasRole(user: AuthUser, role: string): boolean {
   return user.roles.includes(role);
 }
 
-function rangesOf(permissions: readonly Permission[], type: PermissionType): KeyRangeSet {
+function rangesOf(
+  permissions: readonly Permission[],
+  type: PermissionType,
+  tieOrder: () => TieOrder,
+): KeyRangeSet {
   const granted = permissions.filter(
     ({ permType }) => permType === type || permType === PermissionType.READWRITE,
   );
-  return new KeyRangeSet(granted.map(({ key, rangeEnd }) => keyRange(key, rangeEnd)));
+  return new KeyRangeSet(
+    granted.map(({ key, rangeEnd }) => keyRange(key, rangeEnd)),
+    tieOrder,
+  );
 }
 
 /** Whether the permission names a key, or a range that is not empty. */

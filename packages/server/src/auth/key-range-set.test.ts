@@ -23,7 +23,7 @@ test("a request without end needs a range without end", () => {
   assert.equal(new KeyRangeSet([range("b", "\0")]).covers(range("a", "\0")), false);
 });
 
-test("a range that ends at its first key counts as that key, and one that ends before it as all keys", () => {
+test("a range that ends at its first key counts as that key, and a reversed one as in upstream", () => {
   const set = new KeyRangeSet([range("b", "d"), range("x", "\0")]);
   const covered = (end: (key: string) => string) =>
     ["a", "b", "c", "d", "y"].filter((key) => set.covers(range(key, end(key))));
@@ -33,8 +33,15 @@ test("a range that ends at its first key counts as that key, and one that ends b
   );
   assert.deepEqual(
     covered(() => "A"),
-    ["y"],
+    ["b", "c"],
   );
+});
+
+test("a reversed range is checked by the rule of the cluster's version", () => {
+  const granted = [range("b", "c"), range("b", "z"), range("b", "d")];
+  assert.equal(new KeyRangeSet(granted, () => "insertion").covers(range("x", "a")), true);
+  assert.equal(new KeyRangeSet(granted, () => "end").covers(range("x", "a")), false);
+  assert.equal(new KeyRangeSet(granted, () => "end").covers(range("x", "c")), true);
 });
 
 test("a set covers a range exactly when it covers each key in it", () => {

@@ -94,7 +94,9 @@ export class StateRestore {
     this.alarms = new AlarmStore(this.backend);
     this.logins = settings.logins ?? defaultLogins(settings.random);
     this.logins.onReset();
-    this.auth = new AuthStore(this.backend, this.logins);
+    this.auth = new AuthStore(this.backend, this.logins, () =>
+      isBelow(this.membership.version ?? "3.0.0", "3.7.0") ? "insertion" : "end",
+    );
     this.lessor = new Lessor(leaseStorage(this.backend), this.lessorOptions());
     this.restoreSmallBuckets();
     if (membership !== undefined) this.membership.become(membership);
