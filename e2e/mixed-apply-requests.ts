@@ -12,6 +12,7 @@ import {
   type Method,
   messageDescriptors,
   Reader,
+  SortTarget,
 } from "@etcd-ts/proto";
 import { latin1, type RequestSource, type UnaryRequest } from "./differential-requests.ts";
 import { VARINT, varint } from "./plain-message.ts";
@@ -51,6 +52,7 @@ export function adminRequest(source: RequestSource): UnaryRequest {
     [2, requestOf(auth.userChangePassword, { name: user, password: source.once(4) ? "" : PASSWORD })],
     [8, requestOf(auth.userGrantRole, { user, role })],
     [6, requestOf(auth.userRevokeRole, { name: user, role })],
+    [2, withInvalidName(source.pick<Method>([auth.roleGet, auth.roleDelete, auth.userDelete]))],
     [10, requestOf(auth.authEnable, {})],
     [1, requestOf(auth.authDisable, {})],
     [1, requestOf(alarm, { action: 1, ...noSpace })],
@@ -59,8 +61,27 @@ export function adminRequest(source: RequestSource): UnaryRequest {
   return source.pick(weighted.flatMap(([weight, request]) => Array<UnaryRequest>(weight).fill(request)));
 }
 
+/** A request whose first field is a string that is not UTF-8. */
+export function withInvalidName({ path }: Method): UnaryRequest {
+  return { path, request: {}, bytes: Uint8Array.of(0x0a, 1, 0xff) };
+}
+
+/** A KV, lease or hash request, with only the sort targets that all releases define. */
+export function dataRequest(source: RequestSource): UnaryRequest {
+  if (source.once(4)) return permissionProbe(source);
+  const isPortable = (value: unknown): boolean =>
+    typeof value !== "object" ||
+    value === null ||
+    value instanceof Uint8Array ||
+    Object.entries(value).every(([name, inner]) =>
+      name === "sortTarget" ? inner <= SortTarget.VALUE : isPortable(inner),
+    );
+  const next = source.next();
+  return isPortable(next.request) ? next : dataRequest(source);
+}
+
 /** A put that takes effect only if the user may read a random range. It makes that decision visible. */
-export function permissionProbe(source: RequestSource): UnaryRequest {
+function permissionProbe(source: RequestSource): UnaryRequest {
   const { txn, put, range } = KVService.methods;
   const read = { ...range.request.create(), key: source.key(), rangeEnd: source.key() };
   const write = { ...put.request.create(), key: source.key(), value: latin1("probe") };

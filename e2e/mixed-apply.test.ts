@@ -19,12 +19,13 @@ import { RequestSource, type UnaryRequest } from "./differential-requests.ts";
 import { ComparedServer } from "./differential-server.ts";
 import {
   adminRequest,
+  dataRequest,
   nonCanonical,
   PASSWORD,
-  permissionProbe,
   ROLES,
   requestOf,
   USERS,
+  withInvalidName,
 } from "./mixed-apply-requests.ts";
 
 const SEED = Number(process.env.ETCD_TS_SEED ?? 1);
@@ -66,12 +67,13 @@ class Fuzzer {
       await this.asRoot(server, auth.userGrantRole, { user, role: roles[i]! });
     }
     await this.asRoot(server, auth.authEnable, {});
+    await this.send(this.servers[1], "ann", withInvalidName(auth.roleAdd));
   }
 
   async step(): Promise<void> {
     const { source, counts } = this;
     const isAdmin = source.once(4);
-    const plain = isAdmin ? adminRequest(source) : source.once(4) ? permissionProbe(source) : source.next();
+    const plain = isAdmin ? adminRequest(source) : dataRequest(source);
     const request = source.once(3) ? nonCanonical(source, plain) : plain;
     const isRoot = isAdmin ? !source.once(10) : source.once(3);
     const user = isRoot ? "root" : source.once(20) ? "nobody" : source.pick(USERS);

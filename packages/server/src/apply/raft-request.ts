@@ -9,6 +9,8 @@ import {
   createMembershipAttributes,
   decodeInternalRaftRequest,
   decodeV2Request,
+  INVALID_UTF8,
+  type InternalRaftRequest,
   ProtoError,
   type RaftCommand,
   RaftRequestField,
@@ -25,6 +27,8 @@ export type RaftRequest = RaftCommand & {
    */
   readonly username?: string;
   readonly authRevision?: number;
+  /** The entry adds a user or role whose name is not UTF-8. See {@link withInvalidName}. */
+  readonly addsInvalidName?: boolean;
 };
 
 /** A request as it is stored in the log. */
@@ -40,10 +44,12 @@ export class MalformedEntryError extends Error {
 }
 
 export function decodeRaftRequest(data: Uint8Array, index: number): LoggedRequest {
+  let envelope: InternalRaftRequest | undefined;
   try {
+    envelope = decodeInternalRaftRequest(data);
     // Every entry from another member is decoded here. A spread object would cost more than the
     // decoding.
-    const { idLo, idHi, username, authRevision, field, body } = decodeInternalRaftRequest(data);
+    const { idLo, idHi, username, authRevision, field, body } = envelope;
     if (field === V2_REQUEST_FIELD)
       return { idLo, idHi, username, authRevision, ...mustTranslate(body, index) };
     const request = raftRequestBodyCodecs.get(field)?.decode(body);
@@ -51,11 +57,28 @@ export function decodeRaftRequest(data: Uint8Array, index: number): LoggedReques
     return { idLo, idHi, username, authRevision, field, request } as LoggedRequest;
   } catch (cause) {
     if (!(cause instanceof ProtoError)) throw cause;
+    const substitute = cause.message === INVALID_UTF8 && envelope !== undefined && withInvalidName(envelope);
+    if (substitute) return substitute;
     throw new MalformedEntryError(
       `the entry at index ${index} of the log is not a request: ${cause.message}`,
       { cause },
     );
   }
+}
+
+/**
+ * Members before 3.7 propose auth requests whose strings are not UTF-8. No user or role has such a
+ * name, so these change nothing, and are replaced by a read. The exception is a permitted request
+ * to add one, which cannot be applied.
+ */
+function withInvalidName({ idLo, idHi, username, field }: InternalRaftRequest): LoggedRequest | undefined {
+  const isAuth = Object.entries(RaftRequestField).some(
+    ([name, number]) => number === field && name.startsWith("auth"),
+  );
+  if (!isAuth) return undefined;
+  const addsInvalidName = field === RaftRequestField.authUserAdd || field === RaftRequestField.authRoleAdd;
+  // Listing roles needs the same permission as adding one.
+  return { idLo, idHi, username, field: RaftRequestField.authRoleList, request: {}, addsInvalidName };
 }
 
 /**

@@ -42,7 +42,7 @@ import type { Proposal } from "../proposal/proposal.ts";
 import type { Answers, Headers } from "./answers.ts";
 import { type AuthCommand, type AuthContext, applyAuthRequest } from "./auth-request.ts";
 import { costOf } from "./quota.ts";
-import type { RaftRequest } from "./raft-request.ts";
+import { MalformedEntryError, type RaftRequest } from "./raft-request.ts";
 import { settle, settleWithError, settleWithHeader, statusOfStoreError, tooLargeToSend } from "./settle.ts";
 
 export interface RequestContext extends AuthContext {
@@ -115,6 +115,10 @@ export function applyRequest(
   if (request.field === RaftRequestField.leaseRevoke) return applyLeaseRevocation(context, request, proposal);
   const task = writeTaskOf(context, request, proposal);
   if (task !== undefined) return { task, request, proposal, overQuota };
+  if (request.addsInvalidName)
+    throw new MalformedEntryError(
+      `the entry at index ${context.applyingIndex} adds a user or role with text that is not UTF-8`,
+    );
   const succeeded = applyOther(context, request, proposal, overQuota);
   context.metrics.applies.add(request.field, succeeded);
   return undefined;
