@@ -13,6 +13,7 @@ import {
   messageDescriptors,
   Reader,
   SortTarget,
+  type TxnRequest,
 } from "@etcd-ts/proto";
 import { latin1, type RequestSource, type UnaryRequest } from "./differential-requests.ts";
 import { VARINT, varint } from "./plain-message.ts";
@@ -66,8 +67,11 @@ export function withInvalidName({ path }: Method): UnaryRequest {
   return { path, request: {}, bytes: Uint8Array.of(0x0a, 1, 0xff) };
 }
 
-/** A KV, lease or hash request, with only the sort targets that all releases define. */
-export function dataRequest(source: RequestSource): UnaryRequest {
+/**
+ * A KV, lease or hash request, with only the sort targets that all releases define. Without
+ * `readsHistory`, the top-level ranges of a txn name no revision (see docs/DIFFERENCES.md).
+ */
+export function dataRequest(source: RequestSource, readsHistory: boolean): UnaryRequest {
   if (source.once(4)) return permissionProbe(source);
   const isPortable = (value: unknown): boolean =>
     typeof value !== "object" ||
@@ -77,7 +81,13 @@ export function dataRequest(source: RequestSource): UnaryRequest {
       name === "sortTarget" ? inner <= SortTarget.VALUE : isPortable(inner),
     );
   const next = source.next();
-  return isPortable(next.request) ? next : dataRequest(source);
+  const { success = [], failure = [] } = next.request as Partial<TxnRequest>;
+  const hasRevision = [...success, ...failure].some(
+    (op) => op.case === "requestRange" && op.value.revision !== 0,
+  );
+  return isPortable(next.request) && (readsHistory || !hasRevision)
+    ? next
+    : dataRequest(source, readsHistory);
 }
 
 /** A put that takes effect only if the user may read a random range. It makes that decision visible. */
