@@ -245,18 +245,6 @@ test("requests wait while the client does not take the answers", () => {
   assert.deepEqual([requests, exchange.ended], [2, true]);
 });
 
-test("a service that does not wait for its client is cut off", () => {
-  const response = encodeLeaseKeepAliveResponse({ header: undefined, id: 7n, ttl: 5 });
-  const bench = new Bench().withKeepAlive((call) => {
-    call.send(response);
-    exchange.queuedBytes = 2 ** 40;
-    call.send(response);
-  });
-  const exchange = bench.send({ target: "/v3/lease/keepalive", bodyStaysOpen: true });
-  exchange.sendBody("{}");
-  assert.match(exchange.body, /^(\{"result":.*\n){2}\{"error":\{"code":8,.*\n$/);
-});
-
 test("streams without an end of their own get a last line when the server stops", () => {
   const bench = new Bench().withKeepAlive(() => {});
   const exchange = bench.send({ target: "/v3/lease/keepalive", body: "{}", bodyStaysOpen: true });

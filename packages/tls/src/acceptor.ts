@@ -79,7 +79,7 @@ export class TlsAcceptor {
     const sendAlert = required ? alertSender(socket, accepted) : undefined;
     socket.once("secure", () => {
       onHandshake?.();
-      // Outside a `tls.Server`, Node reports a corrupt record only by this event, and keeps reading.
+      // Outside a `tls.Server`, Node reports a corrupt record only by this event.
       socket.on("_tlsError", () => socket.destroy());
       this.overhead.watch(socket, accepted);
       if (!required) return finish();

@@ -1,5 +1,5 @@
 /**
- * The fields of a certificate that Node shows only as ambiguous text, or not at all (RFC 5280, 4.1).
+ * Certificate fields that Node shows only as ambiguous text, or not at all (RFC 5280, 4.1).
  * The functions take DER, and throw if it is not a certificate.
  *
  *     Certificate     := { TBSCertificate, algorithm, signature }

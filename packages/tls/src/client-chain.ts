@@ -1,7 +1,7 @@
 /**
  * Decides whether a client's certificate chain is trusted. OpenSSL verifies it, with one exception:
  * OpenSSL demands `digitalSignature` in the key usage and does not know `anyExtendedKeyUsage`.
- * Upstream reads only the extended key usage, and widely used recipes for certificates rely on that.
+ * Upstream reads only the extended key usage, and common recipes for certificates rely on that.
  */
 
 import { X509Certificate } from "node:crypto";

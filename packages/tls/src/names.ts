@@ -1,5 +1,5 @@
 /**
- * Reads the names in a certificate (RFC 5280, 4.2.1.6) and matches them by Go's rules. They are read
+ * Reads a certificate's names (RFC 5280, 4.2.1.6) and matches them by Go's rules. They are read
  * from DER: in Node's text form, a single name that contains a comma could look like two.
  *
  *     SubjectAltName := { [2] DNS name | [7] address | … } …
