@@ -16,7 +16,14 @@ export const ROOT = dirname(dirname(fileURLToPath(import.meta.url)));
 export async function setUp(say) {
   if (missingPackages(ROOT).length > 0) {
     say("installing packages (npm ci)");
-    mustRun("npm", ["ci", "--ignore-scripts", "--no-audit", "--no-fund", "--loglevel=error"]);
+    mustRun("npm", [
+      "ci",
+      "--include=dev",
+      "--ignore-scripts",
+      "--no-audit",
+      "--no-fund",
+      "--loglevel=error",
+    ]);
   }
   mustRun(process.execPath, [join("node_modules", "typescript", "bin", "tsc"), "-b"]);
   const { build } = await import("../packages/tools/dist/build/bundle.js");

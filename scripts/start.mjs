@@ -24,7 +24,7 @@ process.argv[1] = join(ROOT, "bin", "etcd");
 process.once("exit", sayWhyNot);
 const longStart = setTimeout(() => {
   say("serves no clients yet; a warning above may say why");
-}, LONG_START_MS);
+}, LONG_START_MS).unref();
 const { firstCommand, served } = createRequire(import.meta.url)("../bin/load.cjs").run("etcd");
 served.then((config) => {
   process.off("exit", sayWhyNot);
