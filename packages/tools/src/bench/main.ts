@@ -199,12 +199,12 @@ function memoryTable() {
   return markdown(head, lines);
 }
 
-/** Updates the table in the README after a run with all rows. */
+/** Updates the table in the documentation after a run with all rows. */
 function showInReadme() {
-  const path = join(ROOT, "README.md");
+  const path = join(ROOT, "docs", "BENCHMARKS.md");
   const [before, rest] = readFileSync(path, "utf8").split(TABLE_BEGINS);
   const after = rest?.split(TABLE_ENDS)[1];
-  if (after === undefined) fail(`README.md has no ${TABLE_BEGINS} … ${TABLE_ENDS}`);
+  if (after === undefined) fail(`${path} has no ${TABLE_BEGINS} … ${TABLE_ENDS}`);
   const text = `${TABLE_BEGINS}\n${shortTableOf(results)}\n\n${memoryTable()}\n${TABLE_ENDS}`;
   writeFileSync(path, `${before}${text}${after}`);
 }

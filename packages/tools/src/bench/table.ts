@@ -1,4 +1,4 @@
-/** Formats the results as a Markdown table, for the terminal and for the README. */
+/** Formats the results as a Markdown table, for the terminal and for the documentation. */
 import type { LoadResult } from "./load.ts";
 import type { Row } from "./rows.ts";
 import { median, spread } from "./statistics.ts";
@@ -48,7 +48,7 @@ export function tableOf(labels: string[], results: RowResult[]) {
   return markdown(head, lines);
 }
 
-/** The README's table, with only the most important columns. */
+/** The documentation's table, with only the most important columns. */
 export function shortTableOf(results: RowResult[]) {
   const lines = results.map(({ title, target, runs }) => {
     const [first, second] = [summary(runs[0]!), summary(runs[1]!)];
