@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type ByteAccount, ByteBudget } from "./byte-budget.ts";
 
-test("a full budget cuts off the account that hoards, and others go on", () => {
+test("a full budget cuts off the account that retains most, and others go on", () => {
   const budget = new ByteBudget(100);
   const gone: string[] = [];
   const small = budget.open(() => gone.push("small"));
@@ -29,7 +29,7 @@ test("many that each hold a little forever do not cut off one that gets a lot an
   assert.ok(heavyUsers.filter(({ closed }) => closed).length < 5);
 });
 
-test("an account that asks for more than the budget is cut off itself", () => {
+test("an account that requests more than the budget is cut off itself", () => {
   const budget = new ByteBudget(100);
   const account: ByteAccount = budget.open(() => account.close());
   account.hold(101);

@@ -2,11 +2,11 @@
  * One budget of bytes for the whole process, shared by all connections.
  *
  * Each connection has an account, which counts everything that it makes the process hold:
- * incomplete requests, answers that wait to leave, bodies, inflated messages. When the budget is
+ * incomplete requests, responses that wait to leave, bodies, inflated messages. When the budget is
  * full, the account with the greatest burden is cut off: its owner ends the connection and closes
- * the account. The burden is the memory held, multiplied by its age. So a client that hoards memory
- * loses its own connection, and one that gets a large answer and takes it is served, even beside
- * many that each hold a little forever.
+ * the account. The burden is the memory held, multiplied by its age. So a client that retains
+ * memory loses its own connection, and one that gets a large response and takes it is served, even
+ * beside many that each hold a little forever.
  *
  * There is no clock: the age of memory is the number of bytes that all accounts have taken since.
  *

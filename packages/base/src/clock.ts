@@ -7,7 +7,7 @@ export interface Clock {
   turnMs(): number;
   /** Wall clock, in seconds. */
   unixSeconds(): number;
-  /** Runs `then` when the answers of this turn have been written to the sockets. */
+  /** Runs `then` when the responses of this turn have been written to the sockets. */
   afterTurn(then: () => void): void;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Items that wait, in a line for each key. The keys take turns, so that one with thousands of items
- * does not hold up the others.
+ * Items that wait, in a queue for each key. The keys take turns, so that one with thousands of
+ * items does not hold up the others.
  */
 export class FairQueue<Key, Item> {
   length = 0;
@@ -18,7 +18,7 @@ export class FairQueue<Key, Item> {
     this.length++;
   }
 
-  /** Removes and returns the next item. The line must not be empty. */
+  /** Removes and returns the next item. The queue must not be empty. */
   take(): Item {
     const [key, queue] = this.queues.entries().next().value!;
     this.queues.delete(key);

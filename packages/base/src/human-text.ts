@@ -1,4 +1,4 @@
-/** Sizes and durations as the original's log lines show them. */
+/** Sizes and durations as upstream's log lines show them. */
 
 const SIZE_UNITS = ["B", "kB", "MB", "GB", "TB", "PB", "EB"];
 const STEP = 1000;
@@ -11,7 +11,7 @@ export function humanBytes(bytes: number): string {
   return `${tenths < 100 ? (tenths / 10).toFixed(1) : wholeOf(tenths)} ${SIZE_UNITS[exponent]}`;
 }
 
-/** Rounds halves to the even neighbour, as the original does. */
+/** Rounds halves to the even neighbour, as upstream does. */
 function wholeOf(tenths: number): number {
   const below = Math.floor(tenths / 10);
   const rest = tenths - below * 10;

@@ -1,5 +1,5 @@
 /**
- * Bytes that have arrived and are not used yet. Lines and pieces are taken from the front.
+ * Bytes that have arrived and are not used yet. Lines and chunks are taken from the front.
  *
  * If nothing is waiting, which is nearly always the case, a chunk is used in place. Otherwise it is
  * copied behind the waiting bytes, into a buffer that doubles when full. So a line that arrives
@@ -17,7 +17,7 @@ export class InputBuffer {
   private end = 0;
   /** There is no newline between `start` and this position. */
   private searched = 0;
-  /** `bytes` was allocated here, so there may be room behind `end`. */
+  /** `bytes` was allocated here, so there may be capacity after `end`. */
   private owned = false;
 
   get length(): number {
@@ -43,7 +43,7 @@ export class InputBuffer {
    * Returns a line without its newline, one character a byte. Undefined if there is no newline yet.
    */
   takeLine(): string | undefined {
-    // There can be unused room behind `end`, with arbitrary contents.
+    // There can be unused capacity after `end`, with arbitrary contents.
     const filled = this.end === this.bytes.length ? this.bytes : this.bytes.subarray(0, this.end);
     const newline = filled.indexOf(NEWLINE, this.searched);
     this.searched = newline < 0 ? this.end : newline + 1;
@@ -90,7 +90,7 @@ export class InputBuffer {
     this.owned = owned;
   }
 
-  /** Moves the bytes to a buffer with room for `more`. */
+  /** Moves the bytes to a buffer with space for `more`. */
   private move(more: number): void {
     const { length } = this;
     const searched = this.searched - this.start;

@@ -1,5 +1,5 @@
 /**
- * Runs long work in small steps: the input of connections, long answers, long sequences of
+ * Runs long work in small steps: the input of connections, long responses, long sequences of
  * requests. All of them take turns, and after some time the event loop continues, so that other
  * work need not wait.
  */

@@ -75,7 +75,7 @@ export function tryFlock(descriptor: number, kind: "exclusive" | "shared"): bool
 
 /**
  * Takes an open-file-description lock on the whole file. Returns false if another open file has it.
- * Only Linux has these locks; elsewhere this is `flock(2)`, as in the original.
+ * Only Linux has these locks; elsewhere this is `flock(2)`, as in upstream etcd.
  */
 export function tryOpenFileLock(descriptor: number): boolean {
   if (process.platform !== "linux") return tryFlock(descriptor, "exclusive");

@@ -10,7 +10,7 @@ export function startThread(file: URL, options: WorkerOptions): Worker {
 }
 
 /**
- * A thread cannot start while the process is in a folder that has been removed. No relative path
+ * A thread cannot start while the process is in a directory that has been removed. No relative path
  * leads anywhere from there, so the process can as well be in another one.
  */
 function leaveRemovedDirectory(): void {

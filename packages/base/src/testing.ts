@@ -19,9 +19,9 @@ export interface FuzzTarget<T> {
   /** Valid inputs, from which the search starts. */
   seeds(): Iterable<Uint8Array>;
   /**
-   * Reads what a stranger sent or a broken disk returned. Returns undefined if the code refused it
-   * in the documented way. Any other exception is a finding, and so is a read that takes long or
-   * much memory.
+   * Reads what an untrusted client sent or a broken disk returned. Returns undefined if the code
+   * rejected it in the documented way. Any other exception is a finding, and so is a read that
+   * takes long or much memory.
    */
   read(bytes: Buffer): T | undefined;
   /**

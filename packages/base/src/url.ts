@@ -1,7 +1,7 @@
 /**
  * Addresses that members listen on and advertise: `http://host:port`, `https://host:port`,
  * `unix://…`, `unixs://…`, in lists separated by commas. Texts that Node's URL parser would correct
- * are refused, with the original's error texts. Accepted texts keep their spelling, because member
+ * are rejected, with upstream's error texts. Accepted texts keep their spelling, because member
  * ids are hashes of them.
  */
 import { bad, good, type ParseResult } from "./parse-result.ts";

@@ -54,8 +54,8 @@ function errorHeaders(status: Status): HeaderFields {
   return [JSON_TYPE, ["WWW-Authenticate", status.message]];
 }
 
-// Handles everything that is thrown while a client's request is decoded, run or answered. The gRPC
-// engine's listener logs it with its stack. Only that client gets an error.
+// Handles everything that is thrown while a request is decoded or executed, or its response is
+// written. The gRPC engine's listener logs it with its stack. Only that client gets an error.
 
 /** Without a listener, errors are thrown again. */
 export type FaultListener = Pick<GrpcServerOptions, "onUnexpected">;

@@ -32,7 +32,7 @@ class Wire extends Duplex {
     done();
   }
 
-  /** Delivers `count` frames in one piece. Their mask is zero. */
+  /** Delivers `count` frames in one chunk. Their mask is zero. */
   receive(opcode: number, text: string, count = 1): void {
     const frame = Buffer.from([opcode, 0x80 | text.length, 0, 0, 0, 0, ...Buffer.from(text)]);
     this.push(Buffer.concat(Array<Buffer>(count).fill(frame)));
@@ -43,7 +43,7 @@ class Wire extends Duplex {
   }
 }
 
-/** A socket with keep-alive requests, which are answered at once. */
+/** A socket with keep-alive requests, which are served at once. */
 function keepAliveSocket() {
   const server = new GrpcServer({ maxReceiveMessageBytes: 1000 });
   const response = encodeLeaseKeepAliveResponse({ header: undefined, id: 7n, ttl: 5 });
@@ -66,7 +66,7 @@ for (const [what, opcode, text, response] of [
   ["pings", PING, "", PONG],
   ["requests", TEXT, "{}", TEXT],
 ] as const) {
-  test(`${what} that come in one piece are answered over many turns`, async () => {
+  test(`${what} that come in one chunk are served over many turns`, async () => {
     const { socket } = keepAliveSocket();
     socket.receive(opcode, text, 300);
     for (let scheduler = 0; scheduler < 5; scheduler++) await nextTurn();

@@ -1,7 +1,7 @@
 /**
  * WebSockets on the gateway's paths. Each incoming message has JSON requests, and each outgoing one
- * has a result or an error line. A call with one answer waits for the end of its requests, like in
- * the original. A WebSocket ends only when it closes, so the client can only get errors in the
+ * has a result or an error line. A call with one response waits for the end of its requests, as in
+ * upstream etcd. A WebSocket ends only when it closes, so the client can only get errors in the
  * request itself.
  */
 
@@ -41,7 +41,7 @@ export class GatewaySockets {
       clientTracking: false,
       perMessageDeflate: false,
       autoPong: false,
-      // Handles one message or ping in each turn. A piece of 64 KiB can contain thousands of them,
+      // Handles one message or ping in each turn. A chunk of 64 KiB can contain thousands of them,
       // and other work must get a turn.
       allowSynchronousEvents: false,
       maxPayload,
@@ -51,7 +51,7 @@ export class GatewaySockets {
     });
   }
 
-  /** `exchange` is the handshake. The upgrade answers it. */
+  /** `exchange` is the handshake. The upgrade is its response. */
   accept(exchange: Exchange, url: RequestUrl, { socket, firstBytes }: TakenSocket): void {
     this.sockets.handleUpgrade(handshakeOf(exchange), socket, firstBytes, (ws) => {
       const transport = new WebSocketTransport(ws, socket, exchange);
@@ -80,7 +80,7 @@ export class GatewaySockets {
 
   /**
    * The request is checked as it arrives. The call itself is never made: the request ends only with
-   * the connection, and then it is too late for an answer.
+   * the connection, and then it is too late for a response.
    */
   private awaitEnd(transport: WebSocketTransport, call: GatewayCall): void {
     const reader = new RequestReader(this.gateway.requestForm(call));
@@ -173,13 +173,13 @@ class WebSocketTransport implements StreamTransport {
     return this.queuedBytes <= SOCKET_QUEUE_BYTES;
   }
 
-  /** Ends the connection without a closing handshake, like the original. */
+  /** Ends the connection without a closing handshake, like upstream. */
   end(status: Status): void {
     if (status.code === Code.OK) this.ws.terminate();
     else this.endWith(errorLine(status));
   }
 
-  /** Answers an error without a call. */
+  /** Responds with an error without a call. */
   reject(status: Status): void {
     this.endWith(errorJson(status));
   }

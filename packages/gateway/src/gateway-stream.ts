@@ -1,6 +1,6 @@
 /**
- * A streaming call. Each request reaches the service when it arrives, and answers are sent as
- * lines. HTTP and WebSockets use the same code with different carriers.
+ * A streaming call. Each request reaches the service when it arrives, and responses are sent as
+ * lines. HTTP and WebSockets use the same code with different transports.
  */
 
 import type { ByteAccount, SliceScheduler } from "@etcd-ts/base";
@@ -189,15 +189,15 @@ export class GatewayStream implements BodyListener, JsonTarget, OpenEndedCall, R
 }
 
 /**
- * Sends a stream's lines as the answer to an HTTP request. The answer begins with the first line,
- * so that a call that fails at once can have the HTTP status of its error.
+ * Sends a stream's lines as the response to an HTTP request. The response begins with the first
+ * line, so that a call that fails at once can have the HTTP status of its error.
  */
 export class HttpStreamTransport implements StreamTransport {
   private readonly exchange: Exchange;
   private readonly headers: HeaderFields;
   private isBegun = false;
 
-  /** `headers` are for an answer with lines. */
+  /** `headers` are for a response with lines. */
   constructor(exchange: Exchange, headers: HeaderFields) {
     this.exchange = exchange;
     this.headers = headers;

@@ -69,7 +69,7 @@ class Bench {
   }
 }
 
-test("a unary call is made in the process and answered on one line", () => {
+test("a unary call is made in the process and its response is one line", () => {
   const bench = new Bench().withRange();
   const exchange = bench.send({ body: '{"key":"YWI="}' });
   assert.deepEqual([exchange.status, exchange.body], [200, '{"count":"2"}']);
@@ -145,7 +145,7 @@ test("a deadline that has passed is not tried", () => {
   );
 });
 
-test("a stream takes all requests of the body and answers line by line", () => {
+test("a stream takes all requests of the body and responds line by line", () => {
   const response = encodeLeaseKeepAliveResponse({ header: undefined, id: 7n, ttl: 5 });
   const bench = new Bench().withKeepAlive((call) => call.send(response));
   const exchange = bench.send({
@@ -170,7 +170,7 @@ test("a stream that fails says so: by its status before the first message, by a 
   assert.match(second.body, /\n\{"error":\{"code":14,"message":"gone"\}\}\n$/);
 });
 
-test("requests of a stream are answered as they come", () => {
+test("requests of a stream are served as they come", () => {
   const response = encodeLeaseKeepAliveResponse({ header: undefined, id: 7n, ttl: 5 });
   const bench = new Bench().withKeepAlive((call) => call.send(response));
   const exchange = bench.send({
@@ -186,7 +186,7 @@ test("requests of a stream are answered as they come", () => {
   assert.equal(exchange.ended, true);
 });
 
-test("a stream without any request that has nothing to say is told what is wrong with its body", async () => {
+test("a stream without any request that has no response reports the error in its body", async () => {
   for (const body of ["x", '{"ID":']) {
     const bench = new Bench().withSilentStream();
     const exchange = bench.send({ target: "/v3/lease/keepalive", body });
@@ -197,7 +197,7 @@ test("a stream without any request that has nothing to say is told what is wrong
   }
 });
 
-test("a stream that ends without any request, at the end of the turn, has nothing to tell", async () => {
+test("a stream that ends without any request, at the end of the turn, has nothing to report", async () => {
   const bench = new Bench();
   bench.server.addStream(LeaseService.methods.leaseKeepAlive.path, (call) => ({
     onMessage() {},
@@ -212,7 +212,7 @@ test("a stream that ends without any request, at the end of the turn, has nothin
   assert.deepEqual([exchange.status, exchange.body], [200, ""]);
 });
 
-test("thousands of requests in one piece are read over many turns", async () => {
+test("thousands of requests in one chunk are read over many turns", async () => {
   let requests = 0;
   const bench = new Bench().withKeepAlive(() => requests++);
   const exchange = bench.send({ target: "/v3/lease/keepalive", body: "{}".repeat(5000) });
@@ -231,7 +231,7 @@ test("a long request is read over many turns", async () => {
   assert.deepEqual([requests, exchange.ended], [1, true]);
 });
 
-test("requests wait while the client does not take the answers", () => {
+test("requests wait while the client does not take the responses", () => {
   const response = encodeLeaseKeepAliveResponse({ header: undefined, id: 7n, ttl: 5 });
   let requests = 0;
   const bench = new Bench().withKeepAlive((call) => {
@@ -253,7 +253,7 @@ test("streams without an end of their own get a last line when the server stops"
   assert.deepEqual([exchange.status, exchange.ended], [503, true]);
 });
 
-test("what is thrown on the way costs that call, and is told once", () => {
+test("what is thrown on the way costs that call, and is reported once", () => {
   const fault = new Error("a fault of ours");
   const fail = (): never => {
     throw fault;
@@ -267,13 +267,13 @@ test("what is thrown on the way costs that call, and is told once", () => {
     }
   };
   const faulty: Record<string, (bench: Bench) => FakeExchange> = {
-    "an answer that cannot be printed": (bench) => {
+    "a response that cannot be printed": (bench) => {
       bench.server.addUnary(KVService.methods.range.path, (call) =>
         call.respond(Buffer.from([0x0d, 1, 2, 3, 4])),
       );
       return bench.send({ body: "{}" });
     },
-    "a service with one answer": (bench) => {
+    "a service with one response": (bench) => {
       bench.server.addUnary(KVService.methods.range.path, fail);
       return bench.send({ body: "{}" });
     },
@@ -308,7 +308,7 @@ test("text mode by a query parameter or a header", () => {
   );
 });
 
-test("over TLS the answer carries the headers of the original's inner call", () => {
+test("over TLS the response carries the headers of upstream's inner call", () => {
   const exchange = new Bench().withRange().send({ tls: true, body: '{"key":"YQ=="}' });
   assert.equal(exchange.headers["Grpc-Metadata-Trailer"], "x");
 });

@@ -39,7 +39,7 @@ const SUCCESS_HEADERS: HeaderFields = [JSON_TYPE, ["Grpc-Metadata-Content-Type",
 export interface GatewayParts {
   readonly server: Router;
   /**
-   * Headers of answers on a TLS port that also serves gRPC. In the original, the gateway's inner
+   * Headers of responses on a TLS port that also serves gRPC. In upstream etcd, the gateway's inner
    * call passes through its HTTP server, which adds them.
    */
   readonly tlsHeaders: HeaderFields;
@@ -53,7 +53,7 @@ export interface GatewayCall {
   readonly textMode: boolean;
 }
 
-/** The error text of the original's gateway when the server behind it stops. */
+/** The error text of upstream's gateway when the server behind it stops. */
 const STOPPED: Status = { code: Code.Unavailable, message: "error reading from server: EOF" };
 
 export class Gateway {
@@ -92,7 +92,7 @@ export class Gateway {
   }
 
   /**
-   * Returns undefined if this process does not serve the method. The carrier has the error then.
+   * Returns undefined if this process does not serve the method. The transport has the error then.
    */
   openStream(transport: StreamTransport, call: GatewayCall, lineEnd: "" | "\n"): GatewayStream | undefined {
     const { server } = this.parts;
@@ -132,7 +132,7 @@ export class Gateway {
     return { code: Code.Unimplemented, message: this.parts.server.unknownText(route.path) };
   }
 
-  /** Headers of an answer with a message or lines. */
+  /** Headers of a response with a message or lines. */
   successHeaders({ tls }: Exchange): HeaderFields {
     return tls ? [...SUCCESS_HEADERS, ...this.parts.tlsHeaders] : SUCCESS_HEADERS;
   }
@@ -188,7 +188,7 @@ const TIMEOUT_MS_MIN = 0.01;
 const DEADLINE_EXCEEDED: Status = { code: Code.DeadlineExceeded, message: "context deadline exceeded" };
 
 /**
- * An HTTP request for a call with one answer. A long answer is sent in pieces, as fast as the
+ * An HTTP request for a call with one response. A long response is sent in chunks, as fast as the
  * client reads it.
  */
 class UnaryExchange implements JsonTarget {
@@ -261,7 +261,7 @@ class UnaryExchange implements JsonTarget {
     writer.end();
   }
 
-  // ---- the target of a long answer --------------------------------------------------------------
+  // ---- the target of a long response ------------------------------------------------------------
 
   get account(): ByteAccount {
     return this.exchange.account;
@@ -282,7 +282,7 @@ const EMPTY = Buffer.alloc(0);
 
 /**
  * Reads the single request in an HTTP body. Everything behind it is ignored. An empty body is an
- * empty message. An invalid request is answered here.
+ * empty message. An invalid request is rejected here.
  */
 export class SingleRequestReader implements BodyListener {
   private readonly exchange: Exchange;

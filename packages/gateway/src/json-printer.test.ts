@@ -33,7 +33,7 @@ function shown(chunks: readonly string[]): Shown {
   return JSON.parse(text.slice(1, -1));
 }
 
-test("a long answer comes in pieces of bounded length", () => {
+test("a long response comes in chunks of bounded length", () => {
   const values = [Buffer.alloc(1_000_000, 1), Buffer.alloc(0), Buffer.alloc(49_153, 2), Buffer.alloc(5, 3)];
   const chunks = print([rangeOf(values)]);
   assert.ok(chunks.length > 15);
@@ -55,7 +55,7 @@ test("long text is not cut within a character", () => {
   assert.deepEqual(kvs[1]?.value, { base64: Buffer.alloc(100_000, 0xff).toString("base64") });
 });
 
-test("it does not matter in which parts the answer lies", () => {
+test("it does not matter in which parts the response lies", () => {
   const response = rangeOf([Buffer.from("one"), Buffer.alloc(300, 7), Buffer.from("three")]);
   const whole = print([response]);
   const cuts = fc.array(fc.integer({ min: 0, max: response.length }), { maxLength: 8 });

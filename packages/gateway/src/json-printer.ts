@@ -4,7 +4,7 @@
  * out. In text mode, bytes that are valid UTF-8 are printed as text, and others as
  * `{"base64": "..."}`.
  *
- * The text is produced in pieces of limited length, each one when it is requested. This requires
+ * The text is produced in chunks of limited length, each one when it is requested. This requires
  * that the fields come in the order of their declaration; all services send them so.
  */
 
@@ -19,7 +19,7 @@ export interface PrintForm {
   readonly textMode: boolean;
   /** Whether the text must be safe within HTML. */
   readonly htmlSafe: boolean;
-  /** The text before the answer. `after` is the text behind it. */
+  /** The text before the response. `after` is the text behind it. */
   readonly before: string;
   readonly after: string;
 }
@@ -27,7 +27,7 @@ export interface PrintForm {
 /** A message that is being printed. */
 interface Frame {
   readonly plan: MessagePlan;
-  /** Its end in the whole answer. */
+  /** Its end in the whole response. */
   readonly end: number;
   /** Index of the last printed field. −1: none. */
   lastField: number;
@@ -35,7 +35,7 @@ interface Frame {
   inList: boolean;
 }
 
-/** Bytes that are too long for one piece. */
+/** Bytes that are too long for one chunk. */
 interface LongValue {
   readonly bytes: Buffer;
   readonly isText: boolean;
@@ -64,12 +64,12 @@ export class JsonPrinter {
     this.frame = { plan: form.plan, end: this.source.length, lastField: -1, inList: false };
   }
 
-  /** How many bytes of the answer are not printed yet. */
+  /** How many bytes of the response are not printed yet. */
   get heldBytes(): number {
     return this.source.length - this.source.position;
   }
 
-  /** Returns the next piece: about `CHUNK_CHARACTERS` long, or the rest. */
+  /** Returns the next chunk: about `CHUNK_CHARACTERS` long, or the rest. */
   next(): string {
     let json = this.isBegun ? "" : `${this.form.before}{`;
     this.isBegun = true;
@@ -93,7 +93,7 @@ export class JsonPrinter {
       if (planned === undefined || (value === 0 && planned.field.oneof === undefined)) return "";
       return this.label(planned) + scalarText(planned, value);
     }
-    assert((tag & 7) === BYTES, "answers hold varints and bytes only");
+    assert((tag & 7) === BYTES, "responses hold varints and bytes only");
     const length = Number(source.varint());
     if (planned === undefined || (length === 0 && hasDefault(planned))) {
       source.take(length);
@@ -126,7 +126,7 @@ export class JsonPrinter {
     if (type === "message") return this.beginMessage(planned.message!, length);
     const bytes = this.source.take(length);
     if (type === "string") return this.quote(bytes.utf8Slice(0, length));
-    assert(type === "bytes", "answers hold no packed numbers");
+    assert(type === "bytes", "responses hold no packed numbers");
     const isText = this.form.textMode && isUtf8(bytes);
     const [opening, closing] = this.form.textMode && !isText ? ['{"base64":"', '"}'] : ['"', '"'];
     if (length > SLICE_BYTES) {
@@ -200,7 +200,7 @@ const LOW_BITS = 49n;
 
 /**
  * Reads protobuf from several parts of memory as if they were one. Parts that have been read are
- * released, so a long answer frees its memory while it is sent.
+ * released, so a long response frees its memory while it is sent.
  */
 class PartReader {
   /** Number of bytes that were read. */

@@ -30,7 +30,7 @@ function scan(text: string, chunkBytes = Number.POSITIVE_INFINITY) {
   return { state, end, events };
 }
 
-test("tokens are told in order, with their places", () => {
+test("tokens are reported in order, with their places", () => {
   assert.deepEqual(scan(' {"a":[1,\n "ä", "b"],"c\\n":{"d":null}} garbage'), {
     state: "whole",
     end: 39,
@@ -41,7 +41,7 @@ test("tokens are told in order, with their places", () => {
   });
 });
 
-test("every value of JSON is found whole, however it is cut into pieces", () => {
+test("every value of JSON is found whole, however it is cut into chunks", () => {
   fc.assert(
     fc.property(fc.json(), fc.integer({ min: 1, max: 7 }), (text, chunkBytes) => {
       const whole = scan(text);
@@ -51,13 +51,13 @@ test("every value of JSON is found whole, however it is cut into pieces", () => 
   );
 });
 
-test("a value that is cut off anywhere is told as such, unless it is one already", () => {
+test("a value that is cut off anywhere is reported as such, unless it is one already", () => {
   const text = '{"a":[1.5e3,true,null,"x\\u00e4"],"b":{}}';
   for (let end = 1; end < text.length; end++) assert.equal(scan(text.slice(0, end)).state, "cut off");
   assert.equal(scan(" \t\r\n").state, "empty");
 });
 
-test("mistakes are told in the words of the original", () => {
+test("errors are reported with upstream's texts", () => {
   const cases: Record<string, string> = {
     '{"a":1,}': "invalid character '}' looking for beginning of object key string",
     "{'a':1}": "invalid character '\\'' looking for beginning of object key string",

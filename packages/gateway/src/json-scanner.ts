@@ -1,12 +1,12 @@
 /**
- * Scans one JSON value that arrives in pieces. It checks the grammar and reports each token once.
+ * Scans one JSON value that arrives in chunks. It checks the grammar and reports each token once.
  * It knows nothing about messages.
  *
  * Every byte is read once, and nesting needs no recursion, so the time is proportional to the size
- * for any input. Between two pieces, the scanner keeps the open brackets and the current token.
+ * for any input. Between two chunks, the scanner keeps the open brackets and the current token.
  * Both are limited.
  *
- * The messages for mistakes are the original's. Permanent.
+ * The messages for errors are upstream's. Permanent.
  */
 
 import type { JsonToken, TokenKind } from "./json-token.ts";

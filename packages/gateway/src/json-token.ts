@@ -1,5 +1,5 @@
 /**
- * The text of one JSON token. If it came in one piece, this is a view of the piece; otherwise it is
+ * The text of one JSON token. If it came in one chunk, this is a view of the chunk; otherwise it is
  * a copy. Of a string longer than `stringBytesMax`, and of a number that is too long to be valid,
  * only the length, the beginning and the end are kept.
  */
@@ -79,7 +79,7 @@ export class JsonToken implements TextPosition {
     this.tail = "";
   }
 
-  /** Adds a part that ends with its piece. The next piece continues the token. */
+  /** Adds a part that ends with its chunk. The next chunk continues the token. */
   addPart(bytes: Buffer, from: number, to: number): void {
     this.length += to - from;
     const taken = Math.min(to - from, this.bytesMax - this.copied);

@@ -1,6 +1,6 @@
 /**
- * Writes answers as JSON, only as fast as the client reads them. A waiting answer stays in its
- * protobuf form. It is converted piece by piece, each one when the last has been sent.
+ * Writes responses as JSON, only as fast as the client reads them. A waiting response stays in its
+ * protobuf form. It is converted chunk by chunk, each one when the last has been sent.
  */
 
 import { type ByteAccount, ByteReservation, type SliceScheduler } from "@etcd-ts/base";
@@ -13,7 +13,7 @@ import type { JsonPrinter } from "./json-printer.ts";
 export interface JsonTarget {
   readonly account: ByteAccount;
   /**
-   * `endsResponse` is false if more chunks of the same answer follow. Returns false if the caller
+   * `endsResponse` is false if more chunks of the same response follow. Returns false if the caller
    * must wait for `onDrain`.
    */
   write(chunk: string, endsResponse: boolean): boolean;
@@ -37,7 +37,7 @@ export class JsonWriter {
   private readonly reservation: ByteReservation;
   private readonly waiting: JsonPrinter[] = [];
   private waitingBytes = 0;
-  /** The text that was printed of the first answer and not written yet. */
+  /** The text that was printed of the first response and not written yet. */
   private chunk = "";
   /** Each of these flags delays the next step. */
   private awaitsTurn = false;
@@ -46,7 +46,8 @@ export class JsonWriter {
   private isOver = false;
 
   /**
-   * A chunk is a whole answer. Longer answers are split into chunks of at least `chunkCharacters`.
+   * A chunk is a whole response. Longer responses are split into chunks of at least
+   * `chunkCharacters`.
    */
   constructor(target: JsonTarget, parts: WriterParts, chunkCharacters: number) {
     this.target = target;
@@ -67,13 +68,13 @@ export class JsonWriter {
     this.reservation.set(this.heldBytes);
   }
 
-  /** Ends after all waiting answers. */
+  /** Ends after all waiting responses. */
   end(status: Status = OK): void {
     this.lastWord ??= status;
     this.goOn();
   }
 
-  /** Ends at once, and drops all waiting answers. */
+  /** Ends at once, and drops all waiting responses. */
   abort(status: Status): void {
     if (this.isOver) return;
     this.stop();
@@ -91,7 +92,7 @@ export class JsonWriter {
 
   /**
    * The next step waits for a later turn. The system can take each chunk as soon as it is written,
-   * and everybody else would wait until the whole answer has left.
+   * and all other clients would wait until the whole response has left.
    */
   onDrain(): void {
     this.awaitsClient = false;
@@ -120,7 +121,7 @@ export class JsonWriter {
     return this.awaitsTurn;
   };
 
-  /** Prints a piece, and writes the chunk if it is full. Returns whether there is more to do. */
+  /** Prints some text, and writes the chunk if it is full. Returns whether there is more to do. */
   private step(): boolean {
     const [printer] = this.waiting;
     if (printer === undefined) {

@@ -5,7 +5,7 @@
 
 import type { Limit } from "@etcd-ts/base";
 
-/** How deep objects and lists can be nested. Permanent: it is the original's limit. */
+/** How deep objects and lists can be nested. Permanent: it is upstream's limit. */
 export const JSON_DEPTH_MAX = 10_000;
 /** How long a number can be. */
 export const NUMBER_CHARACTERS_MAX = 1000;
@@ -19,7 +19,7 @@ export const JSON_BYTES_FACTOR = 32;
  */
 export const TOKEN_BYTES_FACTOR = 4;
 
-/** JSON is printed and written in pieces of about this length. A multiple of 4. */
+/** JSON is printed and written in chunks of about this length. A multiple of 4. */
 export const CHUNK_CHARACTERS = 65_536;
 /**
  * A line of a stream is sent as one chunk, because some clients parse each chunk as a line. Longer
@@ -27,7 +27,9 @@ export const CHUNK_CHARACTERS = 65_536;
  */
 export const LINE_CHARACTERS_MAX = 8 * 1024 * 1024;
 
-/** How many steps all long answers and request sequences can do before the event loop continues. */
+/**
+ * How many steps all long responses and request sequences can do before the event loop continues.
+ */
 export const STEPS_PER_TURN = 8;
 /** How many requests one step of a sequence reads at most, and how many bytes. */
 export const REQUESTS_PER_STEP = 64;
@@ -35,7 +37,7 @@ export const READ_BYTES_PER_STEP = 8192;
 
 /** If more than this is queued for a WebSocket, further lines wait. */
 export const SOCKET_QUEUE_BYTES = 65_536;
-/** How many frames, and pieces of frames, one WebSocket message can have. */
+/** How many frames, and fragments of frames, one WebSocket message can have. */
 export const SOCKET_PARTS_MAX = 16_384;
 /** With a larger message limit, one part per this many bytes: less than a TCP segment. */
 export const SOCKET_PART_BYTES = 512;
@@ -49,7 +51,7 @@ export const GATEWAY_LIMITS: readonly Limit[] = [
     value: JSON_DEPTH_MAX,
     unit: "levels",
     reason: "each level takes memory until it ends",
-    whenFull: "400, as by the original",
+    whenFull: "400, as in upstream etcd",
   },
   {
     name: "characters of a number in a gateway request",

@@ -311,7 +311,7 @@ const RANGES: Readonly<Record<IntegerType, readonly [lowest: bigint, highest: bi
 };
 
 /**
- * After a number in a string, the original ignores characters that cannot belong to it: `"5,"` is
+ * After a number in a string, upstream ignores characters that cannot belong to it: `"5,"` is
  * 5.
  */
 const NUMBER = /^(-?)(0|[1-9]\d*)(?:\.(\d+))?(?:[eE]([+-]?\d+))?(?![-+.\w])/;

@@ -45,7 +45,7 @@ export function callContext(exchange: Exchange, { query }: RequestUrl): ContextO
   const timeout = exchange.header("grpc-timeout");
   const timeoutMs = timeout === undefined ? 0 : timeoutToMs(timeout);
   if (timeoutMs === undefined) return { ok: false, rejected: badRequest(`invalid grpc-timeout: ${timeout}`) };
-  // The original has no such choice, and ignores the query. A slip here would store bytes that the
+  // Upstream has no such choice, and ignores the query. A typo here would store bytes that the
   // client did not mean.
   const encoding = query.get("encoding") ?? exchange.header("etcd-encoding") ?? "base64";
   if (encoding !== "utf8" && encoding !== "base64")

@@ -1,6 +1,6 @@
 /**
  * Gateway requests in JSON. The first byte of the input chooses the message type and the mode. The
- * rest is the body, which must have the same result when it is read at once and in pieces.
+ * rest is the body, which must have the same result when it is read at once and in chunks.
  */
 
 import { assert } from "@etcd-ts/base";
@@ -42,7 +42,7 @@ export const target: FuzzTarget<FuzzResult> = {
     };
     const body = bytes.subarray(1);
     const outcome = readRequest(body, form);
-    assert(textOf(outcome) === textOf(readInChunks(body, form)), "the outcome does not depend on the pieces");
+    assert(textOf(outcome) === textOf(readInChunks(body, form)), "the outcome does not depend on the chunks");
     return outcome.kind === "request" ? outcome : undefined;
   },
   isDeep: ({ message }) => message.length > 45,

@@ -49,7 +49,7 @@ test("a value as large as a message may be is taken in all forms of base64", () 
   }
 });
 
-test("a larger message is refused with its size, however large", () => {
+test("a larger message is rejected with its size, however large", () => {
   for (const bytes of [MESSAGE_BYTES_MAX - 5, 29_000, 200_000]) {
     const value = Buffer.alloc(bytes, 0xff).toString("base64");
     const size = 3 + 1 + (bytes < 16_384 ? 2 : 3) + bytes;
@@ -77,7 +77,7 @@ test("JSON that never ends is cut off, and little of it is held", () => {
   }
 });
 
-test("numbers longer than anybody writes them are refused, and not worked out", () => {
+test("numbers longer than anybody writes them are rejected, and not worked out", () => {
   for (const limit of [`${"9".repeat(7e6)}`, `"${"9".repeat(7e6)}"`, `1${"0".repeat(5000)}e-5000`]) {
     const form = { ...formOf("RangeRequest"), messageBytesMax: 2 ** 21 };
     const text = rejection(readRequest(Buffer.from(`{"limit":${limit}}`), form));

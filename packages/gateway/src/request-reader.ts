@@ -1,5 +1,5 @@
 /**
- * Reads one request from JSON in pieces, and returns its wire form. The reader's memory depends
+ * Reads one request from JSON in chunks, and returns its wire form. The reader's memory depends
  * only on the largest message that the server accepts. A larger request is still read to its end,
  * so that the error can contain its size.
  */

@@ -1,6 +1,6 @@
 /**
  * Reads the requests of a stream and passes each one on when it is complete. It stops while they
- * are not accepted, and reads only some in each turn of the event loop, because a small piece of a
+ * are not accepted, and reads only some in each turn of the event loop, because a small chunk of a
  * body can contain thousands.
  */
 
@@ -27,7 +27,7 @@ export class RequestSequence {
   private readonly scheduler: SliceScheduler;
   private readonly reservation: ByteReservation;
   private reader: RequestReader;
-  /** Pieces that have not been read. The first one is read up to `at`. */
+  /** Chunks that have not been read. The first one is read up to `at`. */
   private readonly chunks: Buffer[] = [];
   private at = 0;
   private waitingBytes = 0;
@@ -102,7 +102,7 @@ export class RequestSequence {
   }
 
   /**
-   * Reads to the end of a request or of a piece, whichever comes first. Returns how many bytes that
+   * Reads to the end of a request or of a chunk, whichever comes first. Returns how many bytes that
    * were.
    */
   private read(): number {

@@ -74,7 +74,7 @@ test("64-bit numbers keep their value", () => {
   }
 });
 
-test("what is no such number is told as it was written", () => {
+test("an invalid number is reported as it was written", () => {
   for (const limit of ["1.5", '" 1"', '""', '"0x1"', "true", '"9223372036854775808"', "1e99"]) {
     const reason = `proto: (line 1:10): invalid value for int64 field limit: ${limit}`;
     assert.equal(rejection("RangeRequest", `{"limit":${limit}}`), reason);
@@ -97,7 +97,7 @@ test("enums: by name or number; unknown names are overlooked", () => {
   assert.deepEqual(['"DESCEND"', "2", '"descend"', '"2"', "7", "-1"].map(order), [2, 2, 0, 0, 7, -1]);
 });
 
-test("a field twice, or two members of a oneof, are refused", () => {
+test("a field twice, or two members of a oneof, are rejected", () => {
   assert.equal(
     rejection("RangeRequest", '{"key":"YQ==","key":"Yg=="}'),
     'proto: (line 1:15): duplicate field "key"',
@@ -136,7 +136,7 @@ test("tokens out of place", () => {
   );
 });
 
-test("answers: declared names and order, defaults left out, 64 bits as text", () => {
+test("responses: declared names and order, defaults left out, 64 bits as text", () => {
   const header = createResponseHeader({ clusterId: 2n ** 64n - 1n, revision: 3 });
   const pair = createKeyValue({
     key: Buffer.from("a"),
@@ -178,7 +178,7 @@ test("what is written is what is read", () => {
   );
 });
 
-test("any bytes as a body are answered, never thrown over", () => {
+test("any body gets a response and causes no exception", () => {
   const plan = messagePlan("etcdserverpb.TxnRequest");
   const bodies = fc.oneof(
     fc.uint8Array(),

@@ -76,7 +76,7 @@ export class WireMessage {
     this.length += size;
   }
 
-  /** Counts bytes that are no longer available. The message can only be refused then. */
+  /** Counts bytes that are no longer available. The message can only be rejected then. */
   omit(field: number, size: number): void {
     this.isIncomplete = true;
     this.bytes(field, size, () => {});

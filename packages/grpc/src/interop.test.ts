@@ -27,7 +27,7 @@ const method = (name: string, requestStream: boolean, responseStream: boolean) =
   responseDeserialize: same,
 });
 /**
- * Echo answers with its request, Count with that many messages, Sum with the sum, Double with each
+ * Echo responds with its request, Count with that many messages, Sum with the sum, Double with each
  * number doubled.
  */
 const SERVICE = {
@@ -146,7 +146,7 @@ describe("grpc-js as the client", () => {
       await assert.rejects(unary(client, "Never", Buffer.alloc(0), 50), { code: Code.DeadlineExceeded });
     });
 
-  test("a stream of requests with one answer", async () => {
+  test("a stream of requests with one response", async () => {
     const response = await new Promise<Buffer>((resolve, reject) => {
       const call = clients[0]!.makeClientStreamRequest("/t.S/Sum", same, same, (error, value) =>
         error === null ? resolve(value!) : reject(error),

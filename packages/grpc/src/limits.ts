@@ -22,7 +22,7 @@ export const UNREAD_REQUEST_BYTES: Limit = {
 };
 
 export const QUEUED_RESPONSE_BYTES: Limit = {
-  name: "answers of a connection that wait for its client's windows",
+  name: "responses of a connection that wait for its client's windows",
   value: 16_777_216,
   unit: "bytes",
   reason: "A client can ask for much and take nothing.",
@@ -47,18 +47,18 @@ export const TURN_INPUT_TIME: Limit = {
 };
 
 export const TURN_OUTPUT: Limit = {
-  name: "answers of a connection written in a turn",
+  name: "responses of a connection written in a turn",
   value: 524_288,
   unit: "bytes",
-  reason: "Large answers are copied while everybody else waits.",
-  whenFull: "answers wait for the next turn, and so do the requests behind them",
+  reason: "Large responses are copied while other clients wait.",
+  whenFull: "responses wait for the next turn, and so do the requests behind them",
 };
 
 export const TURN_OUTPUT_TIME: Limit = {
   name: "time of a turn in which connections have more than 64 KiB written",
   value: 3,
   unit: "ms",
-  reason: "Large answers to many connections keep everybody else waiting.",
+  reason: "Large responses to many connections keep other clients waiting.",
   whenFull: "the rest waits for the next turn, and those that have waited longest go first",
 };
 
@@ -66,7 +66,7 @@ export const UNREAD_OUTPUT: Limit = {
   name: "output of a connection that its client does not take",
   value: 1_048_576,
   unit: "bytes",
-  reason: "Pings, settings and refused requests are answered whatever the client's windows are.",
+  reason: "Pings, settings and rejected requests get responses regardless of flow control.",
   whenFull: "the client is not read until it reads",
 };
 
@@ -107,7 +107,7 @@ export const PING_PAUSE: Limit = {
   name: "time between two pings of a client",
   value: 5000,
   unit: "ms",
-  reason: "Clients that ping often keep the server and the network awake. Answers in between excuse them.",
+  reason: "Clients that ping often keep the server and the network awake. Responses in between excuse them.",
   whenFull: "the third that comes too soon ends the connection with ENHANCE_YOUR_CALM, too_many_pings",
   flag: "--grpc-keepalive-min-time",
 };
@@ -116,13 +116,13 @@ export const STREAMS: Limit = {
   name: "open calls of a connection",
   value: 32_768,
   unit: "count",
-  reason: "The original sets no limit. All calls end at once when their connection does.",
-  whenFull: "the call is refused with REFUSED_STREAM, which clients try again",
+  reason: "Upstream sets no limit. All calls end at once when their connection does.",
+  whenFull: "the call is rejected with REFUSED_STREAM, which clients try again",
   flag: "--max-concurrent-streams",
 };
 
 export const LINGERING_STREAMS: Limit = {
-  name: "answered calls whose client has not ended its side",
+  name: "completed calls whose client has not ended its side",
   value: 256,
   unit: "count",
   reason: "A client gets half a second for it, and each such call takes memory.",
@@ -134,14 +134,14 @@ export const CUT_STREAMS: Limit = {
   value: 1024,
   unit: "count",
   reason: "Frames that were on their way then are no fault of the client.",
-  whenFull: "the oldest are forgotten, and a late frame of theirs is answered by RST_STREAM",
+  whenFull: "the oldest are forgotten, and a late frame of theirs causes RST_STREAM",
 };
 
 export const GZIP_MESSAGE: Limit = {
   name: "size of a message that is compressed",
   value: 262_144,
   unit: "bytes",
-  reason: "Compression happens while everybody else waits.",
+  reason: "Compression happens while other clients wait.",
   whenFull: "the message leaves uncompressed, which gRPC allows for each",
 };
 

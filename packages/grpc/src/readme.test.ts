@@ -1,6 +1,6 @@
 /**
  * Runs the server and the client of the README against each other. They use a socket file, because
- * somebody else could take a port.
+ * another process could take a port.
  */
 import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";
@@ -12,7 +12,7 @@ import { fileURLToPath } from "node:url";
 
 const LINES_MAX = 20;
 
-test("the README's server answers the README's client, in twenty lines each", async () => {
+test("the README's server responds to the README's client, in twenty lines each", async () => {
   const readme = readFileSync(new URL("../README.md", import.meta.url), "utf8");
   const blocks = [...readme.matchAll(/^```js\n([\s\S]*?)^```$/gm)].map(([, text]) => text!);
   assert.equal(blocks.length, 2);

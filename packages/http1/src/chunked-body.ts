@@ -1,11 +1,11 @@
 /**
- * A chunked body: pieces of data, each after its size, then trailers, which are checked and
+ * A chunked body: DATA frames, each after its size, then trailers, which are checked and
  * dropped.
  *
  *     size [";" extension] CRLF  data CRLF   ...   "0" CRLF  trailers CRLF
  *
  * Sizes must end in CRLF, never in a bare newline. A proxy in front could read such a line in
- * another way, and take a part of the body for a request. The error texts are the original's.
+ * another way, and take a part of the body for a request. The error texts are upstream's.
  */
 
 import type { InputBuffer } from "@etcd-ts/base";
@@ -24,7 +24,7 @@ const SIZE_DIGITS_MAX = 16;
 /** Framing bytes that each chunk may have in addition to twice its data. */
 const OVERHEAD_FREE_BYTES = 16;
 
-/** Data is passed on in such pieces, so that the connection can pause between them. */
+/** Data is passed on in slices of this size, so that the connection can pause between them. */
 export const CHUNK_BYTES: number = 16 * 1024;
 const END: BodyEvent = { kind: "end" };
 

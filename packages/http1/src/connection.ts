@@ -1,12 +1,12 @@
 /**
- * One HTTP/1.x connection: a socket, the request that is being answered, and what the client has
+ * One HTTP/1.x connection: a socket, the request that is being served, and what the client has
  * sent ahead.
  *
- * A request begins when the previous answer has left this process. Until then its bytes wait in the
- * reader, and the socket is paused when there are many. So answers leave in order, a get sees the
- * put before it, and a client that reads no answers costs the memory of one.
+ * A request begins when the previous response has left this process. Until then its bytes wait in
+ * the reader, and the socket is paused when there are many. So responses leave in order, a get sees
+ * the put before it, and a client that reads no responses costs the memory of one.
  *
- * A client that has closed its sending side still gets its answer, as long as data flows.
+ * A client that has closed its sending side still gets its response, as long as data flows.
  */
 
 import type { Socket } from "node:net";
@@ -39,7 +39,7 @@ export class Connection implements RequestTransport {
   private readonly owner: ConnectionOwner;
   private readonly reader = new RequestReader();
   private request: ServedRequest | undefined;
-  /** At least one answer has left. */
+  /** At least one response has left. */
   private hasServed = false;
   /** What the reader holds, as counted in `account`. */
   private countedBytes = 0;
@@ -70,12 +70,12 @@ export class Connection implements RequestTransport {
     this.onData(firstBytes ?? NOTHING);
   }
 
-  /** A request is being answered, and the answer will end by itself. */
+  /** A request is being served, and the response will end by itself. */
   get awaitsResponse(): boolean {
     return this.request !== undefined && !this.request.openEnded;
   }
 
-  /** Closes at once if nothing is being answered, otherwise after the answer. */
+  /** Closes at once if nothing is being served, otherwise after the response. */
   drain(): void {
     if (this.request === undefined) this.close();
   }
@@ -171,7 +171,7 @@ export class Connection implements RequestTransport {
 
   /**
    * Runs `work`. An exception costs only this client its connection. It gets an error first, if its
-   * answer has not begun.
+   * response has not begun.
    */
   private guard<T>(work: () => T): T | undefined {
     try {
@@ -208,7 +208,7 @@ export class Connection implements RequestTransport {
     this.close();
   }
 
-  /** When the answer has left, the next request may begin. */
+  /** When the response has left, the next request may begin. */
   private endRequest(): void {
     const { request } = this;
     if (request === undefined || !request.isThrough || this.queuedBytes > 0) return;
@@ -231,7 +231,7 @@ export class Connection implements RequestTransport {
 
   /**
    * Half-closes the socket, and reads and drops input until the client closes too. Unread bytes
-   * would make TCP reset the connection and lose the answer.
+   * would make TCP reset the connection and lose the response.
    */
   private close(): void {
     if (this.closing) return;
@@ -264,7 +264,7 @@ export class Connection implements RequestTransport {
     this.queuedBytes -= length;
     this.account.release(length);
     if (error || this.socket.destroyed) return;
-    // The client is reading its answer, so it is still there.
+    // The client is reading its response, so it is still there.
     if (this.clientEnded) this.timer?.refresh();
     const { request } = this;
     if (request?.isThrough === false) this.guard(() => request.onDrain());

@@ -10,7 +10,7 @@ import { TestServer } from "./test-client.ts";
 const GET = "GET /get HTTP/1.1\r\nHost: h\r\n\r\n";
 const POST = "POST /post HTTP/1.1\r\nHost: h\r\n";
 
-/** Answers each request with its target, and a POST with its body. */
+/** Responds to each request with its target, and a POST with its body. */
 const echo: RequestHandler = (request) => {
   if (request.head.method !== "POST") return request.respond(200, [], request.head.target);
   let body = "";
@@ -23,7 +23,7 @@ const echo: RequestHandler = (request) => {
   });
 };
 
-/** Keeps requests until the test answers them. */
+/** Keeps requests until the test responds to them. */
 class Waiting {
   readonly requests: ServedRequest[] = [];
   private onRequest: () => void = () => {};
@@ -61,7 +61,7 @@ test("requests that come at once are served one after the other", async () => {
   assert.match(text, /^HTTP\/1\.1 200 OK\r\nDate: .*\r\nContent-Length: 3\r\n\r\noneHTTP\/1\.1 200 OK\r\n/);
 });
 
-test("a client that takes no answers costs one answer and a little of its requests", async () => {
+test("a client that takes no responses costs one response and a little of its requests", async () => {
   let begun = 0;
   const response = Buffer.alloc(20_000_000);
   using server = await TestServer.open((request) => {
@@ -80,7 +80,7 @@ test("a client that takes no answers costs one answer and a little of its reques
   assert.equal(server.budget.heldBytes, 0);
 });
 
-test("a stop does not wait for the rest of a body whose request is answered", async () => {
+test("a stop does not wait for the rest of a body whose request has its response", async () => {
   const waiting = new Waiting();
   using server = await TestServer.open(waiting.handler);
   const client = await server.connect();
@@ -135,7 +135,7 @@ test("a handler that throws costs its client the connection, and other clients n
   assert.equal(server.faults.length, Object.keys(handlers).length);
 });
 
-test("a client that has closed its sending side gets its answer, and then the end", async () => {
+test("a client that has closed its sending side gets its response, and then the end", async () => {
   const waiting = new Waiting();
   using server = await TestServer.open(waiting.handler);
   const client = await server.connect();
@@ -147,7 +147,7 @@ test("a client that has closed its sending side gets its answer, and then the en
   assert.match(await client.end(), /here$/);
 });
 
-test("a client that has closed its sending side and hears nothing for long is taken to be gone", async () => {
+test("a client that has closed its sending side and receives nothing for long is taken to be gone", async () => {
   const waiting = new Waiting();
   using server = await TestServer.open(waiting.handler);
   mock.timers.enable({ apis: ["setTimeout"] });
@@ -173,7 +173,7 @@ test("a client that has closed its sending side and hears nothing for long is ta
   }
 });
 
-test("each write is a chunk of its own, and whoever waits for the queue to shrink is told", async () => {
+test("each write is a chunk of its own, and whoever waits for the queue to shrink is notified", async () => {
   const waiting = new Waiting();
   using server = await TestServer.open(waiting.handler);
   const client = await server.connect();
@@ -196,7 +196,7 @@ test("each write is a chunk of its own, and whoever waits for the queue to shrin
   assert.match((await client.received(/0\r\n\r\n$/)).slice(-10), /x\r\n0\r\n\r\n$/);
 });
 
-test("an answer waits for the end of the body, unless the client has asked to go on", async () => {
+test("a response waits for the end of the body, unless the client expects 100 Continue", async () => {
   const listen: RequestHandler = (request) => {
     let begun = false;
     request.receiveBody({
@@ -224,7 +224,7 @@ test("an answer waits for the end of the body, unless the client has asked to go
   assert.match(await waiting.received(/got two\r\n0\r\n\r\n$/), /^HTTP\/1\.1 200 OK\r\nDate.*\r\nTransfer/);
 });
 
-test("a body that nobody wants is read up to a bound; beyond it the connection ends behind the answer", async () => {
+test("a body that nobody wants is read up to a bound; beyond it the connection ends behind the response", async () => {
   using server = await TestServer.open((request) => request.respond(404, [], "no"));
   const small = await server.connect();
   small.send(`${POST}Content-Length: 262143\r\n\r\n`);
@@ -267,7 +267,7 @@ test("a paused body is not read", async () => {
   assert.equal(bytesRead, 30_000_000);
 });
 
-test("nothing behind a malformed request is served, and answers begun before it are whole", async () => {
+test("nothing behind a malformed request is served, and responses begun before it are whole", async () => {
   const targets: string[] = [];
   using server = await TestServer.open((request) => {
     targets.push(request.head.target);
@@ -282,7 +282,7 @@ test("nothing behind a malformed request is served, and answers begun before it 
   assert.deepEqual(targets, ["/get"]);
 });
 
-test("a drain ends idle connections at once and busy ones behind their answer", async () => {
+test("a drain ends idle connections at once and busy ones behind their response", async () => {
   const waiting = new Waiting();
   using server = await TestServer.open(waiting.handler);
   const idle = await server.connect();
@@ -383,7 +383,7 @@ test("a client that leaves is missed once", async () => {
   while (server.http.connectionCount > 0) await turn();
 });
 
-test("a fault of ours that a client's bytes meet costs that client its connection, and nobody else anything", async () => {
+test("a fault of ours that a client's bytes meet costs that client its connection, and affects no other client", async () => {
   using server = await TestServer.open(echo);
   const [unlucky, other] = [await server.connect(), await server.connect()];
   const fault = new Error("planted");
@@ -418,5 +418,5 @@ test("input that takes long is handled over many turns", async () => {
   assert.ok(seenIn.length > 10);
   // All connections together have 5 ms of a turn.
   const inOne = Math.max(...seenIn.map((seen) => seenIn.filter((other) => other === seen).length));
-  assert.ok(inOne <= 5 / TURN_SHARE.value, `${inOne} pieces in a turn`);
+  assert.ok(inOne <= 5 / TURN_SHARE.value, `${inOne} chunks in a turn`);
 });

@@ -1,5 +1,5 @@
 /**
- * Serves HTTP/1.x on sockets that somebody else has accepted. It does not listen, and knows nothing
+ * Serves HTTP/1.x on sockets that the caller has accepted. It does not listen, and knows nothing
  * about certificates.
  *
  *     const server = new Http1Server({ budget }, (request) => request.respond(200, [], "hello\n"));
@@ -61,8 +61,8 @@ export class Http1Server implements ConnectionOwner {
   }
 
   /**
-   * Ends idle connections at once and busy ones after their answer. Resolves when all are gone, but
-   * does not wait for sockets that were taken over.
+   * Ends idle connections at once and busy ones after their response. Resolves when all are gone,
+   * but does not wait for sockets that were taken over.
    */
   drain(): Promise<void> {
     this.isDraining = true;
@@ -73,7 +73,7 @@ export class Http1Server implements ConnectionOwner {
     });
   }
 
-  /** Whether a request is being answered whose answer will end by itself. */
+  /** Whether a request is being served whose response will end by itself. */
   get awaitsResponses(): boolean {
     for (const connection of this.connections) if (connection.awaitsResponse) return true;
     return false;

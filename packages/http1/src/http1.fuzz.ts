@@ -1,6 +1,6 @@
 /**
  * Requests over HTTP/1.x: the result must not depend on how the bytes of a connection are cut into
- * pieces, and little memory may be held.
+ * chunks, and little memory may be held.
  */
 
 import { assert } from "@etcd-ts/base";
@@ -25,7 +25,7 @@ export const target: FuzzTarget<readonly string[]> = {
   read(bytes) {
     const whole = eventsOf(bytes, bytes.length);
     const cut = eventsOf(bytes, CHUNK_BYTES);
-    assert(whole.join("\n") === cut.join("\n"), "what comes out does not depend on the pieces");
+    assert(whole.join("\n") === cut.join("\n"), "what comes out does not depend on the chunks");
     return whole.at(-1) === "rejected" ? undefined : whole;
   },
   isDeep: (events) => events.filter((event) => event === "end").length > 3,

@@ -1,6 +1,6 @@
 /**
  * Limits on what a client can make an HTTP/1.x connection hold, read or wait for. Limits that
- * normal clients can reach are the original's. Each entry says what happens beyond it.
+ * normal clients can reach are upstream's. Each entry says what happens beyond it.
  */
 
 import type { Limit } from "@etcd-ts/base";
@@ -54,11 +54,11 @@ export const TRAILER_BYTES: Limit = {
 };
 
 export const READ_AHEAD_BYTES: Limit = {
-  name: "bytes read behind a request that is being answered",
+  name: "bytes read behind a request that is being served",
   value: 64 * 1024,
   unit: "bytes",
-  reason: "a client could send requests without taking answers",
-  whenFull: "the socket is not read until the answer has left",
+  reason: "a client could send requests without taking responses",
+  whenFull: "the socket is not read until the response has left",
 };
 
 export const TURN_SHARE: Limit = {
@@ -74,22 +74,22 @@ export const UNREAD_BODY_BYTES: Limit = {
   value: 256 * 1024,
   unit: "bytes",
   reason: "it is read only so that the connection can serve another request",
-  whenFull: "the connection ends behind the answer",
+  whenFull: "the connection ends after the response",
 };
 
 export const HALF_CLOSED_TIMEOUT: Limit = {
   name: "time without a byte for a client that has closed its sending side",
   value: 10_000,
   unit: "ms",
-  reason: "such a client may wait for its answer, or be gone; requests end by themselves before that",
+  reason: "such a client may wait for its response, or be gone; requests end by themselves before that",
   whenFull: "the client is taken to be gone: its watch or its place in the queue for a lock ends",
 };
 
 export const LINGER_TIMEOUT: Limit = {
-  name: "time to read the last answer of an HTTP/1 connection",
+  name: "time to read the last response of an HTTP/1 connection",
   value: 1000,
   unit: "ms",
-  reason: "closing while the client still sends would tear the answer away from it",
+  reason: "closing while the client still sends would discard the response",
   whenFull: "the connection is cut off",
 };
 

@@ -1,5 +1,5 @@
 /**
- * Answers to malformed requests, which reach no route. The texts are the original's, since probes
+ * Responses to malformed requests, which reach no route. The texts are upstream's, since probes
  * and scanners look for them. The connection ends after each.
  */
 

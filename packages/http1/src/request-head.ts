@@ -1,6 +1,6 @@
 /**
- * The head of a request: first line and header fields. They are checked in the original's order, so
- * that a request with several faults gets the same answer.
+ * The head of a request: first line and header fields. They are checked in upstream's order, so
+ * that a request with several faults gets the same response.
  */
 
 import { allValues, firstValue, HeaderFields, hasWord, isToken, trimBlanks } from "./header-fields.ts";
@@ -24,7 +24,7 @@ export interface RequestHead {
   /** From an absolute target, or else from the `Host` header. Empty if there is neither. */
   readonly host: string;
   /**
-   * An HTTP/1.0 request: the answer has no chunks, and the connection ends unless the client asks
+   * An HTTP/1.0 request: the response has no chunks, and the connection ends unless the client asks
    * to keep it.
    */
   readonly isHttp10: boolean;
@@ -131,7 +131,7 @@ function validateHost({ method, minor }: RequestLine, host: string | undefined):
   return isHost(host) ? undefined : MALFORMED_HOST;
 }
 
-/** Refuses names with a blank before the colon, which earlier checks let pass. */
+/** Rejects names with a blank before the colon, which earlier checks let pass. */
 function validateName(fields: readonly string[]): Rejection | undefined {
   return fields.some((name, i) => i % 2 === 0 && !isToken(name)) ? MALFORMED_NAME : undefined;
 }

@@ -51,7 +51,7 @@ function byByte(bytes: Buffer): Buffer[] {
   return [...bytes].map((byte) => Buffer.of(byte));
 }
 
-/** Cases of this length come in larger pieces: byte by byte, they would take seconds. */
+/** Cases of this length come in larger chunks: byte by byte, they would take seconds. */
 const LONG_BYTES = 1 << 20;
 
 function byPage(bytes: Buffer): Buffer[] {
@@ -63,7 +63,7 @@ const BAD = ["400 Bad Request"];
 const A_AND_B = ["POST /a", '"abc"', "end", "GET /b", "end"];
 const CHUNKED = `${HEAD}Transfer-Encoding: chunked\r\n\r\n`;
 
-/** The original was given each of them too: see `e2e/http1-cases.ts`. */
+/** Upstream was given each of them too: see `e2e/http1-cases.ts`. */
 const CASES: Readonly<Record<string, readonly [string, readonly string[]]>> = {
   "lines end in a newline alone": ["GET /a HTTP/1.0\n\n", ["GET /a", "end"]],
   "folded fields": ["GET /a HTTP/1.1\r\nHost: h\r\nA: b\r\n\tc\r\n d\r\n\r\n", ["GET /a", "end"]],
@@ -153,7 +153,7 @@ const CASES: Readonly<Record<string, readonly [string, readonly string[]]>> = {
 };
 
 for (const [name, [text, expected]] of Object.entries(CASES)) {
-  test(`read whole or in pieces: ${name}`, () => {
+  test(`read whole or in chunks: ${name}`, () => {
     assert.deepEqual(read(text), expected);
     const chunks = text.length < LONG_BYTES ? byByte : byPage;
     assert.deepEqual(read(text, chunks), expected);

@@ -20,7 +20,7 @@ export type RequestEvent =
 
 const RETURN = 0x0d;
 const NEWLINE = 0x0a;
-/** Fewer bytes after an answer are ignored: some small clients send an extra NUL or newline. */
+/** Fewer bytes after a response are ignored: some small clients send an extra NUL or newline. */
 const REQUEST_BYTES_MIN = 4;
 /** Memory of a line, in addition to its characters as name and value. */
 const LINE_HELD_BYTES = 100;

@@ -1,4 +1,4 @@
-/** The head of an answer and the framing of its body, in the original's order. */
+/** The head of a response and the framing of its body, in upstream's order. */
 
 /** Name and value. */
 export type ResponseField = readonly [string, string];
@@ -6,11 +6,11 @@ export type ResponseField = readonly [string, string];
 export interface ResponseHead {
   readonly status: number;
   readonly fields: readonly ResponseField[];
-  /** Length of the body. Undefined if it is sent in pieces. */
+  /** Length of the body. Undefined if it is streamed. */
   readonly length: number | undefined;
 }
 
-/** What the request and its connection require of the answer. */
+/** What the request and its connection require of the response. */
 export interface ResponseConstraints {
   /** The request is HTTP/1.0. */
   readonly isHttp10: boolean;
@@ -39,14 +39,14 @@ export function encodeHead(head: ResponseHead, terms: ResponseConstraints): stri
 }
 
 /**
- * Whether only the end of the connection can mark the end of the answer. This is so for HTTP/1.0
+ * Whether only the end of the connection can mark the end of the response. This is so for HTTP/1.0
  * and an unknown length.
  */
 export function endsWithConnection({ status, length }: ResponseHead, terms: ResponseConstraints): boolean {
   return terms.isHttp10 && length === undefined && hasBody(status) && !terms.isHeadOnly;
 }
 
-/** Encodes one chunk. It is copied into one piece if that is cheaper than two more writes. */
+/** Encodes one chunk. It is copied into one buffer if that is cheaper than two more writes. */
 export function encodeChunk(bytes: Uint8Array): Uint8Array[] {
   const size = Buffer.from(`${bytes.length.toString(16)}\r\n`, "latin1");
   const parts = [size, bytes, CHUNK_END];

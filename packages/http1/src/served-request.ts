@@ -1,13 +1,13 @@
 /**
- * One request and its answer, for a handler.
+ * One request and its response, for a handler.
  *
- * The answer is either sent whole (`response`), or begun and written in pieces (`begin`, `write`,
+ * The response is either sent whole (`respond`), or begun and written in chunks (`begin`, `write`,
  * `end`). It leaves when the body of the request has ended: many clients send everything before
  * they read, and only then is it known whether the connection can serve another request. It leaves
  * at once if the connection ends after it anyway, or if the client has asked whether to send the
  * body.
  *
- * It is allowed to answer a client that is gone, and has no effect.
+ * It is allowed to respond to a client that is gone, and has no effect.
  */
 
 import type { Socket } from "node:net";
@@ -28,7 +28,7 @@ import {
   type ResponseHead,
 } from "./response-head.ts";
 
-/** Receives a body piece by piece. */
+/** Receives a body chunk by chunk. */
 export interface BodyListener {
   /** The bytes may be kept, but they keep the whole chunk alive: copy what lives long. */
   onData(bytes: Buffer): void;
@@ -67,13 +67,13 @@ const CLOSE = /^close$/i;
 
 export class ServedRequest {
   readonly head: RequestHead;
-  /** Set by the handler. Called if the client leaves before the answer has ended. */
+  /** Set by the handler. Called if the client leaves before the response has ended. */
   onDisconnect: () => void = ignore;
   /** Set by the handler. Called when fewer bytes wait to leave than before. */
   onDrain: () => void = ignore;
   gone = false;
   /**
-   * Set by the handler if the answer lasts until the client leaves, so that a stop does not wait
+   * Set by the handler if the response lasts until the client leaves, so that a stop does not wait
    * for it.
    */
   openEnded = false;
@@ -86,10 +86,10 @@ export class ServedRequest {
   private response: ResponseHead | undefined;
   private headSent = false;
   private ended = false;
-  /** Parts of the answer that leave together with its head. */
+  /** Parts of the response that leave together with its head. */
   private waiting: Uint8Array[] = [];
   private waitingBytes = 0;
-  /** Body bytes that arrived without a reader; the answer waits for the end of the body. */
+  /** Body bytes that arrived without a reader; the response waits for the end of the body. */
   private unreadBytes = 0;
 
   constructor(head: RequestHead, transport: RequestTransport) {
@@ -109,12 +109,12 @@ export class ServedRequest {
     return this.transport.socket;
   }
 
-  /** Bytes of the answer that have not left this process. */
+  /** Bytes of the response that have not left this process. */
   get queuedBytes(): number {
     return this.transport.queuedBytes + this.waitingBytes;
   }
 
-  /** The answer is complete and on its way, so the connection can continue or end. */
+  /** The response is complete and on its way, so the connection can continue or end. */
   get isThrough(): boolean {
     return this.ended && this.headSent && (this.bodyEnded || !this.persistent);
   }
@@ -159,7 +159,7 @@ export class ServedRequest {
   /** Sends a chunk. Returns false if more than a buffer's worth waits to leave. */
   write(chunk: string | Uint8Array): boolean {
     if (this.gone || this.ended) return true;
-    assert(this.response !== undefined, "the head of an answer comes before its body");
+    assert(this.response !== undefined, "the head of a response comes before its body");
     const bytes = bytesOf(chunk);
     if (bytes.length > 0 && this.hasBody) this.put(this.isChunked ? encodeChunk(bytes) : [bytes]);
     return this.queuedBytes <= HIGH_WATER_BYTES;
@@ -167,17 +167,17 @@ export class ServedRequest {
 
   end(): void {
     if (this.gone || this.ended) return;
-    assert(this.response !== undefined, "an answer has a head");
+    assert(this.response !== undefined, "a response has a head");
     if (this.isChunked) this.put([LAST_CHUNK]);
     this.finish();
   }
 
   /**
-   * Takes over the socket in place of an answer, to change its protocol. `account` lives as long as
+   * Hijacks the socket in place of a response, to change its protocol. `account` lives as long as
    * the socket.
    */
   hijack(): TakenSocket {
-    assert(this.response === undefined, "a request is answered or taken over");
+    assert(this.response === undefined, "a request gets a response or is hijacked");
     return this.transport.hijack();
   }
 
@@ -192,7 +192,7 @@ export class ServedRequest {
     else this.listener?.onBroken(event.reason);
   }
 
-  /** Answers that the handler has failed. Returns false if an answer has begun. */
+  /** Sends an error for a failed handler. Returns false if a response has begun. */
   fail(): boolean {
     if (this.gone || this.response !== undefined) return false;
     this.persistent = false;
@@ -253,7 +253,7 @@ export class ServedRequest {
     if (expectsContinue || (this.transport.bodyLeft ?? 0) >= UNREAD_BODY_BYTES.value) this.abandonBody();
   }
 
-  /** The answer does not wait for the body, so no other request can follow. */
+  /** The response does not wait for the body, so no other request can follow. */
   private abandonBody(): void {
     this.persistent = false;
     this.sendHead();

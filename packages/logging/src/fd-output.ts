@@ -14,7 +14,7 @@ export const LOG_BACKLOG: Limit = {
   value: 1_048_576,
   unit: "bytes",
   reason: "A reader that stands still would stop the server, or fill its memory.",
-  whenFull: "further lines are dropped, and one line tells how many",
+  whenFull: "further lines are dropped, and one line reports how many",
 };
 
 /** If a descriptor is ready, it accepts this many bytes without blocking. */
@@ -135,7 +135,7 @@ export function writeAll(fd: number, bytes: Uint8Array): number {
   return written;
 }
 
-/** If the reader is gone, the whole piece counts as written. */
+/** If the reader is gone, the whole chunk counts as written. */
 function writeChunk(fd: number, chunk: Uint8Array): number {
   try {
     return writeSync(fd, chunk);

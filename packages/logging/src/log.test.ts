@@ -29,7 +29,7 @@ function memoryLog(format: LineFormat = jsonLine, level: LogLevel = "debug") {
 }
 
 describe("a line", () => {
-  test("is one JSON object in the original's order", () => {
+  test("is one JSON object in upstream's order", () => {
     const { log, lines } = memoryLog();
     log.named("raft").info("a/b.ts:1", 'said "x"\n', {
       n: 1,
@@ -118,7 +118,7 @@ describe("opening", () => {
     assert.equal(readFileSync(settings.logOutputs[0]!, "utf8").split("\n").length, 3);
   });
 
-  test("refuses what cannot be, in the original's words", () => {
+  test("rejects invalid settings, with upstream's texts", () => {
     const table: ReadonlyArray<readonly [Partial<typeof settings>, string]> = [
       [{ logOutputs: ["default", "stdout"] }, 'multi logoutput for "default" is not supported yet'],
       [

@@ -1,6 +1,6 @@
 /**
  * Creates the logger from the log's settings. They are checked before anything is opened. The
- * messages for mistakes are the original's.
+ * messages for errors are upstream's.
  */
 import { bad, good, type LogLevel, type ParseResult, systemReason } from "@etcd-ts/base";
 import { consoleLine, jsonLine, type LineFormat } from "@etcd-ts/command-line";
@@ -20,7 +20,7 @@ export interface LogSettings {
 }
 
 /**
- * For an unknown level the original panics, so the exit code differs from that of other mistakes.
+ * For an unknown level upstream panics, so the exit code differs from that of other errors.
  */
 export type LogOutcome = ParseResult<LineLogger> | { readonly ok: false; readonly panic: string };
 

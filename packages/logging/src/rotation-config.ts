@@ -1,4 +1,4 @@
-/** Parses `--log-rotation-config-json` like the original, with its messages for mistakes. */
+/** Parses `--log-rotation-config-json` like upstream, with its messages for errors. */
 import { bad, good, type ParseResult } from "@etcd-ts/base";
 
 export interface RotationConfig {

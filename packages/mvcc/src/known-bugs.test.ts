@@ -1,4 +1,4 @@
-/** Scenarios in which the original's store once had a bug. The numbers are those of its issues. */
+/** Scenarios in which upstream's store once had a bug. The numbers are those of its issues. */
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -20,7 +20,7 @@ test("17780: the revision outlives its records, which older releases took to the
   for (const key of ["a", "b", "c"]) put(store, key, "1");
   remove(store, "b", "\0");
   compact(store, 5);
-  // The original also dropped tombstones at the compacted revision.
+  // Upstream also dropped tombstones at the compacted revision.
   for (const { main, sub, tombstone } of backend.records.slice(1)) backend.deleteRecord(main, sub, tombstone);
   assert.deepEqual(
     backend.records.map(({ main }) => main),

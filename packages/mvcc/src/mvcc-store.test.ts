@@ -32,7 +32,7 @@ import {
   WHOLE,
 } from "./testing/store-calls.ts";
 
-test("hashes are those of the original for the same history", () => {
+test("hashes are those of upstream for the same history", () => {
   const store = openStore(new FakeBackend());
   assert.deepEqual(hash(store, 0), {
     hash: 1084519789,
@@ -119,7 +119,7 @@ test("a record without a value raises the revision", () => {
   assert.equal(store.compactRevision, 1_000_000);
   while (store.compaction !== undefined) store.compaction.run(10);
   assert.deepEqual(kvs(range(store, WHOLE)), ["a=1"]);
-  // The original treats the record as a key with an empty name: compactions keep it and hashes
+  // Upstream treats the record as a key with an empty name: compactions keep it and hashes
   // include it.
   assert.equal(backend.records.length, 2);
   assert.equal(restored(backend).currentRevision, 1_000_000);
@@ -132,7 +132,7 @@ test("a record without a value raises the revision", () => {
   assert.equal(backend.records.length, 2);
 });
 
-test("a put attaches the key to a lease that was granted anew, even if the pair already has that lease", () => {
+test("a put attaches the key to a lease that was granted anew, even if the key-value already has that lease", () => {
   const attached = new Set<string>();
   let isKnown = true;
   const store = openStore(new FakeBackend(), {
@@ -153,7 +153,7 @@ test("a put attaches the key to a lease that was granted anew, even if the pair 
   assert.equal(attached.size, 0);
 });
 
-test("leases learn of their keys at the start, of current pairs only", () => {
+test("leases learn of their keys at the start, of current key-values only", () => {
   const backend = new FakeBackend();
   const attached = new Map<string, bigint>();
   const leases: LeaseAttachments = {
@@ -275,7 +275,7 @@ test("a key with very many revisions is read, put and compacted like any other",
   assert.equal(put(store, "k", "x"), 5002);
 });
 
-test("a stored record that is no pair ends the start with a clear error", () => {
+test("a stored record that is not a key-value ends the start with a clear error", () => {
   const backend = new FakeBackend();
   backend.putRecord(2, 0, false, utf8Bytes("junk"), 0, 4);
   assert.throws(() => restored(backend), /the record of revision 2\.0 .* no key-value pair/);
@@ -341,7 +341,7 @@ test("a stream in another order than by key has each key once", () => {
   );
 });
 
-test("a compaction that is asked for while a hash is computed does not change it", () => {
+test("a compaction that is requested while a hash is computed does not change it", () => {
   const store = openStore(new FakeBackend());
   for (let i = 0; i < 20; i++) put(store, "k", `v${i}`);
   const expected = hash(store, 0);

@@ -2,8 +2,8 @@
  * The key-value store: every change of every key, by revision. The newest are in memory, and all
  * are in the database. `store-types.ts` says what callers must respect. The parts are
  *
- *     key-index ── key-tree (order, counts) · key-slots (newest changes) · key-history · life-log
- *     reads     ── range-scan, count-scan, compare-scan, hash-scan
+ *     key-index ── key-tree (order, counts) · key-slots (newest changes) · key-history · generation
+ *     log reads     ── range-scan, count-scan, compare-scan, hash-scan
  *     writes    ── writer, used by put-write, delete-write, txn-tasks
  *     upkeep    ── compaction, restoration
  */
@@ -56,7 +56,7 @@ export const INDEX_SHAPE = { nodeEntriesMax: 64 } as const;
 const HASHES_MAX = 10;
 /** While slabs waste less memory than this, no records are moved. */
 const SLACK_BYTES = 32 * 1024 * 1024;
-/** `count` of a response with one pair: field 4, value 1. */
+/** `count` of a response with one key-value: field 4, value 1. */
 const COUNT_ONE = [0x20, 0x01] as const;
 
 const change = new ResolvedChange();
@@ -234,7 +234,7 @@ export class MvccStore implements KeyValueStore {
     const { state } = this;
     if (revision <= state.compactRevision) return "ErrGRPCCompacted";
     if (revision > state.currentRevision) return "ErrGRPCFutureRev";
-    // The original looks up a key to fill the answer's header, and counts that.
+    // Upstream looks up a key to fill the response's header, and counts that.
     state.counters.ranges++;
     this.schedule(revision, this.removals.length === 0);
     return undefined;

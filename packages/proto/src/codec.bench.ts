@@ -84,13 +84,13 @@ const cases: Readonly<Record<string, () => unknown>> = {
   "decode PutRequest": () => decodePutRequest(put),
   "decode RangeRequest": () => decodeRangeRequest(get),
   "decode TxnRequest (1 compare, 1 put)": () => decodeTxnRequest(txn),
-  "write RangeResponse (1 stored pair)": () =>
+  "write RangeResponse (1 stored key-value)": () =>
     sizeOfRangeResponse(rangeResponse) + writeRangeResponse(rangeResponse, out, 0),
   "write PutResponse": () => sizeOfPutResponse(putResponse) + writePutResponse(putResponse, out, 0),
   "write KeyValue": () => sizeOfKeyValue(kv) + writeKeyValue(kv, out, 0),
   "write InternalRaftRequest (spliced)": () =>
     sizeOfInternalRaftRequest(request) + writeInternalRaftRequest(request, out, 0),
-  "encode RangeResponse (1 stored pair)": () => encodeRangeResponse(rangeResponse),
+  "encode RangeResponse (1 stored key-value)": () => encodeRangeResponse(rangeResponse),
   "encode PutResponse": () => encodePutResponse(putResponse),
   "encode KeyValue": () => encodeKeyValue(kv),
   "decode KeyValue": () => decodeKeyValue(stored),

@@ -6,7 +6,7 @@
  *     InternalRaftRequest := body (field 3 .. 11), header (100) | header, body (field 1000 ..)
  *     header              := { ID 1, username 2, auth_revision 3 }
  *
- * Fields are written in the order of their numbers, like in the original, whose size limit counts
+ * Fields are written in the order of their numbers, as in upstream etcd, whose size limit counts
  * these bytes. They are read in any order.
  */
 
@@ -49,7 +49,7 @@ export interface InternalRaftRequest {
   idHi: number;
   /** The user who made the request. Empty if auth is off. */
   username: string;
-  /** Revision of the auth store at which the user's rights were checked. 0 if auth is off. */
+  /** Revision of the auth store at which the user's permissions were checked. 0 if auth is off. */
   authRevision: number;
   /** Number of the field with the body, a {@link RaftRequestField}. 0 if there is none. */
   field: number;
@@ -159,8 +159,8 @@ function readBody(reader: Reader, field: number, request: InternalRaftRequest): 
 }
 
 /**
- * In a bare v2 request, field 2 is the method, a word that is not a valid message. This tells the
- * two forms apart. Bytes that are neither are refused.
+ * In a bare v2 request, field 2 is the method, a word that is not a valid message. This
+ * distinguishes the two forms. Bytes that are neither are rejected.
  */
 function becomeV2(request: InternalRaftRequest, content: Uint8Array, whole: Uint8Array): void {
   const isBare = !isV2Request(content);

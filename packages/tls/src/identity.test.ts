@@ -99,7 +99,7 @@ test("changed files are reloaded; invalid ones are logged and ignored", () => {
   ]);
 });
 
-test("a list of revoked certificates is read again when it has changed; without one everybody is rejected", () => {
+test("a list of revoked certificates is read again when it has changed; without one all clients are rejected", () => {
   const path = join(directory, "crl");
   const revoked = new RevocationFile(path);
   assert.match(revoked.checkSerial("0B")!, /^transport: ENOENT/);

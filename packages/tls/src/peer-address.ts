@@ -1,6 +1,6 @@
 /**
- * Checks that a peer's certificate matches the address from which it connects. As in upstream, the
- * order is: IP addresses, a reverse lookup of the address, forward lookups of the names. Here a
+ * Checks that a peer's certificate matches the address from which it connects. As in upstream etcd,
+ * the order is: IP addresses, a reverse lookup of the address, forward lookups of the names. Here a
  * wildcard matches any number of labels. A certificate without names is valid for every address.
  */
 

@@ -1,6 +1,6 @@
 /**
  * Checks certificates and keys from files. The texts are upstream's. Without these checks, most
- * mistakes would only show when a connection fails.
+ * errors would only show when a connection fails.
  */
 
 import { createPrivateKey, type KeyObject, X509Certificate } from "node:crypto";

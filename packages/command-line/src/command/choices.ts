@@ -1,6 +1,6 @@
 /**
- * What can follow on an unfinished command line. The scripts for shells ask for it with the hidden
- * command `__complete`. Scripts of the original work too: it has the same command, whose answer
+ * What can follow on an unfinished command line. The scripts for shells request it with the hidden
+ * command `__complete`. Scripts of upstream etcd work too: it has the same command, whose response
  * ends with a line that says whether files can follow.
  *
  *     $ etcdctl __complete endpoint he

@@ -48,11 +48,11 @@ export interface Command {
   readonly run?: (invocation: Invocation) => void | Promise<void>;
   /** The title under which the program's help lists the command. */
   readonly group?: string;
-  /** Other names that people may try. They are told the right one. */
+  /** Other names that people may try. The error suggests the right one. */
   readonly alsoCalled?: readonly string[];
   /** A command of an earlier release: it works, but help does not show it. */
   readonly isHidden?: boolean;
-  /** The original does not have this command. */
+  /** Upstream does not have this command. */
   readonly isOwn?: boolean;
   /** What shells offer as its argument. Undefined: files. */
   readonly choices?: readonly string[];
@@ -83,7 +83,7 @@ export class CommandError extends Error {
   }
 }
 
-/** Exit codes of the original. Permanent. */
+/** Exit codes of upstream etcd. Permanent. */
 export const EXIT_ERROR = 1;
 export const EXIT_PANIC = 2;
 export const EXIT_BAD_FEATURE = 4;

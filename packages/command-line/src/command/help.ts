@@ -1,4 +1,4 @@
-/** The help of a command, in the original's layout, and suggestions for mistyped commands. */
+/** The help of a command, in upstream's layout, and suggestions for mistyped commands. */
 
 import { letterDistance } from "../values/nearest.ts";
 import type { Command, Flag, Program } from "./command.ts";

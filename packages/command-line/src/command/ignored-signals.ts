@@ -6,8 +6,8 @@
  */
 
 /**
- * They would end the process, and SIGUSR1 would open Node's debugger to everybody on this machine.
- * The original ignores them, too.
+ * They would end the process, and SIGUSR1 would open Node's debugger to every user of this machine.
+ * Upstream ignores them, too.
  */
 const MEANINGLESS = [
   "SIGUSR1",

@@ -1,6 +1,6 @@
 /**
  * Finds the command, arguments and flags in the words of a command line, by the rules of the
- * library that the original uses: any unique prefix names a command, flags of the program may stand
+ * library that upstream uses: any unique prefix names a command, flags of the program may stand
  * anywhere, and `--` ends the flags.
  */
 
@@ -136,7 +136,7 @@ class FlagReader {
     return this.values;
   }
 
-  /** Returns the reason if a word is refused. */
+  /** Returns the reason if a word is rejected. */
   read(words: readonly string[]): string | undefined {
     for (let i = 0; i < words.length; i++) {
       const word = words[i]!;
@@ -163,7 +163,7 @@ class FlagReader {
     return `required flag(s) ${missing.map(({ name }) => `"${name}"`).join(", ")} not set`;
   }
 
-  /** Returns true if the next word was the flag's value, or the reason if the flag is refused. */
+  /** Returns true if the next word was the flag's value, or the reason if the flag is rejected. */
   private readLong(word: string, next: string | undefined): boolean | string {
     const at = word.indexOf("=");
     const name = at < 0 ? word.slice(2) : word.slice(2, at);

@@ -1,5 +1,5 @@
 /**
- * Runs one command line: parses it, runs the command, prints errors as the original does, and
+ * Runs one command line: parses it, runs the command, prints errors as upstream does, and
  * returns the exit code.
  */
 
@@ -15,7 +15,7 @@ export interface Terminal {
   error(text: string): void;
   /**
    * Whether a person reads the errors. People get suggestions for mistyped names; scripts get
-   * exactly what the original prints.
+   * exactly what upstream prints.
    */
   readonly isPerson: boolean;
 }

@@ -21,7 +21,7 @@ const ROOT: Program = {
   ),
 };
 
-test("a slip finds the right name: beside it, by what others call it, or elsewhere", () => {
+test("a typo finds the right name: beside it, by what others call it, or elsewhere", () => {
   const meant: readonly (readonly [string, string, string | undefined])[] = [
     ["", "delete", "tool del"],
     ["", "endpiont", "tool endpoint"],
@@ -45,7 +45,7 @@ test("empty words are passed over where a command is named", () => {
   assert.equal(parse(ROOT, [""]).kind, "help");
 });
 
-test("a command's own help tells more than the list of commands", () => {
+test("a command's own help shows more than the list of commands", () => {
   const documented = leaf("put", { more: "How to put." });
   const program: Program = { ...ROOT, commands: [documented] };
   assert.match(helpText(program, [program, documented]), /^put\n\nHow to put\.\n\nUsage:\n/);
@@ -61,7 +61,7 @@ async function errorsOf(words: readonly string[], isPerson: boolean): Promise<st
   return errors;
 }
 
-test("a person is told, a script gets what it always got", async () => {
+test("suggestions appear on a terminal, and scripts get upstream's output", async () => {
   const hint = 'There is no command "tool endpoint healty"; did you mean "tool endpoint health"?\n';
   assert.equal(await errorsOf(["endpoint", "healty"], true), `\n${hint}`);
   assert.equal(await errorsOf(["endpoint", "healty"], false), "");

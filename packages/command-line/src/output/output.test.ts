@@ -35,6 +35,6 @@ test("one result in all its forms", () => {
   assert.throws(() => writeOutOf({ "write-out": "bogus" }), /unsupported output format/);
 });
 
-test("the log's time is told to the second, with the zone", () => {
+test("the log's time is printed to the second, with the zone", () => {
   assert.match(timeText(new Date()), /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(Z|[-+]\d\d:\d\d)$/);
 });

@@ -1,6 +1,6 @@
 /**
- * Prints a result in the form that `--write-out` asks for. As in the original, an unsuitable form
- * is refused only after the work is done.
+ * Prints a result in the form that `--write-out` requests. As in upstream etcd, an unsuitable form
+ * is rejected only after the work is done.
  */
 
 import { CommandError, EXIT_BAD_FEATURE, type FlagValues } from "../command/command.ts";

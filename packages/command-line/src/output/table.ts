@@ -19,7 +19,7 @@ export function tableText(
 
 /**
  * Number of columns of the terminal. Undefined if standard output is not a terminal. A terminal
- * that nobody has given a size, as in containers, tells 0.
+ * that nobody has given a size, as in containers, reports 0.
  */
 export function outputWidth(): number | undefined {
   const { isTTY, columns } = process.stdout;

@@ -28,7 +28,7 @@ test("a name may repeat for several addresses", () => {
   );
 });
 
-test("an address that is none is refused", () => {
+test("an invalid address is rejected", () => {
   const reason = "error setting up initial cluster: URL scheme must be http, https, unix, or unixs: ";
   for (const text of ["m1=", "http://a:1"])
     assert.deepEqual(parseInitialCluster(text), { ok: false, reason });

@@ -1,4 +1,4 @@
-/** Finds the name that somebody may have meant who wrote an unknown one. */
+/** Finds the name that is closest to an unknown one. */
 
 const DISTANCE_MAX = 2;
 

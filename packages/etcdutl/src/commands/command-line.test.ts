@@ -48,7 +48,7 @@ test("a unique beginning names a command, an ambiguous or unknown word does not"
   assert.deepEqual(suggestions(ROOT, "defarg"), ["defrag"]);
 });
 
-test("what is refused, in the words that users know", () => {
+test("invalid command lines are rejected with upstream's texts", () => {
   assert.equal(rejection("hashkv"), "accepts 1 arg(s), received 0");
   assert.equal(rejection("defrag"), 'required flag(s) "data-dir" not set');
   assert.equal(rejection("migrate"), 'required flag(s) "data-dir", "target-version" not set');

@@ -109,7 +109,7 @@ before(() => {
 });
 
 describe("commands on files", () => {
-  it("status tells what is in a file, and refuses what is none", async () => {
+  it("status describes a snapshot file, and rejects other files", async () => {
     const { code, out } = await run("snapshot", "status", "s.db", "-w", "json");
     assert.equal(code, 0);
     const status = JSON.parse(out) as Record<string, unknown>;
@@ -134,7 +134,7 @@ describe("commands on files", () => {
     assert.match((await run("snapshot", "status", "short.db")).error, /short\.db is cut off: 8192 bytes/);
   });
 
-  it("hashkv answers for a revision and leaves the file as it is", async () => {
+  it("hashkv hashes up to a revision and leaves the file as it is", async () => {
     const bytes = readFileSync(join(directory, "compacted.db"));
     assert.match((await run("hashkv", "compacted.db")).out, /^\d+, 5, 4\n$/);
     assert.equal(
@@ -209,7 +209,7 @@ describe("commands on files", () => {
   });
 });
 
-describe("beside the original's tool", { skip: withoutUpstream("etcdutl") }, () => {
+describe("beside upstream's tool", { skip: withoutUpstream("etcdutl") }, () => {
   it("finds the same in our files: status, hashes at every revision", async () => {
     for (const name of ["s.db", "compacted.db"]) {
       assert.equal((await run("snapshot", "status", name)).out, upstreamOutput("snapshot", "status", name));

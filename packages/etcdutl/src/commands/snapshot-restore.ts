@@ -30,7 +30,7 @@ import {
 import { type RestoredCluster, writeRestored } from "../restore/restored-member.ts";
 
 /**
- * Size that the original maps into memory in advance. This program maps nothing; the number is only
+ * Size that upstream maps into memory in advance. This program maps nothing; the number is only
  * for the log line.
  */
 const MEMORY_MAP_BYTES = 10 * 1024 ** 3;
@@ -127,7 +127,7 @@ async function restore({ args, flags }: Invocation): Promise<void> {
   log.info(HERE, "restored snapshot", logFields);
 }
 
-/** Returns the folder that is in the way, or undefined if both folders are free. */
+/** Returns the directory that is in the way, or undefined if both directories are free. */
 function occupation(disk: Disk, root: string, walDir: string): string | undefined {
   if (disk.exists(root) && !isEmptyDirectory(disk, root)) {
     return `data-dir ${JSON.stringify(root)} not empty or could not be read`;
@@ -174,7 +174,7 @@ function copySnapshot(disk: Disk, path: string, directory: DataDirectory, skipsC
   const source = disk.open(path, "read");
   try {
     const size = source.size();
-    // The original fails with this text when it looks for the digest.
+    // Upstream fails with this text when it looks for the digest.
     if (size < DIGEST_BYTES) throw new Error(`seek ${path}: invalid argument`);
     const hasDigest = size % SECTOR_BYTES === DIGEST_BYTES;
     if (!hasDigest && !skipsCheck) throw new Error("snapshot missing hash but --skip-hash-check=false");

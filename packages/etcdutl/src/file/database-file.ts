@@ -102,7 +102,7 @@ export function mustExist(disk: Disk, path: string): void {
 }
 
 function readMeta(file: DiskFile): Meta {
-  // The original takes an empty file for a new database, and fails with this text when it writes to
+  // Upstream takes an empty file for a new database, and fails with this text when it writes to
   // it.
   if (file.size() === 0) throw new DatabaseError(`write ${file.path}: bad file descriptor`);
   const bytes = new Uint8Array(META_BYTES);

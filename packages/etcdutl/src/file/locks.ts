@@ -27,8 +27,8 @@ export function openForWriting(path: string, flags: FlagValues): Committer {
 }
 
 /**
- * Logs the failure and returns the error of a command that could not get the lock, in the
- * original's form.
+ * Logs the failure and returns the error of a command that could not get the lock, in
+ * upstream's form.
  */
 export function databaseIsLocked(path: string): CommandError {
   log.panic(HERE, "failed to open database", { path, error: "timeout" });

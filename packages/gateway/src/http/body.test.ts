@@ -24,7 +24,7 @@ test("a body that comes byte by byte is whole, and holds little more than its le
   assert.equal(budget.heldBytes, 0);
 });
 
-test("a body that is too long is told at once, and once", () => {
+test("a body that is too long is reported at once, and once", () => {
   const { budget, bodies, collector } = collect(3);
   collector.onData(Buffer.from("abc"));
   collector.onData(Buffer.from("d"));
@@ -34,7 +34,7 @@ test("a body that is too long is told at once, and once", () => {
   assert.deepEqual([bodies, budget.heldBytes], [[undefined], 0]);
 });
 
-test("what came of a broken body is handed over with the reason", () => {
+test("what came of a broken body is delivered with the reason", () => {
   const { bodies, collector } = collect(3);
   collector.onData(Buffer.from("ab"));
   collector.onBroken("unexpected EOF");

@@ -1,5 +1,5 @@
 /**
- * Collects a request's body up to a limit, and counts it for its connection. Pieces are joined when
+ * Collects a request's body up to a limit, and counts it for its connection. Chunks are joined when
  * they arrive, so a body that arrives byte by byte needs no more memory than any other.
  */
 

@@ -1,11 +1,11 @@
 /**
- * An HTTP request and its answer, over HTTP/1.x (`http1-exchange.ts`) or over HTTP/2 with the gRPC
- * engine (`http2-exchange.ts`). Handlers only use this interface, so one set of routes serves every
- * port.
+ * An HTTP request and its response, over HTTP/1.x (`http1-exchange.ts`) or over HTTP/2 with the
+ * gRPC engine (`http2-exchange.ts`). Handlers only use this interface, so one set of routes serves
+ * every port.
  *
- * An answer is either sent at once (`response`), or begun and written in pieces (`begin`, `write`,
- * `end`), but never both. If the client is gone, answering does nothing. An answer can begin before
- * the body has ended. It is then sent at once over HTTP/2 and after `Expect: 100-continue`.
+ * A response is either sent at once (`respond`), or begun and written in chunks (`begin`, `write`,
+ * `end`), but never both. If the client is gone, responding does nothing. A response can begin
+ * before the body has ended. It is then sent at once over HTTP/2 and after `Expect: 100-continue`.
  * Otherwise it is sent when the body ends, since HTTP/1.1 clients read only after they have sent
  * everything.
  */
@@ -17,7 +17,7 @@ import type { TakenSocket } from "@etcd-ts/http1";
 /** Names and values in any order. They are sorted by name when they are sent. */
 export type HeaderFields = readonly (readonly [string, string])[];
 
-/** Receives a request's body in pieces. */
+/** Receives a request's body in chunks. */
 export interface BodyListener {
   /** The bytes never change. Keeping them keeps their whole chunk in memory. */
   onData(bytes: Buffer): void;
@@ -46,9 +46,9 @@ export interface Exchange {
   header(name: string): string | undefined;
   /** All header fields as name, value, name, value. Names are as they were sent. */
   readonly fields: readonly string[];
-  /** Added to the headers of every answer. */
+  /** Added to the headers of every response. */
   readonly extraHeaders: [string, string][];
-  /** Called when the client has left before the end of the answer. Set by the handler. */
+  /** Called when the client has left before the end of the response. Set by the handler. */
   onDisconnect: () => void;
   /**
    * Called when the client accepts more data after a `write` that returned false, and possibly each
@@ -57,18 +57,18 @@ export interface Exchange {
   onDrain: () => void;
   readonly gone: boolean;
   /**
-   * Set by a handler whose answer continues until the client leaves. A stop does not wait for such
-   * an answer, but ends it.
+   * Set by a handler whose response continues until the client leaves. A stop does not wait for
+   * such a response, but ends it.
    */
   openEnded: boolean;
   /** How much of the written data is still in this process, as far as it is known. */
   readonly queuedBytes: number;
   /**
-   * The memory account of the connection. The carrier counts its queues and collected data, and
+   * The memory account of the connection. The transport counts its queues and collected data, and
    * handlers count what they keep.
    */
   readonly account: ByteAccount;
-  /** For handlers that read the body in pieces. Must be called once, before the handler returns. */
+  /** For handlers that read the body in chunks. Must be called once, before the handler returns. */
   receiveBody(listener: BodyListener): void;
   /** Stops the body until `resumeBody`. The client gets no more window meanwhile. */
   pauseBody(): void;
@@ -81,7 +81,7 @@ export interface Exchange {
   write(chunk: string | Uint8Array): boolean;
   end(): void;
   /**
-   * Continues the connection with another protocol, instead of an answer. Undefined if the
+   * Continues the connection with another protocol, instead of a response. Undefined if the
    * connection does not allow it.
    */
   readonly hijack: (() => TakenSocket) | undefined;
@@ -100,12 +100,12 @@ export const PLAIN_TEXT: readonly [string, string] = ["Content-Type", "text/plai
 export const NO_SNIFF: readonly [string, string] = ["X-Content-Type-Options", "nosniff"];
 export const JSON_TYPE: readonly [string, string] = ["Content-Type", "application/json"];
 
-/** Answers an error as plain text. */
+/** Responds with an error as plain text. */
 export function respondWithError(exchange: Exchange, status: number, text: string): void {
   exchange.respond(status, [PLAIN_TEXT, NO_SNIFF], `${text}\n`);
 }
 
-/** Refuses all methods but GET. All client endpoints except for metrics do this. */
+/** Rejects all methods but GET. All client endpoints except for metrics do this. */
 export function onlyGet(handler: Handler): Handler {
   return only("GET", handler);
 }

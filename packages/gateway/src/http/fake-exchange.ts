@@ -1,4 +1,4 @@
-/** An exchange without a connection, for tests. It records the answer. */
+/** An exchange without a connection, for tests. It records the response. */
 
 import type { PeerCertificate } from "node:tls";
 import { type ByteAccount, ByteBudget } from "@etcd-ts/base";

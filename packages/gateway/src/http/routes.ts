@@ -1,6 +1,6 @@
 /**
  * Finds the handler of a path. There are exact paths and subtrees (`/v3/`). Other forms of a path
- * are redirected first, like in the original: `//`, `/./`, `/../`, and the root of a subtree
+ * are redirected first, as in upstream etcd: `//`, `/./`, `/../`, and the root of a subtree
  * without its slash.
  */
 
@@ -46,8 +46,8 @@ export class Routes {
 }
 
 /**
- * Finds the handler for a request's target. `pass` is called before the handler. It can answer the
- * request and return undefined, or return another path.
+ * Finds the handler for a request's target. `pass` is called before the handler. It can respond to
+ * the request and return undefined, or return another path.
  */
 export function serveRequest(
   exchange: Exchange,
@@ -62,7 +62,7 @@ export function serveRequest(
   if (passed !== undefined) routes.serve(exchange, passed);
 }
 
-/** Refuses the target `*`, which is only valid for OPTIONS. */
+/** Rejects the target `*`, which is only valid for OPTIONS. */
 function rejectStar(exchange: Exchange): void {
   exchange.extraHeaders.push(["Connection", "close"]);
   exchange.respond(400, [], "");

@@ -53,7 +53,7 @@ export class ClientConnection extends Http2Connection<ResponseHead> {
   declare readonly options: ClientConnectionOptions;
   /**
    * The server has shown that it speaks HTTP/2. A call that was sent earlier can get lost, and
-   * nobody could tell whether it was carried out.
+   * the client could not know whether it was executed.
    */
   isReady = false;
   /** Why nothing more can be read from the server, in the words of other gRPC clients. */
@@ -244,7 +244,7 @@ export class ClientCall extends MessageStream {
     this.connection.touch();
   }
 
-  /** The caller no longer wants the answer. */
+  /** The caller no longer wants the response. */
   stop(): void {
     this.giveUp({ code: Code.Canceled, text: "context canceled" });
   }

@@ -79,7 +79,7 @@ test("a request comes back, however large it is", async () => {
   }
 });
 
-test("with gzip, requests and answers are sent compressed", async () => {
+test("with gzip, requests and responses are sent compressed", async () => {
   const sockets: Socket[] = [];
   const listener = createServer((socket) => {
     sockets.push(socket);
@@ -96,7 +96,7 @@ test("with gzip, requests and answers are sent compressed", async () => {
   client.close();
 });
 
-test("many calls at once get their own answers", async () => {
+test("many calls at once get their own responses", async () => {
   const responses = await Promise.all(
     Array.from({ length: 500 }, (_, i) => channel.unary("/t.S/Echo", Buffer.from(String(i)))),
   );
@@ -146,14 +146,14 @@ test("a time limit can be longer than a timer's longest delay", async () => {
   waiting.close();
 });
 
-test("without a server a call waits for one, and tells why there was none", async () => {
+test("without a server a call waits for one, and reports why there was none", async () => {
   const nowhere = new GrpcChannel({ address: { host: "127.0.0.1", port: 1 } });
   const text = await failure(nowhere.unary("/t.S/Echo", Buffer.alloc(0), { timeoutMs: 200 }));
   assert.match(text, /^4 latest balancer error: .*dial tcp 127\.0\.0\.1:1: connect: connection refused/);
   nowhere.close();
 });
 
-test("a proxy opens the connection, or tells why not", async () => {
+test("a proxy opens the connection, or reports why not", async () => {
   const proxy = createServer((client) => {
     client
       .on("error", () => {})
@@ -180,7 +180,7 @@ test("a proxy opens the connection, or tells why not", async () => {
   unknownClient.close();
 });
 
-test("a channel tells the states of its connection", async () => {
+test("a channel reports the states of its connection", async () => {
   const states: string[] = [];
   const onState = ({ state }: ConnectionChange) => states.push(state);
   const watched = new GrpcChannel({ address, onState });
@@ -192,7 +192,7 @@ test("a channel tells the states of its connection", async () => {
   assert.deepEqual(states, ["connecting", "ready", "connecting", "failed"]);
 });
 
-test("a call tells what was wrong with a server that does not speak HTTP/2", async () => {
+test("a call reports what was wrong with a server that does not speak HTTP/2", async () => {
   const texts = {
     "": "4 context deadline exceeded while waiting",
     "HTTP/1.1 400 \r\n\r\n": "looked like an HTTP/1",
@@ -214,7 +214,7 @@ test("a call tells what was wrong with a server that does not speak HTTP/2", asy
   }
 });
 
-test("a program that was busy until the deadline still tells why there was no connection", async () => {
+test("a program that was busy until the deadline still reports why there was no connection", async () => {
   const nowhere = new GrpcChannel({ address: { host: "127.0.0.1", port: 1 } });
   const call = failure(nowhere.unary("/t.S/Echo", Buffer.alloc(0), { timeoutMs: 5 }));
   const busyUntilMs = performance.now() + 20;

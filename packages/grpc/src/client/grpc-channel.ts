@@ -41,7 +41,7 @@ export interface ChannelOptions {
   /** Opens the connection to `address`. Default: none. */
   readonly proxy?: HttpProxy | undefined;
   readonly maxReceiveMessageBytes?: number;
-  /** Compresses requests. Most servers then compress their answers, too. Default: off. */
+  /** Compresses requests. Most servers then compress their responses, too. Default: off. */
   readonly gzip?: boolean;
   /** While calls are open, the server is pinged after it was silent for this long. 0: never. */
   readonly keepaliveIntervalMs?: number;
@@ -53,7 +53,7 @@ export interface ChannelOptions {
 
 const FIRST_PAUSE_MS = 100;
 const PAUSE_MS_MAX = 5000;
-/** Flow-control windows for a server's answers. */
+/** Flow-control windows for a server's responses. */
 const CONNECTION_WINDOW_BYTES = 8 * MIB;
 const STREAM_WINDOW_BYTES = MIB;
 
@@ -98,7 +98,7 @@ export class GrpcChannel {
     return call;
   }
 
-  /** One request, one answer. Rejects with a {@link CallError}. */
+  /** One request, one response. Rejects with a {@link CallError}. */
   unary(
     path: string,
     message: Uint8Array,

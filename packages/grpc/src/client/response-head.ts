@@ -9,7 +9,7 @@ export interface ResponseHead {
   readonly gzip: boolean;
   /** The status that ends the call, if the block has one. */
   readonly status: CallStatus | undefined;
-  /** Why no messages can follow: the answer does not come from a gRPC server. */
+  /** Why no messages can follow: the response does not come from a gRPC server. */
   readonly rejection: CallStatus | undefined;
   readonly fields: readonly string[];
 }

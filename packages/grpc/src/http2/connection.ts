@@ -4,8 +4,8 @@
  * block means, how a connection closes) is in the abstract methods.
  *
  * The socket and the clock are behind `ConnectionHost`, and output is collected until the end of
- * the turn, so nothing below is asynchronous. A breach of the protocol ends the connection with
- * GOAWAY (`fault`); a breach within a stream resets that stream.
+ * the turn, so nothing below is asynchronous. A protocol error ends the connection with
+ * GOAWAY (`fault`); an error within a stream resets that stream.
  *
  * This class limits the work that a peer can cause: work per turn, stream errors, frames
  * without effect. Limits on memory are in memory-accounting.ts.
@@ -47,7 +47,7 @@ export interface ConnectionHost extends DeadlineHost {
   writeEarly(): void;
   /** This turn has no time for the remaining work: call `resume` in the next one. */
   onTurnFull(): void;
-  /** Parked streams can continue: call `resume` in the next turn. */
+  /** Blocked streams can continue: call `resume` in the next turn. */
   onUnblocked(): void;
   /** The peer's first SETTINGS have arrived. */
   onReady(): void;
@@ -133,14 +133,14 @@ export abstract class Http2Connection<Head extends object = object> implements F
   protected abstract onBlock(streamId: number): ConnectionError | undefined;
   /** The stream was never opened, so only HEADERS may arrive on it. */
   protected abstract isIdle(streamId: number): boolean;
-  /** Whether parked streams must keep waiting. */
+  /** Whether blocked streams must keep waiting. */
   protected get mustWait(): boolean {
     return false;
   }
   protected onPeerSettings(_settings: PeerSettings): ConnectionError | undefined {
     return undefined;
   }
-  /** Called after the ping was answered. */
+  /** Called after the ping was acknowledged. */
   protected onPing(): ConnectionError | undefined {
     return undefined;
   }
@@ -182,7 +182,7 @@ export abstract class Http2Connection<Head extends object = object> implements F
     this.splitter.resume();
   }
 
-  /** Ends a turn: writes what waited for room. */
+  /** Ends a turn: writes what waited for capacity. */
   endTurn(): void {
     this.outgoing.endTurn();
     this.streams.endTurn();
@@ -286,7 +286,7 @@ export abstract class Http2Connection<Head extends object = object> implements F
 
   /**
    * Resets a stream from which we need nothing more, although its peer has not ended its side: the
-   * peer may still be sending, or a client no longer wants the answer. This is no fault of the
+   * peer may still be sending, or a client no longer wants the response. This is no fault of the
    * peer.
    */
   cutStream(stream: Http2Stream, code: ErrorCode = ErrorCode.NO_ERROR): void {
@@ -427,7 +427,8 @@ export abstract class Http2Connection<Head extends object = object> implements F
   }
 
   /**
-   * A frame on a closed stream: sent before the peer learned that we reset the stream, or a breach.
+   * A frame on a closed stream: sent before the peer learned that we reset the stream, or a
+   * protocol error.
    */
   private onLateFrame(streamId: number, code: ErrorCode): ConnectionError | undefined {
     return this.wasCut(streamId) ? this.floodGuard.countIdleFrame() : this.rejectStream(streamId, code);

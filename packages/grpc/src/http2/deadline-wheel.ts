@@ -1,6 +1,6 @@
 /**
  * Deadlines of calls: a hashed timing wheel. Adding and removing take constant time and allocate
- * nothing, since most calls are answered long before their deadline. A slot holds all entries whose
+ * nothing, since most calls complete long before their deadline. A slot holds all entries whose
  * tick maps to it, in this round or a later one.
  *
  * The wheel reads no clock: `advanceTo` gets the time and fires each entry that is due.

@@ -34,7 +34,7 @@ export class DynamicTable {
     return this.values[(this.head + index) & (this.names.length - 1)]!;
   }
 
-  /** Makes room and inserts. A field larger than the table only empties it. */
+  /** Makes space and inserts. A field larger than the table only empties it. */
   insert(name: string, value: string): void {
     const sizeBytes = name.length + value.length + FIELD_OVERHEAD_BYTES;
     this.generation++;

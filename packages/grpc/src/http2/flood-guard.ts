@@ -13,7 +13,7 @@ import { IDLE_FRAMES, IDLE_FRAMES_PER_SECOND } from "../limits.ts";
 import { type ConnectionError, connectionError, ErrorCode } from "./frame.ts";
 import type { FrameWriter } from "./frame-writer.ts";
 
-/** Allowance for each HEADERS frame or piece of DATA that is sent to the peer. */
+/** Allowance for each HEADERS frame or DATA frame that is sent to the peer. */
 const EARNED_FRAMES = 8;
 
 export class FloodGuard {

@@ -23,7 +23,7 @@ const NO_FRAME = Buffer.alloc(0);
 export class FrameWriter {
   readonly out = new OutputBuffer();
   readonly encoder = new HpackEncoder();
-  /** Counts HEADERS frames and pieces of DATA: what brings the peer forward. */
+  /** Counts HEADERS frames and DATA frames: what brings the peer forward. */
   progress = 0;
   /** Where the last DATA frame begins and ends. The end is -1 if nothing can join the frame. */
   private openDataStart = 0;
@@ -32,7 +32,7 @@ export class FrameWriter {
 
   /**
    * Reserves space for DATA of at most one frame, and returns its position. The data joins the
-   * frame just before if that belongs to the same stream and has room.
+   * frame just before if that belongs to the same stream and has space.
    */
   shortData(streamId: number, length: number): number {
     this.progress++;
@@ -248,7 +248,7 @@ class OutputBuffer {
   /** Number of bytes in use. */
   length = 0;
 
-  /** Makes room for `count` more bytes. The caller writes them at `length` and then moves it. */
+  /** Makes space for `count` more bytes. The caller writes them at `length` and then moves it. */
   ensure(count: number): void {
     if (this.length + count > this.bytes.length) this.grow(this.length + count);
   }

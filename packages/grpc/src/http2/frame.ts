@@ -180,7 +180,7 @@ export class Frame {
   }
 }
 
-/** A breach of the protocol that ends the connection. GOAWAY carries its code and text. */
+/** A protocol error that ends the connection. GOAWAY carries its code and text. */
 export class ConnectionError {
   readonly code: ErrorCode;
   readonly text: string;

@@ -102,7 +102,7 @@ export class HeaderBlocks<Head extends object> {
     return undefined;
   }
 
-  /** The complete block as a head. Undefined if its list is too large: then refuse the stream. */
+  /** The complete block as a head. Undefined if its list is too large: then reject the stream. */
   takeHead(): Head | ConnectionError | undefined {
     const { bytes, start, end } = this;
     const { table } = this.decoder;

@@ -127,7 +127,7 @@ describe("HPACK", () => {
     );
   });
 
-  it("Huffman: EOS, padding of a byte and padding that is not ones are refused", () => {
+  it("Huffman: EOS, padding of a byte and padding that is not ones are rejected", () => {
     const target = Buffer.alloc(64);
     for (const hex of ["ffffffff", "ffffffff fc", "1fff", "18", "ff", "fffffffffe"]) {
       const bytes = Buffer.from(hex.replaceAll(" ", ""), "hex");

@@ -58,7 +58,7 @@ export class Outgoing {
   private readonly memory: MemoryAccounting;
   private readonly writeEarly: () => void;
 
-  /** `writeEarly` writes the output within the turn, so that large answers need no queue. */
+  /** `writeEarly` writes the output within the turn, so that large responses need no queue. */
   constructor(memory: MemoryAccounting, writeEarly: () => void) {
     this.memory = memory;
     this.writeEarly = writeEarly;
@@ -137,7 +137,7 @@ export class Outgoing {
     return bytes + this.creditMax <= WINDOW_BYTES_MAX;
   }
 
-  /** New answers would be queued, so requests that can wait should wait. */
+  /** New responses would be queued, so requests that can wait should wait. */
   get isFull(): boolean {
     return this.turnIsUsed || (this.socketBusy && this.writer.out.length >= TURN_BYTES_MAX / 2);
   }

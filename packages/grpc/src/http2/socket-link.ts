@@ -2,8 +2,8 @@
  * Connects one HTTP/2 connection to its socket: passes chunks in, writes the output of a turn at
  * once, and ends the socket so that the peer receives the last bytes.
  *
- * At most one write is under way. Until the socket has accepted it, output collects and then leaves
- * in one write. So a peer that reads slowly costs two buffers, however many answers it gets. The
+ * At most one write is in flight. Until the socket has accepted it, output collects and then leaves
+ * in one write. So a peer that reads slowly costs two buffers, however many responses it gets. The
  * socket is not read while the work of a turn is used up, or while the peer leaves too much output
  * unread.
  */
@@ -27,7 +27,7 @@ const NOTHING = Buffer.alloc(0);
 export interface KeepaliveOptions {
   /** A peer that was silent for this long is pinged. 0: never. */
   readonly keepaliveIntervalMs: number;
-  /** The connection ends if the ping is not answered within this time. */
+  /** The connection ends if the ping is not acknowledged within this time. */
   readonly keepaliveTimeoutMs: number;
   /** Servers end connections that ping them without a call. */
   readonly onlyDuringCalls?: boolean;
@@ -53,7 +53,7 @@ export class SocketLink<C extends Http2Connection> implements ConnectionHost, Tu
    * TLS, or when a peer reads more slowly than we write.
    */
   private takesAtOnce = true;
-  /** The buffer of the write under way. It returns to the pool once the socket has accepted it. */
+  /** The buffer of the write in flight. It returns to the pool once the socket has accepted it. */
   private inFlight: Buffer | undefined = undefined;
   private readonly liveness: Keepalive | undefined;
   private timer: NodeJS.Timeout | undefined;
@@ -239,7 +239,7 @@ export class SocketLink<C extends Http2Connection> implements ConnectionHost, Tu
     if (this.ending) return;
     this.ending = true;
     this.write();
-    // The last answers of a graceful end may be long and the connection slow, so the peer's time
+    // The last responses of a graceful end may be long and the connection slow, so the peer's time
     // starts after them.
     if (!this.connection.drained) this.linger();
     this.socket.end(() => this.linger());
@@ -342,7 +342,7 @@ export class Keepalive {
       const leftMs = this.pingSentMs + this.timeoutMs - nowMs;
       if (leftMs > 0) return { kind: "wait", checkInMs: leftMs };
       if (this.isOverdue) return { kind: "dead" };
-      // After a long turn, timers run before the sockets are read, and the answer may be in one.
+      // After a long turn, timers run before the sockets are read, and the response may be in one.
       this.isOverdue = true;
       return { kind: "wait", checkInMs: LAST_LOOK_MS };
     }

@@ -109,7 +109,7 @@ export class StreamTable {
 
 /**
  * The streams that we reset recently. Frames that their peer sent before it learned of that may
- * still arrive and are ignored. On any other closed stream they are a breach.
+ * still arrive and are ignored. On any other closed stream they are a protocol error.
  *
  * Memory is bounded: there are two sets, and when the newer is full it replaces the older.
  */

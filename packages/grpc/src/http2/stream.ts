@@ -11,17 +11,17 @@ import type { ErrorCode } from "./frame.ts";
 import type { MemoryAccounting } from "./memory-accounting.ts";
 import type { Outgoing, SendingStream, SendQueue } from "./outgoing.ts";
 
-/** Why a call ended before it was answered. */
+/** Why a call ended before its response. */
 export const CancelReason = {
   /** The peer sent RST_STREAM. */
   RESET: 1,
   /** The connection was lost. */
   CONNECTION_LOST: 2,
-  /** `grpc-timeout` has passed. The engine has answered with DeadlineExceeded. */
+  /** `grpc-timeout` has passed. The engine has responded with DeadlineExceeded. */
   DEADLINE: 3,
   /** The server was stopped. */
   STOPPED: 4,
-  /** The peer broke the protocol of this stream or exceeded a limit. The engine has answered. */
+  /** The peer broke the protocol of this stream or exceeded a limit. The engine has responded. */
   REJECTED: 5,
 } as const;
 
@@ -86,7 +86,7 @@ export abstract class Http2Stream implements SendingStream, WheelEntry {
   /** Called when the peer will send no more and everything before was received. */
   abstract onRemoteEnd(): void;
   /**
-   * The stream is over and no answer is wanted. `code` is that of RST_STREAM, if one came or was
+   * The stream is over and no response is wanted. `code` is that of RST_STREAM, if one came or was
    * sent. Must not write.
    */
   abstract cancel(reason: CancelReason, code: ErrorCode): void;

@@ -24,7 +24,7 @@ test("connections with too much for a turn share the next ones, who has waited l
   assert.deepEqual(seen, ["a in turn 0", "b in turn 1", "c in turn 2", "a in turn 3"]);
 });
 
-test("a connection that asks for the next turn twice is resumed once", async () => {
+test("a connection that requests the next turn twice is resumed once", async () => {
   let resumed = 0;
   const shared = new Turns(() => {});
   const member = { hasMuchOutput: false, flush() {}, resume: () => void resumed++ };

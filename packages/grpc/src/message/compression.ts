@@ -1,5 +1,5 @@
 /**
- * Compresses single messages with gzip; other encodings are refused by name. This is synchronous,
+ * Compresses single messages with gzip; other encodings are rejected by name. This is synchronous,
  * so the work of one call is bounded: an incoming message by the size limit, an outgoing one by
  * GZIP_MESSAGE. A larger one is sent uncompressed, which gRPC allows for each message.
  */

@@ -1,5 +1,5 @@
 /**
- * Texts of errors: quoting and parse errors as clients of the original know them, and the
+ * Texts of errors: quoting and parse errors as clients of upstream etcd know them, and the
  * percent-encoding of `grpc-message`. Header values arrive as latin1 strings (one character a byte)
  * and are shown as UTF-8.
  */

@@ -79,7 +79,7 @@ function writeWholeMessage<T>(
 
 /**
  * Writes a message into as many DATA frames as it needs. Returns the position behind. The message
- * is encoded in one piece, after room for all headers. Then its parts are moved down to make room
+ * is encoded contiguously, after space for all headers. Then its parts are moved down to make space
  * for the headers between them.
  */
 export function putFramed<T>(
@@ -122,7 +122,7 @@ function putMessage<T>(
 }
 
 /**
- * Encodes a message for a queue, where it may stay long. It gets its own memory: a piece of a pool
+ * Encodes a message for a queue, where it may stay long. It gets its own memory: a part of a pool
  * would keep the pool alive.
  */
 function frameMessage<T>(gzip: boolean, size: number, encode: EncodeInto<T>, message: T): Buffer[] {

@@ -19,7 +19,7 @@ const INFLATED_BYTES_A_FRAME = 2048;
 const QUICK_MESSAGE_BYTES = 32 * 1024;
 
 export interface MessageOptions {
-  /** A larger message is refused with ResourceExhausted, before or after inflating. */
+  /** A larger message is rejected with ResourceExhausted, before or after inflating. */
   readonly maxReceiveMessageBytes: number;
 }
 
@@ -32,7 +32,7 @@ export abstract class MessageStream extends Http2Stream {
   /** The work of this turn is used up: messages wait for the next. */
   private yielding = false;
   /**
-   * How much the peer may send before the reader asks for the next message. 0: one message at a
+   * How much the peer may send before the reader requests the next message. 0: one message at a
    * time.
    */
   protected windowAhead = 0;

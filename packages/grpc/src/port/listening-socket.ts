@@ -1,6 +1,6 @@
 /**
  * The socket on which a port listens. It is bound long before anyone is served, and it can rest:
- * then new connections wait in the system's queue, and none is refused.
+ * then new connections wait in the system's queue, and none is rejected.
  *
  * Node accepts connections for as long as it listens. So this object owns the socket by a
  * descriptor of its own, and lets Node listen on copies of it, each only while connections are
@@ -25,7 +25,7 @@ const QUEUE_MAX = 65_535;
 /**
  * TCP probes connections on which nothing happens. Without that, a firewall or a balancer forgets a
  * quiet watch, whose client then never gets another event, and connections of clients that vanished
- * stay open. Node's own setting would give up after ten seconds without an answer, and outages can
+ * stay open. Node's own setting would give up after ten seconds without a response, and outages can
  * be longer.
  */
 const PROBE_AFTER_SECONDS = 30;
@@ -86,7 +86,7 @@ export class ListeningSocket {
     }
   }
 
-  /** Closes for good. Connections that wait in the queue are refused. */
+  /** Closes for good. Connections that wait in the queue are rejected. */
   close(): void {
     if (this.closed) return;
     this.closed = true;
@@ -139,7 +139,7 @@ function isWithoutIpv6(error: unknown): boolean {
  * file has another name at that moment.
  */
 async function bindFile(path: string): Promise<number> {
-  // Node reports a missing folder as "permission denied".
+  // Node reports a missing directory as "permission denied".
   if (!existsSync(dirname(path))) throw Object.assign(new Error("no such folder"), { code: "ENOENT" });
   const server = await bound({ path });
   const aside = `${path}.opening`;

@@ -1,6 +1,6 @@
 /**
- * A connection whose protocol is not known yet. It is either handed over, or closed: when its time
- * is over, when it breaks, or when somebody refuses it.
+ * A connection whose protocol is not known yet. It is either dispatched, or closed: when its time
+ * is over, when it breaks, or when it is rejected.
  */
 
 import type { Socket } from "node:net";
@@ -12,7 +12,7 @@ export class PendingConnection {
   private readonly onLeft: () => void;
   private timer: NodeJS.Timeout | undefined;
 
-  /** `onLeft` is called when the connection is handed over or closed. */
+  /** `onLeft` is called when the connection is dispatched or closed. */
   constructor(accepted: Socket, onLeft: () => void) {
     this.accepted = accepted;
     this.socket = accepted;

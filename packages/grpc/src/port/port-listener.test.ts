@@ -26,7 +26,9 @@ afterEach(() => {
   for (const close of closers.splice(0)) close();
 });
 
-/** Answers each connection with the protocol it was recognised as, and the bytes read from it. */
+/**
+ * Responds to each connection with the protocol it was recognised as, and the bytes read from it.
+ */
 const REPORTING_HANDLERS: PortHandlers = {
   onHttp2: (socket, bytes) => respond(socket, `http2 ${bytes?.length}`),
   onHttp1: (socket, bytes) => respond(socket, `http1 ${bytes?.toString("latin1")}`),
@@ -274,13 +276,13 @@ describe("a socket file", () => {
     assert.equal(existsSync(path), false);
   });
 
-  it("in a folder that is missing is told so", async () => {
+  it("in a directory that is missing is reported", async () => {
     const path = join(tmpdir(), "etcd-ts-missing", "s");
     await assert.rejects(ListeningSocket.open({ kind: "unix", path }), { code: "ENOENT" });
   });
 });
 
-it("a taken address is refused, and a closed port refuses", async () => {
+it("an address in use fails, and a closed port refuses connections", async () => {
   const { port, begin } = await serve();
   const taken: ListenAddress = { kind: "tcp", host: "127.0.0.1", port, reusePort: false };
   await assert.rejects(ListeningSocket.open(taken), { code: "EADDRINUSE" });

@@ -36,7 +36,7 @@ export interface TlsHandshakes {
 }
 
 export interface PortOptions {
-  /** Handlers of plain connections. Undefined: they are refused. */
+  /** Handlers of plain connections. Undefined: they are rejected. */
   readonly plain: PortHandlers | undefined;
   readonly tls: (PortHandlers & { readonly handshakes: TlsHandshakes }) | undefined;
   readonly count: ConnectionCount;
@@ -60,7 +60,7 @@ export class PortListener implements CountedPort {
     options.count.add(this);
   }
 
-  /** Refuses new connections. Those that were handed over stay open. */
+  /** Rejects new connections. Those that were dispatched stay open. */
   close(): void {
     this.options.count.remove(this);
     this.listening.close();
@@ -91,7 +91,7 @@ export class PortListener implements CountedPort {
     else this.findTls(connection);
   }
 
-  /** The first byte tells whether a TLS handshake follows. */
+  /** The first byte indicates whether a TLS handshake follows. */
   private findTls(connection: PendingConnection): void {
     const { plain } = this.options;
     const tls = this.options.tls!;
@@ -124,7 +124,7 @@ export class PortListener implements CountedPort {
   }
 }
 
-/** Hands over by what ALPN agreed on, or by the first bytes. */
+/** Dispatches by what ALPN agreed on, or by the first bytes. */
 function sort(connection: PendingConnection, { onHttp2, onHttp1 }: PortHandlers): void {
   if (onHttp2 === undefined) return onHttp1!(connection.release(), undefined);
   if (onHttp1 === undefined) return onHttp2(connection.release(), undefined);
@@ -138,15 +138,15 @@ function sort(connection: PendingConnection, { onHttp2, onHttp1 }: PortHandlers)
   });
 }
 
-// Tells the protocol of a plain connection by its first bytes: HTTP/2 opens with its preface,
-// HTTP/1 with a request line. Anything else is cut off without an answer as soon as it is
+// Detects the protocol of a plain connection by its first bytes: HTTP/2 opens with its preface,
+// HTTP/1 with a request line. Anything else is cut off without a response as soon as it is
 // recognised.
 
 export type Protocol = "http2" | "http1" | "neither";
 
 const SPACE = 0x20;
 const REQUEST_LINE_BYTES_MAX = 4096;
-/** The HTTP/1 server judges method and target, since it can answer. */
+/** The HTTP/1 server validates method and target, since it can respond. */
 const REQUEST_LINE = /^[^ ]* [^ ]* HTTP\/1\.[0-9]\r?$/;
 
 /** Undefined if more bytes are needed. */

@@ -1,6 +1,6 @@
 /**
  * CPU time of a unary call without sockets, including garbage collection. One connection gets
- * chunks like those of a load generator (20 calls a chunk) and answers at once.
+ * chunks like those of a load generator (20 calls a chunk) and responds at once.
  *
  *     node packages/grpc/dist/server/connection.bench.js
  */

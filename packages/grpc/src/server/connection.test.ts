@@ -15,7 +15,7 @@ describe("opening", () => {
     assert.equal(client.ready, true);
   });
 
-  it("tells limits that are not the protocol's own", () => {
+  it("announces limits that are not the protocol's own", () => {
     const client = new WireClient({
       maxConcurrentStreams: 2,
       streamWindowBytes: 100_000,
@@ -24,7 +24,7 @@ describe("opening", () => {
     assert.deepEqual(client.read(), ["SETTINGS 00050000400000030000000200040001" + "86a0"]);
   });
 
-  it("the client's header table may shrink and grow; the next answer says so", () => {
+  it("the client's header table may shrink and grow; the next response says so", () => {
     const client = echoClient();
     const response = (id: number) => [
       `HEADERS ${id} ${HEAD}`,
@@ -83,7 +83,7 @@ describe("pings and the end", () => {
     assert.ok(client.read().at(-1)!.startsWith("GOAWAY"));
   });
 
-  it("answers in between wipe the strikes out", () => {
+  it("responses in between reset the strikes", () => {
     const client = echoClient();
     for (let i = 0; i < 10; i++) {
       client.call(ECHO, "a");

@@ -1,6 +1,6 @@
 /**
  * The server side of an HTTP/2 connection: the client's preface, requests that become calls,
- * requests that wait until answers have left, and the graceful end. Everything that both sides
+ * requests that wait until responses have left, and the graceful end. Everything that both sides
  * share is in `Http2Connection`.
  */
 
@@ -42,7 +42,7 @@ export class Connection extends Http2Connection<RequestHead> {
   declare readonly options: GrpcServerOptions;
   readonly peer: Peer;
   readonly responses: ResponseWriter;
-  /** Size of the answers that services have announced. */
+  /** Size of the responses that services have announced. */
   announcedBytes = 0;
   private readonly methods: Router;
   /** Handles requests that are not gRPC. */
@@ -182,7 +182,7 @@ export class Connection extends Http2Connection<RequestHead> {
     else this.host.addDeadline(stream);
   }
 
-  /** Answers with the status that the head or its path requires. */
+  /** Responds with the status that the head or its path requires. */
   private rejectRequest(streamId: number, head: RequestHead, endsStream: boolean): undefined {
     const { fault, contentSubtype } = head;
     const [http, code, text] =
@@ -216,7 +216,7 @@ export class Connection extends Http2Connection<RequestHead> {
     this.host.removeDeadline(stream);
   }
 
-  /** Requests wait while too many answers wait for the client. */
+  /** Requests wait while too many responses wait for the client. */
   get mustBlock(): boolean {
     return this.hasBlocked || this.mustWait;
   }
@@ -230,7 +230,7 @@ export class Connection extends Http2Connection<RequestHead> {
 
   /**
    * Ends in two steps, so that calls on their way are still served: first GOAWAY with the largest
-   * number and a ping; after its answer, GOAWAY with the last stream that arrived.
+   * number and a ping; after its acknowledgement, GOAWAY with the last stream that arrived.
    */
   drain(): void {
     if (this.draining || this.ended) return;
@@ -245,7 +245,7 @@ export class Connection extends Http2Connection<RequestHead> {
     if (GRACE_PING.compare(bytes, start, start + 8) === 0) this.nameLastServed();
   }
 
-  /** The second step. Later calls are not carried out, and the client can tell. */
+  /** The second step. Later calls are not executed, and the client knows it. */
   nameLastServed(): void {
     if (!this.draining || this.ended || this.lastServedId !== STREAM_ID_MAX) return;
     this.lastServedId = this.lastPeerStreamId;
@@ -278,7 +278,7 @@ const IDLE_PING_MIN_TIME_MS = 7_200_000;
  * Ends connections whose client pings too often.
  *
  * A ping is a strike if it comes too soon after the last: within `minTimeMs` while a call is open,
- * within two hours otherwise. Sending an answer clears the strikes, since clients ping to measure
+ * within two hours otherwise. Sending a response clears the strikes, since clients ping to measure
  * the connection while they receive. The caller passes the time in.
  */
 class KeepaliveEnforcer {

@@ -46,7 +46,7 @@ export function streamClient(options = {}): { client: WireClient; calls: Listeni
   return { client: client.handshake(), calls };
 }
 
-/** Sends bytes after the handshake, and returns the frames of the answer. */
+/** Sends bytes after the handshake, and returns the frames of the response. */
 export function responseTo(...frames: Uint8Array[]): string[] {
   const client = echoClient();
   client.send(...frames);

@@ -46,7 +46,7 @@ describe("liveness of a silent client", () => {
     assert.deepEqual(liveness.check(1201), { kind: "dead" });
   });
 
-  it("is not given up by a busy server that has not read its answer yet", () => {
+  it("is not given up by a busy server that has not read its response yet", () => {
     const liveness = new Keepalive(1000, 200, 0);
     liveness.check(1000);
     assert.deepEqual(liveness.check(9000), { kind: "wait", checkInMs: 1 });
@@ -54,7 +54,7 @@ describe("liveness of a silent client", () => {
     assert.deepEqual(liveness.check(9001), { kind: "wait", checkInMs: 999 });
   });
 
-  it("any sign of life will do", () => {
+  it("any received frame counts as activity", () => {
     const liveness = new Keepalive(1000, 200, 0);
     liveness.check(1000);
     liveness.onActivity(1100);
@@ -69,7 +69,7 @@ it("tokens come back with time, up to their number", () => {
   assert.deepEqual([bucket.take(60_000), bucket.take(60_000), bucket.take(60_000)], [true, true, false]);
 });
 
-it("texts are quoted and encoded as clients of the original know them", () => {
+it("texts are quoted and encoded as clients of upstream etcd know them", () => {
   assert.equal(quoted('a"b\\c\n\x01\x7f\xc3\xa4'), '"a\\"b\\\\c\\n\\x01\\x7fä"');
   assert.equal(percentEncode("plain ~ text"), "plain ~ text");
   assert.equal(percentEncode("50 % ä\n"), "50 %25 %C3%A4%0A");

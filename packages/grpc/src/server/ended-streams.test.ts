@@ -11,7 +11,7 @@ function echoClient(options = {}): WireClient {
   return client.handshake();
 }
 
-/** A call that is answered before the client has ended its side. */
+/** A call that gets its response before the client has ended its side. */
 function respondedEarly(client: WireClient): number {
   const id = client.openStream(ECHO);
   client.send(client.data(id, message("a")));
@@ -19,7 +19,7 @@ function respondedEarly(client: WireClient): number {
   return id;
 }
 
-describe("a call that was answered before the client ended its side", () => {
+describe("a call that gets its response before the client ended its side", () => {
   it("waits for the client's end for half a second", () => {
     const client = echoClient();
     respondedEarly(client);
@@ -37,7 +37,7 @@ describe("a call that was answered before the client ended its side", () => {
     assert.deepEqual(client.read(), []);
   });
 
-  it("makes room for the next where there is none", () => {
+  it("makes space for the next where there is none", () => {
     const client = echoClient({ maxConcurrentStreams: 1 });
     respondedEarly(client);
     client.call(ECHO, "b");
@@ -65,7 +65,7 @@ describe("frames on a stream that is over", () => {
     assert.deepEqual(client.read(), []);
   });
 
-  it("DATA on one that the client itself had ended is a breach of that stream", () => {
+  it("DATA on one that the client itself had ended is a stream error", () => {
     const client = echoClient();
     const id = client.call(ECHO, "a");
     client.read();

@@ -6,7 +6,7 @@
  *       -H 'content-type: application/grpc' -H 'te: trailers' \
  *       http://127.0.0.1:18080/bench.Echo/Fixed
  *
- * `Fixed` answers 28 bytes at once, `Later` answers at the end of the turn, `Size` answers as many
+ * `Fixed` returns 28 bytes at once, `Later` responds at the end of the turn, `Size` returns as many
  * bytes as the first four bytes of the request say.
  */
 

@@ -75,7 +75,7 @@ describe("a service that throws", () => {
     });
   }
 
-  it("when it hears that a call is over", () => {
+  it("when it learns that a call is over", () => {
     const { client, errors } = faultyClient();
     client.addUnary(FAULTY, () => {}, fail);
     client.addStream(FAULTY.toLowerCase(), () => ({ ...sound, onCancel: fail }));
@@ -94,7 +94,7 @@ describe("a service that throws", () => {
     assert.deepEqual(errors, [FAULT]);
   });
 
-  it("is not forgiven where nobody wants to hear of it", () => {
+  it("is rethrown if there is no listener", () => {
     const client = new WireClient();
     client.addUnary(FAULTY, fail);
     client.handshake();

@@ -32,9 +32,9 @@ function endOf(client: WireClient, flood: (n: number) => Uint8Array, framesMax =
 describe("frames that bring nothing forward", () => {
   const floods: Record<string, (client: WireClient, id: number) => (n: number) => Buffer> = {
     PING: () => () => frame(FrameType.PING, 0, 0, Buffer.alloc(8)),
-    "PING answers": () => () => frame(FrameType.PING, Flag.ACK, 0, Buffer.alloc(8)),
+    "PING responses": () => () => frame(FrameType.PING, Flag.ACK, 0, Buffer.alloc(8)),
     SETTINGS: () => (n) => settings([Setting.INITIAL_WINDOW_SIZE, 70_000 + (n % 2)]),
-    "SETTINGS answers": () => () => frame(FrameType.SETTINGS, Flag.ACK, 0),
+    "SETTINGS responses": () => () => frame(FrameType.SETTINGS, Flag.ACK, 0),
     PRIORITY: () => (n) => frame(FrameType.PRIORITY, 0, 2 * n + 1, Buffer.alloc(5)),
     "empty DATA": (client, id) => () => client.data(id, Buffer.alloc(0)),
     "padding alone": (_client, id) => () => frame(FrameType.DATA, Flag.PADDED, id, Buffer.from([2, 0, 0])),
@@ -234,7 +234,7 @@ it("what can be costly waits while a turn is long: long and compressed messages,
   assert.deepEqual(served.toSorted(), [2000, 40_000, 5, 9]);
 });
 
-it("large answers that the client's window holds back are made over many turns", () => {
+it("large responses that the client's window holds back are made over many turns", () => {
   const client = new WireClient();
   let served = 0;
   client.addUnary(ECHO, (call) => {

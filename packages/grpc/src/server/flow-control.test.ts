@@ -14,7 +14,7 @@ describe("flow control", () => {
       return sum + (line.endsWith("bytes") ? Number(rest) : rest.length / 2);
     }, 0);
 
-  it("an answer waits for the stream's window, then for the connection's", () => {
+  it("a response waits for the stream's window, then for the connection's", () => {
     const client = new WireClient();
     client.addUnary(ECHO, (call) => call.respond(Buffer.alloc(99_995)));
     client.handshake([Setting.INITIAL_WINDOW_SIZE, 20_000]);
@@ -130,7 +130,7 @@ describe("flow control", () => {
     assert.deepEqual(events, ["drain"]);
   });
 
-  it("while too many answers wait, requests wait too", () => {
+  it("while too many responses wait, requests wait too", () => {
     const client = new WireClient({ connectionQueueBytesMax: 100_000 });
     let served = 0;
     client.addUnary(ECHO, (call) => {
@@ -147,7 +147,7 @@ describe("flow control", () => {
     assert.equal(served, 4, "the one that was cancelled meanwhile is not served");
   });
 
-  it("announced answers count like those that wait", () => {
+  it("announced responses count like those that wait", () => {
     const client = new WireClient({ connectionQueueBytesMax: 100_000 });
     const calls: UnaryCall[] = [];
     client.addUnary(ECHO, (call) => {
@@ -180,7 +180,7 @@ describe("flow control", () => {
     assert.equal(served, 3);
   });
 
-  it("what a turn has no room for is not answered before the next", () => {
+  it("what a turn has no capacity for is not served before the next", () => {
     const client = new WireClient();
     let served = 0;
     client.addUnary(ECHO, (call) => {
@@ -210,7 +210,7 @@ describe("flow control", () => {
     assert.deepEqual([sent(), sent()], [TURN_WORK.value, 100]);
   });
 
-  it("a large answer in parts is the parts, one behind the other", () => {
+  it("a large response in parts is the parts, one behind the other", () => {
     const client = new WireClient();
     const parts = [Buffer.alloc(400_000, 1), Buffer.alloc(0), Buffer.alloc(300_000, 2)];
     client.addUnary(ECHO, (call) => call.respondParts(parts));

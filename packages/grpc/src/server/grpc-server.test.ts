@@ -120,7 +120,7 @@ describe("with another HTTP/2 client", () => {
     assert.equal(await lost, 2);
   });
 
-  it("a large answer to a connection that is gone ends with it", async () => {
+  it("a large response to a connection that is gone ends with it", async () => {
     const server = echoServer();
     let accepted: Socket | undefined;
     const listener = createServer((socket) => {
@@ -161,7 +161,7 @@ describe("with another HTTP/2 client", () => {
     assert.equal(server.connectionCount, 1);
   });
 
-  it("answers given from elsewhere leave with flush", async () => {
+  it("responses given from elsewhere leave with flush", async () => {
     const server = echoServer();
     const calls: UnaryCall[] = [];
     let turns = 0;
@@ -222,13 +222,13 @@ describe("a connection", () => {
     }
   });
 
-  it("a breach is answered by GOAWAY before the connection closes", async () => {
+  it("a protocol error causes GOAWAY before the connection closes", async () => {
     const { port } = await start();
     const response = await raw(port, PREFACE, settings(), frame(6, 0, 1, Buffer.alloc(8)));
     assert.ok(response.includes("PING on a stream"));
   });
 
-  it("a client that asks and does not read is not read either, until it reads", async () => {
+  it("a client that sends requests and does not read is not read either, until it reads", async () => {
     const server = echoServer({ budget: new ByteBudget(100_000_000) });
     const listener = createServer();
     const port = await listen(listener);
@@ -241,7 +241,7 @@ describe("a connection", () => {
     const pausing = staysPaused(accepted).then(() => {
       paused = true;
     });
-    // A request for an unknown method is answered whatever the windows are.
+    // A request for an unknown method gets its response regardless of flow control.
     client.write(Buffer.concat([PREFACE, settings()]));
     const block = new WireClient().block(requestFields("/test.Echo/None"));
     let calls = 0;
@@ -311,13 +311,13 @@ describe("TLS", () => {
   });
 });
 
-it("a silent client is pinged, and cut off when it does not answer", async () => {
+it("a silent client is pinged, and cut off when it does not respond", async () => {
   const { port } = await start({ keepaliveIntervalMs: 20, keepaliveTimeoutMs: 20 });
   const response = await raw(port, PREFACE, settings());
   assert.ok(response.includes("alive?.."));
 });
 
-it("a silent client that answers is pinged again", async () => {
+it("a silent client that responds is pinged again", async () => {
   const { port } = await start({ keepaliveIntervalMs: 20, keepaliveTimeoutMs: 200 });
   const living = session(`http://127.0.0.1:${port}`);
   for (let pings = 0; pings < 3; pings++) await once(living, "ping");

@@ -22,10 +22,10 @@ import { Connection } from "./connection.ts";
 import { DEFAULT_ROUTER_OPTIONS, Router } from "./router.ts";
 import { type AcceptOptions, CancelReason, type GrpcServerOptions, type Peer } from "./types.ts";
 
-/** How long a client may take to answer the ping of a graceful end. */
+/** How long a client may take to respond to the ping of a graceful end. */
 const GRACE_PING_MS = 1000;
 
-/** The original's defaults, if it has them. */
+/** Upstream's defaults, if it has them. */
 export const DEFAULT_SERVER_OPTIONS: GrpcServerOptions = {
   ...DEFAULT_ROUTER_OPTIONS,
   maxConcurrentStreams: 2 ** 32 - 1,
@@ -52,7 +52,7 @@ export class GrpcServer extends Router {
   private readonly links = new Set<Link>();
   private drained = false;
   private pingTimer: NodeJS.Timeout | undefined = undefined;
-  /** A stop is under way: it waits only for calls that end by themselves. */
+  /** A stop is in progress: it waits only for calls that end by themselves. */
   private stopped = false;
   private onAllClosed: (() => void) | undefined = undefined;
 
@@ -98,13 +98,13 @@ export class GrpcServer extends Router {
     this.turns.expectEnd();
   }
 
-  /** Writes all pending answers now. Otherwise they leave at the end of the turn. */
+  /** Writes all pending responses now. Otherwise they leave at the end of the turn. */
   flush(): void {
     this.turns.flush();
   }
 
   /**
-   * Refuses new connections, and asks clients to make no more calls. Calls on their way are served.
+   * Rejects new connections, and asks clients to make no more calls. Calls on their way are served.
    */
   drain(): void {
     if (this.drained) return;

@@ -39,7 +39,7 @@ describe("HTTP requests over HTTP/2", () => {
     assert.ok(client.read()[0]!.includes(":status=415"));
   });
 
-  it("a handler hears until nothing is queued, also if its writes were accepted", () => {
+  it("a handler is notified until nothing is queued, also if its writes were accepted", () => {
     const queued: number[] = [];
     const client = httpClient(
       (request) => {
@@ -51,7 +51,7 @@ describe("HTTP requests over HTTP/2", () => {
     );
     const id = client.openStream("/x", { "content-type": undefined });
     client.read();
-    assert.deepEqual(queued, [], "what leaves during the write is not told");
+    assert.deepEqual(queued, [], "what leaves during the write is not reported");
     client.send(
       frame(FrameType.WINDOW_UPDATE, 0, 0, uint32(10_000)),
       frame(FrameType.WINDOW_UPDATE, 0, id, uint32(10_000)),
@@ -87,7 +87,7 @@ describe("HTTP requests over HTTP/2", () => {
     assert.deepEqual(seen, ["false", "drain", "10", "cancel"]);
   });
 
-  it("what answers without a body sends none, whatever is written", () => {
+  it("a response that allows no body sends none, whatever is written", () => {
     const response = (method: string, status: number): string[] => {
       const client = httpClient((request) => {
         request.respond(status, [["content-length", "3"]]);
@@ -103,7 +103,7 @@ describe("HTTP requests over HTTP/2", () => {
     assert.equal(response("GET", 200).length, 3);
   });
 
-  it("a body that is not as long as announced breaks its stream, answered or not", () => {
+  it("a body that is not as long as announced breaks its stream, with or without a response", () => {
     for (const responses of [true, false]) {
       const send = (...sizes: number[]): string | undefined => {
         const client = httpClient((request) => {
@@ -159,7 +159,7 @@ describe("HTTP requests over HTTP/2", () => {
   });
 });
 
-it("where there is no HTTP, a browser's GET is told so in words", () => {
+it("where there is no HTTP, a browser's GET gets a plain-text explanation", () => {
   const client = new WireClient().handshake();
   client.openStream("/", { ":method": "GET", "content-type": undefined }, true);
   const [head, body, end] = client.read();

@@ -99,7 +99,7 @@ export class HttpExchange extends Http2Stream implements HttpRequest {
     this.notify(() => handler(this));
   }
 
-  /** Answers without a handler. */
+  /** Responds without a handler. */
   reject(fields: readonly string[], body: string): void {
     const { outgoing } = this.connection;
     this.finish();
@@ -119,7 +119,7 @@ export class HttpExchange extends Http2Stream implements HttpRequest {
     this.onUnblocked();
   }
 
-  // ---- the connection tells ---------------------------------------------------------------------
+  // ---- events of the connection -----------------------------------------------------------------
 
   receive(bytes: Buffer, start: number, end: number): void {
     this.missingBytes -= end - start;

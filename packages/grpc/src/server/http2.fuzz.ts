@@ -1,9 +1,9 @@
 /**
- * Frames of a client, behind its preface. The first byte of the input is the size of the pieces in
+ * Frames of a client, behind its preface. The first byte of the input is the size of the chunks in
  * which they arrive. What the services get must not depend on it. Each frame has a short head in
  * the input, since random changes would hardly leave a valid length in a real one:
  *
- *     piece  ( type  flags  stream  length  payload )*
+ *     chunk  ( type  flags  stream  length  payload )*
  */
 
 import { assert, ByteBudget } from "@etcd-ts/base";
@@ -44,7 +44,7 @@ export const target: FuzzTarget<readonly string[]> = {
     const events = serve(frames, frames.length);
     assert(
       events.join("\n") === serve(frames, bytes[0] || 3).join("\n"),
-      "services hear the same, whatever the pieces",
+      "services receive the same, whatever the chunks",
     );
     return events;
   },

@@ -11,7 +11,7 @@ import { frame, message, settings, uint32, WireClient } from "./wire-client.ts";
 const LATER = "/test.Books/Later";
 const STREAM = "/test.Books/Stream";
 
-/** A service that answers when the test tells it to. */
+/** A service that responds under the test's control. */
 class Service {
   readonly unary: UnaryCall[] = [];
   readonly streams: StreamCall[] = [];
@@ -51,7 +51,7 @@ const STEPS: Record<string, Step> = {
   "the service holds more": ({ streams }, size) => streams.at(-1)?.hold(size),
   "the service pauses": ({ streams }) => streams.at(-1)?.pause(),
   "the service resumes": ({ streams }) => streams.at(-1)?.resume(),
-  "an answer": ({ unary }, size) => unary.shift()?.respond(Buffer.alloc(size * 10)),
+  "a response": ({ unary }, size) => unary.shift()?.respond(Buffer.alloc(size * 10)),
   "a status": ({ unary }) => unary.pop()?.fail(5, "none"),
   "the client resets": ({ client }, size) => reset(client, size),
   "the client has itself reset": ({ client }, size) => {
@@ -142,7 +142,7 @@ describe("a request", () => {
       const before = service.heldBytes;
       for (let i = 0; i < 100; i++) {
         const id = client.call(LATER, Buffer.alloc(10_000));
-        assert.equal(unary.length, 1, "requests wait while answers do");
+        assert.equal(unary.length, 1, "requests wait while responses do");
         client.send(frameOf(id));
       }
       assert.equal(service.heldBytes, before);
@@ -170,7 +170,7 @@ describe("the budget of the process", () => {
     assert.ok(budget.heldBytes < 100_000, String(budget.heldBytes));
   });
 
-  it("allows no answer that is longer than a gRPC message may be", () => {
+  it("allows no response that is longer than a gRPC message may be", () => {
     const service = new Service({ budget: new ByteBudget(2 ** 40) });
     service.client.call(LATER, "");
     assert.equal(service.unary[0]!.responseBytesMax, 2 ** 32 - 1);

@@ -133,7 +133,7 @@ describe("what a request may have wrong", () => {
     assert.deepEqual(headersOnly.read(), status(200, 2, "EOF"));
   });
 
-  it("a length prefix in pieces is judged as well", () => {
+  it("a length prefix in chunks is validated as well", () => {
     const client = echoClient({ maxReceiveMessageBytes: 10 });
     const id = client.openStream(ECHO);
     client.send(client.data(id, Buffer.from("0000", "hex")), client.data(id, Buffer.from("00000b", "hex")));
@@ -146,7 +146,7 @@ describe("what a request may have wrong", () => {
     const whole = unary(gzip, message(gzipSync("hello"), 1));
     assert.equal(whole[0], `HEADERS 1 ${HEAD} grpc-encoding=gzip`);
     assert.ok(whole[1]!.startsWith("DATA 1 01"));
-    assert.ok(unary(gzip)[1]!.startsWith("DATA 1 01"), "a plain request is answered compressed too");
+    assert.ok(unary(gzip)[1]!.startsWith("DATA 1 01"), "a plain request gets a compressed response too");
     for (const none of ["identity", ""])
       assert.equal(unary({ "grpc-encoding": none })[1], "DATA 1 000000000161");
     const unknown = 'grpc: Decompressor is not installed for grpc-encoding "snappy"';

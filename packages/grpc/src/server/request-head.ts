@@ -1,10 +1,10 @@
 /**
- * A request's header block, judged once: the fields that the engine needs, and what is wrong with
- * them. Equal blocks of one connection share a head (see header-cache.ts), so apart from `memo` it
- * never changes after construction. Blocks that differ only in the time-out share the results of
- * one judgement (`withTimeoutOf`) and the memo.
+ * A request's header block, validated once: the fields that the engine needs, and what is wrong
+ * with them. Equal blocks of one connection share a head (see header-cache.ts), so apart from
+ * `memo` it never changes after construction. Blocks that differ only in the time-out share the
+ * results of one validation (`withTimeoutOf`) and the memo.
  *
- * If a head has several faults, the one that the original finds first counts. The original parses
+ * If a head has several faults, the one that upstream finds first counts. Upstream parses
  * gRPC requests itself and accepts much there that HTTP/2 forbids. For all other requests it is
  * strict, and so are we.
  */
@@ -72,7 +72,7 @@ export class RequestHead implements Metadata {
     }
   }
 
-  /** A GET as browsers and `curl` send it. Their users see only the body of an answer. */
+  /** A GET as browsers and `curl` send it. Their users see only the body of a response. */
   get isHttpGet(): boolean {
     return this.method === "GET" && !this.has("content-type");
   }

@@ -1,7 +1,7 @@
 /**
- * How answers to gRPC calls look on the wire: head, messages and trailers, or only a status.
+ * How responses to gRPC calls look on the wire: head, messages and trailers, or only a status.
  *
- * The header blocks of ordinary answers (`:status 200, content-type` and `grpc-status 0`) repeat
+ * The header blocks of ordinary responses (`:status 200, content-type` and `grpc-status 0`) repeat
  * all the time, so they are kept as whole frames.
  */
 
@@ -29,7 +29,7 @@ export class ResponseWriter {
     this.writer = writer;
   }
 
-  /** A complete ordinary answer: head, message, OK. */
+  /** A complete ordinary response: head, message, OK. */
   unary<T>(streamId: number, size: number, encode: EncodeInto<T>, message: T): void {
     const { out, encoder } = this.writer;
     this.writer.progress++;
@@ -55,7 +55,7 @@ export class ResponseWriter {
     else this.writer.headers(streamId, statusFields(code, text), true);
   }
 
-  /** An answer that has only a status. */
+  /** A response that has only a status. */
   statusOnly(streamId: number, http: number, contentSubtype: string, code: Code, text: string): void {
     this.writer.headers(streamId, statusOnlyFields(http, contentSubtype, code, text), true);
   }

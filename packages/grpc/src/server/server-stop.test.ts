@@ -57,7 +57,7 @@ describe("stopping", () => {
     await stopped;
   });
 
-  it("a client that does not answer hears nevertheless which call was the last", async () => {
+  it("a client that does not respond still learns which call was the last", async () => {
     const { server, port } = await start();
     const response = raw(port, PREFACE, settings());
     while (server.connectionCount === 0) await new Promise(setImmediate);
@@ -86,7 +86,7 @@ describe("stopping", () => {
     assert.deepEqual(reasons, [4]);
   });
 
-  it("who takes the last answer slowly gets it nevertheless", async (test) => {
+  it("a slow client still gets the last response", async (test) => {
     test.mock.timers.enable({ apis: ["setTimeout"] });
     const server = echoServer();
     const socket = new SlowSocket();
@@ -95,7 +95,7 @@ describe("stopping", () => {
     server.accept(socket as unknown as Socket, Buffer.concat([PREFACE, settings(), ...request]));
     const stopped = server.stop(60_000);
     await someTurns();
-    test.mock.timers.tick(1000); // the client does not answer the ping
+    test.mock.timers.tick(1000); // the client does not respond to the ping
     await someTurns();
     test.mock.timers.tick(10_000);
     assert.equal(socket.destroyed, false);

@@ -126,7 +126,7 @@ export function call(
   });
 }
 
-/** Sends bytes, and collects the answer until the server closes. */
+/** Sends bytes, and collects the response until the server closes. */
 export function raw(port: number, ...chunks: (string | Uint8Array)[]): Promise<Buffer> {
   return new Promise((resolve) => {
     const socket = connect(port, "127.0.0.1");
@@ -138,7 +138,7 @@ export function raw(port: number, ...chunks: (string | Uint8Array)[]): Promise<B
   });
 }
 
-/** A socket whose other end accepts data when the test tells it to. */
+/** A socket whose other end accepts data under the test's control. */
 export class SlowSocket extends Duplex {
   takeMore: () => void = () => {};
 

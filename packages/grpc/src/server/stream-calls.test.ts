@@ -52,7 +52,7 @@ describe("streams", () => {
     assert.deepEqual(calls[0]!.events, ["half-close"]);
   });
 
-  it("a broken message ends the stream and the service hears of it", () => {
+  it("a broken message ends the stream and the service is notified of it", () => {
     const { client, calls } = streamClient({ maxReceiveMessageBytes: 5 });
     const id = client.openStream(STREAM);
     client.send(client.data(id, Buffer.concat([message("ok"), message("too long")])));
@@ -84,7 +84,7 @@ describe("streams", () => {
     client.connection.close(CancelReason.CONNECTION_LOST);
   });
 
-  it("a stream that pauses itself at each message hears one at a time", () => {
+  it("a stream that pauses itself at each message receives one at a time", () => {
     const client = new WireClient();
     const events: string[] = [];
     let stream: StreamCall | undefined;

@@ -2,10 +2,10 @@
  * One gRPC call on one HTTP/2 stream, server side. Unary and streaming calls are both this class,
  * so that the hot path sees one shape.
  *
- * Life of a call: HEADERS create it (`start`), DATA brings messages (`onMessage`), `onRemoteEnd`
- * says that the client has sent everything. Then the service answers, or something cancels the
- * call. Whichever comes first sets `finished`, and the other has no effect. The connection drops
- * the stream when its last frame is written or when it is cancelled.
+ * Lifecycle of a call: HEADERS create it (`start`), DATA brings messages (`onMessage`),
+ * `onRemoteEnd` says that the client has sent everything. Then the service responds, or something
+ * cancels the call. Whichever comes first sets `finished`, and the other has no effect. The
+ * connection drops the stream when its last frame is written or when it is cancelled.
  *
  * A service that throws costs its client this call, and no other client anything.
  */
@@ -65,7 +65,7 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
   private request: Buffer | undefined = undefined;
   private pin: Pin | undefined = undefined;
 
-  // The answer:
+  // The response:
   private announcedBytes = 0;
   private headSent = false;
   private endCode: Code = Code.OK;
@@ -388,7 +388,7 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
     return tookMs > monitor.limitMs ? tookMs : 0;
   }
 
-  /** If the watch throws, the call still gets its answer. */
+  /** If the monitor throws, the call still gets its response. */
   reportSlow(request: Buffer, tookMs: number, response: Buffer | undefined, error: string): void {
     this.watchedSinceMs = -1;
     try {
@@ -472,7 +472,7 @@ interface SlowResponse<T> {
   readonly message: T;
 }
 
-/** Encodes an answer, and shows it to the watch before it is divided into frames. */
+/** Encodes a response, and shows it to the monitor before it is divided into frames. */
 function encodeSlow<T>(slow: SlowResponse<T>, target: Buffer, position: number): number {
   const end = slow.encode(slow.message, target, position);
   slow.stream.reportSlow(slow.request, slow.tookMs, target.subarray(position, end), "");

@@ -2,10 +2,10 @@
  * The engine as services see it: calls, handlers, counters, options. Everything here is synchronous
  * and on one thread, and nothing throws because of what a client does.
  *
- * A call can be answered in the turn in which it arrived, or later. Answers are collected per
+ * A call can complete in the turn in which it arrived, or later. Responses are collected per
  * connection and leave in one socket write at the end of the turn (see `GrpcServer.flush`).
- * Answering a call that is over (cancelled, past its deadline, disconnected, already answered) is
- * allowed and has no effect.
+ * Responding to a call that is over (cancelled, past its deadline, disconnected, already completed)
+ * is allowed and has no effect.
  */
 
 import type { PeerCertificate } from "node:tls";
@@ -44,7 +44,7 @@ export interface Metadata {
 
 /** The other end of a connection. There is one object a connection. */
 export interface Peer {
-  /** `host:port` as the original prints it, `@` for a unix socket. */
+  /** `host:port` as upstream prints it, `@` for a unix socket. */
   readonly address: string;
   readonly tls: boolean;
   /** The client's verified certificate. Undefined over plain text, or if none was sent. */
@@ -61,9 +61,9 @@ export interface Call {
   readonly path: string;
   /** In milliseconds of `performance.now()`. Infinity if the client set none. */
   readonly deadline: number;
-  /** The client does not wait any more. Never true after an answer. */
+  /** The client does not wait any more. Never true after a response. */
   readonly cancelled: boolean;
-  /** Answered, failed or cancelled. */
+  /** Completed, failed or cancelled. */
   readonly finished: boolean;
   /** For the service: any data of this call. */
   data: unknown;
@@ -78,27 +78,28 @@ export interface Call {
   fail(code: Code, text: string): void;
 }
 
-/** A call with one request and one answer. */
+/** A call with one request and one response. */
 export interface UnaryCall extends Call {
   /**
-   * A longer answer cannot be sent, because its client would exceed its memory limit and be cut
+   * A longer response cannot be sent, because its client would exceed its memory limit and be cut
    * off.
    */
   readonly responseBytesMax: number;
   /**
-   * Says that an answer of this size follows in a later turn. It counts like one that waits for the
-   * client, so that too many of them keep further requests of the connection waiting.
+   * Says that a response of this size follows in a later turn. It counts like one that waits for
+   * the client, so that too many of them keep further requests of the connection waiting.
    */
   announce(bytes: number): void;
-  /** Answers with these bytes, which are copied at once. */
+  /** Responds with these bytes, which are copied at once. */
   respond(message: Uint8Array): void;
   /**
-   * Answers with the concatenation of `parts`. Large answers are not copied, so the service must
+   * Responds with the concatenation of `parts`. Large responses are not copied, so the service must
    * not change the parts afterwards.
    */
   respondParts(parts: readonly Uint8Array[]): void;
   /**
-   * Answers with exactly `size` bytes, which `encode` writes directly into the connection's output.
+   * Responds with exactly `size` bytes, which `encode` writes directly into the connection's
+   * output.
    */
   respondInto<T>(size: number, encode: EncodeInto<T>, message: T): void;
 }
@@ -204,7 +205,7 @@ export interface HttpRequest {
   onCancel: () => void;
   /**
    * Called when the queue has become shorter. After a `write` that returned false, only once there
-   * is room.
+   * is capacity.
    */
   onDrain: () => void;
   /**
@@ -237,7 +238,7 @@ export interface AcceptOptions {
   /** If false, the port serves only HTTP, and `onHttpRequest` gets all requests. */
   readonly servesGrpc?: boolean;
   /**
-   * If false, the client may ping as often as it likes and is never pinged. The original behaves so
+   * If false, the client may ping as often as it likes and is never pinged. Upstream behaves so
    * on ports that its HTTP library serves (TLS, with HTTP on the same port).
    */
   readonly enforcesKeepalive?: boolean;
@@ -245,11 +246,13 @@ export interface AcceptOptions {
 
 /** Reports unary calls that took long. */
 export interface SlowCallMonitor {
-  /** Returns milliseconds. Called when a request reaches its handler and when it is answered. */
+  /**
+   * Returns milliseconds. Called when a request reaches its handler and when the handler responds.
+   */
   nowMs(): number;
   readonly limitMs: number;
   /**
-   * Called before the answer leaves. If the call failed, `response` is undefined and `error` is
+   * Called before the response leaves. If the call failed, `response` is undefined and `error` is
    * set. Both buffers are valid only during the call.
    */
   onSlow(
@@ -277,7 +280,7 @@ export interface CallSpan {
 }
 
 export interface GrpcServerOptions extends Http2Options, KeepaliveOptions, MessageOptions {
-  /** Announced to clients unless it is 2^32-1. More streams are refused with REFUSED_STREAM. */
+  /** Announced to clients unless it is 2^32-1. More streams are rejected with REFUSED_STREAM. */
   readonly maxConcurrentStreams: number;
   /**
    * Pings that come sooner than this count against the client. The third ends the connection with
@@ -295,8 +298,8 @@ export interface GrpcServerOptions extends Http2Options, KeepaliveOptions, Messa
   readonly slowCallMonitor?: SlowCallMonitor | undefined;
   readonly tracer?: CallTracer | undefined;
   /**
-   * Called at the end of every turn in which something arrived or was answered, before the output
-   * leaves.
+   * Called at the end of every turn in which something arrived or a handler responded, before the
+   * output leaves.
    */
   readonly onTurnEnd?: (() => void) | undefined;
 }

@@ -8,7 +8,7 @@ import { CancelReason, type UnaryCall } from "./types.ts";
 import { frame, message, requestFields, uint32, WireClient } from "./wire-client.ts";
 
 describe("unary calls", () => {
-  it("an ordinary answer; from the second on its headers are indexes", () => {
+  it("an ordinary response; from the second on its headers are indexes", () => {
     const client = echoClient();
     const response = [`HEADERS 1 ${HEAD}`, "DATA 1 00000000026869", "HEADERS 1 END_STREAM grpc-status=0"];
     client.call(ECHO, "hi");
@@ -34,7 +34,7 @@ describe("unary calls", () => {
     ]);
   });
 
-  it("any cut of several calls gives the same answers", () => {
+  it("any cut of several calls gives the same responses", () => {
     const whole = (client: WireClient): Buffer => {
       const parts: Buffer[] = [];
       for (const text of ["", "a", "x".repeat(20_000), "b"]) {
@@ -88,7 +88,7 @@ describe("unary calls", () => {
     assert.equal(client.read().length, 3);
   });
 
-  it("may be answered in a later turn, in parts or in place", () => {
+  it("may complete in a later turn, in parts or in place", () => {
     const client = new WireClient();
     const calls: UnaryCall[] = [];
     client.addUnary(ECHO, (call) => calls.push(call));
@@ -139,7 +139,7 @@ describe("unary calls", () => {
     assert.equal(seen.at(-1), 2, "the third block was the second over again");
   });
 
-  it("calls that differ in their timeout alone are judged alike", () => {
+  it("calls that differ in their timeout alone are validated alike", () => {
     const client = new WireClient();
     const seen: string[] = [];
     client.addUnary(ECHO, (call) => {
@@ -210,7 +210,7 @@ describe("cancelling", () => {
     ]);
   });
 
-  it("an answer in time takes the deadline away", () => {
+  it("a response in time takes the deadline away", () => {
     const { client, calls } = pending();
     client.call(ECHO, "a", { "grpc-timeout": "50m" });
     calls[0]!.respond(Buffer.alloc(0));

@@ -1,6 +1,6 @@
 /**
- * For tests: a client that writes frames by hand to a `Connection` in memory and reads the answers
- * as text. The test controls its clock and turns. Each frame is one line:
+ * For tests: a client that writes frames by hand to a `Connection` in memory and reads the
+ * responses as text. The test controls its clock and turns. Each frame is one line:
  *
  *     HEADERS 1 END_STREAM :status=200 content-type=application/grpc grpc-status=3
  *     DATA 1 0000000003616263

@@ -58,7 +58,7 @@ export class CheckpointReader {
       const fail = (reason: string) => resolve({ ready: undefined, reason });
       this.worker.on("message", (reply: CheckpointReply) => {
         if (reply.kind === "ready") resolve({ ready: reply.ready, reason: undefined });
-        else fail(reply.kind === "failed" ? reply.reason : "its thread answered something else");
+        else fail(reply.kind === "failed" ? reply.reason : "its thread sent an unexpected reply");
       });
       this.worker.on("error", (error) => fail(error.message));
       this.worker.on("exit", () => fail("its thread has ended"));
@@ -82,7 +82,7 @@ export function makeIndex(demand: IndexRequirements): Promise<ReadyIndex> {
   return new Promise((resolve, reject) => {
     worker.on("message", (reply: CheckpointReply) => {
       if (reply.kind === "made") resolve(reply.keys);
-      else reject(new Error(reply.kind === "failed" ? reply.reason : "its thread answered something else"));
+      else reject(new Error(reply.kind === "failed" ? reply.reason : "its thread sent an unexpected reply"));
     });
     worker.on("error", reject);
     worker.on("exit", () => reject(new Error("its thread has ended")));

@@ -36,7 +36,7 @@ function post(reply: CheckpointReply, transfer: readonly ArrayBuffer[] = []): vo
 }
 
 /**
- * Catches an error, which is reported when the result is asked for. Nothing more is done
+ * Catches an error, which is reported when the result is requested. Nothing more is done
  * afterwards.
  */
 function guarded(work: () => void): void {

@@ -164,7 +164,7 @@ test("a database received or put in place takes the checkpoint away", () => {
   removeCheckpoint(world.disk, CHECKPOINT);
 });
 
-test("a checkpoint under way may be gone when it is abandoned", () => {
+test("a checkpoint in progress may be gone when it is abandoned", () => {
   const disk = new FaultyDisk();
   disk.makeDirectory("/member");
   const writing = new CheckpointWriting(disk, CHECKPOINT);
@@ -173,7 +173,7 @@ test("a checkpoint under way may be gone when it is abandoned", () => {
   assert.deepEqual(disk.list("/member"), []);
 });
 
-test("a full disk leaves the last checkpoint, and no room taken", () => {
+test("a full disk leaves the last checkpoint, and no space used", () => {
   const world = worldOf(17, 300);
   world.disk.intercept = (operation) => {
     if (operation.kind === "write" && operation.bytes.length > 1000)

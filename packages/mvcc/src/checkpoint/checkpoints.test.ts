@@ -28,7 +28,7 @@ class Host {
   private nowMs = 0;
   /** Records that the start read in addition to the checkpoint. */
   readonly added: number = 0;
-  /** If true, orders are recorded but not carried out. */
+  /** If true, commands are recorded but not executed. */
   isHeldUp = false;
 
   /**
@@ -66,7 +66,7 @@ class Host {
     for (const then of this.waiting.splice(0)) then();
   }
 
-  /** Lets time pass. Returns the orders that were given. */
+  /** Lets time pass. Returns the commands that were given. */
   pass(ms: number): string[] {
     this.kinds.length = 0;
     for (const end = this.nowMs + ms; this.nowMs < end; this.nowMs += 5) this.checkpoints.run(this.nowMs);
@@ -120,7 +120,7 @@ test("few changes wait for leisure; none make none", () => {
   assert.deepEqual(host.pass(3000), []);
 });
 
-test("a compaction ends the one under way, and the next begins after the pause", () => {
+test("a compaction ends the one in progress, and the next begins after the pause", () => {
   const host = new Host();
   host.write(150);
   host.pass(200);

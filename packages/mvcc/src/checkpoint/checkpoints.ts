@@ -55,10 +55,10 @@ const SLICE_PAUSE_MS = 2;
 const PAUSE_PER_SLICE = 4;
 const BLOCKS_IN_FLIGHT_MAX = 4;
 
-/** Orders to the host about the checkpoint that is being written. */
+/** Commands to the host about the checkpoint that is being written. */
 export type CheckpointCommand =
   | { readonly kind: "checkpoint-block"; readonly block: Block }
-  /** The last order: the checkpoint is complete and the database durable. */
+  /** The last command: the checkpoint is complete and the database durable. */
   | { readonly kind: "end-checkpoint"; readonly revision: number; readonly root: CommittedRoot }
   | { readonly kind: "abandon-checkpoint" };
 
@@ -267,7 +267,7 @@ export class Checkpoints {
 
   /**
    * Abandons the checkpoint, because a compaction has made it useless or the member stops. If the
-   * thread already has the last order, it finishes.
+   * thread already has the last command, it finishes.
    */
   private abandon(nowMs: number): void {
     if (this.writing === undefined || typeof this.writing.ending !== "string") return;

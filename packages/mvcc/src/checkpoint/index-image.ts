@@ -1,10 +1,10 @@
 /**
  * An index as of one revision, encoded in blocks (`FORMAT.md`) a slice at a time while writes go
  * on; changes above the revision are skipped. There are three passes: all keys in order; older
- * changes of the keys that have some; births and deaths.
+ * changes of the keys that have some; creations and deletions.
  *
  * The image is only valid until a compaction is scheduled: the caller must then give it up. The
- * index knows the leases of current pairs only, so it reports those that are superseded in the
+ * index knows the leases of current key-values only, so it reports those that are superseded in the
  * meantime.
  */
 
@@ -222,7 +222,7 @@ export class IndexImage implements SupersededLeases {
     return { kind: BlockKind.histories, payload: new Uint8Array(numbers.buffer) };
   }
 
-  // ---- births and deaths ------------------------------------------------------------------------
+  // ---- creations and deletions ------------------------------------------------------------------
 
   private runGenerations(): Block | undefined {
     const { generations } = this.index;

@@ -126,7 +126,7 @@ export class IndexReader {
   private addGenerations({ buffer, byteOffset, length }: Uint8Array<ArrayBuffer>): void {
     const count = new DataView(buffer).getUint32(byteOffset, true);
     if (length !== 8 + GENERATION_ENTRY_BYTES * count)
-      throw new CheckpointDiscarded("a block is not as long as its lives");
+      throw new CheckpointDiscarded("a block is not as long as its generations");
     const revisions = new Float64Array(buffer, byteOffset + 8, count);
     this.index.generations.append(revisions, new Int32Array(buffer, byteOffset + 8 + 8 * count, count));
   }

@@ -1,6 +1,6 @@
 /**
  * CRC-32 from Node: native, and ten times as fast as a table. Its result depends only on its
- * arguments, so the core may call it. The original's formats use CRC-32C, which is in `base`.
+ * arguments, so the core may call it. Upstream's formats use CRC-32C, which is in `base`.
  */
 
 import { crc32 as crc32OfRuntime } from "node:zlib";

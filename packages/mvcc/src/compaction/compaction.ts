@@ -127,8 +127,8 @@ export class Removal implements Task, FinishedCompaction {
   };
 
   /**
-   * A record without a value marks a revision that a restore has raised (`bbolt-file.md` 9.3). The
-   * original treats it as a change of a key with an empty name, which nobody can reach and which
+   * A record without a value marks a revision that a restore has raised (`bbolt-file.md` 9.3).
+   * Upstream treats it as a change of a key with an empty name, which nobody can reach and which
    * stays live. So the newest one is kept.
    */
   private visitPlaceholder(main: number, sub: number, bytes: Uint8Array, at: number): boolean {

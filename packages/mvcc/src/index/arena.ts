@@ -3,7 +3,7 @@
  * the next record of that size, and an empty slab can serve any class. Growth adds slabs and copies
  * nothing.
  *
- * Answers that are not yet written may still refer to a record, so `retire` keeps its bytes until
+ * Responses that are not yet written may still refer to a record, so `retire` keeps its bytes until
  * the next `reclaim`. The owner is any number by which the user finds its reference again when a
  * slab is evacuated. A record larger than {@link SLOT_BYTES_MAX}, or a value larger than {@link
  * VALUE_SLOT_BYTES_MAX}, gets its own slab.
@@ -208,7 +208,7 @@ export class Arena {
   }
 
   /**
-   * A slab worth evacuating: at most a quarter full, of a class with much room elsewhere, and not
+   * A slab worth evacuating: at most a quarter full, of a class with much space elsewhere, and not
    * the one that new records go to. Undefined if the arena is dense enough. Looks at `step` slabs
    * per call.
    */
@@ -289,7 +289,7 @@ export class Arena {
       assert(free + slab.live === slab.bump / slab.slotBytes, "every slot used before is live or free");
       const hasCapacity = free > 0;
       const reachable = slab.listed || slab === this.current[slab.shelf];
-      assert(!hasCapacity || reachable, "a slab with room is found by its class");
+      assert(!hasCapacity || reachable, "a slab with space is found by its class");
     }
     assert(used === this.usedBytes, "used bytes are the live slots'");
     assert(this.valueBytes === this.countedValueBytes(), "value bytes are the values' that are not retired");
@@ -430,7 +430,7 @@ class ClockHand {
 }
 
 const LENGTH_MIN = 256;
-/** An empty queue keeps room for this many. */
+/** An empty queue keeps space for this many. */
 const LENGTH_KEPT = 65_536;
 
 /** A queue of numbers in one typed array. */

@@ -1,7 +1,7 @@
 /**
- * When keys were born and died: one entry for each change of the number of live keys, in order of
- * revisions. With it, a count at the newest revision is corrected to one at an older revision.
- * Compaction trims the front.
+ * When keys were created and deleted: one entry for each change of the number of live keys, in
+ * order of revisions. With it, a count at the newest revision is corrected to one at an older
+ * revision. Compaction trims the front.
  *
  * An entry names a slot. The slots of all remaining entries are still known to the index, because a
  * key is only removed when all its changes lie below the compacted revision.
@@ -61,7 +61,7 @@ export class GenerationLog {
     return (this.revisions[this.chunkOf(position)] as Float64Array)[position % CHUNK] as number;
   }
 
-  /** The slot of a birth, or the complement of the slot of a death. */
+  /** The slot of a creation, or the complement of the slot of a deletion. */
   entryAt(position: number): number {
     return (this.slots[this.chunkOf(position)] as Int32Array)[position % CHUNK] as number;
   }
@@ -96,12 +96,12 @@ export class GenerationLog {
 
   /** For transfer to another thread. Nothing may ever have been trimmed. */
   dismantle(): GenerationParts {
-    assert(this.first === 0, "lives are taken apart when none is forgotten");
+    assert(this.first === 0, "generations are taken apart when none is forgotten");
     return { revisions: this.revisions, slots: this.slots, length: this.endPosition };
   }
 
   adopt({ revisions, slots, length }: GenerationParts): void {
-    assert(this.endPosition === 0, "only a new log takes another's lives");
+    assert(this.endPosition === 0, "only a new log takes another's generations");
     this.revisions = [...revisions];
     this.slots = [...slots];
     this.endPosition = length;
@@ -115,7 +115,7 @@ export class GenerationLog {
     const position = this.endPosition++;
     const chunk = this.chunkOf(position);
     if (chunk === this.revisions.length) this.addChunk();
-    assert(position === this.first || this.revisionAt(position - 1) <= revision, "lives are logged in order");
+    assert(position === this.first || this.revisionAt(position - 1) <= revision, "generations are logged in order");
     (this.revisions[chunk] as Float64Array)[position % CHUNK] = revision;
     (this.slots[chunk] as Int32Array)[position % CHUNK] = entry;
   }

@@ -236,7 +236,7 @@ export class KeyHash {
   }
 }
 
-/** Number of leading hash bits that tell the segments apart when all are built at once. */
+/** Number of leading hash bits that distinguish the segments when all are built at once. */
 function depthFor(keys: number): number {
   let depth = 0;
   while (FILL_BUILT << depth < keys && depth < DEPTH_MAX) depth++;

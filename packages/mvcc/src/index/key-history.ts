@@ -170,7 +170,7 @@ export class KeyHistory {
     this.long = new Map(long);
   }
 
-  /** Makes room for one more entry at the back. Returns 0 if the history has become a long one. */
+  /** Makes space for one more entry at the back. Returns 0 if the history has become a long one. */
   private withCapacity(slot: number, reference: number): number {
     const doubles = this.doubles(reference);
     const at = this.at(reference);

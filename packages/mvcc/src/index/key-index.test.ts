@@ -92,7 +92,7 @@ test("values beyond the bound become cold, those just read last", () => {
     index.records.noteRead(index.find(utf8Bytes("key-0")));
     index.records.keepWithinBound();
     assert.ok(index.arena.valueBytes <= 20_000);
-    // As if answers were written once a turn.
+    // As if responses were written once a turn.
     if (i % 50 === 0) index.arena.reclaim();
   }
   index.invariants();
@@ -102,7 +102,7 @@ test("values beyond the bound become cold, those just read last", () => {
   assert.ok(coldKeys.length < 150, "no more leave than have to");
   assert.equal(index.records.isCold(index.find(utf8Bytes("key-0"))), false);
   assert.equal(index.records.isCold(index.find(utf8Bytes("key-2"))), true);
-  assert.equal(index.records.lease(index.find(utf8Bytes("key-2"))), 5n, "a cold pair still knows its lease");
+  assert.equal(index.records.lease(index.find(utf8Bytes("key-2"))), 5n, "a cold key-value still knows its lease");
 });
 
 test("one large value takes the place of many, though all of them were just read", () => {
@@ -321,7 +321,7 @@ test("a merge sort in slices is stable", () => {
   }
 });
 
-test("the log of lives keeps positions when it is trimmed", () => {
+test("the generation log keeps positions when it is trimmed", () => {
   const generations = new GenerationLog();
   for (let revision = 1; revision <= 20_000; revision++) {
     if (revision % 3 === 0) generations.died(revision, revision);

@@ -1,8 +1,8 @@
 /**
  * What the store knows of each key without the database: its place in the order, its newest and
- * older changes, births and deaths, and the bytes of current pairs. Changes arrive in order of
- * revisions. To read an older revision R, the index finds for each key its newest change at or
- * below R.
+ * older changes, creations and deletions, and the bytes of current key-values. Changes arrive in
+ * order of revisions. To read an older revision R, the index finds for each key its newest change
+ * at or below R.
  *
  * Invariants: the newest change of a slot is newer than its whole history; a key is live if its
  * newest change is a put.
@@ -45,7 +45,10 @@ export interface KeyIndexOptions {
 }
 
 export interface SupersededLeases {
-  /** Called when the pair of a slot at revision `mod` is superseded, with the lease that it had. */
+  /**
+   * Called when the key-value of a slot at revision `mod` is superseded, with the lease that it
+   * had.
+   */
   keep(slot: number, mod: number, lease: bigint): void;
 }
 
@@ -55,7 +58,7 @@ export class ResolvedChange {
   sub = 0;
   create = 0;
   version = 0;
-  /** This is the key's newest change, so the slot's record is its pair, unless cold. */
+  /** This is the key's newest change, so the slot's record is its key-value, unless cold. */
   isNewest = false;
 }
 
@@ -68,8 +71,8 @@ export class KeyIndex {
   readonly history: KeyHistory;
   readonly generations = new GenerationLog();
   /**
-   * Births and deaths below this revision are not kept: it is compacted. The restore at a start
-   * moves it.
+   * Creations and deletions below this revision are not kept: it is compacted. The restore at a
+   * start moves it.
    */
   generationsFrom = 0;
   /**
@@ -81,11 +84,11 @@ export class KeyIndex {
   /** The lease that the key had before the last change; 0n: none. */
   previousLease = 0n;
   /**
-   * The pair that the last change superseded, if it is from an earlier revision. 0: there is none,
-   * or it is cold. It is retired with the change.
+   * The key-value that the last change superseded, if it is from an earlier revision. 0: there is
+   * none, or it is cold. It is retired with the change.
    */
   previousRecord = 0;
-  /** Told of superseded leases while a checkpoint needs them. */
+  /** Notified of superseded leases while a checkpoint needs them. */
   supersededLeases: SupersededLeases | undefined;
   private readonly references = new Float64Array(NODE_ENTRIES_LIMIT);
   /** Uses the result of {@link prefetchKeys}, or the compiler could drop its loops. */
@@ -103,7 +106,7 @@ export class KeyIndex {
   /**
    * Makes the put or tombstone (`main`, `sub`) the newest change of a slot. All changes come this
    * way: those of clients, and those that a start reads. The caller replaces the record, and then
-   * calls {@link place} if the key was born or died.
+   * calls {@link place} if the key was created or deleted.
    */
   change(
     slot: number,
@@ -125,7 +128,7 @@ export class KeyIndex {
     else generations.died(main, slot);
   }
 
-  /** Updates the tree after a key was born or died. */
+  /** Updates the tree after a key was created or deleted. */
   place(slot: number, key: Uint8Array, isLive: boolean, isKnown: boolean): void {
     this.tree.find(key);
     if (isKnown) this.tree.setLive(isLive);
@@ -238,7 +241,7 @@ export class KeyIndex {
     return this.hash.find(key);
   }
 
-  /** Finds the change of a slot that `revision` sees. Returns false if it sees no pair. */
+  /** Finds the change of a slot that `revision` sees. Returns false if it sees no key-value. */
   resolve(slot: number, revision: number, into: ResolvedChange): boolean {
     const slots = this.slots;
     const mod = slots.mod(slot);
@@ -298,7 +301,7 @@ export class KeyIndex {
 
   /**
    * Brings the value of a database record, `bytes[start, end)`, into memory, if it is the newest
-   * pair of its key and there is room.
+   * key-value of its key and there is capacity.
    */
   warmRecord(bytes: Uint8Array, start: number, end: number, main: number, sub: number): void {
     const slot = this.hash.find(keyIn(bytes, start));
@@ -312,7 +315,7 @@ export class KeyIndex {
   }
 
   describe(): string {
-    return `${this.tree.describe()} lives ${this.generations.length} arena ${this.arena.usedBytes}/${this.arena.slabBytes} history ${this.history.slabBytes}`;
+    return `${this.tree.describe()} generations ${this.generations.length} arena ${this.arena.usedBytes}/${this.arena.slabBytes} history ${this.history.slabBytes}`;
   }
 
   invariants(): void {
@@ -354,8 +357,8 @@ export class KeyIndex {
       start,
       start + this.arena.length(reference),
     );
-    assert(isKeyValue, "a record is a pair");
-    assert((parsed.leaseStart !== 0) === ((slots.flags(slot) & LEASED) !== 0), "the flag tells of the lease");
+    assert(isKeyValue, "a record is a key-value");
+    assert((parsed.leaseStart !== 0) === ((slots.flags(slot) & LEASED) !== 0), "the flag matches the lease");
     if (!isLive || this.records.isCold(slot)) return;
     assert(parsed.mod === slots.mod(slot) && parsed.create === slots.create(slot), "record and slot agree");
     assert(parsed.version === slots.version(slot), "record and slot agree on the version");

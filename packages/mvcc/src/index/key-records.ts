@@ -1,7 +1,7 @@
 /**
- * The record of each key, in the arena: its current pair, or only key and lease if the key is dead
- * or its value is cold. A cold value is only in the database. Values are dropped from memory when
- * they exceed their limit, first those that nobody reads, and come back when they are read.
+ * The record of each key, in the arena: its current key-value, or only key and lease if the key is
+ * dead or its value is cold. A cold value is only in the database. Values are dropped from memory
+ * when they exceed their limit, first those that nobody reads, and come back when they are read.
  */
 
 import { sizeOfBigVarint } from "@etcd-ts/proto";
@@ -55,7 +55,7 @@ export class KeyRecords {
     return recordKey(this.arena, this.slots.record(slot));
   }
 
-  /** The lease of the current pair, also if the value is cold. 0n if there is none. */
+  /** The lease of the current key-value, also if the value is cold. 0n if there is none. */
   lease(slot: number): bigint {
     if ((this.slots.flags(slot) & LEASED) === 0) return 0n;
     const reference = this.slots.record(slot);
@@ -72,7 +72,7 @@ export class KeyRecords {
     if (this.notesReads) this.slots.setFlags(slot, READ_LATELY, 0);
   }
 
-  /** Size of the pair without value and lease. */
+  /** Size of the key-value without value and lease. */
   prefixSize(slot: number): number {
     const { slots, arena } = this;
     const reference = slots.record(slot);
@@ -82,7 +82,7 @@ export class KeyRecords {
 
   // ---- writing; the caller retires the previous record ------------------------------------------
 
-  /** Writes the pair of a live key. */
+  /** Writes the key-value of a live key. */
   setKv(
     slot: number,
     key: Uint8Array,
@@ -108,7 +108,7 @@ export class KeyRecords {
     this.slots.setFlags(slot, lease === 0n ? LIVE : LIVE | LEASED, LEASED | COLD | READ_LATELY);
   }
 
-  /** Copies the pair `bytes[start, end)`. Does not change the slot's flags. */
+  /** Copies the key-value `bytes[start, end)`. Does not change the slot's flags. */
   copyKv(slot: number, bytes: Uint8Array, start: number, end: number, keyLength: number): void {
     const record = this.arena.allocate(end - start, slot, mayLeave(end - start, keyLength));
     copyBytes(this.arena.bytes(record), this.arena.start(record), bytes, start, end - start);
@@ -129,7 +129,7 @@ export class KeyRecords {
   // ---- which values are in memory ---------------------------------------------------------------
 
   /**
-   * Makes values cold while they exceed their limit. Bytes that answers or changes refer to stay
+   * Makes values cold while they exceed their limit. Bytes that responses or changes refer to stay
    * until the next reclaim.
    */
   keepWithinBound(): void {
@@ -158,19 +158,19 @@ export class KeyRecords {
     this.arena.retire(reference);
   }
 
-  /** Whether there is room to bring back values that nobody has asked for. */
+  /** Whether there is space to bring back values that nobody has requested. */
   get hasCapacity(): boolean {
     return this.arena.valueBytes <= this.quietBytesMax;
   }
 
-  /** Whether there is room for a pair of this size. */
+  /** Whether there is space for a key-value of this size. */
   hasCapacityFor(keyLength: number, size: number): boolean {
     return !mayLeave(size, keyLength) || !this.arena.hasMoreValuesThan(this.valueBytesMax - size);
   }
 
   /**
-   * Brings back a value from a database record, `bytes[start, end)`, if it is the newest pair of
-   * its key, cold, and there is room.
+   * Brings back a value from a database record, `bytes[start, end)`, if it is the newest key-value
+   * of its key, cold, and there is capacity.
    */
   warm(slot: number, bytes: Uint8Array, start: number, end: number, main: number, sub: number): void {
     if (!this.isColdKv(slot, main, sub) || !this.hasCapacityFor(keyLengthAt(bytes, start), end - start))
@@ -179,8 +179,8 @@ export class KeyRecords {
   }
 
   /**
-   * Called when a client's read has fetched a pair from the database. If it is cold, it comes back
-   * into memory, and others leave.
+   * Called when a client's read has fetched a key-value from the database. If it is cold, it comes
+   * back into memory, and others leave.
    */
   keepRead(slot: number, kv: Uint8Array, main: number, sub: number): void {
     if (!this.isColdKv(slot, main, sub) || kv.length > this.valueBytesMax) return;
@@ -220,7 +220,7 @@ export class KeyRecords {
   }
 }
 
-/** Whether a pair of this size is worth dropping from memory and fetching again. */
+/** Whether a key-value of this size is worth dropping from memory and fetching again. */
 function mayLeave(size: number, keyLength: number): boolean {
   return size - keyLength >= COLD_SAVING_MIN;
 }

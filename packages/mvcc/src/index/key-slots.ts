@@ -18,7 +18,7 @@ const DOUBLES = 5;
 const WORDS = 10;
 
 export const LIVE = 1;
-/** The stored pair has a lease. */
+/** The stored key-value has a lease. */
 export const LEASED = 2;
 /** The value is not in memory: the arena holds only the key, and the lease if there is one. */
 export const COLD = 4;

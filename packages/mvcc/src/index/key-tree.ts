@@ -383,7 +383,7 @@ class TreeBalance {
 
   // ---- splits -----------------------------------------------------------------------------------
 
-  /** Splits full nodes on the path, top down, until the leaf has room. */
+  /** Splits full nodes on the path, top down, until the leaf has space. */
   ensureCapacity(key: Uint8Array): void {
     while (this.entriesAt(this.tree.height) === this.capacity) {
       let level = this.tree.height;
@@ -410,7 +410,7 @@ class TreeBalance {
     const rightAt = this.leaves.at(right);
     const low = this.lowFence(this.tree.height);
     const high = this.highFence(this.tree.height);
-    // Keys that arrive in order leave full leaves behind. Otherwise both halves keep room.
+    // Keys that arrive in order leave full leaves behind. Otherwise both halves keep space.
     const inOrder = high === undefined && this.tree.pathEntries[this.tree.height] === capacity;
     const keep = inOrder ? capacity - 1 : capacity >> 1;
     let movedLive = 0;
@@ -460,7 +460,7 @@ class TreeBalance {
   }
 
   /**
-   * Puts `right`, which was split off the path's node at `level`, into the parent, which has room.
+   * Puts `right`, which was split off the path's node at `level`, into the parent, which has space.
    */
   private adopt(level: number, right: number, movedLive: number, separator: number): void {
     if (level === 0) this.growRoot();
@@ -525,8 +525,8 @@ class TreeBalance {
   // ---- merges -----------------------------------------------------------------------------------
 
   /**
-   * Joins a sparse leaf of the path with a sibling, if both fit into one node with room to spare or
-   * if the leaf is empty.
+   * Joins a sparse leaf of the path with a sibling, if both fit into one node with space to spare
+   * or if the leaf is empty.
    */
   mergeLeaf(): void {
     if (this.tree.height === 0) return;

@@ -28,7 +28,7 @@ export interface Slab {
   slotBytes: number;
   sizeClass: number;
   /**
-   * Index of its list of slabs with room, and of its place among those that new records go to.
+   * Index of its list of slabs with space, and of its place among those that new records go to.
    * There is one for each size class, and behind them one for each class of values.
    */
   shelf: number;
@@ -37,7 +37,7 @@ export interface Slab {
   live: number;
   /** Unit of the first free slot; the owner words link the others. −1: none. */
   freeHead: number;
-  /** The slab is in its class's list of slabs with room. */
+  /** The slab is in its class's list of slabs with space. */
   listed: boolean;
 }
 

@@ -1,4 +1,4 @@
-/** Builds a tree of all keys at once, from the leaves up. Nodes keep some room. */
+/** Builds a tree of all keys at once, from the leaves up. Nodes keep some space. */
 
 import { NODE_HEADER, NODE_LIVE } from "./node-pool.ts";
 import { shortestBetween } from "./record-keys.ts";
@@ -17,7 +17,7 @@ interface BuiltLevel {
   readonly separators: (Uint8Array | undefined)[];
 }
 
-/** Bounds of parts of almost equal size, each with some room below `capacity`. */
+/** Bounds of parts of almost equal size, each with some space below `capacity`. */
 function evenParts(count: number, capacity: number): number[] {
   const parts = Math.ceil(count / (capacity - (capacity >> 2)));
   return Array.from({ length: parts + 1 }, (_, part) => Math.floor((count * part) / parts));

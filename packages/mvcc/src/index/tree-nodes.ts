@@ -24,7 +24,7 @@ export class TreeNodes {
   constructor(slots: KeySlots, arena: Arena, capacity: number) {
     assert(
       capacity >= 4 && capacity <= NODE_ENTRIES_LIMIT,
-      "a node has room for a few entries, not for too many",
+      "a node has space for a few entries, not for too many",
     );
     this.slots = slots;
     this.arena = arena;

@@ -121,7 +121,7 @@ export class CompareScan {
       const kv = this.kvOf(slot);
       if (kv === MISS) return MISS;
       const isKeyValue = parseKeyValue(kv, 0, kv.length);
-      assert(isKeyValue, "a record is a pair");
+      assert(isKeyValue, "a record is a key-value");
       const value = kv.subarray(parsed.valueStart, parsed.valueEnd);
       return this.satisfies(compareBytes(value, valueOperand(this.compare)));
     }

@@ -1,12 +1,12 @@
 /**
  * The number of keys in a range at a revision. At the newest revision it takes two descents of the
- * tree. For an older one it is corrected by the births and deaths since, in slices if there are
- * many.
+ * tree. For an older one it is corrected by the creations and deletions since, in slices if there
+ * are many.
  */
 
 import type { KeyIndex } from "../index/key-index.ts";
 
-/** How many entries of the life log cost one unit of the budget. */
+/** How many entries of the generation log cost one unit of the budget. */
 const ENTRIES_PER_UNIT = 4;
 
 export class CountScan {

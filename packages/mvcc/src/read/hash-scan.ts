@@ -104,7 +104,7 @@ export class HashScan implements HashTask {
     this.main = main;
     this.sub = sub + 1;
     const hashing = this.hashing as RevisionHash;
-    // A record without a value marks a raised revision. The original treats it as a key that stays
+    // A record without a value marks a raised revision. Upstream treats it as a key that stays
     // live.
     const isKept = hashing.needsKeepCheck(main) && (end === start || this.isKept(main, sub, bytes, start));
     hashing.add(main, sub, tombstone, isKept, bytes, start, end);

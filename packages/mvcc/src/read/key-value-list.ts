@@ -1,7 +1,7 @@
 /**
- * Encoded pairs for a response: a repeated field of `mvccpb.KeyValue`. A pair is a record of the
- * arena, copied when the response is written, or bytes from the database. If its bytes must first
- * be read from disk, it is a gap, to be filled later.
+ * Encoded key-values for a response: a repeated field of `mvccpb.KeyValue`. A key-value is a record
+ * of the arena, copied when the response is written, or bytes from the database. If its bytes must
+ * first be read from disk, it is a gap, to be filled later.
  *
  * Records are valid until the arena's next `reclaim`. So a read that continues in a later turn must
  * call `detach` first, which makes the list independent of the arena.
@@ -14,27 +14,27 @@ import type { KeySlots } from "../index/key-slots.ts";
 import { copyBytes, keyLengthAt, keyPrefixSize } from "../records/key-value.ts";
 
 const FIRST_CAPACITY = 16;
-/** Detached pairs are joined into pieces of about this size. */
+/** Detached key-values are joined into chunks of about this size. */
 const CHUNK_BYTES = 256 * 1024;
 
 export class KeyValueList {
-  /** Number of pairs, including gaps. */
+  /** Number of key-values, including gaps. */
   count = 0;
-  /** Encoded size: tags, lengths and pairs, without gaps. */
+  /** Encoded size: tags, lengths and key-values, without gaps. */
   size = 0;
   /** Number of gaps. */
   gaps = 0;
   private readonly arena: Arena;
   private readonly tag: number;
-  /** Encoded bytes of the first pairs. */
+  /** Encoded bytes of the first key-values. */
   private readonly chunks: Uint8Array[] = [];
-  /** The remaining pairs: arena references, or −1 − index into `owned`. */
+  /** The remaining key-values: arena references, or −1 − index into `owned`. */
   private references = new Float64Array(FIRST_CAPACITY);
   private lengths = new Int32Array(FIRST_CAPACITY);
   private loose = 0;
   private owned: (Uint8Array | undefined)[] = [];
 
-  /** `tag` is the byte before each pair: field number and wire type. */
+  /** `tag` is the byte before each key-value: field number and wire type. */
   constructor(arena: Arena, tag: number) {
     this.arena = arena;
     this.tag = tag;
@@ -47,7 +47,7 @@ export class KeyValueList {
   }
 
   /**
-   * Adds the pairs of live slots, whole or without value and lease. Returns false, and adds
+   * Adds the key-values of live slots, whole or without value and lease. Returns false, and adds
    * nothing, if one of them is cold.
    */
   addSlots(slots: KeySlots, chosen: Int32Array, count: number, keysOnly: boolean): boolean {

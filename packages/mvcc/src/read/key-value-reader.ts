@@ -1,6 +1,6 @@
 /**
- * Reads pairs into a list: newest ones from memory, others from the database. Those whose pages are
- * not loaded yet become gaps in the list, and are fetched together.
+ * Reads key-values into a list: newest ones from memory, others from the database. Those whose
+ * pages are not loaded yet become gaps in the list, and are fetched together.
  */
 
 import { MISS, type Miss } from "@etcd-ts/storage";
@@ -43,7 +43,7 @@ export class KeyValueReader {
     return this.gaps.length > 0;
   }
 
-  /** Whether the gaps must be filled before more pairs are added. */
+  /** Whether the gaps must be filled before more key-values are added. */
   get mustWait(): boolean {
     return this.gaps.length >= this.fetchSize.kvs;
   }
@@ -66,7 +66,7 @@ export class KeyValueReader {
     return true;
   }
 
-  /** Adds the newest pairs of the first `count` slots, which must be live. */
+  /** Adds the newest key-values of the first `count` slots, which must be live. */
   addNewest(slots: Int32Array, count: number): void {
     const { index } = this.state;
     if (this.kvs.addSlots(index.slots, slots, count, this.keysOnly)) {
@@ -77,7 +77,7 @@ export class KeyValueReader {
     for (let i = 0; i < count; i++) this.addNewestOf(slots[i] as number);
   }
 
-  /** Adds the pair that a change has made. */
+  /** Adds the key-value that a change has made. */
   add(slot: number, change: ResolvedChange): void {
     const { slots } = this.state.index;
     const isNewest =
@@ -135,8 +135,8 @@ const KVS_MAX = 512;
 const FETCH_BYTES = 1024 * 1024;
 
 /**
- * How many pairs a read fetches from the database at a time. Their sizes are known only when they
- * have arrived, so the number grows while they are small.
+ * How many key-values a read fetches from the database at a time. Their sizes are known only when
+ * they have arrived, so the number grows while they are small.
  */
 export class FetchSize {
   kvs = FIRST_KVS;
@@ -148,11 +148,11 @@ export class FetchSize {
   }
 }
 
-// Pairs from the database: those of older revisions, and newest ones whose values are not in
+// Key-values from the database: those of older revisions, and newest ones whose values are not in
 // memory.
 
 /**
- * The pair stored by a put that the index knows. It is checked here, since a start from a
+ * The key-value stored by a put that the index knows. It is checked here, since a start from a
  * checkpoint does not read it.
  */
 export function storedKv(state: StoreState, main: number, sub: number): Uint8Array | Miss {
@@ -164,7 +164,7 @@ export function storedKv(state: StoreState, main: number, sub: number): Uint8Arr
 }
 
 /**
- * The newest pair of a live key. If it comes from memory, it is valid until the arena's next
+ * The newest key-value of a live key. If it comes from memory, it is valid until the arena's next
  * reclaim.
  */
 export function newestKv(state: StoreState, slot: number): Uint8Array | Miss {

@@ -1,7 +1,7 @@
 /**
- * A range of pairs as one revision sees it, collected in slices (`api-semantics.md` 4).
+ * A range of key-values as one revision sees it, collected in slices (`api-semantics.md` 4).
  *
- *     count ── walk ──┬── (plain: collects pairs on the way) ────────── done
+ *     count ── walk ──┬── (plain: collects key-values on the way) ────────── done
  *                     └── (sorted, filtered: collects changes) ─ load values ─ sort ─ fetch ─ done
  *
  * The revision is fixed at the start. A slice begins at the key where the last one ended, and finds
@@ -24,8 +24,8 @@ import { KVS_TAG } from "./responses.ts";
 import { SortedChanges } from "./sorted-changes.ts";
 
 /**
- * Pairs are collected in batches, which grow while pairs are small. So no slice collects much more
- * than its budget.
+ * Key-values are collected in batches, which grow while key-values are small. So no slice collects
+ * much more than its budget.
  */
 const FIRST_BATCH = 1;
 const BATCH_BYTES = 256 * 1024;
@@ -47,9 +47,9 @@ export class RangeScan {
   private readonly state: StoreState;
   private readonly request: RangeRequest;
   private readonly high: Uint8Array | undefined;
-  /** Number of pairs wanted: `limit`, or Infinity. */
+  /** Number of key-values wanted: `limit`, or Infinity. */
   private readonly limit: number;
-  /** Number of pairs or changes to collect on the walk. */
+  /** Number of key-values or changes to collect on the walk. */
   private readonly walkLimit: number;
   private readonly reader: KeyValueReader;
   private changes: SortedChanges | undefined;
@@ -116,13 +116,13 @@ export class RangeScan {
 
   /**
    * Where the next page of the same range begins: behind the last key of this one, in the order of
-   * its pairs.
+   * its key-values.
    */
   get nextLow(): Uint8Array {
     return this.low;
   }
 
-  /** Makes the pairs collected so far independent of the arena. */
+  /** Makes the key-values collected so far independent of the arena. */
   detach(): void {
     this.kvs.detach();
   }
@@ -174,7 +174,7 @@ export class RangeScan {
     this.count = 1;
     if (this.request.countOnly || !passesFilters(this.request, shared)) return 1;
     if (this.request.keysOnly && this.request.sortTarget === SortTarget.VALUE) {
-      // Sorted by value, the pair is fetched and its value extracted.
+      // Sorted by value, the key-value is fetched and its value extracted.
       const changes = this.changes as SortedChanges;
       changes.add(slot, shared);
       this.phase = "load";
@@ -219,7 +219,7 @@ export class RangeScan {
     }
   }
 
-  /** Adds the pairs of the live keys among the cursor's entries `[from, entry)`. */
+  /** Adds the key-values of the live keys among the cursor's entries `[from, entry)`. */
   private addNewestOf(cursor: TreeCursor, from: number): void {
     const { words, slots, entry } = cursor;
     let count = 0;
@@ -231,8 +231,8 @@ export class RangeScan {
   }
 
   /**
-   * Adds the pairs that an older revision sees among the cursor's entries. Most are the newest of
-   * their keys.
+   * Adds the key-values that an older revision sees among the cursor's entries. Most are the newest
+   * of their keys.
    */
   private addVisibleOf(cursor: TreeCursor, from: number): void {
     const { words, slots, entry } = cursor;
@@ -303,7 +303,7 @@ export class RangeScan {
     this.low = low;
   }
 
-  // ---- sorting, and the pairs that remain -------------------------------------------------------
+  // ---- sorting, and the key-values that remain --------------------------------------------------
 
   private runSort(budget: number, changes: SortedChanges): number {
     const progress = changes.sort(budget);

@@ -10,7 +10,7 @@ const NO_HEADER = new Uint8Array(0);
 /** Number of keys in the first chunk of a stream. */
 const FIRST_CHUNK_KEYS = 10;
 
-/** Why a read at `revision` is refused. 0 or below means the newest revision. */
+/** Why a read at `revision` is rejected. 0 or below means the newest revision. */
 export function readError(state: StoreState, revision: number): StoreError | undefined {
   if (revision > state.currentRevision) return "ErrGRPCFutureRev";
   return revision > 0 && revision < state.compactRevision ? "ErrGRPCCompacted" : undefined;
@@ -98,8 +98,8 @@ export class StreamTask implements RangeStreamTask, PinnedReader {
     this.revision = request.revision;
     this.low = request.key;
     this.keysLeft = request.limit > 0 ? request.limit : Number.POSITIVE_INFINITY;
-    // A negative limit asks for everything in one chunk. In an order other than by key, each chunk
-    // would have to look at all keys. (The original sorts chunk by chunk: keys come twice, or not.)
+    // A negative limit requests everything in one chunk. In an order other than by key, each chunk
+    // would have to look at all keys. (Upstream sorts chunk by chunk: keys come twice, or not.)
     const isWhole = request.limit < 0 || request.sortTarget !== SortTarget.KEY;
     this.chunkKeys = isWhole ? Number.POSITIVE_INFINITY : FIRST_CHUNK_KEYS;
   }

@@ -1,6 +1,6 @@
 /**
- * Responses of the KV service as bytes: small parts are encoded at once, pairs are inserted as they
- * are stored.
+ * Responses of the KV service as bytes: small parts are encoded at once, key-values are inserted as
+ * they are stored.
  *
  *     RangeResponse        1 header · 2 kvs · 3 more · 4 count
  *     PutResponse          1 header · 2 prev_kv
@@ -33,7 +33,7 @@ export const OP_TXN = 0x22;
 
 const NOTHING = new Uint8Array(0);
 
-/** Bytes, then pairs, then bytes. */
+/** Bytes, then key-values, then bytes. */
 class KeyValuesMessage implements EncodedMessage {
   readonly size: number;
   private readonly before: Uint8Array;

@@ -1,7 +1,7 @@
 /**
  * The changes that a range has found, to be sorted as requested. They are packed, so that a million
- * of them can be sorted in slices. Pairs are fetched only for the changes that the limit leaves; an
- * order by value needs them earlier.
+ * of them can be sorted in slices. Key-values are fetched only for the changes that the limit
+ * leaves; an order by value needs them earlier.
  */
 
 import { assert, compareBytes } from "@etcd-ts/base";
@@ -23,19 +23,19 @@ const SORT_FIELD: Readonly<Record<number, number>> = {
 };
 /** How much of two values is compared at a time. */
 const BLOCK_BYTES = 8 * 1024;
-/** What a loaded pair takes in addition to its bytes. */
+/** What a loaded key-value takes in addition to its bytes. */
 const KV_OVERHEAD_BYTES = 500;
 
 export class SortedChanges {
   /** Number of changes that were found. */
   count = 0;
   /**
-   * Number of those that are kept. Locks and elections ask for the first change of a long line, so
+   * Number of those that are kept. Locks and elections request the first change of a long queue, so
    * with a limit of 1, only that one is kept.
    */
   private kept = 0;
   private readonly keepsFirst: boolean;
-  /** The pair of the change last read, if the order needed it. */
+  /** The key-value of the change last read, if the order needed it. */
   kv: Uint8Array | undefined;
   private readonly state: StoreState;
   private readonly target: number;
@@ -45,7 +45,8 @@ export class SortedChanges {
   /** For each change: slot | main | sub | create | version. */
   private fields = new Float64Array(FIELDS * 64);
   /**
-   * For an order by value: the pairs, in key order, and the indexes of those that wait for pages.
+   * For an order by value: the key-values, in key order, and the indexes of those that wait for
+   * pages.
    */
   private kvs: (Uint8Array | undefined)[] = [];
   private values: (Uint8Array | undefined)[] = [];
@@ -154,7 +155,7 @@ export class SortedChanges {
     }
   }
 
-  /** Copies a pair from memory or from the database. Returns false if its page is missing. */
+  /** Copies a key-value from memory or from the database. Returns false if its page is missing. */
   private loadKv(item: number): boolean {
     const at = item * FIELDS;
     const slot = this.fields[at] as number;
@@ -162,7 +163,7 @@ export class SortedChanges {
     const sub = this.fields[at + 2] as number;
     const { index } = this.state;
     if (index.slots.mod(slot) === main && index.slots.sub(slot) === sub && !index.records.isCold(slot)) {
-      // A buffer of the pool: memory of its own for each pair takes ten times as long.
+      // A buffer of the pool: memory of its own for each key-value takes ten times as long.
       this.setKv(item, Buffer.from(index.arena.view(index.slots.record(slot))));
       return true;
     }
@@ -179,9 +180,9 @@ export class SortedChanges {
   }
 }
 
-/** The value within an encoded pair. */
+/** The value within an encoded key-value. */
 function valueIn(kv: Uint8Array): Uint8Array {
   const isKeyValue = parseKeyValue(kv, 0, kv.length);
-  assert(isKeyValue, "a record is a pair");
+  assert(isKeyValue, "a record is a key-value");
   return kv.subarray(parsed.valueStart, parsed.valueEnd);
 }

@@ -6,8 +6,8 @@
  *                   in this order, without zero and empty fields; a tombstone has only field 1
  *     revision key  main i64 big-endian · '_' · sub i64 big-endian [ · 't' : a tombstone ]
  *
- * The key comes first. So the key of a record in the arena can be read without parsing, and a pair
- * without its value is a prefix of the pair.
+ * The key comes first. So the key of a record in the arena can be read without parsing, and a
+ * key-value without its value is a prefix of the key-value.
  */
 
 import { assert } from "@etcd-ts/base";
@@ -49,7 +49,7 @@ export function copyBytes(
 
 // ---- KeyValue -----------------------------------------------------------------------------------
 
-/** Size of key, revisions and version: the pair without value and lease. */
+/** Size of key, revisions and version: the key-value without value and lease. */
 export function keyPrefixSize(keyLength: number, create: number, mod: number, version: number): number {
   return (
     4 + sizeOfVarint(keyLength) + keyLength + sizeOfVarint(create) + sizeOfVarint(mod) + sizeOfVarint(version)
@@ -123,7 +123,7 @@ export function keyFieldSize(keyLength: number): number {
   return 1 + sizeOfVarint(keyLength) + keyLength;
 }
 
-/** The pair of a delete event: only the key and the revision of the delete. */
+/** The key-value of a delete event: only the key and the revision of the delete. */
 export function deletedKeyValue(key: Uint8Array, mod: number): Uint8Array {
   const bytes = new Uint8Array(keyFieldSize(key.length) + 1 + sizeOfVarint(mod));
   const position = writeKeyField(bytes, 0, key);
@@ -239,17 +239,17 @@ export function readLease(bytes: Uint8Array, position: number): bigint {
   }
 }
 
-/** The lease of an encoded pair; 0n: none. */
+/** The lease of an encoded key-value; 0n: none. */
 export function leaseOf(bytes: Uint8Array, start: number, end: number): bigint {
   const isKeyValue = parseKeyValue(bytes, start, end);
-  assert(isKeyValue, "a record is a pair");
+  assert(isKeyValue, "a record is a key-value");
   return parsed.leaseStart === 0 ? 0n : readLease(bytes, parsed.leaseStart);
 }
 
-/** A copy of an encoded pair without its value. */
+/** A copy of an encoded key-value without its value. */
 export function withoutValue(bytes: Uint8Array, start: number, end: number): Uint8Array {
   const isKeyValue = parseKeyValue(bytes, start, end);
-  assert(isKeyValue, "a record is a pair");
+  assert(isKeyValue, "a record is a key-value");
   if (parsed.valueEnd === parsed.valueStart) return new Uint8Array(bytes.subarray(start, end));
   const tail = parsed.valueEnd;
   const head =
@@ -304,7 +304,7 @@ export function mainOf(key: Uint8Array, start = 0): number {
   return readInt64(key, start);
 }
 
-/** The key of a stored pair, as a view. */
+/** The key of a stored key-value, as a view. */
 export function keyIn(bytes: Uint8Array, start: number): Uint8Array {
   const keyStart = keyStartAt(bytes, start);
   return bytes.subarray(keyStart, keyStart + keyLengthAt(bytes, start));

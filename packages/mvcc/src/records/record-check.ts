@@ -1,7 +1,7 @@
 /**
  * What must be true of the records in bucket `key`, for anyone who reads all of them in order:
- * revisions ascend, none is missing above the last compaction, and the pair of a put names that
- * revision. The format has no checksum for the contents of a pair (key, value, lease).
+ * revisions ascend, none is missing above the last compaction, and the key-value of a put names
+ * that revision. The format has no checksum for the contents of a key-value (key, value, lease).
  */
 
 import { DatabaseError, describePage, type RecordChunk, type VisitRecord } from "@etcd-ts/storage";
@@ -33,8 +33,8 @@ export class RecordCheck {
   }
 
   /**
-   * Checks the next record, and leaves its pair in `parsed`. Returns false if it is empty and only
-   * raises the revision.
+   * Checks the next record, and leaves its key-value in `parsed`. Returns false if it is empty and
+   * only raises the revision.
    */
   next(
     generationsFrom: number,
@@ -80,7 +80,7 @@ function mustBeRaised(generationsFrom: number, main: number, sub: number, tombst
   if (!isRaised) throw damaged(main, sub, "it is empty");
 }
 
-/** The pair that was just parsed must name this revision. */
+/** The key-value that was just parsed must name this revision. */
 function mustBeKvOf(main: number, sub: number): void {
   const { create, mod, version } = parsed;
   if (mod !== main) throw damaged(main, sub, `its pair is of revision ${mod}`);

@@ -1,6 +1,6 @@
 /**
  * The hash that members compare (`HashKV`): CRC-32C over the name of bucket `key`, then over key
- * and stored value of each record at or below a revision, in order. Permanent: the original's
+ * and stored value of each record at or below a revision, in order. Permanent: upstream's
  * members compute the same (`disk-formats.md` 5.5).
  *
  * Two kinds of records are left out: those at or below the compacted revision that a compaction at

@@ -65,7 +65,7 @@ export class IndexRestore {
 
   /**
    * Adds a put from its stored form, already parsed into {@link parsed}. The value stays in memory
-   * while there is room.
+   * while there is capacity.
    */
   private addPut(bytes: Uint8Array, start: number, end: number, main: number, sub: number): void {
     const { index } = this;

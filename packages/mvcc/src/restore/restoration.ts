@@ -6,7 +6,7 @@
  *
  * The last record can be empty, if a restored snapshot raised the revision. A compaction that was
  * scheduled but not finished starts again. Keys are attached to their leases at the end, when it is
- * known which pairs are current.
+ * known which key-values are current.
  */
 
 import { assert } from "@etcd-ts/base";
@@ -36,7 +36,7 @@ export function markedRevisions({ finished, scheduled }: CompactionMarks): Marke
   };
 }
 
-/** Births and deaths below this revision are not kept. */
+/** Creations and deletions below this revision are not kept. */
 export function generationsFromOf({ finished, scheduled }: MarkedRevisions): number {
   return Math.max(finished, scheduled) + 1;
 }

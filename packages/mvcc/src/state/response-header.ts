@@ -1,7 +1,7 @@
 /**
  * `ResponseHeader` as field 1 of every response, including tag and length. Cluster and member id
- * never change. The bytes of the last header are kept, because most answers between two writes have
- * the same one.
+ * never change. The bytes of the last header are kept, because most responses between two writes
+ * have the same one.
  *
  *     1 cluster_id uint64 · 2 member_id uint64 · 3 revision int64 · 4 raft_term uint64
  *     zero fields are left out

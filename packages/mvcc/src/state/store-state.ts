@@ -66,7 +66,7 @@ interface Entry {
 /**
  * Remembers counts of ranges that a client reads page by page at a pinned revision. After a page,
  * the number of keys from its end on is the count before it less the page, whatever was written
- * since. Without this, the count for each page would read every birth and death since that
+ * since. Without this, the count for each page would read every creation and deletion since that
  * revision.
  *
  * A count at a revision never changes, so entries are never wrong. New ones overwrite the oldest.

@@ -14,7 +14,7 @@
  *   waits until the task has ended before it removes what the read needs, so a task that is
  *   abandoned must be `close`d.
  * - Responses refer to the arena. They are valid until {@link KeyValueStore.reclaim}, which the
- *   core calls once a turn, after the answers were written to the sockets' buffers.
+ *   core calls once a turn, after the responses were written to the sockets' buffers.
  */
 
 import type { DeleteRangeRequest, PutRequest, RangeRequest, TxnRequest } from "@etcd-ts/proto";
@@ -66,7 +66,7 @@ export interface ReadTask extends Task {
 
 export interface WriteTask extends Task {
   readonly outcome: TaskResult | undefined;
-  /** The revision that the write made; 0 if it changed nothing or was refused. */
+  /** The revision that the write made; 0 if it changed nothing or was rejected. */
   readonly revision: number;
 }
 
@@ -119,7 +119,7 @@ export interface Changes {
    */
   keyValue(index: number): Uint8Array;
   /**
-   * A view of the previous pair, if it is in memory. Otherwise use {@link
+   * A view of the previous key-value, if it is in memory. Otherwise use {@link
    * KeyValueStore.keyValueAt}.
    */
   previousKeyValue(index: number): Uint8Array | undefined;
@@ -161,7 +161,7 @@ export interface QuiescentIndex {
   readonly scheduledMark: number;
 }
 
-/** Tells whether somebody waits for an answer that has at least so many bytes. */
+/** Indicates whether a client waits for a response that has at least so many bytes. */
 export type ResponseCheck = (responseBytes: number) => boolean;
 
 export interface KeyValueStore {
@@ -215,7 +215,7 @@ export interface KeyValueStore {
 
   put(request: PutRequest): WriteTask;
   deleteRange(request: DeleteRangeRequest): WriteTask;
-  /** Once nobody waits for the answer, the txn only writes, and its answer is empty. */
+  /** Once no client waits for the response, the txn only writes, and its response is empty. */
   txn(request: TxnRequest, awaits?: ResponseCheck): WriteTask;
   /**
    * Deletes these keys in one revision, in order of keys, however they are given. For the
@@ -244,7 +244,8 @@ export interface KeyValueStore {
   hashKv(revision: number): HashTask;
 
   /**
-   * The pair of a key at a revision, from memory or the database. For the `prev_kv` of watchers.
+   * The key-value of a key at a revision, from memory or the database. For the `prev_kv` of
+   * watchers.
    */
   keyValueAt(key: Uint8Array, revision: number, view: BackendView): Uint8Array | undefined | "miss";
 
@@ -279,7 +280,7 @@ export interface FinishedCompaction {
   readonly hash: CompactionHash | undefined;
 }
 
-/** What the store has done since its start, counted as the original does. */
+/** What the store has done since its start, counted as upstream does. */
 export class StoreCounters {
   /** Operations, including those within txns. */
   puts = 0;

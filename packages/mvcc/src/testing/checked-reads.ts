@@ -11,7 +11,7 @@ import type { RandomRequests } from "./random-requests.ts";
 import type { ModelKeyValue, StoreModel } from "./store-model.ts";
 import { modelKv, type StoreWorld } from "./store-world.ts";
 
-/** Random reads of the store, whose answers must be those of the model. */
+/** Random reads of the store, whose responses must be those of the model. */
 export class CheckedReads {
   private readonly world: StoreWorld;
   private readonly model: StoreModel;

@@ -17,7 +17,7 @@ import type { RandomRequests } from "./random-requests.ts";
 import type { ModelKeyValue, StoreModel } from "./store-model.ts";
 import { modelKv, type StoreWorld } from "./store-world.ts";
 
-/** Random writes to the store and to the model. Both must give the same answers. */
+/** Random writes to the store and to the model. Both must give the same responses. */
 export class CheckedWrites {
   private readonly world: StoreWorld;
   private readonly model: StoreModel;
@@ -203,7 +203,7 @@ export class CheckedWrites {
       } else if (op.case === "requestTxn" && result.case === "responseTxn") {
         assert.equal(result.value.header?.revision, 0);
         this.checkTxn(op.value, result.value, chosen);
-      } else assert.fail("an answer is of its operation's kind");
+      } else assert.fail("a response is of its operation's kind");
     });
   }
 }

@@ -1,6 +1,6 @@
 /**
  * For tests: a store on a database in memory, calls that run a task to its end, and decoded
- * answers.
+ * responses.
  */
 
 import assert from "node:assert/strict";

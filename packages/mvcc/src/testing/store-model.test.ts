@@ -65,7 +65,7 @@ class Comparison {
       assert.equal(error, undefined);
       const compact = this.model.compacted;
       const isHashed = this.store.compactionsScheduled - this.store.compactionsFinished === 1;
-      // Suspended reads below the new revision already know their answers, so the model can drop
+      // Suspended reads below the new revision already know their responses, so the model can drop
       // the data.
       const hash = this.model.compact(revision);
       if (isHashed) {
@@ -106,7 +106,7 @@ const settings: readonly Omit<WorldOptions, "seed">[] = [
 for (const setting of settings) {
   const { missing, nodeEntriesMax, budgetMax, valueBytesMax } = setting;
   const name = `missing pages ${missing}, ${nodeEntriesMax} entries a node, budget ${budgetMax}, arena ${valueBytesMax}`;
-  test(`the store answers as the model does: ${name}`, () => {
+  test(`the store responds as the model does: ${name}`, () => {
     let misses = 0;
     for (let seed = 1; seed <= 5; seed++) {
       const world = new StoreWorld({ ...setting, seed });

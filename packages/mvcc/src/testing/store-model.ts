@@ -1,5 +1,5 @@
 /**
- * The reference for tests: a plain list of all changes, read from the beginning for every question.
+ * The reference for tests: a plain list of all changes, read from the beginning for every query.
  * It follows the rules of `api-semantics.md` 2-8 and `disk-formats.md` 5.1 and 5.5, and shares no
  * code with the store.
  */
@@ -149,7 +149,7 @@ export class StoreModel {
     return satisfies(compare, { key: "", create: 0, mod: 0, version: 0, value: "", lease: 0n });
   }
 
-  /** The name of the error that refuses the chosen path. */
+  /** The name of the error that rejects the chosen path. */
   rejection(ops: readonly RequestOp[]): string | undefined {
     for (const op of ops) {
       if (op.case === "requestRange" && op.value.revision !== 0) {

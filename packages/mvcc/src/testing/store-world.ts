@@ -68,7 +68,7 @@ export class StoreWorld {
   slices = 0;
   /** The changes of the last revision, as the store has reported them. */
   events: string[] = [];
-  /** Suspended reads, with the checks of their answers. */
+  /** Suspended reads, with the checks of their responses. */
   readonly suspended: { task: ReadTask | HashTask; check: () => void }[] = [];
   private readonly attached = new Map<string, bigint>();
   private readonly options: WorldOptions;

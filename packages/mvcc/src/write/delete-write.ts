@@ -1,6 +1,6 @@
 /**
- * DeleteRange (`api-semantics.md` 6) in slices. First it collects the previous pairs, if requested,
- * and changes nothing. Then the keys become tombstones, one by one in order.
+ * DeleteRange (`api-semantics.md` 6) in slices. First it collects the previous key-values, if
+ * requested, and changes nothing. Then the keys become tombstones, one by one in order.
  */
 
 import { createRangeRequest, type DeleteRangeRequest } from "@etcd-ts/proto";
@@ -44,7 +44,7 @@ export class RangeDeletion {
     this.isPreviousReady = this.previous === undefined;
   }
 
-  /** The previous pairs, once the deletion is done. */
+  /** The previous key-values, once the deletion is done. */
   get previousKvs(): KeyValueList | undefined {
     return this.previous?.kvs;
   }

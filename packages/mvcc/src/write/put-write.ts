@@ -11,7 +11,7 @@ import type { StoreState } from "../state/store-state.ts";
 import type { StoreError } from "../state/store-types.ts";
 import type { Writer } from "./writer.ts";
 
-/** Why the state before the write refuses the put. Undefined if it does not. */
+/** Why the state before the write rejects the put. Undefined if it does not. */
 export function putError(state: StoreState, request: PutRequest): StoreError | undefined {
   if (request.lease !== 0n && !state.leases.exists(request.lease)) return "ErrGRPCLeaseNotFound";
   if (!request.ignoreValue && !request.ignoreLease) return undefined;
@@ -19,9 +19,9 @@ export function putError(state: StoreState, request: PutRequest): StoreError | u
 }
 
 /**
- * Puts, and returns the previous pair if the request wants it (undefined if there was none). MISS:
- * nothing has changed, because the previous pair must first come from disk. Call only if the put is
- * not refused.
+ * Puts, and returns the previous key-value if the request wants it (undefined if there was none).
+ * MISS: nothing has changed, because the previous key-value must first come from disk. Call only if
+ * the put is not rejected.
  */
 export function applyPut(
   state: StoreState,
@@ -52,7 +52,7 @@ export function applyPut(
   return previous;
 }
 
-/** Whether the put depends on the existing pair. */
+/** Whether the put depends on the existing key-value. */
 export function readsFirst(request: PutRequest): boolean {
   return request.prevKv || request.ignoreValue || request.ignoreLease;
 }

@@ -1,7 +1,7 @@
 /**
  * Decides which branches a txn takes before anything runs: all comparisons, also those of nested
  * txns, see the state before the txn. Then every operation on the chosen path is checked against
- * that state. The first that cannot run refuses the whole txn.
+ * that state. The first that cannot run rejects the whole txn.
  */
 
 import type { RangeRequest, RequestOp, TxnRequest } from "@etcd-ts/proto";
@@ -101,7 +101,7 @@ function opError(state: StoreState, plan: TxnPlan, i: number, revision: number):
 }
 
 /**
- * Within a txn, a negative revision is refused as compacted. A range of its own treats it as the
+ * Within a txn, a negative revision is rejected as compacted. A range of its own treats it as the
  * newest revision.
  */
 function rangeError(state: StoreState, request: RangeRequest, revision: number): StoreError | undefined {

@@ -26,7 +26,7 @@ test("all comparisons of a txn share the budget of a slice", () => {
   }
 });
 
-test("a txn for whose answer nobody waits writes, and reads no ranges", () => {
+test("a txn for whose response no client waits writes, and reads no ranges", () => {
   const store = openStore(new FakeBackend());
   for (let i = 0; i < 100; i++) put(store, `k${i}`, "v");
   const value = createRangeRequest(WHOLE);
@@ -38,7 +38,7 @@ test("a txn for whose answer nobody waits writes, and reads no ranges", () => {
   assert.deepEqual(kvs(range(store, { key: utf8Bytes("new") })), ["new=v"]);
 });
 
-test("a txn whose answer grows too long reads no more, and writes all the same", () => {
+test("a txn whose response grows too long reads no more, and writes all the same", () => {
   const store = openStore(new FakeBackend());
   for (let i = 0; i < 100; i++) put(store, `k${i}`, "v".repeat(1000));
   const ranges = Array(50).fill({ case: "requestRange", value: createRangeRequest(WHOLE) });
@@ -70,5 +70,5 @@ test("each slice of a txn copies what it has read, so that the last one has litt
     return bytes(reference);
   };
   assert.ok(task.outcome!.response!.chunks!()!.length > 50);
-  assert.ok(copied < 10, `${copied} of 50 pairs`);
+  assert.ok(copied < 10, `${copied} of 50 key-values`);
 });

@@ -1,5 +1,5 @@
 /**
- * Txns (`api-semantics.md` 7): plan, check, run the operations in order, answer. A txn that only
+ * Txns (`api-semantics.md` 7): plan, check, run the operations in order, respond. A txn that only
  * reads does the same without the writer, at a fixed revision.
  */
 
@@ -67,7 +67,7 @@ function responseOf(header: Uint8Array, plan: TxnPlan, steps: readonly Step[]): 
   return { error: undefined, response };
 }
 
-/** A write that returns previous pairs counts as a read too. */
+/** A write that returns previous key-values counts as a read too. */
 function operationsOf(steps: readonly Step[]): number {
   let count = steps.length;
   for (const { op } of steps) {
@@ -118,7 +118,7 @@ export class TxnTask implements WriteTask {
   private planning: TxnPlanning | undefined;
   private steps: Step[] | undefined;
   private next = 0;
-  /** Number of steps whose pairs are copied. */
+  /** Number of steps whose key-values are copied. */
   private copied = 0;
 
   constructor(state: StoreState, writer: Writer, request: TxnRequest, awaits: ResponseCheck) {
@@ -168,7 +168,7 @@ export class TxnTask implements WriteTask {
   }
 
   /**
-   * Copies what this slice has read. Otherwise an answer of many slices would be copied at once
+   * Copies what this slice has read. Otherwise a response of many slices would be copied at once
    * when it is sent.
    */
   private copyKvs(steps: readonly Step[]): void {
@@ -176,8 +176,8 @@ export class TxnTask implements WriteTask {
   }
 
   /**
-   * Whether the step must collect a response. When the answer is no longer wanted, nothing more is
-   * read for it, and what it has is dropped. The writes go on.
+   * Whether the step must collect a response. When the response is no longer wanted, nothing more
+   * is read for it, and what it has is dropped. The writes go on.
    */
   private hasResponse({ reading }: Step): boolean {
     if (!this.isAwaited) return false;

@@ -1,6 +1,6 @@
 /**
- * Checks of a request that need nothing but the request (`api-semantics.md` 4-7). They run in the
- * original's order, which decides which of several errors the sender sees.
+ * Checks of a request that need nothing but the request (`api-semantics.md` 4-7). They run in
+ * upstream's order, which decides which of several errors the sender sees.
  */
 
 import {

@@ -107,7 +107,7 @@ export class ChangeList implements Changes {
     this.length = 0;
   }
 
-  /** `previous`: the pair before. 0: there was none, or it is not in memory. */
+  /** `previous`: the key-value before. 0: there was none, or it is not in memory. */
   addPut(record: number, isCreate: boolean, previous: number): void {
     this.add(record, isCreate ? CREATE : PUT, previous);
   }

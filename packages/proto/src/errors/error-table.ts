@@ -16,7 +16,7 @@ export interface Status {
 }
 
 /**
- * What the original's client does after the error. `never`: does not repeat the call by itself.
+ * What upstream's client does after the error. `never`: does not repeat the call by itself.
  * `reads`: repeats reads, but not writes, which may have been applied. `elsewhere`: repeats the
  * call at another member, if it has other endpoints; this member did not begin with it.
  * `reauthenticate`: gets a new token and repeats the call, if it has credentials.
@@ -24,7 +24,7 @@ export interface Status {
 export type RetryClass = "never" | "reads" | "elsewhere" | "reauthenticate";
 
 export interface ErrorRow extends Status {
-  /** Name in the original's Go package `rpctypes`. Empty if it has none there. */
+  /** Name in upstream's Go package `rpctypes`. Empty if it has none there. */
   readonly constant: string;
   /** The code that clients receive. */
   readonly code: Code;
@@ -33,7 +33,7 @@ export interface ErrorRow extends Status {
   /** The code that release 3.5 sends. */
   readonly codeIn35: Code;
   readonly retry: RetryClass;
-  /** Whether the original's client turns the text back into a typed error. */
+  /** Whether upstream's client turns the text back into a typed error. */
   readonly typed: boolean;
   readonly when: string;
 }
@@ -411,7 +411,7 @@ export const ERRORS = {
     codeIn35: Code.Unavailable,
     retry: "elsewhere",
     message: "etcdserver: rpc not supported for learner",
-    when: "any RPC a learner refuses",
+    when: "any RPC a learner rejects",
   }),
   badLeaderTransferee: row({
     constant: "ErrGRPCBadLeaderTransferee",
@@ -493,7 +493,7 @@ export const ERRORS = {
     typed: false,
   }),
 
-  // ---- missing in the original's mapping, so they arrive as Unknown -----------------------------
+  // ---- missing in upstream's mapping, so they arrive as Unknown ---------------------------------
   requestCancelledUnmapped: row({
     code: Code.Unknown,
     message: "etcdserver: request cancelled",
@@ -521,7 +521,7 @@ export const ERRORS = {
   leaseRenewIdMismatch: row({
     code: Code.Unknown,
     message: "lease: renew id mismatch",
-    when: "a forwarded keep-alive answered for another lease",
+    when: "a forwarded keep-alive response for another lease",
     typed: false,
   }),
   noPasswordUser: row({

@@ -15,7 +15,7 @@ test("docs/ERRORS.md is what the table says", () => {
   assert.ok(committed === errorsDocument(), "stale: npm run generate:errors -w @etcd-ts/proto");
 });
 
-test("the table holds the 63 constants of the original, by nominal code", () => {
+test("the table holds the 63 constants of upstream etcd, by nominal code", () => {
   const counts: Record<string, number> = {};
   for (const error of constants) {
     const name = codeName(error.nominalCode);
@@ -36,7 +36,7 @@ test("the table holds the 63 constants of the original, by nominal code", () => 
   });
 });
 
-test("texts are distinct and begin as the original's do", () => {
+test("texts are distinct and begin as upstream's do", () => {
   assert.equal(new Set(rows.map((error) => error.message)).size, rows.length);
   for (const error of constants) assert.match(error.message, /^etcdserver: /);
 });

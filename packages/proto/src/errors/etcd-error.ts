@@ -29,8 +29,8 @@ export class EtcdError extends Error {
 }
 
 /**
- * An outcome without a row. It arrives as Unknown with its own text, like any error that the
- * original does not map.
+ * An outcome without a row. It arrives as Unknown with its own text, like any error that
+ * upstream does not map.
  */
 export function unknownStatus(message: string): Status {
   return { code: Code.Unknown, message };

@@ -13,8 +13,8 @@ export function errorsDocument(): string {
 
 Generated from \`packages/proto/src/errors/error-table.ts\` by \`npm run generate:errors -w @etcd-ts/proto\`.
 
-Clients match the texts: they are wire format. *Code* is what a client sees; where the original's constant carries another
-one, or 3.5 sends another one, it stands behind it. *Retry* is what the original's client does by itself: \`reads\` repeats
+Clients match the texts: they are wire format. *Code* is what a client sees; where upstream's constant carries another
+one, or 3.5 sends another one, it stands behind it. *Retry* is what upstream's client does by itself: \`reads\` repeats
 reads, \`elsewhere\` asks another member, \`reauthenticate\` fetches a new token first. *Typed* errors are those that its client turns
 back into constants.
 Through Lock and Election every error arrives as Unknown with the same text.

@@ -20,7 +20,7 @@ export function sizeOfEntry(entry: Entry): number {
 }
 
 /**
- * Writes `entry` at `position`, where `out` must have room for {@link sizeOfEntry} bytes. Returns
+ * Writes `entry` at `position`, where `out` must have space for {@link sizeOfEntry} bytes. Returns
  * the position after it.
  */
 export function writeEntry(entry: Entry, out: Uint8Array, position: number): number {
@@ -65,7 +65,7 @@ export function readEntry(reader: WireReader): Entry {
     else if (tag === (32 | BYTES)) data = reader.view();
     else reader.skip(tag);
   }
-  // Unknown types are kept: whoever applies the entry refuses it.
+  // Unknown types are kept: whoever applies the entry rejects it.
   return new Entry(type as EntryType, term, index, data);
 }
 

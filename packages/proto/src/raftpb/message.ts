@@ -20,7 +20,7 @@ import { RaftpbError, sizeOfDelimited, WireReader, writeBytesField } from "./wir
 const NESTING_MAX = 4;
 
 /**
- * A member takes on the highest term that it hears of, and must be able to count on from there. An
+ * A member takes on the highest term that it sees, and must be able to count on from there. An
  * honest cluster never comes near.
  */
 const TERM_MAX = 2 ** 52;
@@ -38,7 +38,7 @@ export function sizeOfMessage(message: Message): number {
 }
 
 /**
- * Writes `message` at `position`, where `out` must have room for {@link sizeOfMessage} bytes.
+ * Writes `message` at `position`, where `out` must have space for {@link sizeOfMessage} bytes.
  * Returns the position after it.
  */
 export function writeMessage(message: Message, out: Uint8Array, position: number): number {

@@ -106,7 +106,7 @@ test("missing scalars read as zero, packed ids and unknown fields are accepted",
   });
 });
 
-test("malformed input is refused", () => {
+test("malformed input is rejected", () => {
   for (const text of [
     "08",
     "0a05",
@@ -182,7 +182,7 @@ test("an encoded message decodes to the same message", () => {
   );
 });
 
-test("a truncated or damaged message is refused or decodes, never worse", () => {
+test("a truncated or damaged message is rejected or decodes, never worse", () => {
   fc.assert(
     fc.property(anyMessage, fc.nat(), fc.nat({ max: 255 }), (message, where, value) => {
       const encoded = encodeMessage(message);

@@ -1,6 +1,6 @@
 /**
  * The messages of the replicated log (`raftpb`, proto2) in memory. Terms, indexes and sizes are
- * `number` (safe integers; the decoder refuses larger ones), ids of nodes and requests are `bigint`
+ * `number` (safe integers; the decoder rejects larger ones), ids of nodes and requests are `bigint`
  * (64 bits).
  *
  * `bytes` fields distinguish between absent (`undefined`) and empty, because this is visible on the

@@ -7,7 +7,7 @@ export class ProtoError extends Error {
 }
 
 export const INVALID_WIRE_FORMAT = "proto: cannot parse invalid wire-format data";
-/** Only transactions can nest this deeply. Services have an answer of their own for that. */
+/** Only transactions can nest this deeply. Services have a response of their own for that. */
 export const NESTED_TOO_DEEPLY = "proto: exceeded maximum recursion depth";
 export const INVALID_UTF8 = "string field contains invalid UTF-8";
 

@@ -8,7 +8,7 @@
  */
 
 /**
- * The original's ten buckets, in the order of their names in the file. Permanent: the names are on
+ * Upstream's ten buckets, in the order of their names in the file. Permanent: the names are on
  * disk.
  */
 export const BUCKETS = [
@@ -87,7 +87,7 @@ export interface BackendView {
  * result to the commit thread, and passes the report to `onCommitted`.
  *
  * After the reads of a step, the core calls `takeMisses`, posts the result to the reader thread,
- * and passes the answer to `onPages`. It must repeat the waiting reads before the next
+ * and passes the response to `onPages`. It must repeat the waiting reads before the next
  * `takeMisses`: until then all pages that they have read stay in the cache, so that every read
  * finishes at last.
  */
@@ -144,7 +144,7 @@ export interface Backend {
    * none.
    */
   takeMisses(): PageFetch | undefined;
-  /** Whether this fetch has no answer yet. */
+  /** Whether this fetch has no response yet. */
   awaits(fetch: number): boolean;
   /** The source of fetch numbers. The backend that replaces this one continues with it. */
   readonly fetchIds: FetchIds;
@@ -185,11 +185,11 @@ export interface Backend {
   takeEndedFiles(): readonly number[];
 
   /**
-   * Size of the pages below the high-water mark, which the original reports as `dbSize`. The file
+   * Size of the pages below the high-water mark, which upstream reports as `dbSize`. The file
    * itself grows in steps.
    */
   readonly size: number;
-  /** Size of the pages in use, which the original reports as `dbSizeInUse`. */
+  /** Size of the pages in use, which upstream reports as `dbSizeInUse`. */
   readonly sizeInUse: number;
   /** Throws if the internal structures are inconsistent. For tests and the simulator. */
   invariants?(): void;
@@ -220,7 +220,7 @@ export interface FetchIds {
 }
 
 /**
- * Pages to read, by id. A fetch counts as a reader until it is answered, so its pages are not
+ * Pages to read, by id. A fetch counts as a reader until it is completed, so its pages are not
  * reused before.
  */
 export interface PageFetch {

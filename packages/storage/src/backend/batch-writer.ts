@@ -64,7 +64,7 @@ export class BatchWriter {
   }
 
   /**
-   * Reserves room for an operation. The caller writes key and value to `bytes` from `at` on.
+   * Reserves space for an operation. The caller writes key and value to `bytes` from `at` on.
    * Returns the operation's place.
    */
   reserve(bucket: number, isDelete: boolean, keyBytes: number, valueBytes: number): number {

@@ -31,7 +31,7 @@ export type CommitReply =
   | { readonly kind: "failed"; readonly failure: StorageFailure };
 
 export interface CommitThreadOptions {
-  /** The database file. It is created if it is missing; its folder must exist. */
+  /** The database file. It is created if it is missing; its directory must exist. */
   readonly path: string;
   /** If false, commits do not wait for the disk (`--unsafe-no-fsync`). */
   readonly sync: boolean;

@@ -1,6 +1,6 @@
 /**
  * Opens databases, and reads committed pages: by number, in order with read-ahead, in slices, in
- * pieces.
+ * chunks.
  */
 
 import assert from "node:assert/strict";
@@ -86,7 +86,7 @@ test("a new database has the ten buckets and nothing in them", () => {
   );
 });
 
-test("a database that somebody else holds is not opened", () => {
+test("a database that another process holds is not opened", () => {
   const disk = freshDisk();
   const first = Committer.open(disk, PATH, { sync: true })!;
   assert.equal(Committer.open(disk, PATH, { sync: true }), undefined);
@@ -139,7 +139,7 @@ test("an index without writes is committed when it is forced", () => {
   assert.equal(backend.takeBatch(true), undefined);
 });
 
-test("a consistent index of a wrong length is refused", () => {
+test("a consistent index of a wrong length is rejected", () => {
   const disk = freshDisk();
   createDatabase(disk, PATH, BUCKETS);
   const buckets = BUCKETS.map((name) => ({ name, fill: 0.5 }));
@@ -224,7 +224,7 @@ test("overwriting with compaction leaves the file as large as it was", () => {
   assert.equal(backend.size, early);
 });
 
-test("a snapshot in pieces of any size is a database of its own, though commits go on", () => {
+test("a snapshot in chunks of any size is a database of its own, though commits go on", () => {
   const { disk, storage, backend } = filled(600);
   const expected = allRecords(storage, backend);
   const pin = backend.pinCommitted();

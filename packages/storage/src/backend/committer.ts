@@ -69,8 +69,8 @@ export interface OpenedDatabase extends BackendStart {
   /** The file was created just now. */
   readonly created: boolean;
   /**
-   * All pairs of the nine small buckets, in order. Whoever has restored a state from them empties
-   * the list: there can be a million leases.
+   * All key-values of the nine small buckets, in order. Whoever has restored a state from them
+   * empties the list: there can be a million leases.
    */
   readonly small: SmallEntry[];
   /** Buckets that an old file lacks. The first write to one creates it, even a deletion. */
@@ -212,7 +212,7 @@ export class Committer {
   }
 
   /**
-   * The disk may be full, or the folder closed to this user. Only the defragmentation ends then,
+   * The disk may be full, or the directory closed to this user. Only the defragmentation ends then,
    * since the present file is unchanged.
    */
   private unlessDiskFails(work: () => void): void {

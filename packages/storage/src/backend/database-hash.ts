@@ -1,5 +1,5 @@
 /**
- * Hashes over the database: CRC-32C as the original computes them, on committed pages and in
+ * Hashes over the database: CRC-32C as upstream computes them, on committed pages and in
  * slices.
  *
  * - `BackendHash`: for each bucket in the order of names, its name, then every key and value. What

@@ -218,7 +218,7 @@ test("a batch that was closed before the move frees nothing of the new file; lat
   bench.storage.close();
 });
 
-test("little in use takes little room", () => {
+test("little in use takes little space", () => {
   const bench = new Bench(70);
   bench.fill();
   bench.disk.capacityBytes = bench.disk.usedBytes() + 25 * 1024 * 1024;
@@ -227,7 +227,7 @@ test("little in use takes little room", () => {
   bench.storage.close();
 });
 
-test("a disk without room: refused before, or given up on the way, and commits go on", () => {
+test("a disk without space: rejected before, or given up on the way, and commits go on", () => {
   const bench = new Bench(50);
   bench.fill();
   bench.disk.capacityBytes = bench.disk.usedBytes() + 1024 * 1024;
@@ -247,7 +247,7 @@ test("a disk without room: refused before, or given up on the way, and commits g
   bench.storage.close();
 });
 
-test("in a folder that cannot be written, a defragmentation fails, and commits go on", () => {
+test("in a directory that cannot be written, a defragmentation fails, and commits go on", () => {
   const bench = new Bench(80);
   bench.fill();
   const close = () => {
@@ -274,7 +274,7 @@ test("in a folder that cannot be written, a defragmentation fails, and commits g
   bench.storage.close();
 });
 
-test("a power failure at any change leaves the last commit that was reported, or one that was under way", () => {
+test("a power failure at any change leaves the last commit that was reported, or one that was in progress", () => {
   const operations = crashAt(Infinity).operations;
   assert.ok(operations > 40, `${operations} changes`);
   for (let at = 0; at < operations; at++) crashAt(at);

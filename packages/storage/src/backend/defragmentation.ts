@@ -6,7 +6,7 @@
  *     (the tree of the start)            (what commits have changed, in ever shorter rounds)
  *
  * Everything except the last round runs in slices between commits. The new file is durable and
- * locked before it gets the database's name, and the folder is synced before any later commit
+ * locked before it gets the database's name, and the directory is synced before any later commit
  * counts. A crash before that leaves the old file, and one to remove.
  *
  * The caller closes the old file; readers keep it open as long as they need it.
@@ -205,7 +205,7 @@ export class Defragmentation {
 }
 
 /**
- * Fill of split pages, as in the original. Keys of bucket `key` only ascend, so its pages are left
+ * Fill of split pages, as in upstream etcd. Keys of bucket `key` only ascend, so its pages are left
  * fuller.
  */
 export function databaseBuckets(): { readonly name: string; readonly fill: number }[] {

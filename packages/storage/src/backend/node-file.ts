@@ -34,7 +34,7 @@ export class NodeFile {
   }
 
   /**
-   * Reads the nodes into `target`, which must have room for `targetBytes(pages)`. Nodes with
+   * Reads the nodes into `target`, which must have space for `targetBytes(pages)`. Nodes with
    * overflow pages that do not fit get memory of their own.
    */
   readInto(target: Uint8Array, pages: readonly number[], highWaterMark: number, visit: VisitNode): void {

@@ -44,7 +44,7 @@ test("a larger node counts with all its pages", () => {
   assert.equal(cache.bytes, 0);
 });
 
-test("a fetch reads for the oldest transaction that missed, from the first miss until it is answered", () => {
+test("a fetch reads for the oldest transaction that missed, from the first miss until it is completed", () => {
   const { readers, fetches } = setUp(10);
   readers.add(9);
   fetches.note(5, 8);
@@ -57,18 +57,18 @@ test("a fetch reads for the oldest transaction that missed, from the first miss 
   assert.equal(fetch.highWaterMark, 100);
   assert.equal(fetches.take(100), undefined);
   fetches.note(6, 9);
-  assert.equal(fetches.take(100), undefined, "a page under way is not asked for again");
+  assert.equal(fetches.take(100), undefined, "a page in flight is not asked for again");
   assert.equal(readers.oldest, 4);
   fetches.complete(fetch.id, nodes([5, 6, 7]));
   assert.equal(readers.oldest, 9);
   assert.equal(fetches.count, 0);
 });
 
-test("answers that do not fit their fetch trip an assertion", () => {
+test("responses that do not fit their fetch trip an assertion", () => {
   const { fetches } = setUp(10);
   fetches.note(5, 1);
   const fetch = fetches.take(100)!;
-  assert.throws(() => fetches.complete(fetch.id + 1, nodes([5])), /not under way/);
+  assert.throws(() => fetches.complete(fetch.id + 1, nodes([5])), /not in flight/);
   assert.throws(() => fetches.complete(fetch.id, nodes([])), /in part/);
 });
 
@@ -82,7 +82,7 @@ function attempt(pages: readonly number[], cache: PageCache, fetches: PageFetche
   return true;
 }
 
-test("reads that together exceed the cache by far all come to an end, whatever the order of answers", () => {
+test("reads that together exceed the cache by far all come to an end, whatever the order of responses", () => {
   const random = new SeededRandom(7);
   const { cache, fetches } = setUp(2);
   const reads = Array.from({ length: 8 }, (_, i) => Array.from({ length: 6 }, (_, j) => 100 * i + j));

@@ -1,11 +1,11 @@
 /**
  * Turns misses into fetches. Reads note their missing pages, `take` makes one fetch of them, and
- * its answer fills the cache.
+ * its response fills the cache.
  *
- * - Until it is answered, a fetch counts as a reader of the oldest transaction among its reads. So
- *   its pages are not overwritten while the reader thread reads them, and the answer shows those
+ * - Until it is completed, a fetch counts as a reader of the oldest transaction among its reads. So
+ *   its pages are not overwritten while the reader thread reads them, and the response shows those
  *   trees.
- * - What a read has used stays in the cache from its miss until its repetition after the answer.
+ * - What a read has used stays in the cache from its miss until its repetition after the response.
  */
 
 import { assert } from "@etcd-ts/base";
@@ -31,7 +31,7 @@ export class PageFetches {
   private readonly inFlight = new Map<number, Fetch>();
   private readonly pagesInFlight = new Set<number>();
   /**
-   * Epochs of the fetches that were answered since the last `take`. Their reads are now being
+   * Epochs of the fetches that completed since the last `take`. Their reads are now being
    * repeated.
    */
   private repeatedEpoch = Infinity;
@@ -48,7 +48,7 @@ export class PageFetches {
     return this.inFlight.has(id);
   }
 
-  /** Number of fetches without an answer. */
+  /** Number of fetches without a response. */
   get count(): number {
     return this.inFlight.size;
   }
@@ -74,13 +74,13 @@ export class PageFetches {
 
   complete(id: number, nodes: readonly PageNode[]): void {
     const fetch = this.inFlight.get(id);
-    assert(fetch !== undefined, "pages of a fetch that is not under way");
-    assert(nodes.length === fetch.pages.size, "a fetch is answered in part");
+    assert(fetch !== undefined, "pages of a fetch that is not in flight");
+    assert(nodes.length === fetch.pages.size, "a fetch is completed in part");
     this.inFlight.delete(id);
     this.readers.remove(fetch.transaction);
     if (fetch.epoch < this.repeatedEpoch) this.repeatedEpoch = fetch.epoch;
     for (const node of nodes) {
-      assert(fetch.pages.has(node.id), "a fetch is answered with another page");
+      assert(fetch.pages.has(node.id), "a fetch is completed with another page");
       this.pagesInFlight.delete(node.id);
       this.cache.insert(node.id, node.bytes);
     }

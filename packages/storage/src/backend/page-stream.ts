@@ -1,5 +1,5 @@
 /**
- * A snapshot: the database's pages as one committed root sees them, in order, one piece at a time.
+ * A snapshot: the database's pages as one committed root sees them, in order, one chunk at a time.
  * Both meta pages are built for that root, so the result is a complete file whatever is committed
  * meanwhile. Free pages are sent as they are.
  */
@@ -32,7 +32,7 @@ export class PageStream {
     };
   }
 
-  /** Returns the next piece: `bytesMax` bytes, or the rest. Empty at the end. */
+  /** Returns the next chunk: `bytesMax` bytes, or the rest. Empty at the end. */
   next(bytesMax: number): Uint8Array<ArrayBuffer> {
     const { pageBytes, highWaterMark } = this.meta;
     const chunk = new Uint8Array(Math.min(bytesMax, this.bytes - this.position));
@@ -44,7 +44,7 @@ export class PageStream {
     return chunk;
   }
 
-  /** Writes the part of a meta page that falls into the piece. */
+  /** Writes the part of a meta page that falls into the chunk. */
   private placeMeta(chunk: Uint8Array, page: 0 | 1, pageBytes: number): void {
     const from = Math.max(this.position, page * pageBytes);
     const to = Math.min(this.position + chunk.length, (page + 1) * pageBytes);

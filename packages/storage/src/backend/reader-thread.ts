@@ -39,16 +39,16 @@ export type VisitChunk = ((chunk: RecordChunk) => void) | ((chunk: RecordChunk) 
 
 export interface SnapshotChunk {
   readonly bytes: Uint8Array;
-  /** SHA-256 of all pieces. Only set in the last one. */
+  /** SHA-256 of all chunks. Only set in the last one. */
   readonly digest: Uint8Array | undefined;
 }
 
 /**
- * A snapshot that is being read. The taker asks for one piece at a time, so a slow one only costs
- * the memory of one piece.
+ * A snapshot that is being read. The consumer requests one chunk at a time, so a slow one only
+ * costs the memory of one chunk.
  */
 export interface SnapshotReading {
-  /** Size of all pieces together. */
+  /** Size of all chunks together. */
   readonly bytes: number;
   next(bytesMax: number): Promise<SnapshotChunk>;
   /** Ends the snapshot, complete or not. Afterwards the root can be released. */
@@ -246,11 +246,11 @@ function plain({ file, transaction, root, highWaterMark }: CommittedRoot): Commi
 }
 
 function hashOf(reply: ReaderReply): number {
-  if (reply.kind !== "hashed") throw new Error("the reader thread answered something else");
+  if (reply.kind !== "hashed") throw new Error("the reader thread sent an unexpected reply");
   return reply.hash;
 }
 
 function chunkOf(reply: ReaderReply): SnapshotChunk {
-  if (reply.kind !== "snapshot-chunk") throw new Error("the reader thread answered something else");
+  if (reply.kind !== "snapshot-chunk") throw new Error("the reader thread sent an unexpected reply");
   return reply;
 }

@@ -1,7 +1,7 @@
 /**
- * The synchronous work of the reader thread: requests in, replies out. Fetches are answered at
+ * The synchronous work of the reader thread: requests in, replies out. Fetches are completed at
  * once. Long jobs (the load at a start, hashes) run in slices of about a mebibyte in between. A
- * snapshot is read piece by piece on request.
+ * snapshot is read chunk by chunk on request.
  *
  * Every job reads a root that the loop has pinned until the job ends. Roots and fetches name their
  * file: after a defragmentation the old file stays open until the loop no longer needs it.
@@ -52,7 +52,7 @@ export type ReaderReply =
       readonly kind: "snapshot-chunk";
       readonly job: number;
       readonly bytes: Uint8Array<ArrayBuffer>;
-      /** SHA-256 of all pieces. Only set in the last one. */
+      /** SHA-256 of all chunks. Only set in the last one. */
       readonly digest: Uint8Array | undefined;
     };
 
@@ -196,7 +196,7 @@ export class ReaderWork {
 
   private nextChunk(job: number, bytesMax: number): void {
     const snapshot = this.snapshots.get(job);
-    assert(snapshot !== undefined, "a piece of a snapshot that has ended");
+    assert(snapshot !== undefined, "a chunk of a snapshot that has ended");
     const bytes = snapshot.stream.next(bytesMax);
     snapshot.digest.update(bytes);
     const isLast = snapshot.stream.position === snapshot.stream.bytes;

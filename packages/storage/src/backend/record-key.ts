@@ -28,7 +28,7 @@ export function recordKeyBytes(minor: number): number {
   return RECORD_KEY_BYTES + (minor & 1);
 }
 
-/** Writes the key at `at`. The target must have room for {@link recordKeyBytes}. */
+/** Writes the key at `at`. The target must have space for {@link recordKeyBytes}. */
 export function writeRecordKey(target: Uint8Array, at: number, main: number, minor: number): void {
   const high = Math.floor(main / 2 ** 32);
   const sub = minor >>> 1;

@@ -39,7 +39,7 @@ export class RecordLoader {
     return this.standing ? this.walk.cursor.node.length : 0;
   }
 
-  /** Fills the chunk, which must have room for {@link nodeBytes}. */
+  /** Fills the chunk, which must have space for {@link nodeBytes}. */
   fill(chunk: RecordChunk): void {
     chunk.clear();
     this.node = undefined;

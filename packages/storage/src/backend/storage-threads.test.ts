@@ -208,7 +208,7 @@ test("a received database can have pages of another size than the one before", a
   assert.equal(whole.length, root.highWaterMark * 16_384);
 });
 
-/** Reads a snapshot in pieces of odd sizes, and runs something in the middle. */
+/** Reads a snapshot in chunks of odd sizes, and runs something in the middle. */
 async function snapshot(
   host: Host,
   pin: ReturnType<Backend["pinCommitted"]>,
@@ -243,7 +243,7 @@ test("a second opener is notified that it waits, and continues when the first ha
   assert.equal((await second!).commits.opened.consistentIndex, 399);
 });
 
-test("a damaged file is refused with its name", async () => {
+test("a damaged file is rejected with its name", async () => {
   const path = join(directory, "damaged");
   writeFileSync(path, Buffer.alloc(64 * 1024, 1));
   await assert.rejects(Host.open(path), (error: Error) => {

@@ -70,7 +70,7 @@ export class TreeWalk {
   private begun = false;
   /**
    * The flags that elements of the bucket must have: elements of the root bucket are buckets, all
-   * others are pairs.
+   * others are key-values.
    */
   private flagsExpected = 0;
   private readonly path: string;

@@ -5,7 +5,7 @@
  *
  * Buckets must come in the order of their names, records in the order of their keys. Before {@link
  * BulkWriter.finish} nothing is durable and there is no meta page. The caller renames the file and
- * syncs the folder.
+ * syncs the directory.
  */
 
 import { assert, EMPTY_BYTES } from "@etcd-ts/base";
@@ -17,7 +17,7 @@ import { bucketHeader, ELEMENT_BUCKET, PAGE_BYTES_DEFAULT } from "./page-layout.
 import { PageStore } from "./page-store.ts";
 import { forEachNode } from "./split.ts";
 
-/** Fill of pages, as after the original's defragmentation. */
+/** Fill of pages, as after upstream's defragmentation. */
 const FILL = 0.9;
 /** A level is written when it has this many pages. What may still change is kept. */
 const GATHERED_PAGES = 16;

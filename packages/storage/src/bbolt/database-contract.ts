@@ -1,10 +1,10 @@
 /**
- * For tests: runs a story of commits, readers, reopenings and crashes on a database and on a
+ * For tests: runs a scenario of commits, readers, reopenings and crashes on a database and on a
  * reference model, and throws at the first difference. After every commit the page check runs, and
  * the contents must equal the model, also for every pinned reader at its old root.
  *
  * After a crash the contents must be those of the last reported commit, or of the one that was
- * under way.
+ * in progress.
  */
 
 import { strict as assert } from "node:assert";
@@ -41,7 +41,7 @@ export type Step =
   | { readonly kind: "reopen"; readonly findFreePages: boolean }
   | { readonly kind: "find-free-pages" };
 
-/** How the story makes the disk fail. */
+/** How the scenario makes the disk fail. */
 export interface CrashingDisk {
   readonly disk: Disk;
   /** Makes the `at`-th change from now on throw. */
@@ -68,7 +68,7 @@ interface Pin {
 export interface ContractOptions {
   readonly pageBytes: number;
   readonly database?: Partial<DatabaseOptions>;
-  /** A planted bug: the commit is told that nothing reads old roots. */
+  /** A planted bug: the commit assumes that nothing reads old roots. */
   readonly forgetsReaders?: boolean;
 }
 
@@ -208,7 +208,7 @@ export class ContractRun {
   }
 }
 
-/** Thrown by the disk when the story ends the process. */
+/** Thrown by the disk when the scenario ends the process. */
 export class PlannedCrash extends Error {}
 
 /**
@@ -257,7 +257,7 @@ function sameModel(a: Model, b: Model): boolean {
   });
 }
 
-/** A random story: the database grows, then shrinks, with everything else mixed in. */
+/** A random scenario: the database grows, then shrinks, with everything else mixed in. */
 export function randomScenario(random: Random, length: number, crashes: boolean): Step[] {
   return Array.from({ length }, (_, i) => randomStep(random, i / length, crashes));
 }

@@ -1,7 +1,7 @@
 /**
  * What a put costs the commit thread: batches of 10,000 puts of 300-byte records with ascending
  * revisions, on the real disk. Run: node packages/storage/dist/bbolt/database.bench.js [batches]
- * [folder]
+ * [directory]
  */
 
 import { mkdtempSync, rmSync } from "node:fs";

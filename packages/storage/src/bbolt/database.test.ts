@@ -48,7 +48,7 @@ function play(host: CrashingDisk, steps: readonly Step[], options: Partial<Contr
   new ContractRun(host, PATH, { pageBytes: 1024, ...options }).run(steps);
 }
 
-/** In how many of `count` stories a planted bug was noticed. */
+/** In how many of `count` scenarios a planted bug was noticed. */
 function caught(count: number, scenario: (seed: number) => void): number {
   let failures = 0;
   for (let seed = 1; seed <= count; seed++) {
@@ -64,7 +64,7 @@ function caught(count: number, scenario: (seed: number) => void): number {
 }
 
 describe("database against the reference model", () => {
-  it("keeps content, readers and pages through any story", () => {
+  it("keeps content, readers and pages through any scenario", () => {
     const run: fc.Arbitrary<RunOfKeys> = fc.record({
       bucket: fc.nat(2),
       from: fc.nat(60),
@@ -89,7 +89,7 @@ describe("database against the reference model", () => {
     );
   });
 
-  it("keeps them through long random stories with crashes at any change of the disk", () => {
+  it("keeps them through long random scenarios with crashes at any change of the disk", () => {
     for (let seed = 1; seed <= (IS_LONG ? 12 : 3); seed++) {
       const pageBytes = seed % 3 === 0 ? 4096 : 1024;
       play(crashingDisk(seed), randomScenario(new SeededRandom(seed), 60, true), { pageBytes });

@@ -6,8 +6,8 @@
  *     commit: changed nodes to free places · sync · meta page · sync -> report
  *
  * Invariants: the durable tree is never overwritten, so a crash at any moment leaves the tree of
- * the last reported commit or of the one under way. The free list decides which pages may be
- * overwritten. After a failure (a `DiskError` or `DatabaseError`) the object refuses all further
+ * the last reported commit or of the one in progress. The free list decides which pages may be
+ * overwritten. After a failure (a `DiskError` or `DatabaseError`) the object rejects all further
  * calls; nothing is retried.
  *
  * Others read committed pages by themselves (`TreeCursor`), and decide when to commit. This class
@@ -115,7 +115,7 @@ export class Database {
   }
 
   /**
-   * The original's `dbSize`: the pages below the high-water mark. The file itself is longer,
+   * Upstream's `dbSize`: the pages below the high-water mark. The file itself is longer,
    * because it grows in steps.
    */
   get size(): number {
@@ -123,7 +123,7 @@ export class Database {
   }
 
   /**
-   * The original's `dbSizeInUse`: the size without pages that no tree uses, even if they cannot be
+   * Upstream's `dbSizeInUse`: the size without pages that no tree uses, even if they cannot be
    * reused yet. Until the free pages of an opened file are known, they count as used.
    */
   get sizeInUse(): number {

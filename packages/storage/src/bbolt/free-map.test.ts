@@ -36,7 +36,7 @@ describe("free map", () => {
     }
   });
 
-  it("refuses to free a page twice and to take one that is not free", () => {
+  it("rejects a double free and the allocation of a used page", () => {
     const map = new FreeMap();
     map.add(10, 5);
     assert.throws(() => map.add(14, 2), /freed twice/);

@@ -40,7 +40,7 @@ describe("meta page", () => {
     assert.deepEqual(decodeMeta(page(large, 0), 0), large);
   });
 
-  it("is refused when any of its bits is wrong", () => {
+  it("is rejected when any of its bits is wrong", () => {
     const good = page(META, 1);
     for (let bit = 16 * 8; bit < META_BYTES * 8; bit++) {
       const bad = good.slice();

@@ -34,7 +34,7 @@ export function readUint32(bytes: Uint8Array, at: number): number {
   return (bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24)) >>> 0;
 }
 
-/** Exact below 2^53. Larger values return some larger number, which every range check refuses. */
+/** Exact below 2^53. Larger values return some larger number, which every range check rejects. */
 export function readUint64(bytes: Uint8Array, at: number): number {
   return readUint32(bytes, at) + readUint32(bytes, at + 4) * 2 ** 32;
 }

@@ -24,7 +24,7 @@ import {
 const STAGING_BYTES = 1024 * 1024;
 const SLAB_PAGES = 32;
 /**
- * The file grows to the needed size and one such step more, as in the original, which maps 10 GiB
+ * The file grows to the needed size and one such step more, as in upstream etcd, which maps 10 GiB
  * from the start.
  */
 const GROWTH_BYTES = 16 * 1024 * 1024;

@@ -1,6 +1,6 @@
 /**
  * Where a run of elements is cut into nodes. The rule is bbolt's, so that the same history gives a
- * database of the same size as in the original, on which quotas depend. A node is cut if it is
+ * database of the same size as in upstream etcd, on which quotas depend. A node is cut if it is
  * larger than a page and has more than four elements: at the first element beyond `fill` of a page,
  * with at least two elements on each side. There is one difference: a record of more than four
  * pages gets its own node, so that its neighbours are not written and read with it.

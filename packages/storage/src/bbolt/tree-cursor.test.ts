@@ -94,7 +94,7 @@ describe("tree cursor", () => {
     );
   });
 
-  it("tells all pages that a walk is going to lack, level by level", () => {
+  it("reports all pages that a walk is going to lack, level by level", () => {
     const { cursor, fetch, large, nodes } = threeLevels();
     const rounds: number[] = [];
     for (;;) {
@@ -117,7 +117,7 @@ describe("tree cursor", () => {
     assert.equal(limited.length, 2);
   });
 
-  it("refuses a tree that runs in a circle", () => {
+  it("rejects a tree that has a cycle", () => {
     const { nodes, large } = threeLevels();
     const branch = new Uint8Array(1024);
     branch.set([5, 0, 0, 0, 0, 0, 0, 0, 1, 0, 1]);

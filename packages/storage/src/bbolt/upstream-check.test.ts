@@ -44,12 +44,12 @@ class UnlockedDisk extends RealDisk {
   }
 }
 
-describe("files of ours before the original's check", { skip }, () => {
+describe("our files pass upstream's check", { skip }, () => {
   const disk = new UnlockedDisk();
-  const directory = mkdtempSync(join(tmpdir(), "bbolt-judge-"));
+  const directory = mkdtempSync(join(tmpdir(), "bbolt-check-"));
   after(() => rmSync(directory, { recursive: true }));
 
-  it("a history of puts, overwrites, deletions and large values; then the original's rewriting of it", () => {
+  it("a history of puts, overwrites, deletions and large values; then upstream's rewriting of it", () => {
     const path = newDatabase(disk, directory, "history");
     const database = open(disk, path);
     writeHistory(database);

@@ -128,7 +128,7 @@ describe("a file with a stored free list", () => {
     assert.deepEqual(checkDatabase(disk, PATH, opened).problems, []);
   });
 
-  it("is refused when the list is damaged", () => {
+  it("is rejected when the list is damaged", () => {
     const { disk, database } = newDatabase();
     database.close();
     const stored = storeFreeList(disk, database);
@@ -163,7 +163,7 @@ function storeFreeList(disk: FaultyDisk, database: Database): Meta {
 }
 
 describe("a damaged file", () => {
-  it("is refused with a clear error, or read; never anything else, and the page check does not fall", () => {
+  it("is rejected with a clear error, or read; never anything else, and the page check does not crash", () => {
     const { disk, database } = newDatabase();
     change(database, 0, 150, 90);
     change(database, 20, 40, undefined);
@@ -184,7 +184,7 @@ describe("a damaged file", () => {
         rejected++;
       }
     }
-    assert.ok(rejected > 100 && rejected < 400, `${rejected} refused`);
+    assert.ok(rejected > 100 && rejected < 400, `${rejected} rejected`);
   });
 
   it("is seen by the page check when keys are out of order or pages are used twice", () => {
@@ -261,7 +261,7 @@ function useEverything(disk: FaultyDisk): void {
 }
 
 describe("wear", () => {
-  it("a long life of overwrites with compaction leaves the file's size steady", () => {
+  it("a long run of overwrites with compaction leaves the file's size steady", () => {
     const { disk, database } = newDatabase();
     let settled = 0;
     for (let round = 0; round < 300; round++) {
@@ -299,7 +299,7 @@ function changeBeside(database: Database, oldestReader: number): void {
 }
 
 describe("a failed commit", () => {
-  it("leaves the durable tree, and the object refuses everything after it", () => {
+  it("leaves the durable tree, and the object rejects everything after it", () => {
     const { disk, database } = newDatabase();
     change(database, 0, 50, 100);
     const before = content(disk, PATH, metaOf(database));

@@ -92,7 +92,7 @@ for (const [name, make] of [
       assert.throws(() => file.size(), isCode("EBADF"));
     });
 
-    test("a folder that cannot be made is refused, however deep it would lie", () => {
+    test("a directory that cannot be made is rejected, however deep it would lie", () => {
       const { disk, base } = make();
       disk.makeDirectory(base);
       writeSynced(disk, `${base}/file`, "");
@@ -118,7 +118,7 @@ for (const [name, make] of [
   });
 }
 
-test("a folder below one that takes none is refused", {
+test("a directory below one that takes none is rejected", {
   skip: !fs.existsSync("/proc/self") && "no /proc",
 }, () => {
   assert.throws(() => new RealDisk().makeDirectory("/proc/x/member/snap"), {

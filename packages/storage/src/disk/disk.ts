@@ -1,13 +1,13 @@
 /**
- * The disk as the storage engines see it: synchronous calls on files and folders. There are two
+ * The disk as the storage engines see it: synchronous calls on files and directories. There are two
  * implementations: `RealDisk` (the operating system, on the storage threads) and `FaultyDisk`
  * (memory that loses what was not synced, for simulation and tests). WAL, snap and bbolt access
  * files only through this interface.
  *
  * What is durable is the same as in the worst case of a POSIX file system:
  * - Changes by `write` and `truncate` are durable when `sync` of the file has returned.
- * - Changes by `create`, `rename` and `remove` are durable when `syncDirectory` of the folder has
- *   returned.
+ * - Changes by `create`, `rename` and `remove` are durable when `syncDirectory` of the directory
+ *   has returned.
  *
  * Failures throw `DiskError`. Callers never retry a failed write or sync: the member stops.
  */
@@ -50,7 +50,7 @@ export interface DiskFile {
   /** fdatasync: bytes and length are durable when it returns. */
   sync(): void;
   size(): number;
-  /** Returns false if somebody else has the lock. `close` releases it. */
+  /** Returns false if another process has the lock. `close` releases it. */
   tryLock(kind: LockKind): boolean;
   close(): void;
 }
@@ -61,16 +61,16 @@ export interface Disk {
   /** Replaces `to` if it exists. */
   rename(from: string, to: string): void;
   remove(path: string): void;
-  /** Removes a folder with its contents. Does nothing if it is missing. */
+  /** Removes a directory with its contents. Does nothing if it is missing. */
   removeTree(path: string): void;
-  /** Creates the folder and its missing parents (0o700). */
+  /** Creates the directory and its missing parents (0o700). */
   makeDirectory(path: string): void;
-  /** Names in a folder, sorted as text. */
+  /** Names in a directory, sorted as text. */
   list(path: string): string[];
   exists(path: string): boolean;
   isDirectory(path: string): boolean;
   syncDirectory(path: string): void;
-  /** How many more bytes files in this folder can take. */
+  /** How many more bytes files in this directory can take. */
   availableBytes(path: string): number;
 }
 
@@ -80,7 +80,7 @@ export function withoutTrailingSlash(path: string): string {
   return path.length > 1 ? path.replace(/\/+$/, "") : path;
 }
 
-/** The folder that holds `path`. It must be synced after a change of the name. */
+/** The directory that holds `path`. It must be synced after a change of the name. */
 export function parentOf(path: string): string {
   const trimmed = withoutTrailingSlash(path);
   const slash = trimmed.lastIndexOf("/");

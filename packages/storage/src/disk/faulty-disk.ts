@@ -1,9 +1,9 @@
 /**
  * A disk in memory that behaves as badly as a real one can, for simulation and tests.
  *
- * Every file and folder has two states, what the running process sees and what is durable, and a
+ * Every file and directory has two states, what the running process sees and what is durable, and a
  * list of the changes between them. `sync` makes a file's changes durable, `syncDirectory` a
- * folder's. `crash` keeps the durable state and a random subset of the changes. Any write can be
+ * directory's. `crash` keeps the durable state and a random subset of the changes. Any write can be
  * lost or torn at 512-byte sectors; each sector is left as it was at some moment, independent of
  * the others. Any name that was created, renamed or removed can be back as it was. `kill` only ends
  * the process: everything written stays.
@@ -171,7 +171,8 @@ export class FaultyDisk implements Disk {
   }
 
   /**
-   * Cuts the power. Of the changes that were not synced, each file and folder keeps only the last.
+   * Cuts the power. Of the changes that were not synced, each file and directory keeps only the
+   * last.
    */
   crashKeepingLast(): void {
     this.crashWith({ keeps: (isLast) => isLast, tears: () => false });
@@ -223,7 +224,7 @@ export class FaultyDisk implements Disk {
 
   /**
    * For tests: creates a file that is durable at once, with zeros up to `length`, and its missing
-   * folders.
+   * directories.
    */
   writeFile(path: string, bytes: Uint8Array, length = bytes.length): void {
     const parts = partsOf(path);
@@ -232,7 +233,7 @@ export class FaultyDisk implements Disk {
     let directory = this.root;
     for (const part of parts) {
       const entry = directory.entries.get(part) ?? new Directory();
-      assert(entry instanceof Directory, "a file's parents are folders");
+      assert(entry instanceof Directory, "a file's parents are directories");
       directory.place(part, entry);
       directory = entry;
     }

@@ -1,8 +1,8 @@
 /**
- * Files and folders of the faulty disk, each with its visible state, its durable state, and the
- * changes between them. A change of a folder links, unlinks or moves one name; a change of a file
- * is one write or a new length. Invariant: the durable state with all changes applied in order is
- * the visible state.
+ * Files and directories of the faulty disk, each with its visible state, its durable state, and the
+ * changes between them. A change of a directory links, unlinks or moves one name; a change of a
+ * file is one write or a new length. Invariant: the durable state with all changes applied in order
+ * is the visible state.
  */
 
 import type { LockKind } from "./disk.ts";
@@ -14,7 +14,7 @@ export const PAGE_SIZE_BYTES = 4096;
 
 /** Decides about each change that was not synced at a crash. */
 export interface CrashPolicy {
-  /** `isLast`: the last change of the file or folder. */
+  /** `isLast`: the last change of the file or directory. */
   keeps(isLast: boolean): boolean;
   /** Whether one sector of a kept write is lost anyway. */
   tears(): boolean;
@@ -191,7 +191,7 @@ export class Directory {
     this.change({ kind: "unlink", name });
   }
 
-  /** A single change, kept or lost as a whole: a rename within a folder is atomic. */
+  /** A single change, kept or lost as a whole: a rename within a directory is atomic. */
   move(from: string, to: string, entry: Inode | Directory): void {
     this.change({ kind: "move", from, to, entry });
   }
@@ -203,7 +203,8 @@ export class Directory {
   }
 
   /**
-   * The same folder with the same history. `copyOf` must return the same copy for the same entry.
+   * The same directory with the same history. `copyOf` must return the same copy for the same
+   * entry.
    */
   fork(copyOf: (entry: Inode | Directory) => Inode | Directory): Directory {
     const copy = new Directory();
@@ -265,7 +266,7 @@ function copied(bytes: Uint8Array, length: number): Uint8Array {
   return copy;
 }
 
-/** The same bytes with room for `length`, and zeros after them. The size doubles when it grows. */
+/** The same bytes with space for `length`, and zeros after them. The size doubles when it grows. */
 function grown(bytes: Uint8Array, length: number): Uint8Array {
   if (length <= bytes.length) return bytes;
   const wider = new Uint8Array(Math.max(length, Math.min(bytes.length * 2, bytes.length + 16_777_216)));

@@ -199,10 +199,10 @@ function diskError(what: string, path: string, error: unknown): DiskError {
   return new DiskError(code, path, `${what} ${path}: ${meaning}`, { cause: error });
 }
 
-// Creates a folder and its missing parents. Node's own function never returns if a parent exists
-// and the folder cannot be created, for example below `/proc`.
+// Creates a directory and its missing parents. Node's own function never returns if a parent exists
+// and the directory cannot be created, for example below `/proc`.
 
-/** Throws the system's error if the folder cannot be created. */
+/** Throws the system's error if the directory cannot be created. */
 export function ensureDirectory(path: string, mode: number): void {
   if (isDirectory(path)) return;
   const parent = parentOf(path);

@@ -11,7 +11,7 @@ const home = fs.mkdtempSync(`${os.tmpdir()}/data-directory-`);
 after(() => fs.rmSync(home, { recursive: true, force: true }));
 
 describe("a data directory", () => {
-  test("has the original's layout, and a checkpoint of ours", () => {
+  test("has upstream's layout, and a checkpoint of ours", () => {
     assert.deepEqual(dataDirectory("/d/"), {
       root: "/d",
       member: "/d/member",
@@ -31,7 +31,7 @@ describe("a data directory", () => {
     assert.deepEqual(fs.readdirSync(directory.snap), []);
   });
 
-  test("that cannot be written is told so", () => {
+  test("that cannot be written is reported", () => {
     const disk = new FaultyDisk();
     disk.intercept = (operation) => {
       if (operation.kind !== "create") return undefined;

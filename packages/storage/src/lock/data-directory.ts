@@ -34,8 +34,8 @@ export function dataDirectory(root: string, walDirectory?: string): DataDirector
 }
 
 /**
- * Creates the missing folders, makes their names durable, and checks that all are writable. The log
- * creates its own folder.
+ * Creates the missing directories, makes their names durable, and checks that all are writable. The
+ * log creates its own directory.
  */
 export function prepareDataDirectory(disk: Disk, directory: DataDirectory): void {
   disk.makeDirectory(directory.snap);
@@ -47,7 +47,7 @@ export function prepareDataDirectory(disk: Disk, directory: DataDirectory): void
   }
 }
 
-/** Throws the `DiskError` that a write in this folder would cause. */
+/** Throws the `DiskError` that a write in this directory would cause. */
 export function proveWritable(disk: Disk, dir: string): void {
   const path = `${dir}/.touch`;
   disk.open(path, "create").close();

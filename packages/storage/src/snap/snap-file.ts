@@ -57,7 +57,7 @@ export function snapName(term: number, index: number): string {
 
 const PATTERN = /^([0-9a-f]{16})-([0-9a-f]{16})\.snap$/;
 
-/** The snapshots among the names in a folder, newest first. */
+/** The snapshots among the names in a directory, newest first. */
 export function snapsAmong(names: readonly string[]): SnapName[] {
   const snaps: SnapName[] = [];
   for (const name of [...names].sort().reverse()) {

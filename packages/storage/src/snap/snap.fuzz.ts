@@ -38,7 +38,7 @@ function membershipIn(bytes: Uint8Array): V2Membership | undefined {
     return decodeV2Store(decodeSnapFile(PATH, bytes).data ?? EMPTY_BYTES);
   } catch (error) {
     if (error instanceof SnapError || error instanceof SyntaxError) return undefined;
-    // The reader refuses malformed input with a plain Error. A TypeError would be a bug.
+    // The reader rejects malformed input with a plain Error. A TypeError would be a bug.
     if (error instanceof Error && error.constructor === Error) return undefined;
     throw error;
   }

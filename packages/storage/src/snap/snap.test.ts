@@ -65,7 +65,7 @@ describe("the data of a snapshot", () => {
     assert.deepEqual(decodeV2Store(encodeV2Store(none)), none);
   });
 
-  test("is refused with keys of users, or malformed", () => {
+  test("is rejected with keys of users, or malformed", () => {
     const withKeys =
       '{"Root":{"Path":"/","Children":{"1":{"Path":"/1","Children":{"k":{"Value":"v","Children":null}}}}}}';
     assert.throws(() => decodeV2Store(Buffer.from(withKeys)), /keys of users/);
@@ -101,7 +101,7 @@ describe("a snapshot file", () => {
   });
 });
 
-describe("the snapshot folder", () => {
+describe("the snapshot directory", () => {
   test("finds the newest snapshot that is wanted and sets broken ones aside", () => {
     const { disk, directory } = newDirectory();
     for (const index of [5, 9, 12]) directory.save(snapshotAt(index));
@@ -159,7 +159,7 @@ describe("the snapshot folder", () => {
     }
   });
 
-  test("betrays a rename without a sync of the folder", () => {
+  test("betrays a rename without a sync of the directory", () => {
     const { disk, directory } = newDirectory();
     disk.intercept = (operation) => (operation.kind === "sync-directory" ? "skip" : undefined);
     directory.save(snapshotAt(9));

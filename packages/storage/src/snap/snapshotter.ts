@@ -1,7 +1,7 @@
 /**
- * The folder `member/snap`: `.snap` files, databases received from a leader, and remains of
+ * The directory `member/snap`: `.snap` files, databases received from a leader, and remains of
  * unfinished work. It does not touch the database `db` itself. A `.snap` file is written under a
- * name that begins with `tmp`, synced and renamed, then the folder is synced. So a file with its
+ * name that begins with `tmp`, synced and renamed, then the directory is synced. So a file with its
  * final name is always complete.
  */
 
@@ -139,7 +139,7 @@ export class Snapshotter {
   }
 }
 
-/** The names in the folder that {@link Snapshotter.purge} removes. */
+/** The names in the directory that {@link Snapshotter.purge} removes. */
 export function snapNamesToPurge(names: readonly string[], countMax: number): string[] {
   if (countMax === 0) return [];
   const snaps = names.filter((name) => name.endsWith(".snap")).sort();

@@ -9,7 +9,7 @@
  *     /0/version                         "3.7.0"
  *     /1                                 keys of v2 users: always empty
  *
- * Ids are hexadecimal without padding. A folder has an object of children, a value has null. The
+ * Ids are hexadecimal without padding. A directory has an object of children, a value has null. The
  * store's history and counters are left out; readers start new ones.
  */
 
@@ -108,7 +108,7 @@ class TreeWriter {
 }
 
 /**
- * Throws an `Error` with the reason if the input is invalid. Ignores unknown nodes, but refuses
+ * Throws an `Error` with the reason if the input is invalid. Ignores unknown nodes, but rejects
  * keys of users.
  */
 export function decodeV2Store(bytes: Uint8Array): V2Membership {
@@ -148,7 +148,7 @@ function fieldOf(value: unknown, name: string): unknown {
   return Object.entries(value).find(([key]) => key === name)?.[1];
 }
 
-/** Treats a missing folder as empty. */
+/** Treats a missing directory as empty. */
 function childrenOf(node: unknown): ReadonlyMap<string, unknown> {
   if (node === undefined) return new Map();
   const children = fieldOf(node, "Children");

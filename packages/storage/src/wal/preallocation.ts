@@ -13,7 +13,7 @@ import type { WalOptions } from "./wal-state.ts";
 
 const SPARE_NAME = "0.tmp";
 const ALIGNMENT_BYTES = 4096;
-/** How many pieces of zeros an idle log keeps ahead of its tail. */
+/** How many chunks of zeros an idle log keeps ahead of its tail. */
 const CHUNKS_AHEAD = 16;
 
 export class Preallocation {
@@ -41,7 +41,7 @@ export class Preallocation {
   }
 
   /**
-   * Writes at most one piece. `growing` is the segment that grows, and `end` where its records end.
+   * Writes at most one chunk. `growing` is the segment that grows, and `end` where its records end.
    * Returns true if there is more to write.
    */
   fill(growing: DiskFile, end: number, idle: boolean): boolean {

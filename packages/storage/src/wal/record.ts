@@ -36,7 +36,7 @@ export function chainCrc(crc: number, source: Uint8Array, start: number, end: nu
 
 /**
  * Writes a record with the data `source[start, end)`, or without data if that is empty. Returns the
- * position after it. `crc` is the checksum including this data. `out` must have room for {@link
+ * position after it. `crc` is the checksum including this data. `out` must have space for {@link
  * recordSizeMax}.
  */
 export function writeRecord(

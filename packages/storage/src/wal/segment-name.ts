@@ -17,7 +17,7 @@ export function segmentName(sequence: number, index: number): SegmentName {
   return { name: `${hex16(sequence)}-${hex16(index)}.wal`, sequence, index };
 }
 
-/** The segments among the names in a folder, in order. Ignores other names. */
+/** The segments among the names in a directory, in order. Ignores other names. */
 export function segmentsAmong(names: readonly string[]): SegmentName[] {
   const segments: SegmentName[] = [];
   for (const name of [...names].sort()) {

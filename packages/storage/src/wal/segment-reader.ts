@@ -2,9 +2,9 @@
  * Reads the records of one segment in order, and checks their checksums. The file is read in
  * blocks. A record's data is a view of its block, which never changes, so callers may keep it.
  *
- * A crash can tear the end of the last segment, and this is told from damage: disks lose whole
- * sectors, so a torn record has a sector of zeros, or the file ends inside it. Everything else is
- * damage and throws.
+ * A crash can tear the end of the last segment, and this is distinguished from damage: disks lose
+ * whole sectors, so a torn record has a sector of zeros, or the file ends inside it. Everything
+ * else is damage and throws.
  *
  *     end      a length field of zero, or the end of the file: no more records here
  *     torn     only in the last segment: the power failed during the write after `validEnd`

@@ -371,7 +371,7 @@ test("a log whose last batch lost its hard state to a crash opens after its next
   assert.deepEqual(contents.hardState, { term: 2, vote: 0n, commit: 1 });
 });
 
-test("an empty folder is not taken for a log", () => {
+test("an empty directory is not taken for a log", () => {
   const disk = new FaultyDisk();
   disk.makeDirectory(DIRECTORY);
   assert.equal(walExists(disk, DIRECTORY), false);

@@ -1,5 +1,5 @@
 /**
- * A log that was cut or changed is either read correctly, or its end is repaired, or it is refused
+ * A log that was cut or changed is either read correctly, or its end is repaired, or it is rejected
  * with a message that names file and offset. It never returns anything that was not written.
  */
 
@@ -70,7 +70,7 @@ function outcomeOf(disk: FaultyDisk, whole: WalContents): RecoveryResult {
     newestWalSnapshot(disk, DIRECTORY);
     contents = open(disk);
   } catch (error) {
-    assert.ok(error instanceof WalError, `refused without a clear line: ${error}`);
+    assert.ok(error instanceof WalError, `rejected without a clear line: ${error}`);
     assert.ok(error.message.startsWith("wal: /member/wal"), error.message);
     return "rejected";
   }
@@ -104,7 +104,7 @@ describe("a damaged log", () => {
   const whole = open(base);
   const [first, last] = base.list(DIRECTORY).map((name) => `${DIRECTORY}/${name}`) as [string, string];
 
-  test("cut anywhere in its last segment, it loses its end or is refused", () => {
+  test("cut anywhere in its last segment, it loses its end or is rejected", () => {
     const bytes = base.readFile(last);
     const outcomes: RecoveryResult[] = [];
     for (let length = 0; length < bytes.length; length++) {
@@ -115,14 +115,14 @@ describe("a damaged log", () => {
     assert.ok(counts.cut > 1000 && counts.whole > 100);
   });
 
-  test("cut anywhere in an earlier segment, it is refused", () => {
+  test("cut anywhere in an earlier segment, it is rejected", () => {
     const bytes = base.readFile(first);
     for (let length = 0; length < bytes.length; length++) {
       assert.equal(outcomeOf(withFile(base, first, bytes.slice(0, length)), whole), "rejected");
     }
   });
 
-  test("changed in any bit, it is read as it was, or cut, or refused", () => {
+  test("changed in any bit, it is read as it was, or cut, or rejected", () => {
     for (const path of [first, last]) {
       const bytes = base.readFile(path);
       const outcomes: RecoveryResult[] = [];
@@ -135,11 +135,11 @@ describe("a damaged log", () => {
         outcomes.push(outcomeOf(withFile(base, path, changed), whole));
       }
       const counts = count(outcomes);
-      assert.ok(counts.cut * 100 < counts.rejected, `cut ${counts.cut}, refused ${counts.rejected}`);
+      assert.ok(counts.cut * 100 < counts.rejected, `cut ${counts.cut}, rejected ${counts.rejected}`);
     }
   });
 
-  test("with a wiped sector, it loses its end or is refused", () => {
+  test("with a wiped sector, it loses its end or is rejected", () => {
     const bytes = base.readFile(last);
     for (let start = 0; start < 1536; start += 512) {
       outcomeOf(withFile(base, last, bytes.slice().fill(0, start, start + 512)), whole);
@@ -157,7 +157,7 @@ describe("a damaged log", () => {
     assert.equal(openWal(disk, DIRECTORY, LOG_START, OPTIONS).repair, undefined);
   });
 
-  test("without one of its segments, it is refused", () => {
+  test("without one of its segments, it is rejected", () => {
     const three = writeLog(3);
     const middle = three.list(DIRECTORY)[1]!;
     three.remove(`${DIRECTORY}/${middle}`);

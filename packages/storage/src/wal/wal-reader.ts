@@ -308,7 +308,7 @@ export class WalReader {
 
   /**
    * The hard state is written after the entries of its batch, and a torn batch can lose it. Then
-   * the last entry tells the term. This member has not voted in it, because a vote is durable
+   * the last entry gives the term. This member has not voted in it, because a vote is durable
    * before it is sent. New segments begin with the old state until the next one is written.
    */
   private reachedState(): HardState {

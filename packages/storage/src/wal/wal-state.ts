@@ -14,7 +14,7 @@ export interface WalOptions {
    */
   readonly segmentSizeBytes?: number;
   /**
-   * Size of the pieces in which zeros are written in advance. It limits how long a batch waits for
+   * Size of the chunks in which zeros are written in advance. It limits how long a batch waits for
    * one. 0: none are written.
    */
   readonly fillChunkBytes?: number;

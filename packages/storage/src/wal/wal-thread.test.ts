@@ -111,7 +111,7 @@ describe("the log's thread", () => {
     wal.close();
   });
 
-  test("tells a failing disk once, and nothing after it", async () => {
+  test("reports a failing disk once, and nothing after it", async () => {
     const log = new Log({ segmentSizeBytes: 1_000_000, fillChunkBytes: 0 }, (directory) => {
       const wal = Wal.create(new RealDisk(), directory, METADATA, {});
       const state = { ...wal.detach().state, filledEnd: 0 };

@@ -133,7 +133,7 @@ export class WalThread implements WalWriter {
     this.jobBuffer[slot] = undefined;
   }
 
-  /** Posts jobs as long as there is room. */
+  /** Posts jobs as long as there is capacity. */
   private pump(): void {
     while (this.posted - this.done < JOBS_ON_THE_WAY_MAX && !this.ended && this.hasJob()) this.post();
     if (this.posted > this.done && !this.waiting) this.await();

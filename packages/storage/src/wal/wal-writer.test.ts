@@ -73,7 +73,7 @@ describe("the log in the caller's thread", () => {
     assert.equal(entries.length, 10);
   });
 
-  test("tells a failure once and then nothing", () => {
+  test("reports a failure once and then nothing", () => {
     const { disk, writer, events, put } = setUp();
     disk.intercept = (operation) => {
       if (operation.kind === "sync") throw new DiskError("EIO", DIRECTORY, "sync: input/output error");

@@ -1,5 +1,5 @@
 /**
- * How the core passes batches to the log: it appends, continues, and is told later up to which
+ * How the core passes batches to the log: it appends, continues, and is notified later up to which
  * batch everything is durable. `WalThread` works on a separate thread. `InlineWalWriter` works in
  * place, for the simulator and tests. Reports have ascending numbers, and a report of N covers all
  * batches up to N. After a failure there are no more reports but one call of `onFailure`, and the

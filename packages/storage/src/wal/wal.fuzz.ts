@@ -91,7 +91,7 @@ function segmentOf(bytes: Buffer): Uint8Array {
   let end = 0;
   const segment = Buffer.alloc(bytes.length * recordSizeMax(0) + 512);
   while (position + 3 <= bytes.length) {
-    // any number, since the reader must refuse invalid ones
+    // any number, since the reader must reject invalid ones
     const type = bytes[position]! as RecordType;
     const start = position + 3;
     position = Math.min(start + bytes.readUInt16BE(position + 1), bytes.length);

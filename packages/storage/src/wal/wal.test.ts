@@ -53,7 +53,7 @@ function textsOf(entries: readonly Entry[]): string[] {
 const isCode = (code: string) => (error: unknown) => error instanceof WalError && error.code === code;
 
 describe("the log's bytes", () => {
-  test("are those of the original for the start of a member's log", () => {
+  test("are those of upstream for the start of a member's log", () => {
     const bootstrap = '{"id":7101852577860610209,"peerURLs":["http://127.0.0.1:23800"],"name":"n1"}';
     const confChange = Buffer.concat([
       Buffer.from("0800100018a1d1cbb4ada9b6c762224c", "hex"),
@@ -153,7 +153,7 @@ describe("a log opened again", () => {
     assert.deepEqual(disk.list(DIRECTORY), [segmentName(0, 0).name]);
   });
 
-  test("reads from a snapshot on, over several segments, and keeps as many as it is told", () => {
+  test("reads from a snapshot on, over several segments, and keeps as many as configured", () => {
     const disk = newDisk();
     const options = { segmentSizeBytes: 2048, fillChunkBytes: 512, segmentsMax: 2 };
     const wal = newWal(disk, options);
@@ -186,7 +186,7 @@ describe("a log opened again", () => {
     assert.throws(() => readWal(disk, DIRECTORY, { index: 41, term: 1 }), isCode("missing"));
   });
 
-  test("is refused to a second user while the first has it", () => {
+  test("cannot be opened twice at a time", () => {
     const disk = newDisk();
     const wal = newWal(disk);
     assert.throws(() => openWal(disk, DIRECTORY, LOG_START), {
@@ -252,7 +252,7 @@ describe("saving", () => {
     );
   });
 
-  test("refuses a snapshot record above the commit", () => {
+  test("rejects a snapshot record above the commit", () => {
     const disk = newDisk();
     const wal = newWal(disk);
     save(wal, (batch) => batch.addEntry(normal(1, 1)));

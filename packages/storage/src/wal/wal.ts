@@ -1,5 +1,5 @@
 /**
- * The write-ahead log of one member, for append: segments of 64,000,000 bytes in one folder, of
+ * The write-ahead log of one member, for append: segments of 64,000,000 bytes in one directory, of
  * which the last one grows.
  *
  *     append(batch)*   frames the records, continues the checksums, writes
@@ -12,7 +12,7 @@
  * - Everything after the tail is zero, so the length field there ends the log.
  * - A snapshot record is never durable before a hard state that commits it: readers would ignore
  *   it, and miss the entries that were released.
- * - After a failure nothing is retried: the log refuses all further calls.
+ * - After a failure nothing is retried: the log rejects all further calls.
  *
  * The caller decides what records mean and when to release segments, and on which thread this runs.
  */
@@ -157,7 +157,7 @@ export class Wal {
   }
 
   /**
-   * Does one bounded piece of the work between batches. Returns true if there is more. A full
+   * Does one bounded unit of the work between batches. Returns true if there is more. A full
    * segment is ended at once. Zeros are only written when due, or in advance if the caller is
    * `idle`.
    */
@@ -221,7 +221,7 @@ export class Wal {
   }
 
   /**
-   * The same log after its folder was renamed. Its file is opened again, so that errors show the
+   * The same log after its directory was renamed. Its file is opened again, so that errors show the
    * right name.
    */
   private movedTo(directory: string): Wal {
