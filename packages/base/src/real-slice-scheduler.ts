@@ -2,9 +2,13 @@
  * Runs long work in small steps: the input of connections, long responses, long sequences of
  * requests. All of them take turns, and after some time the event loop continues, so that other
  * work need not wait.
+ *
+ * Two kinds of work are scheduled elsewhere. Reads of the store use a {@link TimeSlice} directly,
+ * since the deterministic core has no `setImmediate`. HTTP/2 connections resume in the callback
+ * that ends a turn, so that their requests join that turn's batch.
  */
 
-import type { Clock } from "./clock.ts";
+import { type Clock, TimeSlice } from "./clock.ts";
 
 /** One step takes about a millisecond. Returns whether there is more to do now. */
 export type Step = () => boolean;
@@ -25,16 +29,14 @@ export interface SliceSchedulerOptions {
 
 const REAL_CLOCK = { nowMs: () => performance.now() };
 
-export class SliceScheduler {
+export class SliceScheduler extends TimeSlice {
   private readonly steps: Step[] = [];
   private readonly options: SliceSchedulerOptions;
-  private readonly clock: Pick<Clock, "nowMs">;
-  private usedMs = 0;
   private isScheduled = false;
 
   constructor(options: SliceSchedulerOptions = {}) {
+    super(options.clock ?? REAL_CLOCK);
     this.options = options;
-    this.clock = options.clock ?? REAL_CLOCK;
   }
 
   private get isLong(): boolean {
@@ -55,11 +57,8 @@ export class SliceScheduler {
     this.schedule();
   }
 
-  /** Does work at once, and counts its time. */
-  time<Result>(work: () => Result): Result {
-    const startedAtMs = this.clock.nowMs();
-    const result = work();
-    this.usedMs += this.clock.nowMs() - startedAtMs;
+  override time<Result>(work: () => Result): Result {
+    const result = super.time(work);
     this.schedule();
     return result;
   }
@@ -73,12 +72,12 @@ export class SliceScheduler {
   private readonly runSome = (): void => {
     const { stepsPerTurn = Number.POSITIVE_INFINITY } = this.options;
     this.isScheduled = false;
-    this.usedMs = 0;
+    this.renew();
     for (let i = 0; i < stepsPerTurn && this.steps.length > 0 && !this.isLong; i++) {
       const step = this.steps.shift()!;
       if (this.time(() => this.run(step))) this.steps.push(step);
     }
-    this.usedMs = 0; // what arrives now has time of its own
+    this.renew(); // what arrives now has time of its own
   };
 
   /** A step that throws is not repeated, and the others go on. */

@@ -6,21 +6,15 @@
  * another copy.
  */
 
-import { type Clock, FROZEN_CLOCK } from "@etcd-ts/base";
+import { TimeSlice } from "@etcd-ts/base";
 import type { ReadTask } from "@etcd-ts/mvcc";
 import { READ_BYTES_PER_TURN, READ_TIME_PER_TURN } from "../limits.ts";
 
 /** How much one slice reads, in the unit of the store's budgets: a key, or a KiB. */
 const SLICE = 2000;
 
-export class ReadTurn {
+export class ReadTurn extends TimeSlice {
   private bytesLeft = READ_BYTES_PER_TURN.value;
-  private msLeft = READ_TIME_PER_TURN.value;
-  private readonly clock: Clock;
-
-  constructor(clock: Clock = FROZEN_CLOCK) {
-    this.clock = clock;
-  }
 
   /** Whether all together have copied as much as they may. */
   get isFull(): boolean {
@@ -29,13 +23,12 @@ export class ReadTurn {
 
   /** Whether all together have taken as much time as they may. */
   get isLong(): boolean {
-    return this.msLeft <= 0;
+    return this.usedMs >= READ_TIME_PER_TURN.value;
   }
 
-  /** Called at the beginning of each turn. */
-  renew(): void {
+  override renew(): void {
     this.bytesLeft = READ_BYTES_PER_TURN.value;
-    this.msLeft = READ_TIME_PER_TURN.value;
+    super.renew();
   }
 
   /** Runs one slice of the task. */
@@ -44,13 +37,5 @@ export class ReadTurn {
     const progress = this.time(() => task.run(SLICE));
     this.bytesLeft -= Math.max(0, task.heldBytes - bytesBefore);
     return progress;
-  }
-
-  /** Does a part of a read that needs no task, and counts its time. */
-  time<Result>(work: () => Result): Result {
-    const begunAtMs = this.clock.nowMs();
-    const result = work();
-    this.msLeft -= this.clock.nowMs() - begunAtMs;
-    return result;
   }
 }
