@@ -140,7 +140,7 @@ function isWithoutIpv6(error: unknown): boolean {
  */
 async function bindFile(path: string): Promise<number> {
   // Node reports a missing directory as "permission denied".
-  if (!existsSync(dirname(path))) throw Object.assign(new Error("no such folder"), { code: "ENOENT" });
+  if (!existsSync(dirname(path))) throw Object.assign(new Error("no such directory"), { code: "ENOENT" });
   const server = await bound({ path });
   const aside = `${path}.opening`;
   renameSync(path, aside);

@@ -115,7 +115,10 @@ export class GenerationLog {
     const position = this.endPosition++;
     const chunk = this.chunkOf(position);
     if (chunk === this.revisions.length) this.addChunk();
-    assert(position === this.first || this.revisionAt(position - 1) <= revision, "generations are logged in order");
+    assert(
+      position === this.first || this.revisionAt(position - 1) <= revision,
+      "generations are logged in order",
+    );
     (this.revisions[chunk] as Float64Array)[position % CHUNK] = revision;
     (this.slots[chunk] as Int32Array)[position % CHUNK] = entry;
   }

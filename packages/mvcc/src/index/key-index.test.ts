@@ -102,7 +102,11 @@ test("values beyond the bound become cold, those just read last", () => {
   assert.ok(coldKeys.length < 150, "no more leave than have to");
   assert.equal(index.records.isCold(index.find(utf8Bytes("key-0"))), false);
   assert.equal(index.records.isCold(index.find(utf8Bytes("key-2"))), true);
-  assert.equal(index.records.lease(index.find(utf8Bytes("key-2"))), 5n, "a cold key-value still knows its lease");
+  assert.equal(
+    index.records.lease(index.find(utf8Bytes("key-2"))),
+    5n,
+    "a cold key-value still knows its lease",
+  );
 });
 
 test("one large value takes the place of many, though all of them were just read", () => {

@@ -2,7 +2,7 @@
  * The layout of pages in the database file (grammar: FORMAT.md): offsets, access to elements, and
  * the structural check of a node. A *node* is a page with its overflow pages, as one run of bytes.
  *
- * All functions work on byte offsets of a `Uint8Array` and allocate nothing: readers use nodes in
+ * The accessors work on byte offsets of a `Uint8Array` and allocate nothing: readers use nodes in
  * place. Access does not check bounds. {@link nodeFault} checks a node once, when it enters memory,
  * and all later access relies on that. Page ids have 64 bits on disk and are safe integers here.
  */
