@@ -69,9 +69,9 @@ for (const [what, opcode, text, response] of [
   test(`${what} that come in one chunk are served over many turns`, async () => {
     const { socket } = keepAliveSocket();
     socket.receive(opcode, text, 300);
-    for (let scheduler = 0; scheduler < 5; scheduler++) await nextTurn();
+    for (let turns = 0; turns < 5; turns++) await nextTurn();
     assert.ok(socket.countOf(response) < 10);
-    for (let scheduler = 0; scheduler < 1000 && socket.countOf(response) < 300; scheduler++) await nextTurn();
+    for (let turns = 0; turns < 1000 && socket.countOf(response) < 300; turns++) await nextTurn();
     assert.equal(socket.countOf(response), 300);
   });
 }
@@ -83,7 +83,7 @@ test("a message that is not complete is on the connection's account, and goes wh
   await nextTurn();
   assert.equal(exchange.account.heldBytes, 808);
   socket.push(Buffer.from(`${" ".repeat(98)}{}`));
-  for (let scheduler = 0; scheduler < 5; scheduler++) await nextTurn();
+  for (let turns = 0; turns < 5; turns++) await nextTurn();
   assert.deepEqual([socket.countOf(TEXT), exchange.account.heldBytes], [1, 0]);
 });
 
@@ -92,7 +92,7 @@ test("a slow client that pings stays connected, and its pongs do not pile up", a
   socket.cork();
   socket.write(Buffer.alloc(1024 * 1024));
   socket.receive(PING, "", 50);
-  for (let scheduler = 0; scheduler < 200; scheduler++) await nextTurn();
+  for (let turns = 0; turns < 200; turns++) await nextTurn();
   socket.uncork();
   await nextTurn();
   assert.deepEqual([socket.destroyed, socket.countOf(PONG)], [false, 2]);

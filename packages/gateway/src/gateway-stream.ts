@@ -169,7 +169,7 @@ export class GatewayStream implements BodyListener, JsonTarget, OpenEndedCall, R
   }
 
   onReady(): void {
-    this.requests.goOn();
+    this.requests.proceed();
   }
 
   // ---- its lines --------------------------------------------------------------------------------

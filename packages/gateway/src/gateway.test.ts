@@ -17,14 +17,14 @@ class Bench {
   readonly faults: unknown[] = [];
   readonly server: GrpcServer;
   readonly gateway: Gateway;
-  scheduler = 0;
+  turns = 0;
   lastUnary: UnaryCall | undefined;
 
   constructor(maxReceiveMessageBytes = 64) {
     const onUnexpected = (error: unknown) => this.faults.push(error);
     this.server = new GrpcServer({ maxReceiveMessageBytes, onUnexpected });
     this.server.expectTurnEnd = () => {
-      this.scheduler++;
+      this.turns++;
     };
     this.gateway = new Gateway({
       server: this.server,
@@ -74,7 +74,7 @@ test("a unary call is made in the process and its response is one line", () => {
   const exchange = bench.send({ body: '{"key":"YWI="}' });
   assert.deepEqual([exchange.status, exchange.body], [200, '{"count":"2"}']);
   assert.equal(exchange.headers["Grpc-Metadata-Content-Type"], "application/grpc");
-  assert.equal(bench.scheduler, 1);
+  assert.equal(bench.turns, 1);
   const [counters] = bench.server.counters();
   assert.deepEqual([counters?.started, counters?.handled[0], counters?.sent], [1, 1, 1]);
 });
@@ -225,9 +225,9 @@ test("a long request is read over many turns", async () => {
   let requests = 0;
   const bench = new Bench(1_000_000).withKeepAlive(() => requests++);
   const exchange = bench.send({ target: "/v3/lease/keepalive", body: `{"ID":${" ".repeat(1_000_000)}7}` });
-  let scheduler = 1;
-  for (; exchange.bodyPaused; scheduler++) await new Promise((resolve) => setImmediate(resolve));
-  assert.ok(scheduler > 10, `${scheduler} turns`);
+  let turns = 1;
+  for (; exchange.bodyPaused; turns++) await new Promise((resolve) => setImmediate(resolve));
+  assert.ok(turns > 10, `${turns} turns`);
   assert.deepEqual([requests, exchange.ended], [1, true]);
 });
 

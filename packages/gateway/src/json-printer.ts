@@ -233,7 +233,7 @@ class PartReader {
 
   /** Returns the next bytes. Copies them only if they are in several parts. */
   take(length: number): Buffer {
-    if (this.at === this.part.length && length > 0) this.goOn();
+    if (this.at === this.part.length && length > 0) this.proceed();
     const end = this.at + length;
     if (end > this.part.length) return this.gather(length);
     const bytes = this.part.subarray(this.at, end);
@@ -243,7 +243,7 @@ class PartReader {
   }
 
   private byte(): number {
-    if (this.at === this.part.length) this.goOn();
+    if (this.at === this.part.length) this.proceed();
     this.position++;
     return this.part[this.at++]!;
   }
@@ -261,7 +261,7 @@ class PartReader {
     assert(length <= this.length - this.position, "a field ends within its message");
     const bytes = Buffer.allocUnsafe(length);
     for (let filled = 0; filled < length; ) {
-      if (this.at === this.part.length) this.goOn();
+      if (this.at === this.part.length) this.proceed();
       const count = this.part.copy(bytes, filled, this.at, this.at + length - filled);
       this.at += count;
       this.position += count;
@@ -270,7 +270,7 @@ class PartReader {
     return bytes;
   }
 
-  private goOn(): void {
+  private proceed(): void {
     do {
       assert(this.nextPart < this.parts.length, "a message ends within its parts");
       this.part = asBuffer(this.parts[this.nextPart]!);

@@ -55,9 +55,9 @@ test("a short response leaves at once, a long one over several turns", async () 
   add(Buffer.alloc(2_000_000));
   writer.end();
   assert.equal(client.chunks.length, 2);
-  let scheduler = 0;
-  for (; client.ended === undefined; scheduler++) await nextTurn();
-  assert.ok(scheduler >= 4 && client.chunks.length > 30);
+  let turns = 0;
+  for (; client.ended === undefined; turns++) await nextTurn();
+  assert.ok(turns >= 4 && client.chunks.length > 30);
   assert.equal(JSON.parse(client.chunks.slice(1).join("")).value.length, Math.ceil(2_000_000 / 3) * 4);
 });
 
@@ -67,9 +67,9 @@ test("a client that takes each chunk at once gets a long response over several t
   client.onChunk = () => process.nextTick(() => writer.onDrain());
   add(Buffer.alloc(2_000_000));
   writer.end();
-  let scheduler = 0;
-  for (; client.ended === undefined; scheduler++) await nextTurn();
-  assert.ok(scheduler >= 4);
+  let turns = 0;
+  for (; client.ended === undefined; turns++) await nextTurn();
+  assert.ok(turns >= 4);
 });
 
 test("responses wait in their own form while the client takes nothing", async () => {

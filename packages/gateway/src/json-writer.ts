@@ -64,14 +64,14 @@ export class JsonWriter {
     if (this.isOver) return;
     this.waiting.push(printer);
     this.waitingBytes += printer.heldBytes;
-    this.goOn();
+    this.proceed();
     this.reservation.set(this.heldBytes);
   }
 
   /** Ends after all waiting responses. */
   end(status: Status = OK): void {
     this.lastWord ??= status;
-    this.goOn();
+    this.proceed();
   }
 
   /** Ends at once, and drops all waiting responses. */
@@ -99,7 +99,7 @@ export class JsonWriter {
     if (!this.awaitsTurn && this.hasMore) this.waitForTurn();
   }
 
-  private goOn(): void {
+  private proceed(): void {
     if (this.awaitsTurn || this.awaitsClient) return;
     const { scheduler } = this.parts;
     if (scheduler.mustWait(this.heldBytes) || scheduler.time(() => this.step())) this.waitForTurn();

@@ -12,7 +12,7 @@ import { type RequestForm, type RequestOutcome, RequestReader } from "./request-
 /** Receives the requests. */
 export interface RequestConsumer {
   readonly account: ByteAccount;
-  /** If false, no requests are passed on until `goOn` is called. */
+  /** If false, no requests are passed on until `proceed` is called. */
   readonly takesRequests: boolean;
   onRequest(message: Buffer): void;
   /** Called after the last request. `rejected` is the error if the next one was invalid. */
@@ -50,13 +50,13 @@ export class RequestSequence {
       this.chunks.push(bytes.subarray(at, at + READ_BYTES_PER_STEP));
     }
     this.waitingBytes += bytes.length;
-    this.goOn();
+    this.proceed();
   }
 
   /** Called when no more bytes come. */
   end(): void {
     this.isBodyOver = true;
-    this.goOn();
+    this.proceed();
   }
 
   /** Called when requests are no longer needed. */
@@ -68,7 +68,7 @@ export class RequestSequence {
   }
 
   /** Called when requests are accepted again. */
-  goOn(): void {
+  proceed(): void {
     if (this.awaitsTurn || this.isOver) return;
     const { scheduler } = this;
     this.awaitsTurn = scheduler.mustWait(this.waitingBytes) || scheduler.time(() => this.step());

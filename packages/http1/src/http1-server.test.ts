@@ -399,12 +399,12 @@ test("a fault of ours that a client's bytes meet costs that client its connectio
 });
 
 test("input that takes long is handled over many turns", async () => {
-  let scheduler = 0;
+  let turns = 0;
   const seenIn: number[] = [];
   using server = await TestServer.open((request) =>
     request.receiveBody({
       onData: () => {
-        seenIn.push(scheduler);
+        seenIn.push(turns);
         const endsAtMs = performance.now() + TURN_SHARE.value;
         while (performance.now() < endsAtMs);
       },
@@ -414,7 +414,7 @@ test("input that takes long is handled over many turns", async () => {
   );
   const client = await server.connect();
   client.send(`${POST}Content-Length: 1000000\r\n\r\n${"x".repeat(1_000_000)}`);
-  for (; !client.text.endsWith("read"); scheduler++) await turn();
+  for (; !client.text.endsWith("read"); turns++) await turn();
   assert.ok(seenIn.length > 10);
   // All connections together have 5 ms of a turn.
   const inOne = Math.max(...seenIn.map((seen) => seenIn.filter((other) => other === seen).length));

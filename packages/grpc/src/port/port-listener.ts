@@ -27,7 +27,7 @@ export interface PortHandlers {
 
 export interface TlsHandshakes {
   /**
-   * Starts TLS on `socket`. If the connection is refused it is closed, and `then` is not called.
+   * Starts TLS on `socket`. If the connection is rejected it is closed, and `then` is not called.
    * `onHandshake` ends the handshake timeout, which must not cover checks that wait for DNS.
    */
   begin(socket: Socket, then: (secured: TLSSocket) => void, onHandshake: () => void): void;
