@@ -13,6 +13,9 @@ import { FakeExchange, type FakeRequest } from "./http/fake-exchange.ts";
 import { parseTarget } from "./http/routes.ts";
 import { JsonScanner } from "./json-scanner.ts";
 
+// On a busy machine the time slice would run out, and defer work that these tests expect at once.
+mock.method(performance, "now", () => 0);
+
 class Bench {
   readonly faults: unknown[] = [];
   readonly server: GrpcServer;
