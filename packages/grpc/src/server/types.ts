@@ -292,7 +292,7 @@ export interface GrpcServerOptions extends Http2Options, KeepaliveOptions, Messa
   /** `StreamCall.send` returns false above this. */
   readonly streamHighWaterBytes: number;
   /**
-   * Per-connection limit on responses blocked by flow control. Above it, requests wait. Above it, requests wait.
+   * Per-connection limit on responses blocked by flow control. Above it, requests wait.
    */
   readonly connectionQueueBytesMax: number;
   readonly slowCallMonitor?: SlowCallMonitor | undefined;
