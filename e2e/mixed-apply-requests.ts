@@ -35,7 +35,7 @@ export function requestOf<Request>(method: Method<Request>, fields: Partial<Requ
 }
 
 /** Additions outweigh removals, so that most users exist and roles grow to dozens of permissions. */
-export function adminRequest(source: RequestSource): UnaryRequest {
+export function adminRequest(source: RequestSource, raisesAlarms: boolean): UnaryRequest {
   const user = source.once(30) ? "" : source.pick(USERS);
   const role = source.once(30) ? source.pick(["", "root"]) : source.pick(ROLES);
   const range = { key: source.key(), rangeEnd: source.rangeEnd() };
@@ -56,7 +56,7 @@ export function adminRequest(source: RequestSource): UnaryRequest {
     [2, withInvalidName(source.pick<Method>([auth.roleGet, auth.roleDelete, auth.userDelete]))],
     [10, requestOf(auth.authEnable, {})],
     [1, requestOf(auth.authDisable, {})],
-    [1, requestOf(alarm, { action: 1, ...noSpace })],
+    [raisesAlarms ? 1 : 0, requestOf(alarm, { action: 1, ...noSpace })],
     [12, requestOf(alarm, { action: 2, ...noSpace })],
   ];
   return source.pick(weighted.flatMap(([weight, request]) => Array<UnaryRequest>(weight).fill(request)));

@@ -70,10 +70,11 @@ class Fuzzer {
     await this.send(this.servers[1], "ann", withInvalidName(auth.roleAdd));
   }
 
-  async step(readsHistory: boolean): Promise<void> {
+  /** `minor`: the peer's minor version. Requests that it applies unlike 3.7 are left out. */
+  async step(minor: number): Promise<void> {
     const { source, counts } = this;
     const isAdmin = source.once(4);
-    const plain = isAdmin ? adminRequest(source) : dataRequest(source, readsHistory);
+    const plain = isAdmin ? adminRequest(source, minor >= 6) : dataRequest(source, minor >= 7);
     const request = source.once(3) ? nonCanonical(source, plain) : plain;
     const isRoot = isAdmin ? !source.once(10) : source.once(3);
     const user = isRoot ? "root" : source.once(20) ? "nobody" : source.pick(USERS);
@@ -172,7 +173,7 @@ class Fuzzer {
 
 for (const program of PROGRAMS) {
   const version = basename(dirname(program));
-  const readsHistory = !/^3\.[56]\./.test(version);
+  const minor = Number(version.split(".")[1]);
   const skip = !existsSync(program) && `upstream's etcd ${version} is not installed (npm run upstream)`;
   test(`random requests leave the same state as on a ${version} peer`, { skip }, async (t) => {
     const cluster = await Cluster.create(2, { program: ours("etcd"), flags: ["--bcrypt-cost=4"] });
@@ -186,7 +187,7 @@ for (const program of PROGRAMS) {
       const end = performance.now() + DURATION_MS;
       for (let round = 1; round <= ROUNDS_MIN || performance.now() < end; round++) {
         const rateLimit = delay(ROUND_MIN_MS);
-        for (let i = 0; i < REQUESTS_PER_ROUND; i++) await fuzzer.step(readsHistory);
+        for (let i = 0; i < REQUESTS_PER_ROUND; i++) await fuzzer.step(minor);
         await fuzzer.compare();
         if (round % ROUNDS_PER_LEADER === 0) await fuzzer.swapLeader();
         await rateLimit;
