@@ -34,7 +34,9 @@ export function requestOf<Request>(method: Method<Request>, fields: Partial<Requ
   return { path: method.path, request, bytes: method.request.encode(request) };
 }
 
-/** Additions outweigh removals, so that most users exist and roles grow to dozens of permissions. */
+/**
+ * Additions outweigh removals, so that most users exist and roles grow to dozens of permissions.
+ */
 export function adminRequest(source: RequestSource, raisesAlarms: boolean): UnaryRequest {
   const user = source.once(30) ? "" : source.pick(USERS);
   const role = source.once(30) ? source.pick(["", "root"]) : source.pick(ROLES);
@@ -90,7 +92,9 @@ export function dataRequest(source: RequestSource, readsHistory: boolean): Unary
     : dataRequest(source, readsHistory);
 }
 
-/** A put that takes effect only if the user may read a random range. It makes that decision visible. */
+/**
+ * A put that takes effect only if the user may read a random range. It makes that decision visible.
+ */
 function permissionProbe(source: RequestSource): UnaryRequest {
   const { txn, put, range } = KVService.methods;
   const read = { ...range.request.create(), key: source.key(), rangeEnd: source.key() };

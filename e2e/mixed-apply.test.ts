@@ -1,7 +1,7 @@
 /**
  * A differential fuzzer for apply. Random requests enter a cluster of this server and an upstream
- * member through either one. Both must keep running and hold the same keys, history, leases, alarms,
- * users and roles. Responses are not compared: `differential.test.ts` does that.
+ * member through either one. Both must keep running and hold the same keys, history, leases,
+ * alarms, users and roles. Responses are not compared: `differential.test.ts` does that.
  *
  * For a longer run: `ETCD_TS_SEED=7 ETCD_TS_SECONDS=300 npm run e2e -- mixed-apply`.
  * `ETCD_TS_VERSIONS=3.6.14,3.7.5` selects among the installed upstream releases.

@@ -29,7 +29,9 @@ export function keyRange(key: Uint8Array, rangeEnd: Uint8Array): KeyRange {
   return { lo, hi: keyString(rangeEnd) };
 }
 
-/** How the interval tree orders ranges with the same start: by end since 3.7, by insertion before. */
+/**
+ * How the interval tree orders ranges with the same start: by end since 3.7, by insertion before.
+ */
 export type TieOrder = "end" | "insertion";
 
 export class KeyRangeSet {
@@ -45,7 +47,10 @@ export class KeyRangeSet {
     this.tieOrder = tieOrder;
   }
 
-  /** Whether all keys of the range are in the set. A range that ends at its start counts as that key. */
+  /**
+   * Whether all keys of the range are in the set. A range that ends at its start counts as that
+   * key.
+   */
   covers({ lo, hi }: KeyRange): boolean {
     if (hi !== undefined && hi < lo) {
       const order = this.tieOrder();

@@ -3,8 +3,9 @@
  * at a time, so that tasks of cancelled calls can be dropped. Users take turns, so that guessing
  * one user's password does not lock out the others.
  *
- * Invariant: a password is examined only at the head of the queue, and a wrong one then occupies the
- * thread for a full check. Neither admission nor the position in the queue depends on the password.
+ * Invariant: a password is examined only at the head of the queue, and a wrong one then occupies
+ * the thread for a full check. Neither admission nor the position in the queue depends on the
+ * password.
  *
  * Many replicas of one application often log in at once. A password that proved correct is
  * therefore not checked again until the queue has drained. Nothing is retained after that.

@@ -1,10 +1,11 @@
 /**
  * The order of a role's permissions. They are sorted by key, and the order among equal keys is
- * replicated state: a grant replaces only the first permission with its key, and otherwise adds one.
+ * replicated state: a grant replaces only the first permission with its key, and otherwise adds
+ * one.
  *
  * Upstream appends the permission and sorts with Go's unstable pattern-defeating quicksort (Peters,
- * 2021). On such input that equals a stable insertion, except for lists of 13 to 49 items. This file
- * yields the same permutation for those. It omits the algorithm's heapsort fallback.
+ * 2021). On such input that equals a stable insertion, except for lists of 13 to 49 items. This
+ * file yields the same permutation for those. It omits the algorithm's heapsort fallback.
  */
 
 import { compareBytes } from "@etcd-ts/base";

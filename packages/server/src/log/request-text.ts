@@ -1,7 +1,7 @@
 /**
  * Formats requests for log lines about slow ones, in the original's text form of messages. Values
- * of keys are never shown, only their sizes. Passwords and tokens are left out. Three dots stand for what is
- * beyond the length of a line.
+ * of keys are never shown, only their sizes. Passwords and tokens are left out. Three dots stand
+ * for what is beyond the length of a line.
  */
 
 import { assert, utf8String } from "@etcd-ts/base";

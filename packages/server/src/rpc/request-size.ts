@@ -15,7 +15,9 @@ const [FIRST_LIST, LAST_LIST] = [1, 3];
 /** The field of RequestOp with a nested txn. */
 const NESTED_TXN = 4;
 
-/** Applies the rule of `validateTxn`, and {@link KEYLESS_TXNS}. False if the bytes are malformed. */
+/**
+ * Applies the rule of `validateTxn`, and {@link KEYLESS_TXNS}. False if the bytes are malformed.
+ */
 export function hasTooManyOps(bytes: Uint8Array, opsMax: number): boolean {
   if (bytes.length <= SMALL_BYTES) return false;
   const reader = new Reader();
