@@ -24,7 +24,7 @@ class Bench implements ForwarderContext, LeadershipContext {
 
   get raft() {
     const { leader } = this;
-    return { leader, isLeader: leader === OWN, term: 1 };
+    return { leader, isLeader: leader === OWN, term: 1, hasQuorumContact: true };
   }
 
   read(read: Read): void {

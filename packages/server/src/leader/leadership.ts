@@ -19,7 +19,7 @@ const STALL_TICKS = 3;
 
 export interface LeadershipContext {
   readonly nowMs: number;
-  readonly raft: { readonly isLeader: boolean; readonly term: number };
+  readonly raft: { readonly isLeader: boolean; readonly term: number; readonly hasQuorumContact: boolean };
   readonly isOnlyVoter: boolean;
   read(read: Read): void;
 }
@@ -46,8 +46,10 @@ export class Leadership {
 
   get isCertain(): boolean {
     if (!this.isReady) return false;
-    const { isOnlyVoter, nowMs } = this.context;
-    return isOnlyVoter || (!this.isDoubtful && nowMs - this.lastTickMs <= this.stallMs);
+    const { isOnlyVoter, nowMs, raft } = this.context;
+    return (
+      isOnlyVoter || (!this.isDoubtful && nowMs - this.lastTickMs <= this.stallMs && raft.hasQuorumContact)
+    );
   }
 
   /**

@@ -97,6 +97,10 @@ export class RaftDriver {
   private readonly applying: { readonly index: number; readonly message: Message }[] = [];
   /** The log need not be trimmed before this index is applied. */
   private nextTrimIndex = 0;
+  /** All ticks, including those that raft did not get. */
+  private ticks = 0;
+  /** For each other member, the tick of its last response to this member as the leader. */
+  private readonly responseTicks = new Map<bigint, number>();
 
   constructor(start: RaftStart, sink: RaftSink) {
     this.memberId = start.memberId;
@@ -174,6 +178,21 @@ export class RaftDriver {
     return 2 * this.appends.ticksWithoutProgress > this.node.raft.config.electionTicks;
   }
 
+  /**
+   * Whether a quorum has responded to this leader within two election timeouts. Raft steps down
+   * otherwise, but its clock stops while the WAL is stalled.
+   */
+  get hasQuorumContact(): boolean {
+    const { tracker, config } = this.node.raft;
+    const since = this.ticks - 2 * config.electionTicks;
+    let margin = 0;
+    for (const { id, isLearner } of tracker.ordered) {
+      if (!isLearner)
+        margin += id === this.memberId || (this.responseTicks.get(id) ?? since) > since ? 1 : -1;
+    }
+    return margin > 0;
+  }
+
   /** Number of the last append, and of the last durable one. */
   get lastAppend(): number {
     return this.appends.last;
@@ -192,9 +211,16 @@ export class RaftDriver {
     this.storage.invariants();
   }
 
+  /**
+   * As upstream, a slow sync counts as one tick. Otherwise a stall of shared storage would depose the
+   * leader, and candidates would time out before their votes are durable. A leader keeps ticking
+   * for as long as it sends heartbeats.
+   */
   tick(): void {
+    this.ticks++;
     this.appends.onTick();
-    this.node.tick();
+    const isPaused = this.isLeader ? this.isLogStalled : this.appends.ticksWithoutProgress > 1;
+    if (!isPaused) this.node.tick();
   }
 
   /** Moves the election timer forward, as if this many ticks had passed without a leader. */
@@ -221,7 +247,14 @@ export class RaftDriver {
     if (fault !== undefined)
       return this.sink.raftLog.warn(`ignored a message from ${message.from.toString(16)}: ${fault}`);
     if (message.type === MessageType.Prop) return this.sink.onForwarded(message.entries);
+    this.recordResponse(message);
     this.node.step(message);
+  }
+
+  private recordResponse({ type, term, from }: Message): void {
+    if (type !== MessageType.HeartbeatResp && type !== MessageType.AppResp) return;
+    if (term === this.term && this.node.raft.tracker.progressOf(from) !== undefined)
+      this.responseTicks.set(from, this.ticks);
   }
 
   reportUnreachable(member: bigint): void {

@@ -50,3 +50,40 @@ for (const [slow, delayMs] of [
     assert.deepEqual(checkSlowSyncs(cluster, scheduler, history, { members, delayMs }), []);
   });
 }
+
+for (const members of [3, 5]) {
+  test(`the leader of ${members} members stays through a stall of all disks`, () => {
+    const script = new ScriptedCluster(3, { members, settings });
+    const { leader, cluster } = script;
+    const { term } = leader.simulated.member!.status;
+    for (const { process } of cluster.members) process.stallDisk();
+    const isDone = script.ask(leader, { kind: "put", key: "k", value: "v" });
+    script.pass(5 * ELECTION_MS);
+    for (const { process } of cluster.members) process.resumeDisk();
+    script.until(isDone);
+    script.pass(3 * ELECTION_MS);
+    assert.equal(script.leader.simulated.member!.status.term, term);
+    assert.deepEqual(script.end(), []);
+  });
+
+  test(`${members} members elect a leader although each sync takes longer than an election timeout`, () => {
+    const script = new ScriptedCluster(4, { members, settings });
+    for (const { process } of script.cluster.members) process.syncDelayMs = 1.2 * ELECTION_MS;
+    script.leader.kill();
+    script.until(() => script.cluster.leader?.simulated.member?.leadership.isCertain === true);
+  });
+}
+
+test("an isolated leader with a stalled disk stops renewing leases, and does not resume with the disk", () => {
+  const script = new ScriptedCluster(5, { members: 3, settings });
+  const { leader } = script;
+  const { leadership } = leader.simulated.member!;
+  leader.process.stallDisk();
+  script.ask(leader, { kind: "put", key: "k", value: "v" });
+  script.cluster.isolate(leader);
+  script.pass(2.2 * ELECTION_MS);
+  assert.equal(leadership.isCertain, false);
+  leader.process.resumeDisk();
+  script.pass(0.2 * ELECTION_MS);
+  assert.equal(leadership.isCertain, false);
+});
