@@ -4,7 +4,7 @@
  * never started also counts for the quorum.
  */
 
-import { ERRORS, type Status } from "@etcd-ts/proto";
+import { type ConfChange, ConfChangeType, ERRORS, type Status } from "@etcd-ts/proto";
 import type { MemberRecord } from "./member-record.ts";
 
 export interface ReconfiguredCluster {
@@ -44,6 +44,21 @@ export function promotionRefusal(view: ReconfiguredCluster): Status | undefined 
   const voters = votersOf(view);
   const started = voters.filter(isStarted).length + 1;
   return started < quorumOf(voters.length + 1) ? ERRORS.memberNotEnoughStarted : undefined;
+}
+
+/**
+ * Applies the rules above to an encoded change. One that leaves the voters as they are passes, so
+ * that its sender gets the result of applying it.
+ */
+export function checkVoterChange(
+  view: ReconfiguredCluster,
+  { type, nodeId }: ConfChange,
+): Status | undefined {
+  const member = view.members.find(({ id }) => id === nodeId);
+  if (type === ConfChangeType.RemoveNode) return member && removalRefusal(view, nodeId);
+  if (type !== ConfChangeType.AddNode) return undefined;
+  if (member === undefined) return additionRefusal(view, false);
+  return member.isLearner ? promotionRefusal(view) : undefined;
 }
 
 function votersOf({ members }: ReconfiguredCluster): readonly MemberRecord[] {

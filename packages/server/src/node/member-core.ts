@@ -58,6 +58,7 @@ export class MemberCore implements RaftSink, StateContext {
   readonly requestBytesMax: number;
   readonly appendBytesMax: number;
   readonly ranksRevocations: boolean;
+  readonly checksReconfigurations: boolean;
   readonly electionMs: number;
   /** The longest time that a request may take. */
   readonly requestTimeoutMs: number;
@@ -105,6 +106,7 @@ export class MemberCore implements RaftSink, StateContext {
     this.requestBytesMax = options.requestBytesMax;
     this.appendBytesMax = options.appendBytesMax ?? APPEND_BYTES_MAX;
     this.ranksRevocations = options.ranksRevocations ?? false;
+    this.checksReconfigurations = options.checksReconfigurations ?? true;
     this.electionMs = electionTicks * heartbeatMs;
     this.requestTimeoutMs = 5000 + 2 * this.electionMs;
     this.clock = clock;

@@ -67,7 +67,7 @@ export class Member implements ServedMember {
     this.requestBytesMax = core.requestBytesMax;
     this.txnOpsMax = options.txnOpsMax;
     this.requestTimeoutMs = core.requestTimeoutMs;
-    this.checksReconfigurations = options.checksReconfigurations ?? true;
+    this.checksReconfigurations = core.checksReconfigurations;
     this.effects = core.effects;
     this.clock = core.clock;
     this.metrics = core.metrics;

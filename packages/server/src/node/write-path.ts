@@ -6,6 +6,7 @@
  */
 
 import {
+  type ConfChange,
   ConfChangeType,
   decodeConfChange,
   type Entry,
@@ -14,8 +15,10 @@ import {
   RaftRequestField,
   type Status,
 } from "@etcd-ts/proto";
+import type { Logger as RaftLogger } from "@etcd-ts/raft";
 import { settleWithError } from "../apply/settle.ts";
 import { ENTRIES_BEHIND, WRITE_BYTES_WAITING, WRITES_WAITING } from "../limits.ts";
+import { checkVoterChange } from "../membership/reconfiguration-rules.ts";
 import type { ServerMetrics } from "../metrics/server-metrics.ts";
 import { encodeProposals, proposalBytes } from "../proposal/encode-proposals.ts";
 import { ForwardedProposals } from "../proposal/forwarded-proposals.ts";
@@ -52,6 +55,9 @@ export interface WriteContext {
   readonly requestTimeoutMs: number;
   /** Feature gate `PriorityRequest`: leases can still be revoked while other writes are refused. */
   readonly ranksRevocations: boolean;
+  /** `--strict-reconfig-check` */
+  readonly checksReconfigurations: boolean;
+  readonly raftLog: RaftLogger;
 }
 
 export class WritePath {
@@ -126,15 +132,33 @@ export class WritePath {
     if (!this.leaderAccepts) return;
     const { raft, nowMs, requestTimeoutMs } = this.context;
     for (const entries of this.forwarded.takeSince(nowMs - requestTimeoutMs))
-      if (!entries.some((entry) => this.removesLastVoter(entry))) raft.propose(entries);
+      if (!raft.isLeader || entries.every((entry) => this.admitForwarded(entry))) raft.propose(entries);
   }
 
-  /** The sender of a forwarded change may have checked it against an outdated membership. */
-  private removesLastVoter({ type, data }: Entry): boolean {
-    if (type !== EntryType.ConfChange || data === undefined) return false;
+  /**
+   * The sender of a change checked it against its own membership, which may lack the latest change.
+   * The peer protocol has no response to a proposal, so a dropped change times out.
+   */
+  private admitForwarded({ type, data }: Entry): boolean {
+    if (type !== EntryType.ConfChange || data === undefined) return true;
     const change = decodeConfChange(data);
-    const { onlyVoter } = this.context.state.membership.cluster;
-    return change.type === ConfChangeType.RemoveNode && change.nodeId === onlyVoter;
+    const error = this.checkForwarded(change);
+    if (error !== undefined)
+      this.context.raftLog.warn(
+        `dropped a forwarded change of member ${change.nodeId.toString(16)}: ${error.message}`,
+      );
+    return error === undefined;
+  }
+
+  private checkForwarded(change: ConfChange): Status | undefined {
+    const { id, state, reachable, checksReconfigurations } = this.context;
+    const { membership } = state;
+    if (change.type === ConfChangeType.RemoveNode && change.nodeId === membership.cluster.onlyVoter)
+      return ERRORS.memberNotEnoughStarted;
+    if (!checksReconfigurations) return undefined;
+    // The sender has checked the age of its connections. Those of a restarted leader are all new.
+    const isReachable = (member: bigint) => member === id || reachable.has(member);
+    return checkVoterChange({ members: membership.list(), isReachable, isConnected: isReachable }, change);
   }
 
   /** Proposes the next append from the queue, if raft accepts proposals. */

@@ -13,6 +13,7 @@ import {
 } from "@etcd-ts/proto";
 import { addMember, removeMember } from "@etcd-ts/server";
 import { ScriptedCluster } from "./scripted-cluster.ts";
+import type { ClusterMember } from "./simulated-cluster.ts";
 
 /** A cluster whose members have been connected long enough for the strict checks. */
 function stableCluster(members: number, checksReconfigurations = true) {
@@ -48,6 +49,35 @@ test("concurrent additions leave a quorum of started voters", () => {
   script.until(() => results.length === 3);
   assert.deepEqual(results, ["applied", "applied", ERRORS.memberNotEnoughStarted]);
 });
+
+for (const change of ["addition", "removal"]) {
+  test(`the leader drops a lagging follower's ${change} that would cost the quorum`, () => {
+    const { script, leader, followers, results, waiter } = stableCluster(change === "addition" ? 3 : 4);
+    const lagging = followers[0]!;
+    const request = (through: ClusterMember, i: number) =>
+      through.simulated.handOver((member) => {
+        if (change === "addition") addMember(member, [`http://new${i}:2380`], false, waiter);
+        else removeMember(member, [followers[1]!, leader][i]!.id, waiter);
+      });
+    if (change === "addition") request(leader, 2);
+    else followers[2]!.kill();
+    script.pass(6000);
+    results.length = 0;
+    // The follower acknowledges the leader's change, but does not learn that it is committed.
+    script.observer.onSent = ({ type, from }) => {
+      if (type === MessageType.AppResp && from === lagging.id) script.cluster.network.cut(leader.id, from);
+    };
+    request(leader, 0);
+    script.until(() => results.length === 1);
+    const voters = leader.simulated.member!.membership.voters();
+    script.observer.onSent = () => {};
+    script.cluster.network.heal();
+    request(lagging, 1);
+    script.until(() => results.length === 2);
+    assert.deepEqual(results, ["applied", ERRORS.timeout]);
+    assert.deepEqual(leader.simulated.member!.membership.voters(), voters);
+  });
+}
 
 test("the leader drops a forwarded removal of the last voter", () => {
   const { script, leader } = stableCluster(1);
