@@ -95,7 +95,7 @@ export async function openMember(
   const { isNew, takeOver, database, isReceived, walThread } = storage;
   const log =
     config.forcesNewCluster && !isNew
-      ? becomeSoleMember(storage.log, database.opened, takeOver, config.peerUrls)
+      ? becomeSoleMember(storage.log, database.opened, takeOver, config)
       : storage.log;
   if (hold.hasWaited) {
     // The other process may have written a newer checkpoint before it ended.

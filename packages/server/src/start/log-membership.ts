@@ -10,8 +10,8 @@ import { decodeRaftRequest } from "../apply/raft-request.ts";
 import { isConfChange, memberContextOf, refusalOf } from "../membership/change-rules.ts";
 import type { MemberRecord } from "../membership/member-record.ts";
 
-/** What the original allows by default. */
-const LEARNERS_MAX = 1;
+/** The limit of 3.4, which has no `--max-learners`. */
+const LEGACY_LEARNERS_MAX = 1;
 
 export interface MembershipSnapshot {
   readonly members: readonly MemberRecord[];
@@ -27,22 +27,28 @@ export function membershipAt(
   snapshot: MembershipSnapshot,
   entries: readonly Entry[],
   index: number,
+  learnersMax = LEGACY_LEARNERS_MAX,
 ): MembershipSnapshot {
   const members = new Map(snapshot.members.map((member) => [member.id, member]));
   const removed = new Set(snapshot.removed);
   let version = snapshot.version;
   for (const entry of entries) {
     if (entry.index > index) break;
-    if (entry.type === EntryType.ConfChange) change(members, removed, entry);
+    if (entry.type === EntryType.ConfChange) change(members, removed, entry, learnersMax);
     else version = applyRequest(members, entry) ?? version;
   }
   return { members: [...members.values()], removed: [...removed], version };
 }
 
 /** Changes that the apply chain refused are refused here too. */
-function change(present: Map<bigint, MemberRecord>, removed: Set<bigint>, entry: Entry): void {
+function change(
+  present: Map<bigint, MemberRecord>,
+  removed: Set<bigint>,
+  entry: Entry,
+  learnersMax: number,
+): void {
   const change = decodeConfChange(entry.data ?? EMPTY_BYTES);
-  if (!isConfChange(change) || refusalOf({ present, removed }, change, LEARNERS_MAX) !== undefined) return;
+  if (!isConfChange(change) || refusalOf({ present, removed }, change, learnersMax) !== undefined) return;
   const { nodeId, type } = change;
   if (type === ConfChangeType.RemoveNode) {
     present.delete(nodeId);

@@ -5,21 +5,54 @@
  */
 
 import { utf8Bytes } from "@etcd-ts/base";
-import { ConfChangeType, Entry, EntryType, encodeConfChange } from "@etcd-ts/proto";
+import { ConfChangeType, decodeConfChange, Entry, EntryType, encodeConfChange } from "@etcd-ts/proto";
 import { type OpenedDatabase, WalBatch } from "@etcd-ts/storage";
 import { encodeMemberRecord, encodePromotion } from "../membership/member-record.ts";
 import type { MemberLog } from "./member-log.ts";
-import { membershipAtEnd, type TakeOver } from "./take-over.ts";
+import { type FoundLog, membershipAtEnd, mustNotBeRemoved, type TakeOver } from "./take-over.ts";
 
-/** `peerUrls`: the URLs of this member, which are used if the cluster does not know it. */
+export interface SoleMemberSettings {
+  /** The URLs of this member, which are used if the cluster does not know it. */
+  readonly peerUrls: readonly string[];
+  readonly learnersMax: number;
+}
+
+/** Writes {@link forcedEntries} to the WAL, and commits the whole log. */
 export function becomeSoleMember(
   log: MemberLog,
   opened: OpenedDatabase,
   takeOver: TakeOver,
-  peerUrls: readonly string[],
+  settings: SoleMemberSettings,
 ): MemberLog {
+  const entries = forcedEntries(log, opened, takeOver, settings);
+  const firstChanged = entries.findIndex((entry, i) => entry !== log.entries[i]);
+  const hardState = { ...log.hardState, commit: log.snapshot.index + entries.length };
+  const batch = new WalBatch();
+  if (firstChanged >= 0) batch.addEntries(entries.slice(firstChanged));
+  batch.addHardState(hardState);
+  log.wal.append(batch.bytes, batch.length);
+  log.wal.flush();
+  return { ...log, hardState, entries };
+}
+
+/** The log that leaves this member alone. Throws `CannotStartError` if its removal is committed. */
+export function forcedEntries(
+  log: FoundLog,
+  opened: OpenedDatabase,
+  takeOver: TakeOver,
+  { peerUrls, learnersMax }: SoleMemberSettings,
+): Entry[] {
   const { nodeId: id } = log.metadata;
-  const { members } = membershipAtEnd(log, opened, takeOver);
+  const { term, commit } = log.hardState;
+  // Committing a pending removal of this member would leave no voter.
+  const entries = log.entries.map((entry) =>
+    entry.index > commit && removes(entry, id)
+      ? new Entry(EntryType.Normal, entry.term, entry.index, undefined)
+      : entry,
+  );
+  const membership = membershipAtEnd({ ...log, entries }, opened, takeOver, learnersMax);
+  mustNotBeRemoved(log, membership);
+  const { members } = membership;
   const own = members.find((member) => member.id === id);
   const record = { id, peerUrls, isLearner: false, name: "", clientUrls: [] };
   const changes: [ConfChangeType, bigint, string][] = [];
@@ -28,25 +61,20 @@ export function becomeSoleMember(
   const others = members.map((member) => member.id).filter((other) => other !== id);
   for (const other of others.sort((a, b) => (a < b ? -1 : 1)))
     changes.push([ConfChangeType.RemoveNode, other, ""]);
-  return appended(log, changes);
+  for (const [type, nodeId, json] of changes) {
+    const data = encodeConfChange({
+      id: 0n,
+      type,
+      nodeId,
+      context: json === "" ? undefined : utf8Bytes(json),
+    });
+    entries.push(new Entry(EntryType.ConfChange, term, log.snapshot.index + entries.length + 1, data));
+  }
+  return entries;
 }
 
-function appended(
-  log: MemberLog,
-  changes: readonly (readonly [ConfChangeType, bigint, string])[],
-): MemberLog {
-  const { term, vote } = log.hardState;
-  const end = log.snapshot.index + log.entries.length;
-  const entries = changes.map(([type, nodeId, json], i) => {
-    const context = json === "" ? undefined : utf8Bytes(json);
-    const data = encodeConfChange({ id: 0n, type, nodeId, context });
-    return new Entry(EntryType.ConfChange, term, end + 1 + i, data);
-  });
-  const hardState = { term, vote, commit: end + entries.length };
-  const batch = new WalBatch();
-  batch.addEntries(entries);
-  batch.addHardState(hardState);
-  log.wal.append(batch.bytes, batch.length);
-  log.wal.flush();
-  return { ...log, hardState, entries: [...log.entries, ...entries] };
+function removes({ type, data }: Entry, id: bigint): boolean {
+  if (type !== EntryType.ConfChange || data === undefined) return false;
+  const change = decodeConfChange(data);
+  return change.type === ConfChangeType.RemoveNode && change.nodeId === id;
 }

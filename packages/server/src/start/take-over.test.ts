@@ -13,7 +13,8 @@ import {
 } from "@etcd-ts/proto";
 import type { BucketName, OpenedDatabase } from "@etcd-ts/storage";
 import { encodeMemberRecord, type MemberRecord } from "../membership/member-record.ts";
-import { NO_MEMBERS } from "./log-membership.ts";
+import { membershipAt, NO_MEMBERS } from "./log-membership.ts";
+import { forcedEntries } from "./sole-member.ts";
 import { type FoundLog, inspect } from "./take-over.ts";
 
 const OWN: MemberRecord = {
@@ -203,5 +204,40 @@ describe("taking over a directory", () => {
   test("with a v2 request that no release applies is refused", () => {
     const found = log([...START, v2Put(3, "/1/users-key", "x")]);
     assert.match(refusal(found, database(2, 2, members(OWN))), /PUT \/1\/users-key/);
+  });
+});
+
+describe("forcing a new cluster", () => {
+  const data = encodeConfChange({
+    id: 0n,
+    type: ConfChangeType.RemoveNode,
+    nodeId: OWN.id,
+    context: undefined,
+  });
+  const ownRemoval = [addition(3, OTHER), new Entry(EntryType.ConfChange, 2, 4, data)];
+
+  function membersAfter(unapplied: readonly Entry[], commit: number) {
+    const found = { ...log([...START, ...unapplied]), hardState: { term: 2, vote: 0n, commit } };
+    const opened = database(2, 2, members(OWN));
+    const entries = forcedEntries(found, opened, inspect(found, opened, noStore), {
+      peerUrls: [],
+      learnersMax: 2,
+    });
+    return membershipAt(NO_MEMBERS, entries, entries.length, 2).members;
+  }
+
+  test("removes every learner that is not applied yet", () => {
+    const learners = [3, 4].map((i) =>
+      addition(i, { ...OTHER, id: BigInt(i), peerUrls: [`http://l${i}:2380`], isLearner: true }),
+    );
+    assert.deepEqual(membersAfter(learners, 4), [OWN]);
+  });
+
+  test("discards an uncommitted removal of the survivor", () => {
+    assert.deepEqual(membersAfter(ownRemoval, 3), [OWN]);
+  });
+
+  test("fails if that removal is committed", () => {
+    assert.throws(() => membersAfter(ownRemoval, 4), /permanently removed/);
   });
 });

@@ -82,9 +82,15 @@ export function membershipAtEnd(
   log: FoundLog,
   opened: OpenedDatabase,
   takeOver: TakeOver,
+  learnersMax: number,
 ): MembershipSnapshot {
   const toCome = log.entries.slice(Math.max(0, opened.consistentIndex - log.snapshot.index));
-  return membershipAt(takeOver.membership ?? storedMembership(opened), toCome, Number.POSITIVE_INFINITY);
+  return membershipAt(
+    takeOver.membership ?? storedMembership(opened),
+    toCome,
+    Number.POSITIVE_INFINITY,
+    learnersMax,
+  );
 }
 
 /** The contents of the buckets. The version is not needed here. */
@@ -152,7 +158,7 @@ function mustMatch({ snapshot, entries }: FoundLog, opened: OpenedDatabase): voi
 }
 
 /** A member need not be in its own database: a new one replays the log from before its addition. */
-function mustNotBeRemoved({ metadata }: FoundLog, { removed }: MembershipSnapshot): void {
+export function mustNotBeRemoved({ metadata }: FoundLog, { removed }: MembershipSnapshot): void {
   if (removed.includes(metadata.nodeId))
     throw new CannotStartError("the member has been permanently removed from the cluster");
 }
