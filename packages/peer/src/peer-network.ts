@@ -80,7 +80,7 @@ export class PeerNetwork implements PeerPort {
         onUnreachable: (member) => this.emit({ kind: "unreachable", member }),
         onSnapshotSent: (to, succeeded) => this.emit({ kind: "snapshot-sent", to, failed: !succeeded }),
         onActive: (member, isActive) => this.emit({ kind: "peer-active", member, isActive }),
-        onRemoved: (by) => this.onRemovalReported(by),
+        onRemoved: (by, hasClusterId) => this.onRemovalReported(by, hasClusterId),
       },
       countersOf: (id) => member.metrics.peer(id),
     });
@@ -102,15 +102,14 @@ export class PeerNetwork implements PeerPort {
 
   /**
    * One member's report is enough: after `--force-new-cluster` only one member knows of the
-   * removal, and the others would form a second cluster. A member that never started cannot know of
-   * one, so a response from its URL comes from some other server.
+   * removal, and the others would form a second cluster. The URL of a member that is not known to have started
+   * may belong to some other server, so its report must carry this cluster's ID.
    */
-  private onRemovalReported(by: bigint): boolean {
-    const hasStarted = [...this.members, ...this.parts.found].some(
-      ({ id, name }) => id === by && name !== "",
-    );
-    if (hasStarted) this.parts.onRemoved();
-    return hasStarted;
+  private onRemovalReported(by: bigint, hasClusterId = false): boolean {
+    const isMember =
+      hasClusterId || [...this.members, ...this.parts.found].some(({ id, name }) => id === by && name !== "");
+    if (isMember) this.parts.onRemoved();
+    return isMember;
   }
 
   /** Waits, because other members may not know yet that the removal is committed. */

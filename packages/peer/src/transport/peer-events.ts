@@ -11,9 +11,9 @@ export interface PeerEvents {
   onSnapshotSent(id: bigint, succeeded: boolean): void;
   /**
    * This member reports that the cluster has removed the local one. Returns false if it cannot know
-   * that; its response is a failure then.
+   * that; its response is a failure then. `hasClusterId`: the response carried this cluster's ID.
    */
-  onRemoved(id: bigint): boolean;
+  onRemoved(id: bigint, hasClusterId?: boolean): boolean;
 }
 
 /** Counters of one other member, for metrics. */

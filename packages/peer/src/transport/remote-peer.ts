@@ -31,7 +31,7 @@ export interface RemotePeerParts {
   onUnreachable(): void;
   onActive(isActive: boolean): void;
   onSnapshotSent(succeeded: boolean): void;
-  onRemoved(): boolean;
+  onRemoved(hasClusterId?: boolean): boolean;
 }
 
 export class RemotePeer {

@@ -28,7 +28,7 @@ export interface StreamReaderParts {
   readonly activity: Activity;
   readonly counters: PeerCounters;
   onMessages(messages: Message[]): void;
-  onRemoved(): boolean;
+  onRemoved(hasClusterId: boolean): boolean;
 }
 
 export class StreamReader {
@@ -82,7 +82,8 @@ export class StreamReader {
 
   private onRejected(url: string, { statusCode: status, headers }: IncomingMessage, text: string): void {
     const { peerId, local, onRemoved } = this.parts;
-    if (status === 410 && onRemoved()) return this.stop();
+    if (status === 410 && onRemoved(headers["x-etcd-cluster-id"] === hexId(local.clusterId)))
+      return this.stop();
     const peer = `peer ${hexId(peerId)}`;
     const reasons: Readonly<Record<number, string>> = {
       404: `${peer} failed to find local node ${hexId(local.id)}`,
