@@ -183,8 +183,9 @@ test("many leases that would expire together are spread by a new primary, none e
   lessor.promote(0, 0);
   assert.equal(lessor.takeExpired(9_999, 50_000).length, 0);
   const firstSecond = lessor.takeExpired(10_999, 50_000).length;
-  assert.ok(firstSecond > 9_900 && firstSecond <= 10_000, `${firstSecond}`);
-  assert.equal(lessor.takeExpired(13_000, 50_000).length, 30_000 - firstSecond);
+  assert.equal(firstSecond, 750);
+  assert.equal(lessor.takeExpired(12_999, 50_000).length, 1500);
+  assert.equal(new Set(lessor.takeExpired(50_000, 50_000)).size, 30_000);
 });
 
 test("many questions for the keys of a lease share one list, until the keys change", () => {

@@ -27,11 +27,8 @@ export const LEASE_TTL_SECONDS_MAX = 9_000_000_000;
  * to find it before they can renew.
  */
 const SPREAD_THRESHOLD = 1000;
-/**
- * How many leases can expire per second after a change of leader. This is half of the rate at which
- * they can be revoked.
- */
-const SPREAD_PER_SECOND = 10_000;
+/** How many leases can expire per second after a change of leader, as upstream. */
+const SPREAD_PER_SECOND = 750;
 
 /** How many leases are sorted or listed at a time. That takes less than a millisecond. */
 const SLICE_LEASES = 2000;
