@@ -7,7 +7,7 @@ import { type Random, utf8Bytes } from "@etcd-ts/base";
 import { ClusterService, KVService, MaintenanceService } from "@etcd-ts/proto";
 import type { ChaosCluster } from "./cluster.ts";
 import { attempt } from "./connection.ts";
-import type { Machine } from "./machine.ts";
+import { type Machine, PEER_PORT } from "./machine.ts";
 import type { Undo } from "./network.ts";
 
 export interface FaultContext {
@@ -88,6 +88,20 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
     keepsQuorum: true,
     inject: ({ cluster, leader, followers, hold }) =>
       hold(...partition(cluster, [leader], followers.slice(0, 1))),
+  },
+
+  /**
+   * The member still receives entries on the streams that it dialed, but its responses are lost.
+   * It falls behind once the leader's window is full, with its watches open.
+   */
+  "peer-port-blackhole": {
+    keepsQuorum: true,
+    async inject({ cluster: { network }, minority: [victim], hold }) {
+      const undo = network.dropPort(victim.host, PEER_PORT);
+      // Outlast the read timeout of the streams.
+      await sleep(6000);
+      await hold(undo);
+    },
   },
 
   "total-partition": {

@@ -6,6 +6,8 @@ import { Member } from "@etcd-ts/harness";
 import { Connection, type Identity } from "./connection.ts";
 import type { Host, Undo } from "./network.ts";
 
+export const PEER_PORT = 2380;
+
 export interface MachineOptions {
   readonly host: Host;
   readonly program: string;
@@ -51,7 +53,7 @@ export class Machine {
       name: host.name,
       host: host.dnsName,
       listenHost: "0.0.0.0",
-      ports: [2379, 2380],
+      ports: [2379, PEER_PORT],
       clientScheme: "https",
       peerScheme: "https",
       dataDir: join(disk, "data"),

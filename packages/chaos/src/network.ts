@@ -98,11 +98,21 @@ export class Network {
 
   /** Silently drops `percent` of the packets in one direction. Clients still reach every host. */
   drop(from: readonly Host[], to: readonly Host[], percent = 100): Undo {
-    const chain = `chain ip chaos drop${++this.chains}`;
     const set = (hosts: readonly Host[]) => `{ ${hosts.map(({ subnet }) => subnet)} }`;
     const share = percent < 100 ? `numgen random mod 100 < ${percent}` : "";
-    const rule = `ip saddr ${set(from)} ip daddr ${set(to)} ${share} drop`;
-    shell(`nft 'add ${chain} { type filter hook forward priority 0; ${rule}; }'`);
+    return this.filter(`ip saddr ${set(from)} ip daddr ${set(to)} ${share} drop`);
+  }
+
+  /** Drops both directions of other hosts' connections to one port. The host can still dial out. */
+  dropPort({ subnet }: Host, port: number): Undo {
+    return this.filter(
+      `ip daddr ${subnet} tcp dport ${port} drop; ip saddr ${subnet} tcp sport ${port} drop`,
+    );
+  }
+
+  private filter(rules: string): Undo {
+    const chain = `chain ip chaos drop${++this.chains}`;
+    shell(`nft 'add ${chain} { type filter hook forward priority 0; ${rules}; }'`);
     return () => shell(`nft 'flush ${chain}; delete ${chain}'`);
   }
 
