@@ -133,7 +133,7 @@ export class Masker {
     const titles = splitRow(lines[1]!, bar).map((cell) => cell.trim());
     const names = titles.map((title) => columnMask(title, titles));
     const loose = titles.includes("TOOK");
-    return lines.map((line, row) => {
+    return (names[0] === "<hash>" ? widenHashColumn(lines) : lines).map((line, row) => {
       if (!line.startsWith(bar)) return loose ? line.replace(/([─-])+/g, "$1") : line;
       const cells = splitRow(line, bar).map((cell, column) => {
         const masked = row > 1 && names[column] ? names[column] : this.replaceKnown(cell);
@@ -157,6 +157,15 @@ export class Masker {
 // The hash of "snapshot status" covers the whole file, that of "hashkv" does not.
 function columnMask(title: string, titles: string[]) {
   return title === "HASH" && titles.includes("TOTAL SIZE") ? "<hash>" : TABLE_COLUMNS[title];
+}
+
+// A hash is printed without leading zeros, so one table in sixteen has a narrower first column.
+function widenHashColumn(lines: string[]) {
+  const missing = 8 - splitRow(lines[3]!, lines[3]![0]!)[0]!.trim().length;
+  return lines.map((line, row) => {
+    const wide = line[0] + line[1]!.repeat(missing) + line.slice(1);
+    return row === 1 && missing > 0 ? wide.replace(/ +HASH +/, "   HASH   ") : wide;
+  });
 }
 
 // How many lines from here on belong to one table.
