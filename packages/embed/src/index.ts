@@ -2,8 +2,8 @@
 
 export { ListenerError, TLS_OVERHEAD } from "@etcd-ts/tls";
 export { type Config, compactionRetention, effective, type IsSet } from "./config/config.ts";
-export { defaultHost } from "./config/default-host.ts";
-export { fillDefaults, fillInitialCluster } from "./config/defaults.ts";
+export { defaultHost, fillDefaults, fillInitialCluster } from "./config/defaults.ts";
+export { LoggedStartError } from "./config/start-checks.ts";
 export { UNSET_ADVERTISE_CLIENT_URLS, validate } from "./config/validate.ts";
 export { SERVER_VERSION, versionText } from "./config/version.ts";
 export { FeatureGates, GATE_NAMES, GATES, type Gate, type GateName } from "./flags/feature-gates.ts";
@@ -32,7 +32,7 @@ export {
   oldNameWarning,
   RENAMED,
 } from "./flags/old-flags.ts";
-export { OWN_FLAGS } from "./flags/own-flags.ts";
+export { OWN_FLAGS } from "./flags/operation-flags.ts";
 export { FILE_SETTINGS } from "./flags/security-flags.ts";
 export {
   FLAG_GROUPS,
@@ -45,10 +45,9 @@ export {
   type Settings,
   settingKey,
 } from "./flags/server-flags.ts";
-export { DESCRIPTORS_LEFT_BY_CLIENTS } from "./host/connection-room.ts";
-export { CLIENT_MEMORY } from "./host/memory-share.ts";
+export { DESCRIPTORS_LEFT_BY_CLIENTS } from "./host/connection-limits.ts";
+export { CLIENT_MEMORY } from "./host/memory-limits.ts";
 export { type RunningServer, runServer } from "./host/run-server.ts";
 export { type EtcdCluster, startCluster } from "./library/cluster.ts";
 export { type EtcdServer, startEtcd } from "./library/server.ts";
 export { ETCD_LIMITS, REQUEST_LIMITS } from "./limits.ts";
-export { ToldFailure } from "./told-failure.ts";

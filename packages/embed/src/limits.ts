@@ -8,11 +8,11 @@ export const AUDIT_BACKLOG: Limit = {
   name: "lines of the audit log that wait for the disk",
   value: 67_108_864,
   unit: "bytes",
-  reason: "While the disk stalls, clients go on asking.",
-  whenFull: "further lines are lost, and both logs tell how many",
+  reason: "While the disk stalls, clients keep sending requests.",
+  whenFull: "further lines are lost, and both logs report how many",
 };
 
-/** Limits that the original has too. Operators set them with flags. */
+/** Limits that upstream has too. Operators set them with flags. */
 export const REQUEST_LIMITS: readonly Limit[] = [
   {
     name: "size of a request",

@@ -6,11 +6,11 @@
 import { HERE, type LogFields } from "@etcd-ts/base";
 import { ignoreSignals } from "@etcd-ts/command-line";
 import type { Config } from "@etcd-ts/embed";
-import { ListenerError, type RunningServer, runServer, ToldFailure } from "@etcd-ts/embed";
+import { ListenerError, LoggedStartError, type RunningServer, runServer } from "@etcd-ts/embed";
 import { drainOutputs } from "@etcd-ts/logging";
 import { startUp } from "./config/start-up.ts";
 import { notifyInitDaemon } from "./init-daemon.ts";
-import { firstCommand, isSummaryAsked, summaryText } from "./summary.ts";
+import { firstCommand, summaryText, wantsSummary } from "./summary.ts";
 
 ignoreSignals();
 process.on("exit", drainOutputs);
@@ -23,10 +23,10 @@ const start = startUp({
 
 export { firstCommand };
 
-let tellServed: (config: Config) => void;
+let onServing: (config: Config) => void;
 /** Resolves with the configuration when clients are served. */
 export const served = new Promise<Config>((resolve) => {
-  tellServed = resolve;
+  onServing = resolve;
 });
 
 if (start.kind === "exit") process.exitCode = start.code;
@@ -67,7 +67,7 @@ async function serve({ config, log }: Extract<typeof start, { readonly kind: "ru
   try {
     server = await runServer(config, log, { onFatal, onRemoved, onReady: () => notifyInitDaemon(log) });
   } catch (error) {
-    if (error instanceof ToldFailure) process.exit(1);
+    if (error instanceof LoggedStartError) process.exit(1);
     log.fatal(
       HERE,
       error instanceof ListenerError ? "listener failed" : "discovery failed",
@@ -75,8 +75,8 @@ async function serve({ config, log }: Extract<typeof start, { readonly kind: "ru
     );
     process.exit(1);
   }
-  tellServed(server.config);
-  if (isSummaryAsked(config, process.stdout.isTTY)) process.stdout.write(summaryText(server.config));
+  onServing(server.config);
+  if (wantsSummary(config, process.stdout.isTTY)) process.stdout.write(summaryText(server.config));
 }
 
 function errorFields(cause: unknown): LogFields {
@@ -87,7 +87,7 @@ function errorFields(cause: unknown): LogFields {
 
 const SIGNAL_WORDS: Partial<Record<NodeJS.Signals, string>> = { SIGTERM: "terminated", SIGINT: "interrupt" };
 
-/** Ends the process by the signal itself, so that the exit status is the same as the original's. */
+/** Ends the process by the signal itself, so that the exit status is the same as upstream's. */
 function endBySignal(signal: NodeJS.Signals): void {
   // The first process of a container cannot end itself with a signal.
   if (process.pid === 1) process.exit(0);

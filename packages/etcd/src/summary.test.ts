@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { FlagSet, parseArguments } from "@etcd-ts/embed";
-import { firstCommand, isSummaryAsked, summaryText } from "./summary.ts";
+import { firstCommand, summaryText, wantsSummary } from "./summary.ts";
 
 function settings(...args: string[]) {
   const flags = new FlagSet();
@@ -9,10 +9,10 @@ function settings(...args: string[]) {
   return flags.settings;
 }
 
-test("only a person at a terminal who asked for the console form gets a summary", () => {
-  assert.ok(isSummaryAsked(settings("--log-format=console"), true));
-  assert.ok(!isSummaryAsked(settings("--log-format=console"), false));
-  assert.ok(!isSummaryAsked(settings(), true));
+test("the summary is printed only on a terminal, with the console log format", () => {
+  assert.ok(wantsSummary(settings("--log-format=console"), true));
+  assert.ok(!wantsSummary(settings("--log-format=console"), false));
+  assert.ok(!wantsSummary(settings(), true));
 });
 
 test("it names the addresses and the directory", () => {

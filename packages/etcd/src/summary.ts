@@ -8,7 +8,7 @@ import type { Url } from "@etcd-ts/base";
 import type { Config } from "@etcd-ts/embed";
 import { SERVER_VERSION } from "@etcd-ts/embed";
 
-export function isSummaryAsked({ logFormat }: Config, isTerminal: boolean): boolean {
+export function wantsSummary({ logFormat }: Config, isTerminal: boolean): boolean {
   return logFormat === "console" && isTerminal;
 }
 

@@ -14,7 +14,7 @@ export { findCluster, type JoinedCluster } from "./bootstrap/find-cluster.ts";
 export { peerHttp } from "./endpoints/peer-http.ts";
 export { versionEndpoint } from "./endpoints/version.ts";
 export { PeerNetwork } from "./peer-network.ts";
-export type { PeerConnecting } from "./transport/peer-client.ts";
+export type { PeerDialOptions } from "./transport/peer-client.ts";
 export const PEER_LIMITS = [
   PEER_STREAM_QUEUE,
   PEER_PIPELINE_QUEUE,

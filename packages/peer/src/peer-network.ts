@@ -22,7 +22,7 @@ import {
 } from "@etcd-ts/server";
 import type { ReaderThread, SnapshotReading } from "@etcd-ts/storage";
 import { sendPeerRequest } from "./peer-requests.ts";
-import type { PeerConnecting } from "./transport/peer-client.ts";
+import type { PeerDialOptions } from "./transport/peer-client.ts";
 import { PeerClient } from "./transport/peer-client.ts";
 import type { StreamKind } from "./transport/stream-kind.ts";
 import type { OutgoingStream } from "./transport/stream-writer.ts";
@@ -34,7 +34,7 @@ const UNKNOWN_SENDERS_MAX = 16;
 const EXIT_DELAY_MS = 1000;
 
 export interface PeerNetworkParts {
-  readonly connecting: PeerConnecting;
+  readonly connecting: PeerDialOptions;
   /** The advertised URLs of this member. */
   readonly peerUrls: readonly string[];
   /** A stream is dead if nothing arrives for this time. */

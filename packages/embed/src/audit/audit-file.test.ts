@@ -8,22 +8,22 @@ import { AuditFile, type AuditFileOptions } from "./audit-file.ts";
 
 const ROTATION = { maxsize: 1, maxage: 0, maxbackups: 0, localtime: false, compress: false };
 
-let folder: string;
+let directory: string;
 let logged: string[];
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), "etcd-ts-audit-"));
+  directory = mkdtempSync(join(tmpdir(), "etcd-ts-audit-"));
   logged = [];
 });
 afterEach(() => {
-  rmSync(folder, { recursive: true });
+  rmSync(directory, { recursive: true });
 });
 
 function open(options: Partial<AuditFileOptions> = {}): AuditFile {
   const note = (_place: string, message: string, fields?: LogFields) =>
     logged.push(`${message} ${fields?.["lost-lines"] ?? fields?.reason}`);
   return new AuditFile({
-    path: join(folder, "audit.log"),
+    path: join(directory, "audit.log"),
     rotation: ROTATION,
     log: { ...SILENT_LOGGER, error: note, warn: note },
     lostLine: (count) => `lost ${count}\n`,
@@ -37,25 +37,25 @@ test("lines are in the file in their order when it is closed, over as many files
   const expected = Array.from({ length: 30_000 }, (_, i) => `line ${i} ${"x".repeat(80)}\n`);
   for (const line of expected) file.write(line);
   await file.close();
-  const names = readdirSync(folder).sort();
+  const names = readdirSync(directory).sort();
   assert.ok(names.length > 1);
   for (const name of names) {
-    const { size, mode } = statSync(join(folder, name));
+    const { size, mode } = statSync(join(directory, name));
     assert.ok(size <= 1024 * 1024);
     assert.equal(mode & 0o777, 0o600);
   }
   // The names of old files sort by time, and before the current one.
-  assert.equal(names.map((name) => readFileSync(join(folder, name), "utf8")).join(""), expected.join(""));
+  assert.equal(names.map((name) => readFileSync(join(directory, name), "utf8")).join(""), expected.join(""));
   assert.deepEqual(logged, []);
 });
 
-test("lines beyond what may wait are lost, and both logs tell how many", async () => {
+test("lines beyond what may wait are lost, and both logs report how many", async () => {
   const file = open({ backlogMax: 300_000 });
   const line = `${"x".repeat(99)}\n`;
-  // All in one turn, so that the thread cannot answer in between.
+  // All in one turn, so that the thread cannot respond in between.
   for (let i = 0; i < 10_000; i++) file.write(line);
   await file.close();
-  const written = readFileSync(join(folder, "audit.log"), "utf8").split("\n").slice(0, -1);
+  const written = readFileSync(join(directory, "audit.log"), "utf8").split("\n").slice(0, -1);
   const lost = Number(written.pop()!.slice("lost ".length));
   assert.ok(lost > 0);
   assert.equal(written.length + lost, 10_000);
@@ -66,7 +66,7 @@ test("lines beyond what may wait are lost, and both logs tell how many", async (
 });
 
 test("a disk that takes nothing costs lines and not the server", { skip: !hasFullDevice() }, async () => {
-  symlinkSync("/dev/full", join(folder, "audit.log"));
+  symlinkSync("/dev/full", join(directory, "audit.log"));
   const file = open();
   file.write("a line\n");
   await file.close();

@@ -36,7 +36,7 @@ export class AuditFile {
   private readonly worker: Worker;
   private collected = "";
   private collectedLines = 0;
-  /** Batches that were sent but not answered, oldest first. */
+  /** Batches that were sent but not acknowledged, oldest first. */
   private readonly batches: Batch[] = [];
   private waitingCharacters = 0;
   private lost = 0;
@@ -47,7 +47,7 @@ export class AuditFile {
     const workerData: AuditWorkerData = { path, rotation };
     this.options = options;
     this.worker = startThread(WORKER_URL, { workerData });
-    this.worker.on("message", (isWritten: boolean) => this.onAnswer(isWritten));
+    this.worker.on("message", (isWritten: boolean) => this.onResponse(isWritten));
     this.worker.on("error", onFailure);
   }
 
@@ -56,15 +56,15 @@ export class AuditFile {
       this.lose(1, "the disk is too slow");
       return;
     }
-    if (this.collected === "") setImmediate(this.handOver);
+    if (this.collected === "") setImmediate(this.sendBatch);
     this.collected += line;
     this.collectedLines++;
-    if (this.collected.length >= BATCH_CHARACTERS) this.handOver();
+    if (this.collected.length >= BATCH_CHARACTERS) this.sendBatch();
   };
 
   /** Resolves when every line is either written or lost. */
   async close(): Promise<void> {
-    this.handOver();
+    this.sendBatch();
     if (this.batches.length > 0) {
       await new Promise<void>((resolve) => {
         this.onIdle = resolve;
@@ -73,7 +73,7 @@ export class AuditFile {
     await this.worker.terminate();
   }
 
-  private readonly handOver = (): void => {
+  private readonly sendBatch = (): void => {
     const { collected } = this;
     if (collected === "") return;
     this.batches.push({ characters: collected.length, lines: this.collectedLines });
@@ -83,12 +83,12 @@ export class AuditFile {
     this.worker.postMessage(collected);
   };
 
-  private onAnswer(isWritten: boolean): void {
+  private onResponse(isWritten: boolean): void {
     const { characters, lines } = this.batches.shift()!;
     this.waitingCharacters -= characters;
     if (!isWritten) this.lose(lines, "it cannot be written");
     if (this.batches.length > 0) return;
-    if (isWritten && this.lost > 0) this.tellLost();
+    if (isWritten && this.lost > 0) this.reportLost();
     else this.onIdle();
   }
 
@@ -98,12 +98,12 @@ export class AuditFile {
     this.lost += lines;
   }
 
-  private tellLost(): void {
+  private reportLost(): void {
     const { log, path, lostLine } = this.options;
     const { lost } = this;
     this.lost = 0;
     log.warn(HERE, "the audit log is written again", { path, "lost-lines": lost });
     this.write(lostLine(lost));
-    this.handOver();
+    this.sendBatch();
   }
 }

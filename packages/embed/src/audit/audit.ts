@@ -7,7 +7,7 @@ import { parseRotationConfig, type RotationConfig, Timestamps } from "@etcd-ts/l
 import { AuditTrail } from "@etcd-ts/server";
 import { ensureDirectory } from "@etcd-ts/storage";
 import type { Config } from "../config/config.ts";
-import { ToldFailure } from "../told-failure.ts";
+import { LoggedStartError } from "../config/start-checks.ts";
 import { AuditFile } from "./audit-file.ts";
 
 export interface Audit {
@@ -22,17 +22,17 @@ export interface Audit {
 export function auditOf(config: Config, log: Logger, onFailure: (error: Error) => void): Audit | undefined {
   const { auditLogFile: path } = config;
   if (path === "") return undefined;
-  const refuse = (error: string): never => {
+  const reject = (error: string): never => {
     log.fatal(HERE, "the audit log cannot be opened", { path, error });
-    throw new ToldFailure(error);
+    throw new LoggedStartError(error);
   };
   const rotation = parseRotationConfig(config.logRotationConfigJson);
-  if (!rotation.ok) return refuse(rotation.reason);
+  if (!rotation.ok) return reject(rotation.reason);
   try {
     ensureDirectory(dirname(path), 0o755);
     closeSync(openSync(path, "a", 0o600));
   } catch (error) {
-    return refuse(systemReason(error));
+    return reject(systemReason(error));
   }
   log.info(HERE, "calls are written to the audit log", { path });
   return openAudit(path, rotation.value, log, onFailure);

@@ -9,7 +9,7 @@ const PREFIX = "$2a$04$";
 test("a thread hashes a password and knows it again", async () => {
   const thread = new PasswordThread({
     cost: COST,
-    beforeAnswer: () => {},
+    beforeResult: () => {},
     onFailure: (error) => assert.fail(error),
   });
   try {
@@ -19,8 +19,8 @@ test("a thread hashes a password and knows it again", async () => {
     assert.ok(hash.startsWith(PREFIX), hash);
     const check = (password: string, storedHash: string) =>
       new Promise<boolean | undefined>((resolve) => thread.check(password, storedHash, resolve));
-    const answers = [check("secret", hash), check("Secret", hash), check("secret", "no hash")];
-    assert.deepEqual(await Promise.all(answers), [true, false, false]);
+    const responses = [check("secret", hash), check("Secret", hash), check("secret", "no hash")];
+    assert.deepEqual(await Promise.all(responses), [true, false, false]);
   } finally {
     await thread.stop();
   }

@@ -18,23 +18,23 @@ export interface PasswordTask {
 }
 
 /** Whether the password is right, or the hash. */
-export type PasswordAnswer = boolean | string;
+export type PasswordResult = boolean | string;
 
 const WORKER_URL = new URL("./password-worker.js", import.meta.url);
 
 export interface PasswordThreadOptions {
   /** The base-2 logarithm of bcrypt's rounds, 4 to 31. */
   readonly cost: number;
-  /** Called before answers, which can create work for the member. */
-  readonly beforeAnswer: () => void;
+  /** Called before each result, which can create work for the member. */
+  readonly beforeResult: () => void;
   readonly onFailure: (error: Error) => void;
 }
 
 export class PasswordThread implements PasswordWork {
   private readonly options: PasswordThreadOptions;
   private worker: Worker | undefined;
-  /** One callback for each task in progress. The thread answers in order. */
-  private waiting: ((answer: PasswordAnswer | undefined) => void)[] = [];
+  /** One callback for each task in progress. The thread responds in order. */
+  private waiting: ((result: PasswordResult | undefined) => void)[] = [];
 
   constructor(options: PasswordThreadOptions) {
     this.options = options;
@@ -54,19 +54,19 @@ export class PasswordThread implements PasswordWork {
   }
 
   check(password: string, storedHash: string, then: (isRight: boolean | undefined) => void): void {
-    this.run({ password, storedHash }, (answer) => then(answer as boolean | undefined));
+    this.run({ password, storedHash }, (result) => then(result as boolean | undefined));
   }
 
   hash(password: string, then: (hash: string | undefined) => void): void {
-    this.run({ password, storedHash: undefined }, (answer) => then(answer as string | undefined));
+    this.run({ password, storedHash: undefined }, (result) => then(result as string | undefined));
   }
 
-  /** Ends the thread. Waiting tasks are never answered. */
+  /** Ends the thread. Waiting tasks never complete. */
   async stop(): Promise<void> {
     await this.worker?.terminate();
   }
 
-  private run(task: PasswordTask, then: (answer: PasswordAnswer | undefined) => void): void {
+  private run(task: PasswordTask, then: (result: PasswordResult | undefined) => void): void {
     this.waiting.push(then);
     this.begin();
     this.worker?.postMessage(task);
@@ -75,9 +75,9 @@ export class PasswordThread implements PasswordWork {
   private start(): Worker {
     const workerData: PasswordWorkerData = { cost: this.options.cost };
     const worker = startThread(WORKER_URL, { workerData });
-    worker.on("message", (answer: PasswordAnswer) => {
-      this.options.beforeAnswer();
-      this.waiting.shift()?.(answer);
+    worker.on("message", (result: PasswordResult) => {
+      this.options.beforeResult();
+      this.waiting.shift()?.(result);
     });
     worker.on("error", (error) => this.fail(error));
     return worker;
@@ -88,7 +88,7 @@ export class PasswordThread implements PasswordWork {
     this.worker = undefined;
     this.waiting = [];
     this.options.onFailure(error);
-    this.options.beforeAnswer();
+    this.options.beforeResult();
     for (const then of waiting) then(undefined);
   }
 }

@@ -2,15 +2,15 @@
 
 import { parentPort, workerData } from "node:worker_threads";
 import { compareSync, genSaltSync, hashSync } from "bcryptjs";
-import type { PasswordAnswer, PasswordTask, PasswordWorkerData } from "./password-thread.ts";
+import type { PasswordResult, PasswordTask, PasswordWorkerData } from "./password-thread.ts";
 
 const { cost } = workerData as PasswordWorkerData;
 
 parentPort!.on("message", (task: PasswordTask) => {
-  parentPort!.postMessage(answerOf(task));
+  parentPort!.postMessage(resultOf(task));
 });
 
-function answerOf({ password, storedHash }: PasswordTask): PasswordAnswer {
+function resultOf({ password, storedHash }: PasswordTask): PasswordResult {
   return storedHash === undefined ? hash(password) : isRight(password, storedHash);
 }
 
@@ -23,7 +23,7 @@ function isRight(password: string, storedHash: string): boolean {
   }
 }
 
-/** The original writes the version `2a`. For passwords of up to 72 bytes it is the same as `2b`. */
+/** Upstream writes the version `2a`. For passwords of up to 72 bytes it is the same as `2b`. */
 function hash(password: string): string {
   return hashSync(password, genSaltSync(cost).replace("$2b$", "$2a$"));
 }

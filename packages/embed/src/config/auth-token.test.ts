@@ -5,8 +5,8 @@ import { readAuthToken } from "./auth-token.ts";
 
 const file = import.meta.filename;
 
-test("kinds of tokens and their options are judged as the original judges them", () => {
-  const refused: readonly (readonly [string, string])[] = [
+test("kinds of tokens and their options are validated like upstream's", () => {
+  const unsupported: readonly (readonly [string, string])[] = [
     ["nothing", "auth: invalid auth options"],
     ["jwt", "auth: invalid auth options"],
     ["jwt,sign-method=RS256", "auth: missing key data"],
@@ -18,7 +18,7 @@ test("kinds of tokens and their options are judged as the original judges them",
     [`jwt,sign-method=HS256,pub-key=${file}`, "auth: missing key data"],
     [`jwt,sign-method=RS256,pub-key=${file}`, "invalid key: Key must be a PEM encoded PKCS1 or PKCS8 key"],
   ];
-  for (const [text, message] of refused)
+  for (const [text, message] of unsupported)
     assert.throws(() => readAuthToken(text, 300, SILENT_LOGGER), { message }, text);
   const taken: readonly (readonly [string, string])[] = [
     ["", "none"],

@@ -1,7 +1,7 @@
 /**
  * `--auth-token`: `simple`, or `jwt` with options, as in
- * `jwt,sign-method=RS256,pub-key=FILE,priv-key=FILE,ttl=5m`. It is checked at the start in the
- * original's order: the files are read before the method is checked.
+ * `jwt,sign-method=RS256,pub-key=FILE,priv-key=FILE,ttl=5m`. It is checked at the start in
+ * upstream's order: the files are read before the method is checked.
  */
 
 import { readFileSync } from "node:fs";
@@ -15,7 +15,7 @@ const KNOWN_OPTIONS = ["pub-key", "priv-key", "sign-method", "ttl"];
 const DEFAULT_TTL_SECONDS = 300;
 
 /**
- * Throws an error with the original's text. Its cause is only logged. `ttlSeconds` is for simple
+ * Throws an error with upstream's text. Its cause is only logged. `ttlSeconds` is for simple
  * tokens.
  */
 export function readAuthToken(authToken: string, ttlSeconds: number, log: Logger): TokenKind {

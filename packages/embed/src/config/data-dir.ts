@@ -37,7 +37,7 @@ export function identifyDataDir(dir: string, log: Logger): DirKind | undefined {
 }
 
 /**
- * The original opens the path and then lists it. If the path is a file, listing fails; if it is
+ * Upstream opens the path and then lists it. If the path is a file, listing fails; if it is
  * below a file, opening does.
  */
 function listingReason(dir: string, error: unknown): string {

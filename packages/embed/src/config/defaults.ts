@@ -2,6 +2,9 @@
  * Default values that depend on other settings: the data directory, the initial cluster, and the
  * addresses to advertise if a member listens on all of its addresses.
  */
+
+import { readFileSync } from "node:fs";
+import { networkInterfaces } from "node:os";
 import { HERE, type Logger, parseUrls, splitHostPort, type Url } from "@etcd-ts/base";
 import { DEFAULT_CLIENT_URLS, DEFAULT_NAME, DEFAULT_PEER_URLS } from "../flags/member-flags.ts";
 import type { Settings } from "../flags/server-flags.ts";
@@ -83,4 +86,31 @@ function portOnAllAddresses(
 function httpUrl(host: string, port: string): readonly Url[] {
   const urls = parseUrls(`http://${host.includes(":") ? `[${host}]` : host}:${port}`);
   return urls.ok ? urls.value : [];
+}
+
+// Finds the machine's address on its default route, from the kernel's routing table (Linux).
+
+const ROUTES = "/proc/net/route";
+
+export function defaultHost(): DefaultHost {
+  let table: string;
+  try {
+    table = readFileSync(ROUTES, "utf8");
+  } catch {
+    return { reason: "could not find default route" };
+  }
+  const device = defaultDevice(table);
+  const address = device && networkInterfaces()[device]?.find(({ family }) => family === "IPv4")?.address;
+  return address === undefined ? { reason: "could not find default route" } : { host: address };
+}
+
+/** The network device of the default route, whose destination and mask are zero. */
+function defaultDevice(table: string): string | undefined {
+  const routes = table
+    .split("\n")
+    .slice(1)
+    .map((line) => line.trim().split(/\s+/));
+  return routes.find(
+    ([, destination, , , , , , mask]) => destination === "00000000" && mask === "00000000",
+  )?.[0];
 }

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { tlsSettings } from "@etcd-ts/tls";
 import { FlagSet, parseArguments } from "../flags/flag-set.ts";
-import { reusePortReason, type StartObjection, startObjection } from "./start-checks.ts";
+import { checkStart, reusePortReason, type StartFailure } from "./start-checks.ts";
 
 const MEMBER = ["--name=m1", "--initial-cluster=m1=http://a:1", "--initial-advertise-peer-urls=http://a:1"];
 
@@ -13,11 +13,11 @@ function settings(...args: string[]) {
 }
 
 test("a start that nothing stands against", () => {
-  assert.equal(startObjection(settings(), true), undefined);
+  assert.equal(checkStart(settings(), true), undefined);
 });
 
-test("what stands against a start is told at its stage", () => {
-  const table: ReadonlyArray<readonly [string, StartObjection["stage"], string]> = [
+test("each start failure is reported at its stage", () => {
+  const table: ReadonlyArray<readonly [string, StartFailure["stage"], string]> = [
     ["--cipher-suites=NOTHING", "start", 'unexpected TLS cipher suite "NOTHING"'],
     [
       "--listen-peer-urls=https://127.0.0.1:1",
@@ -52,11 +52,11 @@ test("what stands against a start is told at its stage", () => {
     ],
   ];
   for (const [arg, stage, reason] of table)
-    assert.deepEqual(startObjection(settings(arg), true), { stage, reason });
+    assert.deepEqual(checkStart(settings(arg), true), { stage, reason });
 });
 
 test("the first cluster counts for a new member only", () => {
-  assert.equal(startObjection(settings("--name=m2"), false), undefined);
+  assert.equal(checkStart(settings("--name=m2"), false), undefined);
 });
 
 test("versions and suites get their names in OpenSSL", () => {

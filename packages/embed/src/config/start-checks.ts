@@ -1,13 +1,13 @@
 /**
  * Reasons against a start that validation does not find, although they need no file and no socket.
- * Each is reported at its stage, like in the original.
+ * Each is reported at its stage, like upstream.
  */
 import { HERE, isTls, type Logger, type Url } from "@etcd-ts/base";
 import { parseInitialCluster, validateInitialCluster } from "@etcd-ts/command-line";
 import { tlsSettings } from "@etcd-ts/tls";
 import { type Config, compactionRetention } from "./config.ts";
 
-export interface StartObjection {
+export interface StartFailure {
   readonly stage: "peer listener" | "bootstrap" | "start";
   readonly reason: string;
 }
@@ -16,7 +16,7 @@ export interface StartObjection {
  * `isNewMember`: whether the data directory is empty, so that the flags of the initial cluster
  * count.
  */
-export function startObjection(config: Config, isNewMember: boolean): StartObjection | undefined {
+export function checkStart(config: Config, isNewMember: boolean): StartFailure | undefined {
   return (
     of("start", reasonOf(tlsSettings(config))) ??
     of("peer listener", peerTlsReason(config)) ??
@@ -29,14 +29,14 @@ export function startObjection(config: Config, isNewMember: boolean): StartObjec
   );
 }
 
-/** Logs the two lines of an objection. The process must then exit with 1. */
-export function logStartFailure(log: Logger, { stage, reason }: StartObjection): void {
+/** Logs the two lines of a start failure. The process must then exit with 1. */
+export function logStartFailure(log: Logger, { stage, reason }: StartFailure): void {
   if (stage === "bootstrap") log.error(HERE, "bootstrap failed", { error: reason });
   if (stage === "peer listener") log.error(HERE, "creating peer listener failed", { error: reason });
   log.fatal(HERE, "discovery failed", { error: reason });
 }
 
-function of(stage: StartObjection["stage"], reason: string | undefined): StartObjection | undefined {
+function of(stage: StartFailure["stage"], reason: string | undefined): StartFailure | undefined {
   return reason === undefined ? undefined : { stage, reason };
 }
 
@@ -95,4 +95,9 @@ function clusterReason(config: Config): string | undefined {
 function metricsTlsReason({ listenMetricsUrls, certFile, keyFile, autoTls }: Config): string | undefined {
   if (!listenMetricsUrls.some(isTls) || certFile !== "" || keyFile !== "" || autoTls) return undefined;
   return "client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url";
+}
+
+/** The server cannot start, and the reason is already logged. The process only has to exit. */
+export class LoggedStartError extends Error {
+  override readonly name = "LoggedStartError";
 }

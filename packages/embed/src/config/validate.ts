@@ -1,5 +1,5 @@
 /**
- * Rules for the values of a configuration, in the original's order and words. The first one that is
+ * Rules for the values of a configuration, in upstream's order and words. The first one that is
  * broken is reported. The syntax was checked before. Everything that needs files, sockets or names
  * is checked at the start. Warnings go to the log.
  */
@@ -27,32 +27,32 @@ type Rule = (config: Config, isSet: IsSet) => string | undefined;
  */
 export function validate(config: Config, isSet: IsSet, fromFile: boolean, log: Logger): string | undefined {
   const rules: readonly Rule[] = [
-    ({ listenPeerUrls }) => bindingObjection(listenPeerUrls),
-    ({ listenClientUrls }) => bindingObjection(listenClientUrls),
+    ({ listenPeerUrls }) => validateBindUrls(listenPeerUrls),
+    ({ listenClientUrls }) => validateBindUrls(listenClientUrls),
     ({ listenClientHttpUrls }) => {
       warnOfSinglePort(listenClientHttpUrls, log);
-      return bindingObjection(listenClientHttpUrls);
+      return validateBindUrls(listenClientHttpUrls);
     },
-    ({ listenMetricsUrls }) => bindingObjection(listenMetricsUrls),
-    advertisedPeerObjection,
-    advertisedClientObjection,
-    clusterStateObjection,
-    discoveryObjection,
-    timingObjection,
-    (_, set) => (fromFile ? undefined : unsetAdvertiseObjection(set)),
-    compactionModeObjection,
-    tracingObjection,
-    checkpointObjection,
-    hashCheckObjection,
+    ({ listenMetricsUrls }) => validateBindUrls(listenMetricsUrls),
+    validateAdvertisePeerUrls,
+    validateAdvertiseClientUrls,
+    validateClusterState,
+    validateDiscovery,
+    validateTiming,
+    (_, set) => (fromFile ? undefined : validateAdvertiseIsSet(set)),
+    validateCompactionMode,
+    validateTracing,
+    validateLeaseCheckpoint,
+    validateHashCheck,
     (given, set) => {
       warn(given, set, log);
-      return tlsObjection(given);
+      return validateTls(given);
     },
-    laterObjection,
+    validateSupported,
   ];
   for (const rule of rules) {
-    const objection = rule(config, isSet);
-    if (objection !== undefined) return objection;
+    const problem = rule(config, isSet);
+    if (problem !== undefined) return problem;
   }
   return undefined;
 }
@@ -63,37 +63,37 @@ function warnOfSinglePort(listenClientHttpUrls: readonly Url[], log: Logger): vo
 }
 
 /** Members must listen on addresses, because host names can change. */
-function bindingObjection(urls: readonly Url[]): string | undefined {
-  const stranger = urls.find((url) => !isUnix(url) && !isAddress(splitHostPort(url.host)?.host ?? ""));
-  return stranger && `expected IP in URL for binding (${stranger.text})`;
+function validateBindUrls(urls: readonly Url[]): string | undefined {
+  const invalid = urls.find((url) => !isUnix(url) && !isAddress(splitHostPort(url.host)?.host ?? ""));
+  return invalid && `expected IP in URL for binding (${invalid.text})`;
 }
 
 function isAddress(host: string): boolean {
   return host === "localhost" || isIPv4(host) || (isIPv6(host) && !host.includes("%"));
 }
 
-function advertisedPeerObjection({ initialAdvertisePeerUrls: urls }: Config): string | undefined {
-  const reason = hostObjection(urls);
+function validateAdvertisePeerUrls({ initialAdvertisePeerUrls: urls }: Config): string | undefined {
+  const reason = validateHosts(urls);
   return reason && `--initial-advertise-peer-urls ${quoted(showUrls(urls))} must be "host:port" (${reason})`;
 }
 
-function advertisedClientObjection({ advertiseClientUrls: urls }: Config): string | undefined {
-  const reason = hostObjection(urls);
+function validateAdvertiseClientUrls({ advertiseClientUrls: urls }: Config): string | undefined {
+  const reason = validateHosts(urls);
   const forms = 'must be in the format "host:port", "unix:/path/to/socket" or "unixs:/path/to/socket"';
   return reason && `--advertise-client-urls ${quoted(showUrls(urls))} ${forms} (${reason})`;
 }
 
-function hostObjection(urls: readonly Url[]): string | undefined {
+function validateHosts(urls: readonly Url[]): string | undefined {
   const empty = urls.find((url) => !isUnix(url) && splitHostPort(url.host)?.host === "");
   return empty && `unexpected empty host (${empty.text})`;
 }
 
 /** A file can contain any text; for a flag, the text was already checked. */
-function clusterStateObjection({ initialClusterState: state }: Config): string | undefined {
+function validateClusterState({ initialClusterState: state }: Config): string | undefined {
   return state === "new" || state === "existing" ? undefined : `unexpected clusterState ${quoted(state)}`;
 }
 
-function discoveryObjection(config: Config): string | undefined {
+function validateDiscovery(config: Config): string | undefined {
   const { initialCluster, discoverySrv, discoveryToken, discoveryEndpoints } = config;
   const ways = [initialCluster !== "", discoverySrv !== "", discoveryEndpoints.length > 0];
   if (ways.filter(Boolean).length > 1) {
@@ -106,7 +106,7 @@ function discoveryObjection(config: Config): string | undefined {
   return undefined;
 }
 
-function timingObjection({
+function validateTiming({
   heartbeatInterval: heartbeat,
   electionTimeout: election,
 }: Config): string | undefined {
@@ -121,18 +121,18 @@ function timingObjection({
   return undefined;
 }
 
-function unsetAdvertiseObjection(isSet: IsSet): string | undefined {
+function validateAdvertiseIsSet(isSet: IsSet): string | undefined {
   return isSet("listen-client-urls") && !isSet("advertise-client-urls")
     ? UNSET_ADVERTISE_CLIENT_URLS
     : undefined;
 }
 
-function compactionModeObjection({ autoCompactionMode: mode }: Config): string | undefined {
+function validateCompactionMode({ autoCompactionMode: mode }: Config): string | undefined {
   if (mode === "periodic" || mode === "revision") return undefined;
   return mode === "" ? "undefined auto-compaction-mode" : `unknown auto-compaction-mode ${quoted(mode)}`;
 }
 
-function tracingObjection({
+function validateTracing({
   enableDistributedTracing,
   distributedTracingSamplingRate: rate,
 }: Config): string | undefined {
@@ -142,21 +142,21 @@ function tracingObjection({
   return reason && `distributed tracing configurition is not valid: (tracing sampling rate ${reason})`;
 }
 
-function checkpointObjection({ featureGates }: Config): string | undefined {
+function validateLeaseCheckpoint({ featureGates }: Config): string | undefined {
   if (!featureGates.isOn("LeaseCheckpointPersist") || featureGates.isOn("LeaseCheckpoint")) return undefined;
   return "enabling feature gate LeaseCheckpointPersist requires enabling feature gate LeaseCheckpoint";
 }
 
-function hashCheckObjection({ compactHashCheckTime: time }: Config): string | undefined {
+function validateHashCheck({ compactHashCheckTime: time }: Config): string | undefined {
   return time <= 0 ? `--compact-hash-check-time must be >0 (set to ${formatDuration(time)})` : undefined;
 }
 
-function tlsObjection({ tlsMinVersion, tlsMaxVersion, cipherSuites }: Config): string | undefined {
-  const stranger = [tlsMinVersion, tlsMaxVersion].find(
+function validateTls({ tlsMinVersion, tlsMaxVersion, cipherSuites }: Config): string | undefined {
+  const invalid = [tlsMinVersion, tlsMaxVersion].find(
     (version) => version !== "" && !TLS_VERSIONS.includes(version),
   );
-  if (stranger !== undefined)
-    return `unexpected TLS version ${quoted(stranger)} (must be one of: ${TLS_VERSIONS.join(", ")})`;
+  if (invalid !== undefined)
+    return `unexpected TLS version ${quoted(invalid)} (must be one of: ${TLS_VERSIONS.join(", ")})`;
   if (tlsMaxVersion !== "" && tlsMinVersion > tlsMaxVersion) {
     return `min version (${tlsMinVersion}) is greater than max version (${tlsMaxVersion})`;
   }
@@ -165,12 +165,12 @@ function tlsObjection({ tlsMinVersion, tlsMaxVersion, cipherSuites }: Config): s
   return undefined;
 }
 
-/** Features of later versions are refused, not ignored. */
-function laterObjection(config: Config): string | undefined {
+/** Features of later versions are rejected, not ignored. */
+function validateSupported(config: Config): string | undefined {
   const name = FLAG_NAMES.find(
-    (candidate) => FLAGS[candidate].refused !== undefined && !isInitial(config, candidate),
+    (candidate) => FLAGS[candidate].unsupported !== undefined && !isInitial(config, candidate),
   );
-  return name && `--${name} is not supported yet: ${FLAGS[name].refused}`;
+  return name && `--${name} is not supported yet: ${FLAGS[name].unsupported}`;
 }
 
 function isInitial(config: Config, name: FlagName): boolean {

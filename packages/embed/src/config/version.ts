@@ -1,11 +1,11 @@
 /**
- * The server's name and version. The version is that of the original that it behaves like, because
- * clients and other programs depend on it.
+ * The server's name and version. The version is that of the upstream release that it behaves like,
+ * because clients and other programs depend on it.
  */
 
 export const SERVER_VERSION = "3.7.1";
 
-/** This is not a commit of the original. */
+/** This is not an upstream commit. */
 export const BUILD_ID = "etcd-ts";
 
 export function versionText(): string {

@@ -24,47 +24,47 @@ export const CLUSTER_FLAGS = {
   "initial-advertise-peer-urls": flag(
     URLS,
     DEFAULT_PEER_URLS,
-    "Addresses under which other members reach this one.",
+    "Peer URLs that other members use to reach this one.",
   ),
-  "initial-cluster": flag(STRING, "", "The first members, as NAME=URL,NAME=URL.", {
+  "initial-cluster": flag(STRING, "", "Initial members, as NAME=URL,NAME=URL.", {
     shown: `${DEFAULT_NAME}=${DEFAULT_PEER_URLS[0]!.text}`,
   }),
   "initial-cluster-state": flag(
     choice(["new", "existing"]),
     "new",
-    "Whether the cluster is new or already runs.",
+    "Whether to bootstrap a cluster (new) or join one (existing).",
   ),
-  "initial-cluster-token": flag(STRING, "etcd-cluster", "Enters the ids of a new cluster and its members."),
-  "advertise-client-urls": flag(
-    URLS,
-    DEFAULT_CLIENT_URLS,
-    "Addresses under which clients reach this member.",
+  "initial-cluster-token": flag(
+    STRING,
+    "etcd-cluster",
+    "Token from which a new cluster's ID and member IDs are derived.",
   ),
+  "advertise-client-urls": flag(URLS, DEFAULT_CLIENT_URLS, "URLs that clients use to reach this member."),
   "discovery-token": flag(STRING, "", "Discovery: token of the cluster.", {
     since: "3.6",
     file: "discovery-config.token",
   }),
-  "discovery-endpoints": flag(ENDPOINTS, [], "Discovery: addresses of the cluster that knows the members.", {
+  "discovery-endpoints": flag(ENDPOINTS, [], "Discovery: endpoints of the discovery service.", {
     since: "3.6",
     file: `${CLIENT}.endpoints`,
   }),
-  "discovery-dial-timeout": flag(DURATION, 2 * SECOND, "Discovery: limit of connecting.", {
+  "discovery-dial-timeout": flag(DURATION, 2 * SECOND, "Discovery: dial timeout.", {
     since: "3.6",
     file: `${CLIENT}.dial-timeout`,
   }),
-  "discovery-request-timeout": flag(DURATION, 5 * SECOND, "Discovery: limit of a request.", {
+  "discovery-request-timeout": flag(DURATION, 5 * SECOND, "Discovery: request timeout.", {
     since: "3.6",
     file: `${CLIENT}.request-timeout`,
   }),
-  "discovery-keepalive-time": flag(DURATION, 2 * SECOND, "Discovery: time between two pings.", {
+  "discovery-keepalive-time": flag(DURATION, 2 * SECOND, "Discovery: keepalive interval.", {
     since: "3.6",
     file: `${CLIENT}.keepalive-time`,
   }),
-  "discovery-keepalive-timeout": flag(DURATION, 6 * SECOND, "Discovery: limit of a ping.", {
+  "discovery-keepalive-timeout": flag(DURATION, 6 * SECOND, "Discovery: keepalive timeout.", {
     since: "3.6",
     file: `${CLIENT}.keepalive-timeout`,
   }),
-  "discovery-insecure-transport": flag(BOOL, true, "Discovery: speak without TLS.", {
+  "discovery-insecure-transport": flag(BOOL, true, "Discovery: connect without TLS.", {
     since: "3.6",
     file: `${CLIENT}.secure.insecure-transport`,
   }),
@@ -102,8 +102,8 @@ export const CLUSTER_FLAGS = {
   }),
   "discovery-srv": flag(STRING, "", "Domain whose SRV records name the members."),
   "discovery-srv-name": flag(STRING, "", "Suffix of the service's name in those records."),
-  "strict-reconfig-check": flag(BOOL, true, "Refuse changes of membership that would lose the quorum."),
-  "pre-vote": flag(BOOL, true, "Ask before an election whether it could be won."),
+  "strict-reconfig-check": flag(BOOL, true, "Reject membership changes that would lose quorum."),
+  "pre-vote": flag(BOOL, true, "Run Raft's pre-vote phase before an election."),
   "auto-compaction-retention": flag(
     STRING,
     "0",

@@ -44,41 +44,41 @@ export const GATE_NAMES = Object.keys(GATES) as readonly GateName[]; // The keys
  * The gates that were set, by name and in the given order, including the switches of whole stages.
  */
 export class FeatureGates {
-  readonly #asked: ReadonlyMap<string, boolean>;
+  private readonly requested: ReadonlyMap<string, boolean>;
 
-  constructor(asked: ReadonlyMap<string, boolean> = new Map()) {
-    this.#asked = asked;
+  constructor(requested: ReadonlyMap<string, boolean> = new Map()) {
+    this.requested = requested;
   }
 
   isOn(name: GateName): boolean {
     const stage = Object.keys(STAGE_SWITCHES).find((key) => STAGE_SWITCHES[key] === GATES[name].stage);
-    return this.#asked.get(name) ?? this.#asked.get(stage ?? "") ?? GATES[name].on;
+    return this.requested.get(name) ?? this.requested.get(stage ?? "") ?? GATES[name].on;
   }
 
   /** Whether the switch of a whole stage was set to true. */
   isStageOn(name: "AllAlpha" | "AllBeta"): boolean {
-    return this.#asked.get(name) ?? false;
+    return this.requested.get(name) ?? false;
   }
 
   /** Whether the gate was set individually. */
   isSet(name: GateName): boolean {
-    return this.#asked.has(name);
+    return this.requested.has(name);
   }
 
   /** Returns these gates with one more set. */
   with(name: GateName, on: boolean): FeatureGates {
-    return new FeatureGates(new Map([...this.#asked, [name, on]]));
+    return new FeatureGates(new Map([...this.requested, [name, on]]));
   }
 
   /** The set gates sorted by name, as the start-up log shows them. */
   toString(): string {
-    const names = [...this.#asked.keys()].sort();
-    return names.map((name) => `${name}=${this.#asked.get(name)}`).join(",");
+    const names = [...this.requested.keys()].sort();
+    return names.map((name) => `${name}=${this.requested.get(name)}`).join(",");
   }
 }
 
 export function parseFeatureGates(text: string): ParseResult<FeatureGates> {
-  const asked = new Map<string, boolean>();
+  const requested = new Map<string, boolean>();
   for (const part of text.split(",").map((item) => item.trim())) {
     if (part === "") continue;
     const [name, value] = halves(part);
@@ -88,12 +88,12 @@ export function parseFeatureGates(text: string): ParseResult<FeatureGates> {
       const cause = `strconv.ParseBool: parsing ${JSON.stringify(value)}: invalid syntax`;
       return bad(`invalid value of ${name}=${value}, err: ${cause}`);
     }
-    asked.set(name, on);
+    requested.set(name, on);
   }
-  const stranger = [...asked.keys()].find((name) => !(name in GATES) && !(name in STAGE_SWITCHES));
-  return stranger === undefined
-    ? good(new FeatureGates(asked))
-    : bad(`unrecognized feature gate: ${stranger}`);
+  const invalid = [...requested.keys()].find((name) => !(name in GATES) && !(name in STAGE_SWITCHES));
+  return invalid === undefined
+    ? good(new FeatureGates(requested))
+    : bad(`unrecognized feature gate: ${invalid}`);
 }
 
 function halves(part: string): [string, string | undefined] {

@@ -34,7 +34,7 @@ test("flags end at two dashes and at the first word that is none", () => {
   assert.deepEqual(parse("-", "--nothing").outcome, { kind: "positional", words: ["-", "--nothing"] });
 });
 
-test("mistakes are told in the words of the flag library", () => {
+test("usage errors have the texts of Go's flag package", () => {
   const table: ReadonlyArray<readonly [readonly string[], string]> = [
     [["--nothing=1"], "flag provided but not defined: -nothing"],
     [["--name"], "flag needs an argument: -name"],
@@ -51,10 +51,10 @@ test("mistakes are told in the words of the flag library", () => {
     [["--enable-v2=true"], "flag provided but not defined: -enable-v2"],
     [["--discovery=http://a:1"], "flag provided but not defined: -discovery"],
   ];
-  for (const [args, text] of table) assert.deepEqual(parse(...args).outcome, { kind: "mistake", text });
+  for (const [args, text] of table) assert.deepEqual(parse(...args).outcome, { kind: "invalid", text });
 });
 
-test("help is asked for by two names", () => {
+test("the help flag has two names", () => {
   for (const word of ["-h", "--help"]) assert.deepEqual(parse(word).outcome, { kind: "help" });
 });
 

@@ -23,24 +23,24 @@ const UNKNOWN = Symbol("unknown");
 export class FlagSet {
   readonly settings: Settings = initialSettings();
   /** The flags of this version that were set. */
-  readonly #set = new Set<FlagName>();
+  private readonly explicit = new Set<FlagName>();
   /**
    * Old names that were set, with their text: renamed flags, flags that became gates, and removed
    * ones.
    */
-  readonly #old = new Map<string, string>();
+  private readonly old = new Map<string, string>();
 
   isSet(name: FlagName): boolean {
-    return this.#set.has(name);
+    return this.explicit.has(name);
   }
 
   /** Whether exactly this name was given, old or new. */
   wasGiven(name: string): boolean {
-    return this.#old.has(name) || (isFlagName(name) && this.#set.has(name));
+    return this.old.has(name) || (isFlagName(name) && this.explicit.has(name));
   }
 
   get oldNames(): ReadonlyMap<string, string> {
-    return this.#old;
+    return this.old;
   }
 
   isKnown(name: string): boolean {
@@ -61,33 +61,33 @@ export class FlagSet {
    */
   set(name: string, text: string): ParseResult<undefined> | typeof UNKNOWN {
     if (IGNORED.has(name)) return good(undefined);
-    if (name in GONE) return this.#setGone(name, text);
-    if (name in BECAME_GATE) return this.#setGate(name, text);
+    if (name in GONE) return this.setGone(name, text);
+    if (name in BECAME_GATE) return this.setGate(name, text);
     const renamed = RENAMED[name];
-    if (renamed !== undefined) this.#old.set(name, text);
-    return this.#setFlag(renamed ?? (name as FlagName), text, renamed === undefined); // No other names are left here.
+    if (renamed !== undefined) this.old.set(name, text);
+    return this.setFlag(renamed ?? (name as FlagName), text, renamed === undefined); // No other names are left here.
   }
 
-  #setFlag(name: FlagName, text: string, byItself: boolean): ParseResult<undefined> {
+  private setFlag(name: FlagName, text: string, byItself: boolean): ParseResult<undefined> {
     const key = settingKey(name);
     const value = FLAGS[name].kind.parse(text, this.settings[key]);
     if (!value.ok) return value;
-    if (byItself) this.#set.add(name);
+    if (byItself) this.explicit.add(name);
     Object.assign(this.settings, { [key]: value.value });
     return good(undefined);
   }
 
-  #setGate(name: string, text: string): ParseResult<undefined> {
+  private setGate(name: string, text: string): ParseResult<undefined> {
     const on = BOOL.parse(text, false);
     if (!on.ok) return on;
-    this.#old.set(name, String(on.value));
+    this.old.set(name, String(on.value));
     return good(undefined);
   }
 
-  #setGone(name: string, text: string): ParseResult<undefined> | typeof UNKNOWN {
+  private setGone(name: string, text: string): ParseResult<undefined> | typeof UNKNOWN {
     const harmless = GONE[name]?.harmless;
     if (harmless !== undefined && !harmless.includes(text)) return UNKNOWN;
-    this.#old.set(name, text);
+    this.old.set(name, text);
     return good(undefined);
   }
 }
@@ -99,7 +99,7 @@ export class FlagSet {
 export type Arguments =
   | { readonly kind: "positional"; readonly words: readonly string[] }
   | { readonly kind: "help" }
-  | { readonly kind: "mistake"; readonly text: string };
+  | { readonly kind: "invalid"; readonly text: string };
 
 /** Sets flags from the arguments, up to the first one that is not a flag. */
 export function parseArguments(flags: FlagSet, args: readonly string[]): Arguments {
@@ -108,30 +108,30 @@ export function parseArguments(flags: FlagSet, args: readonly string[]): Argumen
     if (!arg.startsWith("-") || arg === "-") return { kind: "positional", words: args.slice(at) };
     if (arg === "--") return { kind: "positional", words: args.slice(at + 1) };
     const [, name = "", value] = /^--?([^=]*)(?:=(.*))?$/s.exec(arg) ?? [];
-    if (name === "" || name.startsWith("-")) return mistake(`bad flag syntax: ${arg}`);
+    if (name === "" || name.startsWith("-")) return usageError(`bad flag syntax: ${arg}`);
     if (name === "help" || name === "h") return { kind: "help" };
-    if (!flags.isKnown(name)) return mistake(`flag provided but not defined: -${name}${meant(name)}`);
+    if (!flags.isKnown(name)) return usageError(`flag provided but not defined: -${name}${meant(name)}`);
     const takesNext = value === undefined && !flags.isBool(name);
-    if (takesNext && at + 1 === args.length) return mistake(`flag needs an argument: -${name}`);
+    if (takesNext && at + 1 === args.length) return usageError(`flag needs an argument: -${name}`);
     const text = value ?? (takesNext ? args[++at]! : "true");
     const outcome = flags.set(name, text);
-    if (outcome === UNKNOWN) return mistake(`flag provided but not defined: -${name}`);
-    if (!outcome.ok) return mistake(objection(flags, name, text, outcome.reason));
+    if (outcome === UNKNOWN) return usageError(`flag provided but not defined: -${name}`);
+    if (!outcome.ok) return usageError(invalidValueText(flags, name, text, outcome.reason));
   }
   return { kind: "positional", words: [] };
 }
 
-/** A suggestion for people, below the original's line. */
+/** A suggestion for people, below upstream's line. */
 function meant(name: string): string {
   const nearest = nearestName(name, FLAG_NAMES);
   return nearest === undefined ? "" : `\nDid you mean --${nearest}?`;
 }
 
-function mistake(text: string): Arguments {
-  return { kind: "mistake", text };
+function usageError(text: string): Arguments {
+  return { kind: "invalid", text };
 }
 
-function objection(flags: FlagSet, name: string, text: string, reason: string): string {
+function invalidValueText(flags: FlagSet, name: string, text: string, reason: string): string {
   if (flags.isBool(name)) return `invalid boolean value ${JSON.stringify(text)} for -${name}: ${reason}`;
   return `invalid value ${JSON.stringify(text)} for flag -${name}: ${reason}`;
 }

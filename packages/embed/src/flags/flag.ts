@@ -19,8 +19,8 @@ export interface Flag<T> {
   readonly file?: string | null;
   /** Logged if the flag is set. */
   readonly warning?: string;
-  /** Why all values except the initial one are refused, for a feature of a later version. */
-  readonly refused?: string;
+  /** Why all values except the initial one are rejected, for a feature of a later version. */
+  readonly unsupported?: string;
   /** The part that is not implemented yet. A message reports it where it matters. */
   readonly partly?: string;
   /**
@@ -29,7 +29,7 @@ export interface Flag<T> {
    */
   readonly pending?: string;
   /**
-   * Why any value is accepted without effect, if the flag adjusts a part of the original that this
+   * Why any value is accepted without effect, if the flag adjusts a part of upstream that this
    * server does not have.
    */
   readonly idle?: string;

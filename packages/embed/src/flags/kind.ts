@@ -15,7 +15,7 @@ import { FeatureGates, parseFeatureGates } from "./feature-gates.ts";
 export interface Kind<T> {
   /** Reads the text of a flag or variable. `current` is the previous value. */
   parse(text: string, current: T): ParseResult<T>;
-  /** The type that the value must have in the file, in the words of the original's messages. */
+  /** The type that the value must have in the file, in the words of upstream's messages. */
   readonly fileType: FileType;
   /** Converts the file's value, which already has that type. Default: no conversion. */
   fromFile?(value: FileValue): ParseResult<T>;

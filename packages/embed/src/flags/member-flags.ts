@@ -34,22 +34,18 @@ const NO_URLS: readonly Url[] = [];
 export const MEMBER_FLAGS = {
   name: flag(STRING, DEFAULT_NAME, "Name of this member, unique in its cluster."),
   "data-dir": flag(STRING, "", "Directory of the member's data.", { shown: "NAME.etcd" }),
-  "wal-dir": flag(STRING, "", "Directory of the write-ahead log, if it shall not lie in the data directory."),
+  "wal-dir": flag(STRING, "", "Directory of the write-ahead log, to keep it outside the data directory."),
   "snapshot-count": flag(UINT64, 10_000, "Applied entries after which a snapshot file is written."),
   "heartbeat-interval": flag(UINT, 100, "Milliseconds between two heartbeats of the leader."),
   "election-timeout": flag(UINT, 1000, "Milliseconds without a leader after which an election starts."),
-  "initial-election-tick-advance": flag(
-    BOOL,
-    true,
-    "Skip most of the first wait for a leader after a start.",
-  ),
-  "listen-peer-urls": flag(URLS, DEFAULT_PEER_URLS, "Addresses on which other members are served."),
+  "initial-election-tick-advance": flag(BOOL, true, "Shorten the first election timeout after a start."),
+  "listen-peer-urls": flag(URLS, DEFAULT_PEER_URLS, "URLs on which other members are served."),
   "listen-client-urls": flag(
     URLS,
     DEFAULT_CLIENT_URLS,
-    "Addresses on which clients are served: gRPC, and HTTP unless --listen-client-http-urls is given.",
+    "URLs on which clients are served: gRPC, and HTTP unless --listen-client-http-urls is given.",
   ),
-  "listen-client-http-urls": flag(URLS, NO_URLS, "Addresses of their own for the clients' HTTP."),
+  "listen-client-http-urls": flag(URLS, NO_URLS, "Separate URLs for HTTP clients."),
   "max-snapshots": flag(UINT, 5, "Snapshot files to keep (0: all). Deprecated since 3.6.", {
     warning: "--max-snapshots is deprecated in 3.6 and will be decommissioned in 3.8.",
   }),
@@ -58,9 +54,9 @@ export const MEMBER_FLAGS = {
   "quota-backend-bytes": flag(
     INT64,
     0,
-    "Size of the database that raises the alarm NOSPACE (0: 2 GiB; negative: none).",
+    "Database size that raises the NOSPACE alarm (0: 2 GiB; negative: none).",
   ),
-  "backend-bbolt-freelist-type": flag(STRING, "map", "Form of the free list in memory, array or map.", {
+  "backend-bbolt-freelist-type": flag(STRING, "map", "Type of the in-memory freelist: array or map.", {
     idle: FREE_LIST,
   }),
   "backend-batch-interval": flag(DURATION, 0, "Longest time between two commits of the database (0: 100ms)."),
@@ -73,7 +69,7 @@ export const MEMBER_FLAGS = {
   "grpc-keepalive-timeout": flag(
     DURATION,
     20 * SECOND,
-    "Time that a client has to answer a ping (0: no limit).",
+    "Timeout of a keepalive ping to a client (0: no limit).",
   ),
   "socket-reuse-port": flag(BOOL, false, "Listen with SO_REUSEPORT (Node 22.12 or newer).", {
     file: "socket-options.reuse-port",
@@ -84,19 +80,13 @@ export const MEMBER_FLAGS = {
     idle: "every socket is opened with it",
   }),
   "enable-grpc-gateway": flag(BOOL, true, "Serve the JSON gateway."),
-  "raft-read-timeout": flag(
-    DURATION,
-    5 * SECOND,
-    "Read limit of connections between members (at least 5s).",
-    { file: null },
-  ),
-  "raft-write-timeout": flag(
-    DURATION,
-    5 * SECOND,
-    "Write limit of connections between members (at least 5s).",
-    { file: null },
-  ),
-  "feature-gates": flag(FEATURE_GATES, NO_GATES, "Features that are not settled, as NAME=true,NAME=false.", {
+  "raft-read-timeout": flag(DURATION, 5 * SECOND, "Read timeout of peer connections (at least 5s).", {
+    file: null,
+  }),
+  "raft-write-timeout": flag(DURATION, 5 * SECOND, "Write timeout of peer connections (at least 5s).", {
+    file: null,
+  }),
+  "feature-gates": flag(FEATURE_GATES, NO_GATES, "Feature gates, as NAME=true,NAME=false.", {
     since: "3.6",
   }),
 } as const;
@@ -110,10 +100,10 @@ export const TUNING_FLAGS = {
     since: "3.6",
     pending: CHECKS,
   }),
-  "compaction-batch-limit": flag(INT, 0, "Revisions that one slice of a compaction looks at (0: 1000).", {
+  "compaction-batch-limit": flag(INT, 0, "Revisions that one compaction batch examines (0: 1000).", {
     since: "3.6",
   }),
-  "compaction-sleep-interval": flag(DURATION, 0, "Pause between two slices of a compaction (0: 10ms).", {
+  "compaction-sleep-interval": flag(DURATION, 0, "Pause between compaction batches (0: 10ms).", {
     since: "3.6",
   }),
   "peer-skip-client-san-verification": flag(
@@ -136,13 +126,13 @@ export const TUNING_FLAGS = {
   "warning-apply-duration": flag(
     DURATION,
     100 * MILLISECOND,
-    "Applying a request longer than this is logged.",
+    "Log requests that take longer than this to apply.",
     { since: "3.6" },
   ),
   "bootstrap-defrag-threshold-megabytes": flag(
     UINT,
     0,
-    "Free megabytes that make the start defragment (0: never).",
+    "Defragment at startup if it frees at least this many megabytes (0: never).",
     {
       since: "3.6",
     },
@@ -158,5 +148,5 @@ export const TUNING_FLAGS = {
 
 export const UNSAFE_FLAGS = {
   "force-new-cluster": flag(BOOL, false, "Start a new cluster of one member from this member's data."),
-  "unsafe-no-fsync": flag(BOOL, false, "Never wait for the disk: acknowledged writes can be lost."),
+  "unsafe-no-fsync": flag(BOOL, false, "Disable fsync: acknowledged writes can be lost."),
 } as const;

@@ -1,33 +1,33 @@
 /** Flags for operators: profiles, metrics, logs and traces. */
 import { MILLISECOND } from "@etcd-ts/command-line";
 import { flag } from "./flag.ts";
-import { BOOL, DURATION, INT, STRING, STRINGS, URLS } from "./kind.ts";
+import { BOOL, DURATION, INT, STRING, STRINGS, UINT, URLS } from "./kind.ts";
 
 export const MONITORING_FLAGS = {
   "enable-pprof": flag(BOOL, false, "Serve profiles under /debug/pprof/."),
   metrics: flag(STRING, "basic", "Detail of the metrics: basic or extensive."),
-  "listen-metrics-urls": flag(URLS, [], "Further addresses for metrics and health."),
+  "listen-metrics-urls": flag(URLS, [], "Additional URLs for metrics and health."),
 } as const;
 
 export const LOG_FLAGS = {
-  logger: flag(STRING, "zap", "Name of the form of log lines; zap is the only one."),
+  logger: flag(STRING, "zap", "Logger implementation; only zap is accepted."),
   "log-outputs": flag(
     STRINGS,
     ["default"],
     "Where log lines go: default, stderr, stdout, systemd/journal, files.",
   ),
-  "log-level": flag(STRING, "info", "Least level of log lines: debug, info, warn, error, panic or fatal."),
-  "log-format": flag(STRING, "json", "Form of log lines: json or console.", { since: "3.6" }),
-  "enable-log-rotation": flag(BOOL, false, "Rotate the log's file."),
+  "log-level": flag(STRING, "info", "Minimum log level: debug, info, warn, error, panic or fatal."),
+  "log-format": flag(STRING, "json", "Log format: json or console.", { since: "3.6" }),
+  "enable-log-rotation": flag(BOOL, false, "Rotate the log file."),
   "log-rotation-config-json": flag(
     STRING,
     '{"maxsize": 100, "maxage": 0, "maxbackups": 0, "localtime": false, "compress": false}',
-    "When and how: megabytes, days, number of old files, local time in names, compression.",
+    "Log rotation, as JSON: megabytes, days, number of old files, local time in names, compression.",
   ),
   "warning-unary-request-duration": flag(
     DURATION,
     300 * MILLISECOND,
-    "Requests longer than this are logged.",
+    "Log unary requests that take longer than this.",
     {
       since: "3.6",
     },
@@ -42,8 +42,8 @@ export const TRACING_FLAGS = {
   "distributed-tracing-service-name": flag(STRING, "etcd", "Name of the service in traces.", {
     since: "3.6",
   }),
-  "distributed-tracing-instance-id": flag(STRING, "", "Id of this member in traces.", { since: "3.6" }),
-  "distributed-tracing-sampling-rate": flag(INT, 0, "Traces begun here, per million requests.", {
+  "distributed-tracing-instance-id": flag(STRING, "", "ID of this member in traces.", { since: "3.6" }),
+  "distributed-tracing-sampling-rate": flag(INT, 0, "Traces sampled per million requests.", {
     since: "3.6",
   }),
 } as const;
@@ -58,4 +58,27 @@ export const GENERAL_FLAGS = {
     },
   ),
   version: flag(BOOL, false, "Print the version and exit.", { file: null }),
+} as const;
+
+/**
+ * Flags that only this server has. Upstream rejects them on its command line, but ignores them
+ * as variables and as keys of the configuration file. Operators who may return to upstream can
+ * set them there.
+ */
+export const OWN_FLAGS = {
+  "values-in-memory-megabytes": flag(
+    UINT,
+    0,
+    "Megabytes of current values that are held in memory; others are read from the database (0: half of the memory above 384 MB).",
+  ),
+  "client-memory-megabytes": flag(
+    UINT,
+    0,
+    "Megabytes of requests and unsent responses held for clients; above it, the connection with the largest and oldest backlog is closed (0: an eighth of the memory, from 64 to 1024).",
+  ),
+  "audit-log-file": flag(
+    STRING,
+    "",
+    "Audit log: one line per call with user, address, keys and result (empty: disabled). Rotated by --log-rotation-config-json.",
+  ),
 } as const;

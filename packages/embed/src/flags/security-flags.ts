@@ -7,9 +7,9 @@ const PEER = "peer-transport-security";
 const NONE: readonly string[] = [];
 
 export const SECURITY_FLAGS = {
-  "cert-file": flag(STRING, "", "Certificate for clients.", { file: `${CLIENT}.cert-file` }),
+  "cert-file": flag(STRING, "", "TLS certificate presented to clients.", { file: `${CLIENT}.cert-file` }),
   "key-file": flag(STRING, "", "Key for clients.", { file: `${CLIENT}.key-file` }),
-  "client-cert-auth": flag(BOOL, false, "Ask clients for a certificate.", {
+  "client-cert-auth": flag(BOOL, false, "Require a client certificate signed by a trusted CA.", {
     file: `${CLIENT}.client-cert-auth`,
   }),
   "client-cert-file": flag(STRING, "", "Certificate for this member's own requests to its gateway.", {
@@ -20,7 +20,7 @@ export const SECURITY_FLAGS = {
     file: `${CLIENT}.client-key-file`,
     idle: "the gateway calls the server without a connection",
   }),
-  "client-crl-file": flag(STRING, "", "Revoked certificates of clients.", {
+  "client-crl-file": flag(STRING, "", "Certificate revocation list for clients.", {
     file: null,
   }),
   "client-cert-allowed-hostname": flag(
@@ -31,15 +31,15 @@ export const SECURITY_FLAGS = {
       file: `${CLIENT}.allowed-hostname`,
     },
   ),
-  "trusted-ca-file": flag(STRING, "", "Certificates that clients' certificates must descend from.", {
+  "trusted-ca-file": flag(STRING, "", "CA bundle for verifying client certificates.", {
     file: `${CLIENT}.trusted-ca-file`,
   }),
-  "auto-tls": flag(BOOL, false, "Make a certificate for clients.", {
+  "auto-tls": flag(BOOL, false, "Generate a self-signed certificate for clients.", {
     file: `${CLIENT}.auto-tls`,
   }),
-  "peer-cert-file": flag(STRING, "", "Certificate for peers.", { file: `${PEER}.cert-file` }),
+  "peer-cert-file": flag(STRING, "", "TLS certificate presented to peers.", { file: `${PEER}.cert-file` }),
   "peer-key-file": flag(STRING, "", "Key for peers.", { file: `${PEER}.key-file` }),
-  "peer-client-cert-auth": flag(BOOL, false, "Ask peers for a certificate.", {
+  "peer-client-cert-auth": flag(BOOL, false, "Require a peer certificate signed by a trusted CA.", {
     file: `${PEER}.client-cert-auth`,
   }),
   "peer-client-cert-file": flag(STRING, "", "Certificate for requests to peers.", {
@@ -48,7 +48,7 @@ export const SECURITY_FLAGS = {
   "peer-client-key-file": flag(STRING, "", "Key for them.", {
     file: `${PEER}.client-key-file`,
   }),
-  "peer-trusted-ca-file": flag(STRING, "", "Certificates that peers' certificates must descend from.", {
+  "peer-trusted-ca-file": flag(STRING, "", "CA bundle for verifying peer certificates.", {
     file: `${PEER}.trusted-ca-file`,
   }),
   "peer-cert-allowed-cn": flag(STRINGS, NONE, "Common names of peers' certificates that are accepted.", {
@@ -57,26 +57,22 @@ export const SECURITY_FLAGS = {
   "peer-cert-allowed-hostname": flag(STRINGS, NONE, "Host names of peers' certificates that are accepted.", {
     file: `${PEER}.allowed-hostname`,
   }),
-  "peer-auto-tls": flag(BOOL, false, "Make a certificate for peers.", {
+  "peer-auto-tls": flag(BOOL, false, "Generate a self-signed certificate for peers.", {
     file: `${PEER}.auto-tls`,
   }),
-  "self-signed-cert-validity": flag(UINT, 1, "Years for which certificates made here are valid."),
-  "peer-crl-file": flag(STRING, "", "Revoked certificates of peers.", { file: null }),
+  "self-signed-cert-validity": flag(UINT, 1, "Years for which self-signed certificates are valid."),
+  "peer-crl-file": flag(STRING, "", "Certificate revocation list for peers.", { file: null }),
   "cipher-suites": flag(STRINGS, NONE, "Cipher suites of TLS 1.2 to offer."),
-  cors: flag(ORIGINS, ["*"], "Origins that browsers may come from."),
-  "host-whitelist": flag(
-    STRINGS_IN_ONE,
-    ["*"],
-    "Host names that HTTP requests may name while there is no TLS.",
-  ),
+  cors: flag(ORIGINS, ["*"], "Allowed CORS origins."),
+  "host-whitelist": flag(STRINGS_IN_ONE, ["*"], "Allowed Host headers of HTTP requests without TLS."),
   "tls-min-version": flag(STRING, "TLS1.2", "Lowest version of TLS: TLS1.2 or TLS1.3."),
   "tls-max-version": flag(STRING, "", "Highest version of TLS: TLS1.2 or TLS1.3."),
 } as const;
 
 export const AUTH_FLAGS = {
-  "auth-token": flag(STRING, "simple", "Kind of tokens: simple, or jwt with its options."),
-  "bcrypt-cost": flag(UINT, 10, "Cost of a password's hash, 4 to 31."),
-  "auth-token-ttl": flag(UINT, 300, "Seconds that a simple token lives."),
+  "auth-token": flag(STRING, "simple", "Auth token type: simple, or jwt with its options."),
+  "bcrypt-cost": flag(UINT, 10, "Bcrypt cost of password hashes, 4 to 31."),
+  "auth-token-ttl": flag(UINT, 300, "TTL of simple tokens, in seconds."),
 } as const;
 
 /** Settings in the file for which there is no flag. */

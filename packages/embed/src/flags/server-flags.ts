@@ -5,8 +5,7 @@
 import { CLUSTER_FLAGS } from "./cluster-flags.ts";
 import type { Flag } from "./flag.ts";
 import { MEMBER_FLAGS, TUNING_FLAGS, UNSAFE_FLAGS } from "./member-flags.ts";
-import { GENERAL_FLAGS, LOG_FLAGS, MONITORING_FLAGS, TRACING_FLAGS } from "./operation-flags.ts";
-import { OWN_FLAGS } from "./own-flags.ts";
+import { GENERAL_FLAGS, LOG_FLAGS, MONITORING_FLAGS, OWN_FLAGS, TRACING_FLAGS } from "./operation-flags.ts";
 import { AUTH_FLAGS, FILE_SETTINGS, SECURITY_FLAGS } from "./security-flags.ts";
 
 export const SERVER_FLAGS = {

@@ -39,7 +39,7 @@ describe("durations", () => {
     for (const [text, expected] of table) assert.equal(valueIn(parseDuration(text)), expected, text);
   });
 
-  test("that are none are refused with the reason", () => {
+  test("that are invalid are rejected with the reason", () => {
     assert.equal(reasonOf(parseDuration("x")), 'time: invalid duration "x"');
     assert.equal(reasonOf(parseDuration("")), 'time: invalid duration ""');
     assert.equal(reasonOf(parseDuration("5")), 'time: missing unit in duration "5"');
@@ -78,7 +78,7 @@ describe("numbers and truth values", () => {
     for (const [text, expected] of Object.entries(table)) assert.equal(valueIn(uint64(text)), expected, text);
   });
 
-  test("that are none, or too large, are refused", () => {
+  test("that are invalid or too large are rejected", () => {
     for (const text of ["", "x", "-1", "+1", "1e3", "09", "1__0", "_1", " 1", "0x"]) {
       assert.equal(reasonOf(uint64(text)), "parse error", text);
     }
@@ -102,7 +102,7 @@ describe("addresses", () => {
     assert.deepEqual(texts("http://[::1]:1,http://127.0.0.1:"), ["http://127.0.0.1:", "http://[::1]:1"]);
   });
 
-  test("that are none are refused with the reason", () => {
+  test("that are invalid are rejected with the reason", () => {
     const table = {
       nonsense: "URL scheme must be http, https, unix, or unixs: nonsense",
       "localhost:2379": "URL scheme must be http, https, unix, or unixs: localhost:2379",
@@ -144,7 +144,7 @@ describe("feature gates", () => {
     assert.equal(String(gates), "AllAlpha=true,AllBeta=false,CompactHashCheck=false");
   });
 
-  test("that are none are refused with the reason", () => {
+  test("that are invalid are rejected with the reason", () => {
     assert.equal(reasonOf(parseFeatureGates("A")), "missing bool value for A");
     assert.equal(reasonOf(parseFeatureGates("A=true")), "unrecognized feature gate: A");
     assert.equal(

@@ -8,9 +8,8 @@ import { showInitialCluster, validateInitialCluster } from "@etcd-ts/command-lin
 import { findCluster, type JoinedCluster } from "@etcd-ts/peer";
 import { computeMemberId } from "@etcd-ts/server";
 import type { Config } from "../config/config.ts";
-import { logStartFailure, type StartObjection } from "../config/start-checks.ts";
-import { ToldFailure } from "../told-failure.ts";
-import { peerConnectingOf } from "./peer-connecting.ts";
+import { LoggedStartError, logStartFailure, type StartFailure } from "../config/start-checks.ts";
+import { peerDialOptions } from "./peer-dial-options.ts";
 
 /** Fills in `initialCluster`. With a discovery service, it lists only this member at first. */
 export async function withInitialCluster(config: Config, log: Logger): Promise<Config> {
@@ -33,7 +32,7 @@ export async function bootstrap(
 ): Promise<{ config: Config; found: JoinedCluster | undefined }> {
   const config =
     given.discoveryEndpoints.length > 0 ? { ...given, initialCluster: await discover(given, log) } : given;
-  const found = await findCluster(config, peerConnectingOf(config, log), log);
+  const found = await findCluster(config, peerDialOptions(config, log), log);
   if (found !== undefined && "reason" in found) failStart(found, log);
   return { config, found };
 }
@@ -58,7 +57,7 @@ async function discover(config: Config, log: Logger): Promise<string> {
       error,
     });
     log.warn(HERE, "do not reuse discovery token; generate a new one to bootstrap a cluster");
-    throw new ToldFailure(error);
+    throw new LoggedStartError(error);
   }
   const initialCluster = showInitialCluster(cluster.value);
   const error = validateInitialCluster(cluster.value, config.name);
@@ -70,7 +69,7 @@ async function discover(config: Config, log: Logger): Promise<string> {
 }
 
 /** Logs why the member cannot start, and throws. */
-export function failStart(objection: StartObjection, log: Logger): never {
-  logStartFailure(log, objection);
-  throw new ToldFailure(objection.reason);
+export function failStart(problem: StartFailure, log: Logger): never {
+  logStartFailure(log, problem);
+  throw new LoggedStartError(problem.reason);
 }

@@ -1,6 +1,6 @@
 /**
- * Carries out the core's orders for index checkpoints. Each checkpoint has its own thread, from the
- * first block to the end. Failures are logged, and have no other effect.
+ * Executes the core's commands for index checkpoints. Each checkpoint has its own thread, from
+ * the first block to the end. Failures are logged, and have no other effect.
  */
 
 import { HERE, type Logger } from "@etcd-ts/base";

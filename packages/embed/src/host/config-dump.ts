@@ -1,6 +1,6 @@
 /**
- * The configuration in the log line "starting an etcd server": the original's fields in the
- * original's order.
+ * The configuration in the log line "starting an etcd server": upstream's fields in
+ * upstream's order.
  */
 
 import { availableParallelism } from "node:os";

@@ -1,7 +1,7 @@
 /**
- * Connects the database's threads to the member's host: their answers become events of the member.
- * If a thread fails, it notifies its listener itself. The member then ends, and needs no more
- * answers.
+ * Connects the database's threads to the member's host: their responses become events of the
+ * member. If a thread fails, it notifies its listener itself. The member then ends, and needs no
+ * more responses.
  */
 
 import { makeIndex, removeCheckpoint } from "@etcd-ts/mvcc";
@@ -56,7 +56,7 @@ export class ThreadedDatabase implements DatabasePort {
         this.snapshots.set(order.job, reader.snapshot(order.root));
         return;
       case "next-piece":
-        this.nextPiece(order.job, order.bytesMax);
+        this.nextChunk(order.job, order.bytesMax);
         return;
       case "end-snapshot":
         this.snapshots.get(order.job)?.end();
@@ -82,9 +82,9 @@ export class ThreadedDatabase implements DatabasePort {
     const { directory, threads } = this;
     const disk = new RealDisk();
     removeCheckpoint(disk, directory.checkpoint);
-    const folder = new Snapshotter(disk, directory.snap);
-    const opened = await threads.replace(folder.databasePath(index));
-    folder.releaseDatabases(index);
+    const snapshotter = new Snapshotter(disk, directory.snap);
+    const opened = await threads.replace(snapshotter.databasePath(index));
+    snapshotter.releaseDatabases(index);
     const keys = await makeIndex(indexDemandOf(opened, hashSeed));
     this.tell({ kind: "database-received", received: { index, opened, keys } });
   }
@@ -97,7 +97,7 @@ export class ThreadedDatabase implements DatabasePort {
     this.threads.defragment().then((failure) => this.tell({ kind: "defragmented", job, failure }), ignore);
   }
 
-  private nextPiece(job: number, bytesMax: number): void {
+  private nextChunk(job: number, bytesMax: number): void {
     const reading = this.snapshots.get(job);
     reading?.next(bytesMax).then((piece) => this.tell({ kind: "snapshot-piece", job, piece }), ignore);
   }

@@ -13,17 +13,15 @@ import {
   type SnapshotPort,
 } from "@etcd-ts/server";
 import { WalThread } from "@etcd-ts/storage";
-import type { Config } from "../config/config.ts";
-import { effective } from "../config/config.ts";
+import { type Config, effective } from "../config/config.ts";
 import { CheckpointFile } from "./checkpoint-file.ts";
+import { loopClock, type TurnClock } from "./clock.ts";
 import type { DatabaseListener } from "./database.ts";
 import { ThreadedDatabase } from "./database-port.ts";
-import { loopClock } from "./loop-clock.ts";
 import type { OpenedMember } from "./open-member.ts";
-import { peerConnectingOf } from "./peer-connecting.ts";
+import { peerDialOptions } from "./peer-dial-options.ts";
 import { milliseconds } from "./server-config.ts";
 import { SnapshotFiles } from "./snapshot-files.ts";
-import type { TurnClock } from "./turn-clock.ts";
 import { warmValues } from "./warm-values.ts";
 
 export interface HostedMemberOptions {
@@ -116,8 +114,8 @@ export class HostedMember {
   }
 
   /**
-   * Answers all waiting callers, brings log and database into the state that makes the next start
-   * quick, and closes both.
+   * Responds to all waiting callers, brings log and database into the state that makes the next
+   * start quick, and closes both.
    */
   async stop(): Promise<void> {
     await new Promise<void>((resolve) => this.host.stop(resolve));
@@ -131,7 +129,7 @@ function networkOf(
   { config, log, found, onRemoved }: HostedMemberOptions,
 ): PeerNetwork {
   return new PeerNetwork({
-    connecting: peerConnectingOf(config, log),
+    connecting: peerDialOptions(config, log),
     peerUrls: config.initialAdvertisePeerUrls.map(({ text }) => text),
     readTimeoutMs: milliseconds(effective(config).raftReadTimeout),
     log,

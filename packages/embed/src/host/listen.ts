@@ -15,13 +15,12 @@ import {
   PortListener,
   type PortOptions,
 } from "@etcd-ts/grpc";
-import type { ServerIdentity } from "@etcd-ts/tls";
-import { TlsAcceptor } from "@etcd-ts/tls";
+import { type ServerIdentity, TlsAcceptor } from "@etcd-ts/tls";
 import type { Config } from "../config/config.ts";
 import { clientIdentity } from "../config/tls-identities.ts";
 import type { ClientHttp, HttpService } from "../http/client-http.ts";
-import type { ConnectionRoom } from "./connection-room.ts";
-import { boundUrl, openSocket } from "./listening.ts";
+import type { ConnectionLimits } from "./connection-limits.ts";
+import { boundUrl, openSocket } from "./open-socket.ts";
 
 /** The URLs with the same address, and its socket. */
 interface OpenAddress {
@@ -66,7 +65,7 @@ export interface ListenerParts {
   readonly config: Config;
   readonly log: Logger;
   readonly sockets: ClientSockets;
-  readonly room: ConnectionRoom;
+  readonly limits: ConnectionLimits;
   readonly server: GrpcServer;
   readonly http: ClientHttp;
 }
@@ -90,18 +89,18 @@ export class ClientListeners {
 
   /** Metrics are available before clients are served. */
   serveMetrics(): void {
-    const { sockets, http, log, room } = this.parts;
+    const { sockets, http, log, limits } = this.parts;
     for (const address of sockets.metrics) {
-      this.serve(address, "http", http.metrics, room.metricsMax);
+      this.serve(address, "http", http.metrics, limits.metricsMax);
       log.info(HERE, "serving metrics", { address: address.urls[0]!.text });
     }
   }
 
   serveClients(): void {
-    const { sockets, http, room } = this.parts;
+    const { sockets, http, limits } = this.parts;
     const traffic = sockets.http.length > 0 ? "grpc" : "grpc+http";
-    for (const address of sockets.clients) this.serve(address, traffic, http.clients, room.clientsMax);
-    for (const address of sockets.http) this.serve(address, "http", http.clients, room.clientsMax);
+    for (const address of sockets.clients) this.serve(address, traffic, http.clients, limits.clientsMax);
+    for (const address of sockets.http) this.serve(address, "http", http.clients, limits.clientsMax);
   }
 
   /** Accepts no new connections. */
@@ -117,7 +116,7 @@ export class ClientListeners {
   ): void {
     const plain = urls.some((url) => !isTls(url)) ? this.plainHandlers(traffic, service) : undefined;
     const tls = urls.some(isTls) ? this.tlsHandlers(traffic, service) : undefined;
-    const { count } = this.parts.room;
+    const { count } = this.parts.limits;
     this.listeners.push(new PortListener(socket, { plain, tls, count, connectionsMax }));
   }
 

@@ -36,9 +36,8 @@ import {
   walExists,
 } from "@etcd-ts/storage";
 import { type DatabaseListener, DatabaseThreads } from "./database.ts";
-import { DirectoryWait } from "./directory-wait.ts";
 import { StartCheckpoint } from "./start-checkpoint.ts";
-import type { StartLines } from "./start-lines.ts";
+import type { StartLogger } from "./start-logger.ts";
 
 export interface MemberConfig extends MemberSettings, Omit<LogSettings, "wal"> {
   readonly dataDir: string;
@@ -84,14 +83,14 @@ export async function openMember(
   config: MemberConfig,
   listener: DatabaseListener,
   logger: Logger,
-  lines: StartLines,
+  startLogger: StartLogger,
 ): Promise<OpenedMember> {
   const disk = new RealDisk();
   const directory = dataDirectory(config.dataDir, config.walDir);
   prepareDataDirectory(disk, directory);
   let checkpoint = new StartCheckpoint(disk, directory.checkpoint, config.random.uint32(), logger);
-  const hold = new DirectoryWait(lines, directory.database);
-  const storage = await openStorage(disk, directory, config, listener, lines, hold);
+  const hold = new DirectoryWait(startLogger, directory.database);
+  const storage = await openStorage(disk, directory, config, listener, startLogger, hold);
   const { isNew, takeOver, database, isReceived, walThread } = storage;
   const log =
     config.forcesNewCluster && !isNew
@@ -102,7 +101,7 @@ export async function openMember(
     checkpoint.abandon();
     checkpoint = new StartCheckpoint(disk, directory.checkpoint, config.random.uint32(), logger);
   }
-  tell(logger, log);
+  logRepair(logger, log);
   new Snapshotter(disk, directory.snap).removeLeftovers();
   const settings = { ...config, databasePath: directory.database };
   const { nodeId: memberId, clusterId } = log.metadata;
@@ -112,10 +111,10 @@ export async function openMember(
     await database.reader.load(database.opened, (chunk) => restore.addRecords(chunk));
   // Starts the reader thread early, because the member will need it soon.
   database.reader.begin();
-  lines.restored(isNew, log, database.opened, restore.membership, restore.backend);
+  startLogger.restored(isNew, log, database.opened, restore.membership, restore.backend);
   const member = startMember(settings, log, takeOver, restore.finish(ready));
   if (isNew) member.applyFirst();
-  lines.memberMade(member, log);
+  startLogger.memberCreated(member, log);
   return {
     member,
     memberId,
@@ -137,14 +136,14 @@ async function openStorage(
   directory: DataDirectory,
   config: MemberConfig,
   listener: DatabaseListener,
-  lines: StartLines,
+  startLogger: StartLogger,
   hold: DirectoryWait,
 ): Promise<OpenedStorage> {
   const path = directory.database;
   const open = async (received?: string) => {
     const beganAtMs = performance.now();
     const sizeBefore = statSync(path, { throwIfNoEntry: false })?.size ?? 0;
-    lines.databaseOpening(path);
+    startLogger.databaseOpening(path);
     const { unsafeNoFsync, defragmentBytesMin } = config;
     const onWait = () => {
       hold.begin();
@@ -153,10 +152,10 @@ async function openStorage(
     const options = { path, sync: !unsafeNoFsync, onWait, defragmentBytesMin, received };
     const database = await DatabaseThreads.open(options, listener);
     hold.end();
-    lines.databaseOpened(path, performance.now() - beganAtMs);
+    startLogger.databaseOpened(path, performance.now() - beganAtMs);
     const { size, sizeInUse } = database.opened;
     if (defragmentBytesMin > 0 && size >= sizeBefore)
-      lines.defragmentationSkipped({ bytes: size, bytesInUse: sizeInUse }, defragmentBytesMin);
+      startLogger.defragmentationSkipped({ bytes: size, bytesInUse: sizeInUse }, defragmentBytesMin);
     return database;
   };
   const settings = { ...config, wal: { segmentsMax: config.walsMax, syncs: !config.unsafeNoFsync } };
@@ -183,11 +182,43 @@ async function openStorage(
   };
 }
 
-function tell(logger: Logger, { repair }: MemberLog): void {
+function logRepair(logger: Logger, { repair }: MemberLog): void {
   if (repair !== undefined)
     logger.warn(HERE, "repaired WAL: its last record was torn, and has been cut off", {
       path: repair.segment,
       offset: repair.offset,
       copy: repair.copy,
     });
+}
+
+const LOG_AGAIN_MS = 10_000;
+
+/**
+ * Waits while another process has the data directory locked, for as long as it takes. It is logged
+ * at once, and after ten seconds with upstream's line. Everything that was read from the
+ * directory before must be read again.
+ */
+class DirectoryWait {
+  hasWaited = false;
+  private readonly startLogger: StartLogger;
+  private readonly path: string;
+  private timer: NodeJS.Timeout | undefined;
+
+  /** `path` is that of the database, whose lock protects the whole directory. */
+  constructor(startLogger: StartLogger, path: string) {
+    this.startLogger = startLogger;
+    this.path = path;
+  }
+
+  begin(): void {
+    this.hasWaited = true;
+    this.startLogger.directoryInUse(this.path);
+    const beganAtMs = performance.now();
+    const warn = () => this.startLogger.directoryStillInUse(this.path, performance.now() - beganAtMs);
+    this.timer = setTimeout(warn, LOG_AGAIN_MS);
+  }
+
+  end(): void {
+    clearTimeout(this.timer);
+  }
 }

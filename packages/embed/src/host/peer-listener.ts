@@ -6,13 +6,12 @@
 import { errorMessage, HERE, isTls, type Logger, type Url } from "@etcd-ts/base";
 import { type ConnectionHandler, type ListeningSocket, PortListener } from "@etcd-ts/grpc";
 import type { Http1Server } from "@etcd-ts/http1";
-import type { ServerIdentity } from "@etcd-ts/tls";
-import { TlsAcceptor } from "@etcd-ts/tls";
+import { type ServerIdentity, TlsAcceptor } from "@etcd-ts/tls";
 import type { Config } from "../config/config.ts";
+import { LoggedStartError } from "../config/start-checks.ts";
 import { peerIdentity } from "../config/tls-identities.ts";
-import { ToldFailure } from "../told-failure.ts";
-import type { ConnectionRoom } from "./connection-room.ts";
-import { boundUrl, openSocket } from "./listening.ts";
+import type { ConnectionLimits } from "./connection-limits.ts";
+import { boundUrl, openSocket } from "./open-socket.ts";
 
 export class PeerListeners {
   private readonly config: Config;
@@ -32,7 +31,7 @@ export class PeerListeners {
       const error = errorMessage(reason);
       log.error(HERE, "creating peer listener failed", { error });
       log.fatal(HERE, "discovery failed", { error });
-      throw new ToldFailure(error);
+      throw new LoggedStartError(error);
     }
   }
 
@@ -47,7 +46,7 @@ export class PeerListeners {
     return this.config.listenPeerUrls.map((url, i) => boundUrl(url, this.sockets[i]!));
   }
 
-  serve(http: Http1Server, { count, membersMax }: ConnectionRoom): void {
+  serve(http: Http1Server, { count, membersMax }: ConnectionLimits): void {
     const { identity, log } = this;
     const onHttp1: ConnectionHandler = (socket, bytes) => http.accept(socket, bytes);
     this.http = http;

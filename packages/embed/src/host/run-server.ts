@@ -8,32 +8,31 @@
 
 import { join } from "node:path";
 import { ByteBudget, errorMessage, HERE, type Logger } from "@etcd-ts/base";
+import { MILLISECOND } from "@etcd-ts/command-line";
 import { GrpcServer } from "@etcd-ts/grpc";
+import { nowMicros } from "@etcd-ts/logging";
 import { peerHttp } from "@etcd-ts/peer";
-import { addMethods, type Member, methodTable, Passwords } from "@etcd-ts/server";
+import { addMethods, isExactFor, type Member, methodTable, Passwords, SlowRequests } from "@etcd-ts/server";
 import { auditOf } from "../audit/audit.ts";
 import { bcryptCostOf, loginsOf } from "../auth/logins.ts";
 import { PasswordThread } from "../auth/password-thread.ts";
 import { type Config, effective } from "../config/config.ts";
 import { checkPermission, type DirKind, identifyDataDir } from "../config/data-dir.ts";
-import { reusePortReason, startObjection } from "../config/start-checks.ts";
+import { checkStart, LoggedStartError, reusePortReason } from "../config/start-checks.ts";
 import { ClientHttp } from "../http/client-http.ts";
 import { fileDescriptorLimit } from "../http/debug-vars.ts";
-import { ToldFailure } from "../told-failure.ts";
-import { allOf } from "../tracing/all-tracers.ts";
-import { tracingOf } from "../tracing/tracing.ts";
+import { allOf, tracingOf } from "../tracing/tracing.ts";
 import { bootstrap, failStart, withInitialCluster } from "./bootstrap.ts";
-import { connectionRoom, DESCRIPTORS_LEFT_BY_CLIENTS } from "./connection-room.ts";
+import { TurnClock } from "./clock.ts";
+import { connectionLimits, DESCRIPTORS_LEFT_BY_CLIENTS } from "./connection-limits.ts";
 import { DatabaseEvents, HostedMember } from "./hosted-member.ts";
 import { ClientListeners, ClientSockets, type ListenerParts } from "./listen.ts";
-import { clientBytesOf, memoryOfProcess } from "./memory-share.ts";
+import { clientBytesOf, memoryOfProcess } from "./memory-limits.ts";
 import { openMember } from "./open-member.ts";
 import { PeerListeners } from "./peer-listener.ts";
 import { memberConfigOf, milliseconds } from "./server-config.ts";
-import { slowRequestsOf } from "./slow-requests-of.ts";
-import { StartLines } from "./start-lines.ts";
+import { StartLogger } from "./start-logger.ts";
 import { stopServer } from "./stop-server.ts";
-import { TurnClock } from "./turn-clock.ts";
 
 /** How much longer than `--max-request-bytes` an encoded message can be. */
 const REQUEST_OVERHEAD_BYTES = 512 * 1024;
@@ -65,12 +64,12 @@ export interface ServerHooks {
 /** Resolves when clients are served. */
 export async function runServer(requested: Config, log: Logger, hooks: ServerHooks): Promise<RunningServer> {
   const { onFatal, onRemoved, onDirectoryLocked } = hooks;
-  const { kind, peers, room, sockets } = await openListeners(requested, log);
+  const { kind, peers, limits, sockets } = await openListeners(requested, log);
   const bound = { ...requested, ...sockets.urls, listenPeerUrls: peers.urls };
   const given = (await hooks.onBound?.(bound)) ?? bound;
   const listed = kind === "empty" ? await withInitialCluster(given, log) : given;
-  const lines = new StartLines(log, listed);
-  lines.starting(kind);
+  const startLogger = new StartLogger(log, listed);
+  startLogger.starting(kind);
   const { config, found } =
     kind === "empty" ? await bootstrap(listed, log) : { config: listed, found: undefined };
   const audit = auditOf(config, log, onFatal);
@@ -80,7 +79,7 @@ export async function runServer(requested: Config, log: Logger, hooks: ServerHoo
   const slow = slowRequestsOf(config, log, clock);
   const memberConfig = { ...memberConfigOf(config, log, found), slow, logins, clock, onDirectoryLocked };
   const events = new DatabaseEvents(onFatal);
-  const opened = await openMember(memberConfig, events, log, lines);
+  const opened = await openMember(memberConfig, events, log, startLogger);
   const { member } = opened;
   const tracing = tracingOf(config, log);
   const budget = new ByteBudget(clientBytesOf(config.clientMemoryMegabytes, memoryOfProcess()));
@@ -94,7 +93,7 @@ export async function runServer(requested: Config, log: Logger, hooks: ServerHoo
     slowCallMonitor: slow,
     tracer: allOf([tracing?.tracer, audit?.trail]),
     onTurnEnd: () => host.endTurn(),
-    onUnexpected: (error) => tellFault(log, error),
+    onUnexpected: (error) => logFailure(log, error),
   });
   const expectTurnEnd = () => server.expectTurnEnd();
   const host = new HostedMember(opened, events, {
@@ -110,7 +109,7 @@ export async function runServer(requested: Config, log: Logger, hooks: ServerHoo
   });
   const passwordThread = new PasswordThread({
     cost: bcryptCost,
-    beforeAnswer: expectTurnEnd,
+    beforeResult: expectTurnEnd,
     onFailure: ({ message }) => log.error(HERE, "the thread for passwords has failed", { error: message }),
   });
   const services = {
@@ -121,7 +120,7 @@ export async function runServer(requested: Config, log: Logger, hooks: ServerHoo
   };
   addMethods(server, methodTable(services), services);
   const http = new ClientHttp({ config, log, member, server, budget, expectTurnEnd });
-  const listeners = clientListeners({ config, log, sockets, room, server, http });
+  const listeners = clientListeners({ config, log, sockets, limits, server, http });
   const { clusterId } = opened;
   const snapDirectory = opened.directory.snap;
   const forPeers = { member, clusterId, network: host.network, snapDirectory, log, expectTurnEnd };
@@ -130,15 +129,15 @@ export async function runServer(requested: Config, log: Logger, hooks: ServerHoo
   const { raftReadTimeout, raftWriteTimeout } = effective(config);
   const idleTimeoutMs = milliseconds(Math.max(raftReadTimeout, raftWriteTimeout));
   const { onUnexpected } = server.options;
-  peers.serve(peerHttp(forPeers, { budget, onUnexpected, idleTimeoutMs }), room);
-  lines.running(member, opened.directory);
+  peers.serve(peerHttp(forPeers, { budget, onUnexpected, idleTimeoutMs }), limits);
+  startLogger.running(member, opened.directory);
   listeners.serveMetrics();
   await host.whenPublished();
-  lines.published(member, opened.clusterId);
+  startLogger.published(member, opened.clusterId);
   listeners.serveClients();
-  lines.ready();
+  startLogger.ready();
   hooks.onReady?.();
-  lines.serving();
+  startLogger.serving();
   if (opened.isCold) host.warmValues();
   if (member.auth.enabled) passwordThread.begin();
   const parts = { config, log, server, listeners, http, host, member, peers, passwordThread, tracing, audit };
@@ -147,24 +146,24 @@ export async function runServer(requested: Config, log: Logger, hooks: ServerHoo
 
 /** Checks the configuration and binds all addresses, before the member's data is opened. */
 async function openListeners(config: Config, log: Logger) {
-  const lines = new StartLines(log, config);
-  const kind = inspectDirectory(config, log, lines);
-  lines.peerListeners();
+  const startLogger = new StartLogger(log, config);
+  const kind = inspectDirectory(config, log, startLogger);
+  startLogger.peerListeners();
   const error = reusePortReason(config, process.versions.node);
   if (error !== undefined) log.warn(HERE, "listening without SO_REUSEPORT", { error });
-  const objection = startObjection(config, kind === "empty");
-  if (objection !== undefined) failStart(objection, log);
+  const problem = checkStart(config, kind === "empty");
+  if (problem !== undefined) failStart(problem, log);
   const peers = await PeerListeners.open(config, log);
-  lines.clientListeners();
-  const room = connectionRoom(descriptorLimit(log));
-  return { kind, peers, room, sockets: await ClientSockets.open(config) };
+  startLogger.clientListeners();
+  const limits = connectionLimits(descriptorLimit(log));
+  return { kind, peers, limits, sockets: await ClientSockets.open(config) };
 }
 
 /**
  * Logs a bug in this server that a client's request has triggered. Only that call or its connection
  * has failed.
  */
-function tellFault(log: Logger, error: unknown): void {
+function logFailure(log: Logger, error: unknown): void {
   log.error(HERE, "a client's request met a fault of this server", {
     error: errorMessage(error),
     stacktrace: error instanceof Error ? error.stack : undefined,
@@ -172,10 +171,10 @@ function tellFault(log: Logger, error: unknown): void {
 }
 
 /** Checks the data directory. Reasons against a start are logged. */
-function inspectDirectory(config: Config, log: Logger, lines: StartLines): DirKind {
+function inspectDirectory(config: Config, log: Logger, startLogger: StartLogger): DirKind {
   const kind = identifyDataDir(config.dataDir, log);
-  if (kind === undefined) throw new ToldFailure(`${config.dataDir} cannot be used as a data directory`);
-  lines.dataDirectory(kind);
+  if (kind === undefined) throw new LoggedStartError(`${config.dataDir} cannot be used as a data directory`);
+  startLogger.dataDirectory(kind);
   checkPermission(config.dataDir, log);
   checkPermission(join(config.dataDir, "member"), log);
   return kind;
@@ -188,7 +187,7 @@ function descriptorLimit(log: Logger): number {
   if (limit === 0 || limit > least) return limit;
   const reason = "file descriptor limit of etcd process is too low; please set higher";
   log.fatal(HERE, reason, { limit, "recommended-limit": least });
-  throw new ToldFailure(reason);
+  throw new LoggedStartError(reason);
 }
 
 function clientListeners(parts: ListenerParts): ClientListeners {
@@ -199,4 +198,21 @@ function clientListeners(parts: ListenerParts): ClientListeners {
     if (parts.config.enableGrpcGateway) parts.log.error(HERE, "registerGateway failed", { error });
     throw reason;
   }
+}
+
+/** Creates the log of slow requests, with a clock that is as precise as its limits need. */
+function slowRequestsOf(config: Config, log: Logger, clock: TurnClock): SlowRequests {
+  const limits = {
+    applyMs: config.warningApplyDuration / MILLISECOND,
+    unaryMs: config.warningUnaryRequestDuration / MILLISECOND,
+  };
+  const nowMs = isExactFor(limits) ? () => performance.now() : () => clock.turnMs();
+  return new SlowRequests(log, limits, nowMs, timeBefore);
+}
+
+/** In UTC, with microseconds. */
+function timeBefore(ms: number): string {
+  const micros = nowMicros() - Math.round(ms * 1000);
+  const head = new Date(micros / 1000).toISOString().slice(0, -"000Z".length);
+  return `${head}${String(micros % 1_000_000).padStart(6, "0")}Z`;
 }

@@ -7,7 +7,7 @@ import { CHECKPOINT_PACE } from "@etcd-ts/mvcc";
 import type { JoinedCluster } from "@etcd-ts/peer";
 import type { AutoCompactionMode } from "@etcd-ts/server";
 import { type Config, compactionRetention, effective } from "../config/config.ts";
-import { memoryOfProcess, valueBytesOf } from "./memory-share.ts";
+import { memoryOfProcess, valueBytesOf } from "./memory-limits.ts";
 import type { MemberConfig } from "./open-member.ts";
 
 /**

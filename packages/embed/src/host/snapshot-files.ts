@@ -1,7 +1,7 @@
 /**
  * Writes `.snap` files without blocking the event loop, on Node's thread pool, which no client
  * waits for. The steps are the same as in `Snapshotter.save`: write to a temporary name, sync,
- * rename, and sync the folder.
+ * rename, and sync the directory.
  */
 
 import { open, readdir, rename, unlink } from "node:fs/promises";
@@ -36,7 +36,7 @@ export class SnapshotFiles {
     await writeDurably(`${this.path}/tmp-${name}`, bytes);
     const writtenAtMs = metrics.clock.nowMs();
     await rename(`${this.path}/tmp-${name}`, `${this.path}/${name}`);
-    await syncFolder(this.path);
+    await syncDirectory(this.path);
     metrics.snapMarshal.observe((encodedAtMs - begunAtMs) / 1000);
     metrics.snapFsync.observe((writtenAtMs - encodedAtMs) / 1000);
     metrics.snapSave.observe((metrics.clock.nowMs() - begunAtMs) / 1000);
@@ -55,11 +55,11 @@ async function writeDurably(path: string, bytes: Uint8Array): Promise<void> {
   }
 }
 
-async function syncFolder(path: string): Promise<void> {
-  const folder = await open(path, "r");
+async function syncDirectory(path: string): Promise<void> {
+  const directory = await open(path, "r");
   try {
-    await folder.sync();
+    await directory.sync();
   } finally {
-    await folder.close();
+    await directory.close();
   }
 }

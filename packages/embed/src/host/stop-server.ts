@@ -16,7 +16,7 @@ import type { Tracing } from "../tracing/tracing.ts";
 import type { HostedMember } from "./hosted-member.ts";
 import type { ClientListeners } from "./listen.ts";
 import type { PeerListeners } from "./peer-listener.ts";
-import { StopLines } from "./stop-lines.ts";
+import { StopLogger } from "./stop-logger.ts";
 
 const LOOK_AGAIN_MS = 5;
 /** Time for the work that ended calls leave behind, even if the calls have used all of theirs. */
@@ -38,10 +38,10 @@ export interface ServerParts {
 
 export async function stopServer(parts: ServerParts): Promise<void> {
   const { config, log, server, listeners, http, host, peers, passwordThread, tracing, audit } = parts;
-  const lines = new StopLines(log, config);
+  const stopLogger = new StopLogger(log, config);
   const endsAtMs = performance.now() + requestTimeoutMs(config);
   const leftMs = () => endsAtMs - performance.now();
-  lines.closing();
+  stopLogger.closing();
   listeners.close();
   server.drain();
   http.drain();
@@ -49,34 +49,34 @@ export async function stopServer(parts: ServerParts): Promise<void> {
   // Only watches and similar streams are left. They have received the last events by now.
   await Promise.all([http.stop(leftMs()), server.stop(leftMs())]);
   await lastProposals(parts, Math.max(leftMs(), LAST_PROPOSALS_MS));
-  await handOver(parts, lines);
-  lines.listenersClosed();
+  await transferLeadership(parts, stopLogger);
+  stopLogger.listenersClosed();
   await passwordThread.stop();
   await host.stop();
   peers.close();
-  lines.peersClosed();
+  stopLogger.peersClosed();
   await tracing?.exporter.close();
   await audit?.file.close();
-  lines.closed();
+  stopLogger.closed();
 }
 
 /**
  * If this member leads, transfers the leadership to another voter, so that clients need not wait
  * for an election.
  */
-async function handOver({ server, member }: ServerParts, lines: StopLines): Promise<void> {
+async function transferLeadership({ server, member }: ServerParts, stopLogger: StopLogger): Promise<void> {
   const { leader } = member.status;
   const successor = leader === member.id ? member.successor() : undefined;
   const voters = member.membership.voters().length;
-  if (successor === undefined) return lines.transferSkipped(member.id, leader, voters);
-  lines.transferStarting(member.id, successor);
+  if (successor === undefined) return stopLogger.transferSkipped(member.id, leader, voters);
+  stopLogger.transferStarting(member.id, successor);
   const begunAtMs = performance.now();
   const error = await new Promise<Status | undefined>((resolve) => {
     member.moveLeader(successor, resolve);
     server.expectTurnEnd();
   });
-  if (error === undefined) lines.transferFinished(member.id, successor, performance.now() - begunAtMs);
-  else lines.transferFailed(member.id, error.message);
+  if (error === undefined) stopLogger.transferFinished(member.id, successor, performance.now() - begunAtMs);
+  else stopLogger.transferFailed(member.id, error.message);
 }
 
 /**

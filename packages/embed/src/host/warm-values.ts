@@ -1,8 +1,8 @@
 /**
  * Reads the values that are not in memory after a start from a checkpoint. It runs in the
- * background, from the database's first record on, as long as there is room. Each slice is short.
- * Until a value has been read, requests for it read its page. If a record is damaged, which the
- * checkpoint cannot show, the member ends here.
+ * background, from the database's first record on, as long as the cache has capacity. Each slice is
+ * short. Until a value has been read, requests for it read its page. If a record is damaged, which
+ * the checkpoint cannot show, the member ends here.
  */
 
 import { setTimeout as passed } from "node:timers/promises";
@@ -12,7 +12,7 @@ import type { PinnedRoot, ReaderThread, RecordChunk } from "@etcd-ts/storage";
 /** This takes about a millisecond on the event loop, and as long on three other threads. */
 const SLICE_RECORDS = 1000;
 const PAUSE_MS = 3;
-/** Requests that waited for the start are answered first. */
+/** Requests that waited for the start are served first. */
 const DELAY_MS = 1000;
 
 export async function warmValues(

@@ -1,6 +1,6 @@
 /**
  * Checks that every request on a client port passes before its handler: the gateway's old path
- * prefix, the host whitelist, the refusal of certificates that name a user, and CORS
+ * prefix, the host whitelist, the rejection of certificates that name a user, and CORS
  * (`http-endpoints.md` 1).
  */
 
@@ -19,16 +19,16 @@ export interface AccessRules {
   readonly hosts: readonly string[];
   /**
    * Whether a certificate's common name is a user for gRPC calls. The gateway does not support this
-   * and refuses such requests.
+   * and rejects such requests.
    */
   certificatesAreUsers(): boolean;
 }
 
-/** Returns undefined if the request was answered. */
+/** Returns undefined if a response was sent. */
 export function passAccess(rules: AccessRules, exchange: Exchange, url: RequestUrl): RequestUrl | undefined {
   const routed = withNewPrefix(url);
   if (!isAllowedHost(rules, exchange)) {
-    respondWithError(exchange, MISDIRECTED, strangeHostText(hostName(exchange.host)));
+    respondWithError(exchange, MISDIRECTED, unknownHostText(hostName(exchange.host)));
     return undefined;
   }
   if (routed.path.startsWith(GATEWAY_PREFIX) && rules.certificatesAreUsers() && hasCommonName(exchange)) {
@@ -76,7 +76,7 @@ function hostName(host: string): string {
   return withPort === null ? host : (withPort[1] ?? withPort[2] ?? "");
 }
 
-function strangeHostText(host: string): string {
+function unknownHostText(host: string): string {
   return `
 etcd received your request, but the Host header was unrecognized.
 

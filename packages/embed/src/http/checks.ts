@@ -83,7 +83,7 @@ export class CheckEndpoints {
     let failures: string[] = [];
     const finish = () => {
       const text = [...checks.keys()].map((name) => `${lines.get(name)}\n`).join("");
-      if (failures.length > 0) return this.refuse(kind, exchange, text, failures);
+      if (failures.length > 0) return this.reject(kind, exchange, text, failures);
       exchange.respond(200, [PLAIN_TEXT, NO_SNIFF], query.has("verbose") ? `${text}ok\n` : "ok\n");
     };
     let waiting = checks.size;
@@ -98,7 +98,7 @@ export class CheckEndpoints {
     }
   }
 
-  private refuse(kind: CheckKind, exchange: Exchange, lines: string, failures: readonly string[]): void {
+  private reject(kind: CheckKind, exchange: Exchange, lines: string, failures: readonly string[]): void {
     this.log.error(HERE, "Health check error", {
       path: `/${kind}`,
       reason: lines,

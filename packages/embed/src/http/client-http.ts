@@ -12,10 +12,11 @@ import {
   Http2Exchange,
   onlyGet,
   Routes,
+  respondWithError,
   serveRequest,
 } from "@etcd-ts/gateway";
 import type { GrpcServer, HttpRequestHandler } from "@etcd-ts/grpc";
-import { Http1Server, type Http1ServerOptions } from "@etcd-ts/http1";
+import { Http1Server, type Http1ServerOptions, hasWord } from "@etcd-ts/http1";
 import { versionEndpoint } from "@etcd-ts/peer";
 import type { Member } from "@etcd-ts/server";
 import type { Config } from "../config/config.ts";
@@ -27,7 +28,6 @@ import { debugVarsEndpoint } from "./debug-vars.ts";
 import { type HealthCounters, HealthEndpoint, type ProbedMember } from "./health.ts";
 import { familyCollector } from "./metrics/all-families.ts";
 import { MetricsEndpoint } from "./metrics/metrics-endpoint.ts";
-import { asksForWebSocket, handshakeRefused } from "./websocket-handshake.ts";
 
 /** Receives the requests of the listeners. */
 export interface HttpService {
@@ -109,20 +109,20 @@ export class ClientHttp {
 
   /**
    * Called when the stop begins. Idle HTTP/1.x connections end at once, and busy ones after their
-   * answer.
+   * response.
    */
   drain(): void {
     this.drained = Promise.all([this.clients.http1.drain(), this.metrics.http1.drain()]);
   }
 
-  /** Whether answers are in progress that will end without help. */
+  /** Whether responses are in progress that will end without help. */
   get awaitsResponses(): boolean {
     return this.clients.http1.awaitsResponses || this.metrics.http1.awaitsResponses;
   }
 
   /**
-   * Ends watches and similar streams, waits for other answers, and closes the remaining connections
-   * after `graceMs`.
+   * Ends watches and similar streams, waits for other responses, and closes the remaining
+   * connections after `graceMs`.
    */
   async stop(graceMs: number): Promise<void> {
     this.gateway?.endStreams();
@@ -151,8 +151,8 @@ function addGateway(routes: Routes, gateway: Gateway): void {
   const sockets = new GatewaySockets(gateway);
   routes.add(GATEWAY_ROOT, (exchange, url) => {
     const { hijack } = exchange;
-    if (hijack === undefined || !asksForWebSocket(exchange)) return gateway.serve(exchange, url);
-    if (handshakeRefused(exchange)) return;
+    if (hijack === undefined || !isWebSocketUpgrade(exchange)) return gateway.serve(exchange, url);
+    if (rejectInvalidHandshake(exchange)) return;
     const taken = hijack();
     sockets.accept(exchange, url, taken);
     taken.socket.resume();
@@ -164,4 +164,26 @@ function httpService(options: Http1ServerOptions, serve: (exchange: Exchange) =>
     http1: new Http1Server(options, (request) => serve(new Http1Exchange(request))),
     onHttpRequest: (request) => serve(new Http2Exchange(request)),
   };
+}
+
+const VERSION = "13";
+const KEY = /^[A-Za-z\d+/]{22}==$/;
+
+function isWebSocketUpgrade(exchange: Exchange): boolean {
+  return names(exchange, "connection", "upgrade") && names(exchange, "upgrade", "websocket");
+}
+
+/** Returns true if the handshake was invalid and has been rejected. */
+function rejectInvalidHandshake(exchange: Exchange): boolean {
+  const isWhole =
+    names(exchange, "sec-websocket-version", VERSION) && KEY.test(exchange.header("sec-websocket-key") ?? "");
+  if (exchange.method === "GET" && isWhole) return false;
+  exchange.extraHeaders.push(["Sec-Websocket-Version", VERSION]);
+  if (exchange.method === "GET") respondWithError(exchange, 400, "Bad Request");
+  else respondWithError(exchange, 405, "Method Not Allowed");
+  return true;
+}
+
+function names(exchange: Exchange, header: string, word: string): boolean {
+  return hasWord(exchange.header(header) ?? "", word);
 }

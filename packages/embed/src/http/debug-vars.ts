@@ -46,7 +46,7 @@ export function processMemory(): ProcessMemory {
   }
 }
 
-/** Uses the original's names, as far as Node has similar values. */
+/** Uses upstream's names, as far as Node has similar values. */
 function memoryStatistics(): Readonly<Record<string, number>> {
   const heap = getHeapStatistics();
   const { rss, external, arrayBuffers } = processMemory();

@@ -1,6 +1,6 @@
 /**
- * `/health`: a single answer for load balancers (`http-endpoints.md` 3). The first check that fails
- * decides.
+ * `/health`: a single response for load balancers (`http-endpoints.md` 3). The first check that
+ * fails decides.
  */
 
 import { HERE, type Logger } from "@etcd-ts/base";
@@ -8,7 +8,7 @@ import { type Exchange, PLAIN_TEXT, type RequestUrl, respondWithError } from "@e
 import type { Status } from "@etcd-ts/proto";
 import { ProbeRead, type ServedMember } from "@etcd-ts/server";
 
-/** Number of answers since the start. */
+/** Number of responses since the start. */
 export interface HealthCounters {
   success: number;
   failures: number;

@@ -43,7 +43,7 @@ test("paths are cleaned", () => {
   for (const [path, clean] of Object.entries(cases)) assert.equal(cleanPath(path), clean);
 });
 
-test("a path or query without end is refused before it is decoded", () => {
+test("a path or query that is too long is rejected before it is decoded", () => {
   for (const target of [`/${"%41".repeat(100_000)}`, `/health?${"a&".repeat(100_000)}`]) {
     const exchange = new FakeExchange({ target });
     serveRequest(exchange, new Routes());
@@ -70,7 +70,7 @@ test("the old prefix is the new one", () => {
   assert.equal(pass(OPEN, { target: "/v3beta" }).path, "/v3beta");
 });
 
-test("a host that is not listed is refused in plain text, and not asked for over TLS", () => {
+test("a host that is not listed is rejected in plain text, and not checked over TLS", () => {
   const rules = { origins: ["*"], hosts: ["good.example", "::1"] };
   assert.equal(pass(rules, { host: "good.example:80" }).path, "/");
   assert.equal(pass(rules, { host: "[::1]:80" }).path, "/");
@@ -85,7 +85,7 @@ test("no host at all is allowed by an empty list", () => {
   assert.equal(pass({ origins: ["*"], hosts: [] }, {}).exchange.status, 421);
 });
 
-test("a certificate that names a user is refused at the gateway, and only there", () => {
+test("a certificate that names a user is rejected at the gateway, and only there", () => {
   const status = (target: string, commonName: string, areUsers: boolean) =>
     pass(OPEN, { target, commonName, tls: true }, areUsers).exchange.status;
   assert.equal(status("/v3/kv/range", "root", true), 400);
@@ -95,7 +95,7 @@ test("a certificate that names a user is refused at the gateway, and only there"
   assert.equal(status("/v3/kv/range", "root", false), 0);
 });
 
-test("origins: all, listed, or none; OPTIONS is answered for every path", () => {
+test("origins: all, listed, or none; OPTIONS is served for every path", () => {
   const origin = (origins: string[], headers: Record<string, string>) =>
     pass({ origins, hosts: ["*"] }, { headers }).exchange.extraHeaders.at(-1)?.[1];
   assert.equal(origin(["*"], {}), "*");

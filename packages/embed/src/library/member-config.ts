@@ -31,7 +31,7 @@ export function configure(flags: FlagTexts, write: LineWriter | undefined): { co
     set,
     Object.entries(all).map(([name, text]) => `--${name}=${text}`),
   );
-  if (parsed.kind === "mistake") throw new TypeError(parsed.text);
+  if (parsed.kind === "invalid") throw new TypeError(parsed.text);
   const obsolete = Object.keys(flags).find((name) => !isFlagName(name));
   if (obsolete !== undefined) throw new TypeError(`"${obsolete}" is not a flag of this version`);
   const config = withAdvertisedUrls(set.settings, flags);

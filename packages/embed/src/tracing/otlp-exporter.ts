@@ -44,7 +44,7 @@ export class OtlpExporter {
     else this.timer ??= setTimeout(() => void this.flush(), BATCH_DELAY_MS).unref();
   }
 
-  /** Sends the waiting spans. Resolves when the collector has answered or failed. */
+  /** Sends the waiting spans. Resolves when the collector has responded or failed. */
   async flush(): Promise<void> {
     clearTimeout(this.timer);
     this.timer = undefined;
@@ -62,7 +62,7 @@ export class OtlpExporter {
       });
   }
 
-  /** A stop does not wait for a collector that does not answer. */
+  /** A stop does not wait for a collector that does not respond. */
   async close(): Promise<void> {
     await Promise.race([this.flush(), new Promise((resolve) => setTimeout(resolve, CLOSE_TIMEOUT_MS))]);
     this.session?.destroy();
@@ -86,7 +86,7 @@ export class OtlpExporter {
       stream.on("error", (error) => resolve(error.message));
       stream.on("close", () => resolve("the collector closed the call"));
       stream.setTimeout(EXPORT_TIMEOUT_MS, () =>
-        stream.destroy(new Error("the collector did not answer in time")),
+        stream.destroy(new Error("the collector did not respond in time")),
       );
       stream.resume();
       const prefix = Buffer.alloc(5);

@@ -122,14 +122,14 @@ test("a collector gets the spans in one call", async () => {
 });
 
 test("a collector that is not there costs the spans and a line", async () => {
-  const told: LogFields[] = [];
-  const log = { warn: (_caller: string, _message: string, fields: LogFields) => told.push(fields) };
+  const logged: LogFields[] = [];
+  const log = { warn: (_caller: string, _message: string, fields: LogFields) => logged.push(fields) };
   const options = { address: "127.0.0.1:1", resource: {}, log: log as unknown as Logger };
   const exporter = new OtlpExporter(options);
   for (let i = 0; i < 3; i++) exporter.add(SPAN);
   await exporter.flush();
-  assert.equal(told.length, 1);
-  assert.equal(told[0]!.spans, 3);
-  assert.match(String(told[0]!.error), /ECONNREFUSED/);
+  assert.equal(logged.length, 1);
+  assert.equal(logged[0]!.spans, 3);
+  assert.match(String(logged[0]!.error), /ECONNREFUSED/);
   await exporter.close();
 });

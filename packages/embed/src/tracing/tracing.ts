@@ -1,6 +1,7 @@
 /** Creates the tracer from the flags. */
 
 import { HERE, type Logger } from "@etcd-ts/base";
+import type { CallSpan, CallTracer } from "@etcd-ts/grpc";
 import { nowMicros } from "@etcd-ts/logging";
 import type { Config } from "../config/config.ts";
 import { OtlpExporter } from "./otlp-exporter.ts";
@@ -35,4 +36,26 @@ export function tracingOf(config: Config, log: Logger): Tracing | undefined {
     "sampling-rate": config.distributedTracingSamplingRate,
   });
   return { tracer, exporter };
+}
+
+// Combines several tracers into one.
+
+/** Returns undefined if there are none. */
+export function allOf(tracers: readonly (CallTracer | undefined)[]): CallTracer | undefined {
+  const present = tracers.filter((tracer) => tracer !== undefined);
+  if (present.length < 2) return present[0];
+  return {
+    begin(call, request) {
+      const spans = present.map((tracer) => tracer.begin(call, request)).filter((span) => span !== undefined);
+      return spans.length === 0 ? undefined : endOf(spans);
+    },
+  };
+}
+
+function endOf(spans: readonly CallSpan[]): CallSpan {
+  return {
+    end(code) {
+      for (const span of spans) span.end(code);
+    },
+  };
 }

@@ -23,7 +23,7 @@ test("of several documents the first counts, whatever the others are", () => {
   for (const text of ["", "---\n---\nname: b\n"]) assert.equal(nameIn(text), "default", text);
 });
 
-test("a text that is no YAML is told with its line, as a template leaves it", () => {
+test("invalid YAML, such as an unexpanded template, is reported with its line", () => {
   const table: Readonly<Record<string, string>> = {
     "a: 1\ncors: [a, b\nx: 1\n": "line 3: did not find expected ',' or ']'",
     "a: 1\nname: {a: b\n": "line 3: did not find expected ',' or '}'",

@@ -1,7 +1,7 @@
 /**
  * The configuration file, in YAML or JSON. Its keys are the names of flags, in upper or lower case;
  * some are in nested maps. Unknown keys are ignored and logged. A value of the wrong type is
- * refused with the message of the original's decoder, which contains names of its types. Names that
+ * rejected with the message of upstream's decoder, which contains names of its types. Names that
  * flags had in earlier releases are still valid keys here, although 3.7 ignores them.
  */
 
@@ -52,7 +52,7 @@ export interface FileConfig {
 }
 
 /** A mistake with `printed` is written to standard error as it is, and not to the log. */
-export type FileOutcome = ParseResult<FileConfig> | { readonly ok: false; readonly printed: string };
+export type FileResult = ParseResult<FileConfig> | { readonly ok: false; readonly printed: string };
 
 interface Entry {
   readonly key: SettingKey;
@@ -86,7 +86,7 @@ const OLD_ENTRIES: ReadonlyMap<string, Entry> = new Map([
   ]),
 ]);
 
-/** The original's type for each map in the file. */
+/** Upstream's type for each map in the file. */
 const MAPS: Readonly<Record<string, { readonly type: string; readonly name: string }>> = {
   "": { type: "embed.configYAML", name: "configYAML" },
   "client-transport-security": { type: "embed.securityConfig", name: "securityConfig" },
@@ -99,13 +99,13 @@ const MAPS: Readonly<Record<string, { readonly type: string; readonly name: stri
 };
 
 /**
- * These keys belong to another struct than the rest in the original, and its messages show which
+ * These keys belong to another struct than the rest in upstream, and its messages show which
  * one.
  */
 const IN_CONFIG_JSON =
   /^(listen-(peer|client|client-http)-urls|initial-advertise-peer-urls|advertise-client-urls|cors|host-whitelist|feature-gates|(client|peer)-transport-security)(\.|$)/;
 
-/** Address lists in the order in which the original reads them, with its name for each. */
+/** Address lists in the order in which upstream reads them, with its name for each. */
 const URL_KEYS: ReadonlyArray<readonly [FlagName, string]> = [
   ["listen-peer-urls", "listen-peer-urls"],
   ["listen-client-urls", "listen-client-urls"],
@@ -116,13 +116,13 @@ const URL_KEYS: ReadonlyArray<readonly [FlagName, string]> = [
   ["cors", "cors"],
 ];
 
-export function readConfigFile(text: string): FileOutcome {
+export function readConfigFile(text: string): FileResult {
   const root = parseYaml(text);
   if (!root.ok) return bad(`error converting YAML to JSON: ${root.reason}`);
   const found: Found = { values: new Map(), unknownKeys: new Map() };
-  const objection = root.value === null ? undefined : visitMap("", root.value, found);
-  if (objection !== undefined)
-    return bad(`error unmarshaling JSON: while decoding JSON: json: cannot unmarshal ${objection}`);
+  const problem = root.value === null ? undefined : visitMap("", root.value, found);
+  if (problem !== undefined)
+    return bad(`error unmarshaling JSON: while decoding JSON: json: cannot unmarshal ${problem}`);
   return settingsFrom(found);
 }
 
@@ -141,13 +141,13 @@ function visitMap(path: string, node: unknown, found: Found): string | undefined
   let first: string | undefined;
   for (const [key, value] of Object.entries(node).sort(([a], [b]) => (a < b ? -1 : 1))) {
     const inner = path === "" ? key.toLowerCase() : `${path}.${key.toLowerCase()}`;
-    const objection =
+    const problem =
       value === null
         ? undefined
         : inner in MAPS
           ? visitMap(inner, value, found)
           : visitValue(inner, value, found);
-    first ??= objection;
+    first ??= problem;
   }
   return first;
 }
@@ -156,32 +156,32 @@ function visitValue(path: string, value: unknown, found: Found): string | undefi
   const current = ENTRIES.get(path);
   const entry = current ?? OLD_ENTRIES.get(path);
   if (entry === undefined) {
-    found.unknownKeys.set(path, meantKey(path));
+    found.unknownKeys.set(path, closestKey(path));
     return undefined;
   }
-  const objection = typeObjection(value, entry.kind.fileType);
-  if (objection !== undefined)
-    return `${objection.value} into Go struct field ${fieldName(path)} of type ${objection.type}`;
+  const problem = typeMismatch(value, entry.kind.fileType);
+  if (problem !== undefined)
+    return `${problem.value} into Go struct field ${fieldName(path)} of type ${problem.type}`;
   const plain = typeof value === "bigint" ? clampToSafe(value) : (value as FileValue); // Its type has just been checked.
   found.values.set(current === undefined ? path : (entry.flag ?? entry.key), { entry, value: plain });
   return undefined;
 }
 
 /** Finds the known key for a flag's name in the wrong map, or for a name with a typing mistake. */
-function meantKey(path: string): string | undefined {
+function closestKey(path: string): string | undefined {
   const name = path.slice(path.lastIndexOf(".") + 1);
   if (isFlagName(name) && FLAGS[name].file) return FLAGS[name].file;
   return nearestName(path, [...ENTRIES.keys(), ...Object.keys(MAPS)]);
 }
 
-function typeObjection(
+function typeMismatch(
   value: unknown,
   type: FileType,
 ): { readonly value: string; readonly type: string } | undefined {
   if (type === "[]string") {
     if (!Array.isArray(value)) return { value: typeName(value), type };
-    const stranger = value.find((item) => typeof item !== "string");
-    return stranger === undefined ? undefined : { value: typeName(stranger), type: "string" };
+    const invalid = value.find((item) => typeof item !== "string");
+    return invalid === undefined ? undefined : { value: typeName(invalid), type: "string" };
   }
   if (type === "bool") return typeof value === "boolean" ? undefined : { value: typeName(value), type };
   const limits = FILE_NUMBER_LIMITS[type];
@@ -201,7 +201,7 @@ function fieldName(path: string): string {
   return `${MAPS[parent]!.name}.${IN_CONFIG_JSON.test(path) ? "configJSON" : "Config"}.${path}`;
 }
 
-function settingsFrom({ values: found, unknownKeys }: Found): FileOutcome {
+function settingsFrom({ values: found, unknownKeys }: Found): FileResult {
   const settings = initialSettings();
   const old = [...found.keys()].filter((name) => OLD_ENTRIES.has(name));
   const isSet = (name: FlagName): boolean =>
@@ -214,8 +214,8 @@ function settingsFrom({ values: found, unknownKeys }: Found): FileOutcome {
     const outcome = name in BECAME_GATE ? good(undefined) : assign(settings, found, name);
     if (!outcome.ok) return outcome;
   }
-  const objection = settleOldNames(settings, found, old);
-  if (objection !== undefined) return bad(objection);
+  const problem = settleOldNames(settings, found, old);
+  if (problem !== undefined) return bad(problem);
   settings.selfSignedCertValidity ||= 1;
   settings.initialClusterState ||= "new";
   const oldNames = new Map(old.map((name) => [name, String(found.get(name)?.value)]));
@@ -283,14 +283,14 @@ function parseYaml(text: string): ParseResult<unknown> {
   // The library also reports here what is wrong behind the end of the document.
   const end = document.range[1];
   const own = document.errors.filter(({ pos }) => !DOCUMENT_END.test(text.slice(end, pos[0])));
-  const mistake = syntaxMistake(own) ?? mistakeIn(document);
-  if (mistake === undefined) return plainValue(document);
-  const { line } = lines.linePos(mistake.position);
-  // In this message the original counts lines from 0, and leaves out the number of the first line.
-  return bad(`yaml: ${line > 1 ? `line ${line}: ` : ""}${yamlReason(mistake)}`);
+  const yamlError = syntaxError(own) ?? errorIn(document);
+  if (yamlError === undefined) return plainValue(document);
+  const { line } = lines.linePos(yamlError.position);
+  // In this message upstream counts lines from 0, and leaves out the number of the first line.
+  return bad(`yaml: ${line > 1 ? `line ${line}: ` : ""}${yamlReason(yamlError)}`);
 }
 
-/** The library refuses nested aliases, because they could expand to more than the memory. */
+/** The library rejects nested aliases, because they could expand to more than the memory. */
 function plainValue(document: Document): ParseResult<unknown> {
   try {
     return good(document.toJS());
@@ -303,14 +303,14 @@ function plainValue(document: Document): ParseResult<unknown> {
 /** The ending of the codes for mistakes in a key. */
 const OF_KEY = "_IMPLICIT_KEY";
 
-interface Mistake {
+interface YamlError {
   readonly code: string;
   readonly message: string;
   readonly position: number;
 }
 
 /** A text with mistakes of several kinds gets a general message. */
-function syntaxMistake(errors: readonly YAMLParseError[]): Mistake | undefined {
+function syntaxError(errors: readonly YAMLParseError[]): YamlError | undefined {
   const [first] = errors;
   if (first === undefined) return undefined;
   const codes = new Set(errors.map(({ code }) => (code.endsWith(OF_KEY) ? OF_KEY : code)));
@@ -326,8 +326,8 @@ function syntaxMistake(errors: readonly YAMLParseError[]): Mistake | undefined {
  * Finds mistakes in a well-formed document: an alias without an anchor, or a key that is not text.
  * Unfilled templates contain such keys.
  */
-function mistakeIn(document: Document, within: Document | Node = document): Mistake | undefined {
-  let found: Mistake | undefined;
+function errorIn(document: Document, within: Document | Node = document): YamlError | undefined {
+  let found: YamlError | undefined;
   const at = (node: Node, message: string): symbol => {
     found = { code: "", message, position: node.range?.[0] ?? 0 };
     return visit.BREAK;
@@ -340,7 +340,7 @@ function mistakeIn(document: Document, within: Document | Node = document): Mist
     },
     Pair: (_, { key, value }) => {
       if (isCollection(key)) {
-        found = mistakeIn(document, key);
+        found = errorIn(document, key);
         return found === undefined ? at(key, `invalid map key: ${key}`) : visit.BREAK;
       }
       if (!isMergeKey(key) || isMergeable(value, document)) return undefined;
@@ -363,8 +363,8 @@ function isMergeable(value: unknown, document: Document): boolean {
   return isMap(merged) || merged === undefined;
 }
 
-/** Translates the library's code to the closest message of the original. */
-function yamlReason({ code, message }: Mistake): string {
+/** Translates the library's code to the closest message of upstream. */
+function yamlReason({ code, message }: YamlError): string {
   if (code === "") return message;
   if (code === "BAD_INDENT" && /^Flow map/.test(message)) return "did not find expected ',' or '}'";
   if (code === "BAD_INDENT" && /^Flow seq/.test(message)) return "did not find expected ',' or ']'";

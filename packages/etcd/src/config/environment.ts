@@ -21,14 +21,14 @@ const PREFIX = "ETCD_";
 /** Container images set it for their own use. */
 const VERSION_VARIABLE = "ETCD_VERSION";
 
-export type EnvironmentOutcome =
+export type EnvironmentResult =
   | { readonly kind: "used" }
   | { readonly kind: "bad"; readonly text: string }
   /** The mistake is already logged. */
   | { readonly kind: "shadowed" };
 
 /** Sets flags from the environment. `given` knows the flags on the command line. */
-export function readEnvironment(flags: FlagSet, env: Environment, log: Logger): EnvironmentOutcome {
+export function readEnvironment(flags: FlagSet, env: Environment, log: Logger): EnvironmentResult {
   if (env[VERSION_VARIABLE] !== undefined) {
     log.warn(HERE, "cannot set special environment variable", {
       key: VERSION_VARIABLE,
@@ -62,7 +62,7 @@ export function readEnvironment(flags: FlagSet, env: Environment, log: Logger): 
     const fields = { "variable-name": variable, "variable-value": text };
     log.info(HERE, "recognized and used environment variable", fields);
   }
-  warnOfStrangers(env, understood, log);
+  warnUnrecognized(env, understood, log);
   return { kind: "used" };
 }
 
@@ -74,7 +74,7 @@ function flagOf(variable: string): string {
   return variable.slice(PREFIX.length).toLowerCase().replaceAll("_", "-");
 }
 
-function shadowed(variable: string, log: Logger): EnvironmentOutcome {
+function shadowed(variable: string, log: Logger): EnvironmentResult {
   log.fatal(
     HERE,
     "conflicting environment variable is shadowed by corresponding command-line flag (either unset environment variable or disable flag))",
@@ -83,7 +83,7 @@ function shadowed(variable: string, log: Logger): EnvironmentOutcome {
   return { kind: "shadowed" };
 }
 
-function warnOfStrangers(env: Environment, understood: ReadonlySet<string>, log: Logger): void {
+function warnUnrecognized(env: Environment, understood: ReadonlySet<string>, log: Logger): void {
   for (const [variable, text] of Object.entries(env)) {
     if (!variable.startsWith(PREFIX) || understood.has(variable) || variable === VERSION_VARIABLE) continue;
     const meant = nearestName(flagOf(variable), FLAG_NAMES);

@@ -80,9 +80,9 @@ for (const name of FLAG_NAMES) {
     assert.ok(flags.isSet(name));
     const bad = badText(flag);
     if (bad === undefined) return;
-    const mistake = parseArguments(new FlagSet(), [`--${name}=${bad}`]);
-    assert.ok(mistake.kind === "mistake");
-    assert.match(mistake.text, flag.kind === BOOL ? /^invalid boolean value "/ : /^invalid value "/);
+    const usageError = parseArguments(new FlagSet(), [`--${name}=${bad}`]);
+    assert.ok(usageError.kind === "invalid");
+    assert.match(usageError.text, flag.kind === BOOL ? /^invalid boolean value "/ : /^invalid value "/);
   });
 
   test(`${variableOf(name)} by environment`, () => {
@@ -184,16 +184,16 @@ for (const [old, gate] of Object.entries(BECAME_GATE))
         reason: `cannot specify both flags: --${old}=${isOn} and ${fresh} at the same time, please just use ${fresh}`,
       });
     }
-    assert.equal(parseArguments(new FlagSet(), [`--${old}=nonsense`]).kind, "mistake");
+    assert.equal(parseArguments(new FlagSet(), [`--${old}=nonsense`]).kind, "invalid");
   });
 
-test("flags that are gone pass where they ask for nothing, and are unknown where they ask for something", () => {
+test("removed flags are accepted only with values that enable nothing", () => {
   for (const [name, { harmless }] of Object.entries(GONE)) {
     const quiet = parseArguments(new FlagSet(), [`--${name}=${harmless?.[0] ?? "7"}`]);
     assert.equal(quiet.kind, "positional", name);
     if (harmless === undefined) continue;
-    const asking = parseArguments(new FlagSet(), [`--${name}=${name === "enable-v2" ? "true" : "on"}`]);
-    assert.deepEqual(asking, { kind: "mistake", text: `flag provided but not defined: -${name}` });
+    const enabling = parseArguments(new FlagSet(), [`--${name}=${name === "enable-v2" ? "true" : "on"}`]);
+    assert.deepEqual(enabling, { kind: "invalid", text: `flag provided but not defined: -${name}` });
   }
 });
 

@@ -11,15 +11,15 @@ const dir = mkdtempSync(join(tmpdir(), "etcd-start-"));
 after(() => rmSync(dir, { recursive: true }));
 const logPath = join(dir, "log");
 
-interface Told {
+interface Logged {
   readonly level: LogLevel;
   readonly message: string;
   readonly fields: LogFields | undefined;
 }
 
-function recorder(told: Told[]): Logger {
+function recorder(logged: Logged[]): Logger {
   const at = (level: LogLevel) => (_caller: string, message: string, fields?: LogFieldsOrMaker) => {
-    if (level !== "info") told.push({ level, message, fields: madeFields(fields) });
+    if (level !== "info") logged.push({ level, message, fields: madeFields(fields) });
   };
   const log: Logger = {
     debug: at("debug"),
@@ -34,16 +34,16 @@ function recorder(told: Told[]): Logger {
 }
 
 function start(args: readonly string[], env: Readonly<Record<string, string>> = {}) {
-  const told: Told[] = [];
+  const logged: Logged[] = [];
   const [printed, errors]: [string[], string[]] = [[], []];
   const outcome = startUp({
     words: ["etcd", ...args],
     env,
     print: (text) => printed.push(text),
     printError: (text) => errors.push(text),
-    log: recorder(told),
+    log: recorder(logged),
   });
-  return { outcome, told, printed: printed.join(""), errors: errors.join("") };
+  return { outcome, logged, printed: printed.join(""), errors: errors.join("") };
 }
 
 function configOf(outcome: StartUp): Config {
@@ -54,11 +54,11 @@ function configOf(outcome: StartUp): Config {
 const QUIET = ["--log-outputs", logPath];
 
 /** The `error` of "failed to verify flags", from the first log or from the configured one. */
-function objection(args: readonly string[]): unknown {
+function problem(args: readonly string[]): unknown {
   rmSync(logPath, { force: true });
-  const { outcome, told } = start([...QUIET, ...args]);
+  const { outcome, logged } = start([...QUIET, ...args]);
   assert.deepEqual(outcome, { kind: "exit", code: 1 });
-  const early = told.find(({ message }) => message === "failed to verify flags");
+  const early = logged.find(({ message }) => message === "failed to verify flags");
   if (early !== undefined) return early.fields?.error;
   const lines = readFileSync(logPath, "utf8").trim().split("\n");
   return lines.map((line) => JSON.parse(line)).find(({ msg }) => msg === "failed to verify flags")?.error;
@@ -78,12 +78,12 @@ test("help goes to standard output, the usage to standard error", () => {
 });
 
 test("a mistake in a flag shows the usage and exits with 2", () => {
-  const { outcome, errors, told } = start(["--nothing"]);
-  assert.deepEqual([outcome, told], [{ kind: "exit", code: 2 }, []]);
+  const { outcome, errors, logged } = start(["--nothing"]);
+  assert.deepEqual([outcome, logged], [{ kind: "exit", code: 2 }, []]);
   assert.match(errors, /^flag provided but not defined: -nothing\nUsage:\n/);
 });
 
-test("a flag with a slip of the finger is told the one that was meant", () => {
+test("a misspelled flag gets a suggestion", () => {
   const { errors } = start(["--data-dri=x"]);
   assert.match(errors, /^flag provided but not defined: -data-dri\nDid you mean --data-dir\?\nUsage:\n/);
 });
@@ -91,8 +91,8 @@ test("a flag with a slip of the finger is told the one that was meant", () => {
 test("an unknown key of the file is a warning where another was meant", () => {
   const path = join(dir, "slip.yml");
   writeFileSync(path, `nmae: a\nsomething-else: 1\nlog-outputs: [${logPath}]\n`);
-  const { told } = start(["--config-file", path]);
-  assert.deepEqual(told, [
+  const { logged } = start(["--config-file", path]);
+  assert.deepEqual(logged, [
     {
       level: "warn",
       message: "unknown key in the configuration file",
@@ -172,7 +172,7 @@ test("a broken rule is logged and exits with 1", () => {
     ],
     ["--config-file=missing.yml", "open missing.yml: no such file or directory"],
   ];
-  for (const [args, text] of table) assert.equal(objection(args.split(" ")), text);
+  for (const [args, text] of table) assert.equal(problem(args.split(" ")), text);
 });
 
 test("a bad log level ends like a panic", () => {
@@ -182,14 +182,14 @@ test("a bad log level ends like a panic", () => {
 
 test("a flag and its variable, even an empty one, are fatal together", () => {
   for (const value of ["m1", ""]) {
-    const { outcome, told } = start(["--name=m1", ...QUIET], { ETCD_NAME: value });
+    const { outcome, logged } = start(["--name=m1", ...QUIET], { ETCD_NAME: value });
     assert.deepEqual(outcome, { kind: "exit", code: 1 });
-    assert.equal(told[0]?.level, "fatal");
-    assert.deepEqual(told[0]?.fields, { "environment-variable": "ETCD_NAME" });
+    assert.equal(logged[0]?.level, "fatal");
+    assert.deepEqual(logged[0]?.fields, { "environment-variable": "ETCD_NAME" });
   }
 });
 
-test("variables are used, strange ones told, bad ones refused", () => {
+test("variables are used, unrecognized ones logged, invalid ones rejected", () => {
   const used = start(QUIET, {
     ETCD_MAX_TXN_OPS: "5",
     ETCD_NOTHING: "1",
@@ -200,7 +200,7 @@ test("variables are used, strange ones told, bad ones refused", () => {
   });
   assert.equal(configOf(used.outcome).maxTxnOps, 5);
   assert.deepEqual(
-    used.told.map(({ message, fields }) => [message, fields]),
+    used.logged.map(({ message, fields }) => [message, fields]),
     [
       ["cannot set special environment variable", { key: "ETCD_VERSION", value: "9" }],
       ["unrecognized environment variable", { "environment-variable": "ETCD_NOTHING=1" }],
@@ -212,7 +212,9 @@ test("variables are used, strange ones told, bad ones refused", () => {
     ],
   );
   const bad = start([], { ETCD_SNAPSHOT_COUNT: "x" });
-  assert.deepEqual(bad.told[0]?.fields, { error: 'invalid value "x" for ETCD_SNAPSHOT_COUNT: parse error' });
+  assert.deepEqual(bad.logged[0]?.fields, {
+    error: 'invalid value "x" for ETCD_SNAPSHOT_COUNT: parse error',
+  });
 });
 
 test("a file puts flags and variables out of force", () => {
@@ -233,8 +235,8 @@ test("a file puts flags and variables out of force", () => {
 test("a bad address in a file is printed, not logged", () => {
   const path = join(dir, "bad.yml");
   writeFileSync(path, "advertise-client-urls: nonsense\n");
-  const { outcome, told, errors } = start(["--config-file", path]);
-  assert.deepEqual([outcome, told], [{ kind: "exit", code: 1 }, []]);
+  const { outcome, logged, errors } = start(["--config-file", path]);
+  assert.deepEqual([outcome, logged], [{ kind: "exit", code: 1 }, []]);
   const reason = "URL scheme must be http, https, unix, or unixs: nonsense";
   assert.equal(errors, `unexpected error setting up advertise-peer-urls: ${reason}\n`);
 });
@@ -248,7 +250,7 @@ test("the name gives the directory and the first cluster", () => {
 });
 
 test("old flags still work, with a warning", () => {
-  const { outcome, told } = start([
+  const { outcome, logged } = start([
     "--experimental-compaction-batch-limit=7",
     "--experimental-compact-hash-check-enabled",
     "--enable-v2=false",
@@ -258,7 +260,7 @@ test("old flags still work, with a warning", () => {
   assert.equal(config.compactionBatchLimit, 7);
   assert.ok(config.featureGates.isOn("CompactHashCheck"));
   assert.deepEqual(
-    told.map(({ message }) => message),
+    logged.map(({ message }) => message),
     [
       "--experimental-compaction-batch-limit is deprecated. Use '--compaction-batch-limit' instead.",
       "--experimental-compact-hash-check-enabled is deprecated. Use '--feature-gates=CompactHashCheck=true' instead.",

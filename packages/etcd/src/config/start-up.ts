@@ -1,6 +1,6 @@
 /**
  * Turns the command line into a configuration and a log. Or it ends the program: with the help, the
- * version, or the original's message for a mistake. The exit code is 2 for a syntax error in a
+ * version, or upstream's message for a mistake. The exit code is 2 for a syntax error in a
  * flag, and 1 for any other mistake.
  */
 
@@ -50,7 +50,7 @@ const EXIT_MISTAKE = 1;
 const EXIT_SYNTAX = 2;
 
 /** A configuration before validation. */
-interface Asked {
+interface RequestedConfig {
   readonly settings: Settings;
   readonly isSet: IsSet;
   readonly fromFile: boolean;
@@ -65,7 +65,7 @@ export function startUp(host: StartUpHost): StartUp {
       printError(USAGE);
       print(`\n${helpText()}\n`);
       return exit(0);
-    case "mistake":
+    case "invalid":
       printError(`${line.text}\n${USAGE}\n`);
       return exit(EXIT_SYNTAX);
     case "positional":
@@ -76,11 +76,11 @@ export function startUp(host: StartUpHost): StartUp {
     return exit(0);
   }
   const path = flags.settings.configFile || env.ETCD_CONFIG_FILE || "";
-  const asked = path === "" ? fromFlags(host, flags, log) : fromFile(host, path, log);
-  return "kind" in asked ? asked : judge(host, asked, log);
+  const requested = path === "" ? fromFlags(host, flags, log) : fromFile(host, path, log);
+  return "kind" in requested ? requested : resolveConfig(host, requested, log);
 }
 
-/** The original has these commands beside the server. `docs/COVERAGE.md` lists them. */
+/** Upstream has these commands beside the server. `docs/COVERAGE.md` lists them. */
 const MISSING_COMMANDS: readonly string[] = ["gateway", "grpc-proxy"];
 
 function reasonAgainst(word: string): string {
@@ -88,12 +88,12 @@ function reasonAgainst(word: string): string {
   return `${JSON.stringify(word)} is not a valid flag`;
 }
 
-function fromFlags(host: StartUpHost, flags: FlagSet, log: Logger): Asked | StartUp {
+function fromFlags(host: StartUpHost, flags: FlagSet, log: Logger): RequestedConfig | StartUp {
   const environment = readEnvironment(flags, host.env, log);
   if (environment.kind === "shadowed") return exit(EXIT_MISTAKE);
   if (environment.kind === "bad") return fail(host, log, environment.text);
-  const objection = settleOldNames(flags, log);
-  if (objection !== undefined) return fail(host, log, objection);
+  const problem = settleOldNames(flags, log);
+  if (problem !== undefined) return fail(host, log, problem);
   const { settings } = flags;
   if (settings.discoveryFallback === "proxy") {
     return fail(host, log, `v2 proxy is deprecated, and --discovery-fallback can't be configured as "proxy"`);
@@ -103,7 +103,7 @@ function fromFlags(host: StartUpHost, flags: FlagSet, log: Logger): Asked | Star
   return { settings, isSet, fromFile: false };
 }
 
-function fromFile(host: StartUpHost, path: string, log: Logger): Asked | StartUp {
+function fromFile(host: StartUpHost, path: string, log: Logger): RequestedConfig | StartUp {
   log.info(
     HERE,
     "loaded server configuration, other configuration command line flags and environment variables will be ignored if provided",
@@ -118,7 +118,7 @@ function fromFile(host: StartUpHost, path: string, log: Logger): Asked | StartUp
   const file = readConfigFile(text);
   if (file.ok) {
     const { settings, isSet, oldNames, unknownKeys } = file.value;
-    for (const [key, meant] of unknownKeys) tellUnknownKey(log, key, meant);
+    for (const [key, meant] of unknownKeys) warnUnknownKey(log, key, meant);
     for (const [name, text] of oldNames) log.warn(HERE, oldNameWarning(name, text));
     fillInitialCluster(settings, isSet);
     return { settings, isSet, fromFile: true };
@@ -132,7 +132,7 @@ function fromFile(host: StartUpHost, path: string, log: Logger): Asked | StartUp
  * Warns only if there is a similar known key. Other unknown keys are probably for another release,
  * and do no harm.
  */
-function tellUnknownKey(log: Logger, key: string, meant: string | undefined): void {
+function warnUnknownKey(log: Logger, key: string, meant: string | undefined): void {
   if (meant === undefined) log.info(HERE, "unknown key in the configuration file", { key });
   else
     log.warn(HERE, "unknown key in the configuration file", {
@@ -157,7 +157,11 @@ function settleOldNames(flags: FlagSet, log: Logger): string | undefined {
   return undefined;
 }
 
-function judge(host: StartUpHost, { settings, isSet, fromFile }: Asked, earlyLog: Logger): StartUp {
+function resolveConfig(
+  host: StartUpHost,
+  { settings, isSet, fromFile }: RequestedConfig,
+  earlyLog: Logger,
+): StartUp {
   const opened = openLog(settings, host.env.JOURNAL_STREAM !== undefined);
   if (!opened.ok) {
     if ("reason" in opened) return fail(host, earlyLog, opened.reason);
@@ -165,13 +169,13 @@ function judge(host: StartUpHost, { settings, isSet, fromFile }: Asked, earlyLog
     return exit(EXIT_SYNTAX);
   }
   const log: LineLogger = opened.value;
-  const objection = validate(settings, isSet, fromFile, log);
+  const problem = validate(settings, isSet, fromFile, log);
   for (const name of fromFile ? [] : FLAG_NAMES) {
     const { warning } = FLAGS[name];
     if (warning !== undefined && isSet(name)) log.warn(HERE, warning);
   }
   // If the configuration file is invalid, none of its settings is used, not even its log.
-  if (objection !== undefined) return fail(host, fromFile ? earlyLog : log, objection);
+  if (problem !== undefined) return fail(host, fromFile ? earlyLog : log, problem);
   log.info(HERE, "Running: ", { args: host.words });
   fillDefaults(settings, defaultHost, log);
   return { kind: "run", config: settings, log };

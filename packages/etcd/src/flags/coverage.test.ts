@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { test } from "node:test";
 import { FLAG_GROUPS, FLAG_NAMES } from "@etcd-ts/embed";
 import { withFlagCoverage } from "./coverage.ts";
-import { SEEN_AT_WORK } from "./seen-at-work.ts";
+import { FLAG_TESTS } from "./flag-tests.ts";
 
 test("docs/COVERAGE.md has the flags of the code", () => {
   const document = readFileSync(new URL("../../../../docs/COVERAGE.md", import.meta.url), "utf8");
@@ -15,6 +15,6 @@ test("every flag is in one group", () => {
 });
 
 test("the tests that have seen flags at work exist", () => {
-  for (const file of Object.keys(SEEN_AT_WORK))
+  for (const file of Object.keys(FLAG_TESTS))
     assert.ok(existsSync(new URL(`../../../../${file}`, import.meta.url)), file);
 });

@@ -16,7 +16,7 @@ import {
   OWN_FLAGS,
   RENAMED,
 } from "@etcd-ts/embed";
-import { SEEN_AT_WORK } from "./seen-at-work.ts";
+import { FLAG_TESTS } from "./flag-tests.ts";
 
 export const COVERAGE_BEGIN = "<!-- flags: begin (made by packages/etcd/src/flags/generate-coverage.ts) -->";
 export const COVERAGE_END = "<!-- flags: end -->";
@@ -49,7 +49,7 @@ function gateState(name: GateName, { idle, pending }: Gate): string {
 
 /** Names the test that has seen the flag do its work. */
 function workOf(name: FlagName | GateName): string {
-  const test = Object.keys(SEEN_AT_WORK).find((file) => SEEN_AT_WORK[file]!.includes(name));
+  const test = Object.keys(FLAG_TESTS).find((file) => FLAG_TESTS[file]!.includes(name));
   return test === undefined ? "untested: it is used, but no test sees its effect" : `works: \`${test}\``;
 }
 
@@ -60,9 +60,9 @@ export function withFlagCoverage(document: string): string {
 }
 
 function stateOf(name: FlagName): string {
-  const { refused, partly, pending, idle, warning } = FLAGS[name];
+  const { unsupported, partly, pending, idle, warning } = FLAGS[name];
   if (name in OWN_FLAGS) return `${workOf(name)}; the original does not have it`;
-  if (refused !== undefined) return `refused: ${refused}`;
+  if (unsupported !== undefined) return `refused: ${unsupported}`;
   if (partly !== undefined) return `${workOf(name)}, except: ${partly}`;
   if (pending !== undefined) return `pending: accepted, ${pending}`;
   if (idle !== undefined) return `no effect: ${idle}`;

@@ -24,7 +24,7 @@ import {
 } from "@etcd-ts/server";
 import { sendPeerRequest } from "../peer-requests.ts";
 import { MIN_CLUSTER_VERSION, parseHexId } from "../transport/local-member.ts";
-import type { PeerConnecting } from "../transport/peer-client.ts";
+import type { PeerDialOptions } from "../transport/peer-client.ts";
 import { PeerClient } from "../transport/peer-client.ts";
 
 const NEW_TIMEOUT_MS = 1000;
@@ -64,7 +64,7 @@ export interface JoinedCluster extends FoundCluster {
 /** Must be called for a member without data. Returns undefined if the cluster is new. */
 export async function findCluster(
   config: BootstrapConfig,
-  connecting: PeerConnecting,
+  connecting: PeerDialOptions,
   log: Logger,
 ): Promise<JoinedCluster | BootstrapFailure | undefined> {
   const cluster = parseInitialCluster(config.initialCluster);

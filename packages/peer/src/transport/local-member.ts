@@ -1,9 +1,9 @@
 /** What this member says about itself in each request to other members (`peer-protocol.md` 2). */
 
 import type { Logger } from "@etcd-ts/base";
-import type { PeerConnecting } from "./peer-client.ts";
+import type { PeerDialOptions } from "./peer-client.ts";
 
-export interface LocalMember extends PeerConnecting {
+export interface LocalMember extends PeerDialOptions {
   readonly id: bigint;
   readonly clusterId: bigint;
   /** For example `3.7.1`. */

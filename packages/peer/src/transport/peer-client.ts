@@ -32,7 +32,7 @@ export const PEER_CONNECTIONS: Limit = {
 };
 
 /** How this member connects to others. */
-export interface PeerConnecting {
+export interface PeerDialOptions {
   /** Options for `https` URLs. Called for each connection, since certificates can be renewed. */
   tlsOptions(): ConnectionOptions;
   /** Time within which a connection must open. */
@@ -78,13 +78,13 @@ const IDLE_TIMEOUT_MS = 4000;
 const HANDSHAKE_TIMEOUT_MS = 10_000;
 
 export class PeerClient {
-  private readonly connecting: PeerConnecting;
+  private readonly connecting: PeerDialOptions;
   private readonly headers: Headers;
   private readonly pools = new Map<string, ConnectionPool>();
   private readonly closing = new AbortController();
 
   /** `headers` are sent with each request. */
-  constructor(connecting: PeerConnecting, headers: Headers = {}) {
+  constructor(connecting: PeerDialOptions, headers: Headers = {}) {
     this.connecting = connecting;
     this.headers = headers;
     setMaxListeners(0, this.closing.signal);

@@ -15,7 +15,7 @@ export function callsPage(server: GrpcServer): Handler {
       .counters()
       .filter(({ started }) => started > 0)
       .map(row);
-    const head = "<tr><th>method</th><th>begun</th><th>under way</th><th>OK</th><th>failed</th></tr>";
+    const head = "<tr><th>method</th><th>begun</th><th>in flight</th><th>OK</th><th>failed</th></tr>";
     exchange.respond(200, [HTML], page("/debug/requests", `<table>\n${head}\n${rows.join("\n")}\n</table>`));
   };
 }

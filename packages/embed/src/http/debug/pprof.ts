@@ -1,5 +1,5 @@
 /**
- * `/debug/pprof/`, with `--enable-pprof` or at log level debug. The paths are the original's, but
+ * `/debug/pprof/`, with `--enable-pprof` or at log level debug. The paths are upstream's, but
  * the data comes from V8: `profile` is a CPU profile, `heap` and `allocs` are sampled allocations,
  * and `trace` is a trace of Node's events. With `debug=1`, a profile is shown as text.
  *
@@ -61,11 +61,12 @@ export function addProfiles(routes: Routes): void {
 function serveNamed(profiler: Profiler, exchange: Exchange, url: RequestUrl): void {
   const name = url.path.slice(ROOT.length);
   if (name === "") return exchange.respond(200, [NO_SNIFF, HTML], indexPage());
-  const tell = Object.hasOwn(NAMED, name) ? NAMED[name] : undefined;
-  if (tell === undefined) return respondWithError(exchange, 404, "Unknown profile");
-  if (Number(url.query.get("debug") ?? 0) !== 0) return exchange.respond(200, [PLAIN_TEXT, NO_SNIFF], tell());
+  const render = Object.hasOwn(NAMED, name) ? NAMED[name] : undefined;
+  if (render === undefined) return respondWithError(exchange, 404, "Unknown profile");
+  if (Number(url.query.get("debug") ?? 0) !== 0)
+    return exchange.respond(200, [PLAIN_TEXT, NO_SNIFF], render());
   if (name === "heap" || name === "allocs") return sendProfile(exchange, name, profiler.heapProfile());
-  exchange.respond(200, binaryFields(name), tell());
+  exchange.respond(200, binaryFields(name), render());
 }
 
 function recorded(
@@ -73,8 +74,8 @@ function recorded(
   record: (seconds: number) => Promise<string> | undefined,
 ): Handler {
   return (exchange, { query }) => {
-    const asked = Number(query.get("seconds") ?? 0);
-    const seconds = asked > 0 ? Math.min(asked, SECONDS_MAX) : SECONDS_DEFAULT[name];
+    const requested = Number(query.get("seconds") ?? 0);
+    const seconds = requested > 0 ? Math.min(requested, SECONDS_MAX) : SECONDS_DEFAULT[name];
     const recording = record(seconds);
     if (recording === undefined) {
       return respondWithError(exchange, 500, "Could not enable profiling: profiling already in use");

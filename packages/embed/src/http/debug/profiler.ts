@@ -72,7 +72,7 @@ function post(session: Session, method: string, parameters: object = {}): Promis
   return new Promise((resolve, reject) => {
     session.post(method, parameters, (error, result) => {
       if (error === null)
-        resolve((result ?? {}) as Record<string, unknown>); // The protocol's answers are objects.
+        resolve((result ?? {}) as Record<string, unknown>); // The protocol's responses are objects.
       else reject(error);
     });
   });

@@ -2,15 +2,21 @@
 
 import type { ByteBudget } from "@etcd-ts/base";
 import type { GrpcServer } from "@etcd-ts/grpc";
-import { type Family, labelled, type Member, type Sample, serverFamilies } from "@etcd-ts/server";
+import {
+  counter,
+  type Family,
+  gauge,
+  labelled,
+  type Member,
+  type Sample,
+  serverFamilies,
+} from "@etcd-ts/server";
 import { type FeatureGates, GATE_NAMES, GATES } from "../../flags/feature-gates.ts";
 import type { CheckCounters } from "../checks.ts";
 import type { HealthCounters } from "../health.ts";
-import { CollectionWatch } from "./collection-watch.ts";
-import { edgeFamilies } from "./edge-families.ts";
 import { CallDurations, grpcFamilies, trafficOf } from "./grpc-families.ts";
 import { healthFamilies } from "./metrics-endpoint.ts";
-import { ProcessFamilies } from "./process-families.ts";
+import { GcObserver, ProcessFamilies } from "./process-families.ts";
 
 export interface MetricsSources {
   readonly member: Member;
@@ -24,7 +30,7 @@ export interface MetricsSources {
 }
 
 export function familyCollector(sources: MetricsSources): () => Family[] {
-  const processes = new ProcessFamilies(new CollectionWatch());
+  const processes = new ProcessFamilies(new GcObserver());
   const durations = sources.extensive ? new CallDurations(sources.server.counters()) : undefined;
   return () => {
     const counters = sources.server.counters();
@@ -40,7 +46,7 @@ export function familyCollector(sources: MetricsSources): () => Family[] {
       ...healthFamilies(sources.health.success, sources.health.failures),
       ...checkFamilies(sources.checks),
       ...programFamilies(sources.gates),
-      ...edgeFamilies(sources.budget),
+      ...clientMemoryFamilies(sources.budget),
       ...processes.families(),
     ];
   };
@@ -83,4 +89,17 @@ function gateSample(name: string, stage: string, on: boolean): Sample {
     ],
     value: Number(on),
   };
+}
+
+/** Metrics of the memory that clients use. Only this server has them. */
+function clientMemoryFamilies(budget: ByteBudget): Family[] {
+  return [
+    gauge("etcd_client_memory_bytes", "Memory that connections make the server hold.", budget.heldBytes),
+    gauge("etcd_client_memory_max_bytes", "The bound of that memory.", budget.bytesMax),
+    counter(
+      "etcd_client_memory_cut_offs_total",
+      "Connections that were cut off because they held most when the bound was reached.",
+      budget.cutOffs,
+    ),
+  ];
 }

@@ -1,5 +1,5 @@
 /**
- * Metrics of calls, from the gRPC engine's counters. All methods that the original counts from its
+ * Metrics of calls, from the gRPC engine's counters. All methods that upstream counts from its
  * start appear with every code. Other methods appear after their first call.
  */
 
@@ -41,13 +41,13 @@ export function grpcFamilies(counters: readonly MethodCounters[]): Family[] {
   ];
 }
 
-/** The original also counts the end of a client's stream as a received message. */
+/** Upstream also counts the end of a client's stream as a received message. */
 function receptions(counters: MethodCounters): number {
   const isStream = counters.kind === "bidi_stream" || counters.kind === "client_stream";
   return counters.received + (isStream ? ended(counters) : 0);
 }
 
-/** The original also counts the error of a unary call as a sent message. */
+/** Upstream also counts the error of a unary call as a sent message. */
 function transmissions(counters: MethodCounters): number {
   return counters.kind === "unary" ? ended(counters) : counters.sent;
 }

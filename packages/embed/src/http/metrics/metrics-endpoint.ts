@@ -22,7 +22,7 @@ const ENCODINGS_LENGTH = 1000;
 export class MetricsEndpoint {
   private readonly collect: () => Iterable<Family>;
   private served = 0;
-  private underWay = 0;
+  private inFlight = 0;
   /** The scrapes of this turn. */
   private waiting: Exchange[] = [];
 
@@ -35,37 +35,37 @@ export class MetricsEndpoint {
    * served.
    */
   serve(exchange: Exchange): void {
-    this.underWay++;
-    if (this.waiting.push(exchange) === 1) setImmediate(() => this.answerAll());
+    this.inFlight++;
+    if (this.waiting.push(exchange) === 1) setImmediate(() => this.respondToAll());
   }
 
-  private answerAll(): void {
+  private respondToAll(): void {
     const exchanges = this.waiting;
     this.waiting = [];
     const families = sortedFamilies([...this.collect(), ...this.ownFamilies()]);
     const [asProtobuf, asText] = [true, false].map((wanted) =>
       exchanges.filter((exchange) => wantsProtobuf(exchange.header("accept") ?? "") === wanted),
     ) as [Exchange[], Exchange[]];
-    if (asProtobuf.length > 0) this.answerWith(asProtobuf, PROTOBUF, metricsProtobuf(families));
-    if (asText.length > 0) this.answerWith(asText, TEXT, Buffer.from(metricsText(families)));
+    if (asProtobuf.length > 0) this.respondWith(asProtobuf, PROTOBUF, metricsProtobuf(families));
+    if (asText.length > 0) this.respondWith(asText, TEXT, Buffer.from(metricsText(families)));
   }
 
-  private answerWith(exchanges: readonly Exchange[], type: string, body: Buffer): void {
+  private respondWith(exchanges: readonly Exchange[], type: string, body: Buffer): void {
     const compressed: Exchange[] = [];
     for (const exchange of exchanges) {
       if (wantsGzip(exchange.header("accept-encoding") ?? "")) compressed.push(exchange);
-      else this.answer(exchange, type, body, []);
+      else this.respond(exchange, type, body, []);
     }
     if (compressed.length === 0) return;
     gzip(body, (error, packed) => {
       for (const exchange of compressed) {
-        if (error === null) this.answer(exchange, type, packed, [["Content-Encoding", "gzip"]]);
-        else this.answer(exchange, type, body, []);
+        if (error === null) this.respond(exchange, type, packed, [["Content-Encoding", "gzip"]]);
+        else this.respond(exchange, type, body, []);
       }
     });
   }
 
-  private answer(
+  private respond(
     exchange: Exchange,
     type: string,
     body: Buffer,
@@ -75,7 +75,7 @@ export class MetricsEndpoint {
     exchange.begin(200, [["Content-Type", `${type}; escaping=${escaping}`], ...encoding]);
     exchange.write(body);
     exchange.end();
-    this.underWay--;
+    this.inFlight--;
     this.served++;
   }
 
@@ -84,7 +84,7 @@ export class MetricsEndpoint {
     const served = [code("200", this.served), code("500", 0), code("503", 0)];
     return [
       labelled("promhttp_metric_handler_requests_total", "counter", "Scrapes by status.", served),
-      gauge("promhttp_metric_handler_requests_in_flight", "Scrapes under way.", this.underWay),
+      gauge("promhttp_metric_handler_requests_in_flight", "Scrapes in flight.", this.inFlight),
     ];
   }
 }
@@ -104,10 +104,10 @@ function wantsGzip(encodings: string): boolean {
     .some((part) => /^\s*gzip\s*(?:;\s*q=(?!0(?:\.0*)?\s*$).*)?$/i.test(part));
 }
 
-/** The answers of `/health`. */
+/** The responses of `/health`. */
 export function healthFamilies(success: number, failures: number): Family[] {
   return [
-    counter("etcd_server_health_success", "Good answers of /health.", success),
-    counter("etcd_server_health_failures", "Bad answers of /health.", failures),
+    counter("etcd_server_health_success", "Successful responses of /health.", success),
+    counter("etcd_server_health_failures", "Failed responses of /health.", failures),
   ];
 }

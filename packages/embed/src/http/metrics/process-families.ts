@@ -1,6 +1,6 @@
 /**
- * Metrics of the process and of Node. The original's `go_*` metrics have the closest values that V8
- * and Node know, so that dashboards for the original show something useful. Node's own metrics are
+ * Metrics of the process and of Node. Upstream's `go_*` metrics have the closest values that V8
+ * and Node know, so that dashboards for upstream show something useful. Node's own metrics are
  * named `process_nodejs_*`.
  *
  *     go_memstats_heap_inuse_bytes, _alloc_bytes   V8's used heap
@@ -14,21 +14,20 @@
 
 import { readdirSync, readFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
-import { monitorEventLoopDelay } from "node:perf_hooks";
+import { monitorEventLoopDelay, PerformanceObserver } from "node:perf_hooks";
 import { getHeapStatistics } from "node:v8";
-import { counter, type Family, gauge, labelled } from "@etcd-ts/server";
+import { counter, type Family, gauge, labelled, type Sample } from "@etcd-ts/server";
 import { fileDescriptorLimit, type ProcessMemory, processMemory } from "../debug-vars.ts";
-import type { CollectionWatch } from "./collection-watch.ts";
 
 /** Ticks of the kernel's clock per second, for user programs. */
 const TICKS_PER_SECOND = 100;
 const KIBIBYTE = 1024;
 
 export class ProcessFamilies {
-  private readonly collections: CollectionWatch;
+  private readonly collections: GcObserver;
   private readonly delay = monitorEventLoopDelay({ resolution: 20 });
 
-  constructor(collections: CollectionWatch) {
+  constructor(collections: GcObserver) {
     this.collections = collections;
     this.delay.enable();
   }
@@ -72,10 +71,7 @@ function fileDescriptorFamilies(): Family[] {
   ];
 }
 
-function heapFamilies(
-  collections: CollectionWatch,
-  { external, arrayBuffers, rss }: ProcessMemory,
-): Family[] {
+function heapFamilies(collections: GcObserver, { external, arrayBuffers, rss }: ProcessMemory): Family[] {
   const heap = getHeapStatistics();
   const memory: readonly (readonly [string, number])[] = [
     ["alloc_bytes", heap.used_heap_size],
@@ -107,7 +103,7 @@ function heapFamilies(
   ];
 }
 
-function collectorFamilies(collections: CollectionWatch): Family[] {
+function collectorFamilies(collections: GcObserver): Family[] {
   return [
     labelled("go_gc_duration_seconds", "summary", "Pauses of V8's collections.", [
       { labels: [], value: collections.summary() },
@@ -175,14 +171,14 @@ function statusValues(): { readonly virtualBytes: number; readonly threads: numb
 
 function openFileDescriptors(): number {
   try {
-    // Without the descriptor that reads the folder.
+    // Without the descriptor that reads the directory.
     return readdirSync("/proc/self/fd").length - 1;
   } catch {
     return 0;
   }
 }
 
-/** Unlimited is the largest 64-bit number, like in the original. */
+/** Unlimited is the largest 64-bit number, like upstream. */
 function addressSpaceLimit(): number {
   const limit = /^Max address space\s+(\S+)/m.exec(fileText("/proc/self/limits"))?.[1];
   return limit === undefined || limit === "unlimited" ? 2 ** 64 : Number(limit);
@@ -205,4 +201,45 @@ function networkTraffic(): { readonly received: number; readonly sent: number } 
   const values = lines[at + 1]?.split(" ") ?? [];
   const of = (name: string) => Number(values[names.indexOf(name)] ?? 0);
   return at < 0 ? { received: 0, sent: 0 } : { received: of("InOctets"), sent: of("OutOctets") };
+}
+
+/** How many durations are kept to compute quantiles. */
+const KEPT = 256;
+
+/** V8's garbage collections since the start: their number, duration and effect. */
+export class GcObserver {
+  lastSeconds = 0;
+  /** As far as the size of the heap shows it. */
+  freedBytes = 0;
+  private count = 0;
+  private sum = 0;
+  private readonly recent: number[] = [];
+  private usedBytes = getHeapStatistics().used_heap_size;
+
+  constructor() {
+    new PerformanceObserver((list) => {
+      for (const { duration } of list.getEntries()) this.add(duration / 1000);
+    }).observe({ entryTypes: ["gc"] });
+  }
+
+  summary(): Sample["value"] {
+    const sorted = [...this.recent].sort((a, b) => a - b);
+    const at = (quantile: number): number => sorted[Math.round(quantile * (sorted.length - 1))] ?? 0;
+    return {
+      kind: "summary",
+      quantiles: [0, 0.25, 0.5, 0.75, 1].map((quantile) => [quantile, at(quantile)] as const),
+      sum: this.sum,
+      count: this.count,
+    };
+  }
+
+  private add(seconds: number): void {
+    this.count++;
+    this.sum += seconds;
+    this.lastSeconds = Date.now() / 1000;
+    this.recent[this.count % KEPT] = seconds;
+    const used = getHeapStatistics().used_heap_size;
+    this.freedBytes += Math.max(this.usedBytes - used, 0);
+    this.usedBytes = used;
+  }
 }

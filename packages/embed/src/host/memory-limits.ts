@@ -29,7 +29,7 @@ export const CLIENT_MEMORY: Limit = {
   valueText: "an eighth of the memory, from 64 MiB to 1 GiB",
   unit: "bytes",
   reason:
-    "Unfinished requests, answers that are not taken and open watches are kept, as long as clients like.",
+    "Incomplete requests, unread responses and open watches hold memory for as long as the client chooses.",
   whenFull: "the connection that has held most for longest is cut off, over HTTP/2 with ENHANCE_YOUR_CALM",
   flag: "--client-memory-megabytes",
 };

@@ -1,10 +1,10 @@
 /**
- * The tests that see flags and feature gates at work, for docs/COVERAGE.md. A flag may take effect
+ * The tests that exercise each flag and feature gate, for docs/COVERAGE.md. A flag may take effect
  * in a part that has its own test.
  */
 import type { FlagName, GateName } from "@etcd-ts/embed";
 
-export const SEEN_AT_WORK: Readonly<Record<string, readonly (FlagName | GateName)[]>> = {
+export const FLAG_TESTS: Readonly<Record<string, readonly (FlagName | GateName)[]>> = {
   "e2e/backup.test.ts": ["downgrade-check-time"],
   "e2e/calls-at-stop.test.ts": ["heartbeat-interval"],
   "e2e/executables.test.ts": ["version"],
@@ -101,7 +101,7 @@ export const SEEN_AT_WORK: Readonly<Record<string, readonly (FlagName | GateName
   "packages/server/src/disk/persistence.test.ts": ["backend-batch-interval", "backend-batch-limit"],
   "packages/server/src/leader/auto-compaction.test.ts": ["auto-compaction-mode", "auto-compaction-retention"],
   "packages/sim/src/cluster/known-bugs.test.ts": ["pre-vote"],
-  "packages/sim/src/cluster/lease-hand-over.test.ts": ["LeaseCheckpoint"],
+  "packages/sim/src/cluster/lease-failover.test.ts": ["LeaseCheckpoint"],
   "packages/storage/src/backend/defragmentation.test.ts": ["bootstrap-defrag-threshold-megabytes"],
   "packages/storage/src/wal/wal-writer.test.ts": ["unsafe-no-fsync"],
 };

@@ -1,6 +1,6 @@
 /**
- * The log lines of an orderly stop, in the original's words. The original's listeners end with
- * errors and log them although nothing is wrong. Alerting rules for the original expect these
+ * The log lines of an orderly stop, in upstream's words. Upstream's listeners end with
+ * errors and log them although nothing is wrong. Alerting rules for upstream expect these
  * lines.
  */
 
@@ -9,7 +9,7 @@ import { hex } from "@etcd-ts/server";
 import type { Config } from "../config/config.ts";
 import { texts } from "./config-dump.ts";
 
-export class StopLines {
+export class StopLogger {
   private readonly log: Logger;
   private readonly config: Config;
 

@@ -1,4 +1,4 @@
-/** Opens the socket for a URL. Errors have the original's texts. */
+/** Opens the socket for a URL. Errors have upstream's texts. */
 
 import { lstatSync, rmdirSync, unlinkSync } from "node:fs";
 import { isUnix, splitHostPort, systemReason, type Url } from "@etcd-ts/base";

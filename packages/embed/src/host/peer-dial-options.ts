@@ -2,12 +2,12 @@
 
 import { isIP } from "node:net";
 import { type Logger, splitHostPort } from "@etcd-ts/base";
-import type { PeerConnecting } from "@etcd-ts/peer";
+import type { PeerDialOptions } from "@etcd-ts/peer";
 import type { Config } from "../config/config.ts";
 import { peerClientIdentity } from "../config/tls-identities.ts";
 
 /** Throws a `ListenerError` if the files for TLS cannot be used. */
-export function peerConnectingOf(config: Config, log: Logger): PeerConnecting {
+export function peerDialOptions(config: Config, log: Logger): PeerDialOptions {
   const identity = peerClientIdentity(config, log);
   // SRV records can be forged. Without a private CA, the peers they name must prove the domain.
   const isFromSrv = config.discoverySrv !== "" && config.initialCluster !== "";

@@ -1,5 +1,5 @@
 /**
- * The log lines of a start, in the original's words and order, from the first check of the data
+ * The log lines of a start, in upstream's words and order, from the first check of the data
  * directory until clients are served. Scripts wait for some of these lines, so each one is logged
  * only when it is true.
  */
@@ -33,7 +33,7 @@ export interface FileSizes {
   readonly sizeInUse: number;
 }
 
-export class StartLines {
+export class StartLogger {
   private readonly log: Logger;
   private readonly config: Config;
 
@@ -202,7 +202,7 @@ export class StartLines {
 
   // ---- the member -------------------------------------------------------------------------------
 
-  memberMade(member: Member, log: MemberLog): void {
+  memberCreated(member: Member, log: MemberLog): void {
     const out = this.log;
     if (this.config.authToken === "simple" || this.config.authToken === "")
       out.warn(HERE, "simple token is not cryptographically signed");

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { totalmem } from "node:os";
 import { test } from "node:test";
-import { clientBytesOf, memoryOfProcess, valueBytesOf } from "./memory-share.ts";
+import { clientBytesOf, memoryOfProcess, valueBytesOf } from "./memory-limits.ts";
 
 const MB = 1024 * 1024;
 

@@ -1,6 +1,6 @@
 /**
  * Limits the number of connections. Each one needs a file descriptor, and the log, snapshots and
- * defragmentation must always get theirs. Clients can have as many as with the original. Metrics
+ * defragmentation must always get theirs. Clients can have as many as with upstream. Metrics
  * and other members have higher limits, so that clients cannot block monitoring or the cluster.
  *
  *     0 ────────────── clients ── metrics ────── members ──── files ── limit
@@ -21,7 +21,7 @@ const LEFT_BY_MEMBERS = 66;
 /** Used if the system does not report its limit. */
 const DESCRIPTORS_ASSUMED = 10_240;
 
-export interface ConnectionRoom {
+export interface ConnectionLimits {
   readonly count: ConnectionCount;
   readonly clientsMax: number;
   readonly metricsMax: number;
@@ -29,7 +29,7 @@ export interface ConnectionRoom {
 }
 
 /** `descriptors`: the limit of the process, or 0 if it is unknown. */
-export function connectionRoom(descriptors: number): ConnectionRoom {
+export function connectionLimits(descriptors: number): ConnectionLimits {
   const limit = descriptors > 0 ? descriptors : DESCRIPTORS_ASSUMED;
   return {
     count: new ConnectionCount(),
