@@ -12,7 +12,7 @@
 
 import { ERRORS } from "@etcd-ts/proto";
 import { READS_WAITING } from "../limits.ts";
-import type { Read } from "./read.ts";
+import { BarrierRead, type Read } from "./read.ts";
 
 /** A round without a response is repeated after this time. */
 const RESEND_MS = 500;
@@ -98,6 +98,21 @@ export class ReadBarrier {
     return late;
   }
 
+  /**
+   * Releases canceled reads, whose requests no longer count toward any memory budget. An
+   * unconfirmed one leaves a placeholder, so that its round still times out and counts as failed.
+   */
+  releaseCanceled(): void {
+    for (const reads of [this.next, this.round?.reads ?? []]) {
+      reads.forEach((read, i) => {
+        if (closeIfCanceled(read)) reads[i] = placeholder(read.arrivedAtMs);
+      });
+    }
+    this.confirmed = this.confirmed
+      .map(({ index, reads }) => ({ index, reads: reads.filter((read) => !closeIfCanceled(read)) }))
+      .filter(({ reads }) => reads.length > 0);
+  }
+
   private resend(nowMs: number): number | undefined {
     const round = this.round!;
     if (nowMs - round.sentAtMs < RESEND_MS) return undefined;
@@ -106,4 +121,13 @@ export class ReadBarrier {
     round.sentAtMs = nowMs;
     return context;
   }
+}
+
+function closeIfCanceled(read: Read): boolean {
+  if (read.gone) read.close();
+  return read.gone;
+}
+
+function placeholder(arrivedAtMs: number): Read {
+  return Object.assign(new BarrierRead(() => {}), { arrivedAtMs });
 }

@@ -128,8 +128,9 @@ export class ReadPath {
     this.onApplied();
   }
 
-  /** Reads that have waited at the barrier since before this time. */
+  /** Reads that have waited at the barrier since before this time. Releases canceled ones. */
   takeOverdue(beforeMs: number): readonly Read[] {
+    this.barrier.releaseCanceled();
     return this.barrier.takeOverdue(beforeMs);
   }
 
