@@ -11,7 +11,8 @@ import { request } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { Member, ours } from "@etcd-ts/harness";
+import { Cluster, Member, ours } from "@etcd-ts/harness";
+import { TestAuthority } from "@etcd-ts/tls/testing";
 import { KvClient } from "./kv-client.ts";
 
 test("versions, membership, a hash, a lease and a downgrade are told", async () => {
@@ -150,4 +151,22 @@ test("peers must show a certificate that is trusted and names where they come fr
     await member.dispose();
     rmSync(dir, { recursive: true });
   }
+});
+
+test("a member logs upstream's error when it dials a peer with a wrong IP SAN", async (t) => {
+  const cluster = await Cluster.create(2, { program: ours("etcd"), peerScheme: "https" });
+  t.after(() => cluster.dispose());
+  const authority = new TestAuthority("ca");
+  const { cert, key } = authority.issue({ commonNames: ["peer"], names: ["192.0.2.1"], usage: "both" });
+  for (const member of cluster.members) {
+    for (const [name, pem] of Object.entries({ cert, key, "trusted-ca": authority.cert })) {
+      const path = `${member.dataDir}.${name}.pem`;
+      writeFileSync(path, pem);
+      member.flags.push(`--peer-${name}-file=${path}`);
+    }
+    member.launch();
+  }
+  await cluster.members[0]!.logged(
+    '"rtt":"0s","error":"tls: failed to verify certificate: x509: certificate is valid for 192.0.2.1, not 127.0.0.1"',
+  );
 });
