@@ -28,8 +28,19 @@ const NOT_CAUGHT_UP = "waiting for node to catch up its applied index has timed 
 const SLICE_KEYS = 2000;
 
 export function addLeaseEndpoints(routes: Routes, parts: PeerHttpParts): void {
-  routes.add("/leases", leaseHandler(parts, decodeLeaseKeepAliveRequest, renew));
-  routes.add("/leases/internal", leaseHandler(parts, decodeLeaseInternalRequest, serveTimeToLive));
+  routes.add(
+    "/leases",
+    leaseHandler(parts, decodeLeaseKeepAliveRequest, ({ id }) => id, renew),
+  );
+  routes.add(
+    "/leases/internal",
+    leaseHandler(
+      parts,
+      decodeLeaseInternalRequest,
+      (request) => request.leaseTimeToLiveRequest?.id ?? 0n,
+      serveTimeToLive,
+    ),
+  );
 }
 
 type Responder<R> = (exchange: Exchange, member: ServedMember, request: R, expectTurnEnd: () => void) => void;
@@ -38,6 +49,7 @@ type Responder<R> = (exchange: Exchange, member: ServedMember, request: R, expec
 function leaseHandler<R>(
   parts: PeerHttpParts,
   decode: (bytes: Uint8Array) => R,
+  leaseOf: (request: R) => bigint,
   respond: Responder<R>,
 ): Handler {
   return (exchange) => {
@@ -51,10 +63,24 @@ function leaseHandler<R>(
         if (error !== undefined) respondWithError(exchange, 408, NOT_CAUGHT_UP);
         else respond(exchange, member, request, expectTurnEnd);
       };
-      member.read(new BarrierRead(onApplied));
+      // The member's time, on which its certainty depends, is exact only at the end of a turn.
+      member.atTurnEnd(() => {
+        if (isCurrent(member, leaseOf(request))) onApplied(undefined);
+        else member.read(new BarrierRead(onApplied));
+      });
       expectTurnEnd();
     });
   };
+}
+
+/**
+ * Whether the leader can respond without the read barrier. A keep-alive stream forwards one renewal
+ * at a time, so a second round trip would halve the number of leases that it can keep alive. That
+ * a lease does not exist is only reported after the barrier.
+ */
+function isCurrent({ leadership, status, lessor, nowMs }: ServedMember, lease: bigint): boolean {
+  const isCaughtUp = leadership.isCertain && status.appliedIndex >= status.committedIndex;
+  return isCaughtUp && lessor.status(lease, nowMs) !== undefined;
 }
 
 function decoded<R>(decode: (bytes: Uint8Array) => R, body: Uint8Array): R | undefined {

@@ -25,7 +25,7 @@ import { tlsErrorText } from "@etcd-ts/tls/client";
 
 export const PEER_CONNECTIONS: Limit = {
   name: "connections to one peer URL for forwarded requests",
-  value: 128,
+  value: 512,
   unit: "count",
   reason: "A burst of lease requests would use up the file descriptors of follower and leader.",
   whenFull: "Requests wait for a free connection, until the request timeout.",

@@ -132,3 +132,14 @@ test("a request in flight is resent to a new leader, and the old leader's respon
   bench.calls[1]!.then({ kind: "lease-renewed", ttlSeconds: 30 });
   assert.deepEqual(bench.outcomes, ["lease-renewed"]);
 });
+
+test("a retry in flight fails at the deadline of the task, once", () => {
+  const bench = leading();
+  bench.leader = OTHER;
+  bench.forwarder.send(bench.task());
+  bench.calls[0]!.then({ kind: "unavailable" });
+  bench.tickAt(1000);
+  bench.tickAt(1100);
+  bench.calls[1]!.then({ kind: "lease-renewed", ttlSeconds: 30 });
+  assert.deepEqual(bench.outcomes, [ERRORS.timeout.message]);
+});

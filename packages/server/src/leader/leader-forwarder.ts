@@ -65,8 +65,14 @@ export class LeaderForwarder {
     this.dispatch({ task, deadlineMs: nowMs + this.timeoutMs, nextTryMs: nowMs });
   }
 
+  /** Fails overdue tasks, also those in flight: the timeout of a retry ends after the deadline. */
   onTick(nowMs: number): void {
     const overdue = this.waiting.filter(({ deadlineMs }) => deadlineMs <= nowMs);
+    for (const item of this.inFlight) {
+      if (item.deadlineMs > nowMs) continue;
+      this.inFlight.delete(item);
+      overdue.push(item);
+    }
     if (overdue.length === 0) return;
     this.waiting = this.waiting.filter(({ deadlineMs }) => deadlineMs > nowMs);
     for (const { task } of overdue)
