@@ -4,15 +4,9 @@
  */
 
 export type { RaftConfig, ReadOnlyOption } from "./core/config.ts";
+export { PROPOSAL_DROPPED, type Refusal, STEP_LOCAL_MESSAGE, STEP_PEER_NOT_FOUND } from "./core/errors.ts";
 export type { RaftState, ReadState } from "./core/raft.ts";
-export { type Peer, RawNode } from "./core/raw-node.ts";
-export type { Ready, SoftState, Status } from "./core/ready.ts";
-export {
-  PROPOSAL_DROPPED,
-  type Refusal,
-  STEP_LOCAL_MESSAGE,
-  STEP_PEER_NOT_FOUND,
-} from "./core/refusal.ts";
+export { type Peer, RawNode, type Ready, type SoftState, type Status } from "./core/raw-node.ts";
 export { type Logger, SILENT_LOGGER } from "./logger.ts";
 export {
   isLocalMessage,

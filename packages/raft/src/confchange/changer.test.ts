@@ -4,8 +4,7 @@ import { type ConfChangeSingle, ConfChangeTransition, ConfChangeType, type ConfS
 import fc from "fast-check";
 import { confStateOf } from "../tracker/configuration.ts";
 import { ProgressTracker } from "../tracker/tracker.ts";
-import { type ChangeOutcome, Changer } from "./changer.ts";
-import { restoreTracker } from "./restore.ts";
+import { type ChangeOutcome, Changer, restoreTracker } from "./changer.ts";
 
 const { AddNode, AddLearnerNode, RemoveNode, UpdateNode } = ConfChangeType;
 

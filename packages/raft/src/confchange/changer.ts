@@ -9,12 +9,18 @@
  */
 
 import { assert } from "@etcd-ts/base";
-import type { ConfChange, ConfChangeSingle, ConfChangeV2 } from "@etcd-ts/proto";
-import { ConfChangeTransition, ConfChangeType } from "@etcd-ts/proto";
+import {
+  type ConfChange,
+  type ConfChangeSingle,
+  ConfChangeTransition,
+  ConfChangeType,
+  type ConfChangeV2,
+  type ConfState,
+} from "@etcd-ts/proto";
 import type { Configuration } from "../tracker/configuration.ts";
 import { Inflights } from "../tracker/inflights.ts";
 import { Progress } from "../tracker/progress.ts";
-import type { ProgressMap, ProgressTracker } from "../tracker/tracker.ts";
+import { type ProgressMap, ProgressTracker } from "../tracker/tracker.ts";
 
 export type ChangeOutcome =
   | { readonly ok: true; readonly config: Configuration; readonly progress: ProgressMap }
@@ -35,7 +41,7 @@ export function asConfChangeV2(change: ConfChange | ConfChangeV2): ConfChangeV2 
   return { transition: ConfChangeTransition.Auto, changes: [{ type, nodeId }], context };
 }
 
-export function leavesJoint(change: ConfChangeV2): boolean {
+function leavesJoint(change: ConfChangeV2): boolean {
   return change.transition === ConfChangeTransition.Auto && change.changes.length === 0;
 }
 
@@ -209,4 +215,47 @@ function checkDraft(draft: Draft): void {
   }
   if (outgoing.size === 0)
     assert(learnersNext.size === 0 && !draft.autoLeave, "confchange: joint fields when not joint");
+}
+
+// Rebuilds a configuration from a stored {@link ConfState}: changes that lead to it are applied to
+// an empty one.
+//
+// A joint state is entered from its outgoing voters. Learners are added last: only when the
+// outgoing half is in place can a learner be told from a voter that is about to become one.
+
+/**
+ * A tracker with the configuration of `state`. The progress of each member starts at `lastIndex`.
+ */
+export function restoreTracker(
+  state: ConfState,
+  lastIndex: number,
+  inflightMessagesMax: number,
+  inflightBytesMax: number,
+): ProgressTracker {
+  const tracker = new ProgressTracker(inflightMessagesMax, inflightBytesMax);
+  const add = (outcome: ChangeOutcome): void => {
+    assert(outcome.ok, "raft: stored configuration cannot be restored");
+    tracker.switchTo(outcome.config, outcome.progress);
+  };
+  const joint = state.votersOutgoing.length > 0;
+  const first = [
+    ...changes(ConfChangeType.AddNode, joint ? state.votersOutgoing : state.voters),
+    ...changes(ConfChangeType.AddLearnerNode, joint ? [] : state.learners),
+  ];
+  for (const change of first) add(new Changer(tracker, lastIndex).simple([change]));
+  if (joint) add(new Changer(tracker, lastIndex).enterJoint(state.autoLeave, jointChanges(state)));
+  return tracker;
+}
+
+function jointChanges(state: ConfState): ConfChangeSingle[] {
+  return [
+    ...changes(ConfChangeType.RemoveNode, state.votersOutgoing),
+    ...changes(ConfChangeType.AddNode, state.voters),
+    ...changes(ConfChangeType.AddLearnerNode, state.learners),
+    ...changes(ConfChangeType.AddLearnerNode, state.learnersNext),
+  ];
+}
+
+function changes(type: ConfChangeType, ids: readonly bigint[]): ConfChangeSingle[] {
+  return ids.map((nodeId) => ({ type, nodeId }));
 }

@@ -18,7 +18,7 @@ import {
   RawNode,
   STEP_LOCAL_MESSAGE,
 } from "../index.ts";
-import { STEP_PEER_NOT_FOUND } from "./refusal.ts";
+import { STEP_PEER_NOT_FOUND } from "./errors.ts";
 
 const TIMING = { electionTicks: 10, heartbeatTicks: 1, inflightMessagesMax: 16 };
 const data = (text: string): Uint8Array => new Uint8Array(Buffer.from(text));

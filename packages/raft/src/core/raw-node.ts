@@ -26,6 +26,7 @@ import {
   isEmptyHardState,
   Message,
   MessageType,
+  type Snapshot,
 } from "@etcd-ts/proto";
 import { asConfChangeV2 } from "../confchange/changer.ts";
 import {
@@ -38,12 +39,50 @@ import {
 } from "../message-kinds.ts";
 import { encodedSizeOf } from "../storage/entry-size.ts";
 import { confStateOf } from "../tracker/configuration.ts";
+import type { Progress } from "../tracker/progress.ts";
 import { checkConfig, type RaftConfig } from "./config.ts";
-import { campaignAfterTimeout } from "./elections.ts";
-import { applyConfChange } from "./membership.ts";
-import { Raft, type ReadState } from "./raft.ts";
-import type { Ready, SoftState, Status } from "./ready.ts";
-import { type Refusal, STEP_LOCAL_MESSAGE, STEP_PEER_NOT_FOUND } from "./refusal.ts";
+import { type Refusal, STEP_LOCAL_MESSAGE, STEP_PEER_NOT_FOUND } from "./errors.ts";
+import { Raft, type RaftState, type ReadState } from "./raft.ts";
+
+/** State that need not survive a crash. */
+export interface SoftState {
+  readonly lead: bigint;
+  readonly state: RaftState;
+}
+
+/**
+ * Work for the driver.
+ *
+ * Synchronous: write `hardState`, `entries` and `snapshot` (and sync if `mustSync`), then send
+ * `messages`, apply `committedEntries`, and call `advance`.
+ *
+ * Asynchronous: only `messages` matters. Its MsgStorageAppend and MsgStorageApply hold the same
+ * work for the local threads; all other messages may leave at once.
+ */
+export interface Ready {
+  /** Undefined if unchanged. */
+  readonly softState: SoftState | undefined;
+  /** Empty if unchanged. */
+  readonly hardState: HardState;
+  readonly readStates: readonly ReadState[];
+  readonly entries: readonly Entry[];
+  readonly snapshot: Snapshot | undefined;
+  readonly committedEntries: readonly Entry[];
+  readonly messages: readonly Message[];
+  /** The writes must be on disk before anything that depends on them. */
+  readonly mustSync: boolean;
+}
+
+export interface Status {
+  readonly id: bigint;
+  readonly softState: SoftState;
+  readonly hardState: HardState;
+  readonly applied: number;
+  readonly leadTransferee: bigint;
+  readonly confState: ConfState;
+  /** Copies, ascending by id. Empty unless this member leads. */
+  readonly progress: readonly Progress[];
+}
 
 /** An initial member of a new cluster. */
 export interface Peer {
@@ -78,7 +117,7 @@ export class RawNode {
   }
 
   campaign(): void {
-    campaignAfterTimeout(this.raft);
+    this.raft.campaignAfterTimeout();
   }
 
   /** Proposes one entry. If this node leads, `decoded` stays with the entry: see {@link Entry}. */
@@ -108,7 +147,7 @@ export class RawNode {
 
   /** Call when a configuration-change entry is applied. Returns the new configuration. */
   applyConfChange(change: ConfChange | ConfChangeV2): ConfState {
-    return applyConfChange(this.raft, asConfChangeV2(change));
+    return this.raft.applyConfChange(asConfChangeV2(change));
   }
 
   /** Handles a message from another member or from a local thread. */

@@ -17,8 +17,7 @@ import {
 } from "@etcd-ts/proto";
 import { asConfChangeV2, Changer } from "../confchange/changer.ts";
 import type { RaftConfig } from "../core/config.ts";
-import { RawNode } from "../core/raw-node.ts";
-import type { Ready } from "../core/ready.ts";
+import { RawNode, type Ready } from "../core/raw-node.ts";
 import { describeConfState } from "../text/describe.ts";
 import { type Checker, firstSighting, type Sighting } from "./checker.ts";
 import type { CrashableDisk } from "./disk.ts";

@@ -3,11 +3,17 @@
  * Nothing happens by itself: each method does what one directive asks for.
  */
 
-import { Message, type MessageType } from "@etcd-ts/proto";
+import { isEmptyHardState, Message, type MessageType } from "@etcd-ts/proto";
+import type { Ready } from "../core/raw-node.ts";
 import { isLocalTarget } from "../message-kinds.ts";
-import { describeEntry, describeMessage, describeMessageType } from "../text/describe.ts";
+import {
+  describeEntry,
+  describeHardState,
+  describeMessage,
+  describeMessageType,
+  describeSnapshot,
+} from "../text/describe.ts";
 import { CommandError } from "./arguments.ts";
-import { describeReady } from "./describe-ready.ts";
 import { Output } from "./output.ts";
 import type { TraceNode } from "./trace-node.ts";
 
@@ -173,4 +179,32 @@ function typeName(type: MessageType): string {
 
 function isLocal(message: Message): boolean {
   return message.from === message.to || isLocalTarget(message.from) || isLocalTarget(message.to);
+}
+
+/**
+ * A `Ready` as traces show it: the parts that are set, with one line for each entry and message.
+ */
+function describeReady(ready: Ready): string {
+  let text = "";
+  if (ready.softState !== undefined) {
+    text += `Lead:${ready.softState.lead} State:${ready.softState.state}\n`;
+  }
+  if (!isEmptyHardState(ready.hardState)) text += `HardState ${describeHardState(ready.hardState)}\n`;
+  if (ready.readStates.length > 0) text += `ReadStates [${ready.readStates.map(describeRead).join(" ")}]\n`;
+  text += section("Entries:", ready.entries.map(describeEntry));
+  if (ready.snapshot !== undefined) text += `Snapshot ${describeSnapshot(ready.snapshot)}\n`;
+  text += section("CommittedEntries:", ready.committedEntries.map(describeEntry));
+  text += section(
+    "Messages:",
+    ready.messages.map((it) => describeMessage(it)),
+  );
+  return text === "" ? "<empty Ready>" : `Ready MustSync=${ready.mustSync}:\n${text}`;
+}
+
+function describeRead(read: Ready["readStates"][number]): string {
+  return `{${read.index} [${[...(read.context ?? [])].join(" ")}]}`;
+}
+
+function section(title: string, lines: readonly string[]): string {
+  return lines.length === 0 ? "" : `${title}\n${lines.map((line) => `${line}\n`).join("")}`;
 }
