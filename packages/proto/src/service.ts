@@ -17,6 +17,11 @@ export interface Method<Request = unknown, Response = unknown> {
   readonly gatewayPaths: readonly string[];
 }
 
+/** Narrows the decoded request of a call to `path`: the path selected the codec that decoded it. */
+export function isRequestOf<Request>(method: Method<Request>, path: string, _request: unknown): _request is Request {
+  return method.path === path;
+}
+
 export interface Service {
   /** With its package: `etcdserverpb.KV`. */
   readonly name: string;

@@ -9,10 +9,15 @@ import { SIGNED_TOKENS_REMEMBERED, TOKEN_BYTES, TOKENS_AWAITED } from "./auth/lo
 import { PASSWORDS_OF_A_USER, PASSWORDS_WAITING } from "./auth/passwords.ts";
 import { SIMPLE_TOKENS } from "./auth/simple-tokens.ts";
 import { DEFAULT_WATCH_LIMITS } from "./watch/limits.ts";
-import { STREAM_HIGH_WATER_BYTES } from "./watch/watch-stream.ts";
+import { STREAM_HIGH_WATER_BYTES } from "./watch/watcher.ts";
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
+
+/** The timeout of a request: 5 s for queues and disk I/O, plus two election timeouts. */
+export function requestTimeoutMs(electionMs: number): number {
+  return 5000 + 2 * electionMs;
+}
 
 export const WRITES_WAITING: Limit = {
   name: "writes that wait for the log",

@@ -5,7 +5,7 @@ import {
   decodeWatchResponse,
   encodePutResponse,
   encodeWatchResponse,
-  type RangeRequest,
+ 
   type RequestOp,
   type TxnRequest,
 } from "@etcd-ts/proto";
@@ -89,7 +89,7 @@ export function plantInHandler(bug: PlantedBug | undefined, row: MethodRow): Met
   }
   if (bug === "get-handler-drops-revision" && path === "/etcdserverpb.KV/Range") {
     return withHandler((member, call, request) =>
-      row.handle(member, call, { ...(request as RangeRequest), revision: 0 }),
+      row.handle(member, call, Object.assign({}, request, { revision: 0 })),
     );
   }
   if (bug === "watch-handler-drops-drain" && path === "/etcdserverpb.Watch/Watch") {

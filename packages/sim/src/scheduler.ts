@@ -3,6 +3,7 @@
  * the times are equal. Nothing else happens, so a run depends only on its seed.
  */
 
+
 interface Task {
   readonly atMs: number;
   readonly order: number;
@@ -54,3 +55,8 @@ export class Scheduler {
 function isBefore(a: Task, b: Task): boolean {
   return a.atMs < b.atMs || (a.atMs === b.atMs && a.order < b.order);
 }
+
+/**
+ * Thrown by a simulated disk at the change before which the power fails. It ends the whole process.
+ */
+export class PowerCut extends Error {}

@@ -8,21 +8,11 @@
  */
 
 import { isDeepStrictEqual } from "node:util";
-import {
-  type CheckpointBlock,
-  type CheckpointCommand,
-  CheckpointReading,
-  type CheckpointRequirements,
-  CheckpointWriting,
-  contentsOf,
-  INDEX_SHAPE,
-  type LastCheckpoint,
-  type ReadCheckpoint,
-} from "@etcd-ts/mvcc";
+import { type CheckpointBlock, type CheckpointCommand, CheckpointReading, type CheckpointRequirements, CheckpointWriting, contentsOf, INDEX_SHAPE, type LastCheckpoint, type ReadCheckpoint } from "@etcd-ts/mvcc";
 import type { CheckpointPort, MemberEvent, RestoredState, WhenCommitted } from "@etcd-ts/server";
 import { type CommittedRoot, DatabaseError, type DataDirectory, DiskError } from "@etcd-ts/storage";
 import type { FaultyDisk } from "@etcd-ts/storage/testing";
-import type { LifeClock } from "./life-clock.ts";
+import type { LifeClock } from "./incarnation-clock.ts";
 import type { PlantedBug } from "./planted-bugs.ts";
 
 const WORK_MS_MAX = 20;

@@ -6,15 +6,8 @@
 import type { Random } from "@etcd-ts/base";
 import { indexOfDatabase, removeCheckpoint } from "@etcd-ts/mvcc";
 import { type DatabasePort, indexDemandOf, type MemberEvent, type StorageOrder } from "@etcd-ts/server";
-import {
-  type CommitBatch,
-  type DataDirectory,
-  type Disk,
-  type InlineStorage,
-  type PageFetch,
-  Snapshotter,
-} from "@etcd-ts/storage";
-import type { LifeClock } from "./life-clock.ts";
+import { type CommitBatch, type DataDirectory, type Disk, type InlineStorage, type PageFetch, Snapshotter } from "@etcd-ts/storage";
+import type { LifeClock } from "./incarnation-clock.ts";
 import type { PlantedBug } from "./planted-bugs.ts";
 
 const COMMIT_MS_MAX = 30;

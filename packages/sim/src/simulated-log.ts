@@ -4,7 +4,7 @@
  */
 
 import { InlineWalWriter, type Wal, type WalBatch, type WalListener, type WalWriter } from "@etcd-ts/storage";
-import type { LifeClock } from "./life-clock.ts";
+import type { LifeClock } from "./incarnation-clock.ts";
 import type { PlantedBug } from "./planted-bugs.ts";
 
 const WORK_MS_MAX = 4;

@@ -11,7 +11,7 @@ import type { Message } from "@etcd-ts/proto";
 import type { Member, MemberEvent } from "@etcd-ts/server";
 import type { CommittedRoot, PageStream } from "@etcd-ts/storage";
 import type { FaultyDisk } from "@etcd-ts/storage/testing";
-import { ALONE, MemberLife, type MemberPlace } from "./member-life.ts";
+import { ALONE, MemberLife, type MemberPlace } from "./member-incarnation.ts";
 import type { PlantedBug } from "./planted-bugs.ts";
 import type { Scheduler } from "./scheduler.ts";
 

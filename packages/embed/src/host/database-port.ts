@@ -4,6 +4,7 @@
  * more responses.
  */
 
+import { unreachable } from "@etcd-ts/base";
 import { makeIndex, removeCheckpoint } from "@etcd-ts/mvcc";
 import { type DatabasePort, indexDemandOf, type MemberEvent, type StorageOrder } from "@etcd-ts/server";
 import {
@@ -70,7 +71,9 @@ export class ThreadedDatabase implements DatabasePort {
         this.receiving.catch(this.onFailure);
         return;
       case "close-file":
-        reader.closeFile(order.file);
+        return reader.closeFile(order.file);
+      default:
+        return unreachable(order);
     }
   }
 

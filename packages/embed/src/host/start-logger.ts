@@ -6,15 +6,7 @@
 
 import { formatDuration, formatMilliseconds, HERE, humanBytes, isTls, type Logger } from "@etcd-ts/base";
 import { MILLISECOND } from "@etcd-ts/command-line";
-import {
-  type DatabaseSizes,
-  hex,
-  type Member,
-  MemberLines,
-  type MemberLog,
-  type Membership,
-  sizeFields,
-} from "@etcd-ts/server";
+import { type DatabaseSizes, hex, type Member, MemberLines, type MemberLog, type Membership, sizeFields, requestTimeoutMs } from "@etcd-ts/server";
 import type { DataDirectory, OpenedDatabase } from "@etcd-ts/storage";
 import { type Config, effective } from "../config/config.ts";
 import type { DirKind } from "../config/data-dir.ts";
@@ -295,7 +287,7 @@ export class StartLogger {
       "local-member-id": hex(member.id),
       "local-member-attributes": `{Name:${name} ClientURLs:[${texts(advertiseClientUrls).join(" ")}]}`,
       "cluster-id": hex(clusterId),
-      "publish-timeout": formatDuration((5000 + 2 * electionTimeout) * MILLISECOND),
+      "publish-timeout": formatDuration((requestTimeoutMs(electionTimeout)) * MILLISECOND),
     });
   }
 

@@ -7,7 +7,7 @@ import { setTimeout as wait } from "node:timers/promises";
 import type { Logger } from "@etcd-ts/base";
 import type { GrpcServer } from "@etcd-ts/grpc";
 import type { Status } from "@etcd-ts/proto";
-import type { Member } from "@etcd-ts/server";
+import { type Member, requestTimeoutMs } from "@etcd-ts/server";
 import type { Audit } from "../audit/audit.ts";
 import type { PasswordThread } from "../auth/password-thread.ts";
 import type { Config } from "../config/config.ts";
@@ -39,7 +39,7 @@ export interface ServerParts {
 export async function stopServer(parts: ServerParts): Promise<void> {
   const { config, log, server, listeners, http, host, peers, passwordThread, tracing, audit } = parts;
   const stopLogger = new StopLogger(log, config);
-  const endsAtMs = performance.now() + requestTimeoutMs(config);
+  const endsAtMs = performance.now() + requestTimeoutMs(config.electionTimeout);
   const leftMs = () => endsAtMs - performance.now();
   stopLogger.closing();
   listeners.close();
@@ -94,8 +94,4 @@ function lastProposals({ server, member }: ServerParts, leftMs: number): Promise
 async function until(isSo: () => boolean, leftMs: number): Promise<void> {
   const endsAtMs = performance.now() + leftMs;
   while (!isSo() && performance.now() < endsAtMs) await wait(LOOK_AGAIN_MS);
-}
-
-function requestTimeoutMs({ electionTimeout }: Config): number {
-  return 5000 + 2 * electionTimeout;
 }

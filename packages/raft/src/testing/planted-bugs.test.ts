@@ -29,7 +29,7 @@ for (const bug of PLANTED_BUGS) {
     }
     assert.ok(caught !== undefined, "no property noticed");
     const { property } = caught;
-    const schedule = caught.schedule!;
+    const schedule = { ...scheduleOf(caught.seed, EVENTS, bug.schedule), events: caught.events };
     context.diagnostic(`caught by ${property}: seed ${schedule.seed}, event ${schedule.events}`);
     // With the rule in place, in the code or in the options, the same schedule passes: so it was
     // the bug.

@@ -18,7 +18,7 @@ function checked(schedule: Schedule): Outcome {
     return runSchedule(schedule);
   } catch (error) {
     if (!(error instanceof Violation)) throw error;
-    const repeat = `repeat with ETCD_TS_RAFT_SCHEDULE='${JSON.stringify(error.schedule)}'`;
+    const repeat = `repeat with ETCD_TS_RAFT_SCHEDULE='${JSON.stringify({ ...schedule, events: error.events })}'`;
     throw new Error(`${error.message}\n${repeat}`, { cause: error });
   }
 }

@@ -94,7 +94,10 @@ export function runSchedule(schedule: Schedule): Outcome {
     }
     storm.calm();
   } catch (error) {
-    if (error instanceof Violation) error.schedule = { ...schedule, events: event };
+    if (error instanceof Violation) {
+error.seed = schedule.seed;
+error.events = event;
+}
     throw error;
   }
   return { events: schedule.events, committed: storm.checker.commit };

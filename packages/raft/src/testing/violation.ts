@@ -1,7 +1,5 @@
 /** The properties, by the names under which they fail. */
 
-import type { Schedule } from "./schedule.ts";
-
 export type PropertyName =
   | "election safety"
   | "leader append-only"
@@ -18,8 +16,10 @@ export type PropertyName =
 export class Violation extends Error {
   override readonly name = "Violation";
   readonly property: PropertyName;
-  /** The schedule, up to the event that went wrong. */
-  schedule: Schedule | undefined = undefined;
+  /** The number of events of the schedule up to and including the one that failed. */
+  events = 0;
+  /** The seed of that schedule. */
+  seed = 0;
 
   constructor(property: PropertyName, what: string) {
     super(`${property}: ${what}`);

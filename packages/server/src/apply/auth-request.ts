@@ -5,20 +5,12 @@
  */
 
 import { unreachable } from "@etcd-ts/base";
-import {
-  type AuthUserAddRequest,
-  ERRORS,
-  encodeAuthenticateResponse,
-  type InternalAuthenticateRequest,
-  type RaftCommand,
-  RaftRequestField,
-  type Status,
-} from "@etcd-ts/proto";
+import { type AuthUserAddRequest, ERRORS, encodeAuthenticateResponse, type InternalAuthenticateRequest, type RaftCommand, RaftRequestField, type Status } from "@etcd-ts/proto";
 import type { AuthStore } from "../auth/auth-store.ts";
 import type { Logins } from "../auth/logins.ts";
-import { changedUser, logAuthChange } from "../log/auth-lines.ts";
-import type { MemberLines } from "../log/member-lines.ts";
-import type { Headers } from "./answers.ts";
+import { changedUser, logAuthChange } from "../log/auth-logging.ts";
+import type { MemberLines } from "../log/member-logger.ts";
+import type { Headers } from "./responses.ts";
 
 export interface AuthContext {
   readonly auth: AuthStore;

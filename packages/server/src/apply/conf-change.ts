@@ -5,7 +5,7 @@
  */
 
 import { type ConfChange, ConfChangeType, ERRORS, type Status } from "@etcd-ts/proto";
-import type { MemberLines } from "../log/member-lines.ts";
+import type { MemberLines } from "../log/member-logger.ts";
 import { type MembershipError, memberContextOf } from "../membership/change-rules.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { ChangeWaiter } from "../proposal/membership-changes.ts";

@@ -5,15 +5,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { utf8Bytes } from "@etcd-ts/base";
-import {
-  createPutRequest,
-  createTxnRequest,
-  ERRORS,
-  RaftRequestField,
-  type TxnRequest,
-} from "@etcd-ts/proto";
+import { createPutRequest, createTxnRequest, ERRORS, RaftRequestField, type TxnRequest } from "@etcd-ts/proto";
 import { ALARM_NOSPACE } from "../alarm/alarm-store.ts";
-import { OwnProposal } from "../proposal/own-proposal.ts";
+import { OwnProposal } from "../proposal/proposal.ts";
 import { LoneMember, type Proposed } from "../testing/lone-member.ts";
 
 const QUOTA_BYTES = 1_000_000;

@@ -8,38 +8,15 @@
 
 import { AssertionError, keyBytes } from "@etcd-ts/base";
 import type { KeyValueStore, WriteTask } from "@etcd-ts/mvcc";
-import {
-  type AlarmRequest,
-  type ClusterMemberAttrSetRequest,
-  type ClusterVersionSetRequest,
-  type CompactionRequest,
-  type DowngradeInfoSetRequest,
-  ERRORS,
-  encodeAlarmResponse,
-  encodeLeaseGrantResponse,
-  type LeaseCheckpointRequest,
-  type LeaseGrantRequest,
-  type PutRequest,
-  type RaftCommand,
-  type RaftField,
-  RaftRequestField,
-  raftRequestBodyCodecs,
-  type Status,
-} from "@etcd-ts/proto";
-import {
-  ALARM_CORRUPT,
-  ALARM_NONE,
-  ALARM_NOSPACE,
-  type AlarmRecord,
-  type AlarmStore,
-} from "../alarm/alarm-store.ts";
-import { requestRefusal } from "../auth/request-rights.ts";
+import { type AlarmRequest, type ClusterMemberAttrSetRequest, type ClusterVersionSetRequest, type CompactionRequest, type DowngradeInfoSetRequest, ERRORS, encodeAlarmResponse, encodeLeaseGrantResponse, type LeaseCheckpointRequest, type LeaseGrantRequest, type PutRequest, type RaftCommand, type RaftField, RaftRequestField, raftRequestBodyCodecs, type Status } from "@etcd-ts/proto";
+import { ALARM_CORRUPT, ALARM_NONE, ALARM_NOSPACE, type AlarmRecord, type AlarmStore } from "../alarm/alarm-store.ts";
+import { requestRefusal } from "../auth/permission-check.ts";
 import type { Lessor } from "../lease/lessor.ts";
-import type { MemberLines } from "../log/member-lines.ts";
+import type { MemberLines } from "../log/member-logger.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { ServerMetrics } from "../metrics/server-metrics.ts";
 import type { Proposal } from "../proposal/proposal.ts";
-import type { Answers, Headers } from "./answers.ts";
+import type { Answers, Headers } from "./responses.ts";
 import { type AuthCommand, type AuthContext, applyAuthRequest } from "./auth-request.ts";
 import { costOf } from "./quota.ts";
 import { MalformedEntryError, type RaftRequest } from "./raft-request.ts";

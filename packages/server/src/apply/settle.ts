@@ -6,7 +6,7 @@
 import type { EncodedMessage, StoreError } from "@etcd-ts/mvcc";
 import { Code, ERRORS, type Status } from "@etcd-ts/proto";
 import type { Proposal } from "../proposal/proposal.ts";
-import type { Answers } from "./answers.ts";
+import type { Answers } from "./responses.ts";
 
 export function settle(proposal: Proposal | undefined, bytes: Uint8Array): void {
   if (proposal === undefined || proposal.settled) return;

@@ -7,14 +7,7 @@
  */
 
 import { utf8String } from "@etcd-ts/base";
-import {
-  type DeleteRangeRequest,
-  KVService,
-  type PutRequest,
-  type RangeRequest,
-  type RequestOp,
-  type TxnRequest,
-} from "@etcd-ts/proto";
+import { KVService, type RequestOp, type TxnRequest, isRequestOf } from "@etcd-ts/proto";
 
 const KEY_BYTES_SHOWN = 1024;
 const RANGES_SHOWN = 100;
@@ -29,23 +22,13 @@ const { range, rangeStream, put, deleteRange, txn } = KVService.methods;
  * service. `path` determines the type of `request`. `mayAbridge`: the first keys are enough.
  */
 export function touchedKeys(path: string, request: unknown, mayAbridge: boolean): string | undefined {
-  switch (path) {
-    case put.path:
-      return `,"writes":[${rangeText((request as PutRequest).key, NO_KEY)}]`;
-    case range.path:
-    case rangeStream.path: {
-      const { key, rangeEnd } = request as RangeRequest;
-      return readsText(key, rangeEnd);
-    }
-    case deleteRange.path: {
-      const { key, rangeEnd } = request as DeleteRangeRequest;
-      return `,"writes":[${rangeText(key, rangeEnd)}]`;
-    }
-    case txn.path:
-      return new TxnKeys(request as TxnRequest, mayAbridge ? RANGES_SHOWN : Number.POSITIVE_INFINITY).text;
-    default:
-      return undefined;
-  }
+  if (isRequestOf(put, path, request)) return `,"writes":[${rangeText(request.key, NO_KEY)}]`;
+  if (isRequestOf(range, path, request) || isRequestOf(rangeStream, path, request))
+    return readsText(request.key, request.rangeEnd);
+  if (isRequestOf(deleteRange, path, request)) return `,"writes":[${rangeText(request.key, request.rangeEnd)}]`;
+  if (isRequestOf(txn, path, request))
+    return new TxnKeys(request, mayAbridge ? RANGES_SHOWN : Number.POSITIVE_INFINITY).text;
+  return undefined;
 }
 
 export function readsText(key: Uint8Array, rangeEnd: Uint8Array): string {

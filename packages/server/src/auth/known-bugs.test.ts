@@ -4,25 +4,14 @@ import assert from "node:assert/strict";
 import { beforeEach, test } from "node:test";
 import { keyString, SeededRandom, utf8Bytes } from "@etcd-ts/base";
 import { FakeBackend } from "@etcd-ts/mvcc/testing";
-import {
-  AuthUserAddRequestCodec,
-  createAuthUserAddRequest,
-  createPutRequest,
-  createTxnRequest,
-  ERRORS,
-  PermissionType,
-  type RaftBodies,
-  type RaftCommand,
-  type RaftField,
-  RaftRequestField,
-} from "@etcd-ts/proto";
+import { AuthUserAddRequestCodec, createAuthUserAddRequest, createPutRequest, createTxnRequest, ERRORS, PermissionType, type RaftBodies, type RaftCommand, type RaftField, RaftRequestField } from "@etcd-ts/proto";
 import { requestText } from "../log/request-text.ts";
 
 import { NO_END } from "../watch/watcher.ts";
 import { AuthStore } from "./auth-store.ts";
 import { defaultLogins, type Logins } from "./logins.ts";
-import { neededRights } from "./needed-rights.ts";
-import { type Identity, RightsCheck, refusalOf, requestRefusal } from "./request-rights.ts";
+import { neededRights } from "./required-permissions.ts";
+import { type Identity, RightsCheck, refusalOf, requestRefusal } from "./permission-check.ts";
 
 const HASH = utf8Bytes("$2a$04$hash");
 const LEASE = 7n;

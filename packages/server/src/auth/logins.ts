@@ -8,7 +8,7 @@
 import type { Limit, Random } from "@etcd-ts/base";
 import type { AuthListener } from "./auth-store.ts";
 import type { JwtSession, JwtTokens } from "./jwt-tokens.ts";
-import type { Identity } from "./request-rights.ts";
+import type { Identity } from "./permission-check.ts";
 import { indexOfToken, newTokenLetters, SimpleTokens, tokenMadeAt } from "./simple-tokens.ts";
 
 export type TokenKind =

@@ -2,23 +2,7 @@ import assert from "node:assert/strict";
 import { beforeEach, test } from "node:test";
 import { utf8Bytes } from "@etcd-ts/base";
 import type { StreamCall, UnaryCall } from "@etcd-ts/grpc";
-import {
-  createAuthUserAddRequest,
-  createCompactionRequest,
-  createDeleteRangeRequest,
-  createPermission,
-  createPutRequest,
-  createRangeRequest,
-  decodeLeaseKeepAliveResponse,
-  ERRORS,
-  encodeLeaseKeepAliveRequest,
-  PermissionType,
-  type RaftBodies,
-  type RaftCommand,
-  type RaftField,
-  RaftRequestField,
-  type Status,
-} from "@etcd-ts/proto";
+import { createAuthUserAddRequest, createCompactionRequest, createDeleteRangeRequest, createPermission, createPutRequest, createRangeRequest, decodeLeaseKeepAliveResponse, ERRORS, encodeLeaseKeepAliveRequest, PermissionType, type RaftBodies, type RaftCommand, type RaftField, RaftRequestField, type Status } from "@etcd-ts/proto";
 import type { LocalClient } from "../concurrency/local-client.ts";
 import type { Operation } from "../concurrency/procedure.ts";
 import { identify, proposeFor } from "../rpc/authorization.ts";
@@ -27,7 +11,7 @@ import { RangeStreamRead } from "../rpc/range-stream.ts";
 import { UnaryProposal } from "../rpc/unary.ts";
 import { callerWith, clientOf } from "../testing/caller.ts";
 import { LoneMember } from "../testing/lone-member.ts";
-import { type Identity, NOBODY } from "./request-rights.ts";
+import { type Identity, NOBODY } from "./permission-check.ts";
 import { tokenMadeAt } from "./simple-tokens.ts";
 
 const KEY = utf8Bytes("fruit/apple");

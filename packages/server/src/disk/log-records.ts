@@ -1,6 +1,9 @@
 /** The records that a member writes to its log, and its snapshot files. */
 
+import { unreachable } from "@etcd-ts/base";
 import type { ConfState, Entry, HardState } from "@etcd-ts/proto";
+import type { WalBatch } from "@etcd-ts/storage";
+
 
 /**
  * One write to the log. Its records are written in this order; `log-synced` reports the sequence
@@ -31,4 +34,18 @@ export interface SnapshotRecord {
 export interface SnapshotOrder extends SnapshotRecord {
   /** The membership at the snapshot's index, in the format that old releases read. */
   readonly data: Uint8Array | undefined;
+}
+
+/** Encodes a record from the core's order into the log's batch. */
+export function addRecord(batch: WalBatch, record: LogRecord): void {
+  switch (record.kind) {
+    case "entries":
+      return batch.addEntries(record.entries);
+    case "hard-state":
+      return batch.addHardState(record.hardState);
+    case "snapshot":
+      return batch.addSnapshot(record.snapshot);
+    default:
+      return unreachable(record);
+  }
 }

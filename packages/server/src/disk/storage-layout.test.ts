@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SILENT_LOGGER, utf8String } from "@etcd-ts/base";
 import type { Backend } from "@etcd-ts/storage";
-import { MemberLines } from "../log/member-lines.ts";
+import { MemberLines } from "../log/member-logger.ts";
 import type { LogSnapshots } from "./log-snapshots.ts";
 import { StorageLayout } from "./storage-layout.ts";
 

@@ -5,12 +5,12 @@
  * the higher one. The mark tells operators that such a member can take over.
  */
 
-import { utf8Bytes } from "@etcd-ts/base";
-import type { Backend } from "@etcd-ts/storage";
-import type { MemberLines } from "../log/member-lines.ts";
-import { isBelow } from "../membership/version-order.ts";
+import { utf8Bytes, utf8String } from "@etcd-ts/base";
+import type { Backend, OpenedDatabase } from "@etcd-ts/storage";
+import type { MemberLines } from "../log/member-logger.ts";
+import { isBelow, isAbove } from "../membership/version-order.ts";
 import type { LogSnapshots } from "./log-snapshots.ts";
-import { storedVersionFor } from "./storage-version.ts";
+
 
 const META_STORAGE_VERSION = utf8Bytes("storageVersion");
 /** The original's name for the layout before versions were stored. */
@@ -71,4 +71,30 @@ export class StorageLayout {
     this.version = wanted.reported;
     this.lines.storageVersionSet(wanted.reported);
   }
+}
+
+// The version of the database's layout (`disk-formats.md` 5.2). It is stored, or it follows from
+// records that only some releases write.
+
+/** The last release that did not store its version. It was the first to store the term. */
+const VERSION_WITHOUT_KEY = "3.5.0";
+
+/** Returns an empty text for a database of 3.4 or older. */
+export function storageVersionOf(opened: OpenedDatabase): string {
+  const stored = opened.small.find(
+    ({ bucket, key }) => bucket === "meta" && utf8String(key) === "storageVersion",
+  );
+  if (stored !== undefined) return utf8String(stored.value);
+  return opened.term > 0 ? VERSION_WITHOUT_KEY : "";
+}
+
+/**
+ * The layout for a cluster version, as it is stored. Undefined if the stored version must not
+ * change. Releases that store no version have none.
+ */
+function storedVersionFor(
+  clusterVersion: string | undefined,
+): { readonly reported: string; readonly stored: boolean } | undefined {
+  if (clusterVersion === undefined || isAbove(VERSION_WITHOUT_KEY, clusterVersion)) return undefined;
+  return { reported: clusterVersion, stored: isAbove(clusterVersion, VERSION_WITHOUT_KEY) };
 }

@@ -17,14 +17,13 @@
 import { assert } from "@etcd-ts/base";
 import type { Message } from "@etcd-ts/proto";
 import type { CommitBatch, CommitTimes, CommittedRoot, WalListener } from "@etcd-ts/storage";
-import type { LogAppend } from "../disk/log-records.ts";
+import { type LogAppend, addRecord } from "../disk/log-records.ts";
 import type { MemberRecord } from "../membership/member-record.ts";
 import type { MemberEvent } from "../node/events.ts";
 import type { Member } from "../node/member.ts";
-import { addRecord } from "./add-record.ts";
 import { withAppendsInOrder } from "./append-order.ts";
-import { AppendQueue } from "./append-queue.ts";
 import type { HostPorts, HostTimer } from "./host-ports.ts";
+
 
 /** A longer sync of the log is reported. */
 const SLOW_SYNC_MS = 1000;
@@ -276,5 +275,54 @@ export class MemberHost implements WalListener {
     const { file, transaction, root, highWaterMark, release } = this.member.backend.pinCommitted();
     release();
     return { file, transaction, root, highWaterMark };
+  }
+}
+
+export interface SyncedAppends {
+  /** Number of the last append that has become durable; 0 if there is none. */
+  readonly sequence: number;
+  /** Index of the last snapshot that these appends record; 0 if there is none. */
+  readonly snapshotIndex: number;
+}
+
+interface Append {
+  readonly sequence: number;
+  /** The log's number of the last write, with this append or before it. */
+  readonly number: number;
+  readonly snapshotIndex: number;
+}
+
+/**
+ * Finds out which of a member's appends are durable. The member numbers its appends, and the log
+ * numbers its writes. The two differ, because an append that only contains messages has nothing to
+ * write.
+ *
+ * Invariant: an append counts as durable only when the log has synced everything that was written
+ * up to it.
+ */
+class AppendQueue {
+  private queue: Append[] = [];
+  private lastNumber = 0;
+
+  /**
+   * `number` is the log's number of the write; undefined if there was nothing to write. Returns the
+   * number whose sync makes the append durable.
+   */
+  add(sequence: number, number: number | undefined, snapshotIndex: number): number {
+    if (number !== undefined) this.lastNumber = number;
+    this.queue.push({ sequence, number: this.lastNumber, snapshotIndex });
+    return this.lastNumber;
+  }
+
+  /** Called when the log is durable up to and including this number. */
+  takeSynced(upTo: number): SyncedAppends {
+    let sequence = 0;
+    let snapshotIndex = 0;
+    while (this.queue.length > 0 && this.queue[0]!.number <= upTo) {
+      const append = this.queue.shift()!;
+      sequence = append.sequence;
+      if (append.snapshotIndex > 0) snapshotIndex = append.snapshotIndex;
+    }
+    return { sequence, snapshotIndex };
   }
 }

@@ -13,8 +13,7 @@
 
 import { formatMilliseconds, HERE, type Logger } from "@etcd-ts/base";
 import { createCompactionRequest, ERRORS, RaftRequestField, type Status } from "@etcd-ts/proto";
-import { OwnProposal } from "../proposal/own-proposal.ts";
-import type { Proposal } from "../proposal/proposal.ts";
+import { OwnProposal, type Proposal } from "../proposal/proposal.ts";
 
 export type AutoCompactionMode =
   | { readonly kind: "off" }

@@ -5,7 +5,7 @@
 
 import type { Logger } from "@etcd-ts/base";
 import type { Lessor } from "../lease/lessor.ts";
-import type { MemberLines } from "../log/member-lines.ts";
+import type { MemberLines } from "../log/member-logger.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { ServerMetrics } from "../metrics/server-metrics.ts";
 import type { Proposal } from "../proposal/proposal.ts";

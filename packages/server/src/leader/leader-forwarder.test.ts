@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ERRORS, type Status } from "@etcd-ts/proto";
-import type { Read } from "../read/read.ts";
-import { ReadTurn } from "../read/read-turn.ts";
+import { type Read, ReadTurn } from "../read/read.ts";
 import { type ForwarderContext, LeaderForwarder, type LeaderTask } from "./leader-forwarder.ts";
 import { Leadership, type LeadershipContext } from "./leadership.ts";
 import type { PeerRequest, PeerResponse } from "./peer-calls.ts";

@@ -6,8 +6,7 @@
 
 import { createLeaseCheckpointRequest, createLeaseRevokeRequest, RaftRequestField } from "@etcd-ts/proto";
 import type { Lessor } from "../lease/lessor.ts";
-import { OwnProposal } from "../proposal/own-proposal.ts";
-import type { Proposal } from "../proposal/proposal.ts";
+import { OwnProposal, type Proposal } from "../proposal/proposal.ts";
 import { RevocationPace } from "./revocation-pace.ts";
 
 /** How many leases one checkpoint entry may contain, and the pause before the next entry. */

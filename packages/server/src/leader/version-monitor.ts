@@ -8,17 +8,10 @@
  * case. The version is lowered with a delay, in which the operator can still cancel the downgrade.
  */
 
-import {
-  createClusterVersionSetRequest,
-  createDowngradeInfoSetRequest,
-  type RaftBodies,
-  type RaftField,
-  RaftRequestField,
-} from "@etcd-ts/proto";
+import { createClusterVersionSetRequest, createDowngradeInfoSetRequest, type RaftBodies, type RaftField, RaftRequestField } from "@etcd-ts/proto";
 import type { DowngradeInfo } from "../membership/membership.ts";
 import { isBelow, majorMinor, minorBelow } from "../membership/version-order.ts";
-import { OwnProposal } from "../proposal/own-proposal.ts";
-import type { Proposal } from "../proposal/proposal.ts";
+import { OwnProposal, type Proposal } from "../proposal/proposal.ts";
 import { CLUSTER_VERSION } from "../version.ts";
 
 const SURVEY_PAUSE_MS = 4000;

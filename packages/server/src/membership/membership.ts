@@ -11,12 +11,13 @@
  */
 
 import { equalBytes, utf8Bytes, utf8String } from "@etcd-ts/base";
-import type { ConfChange } from "@etcd-ts/proto";
+import type { ConfChange, ConfState } from "@etcd-ts/proto";
 import type { Backend, BucketName } from "@etcd-ts/storage";
 import { type MembershipError, refusalOf } from "./change-rules.ts";
-import { type ClusterView, viewOf } from "./cluster-view.ts";
 import { goJsonString, parseGoJson } from "./go-json.ts";
 import { decodeMemberRecord, encodeMemberRecord, type MemberRecord, memberKey } from "./member-record.ts";
+
+
 
 export interface DowngradeInfo {
   /** For example `3.6.0`. Empty if no downgrade was ever requested. */
@@ -201,4 +202,61 @@ export class Membership {
 function decodeDowngrade(text: string): DowngradeInfo {
   const fields = parseGoJson(text) as Readonly<Record<string, unknown>>;
   return { targetVersion: String(fields["target-version"] ?? ""), enabled: fields.enabled === true };
+}
+
+// The members of the cluster as one immutable value. A new one is made when a configuration change
+// is applied.
+
+export interface ClusterView {
+  /** Sorted by id, like the lists of ids. */
+  readonly members: readonly MemberRecord[];
+  readonly voters: readonly bigint[];
+  readonly learners: readonly bigint[];
+  /** There is only one member, so nobody else can have applied more than it has. */
+  readonly isAlone: boolean;
+  /**
+   * The only voter, which is the only member that can lead; there can be learners beside it.
+   * Undefined if there are several voters, or none yet.
+   */
+  readonly onlyVoter: bigint | undefined;
+}
+
+export function viewOf(records: Iterable<MemberRecord>): ClusterView {
+  const members = [...records].sort((a, b) => (a.id < b.id ? -1 : 1));
+  const voters = members.flatMap(({ id, isLearner }) => (isLearner ? [] : [id]));
+  const learners = members.flatMap(({ id, isLearner }) => (isLearner ? [id] : []));
+  return {
+    members,
+    voters,
+    learners,
+    isAlone: members.length === 1,
+    onlyVoter: voters.length === 1 ? voters[0] : undefined,
+  };
+}
+
+// Raft's configuration, computed from the members in the database, and encoded as in bucket `meta`
+// (`disk-formats.md` 5.2). Permanent: empty lists are left out, and ids are plain numbers.
+
+export function confStateJson(state: ConfState): string {
+  const lists: readonly (readonly [string, readonly bigint[]])[] = [
+    ["voters", state.voters],
+    ["learners", state.learners],
+    ["voters_outgoing", state.votersOutgoing],
+    ["learners_next", state.learnersNext],
+  ];
+  const fields = lists
+    .filter(([, ids]) => ids.length > 0)
+    .map(([name, ids]) => `"${name}":[${ids.join(",")}]`);
+  return `{${[...fields, `"auto_leave":${state.autoLeave}`].join(",")}}`;
+}
+
+/** Computes the configuration from the members in the database. */
+export function confStateOf(members: readonly MemberRecord[]): ConfState {
+  return {
+    voters: members.filter((member) => !member.isLearner).map((member) => member.id),
+    learners: members.filter((member) => member.isLearner).map((member) => member.id),
+    votersOutgoing: [],
+    learnersNext: [],
+    autoLeave: false,
+  };
 }

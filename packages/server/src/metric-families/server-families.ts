@@ -5,16 +5,7 @@
 
 import { RaftRequestField } from "@etcd-ts/proto";
 import { ALARM_CORRUPT, ALARM_NOSPACE, type AlarmStore } from "../alarm/alarm-store.ts";
-import {
-  counter,
-  type Family,
-  fact,
-  gauge,
-  type HistogramValue,
-  histogramValue,
-  labelled,
-  type Sample,
-} from "../metrics/family.ts";
+import { counter, type Family, fact, gauge, type HistogramValue, histogramValue, labelled, type Sample, type MetricType } from "../metrics/family.ts";
 import type { Histogram } from "../metrics/histogram.ts";
 import type { OperationTimes } from "../metrics/operation-times.ts";
 import { READ_RANGE, READ_TXN, type ServerMetrics } from "../metrics/server-metrics.ts";
@@ -23,7 +14,8 @@ import { SERVER_VERSION } from "../version.ts";
 import { diskFamilies } from "./disk-families.ts";
 import { hex, networkFamilies } from "./network-families.ts";
 import { storeFamilies } from "./store-families.ts";
-import { writeFamilies } from "./write-families.ts";
+import type { FollowerTimes } from "../metrics/write-times.ts";
+
 
 export interface ServerFamiliesSource {
   readonly member: Member;
@@ -237,5 +229,48 @@ function oldFamilies(): Family[] {
     gauge(`${proxy}_cache_misses_total`, "Cache misses of the proxy.", 0),
     gauge(`${proxy}_watchers_coalescing_total`, "Joined watchers of the proxy.", 0),
     counter(`${proxy}_events_coalescing_total`, "Joined events of the proxy.", 0),
+  ];
+}
+
+/** Metrics of where the time of writes goes. Only this server has them. */
+function writeFamilies({ writes, clock }: ServerMetrics, isLeader: boolean): Family[] {
+  const steps = Object.entries(writes.steps).map(
+    ([step, histogram]): Sample => ({ labels: [["step", step]], value: histogramValue(histogram) }),
+  );
+  const name = "etcd_server_write_step_duration_seconds";
+  return [
+    labelled(name, "histogram", "Duration of the steps of writes.", steps),
+    ...(isLeader ? followerFamilies(writes.followers, writes.lastIndex, clock.nowMs()) : []),
+  ];
+}
+
+function followerFamilies(followers: readonly FollowerTimes[], lastIndex: number, nowMs: number): Family[] {
+  const family = (
+    name: string,
+    type: MetricType,
+    help: string,
+    value: (follower: FollowerTimes) => Sample["value"],
+  ): Family => {
+    const samples = followers.map((follower): Sample => {
+      return { labels: [["To", hex(follower.position.id)]], value: value(follower) };
+    });
+    return labelled(`etcd_server_follower_${name}`, type, help, samples);
+  };
+  return [
+    family(
+      "write_duration_seconds",
+      "histogram",
+      "Duration until the follower has the leader's writes on its disk.",
+      ({ durable }) => histogramValue(durable),
+    ),
+    family("lag_entries", "gauge", "Entries that the follower lacks.", ({ position }) =>
+      Math.max(lastIndex - position.match, 0),
+    ),
+    family(
+      "lag_seconds",
+      "gauge",
+      "For how long the follower has lacked an entry.",
+      (follower) => follower.lagMs(nowMs) / 1000,
+    ),
   ];
 }

@@ -3,6 +3,7 @@
  * what services and the host see of them.
  */
 
+import { requestTimeoutMs } from "../limits.ts";
 import { type Clock, FROZEN_CLOCK, type Random, SILENT_LOGGER } from "@etcd-ts/base";
 import type { KeyValueStore } from "@etcd-ts/mvcc";
 import { type ConfChange, type ConfState, type Entry, ERRORS, type Message } from "@etcd-ts/proto";
@@ -11,15 +12,14 @@ import type { Backend, FetchIds } from "@etcd-ts/storage";
 import { settleWithError } from "../apply/settle.ts";
 import type { SnapshotRecord } from "../disk/log-records.ts";
 import { StorageJobs } from "../disk/storage-jobs.ts";
-import { HeartbeatWatch } from "../leader/heartbeat-watch.ts";
+import { HeartbeatWatch } from "../leader/contention-detector.ts";
 import { LeaderDuties } from "../leader/leader-duties.ts";
 import { LeaderForwarder } from "../leader/leader-forwarder.ts";
 import { LeaderMonitor } from "../leader/leader-monitor.ts";
 import { LeaderTransfers } from "../leader/leader-transfers.ts";
 import { Leadership } from "../leader/leadership.ts";
 import { PeerCalls, type PeerRequest, type PeerResponse } from "../leader/peer-calls.ts";
-import { MemberLines } from "../log/member-lines.ts";
-import { raftLines } from "../log/raft-lines.ts";
+import { MemberLines, raftLines } from "../log/member-logger.ts";
 import type { SlowRequests } from "../log/slow-requests.ts";
 import { ServerMetrics } from "../metrics/server-metrics.ts";
 import type { ChangeWaiter } from "../proposal/membership-changes.ts";
@@ -28,7 +28,7 @@ import { RequestIds } from "../proposal/request-ids.ts";
 import type { Read } from "../read/read.ts";
 import { ReadPath } from "../read/read-path.ts";
 import { WatchHub } from "../watch/watch-hub.ts";
-import { DatabaseArrival } from "./database-arrival.ts";
+import { DatabaseArrival } from "./snapshot-install.ts";
 import { type Effects, newEffects, type ReceivedDatabase } from "./events.ts";
 import type { MemberOptions } from "./member-options.ts";
 import { Publication } from "./publication.ts";
@@ -108,7 +108,7 @@ export class MemberCore implements RaftSink, StateContext {
     this.ranksRevocations = options.ranksRevocations ?? false;
     this.checksReconfigurations = options.checksReconfigurations ?? true;
     this.electionMs = electionTicks * heartbeatMs;
-    this.requestTimeoutMs = 5000 + 2 * this.electionMs;
+    this.requestTimeoutMs = requestTimeoutMs(this.electionMs);
     this.clock = clock;
     this.metrics = new ServerMetrics(clock);
     this.slow = options.slow;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SeededRandom, utf8Bytes } from "@etcd-ts/base";
 import { createPutRequest, RaftRequestField } from "@etcd-ts/proto";
-import { OwnProposal } from "../proposal/own-proposal.ts";
+import { OwnProposal } from "../proposal/proposal.ts";
 import { ProposalQueue } from "../proposal/proposal-queue.ts";
 import { RequestIds } from "../proposal/request-ids.ts";
 import { LoneMember } from "../testing/lone-member.ts";

@@ -3,13 +3,8 @@
  * Repeats the proposal until it is applied.
  */
 
-import {
-  createClusterMemberAttrSetRequest,
-  createMembershipAttributes,
-  RaftRequestField,
-} from "@etcd-ts/proto";
-import { OwnProposal } from "../proposal/own-proposal.ts";
-import type { Proposal } from "../proposal/proposal.ts";
+import { createClusterMemberAttrSetRequest, createMembershipAttributes, RaftRequestField } from "@etcd-ts/proto";
+import { OwnProposal, type Proposal } from "../proposal/proposal.ts";
 
 export interface Published {
   readonly memberId: bigint;

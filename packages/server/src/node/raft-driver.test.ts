@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { SILENT_LOGGER as NO_LOG, SeededRandom } from "@etcd-ts/base";
 import { type ConfState, Entry, EntryType, Message, MessageType } from "@etcd-ts/proto";
 import { SILENT_LOGGER } from "@etcd-ts/raft";
-import { MemberLines } from "../log/member-lines.ts";
+import { MemberLines } from "../log/member-logger.ts";
 import { ServerMetrics } from "../metrics/server-metrics.ts";
 import type { Effects } from "./events.ts";
 import { RaftDriver, type RaftSink } from "./raft-driver.ts";

@@ -12,28 +12,14 @@
  */
 
 import { assert, EMPTY_BYTES, equalBytes, type Random } from "@etcd-ts/base";
-import {
-  type ConfChange,
-  type ConfState,
-  type Entry,
-  type HardState,
-  type Message,
-  MessageType,
-  type Snapshot,
-} from "@etcd-ts/proto";
-import {
-  MemoryStorage,
-  type Logger as RaftLogger,
-  type Status as RaftStatus,
-  RawNode,
-  type ReadState,
-} from "@etcd-ts/raft";
+import { type ConfChange, type ConfState, type Entry, type HardState, type Message, MessageType, type Snapshot } from "@etcd-ts/proto";
+import { MemoryStorage, type Logger as RaftLogger, type Status as RaftStatus, RawNode, type ReadState } from "@etcd-ts/raft";
 
 export type { RaftStatus };
 
 import type { SnapshotRecord } from "../disk/log-records.ts";
 import { LOG_BYTES_FOLLOWED } from "../limits.ts";
-import type { MemberLines } from "../log/member-lines.ts";
+import type { MemberLines } from "../log/member-logger.ts";
 import type { WriteTimes } from "../metrics/write-times.ts";
 import type { Effects } from "./events.ts";
 import { LogAppends } from "./log-appends.ts";

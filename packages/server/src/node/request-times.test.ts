@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { FROZEN_CLOCK, utf8Bytes } from "@etcd-ts/base";
 import { createPutRequest, RaftRequestField } from "@etcd-ts/proto";
-import { OwnProposal } from "../proposal/own-proposal.ts";
+import { OwnProposal } from "../proposal/proposal.ts";
 import { LoneMember } from "../testing/lone-member.ts";
 
 test("the time of a request begins when it arrives, not with the last event of the member before", () => {

@@ -5,8 +5,7 @@
 
 import { createAlarmRequest, RaftRequestField } from "@etcd-ts/proto";
 import { ALARM_NOSPACE } from "../alarm/alarm-store.ts";
-import { OwnProposal } from "../proposal/own-proposal.ts";
-import type { Proposal } from "../proposal/proposal.ts";
+import { OwnProposal, type Proposal } from "../proposal/proposal.ts";
 
 const ACTIVATE = 1;
 

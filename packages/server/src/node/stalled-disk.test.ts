@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { utf8Bytes } from "@etcd-ts/base";
 import { createPutRequest, ERRORS, PutRequestCodec, RaftRequestField, type Status } from "@etcd-ts/proto";
 import { WRITE_BYTES_WAITING, WRITES_WAITING } from "../limits.ts";
-import { OwnProposal } from "../proposal/own-proposal.ts";
+import { OwnProposal } from "../proposal/proposal.ts";
 import { LoneMember } from "../testing/lone-member.ts";
 
 /**

@@ -14,9 +14,9 @@
 import { utf8Bytes } from "@etcd-ts/base";
 import { Checkpoints, type KeyValueStore } from "@etcd-ts/mvcc";
 import type { ConfChange, ConfState, Entry } from "@etcd-ts/proto";
-import type { Backend, CommitReport, PageNode } from "@etcd-ts/storage";
+import { type Backend, type CommitReport, type PageNode, encodeV2Store, type PinnedRoot } from "@etcd-ts/storage";
 import type { AlarmStore } from "../alarm/alarm-store.ts";
-import { Answers, Headers } from "../apply/answers.ts";
+import { Answers, Headers } from "../apply/responses.ts";
 import { Applier, type ApplierContext } from "../apply/applier.ts";
 import { effectiveQuota } from "../apply/quota.ts";
 import type { AuthStore } from "../auth/auth-store.ts";
@@ -28,16 +28,17 @@ import { SLICE_MS, SlicePace } from "../disk/slice-pace.ts";
 import { StorageLayout } from "../disk/storage-layout.ts";
 import type { Lessor } from "../lease/lessor.ts";
 import { BYTES_UNCOMMITTED, TXN_ANSWER_BYTES } from "../limits.ts";
-import type { DatabaseSizes, MemberLines } from "../log/member-lines.ts";
+import type { DatabaseSizes, MemberLines } from "../log/member-logger.ts";
 import type { SlowRequests } from "../log/slow-requests.ts";
-import { confStateJson, confStateOf } from "../membership/conf-state.ts";
-import type { Membership } from "../membership/membership.ts";
+import { confStateJson, confStateOf, type Membership } from "../membership/membership.ts";
 import type { ServerMetrics } from "../metrics/server-metrics.ts";
 import type { ChangeWaiter } from "../proposal/membership-changes.ts";
 import type { Proposal } from "../proposal/proposal.ts";
 import type { Effects } from "./events.ts";
 import type { MemberOptions } from "./member-options.ts";
-import { contentsOf, type PinnedState, type StateContents, snapshotOf } from "./state-contents.ts";
+import type { SnapshotOrder, SnapshotRecord } from "../disk/log-records.ts";
+import type { MemberRecord } from "../membership/member-record.ts";
+
 
 /**
  * How much one step applies before other work gets a turn, in entries plus records written: the
@@ -337,4 +338,46 @@ export class StateMachine implements ApplierContext {
   pinCommitted(): PinnedState {
     return { root: this.backend.pinCommitted(), contents: this.committed };
   }
+}
+
+// What a root of the database contains. Snapshots of the log, snapshots for slow members and
+// backups are all made from a root and its contents.
+
+/** Everything up to and including the entry at `index`. */
+export interface StateContents extends SnapshotRecord {
+  readonly revision: number;
+  readonly members: readonly MemberRecord[];
+  readonly removed: readonly bigint[];
+  /** The cluster version. Undefined if there is none. */
+  readonly version: string | undefined;
+}
+
+export interface PinnedState {
+  readonly root: PinnedRoot;
+  readonly contents: StateContents;
+}
+
+/** What the database will contain when everything that is applied is committed. */
+export function contentsOf({ backend, store, membership }: StateParts): StateContents {
+  return {
+    index: backend.consistentIndex,
+    term: backend.consistentTerm,
+    revision: store.currentRevision,
+    confState: confStateOf(membership.list()),
+    members: membership.list(),
+    removed: membership.removed(),
+    version: membership.version,
+  };
+}
+
+interface StateParts {
+  readonly backend: Backend;
+  readonly store: KeyValueStore;
+  readonly membership: Membership;
+}
+
+/** The form for a `.snap` file. */
+export function snapshotOf(contents: StateContents): SnapshotOrder {
+  const { index, term, confState } = contents;
+  return { index, term, confState, data: encodeV2Store(contents) };
 }

@@ -12,6 +12,7 @@
  * between entries, and contains the index of the last one.
  */
 
+import { unreachable } from "@etcd-ts/base";
 import type { LastCheckpoint } from "@etcd-ts/mvcc";
 import { ERRORS } from "@etcd-ts/proto";
 import type { PageNode } from "@etcd-ts/storage";
@@ -75,6 +76,8 @@ export class TurnLoop {
         return this.after(() => raft.reportSnapshot(event.to, event.failed));
       case "database-received":
         return this.after(() => core.onDatabaseReceived(event.received));
+      default:
+        return unreachable(event);
     }
   }
 

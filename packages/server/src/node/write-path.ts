@@ -5,16 +5,7 @@
  * time.
  */
 
-import {
-  type ConfChange,
-  ConfChangeType,
-  decodeConfChange,
-  type Entry,
-  EntryType,
-  ERRORS,
-  RaftRequestField,
-  type Status,
-} from "@etcd-ts/proto";
+import { type ConfChange, ConfChangeType, decodeConfChange, type Entry, EntryType, ERRORS, RaftRequestField, type Status } from "@etcd-ts/proto";
 import type { Logger as RaftLogger } from "@etcd-ts/raft";
 import { settleWithError } from "../apply/settle.ts";
 import { ENTRIES_BEHIND, WRITE_BYTES_WAITING, WRITES_WAITING } from "../limits.ts";
@@ -22,13 +13,8 @@ import { checkVoterChange } from "../membership/reconfiguration-rules.ts";
 import type { ServerMetrics } from "../metrics/server-metrics.ts";
 import { encodeProposals, proposalBytes } from "../proposal/encode-proposals.ts";
 import { ForwardedProposals } from "../proposal/forwarded-proposals.ts";
-import {
-  type ChangeWaiter,
-  type MembershipChange,
-  MembershipChanges,
-} from "../proposal/membership-changes.ts";
-import { OwnProposal } from "../proposal/own-proposal.ts";
-import type { Proposal } from "../proposal/proposal.ts";
+import { type ChangeWaiter, type MembershipChange, MembershipChanges } from "../proposal/membership-changes.ts";
+import { OwnProposal, type Proposal } from "../proposal/proposal.ts";
 import { ProposalQueue } from "../proposal/proposal-queue.ts";
 import type { RequestIds } from "../proposal/request-ids.ts";
 import type { RaftDriver } from "./raft-driver.ts";

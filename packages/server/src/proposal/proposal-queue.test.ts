@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createPutRequest, RaftRequestField } from "@etcd-ts/proto";
-import { OwnProposal } from "./own-proposal.ts";
+import { OwnProposal } from "./proposal.ts";
 import { ProposalQueue } from "./proposal-queue.ts";
 
 function proposed(queue: ProposalQueue, term: number, ...ids: number[]): OwnProposal[] {

@@ -10,8 +10,7 @@
 import { type Clock, FairQueue } from "@etcd-ts/base";
 import { ERRORS, type Status } from "@etcd-ts/proto";
 import { READS_WAITING } from "../limits.ts";
-import type { Read } from "./read.ts";
-import { ReadTurn } from "./read-turn.ts";
+import { type Read, ReadTurn } from "./read.ts";
 
 /**
  * How many long reads begin in one turn, and how many continue in it, so that many of them do not

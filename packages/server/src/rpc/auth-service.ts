@@ -5,23 +5,9 @@
  */
 
 import type { UnaryCall } from "@etcd-ts/grpc";
-import {
-  AuthService,
-  type AuthUserAddRequest,
-  type AuthUserChangePasswordRequest,
-  ERRORS,
-  encodeAuthRoleGetResponse,
-  encodeAuthRoleListResponse,
-  encodeAuthStatusResponse,
-  encodeAuthUserGetResponse,
-  encodeAuthUserListResponse,
-  type Method,
-  RaftRequestField,
-  type Status,
-  sizeOfPermission,
-} from "@etcd-ts/proto";
+import { AuthService, type AuthUserAddRequest, type AuthUserChangePasswordRequest, ERRORS, encodeAuthRoleGetResponse, encodeAuthRoleListResponse, encodeAuthStatusResponse, encodeAuthUserGetResponse, encodeAuthUserListResponse, type Method, RaftRequestField, type Status, sizeOfPermission } from "@etcd-ts/proto";
 import type { Passwords } from "../auth/passwords.ts";
-import { refusalOf } from "../auth/request-rights.ts";
+import { refusalOf } from "../auth/permission-check.ts";
 import type { ServedMember } from "../node/served-member.ts";
 import { BarrierRead } from "../read/read.ts";
 import { type MethodRow, replicated, unary } from "./admission.ts";

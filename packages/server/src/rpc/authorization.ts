@@ -10,19 +10,10 @@
 import type { Call, Metadata, Peer, UnaryCall } from "@etcd-ts/grpc";
 import { describeStatus, ERRORS, type RaftCommand, raftRequestBodyCodecs, type Status } from "@etcd-ts/proto";
 import { alarmRefusal } from "../apply/request.ts";
-import { type Need, neededRights } from "../auth/needed-rights.ts";
-import {
-  type Identity,
-  isSomebody,
-  NOBODY,
-  RightsCheck,
-  refusalOf,
-  requestRefusal,
-} from "../auth/request-rights.ts";
+import { type Need, neededRights } from "../auth/required-permissions.ts";
+import { type Identity, isSomebody, NOBODY, RightsCheck, refusalOf, requestRefusal } from "../auth/permission-check.ts";
 import type { AuthMember, ServedMember } from "../node/served-member.ts";
-import type { Read, ReadProgress } from "../read/read.ts";
-import { BarrierRead } from "../read/read.ts";
-import type { ReadTurn } from "../read/read-turn.ts";
+import { type Read, type ReadProgress, BarrierRead, type ReadTurn } from "../read/read.ts";
 import { reject, UnaryProposal } from "./unary.ts";
 
 /** The parts of a call that identify its caller. */

@@ -7,7 +7,7 @@ import { READ_TIME_PER_TURN } from "../limits.ts";
 import { ServerMetrics } from "../metrics/server-metrics.ts";
 import type { ServedMember } from "../node/served-member.ts";
 import { ReadQueue } from "../read/read-queue.ts";
-import { ReadTurn } from "../read/read-turn.ts";
+import { ReadTurn } from "../read/read.ts";
 import { callerWith } from "../testing/caller.ts";
 import { LoneMember } from "../testing/lone-member.ts";
 import { addMethods } from "./admission.ts";

@@ -6,8 +6,7 @@
 
 import type { UnaryCall } from "@etcd-ts/grpc";
 import type { Status } from "@etcd-ts/proto";
-import type { Read, ReadProgress } from "../read/read.ts";
-import type { ReadTurn } from "../read/read-turn.ts";
+import type { Read, ReadProgress, ReadTurn } from "../read/read.ts";
 import { CallMemory, reject, respond } from "./unary.ts";
 
 /** Yields the chunks of a response. Returns the last one, or the reason for a rejection. */

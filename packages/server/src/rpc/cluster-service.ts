@@ -5,19 +5,8 @@
 
 import { parseEachUrl } from "@etcd-ts/base";
 import type { Metadata, UnaryCall } from "@etcd-ts/grpc";
-import {
-  ClusterService,
-  createMember,
-  ERRORS,
-  encodeMemberAddResponse,
-  encodeMemberListResponse,
-  type Member,
-  type MemberAddRequest,
-  type MemberListRequest,
-  type Method,
-  type Status,
-} from "@etcd-ts/proto";
-import { refusalOf } from "../auth/request-rights.ts";
+import { ClusterService, createMember, ERRORS, encodeMemberAddResponse, encodeMemberListResponse, type Member, type MemberAddRequest, type MemberListRequest, type Method, type Status } from "@etcd-ts/proto";
+import { refusalOf } from "../auth/permission-check.ts";
 import type { MemberRecord } from "../membership/member-record.ts";
 import type { ServedMember } from "../node/served-member.ts";
 import type { ChangeWaiter } from "../proposal/membership-changes.ts";

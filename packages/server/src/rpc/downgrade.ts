@@ -4,17 +4,10 @@
  */
 
 import type { UnaryCall } from "@etcd-ts/grpc";
-import {
-  createDowngradeInfoSetRequest,
-  type DowngradeRequest,
-  ERRORS,
-  encodeDowngradeResponse,
-  RaftRequestField,
-  type Status,
-} from "@etcd-ts/proto";
+import { createDowngradeInfoSetRequest, type DowngradeRequest, ERRORS, encodeDowngradeResponse, RaftRequestField, type Status } from "@etcd-ts/proto";
 import { majorMinor, minorBelow } from "../membership/version-order.ts";
 import type { ServedMember } from "../node/served-member.ts";
-import { OwnProposal } from "../proposal/own-proposal.ts";
+import { OwnProposal } from "../proposal/proposal.ts";
 import { behindBarrier } from "./authorization.ts";
 import { reject } from "./unary.ts";
 

@@ -4,8 +4,7 @@ import type { HashOutcome, HashTask } from "@etcd-ts/mvcc";
 import type { Status } from "@etcd-ts/proto";
 import { statusOfStoreError } from "../apply/settle.ts";
 import type { ServedMember } from "../node/served-member.ts";
-import type { Read, ReadProgress } from "../read/read.ts";
-import type { ReadTurn } from "../read/read-turn.ts";
+import type { Read, ReadProgress, ReadTurn } from "../read/read.ts";
 
 /** How many records one slice of a hash visits. */
 const HASH_SLICE_RECORDS = 5000;

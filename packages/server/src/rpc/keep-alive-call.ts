@@ -4,16 +4,8 @@
  */
 
 import { CancelReason, type StreamCall, type StreamListener } from "@etcd-ts/grpc";
-import {
-  ERRORS,
-  LeaseService,
-  type Status,
-  sizeOfBigVarint,
-  sizeOfVarint,
-  writeBigVarint,
-  writeVarint,
-} from "@etcd-ts/proto";
-import { RightsCheck } from "../auth/request-rights.ts";
+import { ERRORS, LeaseService, type Status, sizeOfBigVarint, sizeOfVarint, writeBigVarint, writeVarint } from "@etcd-ts/proto";
+import { RightsCheck } from "../auth/permission-check.ts";
 import type { LeaderTask } from "../leader/leader-forwarder.ts";
 import type { PeerRequest, PeerResponse } from "../leader/peer-calls.ts";
 import type { ServedMember } from "../node/served-member.ts";

@@ -3,7 +3,7 @@
 import { createLeaseCheckpointRequest, ERRORS, RaftRequestField, type Status } from "@etcd-ts/proto";
 import type { RenewOutcome } from "../lease/lessor.ts";
 import type { ServedMember } from "../node/served-member.ts";
-import { OwnProposal } from "../proposal/own-proposal.ts";
+import { OwnProposal } from "../proposal/proposal.ts";
 import { BarrierRead } from "../read/read.ts";
 
 export type RenewalOutcome =

@@ -6,8 +6,7 @@ import type { LeaderTask } from "../leader/leader-forwarder.ts";
 import type { RenewOutcome } from "../lease/lessor.ts";
 import { ServerMetrics } from "../metrics/server-metrics.ts";
 import type { ServedMember } from "../node/served-member.ts";
-import type { Read } from "../read/read.ts";
-import { ReadTurn } from "../read/read-turn.ts";
+import { type Read, ReadTurn } from "../read/read.ts";
 import { KeepAliveCall } from "./keep-alive-call.ts";
 
 /** A keep-alive stream, its client, and a lessor whose responses the test chooses. */

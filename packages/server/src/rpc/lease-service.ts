@@ -6,21 +6,9 @@
 
 import { EMPTY_BYTES, keyBytes } from "@etcd-ts/base";
 import type { UnaryCall } from "@etcd-ts/grpc";
-import {
-  createLeaseLeasesResponse,
-  createLeaseTimeToLiveResponse,
-  ERRORS,
-  encodeLeaseLeasesResponse,
-  encodeLeaseTimeToLiveResponse,
-  type LeaseGrantRequest,
-  LeaseService,
-  type LeaseTimeToLiveRequest,
-  type LeaseTimeToLiveResponse,
-  RaftRequestField,
-  type Status,
-} from "@etcd-ts/proto";
+import { createLeaseLeasesResponse, createLeaseTimeToLiveResponse, ERRORS, encodeLeaseLeasesResponse, encodeLeaseTimeToLiveResponse, type LeaseGrantRequest, LeaseService, type LeaseTimeToLiveRequest, type LeaseTimeToLiveResponse, RaftRequestField, type Status } from "@etcd-ts/proto";
 import { costOf } from "../apply/quota.ts";
-import type { RightsCheck } from "../auth/request-rights.ts";
+import type { RightsCheck } from "../auth/permission-check.ts";
 import type { LeaderTask } from "../leader/leader-forwarder.ts";
 import type { LeaseTimes, PeerRequest, PeerResponse } from "../leader/peer-calls.ts";
 import type { ServedMember } from "../node/served-member.ts";

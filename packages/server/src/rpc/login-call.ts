@@ -7,15 +7,9 @@
 
 import type { UnaryCall } from "@etcd-ts/grpc";
 import type { EncodedMessage } from "@etcd-ts/mvcc";
-import {
-  type AuthenticateRequest,
-  ERRORS,
-  type InternalAuthenticateRequest,
-  RaftRequestField,
-  type Status,
-} from "@etcd-ts/proto";
+import { type AuthenticateRequest, ERRORS, type InternalAuthenticateRequest, RaftRequestField, type Status } from "@etcd-ts/proto";
 import type { Passwords } from "../auth/passwords.ts";
-import { logFailedLogin } from "../log/auth-lines.ts";
+import { logFailedLogin } from "../log/auth-logging.ts";
 import type { ServedMember } from "../node/served-member.ts";
 import { BarrierRead } from "../read/read.ts";
 import { reject, UnaryProposal } from "./unary.ts";

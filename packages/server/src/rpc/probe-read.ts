@@ -8,8 +8,7 @@ import { createRangeRequest, type Status } from "@etcd-ts/proto";
 import { statusOfStoreError } from "../apply/settle.ts";
 import { READ_RANGE } from "../metrics/server-metrics.ts";
 import type { ServedMember } from "../node/served-member.ts";
-import type { Read, ReadProgress } from "../read/read.ts";
-import type { ReadTurn } from "../read/read-turn.ts";
+import type { Read, ReadProgress, ReadTurn } from "../read/read.ts";
 
 export class ProbeRead implements Read {
   readonly linearizable: boolean;

@@ -8,8 +8,7 @@ import type { KeyValueStore } from "@etcd-ts/mvcc";
 import type { RangeRequest, Status } from "@etcd-ts/proto";
 import { READ_RANGE } from "../metrics/server-metrics.ts";
 import type { ServedMember } from "../node/served-member.ts";
-import type { Read, ReadProgress } from "../read/read.ts";
-import type { ReadTurn } from "../read/read-turn.ts";
+import type { Read, ReadProgress, ReadTurn } from "../read/read.ts";
 import { reject, TaskRead } from "./unary.ts";
 
 /** Longer responses to gets wait while a turn is long, so that many of them keep nobody waiting. */

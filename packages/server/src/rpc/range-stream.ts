@@ -9,8 +9,7 @@ import type { EncodedMessage, RangeStreamTask } from "@etcd-ts/mvcc";
 import type { RangeRequest, Status } from "@etcd-ts/proto";
 import { statusOfStoreError } from "../apply/settle.ts";
 import type { ServedMember } from "../node/served-member.ts";
-import type { Read, ReadProgress } from "../read/read.ts";
-import type { ReadTurn } from "../read/read-turn.ts";
+import type { Read, ReadProgress, ReadTurn } from "../read/read.ts";
 import { readFor } from "./authorization.ts";
 import { CallMemory } from "./unary.ts";
 

@@ -4,7 +4,7 @@ import { SILENT_LOGGER } from "@etcd-ts/base";
 import type { StreamCall } from "@etcd-ts/grpc";
 import { decodeSnapshotResponse, type SnapshotResponse } from "@etcd-ts/proto";
 import type { SnapshotJob, SnapshotTaker, StorageJobs } from "../disk/storage-jobs.ts";
-import { MemberLines } from "../log/member-lines.ts";
+import { MemberLines } from "../log/member-logger.ts";
 import { ServerMetrics } from "../metrics/server-metrics.ts";
 import { type SnapshotMember, SnapshotStream } from "./snapshot-stream.ts";
 

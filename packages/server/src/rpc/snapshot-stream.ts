@@ -7,7 +7,7 @@ import type { ServerStreamListener, StreamCall } from "@etcd-ts/grpc";
 import { type SnapshotResponse, sizeOfSnapshotResponse, writeSnapshotResponse } from "@etcd-ts/proto";
 import type { SnapshotChunk } from "@etcd-ts/storage";
 import type { SnapshotJob, SnapshotTaker, StorageJobs } from "../disk/storage-jobs.ts";
-import type { MemberLines } from "../log/member-lines.ts";
+import type { MemberLines } from "../log/member-logger.ts";
 import type { ServerMetrics } from "../metrics/server-metrics.ts";
 
 /** Permanent: clients of upstream see this size. */

@@ -7,11 +7,10 @@ import type { UnaryCall } from "@etcd-ts/grpc";
 import type { EncodedMessage, ReadTask } from "@etcd-ts/mvcc";
 import type { RaftBodies, RaftCommand, RaftField, Status } from "@etcd-ts/proto";
 import { statusOfStoreError, tooLargeToSend } from "../apply/settle.ts";
-import { type Identity, NOBODY } from "../auth/request-rights.ts";
+import { type Identity, NOBODY } from "../auth/permission-check.ts";
 import type { ServedMember } from "../node/served-member.ts";
 import { encodeBody, type Proposal } from "../proposal/proposal.ts";
-import type { Read, ReadProgress } from "../read/read.ts";
-import type { ReadTurn } from "../read/read-turn.ts";
+import type { Read, ReadProgress, ReadTurn } from "../read/read.ts";
 
 /** Larger responses are sent in chunks, because writing them at once would block the event loop. */
 const CHUNKED_BYTES = 512 * 1024;

@@ -6,21 +6,13 @@
 
 import { keyString } from "@etcd-ts/base";
 import { CancelReason, type StreamCall, type StreamListener } from "@etcd-ts/grpc";
-import {
-  Code,
-  ERRORS,
-  type Status,
-  type WatchCreateRequest,
-  type WatchRequest,
-  WatchService,
-} from "@etcd-ts/proto";
+import { Code, ERRORS, type Status, type WatchCreateRequest, type WatchRequest, WatchService } from "@etcd-ts/proto";
 import type { AuditTrail } from "../audit/audit-trail.ts";
-import { type Identity, NOBODY, RightsCheck } from "../auth/request-rights.ts";
+import { type Identity, NOBODY, RightsCheck } from "../auth/permission-check.ts";
 import type { ServerMetrics } from "../metrics/server-metrics.ts";
 import type { ServedMember } from "../node/served-member.ts";
 import type { WatchHub, WatchOrder } from "../watch/watch-hub.ts";
-import { STREAM_HIGH_WATER_BYTES, type WatchStream } from "../watch/watch-stream.ts";
-import { NO_END, ONE_KEY, WatchFlag, type WatchId } from "../watch/watcher.ts";
+import { STREAM_HIGH_WATER_BYTES, type WatchStream, NO_END, ONE_KEY, WatchFlag, type WatchId } from "../watch/watcher.ts";
 import { bidiStream, decodeRequest, type MethodRow, monitorLeader } from "./admission.ts";
 import { identify, streamReason, whenPermissionsAreCurrent } from "./authorization.ts";
 import { hasTooManyFilters } from "./request-size.ts";

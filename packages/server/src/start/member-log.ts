@@ -8,26 +8,10 @@
  */
 
 import { errorMessage } from "@etcd-ts/base";
-import {
-  type DataDirectory,
-  type Disk,
-  decodeV2Store,
-  LOG_START,
-  type OpenedDatabase,
-  openWal,
-  SnapError,
-  Snapshotter,
-  Wal,
-  WalBatch,
-  type WalMetadata,
-  type WalOptions,
-  type WalRepair,
-  walExists,
-} from "@etcd-ts/storage";
+import { type DataDirectory, type Disk, decodeV2Store, LOG_START, type OpenedDatabase, openWal, SnapError, Snapshotter, Wal, WalBatch, type WalMetadata, type WalOptions, type WalRepair, walExists } from "@etcd-ts/storage";
 import { memberKey } from "../membership/member-record.ts";
 import { bootstrapCluster, type InitialMember, type NewCluster } from "./bootstrap.ts";
-import { CannotStartError } from "./cannot-start-error.ts";
-import { type FoundLog, inspect, isUnborn, needsReceivedDatabase, type TakeOver } from "./take-over.ts";
+import { CannotStartError, type FoundLog, inspect, isUnborn, needsReceivedDatabase, type TakeOver } from "./recovery.ts";
 
 export interface LogSettings {
   readonly name: string;

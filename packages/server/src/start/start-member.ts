@@ -1,10 +1,10 @@
 /** Creates a member from its log and its database. The server and the simulator both use it. */
 
-import { confStateOf } from "../membership/conf-state.ts";
+import { confStateOf } from "../membership/membership.ts";
 import { Member } from "../node/member.ts";
 import type { RestoredState } from "../node/state-machine.ts";
 import { electionTicksOf, type MemberSettings, StateRestore } from "./state-restore.ts";
-import type { FoundLog, TakeOver } from "./take-over.ts";
+import type { FoundLog, TakeOver } from "./recovery.ts";
 
 export function startMember(
   settings: MemberSettings,

@@ -5,17 +5,11 @@
 
 import { type Clock, FROZEN_CLOCK, SeededRandom } from "@etcd-ts/base";
 import { CHECKPOINT_PACE } from "@etcd-ts/mvcc";
-import {
-  createLeaseGrantRequest,
-  type RaftBodies,
-  type RaftField,
-  RaftRequestField,
-  type Status,
-} from "@etcd-ts/proto";
+import { createLeaseGrantRequest, type RaftBodies, type RaftField, RaftRequestField, type Status } from "@etcd-ts/proto";
 import { dataDirectory, InlineStorage, LOG_START, prepareDataDirectory } from "@etcd-ts/storage";
 import { FaultyDisk } from "@etcd-ts/storage/testing";
 import type { Member } from "../node/member.ts";
-import { OwnProposal } from "../proposal/own-proposal.ts";
+import { OwnProposal } from "../proposal/proposal.ts";
 import { bootstrapCluster } from "../start/bootstrap.ts";
 import { startMember } from "../start/start-member.ts";
 import { type MemberSettings, StateRestore } from "../start/state-restore.ts";

@@ -4,15 +4,16 @@
  */
 
 import assert from "node:assert/strict";
-import { keyBytes, SeededRandom } from "@etcd-ts/base";
+import { keyBytes, SeededRandom, keyString } from "@etcd-ts/base";
 import { MvccStore, type Task } from "@etcd-ts/mvcc";
 import { FakeBackend } from "@etcd-ts/mvcc/testing";
-import { createDeleteRangeRequest, createPutRequest, createTxnRequest, type RequestOp } from "@etcd-ts/proto";
+import { createDeleteRangeRequest, createPutRequest, createTxnRequest, type RequestOp, decodeEvent, decodeKeyValue, decodeWatchResponse, type WatchResponse } from "@etcd-ts/proto";
 import { ServerMetrics } from "../metrics/server-metrics.ts";
 import type { WatchLimits } from "../watch/limits.ts";
 import { WatchHub } from "../watch/watch-hub.ts";
-import { NO_END, ONE_KEY } from "../watch/watcher.ts";
-import { isWithin, WatchClient } from "./watch-client.ts";
+import { NO_END, ONE_KEY, type WatchSink, type WatchStream, WatchFlag } from "../watch/watcher.ts";
+import type { EncodeInto } from "@etcd-ts/grpc";
+
 
 export interface Pair {
   readonly key: string;
@@ -207,4 +208,273 @@ function requestOpOf(operation: Operation): RequestOp {
 
 function runTask(task: Task): void {
   for (let n = 0; task.run(1000) !== "done"; n++) assert.ok(n < 100_000, "a task ends");
+}
+
+export interface WatchOptions {
+  readonly start?: number;
+  readonly id?: number;
+  readonly flags?: number;
+}
+
+/** A watch as its client sees it. */
+class ClientWatch {
+  readonly key: string;
+  readonly end: string;
+  readonly flags: number;
+  /** It must get every matching event from this revision on. */
+  readonly start: number;
+  readonly got: Happening[] = [];
+  created = false;
+  compactRevision = 0;
+  canceled = false;
+  /** Whether another fragment of the last response must follow. */
+  inFragments = false;
+  /** The revision up to which it is certain to have everything. */
+  through: number;
+  bookmarks = 0;
+
+  constructor(key: string, end: string, flags: number, start: number) {
+    this.key = key;
+    this.end = end;
+    this.flags = flags;
+    this.start = start;
+    this.through = start - 1;
+  }
+
+  wants(happening: Happening): boolean {
+    const filter = happening.isDelete ? WatchFlag.NO_DELETE : WatchFlag.NO_PUT;
+    return (
+      happening.revision >= this.start &&
+      (this.flags & filter) === 0 &&
+      isWithin(happening.pair.key, this.key, this.end)
+    );
+  }
+}
+
+/**
+ * A client of watches, for tests. It reads when the test says so, and compares what it reads with
+ * the model, which is the world's list of everything that happened:
+ *
+ * - ordered and unique: the revisions of a watch ascend, and the sub revisions within each;
+ * - complete: a watch misses no event between two that it got, or before a progress response;
+ * - atomic: no revision is split over several responses, unless they are fragments of one;
+ * - bookmarkable: a progress response for revision R comes after all events up to R;
+ * - only compaction cancels a watch, and only one that is behind it.
+ */
+export class WatchClient implements WatchSink {
+  readonly stream: WatchStream;
+  readonly watches = new Map<number, ClientWatch>();
+  /** The responses that were read, in order. */
+  readonly read: WatchResponse[] = [];
+  isPaused = false;
+  private readonly world: WatchWorld;
+  private readonly capacityBytes: number;
+  private readonly queue: Buffer[] = [];
+  private owesDrain = false;
+  queuedBytes = 0;
+  /** What the hub holds for this client. */
+  heldBytes = 0;
+  ended = false;
+
+  constructor(world: WatchWorld, capacityBytes: number) {
+    this.world = world;
+    this.capacityBytes = capacityBytes;
+    this.stream = world.hub.openStream(this);
+  }
+
+  /**
+   * Opens a watch with an id that the client chooses, so that it can match the answer. Returns the
+   * id.
+   */
+  watch(key: string, end: string = ONE_KEY, options: WatchOptions = {}): number {
+    const id = options.id ?? this.watches.size + 1;
+    const startRevision = options.start ?? 0;
+    const flags = options.flags ?? 0;
+    const start = startRevision === 0 ? this.world.revision + 1 : startRevision;
+    this.watches.set(id, new ClientWatch(key, end, flags, start));
+    this.world.hub.create(this.stream, { key, end, startRevision, id, flags });
+    return id;
+  }
+
+  cancel(id: number): void {
+    this.world.hub.cancel(this.stream, id);
+  }
+
+  askProgress(): void {
+    this.world.hub.requestProgress(this.stream);
+  }
+
+  end(): void {
+    this.ended = true;
+    this.world.hub.close(this.stream);
+  }
+
+  /** Reads at most `count` of the responses that have arrived. */
+  readSome(count = Number.POSITIVE_INFINITY): number {
+    let n = 0;
+    while (n < count && this.queue.length > 0) {
+      const bytes = this.queue.shift()!;
+      this.queuedBytes -= bytes.length;
+      this.onResponse(decodeWatchResponse(bytes), bytes.length);
+      n++;
+      if (this.owesDrain && this.queuedBytes <= this.capacityBytes) {
+        this.owesDrain = false;
+        this.world.hub.onDrain(this.stream);
+      }
+    }
+    return n;
+  }
+
+  /** The events of a watch as short texts: `5 put a=1`. */
+  texts(id: number): string[] {
+    return this.watches.get(id)!.got.map(textOf);
+  }
+
+  /**
+   * Checks that each watch has all its events. The hub must be idle, and everything must have been
+   * read.
+   */
+  assertComplete(): void {
+    assert.equal(this.queue.length, 0, "everything was read");
+    for (const watch of this.watches.values()) {
+      if (!watch.canceled) this.assertThrough(watch, this.world.revision);
+    }
+  }
+
+  sendInto<T>(size: number, encode: EncodeInto<T>, message: T): boolean {
+    if (this.ended) return false;
+    const bytes = Buffer.alloc(size);
+    assert.equal(encode(message, bytes, 0), size, "a response is as long as its size says");
+    return this.keep(bytes);
+  }
+
+  sendParts(parts: readonly Uint8Array[]): boolean {
+    return !this.ended && this.keep(Buffer.concat(parts));
+  }
+
+  private keep(response: Buffer): boolean {
+    this.queue.push(response);
+    this.queuedBytes += response.length;
+    if (this.queuedBytes <= this.capacityBytes) return true;
+    this.owesDrain = true;
+    return false;
+  }
+
+  pause(): void {
+    this.isPaused = true;
+  }
+
+  resume(): void {
+    this.isPaused = false;
+  }
+
+  hold(bytes: number): void {
+    this.heldBytes += bytes;
+  }
+
+  private onResponse(response: WatchResponse, size: number): void {
+    this.read.push(response);
+    const id = Number(response.watchId);
+    if (id === -1 && !response.created) return this.onBookmark([...this.watches.values()], response);
+    const watch = this.watches.get(id);
+    if (watch === undefined) return;
+    if (response.created) {
+      assert.equal(watch.created, false, "a watch is created once");
+      assert.equal(response.events.length, 0);
+      watch.created = !response.canceled;
+    } else if (response.canceled) this.onCanceled(watch, response);
+    else if (response.events.length > 0) this.onEvents(watch, response, size);
+    else this.onBookmark([watch], response);
+  }
+
+  private onCanceled(watch: ClientWatch, response: WatchResponse): void {
+    assert.equal(watch.inFragments, false, "no watch ends between fragments");
+    watch.canceled = true;
+    watch.compactRevision = response.compactRevision;
+    if (response.compactRevision === 0) return;
+    assert.equal(response.header?.revision, 0);
+    const last = watch.got.at(-1)?.revision ?? 0;
+    assert.ok(
+      Math.max(last, watch.through) < response.compactRevision,
+      "only who is behind compaction is cancelled",
+    );
+  }
+
+  private onEvents(watch: ClientWatch, response: WatchResponse, size: number): void {
+    assert.ok(watch.created, "created comes before events");
+    assert.equal(watch.canceled, false, "nothing comes after the end of a watch");
+    const before = watch.got.at(-1)?.revision ?? 0;
+    const got = response.events.map((event) => this.happeningOf(event, watch));
+    const first = got[0]!.revision;
+    assert.ok(watch.inFragments ? first >= before : first > before, "a revision comes whole and once");
+    assert.ok(first > watch.through, "nothing comes that was promised to be over");
+    watch.got.push(...got);
+    watch.inFragments = response.fragment;
+    assert.ok(
+      size > 0 && got.at(-1)!.revision <= response.header!.revision,
+      "no event is ahead of its header",
+    );
+    if (!response.fragment) this.assertThrough(watch, got.at(-1)!.revision);
+  }
+
+  private onBookmark(watches: readonly ClientWatch[], response: WatchResponse): void {
+    const revision = response.header!.revision;
+    for (const watch of watches) {
+      if (!watch.created || watch.canceled) continue;
+      assert.ok(revision >= watch.start - 1, "no progress is told of a watch of the future");
+      this.assertThrough(watch, revision);
+      watch.through = revision;
+      watch.bookmarks++;
+    }
+  }
+
+  /**
+   * Checks that the watch got exactly its events up to `revision`. For the compacted revision, only
+   * the last change of each key is certain.
+   */
+  private assertThrough(watch: ClientWatch, revision: number): void {
+    const { compactRevision } = this.world.store;
+    const isCertain = (h: Happening) => !h.isSuperseded || h.revision > compactRevision;
+    const wanted = this.world.history.filter((h) => h.revision <= revision && watch.wants(h));
+    assert.deepEqual(watch.got.filter(isCertain).map(textOf), wanted.filter(isCertain).map(textOf));
+  }
+
+  /** Also checks the previous value. */
+  private happeningOf(bytes: Uint8Array, watch: ClientWatch): Happening {
+    const event = decodeEvent(bytes);
+    const pair = pairOf(event.kv!);
+    const isDelete = event.type === 1;
+    const happening = this.world.history.find(
+      (h) => h.revision === pair.mod && h.pair.key === pair.key && h.isDelete === isDelete,
+    );
+    assert.ok(happening !== undefined, "what comes has happened");
+    assert.deepEqual(pair, happening.pair);
+    const previous = event.prevKv === undefined ? undefined : pairOf(event.prevKv);
+    const wanted = (watch.flags & WatchFlag.PREV_KV) === 0 ? undefined : happening.previous;
+    const isCompacted = happening.revision - 1 < this.world.store.compactRevision;
+    if (previous !== undefined || !isCompacted) assert.deepEqual(previous, wanted);
+    return happening;
+  }
+}
+
+function textOf({ revision, isDelete, pair }: Happening): string {
+  return isDelete ? `${revision} delete ${pair.key}` : `${revision} put ${pair.key}=${pair.value}`;
+}
+
+type EncodedPair = NonNullable<ReturnType<typeof decodeEvent>["kv"]>;
+
+function pairOf(encoded: EncodedPair): Pair {
+  const kv = encoded instanceof Uint8Array ? decodeKeyValue(encoded) : encoded;
+  return {
+    key: keyString(kv.key),
+    create: kv.createRevision,
+    mod: kv.modRevision,
+    version: kv.version,
+    value: keyString(kv.value),
+  };
+}
+
+function isWithin(name: string, key: string, end: string): boolean {
+  if (end === ONE_KEY) return name === key;
+  return name >= key && (end === NO_END || name < end);
 }

@@ -8,8 +8,7 @@ import type { WatchLimits } from "./limits.ts";
 import { COPIED_BYTES_MAX, SharedResponse, writeSharedResponse } from "./shared-response.ts";
 import type { WatchEvent } from "./watch-event.ts";
 import { type HeaderSource, WatchResponse, writeWatchResponse } from "./watch-response.ts";
-import type { WatchStream } from "./watch-stream.ts";
-import { type Watcher, WatchFlag, type WatchId } from "./watcher.ts";
+import { type WatchStream, type Watcher, WatchFlag, type WatchId } from "./watcher.ts";
 
 export class Delivery {
   /** Number of events sent since the start. */

@@ -2,7 +2,7 @@
 
 import type { WatchLimits } from "./limits.ts";
 import type { WatchEvent } from "./watch-event.ts";
-import type { WatcherGroup } from "./watcher-group.ts";
+import type { WatcherGroup } from "./watcher-set.ts";
 
 /** Memory of a place in a group's list, which has room for more. */
 const PLACE_BYTES = 16;

@@ -11,11 +11,11 @@
 import { asBuffer, assert, keyBytes } from "@etcd-ts/base";
 import { type KeyValueStore, keyLengthAt, keyStartAt, parsed, parseKeyValue } from "@etcd-ts/mvcc";
 import { type Backend, MISS } from "@etcd-ts/storage";
-import type { Cohort } from "./cohort.ts";
+import type { Cohort } from "./watcher-group.ts";
 import type { EventLog } from "./event-log.ts";
 import { EventEncoder, type WatchEvent } from "./watch-event.ts";
 import { type Watcher, WatchFlag } from "./watcher.ts";
-import type { WatcherGroup } from "./watcher-group.ts";
+import type { WatcherGroup } from "./watcher-set.ts";
 
 export type HistoryStore = Pick<KeyValueStore, "compactRevision" | "removedRevision" | "keyValueAt">;
 /** Reading a record of the database costs as much as this many events of the log. */

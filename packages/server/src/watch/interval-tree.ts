@@ -6,7 +6,7 @@
 
 import { assert } from "@etcd-ts/base";
 import type { Watcher } from "./watcher.ts";
-import { WatcherGroup } from "./watcher-group.ts";
+import { WatcherGroup } from "./watcher-set.ts";
 
 class RangeNode extends WatcherGroup {
   readonly lo: string;

@@ -6,7 +6,7 @@
 
 import { assert, keyString } from "@etcd-ts/base";
 import type { ChangeListener, Changes } from "@etcd-ts/mvcc";
-import type { Cohorts } from "./cohorts.ts";
+import type { Cohorts } from "./watcher-groups.ts";
 import type { Delivery } from "./delivery.ts";
 import type { DeliveryTimes } from "./delivery-times.ts";
 import type { EventLog } from "./event-log.ts";
@@ -14,7 +14,7 @@ import { type HistoryReader, wants } from "./history-reader.ts";
 import type { WatchLimits } from "./limits.ts";
 import { EventEncoder, type WatchEvent } from "./watch-event.ts";
 import { type Watcher, WatchFlag } from "./watcher.ts";
-import type { WatcherGroup } from "./watcher-group.ts";
+import type { WatcherGroup } from "./watcher-set.ts";
 
 export interface LiveDeliveryParts {
   readonly cohorts: Cohorts;

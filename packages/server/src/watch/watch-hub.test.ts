@@ -2,8 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { keyBytes } from "@etcd-ts/base";
 import type { WatchResponse } from "@etcd-ts/proto";
-import type { WatchClient } from "../testing/watch-client.ts";
-import { WatchWorld } from "../testing/watch-world.ts";
+import { type WatchClient, WatchWorld } from "../testing/watch-world.ts";
 import { NO_END, ONE_KEY, WatchFlag } from "./watcher.ts";
 
 const last = <T>(items: readonly T[]): T => items.at(-1)!;

@@ -20,7 +20,7 @@
 
 import { assert, DeadlineHeap, type Random } from "@etcd-ts/base";
 import type { KeyValueStore } from "@etcd-ts/mvcc";
-import { Cohorts } from "./cohorts.ts";
+import { Cohorts } from "./watcher-groups.ts";
 import { Delivery } from "./delivery.ts";
 import { type DeliveryHistograms, DeliveryTimes } from "./delivery-times.ts";
 import { EventLog } from "./event-log.ts";
@@ -28,8 +28,7 @@ import { type HistoryBackend, HistoryReader } from "./history-reader.ts";
 import { DEFAULT_WATCH_LIMITS, type WatchLimits } from "./limits.ts";
 import { LiveDelivery } from "./live-delivery.ts";
 import type { HeaderSource } from "./watch-response.ts";
-import { type WatchSink, WatchStream } from "./watch-stream.ts";
-import { NO_END, ONE_KEY, Watcher, WatchFlag, type WatchId, WatchState } from "./watcher.ts";
+import { type WatchSink, WatchStream, NO_END, ONE_KEY, Watcher, WatchFlag, type WatchId, WatchState } from "./watcher.ts";
 
 const PROGRESS_INTERVAL_MS_MIN = 100;
 

@@ -1,47 +1,67 @@
 /**
- * The watchers of one key or one range in a cohort. They match the same events, so the cohort keeps
- * these once for the whole group. When they are sent, each watcher gets the ones that its `next`
- * and its filters allow.
+ * Watchers that read history together. A cohort has one position, and one scan for all its
+ * watchers. Each watcher gets the events that match its key and its `next`. The front cohort is at
+ * the end of the history, and gets events when they happen.
+ *
+ *     position (main, sub): the next record to read. Sub 0: all revisions before `main` are read.
+ *
+ * Invariants: no watcher needs events before the position, except for those in the batch. A batch
+ * is sent only between revisions, and only when the previous values of its events have been looked
+ * up, if a watcher requested them.
  */
 
+import { EventBatch } from "./event-batch.ts";
+import type { WatchLimits } from "./limits.ts";
 import type { WatchEvent } from "./watch-event.ts";
-import { type Watcher, WatchFlag } from "./watcher.ts";
+import type { Watcher } from "./watcher.ts";
+import { WatcherIndex } from "./watcher-index.ts";
 
-export class WatcherGroup {
-  head: Watcher | undefined = undefined;
-  /** Number of watchers. */
-  size = 0;
-  /** Number of watchers that requested previous values. */
-  askers = 0;
-  /** Events that were read but not sent yet, in order. Undefined if there are none. */
-  events: WatchEvent[] | undefined = undefined;
-  /** Number of different revisions in `events`. */
-  revisions = 0;
+export class Cohort {
+  readonly index = new WatcherIndex();
+  main: number;
+  sub = 0;
+  /** Whether it contains watchers whose streams were full. */
+  readonly isSlow: boolean;
+  readonly batch: EventBatch;
+  /** Events in the batch whose previous value must still be looked up. */
+  unknown: WatchEvent[] = [];
+  /** Whether the batch is being sent, in slices. Nothing is read meanwhile. */
+  isSending = false;
+  /** Whether pages are missing. Reading continues when some have arrived. */
+  waitsForPages = false;
+  /** Number of records read in its current turn among the cohorts. */
+  recordsOfTurn = 0;
 
-  get isEmpty(): boolean {
-    return this.head === undefined;
+  constructor(main: number, limits: WatchLimits, isSlow = false) {
+    this.main = main;
+    this.isSlow = isSlow;
+    this.batch = new EventBatch(limits, isSlow);
   }
 
-  link(watcher: Watcher): void {
-    watcher.following = this.head;
-    if (this.head !== undefined) this.head.previous = watcher;
-    this.head = watcher;
-    this.size++;
-    if (watcher.has(WatchFlag.PREV_KV)) this.askers++;
+  get isBetweenRevisions(): boolean {
+    return this.sub === 0;
   }
 
-  unlink(watcher: Watcher): void {
-    const { following, previous } = watcher;
-    if (following !== undefined) following.previous = previous;
-    if (previous !== undefined) previous.following = following;
-    else this.head = following;
-    watcher.following = undefined;
-    watcher.previous = undefined;
-    this.size--;
-    if (watcher.has(WatchFlag.PREV_KV)) this.askers--;
+  /** Whether everything before the position has been sent. */
+  get isClear(): boolean {
+    return this.isBetweenRevisions && this.batch.isEmpty && !this.isSending;
   }
 
-  appendTo(found: Watcher[]): void {
-    for (let watcher = this.head; watcher !== undefined; watcher = watcher.following) found.push(watcher);
+  /** The first revision that a watcher still needs from the store. */
+  positionOf(watcher: Watcher): number {
+    return Math.max(watcher.next, this.main);
+  }
+
+  /**
+   * Drops what was read but not sent, so that it is read again: another store may have replaced the
+   * one from which it came.
+   */
+  rewind(): void {
+    this.main = Math.min(this.main, this.batch.firstRevision());
+    this.batch.clear();
+    this.unknown = [];
+    this.isSending = false;
+    this.waitsForPages = false;
+    this.sub = 0;
   }
 }

@@ -6,7 +6,7 @@
 import { assert } from "@etcd-ts/base";
 import { IntervalTree } from "./interval-tree.ts";
 import { ONE_KEY, type Watcher } from "./watcher.ts";
-import { WatcherGroup } from "./watcher-group.ts";
+import { WatcherGroup } from "./watcher-set.ts";
 
 export class WatcherIndex {
   /** Number of watchers. */

@@ -2,11 +2,9 @@
 
 import type { Entry, Message } from "@etcd-ts/proto";
 import { HashKvRead, type Member } from "@etcd-ts/server";
-import { CommitCheck } from "../checkers/committed-prefix.ts";
+import { CommitCheck, LogCheck } from "../checkers/log-matching.ts";
 import { HashCheck } from "../checkers/hash-kv.ts";
-import { LeaderProposalCheck } from "../checkers/leader-proposals.ts";
-import { LeaderCheck } from "../checkers/leaders.ts";
-import { LogCheck } from "../checkers/log-matching.ts";
+import { LeaderProposalCheck, LeaderCheck } from "../checkers/leaders.ts";
 
 export class ClusterObserver {
   readonly leaders = new LeaderCheck();

@@ -4,7 +4,7 @@
  * its disk can be slow or stalled. If it ends, no other process is affected.
  */
 
-import type { SimulatedProcess } from "../life-clock.ts";
+import type { SimulatedProcess } from "../incarnation-clock.ts";
 
 export class MemberProcess implements SimulatedProcess {
   readonly clockRate: number;

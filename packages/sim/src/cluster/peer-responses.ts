@@ -1,5 +1,6 @@
 /** The answers of a member to other members' requests outside of raft. */
 
+import { unreachable } from "@etcd-ts/base";
 import type { Status } from "@etcd-ts/proto";
 import {
   type Member,
@@ -27,5 +28,7 @@ export function answerPeer(member: Member, request: PeerRequest, then: (answer: 
     }
     case "time-to-live":
       return then({ kind: "unavailable" });
+    default:
+      return unreachable(request);
   }
 }

@@ -5,14 +5,14 @@
  */
 
 import { errorStack, type Random, SeededRandom, setVerifying } from "@etcd-ts/base";
-import { NO_END, ONE_KEY } from "@etcd-ts/server";
+import { NO_END, ONE_KEY, type Member } from "@etcd-ts/server";
 import { checkDatabase, newestWalSnapshot, readWal } from "@etcd-ts/storage";
 import { checkAtomicity, checkDurability, compactedAtMost } from "../checkers/durability.ts";
 import { checkLeases } from "../checkers/leases.ts";
 import { checkLinearizability } from "../checkers/linearizability.ts";
 import { checkLocks } from "../checkers/locks.ts";
 import { readRecords, type StoredRecord } from "../checkers/record.ts";
-import { checkRights, checkSameUsers, readUsers } from "../checkers/rights.ts";
+import { checkRights, checkSameUsers, readUsers } from "../checkers/permissions.ts";
 import { checkTransactions } from "../checkers/transactions.ts";
 import { checkHeard, checkWatch } from "../checkers/watches.ts";
 import type { PlantedBug } from "../planted-bugs.ts";
@@ -25,17 +25,20 @@ import { LeaseHolder } from "../workload/lease-holder.ts";
 import { LockHolder } from "../workload/lock-holder.ts";
 import { RestrictedUser } from "../workload/restricted-user.ts";
 import { WatchingClient } from "../workload/watching-client.ts";
-import { ClusterEndpoint } from "./cluster-endpoint.ts";
 import { ClusterObserver } from "./cluster-observer.ts";
 import { type ClusterPlan, describePlan, drawPlan } from "./cluster-plan.ts";
 import { convergence } from "./convergence.ts";
-import { Digest } from "./digest.ts";
 import { Disturbances } from "./disturbances.ts";
 import { FaultCounts } from "./fault-counts.ts";
 import { Operator } from "./operator.ts";
 import { type ClusterMember, SimulatedCluster } from "./simulated-cluster.ts";
 import { CALM } from "./simulated-network.ts";
 import { checkSlowSyncs } from "./slow-syncs.ts";
+import { createHash } from "node:crypto";
+import type { Router } from "@etcd-ts/grpc";
+import type { Endpoint } from "../workload/endpoint.ts";
+
+
 
 export interface ClusterRunOptions {
   readonly seed: number;
@@ -290,5 +293,69 @@ class ClusterRun {
       if (this.isOver) return false;
     }
     return true;
+  }
+}
+
+/**
+ * A short text that is equal for equal runs. It covers the requests, their times and the answers.
+ */
+export class Digest {
+  private readonly hash = createHash("sha256");
+
+  add(text: string): void {
+    this.hash.update(text);
+  }
+
+  addHistory({ entries, watches }: History): void {
+    for (const { operation, askedAtMs, acknowledged } of entries) {
+      this.add(`${operation.kind} ${askedAtMs} ${acknowledged?.atMs} ${acknowledged?.revision};`);
+    }
+    for (const { responses } of watches) {
+      for (const { atMs, revision, events } of responses) this.add(`${atMs} ${revision} ${events.length};`);
+    }
+  }
+
+  get text(): string {
+    return this.hash.digest("hex").slice(0, 16);
+  }
+}
+
+/**
+ * A client's connection to one member of a cluster. If that member is down or does not answer, the
+ * client connects to another one.
+ */
+export class ClusterEndpoint implements Endpoint {
+  private readonly cluster: SimulatedCluster;
+  private readonly random: Random;
+  private at: ClusterMember;
+
+  constructor(cluster: SimulatedCluster, random: Random) {
+    this.cluster = cluster;
+    this.random = random;
+    this.at = this.choose();
+  }
+
+  get member(): Member | undefined {
+    const member = this.served;
+    if (member === undefined) this.giveUp();
+    return member;
+  }
+
+  handOver(step: (member: Member, router: Router) => void): void {
+    this.at.simulated.handOver(step);
+  }
+
+  giveUp(): void {
+    this.at = this.choose();
+  }
+
+  private get served(): Member | undefined {
+    const { member } = this.at.simulated;
+    return member?.isPublished === true && !member.isLearner ? member : undefined;
+  }
+
+  private choose(): ClusterMember {
+    const { members } = this.cluster;
+    return members[this.random.below(members.length)]!;
   }
 }

@@ -4,7 +4,7 @@ import { SeededRandom, setVerifying } from "@etcd-ts/base";
 import { checkDurability } from "../checkers/durability.ts";
 import { checkLinearizability } from "../checkers/linearizability.ts";
 import { readRecords } from "../checkers/record.ts";
-import { checkSameUsers, readUsers } from "../checkers/rights.ts";
+import { checkSameUsers, readUsers } from "../checkers/permissions.ts";
 import type { PlantedBug } from "../planted-bugs.ts";
 import { Scheduler } from "../scheduler.ts";
 import { DIRECTORY } from "../simulated-storage.ts";

@@ -3,14 +3,16 @@
  * done.
  */
 
-import { errorMessage, SeededRandom } from "@etcd-ts/base";
+import { errorMessage, SeededRandom, type Random } from "@etcd-ts/base";
 import type { DiskOperation, FaultyDisk } from "@etcd-ts/storage/testing";
 import type { PlantedBug } from "../planted-bugs.ts";
 import { ImageBuilder, type Loss } from "./image.ts";
 import { checkImage } from "./image-check.ts";
 import type { Load } from "./loads.ts";
-import { type Recording, record } from "./recording.ts";
-import { failDuringStart } from "./recovery.ts";
+import { type Recording, record, runUntil } from "./recording.ts";
+import { PowerCut, Scheduler } from "../scheduler.ts";
+import { SimulatedMember } from "../simulated-member.ts";
+
 
 export interface CrashImageOptions {
   readonly loads: readonly Load[];
@@ -124,4 +126,30 @@ function failStarts(image: FaultyDisk, seed: number, failuresMax: number): strin
   } catch (error) {
     return [`while it started: ${errorMessage(error)}`];
   }
+}
+
+/** A start makes about this many changes to the disk. */
+const CHANGES_MAX = 60;
+
+/**
+ * Lets the power fail again, or the process be killed, while a member starts after the first
+ * failure.
+ */
+function failDuringStart(disk: FaultyDisk, random: Random): void {
+  let left = random.below(CHANGES_MAX);
+  disk.intercept = () => {
+    if (left-- <= 0) throw new PowerCut();
+    return undefined;
+  };
+  const scheduler = new Scheduler();
+  const member = new SimulatedMember(scheduler, disk, random, undefined);
+  try {
+    member.boot();
+    runUntil(scheduler, () => member.member!.isPublished);
+  } catch (error) {
+    if (!(error instanceof PowerCut)) throw error;
+  }
+  disk.intercept = undefined;
+  if (random.below(3) === 0) disk.kill();
+  else disk.crash(random);
 }

@@ -1,29 +1,17 @@
 /**
  * Checks the rights that a request needs while auth is on (`api-semantics.md` 17).
- * `needed-rights.ts` has the table of who is asked for what, and when.
+ * `required-permissions.ts` has the table of who is asked for what, and when.
  *
  * A txn needs the rights for both of its branches, whichever one runs. Otherwise its answer would
  * tell a user the result of a comparison.
  */
 
 import { keyBytes } from "@etcd-ts/base";
-import {
-  type Compare,
-  type DeleteRangeRequest,
-  ERRORS,
-  type LeaseTimeToLiveRequest,
-  type PutRequest,
-  type RaftCommand,
-  RaftRequestField,
-  type RangeRequest,
-  type RequestOp,
-  type Status,
-  type TxnRequest,
-} from "@etcd-ts/proto";
+import { type Compare, type DeleteRangeRequest, ERRORS, type LeaseTimeToLiveRequest, type PutRequest, type RaftCommand, RaftRequestField, type RangeRequest, type RequestOp, type Status, type TxnRequest } from "@etcd-ts/proto";
 import { NO_END, ONE_KEY } from "../watch/watcher.ts";
 import type { AuthStore } from "./auth-store.ts";
 import { keyRange } from "./key-range-set.ts";
-import { type Need, neededRights } from "./needed-rights.ts";
+import { type Need, neededRights } from "./required-permissions.ts";
 
 /** The caller of a request. */
 export interface Identity {

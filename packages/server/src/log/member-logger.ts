@@ -9,6 +9,8 @@ import type { WalPosition } from "@etcd-ts/storage";
 import type { MemberRecord } from "../membership/member-record.ts";
 import { majorMinor } from "../membership/version-order.ts";
 import { SERVER_VERSION } from "../version.ts";
+import type { Logger as RaftLogger } from "@etcd-ts/raft";
+
 
 /** Sizes of the database at one moment. */
 export interface DatabaseSizes {
@@ -354,4 +356,24 @@ function addition({ id, peerUrls, isLearner }: MemberRecord): LogFields {
 
 export function hex(id: bigint): string {
   return id.toString(16);
+}
+
+/** Writes raft's log lines to the server's log under the name "raft", with their levels. */
+export function raftLines(log: Logger): RaftLogger {
+  const raft = log.named("raft");
+  return {
+    debug: (text) => raft.debug(HERE, text),
+    info: (text) => (isRoutine(text) ? undefined : raft.info(HERE, text)),
+    warn: (text) => raft.warn(HERE, text),
+    error: (text) => raft.error(HERE, text),
+    fatal: (text) => raft.panic(HERE, text),
+  };
+}
+
+/**
+ * Several appends are written at the same time, so a report about an older append can be outdated.
+ * This happens with every put under load.
+ */
+function isRoutine(text: string): boolean {
+  return text.endsWith("missing from unstable log; ignoring");
 }

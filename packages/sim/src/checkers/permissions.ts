@@ -5,14 +5,7 @@
  */
 
 import { keyString } from "@etcd-ts/base";
-import {
-  decodeAuthRoleGrantPermissionRequest,
-  decodeAuthRoleRevokePermissionRequest,
-  decodeInternalRaftRequest,
-  type Entry,
-  EntryType,
-  RaftRequestField,
-} from "@etcd-ts/proto";
+import { decodeAuthRoleGrantPermissionRequest, decodeAuthRoleRevokePermissionRequest, decodeInternalRaftRequest, type Entry, EntryType, RaftRequestField } from "@etcd-ts/proto";
 import { InlineStorage } from "@etcd-ts/storage";
 import type { FaultyDisk } from "@etcd-ts/storage/testing";
 import type { History, RightUse } from "../workload/history.ts";

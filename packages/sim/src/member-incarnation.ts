@@ -10,34 +10,11 @@ import { type Random, SeededRandom } from "@etcd-ts/base";
 import { Router } from "@etcd-ts/grpc";
 import { type CheckpointPace, visitChecked } from "@etcd-ts/mvcc";
 import { Message, MessageType } from "@etcd-ts/proto";
-import {
-  addMethods,
-  type HostPorts,
-  Logins,
-  type Member,
-  type MemberEvent,
-  MemberHost,
-  type MemberLog,
-  type MemberSettings,
-  methodTable,
-  Passwords,
-  type PeerPort,
-  type RestoredState,
-  type SnapshotOrder,
-  StateRestore,
-  startMember,
-  type TakeOver,
-} from "@etcd-ts/server";
-import {
-  type InlineStorage,
-  prepareDataDirectory,
-  RecordChunk,
-  RecordLoader,
-  Snapshotter,
-} from "@etcd-ts/storage";
+import { addMethods, type HostPorts, Logins, type Member, type MemberEvent, MemberHost, type MemberLog, type MemberSettings, methodTable, Passwords, type PeerPort, type RestoredState, type SnapshotOrder, StateRestore, startMember, type TakeOver } from "@etcd-ts/server";
+import { type InlineStorage, prepareDataDirectory, RecordChunk, RecordLoader, Snapshotter } from "@etcd-ts/storage";
 import type { FaultyDisk } from "@etcd-ts/storage/testing";
 import { plantInHost } from "./host-fault.ts";
-import { LifeClock, type SimulatedProcess, UNDISTURBED } from "./life-clock.ts";
+import { LifeClock, type SimulatedProcess, UNDISTURBED } from "./incarnation-clock.ts";
 import { plantInHandler, plantInMember } from "./member-fault.ts";
 import type { PlantedBug } from "./planted-bugs.ts";
 import type { Scheduler } from "./scheduler.ts";

@@ -12,12 +12,12 @@ import { type Entry, EntryType, RaftRequestField } from "@etcd-ts/proto";
 import type { OpenedDatabase, WalContents, WalPosition } from "@etcd-ts/storage";
 import { decodeRaftRequest, isV2Request } from "../apply/raft-request.ts";
 import { canApply } from "../apply/request.ts";
-import { storageVersionOf } from "../disk/storage-version.ts";
+import { storageVersionOf } from "../disk/storage-layout.ts";
 import { decodeMemberRecord } from "../membership/member-record.ts";
 import { isAbove } from "../membership/version-order.ts";
 import { CLUSTER_VERSION } from "../version.ts";
-import { CannotStartError } from "./cannot-start-error.ts";
 import { type MembershipSnapshot, membershipAt, NO_MEMBERS } from "./log-membership.ts";
+
 
 /**
  * The contents of a log that has not been changed yet, and the snapshot record before its entries.
@@ -179,4 +179,13 @@ function mustBeApplicable(entry: Entry): void {
 
 function isV2(entry: Entry): boolean {
   return entry.type === EntryType.Normal && entry.data !== undefined && isV2Request(entry.data);
+}
+
+/**
+ * The member cannot continue with the contents of the data directory, or this version cannot. The
+ * message says what is wrong and, if possible, what to do. Nothing in the directory has been
+ * changed.
+ */
+export class CannotStartError extends Error {
+  override readonly name = "CannotStartError";
 }

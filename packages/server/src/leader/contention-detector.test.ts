@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { LogFields, Logger } from "@etcd-ts/base";
-import { MemberLines } from "../log/member-lines.ts";
-import { HeartbeatWatch } from "./heartbeat-watch.ts";
+import { MemberLines } from "../log/member-logger.ts";
+import { HeartbeatWatch } from "./contention-detector.ts";
 
 test("a late heartbeat is logged in the original's words, and only a late one", () => {
   const told: unknown[] = [];

@@ -1,21 +1,12 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { utf8Bytes } from "@etcd-ts/base";
-import {
-  ConfChangeType,
-  createInternalRaftRequest,
-  createV2Request,
-  Entry,
-  EntryType,
-  encodeConfChange,
-  encodeInternalRaftRequest,
-  encodeV2Request,
-} from "@etcd-ts/proto";
+import { ConfChangeType, createInternalRaftRequest, createV2Request, Entry, EntryType, encodeConfChange, encodeInternalRaftRequest, encodeV2Request } from "@etcd-ts/proto";
 import type { BucketName, OpenedDatabase } from "@etcd-ts/storage";
 import { encodeMemberRecord, type MemberRecord } from "../membership/member-record.ts";
 import { membershipAt, NO_MEMBERS } from "./log-membership.ts";
-import { forcedEntries } from "./sole-member.ts";
-import { type FoundLog, inspect } from "./take-over.ts";
+import { forcedEntries } from "./force-new-cluster.ts";
+import { type FoundLog, inspect } from "./recovery.ts";
 
 const OWN: MemberRecord = {
   id: 7n,

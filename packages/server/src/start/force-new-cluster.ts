@@ -9,7 +9,7 @@ import { ConfChangeType, decodeConfChange, Entry, EntryType, encodeConfChange } 
 import { type OpenedDatabase, WalBatch } from "@etcd-ts/storage";
 import { encodeMemberRecord, encodePromotion } from "../membership/member-record.ts";
 import type { MemberLog } from "./member-log.ts";
-import { type FoundLog, membershipAtEnd, mustNotBeRemoved, type TakeOver } from "./take-over.ts";
+import { type FoundLog, membershipAtEnd, mustNotBeRemoved, type TakeOver } from "./recovery.ts";
 
 export interface SoleMemberSettings {
   /** The URLs of this member, which are used if the cluster does not know it. */

@@ -1,0 +1,47 @@
+/**
+ * The watchers of one key or one range in a cohort. They match the same events, so the cohort keeps
+ * these once for the whole group. When they are sent, each watcher gets the ones that its `next`
+ * and its filters allow.
+ */
+
+import type { WatchEvent } from "./watch-event.ts";
+import { type Watcher, WatchFlag } from "./watcher.ts";
+
+export class WatcherGroup {
+  head: Watcher | undefined = undefined;
+  /** Number of watchers. */
+  size = 0;
+  /** Number of watchers that requested previous values. */
+  askers = 0;
+  /** Events that were read but not sent yet, in order. Undefined if there are none. */
+  events: WatchEvent[] | undefined = undefined;
+  /** Number of different revisions in `events`. */
+  revisions = 0;
+
+  get isEmpty(): boolean {
+    return this.head === undefined;
+  }
+
+  link(watcher: Watcher): void {
+    watcher.following = this.head;
+    if (this.head !== undefined) this.head.previous = watcher;
+    this.head = watcher;
+    this.size++;
+    if (watcher.has(WatchFlag.PREV_KV)) this.askers++;
+  }
+
+  unlink(watcher: Watcher): void {
+    const { following, previous } = watcher;
+    if (following !== undefined) following.previous = previous;
+    if (previous !== undefined) previous.following = following;
+    else this.head = following;
+    watcher.following = undefined;
+    watcher.previous = undefined;
+    this.size--;
+    if (watcher.has(WatchFlag.PREV_KV)) this.askers--;
+  }
+
+  appendTo(found: Watcher[]): void {
+    for (let watcher = this.head; watcher !== undefined; watcher = watcher.following) found.push(watcher);
+  }
+}
