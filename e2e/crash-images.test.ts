@@ -58,7 +58,7 @@ describe("images of a power failure at a take-over", { skip: withoutUpstream("et
       const recording = record(TAKE_OVER, 1, undefined, before);
       const result: CrashImageResult = { images: 0, points: 0, faults: [] };
       const stride = Math.ceil(recording.operations.length / (IS_LONG ? 40 : 4));
-      checkRecording(recording, { seed: 1, stride, subsets: 1, goesOn: () => true }, result);
+      checkRecording(recording, { seed: 1, stride, subsets: 1, continues: () => true }, result);
       context.diagnostic(`${result.images} images at ${result.points} points`);
       assert.deepEqual(result.faults, []);
     });

@@ -17,11 +17,11 @@ import {
 import {
   History,
   LEASED_PREFIX,
-  type LeaseStory,
+  type LeaseHistory,
   type Operation,
   OperationGenerator,
   requestOf,
-  type WatchStory,
+  type WatchHistory,
 } from "@etcd-ts/sim";
 import { eventually, USER_KEYS } from "./cluster.ts";
 import { attempt } from "./connection.ts";
@@ -106,7 +106,7 @@ export class Workload {
 
   private async execute({ user }: Machine, operation: Operation, timeoutMs = 3000) {
     const sentAtMs = performance.now();
-    const entry = this.history.ask(operation, sentAtMs);
+    const entry = this.history.invoke(operation, sentAtMs);
     const { method, request, decode } = requestOf(operation);
     const response = await attempt(user.call(method, request as object, timeoutMs));
     if (response === undefined) return undefined;
@@ -127,7 +127,7 @@ export class Workload {
       await sleep(500);
     }
     if (lease.lostAtMs !== undefined) this.onViolation(`lease ${lease.id} expired while it was kept alive`);
-    lease.revokeAskedAtMs = performance.now();
+    lease.revokeInvokedAtMs = performance.now();
     await attempt(this.anyMachine().root.call(LeaseService.methods.leaseRevoke, { id: lease.id }));
   }
 
@@ -139,14 +139,14 @@ export class Workload {
     }
   }
 
-  private async grant(ttlSeconds: number): Promise<LeaseStory> {
+  private async grant(ttlSeconds: number): Promise<LeaseHistory> {
     const [machine, id, sentAtMs] = [this.anyMachine(), ++this.leaseCount, performance.now()];
     await machine.user.call(LeaseService.methods.leaseGrant, { id, ttl: ttlSeconds });
     const lease = {
       id,
       ttlSeconds,
       renewedAtMs: [sentAtMs],
-      revokeAskedAtMs: undefined,
+      revokeInvokedAtMs: undefined,
       lostAtMs: undefined,
     };
     this.history.leases.push(lease);
@@ -161,7 +161,7 @@ export class Workload {
   }
 
   /** A renewal counts from when it was sent: the response may have been delayed. */
-  private async renew(lease: LeaseStory): Promise<void> {
+  private async renew(lease: LeaseHistory): Promise<void> {
     const sentAtMs = performance.now();
     const { user } = this.anyMachine();
     const response = await attempt(user.call(LeaseService.methods.leaseKeepAlive, { id: lease.id }, 1000));
@@ -186,7 +186,7 @@ export class Workload {
   }
 
   /** Watches all keys until the process ends, moving to another member every few seconds. */
-  private async watch(watch: WatchStory): Promise<never> {
+  private async watch(watch: WatchHistory): Promise<never> {
     watch.firstRevision = watch.nextRevision = 1;
     const all = Uint8Array.of(0);
     for (;;) {
@@ -213,7 +213,7 @@ export class Workload {
   }
 }
 
-function recordWatchResponse(watch: WatchStory, response: WatchResponse): void {
+function recordWatchResponse(watch: WatchHistory, response: WatchResponse): void {
   if (response.canceled)
     watch.endings.push(response.cancelReason || `compacted at ${response.compactRevision}`);
   const events = response.events.map((bytes) => {

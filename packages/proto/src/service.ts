@@ -18,7 +18,11 @@ export interface Method<Request = unknown, Response = unknown> {
 }
 
 /** Narrows the decoded request of a call to `path`: the path selected the codec that decoded it. */
-export function isRequestOf<Request>(method: Method<Request>, path: string, _request: unknown): _request is Request {
+export function isRequestOf<Request>(
+  method: Method<Request>,
+  path: string,
+  _request: unknown,
+): _request is Request {
   return method.path === path;
 }
 

@@ -1,10 +1,10 @@
 /**
- * Raft as etcd runs it: pure and deterministic, equal to the original message for message. Start at
+ * Raft as etcd runs it: pure and deterministic, equal to upstream message for message. Start at
  * `RawNode`.
  */
 
 export type { RaftConfig, ReadOnlyOption } from "./core/config.ts";
-export { PROPOSAL_DROPPED, type Refusal, STEP_LOCAL_MESSAGE, STEP_PEER_NOT_FOUND } from "./core/errors.ts";
+export { PROPOSAL_DROPPED, type RaftError, STEP_LOCAL_MESSAGE, STEP_PEER_NOT_FOUND } from "./core/errors.ts";
 export type { RaftState, ReadState } from "./core/raft.ts";
 export { type Peer, RawNode, type Ready, type SoftState, type Status } from "./core/raw-node.ts";
 export { type Logger, SILENT_LOGGER } from "./logger.ts";
@@ -16,7 +16,7 @@ export {
   LOCAL_APPLY_THREAD,
   NONE,
 } from "./message-kinds.ts";
-export { MemoryStorage, type StorageRefusal } from "./storage/memory-storage.ts";
+export { MemoryStorage, type StorageError } from "./storage/memory-storage.ts";
 export { type InitialState, type Storage, TERM_COMPACTED, TERM_UNAVAILABLE } from "./storage/storage.ts";
 export { describeConfState, describeEntry, describeMessage, describeSnapshot } from "./text/describe.ts";
 export type { Progress, ProgressState } from "./tracker/progress.ts";

@@ -1,7 +1,7 @@
 /**
- * Where raft logs what it does. The lines are the original's, word for word: operators grep for
- * them and the traces compare them. They are written on role changes, refusals and snapshots, never
- * for an append that succeeds.
+ * Where raft logs what it does. The lines are upstream's, word for word: operators grep for
+ * them and the traces compare them. They are written on role changes, rejections and snapshots,
+ * never for an append that succeeds.
  */
 
 import { AssertionError } from "@etcd-ts/base";

@@ -1,5 +1,5 @@
 /**
- * One member of a cluster: its state machine, the apply chain, and the services. Start at
+ * One member of a cluster: its state machine and its services. Start at
  * `node/member.ts`.
  */
 
@@ -12,24 +12,46 @@ export { Logins, type TokenKind } from "./auth/logins.ts";
 export { Passwords, type PasswordWork } from "./auth/passwords.ts";
 export { unaryOperation, WatchReader } from "./concurrency/local-client.ts";
 export { type Operation, type Outcome, type Procedure, Running, result } from "./concurrency/procedure.ts";
-export type { LogAppend, SnapshotOrder, SnapshotRecord } from "./disk/log-records.ts";
-export type { StorageOrder } from "./disk/storage-jobs.ts";
+export type { LogAppend, SnapshotCommand, SnapshotRecord } from "./disk/log-records.ts";
+export type { StorageCommand } from "./disk/storage-jobs.ts";
 export { storageVersionOf } from "./disk/storage-layout.ts";
-export type { CheckpointPort, DatabasePort, HostClock, HostPorts, HostTimer, PeerPort, SnapshotPort, WhenCommitted } from "./host/host-ports.ts";
+export type {
+  CheckpointPort,
+  DatabasePort,
+  HostClock,
+  HostPorts,
+  HostTimer,
+  PeerPort,
+  SnapshotPort,
+  WhenCommitted,
+} from "./host/host-ports.ts";
 export { MemberHost, type MemberHostOptions } from "./host/member-host.ts";
 export type { AutoCompactionMode } from "./leader/auto-compaction.ts";
 export type { LeaseTimes, PeerCall, PeerRequest, PeerResponse } from "./leader/peer-calls.ts";
 export type { LeaseRecord } from "./lease/lease.ts";
 export { Lessor, type LessorOptions } from "./lease/lessor.ts";
 export { CORE_LIMITS, requestTimeoutMs } from "./limits.ts";
-export { type DatabaseSizes, hex, MemberLines, sizeFields } from "./log/member-logger.ts";
+export { type DatabaseSizes, hex, MemberLogger, sizeFields } from "./log/member-logger.ts";
 export { isExactFor, type SlowRequestLimits, SlowRequests } from "./log/slow-requests.ts";
-export { confStateOf, Membership } from "./membership/membership.ts";
 export { computeClusterId, computeMemberId } from "./membership/identity.ts";
-export { decodeMemberList, encodeMemberRecord, type MemberRecord, memberKey } from "./membership/member-record.ts";
+export {
+  decodeMemberList,
+  encodeMemberRecord,
+  type MemberRecord,
+  memberKey,
+} from "./membership/member-record.ts";
+export { confStateOf, Membership } from "./membership/membership.ts";
 export { isAbove as isVersionAbove } from "./membership/version-order.ts";
 export { serverFamilies } from "./metric-families/server-families.ts";
-export { counter, type Family, gauge, histogramValue, labelled, type Sample, sortedFamilies } from "./metrics/family.ts";
+export {
+  counter,
+  type Family,
+  gauge,
+  histogramValue,
+  labelled,
+  type Sample,
+  sortedFamilies,
+} from "./metrics/family.ts";
 export { exponentialBounds, Histogram } from "./metrics/histogram.ts";
 export { metricsProtobuf } from "./metrics/protobuf-format.ts";
 export { PeerMetrics, ServerMetrics } from "./metrics/server-metrics.ts";
@@ -41,19 +63,19 @@ export type { RaftStart, RaftStatus } from "./node/raft-driver.ts";
 export type { ServedMember } from "./node/served-member.ts";
 export { contentsOf, type RestoredState } from "./node/state-machine.ts";
 export { OwnProposal, type Proposal } from "./proposal/proposal.ts";
-export { type Read, type ReadProgress, BarrierRead } from "./read/read.ts";
+export { BarrierRead, type Read, type ReadProgress } from "./read/read.ts";
 export { addMethods, type MethodRow } from "./rpc/admission.ts";
 export { authorize, type CalledBy } from "./rpc/authorization.ts";
 export { HashKvRead } from "./rpc/hash-kv-read.ts";
-export { type RenewalOutcome, renewLease } from "./rpc/lease-renewal.ts";
+export { type RenewalResult, renewLease } from "./rpc/lease-renewal.ts";
 export { addMember, promoteMember, removeMember } from "./rpc/member-change.ts";
 export { ProbeRead } from "./rpc/probe-read.ts";
 export { bootstrapCluster, type InitialMember, initialMemberRecords } from "./start/bootstrap.ts";
-export { CannotStartError, type FoundLog, type TakeOver } from "./start/recovery.ts";
-export { type LogSettings, type MemberLog, openMemberLog, takeOverDatabase } from "./start/member-log.ts";
+export { forceNewCluster } from "./start/force-new-cluster.ts";
+export { type LogSettings, type MemberLog, openMemberLog, recoverDatabase } from "./start/member-log.ts";
 export { methodTable } from "./start/method-table.ts";
-export { becomeSoleMember } from "./start/force-new-cluster.ts";
+export { CannotStartError, type FoundLog, type Recovery } from "./start/recovery.ts";
 export { startMember } from "./start/start-member.ts";
 export { indexDemandOf, type MemberSettings, StateRestore } from "./start/state-restore.ts";
 export { CLUSTER_VERSION, SERVER_VERSION } from "./version.ts";
-export { type WatchSink, NO_END, ONE_KEY } from "./watch/watcher.ts";
+export { NO_END, ONE_KEY, type WatchSink } from "./watch/watcher.ts";

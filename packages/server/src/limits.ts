@@ -24,7 +24,7 @@ export const WRITES_WAITING: Limit = {
   value: 50_000,
   unit: "requests",
   reason: "While the disk stalls, clients go on sending.",
-  whenFull: "Refused: too many requests.",
+  whenFull: "Rejected: too many requests.",
 };
 
 export const WRITE_BYTES_WAITING: Limit = {
@@ -32,7 +32,7 @@ export const WRITE_BYTES_WAITING: Limit = {
   value: 256 * MIB,
   unit: "bytes",
   reason: "The same, with large values.",
-  whenFull: "Refused: too many requests.",
+  whenFull: "Rejected: too many requests.",
 };
 
 export const FORWARDED_BYTES_WAITING: Limit = {
@@ -43,13 +43,13 @@ export const FORWARDED_BYTES_WAITING: Limit = {
   whenFull: "Dropped: their clients get a time-out from their own member.",
 };
 
-export const TXN_ANSWER_BYTES: Limit = {
-  name: "answer of a txn that is longer than the database",
+export const TXN_RESPONSE_BYTES: Limit = {
+  name: "response of a txn that is longer than the database",
   value: 64 * MIB,
   unit: "bytes",
   reason:
     "A small txn can ask for the same large value thousands of times, and all of them are copied at once.",
-  whenFull: "Refused, although the txn is applied.",
+  whenFull: "Rejected, although the txn is applied.",
 };
 
 export const REQUEST_TEXT: Limit = {
@@ -65,7 +65,7 @@ export const VALUES_IN_LIST: Limit = {
   value: 1000,
   unit: "count",
   reason: "A request of 2 MB can have a million, and all clients wait while they are decoded.",
-  whenFull: "Refused.",
+  whenFull: "Rejected.",
 };
 
 export const KEYLESS_TXNS: Limit = {
@@ -81,8 +81,8 @@ export const READS_WAITING: Limit = {
   name: "reads that wait for the disk, and as many that wait for the leader's word",
   value: 100_000,
   unit: "requests",
-  reason: "While the disk stalls, or there is no leader, clients go on asking.",
-  whenFull: "Refused: too many requests.",
+  reason: "While the disk stalls, or there is no leader, clients keep sending requests.",
+  whenFull: "Rejected: too many requests.",
 };
 
 export const READ_BYTES_PER_TURN: Limit = {
@@ -106,7 +106,7 @@ export const ENTRIES_BEHIND: Limit = {
   value: 5000,
   unit: "count",
   reason: "A member that applies more slowly than the cluster commits would fall behind for good.",
-  whenFull: "Writes are refused: too many requests.",
+  whenFull: "Writes are rejected: too many requests.",
 };
 
 export const LOG_BYTES_FOLLOWED: Limit = {
@@ -123,7 +123,7 @@ export const BYTES_UNCOMMITTED: Limit = {
   value: 256 * MIB,
   unit: "bytes",
   reason: "They are held in memory until the database has them.",
-  whenFull: "Applying waits, then writes are refused.",
+  whenFull: "Applying waits, then writes are rejected.",
 };
 
 const WATCH_LIMITS: readonly Limit[] = [
@@ -138,7 +138,7 @@ const WATCH_LIMITS: readonly Limit[] = [
     name: "events of one watch response out of history",
     value: DEFAULT_WATCH_LIMITS.responseBytesMax,
     unit: "bytes",
-    reason: "Most clients refuse messages above 4 MiB, and on a slow line a large one is a long silence.",
+    reason: "Most clients reject messages above 4 MiB, and a large one stalls a slow connection.",
     whenFull: "The next response begins, with the next revision.",
   },
   {
@@ -154,7 +154,7 @@ export const CORE_LIMITS: readonly Limit[] = [
   WRITES_WAITING,
   WRITE_BYTES_WAITING,
   FORWARDED_BYTES_WAITING,
-  TXN_ANSWER_BYTES,
+  TXN_RESPONSE_BYTES,
   REQUEST_TEXT,
   VALUES_IN_LIST,
   KEYLESS_TXNS,

@@ -1,7 +1,7 @@
 /**
  * Changes the index checkpoint while a member is down. Usually nothing happens. Otherwise the
- * checkpoint is deleted, damaged or cut off, or replaced by an older one, as if the folder had been
- * restored from a backup.
+ * checkpoint is deleted, damaged or cut off, or replaced by an older one, as if the directory had
+ * been restored from a backup.
  */
 
 import type { Random } from "@etcd-ts/base";
@@ -10,7 +10,7 @@ import type { FaultyDisk } from "@etcd-ts/storage/testing";
 
 const PATH = dataDirectory("/sim.etcd").checkpoint;
 
-export class CheckpointFate {
+export class CheckpointFault {
   private readonly earlier: Uint8Array[] = [];
 
   afterCrash(disk: FaultyDisk, random: Random): void {

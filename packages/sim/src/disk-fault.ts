@@ -10,7 +10,7 @@ const META_PAGES_END = 2 * 4096;
 /** How the disk changes an operation because of the bug. */
 export function diskFault(bug: PlantedBug | undefined): Intercept {
   if (bug === "sync-skipped") return (operation) => (operation.kind === "sync" ? "skip" : undefined);
-  if (bug === "folder-sync-skipped")
+  if (bug === "directory-sync-skipped")
     return (operation) => (operation.kind === "sync-directory" ? "skip" : undefined);
   return bug === "meta-before-data" ? skipSyncBeforeMeta() : () => undefined;
 }

@@ -9,10 +9,10 @@ import type { PlantedBug } from "./planted-bugs.ts";
 /** Private parts of the host that a planted bug changes. */
 interface HostParts {
   appends: { readonly lastNumber: number };
-  commitUnderWay: boolean;
+  commitInFlight: boolean;
   append(append: LogAppend): void;
   commit(batch: unknown): void;
-  carryOut(): void;
+  execute(): void;
 }
 
 export function plantInHost(
@@ -22,7 +22,7 @@ export function plantInHost(
   clock: HostClock,
 ): void {
   const parts = host as unknown as HostParts;
-  const { append, commit, carryOut } = parts;
+  const { append, commit, execute } = parts;
   switch (bug) {
     case "early-sync-report":
       parts.append = (work) => {
@@ -35,13 +35,13 @@ export function plantInHost(
     case "stop-forgets-commits":
       parts.commit = (batch) => {
         if (host.isRunning) commit.call(host, batch);
-        else parts.commitUnderWay = true;
+        else parts.commitInFlight = true;
       };
       return;
     case "batch-inside-entry":
-      parts.carryOut = () => {
+      parts.execute = () => {
         member.effects.commit ??= batchInsideEntry(member);
-        carryOut.call(host);
+        execute.call(host);
       };
   }
 }

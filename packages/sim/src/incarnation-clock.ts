@@ -36,7 +36,7 @@ export const UNDISTURBED: SimulatedProcess = {
   runOfDisk: (task) => task(),
 };
 
-export class LifeClock implements HostClock {
+export class IncarnationClock implements HostClock {
   private readonly scheduler: Scheduler;
   private readonly random: Random;
   private readonly process: SimulatedProcess;

@@ -21,8 +21,8 @@ export { GROUP_KEYS, OperationGenerator } from "./workload/clients.ts";
 export {
   History,
   LEASED_PREFIX,
-  type LeaseStory,
+  type LeaseHistory,
   type Operation,
-  type WatchStory,
+  type WatchHistory,
 } from "./workload/history.ts";
 export { type OperationRequest, type OperationResult, requestOf } from "./workload/requests.ts";

@@ -5,7 +5,6 @@ import {
   decodeWatchResponse,
   encodePutResponse,
   encodeWatchResponse,
- 
   type RequestOp,
   type TxnRequest,
 } from "@etcd-ts/proto";
@@ -42,7 +41,7 @@ export function plantInMember(bug: PlantedBug | undefined, member: Member): void
     case "missed-events-forgotten": {
       const { onDrain } = watches;
       watches.onDrain = (stream) => {
-        stream.parked = [];
+        stream.victims = [];
         onDrain.call(watches, stream);
       };
       return;
@@ -50,14 +49,14 @@ export function plantInMember(bug: PlantedBug | undefined, member: Member): void
     case "progress-too-early": {
       const { requestProgress } = watches;
       watches.requestProgress = (stream) => {
-        const { blocked, parked } = stream;
+        const { blocked, victims } = stream;
         stream.blocked = false;
-        stream.parked = [];
-        stream.liveCount += parked.length;
+        stream.victims = [];
+        stream.syncedCount += victims.length;
         requestProgress.call(watches, stream);
-        stream.liveCount -= parked.length;
+        stream.syncedCount -= victims.length;
         stream.blocked = blocked;
-        stream.parked = parked;
+        stream.victims = victims;
       };
       return;
     }

@@ -10,11 +10,34 @@ import { type Random, SeededRandom } from "@etcd-ts/base";
 import { Router } from "@etcd-ts/grpc";
 import { type CheckpointPace, visitChecked } from "@etcd-ts/mvcc";
 import { Message, MessageType } from "@etcd-ts/proto";
-import { addMethods, type HostPorts, Logins, type Member, type MemberEvent, MemberHost, type MemberLog, type MemberSettings, methodTable, Passwords, type PeerPort, type RestoredState, type SnapshotOrder, StateRestore, startMember, type TakeOver } from "@etcd-ts/server";
-import { type InlineStorage, prepareDataDirectory, RecordChunk, RecordLoader, Snapshotter } from "@etcd-ts/storage";
+import {
+  addMethods,
+  type HostPorts,
+  Logins,
+  type Member,
+  type MemberEvent,
+  MemberHost,
+  type MemberLog,
+  type MemberSettings,
+  methodTable,
+  Passwords,
+  type PeerPort,
+  type Recovery,
+  type RestoredState,
+  type SnapshotCommand,
+  StateRestore,
+  startMember,
+} from "@etcd-ts/server";
+import {
+  type InlineStorage,
+  prepareDataDirectory,
+  RecordChunk,
+  RecordLoader,
+  Snapshotter,
+} from "@etcd-ts/storage";
 import type { FaultyDisk } from "@etcd-ts/storage/testing";
 import { plantInHost } from "./host-fault.ts";
-import { LifeClock, type SimulatedProcess, UNDISTURBED } from "./incarnation-clock.ts";
+import { IncarnationClock, type SimulatedProcess, UNDISTURBED } from "./incarnation-clock.ts";
 import { plantInHandler, plantInMember } from "./member-fault.ts";
 import type { PlantedBug } from "./planted-bugs.ts";
 import type { Scheduler } from "./scheduler.ts";
@@ -65,13 +88,13 @@ export const ALONE: MemberPlace = {
   onBoot: () => {},
 };
 
-export interface LifeOptions {
+export interface IncarnationOptions {
   readonly comparesCheckpoints: boolean;
   readonly defragmentationPauseMs: number;
   readonly valueBytesMax: number;
 }
 
-export class MemberLife {
+export class MemberIncarnation {
   readonly member: Member;
   /** Whether the index came from a checkpoint, so that the values are not in memory. */
   isCold = false;
@@ -79,9 +102,9 @@ export class MemberLife {
   private readonly random: Random;
   private readonly bug: PlantedBug | undefined;
   private readonly place: MemberPlace;
-  private readonly options: LifeOptions;
+  private readonly options: IncarnationOptions;
   private readonly settings: MemberSettings;
-  private readonly clock: LifeClock;
+  private readonly clock: IncarnationClock;
   private readonly host: MemberHost;
   readonly storage: InlineStorage;
   private readonly checkpoint: SimulatedCheckpoint;
@@ -94,23 +117,23 @@ export class MemberLife {
     random: Random,
     bug: PlantedBug | undefined,
     place: MemberPlace,
-    options: LifeOptions,
+    options: IncarnationOptions,
   ) {
     this.disk = disk;
     this.random = random;
     this.bug = bug;
     this.place = place;
     this.options = options;
-    this.clock = new LifeClock(scheduler, random, place.process);
+    this.clock = new IncarnationClock(scheduler, random, place.process);
     const { valueBytesMax } = options;
     const usual = settingsOf(random, valueBytesMax);
     this.settings = { ...usual, name: place.name, ...place.settings };
     prepareDataDirectory(disk, DIRECTORY);
-    const { storage, log, takeOver } = openSimulatedStorage(disk, place);
+    const { storage, log, recovery } = openSimulatedStorage(disk, place);
     this.storage = storage;
     const { pageBytes } = storage.opened;
-    this.checkpoint = new SimulatedCheckpoint(disk, DIRECTORY, pageBytes, this.clock, this.tell);
-    this.member = this.start(log, takeOver);
+    this.checkpoint = new SimulatedCheckpoint(disk, DIRECTORY, pageBytes, this.clock, this.emit);
+    this.member = this.start(log, recovery);
     if (this.isCold) this.warmLater();
     plantInMember(bug, this.member);
     const services = { member: this.member, passwords: this.passwords() };
@@ -126,7 +149,7 @@ export class MemberLife {
     this.host.start(this.ports(log));
     this.clock.every(INVARIANTS_INTERVAL_MS, () => this.member.core.invariants());
     this.defragmentLater();
-    if (place === ALONE) this.hearStrayLater();
+    if (place === ALONE) this.scheduleStrayMessage();
   }
 
   end(): void {
@@ -140,7 +163,7 @@ export class MemberLife {
     });
   }
 
-  handOver(step: (member: Member, router: Router) => void): void {
+  dispatch(step: (member: Member, router: Router) => void): void {
     this.clock.run(() => {
       step(this.member, this.router);
       this.expectTurnEnd();
@@ -151,11 +174,11 @@ export class MemberLife {
     this.clock.run(() => this.host.receive(message));
   }
 
-  tellOf(event: MemberEvent): void {
-    this.clock.run(() => this.host.tell(event));
+  notify(event: MemberEvent): void {
+    this.clock.run(() => this.host.emit(event));
   }
 
-  private readonly tell = (event: MemberEvent): void => this.host.tell(event);
+  private readonly emit = (event: MemberEvent): void => this.host.emit(event);
 
   private expectTurnEnd(): void {
     if (this.turnIsDue) return;
@@ -168,7 +191,7 @@ export class MemberLife {
 
   /** Stands in for the bcrypt thread: a password is its own hash. */
   private passwords(): Passwords {
-    const later = (then: () => void) => this.clock.within(PASSWORD_MS_MAX, () => this.handOver(then));
+    const later = (then: () => void) => this.clock.within(PASSWORD_MS_MAX, () => this.dispatch(then));
     return new Passwords({
       check: (password, hash, then) => later(() => then(password === hash)),
       hash: (password, then) => later(() => then(password)),
@@ -176,12 +199,12 @@ export class MemberLife {
   }
 
   private ports(log: MemberLog): HostPorts {
-    const { storage, clock, random, bug, tell } = this;
+    const { storage, clock, random, bug, emit } = this;
     return {
       clock,
       log: new SimulatedLog(log.wal, clock, bug, this.host),
-      database: new SimulatedDatabase(this.disk, DIRECTORY, storage, clock, random, bug, tell),
-      snapshots: { save: (order) => clock.withinOfDisk(SNAPSHOT_MS_MAX, () => this.saveSnapshot(order)) },
+      database: new SimulatedDatabase(this.disk, DIRECTORY, storage, clock, random, bug, emit),
+      snapshots: { save: (command) => clock.withinOfDisk(SNAPSHOT_MS_MAX, () => this.saveSnapshot(command)) },
       checkpoints: this.checkpoint,
       peers: this.place.peers,
       expectTurnEnd: () => this.expectTurnEnd(),
@@ -191,22 +214,22 @@ export class MemberLife {
     };
   }
 
-  private saveSnapshot({ index, term, confState, data }: SnapshotOrder): void {
-    const folder = new Snapshotter(this.disk, DIRECTORY.snap);
-    folder.save({ data, metadata: { index, term, confState } });
-    folder.purge(SNAPSHOTS_MAX);
-    this.tell({ kind: "snapshot-saved", index });
+  private saveSnapshot({ index, term, confState, data }: SnapshotCommand): void {
+    const directory = new Snapshotter(this.disk, DIRECTORY.snap);
+    directory.save({ data, metadata: { index, term, confState } });
+    directory.purge(SNAPSHOTS_MAX);
+    this.emit({ kind: "snapshot-saved", index });
   }
 
-  private start(log: MemberLog, takeOver: TakeOver): Member {
+  private start(log: MemberLog, recovery: Recovery): Member {
     const { settings } = this;
-    return startMember(settings, log, takeOver, this.restore(settings, log, takeOver));
+    return startMember(settings, log, recovery, this.restore(settings, log, recovery));
   }
 
   private restore(
     settings: MemberSettings,
     { metadata }: MemberLog,
-    { membership }: TakeOver,
+    { membership }: Recovery,
   ): RestoredState {
     const { opened } = this.storage;
     const owner = { clusterId: metadata.clusterId, memberId: metadata.nodeId };
@@ -259,17 +282,17 @@ export class MemberLife {
   private defragmentLater(): void {
     this.clock.within(this.options.defragmentationPauseMs, () => {
       if (!this.host.isRunning) return;
-      this.handOver((member) => member.jobs.defragment(() => this.defragmentLater()));
+      this.dispatch((member) => member.jobs.defragment(() => this.defragmentLater()));
     });
   }
 
-  /** The member answers such a message although it has nothing to write. */
-  private hearStrayLater(): void {
+  /** The member responds to such a message although it has nothing to write. */
+  private scheduleStrayMessage(): void {
     this.clock.within(STRAY_HEARTBEAT_MS_MAX, () => {
       const heartbeat = new Message(MessageType.Heartbeat, this.member.id, STRAY_MEMBER);
       heartbeat.term = this.member.status.term - 1;
       if (this.member.isLeader) this.host.receive(heartbeat);
-      this.hearStrayLater();
+      this.scheduleStrayMessage();
     });
   }
 }

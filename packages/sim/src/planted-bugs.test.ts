@@ -23,7 +23,7 @@ interface Catch {
 
 /** These need so many seeds that only a long run tries them. */
 const SHOW_LATE: ReadonlySet<MemberBug> = new Set([
-  "answer-before-sync",
+  "response-before-sync",
   "early-sync-report",
   "meta-before-data",
   "early-page-reuse",
@@ -33,12 +33,12 @@ const SHOW_LATE: ReadonlySet<MemberBug> = new Set([
 ]);
 
 const LOST_WRITE =
-  /is missing|is not whole|tombstones|was known answers|the revision fell|watch of .*: heard/;
+  /is missing|is not whole|tombstones|was known responds|the revision fell|watch of .*: received/;
 const DAMAGED_DATABASE = /snap\/db.*(is damaged|is not a database)|the record of revision .* is damaged/;
 
 const CATCHES: Record<MemberBug, Catch> = {
   "sync-skipped": { words: DAMAGED_DATABASE, seed: 2 },
-  "answer-before-sync": { words: LOST_WRITE, seed: 1 },
+  "response-before-sync": { words: LOST_WRITE, seed: 1 },
   "early-sync-report": { words: LOST_WRITE, seed: 2 },
   "stop-forgets-commits": { words: /its stop has not ended/, seed: 3 },
   "meta-before-data": { words: DAMAGED_DATABASE, seed: 2 },
@@ -46,17 +46,17 @@ const CATCHES: Record<MemberBug, Catch> = {
   "page-reused-at-once": { words: DAMAGED_DATABASE, seed: 2 },
   "batch-inside-entry": { words: LOST_WRITE, seed: 3 },
   "snapshot-before-commit": { words: /failed to recover v3 backend from snapshot/, seed: 1 },
-  "folder-sync-skipped": { words: LOST_WRITE, seed: 4 },
+  "directory-sync-skipped": { words: LOST_WRITE, seed: 4 },
   "checkpoint-of-another": { words: /the index of the checkpoint is not the one of the database/, seed: 3 },
   "renewal-ignored": { words: /was deleted .* ms before its time/, seed: 1 },
   "restart-counts-down": { words: /was deleted .* ms before its time/, seed: 1 },
   "expiry-forgotten": { words: /has outlived its lease/, seed: 1 },
-  "missed-events-forgotten": { words: /watch of .*: heard nothing where/, seed: 1 },
+  "missed-events-forgotten": { words: /watch of .*: received nothing where/, seed: 1 },
   "progress-too-early": { words: /came after progress up to/, seed: 1 },
   "revision-split": { words: /an event of revision \d+ came after revision \d+ was whole/, seed: 1 },
   "put-handler-responds-early": { words: /is missing/, seed: 1 },
   "get-handler-drops-revision": { words: /read what was not its value/, seed: 1 },
-  "watch-handler-drops-drain": { words: /watch of .*: heard nothing where/, seed: 1 },
+  "watch-handler-drops-drain": { words: /watch of .*: received nothing where/, seed: 1 },
   "compares-ignored": { words: /a model does not: its compares hold: true/, seed: 1 },
   "old-revision-ignored": { words: /a model does not: step 1: /, seed: 1 },
 };

@@ -7,8 +7,8 @@
 export type MemberBug =
   /** A sync returns without having made anything durable. */
   | "sync-skipped"
-  /** The member is told that the log is durable before it is. */
-  | "answer-before-sync"
+  /** The member is notified that the log is durable before it is. */
+  | "response-before-sync"
   /** An append with nothing to write reports later appends as durable. */
   | "early-sync-report"
   /**
@@ -29,8 +29,8 @@ export type MemberBug =
   | "batch-inside-entry"
   /** A snapshot is recorded in the log before the database is durable up to it. */
   | "snapshot-before-commit"
-  /** After files are created, renamed or removed, the folder is not synced. */
-  | "folder-sync-skipped"
+  /** After files are created, renamed or removed, the directory is not synced. */
+  | "directory-sync-skipped"
   /** An index checkpoint is used even if it belongs to another database. */
   | "checkpoint-of-another"
   /** Renewals are acknowledged without effect. */
@@ -53,12 +53,12 @@ export type MemberBug =
   | "watch-handler-drops-drain"
   /** Transactions ignore their compares. */
   | "compares-ignored"
-  /** Reads in a transaction ignore the revision that they ask for. */
+  /** Reads in a transaction ignore the revision that they request. */
   | "old-revision-ignored";
 
 export const PLANTED_BUGS: readonly MemberBug[] = [
   "sync-skipped",
-  "answer-before-sync",
+  "response-before-sync",
   "early-sync-report",
   "stop-forgets-commits",
   "meta-before-data",
@@ -66,7 +66,7 @@ export const PLANTED_BUGS: readonly MemberBug[] = [
   "page-reused-at-once",
   "batch-inside-entry",
   "snapshot-before-commit",
-  "folder-sync-skipped",
+  "directory-sync-skipped",
   "checkpoint-of-another",
   "renewal-ignored",
   "restart-counts-down",
@@ -89,14 +89,14 @@ export type ClusterBug =
   | "append-unchecked"
   /** One member sometimes skips an entry. */
   | "entry-skipped"
-  /** A leader answers reads without confirming that it still leads. */
+  /** A leader serves reads without confirming that it still leads. */
   | "read-without-barrier"
   /** A watch that starts at a future revision gets the newest event again. */
   | "future-watch-too-early"
   /** A client that waits for a lock does not see who joined the line before it. */
   | "line-ignored"
   /** Every user may read and write every key. */
-  | "rights-ignored"
+  | "permissions-ignored"
   /** One member does not store new roles. */
   | "roles-forgotten"
   /** A member that gets the leader's database forgets that auth is enabled. */
@@ -109,7 +109,7 @@ export const CLUSTER_BUGS: readonly ClusterBug[] = [
   "read-without-barrier",
   "future-watch-too-early",
   "line-ignored",
-  "rights-ignored",
+  "permissions-ignored",
   "roles-forgotten",
   "auth-not-in-snapshot",
 ];

@@ -1,5 +1,5 @@
 /**
- * One run of a member under load. The member is crashed or stopped and restarted again and again.
+ * One run of a member under load. The member is crashed or stopped and restarted repeatedly.
  * At the end it is stopped, and the checkers examine everything. A run depends only on its seed.
  */
 
@@ -12,14 +12,14 @@ import { checkLeases } from "./checkers/leases.ts";
 import { checkLinearizability } from "./checkers/linearizability.ts";
 import { readRecords } from "./checkers/record.ts";
 import { checkTransactions } from "./checkers/transactions.ts";
-import { checkHeard, checkWatch } from "./checkers/watches.ts";
-import { CheckpointFate } from "./checkpoint-fault.ts";
+import { checkReceived, checkWatch } from "./checkers/watches.ts";
+import { CheckpointFault } from "./checkpoint-fault.ts";
 import { databaseFilter, diskFault } from "./disk-fault.ts";
 import type { PlantedBug } from "./planted-bugs.ts";
 import { PowerCut, Scheduler } from "./scheduler.ts";
 import { SimulatedMember } from "./simulated-member.ts";
 import { Client } from "./workload/clients.ts";
-import { History, type WatchStory } from "./workload/history.ts";
+import { History, type WatchHistory } from "./workload/history.ts";
 import { LeaseHolder } from "./workload/lease-holder.ts";
 import { WatchingClient } from "./workload/watching-client.ts";
 
@@ -68,11 +68,12 @@ export function runSimulation(options: SimulationOptions): SimulationResult {
   member.valueBytesMax = VALUE_BYTES_MAX[options.seed % VALUE_BYTES_MAX.length]!;
   for (let i = 0; i < options.clients; i++) new Client(`c${i}`, scheduler, member, random, history).start();
   for (let i = 1; i <= LEASE_HOLDERS; i++) new LeaseHolder(i, scheduler, member, random, history).start();
-  for (const story of watchStories(history)) new WatchingClient(story, scheduler, member, random).start();
+  for (const timeline of watchHistories(history))
+    new WatchingClient(timeline, scheduler, member, random).start();
   const faults: string[] = [];
   try {
     const leasesLeft = liveAndCrash(options, disk, power, scheduler, member, random, history, faults);
-    if (faults.length === 0) faults.push(...judge(disk, history, leasesLeft));
+    if (faults.length === 0) faults.push(...verify(disk, history, leasesLeft));
   } catch (error) {
     faults.push(`the run ended: ${errorMessage(error)}`);
   }
@@ -82,7 +83,7 @@ export function runSimulation(options: SimulationOptions): SimulationResult {
   return { faults, acknowledged, revision: history.revisionSeen, records, startsFromCheckpoint };
 }
 
-function watchStories(history: History): WatchStory[] {
+function watchHistories(history: History): WatchHistory[] {
   return [
     history.watch("watch of all", "\0", NO_END),
     history.watch("watch of a group", "g0/", "g00"),
@@ -135,7 +136,7 @@ function liveAndCrash(
   history: History,
   faults: string[],
 ): number {
-  const checkpoints = new CheckpointFate();
+  const checkpoints = new CheckpointFault();
   member.boot();
   for (let crash = 0; crash < options.crashes; crash++) {
     scheduler.runUntil(scheduler.nowMs + 100 + random.below(900));
@@ -170,7 +171,7 @@ function stop(member: SimulatedMember, faults: string[]): boolean {
   return isStopped;
 }
 
-function judge(disk: FaultyDisk, history: History, leasesLeft: number): string[] {
+function verify(disk: FaultyDisk, history: History, leasesLeft: number): string[] {
   const page = checkDatabase(disk, DATABASE);
   const records = readRecords(disk, DATABASE);
   return [
@@ -180,7 +181,7 @@ function judge(disk: FaultyDisk, history: History, leasesLeft: number): string[]
     ...checkLinearizability(history, records),
     ...checkTransactions(history, records),
     ...checkLeases(history, records, leasesLeft),
-    ...history.watches.flatMap((story) => checkWatch(story, records, compactedAtMost(history))),
-    ...checkHeard(history.watches[0]!, history),
+    ...history.watches.flatMap((timeline) => checkWatch(timeline, records, compactedAtMost(history))),
+    ...checkReceived(history.watches[0]!, history),
   ];
 }

@@ -3,7 +3,6 @@
  * the times are equal. Nothing else happens, so a run depends only on its seed.
  */
 
-
 interface Task {
   readonly atMs: number;
   readonly order: number;

@@ -3,16 +3,26 @@
  * with random delays. When a start uses a checkpoint, the result is compared with the one from all
  * records. They must be equal.
  *
- * Blocks are written in the order of their orders, and the end comes last. If the disk is full,
+ * Blocks are written in command order, and the end comes last. If the disk is full,
  * only the checkpoint fails.
  */
 
 import { isDeepStrictEqual } from "node:util";
-import { type CheckpointBlock, type CheckpointCommand, CheckpointReading, type CheckpointRequirements, CheckpointWriting, contentsOf, INDEX_SHAPE, type LastCheckpoint, type ReadCheckpoint } from "@etcd-ts/mvcc";
+import {
+  type CheckpointBlock,
+  type CheckpointCommand,
+  CheckpointReading,
+  type CheckpointRequirements,
+  CheckpointWriting,
+  contentsOf,
+  INDEX_SHAPE,
+  type LastCheckpoint,
+  type ReadCheckpoint,
+} from "@etcd-ts/mvcc";
 import type { CheckpointPort, MemberEvent, RestoredState, WhenCommitted } from "@etcd-ts/server";
 import { type CommittedRoot, DatabaseError, type DataDirectory, DiskError } from "@etcd-ts/storage";
 import type { FaultyDisk } from "@etcd-ts/storage/testing";
-import type { LifeClock } from "./incarnation-clock.ts";
+import type { IncarnationClock } from "./incarnation-clock.ts";
 import type { PlantedBug } from "./planted-bugs.ts";
 
 const WORK_MS_MAX = 20;
@@ -21,9 +31,9 @@ export class SimulatedCheckpoint implements CheckpointPort {
   private readonly disk: FaultyDisk;
   private readonly directory: DataDirectory;
   private readonly pageBytes: number;
-  private readonly tell: (event: MemberEvent) => void;
-  private readonly clock: LifeClock;
-  /** Orders that the thread has not carried out yet. */
+  private readonly emit: (event: MemberEvent) => void;
+  private readonly clock: IncarnationClock;
+  /** Commands that the thread has not executed yet. */
   private readonly work: (() => void)[] = [];
   private writing: CheckpointWriting | undefined;
 
@@ -31,20 +41,20 @@ export class SimulatedCheckpoint implements CheckpointPort {
     disk: FaultyDisk,
     directory: DataDirectory,
     pageBytes: number,
-    clock: LifeClock,
-    tell: (event: MemberEvent) => void,
+    clock: IncarnationClock,
+    emit: (event: MemberEvent) => void,
   ) {
     this.disk = disk;
     this.directory = directory;
     this.pageBytes = pageBytes;
     this.clock = clock;
-    this.tell = tell;
+    this.emit = emit;
   }
 
-  carryOut(order: CheckpointCommand): void {
+  execute(command: CheckpointCommand): void {
     this.inTurn(() => {
-      if (order.kind === "checkpoint-block") this.add(order.block);
-      else if (order.kind === "end-checkpoint") this.finish(order.revision, order.root);
+      if (command.kind === "checkpoint-block") this.add(command.block);
+      else if (command.kind === "end-checkpoint") this.finish(command.revision, command.root);
       else this.abandon();
     });
   }
@@ -77,14 +87,14 @@ export class SimulatedCheckpoint implements CheckpointPort {
       this.writing ??= new CheckpointWriting(this.disk, this.directory.checkpoint);
       this.writing.add(block);
     });
-    this.tell({ kind: "checkpoint-block-written" });
+    this.emit({ kind: "checkpoint-block-written" });
   }
 
   private finish(revision: number, root: CommittedRoot): void {
     const { directory, pageBytes } = this;
     this.orNone(() => this.writing?.finish(revision, { path: directory.database, pageBytes, root }));
     this.writing = undefined;
-    this.tell({ kind: "checkpoint-ended" });
+    this.emit({ kind: "checkpoint-ended" });
   }
 
   private abandon(): void {
@@ -122,7 +132,7 @@ export function readSimulatedCheckpoint(
     Object.assign(reading, { end: { fromMain: head.revision + 1, fromMinor: 0, count: 0, crc: 0 } });
     return reading.complete(disk, { ...demand, ...head });
   } catch (error) {
-    // Reading all records finds a damaged record too, and then refuses the start.
+    // Reading all records finds a damaged record too, and then rejects the start.
     if (!DISCARDS.has((error as Error).name)) throw error;
     return undefined;
   }

@@ -5,9 +5,16 @@
 
 import type { Random } from "@etcd-ts/base";
 import { indexOfDatabase, removeCheckpoint } from "@etcd-ts/mvcc";
-import { type DatabasePort, indexDemandOf, type MemberEvent, type StorageOrder } from "@etcd-ts/server";
-import { type CommitBatch, type DataDirectory, type Disk, type InlineStorage, type PageFetch, Snapshotter } from "@etcd-ts/storage";
-import type { LifeClock } from "./incarnation-clock.ts";
+import { type DatabasePort, indexDemandOf, type MemberEvent, type StorageCommand } from "@etcd-ts/server";
+import {
+  type CommitBatch,
+  type DataDirectory,
+  type Disk,
+  type InlineStorage,
+  type PageFetch,
+  Snapshotter,
+} from "@etcd-ts/storage";
+import type { IncarnationClock } from "./incarnation-clock.ts";
 import type { PlantedBug } from "./planted-bugs.ts";
 
 const COMMIT_MS_MAX = 30;
@@ -25,16 +32,16 @@ interface FreedPages {
 
 export class SimulatedDatabase implements DatabasePort {
   private readonly storage: InlineStorage;
-  private readonly clock: LifeClock;
+  private readonly clock: IncarnationClock;
   private readonly random: Random;
   private readonly bug: PlantedBug | undefined;
-  private readonly tell: (event: MemberEvent) => void;
+  private readonly emit: (event: MemberEvent) => void;
   /** Reports on their way to the event loop. They arrive in order. */
   private readonly reports: MemberEvent[] = [];
   /** Job number of the current defragmentation. */
   private defragmenting: number | undefined;
   private isCommitting = false;
-  /** Orders to receive a database that are not carried out. */
+  /** Commands to receive a database that are not executed. */
   private readonly arrivals: { readonly index: number; readonly hashSeed: number }[] = [];
   /** Set while a received database waits for the current commit. */
   private afterCommit: (() => void) | undefined;
@@ -45,10 +52,10 @@ export class SimulatedDatabase implements DatabasePort {
     disk: Disk,
     directory: DataDirectory,
     storage: InlineStorage,
-    clock: LifeClock,
+    clock: IncarnationClock,
     random: Random,
     bug: PlantedBug | undefined,
-    tell: (event: MemberEvent) => void,
+    emit: (event: MemberEvent) => void,
   ) {
     this.disk = disk;
     this.directory = directory;
@@ -56,7 +63,7 @@ export class SimulatedDatabase implements DatabasePort {
     this.clock = clock;
     this.random = random;
     this.bug = bug;
-    this.tell = tell;
+    this.emit = emit;
   }
 
   commit(batch: CommitBatch): void {
@@ -67,7 +74,7 @@ export class SimulatedDatabase implements DatabasePort {
       if (this.bug === "page-reused-at-once") this.reusePagesAtOnce();
       const report = this.storage.commit(posted);
       if (this.defragmenting === undefined) this.storage.work();
-      this.report({ kind: "committed", report });
+      this.report({ kind: "backend-committed", report });
       this.isCommitting = false;
       this.afterCommit?.();
     });
@@ -77,28 +84,28 @@ export class SimulatedDatabase implements DatabasePort {
     const delayMs = this.random.below(4) === 0 ? SLOW_FETCH_MS_MAX : FETCH_MS_MAX;
     this.clock.withinOfDisk(delayMs, () => {
       const nodes = this.storage.read(fetch);
-      this.clock.within(PAGES_MS_MAX, () => this.tell({ kind: "pages", fetch: fetch.id, nodes }));
+      this.clock.within(PAGES_MS_MAX, () => this.emit({ kind: "pages", fetch: fetch.id, nodes }));
     });
   }
 
-  carryOut(order: StorageOrder): void {
-    switch (order.kind) {
+  execute(command: StorageCommand): void {
+    switch (command.kind) {
       case "close-file":
-        return this.storage.closeFile(order.file);
+        return this.storage.closeFile(command.file);
       case "defragment":
-        this.defragmenting = order.job;
+        this.defragmenting = command.job;
         this.storage.committer.defragment();
-        return this.defragmentSlice(order.job);
+        return this.defragmentSlice(command.job);
       case "receive-database":
-        this.arrivals.push(order);
+        this.arrivals.push(command);
         if (this.arrivals.length === 1) this.receiveNext();
         return;
       default:
-        throw new Error(`nobody in a simulation asks for ${order.kind}`);
+        throw new Error(`the simulator does not support ${command.kind}`);
     }
   }
 
-  /** Received databases replace the present one in order, each after the commit under way. */
+  /** Received databases replace the present one in order, each after the commit in flight. */
   private receiveNext(): void {
     const [next] = this.arrivals;
     if (next === undefined) return;
@@ -113,9 +120,9 @@ export class SimulatedDatabase implements DatabasePort {
     this.clock.within(COMMIT_MS_MAX, () => {
       removeCheckpoint(this.disk, this.directory.checkpoint);
       this.endDefragmentation("the database is closed");
-      const folder = new Snapshotter(this.disk, this.directory.snap);
-      const opened = this.storage.replace(folder.databasePath(index));
-      folder.releaseDatabases(index);
+      const directory = new Snapshotter(this.disk, this.directory.snap);
+      const opened = this.storage.replace(directory.databasePath(index));
+      directory.releaseDatabases(index);
       const keys = indexOfDatabase(this.disk, indexDemandOf(opened, hashSeed));
       this.report({ kind: "database-received", received: { index, opened, keys } });
       this.arrivals.shift();
@@ -148,7 +155,7 @@ export class SimulatedDatabase implements DatabasePort {
 
   private report(event: MemberEvent): void {
     this.reports.push(event);
-    this.clock.within(REPORT_MS_MAX, () => this.tell(this.reports.shift()!));
+    this.clock.within(REPORT_MS_MAX, () => this.emit(this.reports.shift()!));
   }
 
   /** The planted bug: pages that a commit frees are available at once. */

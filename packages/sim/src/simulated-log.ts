@@ -4,7 +4,7 @@
  */
 
 import { InlineWalWriter, type Wal, type WalBatch, type WalListener, type WalWriter } from "@etcd-ts/storage";
-import type { LifeClock } from "./incarnation-clock.ts";
+import type { IncarnationClock } from "./incarnation-clock.ts";
 import type { PlantedBug } from "./planted-bugs.ts";
 
 const WORK_MS_MAX = 4;
@@ -12,7 +12,7 @@ const REPORT_MS_MAX = 1;
 
 export class SimulatedLog implements WalWriter {
   synced = 0;
-  private readonly clock: LifeClock;
+  private readonly clock: IncarnationClock;
   private readonly writer: InlineWalWriter;
   private readonly listener: WalListener;
   private readonly bug: PlantedBug | undefined;
@@ -20,7 +20,7 @@ export class SimulatedLog implements WalWriter {
   private syncEndsAtMs = 0;
   private onClosed: (() => void) | undefined;
 
-  constructor(wal: Wal, clock: LifeClock, bug: PlantedBug | undefined, listener: WalListener) {
+  constructor(wal: Wal, clock: IncarnationClock, bug: PlantedBug | undefined, listener: WalListener) {
     this.clock = clock;
     this.bug = bug;
     this.listener = listener;
@@ -43,7 +43,7 @@ export class SimulatedLog implements WalWriter {
   append(): number {
     this.plan();
     const number = this.writer.append();
-    if (this.bug === "answer-before-sync") this.clock.within(REPORT_MS_MAX, () => this.report(number));
+    if (this.bug === "response-before-sync") this.clock.within(REPORT_MS_MAX, () => this.report(number));
     return number;
   }
 

@@ -11,7 +11,7 @@ import type { Message } from "@etcd-ts/proto";
 import type { Member, MemberEvent } from "@etcd-ts/server";
 import type { CommittedRoot, PageStream } from "@etcd-ts/storage";
 import type { FaultyDisk } from "@etcd-ts/storage/testing";
-import { ALONE, MemberLife, type MemberPlace } from "./member-incarnation.ts";
+import { ALONE, MemberIncarnation, type MemberPlace } from "./member-incarnation.ts";
 import type { PlantedBug } from "./planted-bugs.ts";
 import type { Scheduler } from "./scheduler.ts";
 
@@ -24,9 +24,9 @@ export class SimulatedMember {
   private readonly random: Random;
   private readonly bug: PlantedBug | undefined;
   private readonly place: MemberPlace;
-  private life: MemberLife | undefined;
-  /** A life that is stopping and can no longer be reached. */
-  private ending: MemberLife | undefined;
+  private incarnation: MemberIncarnation | undefined;
+  /** An incarnation that is stopping and can no longer be reached. */
+  private ending: MemberIncarnation | undefined;
   /** Number of starts that used a checkpoint of the index. */
   startsFromCheckpoint = 0;
   /** If false, the database may be damaged at places that only a read of all records finds. */
@@ -52,13 +52,20 @@ export class SimulatedMember {
 
   /** Undefined while it is down. */
   get member(): Member | undefined {
-    return this.life?.member;
+    return this.incarnation?.member;
   }
 
   boot(): void {
-    assert(this.life === undefined && this.ending === undefined, "a member is booted when it is down");
-    this.life = new MemberLife(this.scheduler, this.disk, this.random, this.bug, this.place, this);
-    if (this.life.isCold) this.startsFromCheckpoint++;
+    assert(this.incarnation === undefined && this.ending === undefined, "a member is booted when it is down");
+    this.incarnation = new MemberIncarnation(
+      this.scheduler,
+      this.disk,
+      this.random,
+      this.bug,
+      this.place,
+      this,
+    );
+    if (this.incarnation.isCold) this.startsFromCheckpoint++;
   }
 
   crash(): void {
@@ -73,8 +80,8 @@ export class SimulatedMember {
   }
 
   private end(): void {
-    for (const life of [this.life, this.ending]) life?.end();
-    this.life = undefined;
+    for (const incarnation of [this.incarnation, this.ending]) incarnation?.end();
+    this.incarnation = undefined;
     this.ending = undefined;
   }
 
@@ -96,11 +103,11 @@ export class SimulatedMember {
 
   /** From now on the member cannot be reached. */
   beginStop(onStopped: () => void): void {
-    const { life } = this;
-    this.life = undefined;
-    this.ending = life;
-    if (life === undefined) return onStopped();
-    life.stop(() => {
+    const { incarnation } = this;
+    this.incarnation = undefined;
+    this.ending = incarnation;
+    if (incarnation === undefined) return onStopped();
+    incarnation.stop(() => {
       this.ending = undefined;
       onStopped();
     });
@@ -108,21 +115,21 @@ export class SimulatedMember {
 
   /** Delivers a peer's message. */
   receive(message: Message): void {
-    this.life?.receive(message);
+    this.incarnation?.receive(message);
   }
 
   /** Delivers any other event from the network. */
-  tell(event: MemberEvent): void {
-    this.life?.tellOf(event);
+  emit(event: MemberEvent): void {
+    this.incarnation?.notify(event);
   }
 
   /** Opens the database at this root for sending. Undefined if the member is down. */
   openSnapshot(root: CommittedRoot): PageStream | undefined {
-    return this.life?.storage.snapshot(root);
+    return this.incarnation?.storage.snapshot(root);
   }
 
   /** Runs `step` in the member's process. A turn follows. */
-  handOver(step: (member: Member, router: Router) => void): void {
-    this.life?.handOver(step);
+  dispatch(step: (member: Member, router: Router) => void): void {
+    this.incarnation?.dispatch(step);
   }
 }

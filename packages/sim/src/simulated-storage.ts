@@ -8,8 +8,8 @@ import {
   type LogSettings,
   type MemberLog,
   openMemberLog,
-  type TakeOver,
-  takeOverDatabase,
+  type Recovery,
+  recoverDatabase,
 } from "@etcd-ts/server";
 import { dataDirectory, InlineStorage, type OpenedDatabase, Snapshotter, walExists } from "@etcd-ts/storage";
 import type { FaultyDisk } from "@etcd-ts/storage/testing";
@@ -35,7 +35,7 @@ export const CLUSTER_OF_ONE: ClusterPlace = {
 export interface SimulatedStorage {
   readonly storage: InlineStorage;
   readonly log: MemberLog;
-  readonly takeOver: TakeOver;
+  readonly recovery: Recovery;
 }
 
 export function openSimulatedStorage(disk: FaultyDisk, place: ClusterPlace): SimulatedStorage {
@@ -48,10 +48,10 @@ export function openSimulatedStorage(disk: FaultyDisk, place: ClusterPlace): Sim
   const isNew = !walExists(disk, DIRECTORY.wal);
   const found = isNew || disk.exists(DIRECTORY.database) ? open() : undefined;
   const log = openLog(disk, place, found?.opened);
-  if (log.takeOver !== undefined) return { storage: found ?? open(), log, takeOver: log.takeOver };
+  if (log.recovery !== undefined) return { storage: found ?? open(), log, recovery: log.recovery };
   found?.close();
   const storage = open(new Snapshotter(disk, DIRECTORY.snap).databasePath(log.snapshot.index));
-  return { storage, log, takeOver: takeOverDatabase(disk, DIRECTORY, log, storage.opened) };
+  return { storage, log, recovery: recoverDatabase(disk, DIRECTORY, log, storage.opened) };
 }
 
 function openLog(

@@ -7,8 +7,8 @@ const OPTIONS: Omit<SimulationOptions, "seed"> = IS_LONG
   ? { crashes: 5, clients: 5 }
   : { crashes: 2, clients: 3 };
 const SEEDS = IS_LONG ? 5 : 2;
-/** A run with fewer answers proves nothing. */
-const ANSWERS_MIN = 100 * OPTIONS.crashes;
+/** A run with fewer responses proves nothing. */
+const RESPONSES_MIN = 100 * OPTIONS.crashes;
 
 function repeatingLine(seed: number): string {
   return `node scripts/run.mjs sim/main --seed ${seed} --crashes ${OPTIONS.crashes} --clients ${OPTIONS.clients}`;
@@ -19,7 +19,7 @@ test("a member that is crashed at any moment loses nothing that it acknowledged"
   for (let seed = 1; seed <= SEEDS; seed++) {
     const result = runSimulation({ ...OPTIONS, seed });
     assert.deepEqual(result.faults, [], repeatingLine(seed));
-    assert.ok(result.acknowledged > ANSWERS_MIN && result.records > ANSWERS_MIN, "the run did something");
+    assert.ok(result.acknowledged > RESPONSES_MIN && result.records > RESPONSES_MIN, "the run did something");
     startsFromCheckpoint += result.startsFromCheckpoint;
   }
   assert.ok(startsFromCheckpoint >= (IS_LONG ? 4 : 1), "checkpoints were of use");

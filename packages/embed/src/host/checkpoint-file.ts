@@ -17,23 +17,23 @@ export interface CheckpointPlace {
 
 export class CheckpointFile implements CheckpointPort {
   private readonly place: CheckpointPlace;
-  private readonly tell: (event: MemberEvent) => void;
+  private readonly emit: (event: MemberEvent) => void;
   private writer: CheckpointWriter | undefined;
   private ended: Promise<void> = Promise.resolve();
 
-  constructor(place: CheckpointPlace, tell: (event: MemberEvent) => void) {
+  constructor(place: CheckpointPlace, emit: (event: MemberEvent) => void) {
     this.place = place;
-    this.tell = tell;
+    this.emit = emit;
   }
 
-  carryOut(order: CheckpointCommand): void {
-    switch (order.kind) {
+  execute(command: CheckpointCommand): void {
+    switch (command.kind) {
       case "checkpoint-block":
         this.writer ??= this.begin(true);
-        this.writer.add(order.block);
+        this.writer.add(command.block);
         return;
       case "end-checkpoint":
-        this.writer?.finish(order.revision, { ...this.database, root: order.root });
+        this.writer?.finish(command.revision, { ...this.database, root: command.root });
         return;
       case "abandon-checkpoint":
         this.writer?.abandon();
@@ -64,7 +64,7 @@ export class CheckpointFile implements CheckpointPort {
       resolveEnd = resolve;
     });
     return new CheckpointWriter(this.place.path, syncs, {
-      onWritten: () => this.tell({ kind: "checkpoint-block-written" }),
+      onWritten: () => this.emit({ kind: "checkpoint-block-written" }),
       onSaved: () => this.onEnd(resolveEnd),
       onLost: (failure) => {
         if (failure !== undefined)
@@ -79,6 +79,6 @@ export class CheckpointFile implements CheckpointPort {
   private onEnd(resolve: () => void): void {
     this.writer = undefined;
     resolve();
-    this.tell({ kind: "checkpoint-ended" });
+    this.emit({ kind: "checkpoint-ended" });
   }
 }

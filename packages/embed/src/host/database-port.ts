@@ -6,7 +6,7 @@
 
 import { unreachable } from "@etcd-ts/base";
 import { makeIndex, removeCheckpoint } from "@etcd-ts/mvcc";
-import { type DatabasePort, indexDemandOf, type MemberEvent, type StorageOrder } from "@etcd-ts/server";
+import { type DatabasePort, indexDemandOf, type MemberEvent, type StorageCommand } from "@etcd-ts/server";
 import {
   type CommitBatch,
   type CommittedRoot,
@@ -20,7 +20,7 @@ import type { DatabaseThreads } from "./database.ts";
 
 export class ThreadedDatabase implements DatabasePort {
   private readonly threads: DatabaseThreads;
-  private readonly tell: (event: MemberEvent) => void;
+  private readonly emit: (event: MemberEvent) => void;
   private readonly directory: DataDirectory;
   private readonly onFailure: (error: Error) => void;
   private readonly snapshots = new Map<number, SnapshotReading>();
@@ -30,12 +30,12 @@ export class ThreadedDatabase implements DatabasePort {
   constructor(
     threads: DatabaseThreads,
     directory: DataDirectory,
-    tell: (event: MemberEvent) => void,
+    emit: (event: MemberEvent) => void,
     onFailure: (error: Error) => void,
   ) {
     this.threads = threads;
     this.directory = directory;
-    this.tell = tell;
+    this.emit = emit;
     this.onFailure = onFailure;
   }
 
@@ -47,33 +47,33 @@ export class ThreadedDatabase implements DatabasePort {
     this.threads.fetch(fetch);
   }
 
-  carryOut(order: StorageOrder): void {
+  execute(command: StorageCommand): void {
     const { reader } = this.threads;
-    switch (order.kind) {
+    switch (command.kind) {
       case "hash":
-        this.hash(order.job, order.root);
+        this.hash(command.job, command.root);
         return;
       case "open-snapshot":
-        this.snapshots.set(order.job, reader.snapshot(order.root));
+        this.snapshots.set(command.job, reader.snapshot(command.root));
         return;
-      case "next-piece":
-        this.nextChunk(order.job, order.bytesMax);
+      case "next-chunk":
+        this.nextChunk(command.job, command.bytesMax);
         return;
       case "end-snapshot":
-        this.snapshots.get(order.job)?.end();
-        this.snapshots.delete(order.job);
+        this.snapshots.get(command.job)?.end();
+        this.snapshots.delete(command.job);
         return;
       case "defragment":
-        this.defragment(order.job);
+        this.defragment(command.job);
         return;
       case "receive-database":
-        this.receiving = this.receiving.then(() => this.receive(order.index, order.hashSeed));
+        this.receiving = this.receiving.then(() => this.receive(command.index, command.hashSeed));
         this.receiving.catch(this.onFailure);
         return;
       case "close-file":
-        return reader.closeFile(order.file);
+        return reader.closeFile(command.file);
       default:
-        return unreachable(order);
+        return unreachable(command);
     }
   }
 
@@ -89,20 +89,20 @@ export class ThreadedDatabase implements DatabasePort {
     const opened = await threads.replace(snapshotter.databasePath(index));
     snapshotter.releaseDatabases(index);
     const keys = await makeIndex(indexDemandOf(opened, hashSeed));
-    this.tell({ kind: "database-received", received: { index, opened, keys } });
+    this.emit({ kind: "database-received", received: { index, opened, keys } });
   }
 
   private hash(job: number, root: CommittedRoot): void {
-    this.threads.reader.hash(root).then((hash) => this.tell({ kind: "hashed", job, hash }), ignore);
+    this.threads.reader.hash(root).then((hash) => this.emit({ kind: "hashed", job, hash }), ignore);
   }
 
   private defragment(job: number): void {
-    this.threads.defragment().then((failure) => this.tell({ kind: "defragmented", job, failure }), ignore);
+    this.threads.defragment().then((failure) => this.emit({ kind: "defragmented", job, failure }), ignore);
   }
 
   private nextChunk(job: number, bytesMax: number): void {
     const reading = this.snapshots.get(job);
-    reading?.next(bytesMax).then((piece) => this.tell({ kind: "snapshot-piece", job, piece }), ignore);
+    reading?.next(bytesMax).then((chunk) => this.emit({ kind: "snapshot-chunk", job, chunk }), ignore);
   }
 }
 

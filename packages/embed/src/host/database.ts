@@ -16,7 +16,7 @@ import {
 } from "@etcd-ts/storage";
 
 export interface DatabaseListener {
-  tell(event: MemberEvent): void;
+  emit(event: MemberEvent): void;
   /** The database cannot continue. The message is for the operator. */
   onFailure(error: Error): void;
 }
@@ -47,16 +47,16 @@ export class DatabaseThreads {
   static async open(options: DatabaseOptions, listener: DatabaseListener): Promise<DatabaseThreads> {
     let threads: DatabaseThreads | undefined;
     const commits: CommitThreadListener = {
-      onCommitted: (report) => listener.tell({ kind: "committed", report }),
+      onCommitted: (report) => listener.emit({ kind: "backend-committed", report }),
       onMoved: (report) => {
         threads!.followTo(report);
-        listener.tell({ kind: "moved", report });
+        listener.emit({ kind: "moved", report });
       },
       onFailure: (error) => listener.onFailure(error),
     };
     const writer = await CommitThread.open(options, commits);
     const reader = new ReaderThread(options.path, writer.opened.pageBytes, {
-      onPages: (fetch, nodes) => listener.tell({ kind: "pages", fetch, nodes }),
+      onPages: (fetch, nodes) => listener.emit({ kind: "pages", fetch, nodes }),
       onFailure: (error) => listener.onFailure(error),
     });
     threads = new DatabaseThreads(options, commits, writer, reader);

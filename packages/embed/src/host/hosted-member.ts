@@ -50,8 +50,8 @@ export class DatabaseEvents implements DatabaseListener {
     this.onFatal = onFatal;
   }
 
-  tell(event: MemberEvent): void {
-    this.host?.tell(event);
+  emit(event: MemberEvent): void {
+    this.host?.emit(event);
   }
 
   onFailure(error: Error): void {
@@ -138,7 +138,7 @@ function networkOf(
     reader: database.reader,
     found,
     receive: (message) => host.receive(message),
-    emit: (event) => host.tell(event),
+    emit: (event) => host.emit(event),
     onRemoved,
   });
 }
@@ -151,14 +151,14 @@ function portsOf(
   onDatabaseReceived: () => void,
 ): HostPorts {
   const { database, directory } = opened;
-  const tell = (event: MemberEvent) => {
-    host.tell(event);
+  const emit = (event: MemberEvent) => {
+    host.emit(event);
     if (event.kind === "database-received") onDatabaseReceived();
   };
   return {
     clock: loopClock(options.clock),
     log: new WalThread(opened.wal, host, opened.walThread),
-    database: new ThreadedDatabase(database, directory, tell, (error) => host.onFailure(error)),
+    database: new ThreadedDatabase(database, directory, emit, (error) => host.onFailure(error)),
     snapshots: snapshotPort(opened, host, options),
     checkpoints: new CheckpointFile(
       {
@@ -169,7 +169,7 @@ function portsOf(
         },
         log: options.log,
       },
-      tell,
+      emit,
     ),
     peers,
     expectTurnEnd: options.expectTurnEnd,
@@ -185,12 +185,12 @@ function snapshotPort(
   const files = new SnapshotFiles(directory.snap, snapshotsMax, member.metrics);
   const onSaved = (index: number) => {
     log.info(HERE, "saved snapshot to disk", { "snapshot-index": index });
-    host.tell({ kind: "snapshot-saved", index });
+    host.emit({ kind: "snapshot-saved", index });
   };
   return {
-    save(order) {
-      files.save(order).then(
-        () => onSaved(order.index),
+    save(command) {
+      files.save(command).then(
+        () => onSaved(command.index),
         (error: Error) => host.onFailure(error),
       );
     },

@@ -13,16 +13,16 @@ import type { Worker } from "node:worker_threads";
 import { HERE, type Logger } from "@etcd-ts/base";
 import { removeCheckpoint } from "@etcd-ts/mvcc";
 import {
-  becomeSoleMember,
+  forceNewCluster,
   type LogSettings,
   type Member,
   type MemberLog,
   type MemberSettings,
   openMemberLog,
+  type Recovery,
+  recoverDatabase,
   StateRestore,
   startMember,
-  type TakeOver,
-  takeOverDatabase,
 } from "@etcd-ts/server";
 import {
   type DataDirectory,
@@ -71,7 +71,7 @@ interface OpenedStorage {
   /** Whether there was no log. */
   readonly isNew: boolean;
   readonly log: MemberLog;
-  readonly takeOver: TakeOver;
+  readonly recovery: Recovery;
   readonly database: DatabaseThreads;
   /** Whether the database came from a leader, and has replaced the old one at this start. */
   readonly isReceived: boolean;
@@ -91,10 +91,10 @@ export async function openMember(
   let checkpoint = new StartCheckpoint(disk, directory.checkpoint, config.random.uint32(), logger);
   const hold = new DirectoryWait(startLogger, directory.database);
   const storage = await openStorage(disk, directory, config, listener, startLogger, hold);
-  const { isNew, takeOver, database, isReceived, walThread } = storage;
+  const { isNew, recovery, database, isReceived, walThread } = storage;
   const log =
     config.forcesNewCluster && !isNew
-      ? becomeSoleMember(storage.log, database.opened, takeOver, config)
+      ? forceNewCluster(storage.log, database.opened, recovery, config)
       : storage.log;
   if (hold.hasWaited) {
     // The other process may have written a newer checkpoint before it ended.
@@ -105,14 +105,14 @@ export async function openMember(
   new Snapshotter(disk, directory.snap).removeLeftovers();
   const settings = { ...config, databasePath: directory.database };
   const { nodeId: memberId, clusterId } = log.metadata;
-  const restore = new StateRestore(settings, { clusterId, memberId }, database.opened, takeOver.membership);
+  const restore = new StateRestore(settings, { clusterId, memberId }, database.opened, recovery.membership);
   const ready = await checkpoint.complete(isReceived, () => restore.checkpointDemand(directory.database));
   if (ready === undefined && !database.opened.created)
     await database.reader.load(database.opened, (chunk) => restore.addRecords(chunk));
   // Starts the reader thread early, because the member will need it soon.
   database.reader.begin();
   startLogger.restored(isNew, log, database.opened, restore.membership, restore.backend);
-  const member = startMember(settings, log, takeOver, restore.finish(ready));
+  const member = startMember(settings, log, recovery, restore.finish(ready));
   if (isNew) member.applyFirst();
   startLogger.memberCreated(member, log);
   return {
@@ -165,9 +165,9 @@ async function openStorage(
   // The thread starts while this one reads the log.
   const walThread = WalThread.begin();
   const log = openMemberLog(disk, directory, settings, found?.opened);
-  if (log.takeOver !== undefined) {
+  if (log.recovery !== undefined) {
     const database = found ?? (await open());
-    return { isNew, log, takeOver: log.takeOver, database, isReceived: false, walThread };
+    return { isNew, log, recovery: log.recovery, database, isReceived: false, walThread };
   }
   await found?.close();
   removeCheckpoint(disk, directory.checkpoint);
@@ -175,7 +175,7 @@ async function openStorage(
   return {
     isNew,
     log,
-    takeOver: takeOverDatabase(disk, directory, log, database.opened),
+    recovery: recoverDatabase(disk, directory, log, database.opened),
     database,
     isReceived: true,
     walThread,

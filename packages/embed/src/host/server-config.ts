@@ -66,7 +66,7 @@ export function memberConfigOf(config: Config, log: Logger, joined: JoinedCluste
       pauseMs: milliseconds(compactionSleepInterval),
     },
     autoCompaction: autoCompactionOf(config),
-    log,
+    logger: log,
     unsafeNoFsync: config.unsafeNoFsync,
     checkpointPace: CHECKPOINT_PACE,
     applySliceKeys: APPLY_SLICE_KEYS,

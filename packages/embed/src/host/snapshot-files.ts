@@ -5,7 +5,7 @@
  */
 
 import { open, readdir, rename, unlink } from "node:fs/promises";
-import type { ServerMetrics, SnapshotOrder } from "@etcd-ts/server";
+import type { ServerMetrics, SnapshotCommand } from "@etcd-ts/server";
 import { encodeSnapFile, snapName, snapNamesToPurge } from "@etcd-ts/storage";
 
 const PERMISSIONS = 0o666;
@@ -26,7 +26,7 @@ export class SnapshotFiles {
    * Resolves when the file is durable. It contains the membership in the format that old releases
    * read.
    */
-  async save(order: SnapshotOrder): Promise<void> {
+  async save(order: SnapshotCommand): Promise<void> {
     const { index, term, confState, data } = order;
     const { metrics } = this;
     const begunAtMs = metrics.clock.nowMs();

@@ -6,7 +6,16 @@
 
 import { formatDuration, formatMilliseconds, HERE, humanBytes, isTls, type Logger } from "@etcd-ts/base";
 import { MILLISECOND } from "@etcd-ts/command-line";
-import { type DatabaseSizes, hex, type Member, MemberLines, type MemberLog, type Membership, sizeFields, requestTimeoutMs } from "@etcd-ts/server";
+import {
+  type DatabaseSizes,
+  hex,
+  type Member,
+  type MemberLog,
+  MemberLogger,
+  type Membership,
+  requestTimeoutMs,
+  sizeFields,
+} from "@etcd-ts/server";
 import type { DataDirectory, OpenedDatabase } from "@etcd-ts/storage";
 import { type Config, effective } from "../config/config.ts";
 import type { DirKind } from "../config/data-dir.ts";
@@ -149,7 +158,7 @@ export class StartLogger {
       });
       out.info(HERE, "bootstrapping cluster");
       out.info(HERE, "bootstrapping storage");
-      this.recovered(new MemberLines(out, nodeId, clusterId), membership);
+      this.recovered(new MemberLogger(out, nodeId, clusterId), membership);
       const voters = membership.voters().map((id) => `voters:${id}`);
       const learners = membership.learners().map((id) => `learners:${id}`);
       out.info(HERE, "Constructed a new raft snapshot from v3 state", {
@@ -187,7 +196,7 @@ export class StartLogger {
     log.info(HERE, "Bootstrapping WAL from snapshot");
   }
 
-  private recovered(lines: MemberLines, membership: Membership): void {
+  private recovered(lines: MemberLogger, membership: Membership): void {
     for (const member of membership.list()) lines.recovered(member);
     if (membership.version !== undefined) lines.versionRecovered(membership.version);
   }
@@ -287,7 +296,7 @@ export class StartLogger {
       "local-member-id": hex(member.id),
       "local-member-attributes": `{Name:${name} ClientURLs:[${texts(advertiseClientUrls).join(" ")}]}`,
       "cluster-id": hex(clusterId),
-      "publish-timeout": formatDuration((requestTimeoutMs(electionTimeout)) * MILLISECOND),
+      "publish-timeout": formatDuration(requestTimeoutMs(electionTimeout) * MILLISECOND),
     });
   }
 

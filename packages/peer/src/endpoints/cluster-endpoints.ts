@@ -62,7 +62,7 @@ function encodeMembers(members: readonly MemberRecord[]): string {
 /** Another member requests this for its client, and sends the client's token. */
 function promote(exchange: Exchange, { member, expectTurnEnd }: PeerHttpParts, text: string): void {
   if (!/^\d{1,20}$/.test(text)) return respondWithError(exchange, 404, `member ${text} not found in cluster`);
-  const onRefused = (error: Pick<Status, "message">) => {
+  const onRejected = (error: Pick<Status, "message">) => {
     const [status, reason] = PROMOTION_ERRORS.get(error.message) ?? [];
     if (status === undefined) exchange.respond(500, [JSON_TYPE], '{"message":"Internal Server Error"}');
     else respondWithError(exchange, status, reason ?? error.message);
@@ -74,7 +74,7 @@ function promote(exchange: Exchange, { member, expectTurnEnd }: PeerHttpParts, t
     peer: withoutCertificate(exchange.peer),
     caller: "",
     finished: false,
-    fail: (_code: number, message: string) => onRefused({ message }),
+    fail: (_code: number, message: string) => onRejected({ message }),
   };
   authorize(member, caller, "admin", () =>
     promoteMember(member, BigInt(text), {
@@ -82,7 +82,7 @@ function promote(exchange: Exchange, { member, expectTurnEnd }: PeerHttpParts, t
         return exchange.gone;
       },
       onApplied: (members) => exchange.respond(200, [JSON_TYPE], encodeMembers(members)),
-      onRefused,
+      onRejected,
     }),
   );
   expectTurnEnd();

@@ -4,7 +4,7 @@ import { type ConfChangeSingle, ConfChangeTransition, ConfChangeType, type ConfS
 import fc from "fast-check";
 import { confStateOf } from "../tracker/configuration.ts";
 import { ProgressTracker } from "../tracker/tracker.ts";
-import { type ChangeOutcome, Changer, restoreTracker } from "./changer.ts";
+import { type ChangeResult, Changer, restoreTracker } from "./changer.ts";
 
 const { AddNode, AddLearnerNode, RemoveNode, UpdateNode } = ConfChangeType;
 
@@ -16,7 +16,7 @@ const anyChange: fc.Arbitrary<ConfChangeSingle> = fc
   .map(([type, nodeId]) => ({ type, nodeId }));
 const anyChanges = fc.array(anyChange, { maxLength: 6 });
 
-function switched(tracker: ProgressTracker, outcome: ChangeOutcome): boolean {
+function switched(tracker: ProgressTracker, outcome: ChangeResult): boolean {
   if (outcome.ok) tracker.switchTo(outcome.config, outcome.progress);
   tracker.invariants();
   return outcome.ok;
@@ -36,7 +36,7 @@ test("changes one by one and changes through a joint configuration lead to the s
       const simple = trackerWith(before);
       const joint = trackerWith(before);
       const step = new Changer(joint, 10).enterJoint(false, changes);
-      // Applied one by one, a change can be refused that is fine as part of a joint one. So only
+      // Applied one by one, a change can be rejected that is fine as part of a joint one. So only
       // lists that pass both ways are compared.
       const all = changes.every((it) => switched(simple, new Changer(simple, 10).simple([it])));
       if (!all || !switched(joint, step)) return;
@@ -68,7 +68,7 @@ test("a configuration is restored from its state, joint or not", () => {
   );
 });
 
-test("a refused or a successful change leaves what it was given as it was", () => {
+test("a rejected or a successful change leaves what it was given as it was", () => {
   fc.assert(
     fc.property(anyChanges, anyChanges, (before, changes) => {
       const tracker = trackerWith(before);
@@ -93,7 +93,7 @@ test("the kind of change follows from transition and number", () => {
   const { Auto, JointExplicit, JointImplicit } = ConfChangeTransition;
   const stateAfter = (transition: ConfChangeTransition, changes: readonly ConfChangeSingle[]) => {
     const outcome = changer.apply({ transition, changes, context: undefined });
-    return outcome.ok ? confStateOf(outcome.config) : outcome.refusal;
+    return outcome.ok ? confStateOf(outcome.config) : outcome.rejection;
   };
   const joint = { voters: [1n, 2n], votersOutgoing: [1n], learners: [], learnersNext: [], autoLeave: true };
   assert.deepEqual(stateAfter(Auto, [change]), { ...joint, votersOutgoing: [], autoLeave: false });

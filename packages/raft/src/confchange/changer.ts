@@ -5,7 +5,7 @@
  *     C_old --enterJoint(changes)--> C_new && C_old --leaveJoint--> C_new
  *
  * Each method copies its input and returns a new configuration and progress map, or the reason why
- * the change is refused. Invariants are checked on the input and on the result.
+ * the change is rejected. Invariants are checked on the input and on the result.
  */
 
 import { assert } from "@etcd-ts/base";
@@ -22,9 +22,9 @@ import { Inflights } from "../tracker/inflights.ts";
 import { Progress } from "../tracker/progress.ts";
 import { type ProgressMap, ProgressTracker } from "../tracker/tracker.ts";
 
-export type ChangeOutcome =
+export type ChangeResult =
   | { readonly ok: true; readonly config: Configuration; readonly progress: ProgressMap }
-  | { readonly ok: false; readonly refusal: string };
+  | { readonly ok: false; readonly rejection: string };
 
 interface Draft {
   readonly incoming: Set<bigint>;
@@ -59,38 +59,38 @@ export class Changer {
    * Applies a simple change, enters a joint one or leaves it, by the transition and the number of
    * parts of `change`.
    */
-  apply(change: ConfChangeV2): ChangeOutcome {
+  apply(change: ConfChangeV2): ChangeResult {
     if (leavesJoint(change)) return this.leaveJoint();
     const { transition, changes } = change;
     if (transition === ConfChangeTransition.Auto && changes.length <= 1) return this.simple(changes);
     return this.enterJoint(transition !== ConfChangeTransition.JointExplicit, changes);
   }
 
-  simple(changes: readonly ConfChangeSingle[]): ChangeOutcome {
+  simple(changes: readonly ConfChangeSingle[]): ChangeResult {
     const draft = this.draft();
-    if (draft.outgoing.size > 0) return refused("can't apply simple config change in joint config");
-    const refusal = this.applyAll(draft, changes);
-    if (refusal !== undefined) return refused(refusal);
+    if (draft.outgoing.size > 0) return rejected("can't apply simple config change in joint config");
+    const rejection = this.applyAll(draft, changes);
+    if (rejection !== undefined) return rejected(rejection);
     if (differences(this.tracker.config.incoming, draft.incoming) > 1) {
-      return refused("more than one voter changed without entering joint config");
+      return rejected("more than one voter changed without entering joint config");
     }
     return finished(draft);
   }
 
-  enterJoint(autoLeave: boolean, changes: readonly ConfChangeSingle[]): ChangeOutcome {
+  enterJoint(autoLeave: boolean, changes: readonly ConfChangeSingle[]): ChangeResult {
     const draft = this.draft();
-    if (draft.outgoing.size > 0) return refused("config is already joint");
-    if (draft.incoming.size === 0) return refused("can't make a zero-voter config joint");
+    if (draft.outgoing.size > 0) return rejected("config is already joint");
+    if (draft.incoming.size === 0) return rejected("can't make a zero-voter config joint");
     draft.outgoing = new Set(draft.incoming);
-    const refusal = this.applyAll(draft, changes);
-    if (refusal !== undefined) return refused(refusal);
+    const rejection = this.applyAll(draft, changes);
+    if (rejection !== undefined) return rejected(rejection);
     draft.autoLeave = autoLeave;
     return finished(draft);
   }
 
-  leaveJoint(): ChangeOutcome {
+  leaveJoint(): ChangeResult {
     const draft = this.draft();
-    if (draft.outgoing.size === 0) return refused("can't leave a non-joint config");
+    if (draft.outgoing.size === 0) return rejected("can't leave a non-joint config");
     for (const id of draft.learnersNext) {
       draft.learners.add(id);
       draft.progress.get(id)!.isLearner = true;
@@ -120,10 +120,10 @@ export class Changer {
     return draft;
   }
 
-  /** Applies the changes in order. Returns the reason if one is refused. */
+  /** Applies the changes in order. Returns the reason if one is rejected. */
   private applyAll(draft: Draft, changes: readonly ConfChangeSingle[]): string | undefined {
     for (const { type, nodeId } of changes) {
-      // A change that was refused when applied has its node set to 0: it must still count as a
+      // A change that was rejected when applied has its node set to 0: it must still count as a
       // change.
       if (nodeId === 0n) continue;
       if (type === ConfChangeType.AddNode) this.makeVoter(draft, nodeId);
@@ -184,11 +184,11 @@ function remove(draft: Draft, id: bigint): void {
   if (!draft.outgoing.has(id)) draft.progress.delete(id);
 }
 
-function refused(refusal: string): ChangeOutcome {
-  return { ok: false, refusal };
+function rejected(rejection: string): ChangeResult {
+  return { ok: false, rejection };
 }
 
-function finished(draft: Draft): ChangeOutcome {
+function finished(draft: Draft): ChangeResult {
   checkDraft(draft);
   const { progress, ...config } = draft;
   return { ok: true, config, progress };
@@ -221,7 +221,8 @@ function checkDraft(draft: Draft): void {
 // an empty one.
 //
 // A joint state is entered from its outgoing voters. Learners are added last: only when the
-// outgoing half is in place can a learner be told from a voter that is about to become one.
+// outgoing half is in place can a learner be distinguished from a voter that is about to become
+// one.
 
 /**
  * A tracker with the configuration of `state`. The progress of each member starts at `lastIndex`.
@@ -233,7 +234,7 @@ export function restoreTracker(
   inflightBytesMax: number,
 ): ProgressTracker {
   const tracker = new ProgressTracker(inflightMessagesMax, inflightBytesMax);
-  const add = (outcome: ChangeOutcome): void => {
+  const add = (outcome: ChangeResult): void => {
     assert(outcome.ok, "raft: stored configuration cannot be restored");
     tracker.switchTo(outcome.config, outcome.progress);
   };

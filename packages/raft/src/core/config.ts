@@ -9,7 +9,7 @@ import { isLocalTarget, NONE } from "../message-kinds.ts";
 import type { Storage } from "../storage/storage.ts";
 
 /**
- * How a leader confirms that it still leads before it answers a linearizable read: it asks a
+ * How a leader confirms that it still leads before it serves a linearizable read: it asks a
  * quorum, or trusts the clock.
  */
 export type ReadOnlyOption = "safe" | "lease-based";
@@ -30,10 +30,10 @@ export interface RaftConfig {
   /** Writes and applies are requested by messages to the local threads; `advance` is not used. */
   readonly asyncStorageWrites?: boolean;
   /**
-   * With asynchronous storage writes: ask for votes before this member's own vote is on disk, as
-   * the original does. Unsafe: a member that wins and then loses its term in a crash can win the
+   * With asynchronous storage writes: request votes before this member's own vote is on disk, as
+   * upstream does. Unsafe: a member that wins and then loses its term in a crash can win the
    * same term again, and write other entries under the same terms and indexes. Only for replaying
-   * the original's traces.
+   * upstream's traces.
    */
   readonly earlyVoteRequests?: boolean;
   /**
@@ -53,9 +53,9 @@ export interface RaftConfig {
    * above it are dropped. Default: no limit.
    */
   readonly uncommittedBytesMax?: number;
-  /** Limit on the number of unanswered appends to one follower. */
+  /** Limit on the number of unacknowledged appends to one follower. */
   readonly inflightMessagesMax: number;
-  /** Limit on the payload of unanswered appends to one follower. Default: no limit. */
+  /** Limit on the payload of unacknowledged appends to one follower. Default: no limit. */
   readonly inflightBytesMax?: number;
   readonly checkQuorum?: boolean;
   readonly preVote?: boolean;

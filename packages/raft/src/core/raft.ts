@@ -42,13 +42,13 @@ import {
 import type { Progress } from "../tracker/progress.ts";
 import type { ProgressMap, ProgressTracker } from "../tracker/tracker.ts";
 import type { CheckedConfig } from "./config.ts";
-import { PROPOSAL_DROPPED, type Refusal } from "./errors.ts";
+import { PROPOSAL_DROPPED, type RaftError } from "./errors.ts";
 import { ReadOnlyQueue } from "./read-only.ts";
 
 export type RaftState = "StateFollower" | "StateCandidate" | "StateLeader" | "StatePreCandidate";
 
 /**
- * The answer to a read request: the state machine must have applied `index` before it serves the
+ * The response to a read request: the state machine must have applied `index` before it serves the
  * read.
  */
 export interface ReadState {
@@ -87,7 +87,7 @@ export class Raft {
   /** In [electionTicks, 2 * electionTicks). Drawn anew at each reset. */
   randomizedElectionTimeout = 0;
 
-  /** The target of the leadership transfer under way. Leader only. */
+  /** The target of the leadership transfer in flight. Leader only. */
   leadTransferee = NONE;
   /** No configuration change may be proposed until this index is applied. Leader only. */
   pendingConfIndex = 0;
@@ -179,8 +179,8 @@ export class Raft {
     // The log may hold an unapplied configuration change. Waiting for the whole log is simpler than
     // searching it.
     this.pendingConfIndex = this.log.lastIndex();
-    const refusal = this.appendEntries([new Entry(EntryType.Normal, 0, 0, undefined)]);
-    assert(refusal === undefined, "raft: an empty entry is never refused");
+    const rejection = this.appendEntries([new Entry(EntryType.Normal, 0, 0, undefined)]);
+    assert(rejection === undefined, "raft: an empty entry is never rejected");
     this.logger.info(`${this.name} became leader at term ${this.term}`);
   }
 
@@ -259,7 +259,7 @@ export class Raft {
   }
 
   /** Handles a message from the network or from a local thread. */
-  step(message: Message): Refusal | undefined {
+  step(message: Message): RaftError | undefined {
     if (message.term > this.term) {
       if (!this.maybeEnterTerm(message)) return undefined;
     } else if (message.term < this.term && message.term !== 0) {
@@ -285,7 +285,7 @@ export class Raft {
     }
   }
 
-  private stepAsRole(message: Message): Refusal | undefined {
+  private stepAsRole(message: Message): RaftError | undefined {
     if (this.state === "StateLeader") return this.stepLeader(message);
     if (this.state === "StateFollower") return this.stepFollower(message);
     return this.stepCandidate(message);
@@ -311,13 +311,13 @@ export class Raft {
   }
 
   /**
-   * Appends to the leader's log, in its term. Refused if that would exceed the limit of uncommitted
-   * payload.
+   * Appends to the leader's log, in its term. Rejected if that would exceed the limit of
+   * uncommitted payload.
    */
-  appendEntries(entries: readonly Entry[]): Refusal | undefined {
+  appendEntries(entries: readonly Entry[]): RaftError | undefined {
     const bytes = payloadSizeOf(entries);
     const total = this.uncommittedBytes + bytes;
-    // One proposal always passes, however large. An empty entry is never refused: a new leader
+    // One proposal always passes, however large. An empty entry is never rejected: a new leader
     // needs it.
     if (this.uncommittedBytes > 0 && bytes > 0 && total > this.config.uncommittedBytesMax) {
       const why = "appending new entries to log would exceed uncommitted entry size limit; dropping proposal";
@@ -393,10 +393,10 @@ export class Raft {
       this.logger.info(`${this.describeVote("ignored", message)}: ${reason}`);
       return false;
     }
-    // A pre-vote request and its positive answer name a term that nobody has entered yet.
+    // A pre-vote request and its positive response name a term that nobody has entered yet.
     if (type === MessageType.PreVote || (type === MessageType.PreVoteResp && !message.reject)) return true;
-    const heard = `received a ${describeMessageType(type)} message with higher term from ${from.toString(16)}`;
-    this.logger.info(`${this.name} [term: ${this.term}] ${heard} [term: ${term}]`);
+    const received = `received a ${describeMessageType(type)} message with higher term from ${from.toString(16)}`;
+    this.logger.info(`${this.name} [term: ${this.term}] ${received} [term: ${term}]`);
     this.becomeFollower(term, comesFromLeader(type) ? from : NONE);
     return true;
   }
@@ -405,15 +405,15 @@ export class Raft {
     const { type, from } = message;
     const { checkQuorum, preVote } = this.config;
     if ((checkQuorum || preVote) && (type === MessageType.Heartbeat || type === MessageType.App)) {
-      // The sender is an old leader, and nothing else would answer it. The term in this answer
-      // deposes it.
+      // The sender is an old leader, and nothing else would respond to it. The term in this
+      // response deposes it.
       this.send(new Message(MessageType.AppResp, from));
     } else if (type === MessageType.PreVote) {
       this.logger.info(this.describeVote("rejected", message));
-      const answer = new Message(MessageType.PreVoteResp, from);
-      answer.term = this.term;
-      answer.reject = true;
-      this.send(answer);
+      const response = new Message(MessageType.PreVoteResp, from);
+      response.term = this.term;
+      response.reject = true;
+      this.send(response);
     } else if (type === MessageType.StorageAppendResp) {
       this.onOldStorageAppended(message);
     } else {
@@ -425,12 +425,12 @@ export class Raft {
   // ---- elections --------------------------------------------------------------------------------
   // Elections: starting one, and requesting, granting and counting votes.
   //
-  // A pre-vote asks for the next term without entering it, so a member that cannot win does not
+  // A pre-vote polls for the next term without entering it, so a member that cannot win does not
   // disturb the others. A member votes once a term, and only for a log that holds at least its own.
   // A vote counts only once it is on disk: even a candidate's own vote arrives as a message, after
   // its hard state was written.
 
-  /** Called when the election timeout has passed, or when the application asks for an election. */
+  /** Called when the election timeout has passed, or when the application requests an election. */
   campaignAfterTimeout(): void {
     this.maybeCampaign(this.config.preVote ? "pre-election" : "election");
   }
@@ -488,21 +488,21 @@ export class Raft {
    */
   private onVoteRequest(request: Message): void {
     const preVote = request.type === MessageType.PreVote;
-    const answer = new Message(preVote ? MessageType.PreVoteResp : MessageType.VoteResp, request.from);
+    const response = new Message(preVote ? MessageType.PreVoteResp : MessageType.VoteResp, request.from);
     if (this.mayVoteFor(request) && this.log.isUpToDate(request.logTerm, request.index)) {
       this.logger.info(this.describeVote("cast", request));
-      // Answer with the request's term. For a pre-vote it differs from this member's, and the
-      // candidate ignores answers about its present term.
-      answer.term = request.term;
-      this.send(answer);
+      // Respond with the request's term. For a pre-vote it differs from this member's, and the
+      // candidate ignores responses about its present term.
+      response.term = request.term;
+      this.send(response);
       if (preVote) return;
       this.electionElapsed = 0;
       this.vote = request.from;
     } else {
       this.logger.info(this.describeVote("rejected", request));
-      answer.term = this.term;
-      answer.reject = true;
-      this.send(answer);
+      response.term = this.term;
+      response.reject = true;
+      this.send(response);
     }
   }
 
@@ -517,7 +517,7 @@ export class Raft {
   }
 
   /** Handles a message as candidate or pre-candidate. */
-  private stepCandidate(message: Message): Refusal | undefined {
+  private stepCandidate(message: Message): RaftError | undefined {
     switch (message.type) {
       case MessageType.Prop:
         this.logger.info(`${this.name} no leader at term ${this.term}; dropping proposal`);
@@ -535,10 +535,10 @@ export class Raft {
         this.onSnapshot(message);
         return undefined;
       case MessageType.VoteResp:
-        if (this.state === "StateCandidate") this.onVoteAnswer(message);
+        if (this.state === "StateCandidate") this.onVoteResponse(message);
         return undefined;
       case MessageType.PreVoteResp:
-        if (this.state === "StatePreCandidate") this.onVoteAnswer(message);
+        if (this.state === "StatePreCandidate") this.onVoteResponse(message);
         return undefined;
       case MessageType.TimeoutNow: {
         const where = `[term ${this.term} state ${this.state}]`;
@@ -550,11 +550,11 @@ export class Raft {
     }
   }
 
-  private onVoteAnswer(answer: Message): void {
-    const type = describeMessageType(answer.type);
-    const from = `from ${answer.from.toString(16)} at term ${this.term}`;
-    this.logger.info(`${this.name} received ${type}${answer.reject ? " rejection" : ""} ${from}`);
-    this.tracker.recordVote(answer.from, !answer.reject);
+  private onVoteResponse(response: Message): void {
+    const type = describeMessageType(response.type);
+    const from = `from ${response.from.toString(16)} at term ${this.term}`;
+    this.logger.info(`${this.name} received ${type}${response.reject ? " rejection" : ""} ${from}`);
+    this.tracker.recordVote(response.from, !response.reject);
     const { granted, rejected, result } = this.tracker.tallyVotes();
     this.logger.info(`${this.name} has received ${granted} ${type} votes and ${rejected} vote rejections`);
     if (result === "VoteWon") {
@@ -573,20 +573,20 @@ export class Raft {
   // Handles a message as follower: it obeys its leader, and forwards to it what only a leader can
   // do.
 
-  private stepFollower(message: Message): Refusal | undefined {
+  private stepFollower(message: Message): RaftError | undefined {
     switch (message.type) {
       case MessageType.Prop:
         return this.forwardProposal(message);
       case MessageType.App:
-        this.hearFromLeader(message.from);
+        this.onLeaderContact(message.from);
         this.onAppend(message);
         return undefined;
       case MessageType.Heartbeat:
-        this.hearFromLeader(message.from);
+        this.onLeaderContact(message.from);
         this.onHeartbeat(message);
         return undefined;
       case MessageType.Snap:
-        this.hearFromLeader(message.from);
+        this.onLeaderContact(message.from);
         this.onSnapshot(message);
         return undefined;
       case MessageType.TransferLeader:
@@ -598,7 +598,7 @@ export class Raft {
         else this.logger.info(`${this.noLeader()}; dropping index reading msg`);
         return undefined;
       case MessageType.ReadIndexResp:
-        this.onReadAnswer(message);
+        this.onReadIndexResponse(message);
         return undefined;
       case MessageType.ForgetLeader:
         this.onForgetLeader();
@@ -611,7 +611,7 @@ export class Raft {
     }
   }
 
-  private hearFromLeader(leader: bigint): void {
+  private onLeaderContact(leader: bigint): void {
     this.electionElapsed = 0;
     this.lead = leader;
   }
@@ -620,7 +620,7 @@ export class Raft {
     return `${this.name} no leader at term ${this.term}`;
   }
 
-  private forwardProposal(message: Message): Refusal | undefined {
+  private forwardProposal(message: Message): RaftError | undefined {
     if (this.lead === NONE) {
       this.logger.info(`${this.noLeader()}; dropping proposal`);
       return PROPOSAL_DROPPED;
@@ -637,7 +637,7 @@ export class Raft {
   }
 
   /**
-   * Forwards a copy to the leader and keeps the original sender. `message` itself belongs to the
+   * Forwards a copy to the leader and keeps upstream sender. `message` itself belongs to the
    * caller.
    */
   private forward(message: Message): void {
@@ -647,7 +647,7 @@ export class Raft {
     this.send(copy);
   }
 
-  private onReadAnswer(message: Message): void {
+  private onReadIndexResponse(message: Message): void {
     const count = message.entries.length;
     if (count !== 1) {
       const from = message.from.toString(16);
@@ -672,8 +672,8 @@ export class Raft {
   }
 
   /**
-   * The leader hands over. There is no pre-vote: the leader is alive, so the others would refuse
-   * it.
+   * The leader transfers leadership. There is no pre-vote: the leader is alive, so the others would
+   * reject it.
    */
   private onTimeoutNow(message: Message): void {
     const from = message.from.toString(16);
@@ -683,9 +683,9 @@ export class Raft {
   }
 
   // ---- follower: log replication ----------------------------------------------------------------
-  // How a follower handles its leader's appends, heartbeats and snapshots. Each answer says how far
-  // the log is known to match, or hints where it may. It leaves only when the disk holds what it
-  // speaks of.
+  // How a follower handles its leader's appends, heartbeats and snapshots. Each response says how
+  // far the log is known to match, or hints where it may. It leaves only when the disk holds what
+  // it speaks of.
 
   private onAppend(message: Message): void {
     const { log } = this;
@@ -706,9 +706,9 @@ export class Raft {
   }
 
   private acknowledge(to: bigint, index: number): void {
-    const answer = new Message(MessageType.AppResp, to);
-    answer.index = index;
-    this.send(answer);
+    const response = new Message(MessageType.AppResp, to);
+    response.index = index;
+    this.send(response);
   }
 
   /**
@@ -718,19 +718,19 @@ export class Raft {
   private rejectAppend(message: Message): void {
     const { log } = this;
     const hint = log.findConflictByTerm(Math.min(message.index, log.lastIndex()), message.logTerm);
-    const answer = new Message(MessageType.AppResp, message.from);
-    answer.index = message.index;
-    answer.reject = true;
-    answer.rejectHint = hint;
-    answer.logTerm = log.termOrZero(hint);
-    this.send(answer);
+    const response = new Message(MessageType.AppResp, message.from);
+    response.index = message.index;
+    response.reject = true;
+    response.rejectHint = hint;
+    response.logTerm = log.termOrZero(hint);
+    this.send(response);
   }
 
   private onHeartbeat(message: Message): void {
     this.log.commitTo(message.commit);
-    const answer = new Message(MessageType.HeartbeatResp, message.from);
-    answer.context = message.context;
-    this.send(answer);
+    const response = new Message(MessageType.HeartbeatResp, message.from);
+    response.context = message.context;
+    this.send(response);
   }
 
   private onSnapshot(message: Message): void {
@@ -782,8 +782,8 @@ export class Raft {
   }
 
   // ---- leader -----------------------------------------------------------------------------------
-  // Handles a leader's messages: proposals, answers of followers, transfers of leadership, and its
-  // own timers.
+  // Handles a leader's messages: proposals, responses of followers, transfers of leadership, and
+  // its own timers.
 
   private tickLeader(): void {
     const { electionTicks, heartbeatTicks, checkQuorum } = this.config;
@@ -800,7 +800,7 @@ export class Raft {
     this.broadcastHeartbeat();
   }
 
-  private stepLeader(message: Message): Refusal | undefined {
+  private stepLeader(message: Message): RaftError | undefined {
     switch (message.type) {
       case MessageType.Beat:
         this.broadcastHeartbeat();
@@ -830,10 +830,10 @@ export class Raft {
     }
     switch (message.type) {
       case MessageType.AppResp:
-        this.onAppendAnswer(progress, message);
+        this.onAppendResponse(progress, message);
         return;
       case MessageType.HeartbeatResp:
-        this.onHeartbeatAnswer(progress, message);
+        this.onHeartbeatResponse(progress, message);
         return;
       case MessageType.SnapStatus:
         this.onSnapshotStatus(progress, message);
@@ -863,7 +863,7 @@ export class Raft {
     }
   }
 
-  private onProposal(message: Message): Refusal | undefined {
+  private onProposal(message: Message): RaftError | undefined {
     assert(message.entries.length > 0, "raft: empty proposal");
     // A removed leader must not append.
     if (this.tracker.progressOf(this.id) === undefined) return PROPOSAL_DROPPED;
@@ -874,9 +874,9 @@ export class Raft {
       );
       return PROPOSAL_DROPPED;
     }
-    const refusal = this.appendEntries(this.checkedEntries(this.ownedEntries(message)));
-    if (refusal === undefined) this.broadcastAppend();
-    return refusal;
+    const rejection = this.appendEntries(this.checkedEntries(this.ownedEntries(message)));
+    if (rejection === undefined) this.broadcastAppend();
+    return rejection;
   }
 
   /**
@@ -910,7 +910,7 @@ export class Raft {
     return checked ?? entries;
   }
 
-  private onAppendAnswer(progress: Progress, message: Message): void {
+  private onAppendResponse(progress: Progress, message: Message): void {
     progress.recentActive = true;
     if (message.reject) this.onAppendRejected(progress, message);
     else this.onAppendAccepted(progress, message.index);
@@ -933,7 +933,7 @@ export class Raft {
   }
 
   private onAppendAccepted(progress: Progress, index: number): void {
-    // The answer to a probe counts even if `match` stays the same: the probe only asked where the
+    // The response to a probe counts even if `match` stays the same: the probe only asked where the
     // logs match.
     const news = progress.maybeUpdate(index) || (progress.match === index && progress.state === "StateProbe");
     if (!news) return;
@@ -946,7 +946,7 @@ export class Raft {
       this.sendAppend(progress);
     }
     if (self) return;
-    // The window may have room for several appends, since the size of each is limited.
+    // The window may have capacity for several appends, since the size of each is limited.
     while (this.maybeSendAppend(progress, false));
     if (progress.id === this.leadTransferee && progress.match === this.log.lastIndex()) {
       const to = progress.id.toString(16);
@@ -969,7 +969,7 @@ export class Raft {
     }
   }
 
-  private onHeartbeatAnswer(progress: Progress, message: Message): void {
+  private onHeartbeatResponse(progress: Progress, message: Message): void {
     progress.recentActive = true;
     const isProbing = progress.state === "StateProbe";
     if (isProbing && progress.appendPaused && this.config.emptyRepeatedProbes) {
@@ -991,7 +991,7 @@ export class Raft {
     progress.becomeProbe();
     const what = `snapshot ${message.reject ? "failed" : "succeeded"}, resumed sending replication messages to`;
     this.logger.debug(`${this.name} ${what} ${progress.id.toString(16)} [${progress.describe()}]`);
-    // The follower's answer to the snapshot, or else to the next heartbeat, starts the probe.
+    // The follower's response to the snapshot, or else to the next heartbeat, starts the probe.
     progress.appendPaused = true;
   }
 
@@ -1074,7 +1074,7 @@ export class Raft {
     return true;
   }
 
-  /** Asks again whether the logs match before `progress.next`. The follower stays paused. */
+  /** Probes again whether the logs match before `progress.next`. The follower stays paused. */
   private repeatProbe(progress: Progress): void {
     const logTerm = this.log.term(progress.next - 1);
     if (logTerm < 0) this.maybeSendSnapshot(progress);
@@ -1141,7 +1141,7 @@ export class Raft {
   }
 
   /**
-   * Tells the target of a leadership transfer, which has the whole log, to start an election at
+   * Instructs the target of a leadership transfer, which has the whole log, to start an election at
    * once.
    */
   private sendTimeoutNow(to: bigint): void {
@@ -1149,13 +1149,13 @@ export class Raft {
   }
 
   // ---- leader: ReadIndex ------------------------------------------------------------------------
-  // Linearizable reads at the leader. A sole voter answers at once; otherwise a quorum first
+  // Linearizable reads at the leader. A sole voter responds at once; otherwise a quorum first
   // confirms that it leads.
 
   /**
    * Before its first commit of the term a leader may not know the newest commit index. That also
-   * holds for a sole voter, whose disk may have missed the last commit index before a restart. The
-   * original answers at once there, and so can serve a stale read.
+   * holds for a sole voter, whose disk may have missed the last commit index before a restart.
+   * Upstream responds at once there, and so can serve a stale read.
    */
   private onReadRequest(request: Message): void {
     if (this.hasCommittedInTerm()) this.startRead(request);
@@ -1164,7 +1164,7 @@ export class Raft {
 
   private startRead(request: Message): void {
     if (this.config.readOnly === "lease-based" || this.decidesAlone()) {
-      this.answerRead(request, this.log.committed);
+      this.respondToRead(request, this.log.committed);
       return;
     }
     this.reads.add(request, this.log.committed, this.id);
@@ -1201,19 +1201,19 @@ export class Raft {
   private onReadConfirmation(from: bigint, context: Uint8Array): void {
     this.reads.acknowledge(from, context);
     for (const { message, commit } of this.reads.takeConfirmed(this.tracker.config)) {
-      this.answerRead(message, commit);
+      this.respondToRead(message, commit);
     }
   }
 
-  private answerRead(request: Message, index: number): void {
+  private respondToRead(request: Message, index: number): void {
     if (request.from === NONE || request.from === this.id) {
       this.readStates.push({ index, context: request.entries[0]?.data });
       return;
     }
-    const answer = new Message(MessageType.ReadIndexResp, request.from);
-    answer.index = index;
-    answer.entries = request.entries;
-    this.send(answer);
+    const response = new Message(MessageType.ReadIndexResp, request.from);
+    response.index = index;
+    response.entries = request.entries;
+    this.send(response);
   }
 
   // ---- configuration changes --------------------------------------------------------------------
@@ -1223,7 +1223,7 @@ export class Raft {
   /** Call when the entry with `change` is applied. The new configuration holds from now on. */
   applyConfChange(change: ConfChangeV2): ConfState {
     const outcome = new Changer(this.tracker, this.log.lastIndex()).apply(change);
-    if (!outcome.ok) this.logger.fatal(outcome.refusal);
+    if (!outcome.ok) this.logger.fatal(outcome.rejection);
     assert(outcome.ok, "raft: a committed configuration change cannot be applied");
     return this.switchToConfiguration(outcome.config, outcome.progress);
   }
@@ -1277,10 +1277,10 @@ export class Raft {
     const proposal = new Message(MessageType.Prop);
     // A change without payload means: leave the joint configuration.
     proposal.entries = [new Entry(EntryType.ConfChangeV2, 0, 0, undefined)];
-    const refusal = this.step(proposal);
+    const rejection = this.step(proposal);
     const what = `initiating automatic transition out of joint configuration ${describeConfiguration(config)}`;
-    if (refusal === undefined) this.logger.info(what);
-    else this.logger.debug(`not ${what}: ${refusal}`);
+    if (rejection === undefined) this.logger.info(what);
+    else this.logger.debug(`not ${what}: ${rejection}`);
   }
 
   // ---- storage responses ------------------------------------------------------------------------
@@ -1293,7 +1293,7 @@ export class Raft {
 
   /**
    * Entries written for an earlier term may since have been overwritten by a write that is still
-   * under way, even if they look the same. Only the write of this term proves that they are stable.
+   * in flight, even if they look the same. Only the write of this term proves that they are stable.
    * A snapshot is committed and never overwritten.
    */
   private onOldStorageAppended(message: Message): void {
@@ -1341,7 +1341,7 @@ export class Raft {
 }
 
 /**
- * Most queues hold one message. A literal reserves room for one, `push` on an empty array for
+ * Most queues hold one message. A literal reserves capacity for one, `push` on an empty array for
  * seventeen.
  */
 function queued(queue: Message[], message: Message): Message[] {
@@ -1372,6 +1372,6 @@ function changeOf(entry: Entry): ConfChangeV2 {
     : decodeConfChangeV2(data);
 }
 
-// ---- answers ------------------------------------------------------------------------------------
+// ---- responses ------------------------------------------------------------------------------------
 
 // ---- transfer -----------------------------------------------------------------------------------

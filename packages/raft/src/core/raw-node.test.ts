@@ -48,7 +48,7 @@ function fixture(voters: readonly bigint[], options: Partial<RaftConfig> = {}): 
   return { node: new RawNode(config), storage, applied: [], sent: [] };
 }
 
-/** Writes, applies and answers until nothing is left to do. */
+/** Writes, applies and responds until nothing is left to do. */
 function settle({ node, storage, applied, sent }: Fixture): void {
   while (node.hasReady()) {
     for (const message of node.ready().messages) {
@@ -124,7 +124,7 @@ test("proposals beyond the limit of uncommitted payload are dropped, all or none
   assert.equal(it.node.propose(new Uint8Array(0)), undefined);
 });
 
-test("an only voter answers reads after the first commit of its term, not before", () => {
+test("an only voter serves reads after the first commit of its term, not before", () => {
   const it = fixture([1n]);
   it.node.campaign();
   while (it.node.raft.state !== "StateLeader") {
@@ -144,9 +144,9 @@ test("an only voter answers reads after the first commit of its term, not before
   );
 });
 
-test("a leader that was removed asks the only voter before it answers a read: that one may lead by now", () => {
+test("a leader that was removed asks the only voter before it serves a read: that one may lead by now", () => {
   const it = fixture([1n, 2n]);
-  const answer = (type: MessageType, index: number): void => {
+  const respond = (type: MessageType, index: number): void => {
     const message = new Message(type, 1n, 2n);
     message.term = 2;
     message.index = index;
@@ -155,25 +155,25 @@ test("a leader that was removed asks the only voter before it answers a read: th
   };
   it.node.campaign();
   settle(it);
-  answer(MessageType.VoteResp, 0);
+  respond(MessageType.VoteResp, 0);
   const removal = { id: 7n, type: ConfChangeType.RemoveNode, nodeId: 1n, context: undefined };
   it.node.proposeConfChange(removal);
   settle(it);
-  answer(MessageType.AppResp, 3);
+  respond(MessageType.AppResp, 3);
   assert.equal(it.applied.at(-1)?.type, EntryType.ConfChange);
   assert.deepEqual(it.node.applyConfChange(removal).voters, [2n]);
   it.node.readIndex(data("read"));
   assert.deepEqual(it.node.raft.readStates, []);
 });
 
-test("local messages and answers of strangers are refused", () => {
+test("local messages and responses of unknown peers are rejected", () => {
   const it = fixture([1n, 2n]);
   assert.equal(it.node.step(new Message(MessageType.Hup, 1n, 2n)), STEP_LOCAL_MESSAGE);
   assert.equal(it.node.step(new Message(MessageType.AppResp, 1n, 9n)), STEP_PEER_NOT_FOUND);
   assert.equal(it.node.propose(data("a")), PROPOSAL_DROPPED);
 });
 
-test("with asynchronous writes a candidate asks for votes after its own is on the disk", () => {
+test("with asynchronous writes a candidate requests votes after its own is on the disk", () => {
   const it = fixture([1n, 2n]);
   it.node.campaign();
   const { messages } = it.node.ready();
@@ -181,8 +181,8 @@ test("with asynchronous writes a candidate asks for votes after its own is on th
     messages.map((message) => message.type),
     [MessageType.StorageAppend],
   );
-  const answers = messages[0]!.responses.map((message) => describeMessage(message));
-  assert.deepEqual(answers, ["1->1 MsgVoteResp Term:2 Log:0/0", "1->2 MsgVote Term:2 Log:1/1"]);
+  const responses = messages[0]!.responses.map((message) => describeMessage(message));
+  assert.deepEqual(responses, ["1->1 MsgVoteResp Term:2 Log:0/0", "1->2 MsgVote Term:2 Log:1/1"]);
 });
 
 test("a change of membership is proposed, applied and reported", () => {
@@ -199,15 +199,15 @@ test("a change of membership is proposed, applied and reported", () => {
   );
 });
 
-test("a configuration that makes no sense is refused", () => {
-  const refused = (options: Partial<RaftConfig>, why: RegExp): void => {
+test("a configuration that makes no sense is rejected", () => {
+  const rejected = (options: Partial<RaftConfig>, why: RegExp): void => {
     assert.throws(() => fixture([1n], options), why);
   };
-  refused({ id: 0n }, /none as id/);
-  refused({ id: 2n ** 64n - 1n }, /local target/);
-  refused({ electionTicks: 1 }, /election tick/);
-  refused({ heartbeatTicks: 0 }, /heartbeat tick/);
-  refused({ inflightMessagesMax: 0 }, /inflight messages/);
-  refused({ inflightBytesMax: 1, messageBytesMax: 2 }, /inflight bytes/);
-  refused({ readOnly: "lease-based" }, /CheckQuorum/);
+  rejected({ id: 0n }, /none as id/);
+  rejected({ id: 2n ** 64n - 1n }, /local target/);
+  rejected({ electionTicks: 1 }, /election tick/);
+  rejected({ heartbeatTicks: 0 }, /heartbeat tick/);
+  rejected({ inflightMessagesMax: 0 }, /inflight messages/);
+  rejected({ inflightBytesMax: 1, messageBytesMax: 2 }, /inflight bytes/);
+  rejected({ readOnly: "lease-based" }, /CheckQuorum/);
 });

@@ -41,7 +41,7 @@ import { encodedSizeOf } from "../storage/entry-size.ts";
 import { confStateOf } from "../tracker/configuration.ts";
 import type { Progress } from "../tracker/progress.ts";
 import { checkConfig, type RaftConfig } from "./config.ts";
-import { type Refusal, STEP_LOCAL_MESSAGE, STEP_PEER_NOT_FOUND } from "./errors.ts";
+import { type RaftError, STEP_LOCAL_MESSAGE, STEP_PEER_NOT_FOUND } from "./errors.ts";
 import { Raft, type RaftState, type ReadState } from "./raft.ts";
 
 /** State that need not survive a crash. */
@@ -121,21 +121,21 @@ export class RawNode {
   }
 
   /** Proposes one entry. If this node leads, `decoded` stays with the entry: see {@link Entry}. */
-  propose(data: Uint8Array, decoded?: unknown): Refusal | undefined {
+  propose(data: Uint8Array, decoded?: unknown): RaftError | undefined {
     return this.proposeEntries([new Entry(EntryType.Normal, 0, 0, data, decoded)]);
   }
 
   /**
-   * Proposes many entries as one append: all or none. Unless refused, the entries and the array
+   * Proposes many entries as one append: all or none. Unless rejected, the entries and the array
    * belong to raft from now on.
    */
-  proposeEntries(entries: readonly Entry[]): Refusal | undefined {
+  proposeEntries(entries: readonly Entry[]): RaftError | undefined {
     const message = new Message(MessageType.Prop, NONE, this.raft.id);
     message.entries = entries;
     return this.raft.step(message);
   }
 
-  proposeConfChange(change: ConfChange | ConfChangeV2, decoded?: unknown): Refusal | undefined {
+  proposeConfChange(change: ConfChange | ConfChangeV2, decoded?: unknown): RaftError | undefined {
     const message = new Message(MessageType.Prop);
     message.entries = [
       "changes" in change
@@ -151,7 +151,7 @@ export class RawNode {
   }
 
   /** Handles a message from another member or from a local thread. */
-  step(message: Message): Refusal | undefined {
+  step(message: Message): RaftError | undefined {
     const { type, from } = message;
     if (!isLocalTarget(from)) {
       if (isLocalMessage(type)) return STEP_LOCAL_MESSAGE;
@@ -162,8 +162,8 @@ export class RawNode {
   }
 
   /**
-   * Requests a linearizable read. A `ReadState` with this context is the answer; it never comes if
-   * the request is lost on its way.
+   * Requests a linearizable read. A `ReadState` with this context is the response; it never comes
+   * if the request is lost on its way.
    */
   readIndex(context: Uint8Array): void {
     const message = new Message(MessageType.ReadIndex);

@@ -2,9 +2,9 @@
  * Linearizable reads that wait until a quorum has confirmed the leader (Raft thesis, 6.4).
  *
  * Requests are numbered in order of arrival. A heartbeat carries the number of the newest (8 bytes,
- * little endian). Its answer says that the follower still followed this leader after that request
- * arrived. A number that a quorum has answered confirms all requests up to it. This state lives for
- * one term.
+ * little endian). Its response says that the follower still followed this leader after that request
+ * arrived. A number that a quorum has acknowledged confirms all requests up to it. This state lives
+ * for one term.
  */
 
 import { asBuffer, assert } from "@etcd-ts/base";
@@ -14,7 +14,7 @@ import type { Configuration } from "../tracker/configuration.ts";
 
 export interface ReadRequest {
   readonly message: Message;
-  /** The commit index when the request arrived. It is the answer once the read is confirmed. */
+  /** The commit index when the request arrived. It is the response once the read is confirmed. */
   readonly commit: number;
 }
 
@@ -40,7 +40,7 @@ export class ReadOnlyQueue {
     return this.context;
   }
 
-  /** Call when `from` has answered a heartbeat that carried `context`. */
+  /** Call when `from` has acknowledged a heartbeat that carried `context`. */
   acknowledge(from: bigint, context: Uint8Array): void {
     if (context.length !== 8) return;
     const number = Number(asBuffer(context).readBigUInt64LE(0));
@@ -71,7 +71,7 @@ export class ReadOnlyQueue {
   invariants(): void {
     assert((this.context === undefined) === (this.queue.length === 0), "reads: context iff something waits");
     const newest = this.confirmed + this.queue.length;
-    for (const ack of this.acks.values()) assert(ack <= newest, "reads: nobody confirms what was not asked");
+    for (const ack of this.acks.values()) assert(ack <= newest, "reads: only a requested read is confirmed");
   }
 }
 

@@ -176,10 +176,10 @@ export class RaftLog {
 
   /** Adds to `stable` the unstable entries below `hi` that still fit. */
   private extend(stable: Entry[], hi: number, bytesMax: number): Entry[] {
-    const room = bytesMax - (bytesMax === Number.POSITIVE_INFINITY ? 0 : encodedSizeOf(stable));
-    if (room <= 0) return stable;
-    const more = limited(this.unstable.slice(this.unstable.offset, hi), room);
-    if (more.length === 1 && encodedSizeOf(more) > room) return stable;
+    const capacity = bytesMax - (bytesMax === Number.POSITIVE_INFINITY ? 0 : encodedSizeOf(stable));
+    if (capacity <= 0) return stable;
+    const more = limited(this.unstable.slice(this.unstable.offset, hi), capacity);
+    if (more.length === 1 && encodedSizeOf(more) > capacity) return stable;
     for (let i = 0; i < more.length; i++) stable.push(more[i]!);
     return stable;
   }
@@ -196,9 +196,9 @@ export class RaftLog {
 
   nextCommitted(unstable: boolean): Entry[] {
     if (!this.hasNextCommitted(unstable)) return [];
-    const room = this.applyingBytesMax - this.applyingBytes;
-    assert(room > 0, "raft: applying is not paused though it is at its limit");
-    const entries = this.slice(this.applying + 1, this.maxAppliable(unstable) + 1, room);
+    const capacity = this.applyingBytesMax - this.applyingBytes;
+    assert(capacity > 0, "raft: applying is not paused though it is at its limit");
+    const entries = this.slice(this.applying + 1, this.maxAppliable(unstable) + 1, capacity);
     if (entries === undefined) panic(this.logger, "committed entries are compacted before they are applied");
     return entries;
   }

@@ -8,9 +8,9 @@ function entries(term: number, lo: number, hi: number): Entry[] {
   return Array.from({ length: hi - lo }, (_, i) => new Entry(EntryType.Normal, term, lo + i, undefined));
 }
 
-function unstableWith(...pieces: Entry[][]): Unstable {
+function unstableWith(...chunks: Entry[][]): Unstable {
   const unstable = new Unstable(5, SILENT_LOGGER);
-  for (const piece of pieces) unstable.truncateAndAppend(piece);
+  for (const chunk of chunks) unstable.truncateAndAppend(chunk);
   unstable.invariants();
   return unstable;
 }

@@ -1,7 +1,7 @@
 /**
  * Sizes of entries as raft's limits count them. Encoded size: the fields that are set, as release
- * 3.7 encodes them (a normal entry has no type field), so that pages end at the same entry as the
- * original's. Payload size: the data alone.
+ * 3.7 encodes them (a normal entry has no type field), so that pages end at the same entry as
+ * upstream's. Payload size: the data alone.
  */
 
 import { type Entry, sizeOfVarint } from "@etcd-ts/proto";

@@ -20,7 +20,7 @@ import {
 import { countWithin } from "./entry-size.ts";
 import { type InitialState, type Storage, TERM_COMPACTED, TERM_UNAVAILABLE } from "./storage.ts";
 
-export type StorageRefusal =
+export type StorageError =
   | "requested index is older than the existing snapshot"
   | "requested index is unavailable due to compaction";
 
@@ -81,7 +81,7 @@ export class MemoryStorage implements Storage {
   }
 
   /** Replaces the log by `snapshot`. */
-  applySnapshot(snapshot: Snapshot): StorageRefusal | undefined {
+  applySnapshot(snapshot: Snapshot): StorageError | undefined {
     const { index, term } = snapshot.metadata;
     const existing = this.latestSnapshot.metadata.index;
     if (existing !== 0 && existing >= index) return "requested index is older than the existing snapshot";
@@ -100,7 +100,7 @@ export class MemoryStorage implements Storage {
     index: number,
     confState: ConfState | undefined,
     data: Uint8Array | undefined,
-  ): Snapshot | StorageRefusal {
+  ): Snapshot | StorageError {
     const { metadata } = this.latestSnapshot;
     if (index <= metadata.index) return "requested index is older than the existing snapshot";
     const term = this.term(index);
@@ -110,7 +110,7 @@ export class MemoryStorage implements Storage {
   }
 
   /** Drops the entries up to and including `index`. */
-  compact(index: number): StorageRefusal | undefined {
+  compact(index: number): StorageError | undefined {
     if (index <= this.baseIndex) return "requested index is unavailable due to compaction";
     assert(index <= this.lastIndex(), "raft storage: compaction behind the end of the log");
     this.baseTerm = this.term(index);

@@ -30,6 +30,6 @@ export interface Storage {
    * compacted. The array belongs to the caller. Requires `lo < hi <= lastIndex + 1`.
    */
   entries(lo: number, hi: number, bytesMax: number): Entry[] | undefined;
-  /** A snapshot for a follower. Undefined while it is being made: raft asks again later. */
+  /** A snapshot for a follower. Undefined while it is being made: raft retries later. */
   snapshot(): Snapshot | undefined;
 }

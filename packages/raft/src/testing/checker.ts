@@ -18,7 +18,7 @@ import type { RawNode } from "../core/raw-node.ts";
 import { Violation } from "./violation.ts";
 
 /** What was last seen of one member. Forgotten when it crashes. */
-export interface Sighting {
+export interface Observation {
   commit: number;
   /** The term in which the member leads; 0 if it does not lead. */
   leads: number;
@@ -26,7 +26,7 @@ export interface Sighting {
   lastTerm: number;
 }
 
-export function firstSighting(commit: number): Sighting {
+export function firstObservation(commit: number): Observation {
   return { commit, leads: 0, lastIndex: 0, lastTerm: 0 };
 }
 
@@ -50,7 +50,7 @@ export class Checker {
   commit = 0;
 
   /** Checks a member's state after a step. */
-  observe(node: RawNode, seen: Sighting): void {
+  observe(node: RawNode, seen: Observation): void {
     this.checkInvariants(node);
     this.checkLeader(node, seen);
     this.checkCommit(node, seen);
@@ -64,7 +64,7 @@ export class Checker {
     }
   }
 
-  private checkLeader(node: RawNode, seen: Sighting): void {
+  private checkLeader(node: RawNode, seen: Observation): void {
     const { raft } = node;
     const { log, term } = raft;
     if (raft.state !== "StateLeader") {
@@ -103,7 +103,7 @@ export class Checker {
     }
   }
 
-  private checkCommit(node: RawNode, seen: Sighting): void {
+  private checkCommit(node: RawNode, seen: Observation): void {
     const { log, term } = node.raft;
     for (; seen.commit < log.committed; seen.commit++) {
       const index = seen.commit + 1;
@@ -156,14 +156,17 @@ export class Checker {
     this.configurations[index] = configuration;
   }
 
-  readAsked(id: number): void {
+  onReadRequest(id: number): void {
     this.reads.set(id, this.commit);
   }
 
-  readAnswered(id: number, index: number): void {
-    const asked = this.reads.get(id);
-    if (asked !== undefined && index < asked) {
-      throw new Violation("linearizable reads", `a read at ${index} was asked when ${asked} was committed`);
+  onReadResponse(id: number, index: number): void {
+    const requested = this.reads.get(id);
+    if (requested !== undefined && index < requested) {
+      throw new Violation(
+        "linearizable reads",
+        `a read at ${index} was asked when ${requested} was committed`,
+      );
     }
   }
 }

@@ -19,7 +19,7 @@ import { asConfChangeV2, Changer } from "../confchange/changer.ts";
 import type { RaftConfig } from "../core/config.ts";
 import { RawNode, type Ready } from "../core/raw-node.ts";
 import { describeConfState } from "../text/describe.ts";
-import { type Checker, firstSighting, type Sighting } from "./checker.ts";
+import { type Checker, firstObservation, type Observation } from "./checker.ts";
 import type { CrashableDisk } from "./disk.ts";
 import { Violation } from "./violation.ts";
 
@@ -40,7 +40,7 @@ export class Member {
   private applyWork: Message[] = [];
   /** Responses to writes that are not synced yet. */
   private unreleased: Message[] = [];
-  private seen: Sighting = firstSighting(0);
+  private seen: Observation = firstObservation(0);
   private readonly disk: CrashableDisk;
   private readonly options: MemberOptions;
   private readonly checker: Checker;
@@ -76,7 +76,7 @@ export class Member {
       random: this.random,
       applied: this.appliedIndex,
     });
-    this.seen = firstSighting(this.appliedIndex);
+    this.seen = firstObservation(this.appliedIndex);
     this.settleReady();
   }
 
@@ -120,7 +120,7 @@ export class Member {
   private takeReady(ready: Ready): void {
     const node = this.node!;
     for (const read of ready.readStates)
-      this.checker.readAnswered(readNumber(read.context ?? NO_BYTES), read.index);
+      this.checker.onReadResponse(readNumber(read.context ?? NO_BYTES), read.index);
     for (const entry of ready.entries) this.checker.append(node, entry);
     if (!this.options.asyncStorageWrites) this.writeSynchronously(ready);
     for (const message of ready.messages) {
@@ -158,7 +158,7 @@ export class Member {
     }
   }
 
-  /** The apply thread applies its next piece of work. */
+  /** The apply thread applies its next unit of work. */
   applyNext(): void {
     const work = this.applyWork.shift();
     if (work === undefined) return;

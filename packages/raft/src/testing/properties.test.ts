@@ -7,13 +7,13 @@ import assert from "node:assert/strict";
 import { performance } from "node:perf_hooks";
 import { test } from "node:test";
 import fc from "fast-check";
-import { type Outcome, runSchedule, type Schedule, scheduleOf } from "./schedule.ts";
+import { runSchedule, type Schedule, type ScheduleResult, scheduleOf } from "./schedule.ts";
 import { Violation } from "./violation.ts";
 
 const EVENTS = 1000;
 const SCHEDULES = Number(process.env.ETCD_TS_RAFT_SCHEDULES ?? 500);
 
-function checked(schedule: Schedule): Outcome {
+function checked(schedule: Schedule): ScheduleResult {
   try {
     return runSchedule(schedule);
   } catch (error) {

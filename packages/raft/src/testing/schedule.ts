@@ -72,7 +72,7 @@ export function scheduleOf(seed: number, events: number, fixed: Partial<Schedule
   };
 }
 
-export interface Outcome {
+export interface ScheduleResult {
   readonly events: number;
   readonly committed: number;
 }
@@ -84,23 +84,23 @@ const CALM_ROUNDS_MAX = 400;
 const HOPS_MAX = 1000;
 
 /** Runs the schedule; throws a {@link Violation} when a property does not hold. */
-export function runSchedule(schedule: Schedule): Outcome {
-  const storm = new Storm(schedule);
+export function runSchedule(schedule: Schedule): ScheduleResult {
+  const simulation = new ScheduleRun(schedule);
   let event = 0;
   try {
     while (event < schedule.events) {
       event++;
-      storm.event();
+      simulation.event();
     }
-    storm.calm();
+    simulation.calm();
   } catch (error) {
     if (error instanceof Violation) {
-error.seed = schedule.seed;
-error.events = event;
-}
+      error.seed = schedule.seed;
+      error.events = event;
+    }
     throw error;
   }
-  return { events: schedule.events, committed: storm.checker.commit };
+  return { events: schedule.events, committed: simulation.checker.commit };
 }
 
 /** The violation that `schedule` causes; undefined if there is none. */
@@ -114,7 +114,7 @@ export function violationOf(schedule: Schedule): Violation | undefined {
   }
 }
 
-class Storm {
+class ScheduleRun {
   readonly checker = new Checker();
   private readonly schedule: Schedule;
   private readonly random: SeededRandom;
@@ -159,7 +159,7 @@ class Storm {
     else if (dice < 780) member.applyNext();
     else if (dice < 880) member.run((node) => node.tick());
     else if (dice < 960) this.leader().run((node) => this.propose(node));
-    else if (dice < 985) this.askRead(dice < 972 ? member : this.leader());
+    else if (dice < 985) this.requestRead(dice < 972 ? member : this.leader());
     else this.rareEvent(dice - 985, member);
   }
 
@@ -209,9 +209,9 @@ class Storm {
     node.propose(numberBytes(++this.counter));
   }
 
-  private askRead(member: Member): void {
+  private requestRead(member: Member): void {
     const id = ++this.counter;
-    this.checker.readAsked(id);
+    this.checker.onReadRequest(id);
     member.run((node) => node.readIndex(numberBytes(id)));
   }
 
@@ -341,7 +341,7 @@ class Storm {
   }
 
   /**
-   * A member that has not heard of the newest configuration may need the vote of one that this
+   * A member that has not received the newest configuration may need the vote of one that this
    * configuration removed, which has no reason to vote. Raft promises nothing in that case.
    */
   private divided(): boolean {

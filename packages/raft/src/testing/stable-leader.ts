@@ -1,7 +1,7 @@
 /**
- * The disruptive server (Raft thesis, 4.2.3): a member that hears nobody starts election after
- * election, in ever higher terms. With the quorum check on, members that heard from their leader
- * within an election timeout ignore it, so the leader stays.
+ * The disruptive server (Raft thesis, 4.2.3): a member that receives no messages starts election
+ * after election, in ever higher terms. With the quorum check on, members that heard from their
+ * leader within an election timeout ignore it, so the leader stays.
  */
 
 import { SeededRandom } from "@etcd-ts/base";

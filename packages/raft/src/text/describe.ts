@@ -1,7 +1,7 @@
 /**
- * Raft's values as text, in the original's forms, for log lines and traces. Node ids are
- * hexadecimal and other numbers decimal; only a configuration state has decimal ids, as the
- * original prints them.
+ * Raft's values as text, in upstream's forms, for log lines and traces. Node ids are
+ * hexadecimal and other numbers decimal; only a configuration state has decimal ids, as
+ * upstream prints them.
  */
 
 import {
@@ -65,7 +65,7 @@ export function describeChanges(changes: readonly ConfChangeSingle[]): string {
   return changes.map((it) => `${CHANGE_LETTERS[it.type] ?? "unknown"}${it.nodeId}`).join(" ");
 }
 
-/** A change in the form of the log line that refuses it. */
+/** A change in the form of the log line that rejects it. */
 export function describeConfChange(change: ConfChangeV2): string {
   let text = `transition:${transitionNames[change.transition] ?? change.transition}`;
   for (const { type, nodeId } of change.changes) {

@@ -1,9 +1,9 @@
 /**
- * Traces of configuration changes: each directive changes the configuration or is refused, then
+ * Traces of configuration changes: each directive changes the configuration or is rejected, then
  * prints configuration and progress.
  */
 
-import { type ChangeOutcome, Changer } from "../confchange/changer.ts";
+import { type ChangeResult, Changer } from "../confchange/changer.ts";
 import { describeConfiguration } from "../tracker/configuration.ts";
 import { ProgressTracker } from "../tracker/tracker.ts";
 import { argumentValue, CommandError, parseChanges, parseFlag } from "./arguments.ts";
@@ -30,13 +30,13 @@ export function confchangeTrace(): (directive: Directive) => string {
 
 function run(directive: Directive, changer: Changer, tracker: ProgressTracker): string {
   const outcome = change(directive, changer);
-  if (!outcome.ok) return outcome.refusal;
+  if (!outcome.ok) return outcome.rejection;
   tracker.switchTo(outcome.config, outcome.progress);
   const members = tracker.ordered.map((it) => `${it.id}: ${it.describe()}`);
   return [describeConfiguration(tracker.config), ...members].join("\n");
 }
 
-function change(directive: Directive, changer: Changer): ChangeOutcome {
+function change(directive: Directive, changer: Changer): ChangeResult {
   const changes = parseChanges(directive.input);
   switch (directive.command) {
     case "simple":

@@ -1,6 +1,6 @@
 /**
  * The world of an interaction trace: nodes 1..n, one list of messages in flight, one output.
- * Nothing happens by itself: each method does what one directive asks for.
+ * Nothing happens by itself: each method does what one directive requests.
  */
 
 import { isEmptyHardState, Message, type MessageType } from "@etcd-ts/proto";
@@ -99,8 +99,8 @@ export class Environment {
       return;
     }
     this.output.writeLine(describeMessage(message));
-    const refusal = this.nodeOf(id).node.step(message);
-    if (refusal !== undefined) this.output.writeLine(refusal);
+    const rejection = this.nodeOf(id).node.step(message);
+    if (rejection !== undefined) this.output.writeLine(rejection);
   }
 
   /**

@@ -202,8 +202,8 @@ function proposeConfChange(env: Environment, directive: Directive): void {
   report(node.proposeConfChange({ id: 0n, type: change.type, nodeId: change.nodeId, context: undefined }));
 }
 
-function report(refusal: string | undefined): void {
-  if (refusal !== undefined) throw new CommandError(refusal);
+function report(rejection: string | undefined): void {
+  if (rejection !== undefined) throw new CommandError(rejection);
 }
 
 // ---- messages, time, order ----------------------------------------------------------------------

@@ -10,7 +10,7 @@ import type { Directive } from "./trace-file.ts";
 
 export const QUORUM_COMMANDS: ReadonlySet<string> = new Set(["committed", "vote"]);
 
-/** Yes, no and unknown, as numbers in the original's input lists. */
+/** Yes, no and unknown, as numbers in upstream's input lists. */
 const VOTES: ReadonlyMap<string, number> = new Map([
   ["y", 2],
   ["n", 1],
@@ -38,7 +38,7 @@ export function quorumTrace(): (directive: Directive) => string {
     [...voters].forEach((id, i) => {
       if (input.values[i] !== 0) known.set(id, input.values[i]!);
     });
-    if (directive.command === "committed") return committed(input, voters, known);
+    if (directive.command === "backend-committed") return committed(input, voters, known);
     if (directive.command === "vote") return vote(input, known);
     throw new CommandError("unknown command");
   };

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { basename } from "node:path";
 import { describe, test } from "node:test";
-import { referenceTraces, STORIES, traceFilesAt } from "./edge/trace-files.ts";
+import { OWN_TRACES, referenceTraces, traceFilesAt } from "./edge/trace-files.ts";
 import { describeMismatch, replayTrace } from "./replay.ts";
 
 function replay(file: string): void {
@@ -21,8 +21,8 @@ describe("reference traces", {
   }
 });
 
-describe("stories", () => {
-  for (const file of traceFilesAt(STORIES)) test(basename(file), () => replay(file));
+describe("own traces", () => {
+  for (const file of traceFilesAt(OWN_TRACES)) test(basename(file), () => replay(file));
 });
 
 test("a difference is found, shown, and can be rewritten", () => {

@@ -34,7 +34,7 @@ export function replayTrace(text: string): Replay {
   return { directives: file.directives.length, mismatches, rewritten: rewriteTrace(file, outputs) };
 }
 
-/** The three kinds have different commands, which tell them apart. */
+/** The three kinds have different commands, which distinguish them. */
 function traceFor(file: TraceFile): (directive: Directive) => string {
   if (file.directives.some((it) => QUORUM_COMMANDS.has(it.command))) return quorumTrace();
   if (file.directives.some((it) => CONFCHANGE_COMMANDS.has(it.command))) return confchangeTrace();
@@ -64,8 +64,8 @@ function differenceLines(expected: string[], actual: string[]): string[] {
   let head = 0;
   while (head < expected.length && head < actual.length && expected[head] === actual[head]) head++;
   let tail = 0;
-  const room = Math.min(expected.length, actual.length) - head;
-  while (tail < room && expected[expected.length - 1 - tail] === actual[actual.length - 1 - tail]) tail++;
+  const capacity = Math.min(expected.length, actual.length) - head;
+  while (tail < capacity && expected[expected.length - 1 - tail] === actual[actual.length - 1 - tail]) tail++;
   const context = expected.slice(Math.max(0, head - 2), head).map((line) => `    ${line}`);
   const missing = expected.slice(head, expected.length - tail).map((line) => `  - ${line}`);
   const added = actual.slice(head, actual.length - tail).map((line) => `  + ${line}`);

@@ -51,13 +51,13 @@ export class TraceNode {
     this.node = new RawNode(config);
   }
 
-  /** Performs the writes that a Ready or a message to the append thread asks for. */
+  /** Performs the writes that a Ready or a message to the append thread requests. */
   write(state: HardState, entries: readonly Entry[], snapshot: Snapshot | undefined): void {
     if (!isEmptyHardState(state)) this.storage.setHardState(state);
     if (snapshot !== undefined && snapshot.metadata.index !== 0) {
       if (entries.length > 0) throw new CommandError("can't apply snapshot and entries at the same time");
-      const refusal = this.storage.applySnapshot(snapshot);
-      if (refusal !== undefined) throw new CommandError(refusal);
+      const rejection = this.storage.applySnapshot(snapshot);
+      if (rejection !== undefined) throw new CommandError(rejection);
       return;
     }
     this.storage.append(entries);

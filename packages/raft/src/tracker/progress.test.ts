@@ -66,7 +66,7 @@ test("a rejection moves next back, but never below what matches, and old ones do
   assert.equal(replica.next, 4);
 });
 
-test("after a snapshot the search goes on behind it, unless it failed", () => {
+test("after a snapshot the search continues behind it, unless it failed", () => {
   const progress = progressAt(1, 2);
   progress.becomeSnapshot(10);
   assert.equal(progress.describe(), "StateSnapshot match=1 next=11 paused pendingSnap=10 inactive");

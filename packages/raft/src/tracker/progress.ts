@@ -32,7 +32,7 @@ export class Progress {
   pendingSnapshot = 0;
   /** The follower was heard from since the last quorum check. */
   recentActive = false;
-  /** No appends for now: the probe is unanswered, or the window is full. */
+  /** No appends for now: the probe is unacknowledged, or the window is full. */
   appendPaused = false;
   inflights: Inflights;
   isLearner: boolean;
@@ -111,8 +111,8 @@ export class Progress {
   }
 
   /**
-   * Records that the follower rejected the append after `rejected`. Returns false if the answer is
-   * out of date.
+   * Records that the follower rejected the append after `rejected`. Returns false if the response
+   * is out of date.
    */
   maybeDecreaseTo(rejected: number, hint: number): boolean {
     if (this.state === "StateReplicate") {
@@ -128,7 +128,7 @@ export class Progress {
     return true;
   }
 
-  /** Whether an empty append would tell the follower of a commit that it can use. */
+  /** Whether an empty append would notify the follower of a commit that it can use. */
   canBumpCommit(committed: number): boolean {
     return committed > this.sentCommit && this.sentCommit < this.next - 1;
   }

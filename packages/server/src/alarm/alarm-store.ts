@@ -1,5 +1,5 @@
 /**
- * Alarms: conditions under which members refuse requests until an operator clears them. An alarm is
+ * Alarms: conditions under which members reject requests until an operator clears them. An alarm is
  * identified by type and member. Alarms are kept in memory and in bucket `alarm`, where the key is
  * the encoded `AlarmMember` and the value is empty (`disk-formats.md` 5.4). Permanent.
  *

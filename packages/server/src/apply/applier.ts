@@ -1,12 +1,12 @@
 /**
  * The apply chain takes committed entries, in order, into the state machine.
  *
- *     entry -> already applied? -> corrupt -> capability -> auth -> quota -> state -> answer
+ *     entry -> already applied? -> corrupt -> capability -> auth -> quota -> state -> response
  *
  * One entry is applied completely before the next one begins. It can take several slices (for
  * example, to delete a million keys), and it can wait for pages. Meanwhile the later entries wait,
  * and no batch closes in the middle of an entry. Results depend only on the log: never on the
- * cache, on the clock, or on whether a client waits for the answer. As with the original, three
+ * cache, on the clock, or on whether a client waits for the response. As with upstream, three
  * flags change them, and must be equal on all members: the quota, the most learners, and the
  * time-outs that make up the shortest TTL of a lease.
  *
@@ -26,7 +26,7 @@ import {
 import type { Backend } from "@etcd-ts/storage";
 import type { SlowRequests } from "../log/slow-requests.ts";
 import type { Proposal } from "../proposal/proposal.ts";
-import { applyConfChange, type ConfChangeContext, tellReplayedChange } from "./conf-change.ts";
+import { applyConfChange, type ConfChangeContext, logReplayedChange } from "./conf-change.ts";
 import { decodeRaftRequest, type RaftRequest } from "./raft-request.ts";
 import { applyRequest, finishWrite, type OpenWrite, type RequestContext } from "./request.ts";
 
@@ -126,7 +126,7 @@ export class Applier {
     // A replayed entry: the database already contains its effects, and the bucket of members its
     // configuration.
     if (entry.index <= this.context.backend.consistentIndex) {
-      this.tellReplayed(entry);
+      this.logReplayed(entry);
       return "done";
     }
     if (this.open === undefined) this.context.backend.beginEntry();
@@ -135,14 +135,14 @@ export class Applier {
     return progress;
   }
 
-  private tellReplayed({ type, data }: Entry): void {
-    const { lines, membership } = this.context;
+  private logReplayed({ type, data }: Entry): void {
+    const { memberLogger, membership } = this.context;
     if (data === undefined) return;
-    if (type !== EntryType.Normal) return tellReplayedChange(lines, decodeConfChange(data));
+    if (type !== EntryType.Normal) return logReplayedChange(memberLogger, decodeConfChange(data));
     if (data.length === 0 || data.length > VERSION_ENTRY_BYTES_MAX) return;
     const { field, body } = decodeInternalRaftRequest(data);
     if (field !== RaftRequestField.clusterVersionSet || membership.version === undefined) return;
-    lines.versionSet(membership.version, decodeClusterVersionSetRequest(body).ver);
+    memberLogger.versionSet(membership.version, decodeClusterVersionSetRequest(body).ver);
   }
 
   private applyOnce(entry: Entry): "done" | "miss" | "more" {
@@ -158,7 +158,7 @@ export class Applier {
   private applyNormal(entry: Entry): "done" | "miss" | "more" {
     if (this.open !== undefined) {
       this.isTimed = true;
-      return this.goOn(entry);
+      return this.proceed(entry);
     }
     const data = entry.data;
     // A leader begins its term with an empty entry. Raft also puts one in place of a change of the
@@ -178,22 +178,22 @@ export class Applier {
     const begun = applyRequest(this.context, request, proposal);
     if (begun === undefined) {
       this.count(proposal);
-      this.tellSlow(data, proposal);
+      this.logSlow(data, proposal);
       return "done";
     }
     this.open = begun;
-    return this.goOn(entry);
+    return this.proceed(entry);
   }
 
   /** Runs one slice of the unfinished write. */
-  private goOn(entry: Entry): "done" | "miss" | "more" {
+  private proceed(entry: Entry): "done" | "miss" | "more" {
     const open = this.open!;
     const progress = open.task.run(this.keysLeft);
     if (progress !== "done") return progress;
     this.open = undefined;
     finishWrite(this.context, open);
     this.count(open.proposal);
-    this.tellSlow(entry.data!, open.proposal);
+    this.logSlow(entry.data!, open.proposal);
     return "done";
   }
 
@@ -208,13 +208,13 @@ export class Applier {
     this.begunAtMs = this.isTimed ? metrics.clock.nowMs() : nowMs;
   }
 
-  private tellSlow(data: Uint8Array, proposal: Proposal | undefined): void {
+  private logSlow(data: Uint8Array, proposal: Proposal | undefined): void {
     const { slow, metrics } = this.context;
     if (!this.isTimed || slow === undefined) return;
     const tookMs = metrics.clock.nowMs() - this.begunAtMs;
     if (tookMs <= slow.applyLimitMs) return;
-    const { responseBytes = -1, refusal = "" } = proposal ?? {};
-    slow.onApplied({ data, tookMs, responseBytes, error: refusal });
+    const { responseBytes = -1, rejection = "" } = proposal ?? {};
+    slow.onApplied({ data, tookMs, responseBytes, error: rejection });
   }
 
   private count(proposal: Proposal | undefined): void {

@@ -1,22 +1,30 @@
 /**
- * Applies requests about users, roles and logins (`api-semantics.md` 17). Logs of the original also
- * contain requests that only read; this server answers those without the log, and applying them
+ * Applies requests about users, roles and logins (`api-semantics.md` 17). Upstream's logs also
+ * contain requests that only read; this server serves those without the log, and applying them
  * changes nothing.
  */
 
 import { unreachable } from "@etcd-ts/base";
-import { type AuthUserAddRequest, ERRORS, encodeAuthenticateResponse, type InternalAuthenticateRequest, type RaftCommand, RaftRequestField, type Status } from "@etcd-ts/proto";
+import {
+  type AuthUserAddRequest,
+  ERRORS,
+  encodeAuthenticateResponse,
+  type InternalAuthenticateRequest,
+  type RaftCommand,
+  RaftRequestField,
+  type Status,
+} from "@etcd-ts/proto";
 import type { AuthStore } from "../auth/auth-store.ts";
 import type { Logins } from "../auth/logins.ts";
 import { changedUser, logAuthChange } from "../log/auth-logging.ts";
-import type { MemberLines } from "../log/member-logger.ts";
+import type { MemberLogger } from "../log/member-logger.ts";
 import type { Headers } from "./responses.ts";
 
 export interface AuthContext {
   readonly auth: AuthStore;
   readonly logins: Logins;
   readonly headers: Headers;
-  readonly lines: MemberLines;
+  readonly memberLogger: MemberLogger;
   /** Index of the entry that is being applied. */
   readonly applyingIndex: number;
   readonly nowMs: number;
@@ -27,8 +35,8 @@ type Fields = typeof RaftRequestField;
 export type AuthCommand = RaftCommand<Fields[Extract<keyof Fields, `auth${string}`>]>;
 
 /**
- * Returns the reason if it failed, or the answer if the request has its own kind. Undefined means
- * success, with a plain header as the answer.
+ * Returns the reason if it failed, or the response if the request has its own kind. Undefined means
+ * success, with a plain header as the response.
  */
 export function applyAuthRequest(
   context: AuthContext,
@@ -44,13 +52,14 @@ export function applyAuthRequest(
     case RaftRequestField.authenticate:
       return logIn(context, command.request);
   }
-  const { auth, lines } = context;
+  const { auth, memberLogger } = context;
   const user = changedUser(command);
   const roles = () => (user === undefined ? [] : (auth.user(user)?.roles ?? []));
   const [before, wasEnabled] = [roles(), auth.enabled];
-  const refusal = change(auth, command);
-  if (refusal === undefined) logAuthChange(lines.log, command, { before, after: roles() }, wasEnabled);
-  return refusal;
+  const rejection = change(auth, command);
+  if (rejection === undefined)
+    logAuthChange(memberLogger.logger, command, { before, after: roles() }, wasEnabled);
+  return rejection;
 }
 
 type AuthChange = Exclude<
@@ -131,7 +140,7 @@ function logIn(
   return encodeAuthenticateResponse({ header: context.headers.current(), token });
 }
 
-/** As the original reads it: with its padding, and newlines do not count. */
+/** As upstream reads it: with its padding, and newlines do not count. */
 function isBase64(text: string): boolean {
   const letters = text.replace(/[\r\n]/g, "");
   const end = letters.search(/[^A-Za-z0-9+/]/);

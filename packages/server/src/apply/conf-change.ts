@@ -5,14 +5,14 @@
  */
 
 import { type ConfChange, ConfChangeType, ERRORS, type Status } from "@etcd-ts/proto";
-import type { MemberLines } from "../log/member-logger.ts";
+import type { MemberLogger } from "../log/member-logger.ts";
 import { type MembershipError, memberContextOf } from "../membership/change-rules.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { ChangeWaiter } from "../proposal/membership-changes.ts";
 
 export interface ConfChangeContext {
   readonly membership: Membership;
-  readonly lines: MemberLines;
+  readonly memberLogger: MemberLogger;
   readonly learnersMax: number;
   /** Passes the change to raft, and stores the new configuration with the next batch. */
   applyToRaft(change: ConfChange): void;
@@ -22,10 +22,10 @@ export interface ConfChangeContext {
 
 export function applyConfChange(context: ConfChangeContext, change: ConfChange): void {
   const waiter = context.takeChange(change.id);
-  const error = context.membership.refusalOf(change, context.learnersMax);
+  const error = context.membership.rejectionOf(change, context.learnersMax);
   if (error !== undefined) {
     context.applyToRaft({ ...change, nodeId: 0n });
-    waiter?.onRefused(STATUSES[error]);
+    waiter?.onRejected(STATUSES[error]);
     return;
   }
   context.applyToRaft(change);
@@ -42,30 +42,30 @@ const STATUSES: Readonly<Record<MembershipError, Status>> = {
   "too many learner members in cluster": ERRORS.tooManyLearners,
 };
 
-function changeMembership({ membership, lines }: ConfChangeContext, change: ConfChange): void {
+function changeMembership({ membership, memberLogger }: ConfChangeContext, change: ConfChange): void {
   switch (change.type) {
     case ConfChangeType.AddNode:
     case ConfChangeType.AddLearnerNode: {
       const { member, isPromote } = memberContextOf(change);
-      if (isPromote) lines.promoted(member.id);
-      else lines.added(member);
+      if (isPromote) memberLogger.promoted(member.id);
+      else memberLogger.added(member);
       return isPromote ? membership.promote(member.id) : membership.add(member);
     }
     case ConfChangeType.RemoveNode:
-      lines.removed(membership.get(change.nodeId)!);
+      memberLogger.removed(membership.get(change.nodeId)!);
       return membership.remove(change.nodeId);
     case ConfChangeType.UpdateNode: {
       const { peerUrls } = memberContextOf(change).member;
-      lines.peerUrlsUpdated(membership.get(change.nodeId)!, peerUrls);
+      memberLogger.peerUrlsUpdated(membership.get(change.nodeId)!, peerUrls);
       return membership.updatePeerUrls(change.nodeId, peerUrls);
     }
   }
 }
 
 /** Logs a change that was already applied before a restart. */
-export function tellReplayedChange(lines: MemberLines, change: ConfChange): void {
+export function logReplayedChange(memberLogger: MemberLogger, change: ConfChange): void {
   const isAddition = change.type === ConfChangeType.AddNode || change.type === ConfChangeType.AddLearnerNode;
   if (!isAddition) return;
   const { member, isPromote } = memberContextOf(change);
-  if (!isPromote) lines.addedBefore(member);
+  if (!isPromote) memberLogger.addedBefore(member);
 }

@@ -1,11 +1,17 @@
 /**
- * Requests that the original once wrongly accepted or refused. The numbers are those of its issues.
+ * Requests that upstream once wrongly accepted or rejected. The numbers are those of its issues.
  */
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { utf8Bytes } from "@etcd-ts/base";
-import { createPutRequest, createTxnRequest, ERRORS, RaftRequestField, type TxnRequest } from "@etcd-ts/proto";
+import {
+  createPutRequest,
+  createTxnRequest,
+  ERRORS,
+  RaftRequestField,
+  type TxnRequest,
+} from "@etcd-ts/proto";
 import { ALARM_NOSPACE } from "../alarm/alarm-store.ts";
 import { OwnProposal } from "../proposal/proposal.ts";
 import { LoneMember, type Proposed } from "../testing/lone-member.ts";
@@ -35,7 +41,7 @@ test("22139: what a txn costs counts against the quota however deeply it lies in
   }
 });
 
-test("a write for which there is no room raises the alarm, whether a client waits for it or not", () => {
+test("a write for which there is no quota left raises the alarm, whether a client waits for it or not", () => {
   const lone = new LoneMember({ quotaBackendBytes: QUOTA_BYTES });
   const request = nested(0, QUOTA_BYTES);
   const proposal = new OwnProposal(RaftRequestField.txn, request, () => {});

@@ -22,8 +22,8 @@ import { parseGoJson } from "../membership/go-json.ts";
 
 export type RaftRequest = RaftCommand & {
   /**
-   * The user who made the request, and the revision of the auth store at which the user's rights
-   * were checked. Empty and 0 if auth was off.
+   * The user who made the request, and the revision of the auth store at which the user's
+   * permissions were checked. Empty and 0 if auth was off.
    */
   readonly username?: string;
   readonly authRevision?: number;

@@ -2,24 +2,47 @@
  * Applies one request of the log. This file contains those links of the chain that look at the
  * request (corrupt, auth, quota), and passes it to the part of the state machine that owns it.
  *
- * All requests are answered here, except for writes that can take several slices. Those are
+ * All requests are completed here, except for writes that can take several slices. Those are
  * returned as an {@link OpenWrite}, which the applier finishes.
  */
 
 import { AssertionError, keyBytes } from "@etcd-ts/base";
 import type { KeyValueStore, WriteTask } from "@etcd-ts/mvcc";
-import { type AlarmRequest, type ClusterMemberAttrSetRequest, type ClusterVersionSetRequest, type CompactionRequest, type DowngradeInfoSetRequest, ERRORS, encodeAlarmResponse, encodeLeaseGrantResponse, type LeaseCheckpointRequest, type LeaseGrantRequest, type PutRequest, type RaftCommand, type RaftField, RaftRequestField, raftRequestBodyCodecs, type Status } from "@etcd-ts/proto";
-import { ALARM_CORRUPT, ALARM_NONE, ALARM_NOSPACE, type AlarmRecord, type AlarmStore } from "../alarm/alarm-store.ts";
-import { requestRefusal } from "../auth/permission-check.ts";
+import {
+  type AlarmRequest,
+  type ClusterMemberAttrSetRequest,
+  type ClusterVersionSetRequest,
+  type CompactionRequest,
+  type DowngradeInfoSetRequest,
+  ERRORS,
+  encodeAlarmResponse,
+  encodeLeaseGrantResponse,
+  type LeaseCheckpointRequest,
+  type LeaseGrantRequest,
+  type PutRequest,
+  type RaftCommand,
+  type RaftField,
+  RaftRequestField,
+  raftRequestBodyCodecs,
+  type Status,
+} from "@etcd-ts/proto";
+import {
+  ALARM_CORRUPT,
+  ALARM_NONE,
+  ALARM_NOSPACE,
+  type AlarmRecord,
+  type AlarmStore,
+} from "../alarm/alarm-store.ts";
+import { checkPermissions } from "../auth/permission-check.ts";
 import type { Lessor } from "../lease/lessor.ts";
-import type { MemberLines } from "../log/member-logger.ts";
+import type { MemberLogger } from "../log/member-logger.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { ServerMetrics } from "../metrics/server-metrics.ts";
 import type { Proposal } from "../proposal/proposal.ts";
-import type { Answers, Headers } from "./responses.ts";
 import { type AuthCommand, type AuthContext, applyAuthRequest } from "./auth-request.ts";
 import { costOf } from "./quota.ts";
 import { MalformedEntryError, type RaftRequest } from "./raft-request.ts";
+import type { Headers, Responses } from "./responses.ts";
 import { settle, settleWithError, settleWithHeader, statusOfStoreError, tooLargeToSend } from "./settle.ts";
 
 export interface RequestContext extends AuthContext {
@@ -28,16 +51,16 @@ export interface RequestContext extends AuthContext {
   readonly lessor: Lessor;
   readonly alarms: AlarmStore;
   readonly membership: Membership;
-  readonly lines: MemberLines;
+  readonly memberLogger: MemberLogger;
   readonly headers: Headers;
-  readonly answers: Answers;
+  readonly responses: Responses;
   /** Clock of the turn. It moves the leader's lease deadlines, but nothing that is replicated. */
   readonly nowMs: number;
-  /** Whether the database has room for a request of this cost. */
-  hasRoomFor(cost: number): boolean;
+  /** Whether the database has quota left for a request of this cost. */
+  hasQuotaFor(cost: number): boolean;
   /**
-   * Called when a request was applied although there was no room for it. Raises the alarm, then
-   * calls `then`.
+   * Called when a request was applied although there was no quota left for it. Raises the alarm,
+   * then calls `then`.
    */
   raiseNoSpace(then: () => void): void;
   /**
@@ -49,13 +72,13 @@ export interface RequestContext extends AuthContext {
   onCompactionScheduled(): void;
   onClusterVersion(version: string): void;
   /**
-   * Limit of a txn's answer. One that is longer than the database contains the same pairs again and
-   * again.
+   * Limit of a txn's response. One that is longer than the database contains the same key-value
+   * pairs repeatedly.
    */
-  readonly txnAnswerBytesMax: number;
+  readonly txnResponseBytesMax: number;
 }
 
-/** A write that has begun. When its task is done, `finishWrite` answers its proposal. */
+/** A write that has begun. When its task is done, `finishWrite` completes its proposal. */
 export interface OpenWrite {
   readonly task: WriteTask;
   readonly request: RaftRequest;
@@ -79,13 +102,13 @@ export function applyRequest(
   request: RaftRequest,
   proposal: Proposal | undefined,
 ): OpenWrite | undefined {
-  const refused = alarmRefusal(context.alarms, request) ?? rightsRefusal(context, request);
-  if (refused !== undefined) {
+  const rejected = alarmError(context.alarms, request) ?? permissionError(context, request);
+  if (rejected !== undefined) {
     context.metrics.applies.add(request.field, false);
-    settleWithError(proposal, refused);
+    settleWithError(proposal, rejected);
     return undefined;
   }
-  const overQuota = !context.hasRoomFor(costOf(request));
+  const overQuota = !context.hasQuotaFor(costOf(request));
   if (request.field === RaftRequestField.put && !overQuota) {
     if (applyPlainPut(context, request.request, proposal)) return undefined;
   }
@@ -101,15 +124,15 @@ export function applyRequest(
   return undefined;
 }
 
-/** Checks the proposer's rights as they are at this entry. */
-function rightsRefusal({ auth, lessor }: RequestContext, request: RaftRequest): Status | undefined {
+/** Checks the proposer's permissions as they are at this entry. */
+function permissionError({ auth, lessor }: RequestContext, request: RaftRequest): Status | undefined {
   if (!auth.enabled) return undefined;
   const { username = "", authRevision = 0 } = request;
-  return requestRefusal(auth, lessor, { user: username, authRevision }, request);
+  return checkPermissions(auth, lessor, { user: username, authRevision }, request);
 }
 
 /** The error of a request that an active alarm forbids, or undefined. CORRUPT takes precedence. */
-export function alarmRefusal(alarms: AlarmStore, request: RaftCommand): Status | undefined {
+export function alarmError(alarms: AlarmStore, request: RaftCommand): Status | undefined {
   if (alarms.isActive(ALARM_CORRUPT) && BLOCKED_WHEN_CORRUPT.has(request.field)) return ERRORS.corrupt;
   if (!alarms.isActive(ALARM_NOSPACE)) return undefined;
   switch (request.field) {
@@ -141,7 +164,7 @@ function applyPlainPut(context: RequestContext, put: PutRequest, proposal: Propo
   if (proposal === undefined || proposal.settled) return true;
   proposal.settled = true;
   if (revision === 0) proposal.fail(ERRORS.leaseNotFound);
-  else proposal.succeed(context.answers.put(revision));
+  else proposal.succeed(context.responses.put(revision));
   return true;
 }
 
@@ -157,22 +180,22 @@ function writeTaskOf(
       return context.store.deleteRange(request.request);
     case RaftRequestField.txn:
       return context.store.txn(request.request, (responseBytes) =>
-        awaitsAnswer(context, proposal, responseBytes),
+        awaitsResponse(context, proposal, responseBytes),
       );
     default:
       return undefined;
   }
 }
 
-/** Refuses an answer that is too long at once. The txn is applied all the same. */
-function awaitsAnswer(
-  { txnAnswerBytesMax }: RequestContext,
+/** Rejects a response that is too long at once. The txn is applied all the same. */
+function awaitsResponse(
+  { txnResponseBytesMax }: RequestContext,
   proposal: Proposal | undefined,
   responseBytes: number,
 ): boolean {
   if (proposal === undefined || proposal.settled || proposal.gone) return false;
-  if (responseBytes <= txnAnswerBytesMax) return true;
-  settleWithError(proposal, tooLargeToSend(responseBytes, txnAnswerBytesMax));
+  if (responseBytes <= txnResponseBytesMax) return true;
+  settleWithError(proposal, tooLargeToSend(responseBytes, txnResponseBytesMax));
   return false;
 }
 
@@ -201,7 +224,7 @@ function applyLeaseRevocation(
 
 /** Removes the lease after its keys were deleted. */
 function finishRevocation(
-  context: Pick<RequestContext, "lessor" | "metrics" | "answers">,
+  context: Pick<RequestContext, "lessor" | "metrics" | "responses">,
   id: bigint,
   proposal: Proposal | undefined,
 ): void {
@@ -219,7 +242,7 @@ function applyOther(
 ): boolean {
   switch (request.field) {
     case RaftRequestField.range:
-      // Nothing to apply: the caller reads the answer after the read barrier.
+      // Nothing to apply: the caller reads the response after the read barrier.
       settleWithHeader(context, proposal);
       return true;
     case RaftRequestField.compaction:
@@ -273,13 +296,13 @@ function applyCompaction(
 ): void {
   const error = context.store.compact(request.revision);
   if (error === undefined) context.onCompactionScheduled();
-  const answer = () =>
+  const respond = () =>
     error === undefined
       ? settleWithHeader(context, proposal)
       : settleWithError(proposal, statusOfStoreError(error));
-  if (error !== undefined || !request.physical || proposal === undefined) return answer();
+  if (error !== undefined || !request.physical || proposal === undefined) return respond();
   proposal.awaitsRemoval = true;
-  context.afterCompactions(answer);
+  context.afterCompactions(respond);
 }
 
 function applyLeaseGrant(
@@ -323,7 +346,7 @@ function applyAlarm(context: RequestContext, request: AlarmRequest, proposal: Pr
   settle(proposal, encodeAlarmResponse({ header: context.headers.current(), alarms: [...alarms] }));
 }
 
-/** An unknown action changes nothing. The API refuses it, but a log may contain it. */
+/** An unknown action changes nothing. The API rejects it, but a log may contain it. */
 function changedAlarms(store: AlarmStore, request: AlarmRequest): readonly AlarmRecord[] {
   switch (request.action) {
     case ALARM_GET:
@@ -344,7 +367,7 @@ function applyClusterVersion(
   request: ClusterVersionSetRequest,
   proposal: Proposal | undefined,
 ): void {
-  context.lines.versionSet(context.membership.version, request.ver);
+  context.memberLogger.versionSet(context.membership.version, request.ver);
   context.membership.setVersion(request.ver);
   context.onClusterVersion(request.ver);
   settleWithHeader(context, proposal);
@@ -365,7 +388,7 @@ function applyDowngrade(
   request: DowngradeInfoSetRequest,
   proposal: Proposal | undefined,
 ): void {
-  if (request.enabled) context.lines.readyToDowngrade(request.ver);
+  if (request.enabled) context.memberLogger.readyToDowngrade(request.ver);
   context.membership.setDowngrade({ targetVersion: request.ver, enabled: request.enabled });
   settleWithHeader(context, proposal);
 }
@@ -383,8 +406,8 @@ export function finishWrite(context: RequestContext, write: OpenWrite): void {
   if (proposal === undefined || proposal.settled) return;
   if (outcome.error !== undefined) return settleWithError(proposal, statusOfStoreError(outcome.error));
   const { size } = outcome.response;
-  if (request.field === RaftRequestField.txn && size > context.txnAnswerBytesMax)
-    return settleWithError(proposal, tooLargeToSend(size, context.txnAnswerBytesMax));
+  if (request.field === RaftRequestField.txn && size > context.txnResponseBytesMax)
+    return settleWithError(proposal, tooLargeToSend(size, context.txnResponseBytesMax));
   proposal.settled = true;
   proposal.succeed(outcome.response);
 }

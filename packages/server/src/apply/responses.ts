@@ -1,12 +1,12 @@
 /**
- * Answers that need no allocation. There is one object for each kind of answer; it is filled,
+ * Responses that need no allocation. There is one object for each kind of response; it is filled,
  * written and reused within one call.
  */
 
 import type { EncodedMessage, KeyValueStore } from "@etcd-ts/mvcc";
 import { createResponseHeader, type ResponseHeader } from "@etcd-ts/proto";
 
-/** Makes the response headers of all answers that the store does not write itself. */
+/** Makes the response headers of all responses that the store does not write itself. */
 export class Headers {
   private readonly clusterId: bigint;
   private readonly memberId: bigint;
@@ -23,7 +23,7 @@ export class Headers {
     return this.at(this.store.currentRevision);
   }
 
-  /** `revision` is 0 in answers about the cluster, which do not set it. */
+  /** `revision` is 0 in responses about the cluster, which do not set it. */
   at(revision: number): ResponseHeader {
     return createResponseHeader({
       clusterId: this.clusterId,
@@ -34,29 +34,29 @@ export class Headers {
   }
 }
 
-/** The most frequent answers. Each object is reused, so it is valid only until the next call. */
-export class Answers {
-  private readonly putAnswer: PutAnswer;
-  private readonly headerAnswer: HeaderAnswer;
+/** The most frequent responses. Each object is reused, so it is valid only until the next call. */
+export class Responses {
+  private readonly putResponse: ReusablePutResponse;
+  private readonly headerResponse: HeaderOnlyResponse;
 
   constructor(store: KeyValueStore) {
-    this.putAnswer = new PutAnswer(store);
-    this.headerAnswer = new HeaderAnswer(store);
+    this.putResponse = new ReusablePutResponse(store);
+    this.headerResponse = new HeaderOnlyResponse(store);
   }
 
   /** A PutResponse without `prev_kv`. */
   put(revision: number): EncodedMessage {
-    this.putAnswer.revision = revision;
-    return this.putAnswer;
+    this.putResponse.revision = revision;
+    return this.putResponse;
   }
 
   /** A response that contains only a header: CompactionResponse, LeaseRevokeResponse and others. */
   header(): EncodedMessage {
-    return this.headerAnswer;
+    return this.headerResponse;
   }
 }
 
-class PutAnswer implements EncodedMessage {
+class ReusablePutResponse implements EncodedMessage {
   revision = 0;
   private readonly store: KeyValueStore;
 
@@ -73,7 +73,7 @@ class PutAnswer implements EncodedMessage {
   }
 }
 
-class HeaderAnswer implements EncodedMessage {
+class HeaderOnlyResponse implements EncodedMessage {
   private readonly store: KeyValueStore;
 
   constructor(store: KeyValueStore) {

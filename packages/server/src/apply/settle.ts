@@ -6,7 +6,7 @@
 import type { EncodedMessage, StoreError } from "@etcd-ts/mvcc";
 import { Code, ERRORS, type Status } from "@etcd-ts/proto";
 import type { Proposal } from "../proposal/proposal.ts";
-import type { Answers } from "./responses.ts";
+import type { Responses } from "./responses.ts";
 
 export function settle(proposal: Proposal | undefined, bytes: Uint8Array): void {
   if (proposal === undefined || proposal.settled) return;
@@ -15,12 +15,12 @@ export function settle(proposal: Proposal | undefined, bytes: Uint8Array): void 
 }
 
 export function settleWithHeader(
-  context: { readonly answers: Answers },
+  context: { readonly responses: Responses },
   proposal: Proposal | undefined,
 ): void {
   if (proposal === undefined || proposal.settled) return;
   proposal.settled = true;
-  proposal.succeed(context.answers.header());
+  proposal.succeed(context.responses.header());
 }
 
 export function settleWithError(proposal: Proposal | undefined, error: Status): void {
@@ -50,7 +50,7 @@ export function statusOfStoreError(error: StoreError): Status {
   return STATUS[error];
 }
 
-/** The original's error for an answer that is longer than a message may be. */
+/** Upstream's error for a response that is longer than a message may be. */
 export function tooLargeToSend(size: number, bytesMax: number): Status {
   const message = `grpc: trying to send message larger than max (${size} vs. ${bytesMax})`;
   return { code: Code.ResourceExhausted, message };

@@ -7,7 +7,7 @@
  */
 
 import { utf8String } from "@etcd-ts/base";
-import { KVService, type RequestOp, type TxnRequest, isRequestOf } from "@etcd-ts/proto";
+import { isRequestOf, KVService, type RequestOp, type TxnRequest } from "@etcd-ts/proto";
 
 const KEY_BYTES_SHOWN = 1024;
 const RANGES_SHOWN = 100;
@@ -25,7 +25,8 @@ export function touchedKeys(path: string, request: unknown, mayAbridge: boolean)
   if (isRequestOf(put, path, request)) return `,"writes":[${rangeText(request.key, NO_KEY)}]`;
   if (isRequestOf(range, path, request) || isRequestOf(rangeStream, path, request))
     return readsText(request.key, request.rangeEnd);
-  if (isRequestOf(deleteRange, path, request)) return `,"writes":[${rangeText(request.key, request.rangeEnd)}]`;
+  if (isRequestOf(deleteRange, path, request))
+    return `,"writes":[${rangeText(request.key, request.rangeEnd)}]`;
   if (isRequestOf(txn, path, request))
     return new TxnKeys(request, mayAbridge ? RANGES_SHOWN : Number.POSITIVE_INFINITY).text;
   return undefined;

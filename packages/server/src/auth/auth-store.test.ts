@@ -11,12 +11,12 @@ const PASSWORD = utf8Bytes("$2a$10$hash");
 
 /** A store, and the events of its listener. */
 function newStore(backend = new FakeBackend()) {
-  const heard: string[] = [];
+  const received: string[] = [];
   const store = new AuthStore(backend, {
-    onUserChanged: (name) => heard.push(name),
-    onReset: () => heard.push("(off)"),
+    onUserChanged: (name) => received.push(name),
+    onReset: () => received.push("(off)"),
   });
-  return { store, backend, heard };
+  return { store, backend, received };
 }
 
 /** A store with auth on. The user `ann` has the role `reader`, which reads [a, c) and writes b. */
@@ -52,7 +52,7 @@ test("auth needs a user root with the role root before it can be on", () => {
   assert.equal(store.enabled, true);
 });
 
-test("the revision counts changes of rights, and nothing else", () => {
+test("the revision counts changes of permissions, and nothing else", () => {
   const { store } = newStore();
   const seen = [store.revision];
   const after = (change: unknown) => {
@@ -74,32 +74,32 @@ test("the revision counts changes of rights, and nothing else", () => {
 test("a user may do what one of the roles allows", () => {
   const { store } = newStoreWithUsers();
   const now = store.revision;
-  assert.equal(store.readRefusal("ann", now, range("a", "c")), undefined);
-  assert.equal(store.readRefusal("ann", now, range("a", "d")), ERRORS.permissionDenied);
-  assert.equal(store.writeRefusal("ann", now, range("b")), undefined);
-  assert.equal(store.writeRefusal("ann", now, range("a")), ERRORS.permissionDenied);
-  assert.equal(store.writeRefusal("root", now, range("a", "\0")), undefined);
-  assert.equal(store.readRefusal("", 0, range("a")), ERRORS.userEmpty);
-  assert.equal(store.readRefusal("", now, range("a")), ERRORS.permissionDenied, "a nameless certificate");
-  assert.equal(store.readRefusal("bob", now, range("a")), ERRORS.permissionDenied);
+  assert.equal(store.readError("ann", now, range("a", "c")), undefined);
+  assert.equal(store.readError("ann", now, range("a", "d")), ERRORS.permissionDenied);
+  assert.equal(store.writeError("ann", now, range("b")), undefined);
+  assert.equal(store.writeError("ann", now, range("a")), ERRORS.permissionDenied);
+  assert.equal(store.writeError("root", now, range("a", "\0")), undefined);
+  assert.equal(store.readError("", 0, range("a")), ERRORS.userEmpty);
+  assert.equal(store.readError("", now, range("a")), ERRORS.permissionDenied, "a nameless certificate");
+  assert.equal(store.readError("bob", now, range("a")), ERRORS.permissionDenied);
 });
 
-test("whoever was identified before a change asks again", () => {
+test("whoever was identified before a change retries", () => {
   const { store } = newStoreWithUsers();
   const before = store.revision;
   store.revokePermission("reader", utf8Bytes("a"), utf8Bytes("c"));
-  assert.equal(store.readRefusal("ann", before, range("a")), ERRORS.authOldRevision);
-  assert.equal(store.readRefusal("ann", store.revision, range("a")), ERRORS.permissionDenied);
+  assert.equal(store.readError("ann", before, range("a")), ERRORS.authOldRevision);
+  assert.equal(store.readError("ann", store.revision, range("a")), ERRORS.permissionDenied);
 });
 
 test("an administrator holds the role root", () => {
   const { store } = newStoreWithUsers();
-  assert.equal(store.adminRefusal("root"), undefined);
-  assert.equal(store.adminRefusal("ann"), ERRORS.permissionDenied);
-  assert.equal(store.adminRefusal(""), ERRORS.userEmpty);
-  assert.equal(store.adminRefusal("bob"), ERRORS.userNotFound);
+  assert.equal(store.adminError("root"), undefined);
+  assert.equal(store.adminError("ann"), ERRORS.permissionDenied);
+  assert.equal(store.adminError(""), ERRORS.userEmpty);
+  assert.equal(store.adminError("bob"), ERRORS.userNotFound);
   store.disable();
-  assert.equal(store.adminRefusal(""), undefined);
+  assert.equal(store.adminError(""), undefined);
 });
 
 test("while auth is on, root stays root", () => {
@@ -113,18 +113,18 @@ test("while auth is on, root stays root", () => {
 });
 
 test("a deleted role is taken from those who held it, and they stay logged in", () => {
-  const { store, heard } = newStoreWithUsers();
+  const { store, received } = newStoreWithUsers();
   assert.equal(store.deleteRole("reader"), undefined);
   assert.deepEqual(store.user("ann")?.roles, []);
-  assert.deepEqual(heard, []);
+  assert.deepEqual(received, []);
 });
 
 test("a new password, a deletion and the end of auth end tokens", () => {
-  const { store, heard } = newStoreWithUsers();
+  const { store, received } = newStoreWithUsers();
   store.changePassword("ann", PASSWORD);
   store.deleteUser("ann");
   store.disable();
-  assert.deepEqual(heard, ["ann", "ann", "(off)"]);
+  assert.deepEqual(received, ["ann", "ann", "(off)"]);
 });
 
 test("a user without a password gets none by a change", () => {
@@ -189,5 +189,5 @@ test("a store restores what another one has written", () => {
   assert.equal(restored.revision, store.revision);
   assert.deepEqual(restored.userNames(), ["ann", "root"]);
   assert.deepEqual(encodeAuthUser(restored.user("ann")!), encodeAuthUser(store.user("ann")!));
-  assert.equal(restored.readRefusal("ann", restored.revision, range("a", "c")), undefined);
+  assert.equal(restored.readError("ann", restored.revision, range("a", "c")), undefined);
 });

@@ -4,10 +4,10 @@
  * 17).
  *
  * Only the apply chain changes them, in the order of the log, so all members have the same. Each
- * change that affects rights raises the auth revision by one. A request that was checked at an
- * older revision is refused, and its client logs in again.
+ * change that affects permissions raises the auth revision by one. A request that was checked at an
+ * older revision is rejected, and its client logs in again.
  *
- * An operation that is refused changes nothing. Not responsible for: tokens, passwords in clear
+ * An operation that is rejected changes nothing. Not responsible for: tokens, passwords in clear
  * text, and who the caller is.
  */
 
@@ -39,7 +39,7 @@ const ENABLED_KEY = utf8Bytes("authEnabled");
 const REVISION_KEY = utf8Bytes("authRevision");
 const ON = Uint8Array.of(1);
 const OFF = Uint8Array.of(0);
-/** Revision of an empty store, as in the original. */
+/** Revision of an empty store, as in upstream. */
 const FIRST_REVISION = 1;
 /** The permission that is shown for the role root, whatever is stored for it. */
 const ALL_KEYS: Permission = {
@@ -60,7 +60,7 @@ export interface AuthListener {
 }
 
 /** The keys that a user may read and write, from all of the user's roles. */
-interface Rights {
+interface RangePermissions {
   readonly read: KeyRangeSet;
   readonly write: KeyRangeSet;
 }
@@ -71,7 +71,7 @@ export class AuthStore {
   private readonly sortedUsers = new SortedNames();
   private readonly sortedRoles = new SortedNames();
   /** By user. Cleared by any change. */
-  private readonly rights = new Map<string, Rights>();
+  private readonly rangePermissions = new Map<string, RangePermissions>();
   private isOn = false;
   private revisionNow = 0;
   private readonly backend: Backend;
@@ -105,7 +105,7 @@ export class AuthStore {
     }
   }
 
-  // ---- questions --------------------------------------------------------------------------------
+  // ---- queries --------------------------------------------------------------------------------
 
   get enabled(): boolean {
     return this.isOn;
@@ -143,7 +143,7 @@ export class AuthStore {
    * The error if the user may not do what only administrators may. Undefined if the user may, or if
    * auth is off.
    */
-  adminRefusal(name: string): Status | undefined {
+  adminError(name: string): Status | undefined {
     if (!this.isOn) return undefined;
     if (name === "") return ERRORS.userEmpty;
     const user = this.users.get(name);
@@ -151,22 +151,22 @@ export class AuthStore {
     return hasRole(user, ROOT) ? undefined : ERRORS.permissionDenied;
   }
 
-  readRefusal(name: string, checkedAt: number, range: KeyRange): Status | undefined {
-    return this.keyRefusal(name, checkedAt, range, "read");
+  readError(name: string, checkedAt: number, range: KeyRange): Status | undefined {
+    return this.keyError(name, checkedAt, range, "read");
   }
 
-  writeRefusal(name: string, checkedAt: number, range: KeyRange): Status | undefined {
-    return this.keyRefusal(name, checkedAt, range, "write");
+  writeError(name: string, checkedAt: number, range: KeyRange): Status | undefined {
+    return this.keyError(name, checkedAt, range, "write");
   }
 
   /**
    * `checkedAt`: the auth revision at which the caller was authenticated; 0 if the caller was not.
    */
-  private keyRefusal(
+  private keyError(
     name: string,
     checkedAt: number,
     range: KeyRange,
-    kind: keyof Rights,
+    kind: keyof RangePermissions,
   ): Status | undefined {
     if (!this.isOn) return undefined;
     if (checkedAt === 0) return ERRORS.userEmpty;
@@ -174,19 +174,19 @@ export class AuthStore {
     const user = this.users.get(name);
     if (user === undefined) return ERRORS.permissionDenied;
     if (hasRole(user, ROOT)) return undefined;
-    return this.rightsOf(name, user)[kind].covers(range) ? undefined : ERRORS.permissionDenied;
+    return this.rangePermissionsOf(name, user)[kind].covers(range) ? undefined : ERRORS.permissionDenied;
   }
 
-  private rightsOf(name: string, user: AuthUser): Rights {
-    const known = this.rights.get(name);
+  private rangePermissionsOf(name: string, user: AuthUser): RangePermissions {
+    const known = this.rangePermissions.get(name);
     if (known !== undefined) return known;
     const permissions = user.roles.flatMap((role) => this.roles.get(role)?.keyPermission ?? []);
-    const rights = {
+    const rangePermissions = {
       read: rangesOf(permissions, PermissionType.READ, this.tieOrder),
       write: rangesOf(permissions, PermissionType.WRITE, this.tieOrder),
     };
-    this.rights.set(name, rights);
-    return rights;
+    this.rangePermissions.set(name, rangePermissions);
+    return rangePermissions;
   }
 
   // ---- on and off -------------------------------------------------------------------------------
@@ -308,7 +308,7 @@ export class AuthStore {
   /**
    * A role's first permission at a key is replaced if its range is the same. Otherwise the new one
    * is added, even if a later one has the same range: members of 3.7.1 do so, and all members must
-   * judge requests alike. Each grant counts as a change.
+   * authorize requests identically. Each grant counts as a change.
    */
   grantPermission(name: string, permission: Permission | undefined): Status | undefined {
     if (permission === undefined) return ERRORS.permissionNotGiven;
@@ -348,7 +348,7 @@ export class AuthStore {
   // ---- the revision -----------------------------------------------------------------------------
 
   private countChange(): void {
-    this.rights.clear();
+    this.rangePermissions.clear();
     this.revisionNow = this.revision + 1;
     this.storeRevision();
   }

@@ -7,14 +7,14 @@ const NOW_MS = 1_800_000_000_000;
 
 function keysFor(signMethod: string): Pick<JwtOptions, "publicKey" | "privateKey"> {
   if (signMethod.startsWith("HS")) return { publicKey: undefined, privateKey: Buffer.from("secret") };
-  const { publicKey, privateKey } = pairFor(signMethod);
+  const { publicKey, privateKey } = keyPairFor(signMethod);
   return {
     publicKey: Buffer.from(publicKey.export({ type: "spki", format: "pem" })),
     privateKey: Buffer.from(privateKey.export({ type: "pkcs8", format: "pem" })),
   };
 }
 
-function pairFor(signMethod: string) {
+function keyPairFor(signMethod: string) {
   if (signMethod === "EdDSA") return generateKeyPairSync("ed25519");
   if (!signMethod.startsWith("ES")) return generateKeyPairSync("rsa", { modulusLength: 2048 });
   const curves: Record<string, string> = { ES256: "P-256", ES384: "P-384", ES512: "P-521" };
@@ -54,7 +54,7 @@ test("a member with only the public key issues no tokens", () => {
   assert.equal(tokens("RS256", keys).issue("ann", 1, NOW_MS), undefined);
 });
 
-test("a token of another algorithm is refused, even if the key fits", () => {
+test("a token of another algorithm is rejected, even if the key fits", () => {
   const { publicKey, privateKey } = keysFor("RS256");
   const shared = { publicKey: undefined, privateKey: publicKey };
   const forged = tokens("HS256", shared).issue("root", 1, NOW_MS)!;

@@ -39,7 +39,7 @@ export interface JwtSession {
   readonly endsMs: number;
 }
 
-/** The keys do not match each other or the algorithm. The texts are the original's. */
+/** The keys do not match each other or the algorithm. The texts are upstream's. */
 export class JwtKeyError extends Error {
   override readonly name = "JwtKeyError";
 }
@@ -127,7 +127,7 @@ function signatureOf(options: JwtOptions): Signature {
 }
 
 /**
- * The type of key that a method needs: its name in node:crypto, and its name in the original's
+ * The type of key that a method needs: its name in node:crypto, and its name in upstream's
  * messages.
  */
 function keysOf(signMethod: string): { readonly kind: string; readonly name: string } {

@@ -4,7 +4,7 @@
  * A range is half-open, `[lo, hi)`. Its ends are `keyString`s (one character for each byte), which
  * sort like the bytes. A range without `hi` has no end. A single key is the range up to the next
  * possible key. The ranges of a set are sorted, and neither overlap nor touch, so that one lookup
- * tells whether a request is covered.
+ * determines whether a request is covered.
  *
  * A reversed range, which ends before it starts, holds no key, but its check still decides whether
  * the rest of a txn is applied. Upstream's result depends on the shape of its red-black interval

@@ -1,17 +1,28 @@
-/** Security bugs of the original in users and rights, by their names (`known-bugs.md`). */
+/** Security bugs of upstream in users and permissions, by their names (`known-bugs.md`). */
 
 import assert from "node:assert/strict";
 import { beforeEach, test } from "node:test";
 import { keyString, SeededRandom, utf8Bytes } from "@etcd-ts/base";
 import { FakeBackend } from "@etcd-ts/mvcc/testing";
-import { AuthUserAddRequestCodec, createAuthUserAddRequest, createPutRequest, createTxnRequest, ERRORS, PermissionType, type RaftBodies, type RaftCommand, type RaftField, RaftRequestField } from "@etcd-ts/proto";
+import {
+  AuthUserAddRequestCodec,
+  createAuthUserAddRequest,
+  createPutRequest,
+  createTxnRequest,
+  ERRORS,
+  PermissionType,
+  type RaftBodies,
+  type RaftCommand,
+  type RaftField,
+  RaftRequestField,
+} from "@etcd-ts/proto";
 import { requestText } from "../log/request-text.ts";
 
 import { NO_END } from "../watch/watcher.ts";
 import { AuthStore } from "./auth-store.ts";
 import { defaultLogins, type Logins } from "./logins.ts";
-import { neededRights } from "./required-permissions.ts";
-import { type Identity, RightsCheck, refusalOf, requestRefusal } from "./permission-check.ts";
+import { checkPermissions, type Identity, PermissionCheck, rejectionOf } from "./permission-check.ts";
+import { requiredPermissions } from "./required-permissions.ts";
 
 const HASH = utf8Bytes("$2a$04$hash");
 const LEASE = 7n;
@@ -38,27 +49,27 @@ beforeEach(() => {
 });
 
 function apply<F extends RaftField>(field: F, request: RaftBodies[F]) {
-  return requestRefusal(auth, leases, ann, { field, request } as RaftCommand);
+  return checkPermissions(auth, leases, ann, { field, request } as RaftCommand);
 }
 
-test("GHSA-xg4h-6gfc-h4m8: the right to read one key is none to watch all keys from it on", () => {
-  const rights = new RightsCheck(auth, leases, ann);
-  assert.equal(rights.watch({ key: keyString(utf8Bytes("a")), end: "" }), undefined);
-  assert.equal(rights.watch({ key: keyString(utf8Bytes("a")), end: NO_END }), ERRORS.permissionDenied);
+test("GHSA-xg4h-6gfc-h4m8: the permission to read one key does not allow a user to watch all keys from it on", () => {
+  const permissions = new PermissionCheck(auth, leases, ann);
+  assert.equal(permissions.watch({ key: keyString(utf8Bytes("a")), end: "" }), undefined);
+  assert.equal(permissions.watch({ key: keyString(utf8Bytes("a")), end: NO_END }), ERRORS.permissionDenied);
 });
 
 test("3.5.28: a compaction is an administrator's", () => {
-  const need = neededRights(RaftRequestField.compaction).beforeProposing;
-  assert.equal(refusalOf(auth, ann, need), ERRORS.permissionDenied);
+  const need = requiredPermissions(RaftRequestField.compaction).beforeProposing;
+  assert.equal(rejectionOf(auth, ann, need), ERRORS.permissionDenied);
 });
 
 test("older: a lease's keys are shown to those who may read them, and end by those who may write them", () => {
-  const rights = new RightsCheck(auth, leases, ann);
-  assert.equal(rights.timeToLive({ id: LEASE, keys: true }), ERRORS.permissionDenied);
-  assert.equal(rights.timeToLive({ id: LEASE, keys: false }), undefined);
-  assert.equal(rights.showKeys([utf8Bytes("a")]), undefined);
-  assert.equal(rights.showKeys([utf8Bytes("a"), utf8Bytes("unheard of")]), ERRORS.permissionDenied);
-  assert.equal(rights.endOfLease(LEASE), ERRORS.permissionDenied);
+  const permissions = new PermissionCheck(auth, leases, ann);
+  assert.equal(permissions.timeToLive({ id: LEASE, keys: true }), ERRORS.permissionDenied);
+  assert.equal(permissions.timeToLive({ id: LEASE, keys: false }), undefined);
+  assert.equal(permissions.showKeys([utf8Bytes("a")]), undefined);
+  assert.equal(permissions.showKeys([utf8Bytes("a"), utf8Bytes("unheard of")]), ERRORS.permissionDenied);
+  assert.equal(permissions.endOfLease(LEASE), ERRORS.permissionDenied);
   assert.equal(apply(RaftRequestField.leaseRevoke, { id: LEASE }), ERRORS.permissionDenied);
 });
 
@@ -84,7 +95,7 @@ test("a txn checks the keys of each lease once", (t) => {
     value: createPutRequest({ key: utf8Bytes("a"), lease }),
   }));
   assert.equal(
-    new RightsCheck(auth, { keysOf }, ann).txn(createTxnRequest({ success })),
+    new PermissionCheck(auth, { keysOf }, ann).txn(createTxnRequest({ success })),
     ERRORS.permissionDenied,
   );
   assert.equal(keysOf.mock.callCount(), 3);

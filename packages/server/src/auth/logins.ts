@@ -27,10 +27,10 @@ export interface LoginPorts {
 }
 
 /**
- * `after`: the token may be valid, but this member can only tell once it has applied the entry at
+ * `after`: the token may be valid, but this member can only decide once it has applied the entry at
  * this index.
  */
-export type LoginOutcome = Identity | { readonly after: number } | undefined;
+export type LoginResult = Identity | { readonly after: number } | undefined;
 
 const DEFAULT_TTL_SECONDS = 300;
 
@@ -52,7 +52,7 @@ export const TOKENS_AWAITED: Limit = {
   value: 10_000,
   unit: "requests",
   reason: "a token can be made up that names an entry far in the future",
-  whenFull: "the one with the furthest entry is refused with `etcdserver: invalid auth token`",
+  whenFull: "the one with the furthest entry is rejected with `etcdserver: invalid auth token`",
 };
 
 export const SIGNED_TOKENS_REMEMBERED: Limit = {
@@ -116,7 +116,7 @@ export class Logins implements AuthListener {
   }
 
   /** Returns the user of a token, or undefined if it is not valid. */
-  find(token: string, appliedIndex: number, authRevision: number, nowMs: number): LoginOutcome {
+  find(token: string, appliedIndex: number, authRevision: number, nowMs: number): LoginResult {
     if (token.length > TOKEN_BYTES.value) return undefined;
     if (this.kind.kind === "jwt") return this.findSigned(this.kind.tokens, token);
     const index = indexOfToken(token);

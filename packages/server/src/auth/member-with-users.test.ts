@@ -2,7 +2,23 @@ import assert from "node:assert/strict";
 import { beforeEach, test } from "node:test";
 import { utf8Bytes } from "@etcd-ts/base";
 import type { StreamCall, UnaryCall } from "@etcd-ts/grpc";
-import { createAuthUserAddRequest, createCompactionRequest, createDeleteRangeRequest, createPermission, createPutRequest, createRangeRequest, decodeLeaseKeepAliveResponse, ERRORS, encodeLeaseKeepAliveRequest, PermissionType, type RaftBodies, type RaftCommand, type RaftField, RaftRequestField, type Status } from "@etcd-ts/proto";
+import {
+  createAuthUserAddRequest,
+  createCompactionRequest,
+  createDeleteRangeRequest,
+  createPermission,
+  createPutRequest,
+  createRangeRequest,
+  decodeLeaseKeepAliveResponse,
+  ERRORS,
+  encodeLeaseKeepAliveRequest,
+  PermissionType,
+  type RaftBodies,
+  type RaftCommand,
+  type RaftField,
+  RaftRequestField,
+  type Status,
+} from "@etcd-ts/proto";
 import type { LocalClient } from "../concurrency/local-client.ts";
 import type { Operation } from "../concurrency/procedure.ts";
 import { identify, proposeFor } from "../rpc/authorization.ts";
@@ -57,21 +73,21 @@ function logIn(name: string): string {
 }
 
 /** Returns the outcome of a call: "done", or the text of the error. */
-function ask(token: string | undefined, operation: (client: LocalClient) => Operation<unknown>): string {
+function invoke(token: string | undefined, operation: (client: LocalClient) => Operation<unknown>): string {
   const client = clientOf(lone.member, token === undefined ? {} : { token });
-  let answer = "none";
+  let response = "none";
   operation(client)((outcome) => {
-    answer = outcome.ok ? "done" : outcome.error.message;
+    response = outcome.ok ? "done" : outcome.error.message;
   });
   lone.settle();
-  return answer;
+  return response;
 }
 
 /** Returns the outcome of an entry in the log, whoever has checked it before. */
 function proposeAs<F extends RaftField>(proposer: Identity, field: F, request: RaftBodies[F]): string {
-  let answer = "none";
+  let response = "none";
   const end = (text: string) => {
-    answer = text;
+    response = text;
   };
   const call = {
     responseBytesMax: 1e9,
@@ -82,15 +98,15 @@ function proposeAs<F extends RaftField>(proposer: Identity, field: F, request: R
     new UnaryProposal(call as unknown as UnaryCall, { field, request } as RaftCommand, proposer),
   );
   lone.settle();
-  return answer;
+  return response;
 }
 
 function read(token: string | undefined, key: Uint8Array): string {
-  return ask(token, (client) => client.range(createRangeRequest({ key })));
+  return invoke(token, (client) => client.range(createRangeRequest({ key })));
 }
 
 function remove(token: string | undefined, key: Uint8Array): string {
-  return ask(token, (client) => client.deleteRange(createDeleteRangeRequest({ key })));
+  return invoke(token, (client) => client.deleteRange(createDeleteRangeRequest({ key })));
 }
 
 test("a user reads and writes what a role allows, and nothing else", () => {
@@ -101,7 +117,7 @@ test("a user reads and writes what a role allows, and nothing else", () => {
   assert.equal(remove(token, OTHER), ERRORS.permissionDenied.message);
 });
 
-test("calls without a token, or with a bad one, are refused", () => {
+test("calls without a token, or with a bad one, are rejected", () => {
   assert.equal(read(undefined, KEY), ERRORS.userEmpty.message);
   assert.equal(remove(undefined, KEY), ERRORS.userEmpty.message);
   for (const token of ["", "nonsense", "abcdefghijklmnop.1"]) {
@@ -110,16 +126,16 @@ test("calls without a token, or with a bad one, are refused", () => {
   }
 });
 
-test("no member refuses at apply what members of 3.7.1 check only before proposing", () => {
-  const refusals: string[] = [];
-  const fail = (_code: number, text: string) => refusals.push(text);
+test("no member rejects at apply what members of 3.7.1 check only before proposing", () => {
+  const rejections: string[] = [];
+  const fail = (_code: number, text: string) => rejections.push(text);
   const compact = (token: string) => {
     const call = { ...callerWith({ token }), fail } as unknown as UnaryCall;
     proposeFor(lone.member, call, { field: RaftRequestField.compaction, request: COMPACTION });
     lone.settle();
   };
   compact(logIn("ann"));
-  assert.deepEqual(refusals, [ERRORS.permissionDenied.message]);
+  assert.deepEqual(rejections, [ERRORS.permissionDenied.message]);
   lone.grant(8n, 600);
   assert.equal(proposeAs(NOBODY, RaftRequestField.compaction, COMPACTION), "done");
   assert.equal(proposeAs(NOBODY, RaftRequestField.leaseRevoke, { id: 8n }), "done");
@@ -133,73 +149,73 @@ test("an administrator's request ends a lease, though auth has changed since it 
 
 test("a token of an entry to come is waited for, as long as a request may take", () => {
   const next = lone.member.status.appliedIndex + 1;
-  const answers: string[] = [];
+  const responses: string[] = [];
   const readWith = (index: number) => {
     const client = clientOf(lone.member, { token: tokenMadeAt(index, LETTERS) });
     client.range(createRangeRequest({ key: KEY }))((outcome) =>
-      answers.push(outcome.ok ? "done" : outcome.error.message),
+      responses.push(outcome.ok ? "done" : outcome.error.message),
     );
     lone.settle();
   };
   readWith(next);
-  assert.deepEqual(answers, []);
+  assert.deepEqual(responses, []);
   logIn("ann");
   lone.settle();
-  assert.deepEqual(answers, ["done"]);
+  assert.deepEqual(responses, ["done"]);
   readWith(99_999_999_999);
   lone.pass(lone.member.requestTimeoutMs + 100);
-  assert.deepEqual(answers, ["done", ERRORS.invalidAuthToken.message]);
+  assert.deepEqual(responses, ["done", ERRORS.invalidAuthToken.message]);
 });
 
-test("a stream of renewals whose token comes late is answered in order before it ends", () => {
+test("a stream of renewals whose token comes late is completed in order before it ends", () => {
   for (const id of [8n, 9n]) lone.grant(id, 600);
-  const heard: unknown[] = [];
+  const received: unknown[] = [];
   const call = {
     ...callerWith({ token: tokenMadeAt(lone.member.status.appliedIndex + 1, LETTERS) }),
     pause() {},
     resume() {},
-    end: () => heard.push("end"),
+    end: () => received.push("end"),
     sendInto(size: number, write: (message: unknown, target: Buffer, at: number) => void, message: unknown) {
       const bytes = Buffer.alloc(size);
       write(message, bytes, 0);
-      return heard.push(decodeLeaseKeepAliveResponse(bytes).id);
+      return received.push(decodeLeaseKeepAliveResponse(bytes).id);
     },
   } as unknown as StreamCall;
   const stream = new KeepAliveCall(lone.member, call);
   for (const id of [8n, 9n]) stream.onMessage(Buffer.from(encodeLeaseKeepAliveRequest({ id })));
   stream.onHalfClose();
   lone.settle();
-  assert.deepEqual(heard, []);
+  assert.deepEqual(received, []);
   logIn("ann");
   lone.settle();
-  assert.deepEqual(heard, [8n, 9n, "end"]);
+  assert.deepEqual(received, [8n, 9n, "end"]);
 });
 
 test("a range that waited for a slow client is forgotten when it has ended", () => {
-  const heard: string[] = [];
+  const received: string[] = [];
   const call = {
     ...callerWith({ token: logIn("root") }),
-    sendInto: () => heard.push("chunk") > 1,
-    end: () => heard.push("end"),
+    sendInto: () => received.push("chunk") > 1,
+    end: () => received.push("end"),
   } as unknown as StreamCall;
   for (let i = 0; i < 20; i++) done(RaftRequestField.put, createPutRequest({ key: utf8Bytes(`x${i}`) }));
   const request = createRangeRequest({ key: utf8Bytes("x"), rangeEnd: utf8Bytes("y") });
   const read = new RangeStreamRead(call, lone.member, request);
   read.begin();
   lone.settle();
-  assert.deepEqual(heard, ["chunk"]);
+  assert.deepEqual(received, ["chunk"]);
   read.onDrain();
   lone.settle();
   lone.member.stop();
-  assert.deepEqual(heard, ["chunk", "chunk", "end"]);
+  assert.deepEqual(received, ["chunk", "chunk", "end"]);
 });
 
 test("a call that ended while it waited for its token is not made", () => {
   const token = tokenMadeAt(lone.member.status.appliedIndex + 1, LETTERS);
   const call = { ...callerWith({ token }), finished: false };
   const made: string[] = [];
-  const onRefused = ({ message }: Status) => made.push(message);
-  identify(lone.member, call, ({ user }) => made.push(user), onRefused);
+  const onRejected = ({ message }: Status) => made.push(message);
+  identify(lone.member, call, ({ user }) => made.push(user), onRejected);
   call.finished = true;
   logIn("ann");
   lone.settle();
@@ -225,7 +241,7 @@ test("names are as long as a key of the database may be, and no longer", () => {
   }
 });
 
-test("a watch goes on after its user's right has ended, and no other one begins", () => {
+test("a watch continues after its user's permission has ended, and no other one begins", () => {
   const client = clientOf(lone.member, { token: logIn("ann") });
   const watch = () => client.watch({ key: KEY });
   const open = watch();
@@ -236,13 +252,13 @@ test("a watch goes on after its user's right has ended, and no other one begins"
   change(RaftRequestField.authRoleRevokePermission, right);
   change(RaftRequestField.put, createPutRequest({ key: KEY }));
   lone.settle();
-  const heard: string[] = [];
+  const received: string[] = [];
   for (const one of [open, watch()])
-    one.next()((outcome) => heard.push(outcome.ok ? "an event" : outcome.error.message));
-  assert.deepEqual(heard, ["an event", ERRORS.permissionDenied.message]);
+    one.next()((outcome) => received.push(outcome.ok ? "an event" : outcome.error.message));
+  assert.deepEqual(received, ["an event", ERRORS.permissionDenied.message]);
 });
 
-test("a hashed password that is no base64 is refused, and the old one stays", () => {
+test("a hashed password that is no base64 is rejected, and the old one stays", () => {
   const change = (hashedPassword: string) =>
     proposeAs(
       { user: "root", authRevision: lone.member.auth.revision },

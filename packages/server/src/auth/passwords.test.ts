@@ -4,24 +4,24 @@ import { PASSWORDS_OF_A_USER, PASSWORDS_WAITING, Passwords } from "./passwords.t
 
 /** Password work that finishes when the test says so. */
 class HeldWork {
-  readonly answers: (() => void)[] = [];
+  readonly responses: (() => void)[] = [];
   hasThread = true;
 
   check(password: string, storedHash: string, then: (isRight: boolean | undefined) => void): void {
-    this.answers.push(() => then(this.hasThread ? storedHash === `hash of ${password}` : undefined));
+    this.responses.push(() => then(this.hasThread ? storedHash === `hash of ${password}` : undefined));
   }
 
   hash(password: string, then: (hash: string | undefined) => void): void {
-    this.answers.push(() => then(this.hasThread ? `hash of ${password}` : undefined));
+    this.responses.push(() => then(this.hasThread ? `hash of ${password}` : undefined));
   }
 
-  answerAll(): void {
-    for (const answer of this.answers.splice(0)) answer();
+  respondToAll(): void {
+    for (const response of this.responses.splice(0)) response();
   }
 }
 
-function asker<Answer>(onAnswer: (answer: Answer | undefined) => void, isGone = () => false) {
-  return { onAnswer, isGone };
+function caller<Result>(onResponse: (response: Result | undefined) => void, isGone = () => false) {
+  return { onResponse, isGone };
 }
 
 function newPasswords() {
@@ -37,7 +37,7 @@ function loginsOfAnn() {
       "ann",
       password,
       storedHash,
-      asker((isCorrect) => results.push(isCorrect)),
+      caller((isCorrect) => results.push(isCorrect)),
     );
   return { work, results, login };
 }
@@ -45,10 +45,10 @@ function loginsOfAnn() {
 test("a correct password is forgotten once the queue has drained", () => {
   const { work, results, login } = loginsOfAnn();
   login("x");
-  work.answerAll();
+  work.respondToAll();
   login("x");
   assert.deepEqual(results, [true]);
-  work.answerAll();
+  work.respondToAll();
   assert.deepEqual(results, [true, true]);
 });
 
@@ -58,7 +58,7 @@ test("a correct guess neither enters a full queue nor overtakes wrong ones", () 
   while (login("y"));
   assert.equal(login("x"), false);
   for (const expected of [[true], [true, false], [true, false, false, true]]) {
-    work.answerAll();
+    work.respondToAll();
     assert.deepEqual(results, expected);
   }
 });
@@ -70,10 +70,10 @@ test("a wrong credential is checked each time", () => {
       "ann",
       "y",
       "hash of x",
-      asker(() => {}),
+      caller(() => {}),
     );
-    assert.equal(work.answers.length, 1);
-    work.answerAll();
+    assert.equal(work.responses.length, 1);
+    work.respondToAll();
   }
 });
 
@@ -81,27 +81,27 @@ test("a password that is changed during a burst is checked against the new hash"
   const { work, results, login } = loginsOfAnn();
   login("x");
   login("x", "hash of z");
-  for (const _ of [1, 2]) work.answerAll();
+  for (const _ of [1, 2]) work.respondToAll();
   assert.deepEqual(results, [true, false]);
 });
 
 test("clients that log in with the same credential at the same time share one check", () => {
   const { work, passwords } = newPasswords();
-  const answers: (string | undefined)[] = [];
+  const responses: (string | undefined)[] = [];
   const login = (name: string, password: string) =>
     passwords.check(
       "ann",
       password,
       "hash of x",
-      asker((isRight) => answers.push(`${name} ${isRight}`)),
+      caller((isRight) => responses.push(`${name} ${isRight}`)),
     );
   login("first", "x");
   login("second", "x");
   login("third", "y");
-  assert.equal(work.answers.length, 1, "the thread gets one task at a time");
-  work.answerAll();
-  work.answerAll();
-  assert.deepEqual(answers, ["first true", "second true", "third false"]);
+  assert.equal(work.responses.length, 1, "the thread gets one task at a time");
+  work.respondToAll();
+  work.respondToAll();
+  assert.deepEqual(responses, ["first true", "second true", "third false"]);
 });
 
 test("a password is not looked at when its client is gone", () => {
@@ -111,19 +111,19 @@ test("a password is not looked at when its client is gone", () => {
   const hash = (i: number) =>
     passwords.hash(
       `${i}`,
-      asker(
+      caller(
         (text) => hashed.push(text),
         () => gone.has(i),
       ),
     );
   for (const i of [1, 2, 3]) hash(i);
   gone.add(2);
-  for (const _ of [1, 2]) work.answerAll();
+  for (const _ of [1, 2]) work.respondToAll();
   assert.deepEqual(hashed, ["hash of 1", "hash of 3"]);
-  assert.equal(work.answers.length, 0);
+  assert.equal(work.responses.length, 0);
 });
 
-test("beyond the bound a login is refused, and taken again when others are done or gone", () => {
+test("beyond the bound a login is rejected, and taken again when others are done or gone", () => {
   const { work, passwords } = newPasswords();
   const gone = new Set<number>();
   const login = (i: number) =>
@@ -131,7 +131,7 @@ test("beyond the bound a login is refused, and taken again when others are done 
       `user ${i}`,
       `${i}`,
       "hash of x",
-      asker(
+      caller(
         () => {},
         () => gone.has(i),
       ),
@@ -142,42 +142,42 @@ test("beyond the bound a login is refused, and taken again when others are done 
   gone.add(7);
   assert.equal(login(-1), true);
   assert.equal(login(-2), false);
-  work.answerAll();
+  work.respondToAll();
   assert.equal(login(-2), true);
 });
 
 test("while somebody guesses a user's password, others log in", () => {
   const { work, passwords } = newPasswords();
-  const answers: (string | undefined)[] = [];
+  const responses: (string | undefined)[] = [];
   const login = (user: string, password: string) =>
     passwords.check(
       user,
       password,
       "hash of x",
-      asker((isRight) => answers.push(`${user} ${isRight}`)),
+      caller((isRight) => responses.push(`${user} ${isRight}`)),
     );
   for (let i = 0; i <= PASSWORDS_OF_A_USER.value; i++) assert.equal(login("root", `${i}`), true);
   assert.equal(login("root", "one more"), false);
   assert.equal(login("ann", "x"), true);
-  for (let i = 0; i < 3; i++) work.answerAll();
-  assert.deepEqual(answers, ["root false", "root false", "ann true"]);
+  for (let i = 0; i < 3; i++) work.respondToAll();
+  assert.deepEqual(responses, ["root false", "root false", "ann true"]);
 });
 
-test("while the system has no thread, each caller is told, and later ones are served", () => {
+test("while the system has no thread, each caller is notified, and later ones are served", () => {
   const { work, passwords } = newPasswords();
-  const answers: (boolean | undefined)[] = [];
+  const responses: (boolean | undefined)[] = [];
   const login = () =>
     passwords.check(
       "ann",
       "x",
       "hash of x",
-      asker((isRight) => answers.push(isRight)),
+      caller((isRight) => responses.push(isRight)),
     );
   work.hasThread = false;
   for (const _ of [1, 2]) login();
-  for (const _ of [1, 2]) work.answerAll();
+  for (const _ of [1, 2]) work.respondToAll();
   work.hasThread = true;
   login();
-  work.answerAll();
-  assert.deepEqual(answers, [undefined, undefined, true]);
+  work.respondToAll();
+  assert.deepEqual(responses, [undefined, undefined, true]);
 });

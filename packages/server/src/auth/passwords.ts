@@ -19,7 +19,7 @@ export const PASSWORDS_WAITING: Limit = {
   value: 2000,
   unit: "requests",
   reason: "each costs about a tenth of a second of CPU, so a storm of logins would queue for hours",
-  whenFull: "the login is refused with `etcdserver: too many requests`",
+  whenFull: "the login is rejected with `etcdserver: too many requests`",
 };
 
 export const PASSWORDS_OF_A_USER: Limit = {
@@ -37,8 +37,8 @@ const NEW_PASSWORDS = "";
 const PASSWORD_CHARACTERS_READ = 72;
 
 /**
- * Runs one task at a time, on another thread. Each answer arrives in a later turn. It is undefined
- * if the system has no thread for the task.
+ * Runs one task at a time, on another thread. Each response arrives in a later turn. It is
+ * undefined if the system has no thread for the task.
  */
 export interface PasswordWork {
   check(password: string, storedHash: string, then: (isRight: boolean | undefined) => void): void;
@@ -46,10 +46,10 @@ export interface PasswordWork {
   hash(password: string, then: (hash: string | undefined) => void): void;
 }
 
-/** A caller that waits for an answer. */
-export interface PasswordAsker<Answer> {
-  /** The answer is undefined if the system has no thread for the work. */
-  readonly onAnswer: (answer: Answer | undefined) => void;
+/** A caller that waits for a response. */
+export interface PasswordCaller<Result> {
+  /** The response is undefined if the system has no thread for the work. */
+  readonly onResponse: (response: Result | undefined) => void;
   /** Whether the caller has given up. */
   readonly isGone: () => boolean;
 }
@@ -77,17 +77,17 @@ export class Passwords {
     user: string,
     password: string,
     storedHash: string,
-    { isGone, onAnswer }: PasswordAsker<boolean>,
+    { isGone, onResponse }: PasswordCaller<boolean>,
   ): boolean {
     const significant = password.slice(0, PASSWORD_CHARACTERS_READ);
     const run = () => {
       const digest = createHash("sha256")
         .update(JSON.stringify([storedHash, significant]))
         .digest("base64");
-      if (this.verified.get(user) === digest) return onAnswer(true);
+      if (this.verified.get(user) === digest) return onResponse(true);
       const onChecked = this.occupyThread((isCorrect: boolean | undefined) => {
         if (isCorrect) this.verified.set(user, digest);
-        onAnswer(isCorrect);
+        onResponse(isCorrect);
       });
       this.work.check(significant, storedHash, onChecked);
     };
@@ -95,10 +95,10 @@ export class Passwords {
   }
 
   /** Returns false, and never calls back, if the queue is full. */
-  hash(password: string, { isGone, onAnswer }: PasswordAsker<string>): boolean {
+  hash(password: string, { isGone, onResponse }: PasswordCaller<string>): boolean {
     return this.enqueue(NEW_PASSWORDS, {
       isGone,
-      run: () => this.work.hash(password, this.occupyThread(onAnswer)),
+      run: () => this.work.hash(password, this.occupyThread(onResponse)),
     });
   }
 

@@ -1,23 +1,35 @@
 /**
- * Checks the rights that a request needs while auth is on (`api-semantics.md` 17).
- * `required-permissions.ts` has the table of who is asked for what, and when.
+ * Checks the permissions that a request needs while auth is on (`api-semantics.md` 17).
+ * `required-permissions.ts` has the table of which permissions are checked, and when.
  *
- * A txn needs the rights for both of its branches, whichever one runs. Otherwise its answer would
- * tell a user the result of a comparison.
+ * A txn needs the permissions for both of its branches, whichever one runs. Otherwise its response
+ * would tell a user the result of a comparison.
  */
 
 import { keyBytes } from "@etcd-ts/base";
-import { type Compare, type DeleteRangeRequest, ERRORS, type LeaseTimeToLiveRequest, type PutRequest, type RaftCommand, RaftRequestField, type RangeRequest, type RequestOp, type Status, type TxnRequest } from "@etcd-ts/proto";
+import {
+  type Compare,
+  type DeleteRangeRequest,
+  ERRORS,
+  type LeaseTimeToLiveRequest,
+  type PutRequest,
+  type RaftCommand,
+  RaftRequestField,
+  type RangeRequest,
+  type RequestOp,
+  type Status,
+  type TxnRequest,
+} from "@etcd-ts/proto";
 import { NO_END, ONE_KEY } from "../watch/watcher.ts";
 import type { AuthStore } from "./auth-store.ts";
 import { keyRange } from "./key-range-set.ts";
-import { type Need, neededRights } from "./required-permissions.ts";
+import { type Need, requiredPermissions } from "./required-permissions.ts";
 
 /** The caller of a request. */
 export interface Identity {
   /**
-   * Also empty for a certificate without a name. Such a caller has no rights on keys, but may do
-   * what any user may.
+   * Also empty for a certificate without a name. Such a caller has no permissions on keys, but may
+   * do what any user may.
    */
   readonly user: string;
   /** The auth revision at which the caller was authenticated; 0 if the caller was not. */
@@ -36,23 +48,23 @@ export interface LeaseKeys {
 }
 
 /** The error if `identity` is not who is needed, or undefined. */
-export function refusalOf(auth: AuthStore, identity: Identity, need: Need): Status | undefined {
+export function rejectionOf(auth: AuthStore, identity: Identity, need: Need): Status | undefined {
   if (!auth.enabled || need === "nothing") return undefined;
-  if (need === "admin") return auth.adminRefusal(identity.user);
+  if (need === "admin") return auth.adminError(identity.user);
   return isSomebody(identity) ? undefined : ERRORS.userEmpty;
 }
 
-/** The error with which all members refuse the request when they apply it, or undefined. */
-export function requestRefusal(
+/** The error with which all members reject the request when they apply it, or undefined. */
+export function checkPermissions(
   auth: AuthStore,
   leases: LeaseKeys,
   identity: Identity,
   { field, request }: RaftCommand,
 ): Status | undefined {
-  const { atApply } = neededRights(field);
+  const { atApply } = requiredPermissions(field);
   if (!auth.enabled || atApply === "nothing") return undefined;
-  if (atApply === "admin") return auth.adminRefusal(identity.user);
-  const check = new RightsCheck(auth, leases, identity);
+  if (atApply === "admin") return auth.adminError(identity.user);
+  const check = new PermissionCheck(auth, leases, identity);
   switch (field) {
     case RaftRequestField.range:
       return check.range(request);
@@ -70,7 +82,7 @@ export function requestRefusal(
 }
 
 /** Checks one request against the current state. An instance must not be reused for another. */
-export class RightsCheck {
+export class PermissionCheck {
   private readonly auth: AuthStore;
   private readonly leaseKeeper: LeaseKeys;
   private readonly identity: Identity;
@@ -90,7 +102,7 @@ export class RightsCheck {
   /** Takes the range in the form that watches use. */
   watch({ key, end }: { readonly key: string; readonly end: string }): Status | undefined {
     const hi = end === ONE_KEY ? `${key}\0` : end === NO_END ? undefined : end;
-    return this.auth.readRefusal(this.identity.user, this.identity.authRevision, { lo: key, hi });
+    return this.auth.readError(this.identity.user, this.identity.authRevision, { lo: key, hi });
   }
 
   put({ key, lease, prevKv }: PutRequest): Status | undefined {
@@ -108,30 +120,28 @@ export class RightsCheck {
   /** Nested txns are checked in the same way. The API layer limits their depth. */
   txn({ compare, success, failure }: TxnRequest): Status | undefined {
     return (
-      firstRefusal(compare, (one: Compare) => this.read(one.key, one.rangeEnd)) ??
-      firstRefusal(success, (op) => this.operation(op)) ??
-      firstRefusal(failure, (op) => this.operation(op))
+      firstError(compare, (one: Compare) => this.read(one.key, one.rangeEnd)) ??
+      firstError(success, (op) => this.operation(op)) ??
+      firstError(failure, (op) => this.operation(op))
     );
   }
 
   /**
-   * A put with a lease affects how long the lease's other keys live, so it needs rights on them
-   * too. An administrator has them even if auth has changed since the request was proposed, as the
-   * leader's own request to end a lease.
+   * A put with a lease affects how long the lease's other keys live, so it needs permissions on
+   * them too. An administrator has them even if auth has changed since the request was proposed, as
+   * the leader's own request to end a lease.
    */
   leaseKeys(id: bigint): Status | undefined {
-    if (this.auth.adminRefusal(this.identity.user) === undefined) return undefined;
+    if (this.auth.adminError(this.identity.user) === undefined) return undefined;
     if (this.write(EVERYTHING, EVERYTHING) === undefined) return undefined;
     this.permittedLeases ??= new Set();
     if (this.permittedLeases.has(id)) return undefined;
-    const denied = firstRefusal(this.leaseKeeper.keysOf(id), (key) =>
-      this.write(keyBytes(key), JUST_THE_KEY),
-    );
+    const denied = firstError(this.leaseKeeper.keysOf(id), (key) => this.write(keyBytes(key), JUST_THE_KEY));
     if (denied === undefined) this.permittedLeases.add(id);
     return denied;
   }
 
-  /** Renewing a lease needs the same rights as ending it. */
+  /** Renewing a lease needs the same permissions as ending it. */
   endOfLease(id: bigint): Status | undefined {
     return this.anyUser() ?? this.leaseKeys(id);
   }
@@ -140,11 +150,11 @@ export class RightsCheck {
     return this.anyUser() ?? (keys ? this.readKeys(id) : undefined);
   }
 
-  /** A list of leases reveals their keys, so it needs the right to read all of them. */
+  /** A list of leases reveals their keys, so it needs the permission to read all of them. */
   leases(ids: readonly bigint[]): Status | undefined {
-    const refused = this.anyUser();
-    if (refused !== undefined || this.read(EVERYTHING, EVERYTHING) === undefined) return refused;
-    return firstRefusal(ids, (id) => this.readKeys(id));
+    const rejected = this.anyUser();
+    if (rejected !== undefined || this.read(EVERYTHING, EVERYTHING) === undefined) return rejected;
+    return firstError(ids, (id) => this.readKeys(id));
   }
 
   private anyUser(): Status | undefined {
@@ -153,13 +163,13 @@ export class RightsCheck {
 
   private readKeys(id: bigint): Status | undefined {
     if (this.read(EVERYTHING, EVERYTHING) === undefined) return undefined;
-    return firstRefusal(this.leaseKeeper.keysOf(id), (key) => this.read(keyBytes(key), JUST_THE_KEY));
+    return firstError(this.leaseKeeper.keysOf(id), (key) => this.read(keyBytes(key), JUST_THE_KEY));
   }
 
-  /** For keys of a lease as the leader tells them. This member may not know all of them yet. */
+  /** For keys of a lease as the leader reports them. This member may not know all of them yet. */
   showKeys(keys: readonly Uint8Array[]): Status | undefined {
     if (this.read(EVERYTHING, EVERYTHING) === undefined) return undefined;
-    return firstRefusal(keys, (key) => this.read(key, JUST_THE_KEY));
+    return firstError(keys, (key) => this.read(key, JUST_THE_KEY));
   }
 
   private operation(op: RequestOp): Status | undefined {
@@ -178,25 +188,25 @@ export class RightsCheck {
   }
 
   private read(key: Uint8Array, rangeEnd: Uint8Array): Status | undefined {
-    return this.auth.readRefusal(this.identity.user, this.identity.authRevision, keyRange(key, rangeEnd));
+    return this.auth.readError(this.identity.user, this.identity.authRevision, keyRange(key, rangeEnd));
   }
 
   private write(key: Uint8Array, rangeEnd: Uint8Array): Status | undefined {
-    return this.auth.writeRefusal(this.identity.user, this.identity.authRevision, keyRange(key, rangeEnd));
+    return this.auth.writeError(this.identity.user, this.identity.authRevision, keyRange(key, rangeEnd));
   }
 }
 
 const JUST_THE_KEY = new Uint8Array(0);
 /**
- * As key and as range end, this means all keys. A user with rights on all keys needs no check of
- * each key of a lease.
+ * As key and as range end, this means all keys. A user with permissions on all keys needs no check
+ * of each key of a lease.
  */
 const EVERYTHING = Uint8Array.of(0);
 
-function firstRefusal<T>(items: Iterable<T>, check: (item: T) => Status | undefined): Status | undefined {
+function firstError<T>(items: Iterable<T>, check: (item: T) => Status | undefined): Status | undefined {
   for (const item of items) {
-    const refused = check(item);
-    if (refused !== undefined) return refused;
+    const rejected = check(item);
+    if (rejected !== undefined) return rejected;
   }
   return undefined;
 }

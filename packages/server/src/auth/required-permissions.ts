@@ -1,10 +1,10 @@
 /**
  * Who may make a request while auth is on, and when that is checked (`api-semantics.md` 17).
  *
- * Before proposing, only the member that was asked checks the caller. At apply, every member checks
- * the proposer, and their data part if one refuses what another accepts. Some of them may be
- * members of 3.7.1, so both columns are as there: a check that it makes only before proposing must
- * not be made at apply.
+ * Before proposing, only the member that received the request checks the caller. At apply, every
+ * member checks the proposer, and their data diverge if one rejects what another accepts. Some of
+ * them may be members of 3.7.1, so both columns are as there: a check that it makes only before
+ * proposing must not be made at apply.
  */
 
 import { RaftRequestField as Field, type RaftField } from "@etcd-ts/proto";
@@ -12,19 +12,19 @@ import { RaftRequestField as Field, type RaftField } from "@etcd-ts/proto";
 /** Any user, or only users with the role root. */
 export type Need = "nothing" | "user" | "admin";
 
-/** `keys`: the rights on the keys that the request reads or writes. */
+/** `keys`: the permissions on the keys that the request reads or writes. */
 type NeedAtApply = "nothing" | "keys" | "admin";
 
-interface NeededRights {
+interface RequiredPermissions {
   readonly beforeProposing: Need;
   readonly atApply: NeedAtApply;
 }
 
 /** For requests that the members propose themselves, or that are open to everybody. */
-const NOTHING: NeededRights = { beforeProposing: "nothing", atApply: "nothing" };
+const NOTHING: RequiredPermissions = { beforeProposing: "nothing", atApply: "nothing" };
 
 /** Exhaustive, so that a new kind of request cannot be left unprotected by omission. */
-const TABLE: Readonly<Record<RaftField, NeededRights>> = {
+const TABLE: Readonly<Record<RaftField, RequiredPermissions>> = {
   [Field.range]: { beforeProposing: "nothing", atApply: "keys" },
   [Field.put]: { beforeProposing: "nothing", atApply: "keys" },
   [Field.deleteRange]: { beforeProposing: "nothing", atApply: "keys" },
@@ -57,7 +57,7 @@ const TABLE: Readonly<Record<RaftField, NeededRights>> = {
   [Field.downgradeVersionTest]: NOTHING,
 };
 
-export function neededRights(field: RaftField): NeededRights {
+export function requiredPermissions(field: RaftField): RequiredPermissions {
   // An entry of a newer release can have another field. Applying it stops the member.
   return TABLE[field] ?? NOTHING;
 }

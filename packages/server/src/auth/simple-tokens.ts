@@ -4,7 +4,7 @@
  *     token = 16 random letters "." index of the log entry before the one that made it
  *
  * The entry contains the letters, so every member knows the token once it has applied the entry.
- * Each use of a token extends its life, on this member only. Tokens are only kept in memory.
+ * Each use of a token extends its lifetime, on this member only. Tokens are only kept in memory.
  *
  * Not responsible for: waiting until the entry is applied (see {@link indexOfToken}).
  */
@@ -24,7 +24,7 @@ const LETTER_COUNT = 16;
 const SHAPE = /^[^.]*\.(\d{1,15})$/;
 
 /**
- * A use extends a token's life only if it gains this share of it. To move a token in the map at
+ * A use extends a token's lifetime only if it gains this share of it. To move a token in the map at
  * each use would be slow: the map keeps a hole for each move of the same token, and searches them.
  */
 const GAIN_MIN = 0.01;

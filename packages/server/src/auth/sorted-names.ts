@@ -1,6 +1,6 @@
 /**
- * The names of users or roles in the order of their bytes, kept sorted, because a client can ask
- * for long lists again and again.
+ * The names of users or roles in the order of their bytes, kept sorted, because a client can
+ * request long lists repeatedly.
  */
 
 import { compareBytes, firstIndex, utf8Bytes } from "@etcd-ts/base";

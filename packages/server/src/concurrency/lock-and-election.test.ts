@@ -241,8 +241,8 @@ describe("an election", () => {
   });
 
   test("has no leader while nobody stands", () => {
-    const asked = begin(currentLeader(client, createLeaderRequest({ name })));
-    assert.equal(asked.error, ERRORS.electionNoLeader.message);
+    const requested = begin(currentLeader(client, createLeaderRequest({ name })));
+    assert.equal(requested.error, ERRORS.electionNoLeader.message);
   });
 });
 

@@ -16,7 +16,7 @@ class ManualTurns implements Turns {
 }
 
 /** An operation that the test finishes. */
-class Question {
+class PendingOperation {
   settle: (outcome: Outcome<number>) => void = () => assert.fail("not begun");
   givenUp = false;
 
@@ -28,9 +28,9 @@ class Question {
   };
 }
 
-test("a procedure goes on with what it waited for, in a turn of its own", () => {
+test("a procedure continues with what it waited for, in a turn of its own", () => {
   const turns = new ManualTurns();
-  const query = new Question();
+  const query = new PendingOperation();
   const ends: Outcome<number>[] = [];
   const doubled = function* (): Procedure<number> {
     return 2 * (yield* result(query.operation));
@@ -44,7 +44,7 @@ test("a procedure goes on with what it waited for, in a turn of its own", () => 
 
 test("a rejection is thrown where it was waited for, and ends a procedure that does not catch it", () => {
   const turns = new ManualTurns();
-  const query = new Question();
+  const query = new PendingOperation();
   const ends: Outcome<string>[] = [];
   const procedure = function* (catches: boolean): Procedure<string> {
     try {
@@ -69,7 +69,7 @@ test("a rejection is thrown where it was waited for, and ends a procedure that d
 test("a cancelled procedure runs its final blocks, and takes no responses any more", () => {
   for (const settlesFirst of [true, false]) {
     const turns = new ManualTurns();
-    const query = new Question();
+    const query = new PendingOperation();
     const trace: string[] = [];
     const procedure = function* (): Procedure<void> {
       try {

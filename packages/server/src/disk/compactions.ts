@@ -1,7 +1,7 @@
 /**
- * Removes compacted records in slices, with the same pauses as the original (`api-semantics.md` 8).
+ * Removes compacted records in slices, with the same pauses as upstream (`api-semantics.md` 8).
  * The schedule is written in the same batch as the first removals, or in an earlier one, so that a
- * restart can continue after a crash. Callers of a `physical` compaction are answered when the
+ * restart can continue after a crash. Callers of a `physical` compaction get a response when the
  * removal is finished and durable.
  */
 
@@ -15,7 +15,7 @@ export interface CompactionPace {
   readonly pauseMs: number;
 }
 
-/** The original's pace. */
+/** Upstream's pace. */
 export const DEFAULT_COMPACTION_PACE: CompactionPace = { sliceRecords: 1000, pauseMs: 10 };
 
 /** Called when a removal is finished, with the time that it took. */
@@ -77,7 +77,7 @@ export class Compactions {
   /** Runs a slice if one is due. */
   run(nowMs: number): void {
     if (this.isReady && nowMs >= this.resumesAtMs) this.runSlice(nowMs);
-    this.answerFinished();
+    this.respondToFinished();
   }
 
   private runSlice(nowMs: number): void {
@@ -93,7 +93,7 @@ export class Compactions {
     this.waitsForPages = progress === "miss";
     // After a wait for pages no other pause is needed.
     if (!this.waitsForPages) this.resumesAtMs = nowMs + this.pace.pauseMs;
-    if (progress === "done") this.tellFinished(nowMs);
+    if (progress === "done") this.logFinished(nowMs);
   }
 
   /** When the next slice is due. Infinity if there is none, or if it waits for something else. */
@@ -105,13 +105,13 @@ export class Compactions {
     return this.store.compaction !== undefined && !this.waitsForPages;
   }
 
-  private tellFinished(nowMs: number): void {
+  private logFinished(nowMs: number): void {
     const tookMs = nowMs - (this.beganAtMs ?? nowMs);
     this.beganAtMs = undefined;
     if (this.store.lastCompaction !== undefined) this.onFinished(this.store.lastCompaction, tookMs);
   }
 
-  private answerFinished(): void {
+  private respondToFinished(): void {
     const { compactionsFinished } = this.store;
     if (this.waiters.length === 0 || this.waiters[0]!.finished > compactionsFinished) return;
     const due = this.waiters.filter((waiter) => waiter.finished <= compactionsFinished);

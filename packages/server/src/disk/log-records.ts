@@ -4,7 +4,6 @@ import { unreachable } from "@etcd-ts/base";
 import type { ConfState, Entry, HardState } from "@etcd-ts/proto";
 import type { WalBatch } from "@etcd-ts/storage";
 
-
 /**
  * One write to the log. Its records are written in this order; `log-synced` reports the sequence
  * number when all of them are durable. A power cut can leave any first part of them, and the member
@@ -31,7 +30,7 @@ export interface SnapshotRecord {
 }
 
 /** A `.snap` file to write. */
-export interface SnapshotOrder extends SnapshotRecord {
+export interface SnapshotCommand extends SnapshotRecord {
   /** The membership at the snapshot's index, in the format that old releases read. */
   readonly data: Uint8Array | undefined;
 }

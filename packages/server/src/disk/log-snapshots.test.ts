@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Entry } from "@etcd-ts/proto";
-import type { SnapshotOrder } from "./log-records.ts";
+import type { SnapshotCommand } from "./log-records.ts";
 import { LogSnapshots } from "./log-snapshots.ts";
 import type { Persistence } from "./persistence.ts";
 
@@ -14,7 +14,7 @@ test("a member alone makes a snapshot after many bytes, too, and one with others
   snapshots.countEntries(entries.slice(0, 1));
   assert.equal(snapshots.isDue(16, false), false);
   assert.equal(snapshots.isDue(16, true), true);
-  snapshots.begin(0, () => ({ index: 16 }) as SnapshotOrder);
+  snapshots.begin(0, () => ({ index: 16 }) as SnapshotCommand);
   assert.equal(snapshots.end(16)?.index, 16);
   assert.equal(snapshots.isDue(17, true), false);
 });

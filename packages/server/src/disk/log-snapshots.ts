@@ -7,7 +7,7 @@
  */
 
 import type { Entry } from "@etcd-ts/proto";
-import type { SnapshotOrder, SnapshotRecord } from "./log-records.ts";
+import type { SnapshotCommand, SnapshotRecord } from "./log-records.ts";
 import type { Persistence } from "./persistence.ts";
 
 /**
@@ -24,9 +24,9 @@ export class LogSnapshots {
   private readonly entriesMax: number;
   /** A snapshot at or after this index is due as soon as possible, since others wait for it. */
   private readonly indexMin: number;
-  private isUnderWay = false;
+  private isInFlight = false;
   /** The snapshot whose file is being written. */
-  private ordered: SnapshotOrder | undefined;
+  private ordered: SnapshotCommand | undefined;
   private isForced = false;
   /** Bytes of committed entries since the last snapshot began. */
   private bytes = 0;
@@ -50,7 +50,7 @@ export class LogSnapshots {
   }
 
   isDue(appliedIndex: number, isAlone: boolean): boolean {
-    if (this.isUnderWay) return false;
+    if (this.isInFlight) return false;
     const entries = appliedIndex - this.index;
     if (!this.isRecent && appliedIndex >= this.indexMin) return true;
     if (entries > this.entriesMax || (this.isForced && entries > 0)) return true;
@@ -63,15 +63,15 @@ export class LogSnapshots {
   }
 
   /**
-   * `save` is called once the database is durable up to `index`; it orders the file and returns the
-   * order. Only one snapshot may run at a time.
+   * `save` is called once the database is durable up to `index`; it requests the file and returns
+   * the order. Only one snapshot may run at a time.
    */
-  begin(index: number, save: () => SnapshotOrder): void {
-    this.isUnderWay = true;
+  begin(index: number, save: () => SnapshotCommand): void {
+    this.isInFlight = true;
     this.isForced = false;
     this.bytes = 0;
     this.persistence.whenCommitted(index, () => {
-      if (this.isUnderWay) this.ordered = save();
+      if (this.isInFlight) this.ordered = save();
     });
   }
 
@@ -83,13 +83,13 @@ export class LogSnapshots {
     const { ordered } = this;
     if (ordered?.index !== index) return undefined;
     this.ordered = undefined;
-    this.isUnderWay = false;
+    this.isInFlight = false;
     this.index = index;
     return ordered;
   }
 
   /** Called when another database replaces this one. What has not begun to be saved never does. */
   retire(): void {
-    this.isUnderWay = false;
+    this.isInFlight = false;
   }
 }

@@ -4,7 +4,7 @@ import type { Backend, CommitBatch } from "@etcd-ts/storage";
 import { Persistence } from "./persistence.ts";
 
 /** A backend that only counts: pending operations, and the indexes that are written and durable. */
-class Bench {
+class Fixture {
   pendingOperations = 0;
   consistentIndex = 0;
   committedIndex = 0;
@@ -32,43 +32,43 @@ class Bench {
 }
 
 test("batches go every 100 ms or 10,000 operations, or at once when somebody waits", () => {
-  const bench = new Bench();
-  assert.equal(bench.turn(), undefined);
-  bench.pendingOperations = 1;
-  assert.notEqual(bench.turn(), undefined);
-  bench.commit();
-  bench.nowMs += 50;
-  bench.pendingOperations = 9999;
-  assert.equal(bench.turn(), undefined);
-  bench.pendingOperations = 10_000;
-  assert.notEqual(bench.turn(), undefined);
-  bench.commit();
-  bench.consistentIndex = 7;
-  assert.equal(bench.turn(), undefined);
-  const heard: string[] = [];
-  bench.persistence.whenCommitted(7, () => heard.push("durable"));
-  assert.notEqual(bench.turn(), undefined);
-  assert.equal(heard.length, 0);
-  bench.commit();
-  assert.equal(heard.join(), "durable");
-  bench.persistence.whenCommitted(7, () => heard.push("already"));
-  assert.equal(heard.join(), "durable,already");
+  const fixture = new Fixture();
+  assert.equal(fixture.turn(), undefined);
+  fixture.pendingOperations = 1;
+  assert.notEqual(fixture.turn(), undefined);
+  fixture.commit();
+  fixture.nowMs += 50;
+  fixture.pendingOperations = 9999;
+  assert.equal(fixture.turn(), undefined);
+  fixture.pendingOperations = 10_000;
+  assert.notEqual(fixture.turn(), undefined);
+  fixture.commit();
+  fixture.consistentIndex = 7;
+  assert.equal(fixture.turn(), undefined);
+  const received: string[] = [];
+  fixture.persistence.whenCommitted(7, () => received.push("durable"));
+  assert.notEqual(fixture.turn(), undefined);
+  assert.equal(received.length, 0);
+  fixture.commit();
+  assert.equal(received.join(), "durable");
+  fixture.persistence.whenCommitted(7, () => received.push("already"));
+  assert.equal(received.join(), "durable,already");
 });
 
-test("waits for everything that was written: the batch under way, and what was written outside of entries", () => {
-  const bench = new Bench();
-  const heard: string[] = [];
-  bench.persistence.whenAllCommitted(() => heard.push("nothing"));
-  assert.equal(heard.join(), "nothing");
-  bench.pendingOperations = 3;
-  assert.notEqual(bench.turn(), undefined);
-  bench.persistence.whenAllCommitted(() => heard.push("on its way"));
-  bench.pendingOperations = 2;
-  bench.persistence.whenAllCommitted(() => heard.push("behind it"));
-  assert.equal(bench.turn(), undefined);
-  bench.commit();
-  assert.equal(heard.join(), "nothing,on its way");
-  assert.notEqual(bench.turn(), undefined);
-  bench.commit();
-  assert.equal(heard.join(), "nothing,on its way,behind it");
+test("waits for everything that was written: the batch in flight, and what was written outside of entries", () => {
+  const fixture = new Fixture();
+  const received: string[] = [];
+  fixture.persistence.whenAllCommitted(() => received.push("nothing"));
+  assert.equal(received.join(), "nothing");
+  fixture.pendingOperations = 3;
+  assert.notEqual(fixture.turn(), undefined);
+  fixture.persistence.whenAllCommitted(() => received.push("on its way"));
+  fixture.pendingOperations = 2;
+  fixture.persistence.whenAllCommitted(() => received.push("behind it"));
+  assert.equal(fixture.turn(), undefined);
+  fixture.commit();
+  assert.equal(received.join(), "nothing,on its way");
+  assert.notEqual(fixture.turn(), undefined);
+  fixture.commit();
+  assert.equal(received.join(), "nothing,on its way,behind it");
 });

@@ -13,7 +13,7 @@ export interface BatchPace {
   readonly operations: number;
 }
 
-/** The original's pace. */
+/** Upstream's pace. */
 export const DEFAULT_BATCH_PACE: BatchPace = { intervalMs: 100, operations: 10_000 };
 
 /** A caller that waits until this many batches and this index are committed. */

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Backend, PinnedRoot, SnapshotChunk } from "@etcd-ts/storage";
-import { type SnapshotJob, StorageJobs, type StorageOrder } from "./storage-jobs.ts";
+import { type SnapshotJob, type StorageCommand, StorageJobs } from "./storage-jobs.ts";
 
 /** A database of 40,960 bytes. The test decides when the next commit happens. */
-class Bench {
+class Fixture {
   nowMs = 0;
   pins = 0;
-  readonly orders: StorageOrder[] = [];
+  readonly commands: StorageCommand[] = [];
   readonly backend = { size: 40_960, pinCommitted: () => this.pin() } as unknown as Backend;
   private waiting: (() => void)[] = [];
   private readonly compacting: (() => void)[] = [];
@@ -37,8 +37,8 @@ class Bench {
     for (const then of this.compacting.splice(0)) then();
   }
 
-  takeOrders(): StorageOrder[] {
-    return this.orders.splice(0);
+  takeCommands(): StorageCommand[] {
+    return this.commands.splice(0);
   }
 
   private pin(): PinnedRoot {
@@ -49,131 +49,131 @@ class Bench {
 
 const ROOT = { file: 1, transaction: 7, root: 3, highWaterMark: 10 };
 
-class Taker {
+class Consumer {
   job: SnapshotJob | undefined;
   bytes = -1;
-  readonly pieces: SnapshotChunk[] = [];
+  readonly chunks: SnapshotChunk[] = [];
 
   onOpen(job: SnapshotJob, bytes: number): void {
     this.job = job;
     this.bytes = bytes;
   }
 
-  onPiece(piece: SnapshotChunk): void {
-    this.pieces.push(piece);
+  onChunk(chunk: SnapshotChunk): void {
+    this.chunks.push(chunk);
   }
 }
 
-const PIECE: SnapshotChunk = { bytes: new Uint8Array(8), digest: undefined };
+const CHUNK: SnapshotChunk = { bytes: new Uint8Array(8), digest: undefined };
 
 test("a hash waits for the commit, pins the root while it is computed, and lets it go", () => {
-  const bench = new Bench();
+  const fixture = new Fixture();
   const hashes: number[] = [];
-  bench.jobs.hash((hash) => hashes.push(hash));
-  assert.deepEqual(bench.takeOrders(), []);
-  bench.commit();
-  assert.deepEqual(bench.takeOrders(), [{ kind: "hash", job: 1, root: ROOT }]);
-  assert.equal(bench.pins, 1);
-  bench.jobs.onHash(1, 4711);
+  fixture.jobs.hash((hash) => hashes.push(hash));
+  assert.deepEqual(fixture.takeCommands(), []);
+  fixture.commit();
+  assert.deepEqual(fixture.takeCommands(), [{ kind: "hash", job: 1, root: ROOT }]);
+  assert.equal(fixture.pins, 1);
+  fixture.jobs.onHash(1, 4711);
   assert.deepEqual(hashes, [4711]);
-  assert.equal(bench.pins, 0);
+  assert.equal(fixture.pins, 0);
 });
 
 test("hashes that are requested during another one share the next run", () => {
-  const bench = new Bench();
+  const fixture = new Fixture();
   const hashes: number[] = [];
-  for (let i = 0; i < 100; i++) bench.jobs.hash((hash) => hashes.push(hash));
-  bench.commit();
-  bench.jobs.onHash(1, 1);
-  bench.commit();
-  assert.equal(bench.takeOrders().length, 2);
-  bench.jobs.onHash(2, 2);
+  for (let i = 0; i < 100; i++) fixture.jobs.hash((hash) => hashes.push(hash));
+  fixture.commit();
+  fixture.jobs.onHash(1, 1);
+  fixture.commit();
+  assert.equal(fixture.takeCommands().length, 2);
+  fixture.jobs.onHash(2, 2);
   assert.deepEqual(hashes, [1, ...Array(99).fill(2)]);
-  assert.equal(bench.pins, 0);
+  assert.equal(fixture.pins, 0);
 });
 
-test("a snapshot is read a piece at a time, and its root is held to its end", () => {
-  const bench = new Bench();
-  const taker = new Taker();
-  bench.jobs.openSnapshot(taker);
-  bench.commit();
-  assert.equal(taker.bytes, 40_960);
-  taker.job!.next(512);
-  assert.throws(() => taker.job!.next(512), /one piece/);
-  assert.deepEqual(bench.takeOrders(), [
+test("a snapshot is read a chunk at a time, and its root is held to its end", () => {
+  const fixture = new Fixture();
+  const consumer = new Consumer();
+  fixture.jobs.openSnapshot(consumer);
+  fixture.commit();
+  assert.equal(consumer.bytes, 40_960);
+  consumer.job!.next(512);
+  assert.throws(() => consumer.job!.next(512), /one chunk/);
+  assert.deepEqual(fixture.takeCommands(), [
     { kind: "open-snapshot", job: 1, root: ROOT },
-    { kind: "next-piece", job: 1, bytesMax: 512 },
+    { kind: "next-chunk", job: 1, bytesMax: 512 },
   ]);
-  bench.jobs.onPiece(1, PIECE);
-  assert.deepEqual(taker.pieces, [PIECE]);
-  taker.job!.end();
-  taker.job!.end();
-  assert.deepEqual(bench.takeOrders(), [{ kind: "end-snapshot", job: 1 }]);
-  assert.equal(bench.pins, 0);
+  fixture.jobs.onChunk(1, CHUNK);
+  assert.deepEqual(consumer.chunks, [CHUNK]);
+  consumer.job!.end();
+  consumer.job!.end();
+  assert.deepEqual(fixture.takeCommands(), [{ kind: "end-snapshot", job: 1 }]);
+  assert.equal(fixture.pins, 0);
 });
 
-test("a snapshot that ends before the commit never begins; a piece that comes too late is dropped", () => {
-  const bench = new Bench();
-  const early = new Taker();
-  bench.jobs.openSnapshot(early).end();
-  bench.commit();
-  assert.deepEqual(bench.takeOrders(), []);
+test("a snapshot that ends before the commit never begins; a chunk that comes too late is dropped", () => {
+  const fixture = new Fixture();
+  const early = new Consumer();
+  fixture.jobs.openSnapshot(early).end();
+  fixture.commit();
+  assert.deepEqual(fixture.takeCommands(), []);
   assert.equal(early.bytes, -1);
-  const late = new Taker();
-  bench.jobs.openSnapshot(late);
-  bench.commit();
+  const late = new Consumer();
+  fixture.jobs.openSnapshot(late);
+  fixture.commit();
   late.job!.next(512);
   late.job!.end();
-  bench.jobs.onPiece(2, PIECE);
-  assert.deepEqual(late.pieces, []);
+  fixture.jobs.onChunk(2, CHUNK);
+  assert.deepEqual(late.chunks, []);
 });
 
 test("snapshots stay open, however many there are and however slowly they are read", () => {
-  const bench = new Bench();
-  for (let i = 0; i < 20; i++) bench.jobs.openSnapshot(new Taker());
-  bench.commit();
-  bench.jobs.onTick(3_600_000);
-  assert.equal(bench.pins, 20);
+  const fixture = new Fixture();
+  for (let i = 0; i < 20; i++) fixture.jobs.openSnapshot(new Consumer());
+  fixture.commit();
+  fixture.jobs.onTick(3_600_000);
+  assert.equal(fixture.pins, 20);
 });
 
 test("a defragmentation waits for the compactions before it", () => {
-  const bench = new Bench();
-  bench.jobs.defragment(() => {});
-  bench.commit();
-  assert.deepEqual(bench.takeOrders(), []);
-  bench.finishCompactions();
-  assert.deepEqual(bench.takeOrders(), [{ kind: "defragment", job: 1 }]);
+  const fixture = new Fixture();
+  fixture.jobs.defragment(() => {});
+  fixture.commit();
+  assert.deepEqual(fixture.takeCommands(), []);
+  fixture.finishCompactions();
+  assert.deepEqual(fixture.takeCommands(), [{ kind: "defragment", job: 1 }]);
 });
 
 test("a defragmentation that is requested during another one begins after it", () => {
-  const bench = new Bench();
+  const fixture = new Fixture();
   const ends: string[] = [];
-  bench.jobs.defragment(() => ends.push("first"));
-  bench.finishCompactions();
-  assert.deepEqual(bench.takeOrders(), [{ kind: "defragment", job: 1 }]);
-  bench.jobs.defragment((failure) => ends.push(`second: ${failure}`));
-  bench.jobs.defragment((failure) => ends.push(`third: ${failure}`));
-  assert.deepEqual(bench.takeOrders(), []);
-  bench.jobs.onDefragmented(1, undefined);
+  fixture.jobs.defragment(() => ends.push("first"));
+  fixture.finishCompactions();
+  assert.deepEqual(fixture.takeCommands(), [{ kind: "defragment", job: 1 }]);
+  fixture.jobs.defragment((failure) => ends.push(`second: ${failure}`));
+  fixture.jobs.defragment((failure) => ends.push(`third: ${failure}`));
+  assert.deepEqual(fixture.takeCommands(), []);
+  fixture.jobs.onDefragmented(1, undefined);
   assert.deepEqual(ends, ["first"]);
-  bench.finishCompactions();
-  assert.deepEqual(bench.takeOrders(), [{ kind: "defragment", job: 2 }]);
-  bench.jobs.onDefragmented(2, "no room");
-  assert.deepEqual(ends, ["first", "second: no room", "third: no room"]);
+  fixture.finishCompactions();
+  assert.deepEqual(fixture.takeCommands(), [{ kind: "defragment", job: 2 }]);
+  fixture.jobs.onDefragmented(2, "no space");
+  assert.deepEqual(ends, ["first", "second: no space", "third: no space"]);
 });
 
 test("a snapshot that takes long is logged repeatedly until it ends", () => {
-  const bench = new Bench();
-  const taker = new Taker();
-  bench.jobs.openSnapshot(taker);
-  bench.commit();
-  taker.job!.next(8);
-  for (const nowMs of [29_999, 30_000, 59_999, 61_000]) bench.jobs.onTick(nowMs);
-  assert.deepEqual(bench.slow, [
+  const fixture = new Fixture();
+  const consumer = new Consumer();
+  fixture.jobs.openSnapshot(consumer);
+  fixture.commit();
+  consumer.job!.next(8);
+  for (const nowMs of [29_999, 30_000, 59_999, 61_000]) fixture.jobs.onTick(nowMs);
+  assert.deepEqual(fixture.slow, [
     { takingMs: 30_000, bytes: 40_960 },
     { takingMs: 61_000, bytes: 40_960 },
   ]);
-  taker.job!.end();
-  bench.jobs.onTick(200_000);
-  assert.equal(bench.slow.length, 2);
+  consumer.job!.end();
+  fixture.jobs.onTick(200_000);
+  assert.equal(fixture.slow.length, 2);
 });

@@ -1,12 +1,12 @@
 /**
  * Work on committed pages that would block the event loop for too long: hashes, snapshots and
  * defragmentation. Threads of the host do it. This class is the core's side: it waits for a commit,
- * pins a root, sends orders, and passes the results on.
+ * pins a root, sends commands, and passes the results on.
  *
- * A snapshot is read one piece at a time, so a slow client costs the memory of one piece. As in
+ * A snapshot is read one chunk at a time, so a slow client costs the memory of one chunk. As in
  * upstream, its pages are not reused until it ends, and a slow snapshot is logged.
  *
- * Not responsible for: the content of a piece, threads, and files.
+ * Not responsible for: the content of a chunk, threads, and files.
  */
 
 import { assert } from "@etcd-ts/base";
@@ -19,17 +19,17 @@ import type { Backend, CommittedRoot, PinnedRoot, SnapshotChunk } from "@etcd-ts
 const SLOW_SNAPSHOT_MS = 30_000;
 const SNAPSHOT_BYTES_PER_MS = 100_000;
 
-/** Orders for the host's threads. They are answered by events with the same job number. */
-export type StorageOrder =
+/** Commands for the host's threads. They are completed by events with the same job number. */
+export type StorageCommand =
   | { readonly kind: "hash"; readonly job: number; readonly root: CommittedRoot }
   | { readonly kind: "open-snapshot"; readonly job: number; readonly root: CommittedRoot }
-  | { readonly kind: "next-piece"; readonly job: number; readonly bytesMax: number }
+  | { readonly kind: "next-chunk"; readonly job: number; readonly bytesMax: number }
   /** Sent whether the snapshot was read to its end or not. */
   | { readonly kind: "end-snapshot"; readonly job: number }
   | { readonly kind: "defragment"; readonly job: number }
   /**
    * The database that arrived with the snapshot at `index` replaces the current one, which can
-   * still be read but is never written again. Answered by `database-received`, with the index of
+   * still be read but is never written again. Completed by `database-received`, with the index of
    * the keys. `hashSeed`: any 32 bits, for that index.
    */
   | { readonly kind: "receive-database"; readonly index: number; readonly hashSeed: number }
@@ -37,18 +37,18 @@ export type StorageOrder =
   | { readonly kind: "close-file"; readonly file: number };
 
 /** Receives the events of a snapshot. */
-export interface SnapshotTaker {
+export interface SnapshotConsumer {
   /**
    * The snapshot can be read; `bytes` is its total size. May be called before `openSnapshot`
    * returns.
    */
   onOpen(job: SnapshotJob, bytes: number): void;
-  onPiece(piece: SnapshotChunk): void;
+  onChunk(chunk: SnapshotChunk): void;
 }
 
 /** A snapshot that is being read. */
 export interface SnapshotJob {
-  /** Requests the next piece. Only one request may be open. */
+  /** Requests the next chunk. Only one request may be open. */
   next(bytesMax: number): void;
   /** Ends the snapshot, at its end or earlier. */
   end(): void;
@@ -68,7 +68,7 @@ interface Hashing {
 export interface StorageJobsContext {
   readonly backend: Backend;
   readonly nowMs: number;
-  readonly orders: StorageOrder[];
+  readonly commands: StorageCommand[];
   /** Called if a snapshot takes long. */
   onSlowSnapshot(takingMs: number, bytes: number): void;
   /** Runs `then` when everything written so far is in durable pages. */
@@ -102,20 +102,20 @@ export class StorageJobs {
   }
 
   private beginHash(): void {
-    const { backend, orders } = this.context;
+    const { backend, commands } = this.context;
     const hashing: Hashing = { job: ++this.lastJob, callers: this.hashesNext, pinned: undefined };
     this.hashing = hashing;
     this.hashesNext = [];
     this.context.whenAllIsCommitted(() => {
       hashing.pinned = backend.pinCommitted();
-      orders.push({ kind: "hash", job: hashing.job, root: plainRoot(hashing.pinned) });
+      commands.push({ kind: "hash", job: hashing.job, root: plainRoot(hashing.pinned) });
     });
   }
 
   /** Opens a snapshot with everything that is applied now. */
-  openSnapshot(taker: SnapshotTaker): SnapshotJob {
+  openSnapshot(consumer: SnapshotConsumer): SnapshotJob {
     const job = ++this.lastJob;
-    const snapshot = new Snapshot(job, this.context, taker, () => this.snapshots.delete(job));
+    const snapshot = new Snapshot(job, this.context, consumer, () => this.snapshots.delete(job));
     this.snapshots.set(job, snapshot);
     this.context.whenAllIsCommitted(() => snapshot.open());
     return snapshot;
@@ -131,19 +131,19 @@ export class StorageJobs {
   }
 
   /**
-   * Waits for earlier compactions first. They remove records after they are answered, and operators
-   * who need space compact and then defragment.
+   * Waits for earlier compactions first. They remove records after their response is sent, and
+   * operators who need space compact and then defragment.
    */
   private beginDefragmentation(): void {
     const job = ++this.lastJob;
     this.defragmentation = { job, onEnd: this.defragmentsNext };
     this.defragmentsNext = [];
-    this.context.whenAllIsCompacted(() => this.context.orders.push({ kind: "defragment", job }));
+    this.context.whenAllIsCompacted(() => this.context.commands.push({ kind: "defragment", job }));
   }
 
   onHash(job: number, hash: number): void {
     const done = this.hashing;
-    assert(done?.job === job, "a hash that nobody asked for");
+    assert(done?.job === job, "a hash that was not requested");
     done.pinned?.release();
     this.hashing = undefined;
     if (this.hashesNext.length > 0) this.beginHash();
@@ -151,13 +151,13 @@ export class StorageJobs {
   }
 
   /** The snapshot may have ended since the request. */
-  onPiece(job: number, piece: SnapshotChunk): void {
-    this.snapshots.get(job)?.onPiece(piece);
+  onChunk(job: number, chunk: SnapshotChunk): void {
+    this.snapshots.get(job)?.onChunk(chunk);
   }
 
   onDefragmented(job: number, failure: string | undefined): void {
     const done = this.defragmentation;
-    assert(done?.job === job, "a defragmentation that nobody asked for");
+    assert(done?.job === job, "a defragmentation that was not requested");
     this.defragmentation = undefined;
     if (this.defragmentsNext.length > 0) this.beginDefragmentation();
     for (const onEnd of done.onEnd) onEnd(failure);
@@ -172,7 +172,7 @@ export class StorageJobs {
 class Snapshot implements SnapshotJob {
   private readonly job: number;
   private readonly context: StorageJobsContext;
-  private readonly taker: SnapshotTaker;
+  private readonly consumer: SnapshotConsumer;
   private readonly forget: () => void;
   private pinned: PinnedRoot | undefined;
   private ended = false;
@@ -183,30 +183,30 @@ class Snapshot implements SnapshotJob {
   /** Whether the snapshot is open and no read is in flight. */
   private isReadable = false;
 
-  constructor(job: number, context: StorageJobsContext, taker: SnapshotTaker, forget: () => void) {
+  constructor(job: number, context: StorageJobsContext, consumer: SnapshotConsumer, forget: () => void) {
     this.job = job;
     this.context = context;
-    this.taker = taker;
+    this.consumer = consumer;
     this.forget = forget;
   }
 
   /** Called when everything that the snapshot must contain is committed. */
   open(): void {
     if (this.ended) return;
-    const { backend, orders, nowMs } = this.context;
+    const { backend, commands, nowMs } = this.context;
     this.pinned = backend.pinCommitted();
-    orders.push({ kind: "open-snapshot", job: this.job, root: plainRoot(this.pinned) });
+    commands.push({ kind: "open-snapshot", job: this.job, root: plainRoot(this.pinned) });
     this.isReadable = true;
     this.openedAtMs = nowMs;
     this.bytes = backend.size;
     this.slowAtMs = nowMs + slowSnapshotMs(this.bytes);
-    this.taker.onOpen(this, backend.size);
+    this.consumer.onOpen(this, backend.size);
   }
 
   next(bytesMax: number): void {
-    assert(this.isReadable && !this.ended, "one piece of an open snapshot at a time");
+    assert(this.isReadable && !this.ended, "one chunk of an open snapshot at a time");
     this.isReadable = false;
-    this.context.orders.push({ kind: "next-piece", job: this.job, bytesMax });
+    this.context.commands.push({ kind: "next-chunk", job: this.job, bytesMax });
   }
 
   end(): void {
@@ -214,13 +214,13 @@ class Snapshot implements SnapshotJob {
     this.ended = true;
     this.forget();
     if (this.pinned === undefined) return;
-    this.context.orders.push({ kind: "end-snapshot", job: this.job });
+    this.context.commands.push({ kind: "end-snapshot", job: this.job });
     this.pinned.release();
   }
 
-  onPiece(piece: SnapshotChunk): void {
+  onChunk(chunk: SnapshotChunk): void {
     this.isReadable = true;
-    this.taker.onPiece(piece);
+    this.consumer.onChunk(chunk);
   }
 
   onTick(nowMs: number): void {

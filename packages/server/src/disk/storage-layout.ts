@@ -7,13 +7,12 @@
 
 import { utf8Bytes, utf8String } from "@etcd-ts/base";
 import type { Backend, OpenedDatabase } from "@etcd-ts/storage";
-import type { MemberLines } from "../log/member-logger.ts";
-import { isBelow, isAbove } from "../membership/version-order.ts";
+import type { MemberLogger } from "../log/member-logger.ts";
+import { isAbove, isBelow } from "../membership/version-order.ts";
 import type { LogSnapshots } from "./log-snapshots.ts";
 
-
 const META_STORAGE_VERSION = utf8Bytes("storageVersion");
-/** The original's name for the layout before versions were stored. */
+/** Upstream's name for the layout before versions were stored. */
 const OLDEST_STORAGE_VERSION = "3.5.0";
 
 export class StorageLayout {
@@ -21,17 +20,17 @@ export class StorageLayout {
   version: string;
   private readonly backend: Backend;
   private readonly snapshots: LogSnapshots;
-  private readonly lines: MemberLines;
+  private readonly memberLogger: MemberLogger;
   /** The version to change to, and the index that a snapshot must reach first. */
   private lowering: { readonly clusterVersion: string; readonly index: number } | undefined;
   /** The append with the record of that snapshot, or a later append. */
   private append: number | undefined;
 
-  constructor(version: string, backend: Backend, snapshots: LogSnapshots, lines: MemberLines) {
+  constructor(version: string, backend: Backend, snapshots: LogSnapshots, memberLogger: MemberLogger) {
     this.version = version;
     this.backend = backend;
     this.snapshots = snapshots;
-    this.lines = lines;
+    this.memberLogger = memberLogger;
   }
 
   /** `index`: that of the entry that decided the version, or of a later one. */
@@ -65,11 +64,11 @@ export class StorageLayout {
   private moveTo(clusterVersion: string): void {
     const wanted = storedVersionFor(clusterVersion);
     if (wanted === undefined || wanted.reported === this.version) return;
-    this.lines.storageVersionBehind(wanted.reported, this.version || OLDEST_STORAGE_VERSION);
+    this.memberLogger.storageVersionBehind(wanted.reported, this.version || OLDEST_STORAGE_VERSION);
     if (wanted.stored) this.backend.put("meta", META_STORAGE_VERSION, utf8Bytes(wanted.reported));
     else this.backend.delete("meta", META_STORAGE_VERSION);
     this.version = wanted.reported;
-    this.lines.storageVersionSet(wanted.reported);
+    this.memberLogger.storageVersionSet(wanted.reported);
   }
 }
 

@@ -3,15 +3,15 @@
  * with threads, files and timers, `packages/sim` with a virtual clock and a disk that loses
  * unsynced bytes.
  *
- * A port never calls back before the call to it has returned. It answers with an event ({@link
- * MemberHost.tell}), or for the log with a call of `WalListener`.
+ * A port never calls back before the call to it has returned. It responds with an event ({@link
+ * MemberHost.emit}), or for the log with a call of `WalListener`.
  */
 
 import type { CheckpointCommand, LastCheckpoint } from "@etcd-ts/mvcc";
 import type { Message } from "@etcd-ts/proto";
 import type { CommitBatch, CommittedRoot, PageFetch, WalWriter } from "@etcd-ts/storage";
-import type { SnapshotOrder } from "../disk/log-records.ts";
-import type { StorageOrder } from "../disk/storage-jobs.ts";
+import type { SnapshotCommand } from "../disk/log-records.ts";
+import type { StorageCommand } from "../disk/storage-jobs.ts";
 import type { PeerCall } from "../leader/peer-calls.ts";
 import type { MemberRecord } from "../membership/member-record.ts";
 import type { SnapshotToSend } from "../node/events.ts";
@@ -46,25 +46,25 @@ export interface HostClock {
 }
 
 export interface DatabasePort {
-  /** Answered by the event `committed`. */
+  /** Completed by the event `backend-committed`. */
   commit(batch: CommitBatch): void;
-  /** Answered by the event `pages`. */
+  /** Completed by the event `pages`. */
   fetch(fetch: PageFetch): void;
-  carryOut(order: StorageOrder): void;
+  execute(command: StorageCommand): void;
   /** Finishes everything that was requested, then closes. */
   close(onClosed: () => void): void;
 }
 
 export interface SnapshotPort {
-  /** Writes the `.snap` file. Answered by `snapshot-saved` when it is durable. */
-  save(order: SnapshotOrder): void;
+  /** Writes the `.snap` file. Completed by `snapshot-saved` when it is durable. */
+  save(command: SnapshotCommand): void;
 }
 
 /** Calls `then` when everything that is applied is durable in the database. */
 export type WhenCommitted = (then: (root: CommittedRoot) => void) => void;
 
 export interface CheckpointPort {
-  carryOut(order: CheckpointCommand): void;
+  execute(command: CheckpointCommand): void;
   /**
    * Called when the member stops. Finishes running work, writes `last` if it is given, and closes
    * the file.
@@ -88,7 +88,7 @@ export interface PeerPort {
    * message was dropped or lost.
    */
   send(messages: readonly Message[]): void;
-  /** Answered once by `snapshot-sent`. */
+  /** Completed once by `snapshot-sent`. */
   sendSnapshot(snapshot: SnapshotToSend): void;
   /** Completed once by `peer-response`. */
   callPeer(call: PeerCall): void;

@@ -28,9 +28,9 @@ class HeldLog implements WalWriter {
 }
 
 /** A host whose member receives no events. The test sets the effects. */
-class Bench {
+class Fixture {
   readonly log = new HeldLog();
-  readonly told: number[] = [];
+  readonly reported: number[] = [];
   readonly host: MemberHost;
   readonly committed: CommitBatch[] = [];
   /** Batches that the member has for the database, one after the other. */
@@ -40,8 +40,8 @@ class Bench {
 
   constructor() {
     this.member.step = (event: MemberEvent) => {
-      if (event.kind === "log-synced") this.told.push(event.sequence);
-      if (event.kind === "committed") this.member.effects.commit = this.batches.shift();
+      if (event.kind === "log-synced") this.reported.push(event.sequence);
+      if (event.kind === "backend-committed") this.member.effects.commit = this.batches.shift();
     };
     this.member.stop = () => undefined;
     this.host = new MemberHost(this.member, { heartbeatMs: 100, onPublished: () => {} });
@@ -53,11 +53,11 @@ class Bench {
       database: {
         commit: (batch) => this.committed.push(batch),
         fetch: none,
-        carryOut: none,
+        execute: none,
         close: (then) => then(),
       },
       snapshots: { save: none },
-      checkpoints: { carryOut: none, close: (_last, _when, then) => then() },
+      checkpoints: { execute: none, close: (_last, _when, then) => then() },
       peers: { follow: none, send: none, sendSnapshot: none, callPeer: none },
       expectTurnEnd: none,
       onFatal: (error) => assert.fail(error),
@@ -73,7 +73,7 @@ class Bench {
 
   /** The database reports a commit, and the member has the next batch. */
   onCommitted(): void {
-    this.host.tell({ kind: "committed", report: {} as CommitReport }); // this member does not read it
+    this.host.emit({ kind: "backend-committed", report: {} as CommitReport }); // this member does not read it
   }
 
   /** Runs everything that was scheduled with `soon`. */
@@ -90,36 +90,36 @@ class Bench {
 const ENTRY = new Entry(EntryType.Normal, 1, 1, new Uint8Array(10));
 
 test("an append without records reports no other append as durable", () => {
-  const bench = new Bench();
-  bench.append(1, []);
-  bench.append(2, [ENTRY]);
-  bench.turn();
-  assert.deepEqual(bench.told, [1]);
-  bench.sync();
-  assert.deepEqual(bench.told, [1, 2]);
+  const fixture = new Fixture();
+  fixture.append(1, []);
+  fixture.append(2, [ENTRY]);
+  fixture.turn();
+  assert.deepEqual(fixture.reported, [1]);
+  fixture.sync();
+  assert.deepEqual(fixture.reported, [1, 2]);
 });
 
 test("an append without records is durable when all appends before it are", () => {
-  const bench = new Bench();
-  bench.append(1, [ENTRY]);
-  bench.append(2, []);
-  bench.turn();
-  assert.deepEqual(bench.told, []);
-  bench.sync();
-  assert.deepEqual(bench.told, [2]);
+  const fixture = new Fixture();
+  fixture.append(1, [ENTRY]);
+  fixture.append(2, []);
+  fixture.turn();
+  assert.deepEqual(fixture.reported, []);
+  fixture.sync();
+  assert.deepEqual(fixture.reported, [2]);
 });
 
 test("a stop during a commit also commits what was written meanwhile, and ends then", () => {
-  const bench = new Bench();
+  const fixture = new Fixture();
   const [first, second] = [{}, {}] as CommitBatch[]; // nobody looks into them
-  bench.batches = [first!, second!];
-  bench.onCommitted();
+  fixture.batches = [first!, second!];
+  fixture.onCommitted();
   let isStopped = false;
-  bench.host.stop(() => {
+  fixture.host.stop(() => {
     isStopped = true;
   });
-  bench.onCommitted();
-  assert.deepEqual([bench.committed.length, isStopped], [2, false]);
-  bench.onCommitted();
+  fixture.onCommitted();
+  assert.deepEqual([fixture.committed.length, isStopped], [2, false]);
+  fixture.onCommitted();
   assert.ok(isStopped);
 });

@@ -1,10 +1,10 @@
 /**
- * Runs a member: passes events to it, and carries out its effects on the ports. The server and the
+ * Runs a member: passes events to it, and executes its effects on the ports. The server and the
  * simulator use this same class with different ports.
  *
  *     sockets ─ propose, read ─┐                       ┌─> log ───────── onSynced ─┐
- *     clock ── tick, endTurn ──┼─> Member ─ effects ───┼─> database, files ─ tell ─┼─> Member ...
- *     peers ── tell ───────────┘                       └─> peers                   ┘
+ *     clock ── tick, endTurn ──┼─> Member ─ effects ───┼─> database, files ─ emit ─┼─> Member ...
+ *     peers ── emit ───────────┘                       └─> peers                   ┘
  *
  * Work is batched by turns of the event loop. The member takes requests as they arrive. When the
  * loop has read all sockets, the gRPC engine calls {@link MemberHost.endTurn}, which leads to one
@@ -17,13 +17,12 @@
 import { assert } from "@etcd-ts/base";
 import type { Message } from "@etcd-ts/proto";
 import type { CommitBatch, CommitTimes, CommittedRoot, WalListener } from "@etcd-ts/storage";
-import { type LogAppend, addRecord } from "../disk/log-records.ts";
+import { addRecord, type LogAppend } from "../disk/log-records.ts";
 import type { MemberRecord } from "../membership/member-record.ts";
 import type { MemberEvent } from "../node/events.ts";
 import type { Member } from "../node/member.ts";
 import { withAppendsInOrder } from "./append-order.ts";
 import type { HostPorts, HostTimer } from "./host-ports.ts";
-
 
 /** A longer sync of the log is reported. */
 const SLOW_SYNC_MS = 1000;
@@ -42,7 +41,7 @@ export class MemberHost implements WalListener {
   private readonly options: MemberHostOptions;
   private ports!: HostPorts;
   private readonly appends = new AppendQueue();
-  private commitUnderWay = false;
+  private commitInFlight = false;
   private commitBeganAtMs = 0;
   private ticker: HostTimer | undefined;
   private waker: HostTimer | undefined;
@@ -71,25 +70,25 @@ export class MemberHost implements WalListener {
   start(ports: HostPorts): void {
     this.ports = ports;
     const { clock } = ports;
-    this.ticker = clock.every(this.options.heartbeatMs, () => this.tell(TICK));
-    this.tell(TICK);
+    this.ticker = clock.every(this.options.heartbeatMs, () => this.emit(TICK));
+    this.emit(TICK);
   }
 
   // ---- events -----------------------------------------------------------------------------------
 
-  /** Passes an event to the member: a port's answer, or something about a peer. */
-  tell(event: MemberEvent): void {
+  /** Passes an event to the member: a port's response, or something about a peer. */
+  emit(event: MemberEvent): void {
     if (this.state === "stopped") return;
-    if (event.kind === "committed") this.onCommitted(event.report.times);
+    if (event.kind === "backend-committed") this.onCommitted(event.report.times);
     this.member.step(event, this.ports.clock.nowMs());
-    this.carryOut();
+    this.execute();
     if (this.drainWaiters.length > 0) this.finishDrain();
   }
 
   /** Called when everything that arrived in this turn has been passed to the host. */
   endTurn(): void {
     if (this.received.length > 0) this.deliver();
-    this.tell(TURN_END);
+    this.emit(TURN_END);
   }
 
   /** Takes a peer's message. The member gets all messages of a turn at its end. */
@@ -110,14 +109,14 @@ export class MemberHost implements WalListener {
   onSynced(upTo: number): void {
     const { sequence, snapshotIndex } = this.appends.takeSynced(upTo);
     if (snapshotIndex > 0 && this.isRunning) this.ports.log.release(snapshotIndex);
-    if (sequence > 0) this.tell({ kind: "log-synced", sequence });
+    if (sequence > 0) this.emit({ kind: "log-synced", sequence });
   }
 
   onWritten(writeMs: number, syncMs: number): void {
-    const { metrics, lines } = this.member;
+    const { metrics, memberLogger } = this.member;
     if (writeMs > 0) metrics.walWrite.observe(writeMs / 1000);
     if (syncMs > 0) metrics.walFsync.observe(syncMs / 1000);
-    if (syncMs > SLOW_SYNC_MS) lines.slowSync(syncMs, SLOW_SYNC_MS);
+    if (syncMs > SLOW_SYNC_MS) memberLogger.slowSync(syncMs, SLOW_SYNC_MS);
   }
 
   onFailure(error: Error): void {
@@ -126,7 +125,7 @@ export class MemberHost implements WalListener {
 
   // ---- effects ----------------------------------------------------------------------------------
 
-  private carryOut(): void {
+  private execute(): void {
     const { ports } = this;
     const { effects } = this.member;
     // Peers first: they have the longer way to their disks.
@@ -144,10 +143,10 @@ export class MemberHost implements WalListener {
       for (const snapshot of effects.snapshotsToSend.splice(0)) ports.peers.sendSnapshot(snapshot);
     if (effects.peerCalls.length > 0)
       for (const call of effects.peerCalls.splice(0)) ports.peers.callPeer(call);
-    if (effects.orders.length > 0)
-      for (const order of effects.orders.splice(0)) ports.database.carryOut(order);
-    if (effects.checkpointOrders.length > 0)
-      for (const order of effects.checkpointOrders.splice(0)) ports.checkpoints.carryOut(order);
+    if (effects.commands.length > 0)
+      for (const command of effects.commands.splice(0)) ports.database.execute(command);
+    if (effects.checkpointCommands.length > 0)
+      for (const command of effects.checkpointCommands.splice(0)) ports.checkpoints.execute(command);
     this.member.store.reclaim();
     if (effects.again) ports.expectTurnEnd();
     effects.again = false;
@@ -182,14 +181,14 @@ export class MemberHost implements WalListener {
   }
 
   private commit(batch: CommitBatch): void {
-    assert(!this.commitUnderWay, "one batch is committed at a time");
-    this.commitUnderWay = true;
+    assert(!this.commitInFlight, "one batch is committed at a time");
+    this.commitInFlight = true;
     this.commitBeganAtMs = this.ports.clock.nowMs();
     this.ports.database.commit(batch);
   }
 
   private onCommitted(times: CommitTimes | undefined): void {
-    this.commitUnderWay = false;
+    this.commitInFlight = false;
     const { metrics } = this.member;
     metrics.commit.observe((this.ports.clock.nowMs() - this.commitBeganAtMs) / 1000);
     if (times === undefined) return;
@@ -230,15 +229,15 @@ export class MemberHost implements WalListener {
   // ---- the stop ---------------------------------------------------------------------------------
 
   /**
-   * Answers all waiting callers, brings log and database into the state that makes the next start
-   * quick, and closes both.
+   * Responds to all waiting callers, brings log and database into the state that makes the next
+   * start quick, and closes both.
    */
   stop(onStopped: () => void): void {
     this.state = "stopping";
     this.ticker?.cancel();
     this.waker?.cancel();
     const lastCheckpoint = this.member.stop();
-    this.carryOut();
+    this.execute();
     const { log, checkpoints, database } = this.ports;
     let open = 3;
     const onPartEnded = () => {
@@ -261,12 +260,12 @@ export class MemberHost implements WalListener {
    * Runs `then` when the database contains everything that is applied. The member must be stopping.
    */
   private whenDrained(then: () => void): void {
-    if (this.commitUnderWay) this.drainWaiters.push(then);
+    if (this.commitInFlight) this.drainWaiters.push(then);
     else then();
   }
 
   private finishDrain(): void {
-    if (this.commitUnderWay) return;
+    if (this.commitInFlight) return;
     for (const then of this.drainWaiters.splice(0)) then();
   }
 

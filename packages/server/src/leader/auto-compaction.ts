@@ -42,31 +42,31 @@ interface Schedule {
 
 export class AutoCompaction {
   private readonly schedule: Schedule | undefined;
-  private readonly log: Logger;
-  private underWay = false;
+  private readonly logger: Logger;
+  private inFlight = false;
   private nowMs = 0;
 
-  constructor(mode: AutoCompactionMode, log: Logger) {
+  constructor(mode: AutoCompactionMode, logger: Logger) {
     this.schedule = scheduleOf(mode);
-    this.log = log;
+    this.logger = logger;
   }
 
   /** The proposal that is due now, or undefined. Must be called at every heartbeat. */
   takeDue(nowMs: number, isLeader: boolean, currentRevision: number): Proposal | undefined {
     this.nowMs = nowMs;
     const { schedule } = this;
-    const revision = schedule?.due(nowMs, currentRevision, isLeader && !this.underWay);
+    const revision = schedule?.due(nowMs, currentRevision, isLeader && !this.inFlight);
     return schedule === undefined || revision === undefined ? undefined : this.propose(schedule, revision);
   }
 
   private propose(schedule: Schedule, revision: number): Proposal {
     const { name, fields } = schedule;
     const startedAtMs = this.nowMs;
-    this.underWay = true;
-    this.log.info(HERE, `starting auto ${name} compaction`, { revision, ...fields });
+    this.inFlight = true;
+    this.logger.info(HERE, `starting auto ${name} compaction`, { revision, ...fields });
     const request = createCompactionRequest({ revision });
     return new OwnProposal(RaftRequestField.compaction, request, (error) => {
-      this.underWay = false;
+      this.inFlight = false;
       this.onEnd(schedule, revision, startedAtMs, error);
     });
   }
@@ -76,14 +76,14 @@ export class AutoCompaction {
     if (error === undefined || error === ERRORS.compacted) {
       schedule.onDone(revision);
       const took = formatMilliseconds(this.nowMs - startedAtMs);
-      this.log.info(HERE, `completed auto ${name} compaction`, {
+      this.logger.info(HERE, `completed auto ${name} compaction`, {
         revision,
         ...fields,
         took,
       });
       return;
     }
-    this.log.warn(HERE, `failed auto ${name} compaction`, {
+    this.logger.warn(HERE, `failed auto ${name} compaction`, {
       revision,
       ...fields,
       "retry-interval": formatMilliseconds(retryMs),
@@ -111,7 +111,7 @@ class PeriodicSchedule implements Schedule {
   private readonly samplesMax: number;
   /** One revision for each step, the oldest first. */
   private readonly samples: number[] = [];
-  private nextLookMs = Number.NEGATIVE_INFINITY;
+  private nextCheckMs = Number.NEGATIVE_INFINITY;
   /** Nothing is due before this time. */
   private notBeforeMs = Number.NEGATIVE_INFINITY;
   private lookedAtMs = 0;
@@ -125,13 +125,13 @@ class PeriodicSchedule implements Schedule {
   }
 
   due(nowMs: number, revision: number, mayCompact: boolean): number | undefined {
-    if (nowMs < this.nextLookMs) return undefined;
+    if (nowMs < this.nextCheckMs) return undefined;
     const isFirst = this.samples.length === 0;
     const oldest = this.samples[0];
     if (isFirst) this.notBeforeMs = nowMs + this.retryMs * (this.samplesMax - 1);
     this.samples.push(revision);
     if (this.samples.length > this.samplesMax) this.samples.shift();
-    this.nextLookMs = nowMs + this.retryMs;
+    this.nextCheckMs = nowMs + this.retryMs;
     this.lookedAtMs = nowMs;
     const isDue = oldest !== undefined && oldest !== this.last && nowMs >= this.notBeforeMs;
     return isDue && mayCompact ? oldest : undefined;
@@ -148,7 +148,7 @@ class RevisionSchedule implements Schedule {
   readonly fields: Readonly<Record<string, number>>;
   readonly retryMs = REVISION_INTERVAL_MS;
   private readonly retention: number;
-  private nextLookMs: number | undefined;
+  private nextCheckMs: number | undefined;
   private last = 0;
 
   constructor(retention: number) {
@@ -157,9 +157,9 @@ class RevisionSchedule implements Schedule {
   }
 
   due(nowMs: number, revision: number, mayCompact: boolean): number | undefined {
-    this.nextLookMs ??= nowMs + REVISION_INTERVAL_MS;
-    if (nowMs < this.nextLookMs) return undefined;
-    this.nextLookMs = nowMs + REVISION_INTERVAL_MS;
+    this.nextCheckMs ??= nowMs + REVISION_INTERVAL_MS;
+    if (nowMs < this.nextCheckMs) return undefined;
+    this.nextCheckMs = nowMs + REVISION_INTERVAL_MS;
     const target = revision - this.retention;
     return mayCompact && target > 0 && target !== this.last ? target : undefined;
   }

@@ -5,7 +5,7 @@
 
 export type OnLateHeartbeat = (to: bigint, exceededMs: number) => void;
 
-export class HeartbeatWatch {
+export class ContentionDetector {
   private readonly limitMs: number;
   private readonly onLate: OnLateHeartbeat;
   private readonly lastMs = new Map<bigint, number>();

@@ -5,7 +5,7 @@
 
 import type { Logger } from "@etcd-ts/base";
 import type { Lessor } from "../lease/lessor.ts";
-import type { MemberLines } from "../log/member-logger.ts";
+import type { MemberLogger } from "../log/member-logger.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { ServerMetrics } from "../metrics/server-metrics.ts";
 import type { Proposal } from "../proposal/proposal.ts";
@@ -30,7 +30,7 @@ export interface DutiesContext {
   };
   readonly peerCalls: PeerCalls;
   readonly metrics: ServerMetrics;
-  readonly lines: MemberLines;
+  readonly memberLogger: MemberLogger;
   propose(proposal: Proposal): void;
 }
 
@@ -38,7 +38,7 @@ export interface DutiesOptions {
   readonly electionMs: number;
   readonly downgradeCheckMs: number;
   readonly autoCompaction: AutoCompactionMode;
-  readonly log: Logger;
+  readonly logger: Logger;
 }
 
 export class LeaderDuties {
@@ -51,7 +51,7 @@ export class LeaderDuties {
   constructor(context: DutiesContext, options: DutiesOptions) {
     this.context = context;
     this.electionMs = options.electionMs;
-    const { id, peerCalls, metrics, lines } = context;
+    const { id, peerCalls, metrics, memberLogger } = context;
     const lessorOwner = {
       get lessor() {
         return context.state.lessor;
@@ -67,9 +67,9 @@ export class LeaderDuties {
         const others = context.state.membership.list().filter((member) => member.id !== id);
         peerCalls.fetchVersions(others, (versions) => then([SERVER_VERSION, ...versions]));
       },
-      lines,
+      memberLogger,
     );
-    this.autoCompaction = new AutoCompaction(options.autoCompaction, options.log);
+    this.autoCompaction = new AutoCompaction(options.autoCompaction, options.logger);
   }
 
   /** Called when this member has applied the first entry of its term as the leader. */
@@ -94,7 +94,7 @@ export class LeaderDuties {
   }
 
   /** Called each turn, also if this member does not lead. */
-  tendLeases(): void {
+  maintainLeases(): void {
     const { nowMs, leadership, state } = this.context;
     if (!leadership.isReady) return state.lessor.demote();
     if (this.mayRevokeLeases) this.leases.onTurn(nowMs);

@@ -10,7 +10,7 @@ const OWN = 1n;
 const OTHER = 2n;
 
 /** A member with a tick every 100 ms, which records its calls to others. */
-class Bench implements ForwarderContext, LeadershipContext {
+class Fixture implements ForwarderContext, LeadershipContext {
   readonly id = OWN;
   nowMs = 0;
   leader = OWN;
@@ -56,89 +56,89 @@ class Bench implements ForwarderContext, LeadershipContext {
 }
 
 /** A member that leads and whose clock ticks. */
-function leading(): Bench {
-  const bench = new Bench();
-  bench.tickAt(0);
-  bench.leadership.onElected(1);
-  bench.tickAt(100);
-  return bench;
+function leading(): Fixture {
+  const fixture = new Fixture();
+  fixture.tickAt(0);
+  fixture.leadership.onElected(1);
+  fixture.tickAt(100);
+  return fixture;
 }
 
 test("a leader does the work itself", () => {
-  const bench = leading();
-  bench.forwarder.send(bench.task());
-  assert.deepEqual(bench.outcomes, ["here"]);
+  const fixture = leading();
+  fixture.forwarder.send(fixture.task());
+  assert.deepEqual(fixture.outcomes, ["here"]);
 });
 
-test("a leader that has stood still does nothing before a majority has confirmed it", () => {
-  const bench = leading();
-  bench.nowMs = 5000;
-  assert.equal(bench.leadership.isCertain, false, "before the tick that is late");
-  bench.forwarder.send(bench.task());
-  bench.tickAt(5001);
-  bench.tickAt(5101);
-  assert.deepEqual([bench.outcomes, bench.reads.length], [[], 1]);
-  bench.reads[0]!.run(new ReadTurn());
-  bench.forwarder.onTurn();
-  assert.deepEqual(bench.outcomes, ["here"]);
+test("a leader that has stalled does nothing before a majority has confirmed it", () => {
+  const fixture = leading();
+  fixture.nowMs = 5000;
+  assert.equal(fixture.leadership.isCertain, false, "before the tick that is late");
+  fixture.forwarder.send(fixture.task());
+  fixture.tickAt(5001);
+  fixture.tickAt(5101);
+  assert.deepEqual([fixture.outcomes, fixture.reads.length], [[], 1]);
+  fixture.reads[0]!.run(new ReadTurn());
+  fixture.forwarder.onTurn();
+  assert.deepEqual(fixture.outcomes, ["here"]);
 });
 
 test("one that was replaced meanwhile asks the new leader", () => {
-  const bench = leading();
-  bench.tickAt(5000);
-  bench.forwarder.send(bench.task());
-  bench.leader = OTHER;
-  bench.reads[0]!.fail(ERRORS.leaderChanged);
-  bench.forwarder.onTurn();
-  assert.equal(bench.calls[0]!.to, OTHER);
-  bench.calls[0]!.then({ kind: "lease-renewed", ttlSeconds: 30 });
-  assert.deepEqual(bench.outcomes, ["lease-renewed"]);
+  const fixture = leading();
+  fixture.tickAt(5000);
+  fixture.forwarder.send(fixture.task());
+  fixture.leader = OTHER;
+  fixture.reads[0]!.fail(ERRORS.leaderChanged);
+  fixture.forwarder.onTurn();
+  assert.equal(fixture.calls[0]!.to, OTHER);
+  fixture.calls[0]!.then({ kind: "lease-renewed", ttlSeconds: 30 });
+  assert.deepEqual(fixture.outcomes, ["lease-renewed"]);
 });
 
 test("the only voter need not ask anybody", () => {
-  const bench = leading();
-  bench.isOnlyVoter = true;
-  bench.nowMs = 5000;
-  assert.equal(bench.leadership.isCertain, true);
+  const fixture = leading();
+  fixture.isOnlyVoter = true;
+  fixture.nowMs = 5000;
+  assert.equal(fixture.leadership.isCertain, true);
 });
 
-test("a leader that does not respond is asked again after a pause, until the time is over", () => {
-  const bench = leading();
-  bench.leader = OTHER;
-  bench.forwarder.send(bench.task());
-  bench.calls[0]!.then({ kind: "unavailable" });
-  bench.forwarder.onTurn();
-  assert.equal(bench.calls.length, 1);
-  bench.tickAt(200);
-  assert.equal(bench.calls.length, 2);
-  bench.calls[1]!.then({ kind: "unavailable" });
-  bench.leader = 0n;
-  bench.tickAt(1100);
-  assert.deepEqual(bench.outcomes, [ERRORS.noLeader.message]);
+test("a leader that does not respond is retried after a pause, until the time is over", () => {
+  const fixture = leading();
+  fixture.leader = OTHER;
+  fixture.forwarder.send(fixture.task());
+  fixture.calls[0]!.then({ kind: "unavailable" });
+  fixture.forwarder.onTurn();
+  assert.equal(fixture.calls.length, 1);
+  fixture.tickAt(200);
+  assert.equal(fixture.calls.length, 2);
+  fixture.calls[1]!.then({ kind: "unavailable" });
+  fixture.leader = 0n;
+  fixture.tickAt(1100);
+  assert.deepEqual(fixture.outcomes, [ERRORS.noLeader.message]);
 });
 
 test("a request in flight is resent to a new leader, and the old leader's response is ignored", () => {
-  const bench = leading();
-  bench.leader = OTHER;
-  bench.forwarder.send(bench.task());
-  bench.leader = 3n;
-  bench.forwarder.onTurn();
+  const fixture = leading();
+  fixture.leader = OTHER;
+  fixture.forwarder.send(fixture.task());
+  fixture.leader = 3n;
+  fixture.forwarder.onTurn();
   assert.deepEqual(
-    bench.calls.map(({ to }) => to),
+    fixture.calls.map(({ to }) => to),
     [OTHER, 3n],
   );
-  bench.calls[0]!.then({ kind: "rejected", error: ERRORS.leaseNotFound });
-  bench.calls[1]!.then({ kind: "lease-renewed", ttlSeconds: 30 });
-  assert.deepEqual(bench.outcomes, ["lease-renewed"]);
+  fixture.calls[0]!.then({ kind: "rejected", error: ERRORS.leaseNotFound });
+  fixture.calls[1]!.then({ kind: "lease-renewed", ttlSeconds: 30 });
+  assert.deepEqual(fixture.outcomes, ["lease-renewed"]);
 });
 
 test("a retry in flight fails at the deadline of the task, once", () => {
-  const bench = leading();
-  bench.leader = OTHER;
-  bench.forwarder.send(bench.task());
-  bench.calls[0]!.then({ kind: "unavailable" });
-  bench.tickAt(1000);
-  bench.tickAt(1100);
-  bench.calls[1]!.then({ kind: "lease-renewed", ttlSeconds: 30 });
-  assert.deepEqual(bench.outcomes, [ERRORS.timeout.message]);
+  const fixture = leading();
+  fixture.leader = OTHER;
+  fixture.forwarder.send(fixture.task());
+  fixture.calls[0]!.then({ kind: "unavailable" });
+  fixture.tickAt(1000);
+  fixture.tickAt(1100);
+  fixture.calls[1]!.then({ kind: "lease-renewed", ttlSeconds: 30 });
+  assert.deepEqual(fixture.outcomes, [ERRORS.timeout.message]);
 });

@@ -7,7 +7,7 @@ import { ERRORS, type Status } from "@etcd-ts/proto";
 import type { Leadership } from "./leadership.ts";
 import type { PeerRequest, PeerResponse } from "./peer-calls.ts";
 
-/** Pause before a leader that did not respond is asked again. */
+/** Pause before a leader that did not respond is retried. */
 const RETRY_MS = 50;
 
 export interface ForwarderContext {

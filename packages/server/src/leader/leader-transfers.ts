@@ -13,14 +13,14 @@ export interface LeaderTransfer {
 
 export class LeaderTransfers {
   private readonly timeoutMs: number;
-  private underWay: LeaderTransfer[] = [];
+  private inFlight: LeaderTransfer[] = [];
 
   constructor(timeoutMs: number) {
     this.timeoutMs = timeoutMs;
   }
 
   add(transfer: LeaderTransfer): void {
-    this.underWay.push(transfer);
+    this.inFlight.push(transfer);
   }
 
   /**
@@ -28,11 +28,11 @@ export class LeaderTransfers {
    * does not transfer the leadership any more.
    */
   onTick(nowMs: number, leader: bigint, hasGivenUp: boolean): void {
-    if (this.underWay.length === 0) return;
+    if (this.inFlight.length === 0) return;
     const isOver = ({ target, startedAtMs }: LeaderTransfer) =>
       target === leader || hasGivenUp || nowMs - startedAtMs >= this.timeoutMs;
-    const over = this.underWay.filter(isOver);
-    this.underWay = this.underWay.filter((transfer) => !isOver(transfer));
+    const over = this.inFlight.filter(isOver);
+    this.inFlight = this.inFlight.filter((transfer) => !isOver(transfer));
     for (const { target, onEnd } of over) onEnd(target === leader ? undefined : ERRORS.timeoutLeaderTransfer);
   }
 }

@@ -1,20 +1,20 @@
 /**
- * How far this member can rely on being the leader. Each answer includes the ones before it:
+ * How far this member can rely on being the leader. Each level implies the ones before it:
  *
  *     raft.isLeader   raft says so. The member may not have applied everything of earlier leaders
  *     isReady         it has: it has applied the first entry of its term. It now keeps the
  *                     deadlines of leases, and raft can confirm its reads
- *     isCertain       no other member can lead, so it may answer without asking a majority: for
+ *     isCertain       no other member can lead, so it may respond without asking a majority: for
  *                     example how long a lease still lives
  *
- * A process that has stood still for a while may have been replaced without its knowledge. After
+ * A process that has stalled for a while may have been replaced without its knowledge. After
  * such a stall the member is certain only when a majority has confirmed that it still leads.
  */
 
 import type { Read } from "../read/read.ts";
 import { BarrierRead } from "../read/read.ts";
 
-/** If the last tick was this many ticks ago, the process has stood still. */
+/** If the last tick was this many ticks ago, the process has stalled. */
 const STALL_TICKS = 3;
 
 export interface LeadershipContext {

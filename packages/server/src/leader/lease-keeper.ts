@@ -1,7 +1,7 @@
 /**
  * The leader's work for leases. It proposes the revocation of expired leases, each as its own
  * entry. From time to time it also writes the remaining TTL of long leases through raft, so that
- * they do not start again under a new leader. Proposals that are refused or lost become due again.
+ * they do not start again under a new leader. Proposals that are rejected or lost become due again.
  */
 
 import { createLeaseCheckpointRequest, createLeaseRevokeRequest, RaftRequestField } from "@etcd-ts/proto";

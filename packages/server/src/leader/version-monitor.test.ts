@@ -68,7 +68,7 @@ test("the cluster's version is what its oldest member serves, and the oldest of 
   assert.deepEqual(new VersionMonitor(5000, silent).takeDue(0, cluster("3.0.0")), []);
 });
 
-test("a leader asks again every few seconds, and anew when it has been elected anew", () => {
+test("a leader polls every few seconds, and after each election", () => {
   const surveys: Parameters<Survey>[0][] = [];
   const monitor = new VersionMonitor(5000, (then) => surveys.push(then));
   assert.deepEqual(monitor.takeDue(0, cluster("3.6.0")), []);

@@ -4,20 +4,26 @@
  * are new enough, lowers it by one minor version while a downgrade is enabled, and ends a downgrade
  * that has reached its target.
  *
- * A member that does not answer could run any release, so nothing is raised or lowered in this
+ * A member that does not respond could run any release, so nothing is raised or lowered in this
  * case. The version is lowered with a delay, in which the operator can still cancel the downgrade.
  */
 
-import { createClusterVersionSetRequest, createDowngradeInfoSetRequest, type RaftBodies, type RaftField, RaftRequestField } from "@etcd-ts/proto";
+import {
+  createClusterVersionSetRequest,
+  createDowngradeInfoSetRequest,
+  type RaftBodies,
+  type RaftField,
+  RaftRequestField,
+} from "@etcd-ts/proto";
 import type { DowngradeInfo } from "../membership/membership.ts";
 import { isBelow, majorMinor, minorBelow } from "../membership/version-order.ts";
 import { OwnProposal, type Proposal } from "../proposal/proposal.ts";
 import { CLUSTER_VERSION } from "../version.ts";
 
 const SURVEY_PAUSE_MS = 4000;
-/** The interval at which the original looks at the members' versions. */
+/** The interval at which upstream looks at the members' versions. */
 const LOWERING_DELAY_MS = 4000;
-/** The version while some members have never answered. Every release supports it. */
+/** The version while some members have never responded. Every release supports it. */
 const OLDEST_CLUSTER_VERSION = "3.0.0";
 
 export interface KnownVersions {
@@ -26,12 +32,12 @@ export interface KnownVersions {
   readonly downgrade: DowngradeInfo;
 }
 
-/** One version for each member of the cluster. Undefined if it did not answer. */
+/** One version for each member of the cluster. Undefined if it did not respond. */
 export type ServerVersions = readonly (string | undefined)[];
 export type Survey = (then: (versions: ServerVersions) => void) => void;
 
 /** Logs the decisions. */
-export interface VersionLines {
+export interface VersionLogger {
   settingVersion(before: string | undefined, version: string): void;
   versionDecided(version: string): void;
   downgraded(version: string): void;
@@ -39,7 +45,7 @@ export interface VersionLines {
 
 export class VersionMonitor {
   private readonly downgradeCheckMs: number;
-  private underWay = false;
+  private inFlight = false;
   private loweringDueMs: number | undefined;
   private nextDowngradeCheckMs = 0;
   /** The result of the last survey. Undefined until the first one as this leader has finished. */
@@ -47,13 +53,13 @@ export class VersionMonitor {
   private nextSurveyMs = Number.NEGATIVE_INFINITY;
   private surveys = 0;
   private readonly survey: Survey;
-  private readonly lines: VersionLines | undefined;
+  private readonly memberLogger: VersionLogger | undefined;
 
   /** `downgradeCheckMs`: how often to check whether a downgrade has finished. 0: never. */
-  constructor(downgradeCheckMs: number, survey: Survey, lines?: VersionLines) {
+  constructor(downgradeCheckMs: number, survey: Survey, memberLogger?: VersionLogger) {
     this.downgradeCheckMs = downgradeCheckMs;
     this.survey = survey;
-    this.lines = lines;
+    this.memberLogger = memberLogger;
   }
 
   /** Called when the member becomes leader again, since its earlier results are outdated. */
@@ -66,7 +72,7 @@ export class VersionMonitor {
   /** The proposals that are due now. Must be called at least once a second. */
   takeDue(nowMs: number, cluster: KnownVersions): readonly Proposal[] {
     if (nowMs >= this.nextSurveyMs) this.beginSurvey(nowMs);
-    if (this.underWay || this.servers === undefined) return [];
+    if (this.inFlight || this.servers === undefined) return [];
     const version = this.versionDue(nowMs, cluster, lowestOf(this.servers));
     if (version !== undefined) return [this.proposeVersion(cluster.version, version)];
     return this.downgradeIsOver(nowMs, cluster, this.servers) ? [this.proposeDowngradeEnd()] : [];
@@ -82,7 +88,7 @@ export class VersionMonitor {
 
   /**
    * `lowest`: the highest cluster version that the oldest member supports. Undefined if some have
-   * not answered.
+   * not responded.
    */
   private versionDue(
     nowMs: number,
@@ -111,13 +117,15 @@ export class VersionMonitor {
 
   private proposeVersion(before: string | undefined, ver: string): Proposal {
     const request = createClusterVersionSetRequest({ ver });
-    this.lines?.settingVersion(before, ver);
-    return this.propose(RaftRequestField.clusterVersionSet, request, () => this.lines?.versionDecided(ver));
+    this.memberLogger?.settingVersion(before, ver);
+    return this.propose(RaftRequestField.clusterVersionSet, request, () =>
+      this.memberLogger?.versionDecided(ver),
+    );
   }
 
   private proposeDowngradeEnd(): Proposal {
     const request = createDowngradeInfoSetRequest({ enabled: false });
-    this.lines?.downgraded(CLUSTER_VERSION);
+    this.memberLogger?.downgraded(CLUSTER_VERSION);
     return this.propose(RaftRequestField.downgradeInfoSet, request);
   }
 
@@ -127,9 +135,9 @@ export class VersionMonitor {
     request: RaftBodies[F],
     onDone: () => void = ignore,
   ): Proposal {
-    this.underWay = true;
+    this.inFlight = true;
     return new OwnProposal(field, request, (error) => {
-      this.underWay = false;
+      this.inFlight = false;
       if (error === undefined) onDone();
     });
   }

@@ -28,7 +28,7 @@ export interface Lease {
   checkpointing: Deadline<Lease> | undefined;
   /** Keys as `keyString`s. Created with the first key. */
   keys: Set<string> | undefined;
-  /** The same keys, if somebody has asked for them since they last changed. */
+  /** The same keys, if somebody has requested them since they last changed. */
   keyList: readonly string[] | undefined;
 }
 

@@ -27,7 +27,7 @@ function lessorWith(options: Partial<LessorOptions> = {}): { lessor: Lessor; sto
   return { lessor, stored };
 }
 
-test("a TTL below the minimum is raised to it, one above the maximum refused", () => {
+test("a TTL below the minimum is raised to it, one above the maximum rejected", () => {
   const { lessor } = lessorWith();
   assert.deepEqual(lessor.grant(1n, -5, 0), { ok: true, ttlSeconds: 2 });
   assert.deepEqual(lessor.grant(2n, 9_000_000_001, 0), { ok: false, error: ERRORS.leaseTtlTooLarge });
@@ -136,15 +136,15 @@ test("a lessor that is not primary renews no lease, and ends all waits for remov
   assert.equal(lessor.renew(1n, 0), "not-primary");
   lessor.promote(0, 0);
   assert.equal(lessor.renew(1n, 10_000), "expired");
-  const told: boolean[] = [];
-  lessor.whenRemoved(1n, (gone) => told.push(gone));
+  const reported: boolean[] = [];
+  lessor.whenRemoved(1n, (gone) => reported.push(gone));
   lessor.demote();
   lessor.demote();
-  assert.deepEqual(told, [false]);
+  assert.deepEqual(reported, [false]);
   lessor.promote(20_000, 0);
-  lessor.whenRemoved(1n, (gone) => told.push(gone));
+  lessor.whenRemoved(1n, (gone) => reported.push(gone));
   lessor.remove(1n);
-  assert.deepEqual(told, [false, true]);
+  assert.deepEqual(reported, [false, true]);
   lessor.invariants();
 });
 
@@ -188,7 +188,7 @@ test("many leases that would expire together are spread by a new primary, none e
   assert.equal(new Set(lessor.takeExpired(50_000, 50_000)).size, 30_000);
 });
 
-test("many questions for the keys of a lease share one list, until the keys change", () => {
+test("many requests for the keys of a lease share one list, until the keys change", () => {
   const { lessor } = lessorWith();
   lessor.grant(1n, 10, 0);
   lessor.attach(1n, keyBytes("a"));

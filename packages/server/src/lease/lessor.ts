@@ -58,16 +58,16 @@ export interface LessorOptions {
   readonly persistsCheckpoints: () => boolean;
 }
 
-export type GrantOutcome =
+export type GrantResult =
   | { readonly ok: true; readonly ttlSeconds: number }
   | { readonly ok: false; readonly error: Status };
 
 /**
  * The outcome of a renewal. A number is the TTL in seconds. `expired`: the deadline is over, but
- * the lease is not revoked yet; the caller waits for the revocation and answers with TTL 0.
+ * the lease is not revoked yet; the caller waits for the revocation and responds with TTL 0.
  * `checkpointed`: the checkpoint must first be cleared through raft.
  */
-export type RenewOutcome = number | "not-found" | "expired" | "checkpointed" | "not-primary";
+export type RenewResult = number | "not-found" | "expired" | "checkpointed" | "not-primary";
 
 export interface LeaseStatus {
   readonly ttlSeconds: number;
@@ -102,7 +102,7 @@ export class Lessor {
     this.leases.set(record.id, newLease(record.id, ttlSeconds, record.remainingTtlSeconds));
   }
 
-  grant(id: bigint, ttlSecondsWanted: number, nowMs: number): GrantOutcome {
+  grant(id: bigint, ttlSecondsWanted: number, nowMs: number): GrantResult {
     if (ttlSecondsWanted > LEASE_TTL_SECONDS_MAX) return { ok: false, error: ERRORS.leaseTtlTooLarge };
     if (this.leases.has(id)) return { ok: false, error: ERRORS.leaseExist };
     const ttlSeconds = Math.max(ttlSecondsWanted, this.options.ttlSecondsMin);
@@ -124,7 +124,7 @@ export class Lessor {
     this.leases.delete(id);
     this.unschedule(lease);
     this.storage.deleteLease(id);
-    this.tellRemoved(id);
+    this.notifyRemoved(id);
     return true;
   }
 
@@ -238,7 +238,7 @@ export class Lessor {
     for (const then of waiting) then(false);
   }
 
-  renew(id: bigint, nowMs: number): RenewOutcome {
+  renew(id: bigint, nowMs: number): RenewResult {
     if (!this.primary) return "not-primary";
     const lease = this.leases.get(id);
     if (lease === undefined) return "not-found";
@@ -305,7 +305,7 @@ export class Lessor {
     return `leases=${this.leases.size} primary=${this.primary}`;
   }
 
-  private tellRemoved(id: bigint): void {
+  private notifyRemoved(id: bigint): void {
     const waiting = this.removalWaiters.get(id);
     if (waiting === undefined) return;
     this.removalWaiters.delete(id);

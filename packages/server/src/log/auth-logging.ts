@@ -1,4 +1,4 @@
-/** Log lines about users, roles and logins, in the original's words. */
+/** Log lines about users, roles and logins, with upstream's wording. */
 
 import { AssertionError, HERE, type LogFields, type Logger, utf8String } from "@etcd-ts/base";
 import { ERRORS, type RaftCommand, RaftRequestField, type Status } from "@etcd-ts/proto";
@@ -28,7 +28,7 @@ export interface ChangedRoles {
 
 /** Called when a request has been applied. `wasEnabled`: whether auth was on before. */
 export function logAuthChange(
-  log: Logger,
+  logger: Logger,
   command: RaftCommand,
   roles: ChangedRoles,
   wasEnabled: boolean,
@@ -36,15 +36,15 @@ export function logAuthChange(
   const { field, request } = command;
   const { before } = roles;
   if (field === RaftRequestField.authEnable && wasEnabled)
-    return log.info(HERE, "authentication is already enabled; ignored auth enable request");
+    return logger.info(HERE, "authentication is already enabled; ignored auth enable request");
   if (field === RaftRequestField.authDisable && !wasEnabled) return;
   if (field === RaftRequestField.authUserGrantRole) {
     const { user, role } = request;
     const fields = { "user-name": user, "user-roles": before, "duplicate-role-name": role };
-    if (before.includes(role)) return log.warn(HERE, "ignored grant role request to a user", fields);
+    if (before.includes(role)) return logger.warn(HERE, "ignored grant role request to a user", fields);
   }
   const [text, fields] = changeLine(command, roles);
-  log.info(HERE, text, fields);
+  logger.info(HERE, text, fields);
 }
 
 function changeLine(
@@ -81,7 +81,7 @@ function changeLine(
     case RaftRequestField.authRoleGrantPermission: {
       const { name, perm } = request;
       const { permType, key, rangeEnd } = perm!;
-      // The original calls the role a user here.
+      // Upstream calls the role a user here.
       const fields = { "user-name": name, "permission-name": PERMISSIONS[permType], ...range(key, rangeEnd) };
       return ["granted/updated a permission to a user", fields];
     }
@@ -102,10 +102,10 @@ function range(key: Uint8Array, rangeEnd: Uint8Array): LogFields {
 const LOGGED_NAME_MAX = 256;
 
 /** `isPasswordWrong`: the user exists, and may log in with a password. */
-export function logFailedLogin(log: Logger, name: string, reason: Status, isPasswordWrong: boolean): void {
+export function logFailedLogin(logger: Logger, name: string, reason: Status, isPasswordWrong: boolean): void {
   if (reason === ERRORS.authNotEnabled) return;
   const user = name.length > LOGGED_NAME_MAX ? `${name.slice(0, LOGGED_NAME_MAX)}...` : name;
-  if (isPasswordWrong) log.info(HERE, "invalid password", { "user-name": user });
+  if (isPasswordWrong) logger.info(HERE, "invalid password", { "user-name": user });
   const error = reason.message.replace(/^etcdserver: /, "auth: ");
-  log.warn(HERE, "invalid authentication was requested", { user, error });
+  logger.warn(HERE, "invalid authentication was requested", { user, error });
 }

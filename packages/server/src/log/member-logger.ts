@@ -1,16 +1,15 @@
 /**
- * The member's log lines about its cluster, versions and long jobs, in the original's words. Each
+ * The member's log lines about its cluster, versions and long jobs, with upstream's wording. Each
  * line is written when the event has happened: after a change is applied, not when it is requested.
  */
 
 import { formatMilliseconds, HERE, humanBytes, type LogFields, type Logger } from "@etcd-ts/base";
 import type { CompactionHash } from "@etcd-ts/mvcc";
+import type { Logger as RaftLogger } from "@etcd-ts/raft";
 import type { WalPosition } from "@etcd-ts/storage";
 import type { MemberRecord } from "../membership/member-record.ts";
 import { majorMinor } from "../membership/version-order.ts";
 import { SERVER_VERSION } from "../version.ts";
-import type { Logger as RaftLogger } from "@etcd-ts/raft";
-
 
 /** Sizes of the database at one moment. */
 export interface DatabaseSizes {
@@ -23,18 +22,18 @@ export interface LeaderSeen {
   readonly term: number;
 }
 
-export class MemberLines {
-  readonly log: Logger;
-  private readonly raftLog: Logger;
+export class MemberLogger {
+  readonly logger: Logger;
+  private readonly raftLogger: Logger;
   private readonly member: string;
   private readonly cluster: LogFields;
 
   private readonly databasePath: string;
 
-  constructor(log: Logger, memberId: bigint, clusterId: bigint, databasePath = "db") {
+  constructor(logger: Logger, memberId: bigint, clusterId: bigint, databasePath = "db") {
     this.databasePath = databasePath;
-    this.log = log;
-    this.raftLog = log.named("raft");
+    this.logger = logger;
+    this.raftLogger = logger.named("raft");
     this.member = hex(memberId);
     this.cluster = { "cluster-id": hex(clusterId), "local-member-id": this.member };
   }
@@ -49,30 +48,30 @@ export class MemberLines {
         : before.leader === 0n
           ? `elected leader ${hex(leader)}`
           : `changed leader from ${old} to ${hex(leader)}`;
-    this.raftLog.info(HERE, `raft.node: ${this.member} ${is} at term ${term}`);
+    this.raftLogger.info(HERE, `raft.node: ${this.member} ${is} at term ${term}`);
   }
 
   added(record: MemberRecord): void {
-    this.log.info(HERE, "added member", { ...this.cluster, ...addition(record) });
+    this.logger.info(HERE, "added member", { ...this.cluster, ...addition(record) });
   }
 
   /** Called for an entry that is replayed after a restart. */
   addedBefore(record: MemberRecord): void {
-    this.log.info(HERE, "ignore already added member", {
+    this.logger.info(HERE, "ignore already added member", {
       ...this.cluster,
       ...addition(record),
     });
   }
 
   promoted(id: bigint): void {
-    this.log.info(HERE, "promote member", {
+    this.logger.info(HERE, "promote member", {
       ...this.cluster,
       "promoted-member-id": hex(id),
     });
   }
 
   removed({ id, peerUrls, isLearner }: MemberRecord): void {
-    this.log.info(HERE, "removed member", {
+    this.logger.info(HERE, "removed member", {
       ...this.cluster,
       "removed-remote-peer-id": hex(id),
       "removed-remote-peer-urls": peerUrls,
@@ -81,7 +80,7 @@ export class MemberLines {
   }
 
   peerUrlsUpdated({ id, isLearner }: MemberRecord, peerUrls: readonly string[]): void {
-    this.log.info(HERE, "updated member", {
+    this.logger.info(HERE, "updated member", {
       ...this.cluster,
       "updated-remote-peer-id": hex(id),
       "updated-remote-peer-urls": peerUrls,
@@ -90,7 +89,7 @@ export class MemberLines {
   }
 
   recovered({ id, peerUrls, isLearner }: MemberRecord): void {
-    this.log.info(HERE, "recovered/added member from store", {
+    this.logger.info(HERE, "recovered/added member from store", {
       ...this.cluster,
       "recovered-remote-peer-id": hex(id),
       "recovered-remote-peer-urls": peerUrls,
@@ -102,20 +101,20 @@ export class MemberLines {
 
   settingVersion(before: string | undefined, version: string): void {
     if (before !== undefined) {
-      this.log.info(HERE, "updating cluster version using v3 API", {
+      this.logger.info(HERE, "updating cluster version using v3 API", {
         from: majorMinor(before),
         to: majorMinor(version),
       });
       return;
     }
-    this.log.info(HERE, "setting up initial cluster version using v3 API", {
+    this.logger.info(HERE, "setting up initial cluster version using v3 API", {
       "cluster-version": majorMinor(version),
     });
   }
 
   versionRecovered(version: string): void {
     this.versionEnabled(version);
-    this.log.info(HERE, "set cluster version from store", {
+    this.logger.info(HERE, "set cluster version from store", {
       "cluster-version": majorMinor(version),
     });
   }
@@ -124,49 +123,49 @@ export class MemberLines {
   versionSet(before: string | undefined, version: string): void {
     const to = majorMinor(version);
     if (before === undefined) {
-      this.log.info(HERE, "set initial cluster version", {
+      this.logger.info(HERE, "set initial cluster version", {
         ...this.cluster,
         "cluster-version": to,
       });
     } else {
       const from = majorMinor(before);
-      this.log.info(HERE, "updated cluster version", { ...this.cluster, from, to });
+      this.logger.info(HERE, "updated cluster version", { ...this.cluster, from, to });
     }
     if (before !== version) this.versionEnabled(version);
   }
 
   versionDecided(version: string): void {
-    this.log.info(HERE, "cluster version is updated", {
+    this.logger.info(HERE, "cluster version is updated", {
       "cluster-version": majorMinor(version),
     });
   }
 
   storageVersionBehind(clusterVersion: string, storageVersion: string): void {
-    this.log.info(HERE, "cluster version differs from storage version.", {
+    this.logger.info(HERE, "cluster version differs from storage version.", {
       "cluster-version": clusterVersion,
       "storage-version": storageVersion,
     });
   }
 
   storageVersionSet(version: string): void {
-    this.log.info(HERE, "updated storage version", { "new-storage-version": version });
+    this.logger.info(HERE, "updated storage version", { "new-storage-version": version });
   }
 
   readyToDowngrade(targetVersion: string): void {
-    this.log.info(HERE, "The server is ready to downgrade", {
+    this.logger.info(HERE, "The server is ready to downgrade", {
       "target-version": targetVersion,
       "server-version": SERVER_VERSION,
     });
   }
 
   downgraded(version: string): void {
-    this.log.info(HERE, "the cluster has been downgraded", {
+    this.logger.info(HERE, "the cluster has been downgraded", {
       "cluster-version": version,
     });
   }
 
   private versionEnabled(version: string): void {
-    this.log.info(HERE, "enabled capabilities for version", {
+    this.logger.info(HERE, "enabled capabilities for version", {
       "cluster-version": majorMinor(version),
     });
   }
@@ -175,22 +174,22 @@ export class MemberLines {
 
   /** Called when the database of a leader's snapshot is about to replace the current one. */
   applyingSnapshot(incoming: WalPosition, snapshotIndex: number, appliedIndex: number): void {
-    this.log.info(HERE, "applied incoming Raft snapshot", { "snapshot-index": incoming.index });
-    this.log.info(HERE, "applying snapshot", snapshotFields(incoming, snapshotIndex, appliedIndex));
+    this.logger.info(HERE, "applied incoming Raft snapshot", { "snapshot-index": incoming.index });
+    this.logger.info(HERE, "applying snapshot", snapshotFields(incoming, snapshotIndex, appliedIndex));
   }
 
   appliedSnapshot(incoming: WalPosition): void {
     const { index } = incoming;
-    this.log.info(HERE, "applied snapshot", snapshotFields(incoming, index, index));
+    this.logger.info(HERE, "applied snapshot", snapshotFields(incoming, index, index));
   }
 
   /** The log in memory now begins after `index`. A follower that needs more gets a snapshot. */
   logTrimmed(index: number): void {
-    this.log.debug(HERE, "compacted Raft logs", { "compact-index": index });
+    this.logger.debug(HERE, "compacted Raft logs", { "compact-index": index });
   }
 
   indexCompacted(revision: number): void {
-    this.log.info(HERE, "compact tree index", { revision });
+    this.logger.info(HERE, "compact tree index", { revision });
   }
 
   compacted(
@@ -200,7 +199,7 @@ export class MemberLines {
     hash: CompactionHash | undefined,
     sizes: DatabaseSizes,
   ): void {
-    this.log.info(HERE, "finished scheduled compaction", {
+    this.logger.info(HERE, "finished scheduled compaction", {
       "compact-revision": revision,
       took: formatMilliseconds(tookMs),
       "number-of-keys-compacted": removed,
@@ -208,7 +207,7 @@ export class MemberLines {
       ...sizeFields(sizes),
     });
     if (hash === undefined) return;
-    this.log.info(HERE, "storing new hash", {
+    this.logger.info(HERE, "storing new hash", {
       hash: hash.hash,
       revision: hash.revision,
       "compact-revision": hash.compactRevision,
@@ -216,8 +215,8 @@ export class MemberLines {
   }
 
   defragmentationBegins(sizes: DatabaseSizes): void {
-    this.log.info(HERE, "starting defragment");
-    this.log.info(HERE, "defragmenting", {
+    this.logger.info(HERE, "starting defragment");
+    this.logger.info(HERE, "defragmenting", {
       path: this.databasePath,
       ...sizeFields(sizes),
     });
@@ -225,10 +224,10 @@ export class MemberLines {
 
   defragmentationEnded(before: DatabaseSizes, after: DatabaseSizes, tookMs: number): void {
     const path = this.databasePath;
-    const database = this.log.named("bbolt");
+    const database = this.logger.named("bbolt");
     database.info(HERE, `Opening db file (${path}) with mode -rw------- and with options: {}`);
     database.info(HERE, `Opening bbolt db (${path}) successfully`);
-    this.log.info(HERE, "finished defragmenting directory", {
+    this.logger.info(HERE, "finished defragmenting directory", {
       path,
       "current-db-size-bytes-diff": after.bytes - before.bytes,
       "current-db-size-bytes": after.bytes,
@@ -238,19 +237,19 @@ export class MemberLines {
       "current-db-size-in-use": humanBytes(after.bytesInUse),
       took: formatMilliseconds(tookMs),
     });
-    this.log.info(HERE, "finished defragment");
+    this.logger.info(HERE, "finished defragment");
   }
 
   defragmentationFailed(error: string): void {
-    this.log.warn(HERE, "failed to defragment", { error });
+    this.logger.warn(HERE, "failed to defragment", { error });
   }
 
   serviceStatus(status: string): void {
-    this.log.info(HERE, "grpc service status changed", { service: "", status });
+    this.logger.info(HERE, "grpc service status changed", { service: "", status });
   }
 
   snapshotBegins(bytes: number, storageVersion: string): void {
-    this.log.info(HERE, "sending database snapshot to client", {
+    this.logger.info(HERE, "sending database snapshot to client", {
       "total-bytes": bytes,
       size: humanBytes(bytes),
       "storage-version": storageVersion,
@@ -258,14 +257,14 @@ export class MemberLines {
   }
 
   snapshotChecksum(bytes: number, checksumBytes: number): void {
-    this.log.info(HERE, "sending database sha256 checksum to client", {
+    this.logger.info(HERE, "sending database sha256 checksum to client", {
       "total-bytes": bytes,
       "checksum-size": checksumBytes,
     });
   }
 
   snapshotSent(bytes: number, storageVersion: string, tookMs: number): void {
-    this.log.info(HERE, "successfully sent database snapshot to client", {
+    this.logger.info(HERE, "successfully sent database snapshot to client", {
       "total-bytes": bytes,
       size: humanBytes(bytes),
       took: formatMilliseconds(tookMs),
@@ -275,7 +274,7 @@ export class MemberLines {
 
   /** A snapshot prevents the reuse of pages, so the file grows while a slow one runs. */
   snapshotIsSlow(takingMs: number, bytes: number): void {
-    this.log.warn(HERE, "snapshotting taking too long to transfer", {
+    this.logger.warn(HERE, "snapshotting taking too long to transfer", {
       taking: formatMilliseconds(takingMs),
       bytes,
       size: humanBytes(bytes),
@@ -283,7 +282,7 @@ export class MemberLines {
   }
 
   slowSync(tookMs: number, expectedMs: number): void {
-    this.log.warn(HERE, "slow fdatasync", {
+    this.logger.warn(HERE, "slow fdatasync", {
       took: formatMilliseconds(tookMs),
       "expected-duration": formatMilliseconds(expectedMs),
     });
@@ -292,7 +291,7 @@ export class MemberLines {
   // ---- leadership -------------------------------------------------------------------------------
 
   transferSkipped(leader: bigint): void {
-    this.log.info(HERE, "skipped leadership transfer for single voting member cluster", {
+    this.logger.info(HERE, "skipped leadership transfer for single voting member cluster", {
       "local-member-id": this.member,
       "current-leader-member-id": hex(leader),
     });
@@ -300,7 +299,7 @@ export class MemberLines {
 
   /** Logs that the election timeout is shortened after a start. */
   electionHurried(electionTicks: number, heartbeatMs: number, activeMembers: number): void {
-    this.log.info(HERE, "initialized peer connections; fast-forwarding election ticks", {
+    this.logger.info(HERE, "initialized peer connections; fast-forwarding election ticks", {
       "local-member-id": this.member,
       "forward-ticks": electionTicks - 2,
       "forward-duration": formatMilliseconds((electionTicks - 2) * heartbeatMs),
@@ -311,7 +310,7 @@ export class MemberLines {
   }
 
   heartbeatLate(to: bigint, heartbeatMs: number, exceededMs: number): void {
-    this.log.warn(
+    this.logger.warn(
       HERE,
       "leader failed to send out heartbeat on time; took too long, leader is overloaded likely from slow disk",
       {
@@ -359,8 +358,8 @@ export function hex(id: bigint): string {
 }
 
 /** Writes raft's log lines to the server's log under the name "raft", with their levels. */
-export function raftLines(log: Logger): RaftLogger {
-  const raft = log.named("raft");
+export function raftLoggerOf(logger: Logger): RaftLogger {
+  const raft = logger.named("raft");
   return {
     debug: (text) => raft.debug(HERE, text),
     info: (text) => (isRoutine(text) ? undefined : raft.info(HERE, text)),

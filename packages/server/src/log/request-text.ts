@@ -1,5 +1,5 @@
 /**
- * Formats requests for log lines about slow ones, in the original's text form of messages. Values
+ * Formats requests for log lines about slow ones, in upstream's text form of messages. Values
  * of keys are never shown, only their sizes. Passwords and tokens are left out. Three dots stand
  * for what is beyond the length of a line.
  */

@@ -1,7 +1,7 @@
 /**
  * Logs requests that took longer than the operator's limits (`--warning-apply-duration`,
  * `--warning-unary-request-duration`): entries when they are applied, and unary calls when they are
- * answered. Reads are reported as applied requests too, like in the original.
+ * completed. Reads are reported as applied requests too, as upstream does.
  *
  * Not responsible for: measuring (the apply chain and the gRPC engine do it). {@link isExactFor}
  * says how precisely.
@@ -37,7 +37,7 @@ const RANGE_OPERATION_FIELD = 1;
 export interface AppliedRequest {
   readonly data: Uint8Array;
   readonly tookMs: number;
-  /** Size of the answer. -1 if no caller on this member waited for one. */
+  /** Size of the response. -1 if no caller on this member waited for one. */
   readonly responseBytes: number;
   readonly error: string;
 }
@@ -49,7 +49,7 @@ export class SlowRequests implements SlowCallMonitor {
   readonly limitMs: number;
   readonly applyLimitMs: number;
   readonly isExact: boolean;
-  private readonly log: Logger;
+  private readonly logger: Logger;
   private readonly limits: SlowRequestLimits;
   private readonly clockMs: () => number;
   private readonly timeBefore: (ms: number) => string;
@@ -59,12 +59,12 @@ export class SlowRequests implements SlowCallMonitor {
    * number of milliseconds ago.
    */
   constructor(
-    log: Logger,
+    logger: Logger,
     limits: SlowRequestLimits,
     clockMs: () => number,
     timeBefore: (ms: number) => string,
   ) {
-    this.log = log;
+    this.logger = logger;
     this.limits = limits;
     this.clockMs = clockMs;
     this.timeBefore = timeBefore;
@@ -79,7 +79,7 @@ export class SlowRequests implements SlowCallMonitor {
 
   onApplied({ data, tookMs, responseBytes, error }: AppliedRequest): void {
     this.slowApplies++;
-    this.tellApply(tookMs, error, () => ({
+    this.logApply(tookMs, error, () => ({
       prefix: "",
       request: entryText(data),
       response: responseBytes < 0 ? "" : `size:${responseBytes}`,
@@ -90,21 +90,21 @@ export class SlowRequests implements SlowCallMonitor {
     call: UnaryCall,
     request: Buffer,
     tookMs: number,
-    answer: Uint8Array | undefined,
+    response: Uint8Array | undefined,
     error: string,
   ): void {
     if (tookMs > this.limits.applyMs && isRead(call.path, request)) {
       this.slowApplies++;
-      this.tellApply(tookMs, error, () => readText(call.path, request, answer));
+      this.logApply(tookMs, error, () => readText(call.path, request, response));
     }
-    if (tookMs > this.limits.unaryMs) this.tellUnary(call, request, tookMs, answer);
-    if (tookMs > TRACE_LIMIT_MS && isTraced(call.path)) this.tellTrace(call.path, request, tookMs, answer);
+    if (tookMs > this.limits.unaryMs) this.logUnary(call, request, tookMs, response);
+    if (tookMs > TRACE_LIMIT_MS && isTraced(call.path)) this.logTrace(call.path, request, tookMs, response);
   }
 
-  private tellTrace(path: string, request: Buffer, tookMs: number, answer: Uint8Array | undefined): void {
+  private logTrace(path: string, request: Buffer, tookMs: number, response: Uint8Array | undefined): void {
     const id = ++this.traces;
-    this.log.info(HERE, "trace", () => {
-      const { operation, detail, step } = traceOf(path, request, answer);
+    this.logger.info(HERE, "trace", () => {
+      const { operation, detail, step } = traceOf(path, request, response);
       const steps = step === "" ? [] : [`'${step}'  (duration: ${formatMilliseconds(tookMs)})`];
       return {
         trace_id: id,
@@ -119,8 +119,8 @@ export class SlowRequests implements SlowCallMonitor {
     });
   }
 
-  private tellApply(tookMs: number, error: string, text: () => AppliedText): void {
-    this.log.warn(HERE, "apply request took too long", () => ({
+  private logApply(tookMs: number, error: string, text: () => AppliedText): void {
+    this.logger.warn(HERE, "apply request took too long", () => ({
       took: formatMilliseconds(tookMs),
       "expected-duration": formatMilliseconds(this.limits.applyMs),
       ...text(),
@@ -128,9 +128,9 @@ export class SlowRequests implements SlowCallMonitor {
     }));
   }
 
-  private tellUnary(call: UnaryCall, request: Buffer, tookMs: number, answer: Uint8Array | undefined): void {
-    this.log.warn(HERE, "request stats", () => {
-      const counts = unaryCounts(call.path, request, answer);
+  private logUnary(call: UnaryCall, request: Buffer, tookMs: number, response: Uint8Array | undefined): void {
+    this.logger.warn(HERE, "request stats", () => {
+      const counts = unaryCounts(call.path, request, response);
       return {
         "start time": this.timeBefore(tookMs),
         "time spent": formatMilliseconds(tookMs),
@@ -158,19 +158,20 @@ interface AppliedText {
   readonly response: string;
 }
 
-function readText(path: string, request: Buffer, answer: Uint8Array | undefined): AppliedText {
-  const size = answer === undefined ? "" : ` size:${answer.length}`;
+function readText(path: string, request: Buffer, response: Uint8Array | undefined): AppliedText {
+  const size = response === undefined ? "" : ` size:${response.length}`;
   if (path === range.path) {
     return {
       prefix: "read-only range ",
       request: requestText(range.request.typeName, request),
-      response: answer === undefined ? "" : `range_response_count:${countField(answer, KVS_FIELD)}${size}`,
+      response:
+        response === undefined ? "" : `range_response_count:${countField(response, KVS_FIELD)}${size}`,
     };
   }
   return {
     prefix: "read-only txn ",
     request: requestText(txn.request.typeName, request),
-    response: answer === undefined ? "" : `${txnResponseText(answer)}${size}`,
+    response: response === undefined ? "" : `${txnResponseText(response)}${size}`,
   };
 }
 
@@ -185,17 +186,17 @@ interface Trace {
   readonly step: string;
 }
 
-function traceOf(path: string, request: Buffer, answer: Uint8Array | undefined): Trace {
+function traceOf(path: string, request: Buffer, response: Uint8Array | undefined): Trace {
   const fields = wireFields(request);
   const [first, second] = [1, 2].map((number) => keyText(bytesFields(fields, number)[0] ?? NOTHING));
-  const revision = answer === undefined ? "" : `response_revision:${revisionOf(answer)}; `;
+  const revision = response === undefined ? "" : `response_revision:${revisionOf(response)}; `;
   switch (path) {
     case put.path: {
       const detail = `key:${first}; req_size:${request.length}; ${revision}`;
       return { operation: "put", detail, step: "process raft request" };
     }
     case range.path: {
-      const count = answer === undefined ? "" : `response_count:${countField(answer, KVS_FIELD)}; `;
+      const count = response === undefined ? "" : `response_count:${countField(response, KVS_FIELD)}; `;
       return {
         operation: "range",
         detail: `range_begin:${first}; range_end:${second}; ${count}${revision}`,
@@ -210,8 +211,8 @@ function traceOf(path: string, request: Buffer, answer: Uint8Array | undefined):
   }
 }
 
-function revisionOf(answer: Uint8Array): number {
-  const header = firstBytesField(answer, HEADER_FIELD);
+function revisionOf(response: Uint8Array): number {
+  const header = firstBytesField(response, HEADER_FIELD);
   return header === undefined ? 0 : numberField(wireFields(header), REVISION_FIELD);
 }
 
@@ -231,35 +232,35 @@ const NOT_COUNTED: UnaryCounts = {
   text: "",
 };
 
-function unaryCounts(path: string, request: Buffer, answer: Uint8Array | undefined): UnaryCounts {
-  const sizes = { requestBytes: request.length, responseBytes: answer?.length ?? 0 };
+function unaryCounts(path: string, request: Buffer, response: Uint8Array | undefined): UnaryCounts {
+  const sizes = { requestBytes: request.length, responseBytes: response?.length ?? 0 };
   switch (path) {
     case range.path: {
-      const responses = answer === undefined ? 0 : countField(answer, KVS_FIELD);
+      const responses = response === undefined ? 0 : countField(response, KVS_FIELD);
       return { requests: 0, responses, ...sizes, text: requestText(range.request.typeName, request) };
     }
     case put.path:
       return { requests: 1, responses: 0, ...sizes, text: requestText(put.request.typeName, request) };
     case deleteRange.path: {
-      const responses = answer === undefined ? 0 : numberField(wireFields(answer), DELETED_FIELD);
+      const responses = response === undefined ? 0 : numberField(wireFields(response), DELETED_FIELD);
       return { requests: 0, responses, ...sizes, text: requestText(deleteRange.request.typeName, request) };
     }
     case txn.path:
-      return txnCounts(request, answer);
+      return txnCounts(request, response);
     default:
       return NOT_COUNTED;
   }
 }
 
 /** Counts the operations of the branch that was executed. */
-function txnCounts(request: Buffer, answer: Uint8Array | undefined): UnaryCounts {
-  const succeeded = answer !== undefined && numberField(wireFields(answer), SUCCEEDED_FIELD) !== 0;
+function txnCounts(request: Buffer, response: Uint8Array | undefined): UnaryCounts {
+  const succeeded = response !== undefined && numberField(wireFields(response), SUCCEEDED_FIELD) !== 0;
   const branch = bytesFields(wireFields(request), succeeded ? 2 : 3);
   return {
     requests: branch.length,
     requestBytes: branch.reduce((sum, operation) => sum + operation.length, 0),
     responses: 0,
-    responseBytes: answer?.length ?? 0,
+    responseBytes: response?.length ?? 0,
     text: requestText(txn.request.typeName, request),
   };
 }
@@ -274,8 +275,8 @@ function isReadOnly(request: Buffer): boolean {
   return operations.every((operation) => wireFields(operation).has(RANGE_OPERATION_FIELD));
 }
 
-function txnResponseText(answer: Uint8Array): string {
-  const parts = bytesFields(wireFields(answer), RESPONSES_FIELD).map((response) => {
+function txnResponseText(response: Uint8Array): string {
+  const parts = bytesFields(wireFields(response), RESPONSES_FIELD).map((response) => {
     const ranged = bytesFields(wireFields(response), RANGE_OPERATION_FIELD)[0];
     return ranged === undefined ? "" : `range_response_count:${countField(ranged, KVS_FIELD)}`;
   });

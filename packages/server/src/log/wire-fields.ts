@@ -26,7 +26,7 @@ export function wireFields(bytes: Uint8Array): WireFields {
   return fields;
 }
 
-/** Counts the occurrences of a field. Makes no objects, since an answer can have very many. */
+/** Counts the occurrences of a field. Makes no objects, since a response can have very many. */
 export function countField(bytes: Uint8Array, number: number): number {
   let count = 0;
   eachField(readerOf(bytes), (field) => {

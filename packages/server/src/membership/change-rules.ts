@@ -1,6 +1,6 @@
 /**
- * Which changes of members are refused. All members must judge alike, because raft's configuration
- * follows from it (`peer-protocol.md` 12).
+ * Which changes of members are rejected. All members must decide identically, because raft's
+ * configuration follows from it (`peer-protocol.md` 12).
  */
 
 import { EMPTY_BYTES, utf8String } from "@etcd-ts/base";
@@ -20,8 +20,8 @@ export interface KnownMembers {
   readonly removed: ReadonlySet<bigint>;
 }
 
-/** The reason why the change is refused, or undefined. */
-export function refusalOf(
+/** The reason why the change is rejected, or undefined. */
+export function rejectionOf(
   known: KnownMembers,
   change: ConfChange,
   learnersMax: number,
@@ -31,19 +31,19 @@ export function refusalOf(
   const member = present.get(nodeId);
   if (removed.has(nodeId)) return "ID removed";
   if (type === ConfChangeType.RemoveNode) return member === undefined ? "ID not found" : undefined;
-  const told = memberContextOf(change);
+  const context = memberContextOf(change);
   if (type === ConfChangeType.UpdateNode) {
     if (member === undefined) return "ID not found";
-    return isTaken(present, told.member) ? "peerURL exists" : undefined;
+    return isTaken(present, context.member) ? "peerURL exists" : undefined;
   }
-  if (told.isPromote) {
+  if (context.isPromote) {
     if (member === undefined) return "ID not found";
     return member.isLearner ? undefined : "can only promote a learner member";
   }
   if (member !== undefined) return "ID exists";
-  if (isTaken(present, told.member)) return "peerURL exists";
+  if (isTaken(present, context.member)) return "peerURL exists";
   const learners = Array.from(present.values()).filter(({ isLearner }) => isLearner);
-  const isOneTooMany = told.member.isLearner && learners.length >= learnersMax;
+  const isOneTooMany = context.member.isLearner && learners.length >= learnersMax;
   return isOneTooMany ? "too many learner members in cluster" : undefined;
 }
 
@@ -54,7 +54,7 @@ function isTaken(present: KnownMembers["present"], { id, peerUrls }: MemberRecor
   );
 }
 
-/** Whether {@link refusalOf} can judge it. */
+/** Whether {@link rejectionOf} can validate it. */
 export function isConfChange(change: ConfChange): boolean {
   switch (change.type) {
     case ConfChangeType.RemoveNode:

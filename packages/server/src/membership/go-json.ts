@@ -1,10 +1,10 @@
 /**
- * JSON in the original's form, for buckets and log entries: no white space, keys in a fixed order,
+ * JSON in upstream's form, for buckets and log entries: no white space, keys in a fixed order,
  * `<`, `>`, `&`, U+2028 and U+2029 escaped, and 64-bit ids as plain numbers. Ids are never
  * converted to doubles.
  */
 
-/** Writes a JSON string with the original's escapes. */
+/** Writes a JSON string with upstream's escapes. */
 export function goJsonString(text: string): string {
   return JSON.stringify(text).replace(
     /[<>&\u2028\u2029]/g,
@@ -35,7 +35,7 @@ export function parseGoJson(text: string): unknown {
   );
 }
 
-/** A private-use character, with which no text of the original begins. */
+/** A private-use character, with which no text of upstream begins. */
 const BIGINT_MARK = "\u{f0000}";
 
 /** Converts an integer of parsed JSON to a 64-bit id. Undefined if it is not one. */

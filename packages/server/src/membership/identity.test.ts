@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { computeClusterId, computeMemberId } from "./identity.ts";
 
-test("ids are those that the original computes from the same flags", () => {
+test("ids are those that upstream computes from the same flags", () => {
   const member = computeMemberId(["http://127.0.0.1:23800"], "tok1");
   assert.equal(member.toString(16), "628ed94ad692e8a1");
   assert.equal(computeClusterId([member]).toString(16), "ddcdf4f4fbba999b");

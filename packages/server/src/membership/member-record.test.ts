@@ -16,7 +16,7 @@ const published: MemberRecord = {
   clientUrls: ["http://127.0.0.1:23790"],
 };
 
-test("a member is written with the original's keys, in its order", () => {
+test("a member is written with upstream's keys, in its order", () => {
   assert.equal(
     encodeMemberRecord(published),
     '{"id":7101852577860610209,"peerURLs":["http://127.0.0.1:23800"],"name":"n1","clientURLs":["http://127.0.0.1:23790"]}',
@@ -32,7 +32,7 @@ test("a record comes back as it was written, its id exact", () => {
   assert.deepEqual(decodeMemberRecord(encodeMemberRecord(published)), published);
 });
 
-test("angle brackets, ampersands and line separators are escaped as the original escapes them", () => {
+test("angle brackets, ampersands and line separators are escaped as upstream escapes them", () => {
   const json = encodeMemberRecord({ ...published, name: "<a&b>\u2028" });
   assert.ok(json.includes('"name":"\\u003ca\\u0026b\\u003e\\u2028"'), json);
   assert.equal(decodeMemberRecord(json)?.name, "<a&b>\u2028");
@@ -51,7 +51,7 @@ test("a promotion says so and has no peer URLs", () => {
   assert.deepEqual(context?.member.peerUrls, []);
 });
 
-test("JSON that describes no member is refused", () => {
+test("JSON that describes no member is rejected", () => {
   for (const text of ["", "null", "[]", "{}", '{"id":"5"}', '{"id":-1}', "{"])
     assert.equal(decodeMemberContext(text), undefined, text);
 });

@@ -44,7 +44,9 @@ export function decodeMemberContext(text: string): MemberChangeContext | undefin
   return contextOf(parsed(text));
 }
 
-/** Parses the list of members in the answer of another member. Undefined if the text is not one. */
+/**
+ * Parses the list of members in the response of another member. Undefined if the text is not one.
+ */
 export function decodeMemberList(text: string): readonly MemberRecord[] | undefined {
   const list = parsed(text);
   if (!Array.isArray(list)) return undefined;

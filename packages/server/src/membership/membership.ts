@@ -13,11 +13,9 @@
 import { equalBytes, utf8Bytes, utf8String } from "@etcd-ts/base";
 import type { ConfChange, ConfState } from "@etcd-ts/proto";
 import type { Backend, BucketName } from "@etcd-ts/storage";
-import { type MembershipError, refusalOf } from "./change-rules.ts";
+import { type MembershipError, rejectionOf } from "./change-rules.ts";
 import { goJsonString, parseGoJson } from "./go-json.ts";
 import { decodeMemberRecord, encodeMemberRecord, type MemberRecord, memberKey } from "./member-record.ts";
-
-
 
 export interface DowngradeInfo {
   /** For example `3.6.0`. Empty if no downgrade was ever requested. */
@@ -103,9 +101,9 @@ export class Membership {
     return this.cluster.learners;
   }
 
-  /** The reason why the change is refused, or undefined. */
-  refusalOf(change: ConfChange, learnersMax: number): MembershipError | undefined {
-    return refusalOf({ present: this.present, removed: this.removedIds }, change, learnersMax);
+  /** The reason why the change is rejected, or undefined. */
+  rejectionOf(change: ConfChange, learnersMax: number): MembershipError | undefined {
+    return rejectionOf({ present: this.present, removed: this.removedIds }, change, learnersMax);
   }
 
   add(member: MemberRecord): void {

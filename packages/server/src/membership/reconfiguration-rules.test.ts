@@ -3,10 +3,10 @@ import { test } from "node:test";
 import { ERRORS } from "@etcd-ts/proto";
 import type { MemberRecord } from "./member-record.ts";
 import {
-  additionRefusal,
-  promotionRefusal,
+  additionError,
+  promotionError,
   type ReconfiguredCluster,
-  removalRefusal,
+  removalError,
 } from "./reconfiguration-rules.ts";
 
 /**
@@ -39,12 +39,12 @@ test("a voter is added when the quorum of tomorrow is there today; a lone member
     ["ccn", memberNotEnoughStarted],
     ["ccccd", undefined],
   ] as const)
-    assert.equal(additionRefusal(cluster(letters), false), expected, letters);
+    assert.equal(additionError(cluster(letters), false), expected, letters);
 });
 
 test("a learner counts for no quorum, but a shaky cluster takes none", () => {
-  assert.equal(additionRefusal(cluster("ccn"), true), unhealthy);
-  assert.equal(additionRefusal(cluster("cl"), true), undefined);
+  assert.equal(additionError(cluster("ccn"), true), unhealthy);
+  assert.equal(additionError(cluster("cl"), true), undefined);
 });
 
 test("a voter goes when the others can do without it; a dead one always, a learner too", () => {
@@ -62,10 +62,10 @@ test("a voter goes when the others can do without it; a dead one always, a learn
     ["ccd", 9n, undefined],
     ["cn", 9n, memberNotEnoughStarted],
   ] as const)
-    assert.equal(removalRefusal(cluster(letters), id), expected, `${letters} without ${id}`);
+    assert.equal(removalError(cluster(letters), id), expected, `${letters} without ${id}`);
 });
 
 test("a learner is promoted when started voters and it are a quorum", () => {
-  assert.equal(promotionRefusal(cluster("cl")), undefined);
-  assert.equal(promotionRefusal(cluster("cnnl")), memberNotEnoughStarted);
+  assert.equal(promotionError(cluster("cl")), undefined);
+  assert.equal(promotionError(cluster("cnnl")), memberNotEnoughStarted);
 });

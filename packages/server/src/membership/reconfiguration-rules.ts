@@ -1,5 +1,5 @@
 /**
- * Decides which changes of the membership are refused because the cluster could lose its quorum
+ * Decides which changes of the membership are rejected because the cluster could lose its quorum
  * (`peer-protocol.md` 12.2). A member has started when it has a name. A voter that was added and
  * never started also counts for the quorum.
  */
@@ -19,7 +19,7 @@ export interface ReconfiguredCluster {
 }
 
 /** The reason why no member may be added now, or undefined. */
-export function additionRefusal(view: ReconfiguredCluster, isLearner: boolean): Status | undefined {
+export function additionError(view: ReconfiguredCluster, isLearner: boolean): Status | undefined {
   const voters = votersOf(view);
   const started = voters.filter(isStarted).length;
   const isAlone = voters.length === 1 && started === 1;
@@ -30,7 +30,7 @@ export function additionRefusal(view: ReconfiguredCluster, isLearner: boolean): 
 }
 
 /** An unknown id counts as a voter's. */
-export function removalRefusal(view: ReconfiguredCluster, id: bigint): Status | undefined {
+export function removalError(view: ReconfiguredCluster, id: bigint): Status | undefined {
   if (view.members.some((member) => member.id === id && member.isLearner)) return undefined;
   const others = votersOf(view).filter((voter) => voter.id !== id);
   if (others.filter(isStarted).length < quorumOf(others.length)) return ERRORS.memberNotEnoughStarted;
@@ -40,7 +40,7 @@ export function removalRefusal(view: ReconfiguredCluster, id: bigint): Status | 
   return connected - 1 < quorumOf(others.length) ? ERRORS.unhealthy : undefined;
 }
 
-export function promotionRefusal(view: ReconfiguredCluster): Status | undefined {
+export function promotionError(view: ReconfiguredCluster): Status | undefined {
   const voters = votersOf(view);
   const started = voters.filter(isStarted).length + 1;
   return started < quorumOf(voters.length + 1) ? ERRORS.memberNotEnoughStarted : undefined;
@@ -55,10 +55,10 @@ export function checkVoterChange(
   { type, nodeId }: ConfChange,
 ): Status | undefined {
   const member = view.members.find(({ id }) => id === nodeId);
-  if (type === ConfChangeType.RemoveNode) return member && removalRefusal(view, nodeId);
+  if (type === ConfChangeType.RemoveNode) return member && removalError(view, nodeId);
   if (type !== ConfChangeType.AddNode) return undefined;
-  if (member === undefined) return additionRefusal(view, false);
-  return member.isLearner ? promotionRefusal(view) : undefined;
+  if (member === undefined) return additionError(view, false);
+  return member.isLearner ? promotionError(view) : undefined;
 }
 
 function votersOf({ members }: ReconfiguredCluster): readonly MemberRecord[] {

@@ -37,7 +37,7 @@ function databaseFamilies(metrics: ServerMetrics, status: MemberStatus, openRead
       "Duration of sending the database.",
       metrics.databaseSnapshot,
     ),
-    gauge("etcd_disk_defrag_inflight", "Defragmentations under way.", metrics.defragmentationsUnderWay),
+    gauge("etcd_disk_defrag_inflight", "Defragmentations under way.", metrics.defragmentationsInFlight),
     gauge("etcd_mvcc_db_open_read_transactions", "Open readers of the database.", openReaders),
     gauge("etcd_mvcc_db_total_size_in_bytes", "Size of the database.", status.databaseBytes),
     gauge("etcd_mvcc_db_total_size_in_use_in_bytes", "Bytes of it in use.", status.databaseBytesInUse),

@@ -1,21 +1,30 @@
 /**
  * Metrics of the member itself: raft, requests, alarms and versions. Also metrics of features that
- * exist only in the original.
+ * exist only in upstream.
  */
 
 import { RaftRequestField } from "@etcd-ts/proto";
 import { ALARM_CORRUPT, ALARM_NOSPACE, type AlarmStore } from "../alarm/alarm-store.ts";
-import { counter, type Family, fact, gauge, type HistogramValue, histogramValue, labelled, type Sample, type MetricType } from "../metrics/family.ts";
+import {
+  counter,
+  type Family,
+  fact,
+  gauge,
+  type HistogramValue,
+  histogramValue,
+  labelled,
+  type MetricType,
+  type Sample,
+} from "../metrics/family.ts";
 import type { Histogram } from "../metrics/histogram.ts";
 import type { OperationTimes } from "../metrics/operation-times.ts";
 import { READ_RANGE, READ_TXN, type ServerMetrics } from "../metrics/server-metrics.ts";
+import type { FollowerTimes } from "../metrics/write-times.ts";
 import type { Member } from "../node/member.ts";
 import { SERVER_VERSION } from "../version.ts";
 import { diskFamilies } from "./disk-families.ts";
 import { hex, networkFamilies } from "./network-families.ts";
 import { storeFamilies } from "./store-families.ts";
-import type { FollowerTimes } from "../metrics/write-times.ts";
-
 
 export interface ServerFamiliesSource {
   readonly member: Member;
@@ -70,7 +79,7 @@ function raftFamilies(member: Member, metrics: ServerMetrics): Family[] {
     gauge(
       `${name}_snapshot_apply_in_progress_total`,
       "Whether a snapshot is being applied.",
-      metrics.snapshotAppliesUnderWay,
+      metrics.snapshotAppliesInFlight,
     ),
     counter(`${name}_learner_promote_successes`, "Promoted learners.", metrics.learnerPromotions),
     labelled(
@@ -214,7 +223,7 @@ function alarmName(alarm: number): string {
 }
 
 /**
- * This server has no store of API version 2 and no proxy, but the original exposes their metrics in
+ * This server has no store of API version 2 and no proxy, but upstream exposes their metrics in
  * any case.
  */
 function oldFamilies(): Family[] {

@@ -7,7 +7,7 @@ import { OperationTable } from "./operation-times.ts";
 import { metricsProtobuf } from "./protobuf-format.ts";
 import { goNumber, metricsText } from "./text-format.ts";
 
-test("numbers are written as the original's library writes them", () => {
+test("numbers are written as upstream's library writes them", () => {
   const cases: [number, string][] = [
     [0, "0"],
     [1, "1"],

@@ -38,10 +38,10 @@ function familyBytes({ name, help, type, samples }: Family): Buffer {
 }
 
 function metricBytes(type: MetricType, { labels, value }: Sample): Buffer {
-  const pairs = sortedLabels(labels).map(([name, text]) =>
+  const kvs = sortedLabels(labels).map(([name, text]) =>
     bytesField(1, Buffer.concat([bytesField(1, Buffer.from(name)), bytesField(2, Buffer.from(text))])),
   );
-  return Buffer.concat([...pairs, bytesField(VALUE_FIELDS[type], valueBytes(value))]);
+  return Buffer.concat([...kvs, bytesField(VALUE_FIELDS[type], valueBytes(value))]);
 }
 
 function valueBytes(value: Sample["value"]): Buffer {

@@ -1,7 +1,7 @@
 /**
  * The counters of a member: plain numbers that are incremented where the events happen, and read
- * when the metrics are requested. Every event is counted exactly once, at the same point as in the
- * original.
+ * when the metrics are requested. Every event is counted exactly once, at the same point as in
+ * upstream.
  */
 
 import { type Clock, FROZEN_CLOCK } from "@etcd-ts/base";
@@ -84,7 +84,7 @@ export class ServerMetrics {
   readonly writes: WriteTimes;
   readonly ranges = new Histogram(APPLY_SECONDS);
   readonly failedRanges = new Histogram(APPLY_SECONDS);
-  /** Ranges that were answered at once, and count with a duration of 0. */
+  /** Ranges that completed at once, and count with a duration of 0. */
   instantRanges = 0;
 
   private applyBegunAtMs = 0;
@@ -93,7 +93,7 @@ export class ServerMetrics {
   readIndexesFailed = 0;
   slowReadIndexes = 0;
   heartbeatSendFailures = 0;
-  snapshotAppliesUnderWay = 0;
+  snapshotAppliesInFlight = 0;
   learnerPromotions = 0;
   readonly learnerPromotionFailures = new Map<string, number>();
   /**
@@ -124,7 +124,7 @@ export class ServerMetrics {
   readonly commitSpill = new Histogram(DISK_SECONDS);
   readonly commitRebalance = new Histogram(DISK_SECONDS);
   readonly defragmentation = new Histogram(exponentialBounds(0.1, 2, 13));
-  defragmentationsUnderWay = 0;
+  defragmentationsInFlight = 0;
   readonly databaseSnapshot = new Histogram(exponentialBounds(0.01, 2, 17));
   readonly snapSave = new Histogram(DISK_SECONDS);
   readonly snapMarshal = new Histogram(DISK_SECONDS);
@@ -175,7 +175,7 @@ export class ServerMetrics {
     this.streamFailures.set(key, (this.streamFailures.get(key) ?? 0) + 1);
   }
 
-  /** Counts a range that was answered or has failed. */
+  /** Counts a range that completed or has failed. */
   countRange(seconds: number, success: boolean): void {
     (success ? this.ranges : this.failedRanges).observe(seconds);
     this.requests.observe(READ_RANGE, success, seconds);

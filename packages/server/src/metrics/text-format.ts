@@ -1,5 +1,5 @@
 /**
- * Prometheus' text format 0.0.4, byte for byte as in the original: numbers in Go's shortest form,
+ * Prometheus' text format 0.0.4, byte for byte as in upstream: numbers in Go's shortest form,
  * labels and samples sorted.
  */
 

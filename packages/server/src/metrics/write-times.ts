@@ -2,7 +2,7 @@
  * Measures where the time of writes goes. Each member measures its own part. Only a leader can
  * measure `quorum`.
  *
- *    arrival ─ queued ─> raft ─┬─ fsync ──> on this disk ─┬─ applied ─> answer ─ answered ─> socket
+ *    arrival ─ queued ─> raft ─┬─ fsync ──> on this disk ─┬─ applied ─> result ─ answered ─> socket
  *                              └─ quorum ─> committed ────┘
  *
  * One append at a time is followed on its way. The cost therefore does not grow with the load, and
@@ -11,7 +11,6 @@
 
 import type { Clock } from "@etcd-ts/base";
 import { APPLY_SECONDS, Histogram } from "./histogram.ts";
-
 
 export class WriteTimes {
   /** The steps in their order, by their names in the metrics. */
@@ -66,7 +65,7 @@ export class WriteTimes {
   }
 
   /**
-   * Entries up to `index` may be committed. A follower hears of that later than the leader, so it
+   * Entries up to `index` may be committed. A follower learns of that later than the leader, so it
    * does not measure how long the quorum takes.
    */
   onCommitted(index: number, isLeader: boolean): void {
@@ -81,7 +80,7 @@ export class WriteTimes {
     for (const follower of this.followers) follower.onProgress(this.clock);
   }
 
-  /** Entries up to `index` are applied. Their answers are sent at the end of the turn. */
+  /** Entries up to `index` are applied. Their responses are sent at the end of the turn. */
   onApplied(index: number): void {
     if (this.index === 0 || this.isApplied || index < this.index) return;
     this.endStep(this.endedAtMs, this.steps.applied);
@@ -134,7 +133,7 @@ export interface FollowerPosition {
  */
 export class FollowerTimes {
   position: FollowerPosition;
-  /** From the leader's append until the leader hears that the follower has it on its disk. */
+  /** From the leader's append until the leader learns that the follower has it on its disk. */
   readonly durable = new Histogram(APPLY_SECONDS);
   /** The last entry of the append that is followed. 0 if there is none. */
   private index = 0;

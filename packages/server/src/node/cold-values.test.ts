@@ -9,7 +9,7 @@ import { LoneMember } from "../testing/lone-member.ts";
 
 const KEY = utf8Bytes("k");
 
-/** Reads the key like a client. The result is undefined until there is an answer. */
+/** Reads the key like a client. The result is undefined until there is a response. */
 function read({ member }: LoneMember): () => string | undefined {
   let value: string | undefined;
   const request = createRangeRequest({ key: KEY });
@@ -31,9 +31,9 @@ test("a value that has left memory is read from what is not committed yet, and t
   assert.equal(read(lone)(), value);
   lone.pass(1000);
   assert.equal(backend.overlayBytes, 0);
-  const answer = read(lone);
-  assert.equal(answer(), undefined, "its page has to be fetched");
+  const response = read(lone);
+  assert.equal(response(), undefined, "its page has to be fetched");
   lone.settle();
   lone.settle();
-  assert.equal(answer(), value);
+  assert.equal(response(), value);
 });

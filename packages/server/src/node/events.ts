@@ -1,10 +1,10 @@
 /**
  * Events for a member, and the effects that it requests. `step(event, nowMs)` moves the state
- * machine; the host then carries out the effects before it steps again. All times are from the
+ * machine; the host then executes the effects before it steps again. All times are from the
  * host's monotonic clock, in milliseconds.
  *
- * Answers to callers are no effects. They are written directly into the caller's output (see
- * `caller.ts`), because they copy bytes that the next write may move.
+ * Responses to callers are not effects. They are written directly into the caller's output,
+ * because they copy bytes that the next write may move.
  */
 
 import type { CheckpointCommand, ReadyIndex } from "@etcd-ts/mvcc";
@@ -19,8 +19,8 @@ import type {
   PageNode,
   SnapshotChunk,
 } from "@etcd-ts/storage";
-import type { LogAppend, SnapshotOrder } from "../disk/log-records.ts";
-import type { StorageOrder } from "../disk/storage-jobs.ts";
+import type { LogAppend, SnapshotCommand } from "../disk/log-records.ts";
+import type { StorageCommand } from "../disk/storage-jobs.ts";
 import type { PeerCall, PeerResponse } from "../leader/peer-calls.ts";
 
 export type MemberEvent =
@@ -33,13 +33,13 @@ export type MemberEvent =
   | { readonly kind: "tick" }
   /** The log is durable up to and including this append. */
   | { readonly kind: "log-synced"; readonly sequence: number }
-  | { readonly kind: "committed"; readonly report: CommitReport }
+  | { readonly kind: "backend-committed"; readonly report: CommitReport }
   | { readonly kind: "pages"; readonly fetch: number; readonly nodes: readonly PageNode[] }
   /** A defragmented file has replaced the database's file. */
   | { readonly kind: "moved"; readonly report: MoveReport }
-  /** Answers to `StorageOrder`s. */
+  /** Results of `StorageCommand`s. */
   | { readonly kind: "hashed"; readonly job: number; readonly hash: number }
-  | { readonly kind: "snapshot-piece"; readonly job: number; readonly piece: SnapshotChunk }
+  | { readonly kind: "snapshot-chunk"; readonly job: number; readonly chunk: SnapshotChunk }
   | { readonly kind: "defragmented"; readonly job: number; readonly failure: string | undefined }
   /** The `.snap` file of this index is durable. */
   | { readonly kind: "snapshot-saved"; readonly index: number }
@@ -75,11 +75,11 @@ export interface Effects {
   readonly peerCalls: PeerCall[];
   commit: CommitBatch | undefined;
   fetch: PageFetch | undefined;
-  readonly snapshots: SnapshotOrder[];
+  readonly snapshots: SnapshotCommand[];
   /** For the database's threads, in order. */
-  readonly orders: StorageOrder[];
+  readonly commands: StorageCommand[];
   /** For the thread that writes checkpoints, in order. */
-  readonly checkpointOrders: CheckpointCommand[];
+  readonly checkpointCommands: CheckpointCommand[];
   /**
    * There is more work that needs no event. Step `turn-end` again after the sockets have been read.
    */
@@ -97,15 +97,16 @@ export function newEffects(): Effects {
     commit: undefined,
     fetch: undefined,
     snapshots: [],
-    orders: [],
-    checkpointOrders: [],
+    commands: [],
+    checkpointCommands: [],
     again: false,
     wakeAtMs: Number.POSITIVE_INFINITY,
   };
 }
 
 /**
- * An order for the network: the message, and the root of its database. Answered by `snapshot-sent`.
+ * A command for the network: the message, and the root of its database. Completed by
+ * `snapshot-sent`.
  */
 export interface SnapshotToSend {
   readonly message: Message;

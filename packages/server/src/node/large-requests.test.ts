@@ -47,7 +47,7 @@ test("linearizable reads see the store as it was while a large delete is applied
   assert.equal(readAll()()?.count, 0);
 });
 
-test("a client that asked for a physical compaction waits for it, however long it takes", () => {
+test("a client that requested a physical compaction waits for it, however long it takes", () => {
   const { member } = lone;
   const request = createDeleteRangeRequest({ key: FIRST, rangeEnd: BEHIND });
   lone.propose(RaftRequestField.deleteRange, request);
@@ -81,7 +81,7 @@ test("a defragmentation behind a compaction copies nothing of what that removes"
   while (!compacted.ended) lone.turn();
   assert.ok(member.store.compaction !== undefined, "the removal is still running");
   member.jobs.defragment(() => {});
-  while (member.effects.orders.length === 0) lone.pass(1);
+  while (member.effects.commands.length === 0) lone.pass(1);
   assert.equal(member.store.compaction, undefined);
 });
 
@@ -100,31 +100,34 @@ test("of many entries that take long, each turn applies some", () => {
   assert.ok(Math.max(...applied) < 10, String(applied));
 });
 
-test("a txn that asks for one large value again and again is not answered with all of them", () => {
+test("a txn that requests one large value repeatedly does not return all of them", () => {
   const value = new Uint8Array(1_000_000);
   lone.propose(RaftRequestField.put, createPutRequest({ key: FIRST, value }));
   const get = { case: "requestRange" as const, value: createRangeRequest({ key: FIRST }) };
-  const answerTo = (gets: number) => {
+  const responseTo = (gets: number) => {
     const inner = createTxnRequest({ success: Array(gets).fill(get) });
     const success = [{ case: "requestTxn" as const, value: inner }];
     const proposed = lone.propose(RaftRequestField.txn, createTxnRequest({ success }));
     lone.settle();
     return proposed;
   };
-  assert.deepEqual(answerTo(60), { ended: true, error: undefined });
-  assert.equal(answerTo(70).error?.code, Code.ResourceExhausted);
+  assert.deepEqual(responseTo(60), { ended: true, error: undefined });
+  assert.equal(responseTo(70).error?.code, Code.ResourceExhausted);
 });
 
-test("an answer that is longer than can be sent is given up while it is read", () => {
-  const refusals: number[] = [];
-  const call = { responseBytesMax: 100, fail: (code: number) => refusals.push(code) } as unknown as UnaryCall;
+test("a response that is longer than can be sent is given up while it is read", () => {
+  const rejections: number[] = [];
+  const call = {
+    responseBytesMax: 100,
+    fail: (code: number) => rejections.push(code),
+  } as unknown as UnaryCall;
   const all = createRangeRequest({ key: FIRST, rangeEnd: BEHIND });
   lone.member.read(new TaskRead(call, lone.member, 0, false, () => lone.member.store.range(all)));
   lone.settle();
-  assert.deepEqual(refusals, [Code.ResourceExhausted]);
+  assert.deepEqual(rejections, [Code.ResourceExhausted]);
 });
 
-test("memory that a long read has collected is on its client's account until the answer", () => {
+test("memory that a long read has collected is on its client's account until the response", () => {
   putKeys(5000);
   const held: number[] = [0];
   const call = {
@@ -148,19 +151,19 @@ test("all long reads together copy a limited number of bytes in a turn", () => {
   }
   lone.settle();
   let held = 0;
-  let answered = 0;
+  let completed = 0;
   const call = {
     responseBytesMax: Number.POSITIVE_INFINITY,
     hold: (bytes: number) => {
       held += Math.max(0, bytes);
     },
-    respondParts: () => answered++,
+    respondParts: () => completed++,
   } as unknown as UnaryCall;
   const all = createRangeRequest({ key: FIRST, rangeEnd: BEHIND });
   for (let i = 0; i < 10; i++)
     lone.member.read(new TaskRead(call, lone.member, 0, false, () => lone.member.store.range(all)));
   const perTurn: number[] = [];
-  while (answered < 10) {
+  while (completed < 10) {
     const before = held;
     lone.turn();
     perTurn.push(held - before);
@@ -168,26 +171,26 @@ test("all long reads together copy a limited number of bytes in a turn", () => {
   assert.ok(Math.max(...perTurn) < READ_BYTES_PER_TURN.value + 3_000_000, String(perTurn));
 });
 
-test("gets of a large value are answered a few in a turn", () => {
+test("gets of a large value are served a few per turn", () => {
   let nowMs = 0;
   lone = new LoneMember({ clock: { ...FROZEN_CLOCK, nowMs: () => nowMs++ } });
   const value = new Uint8Array(1_000_000);
   lone.propose(RaftRequestField.put, createPutRequest({ key: FIRST, value }));
   lone.settle();
-  let answered = 0;
+  let completed = 0;
   const call = {
     responseBytesMax: Number.POSITIVE_INFINITY,
     hold: () => {},
     announce: () => {},
-    respondInto: () => answered++,
+    respondInto: () => completed++,
   } as unknown as UnaryCall;
   for (let i = 0; i < 100; i++)
     lone.member.read(readOfRange(lone.member, call, createRangeRequest({ key: FIRST })));
-  const perTurn = [answered];
-  while (answered < 100) {
-    const before = answered;
+  const perTurn = [completed];
+  while (completed < 100) {
+    const before = completed;
     lone.turn();
-    perTurn.push(answered - before);
+    perTurn.push(completed - before);
   }
   assert.ok(Math.max(...perTurn) < 10, String(perTurn));
 });
@@ -200,13 +203,13 @@ function putKeys(count: number): void {
   lone.settle();
 }
 
-/** Reads all keys like a client. The returned function gives the answer once it has arrived. */
+/** Reads all keys like a client. The returned function gives the response once it has arrived. */
 function readAll(): () => RangeResponse | undefined {
-  let answer: RangeResponse | undefined;
+  let response: RangeResponse | undefined;
   const request = createRangeRequest({ key: FIRST, rangeEnd: BEHIND, countOnly: true });
   clientOf(lone.member).range(request)((outcome) => {
     assert.ok(outcome.ok);
-    answer = outcome.value;
+    response = outcome.value;
   });
-  return () => answer;
+  return () => response;
 }

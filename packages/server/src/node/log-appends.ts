@@ -32,7 +32,7 @@ export class LogAppends {
   private readonly sink: AppendSink;
   private readonly onDurable: (message: Message) => void;
   private readonly appending: PendingAppend[] = [];
-  /** The last hard state that was handed to the log, and one after it that was not. */
+  /** The last hard state that was passed to the log, and one after it that was not. */
   private loggedState: HardState;
   private lateCommit: HardState | undefined;
   /** Appends that have not been passed on yet. */
@@ -58,7 +58,7 @@ export class LogAppends {
   }
 
   /** Number of appends that are not durable yet. */
-  get underWay(): number {
+  get inFlight(): number {
     return this.appending.length;
   }
 

@@ -4,7 +4,7 @@ import { utf8Bytes } from "@etcd-ts/base";
 import { createPutRequest, RaftRequestField } from "@etcd-ts/proto";
 import { LoneMember } from "../testing/lone-member.ts";
 
-/** Puts once. Returns the kinds of records in each write to the log until the put is answered. */
+/** Puts once. Returns the kinds of records in each write to the log until the put is completed. */
 function writesOfPut(lone: LoneMember): string[][] {
   const { effects } = lone.member;
   const request = createPutRequest({ key: utf8Bytes("k") });

@@ -3,7 +3,6 @@
  * what services and the host see of them.
  */
 
-import { requestTimeoutMs } from "../limits.ts";
 import { type Clock, FROZEN_CLOCK, type Random, SILENT_LOGGER } from "@etcd-ts/base";
 import type { KeyValueStore } from "@etcd-ts/mvcc";
 import { type ConfChange, type ConfState, type Entry, ERRORS, type Message } from "@etcd-ts/proto";
@@ -12,14 +11,15 @@ import type { Backend, FetchIds } from "@etcd-ts/storage";
 import { settleWithError } from "../apply/settle.ts";
 import type { SnapshotRecord } from "../disk/log-records.ts";
 import { StorageJobs } from "../disk/storage-jobs.ts";
-import { HeartbeatWatch } from "../leader/contention-detector.ts";
+import { ContentionDetector } from "../leader/contention-detector.ts";
 import { LeaderDuties } from "../leader/leader-duties.ts";
 import { LeaderForwarder } from "../leader/leader-forwarder.ts";
 import { LeaderMonitor } from "../leader/leader-monitor.ts";
 import { LeaderTransfers } from "../leader/leader-transfers.ts";
 import { Leadership } from "../leader/leadership.ts";
 import { PeerCalls, type PeerRequest, type PeerResponse } from "../leader/peer-calls.ts";
-import { MemberLines, raftLines } from "../log/member-logger.ts";
+import { requestTimeoutMs } from "../limits.ts";
+import { MemberLogger, raftLoggerOf } from "../log/member-logger.ts";
 import type { SlowRequests } from "../log/slow-requests.ts";
 import { ServerMetrics } from "../metrics/server-metrics.ts";
 import type { ChangeWaiter } from "../proposal/membership-changes.ts";
@@ -28,12 +28,12 @@ import { RequestIds } from "../proposal/request-ids.ts";
 import type { Read } from "../read/read.ts";
 import { ReadPath } from "../read/read-path.ts";
 import { WatchHub } from "../watch/watch-hub.ts";
-import { DatabaseArrival } from "./snapshot-install.ts";
 import { type Effects, newEffects, type ReceivedDatabase } from "./events.ts";
 import type { MemberOptions } from "./member-options.ts";
 import { Publication } from "./publication.ts";
 import { RaftDriver, type RaftSink, type RaftStart } from "./raft-driver.ts";
 import { ReachableMembers } from "./reachable-members.ts";
+import { SnapshotInstall } from "./snapshot-install.ts";
 import { SnapshotTransfers } from "./snapshot-transfers.ts";
 import { SpaceAlarm } from "./space-alarm.ts";
 import { type RestoredState, type StateContext, StateMachine } from "./state-machine.ts";
@@ -64,9 +64,9 @@ export class MemberCore implements RaftSink, StateContext {
   readonly requestTimeoutMs: number;
   readonly effects: Effects = newEffects();
   readonly metrics: ServerMetrics;
-  readonly lines: MemberLines;
+  readonly memberLogger: MemberLogger;
   readonly slow: SlowRequests | undefined;
-  readonly raftLog: RaftLogger;
+  readonly raftLogger: RaftLogger;
   readonly clock: Clock;
   /** The host's clock at the last event with a time. */
   nowMs = 0;
@@ -74,7 +74,7 @@ export class MemberCore implements RaftSink, StateContext {
 
   /** Replaced when the leader has sent a database. Read it again at each use. */
   state: StateMachine;
-  readonly arrival = new DatabaseArrival(this.effects.orders);
+  readonly snapshotInstall = new SnapshotInstall(this.effects.commands);
   readonly raft: RaftDriver;
   readonly ids: RequestIds;
   readonly writes: WritePath;
@@ -85,7 +85,7 @@ export class MemberCore implements RaftSink, StateContext {
   readonly reachable = new ReachableMembers();
   readonly transfers: SnapshotTransfers;
   readonly publication: Publication;
-  readonly heartbeats: HeartbeatWatch;
+  readonly heartbeats: ContentionDetector;
   readonly leadership: Leadership;
   readonly forwarder: LeaderForwarder;
   readonly leaderDuties: LeaderDuties;
@@ -96,7 +96,7 @@ export class MemberCore implements RaftSink, StateContext {
   private readonly restore: MemberParts["restore"];
 
   constructor(options: MemberOptions, parts: MemberParts) {
-    const { heartbeatMs, name, clientUrls, clock = FROZEN_CLOCK, log = SILENT_LOGGER } = options;
+    const { heartbeatMs, name, clientUrls, clock = FROZEN_CLOCK, logger = SILENT_LOGGER } = options;
     const { memberId: id, random, electionTicks, snapshot } = parts.raft;
     this.id = id;
     this.options = options;
@@ -112,8 +112,8 @@ export class MemberCore implements RaftSink, StateContext {
     this.clock = clock;
     this.metrics = new ServerMetrics(clock);
     this.slow = options.slow;
-    this.lines = new MemberLines(log, id, options.clusterId, options.databasePath);
-    this.raftLog = raftLines(log);
+    this.memberLogger = new MemberLogger(logger, id, options.clusterId, options.databasePath);
+    this.raftLogger = raftLoggerOf(logger);
     this.ids = new RequestIds(id, random);
     const start = { ...snapshot, snapshotIndexMin: parts.snapshotIndexMin };
     this.state = new StateMachine(options, parts.state, start, this);
@@ -125,9 +125,9 @@ export class MemberCore implements RaftSink, StateContext {
     this.transfers = new SnapshotTransfers(this);
     this.spaceAlarm = new SpaceAlarm(id, (proposal) => this.propose(proposal));
     this.publication = new Publication({ memberId: id, name, clientUrls });
-    this.heartbeats = new HeartbeatWatch(heartbeatMs, (to, exceededMs) => {
+    this.heartbeats = new ContentionDetector(heartbeatMs, (to, exceededMs) => {
       this.metrics.heartbeatSendFailures++;
-      this.lines.heartbeatLate(to, heartbeatMs, exceededMs);
+      this.memberLogger.heartbeatLate(to, heartbeatMs, exceededMs);
     });
     this.leadership = new Leadership(this, heartbeatMs);
     this.forwarder = new LeaderForwarder(this, this.requestTimeoutMs);
@@ -135,7 +135,7 @@ export class MemberCore implements RaftSink, StateContext {
       electionMs: this.electionMs,
       downgradeCheckMs: options.downgradeCheckMs,
       autoCompaction: options.autoCompaction ?? { kind: "off" },
-      log,
+      logger,
     });
     this.leaderMonitor = new LeaderMonitor(this.electionMs);
     this.leaderTransfers = new LeaderTransfers(this.requestTimeoutMs);
@@ -152,14 +152,14 @@ export class MemberCore implements RaftSink, StateContext {
   private storageJobs(): StorageJobs {
     const core = this;
     return new StorageJobs({
-      orders: this.effects.orders,
+      commands: this.effects.commands,
       get backend() {
         return core.backend;
       },
       get nowMs() {
         return core.nowMs;
       },
-      onSlowSnapshot: (takingMs, bytes) => this.lines.snapshotIsSlow(takingMs, bytes),
+      onSlowSnapshot: (takingMs, bytes) => this.memberLogger.snapshotIsSlow(takingMs, bytes),
       whenAllIsCommitted: (then) => this.state.persistence.whenAllCommitted(then),
       whenAllIsCompacted: (then) => this.state.afterCompactions(then),
     });
@@ -185,7 +185,7 @@ export class MemberCore implements RaftSink, StateContext {
     return Math.max(this.nowMs, this.clock.turnMs());
   }
 
-  callPeer(to: bigint, request: PeerRequest, then: (answer: PeerResponse) => void): void {
+  callPeer(to: bigint, request: PeerRequest, then: (response: PeerResponse) => void): void {
     this.peerCalls.callPeer(to, request, then);
   }
 
@@ -217,7 +217,7 @@ export class MemberCore implements RaftSink, StateContext {
   // ---- what raft reports ------------------------------------------------------------------------
 
   onCommittedEntries(entries: readonly Entry[]): void {
-    if (!this.arrival.keep(entries)) this.state.push(entries);
+    if (!this.snapshotInstall.keep(entries)) this.state.push(entries);
   }
 
   onReadState(state: ReadState): void {
@@ -239,14 +239,14 @@ export class MemberCore implements RaftSink, StateContext {
   onSnapshotStored(snapshot: SnapshotRecord): void {
     const { index } = snapshot;
     const { snapshots, appliedIndex } = this.state;
-    this.lines.applyingSnapshot(snapshot, snapshots.index, appliedIndex);
-    this.metrics.snapshotAppliesUnderWay = 1;
-    this.arrival.begin(index, this.random.uint32());
+    this.memberLogger.applyingSnapshot(snapshot, snapshots.index, appliedIndex);
+    this.metrics.snapshotAppliesInFlight = 1;
+    this.snapshotInstall.begin(index, this.random.uint32());
   }
 
   /** Replaces the state machine after the leader's database has replaced this member's. */
   onDatabaseReceived(received: ReceivedDatabase): void {
-    const entries = this.arrival.end(received);
+    const entries = this.snapshotInstall.end(received);
     if (entries === undefined) return;
     const { state: old } = this;
     const { index } = received;
@@ -254,14 +254,14 @@ export class MemberCore implements RaftSink, StateContext {
     const start = { index, term: received.opened.term, snapshotIndexMin: 0 };
     this.state = new StateMachine(this.options, restored, start, this);
     const waiters = old.retire();
-    this.arrival.replace(old.backend);
+    this.snapshotInstall.replace(old.backend);
     this.raft.onApplied(index);
     this.state.push(entries);
     this.watches.onStoreReplaced();
     this.reads.restart();
     for (const then of waiters) then();
-    this.metrics.snapshotAppliesUnderWay = 0;
-    this.lines.appliedSnapshot(start);
+    this.metrics.snapshotAppliesInFlight = 0;
+    this.memberLogger.appliedSnapshot(start);
   }
 
   // ---- what the apply chain needs ---------------------------------------------------------------

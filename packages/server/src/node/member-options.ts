@@ -43,13 +43,15 @@ export interface MemberOptions {
   /** Default: no time passes during a step. */
   readonly clock?: Clock;
   /** The log for operators. */
-  readonly log?: Logger;
+  readonly logger?: Logger;
   /** Notified of slow requests. */
   readonly slow?: SlowRequests;
   /** The path of the database in log lines. */
   readonly databasePath?: string;
   /** `--downgrade-check-time`. 0: a downgrade is never ended automatically. */
   readonly downgradeCheckMs: number;
-  /** Feature gate `PriorityRequest`: leases can still be revoked while other writes are refused. */
+  /**
+   * Feature gate `PriorityRequest`: leases can still be revoked while other writes are rejected.
+   */
   readonly ranksRevocations?: boolean;
 }

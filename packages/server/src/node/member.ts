@@ -1,5 +1,5 @@
 /**
- * One member, as a state machine: the host calls `step(event)`, and then carries out `effects`. The
+ * One member, as a state machine: the host calls `step(event)`, and then executes `effects`. The
  * same events lead to the same effects, in the server and in the simulator. The services ask it for
  * the parts of its state, and send it requests.
  *
@@ -14,8 +14,8 @@ import type { KeyValueStore, LastCheckpoint } from "@etcd-ts/mvcc";
 import { ERRORS, type Status } from "@etcd-ts/proto";
 import type { Backend } from "@etcd-ts/storage";
 import type { AlarmStore } from "../alarm/alarm-store.ts";
-import type { Headers } from "../apply/responses.ts";
 import { reportedQuota } from "../apply/quota.ts";
+import type { Headers } from "../apply/responses.ts";
 import type { AuthStore } from "../auth/auth-store.ts";
 import type { Logins } from "../auth/logins.ts";
 import type { StorageJobs } from "../disk/storage-jobs.ts";
@@ -23,7 +23,7 @@ import type { LeaderForwarder } from "../leader/leader-forwarder.ts";
 import type { LeaderMonitor } from "../leader/leader-monitor.ts";
 import type { Leadership } from "../leader/leadership.ts";
 import type { Lessor } from "../lease/lessor.ts";
-import type { DatabaseSizes, MemberLines } from "../log/member-logger.ts";
+import type { DatabaseSizes, MemberLogger } from "../log/member-logger.ts";
 import type { SlowRequests } from "../log/slow-requests.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { ServerMetrics } from "../metrics/server-metrics.ts";
@@ -51,7 +51,7 @@ export class Member implements ServedMember {
   readonly effects: Effects;
   readonly clock: Clock;
   readonly metrics: ServerMetrics;
-  readonly lines: MemberLines;
+  readonly memberLogger: MemberLogger;
   readonly slow: SlowRequests | undefined;
   readonly watches: WatchHub;
   readonly jobs: StorageJobs;
@@ -71,7 +71,7 @@ export class Member implements ServedMember {
     this.effects = core.effects;
     this.clock = core.clock;
     this.metrics = core.metrics;
-    this.lines = core.lines;
+    this.memberLogger = core.memberLogger;
     this.slow = core.slow;
     this.watches = core.watches;
     this.jobs = core.jobs;
@@ -86,7 +86,7 @@ export class Member implements ServedMember {
     this.loop.step(event, nowMs);
   }
 
-  /** Must be called once in the life of a member that begins a new cluster. */
+  /** Must be called once in the lifetime of a member that begins a new cluster. */
   applyFirst(): void {
     this.loop.applyFirst();
   }
@@ -106,7 +106,7 @@ export class Member implements ServedMember {
     this.core.read(read);
   }
 
-  /** Continues a parked read. It has already passed the barrier. */
+  /** Continues a suspended read. It has already passed the barrier. */
   resumeRead(read: Read): void {
     this.core.reads.resume(read);
   }
@@ -116,7 +116,7 @@ export class Member implements ServedMember {
   }
 
   changeMembership(change: MembershipChange): void {
-    if (this.core.isStopped) return change.waiter.onRefused(ERRORS.stopped);
+    if (this.core.isStopped) return change.waiter.onRejected(ERRORS.stopped);
     this.core.writes.addChange(change);
   }
 
@@ -142,7 +142,7 @@ export class Member implements ServedMember {
     if (!this.isLeader) return onEnd(ERRORS.notLeader);
     if (member === undefined || member.isLearner) return onEnd(ERRORS.badLeaderTransferee);
     if (target === this.id) return onEnd(undefined);
-    if (!raft.isHandingOver) this.core.writes.flush();
+    if (!raft.isTransferringLeadership) this.core.writes.flush();
     raft.transferLeader(target);
     leaderTransfers.add({ target, startedAtMs: nowMs, onEnd });
   }
@@ -181,8 +181,8 @@ export class Member implements ServedMember {
     return this.core.state.headers;
   }
 
-  hasRoomFor(cost: number): boolean {
-    return this.core.state.hasRoomFor(cost);
+  hasQuotaFor(cost: number): boolean {
+    return this.core.state.hasQuotaFor(cost);
   }
 
   databaseSizes(): DatabaseSizes {
@@ -255,7 +255,7 @@ export class Member implements ServedMember {
     return this.core.reachable.longest(this.membership.voters());
   }
 
-  /** Number of proposals of this member without an answer. */
+  /** Number of proposals of this member without a response. */
   get pendingProposals(): number {
     return this.core.writes.pendingCount;
   }

@@ -9,20 +9,20 @@ import { LoneMember } from "../testing/lone-member.ts";
 
 const PUT = createPutRequest({ key: utf8Bytes("k"), value: utf8Bytes("v") });
 
-test("an entry that comes back as bytes answers who proposed it", () => {
+test("an entry that comes back as bytes completes its proposal", () => {
   const lone = new LoneMember();
-  const answered = [1, 2, 3].map(() => lone.propose(RaftRequestField.put, PUT));
+  const completed = [1, 2, 3].map(() => lone.propose(RaftRequestField.put, PUT));
   lone.member.step({ kind: "turn-end" }, 0);
   const [append] = lone.member.effects.appends;
   const entries = append!.records.flatMap((record) => (record.kind === "entries" ? record.entries : []));
   assert.equal(entries.length, 3);
   for (const entry of entries) entry.decoded = undefined;
   lone.settle();
-  assert.deepEqual(answered, Array(3).fill({ ended: true, error: undefined }));
+  assert.deepEqual(completed, Array(3).fill({ ended: true, error: undefined }));
   assert.equal(lone.member.store.currentRevision, 4);
 });
 
-test("a proposal is found by its id as long as it is under way", () => {
+test("a proposal is found by its id as long as it is in flight", () => {
   const queue = new ProposalQueue();
   const proposals = [3, 4, 9, 10].map((id) => {
     const proposal = new OwnProposal(RaftRequestField.put, PUT, () => {});

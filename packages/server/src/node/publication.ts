@@ -3,7 +3,11 @@
  * Repeats the proposal until it is applied.
  */
 
-import { createClusterMemberAttrSetRequest, createMembershipAttributes, RaftRequestField } from "@etcd-ts/proto";
+import {
+  createClusterMemberAttrSetRequest,
+  createMembershipAttributes,
+  RaftRequestField,
+} from "@etcd-ts/proto";
 import { OwnProposal, type Proposal } from "../proposal/proposal.ts";
 
 export interface Published {

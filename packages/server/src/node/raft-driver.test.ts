@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { SILENT_LOGGER as NO_LOG, SeededRandom } from "@etcd-ts/base";
 import { type ConfState, Entry, EntryType, Message, MessageType } from "@etcd-ts/proto";
 import { SILENT_LOGGER } from "@etcd-ts/raft";
-import { MemberLines } from "../log/member-logger.ts";
+import { MemberLogger } from "../log/member-logger.ts";
 import { ServerMetrics } from "../metrics/server-metrics.ts";
 import type { Effects } from "./events.ts";
 import { RaftDriver, type RaftSink } from "./raft-driver.ts";
@@ -28,11 +28,11 @@ function from(member: bigint, type: MessageType, fields: Partial<Message>): Mess
 /** A follower of three that starts with a committed log, of which it has applied nothing. */
 function restarted(effects = noEffects()): RaftDriver {
   const sink: RaftSink = {
-    raftLog: SILENT_LOGGER,
+    raftLogger: SILENT_LOGGER,
     effects,
     appendBytesMax: 1024 * 1024,
     metrics: new ServerMetrics(),
-    lines: new MemberLines(NO_LOG, 1n, 1n),
+    memberLogger: new MemberLogger(NO_LOG, 1n, 1n),
     onCommittedEntries() {},
     onReadState() {},
     onForwarded() {},

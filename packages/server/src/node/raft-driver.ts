@@ -12,14 +12,28 @@
  */
 
 import { assert, EMPTY_BYTES, equalBytes, type Random } from "@etcd-ts/base";
-import { type ConfChange, type ConfState, type Entry, type HardState, type Message, MessageType, type Snapshot } from "@etcd-ts/proto";
-import { MemoryStorage, type Logger as RaftLogger, type Status as RaftStatus, RawNode, type ReadState } from "@etcd-ts/raft";
+import {
+  type ConfChange,
+  type ConfState,
+  type Entry,
+  type HardState,
+  type Message,
+  MessageType,
+  type Snapshot,
+} from "@etcd-ts/proto";
+import {
+  MemoryStorage,
+  type Logger as RaftLogger,
+  type Status as RaftStatus,
+  RawNode,
+  type ReadState,
+} from "@etcd-ts/raft";
 
 export type { RaftStatus };
 
 import type { SnapshotRecord } from "../disk/log-records.ts";
 import { LOG_BYTES_FOLLOWED } from "../limits.ts";
-import type { MemberLines } from "../log/member-logger.ts";
+import type { MemberLogger } from "../log/member-logger.ts";
 import type { WriteTimes } from "../metrics/write-times.ts";
 import type { Effects } from "./events.ts";
 import { LogAppends } from "./log-appends.ts";
@@ -51,10 +65,10 @@ export interface RaftStart {
 /** Receives the driver's output. */
 export interface RaftSink {
   readonly appendBytesMax: number;
-  readonly raftLog: RaftLogger;
+  readonly raftLogger: RaftLogger;
   readonly effects: Effects;
   readonly metrics: { readonly writes: WriteTimes };
-  readonly lines: MemberLines;
+  readonly memberLogger: MemberLogger;
   onCommittedEntries(entries: readonly Entry[]): void;
   onReadState(state: ReadState): void;
   /** Called with proposals that another member has forwarded to this one. */
@@ -106,7 +120,7 @@ export class RaftDriver {
       emptyRepeatedProbes: true,
       preVote: start.preVote,
       applied: start.snapshot.index,
-      logger: sink.raftLog,
+      logger: sink.raftLogger,
     });
     this.appends = new LogAppends(this.node.raft, start.hardState, sink, (message) =>
       this.onAppended(message),
@@ -127,13 +141,13 @@ export class RaftDriver {
   }
 
   /** Whether the member leads, and is transferring the leadership. */
-  get isHandingOver(): boolean {
+  get isTransferringLeadership(): boolean {
     return this.node.raft.leadTransferee !== 0n;
   }
 
-  /** Whether the member still leads after a transfer: its target did not answer in time. */
+  /** Whether the member still leads after a transfer: its target did not respond in time. */
   get hasGivenUpTransfer(): boolean {
-    return this.isLeader && !this.isHandingOver;
+    return this.isLeader && !this.isTransferringLeadership;
   }
 
   /** Whether this member leads and would ignore a configuration change, as one may be unapplied. */
@@ -151,8 +165,8 @@ export class RaftDriver {
   }
 
   /** Number of appends that are not durable yet. */
-  get appendsUnderWay(): number {
-    return this.appends.underWay;
+  get appendsInFlight(): number {
+    return this.appends.inFlight;
   }
 
   /**
@@ -231,7 +245,7 @@ export class RaftDriver {
   step(message: Message): void {
     const fault = faultOf(message, this.memberId);
     if (fault !== undefined)
-      return this.sink.raftLog.warn(`ignored a message from ${message.from.toString(16)}: ${fault}`);
+      return this.sink.raftLogger.warn(`ignored a message from ${message.from.toString(16)}: ${fault}`);
     if (message.type === MessageType.Prop) return this.sink.onForwarded(message.entries);
     this.recordResponse(message);
     this.node.step(message);
@@ -316,8 +330,8 @@ export class RaftDriver {
   }
 
   private onSnapshotStored(snapshot: Snapshot): void {
-    const refusal = this.storage.applySnapshot(snapshot);
-    assert(refusal === undefined, "a leader's snapshot is newer than the log");
+    const rejection = this.storage.applySnapshot(snapshot);
+    assert(rejection === undefined, "a leader's snapshot is newer than the log");
     this.sink.onSnapshotStored(snapshot.metadata);
   }
 
@@ -339,7 +353,7 @@ export class RaftDriver {
     const made = this.storage.createSnapshot(appliedIndex, confState(), undefined);
     assert(typeof made !== "string", "snapshots are made in order");
     this.storage.compact(target);
-    this.sink.lines.logTrimmed(target);
+    this.sink.memberLogger.logTrimmed(target);
   }
 
   /**

@@ -7,7 +7,7 @@ import { LoneMember } from "../testing/lone-member.ts";
 import { faultOf } from "./received-message.ts";
 
 const GARBAGE = utf8Bytes("garbage");
-const STRANGER = 7n;
+const UNKNOWN_PEER = 7n;
 
 /** Messages that no member would send, by what is wrong with them. */
 const MALFORMED: Readonly<Record<string, Partial<Message>>> = {
@@ -36,7 +36,7 @@ function entryAt(index: number, term: number): Entry {
 for (const [what, fields] of Object.entries(MALFORMED)) {
   test(`a message from the network changes nothing: ${what}`, () => {
     const lone = new LoneMember();
-    const message = Object.assign(new Message(MessageType.App, lone.member.id, STRANGER), fields);
+    const message = Object.assign(new Message(MessageType.App, lone.member.id, UNKNOWN_PEER), fields);
     const { term } = lone.member.status;
     lone.member.step({ kind: "message", message }, 0);
     lone.pass(1000);
@@ -48,9 +48,9 @@ for (const [what, fields] of Object.entries(MALFORMED)) {
   });
 }
 
-test("a read has a name of eight bytes, in question and answer", () => {
+test("a read has a name of eight bytes, in request and response", () => {
   for (const type of [MessageType.ReadIndex, MessageType.ReadIndexResp]) {
-    const message = new Message(type, 1n, STRANGER);
+    const message = new Message(type, 1n, UNKNOWN_PEER);
     message.entries = [new Entry(EntryType.Normal, 0, 0, new Uint8Array(8))];
     assert.equal(faultOf(message, 1n), undefined);
     message.entries = [entryAt(0, 0)];

@@ -13,7 +13,7 @@ import type { LeaderForwarder } from "../leader/leader-forwarder.ts";
 import type { LeaderMonitor } from "../leader/leader-monitor.ts";
 import type { Leadership } from "../leader/leadership.ts";
 import type { Lessor } from "../lease/lessor.ts";
-import type { DatabaseSizes, MemberLines } from "../log/member-logger.ts";
+import type { DatabaseSizes, MemberLogger } from "../log/member-logger.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { ServerMetrics } from "../metrics/server-metrics.ts";
 import type { MembershipChange } from "../proposal/membership-changes.ts";
@@ -39,7 +39,7 @@ export interface ServedMember extends GuardedMember, AuthMember {
   /** Long work on committed pages. */
   readonly jobs: StorageJobs;
   /** The member's log lines. */
-  readonly lines: MemberLines;
+  readonly memberLogger: MemberLogger;
   readonly clock: Clock;
   /** The host's clock at the last event with a time. It is exact at the end of a turn. */
   readonly nowMs: number;
@@ -49,9 +49,9 @@ export interface ServedMember extends GuardedMember, AuthMember {
   newLeaseId(): bigint;
   propose(proposal: Proposal): void;
   read(read: Read): void;
-  /** Continues a parked read. It has already passed the barrier. */
+  /** Continues a suspended read. It has already passed the barrier. */
   resumeRead(read: Read): void;
-  hasRoomFor(cost: number): boolean;
+  hasQuotaFor(cost: number): boolean;
   databaseSizes(): DatabaseSizes;
   changeMembership(change: MembershipChange): void;
   /** For how long this member could reach the other one. Undefined if it cannot. */

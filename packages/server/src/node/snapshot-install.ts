@@ -7,17 +7,17 @@
 
 import type { Entry } from "@etcd-ts/proto";
 import type { Backend, PageNode } from "@etcd-ts/storage";
-import type { StorageOrder } from "../disk/storage-jobs.ts";
+import type { StorageCommand } from "../disk/storage-jobs.ts";
 import type { ReceivedDatabase } from "./events.ts";
 
-export class DatabaseArrival {
-  private readonly orders: StorageOrder[];
+export class SnapshotInstall {
+  private readonly commands: StorageCommand[];
   /** Index of the snapshot whose database is awaited, and the entries that follow it. */
   private awaited: { readonly index: number; readonly entries: Entry[] } | undefined;
   private replaced: Backend[] = [];
 
-  constructor(orders: StorageOrder[]) {
-    this.orders = orders;
+  constructor(commands: StorageCommand[]) {
+    this.commands = commands;
   }
 
   get isAwaited(): boolean {
@@ -27,7 +27,7 @@ export class DatabaseArrival {
   /** Called when the snapshot at `index` is in the log. */
   begin(index: number, hashSeed: number): void {
     this.awaited = { index, entries: [] };
-    this.orders.push({ kind: "receive-database", index, hashSeed });
+    this.commands.push({ kind: "receive-database", index, hashSeed });
   }
 
   /**
@@ -50,7 +50,7 @@ export class DatabaseArrival {
       this.awaited = undefined;
       return awaited.entries;
     }
-    this.orders.push({ kind: "close-file", file: opened.file });
+    this.commands.push({ kind: "close-file", file: opened.file });
     return undefined;
   }
 
@@ -75,6 +75,6 @@ export class DatabaseArrival {
   }
 
   private closeFilesOf(backend: Backend): void {
-    for (const file of backend.takeEndedFiles()) this.orders.push({ kind: "close-file", file });
+    for (const file of backend.takeEndedFiles()) this.commands.push({ kind: "close-file", file });
   }
 }

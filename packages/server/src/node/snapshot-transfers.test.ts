@@ -6,7 +6,7 @@ import { SnapshotTransfers, type TransfersContext } from "./snapshot-transfers.t
 import type { StateMachine } from "./state-machine.ts";
 
 /** A leader whose database is durable up to an index, and the snapshots that it sends. */
-class Bench {
+class Fixture {
   nowMs = 0;
   committedIndex = 100;
   pinned = 0;
@@ -15,7 +15,7 @@ class Bench {
   private waiting: { readonly index: number; readonly then: () => void }[] = [];
 
   constructor() {
-    const bench = this;
+    const fixture = this;
     const state = {
       persistence: {
         whenCommitted: (index: number, then: () => void) => {
@@ -40,14 +40,14 @@ class Bench {
     const context: TransfersContext = {
       state: state as unknown as StateMachine,
       get nowMs() {
-        return bench.nowMs;
+        return fixture.nowMs;
       },
       effects: { snapshotsToSend: this.sent },
     };
     this.transfers = new SnapshotTransfers(context);
   }
 
-  ask(to: bigint, index: number): void {
+  invoke(to: bigint, index: number): void {
     const message = new Message(MessageType.Snap, to, 1n);
     const confState = { voters: [], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false };
     message.snapshot = { data: undefined, metadata: { index, term: 2, confState } };
@@ -63,38 +63,38 @@ class Bench {
 }
 
 test("a snapshot is the committed database, which is pinned while it travels", () => {
-  const bench = new Bench();
-  bench.ask(2n, 150);
-  assert.equal(bench.sent.length, 0);
-  bench.commit(160);
-  assert.equal(bench.sent[0]!.message.snapshot!.metadata.index, 160);
-  assert.deepEqual(bench.sent[0]!.root, { file: 1, transaction: 7, root: 3, highWaterMark: 9 });
-  assert.equal(bench.pinned, 1);
-  bench.transfers.onEnd(2n);
-  assert.equal(bench.pinned, 0);
+  const fixture = new Fixture();
+  fixture.invoke(2n, 150);
+  assert.equal(fixture.sent.length, 0);
+  fixture.commit(160);
+  assert.equal(fixture.sent[0]!.message.snapshot!.metadata.index, 160);
+  assert.deepEqual(fixture.sent[0]!.root, { file: 1, transaction: 7, root: 3, highWaterMark: 9 });
+  assert.equal(fixture.pinned, 1);
+  fixture.transfers.onEnd(2n);
+  assert.equal(fixture.pinned, 0);
 });
 
 test("the log keeps what follows it, and for a while after", () => {
-  const bench = new Bench();
-  assert.equal(bench.transfers.neededIndex, Number.POSITIVE_INFINITY);
-  bench.ask(2n, 50);
-  bench.nowMs = 600_000;
-  assert.equal(bench.transfers.neededIndex, 100);
-  bench.transfers.onEnd(2n);
-  bench.nowMs += 30_000;
-  assert.equal(bench.transfers.neededIndex, 100);
-  bench.nowMs += 1;
-  assert.equal(bench.transfers.neededIndex, Number.POSITIVE_INFINITY);
+  const fixture = new Fixture();
+  assert.equal(fixture.transfers.neededIndex, Number.POSITIVE_INFINITY);
+  fixture.invoke(2n, 50);
+  fixture.nowMs = 600_000;
+  assert.equal(fixture.transfers.neededIndex, 100);
+  fixture.transfers.onEnd(2n);
+  fixture.nowMs += 30_000;
+  assert.equal(fixture.transfers.neededIndex, 100);
+  fixture.nowMs += 1;
+  assert.equal(fixture.transfers.neededIndex, Number.POSITIVE_INFINITY);
 });
 
 test("only one travels to a member at a time", () => {
-  const bench = new Bench();
-  bench.ask(2n, 50);
-  bench.ask(2n, 90);
-  bench.ask(3n, 90);
-  assert.deepEqual([bench.sent.length, bench.pinned], [2, 2]);
-  bench.transfers.onEnd(2n);
-  bench.transfers.onEnd(3n);
-  bench.ask(2n, 90);
-  assert.deepEqual([bench.sent.length, bench.pinned], [3, 1]);
+  const fixture = new Fixture();
+  fixture.invoke(2n, 50);
+  fixture.invoke(2n, 90);
+  fixture.invoke(3n, 90);
+  assert.deepEqual([fixture.sent.length, fixture.pinned], [2, 2]);
+  fixture.transfers.onEnd(2n);
+  fixture.transfers.onEnd(3n);
+  fixture.invoke(2n, 90);
+  assert.deepEqual([fixture.sent.length, fixture.pinned], [3, 1]);
 });

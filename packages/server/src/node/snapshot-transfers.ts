@@ -6,7 +6,7 @@
 
 import type { Message } from "@etcd-ts/proto";
 import type { SnapshotToSend } from "./events.ts";
-import { type PinnedState, snapshotOf, type StateMachine } from "./state-machine.ts";
+import { type PinnedState, type StateMachine, snapshotOf } from "./state-machine.ts";
 
 /** How long the log keeps the entries after a snapshot has been sent. */
 const CATCH_UP_MS = 30_000;

@@ -7,7 +7,7 @@ import { OwnProposal } from "../proposal/proposal.ts";
 import { LoneMember } from "../testing/lone-member.ts";
 
 /**
- * Puts `count` times while the disk does not answer. Returns the outcome of each put, or undefined
+ * Puts `count` times while the disk does not respond. Returns the outcome of each put, or undefined
  * if it waits.
  */
 function putWhileStalled(
@@ -32,23 +32,23 @@ function putWhileStalled(
   return outcomes;
 }
 
-test("while the disk stalls, writes are taken up to a bound in number, and then refused", () => {
+test("while the disk stalls, writes are taken up to a bound in number, and then rejected", () => {
   const lone = new LoneMember();
   const outcomes = putWhileStalled(lone, 1, WRITES_WAITING.value + 100);
-  const refused = outcomes.indexOf(ERRORS.tooManyRequests);
-  assert.ok(refused >= WRITES_WAITING.value && refused < WRITES_WAITING.value + 5);
+  const rejected = outcomes.indexOf(ERRORS.tooManyRequests);
+  assert.ok(rejected >= WRITES_WAITING.value && rejected < WRITES_WAITING.value + 5);
   lone.isStalled = false;
   lone.settle();
-  assert.ok(outcomes.slice(0, refused).every((outcome) => outcome === "put"));
-  assert.ok(outcomes.slice(refused).every((outcome) => outcome === ERRORS.tooManyRequests));
+  assert.ok(outcomes.slice(0, rejected).every((outcome) => outcome === "put"));
+  assert.ok(outcomes.slice(rejected).every((outcome) => outcome === ERRORS.tooManyRequests));
 });
 
 test("large ones up to a bound in bytes", () => {
   const valueBytes = 1024 * 1024;
   const most = WRITE_BYTES_WAITING.value / valueBytes;
   const outcomes = putWhileStalled(new LoneMember(), valueBytes, most + 20);
-  const refused = outcomes.indexOf(ERRORS.tooManyRequests);
-  assert.ok(refused >= most && refused < most + 5);
+  const rejected = outcomes.indexOf(ERRORS.tooManyRequests);
+  assert.ok(rejected >= most && rejected < most + 5);
 });
 
 test("no lease is ended while the log takes nothing: another member may lead before it does, and have renewed it", () => {

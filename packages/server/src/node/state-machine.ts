@@ -14,31 +14,36 @@
 import { utf8Bytes } from "@etcd-ts/base";
 import { Checkpoints, type KeyValueStore } from "@etcd-ts/mvcc";
 import type { ConfChange, ConfState, Entry } from "@etcd-ts/proto";
-import { type Backend, type CommitReport, type PageNode, encodeV2Store, type PinnedRoot } from "@etcd-ts/storage";
+import {
+  type Backend,
+  type CommitReport,
+  encodeV2Store,
+  type PageNode,
+  type PinnedRoot,
+} from "@etcd-ts/storage";
 import type { AlarmStore } from "../alarm/alarm-store.ts";
-import { Answers, Headers } from "../apply/responses.ts";
 import { Applier, type ApplierContext } from "../apply/applier.ts";
 import { effectiveQuota } from "../apply/quota.ts";
+import { Headers, Responses } from "../apply/responses.ts";
 import type { AuthStore } from "../auth/auth-store.ts";
 import type { Logins } from "../auth/logins.ts";
 import { Compactions, DEFAULT_COMPACTION_PACE } from "../disk/compactions.ts";
+import type { SnapshotCommand, SnapshotRecord } from "../disk/log-records.ts";
 import { LogSnapshots } from "../disk/log-snapshots.ts";
 import { Persistence } from "../disk/persistence.ts";
 import { SLICE_MS, SlicePace } from "../disk/slice-pace.ts";
 import { StorageLayout } from "../disk/storage-layout.ts";
 import type { Lessor } from "../lease/lessor.ts";
-import { BYTES_UNCOMMITTED, TXN_ANSWER_BYTES } from "../limits.ts";
-import type { DatabaseSizes, MemberLines } from "../log/member-logger.ts";
+import { BYTES_UNCOMMITTED, TXN_RESPONSE_BYTES } from "../limits.ts";
+import type { DatabaseSizes, MemberLogger } from "../log/member-logger.ts";
 import type { SlowRequests } from "../log/slow-requests.ts";
+import type { MemberRecord } from "../membership/member-record.ts";
 import { confStateJson, confStateOf, type Membership } from "../membership/membership.ts";
 import type { ServerMetrics } from "../metrics/server-metrics.ts";
 import type { ChangeWaiter } from "../proposal/membership-changes.ts";
 import type { Proposal } from "../proposal/proposal.ts";
 import type { Effects } from "./events.ts";
 import type { MemberOptions } from "./member-options.ts";
-import type { SnapshotOrder, SnapshotRecord } from "../disk/log-records.ts";
-import type { MemberRecord } from "../membership/member-record.ts";
-
 
 /**
  * How much one step applies before other work gets a turn, in entries plus records written: the
@@ -80,7 +85,7 @@ export interface StateStart {
 export interface StateContext {
   readonly id: bigint;
   readonly metrics: ServerMetrics;
-  readonly lines: MemberLines;
+  readonly memberLogger: MemberLogger;
   readonly slow: SlowRequests | undefined;
   readonly effects: Effects;
   /** Clock of the turn. It moves the leader's lease deadlines, but nothing that is replicated. */
@@ -104,9 +109,9 @@ export class StateMachine implements ApplierContext {
   readonly logins: Logins;
   readonly membership: Membership;
   readonly headers: Headers;
-  readonly answers: Answers;
+  readonly responses: Responses;
   readonly metrics: ServerMetrics;
-  readonly lines: MemberLines;
+  readonly memberLogger: MemberLogger;
   readonly slow: SlowRequests | undefined;
   readonly learnersMax: number;
   readonly applySliceKeys: number;
@@ -134,25 +139,25 @@ export class StateMachine implements ApplierContext {
     this.logins = restored.logins;
     this.membership = restored.membership;
     this.metrics = context.metrics;
-    this.lines = context.lines;
+    this.memberLogger = context.memberLogger;
     this.slow = context.slow;
     this.learnersMax = options.learnersMax;
     this.applySliceKeys = options.applySliceKeys;
     this.quotaBytes = effectiveQuota(options.quotaBackendBytes);
     this.headers = new Headers(options.clusterId, context.id, this.store);
-    this.answers = new Answers(this.store);
+    this.responses = new Responses(this.store);
     this.applier = new Applier(this, start.index, start.term);
     this.persistence = new Persistence(this.backend, options.batchPace);
     const { index, snapshotIndexMin } = start;
     this.snapshots = new LogSnapshots(this.persistence, options.snapshotEntries, index, snapshotIndexMin);
-    this.layout = new StorageLayout(restored.storageVersion, this.backend, this.snapshots, this.lines);
+    this.layout = new StorageLayout(restored.storageVersion, this.backend, this.snapshots, this.memberLogger);
     this.compactions = new Compactions(
       this.store,
       this.persistence,
       this.metrics,
       options.compactionPace ?? DEFAULT_COMPACTION_PACE,
       ({ revision, removed, hash }, tookMs) =>
-        this.lines.compacted(revision, tookMs, removed, hash, this.databaseSizes()),
+        this.memberLogger.compacted(revision, tookMs, removed, hash, this.databaseSizes()),
     );
     this.checkpoints = this.indexCheckpoints(options, restored.recordsBehindCheckpoint);
     this.store.raftTerm = this.backend.consistentTerm;
@@ -170,7 +175,7 @@ export class StateMachine implements ApplierContext {
       store: this.store,
       backend: this.backend,
       pace: options.checkpointPace,
-      command: (order) => context.effects.checkpointOrders.push(order),
+      command: (command) => context.effects.checkpointCommands.push(command),
       clockMs: () => this.metrics.clock.nowMs(),
       whenCommitted: (index, then) => this.persistence.whenCommitted(index, then),
     });
@@ -233,12 +238,12 @@ export class StateMachine implements ApplierContext {
     this.context.raiseNoSpace(then);
   }
 
-  hasRoomFor(cost: number): boolean {
+  hasQuotaFor(cost: number): boolean {
     return cost === 0 || this.backend.size + cost < this.quotaBytes;
   }
 
-  get txnAnswerBytesMax(): number {
-    return Math.max(TXN_ANSWER_BYTES.value, this.backend.size);
+  get txnResponseBytesMax(): number {
+    return Math.max(TXN_RESPONSE_BYTES.value, this.backend.size);
   }
 
   /**
@@ -250,7 +255,7 @@ export class StateMachine implements ApplierContext {
   }
 
   onCompactionScheduled(): void {
-    this.lines.indexCompacted(this.store.compactRevision);
+    this.memberLogger.indexCompacted(this.store.compactRevision);
     this.compactions.onScheduled();
   }
 
@@ -291,7 +296,7 @@ export class StateMachine implements ApplierContext {
     this.checkpoints.run(this.nowMs);
   }
 
-  /** Orders a snapshot of the log and a batch for the database, if they are due. */
+  /** Requests a snapshot of the log and a batch for the database, if they are due. */
   persist(): void {
     const { effects } = this.context;
     const { persistence, snapshots, appliedIndex } = this;
@@ -299,10 +304,10 @@ export class StateMachine implements ApplierContext {
     // No snapshot may be made of it before raft knows.
     const isCaughtUp = appliedIndex >= this.backend.consistentIndex;
     if (isCaughtUp && snapshots.isDue(appliedIndex, this.membership.cluster.isAlone)) {
-      const order = snapshotOf(contentsOf(this));
+      const command = snapshotOf(contentsOf(this));
       snapshots.begin(appliedIndex, () => {
-        effects.snapshots.push(order);
-        return order;
+        effects.snapshots.push(command);
+        return command;
       });
     }
     if (effects.commit !== undefined) return;
@@ -377,7 +382,7 @@ interface StateParts {
 }
 
 /** The form for a `.snap` file. */
-export function snapshotOf(contents: StateContents): SnapshotOrder {
+export function snapshotOf(contents: StateContents): SnapshotCommand {
   const { index, term, confState } = contents;
   return { index, term, confState, data: encodeV2Store(contents) };
 }

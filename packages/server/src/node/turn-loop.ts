@@ -3,11 +3,11 @@
  * arrived is passed on together.
  *
  *     propose ─┐                            ┌─> append ── log-synced ──┐
- *     read ────┼─ turn-end ─> raft ─ ready ─┼─> messages               ├─> raft ─> apply ─> answers
+ *     read ────┼─ turn-end ─> raft ─ ready ─┼─> messages               ├─> raft ─> apply ─> responses
  *     message ─┘                            └─> fetch ─── pages ───────┘            │
  *                                                          batch ── committed <─────┘
  *
- * Invariants: an answer is sent only after the log is durable up to its entry, because raft passes
+ * Invariants: a response is sent only after the log is durable up to its entry, because raft passes
  * on only stable entries. Entries are applied in order, completely, and once. A batch closes only
  * between entries, and contains the index of the last one.
  */
@@ -45,7 +45,7 @@ export class TurnLoop {
         return this.onTick();
       case "log-synced":
         return this.onLogSynced(event.sequence);
-      case "committed":
+      case "backend-committed":
         return this.after(() => state.onCommitted(event.report));
       case "moved":
         return this.after(() => core.backend.onMoved(event.report));
@@ -53,8 +53,8 @@ export class TurnLoop {
         return this.onPages(event.fetch, event.nodes);
       case "hashed":
         return this.after(() => jobs.onHash(event.job, event.hash));
-      case "snapshot-piece":
-        return this.after(() => jobs.onPiece(event.job, event.piece));
+      case "snapshot-chunk":
+        return this.after(() => jobs.onChunk(event.job, event.chunk));
       case "defragmented":
         return this.after(() => jobs.onDefragmented(event.job, event.failure));
       case "snapshot-saved":
@@ -90,11 +90,11 @@ export class TurnLoop {
     const { reads, writes, leaderDuties, forwarder, nowMs } = this.core;
     this.runTurnTasks();
     reads.onTurn();
-    leaderDuties.tendLeases();
+    leaderDuties.maintainLeases();
     forwarder.onTurn();
     writes.propose();
     writes.proposeChange();
-    reads.askRaft(nowMs);
+    reads.requestReadIndex(nowMs);
     this.pumpAndApply();
   }
 
@@ -136,14 +136,14 @@ export class TurnLoop {
   private onLogSynced(sequence: number): void {
     const { raft, writes, leaderDuties } = this.core;
     raft.onSynced(sequence);
-    leaderDuties.tendLeases();
+    leaderDuties.maintainLeases();
     writes.propose();
     this.pumpAndApply();
   }
 
   private onPages(fetch: number, nodes: readonly PageNode[]): void {
-    const { arrival, state, watches, reads } = this.core;
-    if (!arrival.onPages(fetch, nodes)) state.onPages(fetch, nodes);
+    const { snapshotInstall, state, watches, reads } = this.core;
+    if (!snapshotInstall.onPages(fetch, nodes)) state.onPages(fetch, nodes);
     watches.onPages();
     reads.onPages(fetch);
     this.pumpAndApply();
@@ -165,9 +165,9 @@ export class TurnLoop {
     this.hurryFirstElection();
   }
 
-  /** Passes on the answer to an order, and does at once what follows from it. */
-  private after(answer: () => void): void {
-    answer();
+  /** Handles the result of a storage command, and runs the work that it unblocks. */
+  private after(response: () => void): void {
+    response();
     this.pumpAndApply();
   }
 
@@ -185,19 +185,19 @@ export class TurnLoop {
   /** Does everything that raft, the apply chain and the database can do now. */
   private pumpAndApply(): void {
     const { core } = this;
-    const { arrival, watches } = core;
+    const { snapshotInstall, watches } = core;
     do {
       core.raft.pump();
       this.campaignAlone();
     } while (this.apply());
     this.publish();
     core.writes.sweep();
-    if (!arrival.isAwaited) core.state.work();
+    if (!snapshotInstall.isAwaited) core.state.work();
     if (watches.onTurn(core.nowMs)) core.wake();
-    if (!arrival.isAwaited) core.state.persist();
+    if (!snapshotInstall.isAwaited) core.state.persist();
     this.fetchPages();
     if (this.turnTasks.length > 0 || core.writes.hasWork) core.wake();
-    arrival.closeFiles(core.backend);
+    snapshotInstall.closeFiles(core.backend);
     core.effects.wakeAtMs = Math.min(
       core.state.nextWakeMs(),
       core.leaderDuties.nextWakeMs(),
@@ -208,8 +208,8 @@ export class TurnLoop {
 
   /** Applies a slice. Returns whether raft may have more entries because of it. */
   private apply(): boolean {
-    const { state, raft, arrival, transfers, reads, metrics } = this.core;
-    if (arrival.isAwaited) return false;
+    const { state, raft, snapshotInstall, transfers, reads, metrics } = this.core;
+    if (snapshotInstall.isAwaited) return false;
     const before = state.appliedIndex;
     const progress = state.apply();
     const { appliedIndex } = state;
@@ -259,20 +259,20 @@ export class TurnLoop {
    * it shortens this wait.
    */
   private hurryFirstElection(): void {
-    const { id, raft, reachable, state, electionMs, options, lines } = this.core;
+    const { id, raft, reachable, state, electionMs, options, memberLogger } = this.core;
     if (!this.mayHurryElection || raft.leader !== 0n) return;
     if (!reachable.areMajority(state.membership.voters(), id)) return;
     this.mayHurryElection = false;
     const ticks = electionMs / options.heartbeatMs;
     raft.advanceTo(ticks - 2);
-    lines.electionHurried(ticks, options.heartbeatMs, reachable.count);
+    memberLogger.electionHurried(ticks, options.heartbeatMs, reachable.count);
   }
 
   private noticeLeader(): void {
-    const { raft, nowMs, lines, metrics, reads, heartbeats, leaderTransfers } = this.core;
+    const { raft, nowMs, memberLogger, metrics, reads, heartbeats, leaderTransfers } = this.core;
     const { leader, term } = raft;
     if (leader === this.leaderSeen.leader) return;
-    lines.leaderChanged(this.leaderSeen, { leader, term });
+    memberLogger.leaderChanged(this.leaderSeen, { leader, term });
     if (leader !== 0n) {
       // Reads that have waited for the first leader since the start keep waiting.
       if (metrics.leaderChanges === 0) reads.onNewTerm();
@@ -288,9 +288,9 @@ export class TurnLoop {
   // ---- the stop ---------------------------------------------------------------------------------
 
   /**
-   * Answers all waiting callers. The log gets the commit index, and the database everything that is
-   * applied. After this, only reports of the database matter. Returns the contents of the last
-   * index checkpoint, if one is needed.
+   * Responds to all waiting callers. The log gets the commit index, and the database everything
+   * that is applied. After this, only reports of the database matter. Returns the contents of the
+   * last index checkpoint, if one is needed.
    */
   stop(): LastCheckpoint | undefined {
     const { core } = this;
@@ -303,17 +303,17 @@ export class TurnLoop {
     raft.pump();
     raft.appendHardState();
     // The next start replaces this database with the leader's.
-    if (core.arrival.isAwaited) return undefined;
+    if (core.snapshotInstall.isAwaited) return undefined;
     effects.commit ??= core.backend.takeBatch(true);
     return core.state.checkpoints.atStop();
   }
 
   /** Only one batch is written at a time. Each report leads to the next, until there is none. */
   private drain(event: MemberEvent): void {
-    const { backend, arrival, effects } = this.core;
+    const { backend, snapshotInstall, effects } = this.core;
     if (event.kind === "moved") backend.onMoved(event.report);
-    if (event.kind !== "committed") return;
+    if (event.kind !== "backend-committed") return;
     backend.onCommitted(event.report);
-    if (!arrival.isAwaited) effects.commit = backend.takeBatch(true);
+    if (!snapshotInstall.isAwaited) effects.commit = backend.takeBatch(true);
   }
 }

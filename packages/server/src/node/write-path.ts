@@ -1,11 +1,20 @@
 /**
- * The way of a write into the log. It is refused at once if the member is too far behind, or queued
- * until the end of the turn, when all queued writes become one append. When its entry is applied,
- * the waiting proposal is found by its id. Changes of the membership go the same way, one at a
- * time.
+ * The way of a write into the log. It is rejected at once if the member is too far behind, or
+ * queued until the end of the turn, when all queued writes become one append. When its entry is
+ * applied, the waiting proposal is found by its id. Changes of the membership go the same way, one
+ * at a time.
  */
 
-import { type ConfChange, ConfChangeType, decodeConfChange, type Entry, EntryType, ERRORS, RaftRequestField, type Status } from "@etcd-ts/proto";
+import {
+  type ConfChange,
+  ConfChangeType,
+  decodeConfChange,
+  type Entry,
+  EntryType,
+  ERRORS,
+  RaftRequestField,
+  type Status,
+} from "@etcd-ts/proto";
 import type { Logger as RaftLogger } from "@etcd-ts/raft";
 import { settleWithError } from "../apply/settle.ts";
 import { ENTRIES_BEHIND, WRITE_BYTES_WAITING, WRITES_WAITING } from "../limits.ts";
@@ -13,7 +22,11 @@ import { checkVoterChange } from "../membership/reconfiguration-rules.ts";
 import type { ServerMetrics } from "../metrics/server-metrics.ts";
 import { encodeProposals, proposalBytes } from "../proposal/encode-proposals.ts";
 import { ForwardedProposals } from "../proposal/forwarded-proposals.ts";
-import { type ChangeWaiter, type MembershipChange, MembershipChanges } from "../proposal/membership-changes.ts";
+import {
+  type ChangeWaiter,
+  type MembershipChange,
+  MembershipChanges,
+} from "../proposal/membership-changes.ts";
 import { OwnProposal, type Proposal } from "../proposal/proposal.ts";
 import { ProposalQueue } from "../proposal/proposal-queue.ts";
 import type { RequestIds } from "../proposal/request-ids.ts";
@@ -39,11 +52,13 @@ export interface WriteContext {
   readonly requestBytesMax: number;
   readonly appendBytesMax: number;
   readonly requestTimeoutMs: number;
-  /** Feature gate `PriorityRequest`: leases can still be revoked while other writes are refused. */
+  /**
+   * Feature gate `PriorityRequest`: leases can still be revoked while other writes are rejected.
+   */
   readonly ranksRevocations: boolean;
   /** `--strict-reconfig-check` */
   readonly checksReconfigurations: boolean;
-  readonly raftLog: RaftLogger;
+  readonly raftLogger: RaftLogger;
 }
 
 export class WritePath {
@@ -60,7 +75,7 @@ export class WritePath {
   private lostLeader = { id: 0n, atMs: 0 };
   /**
    * A new term has begun, but proposals of earlier ones may still come: their leader is alive and
-   * hands them on.
+   * forwards them.
    */
   private newTerm: { readonly term: number; readonly sinceMs: number } | undefined;
 
@@ -73,23 +88,23 @@ export class WritePath {
   add(proposal: Proposal): void {
     const { arrivalMs, state } = this.context;
     if (state.auth.enabled && proposal instanceof OwnProposal) proposal.proposeAsRoot(state.auth.revision);
-    const refused = this.refusal(proposal);
-    if (refused !== undefined) return settleWithError(proposal, refused);
+    const rejected = this.rejection(proposal);
+    if (rejected !== undefined) return settleWithError(proposal, rejected);
     proposal.proposedAtMs = arrivalMs;
     this.proposals.add(proposal);
   }
 
-  private refusal(proposal: Proposal): Status | undefined {
+  private rejection(proposal: Proposal): Status | undefined {
     const { raft, state, ids, ranksRevocations, requestBytesMax } = this.context;
     const lag = raft.committedIndex - state.appliedIndex;
     if (lag > ENTRIES_BEHIND.value && !(ranksRevocations && mayRunBehind(proposal, lag)))
       return ERRORS.tooManyRequests;
     if (proposalBytes(proposal, ids) > requestBytesMax) return ERRORS.requestTooLarge;
-    return this.hasRoom ? undefined : ERRORS.tooManyRequests;
+    return this.hasCapacity ? undefined : ERRORS.tooManyRequests;
   }
 
   /** Clients continue to send while the disk stalls, so the waiting writes are limited. */
-  private get hasRoom(): boolean {
+  private get hasCapacity(): boolean {
     const { queuedCount, queuedBytes } = this.proposals;
     const bytes = queuedBytes + this.context.state.pendingBytes;
     return queuedCount < WRITES_WAITING.value && bytes < WRITE_BYTES_WAITING.value;
@@ -99,7 +114,7 @@ export class WritePath {
     this.changes.add(change);
   }
 
-  /** Number of proposals without an answer. */
+  /** Number of proposals without a response. */
   get pendingCount(): number {
     return this.proposals.pendingCount;
   }
@@ -130,7 +145,7 @@ export class WritePath {
     const change = decodeConfChange(data);
     const error = this.checkForwarded(change);
     if (error !== undefined)
-      this.context.raftLog.warn(
+      this.context.raftLogger.warn(
         `dropped a forwarded change of member ${change.nodeId.toString(16)}: ${error.message}`,
       );
     return error === undefined;
@@ -201,15 +216,15 @@ export class WritePath {
   /** Appends of other members' proposals may never cease, so only earlier batches are awaited. */
   private get canAppend(): boolean {
     if (!this.leaderAccepts) return false;
-    const { appendsUnderWay, durableAppend } = this.context.raft;
-    return appendsUnderWay < BATCHES_IN_FLIGHT_MAX || durableAppend >= this.batchAppends[0]!;
+    const { appendsInFlight, durableAppend } = this.context.raft;
+    return appendsInFlight < BATCHES_IN_FLIGHT_MAX || durableAppend >= this.batchAppends[0]!;
   }
 
   /** Proposals wait during a leadership transfer or a stall, and then go to whichever member leads. */
   private get leaderAccepts(): boolean {
     const { raft } = this.context;
     if (raft.isLeader && raft.isLogStalled) return false;
-    return raft.leader !== 0n && !raft.isHandingOver && !this.isLeaderLost;
+    return raft.leader !== 0n && !raft.isTransferringLeadership && !this.isLeaderLost;
   }
 
   /** Called when the connection to a member breaks. */
@@ -229,8 +244,8 @@ export class WritePath {
   }
 
   /**
-   * Whether a write that is added now enters the log in this turn, and does not take the room of
-   * clients' writes: from {@link ENTRIES_BEHIND} on, writes are refused.
+   * Whether a write that is added now enters the log in this turn, and does not take the place of
+   * clients' writes: from {@link ENTRIES_BEHIND} on, writes are rejected.
    */
   get takesMoreNow(): boolean {
     const { raft, state } = this.context;
@@ -259,7 +274,7 @@ export class WritePath {
     this.proposals.sweep();
   }
 
-  // ---- without an answer ------------------------------------------------------------------------
+  // ---- without a response ------------------------------------------------------------------------
 
   /** Called when the first entry of this term is applied. */
   onNewTerm(term: number): void {
@@ -287,7 +302,7 @@ export class WritePath {
       this.giveUp(proposal, this.timeoutSince(proposal.proposedAtMs));
   }
 
-  /** Why a write that was proposed at this time has no answer. */
+  /** Why a write that was proposed at this time has no response. */
   private timeoutSince(proposedAtMs: number): Status {
     const { id, raft, state, reachable } = this.context;
     if (raft.leader === 0n) return ERRORS.timeout;

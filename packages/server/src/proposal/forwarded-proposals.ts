@@ -1,6 +1,6 @@
 /**
  * Proposals that other members have forwarded to this one as their leader. If it no longer leads,
- * they go on to the next leader, as soon as there is one; as in the original.
+ * they continue to the next leader, as soon as there is one; as in upstream.
  */
 
 import type { Entry } from "@etcd-ts/proto";

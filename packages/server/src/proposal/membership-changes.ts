@@ -27,7 +27,7 @@ export interface ChangeWaiter {
   readonly gone: boolean;
   /** Called with the members after the change. */
   onApplied(members: readonly MemberRecord[]): void;
-  onRefused(error: Status): void;
+  onRejected(error: Status): void;
 }
 
 interface ProposedChange {
@@ -86,20 +86,20 @@ export class MembershipChanges {
     const { inFlight } = this;
     if (inFlight === undefined) return;
     if (inFlight.waiter.gone) this.inFlight = undefined;
-    else if (inFlight.proposedAtMs < beforeMs) this.take(inFlight.id)?.onRefused(ERRORS.timeout);
+    else if (inFlight.proposedAtMs < beforeMs) this.take(inFlight.id)?.onRejected(ERRORS.timeout);
   }
 
   failAll(error: Status): void {
     const changes = [this.inFlight, ...this.waiting];
     this.inFlight = undefined;
     this.waiting = [];
-    for (const change of changes) change?.waiter.onRefused(error);
+    for (const change of changes) change?.waiter.onRejected(error);
   }
 }
 
 /** Returns false, after rejecting the change, if it fails its check. */
 function admit({ check, waiter }: MembershipChange): boolean {
   const error = check?.();
-  if (error !== undefined) waiter.onRefused(error);
+  if (error !== undefined) waiter.onRejected(error);
   return error === undefined;
 }

@@ -27,7 +27,7 @@ test("with the first entry of a term, what was proposed before it and has not co
   assert.deepEqual(queue.lostBefore(4), [later]);
 });
 
-test("an append takes as many proposals as it has room for, and one at least", () => {
+test("an append takes as many proposals as it has capacity for, and one at least", () => {
   const queue = new ProposalQueue();
   const sizes = [10, 10, 50, 10];
   for (const size of sizes) {

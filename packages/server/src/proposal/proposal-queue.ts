@@ -1,7 +1,7 @@
 /**
  * The proposals of this member: those of the current turn, which become one append, and those in
- * progress, until they are answered or time out. All have the same timeout, so the oldest is always
- * at the front. Their ids ascend.
+ * progress, until they are completed or time out. All have the same timeout, so the oldest is
+ * always at the front. Their ids ascend.
  */
 
 import type { Proposal } from "./proposal.ts";
@@ -10,11 +10,11 @@ export class ProposalQueue {
   private queued: Proposal[] = [];
   /** Total size of the queued requests. */
   queuedBytes = 0;
-  private underWay: Proposal[] = [];
+  private inFlight: Proposal[] = [];
   private head = 0;
   /** For the proposals in progress: the last id that was proposed in each term. Both ascend. */
   private readonly proposedIn: { readonly term: number; lastId: number }[] = [];
-  /** Compactions that are applied, but are answered only when their records are removed. */
+  /** Compactions that are applied, but are completed only when their records are removed. */
   private awaitingRemoval: Proposal[] = [];
 
   add(proposal: Proposal): void {
@@ -27,7 +27,7 @@ export class ProposalQueue {
   }
 
   get pendingCount(): number {
-    return this.queued.length + this.underWay.length - this.head + this.awaitingRemoval.length;
+    return this.queued.length + this.inFlight.length - this.head + this.awaitingRemoval.length;
   }
 
   /**
@@ -40,7 +40,7 @@ export class ProposalQueue {
     const now = this.proposedIn.at(-1);
     if (now?.term === term) now.lastId = lastId;
     else this.proposedIn.push({ term, lastId });
-    for (const proposal of taken) this.underWay.push(proposal);
+    for (const proposal of taken) this.inFlight.push(proposal);
     return taken;
   }
 
@@ -64,13 +64,13 @@ export class ProposalQueue {
   /** The proposal in progress with this id (the low 48 bits). */
   find(id: number): Proposal | undefined {
     let lo = this.head;
-    let hi = this.underWay.length;
+    let hi = this.inFlight.length;
     while (lo < hi) {
       const middle = (lo + hi) >>> 1;
-      if (this.underWay[middle]!.id < id) lo = middle + 1;
+      if (this.inFlight[middle]!.id < id) lo = middle + 1;
       else hi = middle;
     }
-    const found = this.underWay[lo];
+    const found = this.inFlight[lo];
     return found?.id === id ? found : undefined;
   }
 
@@ -79,20 +79,20 @@ export class ProposalQueue {
    * aside.
    */
   sweep(): void {
-    const { underWay } = this;
+    const { inFlight } = this;
     if (this.awaitingRemoval.length > 0)
       this.awaitingRemoval = this.awaitingRemoval.filter(({ settled }) => !settled);
-    for (; this.head < underWay.length; this.head++) {
-      const first = underWay[this.head]!;
+    for (; this.head < inFlight.length; this.head++) {
+      const first = inFlight[this.head]!;
       if (first.settled) continue;
       if (!first.awaitsRemoval) break;
       this.awaitingRemoval.push(first);
     }
-    if (this.head === underWay.length) {
-      this.underWay = [];
+    if (this.head === inFlight.length) {
+      this.inFlight = [];
       this.head = 0;
-    } else if (this.head > 4096 && this.head * 2 > underWay.length) {
-      this.underWay = underWay.slice(this.head);
+    } else if (this.head > 4096 && this.head * 2 > inFlight.length) {
+      this.inFlight = inFlight.slice(this.head);
       this.head = 0;
     }
   }
@@ -123,8 +123,8 @@ export class ProposalQueue {
 
   private firstUnsettled(isMeant: (proposal: Proposal) => boolean): readonly Proposal[] {
     const found: Proposal[] = [];
-    for (let i = this.head; i < this.underWay.length; i++) {
-      const proposal = this.underWay[i]!;
+    for (let i = this.head; i < this.inFlight.length; i++) {
+      const proposal = this.inFlight[i]!;
       if (!isMeant(proposal)) break;
       if (!proposal.settled && !proposal.awaitsRemoval) found.push(proposal);
     }
@@ -133,11 +133,11 @@ export class ProposalQueue {
 
   /** Removes and returns all unsettled proposals, because the member stops. */
   takeAll(): readonly Proposal[] {
-    const all = [...this.awaitingRemoval, ...this.underWay.slice(this.head), ...this.queued];
+    const all = [...this.awaitingRemoval, ...this.inFlight.slice(this.head), ...this.queued];
     this.awaitingRemoval = [];
     this.queued = [];
     this.queuedBytes = 0;
-    this.underWay = [];
+    this.inFlight = [];
     this.head = 0;
     return all.filter((proposal) => !proposal.settled);
   }

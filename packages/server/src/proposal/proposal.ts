@@ -6,9 +6,8 @@
  */
 
 import type { EncodedMessage } from "@etcd-ts/mvcc";
-import { type Status, type RaftBodies, type RaftField, raftRequestBodyCodecs } from "@etcd-ts/proto";
+import { type RaftBodies, type RaftField, raftRequestBodyCodecs, type Status } from "@etcd-ts/proto";
 import { ROOT } from "../auth/auth-store.ts";
-
 
 export interface Proposal {
   /** The field of `InternalRaftRequest` that contains the request. */
@@ -27,21 +26,21 @@ export interface Proposal {
   /** Clock of the turn in which it was proposed. */
   proposedAtMs: number;
   /**
-   * Whether it has been answered: applied, refused or timed out. The entry of a settled proposal is
-   * still applied.
+   * Whether it has been completed: applied, rejected or timed out. The entry of a settled proposal
+   * is still applied.
    */
   settled: boolean;
   /**
-   * A compaction that is applied, and is answered only when its records are removed, however long
+   * A compaction that is applied, and is completed only when its records are removed, however long
    * that takes.
    */
   awaitsRemoval: boolean;
   /** The caller has given up. What is not proposed by then need not be. */
   readonly gone?: boolean;
-  /** Size of the answer, and the error, for log lines about slow requests. */
+  /** Size of the response, and the error, for log lines about slow requests. */
   readonly responseBytes?: number;
-  readonly refusal?: string;
-  succeed(answer: EncodedMessage): void;
+  readonly rejection?: string;
+  succeed(response: EncodedMessage): void;
   fail(error: Status): void;
 }
 

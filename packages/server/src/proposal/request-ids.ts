@@ -3,8 +3,8 @@
  * and a counter that begins at a random number. Ids are unique in the cluster, and ascend in each
  * run of a member.
  *
- * The original begins at the time of the start. A machine whose clock was set back would repeat
- * ids, and a client would get the answer to a write of an earlier run.
+ * Upstream begins at the time of the start. A machine whose clock was set back would repeat
+ * ids, and a client would get the response to a write of an earlier run.
  *
  * The low 48 bits fit into a double, so the hot path never makes a bigint: `next` returns them, and
  * both words of the whole id can be computed from them.
@@ -14,7 +14,7 @@ import type { Random } from "@etcd-ts/base";
 
 const LOW_48_BITS = 2 ** 48;
 const WORD = 2 ** 32;
-/** Leaves enough room above, so that the ids of a run ascend. */
+/** Leaves enough headroom, so that the ids of a run ascend. */
 const START_HIGH_MAX = 2 ** 15;
 
 export class RequestIds {

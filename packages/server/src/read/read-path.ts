@@ -68,7 +68,7 @@ export class ReadPath {
     return state.membership.cluster.isAlone || state.appliedIndex >= raft.committedIndex;
   }
 
-  /** Continues a parked read. */
+  /** Continues a suspended read. */
   resume(read: Read): void {
     this.queue.resume(read);
   }
@@ -86,8 +86,8 @@ export class ReadPath {
   }
 
   /** Sends the ReadIndex request for the reads that wait. */
-  askRaft(nowMs: number): void {
-    const round = this.canAskRaft ? this.barrier.beginRound(nowMs) : undefined;
+  requestReadIndex(nowMs: number): void {
+    const round = this.canRequestReadIndex ? this.barrier.beginRound(nowMs) : undefined;
     if (round !== undefined) this.context.raft.readIndex(this.contextOf(round));
   }
 
@@ -95,7 +95,7 @@ export class ReadPath {
    * A leader that is the only voter gets its response at once, even before it knows what its own
    * log has committed. So it must be ready first.
    */
-  private get canAskRaft(): boolean {
+  private get canRequestReadIndex(): boolean {
     const { raft, leadership } = this.context;
     return raft.isLeader ? leadership.isReady : raft.leader !== 0n;
   }

@@ -114,7 +114,7 @@ test("of many long reads that arrive at once, some begin in each turn, and short
   assert.equal(begun, 100);
 });
 
-test("reads whose slices take long share the time of a turn, and one goes on in each", () => {
+test("reads whose slices take long share the time of a turn, and one continues in each", () => {
   let nowMs = 0;
   let slices = 0;
   const queue = new ReadQueue(() => {}, { ...FROZEN_CLOCK, nowMs: () => nowMs });
@@ -131,7 +131,7 @@ test("reads whose slices take long share the time of a turn, and one goes on in 
   for (let turn = 1; turn < 40; turn++) {
     const before: number = slices;
     queue.onTurn();
-    // While others begin, two of them and one that goes on.
+    // While others begin, two of them and one that continues.
     assert.equal(slices - before, turn <= 24 ? 3 : 2);
   }
 });

@@ -35,7 +35,7 @@ export class ReadQueue {
   /** Number of long reads that began in this turn. */
   private begun = 0;
   /** Reads that wait for their clients. */
-  private readonly parked = new Set<Read>();
+  private readonly suspended = new Set<Read>();
   private readonly turn: ReadTurn;
   private readonly onMore: () => void;
 
@@ -74,8 +74,8 @@ export class ReadQueue {
       case "more":
         this.resume(read);
         break;
-      case "parked":
-        this.parked.add(read);
+      case "suspended":
+        this.suspended.add(read);
         break;
       case "done":
         break;
@@ -84,7 +84,7 @@ export class ReadQueue {
 
   /** Continues a read in the next turn. */
   resume(read: Read): void {
-    this.parked.delete(read);
+    this.suspended.delete(read);
     this.sliced.push(read.client, read);
     this.onMore();
   }
@@ -93,7 +93,7 @@ export class ReadQueue {
     this.turn.renew();
     this.begun = 0;
     while (this.late.length > 0 && this.mayBegin) this.begin(this.late.take());
-    // One goes on even if those that begin take all the time.
+    // One continues even if those that begin take all the time.
     const count = Math.min(this.sliced.length, SLICES_PER_TURN);
     for (let i = 0; i < count && !this.turn.isFull && (i === 0 || !this.turn.isLong); i++) {
       this.run(this.sliced.take());
@@ -140,12 +140,12 @@ export class ReadQueue {
       ...this.missed,
       ...this.sliced.takeAll(),
       ...this.late.takeAll(),
-      ...this.parked,
+      ...this.suspended,
     ];
     this.waiting.clear();
     this.waitingCount = 0;
     this.missed = [];
-    this.parked.clear();
+    this.suspended.clear();
     return all;
   }
 }

@@ -4,18 +4,17 @@
  * when pages arrive, and may take several turns.
  */
 
-import type { Status } from "@etcd-ts/proto";
 import { TimeSlice } from "@etcd-ts/base";
 import type { ReadTask } from "@etcd-ts/mvcc";
+import type { Status } from "@etcd-ts/proto";
 import { READ_BYTES_PER_TURN, READ_TIME_PER_TURN } from "../limits.ts";
-
 
 /**
  * `done`: the caller has the response. `miss`: pages are missing, run it again when they have
- * arrived. `more`: continue in a later turn. `parked`: it waits until the caller has read more of
- * the response, and will then be resumed.
+ * arrived. `more`: continue in a later turn. `suspended`: it waits until the caller has read more
+ * of the response, and will then be resumed.
  */
-export type ReadProgress = "done" | "miss" | "more" | "parked";
+export type ReadProgress = "done" | "miss" | "more" | "suspended";
 
 export interface Read {
   readonly linearizable: boolean;

@@ -146,7 +146,7 @@ function admit(
     const error = checkMetadata(member, call.metadata, method);
     if (error !== undefined) return reject(call, error);
   }
-  if (row.cost !== undefined && !member.hasRoomFor(row.cost(request))) return rejectOverQuota(member, call);
+  if (row.cost !== undefined && !member.hasQuotaFor(row.cost(request))) return rejectOverQuota(member, call);
   const invalid = row.validate?.(request, member);
   if (invalid !== undefined) return reject(call, invalid);
   if (access === "anyone" || access === "per-request") return void handle(member, call, request);

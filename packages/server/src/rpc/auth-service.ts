@@ -5,9 +5,23 @@
  */
 
 import type { UnaryCall } from "@etcd-ts/grpc";
-import { AuthService, type AuthUserAddRequest, type AuthUserChangePasswordRequest, ERRORS, encodeAuthRoleGetResponse, encodeAuthRoleListResponse, encodeAuthStatusResponse, encodeAuthUserGetResponse, encodeAuthUserListResponse, type Method, RaftRequestField, type Status, sizeOfPermission } from "@etcd-ts/proto";
+import {
+  AuthService,
+  type AuthUserAddRequest,
+  type AuthUserChangePasswordRequest,
+  ERRORS,
+  encodeAuthRoleGetResponse,
+  encodeAuthRoleListResponse,
+  encodeAuthStatusResponse,
+  encodeAuthUserGetResponse,
+  encodeAuthUserListResponse,
+  type Method,
+  RaftRequestField,
+  type Status,
+  sizeOfPermission,
+} from "@etcd-ts/proto";
 import type { Passwords } from "../auth/passwords.ts";
-import { refusalOf } from "../auth/permission-check.ts";
+import { rejectionOf } from "../auth/permission-check.ts";
 import type { ServedMember } from "../node/served-member.ts";
 import { BarrierRead } from "../read/read.ts";
 import { type MethodRow, replicated, unary } from "./admission.ts";
@@ -86,14 +100,14 @@ function hashForAdmin(
     if (rejection !== undefined) return reject(call, rejection);
     const isTaken = passwords.hash(password, {
       isGone: () => call.cancelled,
-      onAnswer: (hash) => {
+      onResponse: (hash) => {
         if (hash === undefined) reject(call, ERRORS.tooManyRequests);
         else then(Buffer.from(hash).toString("base64"));
       },
     });
     if (!isTaken) reject(call, ERRORS.tooManyRequests);
   });
-  readFor(member, call, read, (_, identity) => refusalOf(member.auth, identity, "admin"));
+  readFor(member, call, read, (_, identity) => rejectionOf(member.auth, identity, "admin"));
 }
 
 const QUERIES: readonly MethodRow[] = [
@@ -157,7 +171,7 @@ function query<Request>(
     access: "per-request",
     handle(member, call, request) {
       readFor(member, call, new ChunkedRead(call, true, () => encode(member, request)), (_, identity) =>
-        isOpenTo(member, identity.user, request) ? undefined : refusalOf(member.auth, identity, "admin"),
+        isOpenTo(member, identity.user, request) ? undefined : rejectionOf(member.auth, identity, "admin"),
       );
     },
   });

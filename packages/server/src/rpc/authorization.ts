@@ -9,11 +9,18 @@
 
 import type { Call, Metadata, Peer, UnaryCall } from "@etcd-ts/grpc";
 import { describeStatus, ERRORS, type RaftCommand, raftRequestBodyCodecs, type Status } from "@etcd-ts/proto";
-import { alarmRefusal } from "../apply/request.ts";
-import { type Need, neededRights } from "../auth/required-permissions.ts";
-import { type Identity, isSomebody, NOBODY, RightsCheck, refusalOf, requestRefusal } from "../auth/permission-check.ts";
+import { alarmError } from "../apply/request.ts";
+import {
+  checkPermissions,
+  type Identity,
+  isSomebody,
+  NOBODY,
+  PermissionCheck,
+  rejectionOf,
+} from "../auth/permission-check.ts";
+import { type Need, requiredPermissions } from "../auth/required-permissions.ts";
 import type { AuthMember, ServedMember } from "../node/served-member.ts";
-import { type Read, type ReadProgress, BarrierRead, type ReadTurn } from "../read/read.ts";
+import { BarrierRead, type Read, type ReadProgress, type ReadTurn } from "../read/read.ts";
 import { reject, UnaryProposal } from "./unary.ts";
 
 /** The parts of a call that identify its caller. */
@@ -90,13 +97,13 @@ export function identify(
   const found = lookUp(member, call, sinceMs);
   if ("user" in found) return then(found);
   if (!("after" in found)) return onRejected(found);
-  const lookAgain = () => {
+  const recheck = () => {
     if (!call.finished) identify(member, call, then, onRejected, sinceMs);
   };
   const waits = member.logins.wait(
     found.after,
     sinceMs + member.requestTimeoutMs,
-    onceOrOnCancel(call, lookAgain),
+    onceOrOnCancel(call, recheck),
   );
   if (!waits) onRejected(ERRORS.invalidAuthToken);
 }
@@ -127,15 +134,15 @@ function certifiedIdentity({ auth, logins }: AuthMember, { peer, metadata }: Cal
  * is rejected here, because its entry would take memory and WAL space outside of any quota.
  */
 export function proposeFor(member: ServedMember, call: UnaryCall, command: RaftCommand): void {
-  const need = neededRights(command.field).beforeProposing;
+  const need = requiredPermissions(command.field).beforeProposing;
   if (!member.auth.enabled && need !== "admin") return member.propose(new UnaryProposal(call, command));
   const attempt = (isCurrent: boolean): void =>
     authorize(member, call, need, (identity) => {
-      const denied = requestRefusal(member.auth, member.lessor, identity, command);
+      const denied = checkPermissions(member.auth, member.lessor, identity, command);
       if (denied === undefined) member.propose(new UnaryProposal(call, command, identity));
       else if (raftRequestBodyCodecs.get(command.field)!.sizeOf(command.request) > member.requestBytesMax)
         reject(call, ERRORS.requestTooLarge);
-      else if (isCurrent) reject(call, alarmRefusal(member.alarms, command) ?? denied);
+      else if (isCurrent) reject(call, alarmError(member.alarms, command) ?? denied);
       // This member may lag behind the grant that permits the request.
       else {
         const onEnd = onceOrOnCancel(call, (error) => {
@@ -170,7 +177,7 @@ function isOpenToAll({ auth, membership }: AuthMember): boolean {
 
 // ---- reads --------------------------------------------------------------------------------------
 
-export type PermissionRule = (permissions: RightsCheck, identity: Identity) => Status | undefined;
+export type PermissionRule = (permissions: PermissionCheck, identity: Identity) => Status | undefined;
 
 /**
  * Returns the read that the member runs: `read`, or one that checks the caller's permissions first.
@@ -231,7 +238,7 @@ class CheckedRead implements Read {
     if ("after" in found) {
       const untilMs = arrivedAtMs + member.requestTimeoutMs;
       const resume = onceOrOnCancel(call, () => member.resumeRead(this));
-      if (member.logins.wait(found.after, untilMs, resume)) return "parked";
+      if (member.logins.wait(found.after, untilMs, resume)) return "suspended";
     }
     const rejection = this.checkCaller(found);
     if (rejection === undefined) return this.read.run(turn);
@@ -248,7 +255,7 @@ class CheckedRead implements Read {
     const { auth, lessor } = this.member;
     if (!auth.enabled) return undefined;
     this.identity = identity;
-    const rejection = this.needed(new RightsCheck(auth, lessor, identity), identity);
+    const rejection = this.needed(new PermissionCheck(auth, lessor, identity), identity);
     if (rejection !== undefined || !isSomebody(identity)) return rejection;
     return identity.authRevision === auth.revision ? undefined : ERRORS.authOldRevision;
   }
@@ -276,7 +283,7 @@ export function authorize(
     member,
     call,
     (identity) => {
-      const rejection = refusalOf(member.auth, identity, need);
+      const rejection = rejectionOf(member.auth, identity, need);
       if (rejection === undefined) then(identity);
       else onRejected(rejection);
     },

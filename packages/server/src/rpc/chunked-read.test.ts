@@ -6,8 +6,8 @@ import { decodeLeaseTimeToLiveResponse, LeaseService } from "@etcd-ts/proto";
 import { READ_TIME_PER_TURN } from "../limits.ts";
 import { ServerMetrics } from "../metrics/server-metrics.ts";
 import type { ServedMember } from "../node/served-member.ts";
-import { ReadQueue } from "../read/read-queue.ts";
 import { ReadTurn } from "../read/read.ts";
+import { ReadQueue } from "../read/read-queue.ts";
 import { callerWith } from "../testing/caller.ts";
 import { LoneMember } from "../testing/lone-member.ts";
 import { addMethods } from "./admission.ts";
@@ -55,7 +55,7 @@ test("of many responses that take long, some are made in each turn", () => {
   assert.equal(handled, 30);
 });
 
-test("of many hashes that are asked for at once, each turn computes a part", () => {
+test("of many hashes that are requested at once, each turn computes a part", () => {
   let nowMs = 0;
   let slices = 0;
   const queue = new ReadQueue(() => {}, { ...FROZEN_CLOCK, nowMs: () => nowMs });

@@ -70,7 +70,7 @@ export class ChunkedRead implements Read {
     reject(this.call, error);
   }
 
-  /** If it runs again, it goes on with the list that it has begun. */
+  /** If it runs again, it continues with the list that it has begun. */
   close(): void {}
 }
 

@@ -5,8 +5,19 @@
 
 import { parseEachUrl } from "@etcd-ts/base";
 import type { Metadata, UnaryCall } from "@etcd-ts/grpc";
-import { ClusterService, createMember, ERRORS, encodeMemberAddResponse, encodeMemberListResponse, type Member, type MemberAddRequest, type MemberListRequest, type Method, type Status } from "@etcd-ts/proto";
-import { refusalOf } from "../auth/permission-check.ts";
+import {
+  ClusterService,
+  createMember,
+  ERRORS,
+  encodeMemberAddResponse,
+  encodeMemberListResponse,
+  type Member,
+  type MemberAddRequest,
+  type MemberListRequest,
+  type Method,
+  type Status,
+} from "@etcd-ts/proto";
+import { rejectionOf } from "../auth/permission-check.ts";
 import type { MemberRecord } from "../membership/member-record.ts";
 import type { ServedMember } from "../node/served-member.ts";
 import type { ChangeWaiter } from "../proposal/membership-changes.ts";
@@ -77,11 +88,11 @@ function promote(member: ServedMember, learner: bigint, waiter: ChangeWaiter, me
     runLocally: () => promoteMember(member, learner, waiter),
     onResponse(response) {
       if (response.kind === "promoted") waiter.onApplied(response.members);
-      else if (response.kind === "rejected") waiter.onRefused(response.error);
+      else if (response.kind === "rejected") waiter.onRejected(response.error);
       else return false;
       return true;
     },
-    fail: (error) => waiter.onRefused(error),
+    fail: (error) => waiter.onRejected(error),
   });
 }
 
@@ -91,7 +102,7 @@ function waiterOf(call: UnaryCall, onApplied: (members: readonly MemberRecord[])
       return call.finished;
     },
     onApplied,
-    onRefused: (error) => reject(call, error),
+    onRejected: (error) => reject(call, error),
   };
 }
 
@@ -99,7 +110,7 @@ function onMemberList(member: ServedMember, call: UnaryCall, request: MemberList
   const read = new ChunkedRead(call, request.linearizable, () =>
     encodeMembers(member, member.membership.list()),
   );
-  readFor(member, call, read, (_, identity) => refusalOf(member.auth, identity, "user"));
+  readFor(member, call, read, (_, identity) => rejectionOf(member.auth, identity, "user"));
 }
 
 function encodeMembers(member: ServedMember, members: readonly MemberRecord[]): Uint8Array {

@@ -4,7 +4,14 @@
  */
 
 import type { UnaryCall } from "@etcd-ts/grpc";
-import { createDowngradeInfoSetRequest, type DowngradeRequest, ERRORS, encodeDowngradeResponse, RaftRequestField, type Status } from "@etcd-ts/proto";
+import {
+  createDowngradeInfoSetRequest,
+  type DowngradeRequest,
+  ERRORS,
+  encodeDowngradeResponse,
+  RaftRequestField,
+  type Status,
+} from "@etcd-ts/proto";
 import { majorMinor, minorBelow } from "../membership/version-order.ts";
 import type { ServedMember } from "../node/served-member.ts";
 import { OwnProposal } from "../proposal/proposal.ts";

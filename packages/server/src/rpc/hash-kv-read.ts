@@ -9,7 +9,7 @@ import type { Read, ReadProgress, ReadTurn } from "../read/read.ts";
 /** How many records one slice of a hash visits. */
 const HASH_SLICE_RECORDS = 5000;
 
-export type HashKvOutcome =
+export type HashKvResult =
   | { readonly error: undefined; readonly result: HashOutcome }
   | { readonly error: Status };
 
@@ -17,7 +17,7 @@ export interface HashKvCaller {
   /** Whether the caller has given up. */
   isGone(): boolean;
   /** Called once, unless the caller has given up. */
-  onEnd(outcome: HashKvOutcome): void;
+  onEnd(outcome: HashKvResult): void;
 }
 
 export class HashKvRead implements Read {

@@ -4,14 +4,22 @@
  */
 
 import { CancelReason, type StreamCall, type StreamListener } from "@etcd-ts/grpc";
-import { ERRORS, LeaseService, type Status, sizeOfBigVarint, sizeOfVarint, writeBigVarint, writeVarint } from "@etcd-ts/proto";
-import { RightsCheck } from "../auth/permission-check.ts";
+import {
+  ERRORS,
+  LeaseService,
+  type Status,
+  sizeOfBigVarint,
+  sizeOfVarint,
+  writeBigVarint,
+  writeVarint,
+} from "@etcd-ts/proto";
+import { PermissionCheck } from "../auth/permission-check.ts";
 import type { LeaderTask } from "../leader/leader-forwarder.ts";
 import type { PeerRequest, PeerResponse } from "../leader/peer-calls.ts";
 import type { ServedMember } from "../node/served-member.ts";
 import { decodeRequest, monitorLeader } from "./admission.ts";
 import { identify } from "./authorization.ts";
-import { finishRenewal, type RenewalOutcome } from "./lease-renewal.ts";
+import { finishRenewal, type RenewalResult } from "./lease-renewal.ts";
 
 /**
  * Limit of the requests of one stream that wait behind a pending one. Above it, the client's
@@ -108,7 +116,7 @@ export class KeepAliveCall implements StreamListener {
         // The caller's token was made by an entry that came only now.
         if (!isKnownAtOnce) return this.retry(id, undefined);
         this.busy = false;
-        const rejection = new RightsCheck(member.auth, member.lessor, identity).endOfLease(id);
+        const rejection = new PermissionCheck(member.auth, member.lessor, identity).endOfLease(id);
         if (rejection === undefined) this.renew(id);
         else this.fail(rejection);
       },
@@ -130,7 +138,7 @@ export class KeepAliveCall implements StreamListener {
   }
 
   /** The outcome of a renewal that had to wait for something. */
-  private onOutcome(id: bigint, outcome: RenewalOutcome): void {
+  private onOutcome(id: bigint, outcome: RenewalResult): void {
     if (this.call.finished) return;
     const { error } = outcome;
     if (error === undefined) this.onRenewed(id, outcome.ttlSeconds);

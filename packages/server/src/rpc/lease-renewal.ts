@@ -1,12 +1,12 @@
 /** One renewal of a lease on the leader, requested by another member for its client. */
 
 import { createLeaseCheckpointRequest, ERRORS, RaftRequestField, type Status } from "@etcd-ts/proto";
-import type { RenewOutcome } from "../lease/lessor.ts";
+import type { RenewResult } from "../lease/lessor.ts";
 import type { ServedMember } from "../node/served-member.ts";
 import { OwnProposal } from "../proposal/proposal.ts";
 import { BarrierRead } from "../read/read.ts";
 
-export type RenewalOutcome =
+export type RenewalResult =
   | { readonly error: undefined; readonly ttlSeconds: number }
   | { readonly error: Status };
 
@@ -14,14 +14,14 @@ export type RenewalOutcome =
  * `onEnd` is called once, at the end of this turn at the earliest, because the time is only exact
  * then.
  */
-export function renewLease(member: ServedMember, id: bigint, onEnd: (outcome: RenewalOutcome) => void): void {
+export function renewLease(member: ServedMember, id: bigint, onEnd: (outcome: RenewalResult) => void): void {
   renew(member, id, onEnd, false);
 }
 
 function renew(
   member: ServedMember,
   id: bigint,
-  onEnd: (outcome: RenewalOutcome) => void,
+  onEnd: (outcome: RenewalResult) => void,
   isCaughtUp: boolean,
 ): void {
   member.atTurnEnd(() => {
@@ -37,8 +37,8 @@ function renew(
 export function finishRenewal(
   member: ServedMember,
   id: bigint,
-  renewal: RenewOutcome,
-  onEnd: (outcome: RenewalOutcome) => void,
+  renewal: RenewResult,
+  onEnd: (outcome: RenewalResult) => void,
   isCaughtUp = false,
 ): void {
   const again = (catchesUp: boolean) => (error: Status | undefined) =>

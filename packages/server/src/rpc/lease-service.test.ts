@@ -3,16 +3,16 @@ import { test } from "node:test";
 import type { EncodeInto, StreamCall, StreamListener } from "@etcd-ts/grpc";
 import { decodeLeaseKeepAliveResponse, ERRORS, encodeLeaseKeepAliveRequest } from "@etcd-ts/proto";
 import type { LeaderTask } from "../leader/leader-forwarder.ts";
-import type { RenewOutcome } from "../lease/lessor.ts";
+import type { RenewResult } from "../lease/lessor.ts";
 import { ServerMetrics } from "../metrics/server-metrics.ts";
 import type { ServedMember } from "../node/served-member.ts";
 import { type Read, ReadTurn } from "../read/read.ts";
 import { KeepAliveCall } from "./keep-alive-call.ts";
 
 /** A keep-alive stream, its client, and a lessor whose responses the test chooses. */
-class Bench {
+class Fixture {
   readonly responses: string[] = [];
-  readonly outcomes = new Map<bigint, RenewOutcome>();
+  readonly outcomes = new Map<bigint, RenewResult>();
   ended: number | undefined;
   paused = false;
   takes = true;
@@ -48,7 +48,7 @@ class Bench {
     );
   }
 
-  ask(...ids: bigint[]): void {
+  invoke(...ids: bigint[]): void {
     for (const id of ids) this.listener.onMessage(Buffer.from(encodeLeaseKeepAliveRequest({ id })));
   }
 
@@ -104,83 +104,83 @@ class Bench {
 }
 
 test("each request has its response, in order, at the end of the turn", () => {
-  const bench = new Bench();
-  bench.outcomes.set(7n, 30).set(8n, 60).set(9n, 90);
-  bench.ask(7n, 9n, 8n);
-  assert.deepEqual(bench.responses, []);
-  bench.turn();
-  assert.deepEqual(bench.responses, ["7 30", "9 90", "8 60"]);
+  const fixture = new Fixture();
+  fixture.outcomes.set(7n, 30).set(8n, 60).set(9n, 90);
+  fixture.invoke(7n, 9n, 8n);
+  assert.deepEqual(fixture.responses, []);
+  fixture.turn();
+  assert.deepEqual(fixture.responses, ["7 30", "9 90", "8 60"]);
 });
 
 test("an unknown lease is looked for again when the member has caught up: its grant may be on the way", () => {
-  const bench = new Bench();
-  bench.ask(7n, 8n);
-  bench.turn();
-  bench.turn();
-  assert.deepEqual([bench.responses, bench.reads.length], [[], 1]);
-  bench.outcomes.set(7n, 30);
-  bench.settle();
-  assert.deepEqual(bench.responses, ["7 30", "8 0"]);
+  const fixture = new Fixture();
+  fixture.invoke(7n, 8n);
+  fixture.turn();
+  fixture.turn();
+  assert.deepEqual([fixture.responses, fixture.reads.length], [[], 1]);
+  fixture.outcomes.set(7n, 30);
+  fixture.settle();
+  assert.deepEqual(fixture.responses, ["7 30", "8 0"]);
 });
 
 test("one that has expired is served when it is gone, and those behind it wait", () => {
-  const bench = new Bench();
-  bench.outcomes.set(7n, "expired").set(8n, 60);
-  bench.ask(7n, 8n);
-  bench.turn();
-  assert.deepEqual(bench.responses, []);
-  bench.outcomes.delete(7n);
-  bench.remove(true);
-  bench.settle();
-  assert.deepEqual(bench.responses, ["7 0", "8 60"]);
+  const fixture = new Fixture();
+  fixture.outcomes.set(7n, "expired").set(8n, 60);
+  fixture.invoke(7n, 8n);
+  fixture.turn();
+  assert.deepEqual(fixture.responses, []);
+  fixture.outcomes.delete(7n);
+  fixture.remove(true);
+  fixture.settle();
+  assert.deepEqual(fixture.responses, ["7 0", "8 60"]);
 });
 
 test("while another member leads, it is asked, and responses keep their order", () => {
-  const bench = new Bench();
-  bench.leadership.isCertain = false;
-  bench.ask(7n, 8n, 9n);
-  bench.turn();
-  assert.equal(bench.tasks.length, 1);
-  assert.equal(bench.tasks[0]!.onResponse({ kind: "unavailable" }), false);
-  assert.deepEqual(bench.responses, []);
-  assert.equal(bench.tasks[0]!.onResponse({ kind: "lease-renewed", ttlSeconds: 30 }), true);
-  bench.turn();
-  assert.equal(bench.tasks[1]!.onResponse({ kind: "rejected", error: ERRORS.leaseNotFound }), true);
-  bench.turn();
-  assert.deepEqual(bench.responses, ["7 30", "8 0"]);
-  bench.tasks[2]!.fail(ERRORS.noLeader);
-  assert.equal(bench.ended, ERRORS.noLeader.code);
+  const fixture = new Fixture();
+  fixture.leadership.isCertain = false;
+  fixture.invoke(7n, 8n, 9n);
+  fixture.turn();
+  assert.equal(fixture.tasks.length, 1);
+  assert.equal(fixture.tasks[0]!.onResponse({ kind: "unavailable" }), false);
+  assert.deepEqual(fixture.responses, []);
+  assert.equal(fixture.tasks[0]!.onResponse({ kind: "lease-renewed", ttlSeconds: 30 }), true);
+  fixture.turn();
+  assert.equal(fixture.tasks[1]!.onResponse({ kind: "rejected", error: ERRORS.leaseNotFound }), true);
+  fixture.turn();
+  assert.deepEqual(fixture.responses, ["7 30", "8 0"]);
+  fixture.tasks[2]!.fail(ERRORS.noLeader);
+  assert.equal(fixture.ended, ERRORS.noLeader.code);
 });
 
 test("a leader that is replaced while a request waits for a revocation asks the next one", () => {
-  const bench = new Bench();
-  bench.outcomes.set(7n, "expired");
-  bench.ask(7n);
-  bench.turn();
-  bench.leadership.isCertain = false;
-  bench.remove(false);
-  bench.turn();
-  assert.deepEqual(bench.tasks[0]!.request, { kind: "renew-lease", lease: 7n });
+  const fixture = new Fixture();
+  fixture.outcomes.set(7n, "expired");
+  fixture.invoke(7n);
+  fixture.turn();
+  fixture.leadership.isCertain = false;
+  fixture.remove(false);
+  fixture.turn();
+  assert.deepEqual(fixture.tasks[0]!.request, { kind: "renew-lease", lease: 7n });
 });
 
 test("a half-close ends it behind the last response", () => {
-  const bench = new Bench();
-  bench.outcomes.set(7n, 30);
-  bench.ask(7n);
-  bench.halfClose();
-  assert.equal(bench.ended, undefined);
-  bench.turn();
-  assert.deepEqual([bench.responses, bench.ended], [["7 30"], 0]);
+  const fixture = new Fixture();
+  fixture.outcomes.set(7n, 30);
+  fixture.invoke(7n);
+  fixture.halfClose();
+  assert.equal(fixture.ended, undefined);
+  fixture.turn();
+  assert.deepEqual([fixture.responses, fixture.ended], [["7 30"], 0]);
 });
 
 test("a client that does not read its responses is not read", () => {
-  const bench = new Bench();
-  bench.outcomes.set(7n, 30);
-  bench.takes = false;
-  bench.ask(7n);
-  bench.turn();
-  assert.equal(bench.paused, true);
-  bench.takes = true;
-  bench.drain();
-  assert.equal(bench.paused, false);
+  const fixture = new Fixture();
+  fixture.outcomes.set(7n, 30);
+  fixture.takes = false;
+  fixture.invoke(7n);
+  fixture.turn();
+  assert.equal(fixture.paused, true);
+  fixture.takes = true;
+  fixture.drain();
+  assert.equal(fixture.paused, false);
 });

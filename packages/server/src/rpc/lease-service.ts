@@ -6,9 +6,21 @@
 
 import { EMPTY_BYTES, keyBytes } from "@etcd-ts/base";
 import type { UnaryCall } from "@etcd-ts/grpc";
-import { createLeaseLeasesResponse, createLeaseTimeToLiveResponse, ERRORS, encodeLeaseLeasesResponse, encodeLeaseTimeToLiveResponse, type LeaseGrantRequest, LeaseService, type LeaseTimeToLiveRequest, type LeaseTimeToLiveResponse, RaftRequestField, type Status } from "@etcd-ts/proto";
+import {
+  createLeaseLeasesResponse,
+  createLeaseTimeToLiveResponse,
+  ERRORS,
+  encodeLeaseLeasesResponse,
+  encodeLeaseTimeToLiveResponse,
+  type LeaseGrantRequest,
+  LeaseService,
+  type LeaseTimeToLiveRequest,
+  type LeaseTimeToLiveResponse,
+  RaftRequestField,
+  type Status,
+} from "@etcd-ts/proto";
 import { costOf } from "../apply/quota.ts";
-import type { RightsCheck } from "../auth/permission-check.ts";
+import type { PermissionCheck } from "../auth/permission-check.ts";
 import type { LeaderTask } from "../leader/leader-forwarder.ts";
 import type { LeaseTimes, PeerRequest, PeerResponse } from "../leader/peer-calls.ts";
 import type { ServedMember } from "../node/served-member.ts";
@@ -57,7 +69,7 @@ class TimeToLiveRead implements Read, LeaderTask {
    */
   readonly linearizable: boolean;
   /** Undefined while auth is off. */
-  permissions: RightsCheck | undefined;
+  permissions: PermissionCheck | undefined;
   arrivedAtMs = 0;
   readonly request: PeerRequest;
   private readonly member: ServedMember;
@@ -118,7 +130,7 @@ const NO_LEASE: LeaseTimes = { ttlSeconds: 0, remainingSeconds: -1 };
 export function keysResponse(
   times: Partial<LeaseTimeToLiveResponse>,
   keys: readonly (string | Uint8Array)[],
-  permissions: RightsCheck | undefined,
+  permissions: PermissionCheck | undefined,
 ): ChunkedResponse {
   return listResponse(keys, lengthOf, (items, isFirst) => {
     const shown = items.map((key) => (typeof key === "string" ? keyBytes(key) : key));
@@ -130,7 +142,7 @@ export function keysResponse(
 }
 
 function onLeases(member: ServedMember, call: UnaryCall): void {
-  let permissions: RightsCheck | undefined; // while auth is off
+  let permissions: PermissionCheck | undefined; // while auth is off
   const read = new ChunkedRead(call, false, () => leasesResponse(member, call, () => permissions));
   readFor(member, call, read, (checked) => {
     permissions = checked;
@@ -144,7 +156,7 @@ const LISTED_LEASE_BYTES = 8;
 function* leasesResponse(
   { headers, lessor }: ServedMember,
   call: UnaryCall,
-  permissions: () => RightsCheck | undefined,
+  permissions: () => PermissionCheck | undefined,
 ): ChunkedResponse {
   const memory = new CallMemory(call);
   memory.set(lessor.count * LISTED_LEASE_BYTES);

@@ -7,7 +7,13 @@
 
 import type { UnaryCall } from "@etcd-ts/grpc";
 import type { EncodedMessage } from "@etcd-ts/mvcc";
-import { type AuthenticateRequest, ERRORS, type InternalAuthenticateRequest, RaftRequestField, type Status } from "@etcd-ts/proto";
+import {
+  type AuthenticateRequest,
+  ERRORS,
+  type InternalAuthenticateRequest,
+  RaftRequestField,
+  type Status,
+} from "@etcd-ts/proto";
 import type { Passwords } from "../auth/passwords.ts";
 import { logFailedLogin } from "../log/auth-logging.ts";
 import type { ServedMember } from "../node/served-member.ts";
@@ -49,7 +55,7 @@ export class Login {
     const storedHash = Buffer.from(user.password).toString("latin1");
     const isTaken = this.passwords.check(name, password, storedHash, {
       isGone: () => this.call.cancelled,
-      onAnswer: (isRight) => {
+      onResponse: (isRight) => {
         if (isRight === undefined) this.reject(ERRORS.tooManyRequests, false);
         else if (isRight) this.makeToken(checkedAt);
         else this.reject(ERRORS.authFailed, true);
@@ -59,7 +65,7 @@ export class Login {
   }
 
   private reject(reason: Status, isPasswordWrong: boolean): void {
-    logFailedLogin(this.member.lines.log, this.request.name, reason, isPasswordWrong);
+    logFailedLogin(this.member.memberLogger.logger, this.request.name, reason, isPasswordWrong);
     reject(this.call, reason);
   }
 

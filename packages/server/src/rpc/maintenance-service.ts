@@ -129,20 +129,20 @@ function onHash(member: ServedMember, call: UnaryCall): void {
 }
 
 function onDefragment(member: ServedMember, call: UnaryCall, stopped: HealthStatus | undefined): void {
-  const { metrics, lines } = member;
+  const { metrics, memberLogger } = member;
   const before = member.databaseSizes();
   const beganAtMs = member.nowMs;
-  lines.defragmentationBegins(before);
-  if (stopped !== undefined) lines.serviceStatus("NOT_SERVING");
+  memberLogger.defragmentationBegins(before);
+  if (stopped !== undefined) memberLogger.serviceStatus("NOT_SERVING");
   stopped?.setServing(false);
   const begunAtMs = metrics.clock.nowMs();
-  metrics.defragmentationsUnderWay++;
+  metrics.defragmentationsInFlight++;
   member.jobs.defragment((failure) => {
     stopped?.setServing(true);
-    if (failure !== undefined) lines.defragmentationFailed(failure);
-    else lines.defragmentationEnded(before, member.databaseSizes(), member.nowMs - beganAtMs);
-    lines.serviceStatus("SERVING");
-    metrics.defragmentationsUnderWay--;
+    if (failure !== undefined) memberLogger.defragmentationFailed(failure);
+    else memberLogger.defragmentationEnded(before, member.databaseSizes(), member.nowMs - beganAtMs);
+    memberLogger.serviceStatus("SERVING");
+    metrics.defragmentationsInFlight--;
     metrics.defragmentation.observe((metrics.clock.nowMs() - begunAtMs) / 1000);
     if (failure !== undefined) call.fail(Code.Unknown, failure);
     else call.respond(encodeDefragmentResponse({ header: undefined }));

@@ -4,10 +4,10 @@ import { ConfChangeType, ERRORS } from "@etcd-ts/proto";
 import { computeMemberId } from "../membership/identity.ts";
 import { encodeMemberRecord, encodePromotion, type MemberRecord } from "../membership/member-record.ts";
 import {
-  additionRefusal,
-  promotionRefusal,
+  additionError,
+  promotionError,
   type ReconfiguredCluster,
-  removalRefusal,
+  removalError,
 } from "../membership/reconfiguration-rules.ts";
 import type { ServerMetrics } from "../metrics/server-metrics.ts";
 import type { ServedMember } from "../node/served-member.ts";
@@ -27,8 +27,7 @@ export function addMember(
   isLearner: boolean,
   waiter: ChangeWaiter,
 ): MemberRecord {
-  const check = () =>
-    member.checksReconfigurations ? additionRefusal(viewOf(member), isLearner) : undefined;
+  const check = () => (member.checksReconfigurations ? additionError(viewOf(member), isLearner) : undefined);
   const id = computeMemberId(peerUrls, "", Math.floor(member.clock.unixSeconds()));
   const added = { id, peerUrls, isLearner, name: "", clientUrls: [] };
   const type = isLearner ? ConfChangeType.AddLearnerNode : ConfChangeType.AddNode;
@@ -38,7 +37,7 @@ export function addMember(
 
 export function removeMember(member: ServedMember, id: bigint, waiter: ChangeWaiter): void {
   const check = () => {
-    if (member.checksReconfigurations) return removalRefusal(viewOf(member), id);
+    if (member.checksReconfigurations) return removalError(viewOf(member), id);
     // No member could apply the removal of the last voter, or start with it in its log.
     return member.membership.cluster.onlyVoter === id ? ERRORS.memberNotEnoughStarted : undefined;
   };
@@ -60,14 +59,16 @@ export function updateMember(
   });
 }
 
-/** Only the leader knows how much of the log the learner has. It counts promotions and refusals. */
+/**
+ * Only the leader knows how much of the log the learner has. It counts promotions and rejections.
+ */
 export function promoteMember(member: ServedMember, id: bigint, caller: ChangeWaiter): void {
-  if (member.status.leader !== member.id) return caller.onRefused(ERRORS.notLeader);
+  if (member.status.leader !== member.id) return caller.onRejected(ERRORS.notLeader);
   const waiter = counted(member.metrics, caller);
   const share = member.shareOfLog(id);
-  if (share === undefined) return waiter.onRefused(ERRORS.memberNotFound);
-  if (share < LEARNER_IS_READY_FROM) return waiter.onRefused(ERRORS.learnerNotReady);
-  const check = () => (member.checksReconfigurations ? promotionRefusal(viewOf(member)) : undefined);
+  if (share === undefined) return waiter.onRejected(ERRORS.memberNotFound);
+  if (share < LEARNER_IS_READY_FROM) return waiter.onRejected(ERRORS.learnerNotReady);
+  const check = () => (member.checksReconfigurations ? promotionError(viewOf(member)) : undefined);
   member.changeMembership({
     type: ConfChangeType.AddNode,
     nodeId: id,
@@ -87,9 +88,9 @@ function counted(metrics: ServerMetrics, waiter: ChangeWaiter): ChangeWaiter {
       metrics.learnerPromotions++;
       waiter.onApplied(members);
     },
-    onRefused(error) {
+    onRejected(error) {
       failures.set(error.message, (failures.get(error.message) ?? 0) + 1);
-      waiter.onRefused(error);
+      waiter.onRejected(error);
     },
   };
 }

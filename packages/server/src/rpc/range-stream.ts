@@ -1,6 +1,6 @@
 /**
  * A RangeStream call. It sends a range at one revision in chunks, at the speed at which the client
- * reads them. While the client is slow the read is parked, and uses only the memory of the
+ * reads them. While the client is slow the read is suspended, and uses only the memory of the
  * connection's queue.
  */
 
@@ -18,7 +18,7 @@ export class RangeStreamRead implements Read, ServerStreamListener {
   readonly linearizable: boolean;
   arrivedAtMs = 0;
   private task: RangeStreamTask | undefined;
-  private parked = false;
+  private suspended = false;
   /** What the member runs, and resumes when the client has read more. */
   private checked: Read = this;
   isPartlySent = false;
@@ -67,8 +67,8 @@ export class RangeStreamRead implements Read, ServerStreamListener {
   }
 
   onDrain(): void {
-    if (!this.parked) return;
-    this.parked = false;
+    if (!this.suspended) return;
+    this.suspended = false;
     this.member.resumeRead(this.checked);
   }
 
@@ -90,8 +90,8 @@ export class RangeStreamRead implements Read, ServerStreamListener {
       return "done";
     }
     task.next();
-    this.parked = !taken;
-    return taken ? "more" : "parked";
+    this.suspended = !taken;
+    return taken ? "more" : "suspended";
   }
 }
 

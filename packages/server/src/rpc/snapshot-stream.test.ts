@@ -3,24 +3,24 @@ import { test } from "node:test";
 import { SILENT_LOGGER } from "@etcd-ts/base";
 import type { StreamCall } from "@etcd-ts/grpc";
 import { decodeSnapshotResponse, type SnapshotResponse } from "@etcd-ts/proto";
-import type { SnapshotJob, SnapshotTaker, StorageJobs } from "../disk/storage-jobs.ts";
-import { MemberLines } from "../log/member-logger.ts";
+import type { SnapshotConsumer, SnapshotJob, StorageJobs } from "../disk/storage-jobs.ts";
+import { MemberLogger } from "../log/member-logger.ts";
 import { ServerMetrics } from "../metrics/server-metrics.ts";
 import { type SnapshotMember, SnapshotStream } from "./snapshot-stream.ts";
 
 const BLOB_BYTES = 32 * 1024;
 
 /** A call whose client accepts messages until the test stops it, and a snapshot job that counts. */
-class Bench {
+class Fixture {
   readonly messages: SnapshotResponse[] = [];
   takes = true;
   ended: { code: number | undefined } | undefined;
-  taker!: SnapshotTaker;
-  asked = 0;
+  consumer!: SnapshotConsumer;
+  requested = 0;
   jobEnded = false;
   readonly job: SnapshotJob = {
     next: () => {
-      this.asked++;
+      this.requested++;
     },
     end: () => {
       this.jobEnded = true;
@@ -46,15 +46,15 @@ class Bench {
       },
     };
     const jobs = {
-      openSnapshot: (taker: SnapshotTaker) => {
-        this.taker = taker;
+      openSnapshot: (consumer: SnapshotConsumer) => {
+        this.consumer = consumer;
         return this.job;
       },
     };
     const member: SnapshotMember = {
       jobs: jobs as unknown as StorageJobs,
       status: { storageVersion: "3.7.0" },
-      lines: new MemberLines(SILENT_LOGGER, 1n, 1n),
+      memberLogger: new MemberLogger(SILENT_LOGGER, 1n, 1n),
       metrics: new ServerMetrics(),
       nowMs: 0,
     };
@@ -65,13 +65,13 @@ class Bench {
 const DIGEST = new Uint8Array(32).fill(9);
 
 test("blobs of 32 KiB with what is left behind each, then the digest", () => {
-  const bench = new Bench();
+  const fixture = new Fixture();
   const total = 2 * BLOB_BYTES + 4096;
-  bench.taker.onOpen(bench.job, total);
-  assert.equal(bench.asked, 1);
-  bench.taker.onPiece({ bytes: new Uint8Array(total).fill(1), digest: DIGEST });
+  fixture.consumer.onOpen(fixture.job, total);
+  assert.equal(fixture.requested, 1);
+  fixture.consumer.onChunk({ bytes: new Uint8Array(total).fill(1), digest: DIGEST });
   assert.deepEqual(
-    bench.messages.map(({ blob, remainingBytes, version }) => [blob.length, remainingBytes, version]),
+    fixture.messages.map(({ blob, remainingBytes, version }) => [blob.length, remainingBytes, version]),
     [
       [BLOB_BYTES, BLOB_BYTES + 4096, "3.7.0"],
       [BLOB_BYTES, 4096, "3.7.0"],
@@ -79,26 +79,26 @@ test("blobs of 32 KiB with what is left behind each, then the digest", () => {
       [32, 0, "3.7.0"],
     ],
   );
-  assert.deepEqual(Buffer.from(bench.messages.at(-1)!.blob), Buffer.from(DIGEST));
-  assert.deepEqual(bench.ended, { code: undefined });
-  assert.ok(bench.jobEnded);
+  assert.deepEqual(Buffer.from(fixture.messages.at(-1)!.blob), Buffer.from(DIGEST));
+  assert.deepEqual(fixture.ended, { code: undefined });
+  assert.ok(fixture.jobEnded);
 });
 
 test("nothing more is read while the client does not take what was sent", () => {
-  const bench = new Bench();
-  bench.taker.onOpen(bench.job, 4 * BLOB_BYTES);
-  bench.takes = false;
-  bench.taker.onPiece({ bytes: new Uint8Array(BLOB_BYTES), digest: undefined });
-  assert.equal(bench.asked, 1);
-  bench.stream.onDrain();
-  bench.stream.onDrain();
-  assert.equal(bench.asked, 2);
+  const fixture = new Fixture();
+  fixture.consumer.onOpen(fixture.job, 4 * BLOB_BYTES);
+  fixture.takes = false;
+  fixture.consumer.onChunk({ bytes: new Uint8Array(BLOB_BYTES), digest: undefined });
+  assert.equal(fixture.requested, 1);
+  fixture.stream.onDrain();
+  fixture.stream.onDrain();
+  assert.equal(fixture.requested, 2);
 });
 
 test("a client that leaves ends the job, and one over its memory budget starts none", () => {
-  const left = new Bench();
-  left.taker.onOpen(left.job, BLOB_BYTES);
+  const left = new Fixture();
+  left.consumer.onOpen(left.job, BLOB_BYTES);
   left.stream.onCancel();
   assert.ok(left.jobEnded);
-  assert.equal(new Bench(BLOB_BYTES).taker, undefined);
+  assert.equal(new Fixture(BLOB_BYTES).consumer, undefined);
 });

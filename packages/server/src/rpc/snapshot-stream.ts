@@ -6,8 +6,8 @@
 import type { ServerStreamListener, StreamCall } from "@etcd-ts/grpc";
 import { type SnapshotResponse, sizeOfSnapshotResponse, writeSnapshotResponse } from "@etcd-ts/proto";
 import type { SnapshotChunk } from "@etcd-ts/storage";
-import type { SnapshotJob, SnapshotTaker, StorageJobs } from "../disk/storage-jobs.ts";
-import type { MemberLines } from "../log/member-logger.ts";
+import type { SnapshotConsumer, SnapshotJob, StorageJobs } from "../disk/storage-jobs.ts";
+import type { MemberLogger } from "../log/member-logger.ts";
 import type { ServerMetrics } from "../metrics/server-metrics.ts";
 
 /** Permanent: clients of upstream see this size. */
@@ -19,11 +19,11 @@ export interface SnapshotMember {
   readonly jobs: StorageJobs;
   readonly metrics: ServerMetrics;
   readonly status: { readonly storageVersion: string };
-  readonly lines: MemberLines;
+  readonly memberLogger: MemberLogger;
   readonly nowMs: number;
 }
 
-export class SnapshotStream implements SnapshotTaker, ServerStreamListener {
+export class SnapshotStream implements SnapshotConsumer, ServerStreamListener {
   private readonly call: StreamCall;
   private readonly member: SnapshotMember;
   private job: SnapshotJob | undefined;
@@ -33,7 +33,7 @@ export class SnapshotStream implements SnapshotTaker, ServerStreamListener {
   private totalBytes = 0;
   private beganAtMs = 0;
   /** Whether the queue was full after the last chunk. */
-  private isParked = false;
+  private isSuspended = false;
 
   constructor(call: StreamCall, member: SnapshotMember) {
     this.call = call;
@@ -49,12 +49,12 @@ export class SnapshotStream implements SnapshotTaker, ServerStreamListener {
     this.totalBytes = bytes;
     this.version = this.member.status.storageVersion;
     this.beganAtMs = this.member.nowMs;
-    this.member.lines.snapshotBegins(bytes, this.version);
+    this.member.memberLogger.snapshotBegins(bytes, this.version);
     this.begunAtMs = this.member.metrics.clock.nowMs();
     this.readNextChunk();
   }
 
-  onPiece({ bytes, digest }: SnapshotChunk): void {
+  onChunk({ bytes, digest }: SnapshotChunk): void {
     let taken = true;
     for (let at = 0; at < bytes.length; at += BLOB_BYTES) {
       const blob = bytes.subarray(at, at + BLOB_BYTES);
@@ -63,12 +63,12 @@ export class SnapshotStream implements SnapshotTaker, ServerStreamListener {
     }
     if (digest !== undefined) this.finish(digest);
     else if (taken) this.readNextChunk();
-    else this.isParked = true;
+    else this.isSuspended = true;
   }
 
   onDrain(): void {
-    if (!this.isParked) return;
-    this.isParked = false;
+    if (!this.isSuspended) return;
+    this.isSuspended = false;
     this.readNextChunk();
   }
 
@@ -79,10 +79,10 @@ export class SnapshotStream implements SnapshotTaker, ServerStreamListener {
   private finish(digest: Uint8Array): void {
     const { metrics } = this.member;
     metrics.databaseSnapshot.observe((metrics.clock.nowMs() - this.begunAtMs) / 1000);
-    const { lines, nowMs } = this.member;
-    lines.snapshotChecksum(this.totalBytes, digest.length);
+    const { memberLogger, nowMs } = this.member;
+    memberLogger.snapshotChecksum(this.totalBytes, digest.length);
     this.send(digest);
-    lines.snapshotSent(this.totalBytes, this.version, nowMs - this.beganAtMs);
+    memberLogger.snapshotSent(this.totalBytes, this.version, nowMs - this.beganAtMs);
     this.job?.end();
     this.call.end();
   }

@@ -22,7 +22,7 @@ export function respond(call: UnaryCall, response: EncodedMessage): void {
 }
 
 /**
- * Rejects a response that cannot be sent, before it is encoded. A small txn can ask for the same
+ * Rejects a response that cannot be sent, before it is encoded. A small txn can request the same
  * large value thousands of times.
  */
 function isTooLarge(call: UnaryCall, size: number): boolean {
@@ -49,7 +49,7 @@ export class UnaryProposal implements Proposal {
   settled = false;
   awaitsRemoval = false;
   responseBytes = -1;
-  refusal = "";
+  rejection = "";
   readonly username: string;
   readonly authRevision: number;
   protected readonly call: UnaryCall;
@@ -73,7 +73,7 @@ export class UnaryProposal implements Proposal {
   }
 
   fail(error: Status): void {
-    this.refusal = error.message;
+    this.rejection = error.message;
     reject(this.call, error);
   }
 }

@@ -6,13 +6,27 @@
 
 import { keyString } from "@etcd-ts/base";
 import { CancelReason, type StreamCall, type StreamListener } from "@etcd-ts/grpc";
-import { Code, ERRORS, type Status, type WatchCreateRequest, type WatchRequest, WatchService } from "@etcd-ts/proto";
+import {
+  Code,
+  ERRORS,
+  type Status,
+  type WatchCreateRequest,
+  type WatchRequest,
+  WatchService,
+} from "@etcd-ts/proto";
 import type { AuditTrail } from "../audit/audit-trail.ts";
-import { type Identity, NOBODY, RightsCheck } from "../auth/permission-check.ts";
+import { type Identity, NOBODY, PermissionCheck } from "../auth/permission-check.ts";
 import type { ServerMetrics } from "../metrics/server-metrics.ts";
 import type { ServedMember } from "../node/served-member.ts";
-import type { WatchHub, WatchOrder } from "../watch/watch-hub.ts";
-import { STREAM_HIGH_WATER_BYTES, type WatchStream, NO_END, ONE_KEY, WatchFlag, type WatchId } from "../watch/watcher.ts";
+import type { WatchHub, WatchSpec } from "../watch/watch-hub.ts";
+import {
+  NO_END,
+  ONE_KEY,
+  STREAM_HIGH_WATER_BYTES,
+  WatchFlag,
+  type WatchId,
+  type WatchStream,
+} from "../watch/watcher.ts";
 import { bidiStream, decodeRequest, type MethodRow, monitorLeader } from "./admission.ts";
 import { identify, streamReason, whenPermissionsAreCurrent } from "./authorization.ts";
 import { hasTooManyFilters } from "./request-size.ts";
@@ -129,17 +143,17 @@ class WatchCall implements StreamListener {
   /** Permissions are only checked here. The watch continues if they change later. */
   private create(request: WatchCreateRequest, caller: Identity | Status): void {
     const { member, hub, stream, call, audit } = this;
-    const order = orderOf(request);
-    if (order.startRevision < 0) {
+    const spec = specOf(request);
+    if (spec.startRevision < 0) {
       // Upstream reports this before it looks at the caller.
       audit?.onWatch(call, request, ERRORS.compacted.code);
-      return hub.refuse(stream, ERRORS.compacted.message);
+      return hub.reject(stream, ERRORS.compacted.message);
     }
     const denied =
-      "user" in caller ? new RightsCheck(member.auth, member.lessor, caller).watch(order) : caller;
+      "user" in caller ? new PermissionCheck(member.auth, member.lessor, caller).watch(spec) : caller;
     audit?.onWatch(call, request, denied?.code ?? Code.OK);
-    if (denied === undefined) hub.create(stream, order);
-    else hub.refuse(stream, streamReason(denied));
+    if (denied === undefined) hub.create(stream, spec);
+    else hub.reject(stream, streamReason(denied));
   }
 
   private fail({ code, message }: Status): void {
@@ -154,7 +168,7 @@ class WatchCall implements StreamListener {
   }
 }
 
-function orderOf(request: WatchCreateRequest): WatchOrder {
+function specOf(request: WatchCreateRequest): WatchSpec {
   const { key, end } = watchedRange(request);
   return {
     key,

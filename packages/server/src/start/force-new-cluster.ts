@@ -9,7 +9,7 @@ import { ConfChangeType, decodeConfChange, Entry, EntryType, encodeConfChange } 
 import { type OpenedDatabase, WalBatch } from "@etcd-ts/storage";
 import { encodeMemberRecord, encodePromotion } from "../membership/member-record.ts";
 import type { MemberLog } from "./member-log.ts";
-import { type FoundLog, membershipAtEnd, mustNotBeRemoved, type TakeOver } from "./recovery.ts";
+import { type FoundLog, membershipAtEnd, mustNotBeRemoved, type Recovery } from "./recovery.ts";
 
 export interface SoleMemberSettings {
   /** The URLs of this member, which are used if the cluster does not know it. */
@@ -18,13 +18,13 @@ export interface SoleMemberSettings {
 }
 
 /** Writes {@link forcedEntries} to the WAL, and commits the whole log. */
-export function becomeSoleMember(
+export function forceNewCluster(
   log: MemberLog,
   opened: OpenedDatabase,
-  takeOver: TakeOver,
+  recovery: Recovery,
   settings: SoleMemberSettings,
 ): MemberLog {
-  const entries = forcedEntries(log, opened, takeOver, settings);
+  const entries = forcedEntries(log, opened, recovery, settings);
   const firstChanged = entries.findIndex((entry, i) => entry !== log.entries[i]);
   const hardState = { ...log.hardState, commit: log.snapshot.index + entries.length };
   const batch = new WalBatch();
@@ -39,7 +39,7 @@ export function becomeSoleMember(
 export function forcedEntries(
   log: FoundLog,
   opened: OpenedDatabase,
-  takeOver: TakeOver,
+  recovery: Recovery,
   { peerUrls, learnersMax }: SoleMemberSettings,
 ): Entry[] {
   const { nodeId: id } = log.metadata;
@@ -50,7 +50,7 @@ export function forcedEntries(
       ? new Entry(EntryType.Normal, entry.term, entry.index, undefined)
       : entry,
   );
-  const membership = membershipAtEnd({ ...log, entries }, opened, takeOver, learnersMax);
+  const membership = membershipAtEnd({ ...log, entries }, opened, recovery, learnersMax);
   mustNotBeRemoved(log, membership);
   const { members } = membership;
   const own = members.find((member) => member.id === id);

@@ -7,7 +7,7 @@
 import { EMPTY_BYTES } from "@etcd-ts/base";
 import { ConfChangeType, decodeConfChange, type Entry, EntryType, RaftRequestField } from "@etcd-ts/proto";
 import { decodeRaftRequest } from "../apply/raft-request.ts";
-import { isConfChange, memberContextOf, refusalOf } from "../membership/change-rules.ts";
+import { isConfChange, memberContextOf, rejectionOf } from "../membership/change-rules.ts";
 import type { MemberRecord } from "../membership/member-record.ts";
 
 /** The limit of 3.4, which has no `--max-learners`. */
@@ -40,7 +40,7 @@ export function membershipAt(
   return { members: [...members.values()], removed: [...removed], version };
 }
 
-/** Changes that the apply chain refused are refused here too. */
+/** Changes that the apply chain rejected are rejected here too. */
 function change(
   present: Map<bigint, MemberRecord>,
   removed: Set<bigint>,
@@ -48,7 +48,7 @@ function change(
   learnersMax: number,
 ): void {
   const change = decodeConfChange(entry.data ?? EMPTY_BYTES);
-  if (!isConfChange(change) || refusalOf({ present, removed }, change, learnersMax) !== undefined) return;
+  if (!isConfChange(change) || rejectionOf({ present, removed }, change, learnersMax) !== undefined) return;
   const { nodeId, type } = change;
   if (type === ConfChangeType.RemoveNode) {
     present.delete(nodeId);

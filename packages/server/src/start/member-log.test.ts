@@ -1,7 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Entry, EntryType, encodeEntry, Message, MessageType } from "@etcd-ts/proto";
-import { dataDirectory, InlineStorage, prepareDataDirectory, Snapshotter, Wal, WalBatch } from "@etcd-ts/storage";
+import {
+  dataDirectory,
+  InlineStorage,
+  prepareDataDirectory,
+  Snapshotter,
+  Wal,
+  WalBatch,
+} from "@etcd-ts/storage";
 import { FaultyDisk } from "@etcd-ts/storage/testing";
 import { addRecord } from "../disk/log-records.ts";
 import { recordsOf } from "../node/log-appends.ts";

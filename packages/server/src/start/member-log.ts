@@ -8,10 +8,32 @@
  */
 
 import { errorMessage } from "@etcd-ts/base";
-import { type DataDirectory, type Disk, decodeV2Store, LOG_START, type OpenedDatabase, openWal, SnapError, Snapshotter, Wal, WalBatch, type WalMetadata, type WalOptions, type WalRepair, walExists } from "@etcd-ts/storage";
+import {
+  type DataDirectory,
+  type Disk,
+  decodeV2Store,
+  LOG_START,
+  type OpenedDatabase,
+  openWal,
+  SnapError,
+  Snapshotter,
+  Wal,
+  WalBatch,
+  type WalMetadata,
+  type WalOptions,
+  type WalRepair,
+  walExists,
+} from "@etcd-ts/storage";
 import { memberKey } from "../membership/member-record.ts";
 import { bootstrapCluster, type InitialMember, type NewCluster } from "./bootstrap.ts";
-import { CannotStartError, type FoundLog, inspect, isUnborn, needsReceivedDatabase, type TakeOver } from "./recovery.ts";
+import {
+  CannotStartError,
+  type FoundLog,
+  inspect,
+  isUnborn,
+  needsReceivedDatabase,
+  type Recovery,
+} from "./recovery.ts";
 
 export interface LogSettings {
   readonly name: string;
@@ -33,12 +55,12 @@ export interface MemberLog extends FoundLog {
   readonly repair: WalRepair | undefined;
   /**
    * Undefined if the database that was received from a leader must replace the current one first.
-   * Call {@link takeOverDatabase} after that.
+   * Call {@link recoverDatabase} after that.
    */
-  readonly takeOver: TakeOver | undefined;
+  readonly recovery: Recovery | undefined;
 }
 
-const NOTHING_TO_DO: TakeOver = { membership: undefined, snapshotIndex: 0 };
+const NOTHING_TO_DO: Recovery = { membership: undefined, snapshotIndex: 0 };
 
 /** `opened` is undefined if there is no database yet. */
 export function openMemberLog(
@@ -51,7 +73,7 @@ export function openMemberLog(
     mustBeEmpty(directory, opened);
     return createLog(disk, directory, settings);
   }
-  let takeOver: TakeOver | undefined;
+  let recovery: Recovery | undefined;
   let unborn = false;
   const { wal, position, contents, repair } = openWal(
     disk,
@@ -64,23 +86,23 @@ export function openMemberLog(
       unborn = isUnborn(log, opened) && settings.joins === undefined;
       if (unborn) mustBeSameMember(directory, log.metadata, newCluster(settings));
       else if (needsReceivedDatabase(log, opened)) mustHaveReceivedDatabase(disk, directory, snapshot.index);
-      else takeOver = takeOverDatabase(disk, directory, log, opened);
+      else recovery = recoverDatabase(disk, directory, log, opened);
     },
   );
   if (unborn) {
     wal.close();
     return createLog(disk, directory, settings);
   }
-  return { ...contents, snapshot: position, wal, repair, takeOver };
+  return { ...contents, snapshot: position, wal, repair, recovery };
 }
 
 /** Finds out what the log's database needs. Throws if they do not belong together. */
-export function takeOverDatabase(
+export function recoverDatabase(
   disk: Disk,
   directory: DataDirectory,
   log: FoundLog,
   opened: OpenedDatabase | undefined,
-): TakeOver {
+): Recovery {
   const { term, index } = log.snapshot;
   const readV2Store = () => {
     const found = new Snapshotter(disk, directory.snap).at(term, index);
@@ -110,7 +132,7 @@ function createLog(disk: Disk, directory: DataDirectory, settings: LogSettings):
     entries: [...entries],
     snapshot: LOG_START,
     repair: undefined,
-    takeOver: NOTHING_TO_DO,
+    recovery: NOTHING_TO_DO,
   };
 }
 

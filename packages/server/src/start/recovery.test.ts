@@ -1,11 +1,20 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { utf8Bytes } from "@etcd-ts/base";
-import { ConfChangeType, createInternalRaftRequest, createV2Request, Entry, EntryType, encodeConfChange, encodeInternalRaftRequest, encodeV2Request } from "@etcd-ts/proto";
+import {
+  ConfChangeType,
+  createInternalRaftRequest,
+  createV2Request,
+  Entry,
+  EntryType,
+  encodeConfChange,
+  encodeInternalRaftRequest,
+  encodeV2Request,
+} from "@etcd-ts/proto";
 import type { BucketName, OpenedDatabase } from "@etcd-ts/storage";
 import { encodeMemberRecord, type MemberRecord } from "../membership/member-record.ts";
-import { membershipAt, NO_MEMBERS } from "./log-membership.ts";
 import { forcedEntries } from "./force-new-cluster.ts";
+import { membershipAt, NO_MEMBERS } from "./log-membership.ts";
 import { type FoundLog, inspect } from "./recovery.ts";
 
 const OWN: MemberRecord = {
@@ -17,10 +26,10 @@ const OWN: MemberRecord = {
 };
 const OTHER: MemberRecord = { ...OWN, id: 8n, peerUrls: ["http://b:2380"], name: "b" };
 
-type Pairs = readonly (readonly [BucketName, string, string | Uint8Array])[];
+type Records = readonly (readonly [BucketName, string, string | Uint8Array])[];
 
-function database(consistentIndex: number, term: number, pairs: Pairs): OpenedDatabase {
-  const small = pairs.map(([bucket, key, value]) => ({
+function database(consistentIndex: number, term: number, kvs: Records): OpenedDatabase {
+  const small = kvs.map(([bucket, key, value]) => ({
     bucket,
     key: utf8Bytes(key),
     value: typeof value === "string" ? utf8Bytes(value) : value,
@@ -42,7 +51,7 @@ function database(consistentIndex: number, term: number, pairs: Pairs): OpenedDa
   };
 }
 
-function members(...records: readonly MemberRecord[]): Pairs {
+function members(...records: readonly MemberRecord[]): Records {
   return records.map((record) => ["members", record.id.toString(16), encodeMemberRecord(record)]);
 }
 
@@ -90,7 +99,7 @@ function log(entries: readonly Entry[], snapshot = { index: 0, term: 0 }): Found
 const START = [addition(1, { ...OWN, name: "a" }), leaderEntry(2)];
 const noStore = () => assert.fail("the v2 store is not asked for");
 
-function refusal(found: FoundLog, opened: OpenedDatabase): string {
+function rejection(found: FoundLog, opened: OpenedDatabase): string {
   try {
     inspect(found, opened, noStore);
   } catch (error) {
@@ -100,12 +109,12 @@ function refusal(found: FoundLog, opened: OpenedDatabase): string {
 }
 
 describe("taking over a directory", () => {
-  test("of today asks for nothing", () => {
+  test("of a current release needs no migration", () => {
     const taken = inspect(log(START), database(2, 2, members(OWN)), noStore);
     assert.deepEqual(taken, { membership: undefined, snapshotIndex: 0 });
   });
 
-  test("v2 requests in the log ask for a snapshot past them, applied or not", () => {
+  test("v2 requests in the log require a snapshot past them, applied or not", () => {
     const entries = [
       ...START,
       v2Put(3, "/0/members/7/attributes", '{"name":"a"}'),
@@ -117,7 +126,7 @@ describe("taking over a directory", () => {
     }
   });
 
-  test("a member that was refused because of its URL is no member", () => {
+  test("a member that was rejected because of its URL is no member", () => {
     const entries = [...START, addition(3, { ...OTHER, peerUrls: OWN.peerUrls })];
     const taken = inspect(log(entries), database(3, 0, []), noStore);
     assert.deepEqual(taken.membership?.members, [OWN]);
@@ -151,50 +160,50 @@ describe("taking over a directory", () => {
   });
 
   test("of several members is accepted", () => {
-    assert.equal(refusal(log(START), database(2, 2, members(OWN, OTHER))), "accepted");
+    assert.equal(rejection(log(START), database(2, 2, members(OWN, OTHER))), "accepted");
   });
 
   test("of a new member that has not yet applied its own addition is accepted", () => {
     const found = log([addition(1, OTHER), leaderEntry(2)]);
-    assert.equal(refusal(found, database(2, 2, members(OTHER))), "accepted");
+    assert.equal(rejection(found, database(2, 2, members(OTHER))), "accepted");
   });
 
   test("of a removed member is rejected", () => {
-    const removed: Pairs = [...members(OTHER), ["members_removed", "7", "removed"]];
-    assert.match(refusal(log(START), database(2, 2, removed)), /permanently removed/);
+    const removed: Records = [...members(OTHER), ["members_removed", "7", "removed"]];
+    assert.match(rejection(log(START), database(2, 2, removed)), /permanently removed/);
   });
 
-  test("with an entry to come that nobody can apply is refused", () => {
+  test("with an entry to come that nobody can apply is rejected", () => {
     const found = log([...START, request(3, UNKNOWN_FIELD)]);
-    assert.match(refusal(found, database(2, 2, members(OWN))), /entry at index 3 .* kind 0/);
-    assert.equal(refusal(found, database(3, 2, members(OWN))), "accepted");
+    assert.match(rejection(found, database(2, 2, members(OWN))), /entry at index 3 .* kind 0/);
+    assert.equal(rejection(found, database(3, 2, members(OWN))), "accepted");
   });
 
-  test("of a later release is refused", () => {
-    const layout: Pairs = [...members(OWN), ["meta", "storageVersion", "3.8.0"]];
-    assert.equal(refusal(log(START), database(2, 2, layout)), 'version "3.8.0" is not supported');
-    const cluster: Pairs = [...members(OWN), ["cluster", "clusterVersion", "3.8.0"]];
-    assert.match(refusal(log(START), database(2, 2, cluster)), /invalid downgrade/);
+  test("of a later release is rejected", () => {
+    const layout: Records = [...members(OWN), ["meta", "storageVersion", "3.8.0"]];
+    assert.equal(rejection(log(START), database(2, 2, layout)), 'version "3.8.0" is not supported');
+    const cluster: Records = [...members(OWN), ["cluster", "clusterVersion", "3.8.0"]];
+    assert.match(rejection(log(START), database(2, 2, cluster)), /invalid downgrade/);
     assert.match(
-      refusal(log([...START, v2Put(3, "/0/version", "3.8.0")]), database(2, 2, members(OWN))),
+      rejection(log([...START, v2Put(3, "/0/version", "3.8.0")]), database(2, 2, members(OWN))),
       /invalid downgrade/,
     );
   });
 
-  test("whose database and log do not belong together is refused", () => {
-    assert.match(refusal(log(START), database(3, 2, members(OWN))), /at index 3, but the log ends at 2/);
+  test("whose database and log do not belong together is rejected", () => {
+    assert.match(rejection(log(START), database(3, 2, members(OWN))), /at index 3, but the log ends at 2/);
     assert.match(
-      refusal(log(START), database(2, 3, members(OWN))),
+      rejection(log(START), database(2, 3, members(OWN))),
       /index 2 of term 3, where the log has term 2/,
     );
     const compacted = log([leaderEntry(11)], { index: 10, term: 2 });
-    assert.match(refusal(compacted, database(9, 2, members(OWN))), /does not match with the snapshot/);
-    assert.match(refusal(compacted, database(10, 1, members(OWN))), /index 10 of term 1/);
+    assert.match(rejection(compacted, database(9, 2, members(OWN))), /does not match with the snapshot/);
+    assert.match(rejection(compacted, database(10, 1, members(OWN))), /index 10 of term 1/);
   });
 
-  test("with a v2 request that no release applies is refused", () => {
+  test("with a v2 request that no release applies is rejected", () => {
     const found = log([...START, v2Put(3, "/1/users-key", "x")]);
-    assert.match(refusal(found, database(2, 2, members(OWN))), /PUT \/1\/users-key/);
+    assert.match(rejection(found, database(2, 2, members(OWN))), /PUT \/1\/users-key/);
   });
 });
 

@@ -4,7 +4,7 @@
  * continue with them, and what must be changed that current releases would not understand
  * (`disk-formats.md` 3, 5; the tests contain the rules).
  *
- * If they cannot be taken over, it throws a {@link CannotStartError}.
+ * If they cannot be recovered, it throws a {@link CannotStartError}.
  */
 
 import { utf8String } from "@etcd-ts/base";
@@ -18,7 +18,6 @@ import { isAbove } from "../membership/version-order.ts";
 import { CLUSTER_VERSION } from "../version.ts";
 import { type MembershipSnapshot, membershipAt, NO_MEMBERS } from "./log-membership.ts";
 
-
 /**
  * The contents of a log that has not been changed yet, and the snapshot record before its entries.
  */
@@ -26,7 +25,7 @@ export interface FoundLog extends Pick<WalContents, "metadata" | "hardState" | "
   readonly snapshot: WalPosition;
 }
 
-export interface TakeOver {
+export interface Recovery {
   /** The correct contents of the membership buckets. Undefined: they are correct. */
   readonly membership: MembershipSnapshot | undefined;
   /**
@@ -59,7 +58,7 @@ export function inspect(
   log: FoundLog,
   opened: OpenedDatabase | undefined,
   readV2Store: ReadV2Store,
-): TakeOver {
+): Recovery {
   const index = opened?.consistentIndex ?? 0;
   if (opened !== undefined) {
     mustHaveSupportedVersions(opened);
@@ -81,12 +80,12 @@ export function inspect(
 export function membershipAtEnd(
   log: FoundLog,
   opened: OpenedDatabase,
-  takeOver: TakeOver,
+  recovery: Recovery,
   learnersMax: number,
 ): MembershipSnapshot {
   const toCome = log.entries.slice(Math.max(0, opened.consistentIndex - log.snapshot.index));
   return membershipAt(
-    takeOver.membership ?? storedMembership(opened),
+    recovery.membership ?? storedMembership(opened),
     toCome,
     Number.POSITIVE_INFINITY,
     learnersMax,
@@ -95,12 +94,12 @@ export function membershipAtEnd(
 
 /** The contents of the buckets. The version is not needed here. */
 function storedMembership(opened: OpenedDatabase | undefined): MembershipSnapshot {
-  const pairs = opened?.small ?? [];
-  const members = pairs.flatMap(({ bucket, value }) => {
+  const kvs = opened?.small ?? [];
+  const members = kvs.flatMap(({ bucket, value }) => {
     const member = bucket === "members" ? decodeMemberRecord(utf8String(value)) : undefined;
     return member === undefined ? [] : [member];
   });
-  const removed = pairs.flatMap(({ bucket, key }) =>
+  const removed = kvs.flatMap(({ bucket, key }) =>
     bucket === "members_removed" && /^[0-9a-f]{1,16}$/.test(utf8String(key))
       ? [BigInt(`0x${utf8String(key)}`)]
       : [],

@@ -3,13 +3,13 @@
 import { confStateOf } from "../membership/membership.ts";
 import { Member } from "../node/member.ts";
 import type { RestoredState } from "../node/state-machine.ts";
+import type { FoundLog, Recovery } from "./recovery.ts";
 import { electionTicksOf, type MemberSettings, StateRestore } from "./state-restore.ts";
-import type { FoundLog, TakeOver } from "./recovery.ts";
 
 export function startMember(
   settings: MemberSettings,
   { metadata, hardState, snapshot, entries }: FoundLog,
-  takeOver: TakeOver,
+  recovery: Recovery,
   state: RestoredState,
 ): Member {
   const { clusterId, nodeId } = metadata;
@@ -29,7 +29,7 @@ export function startMember(
       state,
       restore: ({ opened, keys }, fetchIds) =>
         new StateRestore(settings, { clusterId, memberId: nodeId }, opened, undefined, fetchIds).finish(keys),
-      snapshotIndexMin: takeOver.snapshotIndex,
+      snapshotIndexMin: recovery.snapshotIndex,
     },
   );
 }

@@ -4,16 +4,35 @@
  * member has received a database.
  */
 
-import { requestTimeoutMs } from "../limits.ts";
 import { type Random, utf8String } from "@etcd-ts/base";
-import { type CheckpointRequirements, type CompactionMarks, INDEX_SHAPE, type IndexRequirements, MvccStore, markedRevisions, PREFETCH_MAX, type ReadCheckpoint, type ReadyIndex, type Restoration, visitChecked } from "@etcd-ts/mvcc";
+import {
+  type CheckpointRequirements,
+  type CompactionMarks,
+  INDEX_SHAPE,
+  type IndexRequirements,
+  MvccStore,
+  markedRevisions,
+  PREFETCH_MAX,
+  type ReadCheckpoint,
+  type ReadyIndex,
+  type Restoration,
+  visitChecked,
+} from "@etcd-ts/mvcc";
 import { decodeLeaseRecord, encodeLeaseRecord } from "@etcd-ts/proto";
-import { type Backend, type CommittedRoot, type FetchIds, type OpenedDatabase, PagedBackend, type RecordChunk } from "@etcd-ts/storage";
+import {
+  type Backend,
+  type CommittedRoot,
+  type FetchIds,
+  type OpenedDatabase,
+  PagedBackend,
+  type RecordChunk,
+} from "@etcd-ts/storage";
 import { AlarmStore } from "../alarm/alarm-store.ts";
 import { AuthStore } from "../auth/auth-store.ts";
 import { defaultLogins, type Logins } from "../auth/logins.ts";
 import { storageVersionOf } from "../disk/storage-layout.ts";
 import { type LeaseStorage, Lessor, type LessorOptions } from "../lease/lessor.ts";
+import { requestTimeoutMs } from "../limits.ts";
 import { Membership } from "../membership/membership.ts";
 import { isBelow } from "../membership/version-order.ts";
 import type { MemberOptions } from "../node/member-options.ts";

@@ -5,7 +5,13 @@
 
 import { type Clock, FROZEN_CLOCK, SeededRandom } from "@etcd-ts/base";
 import { CHECKPOINT_PACE } from "@etcd-ts/mvcc";
-import { createLeaseGrantRequest, type RaftBodies, type RaftField, RaftRequestField, type Status } from "@etcd-ts/proto";
+import {
+  createLeaseGrantRequest,
+  type RaftBodies,
+  type RaftField,
+  RaftRequestField,
+  type Status,
+} from "@etcd-ts/proto";
 import { dataDirectory, InlineStorage, LOG_START, prepareDataDirectory } from "@etcd-ts/storage";
 import { FaultyDisk } from "@etcd-ts/storage/testing";
 import type { Member } from "../node/member.ts";
@@ -33,7 +39,7 @@ export interface LoneMemberOptions {
 
 export class LoneMember {
   readonly member: Member;
-  /** While true, the log's disk does not answer. */
+  /** While true, the log's disk does not respond. */
   isStalled = false;
   private readonly storage: InlineStorage;
   private nowMs = 0;
@@ -50,8 +56,8 @@ export class LoneMember {
     this.storage.load(this.storage.opened, (chunk) => restore.addRecords(chunk));
     const metadata = { nodeId: memberId, clusterId };
     const log = { metadata, hardState, entries: [...entries], snapshot: LOG_START };
-    const takeOver = { membership: undefined, snapshotIndex: 0 };
-    this.member = startMember(settings, log, takeOver, restore.finish());
+    const recovery = { membership: undefined, snapshotIndex: 0 };
+    this.member = startMember(settings, log, recovery, restore.finish());
     while (!this.member.isPublished) this.pass(HEARTBEAT_MS);
   }
 
@@ -69,9 +75,9 @@ export class LoneMember {
     while (this.member.effects.again || (this.member.effects.appends.length > 0 && !this.isStalled));
   }
 
-  /** Runs one turn: carries out the last effects, then continues the member. */
+  /** Runs one turn: executes the last effects, then continues the member. */
   turn(): void {
-    this.carryOut();
+    this.execute();
     this.member.effects.again = false;
     this.member.step({ kind: "turn-end" }, this.nowMs);
   }
@@ -92,7 +98,7 @@ export class LoneMember {
     this.settle();
   }
 
-  private carryOut(): void {
+  private execute(): void {
     const { effects } = this.member;
     for (const { sequence } of this.isStalled ? [] : effects.appends.splice(0)) {
       this.member.step({ kind: "log-synced", sequence }, this.nowMs);
@@ -107,7 +113,7 @@ export class LoneMember {
     if (commit === undefined) return;
     const report = this.storage.commit(commit);
     this.storage.work();
-    this.member.step({ kind: "committed", report }, this.nowMs);
+    this.member.step({ kind: "backend-committed", report }, this.nowMs);
   }
 }
 

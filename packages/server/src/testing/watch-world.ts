@@ -4,18 +4,26 @@
  */
 
 import assert from "node:assert/strict";
-import { keyBytes, SeededRandom, keyString } from "@etcd-ts/base";
+import { keyBytes, keyString, SeededRandom } from "@etcd-ts/base";
+import type { EncodeInto } from "@etcd-ts/grpc";
 import { MvccStore, type Task } from "@etcd-ts/mvcc";
 import { FakeBackend } from "@etcd-ts/mvcc/testing";
-import { createDeleteRangeRequest, createPutRequest, createTxnRequest, type RequestOp, decodeEvent, decodeKeyValue, decodeWatchResponse, type WatchResponse } from "@etcd-ts/proto";
+import {
+  createDeleteRangeRequest,
+  createPutRequest,
+  createTxnRequest,
+  decodeEvent,
+  decodeKeyValue,
+  decodeWatchResponse,
+  type RequestOp,
+  type WatchResponse,
+} from "@etcd-ts/proto";
 import { ServerMetrics } from "../metrics/server-metrics.ts";
 import type { WatchLimits } from "../watch/limits.ts";
 import { WatchHub } from "../watch/watch-hub.ts";
-import { NO_END, ONE_KEY, type WatchSink, type WatchStream, WatchFlag } from "../watch/watcher.ts";
-import type { EncodeInto } from "@etcd-ts/grpc";
+import { NO_END, ONE_KEY, WatchFlag, type WatchSink, type WatchStream } from "../watch/watcher.ts";
 
-
-export interface Pair {
+export interface ModelKeyValue {
   readonly key: string;
   readonly create: number;
   readonly mod: number;
@@ -24,11 +32,11 @@ export interface Pair {
 }
 
 /** A change in the model. */
-export interface Happening {
+export interface ModelEvent {
   readonly revision: number;
   readonly isDelete: boolean;
-  readonly pair: Pair;
-  readonly previous: Pair | undefined;
+  readonly kv: ModelKeyValue;
+  readonly previous: ModelKeyValue | undefined;
   /** Whether the same revision changed the key again. */
   isSuperseded: boolean;
 }
@@ -53,13 +61,13 @@ export class WatchWorld {
   readonly backend: FakeBackend;
   readonly store: MvccStore;
   readonly hub: WatchHub;
-  readonly history: Happening[] = [];
+  readonly history: ModelEvent[] = [];
   nowMs = 0;
   /** Number of calls of `wake` since the last turn. */
   wakes = 0;
-  /** Whether the last turn has asked for another one. */
+  /** Whether the last turn has requested another one. */
   wantsTurn = false;
-  private readonly live = new Map<string, Pair>();
+  private readonly live = new Map<string, ModelKeyValue>();
 
   constructor(options: WorldOptions = {}) {
     this.random = new SeededRandom(options.seed ?? 1);
@@ -162,25 +170,30 @@ export class WatchWorld {
     }
   }
 
-  private happenPut(revision: number, key: string, value: string, before: ReadonlyMap<string, Pair>): void {
+  private happenPut(
+    revision: number,
+    key: string,
+    value: string,
+    before: ReadonlyMap<string, ModelKeyValue>,
+  ): void {
     const { create, version } = this.live.get(key) ?? { create: revision, version: 0 };
-    const pair = { key, create, mod: revision, version: version + 1, value };
-    this.live.set(key, pair);
+    const kv = { key, create, mod: revision, version: version + 1, value };
+    this.live.set(key, kv);
     const previous = create === revision ? undefined : before.get(key);
-    this.add({ revision, isDelete: false, pair, previous, isSuperseded: false });
+    this.add({ revision, isDelete: false, kv, previous, isSuperseded: false });
   }
 
-  private happenDelete(revision: number, key: string, previous: Pair | undefined): void {
+  private happenDelete(revision: number, key: string, previous: ModelKeyValue | undefined): void {
     this.live.delete(key);
-    const pair = { key, create: 0, mod: revision, version: 0, value: "" };
-    this.add({ revision, isDelete: true, pair, previous, isSuperseded: false });
+    const kv = { key, create: 0, mod: revision, version: 0, value: "" };
+    this.add({ revision, isDelete: true, kv, previous, isSuperseded: false });
   }
 
-  private add(happening: Happening): void {
-    const { revision, pair } = happening;
+  private add(modelEvent: ModelEvent): void {
+    const { revision, kv } = modelEvent;
     for (let i = this.history.length - 1; this.history[i]?.revision === revision; i--)
-      if (this.history[i]!.pair.key === pair.key) this.history[i]!.isSuperseded = true;
-    this.history.push(happening);
+      if (this.history[i]!.kv.key === kv.key) this.history[i]!.isSuperseded = true;
+    this.history.push(modelEvent);
   }
 
   private keysIn({ key, end }: { readonly key: string; readonly end: string }): string[] {
@@ -223,7 +236,7 @@ class ClientWatch {
   readonly flags: number;
   /** It must get every matching event from this revision on. */
   readonly start: number;
-  readonly got: Happening[] = [];
+  readonly got: ModelEvent[] = [];
   created = false;
   compactRevision = 0;
   canceled = false;
@@ -241,12 +254,12 @@ class ClientWatch {
     this.through = start - 1;
   }
 
-  wants(happening: Happening): boolean {
-    const filter = happening.isDelete ? WatchFlag.NO_DELETE : WatchFlag.NO_PUT;
+  wants(modelEvent: ModelEvent): boolean {
+    const filter = modelEvent.isDelete ? WatchFlag.NO_DELETE : WatchFlag.NO_PUT;
     return (
-      happening.revision >= this.start &&
+      modelEvent.revision >= this.start &&
       (this.flags & filter) === 0 &&
-      isWithin(happening.pair.key, this.key, this.end)
+      isWithin(modelEvent.kv.key, this.key, this.end)
     );
   }
 }
@@ -283,8 +296,8 @@ export class WatchClient implements WatchSink {
   }
 
   /**
-   * Opens a watch with an id that the client chooses, so that it can match the answer. Returns the
-   * id.
+   * Opens a watch with an id that the client chooses, so that it can match the response. Returns
+   * the id.
    */
   watch(key: string, end: string = ONE_KEY, options: WatchOptions = {}): number {
     const id = options.id ?? this.watches.size + 1;
@@ -300,7 +313,7 @@ export class WatchClient implements WatchSink {
     this.world.hub.cancel(this.stream, id);
   }
 
-  askProgress(): void {
+  requestProgress(): void {
     this.world.hub.requestProgress(this.stream);
   }
 
@@ -404,7 +417,7 @@ export class WatchClient implements WatchSink {
     assert.ok(watch.created, "created comes before events");
     assert.equal(watch.canceled, false, "nothing comes after the end of a watch");
     const before = watch.got.at(-1)?.revision ?? 0;
-    const got = response.events.map((event) => this.happeningOf(event, watch));
+    const got = response.events.map((event) => this.modelEventOf(event, watch));
     const first = got[0]!.revision;
     assert.ok(watch.inFragments ? first >= before : first > before, "a revision comes whole and once");
     assert.ok(first > watch.through, "nothing comes that was promised to be over");
@@ -421,7 +434,7 @@ export class WatchClient implements WatchSink {
     const revision = response.header!.revision;
     for (const watch of watches) {
       if (!watch.created || watch.canceled) continue;
-      assert.ok(revision >= watch.start - 1, "no progress is told of a watch of the future");
+      assert.ok(revision >= watch.start - 1, "no progress is reported for a watch of the future");
       this.assertThrough(watch, revision);
       watch.through = revision;
       watch.bookmarks++;
@@ -434,36 +447,36 @@ export class WatchClient implements WatchSink {
    */
   private assertThrough(watch: ClientWatch, revision: number): void {
     const { compactRevision } = this.world.store;
-    const isCertain = (h: Happening) => !h.isSuperseded || h.revision > compactRevision;
+    const isCertain = (h: ModelEvent) => !h.isSuperseded || h.revision > compactRevision;
     const wanted = this.world.history.filter((h) => h.revision <= revision && watch.wants(h));
     assert.deepEqual(watch.got.filter(isCertain).map(textOf), wanted.filter(isCertain).map(textOf));
   }
 
   /** Also checks the previous value. */
-  private happeningOf(bytes: Uint8Array, watch: ClientWatch): Happening {
+  private modelEventOf(bytes: Uint8Array, watch: ClientWatch): ModelEvent {
     const event = decodeEvent(bytes);
-    const pair = pairOf(event.kv!);
+    const kv = keyValueOf(event.kv!);
     const isDelete = event.type === 1;
-    const happening = this.world.history.find(
-      (h) => h.revision === pair.mod && h.pair.key === pair.key && h.isDelete === isDelete,
+    const modelEvent = this.world.history.find(
+      (h) => h.revision === kv.mod && h.kv.key === kv.key && h.isDelete === isDelete,
     );
-    assert.ok(happening !== undefined, "what comes has happened");
-    assert.deepEqual(pair, happening.pair);
-    const previous = event.prevKv === undefined ? undefined : pairOf(event.prevKv);
-    const wanted = (watch.flags & WatchFlag.PREV_KV) === 0 ? undefined : happening.previous;
-    const isCompacted = happening.revision - 1 < this.world.store.compactRevision;
+    assert.ok(modelEvent !== undefined, "what comes has happened");
+    assert.deepEqual(kv, modelEvent.kv);
+    const previous = event.prevKv === undefined ? undefined : keyValueOf(event.prevKv);
+    const wanted = (watch.flags & WatchFlag.PREV_KV) === 0 ? undefined : modelEvent.previous;
+    const isCompacted = modelEvent.revision - 1 < this.world.store.compactRevision;
     if (previous !== undefined || !isCompacted) assert.deepEqual(previous, wanted);
-    return happening;
+    return modelEvent;
   }
 }
 
-function textOf({ revision, isDelete, pair }: Happening): string {
-  return isDelete ? `${revision} delete ${pair.key}` : `${revision} put ${pair.key}=${pair.value}`;
+function textOf({ revision, isDelete, kv }: ModelEvent): string {
+  return isDelete ? `${revision} delete ${kv.key}` : `${revision} put ${kv.key}=${kv.value}`;
 }
 
-type EncodedPair = NonNullable<ReturnType<typeof decodeEvent>["kv"]>;
+type EncodedKeyValue = NonNullable<ReturnType<typeof decodeEvent>["kv"]>;
 
-function pairOf(encoded: EncodedPair): Pair {
+function keyValueOf(encoded: EncodedKeyValue): ModelKeyValue {
   const kv = encoded instanceof Uint8Array ? decodeKeyValue(encoded) : encoded;
   return {
     key: keyString(kv.key),

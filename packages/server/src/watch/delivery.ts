@@ -1,6 +1,6 @@
 /**
  * Sends responses. Data that a stream does not accept at once waits in its connection's queue, and
- * the stream is blocked meanwhile. Responses with older events are kept small: clients refuse large
+ * the stream is blocked meanwhile. Responses with older events are kept small: clients reject large
  * messages, and on a slow connection a large one takes long, so that the client seems dead.
  */
 
@@ -8,7 +8,7 @@ import type { WatchLimits } from "./limits.ts";
 import { COPIED_BYTES_MAX, SharedResponse, writeSharedResponse } from "./shared-response.ts";
 import type { WatchEvent } from "./watch-event.ts";
 import { type HeaderSource, WatchResponse, writeWatchResponse } from "./watch-response.ts";
-import { type WatchStream, type Watcher, WatchFlag, type WatchId } from "./watcher.ts";
+import { type Watcher, WatchFlag, type WatchId, type WatchStream } from "./watcher.ts";
 
 export class Delivery {
   /** Number of events sent since the start. */
@@ -36,7 +36,7 @@ export class Delivery {
   }
 
   /** Reports that a watch was not created. */
-  refused(stream: WatchStream, reason: string, revision: number): void {
+  rejected(stream: WatchStream, reason: string, revision: number): void {
     const response = this.response.begin(revision, -1);
     response.created = true;
     response.canceled = true;
@@ -62,7 +62,7 @@ export class Delivery {
   }
 
   /**
-   * Sends `events[lo, hi)`. They are split if the client asked for fragments and they are too large
+   * Sends `events[lo, hi)`. They are split if the client requested fragments and they are too large
    * for one response.
    */
   events(watcher: Watcher, events: readonly WatchEvent[], lo: number, hi: number, revision: number): void {

@@ -1,20 +1,20 @@
-/** Events that a cohort has read but not sent yet, together with the groups that need them. */
+/** Events that a group has read but not sent yet, together with the sets that need them. */
 
 import type { WatchLimits } from "./limits.ts";
 import type { WatchEvent } from "./watch-event.ts";
-import type { WatcherGroup } from "./watcher-set.ts";
+import type { WatcherSet } from "./watcher-set.ts";
 
-/** Memory of a place in a group's list, which has room for more. */
+/** Memory of a place in a set's list, which has capacity for more. */
 const PLACE_BYTES = 16;
 
 export class EventBatch {
   /**
-   * Whether the batch must be sent before the next revision is read: one group has as many events
+   * Whether the batch must be sent before the next revision is read: one set has as many events
    * as a response may contain, or all events together are large.
    */
   isFull = false;
-  /** Groups with events. Their watchers may have left since. */
-  private groups: WatcherGroup[] = [];
+  /** Sets with events. Their watchers may have left since. */
+  private watcherSets: WatcherSet[] = [];
   private bytes = 0;
   private readonly bytesMax: number;
   private readonly revisionsMax: number;
@@ -25,52 +25,52 @@ export class EventBatch {
   }
 
   get isEmpty(): boolean {
-    return this.groups.length === 0;
+    return this.watcherSets.length === 0;
   }
 
-  /** The groups share the event, and each takes a place in its list. */
-  add(groups: readonly WatcherGroup[], event: WatchEvent): void {
-    for (const group of groups) this.addTo(group, event);
-    this.bytes += event.plain.length + groups.length * PLACE_BYTES;
+  /** The sets share the event, and each takes a place in its list. */
+  add(watcherSets: readonly WatcherSet[], event: WatchEvent): void {
+    for (const watcherSet of watcherSets) this.addTo(watcherSet, event);
+    this.bytes += event.plain.length + watcherSets.length * PLACE_BYTES;
     if (this.bytes > this.bytesMax) this.isFull = true;
   }
 
-  private addTo(group: WatcherGroup, event: WatchEvent): void {
-    const { events } = group;
+  private addTo(watcherSet: WatcherSet, event: WatchEvent): void {
+    const { events } = watcherSet;
     if (events === undefined) {
-      group.events = [event];
-      group.revisions = 1;
-      this.groups.push(group);
+      watcherSet.events = [event];
+      watcherSet.revisions = 1;
+      this.watcherSets.push(watcherSet);
     } else {
-      if (events[events.length - 1]!.revision !== event.revision) group.revisions++;
+      if (events[events.length - 1]!.revision !== event.revision) watcherSet.revisions++;
       events.push(event);
     }
-    if (group.revisions >= this.revisionsMax) this.isFull = true;
+    if (watcherSet.revisions >= this.revisionsMax) this.isFull = true;
   }
 
-  /** The last group with events. */
-  last(): WatcherGroup | undefined {
-    return this.groups[this.groups.length - 1];
+  /** The last set with events. */
+  last(): WatcherSet | undefined {
+    return this.watcherSets[this.watcherSets.length - 1];
   }
 
-  /** Removes the events of the last group. If it was the only group, the batch is empty again. */
+  /** Removes the events of the last set. If it was the only set, the batch is empty again. */
   dropLast(): void {
-    const group = this.groups.pop();
-    if (group !== undefined) group.events = undefined;
-    if (this.groups.length === 0) this.clear();
+    const watcherSet = this.watcherSets.pop();
+    if (watcherSet !== undefined) watcherSet.events = undefined;
+    if (this.watcherSets.length === 0) this.clear();
   }
 
   /** The first revision in the batch. Infinity if it is empty. */
   firstRevision(): number {
     let first = Number.POSITIVE_INFINITY;
-    for (const { events } of this.groups) first = Math.min(first, events![0]!.revision);
+    for (const { events } of this.watcherSets) first = Math.min(first, events![0]!.revision);
     return first;
   }
 
   /** Drops everything. */
   clear(): void {
-    for (const group of this.groups) group.events = undefined;
-    this.groups = [];
+    for (const watcherSet of this.watcherSets) watcherSet.events = undefined;
+    this.watcherSets = [];
     this.isFull = false;
     this.bytes = 0;
   }

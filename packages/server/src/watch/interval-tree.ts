@@ -1,14 +1,14 @@
 /**
- * Finds the groups of watchers whose key range contains a key. It is an AVL tree of half-open
+ * Finds the sets of watchers whose key range contains a key. It is an AVL tree of half-open
  * ranges, ordered by (lo, hi). Each node knows the greatest `hi` below it. Adding, removing and
  * finding take O(log n), plus the number of results.
  */
 
 import { assert } from "@etcd-ts/base";
 import type { Watcher } from "./watcher.ts";
-import { WatcherGroup } from "./watcher-set.ts";
+import { WatcherSet } from "./watcher-set.ts";
 
-class RangeNode extends WatcherGroup {
+class RangeNode extends WatcherSet {
   readonly lo: string;
   readonly hi: string;
   left: RangeNode | undefined = undefined;
@@ -46,8 +46,8 @@ export class IntervalTree {
     this.subject = undefined;
   }
 
-  /** Appends the group of every range that contains `key`, until `found` has `countMax` groups. */
-  stab(key: string, found: WatcherGroup[], countMax: number): void {
+  /** Appends the set of every range that contains `key`, until `found` has `countMax` sets. */
+  stab(key: string, found: WatcherSet[], countMax: number): void {
     if (this.root !== undefined) stabNode(this.root, key, found, countMax);
   }
 
@@ -55,7 +55,7 @@ export class IntervalTree {
     return this.root?.head;
   }
 
-  collect(found: WatcherGroup[]): void {
+  collect(found: WatcherSet[]): void {
     if (this.root !== undefined) collectNode(this.root, found);
   }
 
@@ -93,14 +93,14 @@ export class IntervalTree {
   }
 }
 
-function stabNode(node: RangeNode, key: string, found: WatcherGroup[], countMax: number): void {
+function stabNode(node: RangeNode, key: string, found: WatcherSet[], countMax: number): void {
   if (node.left !== undefined && node.left.hiMax > key) stabNode(node.left, key, found, countMax);
   if (key < node.lo || found.length >= countMax) return;
   if (key < node.hi) found.push(node);
   if (node.right !== undefined && node.right.hiMax > key) stabNode(node.right, key, found, countMax);
 }
 
-function collectNode(node: RangeNode, found: WatcherGroup[]): void {
+function collectNode(node: RangeNode, found: WatcherSet[]): void {
   if (node.left !== undefined) collectNode(node.left, found);
   found.push(node);
   if (node.right !== undefined) collectNode(node.right, found);

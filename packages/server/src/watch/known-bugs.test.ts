@@ -1,4 +1,4 @@
-/** Scenarios in which the original once had bugs. The numbers are those of its issues. */
+/** Scenarios in which upstream once had bugs. The numbers are those of its issues. */
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -14,11 +14,11 @@ test("15220: progress does not run ahead of events while a watch catches up", ()
   const client = world.client();
   client.watch("a", ONE_KEY, { id: 1, start: 2, flags: WatchFlag.PROGRESS });
   for (let more = true; more; ) {
-    client.askProgress();
+    client.requestProgress();
     more = world.turn(200);
     client.readSome();
   }
-  client.askProgress();
+  client.requestProgress();
   client.readSome();
   assert.equal(client.watches.get(1)!.through, 101);
   client.assertComplete();
@@ -30,11 +30,11 @@ test("15220: nor when the stream was full a moment ago", () => {
   client.watch("a", ONE_KEY, { id: 1, flags: WatchFlag.PROGRESS });
   world.put("a");
   client.readSome();
-  client.askProgress();
+  client.requestProgress();
   world.turn(700_000);
   client.readSome();
   for (world.settle(); client.readSome() > 0; world.settle());
-  client.askProgress();
+  client.requestProgress();
   client.readSome();
   assert.deepEqual([client.texts(1), client.watches.get(1)!.bookmarks > 0], [["2 put a="], true]);
 });
@@ -51,7 +51,7 @@ test("15271: a store that takes another's place sends nothing again and leaves n
   for (const key of ["c", "d", "e"]) world.put(key);
   world.store.listener = world.hub.live;
   world.hub.onStoreReplaced();
-  client.askProgress();
+  client.requestProgress();
   world.put("f");
   for (world.settle(); client.readSome() + slow.readSome() > 0; world.settle());
   assert.equal(client.texts(1).length, 6);
@@ -152,7 +152,7 @@ test("20221: a watch of the future gets neither what is before nor progress, als
   for (let n = 2; n <= 8; n++) {
     world.put("a", `${n}`);
     client.readSome();
-    client.askProgress();
+    client.requestProgress();
     world.turn(200);
     if (n === 4) world.hub.onStoreReplaced();
   }
@@ -160,7 +160,7 @@ test("20221: a watch of the future gets neither what is before nor progress, als
   assert.deepEqual(client.texts(1), ["6 put a=6", "7 put a=7", "8 put a=8"]);
 });
 
-test("GHSA-xg4h-6gfc-h4m8: the rights of a watch are checked for the same range that it watches", () => {
+test("GHSA-xg4h-6gfc-h4m8: the permissions of a watch are checked for the same range that it watches", () => {
   const range = (key: string, rangeEnd: string) =>
     watchedRange(createWatchCreateRequest({ key: keyBytes(key), rangeEnd: keyBytes(rangeEnd) }));
   assert.deepEqual(range("a", ""), { key: "a", end: ONE_KEY });
@@ -170,7 +170,7 @@ test("GHSA-xg4h-6gfc-h4m8: the rights of a watch are checked for the same range 
   assert.deepEqual(range("", "z"), { key: "\0", end: "z" });
 });
 
-test("a compaction right behind a large delete takes nothing from live watches", () => {
+test("a compaction right after a large delete takes nothing from live watches", () => {
   const world = new WatchWorld({ limits: { liveChangesMax: 2 } });
   const client = world.client();
   client.watch("a", NO_END, { id: 1 });

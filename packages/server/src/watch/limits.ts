@@ -6,35 +6,35 @@ export interface WatchLimits {
   /** A revision with more changes is delivered in slices, and not while it is applied. */
   readonly liveChangesMax: number;
   /**
-   * Above this number of deliveries in a turn, the front cohort falls behind. The other events are
+   * Above this number of deliveries in a turn, the synced group falls behind. The other events are
    * delivered in slices after the entries of the turn are applied. One response then contains
    * several revisions, which is much cheaper.
    */
   readonly liveDeliveriesMax: number;
   /** How many events of the log one turn reads, or records that cost as much. */
   readonly turnBudgetRecords: number;
-  /** How many cohorts read at the same time. Their batches need the memory for history. */
-  readonly activeCohortsMax: number;
-  /** How many watchers a cohort may have, since all of them move to another cohort in one step. */
-  readonly cohortWatchersMax: number;
+  /** How many groups read at the same time. Their batches need the memory for history. */
+  readonly activeGroupsMax: number;
+  /** How many watchers a group may have, since all of them move to another group in one step. */
+  readonly groupWatchersMax: number;
   /** Watchers read together if their positions are in the same window of this many revisions. */
   readonly windowRevisions: number;
-  /** How many records a cohort reads before others get a turn. */
-  readonly cohortTurnRecords: number;
+  /** How many records a group reads before others get a turn. */
+  readonly groupTurnRecords: number;
   /** How many different revisions one response with older events may contain. */
   readonly responseRevisionsMax: number;
   /**
-   * A cohort's batch is sent when its events have more bytes than this. The bytes of an event count
-   * once, however many groups share it.
+   * A group's batch is sent when its events have more bytes than this. The bytes of an event count
+   * once, however many sets share it.
    */
   readonly batchBytesMax: number;
   /**
-   * The same for a cohort of slow readers. They accept little at a time, and the rest would have to
+   * The same for a group of slow readers. They accept little at a time, and the rest would have to
    * be read again.
    */
   readonly slowBatchBytesMax: number;
   /**
-   * Size of a response with older events, unless a single revision is larger. Most clients refuse
+   * Size of a response with older events, unless a single revision is larger. Most clients reject
    * messages above 4 MiB, and on a connection with 20 KB/s a response of this size takes 1.6 s.
    */
   readonly responseBytesMax: number;
@@ -53,10 +53,10 @@ export const DEFAULT_WATCH_LIMITS: WatchLimits = {
   liveChangesMax: 1000,
   liveDeliveriesMax: 256,
   turnBudgetRecords: 2000,
-  activeCohortsMax: 4,
-  cohortWatchersMax: 4096,
+  activeGroupsMax: 4,
+  groupWatchersMax: 4096,
   windowRevisions: 1000,
-  cohortTurnRecords: 50_000,
+  groupTurnRecords: 50_000,
   responseRevisionsMax: 1000,
   batchBytesMax: 8 * MIB,
   slowBatchBytesMax: 64 * KIB,

@@ -40,7 +40,7 @@ export class SharedResponse {
    */
   private kept: Uint8Array | undefined = undefined;
   private keptIdBytes = -1;
-  /** The events of a large response in one piece. Undefined until it is sent. */
+  /** The events of a large response in one chunk. Undefined until it is sent. */
   private joined: Uint8Array | undefined = undefined;
   /** Memory for short kept responses. */
   private readonly space = new Uint8Array(SPACE_BYTES);

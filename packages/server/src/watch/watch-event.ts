@@ -6,7 +6,7 @@
  *                                 · [ 1a length · previous KeyValue ]
  *
  * The KeyValue of a delete consists of the key and its mod revision. The previous value is looked
- * up only if a watcher requested it, and then once for all watchers. Many events share one piece of
+ * up only if a watcher requested it, and then once for all watchers. Many events share one chunk of
  * memory, a slab, which lives as long as any of its events.
  */
 

@@ -42,32 +42,32 @@ test("created comes first, then one response a revision, with that revision in i
 test("ids are given in turn, past those that clients chose", () => {
   const world = new WatchWorld();
   const client = world.client();
-  const order = { key: "a", end: ONE_KEY, startRevision: 0, flags: 0 };
-  for (const id of [1, 0, 0, 0]) world.hub.create(client.stream, { ...order, id });
+  const spec = { key: "a", end: ONE_KEY, startRevision: 0, flags: 0 };
+  for (const id of [1, 0, 0, 0]) world.hub.create(client.stream, { ...spec, id });
   world.hub.cancel(client.stream, 0);
-  world.hub.create(client.stream, { ...order, id: 0 });
-  world.hub.create(client.stream, { ...order, id: -5 });
-  world.hub.create(client.stream, { ...order, id: 2n ** 62n });
+  world.hub.create(client.stream, { ...spec, id: 0 });
+  world.hub.create(client.stream, { ...spec, id: -5 });
+  world.hub.create(client.stream, { ...spec, id: 2n ** 62n });
   client.readSome();
   const ids = client.read.map((response) => response.watchId);
   assert.deepEqual(ids, [1n, 0n, 2n, 3n, 0n, 4n, -5n, 2n ** 62n]);
 });
 
-test("a start before all, an empty range and an id in use are refused, and make no watch", () => {
+test("a start before all, an empty range and an id in use are rejected, and make no watch", () => {
   const world = new WatchWorld();
   const client = world.client();
-  const order = { key: "b", end: ONE_KEY, startRevision: 0, id: 0, flags: 0 };
-  world.hub.create(client.stream, { ...order, startRevision: -1 });
-  world.hub.create(client.stream, { ...order, end: "a" });
-  world.hub.create(client.stream, { ...order, id: 3 });
-  world.hub.create(client.stream, { ...order, id: 3 });
+  const spec = { key: "b", end: ONE_KEY, startRevision: 0, id: 0, flags: 0 };
+  world.hub.create(client.stream, { ...spec, startRevision: -1 });
+  world.hub.create(client.stream, { ...spec, end: "a" });
+  world.hub.create(client.stream, { ...spec, id: 3 });
+  world.hub.create(client.stream, { ...spec, id: 3 });
   client.readSome();
-  const refused = { revision: 1, watchId: -1, created: true, canceled: true };
+  const rejected = { revision: 1, watchId: -1, created: true, canceled: true };
   assert.deepEqual(client.read.map(shape), [
-    { ...refused, cancelReason: "etcdserver: mvcc: required revision has been compacted" },
-    { ...refused, cancelReason: "mvcc: watcher range is empty" },
+    { ...rejected, cancelReason: "etcdserver: mvcc: required revision has been compacted" },
+    { ...rejected, cancelReason: "mvcc: watcher range is empty" },
     { revision: 1, watchId: 3, created: true },
-    { ...refused, cancelReason: "mvcc: duplicate watch ID provided on the WatchStream" },
+    { ...rejected, cancelReason: "mvcc: duplicate watch ID provided on the WatchStream" },
   ]);
   assert.equal(world.hub.watcherCount, 1);
 });
@@ -187,18 +187,18 @@ test("periods below 100 ms are raised, and a stream without such watches has no 
 test("manual progress: for all watches of the stream or not at all", () => {
   const world = new WatchWorld();
   const client = world.client();
-  client.askProgress();
+  client.requestProgress();
   assert.equal(client.readSome(), 0, "nobody watches");
   client.watch("a", ONE_KEY, { id: 1 });
-  client.askProgress();
+  client.requestProgress();
   client.readSome();
   assert.deepEqual(shape(last(client.read)), { revision: 1, watchId: -1 });
   client.watch("b", ONE_KEY, { id: 2, start: 2 });
   client.readSome();
-  client.askProgress();
+  client.requestProgress();
   assert.equal(client.readSome(), 0, "one waits for the next revision");
   world.put("c");
-  client.askProgress();
+  client.requestProgress();
   client.readSome();
   assert.deepEqual(shape(last(client.read)), { revision: 2, watchId: -1 });
 });
@@ -209,7 +209,7 @@ test("requested progress comes directly after the first event of a watch that wa
   client.watch("a", ONE_KEY, { start: 2 });
   for (const revision of [2, 3]) {
     world.put("a");
-    client.askProgress();
+    client.requestProgress();
     client.readSome();
     assert.deepEqual(shape(last(client.read)), { revision, watchId: -1 });
   }
@@ -221,14 +221,14 @@ test("a request for progress does not look at each watch of the stream", (t) => 
   for (let id = 1; id <= 40; id++) client.watch("a", ONE_KEY, { id, start: id % 2 === 0 ? 2 ** 50 : 0 });
   const walk = t.mock.method(client.stream.watchers, "values");
   client.readSome();
-  client.askProgress();
+  client.requestProgress();
   for (let id = 2; id <= 38; id += 2) client.cancel(id);
   client.readSome();
-  client.askProgress();
+  client.requestProgress();
   assert.equal(client.readSome(), 0, "one still waits");
   client.cancel(40);
   client.readSome();
-  client.askProgress();
+  client.requestProgress();
   client.readSome();
   assert.deepEqual(shape(last(client.read)), { revision: 1, watchId: -1 });
   assert.equal(walk.mock.callCount(), 0);
@@ -256,7 +256,7 @@ test("watchers of a large event share its memory, and each response has its own 
   assert.equal(sent[0], sent[1]);
 });
 
-test("the previous pair is the one before the revision, even if that writes the key more than once", () => {
+test("the previous KeyValue is the one before the revision, even if that writes the key more than once", () => {
   const world = new WatchWorld();
   const client = world.client();
   client.watch("a", NO_END, { id: 1, flags: WatchFlag.PREV_KV });
@@ -351,14 +351,14 @@ for (const flags of [0, WatchFlag.FRAGMENT]) {
   });
 }
 
-test("a reader with room gets a history in fragments of the size of a request", () => {
+test("a reader with capacity gets a history in fragments of the size of a request", () => {
   const world = new WatchWorld();
   for (let n = 0; n < 6; n++) world.put("a", "x".repeat(700_000));
   const client = world.client();
   client.watch("a", ONE_KEY, { id: 1, start: 2, flags: WatchFlag.FRAGMENT });
   readAll(world, client);
-  const pieces = client.read.slice(1).map(({ fragment, events }) => [fragment, events.length]);
-  assert.deepEqual(pieces, [
+  const chunks = client.read.slice(1).map(({ fragment, events }) => [fragment, events.length]);
+  assert.deepEqual(chunks, [
     [true, 2],
     [true, 2],
     [false, 2],
@@ -410,7 +410,7 @@ test("a huge delete is delivered in slices, whole, and writes behind it come aft
   world.delete("k", NO_END);
   world.put("k", "behind");
   assert.equal(client.readSome(), 0, "nothing within the apply");
-  client.askProgress();
+  client.requestProgress();
   assert.equal(client.readSome(), 0, "no progress before the events");
   world.turn();
   assert.equal(client.readSome(), 0, "not all of it is read");

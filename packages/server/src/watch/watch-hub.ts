@@ -3,24 +3,23 @@
  * matching watcher is at once sent a header, its id and the shared bytes of its events, as long as
  * its stream accepts data.
  *
- *     create ──> front cohort ── onChange: found by key, sent ──┐
+ *     create ──> synced group ── onChange: found by key, sent ──┐
  *        │            ^    │ the stream is full                 v
- *        │            │    └──> parked at the stream ── drain ──┤
+ *        │            │    └──> victim of the stream ── drain ──┤
  *        │            │ caught up                               v
- *        └─ past ─> cohorts: one scan of the log or of history each, in slices, taking turns
+ *        └─ past ─> groups: one scan of the log or of history each, in slices, taking turns
  *
  * Guarantees: a watcher gets its events in the order of revisions, each one once, without gaps, and
  * all events of a revision together. Progress is reported only for revisions whose events were sent
  * before. A client that does not read needs only the memory of its connection's queue: for its
  * watchers, the hub remembers a revision and buffers nothing. Only compaction cancels a watch.
  *
- * Not responsible for: decoding requests and checking rights (the watch service does it), and when
- * a turn happens (the member decides).
+ * Not responsible for: decoding requests and checking permissions (the watch service does it), and
+ * when a turn happens (the member decides).
  */
 
 import { assert, DeadlineHeap, type Random } from "@etcd-ts/base";
 import type { KeyValueStore } from "@etcd-ts/mvcc";
-import { Cohorts } from "./watcher-groups.ts";
 import { Delivery } from "./delivery.ts";
 import { type DeliveryHistograms, DeliveryTimes } from "./delivery-times.ts";
 import { EventLog } from "./event-log.ts";
@@ -28,7 +27,17 @@ import { type HistoryBackend, HistoryReader } from "./history-reader.ts";
 import { DEFAULT_WATCH_LIMITS, type WatchLimits } from "./limits.ts";
 import { LiveDelivery } from "./live-delivery.ts";
 import type { HeaderSource } from "./watch-response.ts";
-import { type WatchSink, WatchStream, NO_END, ONE_KEY, Watcher, WatchFlag, type WatchId, WatchState } from "./watcher.ts";
+import {
+  NO_END,
+  ONE_KEY,
+  Watcher,
+  WatchFlag,
+  type WatchId,
+  type WatchSink,
+  WatchState,
+  WatchStream,
+} from "./watcher.ts";
+import { WatcherGroups } from "./watcher-groups.ts";
 
 const PROGRESS_INTERVAL_MS_MIN = 100;
 
@@ -59,7 +68,7 @@ export interface WatchHubOptions {
 }
 
 /** A client's request for a watch. `key` and `end` are those of {@link Watcher}. */
-export interface WatchOrder {
+export interface WatchSpec {
   readonly key: string;
   readonly end: string;
   /** 0: from the next revision on. */
@@ -79,11 +88,11 @@ const REASON_DUPLICATE_ID = "mvcc: duplicate watch ID provided on the WatchStrea
 export class WatchHub {
   private readonly options: WatchHubOptions;
   private readonly limits: WatchLimits;
-  private readonly log: EventLog;
+  private readonly eventLog: EventLog;
   private readonly reader: HistoryReader;
   private readonly delivery: Delivery;
   private readonly times: DeliveryTimes;
-  private readonly cohorts: Cohorts;
+  private readonly groups: WatcherGroups;
   /** The store's listener. */
   readonly live: LiveDelivery;
   private readonly timers = new DeadlineHeap<WatchStream>();
@@ -99,13 +108,13 @@ export class WatchHub {
     const limits = { ...DEFAULT_WATCH_LIMITS, ...options.limits };
     this.options = options;
     this.limits = limits;
-    this.log = new EventLog(currentRevision + 1, limits.logBytesMax);
-    this.reader = new HistoryReader(this.log, state);
+    this.eventLog = new EventLog(currentRevision + 1, limits.logBytesMax);
+    this.reader = new HistoryReader(this.eventLog, state);
     this.delivery = new Delivery(headersOf(state), options.requestBytesMax + FRAGMENT_EXTRA_BYTES, limits);
     this.times = new DeliveryTimes(options.histograms);
-    this.cohorts = new Cohorts(currentRevision, this.reader, this.delivery, state, limits);
-    const { cohorts, log, reader, delivery, times } = this;
-    this.live = new LiveDelivery({ cohorts, log, reader, delivery, times, limits, wake: options.wake });
+    this.groups = new WatcherGroups(currentRevision, this.reader, this.delivery, state, limits);
+    const { groups, eventLog, reader, delivery, times } = this;
+    this.live = new LiveDelivery({ groups, eventLog, reader, delivery, times, limits, wake: options.wake });
     state.store.listener = this.live;
   }
 
@@ -119,7 +128,7 @@ export class WatchHub {
 
   /** Number of watchers that are behind the store. */
   get slowWatcherCount(): number {
-    return this.cohorts.laggingCount;
+    return this.groups.laggingCount;
   }
 
   /** Number of events sent since the start. */
@@ -136,55 +145,56 @@ export class WatchHub {
     return new WatchStream(sink, this.nowMs, interval + jitter);
   }
 
-  /** Answers that the watch is not created, with the reason. */
-  refuse(stream: WatchStream, reason: string): void {
-    this.times.control(() => this.delivery.refused(stream, reason, this.cohorts.revision));
+  /** Rejects the creation of a watch, with the reason. */
+  reject(stream: WatchStream, reason: string): void {
+    this.times.control(() => this.delivery.rejected(stream, reason, this.groups.revision));
   }
 
-  create(stream: WatchStream, order: WatchOrder): void {
-    const { revision } = this.cohorts;
-    const refused = reasonToRefuse(stream, order);
-    if (refused !== undefined) return this.refuse(stream, refused);
-    const id = order.id === 0 ? stream.takeId() : order.id;
-    const isFuture = order.startRevision > revision;
-    const next = order.startRevision === 0 ? revision + 1 : order.startRevision;
-    const flags = order.flags | WatchFlag.QUIET | (isFuture ? WatchFlag.FUTURE : 0);
-    const watcher = new Watcher(stream, id, order.key, order.end, next, flags);
+  create(stream: WatchStream, spec: WatchSpec): void {
+    const { revision } = this.groups;
+    const rejected = rejectionReason(stream, spec);
+    if (rejected !== undefined) return this.reject(stream, rejected);
+    const id = spec.id === 0 ? stream.takeId() : spec.id;
+    const isFuture = spec.startRevision > revision;
+    const next = spec.startRevision === 0 ? revision + 1 : spec.startRevision;
+    const flags = spec.flags | WatchFlag.QUIET | (isFuture ? WatchFlag.FUTURE : 0);
+    const watcher = new Watcher(stream, id, spec.key, spec.end, next, flags);
     stream.watchers.set(id, watcher);
     stream.sink.hold(watcher.heldBytes);
     this.watchers++;
-    if (watcher.has(WatchFlag.PREV_KV)) this.live.askers++;
+    if (watcher.has(WatchFlag.PREV_KV)) this.live.prevKvCount++;
     if (isFuture) stream.addFuture(watcher);
     if (watcher.has(WatchFlag.PROGRESS)) this.addProgress(stream);
     this.times.control(() => this.delivery.created(stream, id, revision));
-    this.cohorts.add(watcher);
-    if (watcher.state === WatchState.CATCHING_UP) this.options.wake();
+    this.groups.add(watcher);
+    if (watcher.state === WatchState.UNSYNCED) this.options.wake();
   }
 
-  /** An unknown id gets no answer. */
+  /** An unknown id gets no response. */
   cancel(stream: WatchStream, id: WatchId): void {
     const watcher = stream.watchers.get(id);
     if (watcher === undefined) return;
     this.forget(watcher);
-    this.times.control(() => this.delivery.canceled(stream, id, this.cohorts.revision));
+    this.times.control(() => this.delivery.canceled(stream, id, this.groups.revision));
   }
 
   /**
-   * Answers only if every watcher of the stream has received everything so far, and has reached its
-   * start revision.
+   * Responds only if every watcher of the stream has received everything so far, and has reached
+   * its start revision.
    */
   requestProgress(stream: WatchStream): void {
     const count = stream.watchers.size;
-    if (count === 0 || stream.liveCount !== count || this.cohorts.isFrontBehind || stream.blocked) return;
-    if (stream.waitsForFuture(this.cohorts.revision)) return;
-    this.times.progress(() => this.delivery.progress(stream, -1, this.cohorts.revision));
+    if (count === 0 || stream.syncedCount !== count || this.groups.isSyncedGroupBehind || stream.blocked)
+      return;
+    if (stream.waitsForFuture(this.groups.revision)) return;
+    this.times.progress(() => this.delivery.progress(stream, -1, this.groups.revision));
   }
 
   /** Called when the stream accepts data again. */
   onDrain(stream: WatchStream): void {
     if (!stream.blocked) return;
     this.delivery.onUnblocked(stream);
-    this.cohorts.onUnblocked(stream);
+    this.groups.onUnblocked(stream);
     stream.sink.resume();
     this.options.wake();
   }
@@ -201,11 +211,11 @@ export class WatchHub {
 
   private forget(watcher: Watcher): void {
     const { stream } = watcher;
-    this.cohorts.remove(watcher, WatchState.GONE);
-    stream.remove(watcher, this.cohorts.revision);
+    this.groups.remove(watcher, WatchState.REMOVED);
+    stream.remove(watcher, this.groups.revision);
     if (!stream.closed) stream.sink.hold(-watcher.heldBytes);
     this.watchers--;
-    if (watcher.has(WatchFlag.PREV_KV)) this.live.askers--;
+    if (watcher.has(WatchFlag.PREV_KV)) this.live.prevKvCount--;
     if (watcher.has(WatchFlag.PROGRESS)) stream.progressCount--;
   }
 
@@ -216,9 +226,9 @@ export class WatchHub {
   onStoreReplaced(): void {
     const { store } = this.options.state;
     const { currentRevision } = store;
-    assert(currentRevision >= this.cohorts.revision, "a store that takes another's place is not older");
-    this.log.restart(currentRevision + 1);
-    this.cohorts.rewind(currentRevision);
+    assert(currentRevision >= this.groups.revision, "a store that takes another's place is not older");
+    this.eventLog.restart(currentRevision + 1);
+    this.groups.rewind(currentRevision);
     store.listener = this.live;
     this.options.wake();
   }
@@ -234,9 +244,9 @@ export class WatchHub {
     this.tickTimers();
     const left = this.takeOutClosed(this.limits.turnBudgetRecords);
     const isTimed = this.times.begin(this.delivery);
-    const more = this.cohorts.run(left);
+    const more = this.groups.run(left);
     if (isTimed) this.times.end(this.delivery);
-    if (!this.cohorts.needsLog) this.log.restart(this.cohorts.revision + 1);
+    if (!this.groups.needsLog) this.eventLog.restart(this.groups.revision + 1);
     return more || this.closing.length > 0;
   }
 
@@ -247,12 +257,12 @@ export class WatchHub {
 
   /** Whether watchers need missing pages, which the backend has noted. */
   get waitsForPages(): boolean {
-    return this.cohorts.waitsForPages;
+    return this.groups.waitsForPages;
   }
 
   /** Called when pages have arrived. `onTurn` must be called afterwards. */
   onPages(): void {
-    this.cohorts.onPages();
+    this.groups.onPages();
   }
 
   /** When `onTurn` must be called at the latest. Infinity: only after an event. */
@@ -262,7 +272,7 @@ export class WatchHub {
 
   /** Slow checks, for tests. */
   invariants(): void {
-    this.cohorts.invariants();
+    this.groups.invariants();
   }
 
   private takeOutClosed(budget: number): number {
@@ -305,11 +315,11 @@ export class WatchHub {
    * not behind.
    */
   private notifyProgress(stream: WatchStream): void {
-    const { revision } = this.cohorts;
+    const { revision } = this.groups;
     for (const watcher of stream.watchers.values()) {
       if (!watcher.has(WatchFlag.PROGRESS)) continue;
       const isDue =
-        watcher.has(WatchFlag.QUIET) && this.cohorts.isSynced(watcher) && !watcher.isFuture(revision);
+        watcher.has(WatchFlag.QUIET) && this.groups.isSynced(watcher) && !watcher.isFuture(revision);
       watcher.flags |= WatchFlag.QUIET;
       if (isDue && !stream.blocked)
         this.times.progress(() => this.delivery.progress(stream, watcher.id, revision));
@@ -324,8 +334,8 @@ function headersOf(state: WatchedState): HeaderSource {
   };
 }
 
-function reasonToRefuse(stream: WatchStream, order: WatchOrder): string | undefined {
-  if (order.startRevision < 0) return REASON_COMPACTED;
-  if (order.end !== ONE_KEY && order.end !== NO_END && order.key >= order.end) return REASON_EMPTY_RANGE;
-  return order.id !== 0 && stream.watchers.has(order.id) ? REASON_DUPLICATE_ID : undefined;
+function rejectionReason(stream: WatchStream, spec: WatchSpec): string | undefined {
+  if (spec.startRevision < 0) return REASON_COMPACTED;
+  if (spec.end !== ONE_KEY && spec.end !== NO_END && spec.key >= spec.end) return REASON_EMPTY_RANGE;
+  return spec.id !== 0 && stream.watchers.has(spec.id) ? REASON_DUPLICATE_ID : undefined;
 }

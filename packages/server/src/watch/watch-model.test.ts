@@ -2,12 +2,12 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { errorStack } from "@etcd-ts/base";
 import { IS_LONG } from "@etcd-ts/base/testing";
-import { type WatchClient, type Operation, WatchWorld } from "../testing/watch-world.ts";
-import type { Cohorts } from "./watcher-groups.ts";
+import { type Operation, type WatchClient, WatchWorld } from "../testing/watch-world.ts";
 import type { Delivery } from "./delivery.ts";
 import type { EventLog } from "./event-log.ts";
 import type { WatchLimits } from "./limits.ts";
 import { NO_END, ONE_KEY, WatchFlag } from "./watcher.ts";
+import type { WatcherGroups } from "./watcher-groups.ts";
 
 /** Everything happens in small slices and with little memory. */
 const TINY: WatchLimits = {
@@ -15,10 +15,10 @@ const TINY: WatchLimits = {
   liveChangesMax: 3,
   liveDeliveriesMax: 4,
   turnBudgetRecords: 7,
-  activeCohortsMax: 2,
-  cohortWatchersMax: 3,
+  activeGroupsMax: 2,
+  groupWatchersMax: 3,
   windowRevisions: 5,
-  cohortTurnRecords: 10,
+  groupTurnRecords: 10,
   responseRevisionsMax: 4,
   batchBytesMax: 300,
   slowBatchBytesMax: 100,
@@ -77,7 +77,7 @@ class Play {
         });
       case 4:
         return this.someClient((client) => {
-          if (!client.isPaused) client.askProgress();
+          if (!client.isPaused) client.requestProgress();
         });
       case 5:
       case 6:
@@ -191,15 +191,15 @@ test("the same with the limits of production", () => {
 // Planted bugs. The checks must find each one.
 
 /** Private fields of the hub. */
-interface Innards {
-  readonly cohorts: Cohorts;
+interface Internals {
+  readonly groups: WatcherGroups;
   readonly delivery: Delivery;
-  readonly log: EventLog;
+  readonly eventLog: EventLog;
   takeOutClosed: (budget: number) => number;
 }
 
-function innards(world: WatchWorld): Innards {
-  return world.hub as unknown as Innards;
+function internals(world: WatchWorld): Internals {
+  return world.hub as unknown as Internals;
 }
 
 /** The error if a watch misses events. */
@@ -210,30 +210,30 @@ const INCOMPLETE = /at WatchClient.assertThrough/;
  * planted bug, and prove nothing.
  */
 const PLANTED: Readonly<Record<string, readonly [RegExp, Sabotage]>> = {
-  "progress is told while a watcher catches up": [
+  "progress is reported while a watcher catches up": [
     INCOMPLETE,
     (world) => {
-      Object.defineProperty(innards(world).cohorts, "isFrontBehind", { get: () => false });
+      Object.defineProperty(internals(world).groups, "isSyncedGroupBehind", { get: () => false });
       world.hub.requestProgress = (stream) => {
-        if (stream.watchers.size > 0) innards(world).delivery.progress(stream, -1, world.revision);
+        if (stream.watchers.size > 0) internals(world).delivery.progress(stream, -1, world.revision);
       };
     },
   ],
   "an event is lost when a stream becomes full": [
     INCOMPLETE,
     (world) => {
-      const cohorts = innards(world).cohorts;
-      const park = cohorts.park.bind(cohorts);
-      cohorts.park = (watcher, revision) => park(watcher, revision + 1);
+      const groups = internals(world).groups;
+      const moveToVictims = groups.moveToVictims.bind(groups);
+      groups.moveToVictims = (watcher, revision) => moveToVictims(watcher, revision + 1);
     },
   ],
   "an event comes twice after a drain": [
     /a revision comes whole and once|promised to be over/,
     (world) => {
-      const cohorts = innards(world).cohorts;
-      const park = cohorts.park.bind(cohorts);
-      cohorts.park = (watcher, revision) => {
-        park(watcher, revision);
+      const groups = internals(world).groups;
+      const moveToVictims = groups.moveToVictims.bind(groups);
+      groups.moveToVictims = (watcher, revision) => {
+        moveToVictims(watcher, revision);
         watcher.next = Math.max(1, revision - 1);
       };
     },
@@ -241,22 +241,22 @@ const PLANTED: Readonly<Record<string, readonly [RegExp, Sabotage]>> = {
   "a revision is split over two responses": [
     INCOMPLETE,
     (world) => {
-      innards(world).delivery.endOfResponse = (_watcher, _events, lo) => lo + 1;
+      internals(world).delivery.endOfResponse = (_watcher, _events, lo) => lo + 1;
     },
   ],
   "a stream that has ended keeps its watchers": [
     /the hub comes to rest/,
     (world) => {
-      innards(world).takeOutClosed = (budget) => budget;
+      internals(world).takeOutClosed = (budget) => budget;
     },
   ],
   "who joins the front skips what came meanwhile": [
     INCOMPLETE,
     (world) => {
-      const cohorts = innards(world).cohorts;
-      const add = cohorts.add.bind(cohorts);
-      cohorts.add = (watcher) => {
-        if (watcher.next <= cohorts.revision) watcher.next = cohorts.revision + 1;
+      const groups = internals(world).groups;
+      const add = groups.add.bind(groups);
+      groups.add = (watcher) => {
+        if (watcher.next <= groups.revision) watcher.next = groups.revision + 1;
         add(watcher);
       };
     },
@@ -264,9 +264,9 @@ const PLANTED: Readonly<Record<string, readonly [RegExp, Sabotage]>> = {
   "the log is read where it has gaps": [
     /revisions are logged one by one/,
     (world) => {
-      const log = innards(world).log;
-      log.restart = () => {
-        log.completeFrom++;
+      const eventLog = internals(world).eventLog;
+      eventLog.restart = () => {
+        eventLog.completeFrom++;
       };
     },
   ],

@@ -23,7 +23,7 @@ const TAG_CANCELED = 0x20;
 const TAG_COMPACT_REVISION = 0x28;
 const TAG_CANCEL_REASON = 0x32;
 const TAG_FRAGMENT = 0x38;
-/** Shorter pieces are copied with a loop, which is faster than a native call. */
+/** Shorter chunks are copied with a loop, which is faster than a native call. */
 const COPY_LOOP_MAX = 32;
 
 /** The store provides the header: field 1, with this revision and the current term. */

@@ -11,7 +11,7 @@ import { FakeBackend } from "@etcd-ts/mvcc/testing";
 import { encodeKeyValue } from "@etcd-ts/proto";
 import { ServerMetrics } from "../metrics/server-metrics.ts";
 import { type WatchedStore, WatchHub } from "./watch-hub.ts";
-import { STREAM_HIGH_WATER_BYTES, type WatchSink, type WatchStream, ONE_KEY } from "./watcher.ts";
+import { ONE_KEY, STREAM_HIGH_WATER_BYTES, type WatchSink, type WatchStream } from "./watcher.ts";
 
 const MIB = 1024 * 1024;
 const VALUE = new Uint8Array(256).fill(120);

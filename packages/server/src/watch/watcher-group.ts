@@ -1,6 +1,6 @@
 /**
- * Watchers that read history together. A cohort has one position, and one scan for all its
- * watchers. Each watcher gets the events that match its key and its `next`. The front cohort is at
+ * Watchers that read history together. A group has one position, and one scan for all its
+ * watchers. Each watcher gets the events that match its key and its `next`. The synced group is at
  * the end of the history, and gets events when they happen.
  *
  *     position (main, sub): the next record to read. Sub 0: all revisions before `main` are read.
@@ -16,7 +16,7 @@ import type { WatchEvent } from "./watch-event.ts";
 import type { Watcher } from "./watcher.ts";
 import { WatcherIndex } from "./watcher-index.ts";
 
-export class Cohort {
+export class WatcherGroup {
   readonly index = new WatcherIndex();
   main: number;
   sub = 0;
@@ -29,7 +29,7 @@ export class Cohort {
   isSending = false;
   /** Whether pages are missing. Reading continues when some have arrived. */
   waitsForPages = false;
-  /** Number of records read in its current turn among the cohorts. */
+  /** Number of records read in its current turn among the groups. */
   recordsOfTurn = 0;
 
   constructor(main: number, limits: WatchLimits, isSlow = false) {

@@ -1,35 +1,34 @@
 /**
- * Keeps track of where every watcher is: in the front cohort, in a cohort that is catching up, or
- * parked at its stream. Catching up is done in slices.
+ * Keeps track of where every watcher is: in the synced group, in a group that is catching up, or
+ * a victim of its blocked stream. Catching up is done in slices.
  *
- * After its turn, a cohort that catches up moves to the end of the queue, or joins a waiting cohort
- * that is at nearly the same position. Its watchers move to the front cohort when they have reached
- * the end of the history. The front cohort itself falls behind if a revision is too large, or has
+ * After its turn, a group that catches up moves to the end of the queue, or joins a waiting group
+ * that is at nearly the same position. Its watchers move to the synced group when they have reached
+ * the end of the history. The synced group itself falls behind if a revision is too large, or has
  * too many watchers, to be delivered while it is applied. It then catches up like the others.
  */
 
 import { assert } from "@etcd-ts/base";
-import { Cohort } from "./watcher-group.ts";
 import type { Delivery } from "./delivery.ts";
 import type { HistoryReader, HistoryState } from "./history-reader.ts";
 import type { WatchLimits } from "./limits.ts";
 import type { WatchEvent } from "./watch-event.ts";
-import { type WatchStream, type Watcher, WatchFlag, WatchState } from "./watcher.ts";
-import type { WatcherGroup } from "./watcher-set.ts";
-
+import { type Watcher, WatchFlag, WatchState, type WatchStream } from "./watcher.ts";
+import { WatcherGroup } from "./watcher-group.ts";
+import type { WatcherSet } from "./watcher-set.ts";
 
 /** Sending this many bytes costs as much of the budget as one record. */
 const BYTES_PER_RECORD = 4096;
 
-export class Cohorts {
-  readonly front: Cohort;
+export class WatcherGroups {
+  readonly synced: WatcherGroup;
   /** The store's revision. It has been delivered to all watchers that are not behind. */
   revision: number;
-  /** Number of watchers that are catching up or parked. */
+  /** Number of watchers that are unsynced or victims. */
   laggingCount = 0;
-  /** Cohorts that are catching up. */
-  private readonly queue: CohortQueue;
-  /** Streams that accept data again and have parked watchers. */
+  /** Groups that are catching up. */
+  private readonly queue: UnsyncedQueue;
+  /** Streams that accept data again and have victims. */
   private returning: WatchStream[] = [];
   private readonly reader: HistoryReader;
   private readonly delivery: Delivery;
@@ -45,42 +44,42 @@ export class Cohorts {
   ) {
     this.revision = revision;
     this.limits = limits;
-    this.front = new Cohort(revision + 1, limits);
-    this.queue = new CohortQueue(limits);
+    this.synced = new WatcherGroup(revision + 1, limits);
+    this.queue = new UnsyncedQueue(limits);
     this.reader = reader;
     this.delivery = delivery;
     this.state = state;
   }
 
-  /** Whether a watcher in the front cohort still misses events. */
-  get isFrontBehind(): boolean {
-    return this.front.main <= this.revision || !this.front.isClear;
+  /** Whether a watcher in the synced group still misses events. */
+  get isSyncedGroupBehind(): boolean {
+    return this.synced.main <= this.revision || !this.synced.isClear;
   }
 
   /** The first revision that must still be read for live watchers. Infinity if there is none. */
   get unservedRevision(): number {
-    return this.front.main <= this.revision ? this.front.main : Number.POSITIVE_INFINITY;
+    return this.synced.main <= this.revision ? this.synced.main : Number.POSITIVE_INFINITY;
   }
 
   /** Whether a watcher may need the events of the next revision later. */
   get needsLog(): boolean {
-    return this.laggingCount > 0 || this.isFrontBehind;
+    return this.laggingCount > 0 || this.isSyncedGroupBehind;
   }
 
   get waitsForPages(): boolean {
-    return this.front.waitsForPages || this.queue.all.some((cohort) => cohort.waitsForPages);
+    return this.synced.waitsForPages || this.queue.all.some((group) => group.waitsForPages);
   }
 
   /** Whether the watcher has been sent all events up to the store's revision. */
   isSynced(watcher: Watcher): boolean {
-    return watcher.state === WatchState.LIVE && !this.isFrontBehind;
+    return watcher.state === WatchState.SYNCED && !this.isSyncedGroupBehind;
   }
 
   // ---- the place of each watcher ----------------------------------------------------------------
 
-  /** Puts a new watcher into the right cohort for its first revision. */
+  /** Puts a new watcher into the right group for its first revision. */
   add(watcher: Watcher): void {
-    if (watcher.next > this.revision) this.moveToFront(watcher);
+    if (watcher.next > this.revision) this.moveToSynced(watcher);
     else this.joinWaiting(watcher);
   }
 
@@ -90,18 +89,20 @@ export class Cohorts {
     watcher.state = state;
   }
 
-  /** Parks a watcher whose stream is full. It will need everything from `revision` on. */
-  park(watcher: Watcher, revision: number): void {
+  /**
+   * Makes a victim of a watcher whose stream is full. It will need everything from `revision` on.
+   */
+  moveToVictims(watcher: Watcher, revision: number): void {
     this.leave(watcher);
     watcher.next = Math.max(watcher.next, revision);
-    watcher.state = WatchState.PARKED;
+    watcher.state = WatchState.VICTIM;
     watcher.flags |= WatchFlag.SLOW;
     this.laggingCount++;
-    watcher.stream.parked.push(watcher);
+    watcher.stream.victims.push(watcher);
   }
 
   /**
-   * Moves a watcher out of the front cohort although its stream accepts data. It will need
+   * Moves a watcher out of the synced group although its stream accepts data. It will need
    * everything from `revision` on.
    */
   fallBehind(watcher: Watcher, revision: number): void {
@@ -111,42 +112,42 @@ export class Cohorts {
   }
 
   onUnblocked(stream: WatchStream): void {
-    if (stream.parked.length > 0) this.returning.push(stream);
+    if (stream.victims.length > 0) this.returning.push(stream);
   }
 
   private leave(watcher: Watcher): void {
-    const { cohort, state } = watcher;
-    if (cohort !== undefined) {
-      cohort.index.remove(watcher);
-      watcher.cohort = undefined;
+    const { group, state } = watcher;
+    if (group !== undefined) {
+      group.index.remove(watcher);
+      watcher.group = undefined;
     }
-    if (state === WatchState.LIVE) watcher.stream.liveCount--;
-    else if (state === WatchState.CATCHING_UP || state === WatchState.PARKED) this.laggingCount--;
+    if (state === WatchState.SYNCED) watcher.stream.syncedCount--;
+    else if (state === WatchState.UNSYNCED || state === WatchState.VICTIM) this.laggingCount--;
   }
 
-  private moveToFront(watcher: Watcher): void {
-    this.front.index.add(watcher);
-    watcher.cohort = this.front;
-    watcher.state = WatchState.LIVE;
+  private moveToSynced(watcher: Watcher): void {
+    this.synced.index.add(watcher);
+    watcher.group = this.synced;
+    watcher.state = WatchState.SYNCED;
     watcher.flags &= ~WatchFlag.SLOW;
-    watcher.stream.liveCount++;
+    watcher.stream.syncedCount++;
   }
 
   private joinWaiting(watcher: Watcher): void {
     const isSlow = watcher.has(WatchFlag.SLOW);
-    let cohort = this.queue.withRoom(watcher.next, isSlow, 1);
-    if (cohort === undefined) {
-      cohort = new Cohort(watcher.next, this.limits, isSlow);
-      this.queue.add(cohort);
+    let group = this.queue.withCapacity(watcher.next, isSlow, 1);
+    if (group === undefined) {
+      group = new WatcherGroup(watcher.next, this.limits, isSlow);
+      this.queue.add(group);
     }
-    this.join(cohort, watcher);
+    this.join(group, watcher);
   }
 
-  private join(cohort: Cohort, watcher: Watcher): void {
-    cohort.main = Math.min(cohort.main, watcher.next);
-    cohort.index.add(watcher);
-    watcher.cohort = cohort;
-    watcher.state = WatchState.CATCHING_UP;
+  private join(group: WatcherGroup, watcher: Watcher): void {
+    group.main = Math.min(group.main, watcher.next);
+    group.index.add(watcher);
+    watcher.group = group;
+    watcher.state = WatchState.UNSYNCED;
     this.laggingCount++;
   }
 
@@ -155,22 +156,22 @@ export class Cohorts {
   /** Reads and sends at most `budget` records. Returns whether more can be done now. */
   run(budget: number): boolean {
     let left = this.takeReturning(budget);
-    if (this.isFrontBehind) left = this.advance(this.front, left);
+    if (this.isSyncedGroupBehind) left = this.advance(this.synced, left);
     for (let i = 0; left > 0; ) {
-      const cohort = this.queue.reading(i);
-      if (cohort === undefined) break;
-      this.queue.begin(cohort);
-      left = this.advance(cohort, left);
-      if (this.queue.reading(i) === cohort) i++;
+      const group = this.queue.reading(i);
+      if (group === undefined) break;
+      this.queue.begin(group);
+      left = this.advance(group, left);
+      if (this.queue.reading(i) === group) i++;
     }
-    const frontIsRunnable = this.isFrontBehind && !this.front.waitsForPages;
-    return this.returning.length > 0 || frontIsRunnable || this.queue.isRunnable;
+    const isSyncedGroupRunnable = this.isSyncedGroupBehind && !this.synced.waitsForPages;
+    return this.returning.length > 0 || isSyncedGroupRunnable || this.queue.isRunnable;
   }
 
   /** Called when pages have arrived. */
   onPages(): void {
-    this.front.waitsForPages = false;
-    for (const cohort of this.queue.all) cohort.waitsForPages = false;
+    this.synced.waitsForPages = false;
+    for (const group of this.queue.all) group.waitsForPages = false;
   }
 
   /**
@@ -179,16 +180,16 @@ export class Cohorts {
    */
   rewind(revision: number): void {
     this.revision = revision;
-    this.front.rewind();
-    for (const cohort of this.queue.all) cohort.rewind();
+    this.synced.rewind();
+    for (const group of this.queue.all) group.rewind();
   }
 
   private takeReturning(budget: number): number {
     while (this.returning.length > 0 && budget > 0) {
       const stream = this.returning[this.returning.length - 1]!;
-      const watcher = stream.blocked || stream.closed ? undefined : stream.parked.pop();
+      const watcher = stream.blocked || stream.closed ? undefined : stream.victims.pop();
       if (watcher === undefined) this.returning.pop();
-      else if (watcher.state === WatchState.PARKED) {
+      else if (watcher.state === WatchState.VICTIM) {
         this.leave(watcher);
         this.add(watcher);
         budget--;
@@ -198,65 +199,65 @@ export class Cohorts {
   }
 
   /**
-   * Reads and sends until the budget is used, pages are missing, the cohort's turn is over, or the
+   * Reads and sends until the budget is used, pages are missing, the group's turn is over, or the
    * end is reached.
    */
-  private advance(cohort: Cohort, budget: number): number {
-    while (budget > 0 && !cohort.waitsForPages) {
-      if (cohort.isSending) budget = this.send(cohort, budget);
-      else if (this.mustSend(cohort)) cohort.isSending = true;
-      else if (cohort.isClear && this.isThrough(cohort)) return this.conclude(cohort, budget);
-      else if (!this.canRead(cohort)) budget = this.cancelCompacted(cohort, budget);
-      else budget = this.reader.read(cohort, this.revision, budget);
+  private advance(group: WatcherGroup, budget: number): number {
+    while (budget > 0 && !group.waitsForPages) {
+      if (group.isSending) budget = this.send(group, budget);
+      else if (this.mustSend(group)) group.isSending = true;
+      else if (group.isClear && this.isThrough(group)) return this.conclude(group, budget);
+      else if (!this.canRead(group)) budget = this.cancelCompacted(group, budget);
+      else budget = this.reader.read(group, this.revision, budget);
     }
     return budget;
   }
 
-  private mustSend(cohort: Cohort): boolean {
-    if (!cohort.isBetweenRevisions || cohort.batch.isEmpty || cohort.unknown.length > 0) return false;
-    return cohort.batch.isFull || this.isThrough(cohort) || !this.canRead(cohort);
+  private mustSend(group: WatcherGroup): boolean {
+    if (!group.isBetweenRevisions || group.batch.isEmpty || group.unknown.length > 0) return false;
+    return group.batch.isFull || this.isThrough(group) || !this.canRead(group);
   }
 
-  private canRead(cohort: Cohort): boolean {
-    return this.reader.canRead(cohort, cohort === this.front);
+  private canRead(group: WatcherGroup): boolean {
+    return this.reader.canRead(group, group === this.synced);
   }
 
-  /** Whether the cohort has read everything, has no watchers left, or has finished its turn. */
-  private isThrough(cohort: Cohort): boolean {
-    if (cohort.main > this.revision) return true;
-    if (cohort === this.front) return false;
-    const isTurnOver = cohort.recordsOfTurn > this.limits.cohortTurnRecords && this.queue.isLong;
-    return cohort.index.size === 0 || isTurnOver;
+  /** Whether the group has read everything, has no watchers left, or has finished its turn. */
+  private isThrough(group: WatcherGroup): boolean {
+    if (group.main > this.revision) return true;
+    if (group === this.synced) return false;
+    const isTurnOver = group.recordsOfTurn > this.limits.groupTurnRecords && this.queue.isLong;
+    return group.index.size === 0 || isTurnOver;
   }
 
-  private conclude(cohort: Cohort, budget: number): number {
-    if (cohort === this.front) return budget;
-    if (cohort.main <= this.revision && cohort.index.size > 0) {
-      this.endTurn(cohort);
+  private conclude(group: WatcherGroup, budget: number): number {
+    if (group === this.synced) return budget;
+    if (group.main <= this.revision && group.index.size > 0) {
+      this.endTurn(group);
       return budget;
     }
-    let watcher = cohort.index.first();
-    for (; watcher !== undefined && budget > 0; watcher = cohort.index.first()) {
-      const next = cohort.positionOf(watcher);
+    let watcher = group.index.first();
+    for (; watcher !== undefined && budget > 0; watcher = group.index.first()) {
+      const next = group.positionOf(watcher);
       this.leave(watcher);
       watcher.next = next;
-      this.moveToFront(watcher);
+      this.moveToSynced(watcher);
       budget--;
     }
-    if (watcher === undefined) this.queue.remove(cohort);
+    if (watcher === undefined) this.queue.remove(group);
     return budget;
   }
 
   /**
-   * Moves the cohort to the end of the queue, or its watchers into a waiting cohort at a near
+   * Moves the group to the end of the queue, or its watchers into a waiting group at a near
    * position.
    */
-  private endTurn(cohort: Cohort): void {
-    this.queue.remove(cohort);
-    const other = this.queue.withRoom(cohort.main, cohort.isSlow, cohort.index.size);
-    if (other === undefined) return this.queue.add(cohort);
-    for (const watcher of cohort.index.all()) {
-      const next = cohort.positionOf(watcher);
+  private endTurn(group: WatcherGroup): void {
+    this.queue.remove(group);
+    const other = this.queue.withCapacity(group.main, group.isSlow, group.index.size);
+    if (other === undefined) return this.queue.add(group);
+    for (const watcher of group.index.all()) {
+      const next = group.positionOf(watcher);
       this.leave(watcher);
       watcher.next = next;
       this.join(other, watcher);
@@ -265,73 +266,73 @@ export class Cohorts {
 
   // ---- sending ----------------------------------------------------------------------------------
 
-  private send(cohort: Cohort, budget: number): number {
-    const { batch } = cohort;
-    for (let group = batch.last(); group !== undefined; group = batch.last()) {
-      budget = this.sendToGroup(cohort, group, budget);
+  private send(group: WatcherGroup, budget: number): number {
+    const { batch } = group;
+    for (let watcherSet = batch.last(); watcherSet !== undefined; watcherSet = batch.last()) {
+      budget = this.sendToSet(group, watcherSet, budget);
       if (budget <= 0) return budget;
       batch.dropLast();
     }
-    cohort.isSending = false;
+    group.isSending = false;
     return budget;
   }
 
-  /** A watcher whose `next` has reached the cohort's position already has its events. */
-  private sendToGroup(cohort: Cohort, group: WatcherGroup, budget: number): number {
-    const events = group.events!;
-    let watcher = group.head;
+  /** A watcher whose `next` has reached the group's position already has its events. */
+  private sendToSet(group: WatcherGroup, watcherSet: WatcherSet, budget: number): number {
+    const events = watcherSet.events!;
+    let watcher = watcherSet.head;
     while (watcher !== undefined && budget > 0) {
       const { following }: Watcher = watcher;
-      if (watcher.next < cohort.main) budget -= this.sendTo(cohort, watcher, events);
+      if (watcher.next < group.main) budget -= this.sendTo(group, watcher, events);
       watcher = following;
     }
     return budget;
   }
 
   /**
-   * Sends as much as the stream accepts, and parks the watcher if events are left. Returns the
-   * cost.
+   * Sends as much as the stream accepts, and makes the watcher a victim if events are left. Returns
+   * the cost.
    */
-  private sendTo(cohort: Cohort, watcher: Watcher, found: readonly WatchEvent[]): number {
+  private sendTo(group: WatcherGroup, watcher: Watcher, found: readonly WatchEvent[]): number {
     const { stream } = watcher;
     const events = filtered(watcher, found);
     let lo = firstFrom(events, watcher.next);
     let bytes = 0;
     if (lo === events.length) {
-      watcher.next = cohort.main;
+      watcher.next = group.main;
       watcher.flags &= ~WatchFlag.FUTURE;
     }
     while (lo < events.length && !stream.closed) {
       if (stream.blocked) {
-        this.park(watcher, events[lo]!.revision);
+        this.moveToVictims(watcher, events[lo]!.revision);
         break;
       }
       const hi = this.delivery.endOfResponse(watcher, events, lo);
       this.delivery.events(watcher, events, lo, hi, this.revision);
       for (; lo < hi; lo++) bytes += events[lo]!.plain.length;
-      watcher.next = hi < events.length ? events[hi]!.revision : cohort.main;
+      watcher.next = hi < events.length ? events[hi]!.revision : group.main;
     }
     return 1 + Math.floor(bytes / BYTES_PER_RECORD);
   }
 
-  /** Compaction has overtaken the cohort. Cancels the watchers that need removed revisions. */
-  private cancelCompacted(cohort: Cohort, budget: number): number {
+  /** Compaction has overtaken the group. Cancels the watchers that need removed revisions. */
+  private cancelCompacted(group: WatcherGroup, budget: number): number {
     const { compactRevision } = this.state.store;
-    const watchers = cohort.index.all();
+    const watchers = group.index.all();
     // A revision that was only partly read must not be sent.
-    cohort.batch.clear();
-    cohort.unknown = [];
+    group.batch.clear();
+    group.unknown = [];
     for (const watcher of watchers) {
-      if (cohort.positionOf(watcher) < compactRevision) this.cancel(cohort, watcher, compactRevision);
+      if (group.positionOf(watcher) < compactRevision) this.cancel(group, watcher, compactRevision);
     }
-    cohort.main = compactRevision;
-    cohort.sub = 0;
+    group.main = compactRevision;
+    group.sub = 0;
     return budget - watchers.length;
   }
 
-  private cancel(cohort: Cohort, watcher: Watcher, compactRevision: number): void {
+  private cancel(group: WatcherGroup, watcher: Watcher, compactRevision: number): void {
     const { stream } = watcher;
-    if (stream.blocked) return this.park(watcher, cohort.positionOf(watcher));
+    if (stream.blocked) return this.moveToVictims(watcher, group.positionOf(watcher));
     this.remove(watcher, WatchState.COMPACTED);
     if (!stream.closed) this.delivery.compacted(watcher, compactRevision);
   }
@@ -339,12 +340,15 @@ export class Cohorts {
   /** Slow checks, for tests. */
   invariants(): void {
     let catchingUp = 0;
-    for (const cohort of [this.front, ...this.queue.all]) {
-      cohort.index.invariants();
-      for (const watcher of cohort.index.all()) {
-        assert(watcher.cohort === cohort, "a watcher knows its cohort");
-        assert((watcher.state === WatchState.LIVE) === (cohort === this.front), "the front cohort is live");
-        if (cohort !== this.front) catchingUp++;
+    for (const group of [this.synced, ...this.queue.all]) {
+      group.index.invariants();
+      for (const watcher of group.index.all()) {
+        assert(watcher.group === group, "a watcher knows its group");
+        assert(
+          (watcher.state === WatchState.SYNCED) === (group === this.synced),
+          "the synced group holds synced watchers",
+        );
+        if (group !== this.synced) catchingUp++;
       }
     }
     assert(catchingUp <= this.laggingCount, "who catches up is counted");
@@ -371,62 +375,62 @@ function firstFrom(events: readonly WatchEvent[], revision: number): number {
 }
 
 /**
- * The cohorts that catch up, in the order of their turns. The first few are reading. Until its turn
- * begins, a cohort takes in other watchers that are at nearly the same position.
+ * The groups that catch up, in the order of their turns. The first few are reading. Until its turn
+ * begins, a group takes in other watchers that are at nearly the same position.
  */
-class CohortQueue {
-  private readonly cohorts: Cohort[] = [];
-  /** Cohorts whose turn has not begun, by window. */
-  private readonly waiting = new Map<number, Cohort>();
+class UnsyncedQueue {
+  private readonly groups: WatcherGroup[] = [];
+  /** Groups whose turn has not begun, by window. */
+  private readonly waiting = new Map<number, WatcherGroup>();
   private readonly limits: WatchLimits;
 
   constructor(limits: WatchLimits) {
     this.limits = limits;
   }
 
-  get all(): readonly Cohort[] {
-    return this.cohorts;
+  get all(): readonly WatcherGroup[] {
+    return this.groups;
   }
 
-  /** The cohort that is reading as number `i`. Undefined if there are not so many. */
-  reading(i: number): Cohort | undefined {
-    return i < this.limits.activeCohortsMax ? this.cohorts[i] : undefined;
+  /** The group that is reading as number `i`. Undefined if there are not so many. */
+  reading(i: number): WatcherGroup | undefined {
+    return i < this.limits.activeGroupsMax ? this.groups[i] : undefined;
   }
 
-  /** Whether a cohort that is reading has the pages for it. */
+  /** Whether a group that is reading has the pages for it. */
   get isRunnable(): boolean {
-    return this.cohorts.slice(0, this.limits.activeCohortsMax).some((cohort) => !cohort.waitsForPages);
+    return this.groups.slice(0, this.limits.activeGroupsMax).some((group) => !group.waitsForPages);
   }
 
-  /** Whether some cohorts must wait for their turn. */
+  /** Whether some groups must wait for their turn. */
   get isLong(): boolean {
-    return this.cohorts.length > this.limits.activeCohortsMax;
+    return this.groups.length > this.limits.activeGroupsMax;
   }
 
-  /** A waiting cohort near this revision that has room for so many watchers. */
-  withRoom(revision: number, isSlow: boolean, watchers: number): Cohort | undefined {
-    const cohort = this.waiting.get(this.windowOf(revision, isSlow));
-    const hasRoom = cohort !== undefined && cohort.index.size + watchers <= this.limits.cohortWatchersMax;
-    return hasRoom ? cohort : undefined;
+  /** A waiting group near this revision that has capacity for so many watchers. */
+  withCapacity(revision: number, isSlow: boolean, watchers: number): WatcherGroup | undefined {
+    const group = this.waiting.get(this.windowOf(revision, isSlow));
+    const hasCapacity = group !== undefined && group.index.size + watchers <= this.limits.groupWatchersMax;
+    return hasCapacity ? group : undefined;
   }
 
-  /** Adds a cohort at the end, where others can join it. */
-  add(cohort: Cohort): void {
-    cohort.recordsOfTurn = 0;
-    this.cohorts.push(cohort);
-    this.waiting.set(this.windowOf(cohort.main, cohort.isSlow), cohort);
+  /** Adds a group at the end, where others can join it. */
+  add(group: WatcherGroup): void {
+    group.recordsOfTurn = 0;
+    this.groups.push(group);
+    this.waiting.set(this.windowOf(group.main, group.isSlow), group);
   }
 
-  /** Called when the cohort reads. From now on, no other watcher joins it. */
-  begin(cohort: Cohort): void {
-    const window = this.windowOf(cohort.main, cohort.isSlow);
-    if (this.waiting.get(window) === cohort) this.waiting.delete(window);
+  /** Called when the group reads. From now on, no other watcher joins it. */
+  begin(group: WatcherGroup): void {
+    const window = this.windowOf(group.main, group.isSlow);
+    if (this.waiting.get(window) === group) this.waiting.delete(window);
   }
 
-  remove(cohort: Cohort): void {
-    const at = this.cohorts.indexOf(cohort);
-    assert(at >= 0, "a cohort that is through was in the queue");
-    this.cohorts.splice(at, 1);
+  remove(group: WatcherGroup): void {
+    const at = this.groups.indexOf(group);
+    assert(at >= 0, "a finished group was in the queue");
+    this.groups.splice(at, 1);
   }
 
   /** Slow readers have their own windows, because they take little at a time. */

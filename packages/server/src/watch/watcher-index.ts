@@ -6,52 +6,52 @@
 import { assert } from "@etcd-ts/base";
 import { IntervalTree } from "./interval-tree.ts";
 import { ONE_KEY, type Watcher } from "./watcher.ts";
-import { WatcherGroup } from "./watcher-set.ts";
+import { WatcherSet } from "./watcher-set.ts";
 
 export class WatcherIndex {
   /** Number of watchers. */
   size = 0;
-  private readonly keys = new Map<string, WatcherGroup>();
+  private readonly keys = new Map<string, WatcherSet>();
   private readonly ranges = new IntervalTree();
 
   add(watcher: Watcher): void {
     this.size++;
     if (watcher.end !== ONE_KEY) return this.ranges.add(watcher);
-    let group = this.keys.get(watcher.key);
-    if (group === undefined) {
-      group = new WatcherGroup();
-      this.keys.set(watcher.key, group);
+    let watcherSet = this.keys.get(watcher.key);
+    if (watcherSet === undefined) {
+      watcherSet = new WatcherSet();
+      this.keys.set(watcher.key, watcherSet);
     }
-    group.link(watcher);
+    watcherSet.link(watcher);
   }
 
   remove(watcher: Watcher): void {
     this.size--;
     if (watcher.end !== ONE_KEY) return this.ranges.remove(watcher);
-    const group = this.keys.get(watcher.key);
-    assert(group !== undefined, "a watcher that is removed is in the map");
-    group.unlink(watcher);
-    if (group.isEmpty) this.keys.delete(watcher.key);
+    const watcherSet = this.keys.get(watcher.key);
+    assert(watcherSet !== undefined, "a watcher that is removed is in the map");
+    watcherSet.unlink(watcher);
+    if (watcherSet.isEmpty) this.keys.delete(watcher.key);
   }
 
-  /** Appends the groups that match `key`, until `found` has `countMax`. */
-  find(key: string, found: WatcherGroup[], countMax = Number.POSITIVE_INFINITY): void {
-    const group = this.keys.get(key);
-    if (group !== undefined) found.push(group);
+  /** Appends the sets that match `key`, until `found` has `countMax`. */
+  find(key: string, found: WatcherSet[], countMax = Number.POSITIVE_INFINITY): void {
+    const watcherSet = this.keys.get(key);
+    if (watcherSet !== undefined) found.push(watcherSet);
     this.ranges.stab(key, found, countMax);
   }
 
   /** Any of the watchers. */
   first(): Watcher | undefined {
-    for (const group of this.keys.values()) return group.head;
+    for (const watcherSet of this.keys.values()) return watcherSet.head;
     return this.ranges.first();
   }
 
   all(): Watcher[] {
-    const groups = [...this.keys.values()];
-    this.ranges.collect(groups);
+    const watcherSets = [...this.keys.values()];
+    this.ranges.collect(watcherSets);
     const found: Watcher[] = [];
-    for (const group of groups) group.appendTo(found);
+    for (const watcherSet of watcherSets) watcherSet.appendTo(found);
     return found;
   }
 

@@ -1,18 +1,18 @@
 /**
- * The watchers of one key or one range in a cohort. They match the same events, so the cohort keeps
- * these once for the whole group. When they are sent, each watcher gets the ones that its `next`
+ * The watchers of one key or one range in a group. They match the same events, so the group keeps
+ * these once for the whole set. When they are sent, each watcher gets the ones that its `next`
  * and its filters allow.
  */
 
 import type { WatchEvent } from "./watch-event.ts";
 import { type Watcher, WatchFlag } from "./watcher.ts";
 
-export class WatcherGroup {
+export class WatcherSet {
   head: Watcher | undefined = undefined;
   /** Number of watchers. */
   size = 0;
   /** Number of watchers that requested previous values. */
-  askers = 0;
+  prevKvCount = 0;
   /** Events that were read but not sent yet, in order. Undefined if there are none. */
   events: WatchEvent[] | undefined = undefined;
   /** Number of different revisions in `events`. */
@@ -27,7 +27,7 @@ export class WatcherGroup {
     if (this.head !== undefined) this.head.previous = watcher;
     this.head = watcher;
     this.size++;
-    if (watcher.has(WatchFlag.PREV_KV)) this.askers++;
+    if (watcher.has(WatchFlag.PREV_KV)) this.prevKvCount++;
   }
 
   unlink(watcher: Watcher): void {
@@ -38,7 +38,7 @@ export class WatcherGroup {
     watcher.following = undefined;
     watcher.previous = undefined;
     this.size--;
-    if (watcher.has(WatchFlag.PREV_KV)) this.askers--;
+    if (watcher.has(WatchFlag.PREV_KV)) this.prevKvCount--;
   }
 
   appendTo(found: Watcher[]): void {

@@ -1,17 +1,18 @@
 /**
- * One watch: its key range, and how far it has got. There can be a million, so this is one small
- * object with a fixed shape. All other information belongs to its stream or its cohort.
+ * Watchers, and the streams that own them.
+ *
+ * A watcher is a key range and a position. There can be a million, so this is one small
+ * object with a fixed shape. All other information belongs to its stream or its group.
  *
  * Keys are latin1 strings (one character for each byte, see `keyString`). They sort like the bytes,
  * and the key map and the interval tree use the same string.
  *
  * Invariant: every matching event before `next` has been sent, and none after it. Events after it
- * can be in the cohort's batch.
+ * can be in the group's batch.
  */
 
 import { ClientIdMap } from "@etcd-ts/base";
 import type { EncodeInto } from "@etcd-ts/grpc";
-
 
 /**
  * A signed 64-bit integer. It is a bigint only if it is not a safe integer, so that equal ids are
@@ -43,19 +44,19 @@ export const WatchFlag = {
 } as const;
 
 export const WatchState = {
-  /** In the front cohort: gets events when they happen. */
-  LIVE: 0,
-  /** In another cohort: gets events from the log or from history. */
-  CATCHING_UP: 1,
-  /** Its stream is full. It is in no cohort until the drain. */
-  PARKED: 2,
+  /** In the synced group: gets events when they happen. */
+  SYNCED: 0,
+  /** In another group: gets events from the log or from history. */
+  UNSYNCED: 1,
+  /** Its stream is full. It is in no group until the drain. */
+  VICTIM: 2,
   /** Cancelled by compaction. The id is in use until the client cancels it. */
   COMPACTED: 3,
-  GONE: 4,
+  REMOVED: 4,
 } as const;
 export type WatchState = (typeof WatchState)[keyof typeof WatchState];
 
-/** Memory of a watcher besides its keys, with its places in maps and groups. */
+/** Memory of a watcher besides its keys, with its places in maps and sets. */
 const WATCHER_BYTES = 200;
 
 /** The part of a `WatcherGroup` that is needed to leave it. */
@@ -70,14 +71,14 @@ export class Watcher {
   readonly end: string;
   /**
    * The first revision that the watcher still needs. Changes when events are sent, and when the
-   * watcher leaves a cohort that has read further.
+   * watcher leaves a group that has read further.
    */
   next: number;
   flags: number;
-  state: WatchState = WatchState.GONE;
-  /** The cohort that can find it by key. Defined while the watcher is live or catching up. */
-  cohort: WatcherOwner | undefined = undefined;
-  /** The neighbours in its group. */
+  state: WatchState = WatchState.REMOVED;
+  /** The group that can find it by key. Defined while the watcher is live or catching up. */
+  group: WatcherOwner | undefined = undefined;
+  /** The neighbours in its set. */
   following: Watcher | undefined = undefined;
   previous: Watcher | undefined = undefined;
 
@@ -102,14 +103,14 @@ export class Watcher {
   /** Whether it still waits for its start revision. `revision`: the store's. */
   isFuture(revision: number): boolean {
     if (this.next <= revision) this.flags &= ~WatchFlag.FUTURE;
-    return this.has(WatchFlag.FUTURE) && this.state !== WatchState.GONE;
+    return this.has(WatchFlag.FUTURE) && this.state !== WatchState.REMOVED;
   }
 }
 
 /**
  * How much data may wait in a stream's queue (beyond the windows of flow control and one response)
- * before its watchers are parked. It is small because there can be thousands of streams that are
- * never read. Streams that are only slow catch up with large responses.
+ * before its watchers become victims. It is small because there can be thousands of streams that
+ * are never read. Streams that are only slow catch up with large responses.
  */
 export const STREAM_HIGH_WATER_BYTES = 4 * 1024;
 
@@ -135,13 +136,13 @@ export interface WatchSink {
  * progress timer.
  *
  * A stream is `blocked` from a send that returned false until the drain. Meanwhile it only gets
- * answers to requests that were already read, and no more requests are read.
+ * responses to requests that were already read, and no more requests are read.
  */
 export class WatchStream {
   readonly sink: WatchSink;
   readonly watchers = new ClientIdMap<Watcher>();
-  /** Number of watchers in the front cohort. */
-  liveCount = 0;
+  /** Number of watchers in the synced group. */
+  syncedCount = 0;
   /** All watchers that wait for their start revision, and some that no longer do. */
   private future: Watcher[] = [];
   /** Number of watchers with the flag PROGRESS. */
@@ -151,7 +152,7 @@ export class WatchStream {
   /** Bytes in the sink when it became blocked. They are part of the hub's total. */
   heldBytes = 0;
   /** Watchers that missed something while the stream was blocked. Some may be gone. */
-  parked: Watcher[] = [];
+  victims: Watcher[] = [];
   /** Chosen once at random; see `api-semantics` on progress. */
   readonly progressPeriodMs: number;
   readonly openedAtMs: number;

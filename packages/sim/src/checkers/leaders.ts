@@ -1,10 +1,11 @@
 /**
+ * Checks of leaders: election safety, and the proposals that only a leader may make.
+ *
  * There is at most one leader in each term. The checker knows the leaders from their messages,
  * because only a leader sends entries, heartbeats and snapshots.
  */
 
 import { type Message, MessageType } from "@etcd-ts/proto";
-
 
 export class LeaderCheck {
   readonly faults: string[] = [];

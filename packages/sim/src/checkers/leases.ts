@@ -4,14 +4,14 @@
  * keys of a lease must disappear in one revision. Every lease must end at last.
  */
 
-import { type History, LEASED_PREFIX, type LeaseStory } from "../workload/history.ts";
+import { type History, LEASED_PREFIX, type LeaseHistory } from "../workload/history.ts";
 import type { StoredRecord } from "./record.ts";
 
 /** How fast the clocks of members can run, in thousandths. */
 export const CLOCK_DRIFT_MAX = 5;
 
 /** How long a lease must live after a renewal, whatever the clocks of the members do. */
-export function livesAtLeastMs({ ttlSeconds }: LeaseStory, { clockJumpMs }: History): number {
+export function earliestExpiryMs({ ttlSeconds }: LeaseHistory, { clockJumpMs }: History): number {
   return ttlSeconds * (1000 - CLOCK_DRIFT_MAX) - clockJumpMs;
 }
 
@@ -27,18 +27,18 @@ export function checkLeases(
 }
 
 function checkNeverEarly(history: History): string[] {
-  const byId = new Map(history.leases.map((story) => [String(story.id), story]));
+  const byId = new Map(history.leases.map((timeline) => [String(timeline.id), timeline]));
   const faults: string[] = [];
   for (const { atMs, key, value } of eventsOfLeased(history)) {
-    const story = byId.get(leaseOf(key));
-    if (value !== undefined || story === undefined) continue;
-    if (isEarly(story, atMs, history))
-      faults.push(`${key} was deleted ${earliness(story, atMs, history)} ms before its time`);
+    const timeline = byId.get(leaseOf(key));
+    if (value !== undefined || timeline === undefined) continue;
+    if (isEarly(timeline, atMs, history))
+      faults.push(`${key} was deleted ${earliness(timeline, atMs, history)} ms before its time`);
   }
-  for (const story of history.leases) {
-    const { id, lostAtMs } = story;
-    if (lostAtMs !== undefined && isEarly(story, lostAtMs, history)) {
-      faults.push(`lease ${id} was lost ${earliness(story, lostAtMs, history)} ms before its time`);
+  for (const timeline of history.leases) {
+    const { id, lostAtMs } = timeline;
+    if (lostAtMs !== undefined && isEarly(timeline, lostAtMs, history)) {
+      faults.push(`lease ${id} was lost ${earliness(timeline, lostAtMs, history)} ms before its time`);
     }
   }
   return faults;
@@ -52,15 +52,15 @@ function* eventsOfLeased({ watches }: History) {
   }
 }
 
-function isEarly(story: LeaseStory, atMs: number, history: History): boolean {
-  if (story.revokeAskedAtMs !== undefined && story.revokeAskedAtMs <= atMs) return false;
-  return earliness(story, atMs, history) > 0;
+function isEarly(timeline: LeaseHistory, atMs: number, history: History): boolean {
+  if (timeline.revokeInvokedAtMs !== undefined && timeline.revokeInvokedAtMs <= atMs) return false;
+  return earliness(timeline, atMs, history) > 0;
 }
 
 /** How many milliseconds too early. 0 or less if it was not. */
-function earliness(story: LeaseStory, atMs: number, history: History): number {
-  const renewed = story.renewedAtMs.findLast((time) => time <= atMs);
-  return renewed === undefined ? 0 : renewed + livesAtLeastMs(story, history) - atMs;
+function earliness(timeline: LeaseHistory, atMs: number, history: History): number {
+  const renewed = timeline.renewedAtMs.findLast((time) => time <= atMs);
+  return renewed === undefined ? 0 : renewed + earliestExpiryMs(timeline, history) - atMs;
 }
 
 /** A revocation must delete all keys in one revision. */

@@ -1,5 +1,5 @@
 /**
- * Reads and writes of one key must be linearizable. Every answer contains its revision, so the
+ * Reads and writes of one key must be linearizable. Every response contains its revision, so the
  * order is known. It is enough to check that this order agrees with real time, and that reads agree
  * with the records.
  */
@@ -15,20 +15,20 @@ export function checkLinearizability(history: History, records: readonly StoredR
 /** If an operation was acknowledged before another one began, its revision must not be greater. */
 function checkRealTime(history: History): string[] {
   const faults: string[] = [];
-  const answered = history.entries
+  const completed = history.entries
     .filter((entry) => entry.acknowledged !== undefined)
     .sort((a, b) => a.acknowledged!.atMs - b.acknowledged!.atMs);
-  const asked = [...answered].sort((a, b) => a.askedAtMs - b.askedAtMs);
+  const requested = [...completed].sort((a, b) => a.invokedAtMs - b.invokedAtMs);
   let next = 0;
   let revisionBefore = 0;
-  for (const entry of asked) {
-    while (next < answered.length && answered[next]!.acknowledged!.atMs < entry.askedAtMs) {
-      revisionBefore = Math.max(revisionBefore, answered[next++]!.acknowledged!.revision);
+  for (const entry of requested) {
+    while (next < completed.length && completed[next]!.acknowledged!.atMs < entry.invokedAtMs) {
+      revisionBefore = Math.max(revisionBefore, completed[next++]!.acknowledged!.revision);
     }
     const { revision } = entry.acknowledged!;
     if (revision < revisionBefore) {
       faults.push(
-        `a ${entry.operation.kind} asked after revision ${revisionBefore} was known answers at ${revision}`,
+        `a ${entry.operation.kind} invoked after revision ${revisionBefore} was known responds at ${revision}`,
       );
     }
   }

@@ -1,13 +1,13 @@
 /**
- * A lock has one holder at a time: from the answer that grants it until the holder asks to release
- * it, or until the holder's lease can end. Each later holder has joined the line at a later
+ * A lock has one holder at a time: from the response that grants it until the holder asks to
+ * release it, or until the holder's lease can end. Each later holder has joined the line at a later
  * revision, so this revision can fence off writes of former holders: in the guarded key it never
  * falls.
  */
 
-import type { History, LeaseStory, LockStory } from "../workload/history.ts";
+import type { History, LeaseHistory, LockHistory } from "../workload/history.ts";
 import { GUARDED_KEY } from "../workload/lock-holder.ts";
-import { livesAtLeastMs } from "./leases.ts";
+import { earliestExpiryMs } from "./leases.ts";
 import type { StoredRecord } from "./record.ts";
 
 export function checkLocks(history: History, records: readonly StoredRecord[]): string[] {
@@ -29,18 +29,18 @@ export function checkLocks(history: History, records: readonly StoredRecord[]): 
 
 /** Until when the holder can rely on the lock. */
 function heldUntilMs(
-  { lease, givenAtMs, releaseAskedAtMs = Number.POSITIVE_INFINITY }: LockStory,
+  { lease, givenAtMs, releaseInvokedAtMs = Number.POSITIVE_INFINITY }: LockHistory,
   history: History,
 ): number {
-  return Math.min(releaseAskedAtMs, aliveUntilMs(lease, givenAtMs, history));
+  return Math.min(releaseInvokedAtMs, aliveUntilMs(lease, givenAtMs, history));
 }
 
 /** Until when a lease that exists at `atMs` cannot expire, given its renewals. */
-function aliveUntilMs(lease: LeaseStory, atMs: number, history: History): number {
-  const livesMs = livesAtLeastMs(lease, history);
+function aliveUntilMs(lease: LeaseHistory, atMs: number, history: History): number {
+  const leaseEndMs = earliestExpiryMs(lease, history);
   let untilMs = atMs;
   for (const renewedMs of [...lease.renewedAtMs].sort((a, b) => a - b))
-    if (renewedMs <= untilMs) untilMs = Math.max(untilMs, renewedMs + livesMs);
+    if (renewedMs <= untilMs) untilMs = Math.max(untilMs, renewedMs + leaseEndMs);
   return untilMs;
 }
 

@@ -5,7 +5,6 @@
 
 import { type Entry, type Message, MessageType } from "@etcd-ts/proto";
 
-
 interface Seen {
   readonly data: Uint8Array | undefined;
   readonly previousTerm: number;
@@ -54,7 +53,7 @@ export class CommitCheck {
   readonly faults: string[] = [];
   private readonly committed: Entry[] = [];
 
-  /** By index; holes where nobody has told of an entry. */
+  /** By index; holes where no member has reported an entry. */
   get entries(): readonly (Entry | undefined)[] {
     return this.committed;
   }

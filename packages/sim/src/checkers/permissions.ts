@@ -1,33 +1,40 @@
 /**
- * A user who has the right to a key is not refused before somebody asks to revoke it. After the
- * revocation is acknowledged, no request that begins later succeeds, on any member. All members
- * store the same users, roles and rights.
+ * A user who has the permission to a key is not rejected before somebody asks to revoke it. After
+ * the revocation is acknowledged, no request that begins later succeeds, on any member. All members
+ * store the same users, roles and permissions.
  */
 
 import { keyString } from "@etcd-ts/base";
-import { decodeAuthRoleGrantPermissionRequest, decodeAuthRoleRevokePermissionRequest, decodeInternalRaftRequest, type Entry, EntryType, RaftRequestField } from "@etcd-ts/proto";
+import {
+  decodeAuthRoleGrantPermissionRequest,
+  decodeAuthRoleRevokePermissionRequest,
+  decodeInternalRaftRequest,
+  type Entry,
+  EntryType,
+  RaftRequestField,
+} from "@etcd-ts/proto";
 import { InlineStorage } from "@etcd-ts/storage";
 import type { FaultyDisk } from "@etcd-ts/storage/testing";
-import type { History, RightUse } from "../workload/history.ts";
+import type { History, PermissionUse } from "../workload/history.ts";
 
 /** `log`: the committed entries. */
-export function checkRights({ rightUses }: History, log: Iterable<Entry | undefined>): string[] {
+export function checkPermissions({ permissionUses }: History, log: Iterable<Entry | undefined>): string[] {
   const givenAgain = keysGivenAgain(log);
-  return rightUses.flatMap((use) => (givenAgain.has(use.right.key) ? [] : (faultOf(use) ?? [])));
+  return permissionUses.flatMap((use) => (givenAgain.has(use.permission.key) ? [] : (faultOf(use) ?? [])));
 }
 
-function faultOf({ right, kind, askedAtMs, endedAtMs, isAllowed }: RightUse): string | undefined {
-  const { user, key, givenAtMs = Infinity, takeAskedAtMs = Infinity, takenAtMs = Infinity } = right;
-  if (isAllowed && askedAtMs > takenAtMs)
-    return `a ${kind} of ${key} by ${user} succeeded, which began ${askedAtMs - takenAtMs} ms after the right to it was taken away`;
-  if (!isAllowed && askedAtMs > givenAtMs && endedAtMs < takeAskedAtMs)
-    return `a ${kind} of ${key} by ${user} was refused, who had the right to it`;
+function faultOf({ permission, kind, invokedAtMs, endedAtMs, isAllowed }: PermissionUse): string | undefined {
+  const { user, key, givenAtMs = Infinity, revokeInvokedAtMs = Infinity, takenAtMs = Infinity } = permission;
+  if (isAllowed && invokedAtMs > takenAtMs)
+    return `a ${kind} of ${key} by ${user} succeeded, which began ${invokedAtMs - takenAtMs} ms after the right to it was taken away`;
+  if (!isAllowed && invokedAtMs > givenAtMs && endedAtMs < revokeInvokedAtMs)
+    return `a ${kind} of ${key} by ${user} was denied despite a permission`;
   return undefined;
 }
 
 /**
- * A duplicated or late request can grant a right again after its revocation. The checks skip these
- * keys.
+ * A duplicated or late request can grant a permission again after its revocation. The checks skip
+ * these keys.
  */
 function keysGivenAgain(log: Iterable<Entry | undefined>): ReadonlySet<string> {
   const taken = new Set<string>();
@@ -44,7 +51,7 @@ function keysGivenAgain(log: Iterable<Entry | undefined>): ReadonlySet<string> {
   return again;
 }
 
-/** The stored users, roles and rights of a stopped member, one line for each record. */
+/** The stored users, roles and permissions of a stopped member, one line for each record. */
 export function readUsers(disk: FaultyDisk, path: string): readonly string[] {
   const storage = InlineStorage.open(disk, path, { sync: true })!;
   const lines = storage.opened.small
@@ -64,6 +71,6 @@ export function checkSameUsers(members: readonly MemberUsers[]): string[] {
   return others.flatMap(({ member, users }) => {
     const at = users.findIndex((line, i) => line !== first!.users[i]);
     if (at === -1 && users.length === first!.users.length) return [];
-    return [`users and rights differ: ${first!.member} has ${first!.users[at]}, ${member} ${users[at]}`];
+    return [`users and permissions differ: ${first!.member} has ${first!.users[at]}, ${member} ${users[at]}`];
   });
 }

@@ -21,12 +21,12 @@ export function readRecords(disk: FaultyDisk, path: string): StoredRecord[] {
   const records: StoredRecord[] = [];
   storage.load(storage.opened, (chunk) => {
     chunk.visit((main, sub, tombstone, bytes, start, end) => {
-      const pair = decodeKeyValue(bytes, start, end);
+      const kv = decodeKeyValue(bytes, start, end);
       records.push({
         main,
         sub,
-        key: keyString(pair.key),
-        value: tombstone ? undefined : utf8String(pair.value),
+        key: keyString(kv.key),
+        value: tombstone ? undefined : utf8String(kv.value),
       });
       return true;
     });

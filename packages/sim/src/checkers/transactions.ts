@@ -17,33 +17,34 @@ export function checkTransactions(history: History, records: readonly StoredReco
     const { revision, txn } = acknowledged;
     if (revision <= floor) continue;
     const model = new TxnModel(past, hasChanged(operation, txn) ? revision - 1 : revision);
-    const expected = model.carryOut(operation);
-    const [said, done] = [textOf(expected, txn), [...model.changes].sort().join(" ")];
-    if (said !== undefined)
-      faults.push(`txn at revision ${revision} answered what a model does not: ${said}`);
+    const expected = model.execute(operation);
+    const [reply, done] = [textOf(expected, txn), [...model.changes].sort().join(" ")];
+    if (reply !== undefined) faults.push(`txn at revision ${revision} differs from the model: ${reply}`);
     else if (model.changes.size > 0 && done !== past.changesAt(revision))
       faults.push(`txn at revision ${revision} changed ${past.changesAt(revision)}, a model ${done}`);
   }
   return faults;
 }
 
-/** A txn that changes keys creates the revision in its answer. Other txns read at that revision. */
+/**
+ * A txn that changes keys creates the revision in its response. Other txns read at that revision.
+ */
 function hasChanged({ success, failure }: TxnOperation, { succeeded, results }: TxnOutcome): boolean {
   const steps = succeeded ? success : failure;
   return steps.some(({ kind }, i) => kind === "put" || (kind === "delete" && results[i] !== 0));
 }
 
 /** Describes the first difference. Undefined if there is none. */
-function textOf(expected: TxnOutcome, answer: TxnOutcome): string | undefined {
-  if (expected.succeeded !== answer.succeeded) return `its compares hold: ${answer.succeeded}`;
-  const at = expected.results.findIndex((result, i) => result !== UNKNOWN && result !== answer.results[i]);
-  return at === -1 ? undefined : `step ${at + 1}: ${answer.results[at]}, not ${expected.results[at]}`;
+function textOf(expected: TxnOutcome, response: TxnOutcome): string | undefined {
+  if (expected.succeeded !== response.succeeded) return `its compares hold: ${response.succeeded}`;
+  const at = expected.results.findIndex((result, i) => result !== UNKNOWN && result !== response.results[i]);
+  return at === -1 ? undefined : `step ${at + 1}: ${response.results[at]}, not ${expected.results[at]}`;
 }
 
 /** Stands for a result whose records may be compacted. */
 const UNKNOWN = "?";
 
-/** Carries out one transaction on the keys at a revision. */
+/** Executes one transaction on the keys at a revision. */
 class TxnModel {
   /** New values by key. Undefined if the txn deletes the key. */
   readonly changes = new Map<string, string | undefined>();
@@ -55,7 +56,7 @@ class TxnModel {
     this.revision = revision;
   }
 
-  carryOut({ compares, success, failure }: TxnOperation): TxnOutcome {
+  execute({ compares, success, failure }: TxnOperation): TxnOutcome {
     const succeeded = compares.every(({ key, value }: TxnCompare) => this.valueOf(key) === value);
     return { succeeded, results: (succeeded ? success : failure).map((step) => this.resultOf(step)) };
   }

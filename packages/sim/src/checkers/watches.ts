@@ -8,38 +8,47 @@
  * acknowledged changes.
  */
 
-import type { History, Operation, WatchStory } from "../workload/history.ts";
+import type { History, Operation, WatchHistory } from "../workload/history.ts";
 import type { StoredRecord } from "./record.ts";
 
 /** `floor`: records at or below this revision may have been removed. */
-export function checkWatch(story: WatchStory, records: readonly StoredRecord[], floor: number): string[] {
-  const endings = story.endings.map((reason) => `a member ended it: ${reason}`);
-  const faults = [...endings, ...checkOrder(story), ...checkBookmarks(story)];
-  const from = Math.max(floor, story.missedBelow - 1, story.firstRevision - 1);
-  const expected = records.filter(({ main, key }) => main > from && isWatched(story, key)).map(lineOf);
-  const heard = story.responses
+export function checkWatch(
+  timeline: WatchHistory,
+  records: readonly StoredRecord[],
+  floor: number,
+): string[] {
+  const endings = timeline.endings.map((reason) => `a member ended it: ${reason}`);
+  const faults = [...endings, ...checkOrder(timeline), ...checkBookmarks(timeline)];
+  const from = Math.max(floor, timeline.missedBelow - 1, timeline.firstRevision - 1);
+  const expected = records.filter(({ main, key }) => main > from && isWatched(timeline, key)).map(lineOf);
+  const received = timeline.responses
     .flatMap(({ events }) => events)
     .filter(({ revision }) => revision > from)
     .map(({ revision, key, value }) => lineOf({ main: revision, key, value }));
-  return [...faults.map((fault) => `${story.name}: ${fault}`), ...firstDifference(story, heard, expected)];
+  return [
+    ...faults.map((fault) => `${timeline.name}: ${fault}`),
+    ...firstDifference(timeline, received, expected),
+  ];
 }
 
 /** A watcher of all keys must have received every acknowledged change. */
-export function checkHeard(
-  { name, responses, firstRevision, missedBelow }: WatchStory,
+export function checkReceived(
+  { name, responses, firstRevision, missedBelow }: WatchHistory,
   history: History,
 ): string[] {
-  const heard = new Map<number, number>();
+  const received = new Map<number, number>();
   for (const { revision } of responses.flatMap(({ events }) => events)) {
-    heard.set(revision, (heard.get(revision) ?? 0) + 1);
+    received.set(revision, (received.get(revision) ?? 0) + 1);
   }
   const faults: string[] = [];
   for (const { operation, acknowledged } of history.entries) {
     if (acknowledged === undefined || acknowledged.revision < Math.max(firstRevision, missedBelow)) continue;
     const { revision, deleted = 0 } = acknowledged;
     const changes = changesOf(operation, deleted);
-    if (changes > 0 && heard.get(revision) !== changes) {
-      faults.push(`${name}: heard ${heard.get(revision) ?? 0} of ${changes} changes of revision ${revision}`);
+    if (changes > 0 && received.get(revision) !== changes) {
+      faults.push(
+        `${name}: received ${received.get(revision) ?? 0} of ${changes} changes of revision ${revision}`,
+      );
     }
   }
   return faults;
@@ -62,21 +71,21 @@ function changesOf(operation: Operation, deleted: number): number {
  * Revisions must ascend from one response to the next. This proves that the events are ordered,
  * unique and atomic.
  */
-function checkOrder({ responses }: WatchStory): string[] {
+function checkOrder({ responses }: WatchHistory): string[] {
   const faults: string[] = [];
-  let told = 0;
+  let reported = 0;
   for (const { events } of responses) {
     if (events.length === 0) continue;
     const keys = new Set<string>();
-    let within = told;
+    let within = reported;
     for (const { revision, key } of events) {
-      if (revision <= told)
-        faults.push(`an event of revision ${revision} came after revision ${told} was whole`);
+      if (revision <= reported)
+        faults.push(`an event of revision ${revision} came after revision ${reported} was whole`);
       if (revision < within) faults.push(`an event of revision ${revision} came after one of ${within}`);
       if (keys.size === keys.add(`${revision} ${key}`).size) faults.push(`${key} at ${revision} came twice`);
       within = Math.max(within, revision);
     }
-    told = within;
+    reported = within;
   }
   return faults;
 }
@@ -85,7 +94,7 @@ function checkOrder({ responses }: WatchStory): string[] {
  * After a progress response, no event up to its revision may follow. The header of a response must
  * not be older than its events.
  */
-function checkBookmarks({ responses }: WatchStory): string[] {
+function checkBookmarks({ responses }: WatchHistory): string[] {
   const faults: string[] = [];
   let progress = 0;
   for (const { revision, events } of responses) {
@@ -101,7 +110,7 @@ function checkBookmarks({ responses }: WatchStory): string[] {
   return faults;
 }
 
-function isWatched({ low, high }: WatchStory, key: string): boolean {
+function isWatched({ low, high }: WatchHistory, key: string): boolean {
   return high === "" ? key === low : key >= low && key < high;
 }
 
@@ -109,10 +118,14 @@ function lineOf({ main, key, value }: Pick<StoredRecord, "main" | "key" | "value
   return `${main} ${value === undefined ? "delete" : "put"} ${key} ${value ?? ""}`;
 }
 
-function firstDifference(story: WatchStory, heard: readonly string[], expected: readonly string[]): string[] {
-  const at = expected.findIndex((line, i) => line !== heard[i]);
-  if (at === -1 && heard.length === expected.length) return [];
+function firstDifference(
+  timeline: WatchHistory,
+  received: readonly string[],
+  expected: readonly string[],
+): string[] {
+  const at = expected.findIndex((line, i) => line !== received[i]);
+  if (at === -1 && received.length === expected.length) return [];
   const short = (line: string | undefined) => line?.slice(0, 40) ?? "nothing";
   const i = at === -1 ? expected.length : at;
-  return [`${story.name}: heard ${short(heard[i])} where ${short(expected[i])} happened`];
+  return [`${timeline.name}: received ${short(received[i])} where ${short(expected[i])} happened`];
 }

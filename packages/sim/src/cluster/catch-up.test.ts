@@ -11,7 +11,7 @@ function withStoppedFollower() {
   const follower = script.cluster.members.find((member) => member !== leader)!;
   script.pass(1000);
   follower.kill();
-  for (let i = 0; i < 10; i++) script.until(script.ask(leader, { kind: "put", key: "k", value: `${i}` }));
+  for (let i = 0; i < 10; i++) script.until(script.invoke(leader, { kind: "put", key: "k", value: `${i}` }));
   script.pass(1000);
   return { script, leader, follower };
 }
@@ -24,7 +24,7 @@ test("reads do not make the leader repeat the entries of a probe", () => {
   };
   follower.boot();
   follower.process.stallDisk();
-  for (let i = 0; i < 30; i++) script.until(script.ask(leader, { kind: "get", key: "k", atRevision: 0 }));
+  for (let i = 0; i < 30; i++) script.until(script.invoke(leader, { kind: "get", key: "k", atRevision: 0 }));
   follower.process.resumeDisk();
   script.untilEqual();
   assert.ok(entriesSent <= 30, `${entriesSent} entries were sent for 10 that were missed`);
@@ -34,7 +34,7 @@ test("a read that arrives before the first leader is known succeeds", () => {
   const { script, follower } = withStoppedFollower();
   script.cluster.isolate(follower);
   follower.boot();
-  const hasEnded = script.ask(follower, { kind: "get", key: "k", atRevision: 0 });
+  const hasEnded = script.invoke(follower, { kind: "get", key: "k", atRevision: 0 });
   script.pass(200);
   script.cluster.network.heal();
   script.until(hasEnded);

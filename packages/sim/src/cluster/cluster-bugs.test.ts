@@ -15,7 +15,7 @@ const CATCHES = {
   "append-unchecked": { words: /committed entry \d+ has changed|follows entries of terms/, seed: 1 },
   "entry-skipped": { words: /the HashKV of revision/, seed: 1 },
   "future-watch-too-early": { words: /an event of revision \d+ came after revision \d+ was whole/, seed: 1 },
-  "rights-ignored": { words: /succeeded, which began .+ ms after the right to it/, seed: 1 },
+  "permissions-ignored": { words: /succeeded, which began .+ ms after the right to it/, seed: 1 },
   "line-ignored": { words: /a lock had two holders/, seed: 1 },
 } as const;
 

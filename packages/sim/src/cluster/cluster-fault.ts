@@ -55,9 +55,9 @@ export function plantInClusterMember(bug: PlantedBug | undefined, name: string, 
     case "future-watch-too-early": {
       const { watches } = member;
       const { create } = watches;
-      watches.create = (stream, order) => {
-        const startRevision = Math.min(order.startRevision, member.store.currentRevision);
-        create.call(watches, stream, { ...order, startRevision });
+      watches.create = (stream, spec) => {
+        const startRevision = Math.min(spec.startRevision, member.store.currentRevision);
+        create.call(watches, stream, { ...spec, startRevision });
       };
       return;
     }
@@ -68,10 +68,10 @@ export function plantInClusterMember(bug: PlantedBug | undefined, name: string, 
         range.call(store, request.maxCreateRevision === 0 ? request : { ...request, maxCreateRevision: 1 });
       return;
     }
-    case "rights-ignored": {
+    case "permissions-ignored": {
       const plant = () => {
-        member.auth.readRefusal = () => undefined;
-        member.auth.writeRefusal = () => undefined;
+        member.auth.readError = () => undefined;
+        member.auth.writeError = () => undefined;
       };
       plant();
       // A snapshot replaces the auth store. Without the bug there, the members would diverge first.

@@ -2,9 +2,9 @@
 
 import type { Entry, Message } from "@etcd-ts/proto";
 import { HashKvRead, type Member } from "@etcd-ts/server";
-import { CommitCheck, LogCheck } from "../checkers/log-matching.ts";
 import { HashCheck } from "../checkers/hash-kv.ts";
-import { LeaderProposalCheck, LeaderCheck } from "../checkers/leaders.ts";
+import { LeaderCheck, LeaderProposalCheck } from "../checkers/leaders.ts";
+import { CommitCheck, LogCheck } from "../checkers/log-matching.ts";
 
 export class ClusterObserver {
   readonly leaders = new LeaderCheck();
@@ -35,7 +35,7 @@ export class ClusterObserver {
   }
 
   /** Requests a member's HashKV at this revision. 0 is the current one. */
-  askForHash(name: string, member: Member, revision: number): void {
+  requestHash(name: string, member: Member, revision: number): void {
     const caller = {
       isGone: () => false,
       onEnd: (outcome: Parameters<ConstructorParameters<typeof HashKvRead>[2]["onEnd"]>[0]) => {

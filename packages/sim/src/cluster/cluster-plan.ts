@@ -6,14 +6,14 @@
 import type { Random } from "@etcd-ts/base";
 import type { MemberSettings } from "@etcd-ts/server";
 import { CLOCK_DRIFT_MAX } from "../checkers/leases.ts";
-import type { Weather } from "./simulated-network.ts";
+import type { NetworkConditions } from "./simulated-network.ts";
 
 export interface ClusterPlan {
   readonly members: number;
   readonly clients: number;
-  /** The number of users with restricted rights. If 0, auth stays disabled. */
+  /** The number of users with restricted permissions. If 0, auth stays disabled. */
   readonly users: number;
-  readonly weather: Weather;
+  readonly conditions: NetworkConditions;
   readonly settings: Partial<MemberSettings>;
   /** How many bytes of current values are kept in memory. */
   readonly valueBytesMax: number;
@@ -38,7 +38,7 @@ export function drawPlan(random: Random): ClusterPlan {
     members: oneOf(MEMBERS, random),
     clients: 3 + random.below(4),
     users: oneOf(USERS, random),
-    weather: drawWeather(random),
+    conditions: drawWeather(random),
     settings: {
       heartbeatMs,
       electionMs: heartbeatMs * 10,
@@ -56,7 +56,7 @@ export function drawPlan(random: Random): ClusterPlan {
   };
 }
 
-export function drawWeather(random: Random): Weather {
+export function drawWeather(random: Random): NetworkConditions {
   const isCalm = random.below(3) === 0;
   return {
     delayMsMin: random.below(3) + 0.1,
@@ -71,11 +71,11 @@ export function describePlan({
   members,
   clients,
   users,
-  weather,
+  conditions,
   settings,
   valueBytesMax,
 }: ClusterPlan): string {
-  const { delayMsSpread, losses, duplicates, strays } = weather;
+  const { delayMsSpread, losses, duplicates, strays } = conditions;
   const network = `delay ${delayMsSpread} ms, ${losses}/${duplicates}/${strays} ‰ lost/doubled/stray`;
   const { heartbeatMs, preVote, snapshotEntries } = settings;
   const options = `heartbeat ${heartbeatMs} ms, pre-vote ${preVote}, snapshots every ${snapshotEntries}`;

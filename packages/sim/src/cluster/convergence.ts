@@ -10,8 +10,8 @@ import type { History } from "../workload/history.ts";
 import type { OperationResult } from "../workload/requests.ts";
 import type { ClusterMember, SimulatedCluster } from "./simulated-cluster.ts";
 
-/** Like real clients, it repeats a request that gets no answer. */
-const PATIENCE_MS = 3000;
+/** Like real clients, it repeats a request that gets no response. */
+const TIMEOUT_MS = 3000;
 
 /** Returns a function that says what is still missing, or undefined if nothing is. */
 export function convergence(
@@ -47,7 +47,7 @@ export function convergence(
     const { currentRevision } = cluster.members[0]!.simulated.member!.store;
     const behind = history.watches.find(({ nextRevision }) => nextRevision <= currentRevision);
     if (behind === undefined) return undefined;
-    return `${behind.name} has not heard of revision ${behind.nextRevision}, though progress is asked for`;
+    return `${behind.name} has not received revision ${behind.nextRevision}, though progress was requested`;
   };
 }
 
@@ -72,29 +72,29 @@ class Probe {
   write(): void {
     const value = `${this.name}.${this.random.uint32()}`;
     const operation = { kind: "put", key: `probe/${this.name}`, value } as const;
-    const entry = this.history.ask(operation, this.scheduler.nowMs);
-    const onResult = (answer: OperationResult | undefined) => {
-      if (answer === undefined || this.isWritten) return;
-      this.history.acknowledge(entry, { atMs: this.scheduler.nowMs, ...answer });
+    const entry = this.history.invoke(operation, this.scheduler.nowMs);
+    const onResult = (response: OperationResult | undefined) => {
+      if (response === undefined || this.isWritten) return;
+      this.history.acknowledge(entry, { atMs: this.scheduler.nowMs, ...response });
       this.isWritten = true;
       this.scheduler.after(0, () => this.read());
     };
     send(this.member.simulated, operation, onResult);
-    this.scheduler.after(PATIENCE_MS, () => {
+    this.scheduler.after(TIMEOUT_MS, () => {
       if (!this.isWritten) this.write();
     });
   }
 
   private read(): void {
     const operation = { kind: "get", key: `probe/${this.name}`, atRevision: 0 } as const;
-    const entry = this.history.ask(operation, this.scheduler.nowMs);
-    const onResult = (answer: OperationResult | undefined) => {
-      if (answer === undefined || this.isRead) return;
-      this.history.acknowledge(entry, { atMs: this.scheduler.nowMs, ...answer });
+    const entry = this.history.invoke(operation, this.scheduler.nowMs);
+    const onResult = (response: OperationResult | undefined) => {
+      if (response === undefined || this.isRead) return;
+      this.history.acknowledge(entry, { atMs: this.scheduler.nowMs, ...response });
       this.isRead = true;
     };
     send(this.member.simulated, operation, onResult);
-    this.scheduler.after(PATIENCE_MS, () => {
+    this.scheduler.after(TIMEOUT_MS, () => {
       if (!this.isRead) this.read();
     });
   }

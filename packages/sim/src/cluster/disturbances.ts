@@ -222,7 +222,7 @@ export class Disturbances {
   }
 
   private changeWeather(): void {
-    this.cluster.network.weather = drawWeather(this.random);
+    this.cluster.network.conditions = drawWeather(this.random);
   }
 
   /** Two members start an election at the same moment. */
@@ -240,7 +240,7 @@ export class Disturbances {
     const { leader, members } = this.cluster;
     const target = members[this.random.below(members.length)]!;
     if (leader === undefined || target === leader) return;
-    leader.simulated.handOver((member) =>
+    leader.simulated.dispatch((member) =>
       member.moveLeader(target.id, (error) => {
         if (error === undefined) this.counts.add("leadership transfers");
       }),

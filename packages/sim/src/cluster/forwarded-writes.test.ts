@@ -6,7 +6,7 @@ import { ScriptedCluster } from "./scripted-cluster.ts";
 
 const ELECTION_MS = 1000;
 
-test("a write that reaches a member without a leader goes on to the next leader", () => {
+test("a write that reaches a member without a leader continues to the next leader", () => {
   const settings = { heartbeatMs: 100, electionMs: ELECTION_MS };
   const script = new ScriptedCluster(1, { members: 3, settings });
   const { leader } = script;
@@ -14,19 +14,19 @@ test("a write that reaches a member without a leader goes on to the next leader"
   for (const { process } of followers) process.pause();
   script.until(() => !leader.simulated.member!.isLeader);
   for (const { process } of followers) process.resume();
-  script.until(script.ask(followers[0]!, { kind: "put", key: "k", value: "v" }));
+  script.until(script.invoke(followers[0]!, { kind: "put", key: "k", value: "v" }));
   assert.notEqual(script.history.entries.at(-1)!.acknowledged, undefined);
   assert.deepEqual(script.end(), []);
 });
 
-test("a write that reaches a former leader goes on to the next one, also if that is the sender", () => {
+test("a write that reaches a former leader continues to the next one, also if that is the sender", () => {
   const script = new ScriptedCluster(2, { members: 3 });
   const { leader, cluster } = script;
   const follower = cluster.members.find((member) => member !== leader)!;
   // The write and the transfer are on their way at the same time.
-  const isAnswered = script.ask(follower, { kind: "put", key: "k", value: "v" });
-  leader.simulated.handOver((member) => member.moveLeader(follower.id, () => {}));
-  script.until(isAnswered);
+  const isCompleted = script.invoke(follower, { kind: "put", key: "k", value: "v" });
+  leader.simulated.dispatch((member) => member.moveLeader(follower.id, () => {}));
+  script.until(isCompleted);
   assert.notEqual(script.history.entries.at(-1)!.acknowledged, undefined);
   assert.equal(script.leader, follower);
   assert.deepEqual(script.end(), []);
@@ -41,7 +41,7 @@ test("a write waits for the next leader when the connection to the last one is b
   const follower = cluster.members.find((member) => member !== leader)!;
   leader.kill();
   script.pass(300);
-  script.until(script.ask(follower, { kind: "put", key: "k", value: "v" }));
+  script.until(script.invoke(follower, { kind: "put", key: "k", value: "v" }));
   assert.notEqual(script.history.entries.at(-1)!.acknowledged, undefined);
   leader.boot();
   assert.deepEqual(script.end(), []);

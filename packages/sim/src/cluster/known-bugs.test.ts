@@ -1,5 +1,5 @@
 /**
- * Bugs that the original had in clusters, by the numbers of its issues. Also rules of raft that
+ * Bugs that upstream had in clusters, by the numbers of its issues. Also rules of raft that
  * only a scripted test can check.
  */
 
@@ -25,14 +25,14 @@ function readAfterPause(bug?: ClusterBug): readonly string[] {
   const script = new ScriptedCluster(1, { members: 3 }, bug);
   const { cluster } = script;
   const old = script.leader;
-  script.until(script.ask(old, { kind: "put", key: "k", value: "before" }));
+  script.until(script.invoke(old, { kind: "put", key: "k", value: "before" }));
   old.process.pause();
   const others = cluster.members.filter((member) => member !== old);
   for (const { id } of others) cluster.network.cut(id, old.id);
   const next = () => others.find(({ simulated }) => simulated.member!.isLeader);
   script.until(() => next() !== undefined);
-  script.until(script.ask(next()!, { kind: "put", key: "k", value: "after" }));
-  const isRead = script.ask(old, { kind: "get", key: "k", atRevision: 0 });
+  script.until(script.invoke(next()!, { kind: "put", key: "k", value: "after" }));
+  const isRead = script.invoke(old, { kind: "get", key: "k", atRevision: 0 });
   old.process.resume();
   script.pass(50);
   cluster.network.heal();
@@ -40,10 +40,10 @@ function readAfterPause(bug?: ClusterBug): readonly string[] {
   return script.end();
 }
 
-test("20418: a leader that stood still does not answer a read with what was true before", () => {
+test("20418: a leader that stalled does not serve a read with what was true before", () => {
   assert.deepEqual(readAfterPause(), []);
   const [fault] = readAfterPause("read-without-barrier");
-  assert.match(fault ?? "", /a get asked after revision \d+ was known answers at/);
+  assert.match(fault ?? "", /a get invoked after revision \d+ was known responds at/);
 });
 
 const LAGGING: Partial<ClusterPlan> = { members: 3, settings: { snapshotEntries: 40, catchUpEntries: 10 } };
@@ -55,10 +55,10 @@ function leaveBehind(script: ScriptedCluster, follower: ClusterMember): void {
   const { cluster, leader } = script;
   cluster.isolate(follower);
   script.pass(ABSENCE_MS);
-  for (let i = 0; i < 80; i++) script.until(script.ask(leader, { kind: "put", key: "k", value: `${i}` }));
+  for (let i = 0; i < 80; i++) script.until(script.invoke(leader, { kind: "put", key: "k", value: `${i}` }));
 }
 
-/** Auth is enabled while a member is cut off. Then a user without any rights writes. */
+/** Auth is enabled while a member is cut off. Then a user without any permissions writes. */
 function enableAuthWithoutOne(bug?: ClusterBug): readonly string[] {
   const script = new ScriptedCluster(3, LAGGING, bug);
   const { cluster, leader } = script;
@@ -70,7 +70,7 @@ function enableAuthWithoutOne(bug?: ClusterBug): readonly string[] {
     { kind: "enable-auth" },
   ];
   cluster.isolate(follower);
-  for (const change of changes) script.until(script.ask(leader, change));
+  for (const change of changes) script.until(script.invoke(leader, change));
   leaveBehind(script, follower);
   cluster.network.heal();
   script.untilEqual();
@@ -82,11 +82,11 @@ function enableAuthWithoutOne(bug?: ClusterBug): readonly string[] {
   send(follower.simulated, put, (_, error) => errors.push(error), ann.origin);
   script.until(() => errors.length > 0);
   if (bug === undefined) assert.deepEqual(errors, [ERRORS.permissionDenied]);
-  script.until(script.ask(leader, { kind: "put", key: "k", value: "of root" }));
+  script.until(script.invoke(leader, { kind: "put", key: "k", value: "of root" }));
   return script.end();
 }
 
-test("14571: members agree on users and rights, however they learned of them", () => {
+test("14571: members agree on users and permissions, however they learned of them", () => {
   assert.deepEqual(enableAuthWithoutOne(), []);
   assert.match(enableAuthWithoutOne("auth-not-in-snapshot")[0] ?? "", /the HashKV of revision/);
 });
@@ -95,7 +95,7 @@ test("a lagging follower does not deny a write that an acknowledged grant permit
   const script = new ScriptedCluster(3, { members: 3 });
   const { cluster, leader } = script;
   const follower = cluster.members.find((member) => member !== leader)!;
-  const change = (operation: AuthOperation) => script.until(script.ask(leader, operation));
+  const change = (operation: AuthOperation) => script.until(script.invoke(leader, operation));
   for (const user of ["root", "ann"]) change({ kind: "add-user", user });
   change({ kind: "grant-role", user: "root", role: "root" });
   change({ kind: "enable-auth" });
@@ -115,8 +115,8 @@ test("a lagging follower does not deny a write that an acknowledged grant permit
 
 test("members that store different roles are recognized as different", () => {
   const script = new ScriptedCluster(5, { members: 3 }, "roles-forgotten");
-  script.until(script.ask(script.leader, { kind: "add-role", role: "reader" }));
-  assert.match(script.end()[0] ?? "", /users and rights differ/);
+  script.until(script.invoke(script.leader, { kind: "add-role", role: "reader" }));
+  assert.match(script.end()[0] ?? "", /users and permissions differ/);
 });
 
 test("what the leader's database has replaced does not stay in memory", async () => {
@@ -155,14 +155,14 @@ test("18055: a second snapshot comes while the first one is being installed", ()
     script.until(() => held.length === snapshots);
   }
   member.step = step;
-  for (const event of held) follower.simulated.tell(event);
+  for (const event of held) follower.simulated.emit(event);
   assert.deepEqual(script.end(), []);
 });
 
 const ELECTION_MS = 1000;
 const ROUNDS = 5;
 
-/** The leader is gone, and two members start elections at the same moment, again and again. */
+/** The leader is gone, and two members start elections at the same moment, repeatedly. */
 function rivals(bug?: ClusterBug): readonly string[] {
   const settings = { heartbeatMs: 100, electionMs: ELECTION_MS, preVote: false };
   const script = new ScriptedCluster(2, { members: 5, settings }, bug);
@@ -188,11 +188,11 @@ test("of two candidates of a term one leads at most", () => {
   assert.match(rivals("votes-twice")[0] ?? "", /term \d+ has two leaders/);
 });
 
-test("a follower that starts again names the term in its answers before it knows a leader", () => {
+test("a follower that starts again names the term in its responses before it knows a leader", () => {
   const script = new ScriptedCluster(5, { members: 3 });
   const { cluster, leader } = script;
   const follower = cluster.members.find((member) => member !== leader)!;
-  script.until(script.ask(leader, { kind: "put", key: "k", value: "v" }));
+  script.until(script.invoke(leader, { kind: "put", key: "k", value: "v" }));
   script.untilEqual();
   const { raftTerm } = follower.simulated.member!.store;
   assert.equal(raftTerm, leader.simulated.member!.status.term);

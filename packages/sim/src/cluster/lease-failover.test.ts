@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ConfChangeType, Entry, EntryType, encodeConfChange } from "@etcd-ts/proto";
-import { type Member, type RenewalOutcome, renewLease } from "@etcd-ts/server";
+import { type Member, type RenewalResult, renewLease } from "@etcd-ts/server";
 import { ScriptedCluster } from "./scripted-cluster.ts";
 import type { ClusterMember } from "./simulated-cluster.ts";
 
@@ -16,7 +16,7 @@ const SLACK_SECONDS = 2;
 /** Three members; a lease has used up a third of its time. */
 function withUsedLease(leaseCheckpointIntervalMs: number | undefined): ScriptedCluster {
   const script = new ScriptedCluster(3, { members: 3, settings: { leaseCheckpointIntervalMs } });
-  script.until(script.ask(script.leader, { kind: "grant", id: LEASE, ttlSeconds: TTL_SECONDS }));
+  script.until(script.invoke(script.leader, { kind: "grant", id: LEASE, ttlSeconds: TTL_SECONDS }));
   script.pass(USED_SECONDS * 1000);
   return script;
 }
@@ -34,7 +34,7 @@ function secondsLeft({ lessor, nowMs }: Member): number {
 
 function transferLeadership({ cluster }: ScriptedCluster, leader: ClusterMember): void {
   const target = cluster.running.find((one) => one !== leader)!;
-  leader.simulated.handOver((member) => member.moveLeader(target.id, () => {}));
+  leader.simulated.dispatch((member) => member.moveLeader(target.id, () => {}));
 }
 
 test("a leadership transfer gives a lease its whole TTL", () => {
@@ -55,12 +55,12 @@ test("a failed transfer writes no checkpoint that would shorten a lease later", 
   assert.equal(leader.simulated.member!.status.committedIndex, committedIndex);
 });
 
-test("a renewal during the hand-over counts at the next leader, or is refused", () => {
+test("a renewal during the leadership transfer counts at the next leader, or is rejected", () => {
   const script = withUsedLease(undefined);
   const { leader } = script;
-  let outcome: RenewalOutcome | undefined;
+  let outcome: RenewalResult | undefined;
   transferLeadership(script, leader);
-  leader.simulated.handOver((member) =>
+  leader.simulated.dispatch((member) =>
     renewLease(member, LEASE, (ended) => {
       outcome = ended;
     }),
@@ -96,7 +96,7 @@ test("a lease does not begin anew when raft ignores a change of the members", ()
   const data = encodeConfChange(change);
   // The second one comes before the first one is applied, so an empty entry takes its place.
   const entries = [1, 2].map(() => new Entry(EntryType.ConfChange, 0, 0, data));
-  leader.simulated.handOver(({ core }) => core.raft.propose(entries));
+  leader.simulated.dispatch(({ core }) => core.raft.propose(entries));
   script.untilEqual();
   script.pass(100);
   const left = secondsLeft(leader.simulated.member!);
@@ -113,10 +113,10 @@ test("a deposed leader does not forward a revocation that was queued behind writ
   };
   const script = new ScriptedCluster(3, { members: 3, settings });
   const { leader } = script;
-  script.until(script.ask(leader, { kind: "grant", id: LEASE, ttlSeconds: 5 }));
+  script.until(script.invoke(leader, { kind: "grant", id: LEASE, ttlSeconds: 5 }));
   script.pass(4500);
   leader.process.syncDelayMs = 200;
-  for (let i = 0; i < 40; i++) script.ask(leader, { kind: "put", key: "k", value: `${i}` });
+  for (let i = 0; i < 40; i++) script.invoke(leader, { kind: "put", key: "k", value: `${i}` });
   script.pass(1200);
   leader.process.syncDelayMs = 0;
   leader.process.pause();

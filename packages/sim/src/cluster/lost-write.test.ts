@@ -1,4 +1,4 @@
-/** What a client hears of a write that got lost on its way to the leader. */
+/** What a client receives for a write that got lost on its way to the leader. */
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -16,8 +16,8 @@ function errorOfLostWrite(isNoticed: boolean): Status {
   script.pass(1000);
   let error: Status | undefined;
   cluster.network.cut(follower.id, leader.id);
-  send(follower.simulated, { kind: "put", key: "k", value: "v" }, (_, refusal) => {
-    error = refusal;
+  send(follower.simulated, { kind: "put", key: "k", value: "v" }, (_, rejection) => {
+    error = rejection;
   });
   script.pass(isNoticed ? 500 : 3);
   cluster.network.heal();
@@ -26,7 +26,7 @@ function errorOfLostWrite(isNoticed: boolean): Status {
   return error!;
 }
 
-test("a write that gets no answer is told whether the connection to the leader was lost meanwhile", () => {
+test("a write that gets no response reports whether the connection to the leader was lost meanwhile", () => {
   assert.equal(errorOfLostWrite(true), ERRORS.timeoutDueToConnectionLost);
   assert.equal(errorOfLostWrite(false), ERRORS.timeout);
 });

@@ -23,7 +23,7 @@ function stableCluster(members: number, checksReconfigurations = true) {
   const waiter = {
     gone: false,
     onApplied: () => results.push("applied"),
-    onRefused: (error: Status) => results.push(error),
+    onRejected: (error: Status) => results.push(error),
   };
   const { leader } = script;
   const followers = script.cluster.members.filter((member) => member !== leader);
@@ -33,7 +33,7 @@ function stableCluster(members: number, checksReconfigurations = true) {
 for (const isStrict of [true, false]) {
   test(`concurrent removals leave the last voter (strict checks: ${isStrict})`, () => {
     const { script, leader, followers, results, waiter } = stableCluster(3, isStrict);
-    leader.simulated.handOver((member) => {
+    leader.simulated.dispatch((member) => {
       for (const { id } of [...followers, leader]) removeMember(member, id, waiter);
     });
     script.until(() => results.length === 3);
@@ -43,7 +43,7 @@ for (const isStrict of [true, false]) {
 
 test("concurrent additions leave a quorum of started voters", () => {
   const { script, leader, results, waiter } = stableCluster(3);
-  leader.simulated.handOver((member) => {
+  leader.simulated.dispatch((member) => {
     for (const host of ["a", "b", "c"]) addMember(member, [`http://${host}:2380`], false, waiter);
   });
   script.until(() => results.length === 3);
@@ -55,7 +55,7 @@ for (const change of ["addition", "removal"]) {
     const { script, leader, followers, results, waiter } = stableCluster(change === "addition" ? 3 : 4);
     const lagging = followers[0]!;
     const request = (through: ClusterMember, i: number) =>
-      through.simulated.handOver((member) => {
+      through.simulated.dispatch((member) => {
         if (change === "addition") addMember(member, [`http://new${i}:2380`], false, waiter);
         else removeMember(member, [followers[1]!, leader][i]!.id, waiter);
       });
@@ -87,7 +87,7 @@ test("the leader drops a forwarded removal of the last voter", () => {
     nodeId: leader.id,
     context: undefined,
   });
-  leader.simulated.handOver(({ core }) => core.onForwarded([new Entry(EntryType.ConfChange, 0, 0, data)]));
+  leader.simulated.dispatch(({ core }) => core.onForwarded([new Entry(EntryType.ConfChange, 0, 0, data)]));
   script.pass(500);
   assert.deepEqual(leader.simulated.member?.membership.voters(), [leader.id]);
 });
@@ -95,7 +95,7 @@ test("the leader drops a forwarded removal of the last voter", () => {
 test("a lost change times out and is not proposed again", () => {
   const { script, leader, followers, results, waiter } = stableCluster(3);
   script.cluster.network.cut(followers[0]!.id, leader.id);
-  followers[0]!.simulated.handOver((member) => addMember(member, ["http://a:2380"], true, waiter));
+  followers[0]!.simulated.dispatch((member) => addMember(member, ["http://a:2380"], true, waiter));
   script.pass(50);
   script.cluster.network.heal();
   script.until(() => results.length === 1);
@@ -107,8 +107,8 @@ test("a new member that is killed before it has applied its own addition starts 
   const settings = { appendBytesMax: 1, catchUpEntries: 1000, checksReconfigurations: false };
   const script = new ScriptedCluster(1, { members: 2, settings });
   const { leader, cluster } = script;
-  const waiter = { gone: false, onApplied() {}, onRefused() {} };
-  leader.simulated.handOver((member) => addMember(member, ["http://a:2380"], true, waiter));
+  const waiter = { gone: false, onApplied() {}, onRejected() {} };
+  leader.simulated.dispatch((member) => addMember(member, ["http://a:2380"], true, waiter));
   script.pass(500);
   const id = leader.simulated.member!.membership.learners()[0]!;
   cluster.join(id);

@@ -48,7 +48,7 @@ export class Operator {
     const canShrink = members.length > 1;
     const shrinks = canShrink && (members.length >= MEMBERS_MAX || this.random.below(2) === 0);
     if (shrinks) this.remove(members[this.random.below(members.length)]!.id);
-    else leader?.simulated.handOver((member) => this.add(member));
+    else leader?.simulated.dispatch((member) => this.add(member));
   }
 
   /** Requests the removal of every member at once. At least one voter must remain. */
@@ -75,8 +75,8 @@ export class Operator {
   }
 
   private remove(id: bigint): void {
-    const asked = this.cluster.leader;
-    asked?.simulated.handOver((member) => removeMember(member, id, this.waiter("members removed")));
+    const requested = this.cluster.leader;
+    requested?.simulated.dispatch((member) => removeMember(member, id, this.waiter("members removed")));
   }
 
   private tend(): void {
@@ -89,12 +89,12 @@ export class Operator {
     }
     const learner = cluster.leader?.simulated.member?.membership.list().find(({ isLearner }) => isLearner);
     if (learner === undefined) return;
-    cluster.leader?.simulated.handOver((member) =>
+    cluster.leader?.simulated.dispatch((member) =>
       promoteMember(member, learner.id, this.waiter("learners promoted")),
     );
   }
 
   private waiter(change: string) {
-    return { gone: false, onApplied: () => this.counts.add(change), onRefused: () => {} };
+    return { gone: false, onApplied: () => this.counts.add(change), onRejected: () => {} };
   }
 }

@@ -1,4 +1,4 @@
-/** The answers of a member to other members' requests outside of raft. */
+/** The responses of a member to other members' requests outside of raft. */
 
 import { unreachable } from "@etcd-ts/base";
 import type { Status } from "@etcd-ts/proto";
@@ -11,20 +11,24 @@ import {
   SERVER_VERSION,
 } from "@etcd-ts/server";
 
-export function answerPeer(member: Member, request: PeerRequest, then: (answer: PeerResponse) => void): void {
-  const refuse = (error: Status) => then({ kind: "rejected", error });
+export function respondToPeer(
+  member: Member,
+  request: PeerRequest,
+  then: (response: PeerResponse) => void,
+): void {
+  const reject = (error: Status) => then({ kind: "rejected", error });
   switch (request.kind) {
     case "versions":
       return then({ kind: "versions", server: SERVER_VERSION, cluster: member.membership.version });
     case "renew-lease":
       return renewLease(member, request.lease, (outcome) => {
         if (outcome.error === undefined) then({ kind: "lease-renewed", ttlSeconds: outcome.ttlSeconds });
-        else refuse(outcome.error);
+        else reject(outcome.error);
       });
     case "promote": {
       const onApplied = (members: ReturnType<Member["membership"]["list"]>) =>
         then({ kind: "promoted", members });
-      return promoteMember(member, request.learner, { gone: false, onApplied, onRefused: refuse });
+      return promoteMember(member, request.learner, { gone: false, onApplied, onRejected: reject });
     }
     case "time-to-live":
       return then({ kind: "unavailable" });

@@ -14,7 +14,7 @@ import { checkWatch } from "../checkers/watches.ts";
 import { Scheduler } from "../scheduler.ts";
 import { DIRECTORY } from "../simulated-storage.ts";
 import { send } from "../workload/endpoint.ts";
-import { History, type WatchStory } from "../workload/history.ts";
+import { History, type WatchHistory } from "../workload/history.ts";
 import type { OperationResult } from "../workload/requests.ts";
 import { WatchingClient } from "../workload/watching-client.ts";
 import { ClusterObserver } from "./cluster-observer.ts";
@@ -27,7 +27,7 @@ const PLAN: ClusterPlan = {
   members: 3,
   clients: 0,
   users: 0,
-  weather: CALM,
+  conditions: CALM,
   settings: { snapshotEntries: 40, catchUpEntries: 10 },
   valueBytesMax: Number.POSITIVE_INFINITY,
   clockDrift: 0,
@@ -39,8 +39,8 @@ const ABSENCE_MS = 3000;
 
 class Scene {
   readonly counts = new FaultCounts();
-  /** Answers to reads of the slow member before it has the leader's database. */
-  readonly answersBefore: OperationResult[] = [];
+  /** Responses to reads of the slow member before it has the leader's database. */
+  readonly responsesBefore: OperationResult[] = [];
   installed = false;
   private readonly scheduler = new Scheduler();
   private readonly observer = new ClusterObserver();
@@ -67,8 +67,8 @@ class Scene {
       cluster.members.every(({ simulated }) => simulated.member?.isPublished === true),
     );
     const lagging = cluster.members.find((member) => member !== cluster.leader)!;
-    const story = history.watch("watch by way of the lagging member", "\0", NO_END);
-    new WatchingClient(story, scheduler, lagging.simulated, random).start();
+    const timeline = history.watch("watch by way of the lagging member", "\0", NO_END);
+    new WatchingClient(timeline, scheduler, lagging.simulated, random).start();
     this.putMany(20);
     cluster.isolate(lagging);
     // The leader keeps its log for members that were active a moment ago, so the absence must be
@@ -81,21 +81,21 @@ class Scene {
     this.putMany(20);
     this.until("all have applied the same", () => {
       const applied = cluster.members.map(({ simulated }) => simulated.member?.status.appliedIndex);
-      return new Set(applied).size === 1 && (story.responses.at(-1)?.revision ?? 0) >= this.puts + 1;
+      return new Set(applied).size === 1 && (timeline.responses.at(-1)?.revision ?? 0) >= this.puts + 1;
     });
     lagging.disarmPowerCut();
-    this.judge(story);
+    this.verify(timeline);
   }
 
-  private judge(story: WatchStory): void {
+  private verify(timeline: WatchHistory): void {
     const { cluster, observer } = this;
     for (const { name, simulated } of cluster.members)
-      simulated.handOver((member) => observer.askForHash(name, member, 0));
-    this.until("each member tells its hash", () => observer.hashes.compared >= 2);
+      simulated.dispatch((member) => observer.requestHash(name, member, 0));
+    this.until("each member reports its hash", () => observer.hashes.compared >= 2);
     for (const member of cluster.members) member.stop();
     this.until("each member stops", () => cluster.members.every((member) => !member.isStopping));
     const records = readRecords(cluster.members[0]!.disk, DIRECTORY.database);
-    assert.deepEqual([...observer.faults, ...checkWatch(story, records, 0)], []);
+    assert.deepEqual([...observer.faults, ...checkWatch(timeline, records, 0)], []);
     for (const { disk } of cluster.members)
       assert.deepEqual(checkDatabase(disk, DIRECTORY.database).problems, []);
   }
@@ -103,25 +103,25 @@ class Scene {
   /**
    * Repeats a serializable read of a key until the member has another database or was restarted.
    */
-  private readOften(lagging: ClusterMember, life: Member): void {
-    const { backend } = life;
-    const ask = (): void => {
-      if (lagging.simulated.member !== life) return;
-      this.installed = life.backend !== backend;
+  private readOften(lagging: ClusterMember, incarnation: Member): void {
+    const { backend } = incarnation;
+    const invoke = (): void => {
+      if (lagging.simulated.member !== incarnation) return;
+      this.installed = incarnation.backend !== backend;
       if (this.installed) return;
       const operation = { kind: "get", key: "k0", atRevision: 0, serializable: true } as const;
-      send(lagging.simulated, operation, (answer) => this.answersBefore.push(answer!));
-      this.scheduler.after(READ_PAUSE_MS, ask);
+      send(lagging.simulated, operation, (response) => this.responsesBefore.push(response!));
+      this.scheduler.after(READ_PAUSE_MS, invoke);
     };
-    ask();
+    invoke();
   }
 
   private putMany(count: number): void {
     let acknowledged = 0;
     for (let i = 0; i < count; i++) {
       const operation = { kind: "put", key: `k${i}`, value: `${this.puts++}`.padEnd(50, ".") } as const;
-      const onResult = (answer: OperationResult | undefined) => {
-        if (answer !== undefined) acknowledged++;
+      const onResult = (response: OperationResult | undefined) => {
+        if (response !== undefined) acknowledged++;
       };
       send(this.cluster.leader!.simulated, operation, onResult);
     }
@@ -143,8 +143,8 @@ test("a member serves reads and watches while its leader's database takes the pl
   const scene = new Scene(1);
   scene.play(undefined);
   assert.ok(scene.installed);
-  assert.ok(scene.answersBefore.length > 5, `${scene.answersBefore.length} reads`);
-  assert.ok(scene.answersBefore.every((answer) => answer?.value !== undefined));
+  assert.ok(scene.responsesBefore.length > 5, `${scene.responsesBefore.length} reads`);
+  assert.ok(scene.responsesBefore.every((response) => response?.value !== undefined));
 });
 
 test("its power may fail between any two changes of its disk", () => {

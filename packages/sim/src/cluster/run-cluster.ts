@@ -4,22 +4,25 @@
  * clients: the liveness phase. At the end, the checkers examine everything.
  */
 
+import { createHash } from "node:crypto";
 import { errorStack, type Random, SeededRandom, setVerifying } from "@etcd-ts/base";
-import { NO_END, ONE_KEY, type Member } from "@etcd-ts/server";
+import type { Router } from "@etcd-ts/grpc";
+import { type Member, NO_END, ONE_KEY } from "@etcd-ts/server";
 import { checkDatabase, newestWalSnapshot, readWal } from "@etcd-ts/storage";
 import { checkAtomicity, checkDurability, compactedAtMost } from "../checkers/durability.ts";
 import { checkLeases } from "../checkers/leases.ts";
 import { checkLinearizability } from "../checkers/linearizability.ts";
 import { checkLocks } from "../checkers/locks.ts";
+import { checkPermissions, checkSameUsers, readUsers } from "../checkers/permissions.ts";
 import { readRecords, type StoredRecord } from "../checkers/record.ts";
-import { checkRights, checkSameUsers, readUsers } from "../checkers/permissions.ts";
 import { checkTransactions } from "../checkers/transactions.ts";
-import { checkHeard, checkWatch } from "../checkers/watches.ts";
+import { checkReceived, checkWatch } from "../checkers/watches.ts";
 import type { PlantedBug } from "../planted-bugs.ts";
 import { Scheduler } from "../scheduler.ts";
 import { DIRECTORY } from "../simulated-storage.ts";
 import { Administrator } from "../workload/administrator.ts";
 import { Client, GROUP_KEYS } from "../workload/clients.ts";
+import type { Endpoint } from "../workload/endpoint.ts";
 import { History } from "../workload/history.ts";
 import { LeaseHolder } from "../workload/lease-holder.ts";
 import { LockHolder } from "../workload/lock-holder.ts";
@@ -34,11 +37,6 @@ import { Operator } from "./operator.ts";
 import { type ClusterMember, SimulatedCluster } from "./simulated-cluster.ts";
 import { CALM } from "./simulated-network.ts";
 import { checkSlowSyncs } from "./slow-syncs.ts";
-import { createHash } from "node:crypto";
-import type { Router } from "@etcd-ts/grpc";
-import type { Endpoint } from "../workload/endpoint.ts";
-
-
 
 export interface ClusterRunOptions {
   readonly seed: number;
@@ -77,11 +75,11 @@ const HASH_PAUSE_MS = 700;
 const LEASE_HOLDERS = 2;
 const LOCK_HOLDERS = 3;
 /**
- * The lower limit of a client's patience. Some clients are patient enough to wait for a paused
+ * The lower limit of a client's timeout. Some clients wait long enough for a paused
  * member.
  */
-const PATIENCE_MS_MIN = 500;
-const PATIENCE_MS_SPREAD = 3500;
+const TIMEOUT_MS_MIN = 500;
+const TIMEOUT_MS_SPREAD = 3500;
 const STOP_MS_MAX = 10_000;
 const ACKNOWLEDGED_MIN = 100;
 const DISTURBANCES_MIN = 3;
@@ -151,7 +149,7 @@ class ClusterRun {
     const isBegun = () => cluster.members.every(({ simulated }) => simulated.member?.isPublished === true);
     if (!this.runUntil(isBegun, FIRST_LEADER_MS_MAX, "a new cluster has not begun to serve")) return [];
     this.startClients();
-    this.askForHashes();
+    this.requestHashes();
     const operator = new Operator(cluster, scheduler, random, counts);
     operator.start();
     const disturbances = new Disturbances(cluster, operator, scheduler, random, counts);
@@ -161,14 +159,14 @@ class ClusterRun {
     if (plan.clockJumpMs > 0)
       scheduler.after(random.below(safetyMs), () => disturbances.jumpClock(plan.clockJumpMs));
     this.runUntil(() => scheduler.nowMs >= endMs, Number.POSITIVE_INFINITY, "");
-    cluster.network.weather = CALM;
+    cluster.network.conditions = CALM;
     disturbances.end();
     this.history.closed = true;
     if (this.isOver || !this.converge()) return [];
     if (random.below(3) === 0 && !this.survivesSlowSyncs()) return [];
     operator.end();
     if (!this.stop()) return [];
-    return this.judge();
+    return this.verify();
   }
 
   private startClients(): void {
@@ -176,7 +174,7 @@ class ClusterRun {
     const endpoint = () => new ClusterEndpoint(cluster, random);
     for (let i = 0; i < plan.clients; i++) {
       const client = new Client(`c${i}`, scheduler, endpoint(), random, history);
-      client.patienceMs = PATIENCE_MS_MIN + random.below(PATIENCE_MS_SPREAD);
+      client.timeoutMs = TIMEOUT_MS_MIN + random.below(TIMEOUT_MS_SPREAD);
       client.start();
     }
     for (let i = 1; i <= LEASE_HOLDERS; i++)
@@ -186,21 +184,21 @@ class ClusterRun {
     const users = Array.from({ length: plan.users }, (_, i) => `user${i + 1}`);
     for (const user of users) new RestrictedUser(user, scheduler, endpoint(), random, history).start();
     if (users.length > 0) new Administrator(users, scheduler, endpoint(), random, history).start();
-    const stories = [
+    const timelines = [
       history.watch("watch of all", "\0", NO_END),
       history.watch("watch of a group", "g0/", "g00"),
       history.watch("watch of a key", "k/0", ONE_KEY),
     ];
-    for (const story of stories) new WatchingClient(story, scheduler, endpoint(), random).start();
+    for (const timeline of timelines) new WatchingClient(timeline, scheduler, endpoint(), random).start();
   }
 
-  private askForHashes(): void {
+  private requestHashes(): void {
     const { cluster, scheduler, history, observer, random } = this;
     if (history.closed) return;
     const revision = Math.max(1, history.revisionSeen - random.below(40));
     for (const { name, simulated } of cluster.running)
-      simulated.handOver((member) => observer.askForHash(name, member, revision));
-    scheduler.after(HASH_PAUSE_MS, () => this.askForHashes());
+      simulated.dispatch((member) => observer.requestHash(name, member, revision));
+    scheduler.after(HASH_PAUSE_MS, () => this.requestHashes());
   }
 
   private converge(): boolean {
@@ -211,12 +209,12 @@ class ClusterRun {
       return false;
     }
     for (const { name, simulated } of cluster.members)
-      simulated.handOver((member) => observer.askForHash(name, member, 0));
+      simulated.dispatch((member) => observer.requestHash(name, member, 0));
     const hashes = observer.hashes.compared + cluster.members.length - 1;
     return this.runUntil(
       () => observer.hashes.compared >= hashes,
       CONVERGENCE_MS_MAX,
-      "a HashKV is not told",
+      "a HashKV got no response",
     );
   }
 
@@ -237,9 +235,9 @@ class ClusterRun {
     return this.runUntil(isStopped, STOP_MS_MAX, "a member was told to stop, and its stop has not ended");
   }
 
-  private judge(): readonly StoredRecord[] {
+  private verify(): readonly StoredRecord[] {
     const { history, cluster, observer, faults } = this;
-    for (const member of cluster.members) this.judgeDisk(member);
+    for (const member of cluster.members) this.verifyDisk(member);
     const records = readRecords(cluster.members[0]!.disk, DIRECTORY.database);
     const floor = compactedAtMost(history);
     faults.push(
@@ -250,20 +248,20 @@ class ClusterRun {
       ...checkTransactions(history, records),
       ...checkLeases(history, records, 0),
       ...checkLocks(history, records),
-      ...checkRights(history, observer.commits.entries),
+      ...checkPermissions(history, observer.commits.entries),
       ...checkSameUsers(
         cluster.members.map(({ name, disk }) => ({
           member: name,
           users: readUsers(disk, DIRECTORY.database),
         })),
       ),
-      ...history.watches.flatMap((story) => checkWatch(story, records, floor)),
-      ...checkHeard(history.watches[0]!, history),
+      ...history.watches.flatMap((timeline) => checkWatch(timeline, records, floor)),
+      ...checkReceived(history.watches[0]!, history),
     );
     return records;
   }
 
-  private judgeDisk({ name, disk }: ClusterMember): void {
+  private verifyDisk({ name, disk }: ClusterMember): void {
     for (const { page, text } of checkDatabase(disk, DIRECTORY.database).problems)
       this.faults.push(`${name}: page ${page}: ${text}`);
     const snapshot = newestWalSnapshot(disk, DIRECTORY.wal);
@@ -297,7 +295,7 @@ class ClusterRun {
 }
 
 /**
- * A short text that is equal for equal runs. It covers the requests, their times and the answers.
+ * A short text that is equal for equal runs. It covers the requests, their times and the responses.
  */
 export class Digest {
   private readonly hash = createHash("sha256");
@@ -307,8 +305,8 @@ export class Digest {
   }
 
   addHistory({ entries, watches }: History): void {
-    for (const { operation, askedAtMs, acknowledged } of entries) {
-      this.add(`${operation.kind} ${askedAtMs} ${acknowledged?.atMs} ${acknowledged?.revision};`);
+    for (const { operation, invokedAtMs, acknowledged } of entries) {
+      this.add(`${operation.kind} ${invokedAtMs} ${acknowledged?.atMs} ${acknowledged?.revision};`);
     }
     for (const { responses } of watches) {
       for (const { atMs, revision, events } of responses) this.add(`${atMs} ${revision} ${events.length};`);
@@ -321,7 +319,7 @@ export class Digest {
 }
 
 /**
- * A client's connection to one member of a cluster. If that member is down or does not answer, the
+ * A client's connection to one member of a cluster. If that member is down or does not respond, the
  * client connects to another one.
  */
 export class ClusterEndpoint implements Endpoint {
@@ -341,8 +339,8 @@ export class ClusterEndpoint implements Endpoint {
     return member;
   }
 
-  handOver(step: (member: Member, router: Router) => void): void {
-    this.at.simulated.handOver(step);
+  dispatch(step: (member: Member, router: Router) => void): void {
+    this.at.simulated.dispatch(step);
   }
 
   giveUp(): void {

@@ -3,8 +3,8 @@
 import { SeededRandom, setVerifying } from "@etcd-ts/base";
 import { checkDurability } from "../checkers/durability.ts";
 import { checkLinearizability } from "../checkers/linearizability.ts";
-import { readRecords } from "../checkers/record.ts";
 import { checkSameUsers, readUsers } from "../checkers/permissions.ts";
+import { readRecords } from "../checkers/record.ts";
 import type { PlantedBug } from "../planted-bugs.ts";
 import { Scheduler } from "../scheduler.ts";
 import { DIRECTORY } from "../simulated-storage.ts";
@@ -32,7 +32,7 @@ export class ScriptedCluster {
     this.cluster = new SimulatedCluster({
       scheduler,
       random,
-      plan: { ...drawPlan(random), weather: CALM, clockDrift: 0, clockJumpMs: 0, ...plan },
+      plan: { ...drawPlan(random), conditions: CALM, clockDrift: 0, clockJumpMs: 0, ...plan },
       counts: new FaultCounts(),
       observer,
       bug,
@@ -61,19 +61,20 @@ export class ScriptedCluster {
   }
 
   /**
-   * Sends a request through this member and records the answer in the history. Returns a function
-   * that says whether there is an answer, of any kind.
+   * Sends a request through this member and records the response in the history. Returns a function
+   * that says whether there is a response, of any kind.
    */
-  ask(member: ClusterMember, operation: Operation): () => boolean {
-    const entry = this.history.ask(operation, this.scheduler.nowMs);
-    let isAnswered = false;
-    const onResult = (answer: OperationResult | undefined) => {
-      isAnswered = true;
-      if (answer !== undefined) this.history.acknowledge(entry, { atMs: this.scheduler.nowMs, ...answer });
+  invoke(member: ClusterMember, operation: Operation): () => boolean {
+    const entry = this.history.invoke(operation, this.scheduler.nowMs);
+    let isCompleted = false;
+    const onResult = (response: OperationResult | undefined) => {
+      isCompleted = true;
+      if (response !== undefined)
+        this.history.acknowledge(entry, { atMs: this.scheduler.nowMs, ...response });
     };
     const { simulated } = member;
     send(simulated, operation, onResult);
-    return () => isAnswered;
+    return () => isCompleted;
   }
 
   /** Waits until all members have applied the same entries. */
@@ -89,13 +90,13 @@ export class ScriptedCluster {
     this.untilEqual();
     const hashes = observer.hashes.compared + members.length - 1;
     for (const { name, simulated } of members)
-      simulated.handOver((member) => observer.askForHash(name, member, history.revisionSeen));
+      simulated.dispatch((member) => observer.requestHash(name, member, history.revisionSeen));
     this.until(() => observer.hashes.compared >= hashes || observer.faults.length > 0);
-    return this.judge();
+    return this.verify();
   }
 
   /** Stops the members that run, and runs the checkers on the records of the first of them. */
-  judge(): readonly string[] {
+  verify(): readonly string[] {
     const { observer, history, cluster } = this;
     const { running } = cluster;
     for (const member of running) member.stop();

@@ -7,12 +7,22 @@
  */
 
 import { errorStack, type Random, SeededRandom } from "@etcd-ts/base";
-import { computeClusterId, initialMemberRecords, type Member, type MemberRecord, type PeerCall, type PeerPort, type PeerResponse, type SnapshotToSend } from "@etcd-ts/server";
+import type { Message } from "@etcd-ts/proto";
+import {
+  computeClusterId,
+  initialMemberRecords,
+  type Member,
+  type MemberRecord,
+  type PeerCall,
+  type PeerPort,
+  type PeerResponse,
+  type SnapshotToSend,
+} from "@etcd-ts/server";
 import { DiskError, type PageStream, Snapshotter } from "@etcd-ts/storage";
 import { FaultyDisk } from "@etcd-ts/storage/testing";
 import type { MemberPlace } from "../member-incarnation.ts";
 import type { PlantedBug } from "../planted-bugs.ts";
-import { PowerCut, type Cancellable, type Scheduler } from "../scheduler.ts";
+import { type Cancellable, PowerCut, type Scheduler } from "../scheduler.ts";
 import { SimulatedMember } from "../simulated-member.ts";
 import { CLUSTER_TOKEN, type ClusterPlace, DIRECTORY } from "../simulated-storage.ts";
 import { plantInClusterMember } from "./cluster-fault.ts";
@@ -20,10 +30,8 @@ import type { ClusterObserver } from "./cluster-observer.ts";
 import type { ClusterPlan } from "./cluster-plan.ts";
 import type { FaultCounts } from "./fault-counts.ts";
 import { MemberProcess } from "./member-process.ts";
+import { respondToPeer } from "./peer-responses.ts";
 import { SimulatedNetwork } from "./simulated-network.ts";
-import type { Message } from "@etcd-ts/proto";
-import { answerPeer } from "./peer-responses.ts";
-
 
 /** The longest time that a member is down after a power failure. */
 const DOWN_MS_MAX = 1500;
@@ -55,9 +63,9 @@ export class SimulatedCluster {
     this.context = context;
     this.network = new SimulatedNetwork(scheduler, random, counts, {
       onSent: (message) => observer.onSent(message),
-      onLost: ({ from, to }) => this.tellOfLoss(from, to),
+      onLost: ({ from, to }) => this.reportLoss(from, to),
     });
-    this.network.weather = plan.weather;
+    this.network.conditions = plan.conditions;
     const initialCluster = Array.from({ length: plan.members }, (_, i) => ({
       name: `m${i + 1}`,
       peerUrls: [`http://m${i + 1}:2380`],
@@ -129,8 +137,8 @@ export class SimulatedCluster {
     return ++this.lastNumber;
   }
 
-  private tellOfLoss(from: bigint, to: bigint): void {
-    this.soon(LOSS_MS_MAX, () => this.memberOf(from)?.simulated.tell({ kind: "unreachable", member: to }));
+  private reportLoss(from: bigint, to: bigint): void {
+    this.soon(LOSS_MS_MAX, () => this.memberOf(from)?.simulated.emit({ kind: "unreachable", member: to }));
   }
 
   /** Called when a member's process has ended with an error. */
@@ -255,7 +263,7 @@ export class ClusterMember {
 
   /** Starts an election as if the member had lost its leader. */
   campaign(): void {
-    this.simulated.handOver((member) => member.core.raft.campaign());
+    this.simulated.dispatch((member) => member.core.raft.campaign());
   }
 
   /** Leaves so many bytes free. Infinity: the disk is large enough again. */
@@ -282,16 +290,16 @@ export class ClusterMember {
   }
 }
 
-const LOOK_MS = 150;
-const PIECE_BYTES = 32 * 1024;
-const PIECE_MS_MAX = 20;
+const POLL_MS = 150;
+const CHUNK_BYTES = 32 * 1024;
+const CHUNK_MS_MAX = 20;
 const SILENCE_MS = 200;
-const ANSWER_MS_MAX = 10;
+const RESPONSE_MS_MAX = 10;
 const CALL_TIMEOUT_MS = 2000;
 
 /**
  * Connects a member to the others. Its messages use the simulated network. The database of a
- * snapshot is sent in pieces, and the message follows. The member is told which others it can
+ * snapshot is sent in chunks, and the message follows. The member is notified which others it can
  * reach.
  *
  * A snapshot fails if either member stops or the link is cut before all of it is on the receiver's
@@ -306,7 +314,7 @@ class SimulatedPeers implements PeerPort {
   constructor(own: ClusterMember, cluster: SimulatedCluster) {
     this.own = own;
     this.cluster = cluster;
-    this.lookLater();
+    this.schedulePoll();
   }
 
   follow(members: readonly MemberRecord[]): void {
@@ -320,32 +328,33 @@ class SimulatedPeers implements PeerPort {
   sendSnapshot({ message, root }: SnapshotToSend): void {
     const receiver = this.cluster.memberOf(message.to);
     const { simulated } = this.own;
-    const { member: life } = simulated;
+    const { member: incarnation } = simulated;
     const stream = simulated.openSnapshot(root);
     const end = (failed: boolean) => {
-      if (simulated.member === life) simulated.tell({ kind: "snapshot-sent", to: message.to, failed });
+      if (simulated.member === incarnation) simulated.emit({ kind: "snapshot-sent", to: message.to, failed });
     };
     if (receiver === undefined || stream === undefined) return this.cluster.soon(SILENCE_MS, () => end(true));
     const transfer = new SnapshotTransfer(this.cluster, this.own, receiver, message, stream, end);
-    this.cluster.soon(PIECE_MS_MAX, () => transfer.goOn());
+    this.cluster.soon(CHUNK_MS_MAX, () => transfer.proceed());
   }
 
   callPeer({ job, to, request }: PeerCall): void {
     const { own, cluster } = this;
-    const life = own.simulated.member;
-    let isAnswered = false;
-    const answer = (said: PeerResponse) => {
-      if (isAnswered) return;
-      isAnswered = true;
-      cluster.soon(ANSWER_MS_MAX, () => {
-        if (own.simulated.member === life) own.simulated.tell({ kind: "peer-response", job, response: said });
+    const incarnation = own.simulated.member;
+    let isCompleted = false;
+    const respond = (reply: PeerResponse) => {
+      if (isCompleted) return;
+      isCompleted = true;
+      cluster.soon(RESPONSE_MS_MAX, () => {
+        if (own.simulated.member === incarnation)
+          own.simulated.emit({ kind: "peer-response", job, response: reply });
       });
     };
-    cluster.soon(ANSWER_MS_MAX, () => {
-      if (!cluster.areConnected(own.id, to)) return answer({ kind: "unavailable" });
-      cluster.memberOf(to)!.simulated.handOver((member) => answerPeer(member, request, answer));
+    cluster.soon(RESPONSE_MS_MAX, () => {
+      if (!cluster.areConnected(own.id, to)) return respond({ kind: "unavailable" });
+      cluster.memberOf(to)!.simulated.dispatch((member) => respondToPeer(member, request, respond));
     });
-    cluster.after(CALL_TIMEOUT_MS, () => answer({ kind: "unavailable" }));
+    cluster.after(CALL_TIMEOUT_MS, () => respond({ kind: "unavailable" }));
   }
 
   /** Called for a new process, which does not know yet who can be reached. */
@@ -353,20 +362,20 @@ class SimulatedPeers implements PeerPort {
     this.active = new Set();
   }
 
-  private lookLater(): void {
-    this.cluster.soon(LOOK_MS, () => {
-      if (this.own.isRunning) this.look();
-      this.lookLater();
+  private schedulePoll(): void {
+    this.cluster.soon(POLL_MS, () => {
+      if (this.own.isRunning) this.poll();
+      this.schedulePoll();
     });
   }
 
-  private look(): void {
+  private poll(): void {
     for (const member of this.others) {
       const isActive = this.cluster.areConnected(this.own.id, member);
       if (isActive === this.active.has(member)) continue;
       if (isActive) this.active.add(member);
       else this.active.delete(member);
-      this.own.simulated.tell({ kind: "peer-active", member, isActive });
+      this.own.simulated.emit({ kind: "peer-active", member, isActive });
     }
   }
 }
@@ -379,8 +388,8 @@ class SnapshotTransfer {
   private readonly message: Message;
   private readonly stream: PageStream;
   private readonly end: (failed: boolean) => void;
-  private readonly senderLife: unknown;
-  private readonly receiverLife: unknown;
+  private readonly senderIncarnation: unknown;
+  private readonly receiverIncarnation: unknown;
   private readonly name: string;
 
   constructor(
@@ -397,39 +406,42 @@ class SnapshotTransfer {
     this.message = message;
     this.stream = stream;
     this.end = end;
-    this.senderLife = sender.simulated.member;
-    this.receiverLife = receiver.simulated.member;
+    this.senderIncarnation = sender.simulated.member;
+    this.receiverIncarnation = receiver.simulated.member;
     this.name = `tmp-received-${cluster.nextNumber()}`;
   }
 
-  goOn(): void {
+  proceed(): void {
     const { stream, receiver, cluster } = this;
     if (!this.isPossible) return this.end(true);
-    if (receiver.process.isPaused) return cluster.soon(PIECE_MS_MAX, () => this.goOn());
+    if (receiver.process.isPaused) return cluster.soon(CHUNK_MS_MAX, () => this.proceed());
     const { position } = stream;
-    const piece = stream.next(PIECE_BYTES);
+    const chunk = stream.next(CHUNK_BYTES);
     receiver.process.run(() => {
-      this.write(piece, position);
+      this.write(chunk, position);
       if (stream.position === stream.bytes) this.finish();
-      else cluster.soon(PIECE_MS_MAX, () => this.goOn());
+      else cluster.soon(CHUNK_MS_MAX, () => this.proceed());
     });
-    // The power may have failed during this piece.
+    // The power may have failed during this chunk.
     if (!receiver.isRunning) this.end(true);
   }
 
   private get isPossible(): boolean {
     const { cluster, sender, receiver } = this;
-    if (sender.simulated.member !== this.senderLife || receiver.simulated.member !== this.receiverLife)
+    if (
+      sender.simulated.member !== this.senderIncarnation ||
+      receiver.simulated.member !== this.receiverIncarnation
+    )
       return false;
     return receiver.isRunning && cluster.areConnected(sender.id, receiver.id);
   }
 
-  private write(piece: Uint8Array, position: number): void {
+  private write(chunk: Uint8Array, position: number): void {
     const file = this.receiver.disk.open(
       `${DIRECTORY.snap}/${this.name}`,
       position === 0 ? "create" : "write",
     );
-    file.write(piece, 0, piece.length, position);
+    file.write(chunk, 0, chunk.length, position);
     if (this.stream.position === this.stream.bytes) file.sync();
     file.close();
   }
@@ -437,7 +449,7 @@ class SnapshotTransfer {
   private finish(): void {
     const { receiver, message } = this;
     new Snapshotter(receiver.disk, DIRECTORY.snap).keepDatabase(this.name, message.snapshot!.metadata.index);
-    this.cluster.network.hand(message);
+    this.cluster.network.deliverNow(message);
     this.end(false);
   }
 }

@@ -4,7 +4,7 @@
  *
  * Each direction of a link has its own faults. It can be cut (messages are lost), be blocked
  * (messages arrive together when it is free again), or reverse the messages of a round, as some
- * releases of the original do.
+ * releases of upstream do.
  */
 
 import type { Random } from "@etcd-ts/base";
@@ -13,7 +13,7 @@ import type { Scheduler } from "../scheduler.ts";
 import type { FaultCounts } from "./fault-counts.ts";
 
 /** The quality of the network without faults. Probabilities are per thousand messages. */
-export interface Weather {
+export interface NetworkConditions {
   readonly delayMsMin: number;
   readonly delayMsSpread: number;
   readonly losses: number;
@@ -25,7 +25,13 @@ export interface Weather {
 /** The longest additional delay of such a message. */
 const STRAY_MS_MAX = 300;
 
-export const CALM: Weather = { delayMsMin: 0.2, delayMsSpread: 1, losses: 0, duplicates: 0, strays: 0 };
+export const CALM: NetworkConditions = {
+  delayMsMin: 0.2,
+  delayMsSpread: 1,
+  losses: 0,
+  duplicates: 0,
+  strays: 0,
+};
 
 interface Link {
   isCut: boolean;
@@ -46,7 +52,7 @@ export interface NetworkWatcher {
 }
 
 export class SimulatedNetwork {
-  weather = CALM;
+  conditions = CALM;
   private readonly scheduler: Scheduler;
   private readonly random: Random;
   private readonly counts: FaultCounts;
@@ -80,7 +86,7 @@ export class SimulatedNetwork {
   }
 
   /** Delivers the message of a snapshot after its database has arrived. */
-  hand(message: Message): void {
+  deliverNow(message: Message): void {
     this.watcher.onSent(message);
     this.receivers.get(message.to)?.(decodeMessage(encodeMessage(message)));
   }
@@ -110,25 +116,25 @@ export class SimulatedNetwork {
   }
 
   private sendOne(link: Link, message: Message): void {
-    const { random, weather, counts } = this;
-    if (link.isCut || random.below(1000) < weather.losses) {
+    const { random, conditions, counts } = this;
+    if (link.isCut || random.below(1000) < conditions.losses) {
       counts.add(link.isCut ? "messages cut off" : "messages lost");
       return this.watcher.onLost(message);
     }
     const bytes = encodeMessage(message);
     this.deliver(link, message.to, bytes);
-    if (random.below(1000) >= weather.duplicates) return;
+    if (random.below(1000) >= conditions.duplicates) return;
     counts.add("messages duplicated");
     this.deliver(link, message.to, bytes);
   }
 
   private deliver(link: Link, to: bigint, bytes: Uint8Array): void {
-    const { random, weather, scheduler, counts } = this;
+    const { random, conditions, scheduler, counts } = this;
     const { nowMs } = scheduler;
-    let atMs = nowMs + weather.delayMsMin + (random.below(1000) / 1000) * weather.delayMsSpread;
+    let atMs = nowMs + conditions.delayMsMin + (random.below(1000) / 1000) * conditions.delayMsSpread;
     if (link.cloggedUntilMs > nowMs) counts.add("messages clogged");
     atMs = Math.max(atMs, link.cloggedUntilMs);
-    if (random.below(1000) < weather.strays) {
+    if (random.below(1000) < conditions.strays) {
       atMs += random.below(STRAY_MS_MAX);
       counts.add("messages out of order");
     } else {

@@ -33,7 +33,7 @@ export function checkSlowSyncs(
   for (let i = 0; scheduler.nowMs < endMs; i++) {
     const { name, simulated } = cluster.members[i % cluster.members.length]!;
     const operation = { kind: "put", key: `slow/${name}`, value: `${i}` } as const;
-    const entry = history.ask(operation, scheduler.nowMs);
+    const entry = history.invoke(operation, scheduler.nowMs);
     send(simulated, operation, (result, error) => {
       if (result === undefined) faults.add(`a write through ${name} failed: ${error?.message}`);
       else history.acknowledge(entry, { atMs: scheduler.nowMs, ...result });

@@ -12,17 +12,17 @@ test("a leader whose disk stalls is replaced, and does not lead again before the
   const script = new ScriptedCluster(1, { members: 3, settings });
   const old = script.leader;
   old.process.stallDisk();
-  const isStalledPut = script.ask(old, { kind: "put", key: "k", value: "stalled" });
+  const isStalledPut = script.invoke(old, { kind: "put", key: "k", value: "stalled" });
   // Requests through a follower must not keep the stalled leader in office.
   const follower = script.cluster.members.find((member) => member !== old)!;
   for (let i = 0; i < 40; i++) {
-    script.ask(follower, { kind: "put", key: "other", value: `${i}` });
-    script.ask(follower, { kind: "get", key: "other", atRevision: 0 });
+    script.invoke(follower, { kind: "put", key: "other", value: `${i}` });
+    script.invoke(follower, { kind: "get", key: "other", atRevision: 0 });
     script.pass(ELECTION_MS / 10);
   }
   const next = script.leader;
   assert.notEqual(next, old);
-  script.until(script.ask(next, { kind: "put", key: "k", value: "next" }));
+  script.until(script.invoke(next, { kind: "put", key: "k", value: "next" }));
   next.kill();
   for (let i = 0; i < 8; i++) {
     script.pass(ELECTION_MS);
@@ -31,7 +31,7 @@ test("a leader whose disk stalls is replaced, and does not lead again before the
   old.process.resumeDisk();
   script.until(isStalledPut);
   next.boot();
-  script.until(script.ask(old, { kind: "put", key: "k", value: "after" }));
+  script.until(script.invoke(old, { kind: "put", key: "k", value: "after" }));
   assert.deepEqual(script.end(), []);
 });
 
@@ -57,7 +57,7 @@ for (const members of [3, 5]) {
     const { leader, cluster } = script;
     const { term } = leader.simulated.member!.status;
     for (const { process } of cluster.members) process.stallDisk();
-    const isDone = script.ask(leader, { kind: "put", key: "k", value: "v" });
+    const isDone = script.invoke(leader, { kind: "put", key: "k", value: "v" });
     script.pass(5 * ELECTION_MS);
     for (const { process } of cluster.members) process.resumeDisk();
     script.until(isDone);
@@ -79,7 +79,7 @@ test("an isolated leader with a stalled disk stops renewing leases, and does not
   const { leader } = script;
   const { leadership } = leader.simulated.member!;
   leader.process.stallDisk();
-  script.ask(leader, { kind: "put", key: "k", value: "v" });
+  script.invoke(leader, { kind: "put", key: "k", value: "v" });
   script.cluster.isolate(leader);
   script.pass(2.2 * ELECTION_MS);
   assert.equal(leadership.isCertain, false);

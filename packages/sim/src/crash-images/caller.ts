@@ -1,5 +1,5 @@
 /**
- * Makes calls one after the other, each when the last one was answered, and records the answers.
+ * Makes calls one after the other, each when the last one completed, and records the responses.
  */
 
 import type { Scheduler } from "../scheduler.ts";
@@ -23,14 +23,14 @@ export class Caller {
     this.member = member;
     this.calls = calls;
     this.history = history;
-    scheduler.after(1, this.ask);
+    scheduler.after(1, this.invoke);
   }
 
-  private readonly ask = (): void => {
+  private readonly invoke = (): void => {
     const call = this.calls[this.next];
     // A member that does not lead yet drops requests.
     if (this.member.member?.isPublished !== true) {
-      this.scheduler.after(10, this.ask);
+      this.scheduler.after(10, this.invoke);
       return;
     }
     if (call === undefined) {
@@ -38,12 +38,12 @@ export class Caller {
       return;
     }
     this.next++;
-    const entry = this.history.ask(call, this.scheduler.nowMs);
-    send(this.member, call, (answer: OperationResult | undefined) => {
-      if (answer !== undefined) {
-        this.history.acknowledge(entry, { atMs: this.scheduler.nowMs, ...answer });
+    const entry = this.history.invoke(call, this.scheduler.nowMs);
+    send(this.member, call, (response: OperationResult | undefined) => {
+      if (response !== undefined) {
+        this.history.acknowledge(entry, { atMs: this.scheduler.nowMs, ...response });
       }
-      this.scheduler.after(1, this.ask);
+      this.scheduler.after(1, this.invoke);
     });
   };
 }

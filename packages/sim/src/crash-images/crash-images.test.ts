@@ -15,8 +15,8 @@ const SEEDS_TO_CATCH = 5;
 type Shown = readonly [bug: PlantedBug, load: string, words: RegExp];
 const SHOWN_SOON: readonly Shown[] = [
   ["sync-skipped", "first-start", /db is not a database/],
-  ["answer-before-sync", "puts", /the revision fell/],
-  ["folder-sync-skipped", "segments-and-snapshots", /the revision fell/],
+  ["response-before-sync", "puts", /the revision fell/],
+  ["directory-sync-skipped", "segments-and-snapshots", /the revision fell/],
 ];
 const SHOWN_LATE: readonly Shown[] = [
   ["meta-before-data", "puts", /^DatabaseError: /],
@@ -29,14 +29,14 @@ describe("a member starts from what a power failure may leave", () => {
   for (const load of LOADS) {
     test(`under ${load.name}`, () => {
       let points = 0;
-      const goesOn = () => points++ < POINTS_A_LOAD;
+      const continues = () => points++ < POINTS_A_LOAD;
       const result = runCrashImages({
         loads: [load],
         seed: 1,
         stride: 37,
         subsets: 1,
         recoveryFailures: 2,
-        goesOn,
+        continues,
       });
       assert.deepEqual(result.faults, []);
       assert.ok(result.images > 0);
@@ -66,7 +66,7 @@ function textsOf(bug: PlantedBug, loadName: string): readonly string[] {
       stride: 5,
       subsets: 0,
       bug,
-      goesOn: () => true,
+      continues: () => true,
       faultsMax: 1,
     });
     if (faults.length > 0) return faults.flatMap(({ texts }) => texts);

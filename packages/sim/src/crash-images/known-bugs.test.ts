@@ -1,5 +1,5 @@
 /**
- * Crashes after which the original once had wrong data. The numbers are those of its issues. Each
+ * Crashes after which upstream once had wrong data. The numbers are those of its issues. Each
  * scenario is recorded once. Then the power fails at every relevant change of the disk; in a short
  * run, at some of them.
  */
@@ -100,11 +100,11 @@ test("13766: the database holds a change exactly when it holds the index of its 
   assert.deepEqual(faultsAt(recording, points, ["forgotten"]), []);
 });
 
-test("14370: the power fails right behind an answer, and the write is there", () => {
+test("14370: the power fails right after a response, and the write is there", () => {
   const recording = recordCalls(puts(40));
-  const answers = (point: number) =>
+  const responses = (point: number) =>
     recording.historyAt(point).entries.filter(({ acknowledged }) => acknowledged !== undefined).length;
-  const points = recording.operations.map((_, i) => i + 1).filter((at) => answers(at) > answers(at - 1));
+  const points = recording.operations.map((_, i) => i + 1).filter((at) => responses(at) > responses(at - 1));
   assert.equal(points.length, 40);
   assert.deepEqual(faultsAt(recording, points, ["forgotten"]), []);
 });

@@ -65,7 +65,7 @@ function checkLoad(name: string): CrashImageResult {
     subsets: Number(values.subsets),
     recoveryFailures: Number(values.recoveries),
     ...(bug === undefined ? {} : { bug }),
-    goesOn: () => performance.now() < endsAt,
+    continues: () => performance.now() < endsAt,
   });
 }
 

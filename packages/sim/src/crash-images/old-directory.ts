@@ -1,7 +1,7 @@
 /**
  * The directory of release 3.5 that was killed before its first snapshot. The log contains the
  * member's name and the cluster version in the old form. The database exists, but nothing was
- * committed to it. (Tests in `e2e` use directories that the original has really written.)
+ * committed to it. (Tests in `e2e` use directories that upstream has really written.)
  */
 
 import { keyBytes, utf8Bytes } from "@etcd-ts/base";

@@ -1,5 +1,5 @@
 /**
- * Runs a member and records every change of its disk, together with every question and answer of
+ * Runs a member and records every change of its disk, together with every request and response of
  * its clients. This shows what clients knew when the power failed at any change.
  */
 
@@ -20,7 +20,7 @@ export interface Recording {
   readonly operations: readonly DiskOperation[];
   /** The disk before the first change. */
   readonly before: FaultyDisk;
-  /** What clients had asked and received after this many changes. */
+  /** What clients had sent and received after this many changes. */
   historyAt(operations: number): History;
 }
 
@@ -65,7 +65,7 @@ function addFound(history: History, before: FaultyDisk): void {
   disk.kill();
   for (const { key, value, main } of readRecords(disk, DIRECTORY.database)) {
     if (value === undefined) continue;
-    const entry = history.ask({ kind: "put", key, value }, 0);
+    const entry = history.invoke({ kind: "put", key, value }, 0);
     history.acknowledge(entry, { atMs: 0, revision: main });
   }
 }
@@ -80,8 +80,8 @@ export function runUntil(scheduler: Scheduler, isDone: () => boolean): void {
 
 class PlacedHistory extends History {
   private readonly disk: FaultyDisk;
-  private readonly asked: number[] = [];
-  private readonly answered: number[] = [];
+  private readonly requested: number[] = [];
+  private readonly completed: number[] = [];
   private readonly positions = new Map<HistoryEntry, number>();
 
   constructor(disk: FaultyDisk) {
@@ -89,25 +89,25 @@ class PlacedHistory extends History {
     this.disk = disk;
   }
 
-  override ask(operation: Operation, atMs: number): HistoryEntry {
-    const entry = super.ask(operation, atMs);
-    this.positions.set(entry, this.asked.length);
-    this.asked.push(this.disk.operations.length);
-    this.answered.push(Number.POSITIVE_INFINITY);
+  override invoke(operation: Operation, atMs: number): HistoryEntry {
+    const entry = super.invoke(operation, atMs);
+    this.positions.set(entry, this.requested.length);
+    this.requested.push(this.disk.operations.length);
+    this.completed.push(Number.POSITIVE_INFINITY);
     return entry;
   }
 
   override acknowledge(entry: HistoryEntry, acknowledgement: Acknowledgement): void {
     super.acknowledge(entry, acknowledgement);
-    this.answered[this.positions.get(entry)!] = this.disk.operations.length;
+    this.completed[this.positions.get(entry)!] = this.disk.operations.length;
   }
 
   at(operations: number): History {
     const past = new History();
     for (const [i, entry] of this.entries.entries()) {
-      if (this.asked[i]! > operations) break;
-      const known = past.ask(entry.operation, entry.askedAtMs);
-      if (this.answered[i]! <= operations) past.acknowledge(known, entry.acknowledged!);
+      if (this.requested[i]! > operations) break;
+      const known = past.invoke(entry.operation, entry.invokedAtMs);
+      if (this.completed[i]! <= operations) past.acknowledge(known, entry.acknowledged!);
     }
     return past;
   }

@@ -3,16 +3,15 @@
  * done.
  */
 
-import { errorMessage, SeededRandom, type Random } from "@etcd-ts/base";
+import { errorMessage, type Random, SeededRandom } from "@etcd-ts/base";
 import type { DiskOperation, FaultyDisk } from "@etcd-ts/storage/testing";
 import type { PlantedBug } from "../planted-bugs.ts";
+import { PowerCut, Scheduler } from "../scheduler.ts";
+import { SimulatedMember } from "../simulated-member.ts";
 import { ImageBuilder, type Loss } from "./image.ts";
 import { checkImage } from "./image-check.ts";
 import type { Load } from "./loads.ts";
 import { type Recording, record, runUntil } from "./recording.ts";
-import { PowerCut, Scheduler } from "../scheduler.ts";
-import { SimulatedMember } from "../simulated-member.ts";
-
 
 export interface CrashImageOptions {
   readonly loads: readonly Load[];
@@ -29,7 +28,7 @@ export interface CrashImageOptions {
   /** Ends after this many images with faults. */
   readonly faultsMax?: number;
   /** Called before each point. Returns whether to continue. */
-  readonly goesOn: () => boolean;
+  readonly continues: () => boolean;
 }
 
 export interface Fault {
@@ -53,7 +52,7 @@ const FAULTS_MAX = 20;
 export function runCrashImages(options: CrashImageOptions): CrashImageResult {
   const result: CrashImageResult = { images: 0, points: 0, faults: [] };
   for (const load of options.loads) {
-    if (!options.goesOn() || result.faults.length >= (options.faultsMax ?? FAULTS_MAX)) break;
+    if (!options.continues() || result.faults.length >= (options.faultsMax ?? FAULTS_MAX)) break;
     checkRecording(record(load, options.seed, options.bug), options, result);
   }
   return result;
@@ -66,7 +65,7 @@ export function checkRecording(
 ): void {
   const builder = new ImageBuilder(recording);
   for (const point of pointsOf(recording.operations, options)) {
-    if (!options.goesOn() || result.faults.length >= (options.faultsMax ?? FAULTS_MAX)) return;
+    if (!options.continues() || result.faults.length >= (options.faultsMax ?? FAULTS_MAX)) return;
     builder.advanceTo(point);
     result.points++;
     for (const loss of lossesAt(point, options)) checkOne(recording, builder, loss, options, result);

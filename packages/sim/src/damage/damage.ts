@@ -4,7 +4,7 @@ import type { Random } from "@etcd-ts/base";
 import { parentOf } from "@etcd-ts/storage";
 import type { FaultyDisk } from "@etcd-ts/storage/testing";
 
-export type DamageKind = "truncated" | "zeroed" | "flipped" | "removed" | "renamed" | "folder-removed";
+export type DamageKind = "truncated" | "zeroed" | "flipped" | "removed" | "renamed" | "directory-removed";
 
 export const DAMAGE_KINDS: readonly DamageKind[] = [
   "truncated",
@@ -12,7 +12,7 @@ export const DAMAGE_KINDS: readonly DamageKind[] = [
   "flipped",
   "removed",
   "renamed",
-  "folder-removed",
+  "directory-removed",
 ];
 
 export interface Damage {
@@ -36,9 +36,9 @@ export function damageOne(disk: FaultyDisk, path: string, random: Random): Damag
     case "renamed":
       disk.rename(path, otherName(path, random));
       return { kind, path, start: 0, end: bytes.length };
-    case "folder-removed":
-      // Removes only the checkpoint's own folder. Without the parent folder there is no member, and
-      // a new one would begin.
+    case "directory-removed":
+      // Removes only the checkpoint's own directory. Without the parent directory there is no
+      // member, and a new one would begin.
       disk.removeTree(path.endsWith("/member/index-checkpoint") ? path : parentOf(path));
       return { kind, path, start: 0, end: bytes.length };
     case "truncated":

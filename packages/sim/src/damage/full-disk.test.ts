@@ -14,15 +14,15 @@ import { History } from "../workload/history.ts";
 const ROOMS_BYTES = [0, 8192, 40_960, 131_072, 524_288] as const;
 
 test("a disk that fills up stops the member and loses nothing that was acknowledged", () => {
-  for (const room of ROOMS_BYTES) {
-    const random = new SeededRandom(room + 1);
+  for (const capacity of ROOMS_BYTES) {
+    const random = new SeededRandom(capacity + 1);
     const disk = new FaultyDisk();
     const scheduler = new Scheduler();
     const member = new SimulatedMember(scheduler, disk, random, undefined);
     const history = new History();
     member.boot();
     runUntil(scheduler, () => member.member!.isPublished);
-    disk.capacityBytes = disk.usedBytes() + room;
+    disk.capacityBytes = disk.usedBytes() + capacity;
     const load = LOADS.find(({ name }) => name === "segments-and-snapshots")!;
     for (const calls of load.phases(random)[0]!.calls) new Caller(scheduler, member, calls, history);
     assert.throws(

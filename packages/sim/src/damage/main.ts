@@ -6,14 +6,14 @@
 
 import { parseArgs } from "node:util";
 import { DAMAGE_KINDS } from "./damage.ts";
-import { DamageRun, type Outcome, type Variant } from "./run-damage.ts";
+import { DamageRun, type DamageVerdict, type Variant } from "./run-damage.ts";
 
 const { values } = parseArgs({
   options: { variants: { type: "string", default: "1000" }, seed: { type: "string", default: "1" } },
 });
 /** How many variants use the same directory. */
 const VARIANTS_A_DIRECTORY = 1000;
-const OUTCOMES: readonly Outcome[] = ["refused", "started", "stopped", "value", "wrong"];
+const OUTCOMES: readonly DamageVerdict[] = ["refused", "started", "stopped", "value", "wrong"];
 const FILES = ["db", ".wal", ".snap", "0.tmp", "index-checkpoint"] as const;
 
 const counts = new Map<string, number>();

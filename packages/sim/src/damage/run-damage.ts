@@ -28,11 +28,11 @@ import { type ByteRange, structuralRanges } from "./structural-ranges.ts";
 const ROOT = "/sim.etcd";
 const DIRECTORY = dataDirectory(ROOT);
 
-export type Outcome = "refused" | "started" | "stopped" | "value" | "wrong";
+export type DamageVerdict = "refused" | "started" | "stopped" | "value" | "wrong";
 
 export interface Variant {
   readonly damage: Damage;
-  readonly outcome: Outcome;
+  readonly outcome: DamageVerdict;
   /** The error, or what is wrong. */
   readonly text: string;
 }
@@ -71,10 +71,10 @@ export class DamageRun {
     // Every other start has no checkpoint, and reads all records.
     if (path !== DIRECTORY.checkpoint && random.below(2) === 0) disk.remove(DIRECTORY.checkpoint);
     const damage = damageOne(disk, path, random);
-    return { damage, ...this.judge(disk, damage) };
+    return { damage, ...this.verify(disk, damage) };
   }
 
-  private judge(disk: FaultyDisk, damage: Damage): { outcome: Outcome; text: string } {
+  private verify(disk: FaultyDisk, damage: Damage): { outcome: DamageVerdict; text: string } {
     const before = contentOf(disk);
     const place = placeOf(disk, damage);
     let isStarted = false;
@@ -85,8 +85,8 @@ export class DamageRun {
       });
     } catch (error) {
       disk.kill();
-      if (!isStarted) return judgeEnd(error as Error, "refused", before, contentOf(disk));
-      return judgeEnd(error as Error, "stopped", place, placeOf(disk, damage));
+      if (!isStarted) return verifyEnd(error as Error, "refused", before, contentOf(disk));
+      return verifyEnd(error as Error, "stopped", place, placeOf(disk, damage));
     }
     if (after === this.expected) return { outcome: "started", text: "" };
     if (damage.path === DIRECTORY.database && this.isInValue(damage)) return { outcome: "value", text: "" };
@@ -110,12 +110,12 @@ function firstDifference(expected: string, found: string): string {
 }
 
 /** `before` and `after` must be equal. */
-function judgeEnd(
+function verifyEnd(
   error: Error,
   outcome: "refused" | "stopped",
   before: string,
   after: string,
-): { outcome: Outcome; text: string } {
+): { outcome: DamageVerdict; text: string } {
   const text = `${error.name}: ${error.message}`;
   if (!CLEAR_ERRORS.has(error.name)) return { outcome: "wrong", text: `${text}\n${error.stack}` };
   if (before !== after) {
@@ -180,13 +180,13 @@ function describe(disk: FaultyDisk): string {
   const { small } = storage.opened;
   storage.close();
   const members = small.filter(({ bucket }) => bucket === "members" || bucket === "members_removed");
-  const pairs = members.map(({ key, value }) => [Buffer.from(key).toString(), Buffer.from(value).toString()]);
-  return JSON.stringify([pairs, readRecords(disk, DIRECTORY.database)]);
+  const kvs = members.map(({ key, value }) => [Buffer.from(key).toString(), Buffer.from(value).toString()]);
+  return JSON.stringify([kvs, readRecords(disk, DIRECTORY.database)]);
 }
 
-function filesBelow(disk: FaultyDisk, folder: string): string[] {
-  return disk.list(folder).flatMap((name) => {
-    const path = `${folder}/${name}`;
+function filesBelow(disk: FaultyDisk, directory: string): string[] {
+  return disk.list(directory).flatMap((name) => {
+    const path = `${directory}/${name}`;
     return disk.isDirectory(path) ? filesBelow(disk, path) : [path];
   });
 }

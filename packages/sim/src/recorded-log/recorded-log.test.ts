@@ -3,10 +3,10 @@ import { readdirSync, readFileSync } from "node:fs";
 import { test } from "node:test";
 import { type RecordedLog, replay } from "./recorded-log.ts";
 
-const FOLDER = new URL("../../testdata/", import.meta.url);
+const DIRECTORY = new URL("../../testdata/", import.meta.url);
 
-for (const name of readdirSync(FOLDER)) {
-  const recorded = JSON.parse(readFileSync(new URL(name, FOLDER), "utf8")) as RecordedLog;
+for (const name of readdirSync(DIRECTORY)) {
+  const recorded = JSON.parse(readFileSync(new URL(name, DIRECTORY), "utf8")) as RecordedLog;
   test(`the log of release ${recorded.release} leads to the same keys, users, leases and members`, () => {
     assert.deepEqual(replay(recorded), recorded.expected);
   });

@@ -24,10 +24,10 @@ export interface RecordedLog {
   /** The entries and a hard state that commits them, in the form of `WalBatch`: gzip, base64. */
   readonly log: string;
   readonly entries: number;
-  readonly expected: Outcome;
+  readonly expected: ReplayResult;
 }
 
-export interface Outcome {
+export interface ReplayResult {
   readonly revision: number;
   readonly hashKv: number;
   /** SHA-256 of the users, roles, leases, members and alarms in the database. */
@@ -35,7 +35,7 @@ export interface Outcome {
 }
 
 /** Enough work for compactions in a small file. */
-const RUN = { safetyMs: 8000, plan: { members: 3, users: 2, clients: 8, weather: CALM } } as const;
+const RUN = { safetyMs: 8000, plan: { members: 3, users: 2, clients: 8, conditions: CALM } } as const;
 const APPLY_MS_MAX = 20_000;
 const OWNER = { nodeId: 1n, clusterId: 2n };
 
@@ -52,7 +52,7 @@ export function record(release: string, seed: number): RecordedLog {
   return { release, log, entries: committed.length, expected: replay({ log, entries: committed.length }) };
 }
 
-export function replay({ log, entries }: Pick<RecordedLog, "log" | "entries">): Outcome {
+export function replay({ log, entries }: Pick<RecordedLog, "log" | "entries">): ReplayResult {
   const disk = new FaultyDisk();
   prepareDataDirectory(disk, DIRECTORY);
   const bytes = gunzipSync(Buffer.from(log, "base64"));
@@ -74,13 +74,13 @@ export function replay({ log, entries }: Pick<RecordedLog, "log" | "entries">): 
   const onEnd: ConstructorParameters<typeof HashKvRead>[2]["onEnd"] = (outcome) => {
     if (outcome.error === undefined) hash = outcome.result;
   };
-  simulated.handOver((member) => member.read(new HashKvRead(member, 0, { isGone: () => false, onEnd })));
+  simulated.dispatch((member) => member.read(new HashKvRead(member, 0, { isGone: () => false, onEnd })));
   until(() => hash !== undefined);
   simulated.stopCleanly();
   return { revision: hash!.hashRevision, hashKv: hash!.hash, rest: restOf(disk) };
 }
 
-/** Without the bucket of raft's indexes and of compactions that are under way. */
+/** Without the bucket of raft's indexes and of compactions that are in flight. */
 function restOf(disk: FaultyDisk): string {
   const storage = InlineStorage.open(disk, DIRECTORY.database, { sync: true })!;
   const hash = createHash("sha256");

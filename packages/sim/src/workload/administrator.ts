@@ -1,6 +1,6 @@
 /**
- * Adds users and enables auth while clients work. Then it repeatedly grants a user the right to a
- * new key and revokes it. It repeats each request until it succeeds.
+ * Adds users and enables auth while clients work. Then it repeatedly grants a user the permission
+ * to a new key and revokes it. It repeats each request until it succeeds.
  */
 
 import type { Random } from "@etcd-ts/base";
@@ -8,15 +8,15 @@ import { ERRORS, type Status } from "@etcd-ts/proto";
 import type { Scheduler } from "../scheduler.ts";
 import type { Endpoint } from "./endpoint.ts";
 import { send } from "./endpoint.ts";
-import type { AuthOperation, History, RightStory } from "./history.ts";
+import type { AuthOperation, History, PermissionHistory } from "./history.ts";
 import type { OperationResult } from "./requests.ts";
 
-const PATIENCE_MS = 1000;
+const TIMEOUT_MS = 1000;
 const BEGINS_MS_MAX = 4000;
-/** The longest pause between granting and revoking a right. */
+/** The longest pause between granting and revoking a permission. */
 const REST_MS_MAX = 800;
 
-/** These errors mean that an earlier attempt succeeded but its answer was lost. */
+/** These errors mean that an earlier attempt succeeded but its response was lost. */
 const ALREADY_SO: ReadonlySet<Status | undefined> = new Set([
   ERRORS.userAlreadyExist,
   ERRORS.roleAlreadyExist,
@@ -59,29 +59,29 @@ export class Administrator {
   }
 
   private doAll([step, ...others]: readonly AuthOperation[]): void {
-    if (step === undefined) this.changeRights();
+    if (step === undefined) this.changePermissions();
     else this.insist(step, () => this.doAll(others));
   }
 
-  private changeRights(): void {
+  private changePermissions(): void {
     const { history, scheduler, random } = this;
     const user = this.users[random.below(this.users.length)]!;
-    const key = `private/${user}/${history.rights.length}`;
-    const right: RightStory = {
+    const key = `private/${user}/${history.permissions.length}`;
+    const permission: PermissionHistory = {
       user,
       key,
       givenAtMs: undefined,
-      takeAskedAtMs: undefined,
+      revokeInvokedAtMs: undefined,
       takenAtMs: undefined,
     };
-    history.rights.push(right);
+    history.permissions.push(permission);
     this.insist({ kind: "permit", role: roleOf(user), key }, () => {
-      right.givenAtMs = scheduler.nowMs;
+      permission.givenAtMs = scheduler.nowMs;
       this.rest(REST_MS_MAX, () => {
-        right.takeAskedAtMs = scheduler.nowMs;
+        permission.revokeInvokedAtMs = scheduler.nowMs;
         this.insist({ kind: "forbid", role: roleOf(user), key }, () => {
-          right.takenAtMs = scheduler.nowMs;
-          this.rest(REST_MS_MAX, () => this.changeRights());
+          permission.takenAtMs = scheduler.nowMs;
+          this.rest(REST_MS_MAX, () => this.changePermissions());
         });
       });
     });
@@ -95,7 +95,7 @@ export class Administrator {
   private insist(operation: AuthOperation, then: () => void): void {
     const { history, scheduler, endpoint } = this;
     if (history.closed) return;
-    const entry = history.ask(operation, scheduler.nowMs);
+    const entry = history.invoke(operation, scheduler.nowMs);
     let waiting = true;
     const end = (next: () => void) => {
       if (!waiting) return;
@@ -103,12 +103,13 @@ export class Administrator {
       scheduler.after(1 + this.random.below(20), next);
     };
     const again = () => this.insist(operation, then);
-    const onResult = (answer: OperationResult | undefined, refusal?: Status) => {
-      if (waiting && answer !== undefined) history.acknowledge(entry, { atMs: scheduler.nowMs, ...answer });
-      end(answer !== undefined || ALREADY_SO.has(refusal) ? then : again);
+    const onResult = (response: OperationResult | undefined, rejection?: Status) => {
+      if (waiting && response !== undefined)
+        history.acknowledge(entry, { atMs: scheduler.nowMs, ...response });
+      end(response !== undefined || ALREADY_SO.has(rejection) ? then : again);
     };
     send(endpoint, operation, onResult);
-    scheduler.after(PATIENCE_MS, () => {
+    scheduler.after(TIMEOUT_MS, () => {
       if (waiting) endpoint.giveUp?.();
       end(again);
     });

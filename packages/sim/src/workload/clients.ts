@@ -1,4 +1,6 @@
-/** Clients of the workload. Each one makes one random request at a time, and records the answer. */
+/**
+ * Clients of the workload. Each one makes one random request at a time, and records the response.
+ */
 
 import type { Random } from "@etcd-ts/base";
 import type { Scheduler } from "../scheduler.ts";
@@ -19,8 +21,8 @@ export class Client {
   private readonly random: Random;
   private readonly history: History;
   private readonly operations: OperationGenerator;
-  /** How long a client waits for an answer. Its member may have crashed or be paused. */
-  patienceMs = 500;
+  /** How long a client waits for a response. Its member may have crashed or be paused. */
+  timeoutMs = 500;
 
   constructor(name: string, scheduler: Scheduler, member: Endpoint, random: Random, history: History) {
     this.scheduler = scheduler;
@@ -31,35 +33,35 @@ export class Client {
   }
 
   start(): void {
-    this.scheduler.after(this.random.below(20), () => this.ask());
+    this.scheduler.after(this.random.below(20), () => this.invoke());
   }
 
-  private ask(): void {
+  private invoke(): void {
     if (this.history.closed) return;
     const member = this.member.member;
     if (member === undefined) {
-      this.scheduler.after(10, () => this.ask());
+      this.scheduler.after(10, () => this.invoke());
       return;
     }
     const operation = this.operations.next();
-    const entry = this.history.ask(operation, this.scheduler.nowMs);
+    const entry = this.history.invoke(operation, this.scheduler.nowMs);
     let waiting = true;
-    const goOn = () => {
+    const proceed = () => {
       if (!waiting) return;
       waiting = false;
-      this.scheduler.after(this.random.below(10), () => this.ask());
+      this.scheduler.after(this.random.below(10), () => this.invoke());
     };
-    const onResult = (answer: OperationResult | undefined) => {
-      if (waiting && answer !== undefined) {
-        this.history.acknowledge(entry, { atMs: this.scheduler.nowMs, ...answer });
-        if (answer.txn !== undefined) this.operations.onTxnOutcome(answer.txn);
+    const onResult = (response: OperationResult | undefined) => {
+      if (waiting && response !== undefined) {
+        this.history.acknowledge(entry, { atMs: this.scheduler.nowMs, ...response });
+        if (response.txn !== undefined) this.operations.onTxnOutcome(response.txn);
       }
-      goOn();
+      proceed();
     };
     send(this.member, operation, onResult);
-    this.scheduler.after(this.patienceMs, () => {
+    this.scheduler.after(this.timeoutMs, () => {
       if (waiting) this.member.giveUp?.();
-      goOn();
+      proceed();
     });
   }
 }

@@ -16,7 +16,7 @@ import {
 import { AuthService, ERRORS, LeaseService, type Method, type Status } from "@etcd-ts/proto";
 import { type Member, type Outcome, unaryOperation } from "@etcd-ts/server";
 import type { Scheduler } from "../scheduler.ts";
-import type { LeaseStory, Operation } from "./history.ts";
+import type { LeaseHistory, Operation } from "./history.ts";
 import { type OperationResult, PASSWORD, requestOf } from "./requests.ts";
 
 /** A single member, or the member of a cluster to which a client is connected. */
@@ -24,7 +24,7 @@ export interface Endpoint {
   /** Undefined while it is down. */
   readonly member: Member | undefined;
   /** Runs `step` in the member's process. A turn follows. */
-  handOver(step: (member: Member, router: Router) => void): void;
+  dispatch(step: (member: Member, router: Router) => void): void;
   /** Called after a timeout. The client connects to another member. */
   giveUp?(): void;
 }
@@ -56,25 +56,25 @@ export function call<Request, Response>(
   request: Request,
   settle: (outcome: Outcome<Response>) => void,
 ): void {
-  endpoint.handOver((_, router) => unaryOperation(router, origin, method, request)(settle));
+  endpoint.dispatch((_, router) => unaryOperation(router, origin, method, request)(settle));
 }
 
 /** Renews a lease once, on a keep-alive stream of its own, and records the response. */
-export function renew(story: LeaseStory, endpoint: Endpoint, scheduler: Scheduler): void {
+export function renew(timeline: LeaseHistory, endpoint: Endpoint, scheduler: Scheduler): void {
   const { path, request, response } = LeaseService.methods.leaseKeepAlive;
   const sentAtMs = scheduler.nowMs;
-  endpoint.handOver((_, router) => {
+  endpoint.dispatch((_, router) => {
     const stream = new LocalStreamCall(router, path, asRoot(), {
       queuedBytes: 0,
       onMessage(message) {
-        if (response.decode(message).ttl > 0) story.renewedAtMs.push(sentAtMs);
-        else story.lostAtMs ??= scheduler.nowMs;
+        if (response.decode(message).ttl > 0) timeline.renewedAtMs.push(sentAtMs);
+        else timeline.lostAtMs ??= scheduler.nowMs;
       },
       onEndOfCall() {},
       onReady() {},
     });
     stream.start();
-    stream.deliver(asBuffer(request.encode({ id: story.id })));
+    stream.deliver(asBuffer(request.encode({ id: timeline.id })));
     stream.halfClose();
   });
 }

@@ -1,5 +1,5 @@
 /**
- * What clients asked and received, in the order of their requests. The checkers use it. Times are
+ * What clients sent and received, in the order of their requests. The checkers use it. Times are
  * those of the scheduler.
  */
 
@@ -9,7 +9,7 @@ export type AuthOperation =
   | { readonly kind: "add-user"; readonly user: string }
   | { readonly kind: "add-role"; readonly role: string }
   | { readonly kind: "grant-role"; readonly user: string; readonly role: string }
-  /** Grants the role the right to read and write a key. */
+  /** Grants the role the permission to read and write a key. */
   | { readonly kind: "permit"; readonly role: string; readonly key: string }
   | { readonly kind: "forbid"; readonly role: string; readonly key: string }
   | { readonly kind: "enable-auth" };
@@ -37,43 +37,43 @@ export type Operation =
 export const LEASED_PREFIX = "leased/";
 
 /** What the owner of a lease knows about it. */
-export interface LeaseStory {
+export interface LeaseHistory {
   readonly id: bigint;
   readonly ttlSeconds: number;
   /** The times at which the grant and each renewal were acknowledged. */
   readonly renewedAtMs: number[];
-  revokeAskedAtMs: number | undefined;
-  /** When the owner was told that the lease is gone. */
+  revokeInvokedAtMs: number | undefined;
+  /** When the owner was notified that the lease is gone. */
   lostAtMs: number | undefined;
 }
 
-/** The right of a user to read and write a key. It is granted once and revoked once. */
-export interface RightStory {
+/** The permission of a user to read and write a key. It is granted once and revoked once. */
+export interface PermissionHistory {
   readonly user: string;
   readonly key: string;
   /** When the grant was acknowledged. */
   givenAtMs: number | undefined;
-  takeAskedAtMs: number | undefined;
+  revokeInvokedAtMs: number | undefined;
   takenAtMs: number | undefined;
 }
 
-/** The outcome of a request for a key that needs a right. */
-export interface RightUse {
-  readonly right: RightStory;
+/** The outcome of a request for a key that needs a permission. */
+export interface PermissionUse {
+  readonly permission: PermissionHistory;
   readonly kind: "read" | "write" | "watch";
-  readonly askedAtMs: number;
+  readonly invokedAtMs: number;
   readonly endedAtMs: number;
   readonly isAllowed: boolean;
 }
 
 /** A lock that a client has held. */
-export interface LockStory {
+export interface LockHistory {
   /** The revision at which the holder joined the line. Later holders have higher ones. */
   readonly fence: number;
   /** The lease of the key in the line. */
-  readonly lease: LeaseStory;
+  readonly lease: LeaseHistory;
   readonly givenAtMs: number;
-  releaseAskedAtMs: number | undefined;
+  releaseInvokedAtMs: number | undefined;
 }
 
 export interface WatchedEvent {
@@ -84,7 +84,7 @@ export interface WatchedEvent {
 }
 
 /** A watch with all its connections. */
-export interface WatchStory {
+export interface WatchHistory {
   readonly name: string;
   /** The range in the hub's form. */
   readonly low: string;
@@ -119,32 +119,32 @@ export interface Acknowledgement {
 
 export interface HistoryEntry {
   readonly operation: Operation;
-  readonly askedAtMs: number;
+  readonly invokedAtMs: number;
   acknowledged: Acknowledgement | undefined;
 }
 
 export class History {
   readonly entries: HistoryEntry[] = [];
-  readonly leases: LeaseStory[] = [];
-  readonly watches: WatchStory[] = [];
-  readonly locks: LockStory[] = [];
-  readonly rights: RightStory[] = [];
-  readonly rightUses: RightUse[] = [];
+  readonly leases: LeaseHistory[] = [];
+  readonly watches: WatchHistory[] = [];
+  readonly locks: LockHistory[] = [];
+  readonly permissions: PermissionHistory[] = [];
+  readonly permissionUses: PermissionUse[] = [];
   /** How far the clock of a member may have jumped ahead. Leases may then end earlier. */
   clockJumpMs = 0;
-  /** The highest revision that any client was told. */
+  /** The highest revision that any client received. */
   revisionSeen = 0;
   /** Whether clients have stopped making requests. */
   closed = false;
 
-  ask(operation: Operation, atMs: number): HistoryEntry {
-    const entry: HistoryEntry = { operation, askedAtMs: atMs, acknowledged: undefined };
+  invoke(operation: Operation, atMs: number): HistoryEntry {
+    const entry: HistoryEntry = { operation, invokedAtMs: atMs, acknowledged: undefined };
     this.entries.push(entry);
     return entry;
   }
 
-  watch(name: string, low: string, high: string): WatchStory {
-    const story = {
+  watch(name: string, low: string, high: string): WatchHistory {
+    const timeline = {
       name,
       low,
       high,
@@ -154,8 +154,8 @@ export class History {
       endings: [],
       responses: [],
     };
-    this.watches.push(story);
-    return story;
+    this.watches.push(timeline);
+    return timeline;
   }
 
   acknowledge(entry: HistoryEntry, acknowledgement: Acknowledgement): void {

@@ -1,13 +1,14 @@
 /**
  * A client that uses leases. It gets a lease, attaches keys to it, and keeps it alive for a while.
- * Then it revokes or abandons the lease, and starts again. It records all answers with their times.
+ * Then it revokes or abandons the lease, and starts again. It records all responses with their
+ * times.
  */
 
 import type { Random } from "@etcd-ts/base";
 import type { Scheduler } from "../scheduler.ts";
 import type { Endpoint } from "./endpoint.ts";
 import { renew, send } from "./endpoint.ts";
-import { type History, LEASED_PREFIX, type LeaseStory, type Operation } from "./history.ts";
+import { type History, LEASED_PREFIX, type LeaseHistory, type Operation } from "./history.ts";
 import type { OperationResult } from "./requests.ts";
 
 /** The shortest TTL, and the random part that is added. */
@@ -17,7 +18,7 @@ const KEYS_MAX = 3;
 const RENEWALS_MAX = 8;
 /** Like real clients: three renewals in each TTL. */
 const RENEWALS_PER_TTL = 3;
-const PATIENCE_MS = 500;
+const TIMEOUT_MS = 500;
 
 export class LeaseHolder {
   private readonly scheduler: Scheduler;
@@ -46,64 +47,67 @@ export class LeaseHolder {
     if (this.history.closed) return;
     const id = this.firstId + ++this.granted;
     const ttlSeconds = TTL_SECONDS_MIN + this.random.below(TTL_SECONDS_SPREAD);
-    const story: LeaseStory = {
+    const timeline: LeaseHistory = {
       id,
       ttlSeconds,
       renewedAtMs: [],
-      revokeAskedAtMs: undefined,
+      revokeInvokedAtMs: undefined,
       lostAtMs: undefined,
     };
-    this.history.leases.push(story);
-    const askedAtMs = this.scheduler.nowMs;
-    this.ask({ kind: "grant", id, ttlSeconds }, (answer) => {
-      if (answer === undefined) return this.beginSoon();
-      story.renewedAtMs.push(askedAtMs);
-      this.attach(story, 1 + this.random.below(KEYS_MAX));
+    this.history.leases.push(timeline);
+    const invokedAtMs = this.scheduler.nowMs;
+    this.invoke({ kind: "grant", id, ttlSeconds }, (response) => {
+      if (response === undefined) return this.beginSoon();
+      timeline.renewedAtMs.push(invokedAtMs);
+      this.attach(timeline, 1 + this.random.below(KEYS_MAX));
     });
   }
 
-  private attach(story: LeaseStory, keys: number): void {
-    if (keys === 0) return this.keepAlive(story, this.random.below(RENEWALS_MAX));
-    const key = `${LEASED_PREFIX}${story.id}/${keys}`;
-    this.ask({ kind: "put", key, value: this.name, lease: story.id }, () => this.attach(story, keys - 1));
+  private attach(timeline: LeaseHistory, keys: number): void {
+    if (keys === 0) return this.keepAlive(timeline, this.random.below(RENEWALS_MAX));
+    const key = `${LEASED_PREFIX}${timeline.id}/${keys}`;
+    this.invoke({ kind: "put", key, value: this.name, lease: timeline.id }, () =>
+      this.attach(timeline, keys - 1),
+    );
   }
 
-  private keepAlive(story: LeaseStory, renewals: number): void {
+  private keepAlive(timeline: LeaseHistory, renewals: number): void {
     if (this.history.closed) return;
-    if (renewals === 0) return this.end(story);
-    this.scheduler.after((story.ttlSeconds * 1000) / RENEWALS_PER_TTL, () => {
-      renew(story, this.member, this.scheduler);
-      if (story.lostAtMs === undefined) this.keepAlive(story, renewals - 1);
+    if (renewals === 0) return this.end(timeline);
+    this.scheduler.after((timeline.ttlSeconds * 1000) / RENEWALS_PER_TTL, () => {
+      renew(timeline, this.member, this.scheduler);
+      if (timeline.lostAtMs === undefined) this.keepAlive(timeline, renewals - 1);
       else this.beginSoon();
     });
   }
 
-  private end(story: LeaseStory): void {
+  private end(timeline: LeaseHistory): void {
     if (this.random.below(4) > 0) return this.beginSoon();
-    story.revokeAskedAtMs = this.scheduler.nowMs;
-    this.ask({ kind: "revoke", id: story.id }, () => this.beginSoon());
+    timeline.revokeInvokedAtMs = this.scheduler.nowMs;
+    this.invoke({ kind: "revoke", id: timeline.id }, () => this.beginSoon());
   }
 
   private beginSoon(): void {
     this.scheduler.after(this.random.below(300), () => this.begin());
   }
 
-  private ask(
+  private invoke(
     operation: Exclude<Operation, { kind: "get" }>,
-    then: (answer: OperationResult | undefined) => void,
+    then: (response: OperationResult | undefined) => void,
   ): void {
     if (this.history.closed) return;
-    const entry = this.history.ask(operation, this.scheduler.nowMs);
+    const entry = this.history.invoke(operation, this.scheduler.nowMs);
     let waiting = true;
-    const onResult = (answer: OperationResult | undefined) => {
+    const onResult = (response: OperationResult | undefined) => {
       if (!waiting) return;
       waiting = false;
-      if (answer !== undefined) this.history.acknowledge(entry, { atMs: this.scheduler.nowMs, ...answer });
-      // Answers in a later task, because the member is in the middle of a step.
-      this.scheduler.after(0, () => then(answer));
+      if (response !== undefined)
+        this.history.acknowledge(entry, { atMs: this.scheduler.nowMs, ...response });
+      // Responds in a later task, because the member is in the middle of a step.
+      this.scheduler.after(0, () => then(response));
     };
     send(this.member, operation, onResult);
-    this.scheduler.after(PATIENCE_MS, () => {
+    this.scheduler.after(TIMEOUT_MS, () => {
       if (waiting) this.member.giveUp?.();
       onResult(undefined);
     });

@@ -3,7 +3,7 @@
  * alive. While it holds the lock it writes the guarded key, on the condition that its own key in
  * the line still exists. Then it unlocks.
  *
- * If it gets no answer for too long, it lets its lease expire.
+ * If it gets no response for too long, it lets its lease expire.
  */
 
 import { type Random, utf8Bytes } from "@etcd-ts/base";
@@ -24,7 +24,7 @@ import { type Procedure, Running, result } from "@etcd-ts/server";
 import type { Scheduler } from "../scheduler.ts";
 import type { Endpoint } from "./endpoint.ts";
 import { call, LoggedInClient, renew, send } from "./endpoint.ts";
-import type { History, LeaseStory, LockStory } from "./history.ts";
+import type { History, LeaseHistory, LockHistory } from "./history.ts";
 
 const NAME = utf8Bytes("lock");
 /** Only the lock holder writes this key. The value is the revision at which it joined the line. */
@@ -32,7 +32,7 @@ export const GUARDED_KEY = "under the lock";
 const TTL_SECONDS = 2;
 const RENEWALS_PER_TTL = 4;
 const PAUSE_MS_MAX = 300;
-const PATIENCE_MS = 6000;
+const TIMEOUT_MS = 6000;
 const WRITES_MAX = 4;
 
 export class LockHolder {
@@ -63,7 +63,7 @@ export class LockHolder {
     if (history.closed) return;
     if (endpoint.member === undefined) return this.start();
     const attempt = new Attempt(scheduler, () => this.start());
-    scheduler.after(PATIENCE_MS, () => {
+    scheduler.after(TIMEOUT_MS, () => {
       if (!attempt.isOver) endpoint.giveUp?.();
       attempt.end();
     });
@@ -79,18 +79,18 @@ export class LockHolder {
       id,
       ttlSeconds: TTL_SECONDS,
       renewedAtMs,
-      revokeAskedAtMs: undefined,
+      revokeInvokedAtMs: undefined,
       lostAtMs: undefined,
     };
-    const onResult = (answer: unknown) => {
-      if (answer === undefined || attempt.isOver) return attempt.end();
+    const onResult = (response: unknown) => {
+      if (response === undefined || attempt.isOver) return attempt.end();
       history.leases.push(lease);
       scheduler.after(0, () => this.use(lease, attempt));
     };
     send(this.endpoint, { kind: "grant", id, ttlSeconds: TTL_SECONDS }, onResult);
   }
 
-  private use(lease: LeaseStory, attempt: Attempt): void {
+  private use(lease: LeaseHistory, attempt: Attempt): void {
     this.keepAlive(lease, attempt);
     const turns = { atTurnEnd: (then: () => void) => this.scheduler.after(0, then) };
     new Running(this.workUnderLock(lease), turns, (outcome) => {
@@ -99,26 +99,26 @@ export class LockHolder {
     });
   }
 
-  private keepAlive(lease: LeaseStory, attempt: Attempt): void {
+  private keepAlive(lease: LeaseHistory, attempt: Attempt): void {
     if (attempt.isOver || lease.lostAtMs !== undefined) return;
     renew(lease, this.endpoint, this.scheduler);
     this.scheduler.after((TTL_SECONDS * 1000) / RENEWALS_PER_TTL, () => this.keepAlive(lease, attempt));
   }
 
-  private *workUnderLock(lease: LeaseStory): Procedure<void> {
+  private *workUnderLock(lease: LeaseHistory): Procedure<void> {
     const { scheduler, history, random } = this;
     const { key } = yield* this.call(LockService.methods.lock, { name: NAME, lease: lease.id });
     const givenAtMs = scheduler.nowMs;
     const { kvs } = yield* this.call(KVService.methods.range, createRangeRequest({ key }));
     if (kvs[0] === undefined) return;
     const fence = decodeKeyValue(kvs[0]).createRevision;
-    const story: LockStory = { fence, lease, givenAtMs, releaseAskedAtMs: undefined };
-    history.locks.push(story);
+    const timeline: LockHistory = { fence, lease, givenAtMs, releaseInvokedAtMs: undefined };
+    history.locks.push(timeline);
     for (let writes = random.below(WRITES_MAX); writes > 0; writes--) {
       yield* this.call(KVService.methods.txn, guardedWrite(key, fence));
       yield* this.pause();
     }
-    story.releaseAskedAtMs = scheduler.nowMs;
+    timeline.releaseInvokedAtMs = scheduler.nowMs;
     yield* this.call(LockService.methods.unlock, { key });
   }
 
@@ -137,21 +137,21 @@ export class LockHolder {
   }
 }
 
-/** One attempt to take the lock. It ends once: after an answer, or after a time limit. */
+/** One attempt to take the lock. It ends once: after a response, or after a time limit. */
 class Attempt {
   isOver = false;
   private readonly scheduler: Scheduler;
-  private readonly goOn: () => void;
+  private readonly proceed: () => void;
 
-  constructor(scheduler: Scheduler, goOn: () => void) {
+  constructor(scheduler: Scheduler, proceed: () => void) {
     this.scheduler = scheduler;
-    this.goOn = goOn;
+    this.proceed = proceed;
   }
 
   end(): void {
     if (this.isOver) return;
     this.isOver = true;
-    this.scheduler.after(0, this.goOn);
+    this.scheduler.after(0, this.proceed);
   }
 }
 

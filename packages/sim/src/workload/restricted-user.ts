@@ -1,6 +1,6 @@
 /**
  * A user who reads, writes and watches keys that the administrator grants, and who continues after
- * the administrator revokes the right. Records whether each request was allowed.
+ * the administrator revokes the permission. Records whether each request was allowed.
  */
 
 import { keyBytes, type Random } from "@etcd-ts/base";
@@ -9,13 +9,13 @@ import { WatchReader } from "@etcd-ts/server";
 import type { Scheduler } from "../scheduler.ts";
 import type { Endpoint } from "./endpoint.ts";
 import { LoggedInClient, send } from "./endpoint.ts";
-import type { History, Operation, RightStory, RightUse } from "./history.ts";
+import type { History, Operation, PermissionHistory, PermissionUse } from "./history.ts";
 import type { OperationResult } from "./requests.ts";
 
 const PAUSE_MS_MAX = 60;
-const PATIENCE_MS = 800;
-/** Requests use one of this many newest rights. */
-const RIGHTS_TRIED = 3;
+const TIMEOUT_MS = 800;
+/** Requests use one of this many newest permissions. */
+const PERMISSIONS_TRIED = 3;
 
 export class RestrictedUser {
   private readonly name: string;
@@ -44,81 +44,84 @@ export class RestrictedUser {
   private act(): void {
     const { history, random, client, endpoint } = this;
     if (history.closed) return;
-    const own = history.rights.filter(({ user }) => user === this.name).slice(-RIGHTS_TRIED);
+    const own = history.permissions.filter(({ user }) => user === this.name).slice(-PERMISSIONS_TRIED);
     if (own.length === 0 || endpoint.member === undefined) return this.start();
-    const goOn = this.once();
-    if (!client.isReady) return client.logIn(goOn);
-    const right = own[random.below(own.length)]!;
-    const writtenAt = this.writtenAt.get(right.key);
-    if (random.below(2) === 0) this.write(right, goOn);
-    else if (writtenAt === undefined || random.below(2) === 0) this.read(right, goOn);
-    else this.watch(right, writtenAt, goOn);
+    const proceed = this.once();
+    if (!client.isReady) return client.logIn(proceed);
+    const permission = own[random.below(own.length)]!;
+    const writtenAt = this.writtenAt.get(permission.key);
+    if (random.below(2) === 0) this.write(permission, proceed);
+    else if (writtenAt === undefined || random.below(2) === 0) this.read(permission, proceed);
+    else this.watch(permission, writtenAt, proceed);
   }
 
   /** Returns a function that starts the next request. A time limit calls it too. */
   private once(): () => void {
     let waiting = true;
-    const goOn = () => {
+    const proceed = () => {
       if (waiting) this.start();
       waiting = false;
     };
-    this.scheduler.after(PATIENCE_MS, () => {
+    this.scheduler.after(TIMEOUT_MS, () => {
       if (waiting) this.endpoint.giveUp?.();
-      goOn();
+      proceed();
     });
-    return goOn;
+    return proceed;
   }
 
-  private write(right: RightStory, then: () => void): void {
+  private write(permission: PermissionHistory, then: () => void): void {
     const value = `${this.name}.${++this.written}`;
-    this.send(right, { kind: "put", key: right.key, value }, then);
+    this.send(permission, { kind: "put", key: permission.key, value }, then);
   }
 
-  private read(right: RightStory, then: () => void): void {
-    this.send(right, { kind: "get", key: right.key, atRevision: 0 }, then);
+  private read(permission: PermissionHistory, then: () => void): void {
+    this.send(permission, { kind: "get", key: permission.key, atRevision: 0 }, then);
   }
 
   /** Watches from a revision at which there is an event, and ends the watch after that event. */
-  private watch(right: RightStory, startRevision: number, then: () => void): void {
-    const askedAtMs = this.scheduler.nowMs;
-    this.endpoint.handOver((_, router) => {
-      const watch = new WatchReader(router, this.client.origin, { key: keyBytes(right.key), startRevision });
+  private watch(permission: PermissionHistory, startRevision: number, then: () => void): void {
+    const invokedAtMs = this.scheduler.nowMs;
+    this.endpoint.dispatch((_, router) => {
+      const watch = new WatchReader(router, this.client.origin, {
+        key: keyBytes(permission.key),
+        startRevision,
+      });
       watch.next()((outcome) => {
         watch.close();
-        this.noteUse(right, "watch", askedAtMs, outcome.ok ? undefined : outcome.error);
+        this.noteUse(permission, "watch", invokedAtMs, outcome.ok ? undefined : outcome.error);
         then();
       });
     });
   }
 
-  private send(right: RightStory, operation: Operation, then: () => void): void {
+  private send(permission: PermissionHistory, operation: Operation, then: () => void): void {
     const { history, scheduler } = this;
-    const askedAtMs = scheduler.nowMs;
-    const entry = history.ask(operation, askedAtMs);
+    const invokedAtMs = scheduler.nowMs;
+    const entry = history.invoke(operation, invokedAtMs);
     const kind = operation.kind === "get" ? "read" : "write";
     const onResult = (result: OperationResult | undefined, error?: Status): void => {
       if (result !== undefined) {
         history.acknowledge(entry, { atMs: scheduler.nowMs, ...result });
-        if (kind === "write") this.writtenAt.set(right.key, result.revision);
+        if (kind === "write") this.writtenAt.set(permission.key, result.revision);
       }
-      this.noteUse(right, kind, askedAtMs, error);
+      this.noteUse(permission, kind, invokedAtMs, error);
       then();
     };
     send(this.endpoint, operation, onResult, this.client.origin);
   }
 
   private noteUse(
-    right: RightStory,
-    kind: RightUse["kind"],
-    askedAtMs: number,
+    permission: PermissionHistory,
+    kind: PermissionUse["kind"],
+    invokedAtMs: number,
     error: Status | undefined,
   ): void {
     const { history, scheduler, client } = this;
     if (error !== undefined && error !== ERRORS.permissionDenied) return client.onError(error);
-    history.rightUses.push({
-      right,
+    history.permissionUses.push({
+      permission,
       kind,
-      askedAtMs,
+      invokedAtMs,
       endedAtMs: scheduler.nowMs,
       isAllowed: error === undefined,
     });

@@ -1,4 +1,4 @@
-/** A transaction on several keys, and its answer. */
+/** A transaction on several keys, and its response. */
 
 import { keyBytes, utf8Bytes, utf8String } from "@etcd-ts/base";
 import {
@@ -80,6 +80,6 @@ function requestOf(step: TxnStep): RequestOp {
 
 function resultOf(response: ResponseOp): string | number | undefined {
   if (response.case === "responseDeleteRange") return response.value.deleted;
-  const pair = response.case === "responseRange" ? response.value.kvs[0] : undefined;
-  return pair === undefined ? undefined : utf8String(decodeKeyValue(pair).value);
+  const kv = response.case === "responseRange" ? response.value.kvs[0] : undefined;
+  return kv === undefined ? undefined : utf8String(decodeKeyValue(kv).value);
 }

@@ -23,15 +23,15 @@ import { NO_END, ONE_KEY } from "@etcd-ts/server";
 import type { Scheduler } from "../scheduler.ts";
 import type { Endpoint } from "./endpoint.ts";
 import { asRoot } from "./endpoint.ts";
-import type { WatchedEvent, WatchStory } from "./history.ts";
+import type { WatchedEvent, WatchHistory } from "./history.ts";
 
 /** How often it checks whether its member was restarted. */
-const LOOK_MS = 20;
+const POLL_MS = 20;
 /** The longest time for which it stops reading. */
 const PAUSE_MS_MAX = 400;
 
 export class WatchingClient {
-  private readonly story: WatchStory;
+  private readonly timeline: WatchHistory;
   private readonly scheduler: Scheduler;
   private readonly member: Endpoint;
   private readonly random: Random;
@@ -39,18 +39,18 @@ export class WatchingClient {
   private connection: Connection | undefined;
   private watched: Member | undefined;
 
-  constructor(story: WatchStory, scheduler: Scheduler, member: Endpoint, random: Random) {
-    this.story = story;
+  constructor(timeline: WatchHistory, scheduler: Scheduler, member: Endpoint, random: Random) {
+    this.timeline = timeline;
     this.scheduler = scheduler;
     this.member = member;
     this.random = random;
   }
 
   start(): void {
-    this.look();
+    this.poll();
   }
 
-  private look(): void {
+  private poll(): void {
     const { member } = this.member;
     if (member !== this.watched || this.connection?.isOver === true) {
       this.watched = member;
@@ -59,13 +59,13 @@ export class WatchingClient {
       if (member?.isPublished === true) this.connect();
       else this.watched = undefined;
     }
-    if (this.connection !== undefined && this.random.below(20) === 0) this.connection.askForProgress();
-    this.scheduler.after(LOOK_MS, () => this.look());
+    if (this.connection !== undefined && this.random.below(20) === 0) this.connection.requestProgress();
+    this.scheduler.after(POLL_MS, () => this.poll());
   }
 
   private connect(): void {
-    this.member.handOver((_, router) => {
-      this.connection = new Connection(this.story, router, this.scheduler, this.random, this.member);
+    this.member.dispatch((_, router) => {
+      this.connection = new Connection(this.timeline, router, this.scheduler, this.random, this.member);
     });
   }
 }
@@ -74,28 +74,28 @@ export class WatchingClient {
 class Connection implements StreamSink {
   isOver = false;
   queuedBytes = 0;
-  private readonly story: WatchStory;
+  private readonly timeline: WatchHistory;
   private readonly scheduler: Scheduler;
   private readonly random: Random;
   private readonly host: Endpoint;
   private readonly router: Router;
   private readonly call: LocalStreamCall;
 
-  constructor(story: WatchStory, router: Router, scheduler: Scheduler, random: Random, host: Endpoint) {
-    this.story = story;
+  constructor(timeline: WatchHistory, router: Router, scheduler: Scheduler, random: Random, host: Endpoint) {
+    this.timeline = timeline;
     this.router = router;
     this.scheduler = scheduler;
     this.random = random;
     this.host = host;
     this.call = new LocalStreamCall(router, WatchService.methods.watch.path, asRoot(), this);
     this.call.start();
-    const { low, high, nextRevision: startRevision } = story;
+    const { low, high, nextRevision: startRevision } = timeline;
     const rangeEnd = keyBytes(high === ONE_KEY ? "" : high === NO_END ? "\0" : high);
     const value = createWatchCreateRequest({ key: keyBytes(low), rangeEnd, startRevision });
     this.send({ case: "createRequest", value });
   }
 
-  askForProgress(): void {
+  requestProgress(): void {
     this.ifConnected(() => this.send({ case: "progressRequest", value: {} }));
   }
 
@@ -122,37 +122,37 @@ class Connection implements StreamSink {
   }
 
   private ifConnected(step: () => void): void {
-    this.host.handOver((_, router) => {
+    this.host.dispatch((_, router) => {
       if (router === this.router) step();
     });
   }
 
   private onResponse(response: WatchResponse): void {
-    const { story } = this;
+    const { timeline } = this;
     if (response.canceled) {
       // The revision was compacted. The client misses the removed events, and knows it.
       this.isOver = true;
-      if (response.compactRevision === 0) story.endings.push(response.cancelReason);
-      story.nextRevision = Math.max(story.nextRevision, response.compactRevision);
-      story.missedBelow = story.nextRevision;
+      if (response.compactRevision === 0) timeline.endings.push(response.cancelReason);
+      timeline.nextRevision = Math.max(timeline.nextRevision, response.compactRevision);
+      timeline.missedBelow = timeline.nextRevision;
       return;
     }
     const { revision } = response.header!;
     const events = response.events.map(eventOf);
     if (response.created) {
-      if (story.nextRevision === 0) story.nextRevision = revision + 1;
-      if (story.firstRevision === 0) story.firstRevision = story.nextRevision;
+      if (timeline.nextRevision === 0) timeline.nextRevision = revision + 1;
+      if (timeline.firstRevision === 0) timeline.firstRevision = timeline.nextRevision;
       return;
     }
-    story.responses.push({ atMs: this.scheduler.nowMs, revision, events });
+    timeline.responses.push({ atMs: this.scheduler.nowMs, revision, events });
     const last = events.at(-1);
-    story.nextRevision = Math.max(story.nextRevision, (last?.revision ?? revision) + 1);
+    timeline.nextRevision = Math.max(timeline.nextRevision, (last?.revision ?? revision) + 1);
   }
 }
 
 function eventOf(bytes: Uint8Array): WatchedEvent {
   const event = decodeEvent(bytes);
-  const pair = decodeKeyValue(event.kv!);
-  const value = event.type === EventType.DELETE ? undefined : utf8String(pair.value);
-  return { revision: pair.modRevision, key: keyString(pair.key), value };
+  const kv = decodeKeyValue(event.kv!);
+  const value = event.type === EventType.DELETE ? undefined : utf8String(kv.value);
+  return { revision: kv.modRevision, key: keyString(kv.key), value };
 }

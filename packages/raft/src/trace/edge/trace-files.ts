@@ -7,11 +7,11 @@ import { readdirSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 
-/** The checkout's root, from packages/raft/dist/trace/edge/ or the same folder under src/. */
+/** The checkout's root, from packages/raft/dist/trace/edge/ or the same directory under src/. */
 const ROOT = resolve(fileURLToPath(new URL("../../../../../", import.meta.url)));
 
 /** Our own traces. */
-export const STORIES = join(ROOT, "packages/raft/testdata");
+export const OWN_TRACES = join(ROOT, "packages/raft/testdata");
 
 /** The `testdata` directory of etcd-io/raft, if ETCD_RAFT_TRACES names it. */
 export function referenceTraces(): string | undefined {
