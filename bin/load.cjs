@@ -116,11 +116,12 @@ function writeCache(path, code, runs) {
 
 /** Removes the caches of other builds of the same program. */
 function removeOlder(path) {
-  const folder = dirname(path);
-  const own = path.slice(folder.length + 1);
+  const directory = dirname(path);
+  const own = path.slice(directory.length + 1);
   const program = own.slice(0, own.indexOf("-") + 1);
   const isOlder = (file) => file.startsWith(program) && !file.startsWith(own);
-  for (const file of fs.readdirSync(folder).filter(isOlder)) fs.rmSync(join(folder, file), { force: true });
+  for (const file of fs.readdirSync(directory).filter(isOlder))
+    fs.rmSync(join(directory, file), { force: true });
 }
 
 /**

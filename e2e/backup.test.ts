@@ -1,6 +1,6 @@
 /**
  * Backups and downgrades between the programs: a snapshot that was saved under load is accepted,
- * restored and served by this server and by the original. A downgraded member continues with the
+ * restored and served by this server and by upstream. A downgraded member continues with the
  * older release.
  */
 import assert from "node:assert/strict";
@@ -10,8 +10,8 @@ import { describe, test } from "node:test";
 import { Member, mustRun, ours, upstream, upstreamOf, withoutUpstream } from "@etcd-ts/harness";
 
 const skip = withoutUpstream("etcd", "etcdctl", "etcdutl", "benchmark");
-const SERVERS = { ours: ours("etcd"), original: upstream("etcd") };
-const TOOLS = { ours: ours("etcdutl"), original: upstream("etcdutl") };
+const SERVERS = { ours: ours("etcd"), upstream: upstream("etcd") };
+const TOOLS = { ours: ours("etcdutl"), upstream: upstream("etcdutl") };
 
 function etcdctl(member: Member, ...args: string[]): Promise<string> {
   return mustRun(upstream("etcdctl"), ["--endpoints", member.clientUrl, ...args]);
@@ -29,7 +29,7 @@ function puts(member: Member, total: number): Promise<string> {
 
 describe("a snapshot under load", { skip }, () => {
   for (const [source, program] of Object.entries(SERVERS)) {
-    test(`of ${source === "ours" ? "ours" : "the original"} is restored and served by both`, async () => {
+    test(`of ${source === "ours" ? "ours" : "upstream"} is restored and served by both`, async () => {
       const member = await Member.create({ program });
       try {
         await member.start();
@@ -40,8 +40,8 @@ describe("a snapshot under load", { skip }, () => {
         await etcdctl(member, "snapshot", "save", file);
         await load;
         const status = (tool: string) => mustRun(tool, ["snapshot", "status", file, "-w", "json"]);
-        assert.equal(await status(TOOLS.ours), await status(TOOLS.original));
-        const { revision } = JSON.parse(await status(TOOLS.original)) as { revision: number };
+        assert.equal(await status(TOOLS.ours), await status(TOOLS.upstream));
+        const { revision } = JSON.parse(await status(TOOLS.upstream)) as { revision: number };
         const hash = await hashAt(member, String(revision));
         assert.equal((await mustRun(TOOLS.ours, ["hashkv", file])).split(",")[0], hash);
         await member.stop();

@@ -27,7 +27,7 @@ describe("a directory that cannot be served", { skip: withoutUpstream("etcd", "e
     mustRun(upstream("etcdctl"), [`--endpoints=${member.clientUrl}`, ...args]);
 
   /** Starts this server on a copy that `spoil` has damaged. It must refuse to start. */
-  async function refuses(spoil: () => void, line: RegExp): Promise<void> {
+  async function assertRejected(spoil: () => void, line: RegExp): Promise<void> {
     rmSync(member.dataDir, { recursive: true });
     cpSync(kept, member.dataDir, { recursive: true });
     spoil();
@@ -46,24 +46,28 @@ describe("a directory that cannot be served", { skip: withoutUpstream("etcd", "e
   const segment = () => file("wal", readdirSync(file("wal")).filter((name) => name.endsWith(".wal"))[0]!);
 
   test("without its database", () =>
-    refuses(() => rmSync(file("snap", "db")), /failed to find database snapshot file/));
+    assertRejected(() => rmSync(file("snap", "db")), /failed to find database snapshot file/));
 
   test("without its log", () =>
-    refuses(() => rmSync(file("wal"), { recursive: true }), /there is no log in/));
+    assertRejected(() => rmSync(file("wal"), { recursive: true }), /there is no log in/));
 
   test("with a database that is cut off", () =>
-    refuses(() => truncateSync(file("snap", "db"), 20_000), /snap\/db is cut off: 20000 bytes/));
+    assertRejected(() => truncateSync(file("snap", "db"), 20_000), /snap\/db is cut off: 20000 bytes/));
 
   test("with a database that is none", () =>
-    refuses(() => writeFileSync(file("snap", "db"), "x".repeat(50_000)), /snap\/db is not a database/));
+    assertRejected(
+      () => writeFileSync(file("snap", "db"), "x".repeat(50_000)),
+      /snap\/db is not a database/,
+    ));
 
   test("with an empty database", () =>
-    refuses(() => truncateSync(file("snap", "db"), 0), /snap\/db is not a database/));
+    assertRejected(() => truncateSync(file("snap", "db"), 0), /snap\/db is not a database/));
 
-  test("with a flipped byte in the log", () => refuses(() => flip(segment(), 90), /\.wal, offset 80: /));
+  test("with a flipped byte in the log", () =>
+    assertRejected(() => flip(segment(), 90), /\.wal, offset 80: /));
 
   test("with an empty segment of the log", () =>
-    refuses(() => truncateSync(segment(), 0), /member\/wal: no metadata record/));
+    assertRejected(() => truncateSync(segment(), 0), /member\/wal: no metadata record/));
 
   test("with the database of another cluster", async () => {
     const other = await Member.create({ program: upstream("etcd") });
@@ -73,7 +77,10 @@ describe("a directory that cannot be served", { skip: withoutUpstream("etcd", "e
         await mustRun(upstream("etcdctl"), [`--endpoints=${other.clientUrl}`, "put", `k${i}`, "x"]);
       await other.stop();
       const database = join(other.dataDir, "member", "snap", "db");
-      await refuses(() => cpSync(database, file("snap", "db")), /do not belong together|another member's/);
+      await assertRejected(
+        () => cpSync(database, file("snap", "db")),
+        /do not belong together|another member's/,
+      );
     } finally {
       await other.dispose();
     }

@@ -1,20 +1,20 @@
 /**
  * Two ways to call any RPC with a plain request: over gRPC, and by a path of the JSON gateway. Both
- * return the answer as JSON text, a stream's messages one behind the other.
+ * return the response as JSON text, a stream's messages one behind the other.
  */
 import { type ClientHttp2Session, connect, constants } from "node:http2";
 import type { Method } from "@etcd-ts/proto";
 import { decodePlain, encodePlain, type PlainMessage } from "./plain-message.ts";
 
-const ANSWER_TIMEOUT_MS = 30_000;
+const RESPONSE_TIMEOUT_MS = 30_000;
 const PREFIX_BYTES = 5;
 
 export interface Caller {
   token: string;
   /** Whether the method can be called in this way. */
   serves(method: Method): boolean;
-  /** Resolves as soon as the answer matches, or else at its end. Errors are part of the text. */
-  ask(url: string, method: Method, request: PlainMessage, expected: RegExp): Promise<string>;
+  /** Resolves as soon as the response matches, or else at its end. Errors are part of the text. */
+  send(url: string, method: Method, request: PlainMessage, expected: RegExp): Promise<string>;
 }
 
 export class GrpcCaller implements Caller {
@@ -25,7 +25,7 @@ export class GrpcCaller implements Caller {
     return true;
   }
 
-  ask(url: string, method: Method, request: PlainMessage, expected: RegExp): Promise<string> {
+  send(url: string, method: Method, request: PlainMessage, expected: RegExp): Promise<string> {
     return new Promise((resolve) => {
       const stream = this.session(url).request({
         [constants.HTTP2_HEADER_METHOD]: "POST",
@@ -41,7 +41,7 @@ export class GrpcCaller implements Caller {
         stream.close(constants.NGHTTP2_CANCEL);
         resolve(text);
       };
-      const timer = setTimeout(end, ANSWER_TIMEOUT_MS);
+      const timer = setTimeout(end, RESPONSE_TIMEOUT_MS);
       const onFields = (fields: Record<string, unknown>) => {
         const status = fields["grpc-status"];
         if (status !== undefined && status !== "0") text += ` error ${status}: ${fields["grpc-message"]}`;
@@ -74,7 +74,7 @@ export class GrpcCaller implements Caller {
     const known = this.sessions.get(url);
     if (known !== undefined) return known;
     const session = connect(url);
-    session.on("error", () => undefined); // the calls tell it
+    session.on("error", () => undefined); // the calls report it
     this.sessions.set(url, session);
     return session;
   }
@@ -93,18 +93,18 @@ export class GatewayCaller implements Caller {
     return gatewayPaths.length > 0;
   }
 
-  async ask(url: string, method: Method, request: PlainMessage, expected: RegExp): Promise<string> {
+  async send(url: string, method: Method, request: PlainMessage, expected: RegExp): Promise<string> {
     const { gatewayPaths } = method;
     const path = gatewayPaths[this.which] ?? gatewayPaths[0];
     const end = new AbortController();
-    const answer = await fetch(`${url}${path}?encoding=utf8`, {
+    const response = await fetch(`${url}${path}?encoding=utf8`, {
       method: "POST",
       body: JSON.stringify(request, (_, value) => (typeof value === "bigint" ? String(value) : value)),
       headers: this.token === "" ? {} : { Authorization: this.token },
-      signal: AbortSignal.any([end.signal, AbortSignal.timeout(ANSWER_TIMEOUT_MS)]),
+      signal: AbortSignal.any([end.signal, AbortSignal.timeout(RESPONSE_TIMEOUT_MS)]),
     });
     let text = "";
-    for await (const chunk of answer.body!) {
+    for await (const chunk of response.body!) {
       text += Buffer.from(chunk).toString();
       if (expected.test(text)) break;
     }

@@ -1,7 +1,7 @@
 /**
- * What clients see when the server stops: a running call is answered, a later one is not carried
- * out, and a watch delays nothing. So a put without an answer is never stored. The same over TLS
- * and over plain text.
+ * What clients see when the server stops: a running call is served, a later one is not
+ * executed, and a watch delays nothing. So a put without a response is never stored. The same over
+ * TLS and over plain text.
  */
 import assert from "node:assert/strict";
 import { once } from "node:events";
@@ -24,8 +24,8 @@ import {
 import { KvClient } from "./kv-client.ts";
 
 const WRITERS = 20;
-/** Number of answered puts before the stop. */
-const ANSWERED_MIN = 500;
+/** Number of acknowledged puts before the stop. */
+const ACKNOWLEDGED_MIN = 500;
 /**
  * Raises the request timeout above the test's limit. If the stop waits for a call that does not
  * end, the test therefore fails.
@@ -33,22 +33,24 @@ const ANSWERED_MIN = 500;
 const LONG_TIMEOUTS = ["--election-timeout=50000", "--heartbeat-interval=100"];
 
 for (const clientScheme of ["http", "https"] as const) {
-  test(`${clientScheme}: a put without an answer is not stored`, async () => {
+  test(`${clientScheme}: a put without a response is not stored`, async () => {
     await withMember(clientScheme, async (member) => {
-      const { answered, unanswered } = await writeUntilStopped(member);
+      const { acknowledged, unacknowledged } = await writeUntilStopped(member);
       await member.start();
       const client = new KvClient(member.clientUrl);
-      const stored = new Set((await client.range("k/"))?.pairs.map(({ key }) => Buffer.from(key).toString()));
+      const stored = new Set(
+        (await client.range("k/"))?.keyValues.map(({ key }) => Buffer.from(key).toString()),
+      );
       client.close();
       assert.deepEqual(
-        unanswered.filter((key) => stored.has(key)),
+        unacknowledged.filter((key) => stored.has(key)),
         [],
       );
-      assert.ok(answered.every((key) => stored.has(key)));
+      assert.ok(acknowledged.every((key) => stored.has(key)));
     });
   });
 
-  test(`${clientScheme}: a large range that has begun comes whole, and a watch does not hold the stop up`, async () => {
+  test(`${clientScheme}: a large range that has begun arrives complete, and a watch does not hold the stop up`, async () => {
     await withMember(clientScheme, async (member) => {
       const client = new KvClient(member.clientUrl);
       for (let i = 0; i < 40; i++)
@@ -56,10 +58,10 @@ for (const clientScheme of ["http", "https"] as const) {
       const watcher = new KvClient(member.clientUrl);
       const watch = watcher.open("/etcdserverpb.Watch/Watch");
       const range = client.range("l/");
-      // When a later call on the same connection is answered, the watch is open on the server.
+      // When a later call on the same connection is served, the watch is open on the server.
       await watcher.get("x");
       const ended = member.stop();
-      assert.equal((await range)?.pairs.length, 40);
+      assert.equal((await range)?.keyValues.length, 40);
       await ended;
       await watch;
       for (const each of [client, watcher]) each.close();
@@ -81,27 +83,29 @@ async function withMember(
   }
 }
 
-/** Each writer puts one key after another until it gets no answer. */
-async function writeUntilStopped(member: Member): Promise<{ answered: string[]; unanswered: string[] }> {
-  const answered: string[] = [];
-  const unanswered: string[] = [];
+/** Each writer puts one key after another until it gets no response. */
+async function writeUntilStopped(
+  member: Member,
+): Promise<{ acknowledged: string[]; unacknowledged: string[] }> {
+  const acknowledged: string[] = [];
+  const unacknowledged: string[] = [];
   let stopped: Promise<unknown> | undefined;
   const write = async (_: unknown, writer: number): Promise<void> => {
     const client = new KvClient(member.clientUrl);
     for (let i = 0; ; i++) {
       const key = `k/${writer}/${i}`;
       if ((await client.put(key, "v")) === undefined) {
-        unanswered.push(key);
+        unacknowledged.push(key);
         break;
       }
-      answered.push(key);
-      if (answered.length === ANSWERED_MIN) stopped = member.stop();
+      acknowledged.push(key);
+      if (acknowledged.length === ACKNOWLEDGED_MIN) stopped = member.stop();
     }
     client.close();
   };
   await Promise.all(Array.from({ length: WRITERS }, write));
   await stopped;
-  return { answered, unanswered };
+  return { acknowledged, unacknowledged };
 }
 
 function megabyteUnder(key: string): Uint8Array {
@@ -142,11 +146,16 @@ function grantOf(id: bigint): Uint8Array {
 }
 
 async function keysOf(client: KvClient): Promise<string[]> {
-  const pairs = [...(await client.range("line/"))!.pairs, ...(await client.range("post/"))!.pairs];
-  return pairs.map(({ key }) => Buffer.from(key).toString());
+  const keyValues = [
+    ...(await client.range("line/"))!.keyValues,
+    ...(await client.range("post/"))!.keyValues,
+  ];
+  return keyValues.map(({ key }) => Buffer.from(key).toString());
 }
 
-/** Makes JSON calls on one connection, one at a time. Undefined means that there was no answer. */
+/**
+ * Makes JSON calls on one connection, one at a time. Undefined means that there was no response.
+ */
 class JsonClient {
   private readonly url: string;
   private readonly agent: Agent;
@@ -157,7 +166,7 @@ class JsonClient {
     this.agent = url.startsWith("https") ? new HttpsAgent(options) : new Agent(options);
   }
 
-  /** Resolves when the headers of the answer have arrived. */
+  /** Resolves when the headers of the response have arrived. */
   begin(path: string, body: object): Promise<IncomingMessage | undefined> {
     const { agent } = this;
     const send = this.url.startsWith("https") ? httpsRequest : request;
@@ -169,7 +178,7 @@ class JsonClient {
     });
   }
 
-  /** Returns the whole answer. Undefined also if it is cut off. */
+  /** Returns the whole response. Undefined also if it is cut off. */
   async call(path: string, body: object): Promise<string | undefined> {
     const response = await this.begin(path, body);
     if (response?.statusCode !== 200) return undefined;
@@ -192,7 +201,7 @@ async function textOf(response: IncomingMessage): Promise<string | undefined> {
 }
 
 for (const clientScheme of ["http", "https"] as const) {
-  test(`${clientScheme}: a put over JSON without an answer is not stored, and a large range comes whole`, async () => {
+  test(`${clientScheme}: a put over JSON without a response is not stored, and a large range comes whole`, async () => {
     await withMember(clientScheme, async (member) => {
       const client = new KvClient(member.clientUrl);
       for (let i = 0; i < 20; i++)
@@ -200,18 +209,18 @@ for (const clientScheme of ["http", "https"] as const) {
       client.close();
       const reader = new JsonClient(member.clientUrl);
       const range = await reader.begin("/v3/kv/range", { key: "l/", range_end: "l0" });
-      const unanswered: string[] = [];
-      let answered = 0;
+      const unacknowledged: string[] = [];
+      let acknowledged = 0;
       let stopped: Promise<unknown> | undefined;
       const write = async (_: unknown, writer: number): Promise<void> => {
         const json = new JsonClient(member.clientUrl);
         for (let i = 0; ; i++) {
           const key = `k/${writer}/${i}`;
           if ((await json.call("/v3/kv/put", { key, value: "v" })) === undefined) {
-            unanswered.push(key);
+            unacknowledged.push(key);
             break;
           }
-          if (++answered === 100) stopped = member.stop();
+          if (++acknowledged === 100) stopped = member.stop();
         }
         json.close();
       };
@@ -222,10 +231,12 @@ for (const clientScheme of ["http", "https"] as const) {
       reader.close();
       await member.start();
       const later = new KvClient(member.clientUrl);
-      const stored = new Set((await later.range("k/"))?.pairs.map(({ key }) => Buffer.from(key).toString()));
+      const stored = new Set(
+        (await later.range("k/"))?.keyValues.map(({ key }) => Buffer.from(key).toString()),
+      );
       later.close();
       assert.deepEqual(
-        unanswered.filter((key) => stored.has(key)),
+        unacknowledged.filter((key) => stored.has(key)),
         [],
       );
     });
@@ -239,7 +250,7 @@ test("a watch over JSON gets its last line, and who waits for a lock an error", 
     await holder!.call("/v3/lock/lock", { name: "line" });
     const waits = waiter!.begin("/v3/lock/lock", { name: "line" });
     const client = new KvClient(member.clientUrl);
-    while (((await client.range("line/"))?.pairs.length ?? 0) < 2) await new Promise(setImmediate);
+    while (((await client.range("line/"))?.keyValues.length ?? 0) < 2) await new Promise(setImmediate);
     assert.ok(await client.put("k", "v"));
     client.close();
     await member.stop();

@@ -53,8 +53,8 @@ test("every RPC, gateway path, endpoint and metric does its work", async () => {
 });
 
 async function checkEndpoints({ clientUrl }: Member): Promise<void> {
-  for (const [path, answer] of Object.entries(ENDPOINTS))
-    assert.match(await (await fetch(clientUrl + path)).text(), answer, path);
+  for (const [path, response] of Object.entries(ENDPOINTS))
+    assert.match(await (await fetch(clientUrl + path)).text(), response, path);
 }
 
 /**

@@ -1,5 +1,5 @@
 /**
- * Disks that a power failure could leave, as in the simulator, written to a real disk. The original
+ * Disks that a power failure could leave, as in the simulator, written to a real disk. Upstream
  * must find no fault in the database, start with the directory, and have every acknowledged write.
  * So must this server. `ETCD_TS_LONG=1` tries 200 images instead of a few.
  */
@@ -28,12 +28,12 @@ const IMAGES_A_LOAD = Math.ceil(IMAGES / LOADS.length);
 const LOSSES: readonly Loss[] = ["forgotten", 11, "bytes-lost", 12, "names-lost", "kept", "reordered", 13];
 const RELEASES = ["3.4", "3.5", "3.6", "3.7"] as const;
 const TAKE_OVER = LOADS.find(({ name }) => name === "take-over")!;
-const ORIGINAL_PUTS = 100;
+const UPSTREAM_PUTS = 100;
 const SIMULATED_ROOT = "/sim.etcd";
 
 describe("images of a power failure", { skip: withoutUpstream("etcd", "etcdctl", "etcdutl") }, () => {
   for (const load of LOADS) {
-    test(`under ${load.name} start under the original and under ours`, async () => {
+    test(`under ${load.name} start under upstream and under ours`, async () => {
       const recording = record(load, 1);
       const builder = new ImageBuilder(recording);
       for (let i = 0; i < IMAGES_A_LOAD; i++) {
@@ -46,15 +46,15 @@ describe("images of a power failure", { skip: withoutUpstream("etcd", "etcdctl",
 });
 
 /**
- * The power fails while this server takes over the directory of a killed server of the original.
+ * The power fails while this server takes over the directory of a killed server of upstream etcd.
  * This server's own check examines the result.
  */
 describe("images of a power failure at a take-over", { skip: withoutUpstream("etcd") }, () => {
   for (const release of RELEASES) {
     const program = upstreamOf(release);
-    const skip = existsSync(program) ? false : `the original ${release} is not here (${program})`;
+    const skip = existsSync(program) ? false : `upstream ${release} is not here (${program})`;
     test(`from ${release}`, { skip }, async (context) => {
-      const before = await killedOriginal(program);
+      const before = await killedUpstream(program);
       const recording = record(TAKE_OVER, 1, undefined, before);
       const result: CrashImageResult = { images: 0, points: 0, faults: [] };
       const stride = Math.ceil(recording.operations.length / (IS_LONG ? 40 : 4));
@@ -65,12 +65,12 @@ describe("images of a power failure at a take-over", { skip: withoutUpstream("et
   }
 });
 
-async function killedOriginal(program: string): Promise<FaultyDisk> {
+async function killedUpstream(program: string): Promise<FaultyDisk> {
   const member = await Member.create({ program, flags: ["--snapshot-count=40"] });
   try {
     await member.start();
     const client = new KvClient(member.clientUrl);
-    for (let i = 0; i < ORIGINAL_PUTS; i++) assert.ok(await client.put(`old/${i % 20}`, `${i}`));
+    for (let i = 0; i < UPSTREAM_PUTS; i++) assert.ok(await client.put(`old/${i % 20}`, `${i}`));
     client.close();
     await member.stop("SIGKILL");
     const disk = new FaultyDisk();
@@ -110,7 +110,7 @@ function firstWithLog({ operations }: Recording): number {
 }
 
 /**
- * The original cannot start with an old release's directory before this server has taken it over.
+ * Upstream cannot start with an old release's directory before this server has taken it over.
  */
 function firstServed(recording: Recording): number {
   const found = recording.historyAt(0).entries.length;

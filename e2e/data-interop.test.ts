@@ -1,5 +1,5 @@
 /**
- * This server reads logs and snapshots of the original, and the original reads those of this
+ * This server reads logs and snapshots of upstream etcd, and upstream reads those of this
  * server. The programs never run at the same time.
  */
 import assert from "node:assert/strict";
@@ -38,7 +38,7 @@ async function withMember(options: MemberOptions, body: (member: Member) => Prom
   }
 }
 
-describe("the log of the original", { skip }, () => {
+describe("the log of upstream etcd", { skip }, () => {
   for (const signal of ["SIGTERM", "SIGKILL"] as const) {
     test(`is read after ${signal}`, async () => {
       await withMember({ program: upstream("etcd") }, async (member) => {
@@ -66,7 +66,7 @@ describe("the log of the original", { skip }, () => {
     });
   }
 
-  test("is continued by us, over a cut, and then by the original again", async () => {
+  test("is continued by us, over a cut, and then by upstream again", async () => {
     await withMember({ program: upstream("etcd") }, async (member) => {
       await member.start();
       await etcdctl(member, "put", "before", "1");
@@ -100,7 +100,7 @@ describe("the log of the original", { skip }, () => {
 describe("snapshots", { skip }, () => {
   for (const version of ["3.7.1", "3.6.14", "3.5.33"]) {
     const program = upstream("etcd", version);
-    const missing = !existsSync(program) && `the original ${version} is not here`;
+    const missing = !existsSync(program) && `upstream ${version} is not here`;
     test(`of ${version} are read, and ours are read by it`, { skip: missing }, async () => {
       await withMember({ program, flags: ["--snapshot-count=10"] }, async (member) => {
         await member.start();
@@ -109,8 +109,8 @@ describe("snapshots", { skip }, () => {
         const paths = dataDirectory(member.dataDir);
         const newest = newestWalSnapshot(disk, paths.wal);
         assert.ok(newest !== undefined && newest.index >= 10);
-        const folder = new Snapshotter(disk, paths.snap);
-        const found = folder.newest(
+        const directory = new Snapshotter(disk, paths.snap);
+        const found = directory.newest(
           (term, index) => term === newest.term && index === newest.index,
           (error) => assert.fail(error.message),
         );

@@ -44,7 +44,7 @@ const TARGETS = ["version", "createRevision", "modRevision", "value", "lease", u
 const DEPTH_MAX = 3;
 
 export class RequestSource {
-  /** The revision in the servers' last answers. */
+  /** The revision in the servers' last responses. */
   revision = 1;
   readonly random: SeededRandom;
 
@@ -106,7 +106,7 @@ export class RequestSource {
     return this.random.below(times) === 0;
   }
 
-  /** Rarely the empty key, which is refused. */
+  /** Rarely the empty key, which is rejected. */
   key(): Uint8Array {
     return latin1(KEYS[this.random.below(this.once(8) ? KEYS.length : KEYS.length - 1)]!);
   }
@@ -208,8 +208,8 @@ export class RequestSource {
 }
 
 /**
- * Avoids a bug in the original. If a txn deletes a range without an end and puts one of its keys
- * again, and the store is then compacted at that revision, the original loses the key and crashes
+ * Avoids a bug in upstream. If a txn deletes a range without an end and puts one of its keys
+ * again, and the store is then compacted at that revision, upstream loses the key and crashes
  * at the next get (known bugs).
  */
 function withEnd(request: DeleteRangeRequest): DeleteRangeRequest {

@@ -1,5 +1,5 @@
 /**
- * One of the compared servers. It converts answers to texts that can be compared. In headers only
+ * One of the compared servers. It converts responses to texts that can be compared. In headers only
  * the revision is compared; everything after it is compared byte by byte. For watches only the
  * events of each watch are compared, not how they are split into responses.
  */
@@ -19,7 +19,7 @@ import {
 } from "@etcd-ts/proto";
 import type { UnaryRequest } from "./differential-requests.ts";
 
-export interface Answer {
+export interface CallResult {
   readonly revision: number;
   readonly text: string;
 }
@@ -27,21 +27,21 @@ export interface Answer {
 export class ComparedServer {
   /** Sent with each call, if it is not empty. */
   token = "";
-  readonly #session: ClientHttp2Session;
+  private readonly session: ClientHttp2Session;
 
   constructor(url: string) {
     // A connection error also fails each call.
-    this.#session = connect(url).on("error", () => {});
+    this.session = connect(url).on("error", () => {});
   }
 
-  async call({ path, bytes }: UnaryRequest): Promise<Answer> {
+  async call({ path, bytes }: UnaryRequest): Promise<CallResult> {
     const { status, message } = await this.send(path, bytes);
-    return answerOf(status, path.endsWith("TimeToLive") ? inOrder(message) : message);
+    return responseOf(status, path.endsWith("TimeToLive") ? inOrder(message) : message);
   }
 
   /** `status` is the gRPC code and message, separated by a space. Rejects if the server hangs. */
   send(path: string, bytes: Uint8Array): Promise<{ status: string; message: Buffer }> {
-    const stream = this.#open(path);
+    const stream = this.open(path);
     stream.setTimeout(TIMEOUT_MS, () => stream.destroy(new Error(`no response to ${path}`)));
     stream.end(framed(bytes));
     return new Promise((resolve, reject) => {
@@ -60,15 +60,15 @@ export class ComparedServer {
   }
 
   watch(): WatchCall {
-    return new WatchCall(this.#open("/etcdserverpb.Watch/Watch"));
+    return new WatchCall(this.open("/etcdserverpb.Watch/Watch"));
   }
 
   close(): void {
-    this.#session.destroy();
+    this.session.destroy();
   }
 
-  #open(path: string): ClientHttp2Stream {
-    return this.#session.request({
+  private open(path: string): ClientHttp2Stream {
+    return this.session.request({
       ":method": "POST",
       ":path": path,
       "content-type": "application/grpc",
@@ -86,82 +86,82 @@ const TIMEOUT_MS = 120_000;
 
 /** A Watch stream. For each watch id it records the events in order. */
 export class WatchCall {
-  readonly stories = new Map<string, string[]>();
-  /** Number of unanswered requests for watches. */
-  #creations = 0;
+  readonly histories = new Map<string, string[]>();
+  /** Number of pending requests for watches. */
+  private creations = 0;
   /** All watches of the stream have received everything up to this revision. */
-  #toldRevision = 0;
+  private notifiedRevision = 0;
   /**
-   * Watches that a compaction has cancelled. The original keeps their ids, and sends their stream
+   * Watches that a compaction has cancelled. Upstream keeps their ids, and sends their stream
    * no progress until the client cancels them too.
    */
-  readonly #compacted = new Set<bigint>();
-  readonly #stream: ClientHttp2Stream;
-  #rest: Buffer = Buffer.alloc(0);
+  private readonly compacted = new Set<bigint>();
+  private readonly stream: ClientHttp2Stream;
+  private rest: Buffer = Buffer.alloc(0);
 
   constructor(stream: ClientHttp2Stream) {
-    this.#stream = stream;
-    stream.on("data", (chunk: Buffer) => this.#onData(chunk));
+    this.stream = stream;
+    stream.on("data", (chunk: Buffer) => this.onData(chunk));
     // The session may end at any time.
     stream.on("error", () => {});
     const value = createWatchCreateRequest({ key: Buffer.from("nobody's"), watchId: FIRST_WATCH_ID });
     this.send({ case: "createRequest", value });
   }
 
-  /** Resolves when the server has answered every request for a watch. */
+  /** Resolves when the server has responded to every request for a watch. */
   async created(): Promise<void> {
-    await until("watches were not created", () => this.#creations === 0);
+    await until("watches were not created", () => this.creations === 0);
   }
 
   /**
    * Resolves when all watches of the stream have received everything up to the revision. None of
    * them may start after it.
    */
-  async told(revision: number): Promise<void> {
-    this.#toldRevision = 0;
-    await until(`watches were not told of revision ${revision}`, () => {
-      if (this.#toldRevision >= revision) return true;
-      // The server does not answer this while a watch is behind.
+  async waitForEvents(revision: number): Promise<void> {
+    this.notifiedRevision = 0;
+    await until(`watches were not notified of revision ${revision}`, () => {
+      if (this.notifiedRevision >= revision) return true;
+      // The server does not respond to this while a watch is behind.
       this.send({ case: "progressRequest", value: createWatchProgressRequest() });
       return false;
     });
   }
 
   send(request: WatchRequest): void {
-    if (request.case === "createRequest") this.#creations++;
-    this.#stream.write(framed(encodeWatchRequest(request)));
+    if (request.case === "createRequest") this.creations++;
+    this.stream.write(framed(encodeWatchRequest(request)));
   }
 
-  #onData(chunk: Buffer): void {
-    this.#rest = Buffer.concat([this.#rest, chunk]);
-    while (this.#rest.length >= 5 && this.#rest.length >= 5 + this.#rest.readUInt32BE(1)) {
-      const end = 5 + this.#rest.readUInt32BE(1);
-      this.#onResponse(this.#rest.subarray(5, end));
-      this.#rest = this.#rest.subarray(end);
+  private onData(chunk: Buffer): void {
+    this.rest = Buffer.concat([this.rest, chunk]);
+    while (this.rest.length >= 5 && this.rest.length >= 5 + this.rest.readUInt32BE(1)) {
+      const end = 5 + this.rest.readUInt32BE(1);
+      this.onResponse(this.rest.subarray(5, end));
+      this.rest = this.rest.subarray(end);
     }
   }
 
-  #onResponse(bytes: Buffer): void {
+  private onResponse(bytes: Buffer): void {
     const response = decodeWatchResponse(bytes);
     const { watchId, created, canceled, compactRevision, cancelReason, events } = response;
     if (watchId === -1n && !created && !canceled) {
-      this.#toldRevision = response.header?.revision ?? 0;
+      this.notifiedRevision = response.header?.revision ?? 0;
       return;
     }
-    const story = this.stories.get(String(watchId)) ?? [];
-    this.stories.set(String(watchId), story);
-    if (created) this.#creations--;
-    if (created) story.push(`created ${canceled} ${cancelReason}`);
-    else if (canceled && this.#compacted.delete(watchId)) return;
-    else if (canceled) story.push(`canceled ${compactRevision} ${cancelReason}`);
-    else if (events.length === 0) story.push("progress");
+    const history = this.histories.get(String(watchId)) ?? [];
+    this.histories.set(String(watchId), history);
+    if (created) this.creations--;
+    if (created) history.push(`created ${canceled} ${cancelReason}`);
+    else if (canceled && this.compacted.delete(watchId)) return;
+    else if (canceled) history.push(`canceled ${compactRevision} ${cancelReason}`);
+    else if (events.length === 0) history.push("progress");
     if (compactRevision > 0) {
-      this.#compacted.add(watchId);
+      this.compacted.add(watchId);
       this.send({ case: "cancelRequest", value: createWatchCancelRequest({ watchId }) });
     }
     for (const event of events) {
       const { type, kv, prevKv } = decodeEvent(event);
-      story.push(`${type === 1 ? "delete" : "put"} ${textOf(kv)} before ${textOf(prevKv)}`);
+      history.push(`${type === 1 ? "delete" : "put"} ${textOf(kv)} before ${textOf(prevKv)}`);
     }
   }
 }
@@ -174,7 +174,7 @@ async function until(otherwise: string, isDone: () => boolean): Promise<void> {
   }
 }
 
-function answerOf(status: string, message: Buffer): Answer {
+function responseOf(status: string, message: Buffer): CallResult {
   if (message.length === 0) return { revision: 0, text: status };
   // Field 1, the header, comes first.
   const headerEnd = 2 + message[1]!;
@@ -183,7 +183,7 @@ function answerOf(status: string, message: Buffer): Answer {
 }
 
 /**
- * Removes what can differ: the original lists the keys of a lease in any order, and the remaining
+ * Removes what can differ: upstream lists the keys of a lease in any order, and the remaining
  * seconds depend on the moment.
  */
 function inOrder(message: Buffer): Buffer {

@@ -1,5 +1,5 @@
 /**
- * The original and this server get the same random requests and must give the same answers,
+ * Upstream and this server get the same random requests and must return the same responses,
  * including those of watches. For a longer run:
  * `ETCD_TS_SEEDS=100-199 ETCD_TS_STEPS=2000 npm run e2e -- differential`.
  */
@@ -20,55 +20,55 @@ const WATCH_STREAMS = 3;
 const STEPS_OF_A_TURN = 5;
 
 class Comparison {
-  readonly #source: RequestSource;
-  readonly #servers: readonly ComparedServer[];
-  readonly #watches: (readonly WatchCall[])[];
-  readonly #steps: string[] = [];
+  private readonly source: RequestSource;
+  private readonly servers: readonly ComparedServer[];
+  private readonly watches: (readonly WatchCall[])[];
+  private readonly steps: string[] = [];
 
   constructor(seed: number, servers: readonly ComparedServer[], watches = true) {
-    this.#source = new RequestSource(seed);
-    this.#servers = servers;
+    this.source = new RequestSource(seed);
+    this.servers = servers;
     const streams = watches ? WATCH_STREAMS : 0;
-    this.#watches = Array.from({ length: streams }, () => servers.map((server) => server.watch()));
+    this.watches = Array.from({ length: streams }, () => servers.map((server) => server.watch()));
   }
 
   /** Makes calls, and no watches. */
   async call(times: number): Promise<void> {
-    for (let i = 0; i < times; i++) await this.#call(this.#source.next());
+    for (let i = 0; i < times; i++) await this.callBoth(this.source.next());
   }
 
   async run(steps: number): Promise<void> {
     for (let step = 0; step < steps; step++) {
-      if (this.#source.once(12)) await this.#watch();
-      else await this.#call(this.#source.next());
+      if (this.source.once(12)) await this.watch();
+      else await this.callBoth(this.source.next());
     }
-    await this.#compareWatches();
+    await this.compareWatches();
   }
 
-  async #call(request: UnaryRequest): Promise<void> {
+  private async callBoth(request: UnaryRequest): Promise<void> {
     const { path } = request;
-    this.#steps.push(`${path} ${describeRequest(request.request)}`);
+    this.steps.push(`${path} ${describeRequest(request.request)}`);
     // Whether a compaction overtakes a slow watcher depends on timing, so all watches must have
     // caught up.
-    if (path.endsWith("Compact") && this.#watches.length > 0) await this.#compareWatches();
-    const [theirs, mine] = await Promise.all(this.#servers.map((server) => server.call(request)));
-    this.#source.revision = Math.max(this.#source.revision, theirs!.revision);
-    this.#mustEqual(mine!.text, theirs!.text);
+    if (path.endsWith("Compact") && this.watches.length > 0) await this.compareWatches();
+    const [theirs, mine] = await Promise.all(this.servers.map((server) => server.call(request)));
+    this.source.revision = Math.max(this.source.revision, theirs!.revision);
+    this.mustEqual(mine!.text, theirs!.text);
   }
 
-  async #watch(): Promise<void> {
-    const request = this.#watchRequest();
-    this.#steps.push(`watch ${describeRequest(request)}`);
-    const calls = this.#source.pick(this.#watches);
+  private async watch(): Promise<void> {
+    const request = this.watchRequest();
+    this.steps.push(`watch ${describeRequest(request)}`);
+    const calls = this.source.pick(this.watches);
     // Timing also decides how much a watch gets before it is cancelled, and at which revision it
     // begins.
-    if (request.case === "cancelRequest") await this.#told(calls);
+    if (request.case === "cancelRequest") await this.waitForEvents(calls);
     for (const call of calls) call.send(request);
     await Promise.all(calls.map((call) => call.created()));
   }
 
-  #watchRequest(): WatchRequest {
-    const source = this.#source;
+  private watchRequest(): WatchRequest {
+    const source = this.source;
     if (source.once(4)) {
       const watchId = BigInt(source.random.below(6));
       return { case: "cancelRequest", value: createWatchCancelRequest({ watchId }) };
@@ -85,25 +85,25 @@ class Comparison {
     return { case: "createRequest", value };
   }
 
-  async #compareWatches(): Promise<void> {
-    await this.#told(this.#watches.flat());
-    for (const [theirs, mine] of this.#watches)
-      this.#mustEqual(Object.fromEntries(mine!.stories), Object.fromEntries(theirs!.stories));
+  private async compareWatches(): Promise<void> {
+    await this.waitForEvents(this.watches.flat());
+    for (const [theirs, mine] of this.watches)
+      this.mustEqual(Object.fromEntries(mine!.histories), Object.fromEntries(theirs!.histories));
   }
 
   /** A watch may wait for the next revision, so this makes one. */
-  async #told(calls: readonly WatchCall[]): Promise<void> {
-    await this.#call(this.#source.marker());
-    await Promise.all(calls.map((call) => call.told(this.#source.revision)));
+  private async waitForEvents(calls: readonly WatchCall[]): Promise<void> {
+    await this.callBoth(this.source.marker());
+    await Promise.all(calls.map((call) => call.waitForEvents(this.source.revision)));
   }
 
-  #mustEqual(mine: unknown, theirs: unknown): void {
+  private mustEqual(mine: unknown, theirs: unknown): void {
     try {
       assert.deepEqual(mine, theirs);
     } catch (error) {
-      const last = this.#steps.slice(-5).join("\n");
+      const last = this.steps.slice(-5).join("\n");
       throw new Error(
-        `after ${this.#steps.length} steps, the last of them\n${last}\n${(error as Error).message}`,
+        `after ${this.steps.length} steps, the last of them\n${last}\n${(error as Error).message}`,
       );
     }
   }
@@ -120,7 +120,7 @@ function describeRequest(request: unknown): string {
   });
 }
 
-/** Runs the original and this server. */
+/** Runs upstream and this server. */
 async function withBoth(
   then: (servers: readonly ComparedServer[], members: readonly Member[]) => Promise<void>,
 ): Promise<void> {
@@ -140,12 +140,14 @@ async function withBoth(
 
 const base64 = (text: string) => Buffer.from(text).toString("base64");
 
-/** Enables auth. Returns the tokens of root and of Ann, who has rights to a few of the keys. */
+/**
+ * Enables auth. Returns the tokens of root and of Ann, who has permissions on a few of the keys.
+ */
 async function addUsers({ clientUrl }: Member): Promise<readonly [root: string, ann: string]> {
   const post = async (path: string, body: object) => {
     const options = { method: "POST", body: JSON.stringify(body) };
-    const answer = await fetch(`${clientUrl}/v3/auth/${path}`, options);
-    return (await answer.json()) as { readonly token: string };
+    const response = await fetch(`${clientUrl}/v3/auth/${path}`, options);
+    return (await response.json()) as { readonly token: string };
   };
   for (const name of ["root", "ann"]) {
     await post("user/add", { name, password: name });
@@ -165,11 +167,11 @@ async function addUsers({ clientUrl }: Member): Promise<readonly [root: string, 
 
 describe("random requests", { skip: withoutUpstream("etcd") }, () => {
   for (let seed = FIRST; seed <= LAST; seed++) {
-    test(`get the same answers from both, seed ${seed}`, () =>
+    test(`get the same responses from both, seed ${seed}`, () =>
       withBoth((servers) => new Comparison(seed, servers).run(STEPS)));
   }
 
-  test(`of a user with few rights get the same answers from both, seed ${FIRST}`, () =>
+  test(`of a user with few permissions get the same responses from both, seed ${FIRST}`, () =>
     withBoth(async (servers, members) => {
       const tokens = await Promise.all(members.map(addUsers));
       const comparison = new Comparison(FIRST, servers, false);

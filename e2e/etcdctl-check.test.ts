@@ -1,4 +1,4 @@
-/** `etcdctl check` leaves nothing behind, and tells what it does to the server. */
+/** `etcdctl check` leaves nothing behind, and reports what it does to the server. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Member, mustRun, ours } from "@etcd-ts/harness";

@@ -1,5 +1,5 @@
 /**
- * Compares the commands and flags of this etcdctl with the original's help, including kinds and
+ * Compares the commands and flags of this etcdctl with upstream's help, including kinds and
  * defaults.
  */
 import assert from "node:assert/strict";
@@ -9,7 +9,7 @@ import { type Command, helpText, runProgram } from "@etcd-ts/command-line";
 import { ROOT } from "@etcd-ts/etcdctl";
 import { upstream, withoutUpstream } from "@etcd-ts/harness";
 
-function originalHelp(names: readonly string[]): string {
+function upstreamHelp(names: readonly string[]): string {
   return execFileSync(upstream("etcdctl"), [...names, "--help"], { encoding: "utf8" });
 }
 
@@ -25,11 +25,11 @@ function commandsIn(help: string): readonly string[] {
   return [...list.matchAll(/^ {2}([a-z-]+) /gm)].map(([, name]) => name!).sort();
 }
 
-test("commands and flags are the original's", { skip: withoutUpstream("etcdctl") }, () => {
+test("commands and flags are upstream's", { skip: withoutUpstream("etcdctl") }, () => {
   let count = 0;
   const compare = (path: readonly Command[]): void => {
     const names = path.slice(1).map(({ name }) => name);
-    const [theirs, ours] = [originalHelp(names), helpText(ROOT, path)];
+    const [theirs, ours] = [upstreamHelp(names), helpText(ROOT, path)];
     const own = path.at(-1)!;
     const added = own.commands.filter(({ isOwn }) => isOwn).map(({ name }) => name);
     assert.deepEqual(commandsIn(ours), [...commandsIn(theirs), ...added].sort(), names.join(" "));
@@ -44,7 +44,7 @@ test("commands and flags are the original's", { skip: withoutUpstream("etcdctl")
   assert.equal(flagsIn(options).length, ROOT.flags.length);
 });
 
-test("a refused flag is answered in the original's words", { skip: withoutUpstream("etcdctl") }, async () => {
+test("a rejected flag gets upstream's message", { skip: withoutUpstream("etcdctl") }, async () => {
   for (const words of [
     ["get", "--bogus"],
     ["endpoint", "--bogus"],

@@ -1,5 +1,5 @@
 /**
- * Compares the messages for a bad value of each flag with the original's: on the command line, in
+ * Compares the messages for a bad value of each flag with upstream's: on the command line, in
  * the environment and in the file. Each start also has an invalid heartbeat of 0, so that no server
  * really starts. An error in the tested value is reported first.
  */
@@ -95,7 +95,7 @@ const WAYS: Readonly<Record<string, Way>> = {
 };
 
 for (const [title, way] of Object.entries(WAYS))
-  test(`a bad value of each flag is told as the original tells it: ${title}`, {
+  test(`a bad value of each flag gets upstream's message: ${title}`, {
     skip: withoutUpstream("etcd"),
   }, async () => {
     const dir = mkdtempSync(join(tmpdir(), "etcd-e2e-"));
@@ -109,7 +109,7 @@ for (const [title, way] of Object.entries(WAYS))
           endOf(upstream("etcd"), words, options),
           endOf(ours("etcd"), words, options),
         ]);
-        if (theirs !== own) differences.push(`--${name}\n  original: ${theirs}\n  ours: ${own}`);
+        if (theirs !== own) differences.push(`--${name}\n  upstream: ${theirs}\n  ours: ${own}`);
       }
       assert.deepEqual(differences, []);
       process.stdout.write(`${title}: ${names.length} flags\n`);

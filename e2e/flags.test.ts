@@ -35,8 +35,8 @@ test("flags do what they say", async () => {
     "--grpc-keepalive-timeout=1s",
   );
   const caller = new GrpcCaller();
-  const call = async (name: string, request: PlainMessage, answer: RegExp) =>
-    assert.match(await caller.ask(member.clientUrl, methodOf(name), request, answer), answer, name);
+  const call = async (name: string, request: PlainMessage, response: RegExp) =>
+    assert.match(await caller.send(member.clientUrl, methodOf(name), request, response), response, name);
   try {
     await member.start();
     const silenced = silentClientEnds(member);
@@ -69,7 +69,7 @@ test("flags do what they say", async () => {
   }
 });
 
-/** A client that answers no pings loses its connection. */
+/** A client that acknowledges no pings loses its connection. */
 function silentClientEnds({ clientUrl }: Member): Promise<void> {
   const socket = connect(Number(new URL(clientUrl).port), "127.0.0.1").resume();
   socket.on("error", () => undefined); // the server may reset it

@@ -1,5 +1,5 @@
 /**
- * A disk that becomes full: the server ends with one clear line. When there is room again, it
+ * A disk that becomes full: the server ends with one clear line. When there is space again, it
  * starts and has every acknowledged write. The disk is a small one in memory, which only root can
  * mount.
  */
@@ -23,7 +23,7 @@ describe("a full device", { skip }, () => {
   test("below the data directory", () => filled((member) => member.dataDir));
 
   // The next segment of the log is created in advance.
-  test("below the log, whose spare segment finds no room", () =>
+  test("below the log, whose spare segment finds no space", () =>
     filled((member) => join(member.dataDir, "..", "log")));
 });
 
@@ -69,9 +69,9 @@ async function mustHave(member: Member, acknowledged: ReadonlyMap<string, number
   const found = await client.range("key/");
   client.close();
   for (const [key, last] of acknowledged) {
-    const pair = found?.pairs.find((pair) => Buffer.from(pair.key).toString() === key);
-    const number = Number.parseInt(Buffer.from(pair?.value ?? []).toString(), 10);
-    // The write without an answer may have been stored too.
+    const kv = found?.keyValues.find((kv) => Buffer.from(kv.key).toString() === key);
+    const number = Number.parseInt(Buffer.from(kv?.value ?? []).toString(), 10);
+    // The write without a response may have been stored too.
     assert.ok(number === last || number === last + 1, `${key} has ${number}, ${last} was acknowledged`);
   }
 }

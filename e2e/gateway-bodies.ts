@@ -9,7 +9,7 @@ export interface GatewayBody {
   readonly body: Buffer;
 }
 
-/** Calls whose answers depend only on the requests, and not on ids or times. */
+/** Calls whose responses depend only on the requests, and not on ids or times. */
 const PATHS = [
   ...["range", "put", "deleterange", "txn", "compaction"].map((name) => `/v3/kv/${name}`),
   ...["revoke", "timetolive", "leases", "keepalive"].map((name) => `/v3/lease/${name}`),

@@ -1,7 +1,7 @@
 /**
- * Compares the JSON gateway with the original's. Both get the same random requests in the same
- * order, and must give the same answers. ETCD_TS_SEED and ETCD_TS_BODIES select other requests and
- * their number.
+ * Compares the JSON gateway with upstream's. Both get the same random requests in the same
+ * order, and must return the same responses. ETCD_TS_SEED and ETCD_TS_BODIES select other requests
+ * and their number.
  */
 
 import assert from "node:assert/strict";
@@ -15,10 +15,10 @@ const SEED = Number(process.env.ETCD_TS_SEED ?? 1);
 const BODIES = Number(process.env.ETCD_TS_BODIES ?? 1500);
 const SHOWN_MAX = 10;
 
-/** For an incomplete surrogate pair, the original quotes the text after it; see docs/GATEWAY.md. */
+/** For an incomplete surrogate pair, upstream quotes the text after it; see docs/GATEWAY.md. */
 const QUOTED_OTHERWISE = /invalid escape code|"proto: unexpected EOF"/;
 
-test(`random requests have the original's answers (seed ${SEED})`, {
+test(`random requests have upstream's responses (seed ${SEED})`, {
   skip: withoutUpstream("etcd"),
 }, async () => {
   const members = [
@@ -33,8 +33,8 @@ test(`random requests have the original's answers (seed ${SEED})`, {
     for (let i = 0; i < BODIES && different.length < SHOWN_MAX; i++) {
       const sent = bodies.next();
       const [theirs, own] = await Promise.all([
-        answerOf(members[0].clientUrl, sent, agent).then(normalizeJson).then(withoutIds),
-        answerOf(members[1].clientUrl, sent, agent).then(withoutIds),
+        responseOf(members[0].clientUrl, sent, agent).then(normalizeJson).then(withoutIds),
+        responseOf(members[1].clientUrl, sent, agent).then(withoutIds),
       ]);
       if (theirs === own || (QUOTED_OTHERWISE.test(theirs) && own.startsWith("400"))) continue;
       different.push(`${i}: ${sent.path} ${JSON.stringify(sent.body.toString())}\n  ${theirs}\n  ${own}`);
@@ -51,16 +51,16 @@ function withoutIds(response: string): string {
 }
 
 /** Returns status and body. */
-function answerOf(url: string, { path, body }: GatewayBody, agent: Agent): Promise<string> {
+function responseOf(url: string, { path, body }: GatewayBody, agent: Agent): Promise<string> {
   return new Promise((resolve, reject) => {
     const headers = { "Content-Length": body.length };
-    const sent = request(url + path, { method: "POST", agent, headers }, (answer) => {
+    const sent = request(url + path, { method: "POST", agent, headers }, (response) => {
       const chunks: Buffer[] = [];
-      answer.on("data", (chunk: Buffer) => chunks.push(chunk));
-      answer.on("error", reject);
-      answer.on("end", () => {
+      response.on("data", (chunk: Buffer) => chunks.push(chunk));
+      response.on("error", reject);
+      response.on("end", () => {
         const text = Buffer.concat(chunks).toString();
-        resolve(`${answer.statusCode} ${text}`);
+        resolve(`${response.statusCode} ${text}`);
       });
     });
     sent.on("error", reject);

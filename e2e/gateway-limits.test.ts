@@ -1,6 +1,6 @@
 /**
  * The worst requests that a client without a login can send through the JSON gateway. Each must get
- * an answer, and other clients must not be affected.
+ * a response, and other clients must not be affected.
  */
 import assert from "node:assert/strict";
 import { once } from "node:events";
@@ -10,8 +10,8 @@ import { Member, ours } from "@etcd-ts/harness";
 import { WebSocket } from "ws";
 
 const GIB = 2 ** 30;
-/** For requests that once got no answer at all. */
-const PATIENCE = { timeout: 60_000 };
+/** For requests that once got no response at all. */
+const TIMEOUT = { timeout: 60_000 };
 const isLong = process.env.ETCD_TS_LONG === "1";
 
 describe("the gateway's limits", () => {
@@ -23,10 +23,10 @@ describe("the gateway's limits", () => {
   });
   after(() => member.dispose());
 
-  /** Returns the status and the beginning of the answer. */
+  /** Returns the status and the beginning of the response. */
   async function post(path: string, body: string): Promise<string> {
-    const answer = await fetch(`${member.clientUrl}/v3/${path}`, { method: "POST", body });
-    return `${answer.status} ${(await answer.text()).slice(0, 200)}`;
+    const response = await fetch(`${member.clientUrl}/v3/${path}`, { method: "POST", body });
+    return `${response.status} ${(await response.text()).slice(0, 200)}`;
   }
 
   const put = (key: string, value: Buffer) =>
@@ -35,7 +35,7 @@ describe("the gateway's limits", () => {
       JSON.stringify({ key: Buffer.from(key).toString("base64"), value: value.toString("base64") }),
     );
 
-  test("transactions nested thousands of levels deep are refused", async () => {
+  test("transactions nested thousands of levels deep are rejected", async () => {
     for (const depth of [1100, 3300]) {
       const txn = `${'{"success":[{"request_txn":'.repeat(depth)}{}${"}]}".repeat(depth)}`;
       assert.match(await post("kv/txn", txn), /^400 .*too many operations in txn request/);
@@ -43,71 +43,71 @@ describe("the gateway's limits", () => {
     assert.match(await post("kv/txn", '{"success":['.repeat(9000)), /^400 .*exceeded max depth/);
   });
 
-  test("older: a body has a bound: a value that is too large is refused with its size", async () => {
+  test("older: a body has a bound: a value that is too large is rejected with its size", async () => {
     assert.match(await put("a", Buffer.alloc(5_500_000)), /^429 .*larger than max \(5500008 vs. 2097152\)/);
     assert.match(await put("a", Buffer.alloc(20_000_000)), /^429 .*larger than max \(20000008 vs. 2097152\)/);
     assert.match(await put("a", Buffer.alloc(1_500_000)), /^200 /);
   });
 
-  test("a number of millions of digits is refused, and not given back", async () => {
+  test("a number of millions of digits is rejected, and not given back", async () => {
     const body = `{"key":"YQ==","limit":${"9".repeat(7_900_000)}}`;
-    const answer = await fetch(`${member.clientUrl}/v3/kv/range`, { method: "POST", body });
-    const text = await answer.text();
+    const response = await fetch(`${member.clientUrl}/v3/kv/range`, { method: "POST", body });
+    const text = await response.text();
     assert.match(text, /invalid value for int64 field limit: 9+\.\.\./);
-    assert.ok(answer.status === 400 && text.length < 2000);
+    assert.ok(response.status === 400 && text.length < 2000);
   });
 
-  test("a WebSocket whose JSON never ends is closed", PATIENCE, async () => {
+  test("a WebSocket whose JSON never ends is closed", TIMEOUT, async () => {
     const socket = new WebSocket(`${member.clientUrl.replace("http", "ws")}/v3/watch`);
     await once(socket, "open");
     const closed = once(socket, "close");
     socket.on("error", () => {});
     socket.send('{"create_request":{"key":"');
-    const piece = "A".repeat(4_000_000);
+    const chunk = "A".repeat(4_000_000);
     let sentBytes = 0;
     while (socket.readyState === WebSocket.OPEN && sentBytes < 400_000_000) {
-      await new Promise((resolve) => socket.send(piece, resolve));
-      sentBytes += piece.length;
+      await new Promise((resolve) => socket.send(chunk, resolve));
+      sentBytes += chunk.length;
     }
     await closed;
     assert.ok(sentBytes < 100_000_000, `${sentBytes} bytes were taken`);
   });
 
-  test("a watch whose body is no JSON is refused", PATIENCE, async () => {
+  test("a watch whose body is not JSON is rejected", TIMEOUT, async () => {
     assert.match(await post("watch", "x"), /^400 .*invalid character 'x'/);
   });
 
-  test("a keep-alive is answered while the body goes on", PATIENCE, async () => {
+  test("a keep-alive is served while the body goes on", TIMEOUT, async () => {
     assert.match(await post("lease/grant", '{"ID":7,"TTL":100}'), /^200 /);
     const headers = { Expect: "100-continue" };
     const sent = request(`${member.clientUrl}/v3/lease/keepalive`, { method: "POST", headers });
     sent.flushHeaders();
     await once(sent, "continue");
     sent.write('{"ID":7}\n');
-    const [answer] = await once(sent, "response");
-    assert.match(String((await once(answer, "data"))[0]), /^\{"result":.*"TTL":"100"\}\}\n$/);
+    const [response] = await once(sent, "response");
+    assert.match(String((await once(response, "data"))[0]), /^\{"result":.*"TTL":"100"\}\}\n$/);
     sent.write('{"ID":7}\n');
-    assert.match(String((await once(answer, "data"))[0]), /^\{"result":/);
+    assert.match(String((await once(response, "data"))[0]), /^\{"result":/);
     sent.end();
-    await once(answer, "end");
+    await once(response, "end");
   });
 
-  test("a name and a password are answered while authentication is off", async () => {
-    const answer = await post("auth/authenticate", '{"name":"root","password":"p"}');
-    assert.equal(answer, '400 {"code":9,"message":"etcdserver: authentication is not enabled"}');
+  test("a name and a password get a response while authentication is off", async () => {
+    const response = await post("auth/authenticate", '{"name":"root","password":"p"}');
+    assert.equal(response, '400 {"code":9,"message":"etcdserver: authentication is not enabled"}');
   });
 
-  test("an answer longer than a string may be comes whole", {
+  test("a response longer than a string may be arrives complete", {
     skip: !isLong && "runs only with --long",
   }, async () => {
     const value = Buffer.alloc(1_000_000, 1);
     for (let i = 0; i < 420; i++) assert.match(await put(`big${i}`, value), /^200 /);
-    const answer = await fetch(`${member.clientUrl}/v3/kv/range`, {
+    const response = await fetch(`${member.clientUrl}/v3/kv/range`, {
       method: "POST",
       body: '{"key":"Yg==","range_end":"Yw=="}',
     });
     let bytes = 0;
-    for await (const chunk of answer.body!) bytes += chunk.length;
+    for await (const chunk of response.body!) bytes += chunk.length;
     assert.ok(bytes > 560_000_000);
   });
 });

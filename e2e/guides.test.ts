@@ -56,7 +56,7 @@ async function mustRun(script: string, programs = join(ROOT, "bin")): Promise<st
 }
 
 /**
- * Starts a member on the default ports. Its data is in the temporary folder, which is also the
+ * Starts a member on the default ports. Its data is in the temporary directory, which is also the
  * place for the guide's own files.
  */
 function withMember(flags: string, body: string): string {
@@ -70,7 +70,7 @@ function withMember(flags: string, body: string): string {
 const TOOLS = [
   { name: "ours", programs: join(ROOT, "bin"), missing: skip },
   {
-    name: "the original's",
+    name: "upstream's",
     programs: dirname(upstream("etcdctl")),
     missing: skip || withoutUpstream("etcdctl", "etcdutl"),
   },

@@ -12,23 +12,23 @@ import { after, test } from "node:test";
 import { Member, ours } from "@etcd-ts/harness";
 
 const MODULE = "github.com/summerwind/h2spec/cmd/h2spec@v2.2.1+incompatible";
-/** How long a case waits for an answer. Only a failing case waits that long. */
-const PATIENCE_SECONDS = "10";
+/** How long a case waits for a response. Only a failing case waits that long. */
+const TIMEOUT_SECONDS = "10";
 
-const folder = mkdtempSync(join(tmpdir(), "h2spec-"));
-after(() => rmSync(folder, { recursive: true }));
+const directory = mkdtempSync(join(tmpdir(), "h2spec-"));
+after(() => rmSync(directory, { recursive: true }));
 
 const program = process.env.H2SPEC || built();
 
 /** Returns undefined if Go is not installed. */
 function built(): string | undefined {
   const { error, status, stderr } = spawnSync("go", ["install", MODULE], {
-    env: { ...process.env, GOBIN: folder },
+    env: { ...process.env, GOBIN: directory },
     encoding: "utf8",
   });
   if (error !== undefined) return undefined;
   assert.equal(status, 0, stderr);
-  return join(folder, "h2spec");
+  return join(directory, "h2spec");
 }
 
 for (const scheme of ["http", "https"] as const) {
@@ -41,7 +41,7 @@ for (const scheme of ["http", "https"] as const) {
     try {
       await member.start();
       const { port } = new URL(member.clientUrl);
-      const options = ["--strict", "--timeout", PATIENCE_SECONDS, "--port", port];
+      const options = ["--strict", "--timeout", TIMEOUT_SECONDS, "--port", port];
       const { stdout } = spawnSync(program as string, [...options, ...(tls ? ["--tls", "--insecure"] : [])], {
         encoding: "utf8",
       });

@@ -48,19 +48,19 @@ test("profiles: V8's formats without memory contents, and none unless asked for"
 });
 
 test("origins: any by default, only those that are listed otherwise", async () => {
-  const ask = async ({ clientUrl }: Member, origin: string) => {
-    const answer = await fetch(`${clientUrl}/version`, { headers: { Origin: origin } });
-    return answer.headers.get("access-control-allow-origin");
+  const send = async ({ clientUrl }: Member, origin: string) => {
+    const response = await fetch(`${clientUrl}/version`, { headers: { Origin: origin } });
+    return response.headers.get("access-control-allow-origin");
   };
   await withMember([], async (member) => {
-    assert.equal(await ask(member, "http://a.example:1"), "*");
+    assert.equal(await send(member, "http://a.example:1"), "*");
     const preflight = await fetch(`${member.clientUrl}/v3/kv/put`, { method: "OPTIONS" });
     assert.deepEqual([preflight.status, await preflight.text()], [200, ""]);
     assert.equal(preflight.headers.get("access-control-allow-methods"), "POST, GET, OPTIONS, PUT, DELETE");
   });
   await withMember(["--cors=http://a.example:1"], async (member) => {
-    assert.equal(await ask(member, "http://a.example:1"), "http://a.example:1");
-    assert.equal(await ask(member, "http://b.example:1"), null);
+    assert.equal(await send(member, "http://a.example:1"), "http://a.example:1");
+    assert.equal(await send(member, "http://b.example:1"), null);
   });
 });
 
@@ -77,7 +77,7 @@ test("keys and values as text, from put to watch", async () => {
     assert.equal(plain.kvs[0]?.value, Buffer.from("世界").toString("base64"));
     const socket = new WebSocket(`${clientUrl.replace("http", "ws")}/v3/watch?encoding=utf8`);
     await once(socket, "open");
-    // Both messages can come in one piece, so one listener has to take both.
+    // Both messages can come in one chunk, so one listener has to take both.
     const messages = on(socket, "message");
     const nextMessage = async () => String(((await messages.next()).value as [Buffer])[0]);
     socket.send('{"create_request":{"key":"grüße","start_revision":"1"}}');
@@ -115,11 +115,12 @@ for (const signal of ["SIGTERM", "SIGINT"] as const)
       const writer = async (): Promise<void> => {
         for (let i = 0; ; i++) {
           const body = JSON.stringify({ key: `k${i}`, value: "v" });
-          const answer = await fetch(`${clientUrl}/v3/kv/put?encoding=utf8`, { method: "POST", body }).catch(
-            () => undefined,
-          );
-          if (answer?.status !== 200) return;
-          await answer.text();
+          const response = await fetch(`${clientUrl}/v3/kv/put?encoding=utf8`, {
+            method: "POST",
+            body,
+          }).catch(() => undefined);
+          if (response?.status !== 200) return;
+          await response.text();
           acknowledged = i + 1;
           if (i === 20) process.kill(member.pid, signal);
         }

@@ -6,8 +6,8 @@ import { test } from "node:test";
 import { Member, ours } from "@etcd-ts/harness";
 
 const WRITERS = 20;
-/** Number of answered puts before the stop. */
-const ANSWERED_MIN = 300;
+/** Number of acknowledged puts before the stop. */
+const ACKNOWLEDGED_MIN = 300;
 const LARGE_VALUES = 30;
 /**
  * Raises the request timeout above the test's limit. If the stop waits for a call that does not
@@ -15,19 +15,19 @@ const LARGE_VALUES = 30;
  */
 const LONG_TIMEOUTS = ["--election-timeout=50000", "--heartbeat-interval=100"];
 
-test("a put through the gateway without an answer is not stored", async () => {
+test("a put through the gateway without a response is not stored", async () => {
   await withMember(async (member) => {
-    const { answered, unanswered } = await writeUntilStopped(member);
+    const { acknowledged, unacknowledged } = await writeUntilStopped(member);
     await member.start();
-    const found = await Promise.all([...answered, ...unanswered].map((key) => isStored(member, key)));
+    const found = await Promise.all([...acknowledged, ...unacknowledged].map((key) => isStored(member, key)));
     assert.deepEqual(
       found,
-      [...answered, ...unanswered].map((_, i) => i < answered.length),
+      [...acknowledged, ...unacknowledged].map((_, i) => i < acknowledged.length),
     );
   });
 });
 
-test("an idle connection ends at once, a large range comes whole, and a watch gets its last line", async () => {
+test("an idle connection ends at once, a large range arrives complete, and a watch gets its last line", async () => {
   await withMember(async (member) => {
     const value = Buffer.alloc(1_000_000).toString("base64");
     for (let i = 0; i < LARGE_VALUES; i++) {
@@ -62,42 +62,44 @@ async function withMember(then: (member: Member) => Promise<void>): Promise<void
   }
 }
 
-/** Each writer puts one key after another until it gets no answer. */
-async function writeUntilStopped(member: Member): Promise<{ answered: string[]; unanswered: string[] }> {
-  const answered: string[] = [];
-  const unanswered: string[] = [];
+/** Each writer puts one key after another until it gets no response. */
+async function writeUntilStopped(
+  member: Member,
+): Promise<{ acknowledged: string[]; unacknowledged: string[] }> {
+  const acknowledged: string[] = [];
+  const unacknowledged: string[] = [];
   let stopped: Promise<unknown> | undefined;
   const write = async (_: unknown, writer: number): Promise<void> => {
     for (let i = 0; ; i++) {
       const key = Buffer.from(`k/${writer}/${i}`).toString("base64");
       if ((await post(member, "kv/put", { key, value: "" }).catch(() => 0)) !== 200) {
-        unanswered.push(key);
+        unacknowledged.push(key);
         return;
       }
-      answered.push(key);
-      if (answered.length === ANSWERED_MIN) stopped = member.stop();
+      acknowledged.push(key);
+      if (acknowledged.length === ACKNOWLEDGED_MIN) stopped = member.stop();
     }
   };
   await Promise.all(Array.from({ length: WRITERS }, write));
   await stopped;
-  return { answered, unanswered };
+  return { acknowledged, unacknowledged };
 }
 
 async function isStored(member: Member, key: string): Promise<boolean> {
-  const answer = await fetch(`${member.clientUrl}/v3/kv/range`, {
+  const response = await fetch(`${member.clientUrl}/v3/kv/range`, {
     method: "POST",
     body: JSON.stringify({ key }),
   });
-  return ((await answer.json()) as { count?: string }).count === "1";
+  return ((await response.json()) as { count?: string }).count === "1";
 }
 
 async function post(member: Member, path: string, body: object): Promise<number> {
-  const answer = await fetch(`${member.clientUrl}/v3/${path}`, {
+  const response = await fetch(`${member.clientUrl}/v3/${path}`, {
     method: "POST",
     body: JSON.stringify(body),
   });
-  await answer.arrayBuffer();
-  return answer.status;
+  await response.arrayBuffer();
+  return response.status;
 }
 
 function get(path: string): string {
@@ -108,7 +110,7 @@ function request(path: string, body: string): string {
   return `POST ${path} HTTP/1.1\r\nHost: h\r\nContent-Length: ${body.length}\r\n\r\n${body}`;
 }
 
-/** Sends a request and records the answer. */
+/** Sends a request and records the response. */
 class Client {
   readonly socket: Socket;
   ended = false;

@@ -1,6 +1,6 @@
 /**
  * HTTP/1.x requests as exact bytes, as clients, scripts and attackers send them. `http1.test.ts`
- * sends each one to the original and to this server, and compares the answers.
+ * sends each one to upstream and to this server, and compares the responses.
  */
 
 /**
@@ -9,27 +9,27 @@
  */
 export type Step = string | number | "end";
 
-/** Cases in which this server intentionally answers differently from the original. */
-export const DIFFERENCES: Readonly<Record<string, { readonly why: string; readonly answer: RegExp }>> = {
+/** Cases in which this server intentionally responds differently from upstream. */
+export const DIFFERENCES: Readonly<Record<string, { readonly why: string; readonly response: RegExp }>> = {
   "line: HTTP/2's preface": {
-    why: "the original takes it for a request of HTTP/1.1",
-    answer: /HTTP\/1\.1 505 /,
+    why: "upstream takes it for a request of HTTP/1.1",
+    response: /HTTP\/1\.1 505 /,
   },
   "fields: many": {
     why: "fields are counted: 1,000 are enough for everybody, and each takes time and memory",
-    answer: /^HTTP\/1\.1 431 /,
+    response: /^HTTP\/1\.1 431 /,
   },
   "length beside chunked": {
     why: "the connection ends, so that a proxy in front that goes by the length cannot be tricked",
-    answer: /^HTTP\/1\.1 200 OK\r\n(?:.+\r\n)*Connection: close\r\n(?:.+\r\n)*\r\n[^\r]*closed$/,
+    response: /^HTTP\/1\.1 200 OK\r\n(?:.+\r\n)*Connection: close\r\n(?:.+\r\n)*\r\n[^\r]*closed$/,
   },
   "length: too large, JSON incomplete": {
-    why: "the answer says that the connection ends",
-    answer: /^HTTP\/1\.1 400 .*\r\n(?:.+\r\n)*Connection: close\r\n(?:.+\r\n)*\r\n.*unexpected EOF/,
+    why: "the response says that the connection ends",
+    response: /^HTTP\/1\.1 400 .*\r\n(?:.+\r\n)*Connection: close\r\n(?:.+\r\n)*\r\n.*unexpected EOF/,
   },
   "the end behind a put": {
-    why: "the original takes the client to be gone, stores the put, and does not say so",
-    answer: /^HTTP\/1\.1 200 OK\r\n/,
+    why: "upstream takes the client to be gone, stores the put, and does not say so",
+    response: /^HTTP\/1\.1 200 OK\r\n/,
   },
 };
 

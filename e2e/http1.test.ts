@@ -1,6 +1,6 @@
 /**
- * HTTP/1.x as clients, shell scripts and attackers use it. This server must answer each sequence of
- * bytes like the original.
+ * HTTP/1.x as clients, shell scripts and attackers use it. This server must respond to each
+ * sequence of bytes like upstream.
  */
 
 import assert from "node:assert/strict";
@@ -13,12 +13,12 @@ import { normalizeHttp } from "./protojson.ts";
 
 const AT_A_TIME = 20;
 /**
- * An answer counts as complete when nothing has arrived for this time. If two answers differ, both
- * requests are repeated with the next longer time, and with pauses that are longer by as much.
+ * A response counts as complete when nothing has arrived for this time. If two responses differ,
+ * both requests are repeated with the next longer time, and with pauses that are longer by as much.
  */
 const QUIET_MS = [500, 2000, 8000];
 
-test("requests over HTTP/1.x are answered as the original answers them", {
+test("requests over HTTP/1.x get the same responses as from upstream", {
   skip: withoutUpstream("etcd"),
 }, async () => {
   const members = await Promise.all(
@@ -30,7 +30,7 @@ test("requests over HTTP/1.x are answered as the original answers them", {
     let names = Object.keys(CASES);
     for (const quietMs of QUIET_MS) names = await differing(names, own!, theirs!, quietMs);
     const differences = await Promise.all(
-      names.map(async (name) => [name, await ask(own!, CASES[name]!, QUIET_MS[0]!)]),
+      names.map(async (name) => [name, await send(own!, CASES[name]!, QUIET_MS[0]!)]),
     );
     assert.deepEqual(differences, []);
   } finally {
@@ -60,7 +60,7 @@ test("a watch brings every event, whatever its size, and each in a chunk of its 
   }
 });
 
-/** Returns the chunks of an answer one by one. */
+/** Returns the chunks of a response one by one. */
 async function* chunksOf(socket: Socket): AsyncGenerator<string, undefined> {
   let text = "";
   let isBody = false;
@@ -84,21 +84,21 @@ async function* chunksOf(socket: Socket): AsyncGenerator<string, undefined> {
   return undefined;
 }
 
-/** Returns the cases with wrong answers. */
+/** Returns the cases with wrong responses. */
 async function differing(names: string[], own: number, theirs: number, quietMs: number): Promise<string[]> {
   const found: string[] = [];
   for (let i = 0; i < names.length; i += AT_A_TIME) {
-    const judge = async (name: string) => {
+    const verify = async (name: string) => {
       const steps = CASES[name]!;
-      const [answer, expected] = await Promise.all([own, theirs].map((port) => ask(port, steps, quietMs)));
+      const [response, expected] = await Promise.all([own, theirs].map((port) => send(port, steps, quietMs)));
       const known = DIFFERENCES[name];
       const isRight =
         known === undefined
-          ? masked(answer!) === masked(normalizeHttp(expected!))
-          : known.answer.test(answer!);
+          ? masked(response!) === masked(normalizeHttp(expected!))
+          : known.response.test(response!);
       if (!isRight) found.push(name);
     };
-    await Promise.all(names.slice(i, i + AT_A_TIME).map(judge));
+    await Promise.all(names.slice(i, i + AT_A_TIME).map(verify));
   }
   return found;
 }
@@ -107,13 +107,13 @@ async function differing(names: string[], own: number, theirs: number, quietMs: 
  * Returns the received bytes, one character for each. `closed` follows if the server has closed the
  * connection.
  */
-async function ask(port: number, steps: readonly Step[], quietMs: number): Promise<string> {
+async function send(port: number, steps: readonly Step[], quietMs: number): Promise<string> {
   const socket = connect({ port, host: "127.0.0.1", allowHalfOpen: true });
-  let answer = "";
+  let response = "";
   let changedAtMs = performance.now();
   let ended = "";
   socket.on("data", (bytes: Buffer) => {
-    answer += bytes.toString("latin1");
+    response += bytes.toString("latin1");
     changedAtMs = performance.now();
   });
   for (const event of ["end", "error"])
@@ -128,13 +128,13 @@ async function ask(port: number, steps: readonly Step[], quietMs: number): Promi
   changedAtMs = performance.now();
   while (ended === "" && performance.now() - changedAtMs < quietMs) await setTimeout(20);
   socket.destroy();
-  return answer + ended;
+  return response + ended;
 }
 
-/** Removes the parts that differ between answers. The order of header fields has no meaning. */
-function masked(answer: string): string {
+/** Removes the parts that differ between responses. The order of header fields has no meaning. */
+function masked(response: string): string {
   return (
-    answer
+    response
       .replace(/^Date: .*\r\n/gm, "")
       .replace(
         /"(cluster_id|member_id|revision|raft_term|version|mod_revision|create_revision)":"\d+"/g,

@@ -25,13 +25,13 @@ test(`kill -9 in ${ROUNDS} rounds under load: no acknowledged write is missing, 
   try {
     for (let round = 1; round <= ROUNDS; round++) {
       await member.start();
-      await judge(member, known, round);
+      await verify(member, known, round);
       await writeUntilKilled(member, known);
       // The runner ends a file that is silent for long, and all rounds are one test.
       process.stdout.write(`round ${round}: ${known.total} writes\n`);
     }
     await member.start();
-    await judge(member, known, ROUNDS + 1);
+    await verify(member, known, ROUNDS + 1);
   } finally {
     await member.dispose();
   }
@@ -61,17 +61,20 @@ async function writeUntilKilled(member: Member, known: Knowledge): Promise<void>
   client.close();
 }
 
-async function judge(member: Member, known: Knowledge, round: number): Promise<void> {
+async function verify(member: Member, known: Knowledge, round: number): Promise<void> {
   const client = new KvClient(member.clientUrl);
   const read = await client.range("k/");
   client.close();
-  assert.ok(read !== undefined, `round ${round}: the member does not answer`);
+  assert.ok(read !== undefined, `round ${round}: the member does not respond`);
   assert.ok(
     read.revision >= known.revision,
     `round ${round}: revision ${read.revision} after ${known.revision}`,
   );
   const stored = new Map(
-    read.pairs.map(({ key, value }) => [Buffer.from(key).toString(), Number(Buffer.from(value).toString())]),
+    read.keyValues.map(({ key, value }) => [
+      Buffer.from(key).toString(),
+      Number(Buffer.from(value).toString()),
+    ]),
   );
   for (const [key, value] of known.acknowledged) {
     const found = stored.get(key) ?? 0;

@@ -34,7 +34,7 @@ async function withMember(
 }
 
 test("a quiet connection is probed every 30 seconds", {
-  skip: process.platform !== "linux" && "only Linux tells of timers",
+  skip: process.platform !== "linux" && "only Linux reports socket timers",
 }, async () => {
   const [metrics, http] = [await freePort(), await freePort()];
   const flags = [
@@ -54,7 +54,7 @@ test("a quiet connection is probed every 30 seconds", {
   });
 });
 
-/** Opens a connection and waits for the server's first answer. */
+/** Opens a connection and waits for the server's first response. */
 async function greeted(port: number, greeting: string): Promise<Socket> {
   const socket = connect(port, "127.0.0.1");
   socket.write(greeting);
@@ -74,7 +74,7 @@ async function probeIn(port: number): Promise<number> {
     if (address?.endsWith(local) !== true || state !== ESTABLISHED) continue;
     const [kind, ticks = ""] = timer.split(":");
     if (kind === "02") return Number.parseInt(ticks, 16) / TICKS_A_SECOND;
-    // Until the answer is acknowledged, the timer is for sending it again.
+    // Until the response is acknowledged, the timer is for sending it again.
     const isAwaited = kind === "01";
     if (!isAwaited) return Number.NaN;
     await new Promise(setImmediate);
@@ -106,8 +106,8 @@ test("0.0.0.0 is served on both families, on every listener", async () => {
 });
 
 test("idle connections take no descriptor that the log needs", async () => {
-  const folder = mkdtempSync(join(tmpdir(), "etcd-e2e-"));
-  const program = join(folder, "etcd");
+  const directory = mkdtempSync(join(tmpdir(), "etcd-e2e-"));
+  const program = join(directory, "etcd");
   writeFileSync(program, `#!/bin/sh\nulimit -n 200\nexec '${ours("etcd")}' "$@"\n`);
   chmodSync(program, 0o755);
   const metrics = await freePort();
@@ -133,13 +133,13 @@ test("idle connections take no descriptor that the log needs", async () => {
     });
   } finally {
     for (const socket of idle) socket.destroy();
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
   }
 });
 
 test("a start with too few descriptors says so", async () => {
-  const folder = mkdtempSync(join(tmpdir(), "etcd-e2e-"));
-  const program = join(folder, "etcd");
+  const directory = mkdtempSync(join(tmpdir(), "etcd-e2e-"));
+  const program = join(directory, "etcd");
   writeFileSync(program, `#!/bin/sh\nulimit -n 150\nexec '${ours("etcd")}' "$@"\n`);
   chmodSync(program, 0o755);
   await withMember({ program }, async (member) => {
@@ -148,10 +148,10 @@ test("a start with too few descriptors says so", async () => {
     assert.match(member.log, /file descriptor limit of etcd process is too low; please set higher/);
     assert.equal(existsSync(member.dataDir), false);
   });
-  rmSync(folder, { recursive: true });
+  rmSync(directory, { recursive: true });
 });
 
-test("a socket file in a folder that is missing ends the start before anything is made", async () => {
+test("a socket file in a directory that is missing ends the start before anything is made", async () => {
   const missing = join(tmpdir(), "etcd-e2e-missing", "socket");
   await withMember({ flags: [`--listen-client-urls=unix://${missing}`] }, async (member) => {
     member.launch();
@@ -162,8 +162,8 @@ test("a socket file in a folder that is missing ends the start before anything i
 });
 
 test("clients are served on socket files, plain and with TLS", async () => {
-  const folder = mkdtempSync(join(tmpdir(), "etcd-e2e-"));
-  const [plain, secure] = [`unix://${folder}/plain`, `unixs://${folder}/secure`];
+  const directory = mkdtempSync(join(tmpdir(), "etcd-e2e-"));
+  const [plain, secure] = [`unix://${directory}/plain`, `unixs://${directory}/secure`];
   const flags = ["--auto-tls", `--listen-client-urls=${plain},${secure}`];
   const programs = withoutUpstream("etcdctl") ? [ours("etcdctl")] : [ours("etcdctl"), upstream("etcdctl")];
   await withMember({ flags }, async (member) => {
@@ -179,7 +179,7 @@ test("clients are served on socket files, plain and with TLS", async () => {
       assert.equal(read, `key\n${program}\n`);
     }
   });
-  rmSync(folder, { recursive: true });
+  rmSync(directory, { recursive: true });
 });
 
 test("over TLS, HTTP and metrics are served by HTTP/2, too, and a client may ping as it likes", async () => {
@@ -202,10 +202,10 @@ test("over TLS, HTTP and metrics are served by HTTP/2, too, and a client may pin
       session.close();
     }
     // The port has only metrics. A client that can reach it must not read keys.
-    const stranger = connectHttp2(`https://127.0.0.1:${metrics}`, { rejectUnauthorized: false });
+    const untrusted = connectHttp2(`https://127.0.0.1:${metrics}`, { rejectUnauthorized: false });
     const call = { ":method": "POST", ":path": "/etcdserverpb.KV/Range", "content-type": "application/grpc" };
-    const [headers] = await once(stranger.request(call).resume().end(), "response");
+    const [headers] = await once(untrusted.request(call).resume().end(), "response");
     assert.equal(headers[":status"], 404);
-    stranger.close();
+    untrusted.close();
   });
 });

@@ -36,7 +36,7 @@ async function put(member: Member, key: string, value: string): Promise<void> {
   assert.equal(response.status, 200);
 }
 
-test("every line of a life is a JSON object; nothing is an error before the stop; a signal ends the process", async () => {
+test("every line of a run is a JSON object; nothing is an error before the stop; a signal ends the process", async () => {
   await withMember({}, async (member) => {
     await member.start();
     await put(member, "a", "1");
@@ -56,25 +56,25 @@ test("every line of a life is a JSON object; nothing is an error before the stop
   });
 });
 
-test("slow requests are told", async () => {
+test("slow requests are reported", async () => {
   const flags = ["--warning-apply-duration=1us", "--warning-unary-request-duration=1us"];
   await withMember({ flags }, async (member) => {
     await member.start();
     await put(member, "key", "value");
     await member.logged('put:<key:\\"key\\" value_size:5 >');
     await member.stop();
-    const told = linesOf(member.log);
-    const applied = told.find((line) => String(line.request).includes(' put:<key:"key" value_size:5 >'));
+    const reported = linesOf(member.log);
+    const applied = reported.find((line) => String(line.request).includes(' put:<key:"key" value_size:5 >'));
     assert.equal(applied?.msg, "apply request took too long");
     assert.equal(applied?.["expected-duration"], "1\u00b5s");
-    const stats = told.find(({ msg }) => msg === "request stats");
+    const stats = reported.find(({ msg }) => msg === "request stats");
     assert.equal(stats?.["response type"], "/etcdserverpb.KV/Put");
     assert.equal(stats?.["request content"], 'key:"key" value_size:5 ');
     assert.equal(stats?.["request size"], 12);
   });
 });
 
-test("a write that takes more than 100 ms to apply is told, without any flag", async () => {
+test("a write that takes more than 100 ms to apply is reported, without any flag", async () => {
   const flags = ["--max-txn-ops=10000", "--max-request-bytes=8000000"];
   await withMember({ flags }, async (member) => {
     await member.start();
@@ -83,12 +83,12 @@ test("a write that takes more than 100 ms to apply is told, without any flag", a
     while (!(await isDeletionSlow(member, txns))) txns *= 2;
     await member.logged("delete_range:{key:");
     await member.stop();
-    const told = linesOf(member.log).find(({ request }) => String(request).includes("delete_range:{"));
+    const reported = linesOf(member.log).find(({ request }) => String(request).includes("delete_range:{"));
     assert.deepEqual(
-      [told?.level, told?.msg, told?.["expected-duration"]],
+      [reported?.level, reported?.msg, reported?.["expected-duration"]],
       ["warn", "apply request took too long", "100ms"],
     );
-    assert.match(String(told?.took), /^\d+(\.\d+)?m?s$/);
+    assert.match(String(reported?.took), /^\d+(\.\d+)?m?s$/);
   });
 });
 
@@ -109,8 +109,8 @@ async function isDeletionSlow(member: Member, txns: number): Promise<boolean> {
     await post("txn", { success });
   }
   const before = await slowApplies();
-  const answer = await post("deleterange", { key: "k/", range_end: "k0" });
-  assert.ok(answer.includes(`"deleted":"${5000 * txns}"`), answer);
+  const response = await post("deleterange", { key: "k/", range_end: "k0" });
+  assert.ok(response.includes(`"deleted":"${5000 * txns}"`), response);
   return (await slowApplies()) > before;
 }
 

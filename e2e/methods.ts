@@ -1,4 +1,4 @@
-/** All methods of the services that the original has. */
+/** All methods of the services that upstream has. */
 import { type Method, type Service, services } from "@etcd-ts/proto";
 
 export const METHODS: readonly Method[] = (services as readonly Service[]).flatMap(({ methods }) =>

@@ -1,10 +1,10 @@
 /**
- * The names and types of the original's metrics, and this server's own. This is the data for
+ * The names and types of upstream's metrics, and this server's own. This is the data for
  * docs/COVERAGE.md.
  */
 export interface MetricFamily {
   readonly family: string;
-  /** What it tells, if the members of the tests have always had 0 there. */
+  /** What it measures, if the members of the tests have always had 0 there. */
   readonly untested?: string;
 }
 
@@ -141,7 +141,7 @@ export const SERVER_METRIC_FAMILIES: readonly MetricFamily[] = [
   { family: "os_fd_used gauge" },
 ];
 
-/** Those that the original does not have, or has with values of Go. */
+/** Those that upstream does not have, or has with values of Go. */
 export const OWN_METRIC_FAMILIES: readonly string[] = [
   "etcd_server_follower_lag_entries gauge",
   "etcd_server_follower_lag_seconds gauge",

@@ -20,7 +20,7 @@ async function logIn(member: Member): Promise<string> {
   return ((await response.json()) as { token: string }).token;
 }
 
-test("a member of 3.7.1 and one of ours judge users alike", {
+test("a member of 3.7.1 and one of ours authorize users alike", {
   skip: withoutUpstream("etcd", "etcdctl"),
 }, async () => {
   const theirs = await Member.create({ program: upstream("etcd"), name: "theirs" });
@@ -49,8 +49,8 @@ test("a member of 3.7.1 and one of ours judge users alike", {
 
     for (const member of members) {
       const token = await logIn(member);
-      for (const asked of members)
-        assert.equal((await post(asked, "kv/range", { key: "azE=" }, token)).status, 200);
+      for (const queried of members)
+        assert.equal((await post(queried, "kv/range", { key: "azE=" }, token)).status, 200);
     }
     const asRoot = (member: Member, ...words: string[]) => etcdctl(member, "--user=root:p", ...words);
     const lease = /[0-9a-f]{16}/.exec(await asRoot(theirs, "lease", "list"))![0];
@@ -58,9 +58,9 @@ test("a member of 3.7.1 and one of ours judge users alike", {
     await assert.rejects(etcdctl(own, "lease", "revoke", lease), /user name is empty/);
     await etcdctl(theirs, "--user=ann:p", "put", "k1", "newer", "--prev-kv");
 
-    for (const question of ["get k1 --rev=2", "get k1", "lease list", "role get r"]) {
-      const [expected, actual] = await Promise.all(members.map((it) => asRoot(it, ...question.split(" "))));
-      assert.equal(actual, expected, question);
+    for (const query of ["get k1 --rev=2", "get k1", "lease list", "role get r"]) {
+      const [expected, actual] = await Promise.all(members.map((it) => asRoot(it, ...query.split(" "))));
+      assert.equal(actual, expected, query);
     }
   } finally {
     await Promise.all(members.map((member) => member.dispose()));

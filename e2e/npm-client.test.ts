@@ -1,6 +1,6 @@
 /**
  * Uses the npm client `etcd3`, which shares no code with this project. It must get the same results
- * from this server and from the original. Each scenario returns a value without ids and times,
+ * from this server and from upstream. Each scenario returns a value without ids and times,
  * which is compared.
  */
 import assert from "node:assert/strict";
@@ -9,18 +9,18 @@ import { describe, test } from "node:test";
 import { Member, ours, upstream, withoutUpstream } from "@etcd-ts/harness";
 import { Etcd3, EtcdLeaseInvalidError, EtcdLockFailedError, type WatchBuilder, type Watcher } from "etcd3";
 
-const STORY_TIMEOUT_MS = 60_000;
+const SCENARIO_TIMEOUT_MS = 60_000;
 
-interface Story {
+interface Scenario {
   readonly name: string;
-  readonly tell: (client: Etcd3) => Promise<unknown>;
+  readonly run: (client: Etcd3) => Promise<unknown>;
   readonly expected: unknown;
 }
 
-const STORIES: readonly Story[] = [
+const SCENARIOS: readonly Scenario[] = [
   {
     name: "puts, gets and deletes",
-    async tell(client) {
+    async run(client) {
       await client.put("a").value("1");
       await client.put("b").value(Buffer.from([0, 255]));
       await client.put("c/1").value("x");
@@ -62,7 +62,7 @@ const STORIES: readonly Story[] = [
   },
   {
     name: "transactions by comparison",
-    async tell(client) {
+    async run(client) {
       const transfer = () =>
         client
           .if("from", "Value", "==", "10")
@@ -72,22 +72,22 @@ const STORIES: readonly Story[] = [
           .commit();
       await client.put("from").value("10");
       const done = await transfer();
-      const refused = await transfer();
+      const rejected = await transfer();
       return {
         done: [done.succeeded, done.responses[2]?.response_range?.kvs[0]?.value.toString()],
-        refused: [refused.succeeded, refused.responses[0]?.response_range?.kvs[0]?.value.toString()],
+        rejected: [rejected.succeeded, rejected.responses[0]?.response_range?.kvs[0]?.value.toString()],
         all: await client.getAll().strings(),
       };
     },
     expected: {
       done: [true, "0"],
-      refused: [false, "0"],
+      rejected: [false, "0"],
       all: { from: "0", to: "10" },
     },
   },
   {
     name: "software transactions that get in each other's way",
-    async tell(client) {
+    async run(client) {
       await client.put("counter").value(0);
       const add = () =>
         client.stm({ retries: 100 }).transact(async (tx) => {
@@ -102,7 +102,7 @@ const STORIES: readonly Story[] = [
   },
   {
     name: "watches: of a key, of a prefix, from the past, cancelled",
-    async tell(client) {
+    async run(client) {
       const seen = new Seen();
       const one = await seen.watch("one", client.watch().key("w/1"));
       const all = await seen.watch("all", client.watch().prefix("w/").withPreviousKV());
@@ -134,7 +134,7 @@ const STORIES: readonly Story[] = [
   },
   {
     name: "leases: kept alive, revoked, lost",
-    async tell(client) {
+    async run(client) {
       const lease = client.lease(60);
       await lease.put("leased/1").value("x");
       await lease.put("leased/2").value("y");
@@ -178,7 +178,7 @@ const STORIES: readonly Story[] = [
   },
   {
     name: "a lease that nobody renews ends, and its keys with it",
-    async tell(client) {
+    async run(client) {
       const watcher = await client.watch().key("short").create();
       const deleted = once(watcher, "delete");
       const beforeGrant = performance.now();
@@ -193,7 +193,7 @@ const STORIES: readonly Story[] = [
   },
   {
     name: "locks exclude each other",
-    async tell(client) {
+    async run(client) {
       const held = await client.lock("lock").ttl(10).acquire();
       const failed = await client
         .lock("lock")
@@ -210,7 +210,7 @@ const STORIES: readonly Story[] = [
   },
   {
     name: "elections: campaign, proclaim, observe, resign",
-    async tell(client) {
+    async run(client) {
       const seen: (string | undefined)[] = [];
       const election = client.election("team", 10);
       const first = election.campaign("first");
@@ -232,7 +232,7 @@ const STORIES: readonly Story[] = [
   },
   {
     name: "namespaces: keys, watches, leases and locks under a prefix",
-    async tell(client) {
+    async run(client) {
       const space = client.namespace("space/");
       const seen = new Seen();
       const watcher = await seen.watch("space", space.watch().prefix(""));
@@ -269,14 +269,14 @@ for (const [whose, program, skip] of [
   ["upstream", upstream("etcd"), withoutUpstream("etcd")],
 ] as const) {
   describe(`the npm client on ${whose}`, { skip }, () => {
-    for (const { name, tell, expected } of STORIES) {
-      test(name, { timeout: STORY_TIMEOUT_MS }, async () => {
+    for (const { name, run, expected } of SCENARIOS) {
+      test(name, { timeout: SCENARIO_TIMEOUT_MS }, async () => {
         // Each scenario gets a new member, because the results contain revisions.
         const member = await Member.create({ program });
         await member.start();
         const client = new Etcd3({ hosts: member.clientUrl });
         try {
-          assert.deepEqual(await tell(client), expected);
+          assert.deepEqual(await run(client), expected);
         } finally {
           client.close();
           await member.dispose();
@@ -289,27 +289,27 @@ for (const [whose, program, skip] of [
 /** Records the events of watchers as lines. */
 class Seen {
   readonly lines: string[] = [];
-  readonly #more = new EventEmitter();
+  private readonly more = new EventEmitter();
 
   /**
    * Adds the listeners before the watch is created, because the first events can come together with
-   * the answer.
+   * the response.
    */
   async watch(name: string, order: WatchBuilder): Promise<Watcher> {
     const watcher = order.watcher();
-    watcher.on("put", ({ key, value }, previous) => this.#add(`${name} put ${key}=${value}`, previous));
-    watcher.on("delete", ({ key }, previous) => this.#add(`${name} delete ${key}`, previous));
+    watcher.on("put", ({ key, value }, previous) => this.add(`${name} put ${key}=${value}`, previous));
+    watcher.on("delete", ({ key }, previous) => this.add(`${name} delete ${key}`, previous));
     await once(watcher, "connected");
     return watcher;
   }
 
   async reaches(count: number): Promise<void> {
-    while (this.lines.length < count) await once(this.#more, "line");
+    while (this.lines.length < count) await once(this.more, "line");
   }
 
-  #add(line: string, previous: { readonly value: Buffer } | null | undefined): void {
+  private add(line: string, previous: { readonly value: Buffer } | null | undefined): void {
     this.lines.push(previous == null ? line : `${line} was ${previous.value}`);
-    this.#more.emit("line");
+    this.more.emit("line");
   }
 }
 

@@ -62,7 +62,7 @@ function commandLine(pid: string): string {
   }
 }
 
-test("npm start tells the address that is served, and SIGTERM to npm stops the member cleanly", async () => {
+test("npm start reports the address that is served, and SIGTERM to npm stops the member cleanly", async () => {
   const { url, dataDir, flags } = await flagsAt("stopped");
   const start = new NpmStart(flags);
   await start.said("Ctrl-C stops it");

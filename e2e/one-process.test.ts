@@ -13,20 +13,20 @@ import { KvClient } from "./kv-client.ts";
 
 const WAITS = {
   ours: "waiting for another process that uses this data directory",
-  original: "db file is flocked by another process",
+  upstream: "db file is flocked by another process",
 };
 
-const PAIRS = [
+const COMBINATIONS = [
   { first: ours("etcd"), second: ours("etcd"), waits: WAITS.ours, skip: false as const },
   { first: upstream("etcd"), second: ours("etcd"), waits: WAITS.ours, skip: withoutUpstream("etcd") },
-  { first: ours("etcd"), second: upstream("etcd"), waits: WAITS.original, skip: withoutUpstream("etcd") },
+  { first: ours("etcd"), second: upstream("etcd"), waits: WAITS.upstream, skip: withoutUpstream("etcd") },
 ];
 
 function nameOf(program: string): string {
-  return program === ours("etcd") ? "ours" : "the original";
+  return program === ours("etcd") ? "ours" : "upstream";
 }
 
-for (const { first, second, waits, skip } of PAIRS)
+for (const { first, second, waits, skip } of COMBINATIONS)
   test(`${nameOf(second)} waits for ${nameOf(first)}, and takes over what it left`, { skip }, async () => {
     const member = await Member.create({ program: first });
     const follower = await Member.create({ program: second, flags: [`--data-dir=${member.dataDir}`] });
@@ -40,7 +40,7 @@ for (const { first, second, waits, skip } of PAIRS)
       await member.stop();
       await follower.logged("ready to serve client requests");
       const heir = new KvClient(follower.clientUrl);
-      assert.equal((await heir.range("written"))?.pairs.length, 1);
+      assert.equal((await heir.range("written"))?.keyValues.length, 1);
       heir.close();
       await follower.stop();
     } finally {
@@ -71,7 +71,7 @@ test("without any other program a member starts, and nobody defragments its file
     await member.stop("SIGKILL");
     await member.start();
     const again = new KvClient(member.clientUrl);
-    assert.equal((await again.range("after-"))?.pairs.length, 100);
+    assert.equal((await again.range("after-"))?.keyValues.length, 100);
     again.close();
   } finally {
     await member.dispose();

@@ -1,5 +1,5 @@
 /**
- * The peer port of a member without others: what it answers, and which clients it refuses, also by
+ * The peer port of a member without others: what it returns, and which clients it rejects, also by
  * TLS.
  */
 import assert from "node:assert/strict";
@@ -15,17 +15,17 @@ import { Cluster, Member, ours } from "@etcd-ts/harness";
 import { TestAuthority } from "@etcd-ts/tls/testing";
 import { KvClient } from "./kv-client.ts";
 
-test("versions, membership, a hash, a lease and a downgrade are told", async () => {
+test("versions, membership, a hash, a lease and a downgrade are reported", async () => {
   const member = await Member.create({ program: ours("etcd") });
   try {
     await member.start();
-    const ask = (path: string, init: RequestInit = {}) => fetch(member.peerUrl + path, init);
-    assert.deepEqual(await (await ask("/version")).json(), {
+    const send = (path: string, init: RequestInit = {}) => fetch(member.peerUrl + path, init);
+    assert.deepEqual(await (await send("/version")).json(), {
       etcdserver: "3.7.1",
       etcdcluster: "3.7.0",
       storage: "3.7.0",
     });
-    const members = await ask("/members");
+    const members = await send("/members");
     assert.match(members.headers.get("x-etcd-cluster-id") ?? "", /^[\da-f]{1,16}$/);
     assert.match(
       await members.text(),
@@ -33,9 +33,9 @@ test("versions, membership, a hash, a lease and a downgrade are told", async () 
         `^\\[\\{"id":\\d+,"peerURLs":\\["${member.peerUrl}"\\],"name":"m1","clientURLs":\\[".*"\\]\\}\\]\n$`,
       ),
     );
-    assert.equal(await (await ask("/downgrade/enabled")).text(), "false");
+    assert.equal(await (await send("/downgrade/enabled")).text(), "false");
     assert.match(await getWithBody(`${member.peerUrl}/members/hashkv`, '{"revision":0}'), /"hash":\d+/);
-    const probe = (await (await ask("/raft/probing")).json()) as { OK: boolean; Now: string };
+    const probe = (await (await send("/raft/probing")).json()) as { OK: boolean; Now: string };
     assert.ok(probe.OK && Math.abs(Date.parse(probe.Now) - Date.now()) < 60_000);
   } finally {
     await member.dispose();
@@ -45,11 +45,11 @@ test("versions, membership, a hash, a lease and a downgrade are told", async () 
 /** `fetch` sends no body with a GET. */
 async function getWithBody(url: string, body: string): Promise<string> {
   const sent = httpRequest(url, { headers: { "Content-Length": body.length } }).end(body);
-  const [answer] = await once(sent, "response");
-  return (await answer.setEncoding("utf8").toArray()).join("");
+  const [response] = await once(sent, "response");
+  return (await response.setEncoding("utf8").toArray()).join("");
 }
 
-test("a lease is renewed for another member, and its keys are told", async () => {
+test("a lease is renewed for another member, and its keys are reported", async () => {
   const member = await Member.create({ program: ours("etcd") });
   try {
     await member.start();
@@ -57,7 +57,7 @@ test("a lease is renewed for another member, and its keys are told", async () =>
       fetch(`${member.clientUrl}${path}?encoding=utf8`, { method: "POST", body: JSON.stringify(body) });
     await client("/v3/lease/grant", { ID: 7, TTL: 600 });
     await client("/v3/kv/put", { key: "k", value: "v", lease: 7 });
-    const ask = async (path: string, bytes: readonly number[]) => {
+    const send = async (path: string, bytes: readonly number[]) => {
       const response = await fetch(member.peerUrl + path, { method: "POST", body: new Uint8Array(bytes) });
       return {
         type: response.headers.get("content-type"),
@@ -65,13 +65,13 @@ test("a lease is renewed for another member, and its keys are told", async () =>
       };
     };
     // LeaseKeepAliveResponse: ID 7, TTL 600.
-    assert.deepEqual(await ask("/leases", [8, 7]), {
+    assert.deepEqual(await send("/leases", [8, 7]), {
       type: "application/protobuf",
       bytes: [0x10, 7, 0x18, 0xd8, 0x04],
     });
     // LeaseInternalResponse with ID 7, a TTL slightly below the granted one, the granted one, and
     // the key.
-    const { bytes } = await ask("/leases/internal", [0x0a, 4, 8, 7, 0x10, 1]);
+    const { bytes } = await send("/leases/internal", [0x0a, 4, 8, 7, 0x10, 1]);
     assert.deepEqual(bytes.slice(2, 6), [0x0a, 0, 0x10, 7]);
     assert.deepEqual(bytes.slice(-6), [0x20, 0xd8, 0x04, 0x2a, 1, 0x6b]);
   } finally {
@@ -100,7 +100,7 @@ function versionOver(
         response.resume();
         resolve(response.statusCode ?? 0);
       })
-      .on("error", () => resolve("refused"))
+      .on("error", () => resolve("rejected"))
       .end();
   });
 }
@@ -120,7 +120,7 @@ test("peers must show a certificate that is trusted and names where they come fr
   const dir = mkdtempSync(join(tmpdir(), "etcd-e2e-"));
   const own = makeCertificate(dir, "own", "IP:127.0.0.1");
   const elsewhere = makeCertificate(dir, "elsewhere", "IP:192.0.2.1");
-  const stranger = makeCertificate(dir, "stranger", "IP:127.0.0.1");
+  const untrusted = makeCertificate(dir, "stranger", "IP:127.0.0.1");
   const trusted = join(dir, "trusted.pem");
   writeFileSync(trusted, readFileSync(own.cert, "utf8") + readFileSync(elsewhere.cert, "utf8"));
   const flags = [
@@ -132,11 +132,11 @@ test("peers must show a certificate that is trusted and names where they come fr
   const member = await Member.create({ program: ours("etcd"), flags, peerScheme: "https" });
   try {
     await member.start();
-    const ask = (client?: { cert: string; key: string }) => versionOver(member.peerUrl, own.cert, client);
-    assert.equal(await ask(own), 200);
-    assert.equal(await ask(), "refused");
-    assert.equal(await ask(stranger), "refused");
-    assert.equal(await ask(elsewhere), "refused");
+    const send = (client?: { cert: string; key: string }) => versionOver(member.peerUrl, own.cert, client);
+    assert.equal(await send(own), 200);
+    assert.equal(await send(), "rejected");
+    assert.equal(await send(untrusted), "rejected");
+    assert.equal(await send(elsewhere), "rejected");
     for (const reason of [
       "tls: client didn't provide a certificate",
       "x509: certificate signed by unknown authority",

@@ -1,7 +1,7 @@
 /**
  * Runs commands of a guide exactly as they are written. The sandbox has its own network with only a
  * loopback device, so the default ports are free. All changes to the checkout and to the system's
- * folders are discarded at the end. Needs root, which CI has.
+ * directories are discarded at the end. Needs root, which CI has.
  */
 import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -9,7 +9,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type CommandResult, ROOT, runCommand } from "@etcd-ts/harness";
 
-const FOLDERS = ["/usr", "/etc", ROOT];
+const DIRECTORIES = ["/usr", "/etc", ROOT];
 const NAMESPACES = [
   "--mount",
   "--propagation=private",
@@ -44,12 +44,12 @@ export async function runInSandbox(
   }
 }
 
-/** Changes to each folder go to a temporary layer. `/var/lib` is empty at the beginning. */
+/** Changes to each directory go to a temporary layer. `/var/lib` is empty at the beginning. */
 function enter(dir: string): string {
-  const layers = FOLDERS.map((folder, i) => {
+  const layers = DIRECTORIES.map((directory, i) => {
     const [upper, work] = [join(dir, `upper-${i}`), join(dir, `work-${i}`)];
     for (const path of [upper, work]) mkdirSync(path);
-    return `mount -t overlay overlay -o lowerdir=${folder},upperdir=${upper},workdir=${work} ${folder}`;
+    return `mount -t overlay overlay -o lowerdir=${directory},upperdir=${upper},workdir=${work} ${directory}`;
   });
   return ["ip link set lo up", ...layers, "mount -t tmpfs tmpfs /var/lib", `cd ${ROOT}`].join("\n");
 }
@@ -69,7 +69,7 @@ export function withoutSandbox(): string | false {
     execFileSync("unshare", [...NAMESPACES, "bash", "-ec", enter(dir)], { stdio: "ignore" });
     return false;
   } catch {
-    return "this user may not make namespaces and layers of folders";
+    return "this user may not make namespaces and overlay mounts";
   } finally {
     rmSync(dir, { recursive: true });
   }

@@ -1,5 +1,5 @@
 /**
- * The original's `etcdctl` with three members that have users, and certificates on every
+ * Upstream's `etcdctl` with three members that have users, and certificates on every
  * connection.
  */
 import assert from "node:assert/strict";
@@ -30,13 +30,13 @@ class Client {
   private readonly certificate: TestCertificate;
   private readonly flags: readonly string[];
 
-  constructor(folder: CertificateDirectory, authority: TestAuthority) {
+  constructor(directory: CertificateDirectory, authority: TestAuthority) {
     this.certificate = authority.issue({});
     const name = authority === FIRST ? "first" : "second";
     this.flags = [
-      `--cert=${folder.write(`${name}.pem`, this.certificate.cert)}`,
-      `--key=${folder.write(`${name}.key`, this.certificate.key)}`,
-      `--cacert=${folder.write("both.pem", BOTH)}`,
+      `--cert=${directory.write(`${name}.pem`, this.certificate.cert)}`,
+      `--key=${directory.write(`${name}.key`, this.certificate.key)}`,
+      `--cacert=${directory.write("both.pem", BOTH)}`,
       ...LONG_TIMEOUTS,
     ];
   }
@@ -53,9 +53,9 @@ class Client {
   logIn(member: Member, name: string, password: string): Promise<string> {
     return new Promise((resolve, reject) => {
       const options = { method: "POST", agent: false, ca: BOTH, ...this.certificate };
-      const sent = request(`${member.clientUrl}/v3/auth/authenticate`, options, async (answer) => {
-        const text = (await answer.setEncoding("utf8").toArray()).join("");
-        if (answer.statusCode === 200) resolve((JSON.parse(text) as { readonly token: string }).token);
+      const sent = request(`${member.clientUrl}/v3/auth/authenticate`, options, async (response) => {
+        const text = (await response.setEncoding("utf8").toArray()).join("");
+        if (response.statusCode === 200) resolve((JSON.parse(text) as { readonly token: string }).token);
         else reject(new Error(`${member.name}: ${text}`));
       });
       sent.on("error", reject).end(JSON.stringify({ name, password }));
@@ -71,31 +71,31 @@ class Client {
  * Writes what members show to clients and to each other. A certificate is written before its key:
  * members use the former pair until both are there.
  */
-function writeIdentity(folder: CertificateDirectory, authority: TestAuthority): void {
+function writeIdentity(directory: CertificateDirectory, authority: TestAuthority): void {
   for (const usage of ["server", "client"] as const) {
     const { cert, key } = authority.issue({ names: ["127.0.0.1"], usage });
-    folder.write(`${usage}.pem`, cert);
-    folder.write(`${usage}.key`, key);
+    directory.write(`${usage}.pem`, cert);
+    directory.write(`${usage}.key`, key);
   }
 }
 
 /** The cluster's users are `root` and `alice`, who may read and write keys that begin with `a`. */
 async function withSecureCluster(
-  tokens: (folder: CertificateDirectory) => string,
-  then: (cluster: Cluster, client: Client, folder: CertificateDirectory) => Promise<void>,
+  tokens: (directory: CertificateDirectory) => string,
+  then: (cluster: Cluster, client: Client, directory: CertificateDirectory) => Promise<void>,
 ): Promise<void> {
-  const folder = new CertificateDirectory();
-  writeIdentity(folder, FIRST);
-  folder.write("ca.pem", FIRST.cert);
+  const directory = new CertificateDirectory();
+  writeIdentity(directory, FIRST);
+  directory.write("ca.pem", FIRST.cert);
   const flags = ["--", "--peer-"].flatMap((flag) => [
-    `${flag}cert-file=${folder.pathOf("server.pem")}`,
-    `${flag}key-file=${folder.pathOf("server.key")}`,
-    `${flag}trusted-ca-file=${folder.pathOf("ca.pem")}`,
+    `${flag}cert-file=${directory.pathOf("server.pem")}`,
+    `${flag}key-file=${directory.pathOf("server.key")}`,
+    `${flag}trusted-ca-file=${directory.pathOf("ca.pem")}`,
     `${flag}client-cert-auth`,
   ]);
-  flags.push(`--peer-client-cert-file=${folder.pathOf("client.pem")}`);
-  flags.push(`--peer-client-key-file=${folder.pathOf("client.key")}`);
-  flags.push("--bcrypt-cost=4", `--auth-token=${tokens(folder)}`);
+  flags.push(`--peer-client-cert-file=${directory.pathOf("client.pem")}`);
+  flags.push(`--peer-client-key-file=${directory.pathOf("client.key")}`);
+  flags.push("--bcrypt-cost=4", `--auth-token=${tokens(directory)}`);
   const cluster = await Cluster.create(3, {
     program: ours("etcd"),
     clientScheme: "https",
@@ -104,7 +104,7 @@ async function withSecureCluster(
   });
   try {
     await cluster.start();
-    const client = new Client(folder, FIRST);
+    const client = new Client(directory, FIRST);
     for (const command of [
       "user add root:r",
       "user grant-role root root",
@@ -115,10 +115,10 @@ async function withSecureCluster(
       "auth enable",
     ])
       await client.mustRun(cluster.members[0]!, command);
-    await then(cluster, client, folder);
+    await then(cluster, client, directory);
   } finally {
     await cluster.dispose();
-    folder.remove();
+    directory.remove();
   }
 }
 
@@ -139,7 +139,7 @@ test("users and roles on three members, while certificates and authorities chang
 }, async () => {
   await withSecureCluster(
     () => "simple",
-    async (cluster, before, folder) => {
+    async (cluster, before, directory) => {
       const { members } = cluster;
       await mustServeTokens(cluster, before);
       for (const member of members) {
@@ -149,11 +149,11 @@ test("users and roles on three members, while certificates and authorities chang
 
       // Members trust both authorities, then get new certificates, then stop trusting the first
       // one.
-      const after = new Client(folder, SECOND);
+      const after = new Client(directory, SECOND);
       const steps = [
-        () => folder.write("ca.pem", BOTH),
-        () => writeIdentity(folder, SECOND),
-        () => folder.write("ca.pem", SECOND.cert),
+        () => directory.write("ca.pem", BOTH),
+        () => writeIdentity(directory, SECOND),
+        () => directory.write("ca.pem", SECOND.cert),
       ];
       for (const [i, step] of steps.entries()) {
         const client = i === 2 ? after : before;
@@ -176,7 +176,7 @@ test("signed tokens are good at members that did not issue them", { skip }, asyn
   const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
   const pem = privateKey.export({ type: "pkcs8", format: "pem" }) as string;
   await withSecureCluster(
-    (folder) => `jwt,sign-method=ES256,priv-key=${folder.write("token.key", pem)},ttl=10m`,
+    (directory) => `jwt,sign-method=ES256,priv-key=${directory.write("token.key", pem)},ttl=10m`,
     mustServeTokens,
   );
 });

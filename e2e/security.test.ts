@@ -1,4 +1,4 @@
-/** Security bugs of the original at its ports, by their names, and the renewal of TLS files. */
+/** Security bugs of upstream etcd at its ports, by their names, and the renewal of TLS files. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { connect as connectHttp2 } from "node:http2";
@@ -9,9 +9,9 @@ import { CertificateDirectory, freePort, Member, ours } from "@etcd-ts/harness";
 import { TestAuthority, type TestCertificate } from "@etcd-ts/tls/testing";
 import { WebSocket } from "ws";
 
-const folder = new CertificateDirectory();
-after(() => folder.remove());
-const file = (name: string, text: string) => folder.write(name, text);
+const directory = new CertificateDirectory();
+after(() => directory.remove());
+const file = (name: string, text: string) => directory.write(name, text);
 
 /** Writes the files that the flags name. A running member then uses the new ones. */
 function identityFlags(authority: TestAuthority): readonly string[] {
@@ -47,19 +47,19 @@ function isLetIn(url: string, authority: TestAuthority, client: TestCertificate)
   });
 }
 
-/** Returns the status, or "refused". */
-function ask(url: string, options: RequestOptions): Promise<number | string | undefined> {
+/** Returns the status, or "rejected". */
+function send(url: string, options: RequestOptions): Promise<number | string | undefined> {
   return new Promise((resolve) => {
-    const sent = request(url, { agent: false, ...options }, (answer) => {
-      answer.resume();
-      resolve(answer.statusCode);
+    const sent = request(url, { agent: false, ...options }, (response) => {
+      response.resume();
+      resolve(response.statusCode);
     });
-    sent.on("error", () => resolve("refused"));
+    sent.on("error", () => resolve("rejected"));
     sent.end();
   });
 }
 
-test("GHSA-3wh4-j44w-pg92: a revoked certificate is refused by every listener for clients", async () => {
+test("GHSA-3wh4-j44w-pg92: a revoked certificate is rejected by every listener for clients", async () => {
   const authority = new TestAuthority("the authority");
   const [good, bad] = [authority.issue({}), authority.issue({})];
   const revoked = file("revoked.pem", authority.revoke([]));
@@ -88,12 +88,12 @@ test("each listener for clients uses renewed certificates and authorities, and k
   await withMember([...identityFlags(first), `--listen-metrics-urls=${metrics}`], async (member) => {
     const isServedBy = async (authority: TestAuthority) => {
       const client = { ca: authority.cert, ...authority.issue({}) };
-      return [await ask(`${member.clientUrl}/health`, client), await ask(`${metrics}/health`, client)];
+      return [await send(`${member.clientUrl}/health`, client), await send(`${metrics}/health`, client)];
     };
     assert.deepEqual(await isServedBy(first), [200, 200]);
     identityFlags(second);
     assert.deepEqual(await isServedBy(second), [200, 200]);
-    assert.deepEqual(await isServedBy(first), ["refused", "refused"]);
+    assert.deepEqual(await isServedBy(first), ["rejected", "rejected"]);
     for (const name of ["server.pem", "ca.pem"]) file(name, "nonsense");
     assert.deepEqual(await isServedBy(second), [200, 200]);
     await member.logged("TLS files have changed and cannot be used");
@@ -107,7 +107,7 @@ test("GHSA-6vch-q96h-7gc3: handshakes that never end hold up nobody, and are cut
     const silent: Socket[] = Array.from({ length: 50 }, () => connect(port, "127.0.0.1"));
     const closed = silent.map((socket) => once(socket.resume(), "close"));
     const options = { ca: authority.cert, ...authority.issue({}) };
-    assert.equal(await ask(`${member.clientUrl}/health`, options), 200);
+    assert.equal(await send(`${member.clientUrl}/health`, options), 200);
     await Promise.all(closed);
   });
 });
@@ -117,11 +117,11 @@ test("PR 21929: a WebSocket is whoever its bearer token says, and nobody by a wr
   try {
     await member.start();
     const post = async (path: string, body: object) => {
-      const answer = await fetch(`${member.clientUrl}/v3/auth/${path}`, {
+      const response = await fetch(`${member.clientUrl}/v3/auth/${path}`, {
         method: "POST",
         body: JSON.stringify(body),
       });
-      return (await answer.json()) as { readonly token: string };
+      return (await response.json()) as { readonly token: string };
     };
     await post("user/add", { name: "root", password: "p" });
     await post("user/grant", { user: "root", role: "root" });
@@ -148,8 +148,8 @@ test("PR 22147: members read no more of a request for a lease than it may have",
   try {
     await member.start();
     for (const path of ["/leases", "/leases/internal"]) {
-      const answer = await fetch(member.peerUrl + path, { method: "POST", body: "x".repeat(1_000_000) });
-      assert.equal(answer.status, 413, path);
+      const response = await fetch(member.peerUrl + path, { method: "POST", body: "x".repeat(1_000_000) });
+      assert.equal(response.status, 413, path);
     }
   } finally {
     await member.dispose();

@@ -46,15 +46,15 @@ for (const kind of ["file", "abstract"])
     const receiver = spawn("python3", ["-c", RECEIVER, socket], { stdio: ["ignore", "pipe", "inherit"] });
     const member = await Member.create({ program: ours("etcd"), env: { NOTIFY_SOCKET: socket } });
     try {
-      let heard = "";
+      let notification = "";
       receiver.stdout.setEncoding("utf8").on("data", (text: string) => {
-        heard += text;
+        notification += text;
       });
-      while (!heard.includes("\n")) await once(receiver.stdout, "data");
+      while (!notification.includes("\n")) await once(receiver.stdout, "data");
       const received = once(receiver, "close");
       await member.start();
       await received;
-      assert.equal(heard, `bound\nfrom ${member.pid} READY=1\n`);
+      assert.equal(notification, `bound\nfrom ${member.pid} READY=1\n`);
       await member.logged("successfully notified init daemon");
     } finally {
       receiver.kill();

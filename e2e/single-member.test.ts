@@ -13,7 +13,7 @@ describe("one member", { skip: withoutUpstream("etcd", "etcdctl") }, () => {
   });
   after(() => member.dispose());
 
-  test("answers the original's etcdctl", async () => {
+  test("serves upstream's etcdctl", async () => {
     assert.equal(await etcdctl("put", "greeting", "hello"), "OK\n");
     assert.equal(await etcdctl("get", "greeting"), "greeting\nhello\n");
     assert.equal(await etcdctl("del", "greeting"), "1\n");
@@ -32,7 +32,7 @@ describe("one member", { skip: withoutUpstream("etcd", "etcdctl") }, () => {
     await member.start();
   });
 
-  test("leaves a directory on which the original starts", async () => {
+  test("leaves a directory on which upstream starts", async () => {
     await etcdctl("put", "handed-over", "yes");
     await member.stop();
     await member.start(upstream("etcd"));

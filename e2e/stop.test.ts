@@ -26,7 +26,7 @@ test("a stop in the middle of an index checkpoint ends, and leaves a checkpoint 
     await member.start();
     assert.match(member.log, /restored the index from its checkpoint/);
     const client = new KvClient(member.clientUrl);
-    assert.equal((await client.range("key/"))?.pairs.length, KEYS);
+    assert.equal((await client.range("key/"))?.keyValues.length, KEYS);
     client.close();
   } finally {
     await member.dispose();

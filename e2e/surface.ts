@@ -1,5 +1,5 @@
 /**
- * The parts of the original's interfaces that a running member has, as tables for docs/COVERAGE.md.
+ * The parts of upstream's interfaces that a running member has, as tables for docs/COVERAGE.md.
  * `coverage.test.ts` makes a member show all of them.
  */
 import { METHODS } from "./methods.ts";
@@ -9,7 +9,7 @@ const BEGIN = "<!-- surface: begin (made by e2e/write-coverage.ts) -->";
 const END = "<!-- surface: end -->";
 const TOUR = "`e2e/coverage.test.ts`";
 
-/** Paths of the client port, and what their answers contain. */
+/** Paths of the client port, and what their responses contain. */
 export const ENDPOINTS: Readonly<Record<string, RegExp>> = {
   "/version": /"etcdserver":"3\.7\.1"/,
   "/health": /"health":"true"/,

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { etcdctl, Member, ours, ROOT } from "@etcd-ts/harness";
 
-function newFolder(): string {
+function newDirectory(): string {
   return mkdtempSync(join(tmpdir(), "etcd-e2e-"));
 }
 
@@ -15,12 +15,12 @@ async function enableAuth(member: Member): Promise<void> {
   await etcdctl(member, "auth", "enable");
 }
 
-test("a member outlives the folder in which it was started", async () => {
-  const cwd = newFolder();
+test("a member outlives the directory in which it was started", async () => {
+  const cwd = newDirectory();
   const member = await Member.create({ program: ours("etcd"), cwd });
   try {
     await member.start();
-    await etcdctl(member, "endpoint", "hashkv"); // its threads have begun, which need the folder
+    await etcdctl(member, "endpoint", "hashkv"); // its threads have begun, which need the directory
     rmSync(cwd, { recursive: true });
     await enableAuth(member);
     assert.equal(await etcdctl(member, "--user=root:secret", "put", "k", "v"), "OK\n");
@@ -30,7 +30,7 @@ test("a member outlives the folder in which it was started", async () => {
 });
 
 test("users log in and write while a newer release replaces the program", async () => {
-  const installed = newFolder();
+  const installed = newDirectory();
   // Programs that end write their compiled code through temporary files, which have a number.
   const filter = (path: string) => !/\.\d+$/.test(path);
   for (const part of ["bin", "dist", "package.json"])

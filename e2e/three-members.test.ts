@@ -117,13 +117,13 @@ test("a member that lags behind the log gets the database, also while it is read
   }
 });
 
-/** The seconds that a lease has left, as this member tells. */
+/** The seconds that a lease has left, as this member reports. */
 async function secondsLeft(member: Member, lease: string): Promise<number> {
-  const told = await etcdctl(member, "lease", "timetolive", lease);
-  return Number(/remaining\((\d+)s\)/.exec(told)![1]);
+  const reported = await etcdctl(member, "lease", "timetolive", lease);
+  return Number(/remaining\((\d+)s\)/.exec(reported)![1]);
 }
 
-test("leases are kept alive, told by every member, and get their whole TTL from the next leader", async () => {
+test("leases are kept alive, reported by every member, and get their whole TTL from the next leader", async () => {
   // The members make their own certificates.
   const options = { program: ours("etcd"), peerScheme: "https", flags: ["--peer-auto-tls"] } as const;
   const cluster = await Cluster.create(3, options);
@@ -138,11 +138,11 @@ test("leases are kept alive, told by every member, and get their whole TTL from 
         await etcdctl(member, "lease", "keep-alive", "--once", id),
         `lease ${id} keepalived with TTL(60)\n`,
       );
-      const told = await etcdctl(member, "lease", "timetolive", "--keys", id);
+      const reported = await etcdctl(member, "lease", "timetolive", "--keys", id);
       const [, remaining] = /granted with TTL\(60s\), remaining\((\d+)s\), attached keys\(\[leased\]\)/.exec(
-        told,
+        reported,
       )!;
-      assert.ok(Number(remaining) > 50, told);
+      assert.ok(Number(remaining) > 50, reported);
       assert.match(await etcdctl(member, "lease", "timetolive", "1234"), /already expired/);
     }
 
@@ -191,8 +191,8 @@ async function raftStatus(member: Member): Promise<{ id: string; index: number }
   return { id: BigInt(id!).toString(16), index: Number(index) };
 }
 
-/** Answers every request of a member as if the cluster had removed that member. */
-class Stranger implements AsyncDisposable {
+/** Responds to every request of a member as if the cluster had removed that member. */
+class UnknownPeer implements AsyncDisposable {
   private readonly server = createServer((_request, response) => response.writeHead(410).end());
 
   async open(): Promise<string> {
@@ -201,8 +201,8 @@ class Stranger implements AsyncDisposable {
   }
 
   /** Members ask again and again, like any member that does not serve yet. */
-  async asked(times: number): Promise<void> {
-    for (let asked = 0; asked < times; asked++) await once(this.server, "request");
+  async queried(times: number): Promise<void> {
+    for (let queried = 0; queried < times; queried++) await once(this.server, "request");
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -211,15 +211,15 @@ class Stranger implements AsyncDisposable {
   }
 }
 
-test("a member does not believe a stranger at the address of a new member that it was removed", async () => {
+test("a member does not believe an unknown peer at the address of a new member that it was removed", async () => {
   const cluster = await Cluster.create(1, { program: ours("etcd") });
   const first = cluster.members[0]!;
-  await using stranger = new Stranger();
+  await using unknownPeer = new UnknownPeer();
   try {
     await cluster.start();
-    const url = await stranger.open();
+    const url = await unknownPeer.open();
     await etcdctl(first, "member", "add", "stranger", `--peer-urls=${url}`, "--learner");
-    await Promise.race([stranger.asked(6), first.ended()]);
+    await Promise.race([unknownPeer.queried(6), first.ended()]);
     assert.equal(await etcdctl(first, "put", "k", "v"), "OK\n");
   } finally {
     await cluster.dispose();
@@ -267,7 +267,7 @@ test("a member joins as a learner, becomes a voter, and ends when it is removed"
 
 /**
  * A voter counts as connected only after five seconds. Before that, a removal could cost the quorum
- * and is refused.
+ * and is rejected.
  */
 async function retried(act: () => Promise<unknown>): Promise<void> {
   const untilMs = performance.now() + 20_000;
@@ -281,7 +281,7 @@ async function retried(act: () => Promise<unknown>): Promise<void> {
   }
 }
 
-test("a leader that stops hands over: others write on without an election time-out", async () => {
+test("a leader that stops transfers leadership: others write on without an election timeout", async () => {
   const cluster = await Cluster.create(3, { program: ours("etcd"), flags: ["--election-timeout=20000"] });
   try {
     await cluster.start();

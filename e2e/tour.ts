@@ -1,5 +1,5 @@
 /**
- * A tour through all RPCs: each does its work once, and its answer shows it. It can be made over
+ * A tour through all RPCs: each does its work once, and its response shows it. It can be made over
  * gRPC and through the gateway. docs/COVERAGE.md says "works" of what the tour has seen.
  */
 import assert from "node:assert/strict";
@@ -8,12 +8,12 @@ import type { Caller } from "./callers.ts";
 import { methodOf } from "./methods.ts";
 import type { PlainMessage } from "./plain-message.ts";
 
-/** An answer without content. An error has a code. */
+/** A response without content. An error has a code. */
 const DONE = /^\{("header":.*)?\}$/;
 const LEASE = 7;
 /** Errors that go away: a new leader is being elected, or a learner has not caught up. */
 const PASSING = /no leader|leader changed|in sync with leader|request timed out/;
-const PATIENCE_MS = 30_000;
+const TIMEOUT_MS = 30_000;
 
 export class Tour {
   /** Paths of the RPCs that have done their work. */
@@ -131,7 +131,7 @@ export class Tour {
 
   /** A learner joins, becomes a voter, and leads for a moment. Another member is asked for it. */
   async join(cluster: Cluster): Promise<bigint> {
-    const asked = cluster.members.at(-1);
+    const queried = cluster.members.at(-1);
     const joining = await cluster.extend();
     const peerURLs = [joining.peerUrl];
     const added = await this.call(
@@ -141,7 +141,7 @@ export class Tour {
     );
     const ID = BigInt(added[1]!);
     await joining.start();
-    await this.call("Cluster/MemberPromote", { ID }, /"members":/, asked);
+    await this.call("Cluster/MemberPromote", { ID }, /"members":/, queried);
     await this.call("Cluster/MemberPromote", { ID }, /can only promote a learner/);
     await this.call("Cluster/MemberUpdate", { ID, peerURLs }, /"members":/);
     const list = await this.call("Cluster/MemberList", {}, /"ID":"(\d+)","name":"m1"/);
@@ -163,15 +163,15 @@ export class Tour {
   ): Promise<RegExpExecArray> {
     const method = methodOf(name);
     if (!this.caller.serves(method)) return [] as unknown as RegExpExecArray; // nobody reads it
-    const untilMs = performance.now() + PATIENCE_MS;
+    const untilMs = performance.now() + TIMEOUT_MS;
     for (;;) {
-      const answer = await this.caller.ask(member.clientUrl, method, request, expected);
-      const found = expected.exec(answer);
+      const response = await this.caller.send(member.clientUrl, method, request, expected);
+      const found = expected.exec(response);
       if (found !== null) {
         this.seen.add(method.path);
         return found;
       }
-      if (!PASSING.test(answer) || performance.now() > untilMs) assert.fail(`${name}: ${answer}`);
+      if (!PASSING.test(response) || performance.now() > untilMs) assert.fail(`${name}: ${response}`);
     }
   }
 }

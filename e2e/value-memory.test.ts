@@ -76,9 +76,9 @@ async function readGroup(client: KvClient, group: number): Promise<void> {
     group % 2 === 0
       ? [await client.range(keyOf(group, 0).slice(0, -1))]
       : await Promise.all(keys.map((key) => client.get(key)));
-  const pairs = reads.flatMap((read) => read?.pairs ?? []);
-  assert.equal(pairs.length, GROUP_KEYS);
-  for (const { key, value } of pairs) assert.equal(String(value), valueAt(String(key)));
+  const keyValues = reads.flatMap((read) => read?.keyValues ?? []);
+  assert.equal(keyValues.length, GROUP_KEYS);
+  for (const { key, value } of keyValues) assert.equal(String(value), valueAt(String(key)));
 }
 
 function mustBeSmall(member: Member, when: string, context: TestContext): void {

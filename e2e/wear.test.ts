@@ -109,7 +109,7 @@ function overwrites(txn: number): Uint8Array {
 }
 
 /**
- * Waits until the records are removed. The removal has the original's pace, which is slower than
+ * Waits until the records are removed. The removal has upstream's pace, which is slower than
  * the writers.
  */
 async function compact(client: KvClient, revision: number): Promise<void> {

@@ -17,14 +17,14 @@ import {
 } from "@etcd-ts/proto";
 import { Client, type ClientOptions } from "./client.ts";
 
-/** A member as a client sees it. It counts calls, and its answers can be replaced. */
+/** A member as a client sees it. It counts calls, and its responses can be replaced. */
 class FakeMember {
   readonly calls: string[] = [];
   readonly grpc = new GrpcServer({});
   private readonly sockets = new Set<Socket>();
   private readonly listener: Server;
   token = "t1";
-  answerRange = (call: UnaryCall): void =>
+  respondToRange = (call: UnaryCall): void =>
     call.respond(RangeResponseCodec.encode(RangeResponseCodec.create()));
 
   constructor() {
@@ -34,18 +34,18 @@ class FakeMember {
     });
     this.grpc.addUnary(KVService.methods.range.path, (call) => {
       this.note("range", call);
-      this.answerRange(call);
+      this.respondToRange(call);
     });
     this.grpc.addUnary(KVService.methods.put.path, (call) => {
       this.note("put", call);
-      if (tokenOf(call) === "stale") refuse(call, ERRORS.invalidAuthToken);
-      else if (this.isAway) refuse(call, ERRORS.noLeader);
+      if (tokenOf(call) === "stale") reject(call, ERRORS.invalidAuthToken);
+      else if (this.isAway) reject(call, ERRORS.noLeader);
       else call.respond(PutResponseCodec.encode(PutResponseCodec.create()));
     });
     this.grpc.addUnary(AuthService.methods.authenticate.path, (call) => {
       this.note("login", call);
-      const answer = AuthenticateResponseCodec.create({ token: this.token });
-      setImmediate(() => call.respond(AuthenticateResponseCodec.encode(answer)));
+      const response = AuthenticateResponseCodec.create({ token: this.token });
+      setImmediate(() => call.respond(AuthenticateResponseCodec.encode(response)));
     });
   }
 
@@ -72,7 +72,7 @@ function tokenOf(call: UnaryCall): string | undefined {
   return call.metadata.get("token");
 }
 
-function refuse(
+function reject(
   call: UnaryCall,
   { code, message }: { readonly code: number; readonly message: string },
 ): void {
@@ -125,7 +125,7 @@ test("a call that no member took in its time has exceeded its deadline", async (
 
 test("a read goes on to a member that has a leader; a write is not made twice", async () => {
   const [[away, here], endpoints] = await membersOf(2);
-  away!.answerRange = (call) => refuse(call, ERRORS.noLeader);
+  away!.respondToRange = (call) => reject(call, ERRORS.noLeader);
   away!.isAway = true;
   await get(clientOf(endpoints));
   assert.deepEqual([away!.calls, here!.calls], [["range -"], ["range -"]]);
@@ -138,7 +138,7 @@ test("a read goes on to a member that has a leader; a write is not made twice", 
 
 test("a write whose member vanished in the midst fails: it may have been applied", async () => {
   const [[dying, here], endpoints] = await membersOf(2);
-  dying!.answerRange = () => void dying!.stop();
+  dying!.respondToRange = () => void dying!.stop();
   await get(clientOf(endpoints));
   assert.deepEqual(here!.calls, ["range -"]);
 
@@ -181,9 +181,9 @@ test("an endpoint that hangs holds up no call", async () => {
 
 test("with one endpoint too, a read is repeated until there is a leader; a write is not", async () => {
   const [[member], endpoints] = await membersOf(1);
-  const { answerRange } = member!;
-  member!.answerRange = (call) =>
-    member!.calls.length < 5 ? refuse(call, ERRORS.noLeader) : answerRange(call);
+  const { respondToRange } = member!;
+  member!.respondToRange = (call) =>
+    member!.calls.length < 5 ? reject(call, ERRORS.noLeader) : respondToRange(call);
   await get(clientOf(endpoints));
   assert.equal(member!.calls.length, 5);
   member!.isAway = true;
@@ -193,7 +193,7 @@ test("with one endpoint too, a read is repeated until there is a leader; a write
 
 test("all members are asked in turn, and after 100 attempts the read fails", async () => {
   const [all, endpoints] = await membersOf(3);
-  for (const member of all) member.answerRange = (call) => refuse(call, ERRORS.noLeader);
+  for (const member of all) member.respondToRange = (call) => reject(call, ERRORS.noLeader);
   await assert.rejects(get(clientOf(endpoints)), /etcdserver: no leader/);
   assert.deepEqual(
     all.map(({ calls }) => calls.length),
@@ -204,7 +204,7 @@ test("all members are asked in turn, and after 100 attempts the read fails", asy
 test("a learner does not begin with a write, which another member can make", async () => {
   const [[learner, voter], endpoints] = await membersOf(2);
   learner!.grpc.addUnary(KVService.methods.deleteRange.path, (call) =>
-    refuse(call, ERRORS.notSupportedForLearner),
+    reject(call, ERRORS.notSupportedForLearner),
   );
   voter!.grpc.addUnary(KVService.methods.deleteRange.path, (call) => call.respond(Buffer.alloc(0)));
   await clientOf(endpoints).unary(KVService.methods.deleteRange, {});
@@ -212,10 +212,10 @@ test("a learner does not begin with a write, which another member can make", asy
 });
 
 test("a write that its only member refused to begin is made again", async () => {
-  let refused = 0;
+  let rejected = 0;
   const server = createHttp2Server().on("stream", (stream) => {
     stream.on("error", () => {});
-    if (refused++ < 2) return stream.close(constants.NGHTTP2_REFUSED_STREAM);
+    if (rejected++ < 2) return stream.close(constants.NGHTTP2_REFUSED_STREAM);
     stream.respond({ "content-type": "application/grpc" }, { waitForTrailers: true });
     stream.on("wantTrailers", () => stream.sendTrailers({ "grpc-status": "0" }));
     stream.end(Buffer.alloc(5));
@@ -223,7 +223,7 @@ test("a write that its only member refused to begin is made again", async () => 
   await once(server.listen(0, "127.0.0.1"), "listening");
   const client = clientOf([`127.0.0.1:${(server.address() as AddressInfo).port}`]);
   await put(client);
-  assert.equal(refused, 3);
+  assert.equal(rejected, 3);
   client.close();
   server.close();
 });
@@ -250,7 +250,7 @@ test("a caller that gives up does not end the login for the others", async () =>
   assert.deepEqual(member!.calls, ["login -"]);
 });
 
-test("a login that brings no good token is not tried for ever", async () => {
+test("a login that brings no good token is not tried forever", async () => {
   const [[member], endpoints] = await membersOf(1);
   const client = clientOf(endpoints, { credentials: { user: "ann", password: "secret" } });
   member!.token = "stale";
@@ -260,9 +260,9 @@ test("a login that brings no good token is not tried for ever", async () => {
 });
 
 test("who takes connections and does not speak HTTP/2 is no member: even writes go to the next", async () => {
-  const answers = ["", "HTTP/1.1 400 Bad Request\r\n\r\n", "\xff".repeat(1000)];
-  for (const answer of answers) {
-    const stranger = createServer((socket) => void socket.on("error", () => {}).write(answer, "latin1"));
+  const responses = ["", "HTTP/1.1 400 Bad Request\r\n\r\n", "\xff".repeat(1000)];
+  for (const response of responses) {
+    const stranger = createServer((socket) => void socket.on("error", () => {}).write(response, "latin1"));
     await once(stranger.listen(0, "127.0.0.1"), "listening");
     const strange = `127.0.0.1:${(stranger.address() as AddressInfo).port}`;
     const [[here], endpoints] = await membersOf(1);

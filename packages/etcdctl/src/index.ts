@@ -1,3 +1,3 @@
-/** Only tests import the program, to compare its commands with the original's. */
+/** Only tests import the program, to compare its commands with upstream's. */
 
 export { ROOT } from "./commands/root.ts";

@@ -39,18 +39,19 @@ export class Cluster {
     return member;
   }
 
-  /** The leader, according to `asked`. Waits for the end of an election. */
-  async leader(asked: Member): Promise<Member> {
-    let status = await this.status(asked);
-    while (status.leader === undefined) status = await this.status(asked);
-    const members = await etcdctl(asked, "member", "list");
+  /** The leader, according to `observer`. Waits for the end of an election. */
+  async leader(observer: Member): Promise<Member> {
+    let status = await this.status(observer);
+    while (status.leader === undefined) status = await this.status(observer);
+    const members = await etcdctl(observer, "member", "list");
     const id = BigInt(status.leader).toString(16);
     const name = members
       .split("\n")
       .find((line) => line.startsWith(`${id}, `))
       ?.split(", ")[2];
     const leader = this.members.find((member) => member.name === name);
-    if (leader === undefined) throw new Error(`${asked.name} knows no leader among its members:\n${members}`);
+    if (leader === undefined)
+      throw new Error(`${observer.name} knows no leader among its members:\n${members}`);
     return leader;
   }
 

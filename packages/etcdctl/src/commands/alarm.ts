@@ -10,8 +10,8 @@ import {
   createAlarmResponse,
   MaintenanceService,
 } from "@etcd-ts/proto";
-import { type Answer, messageForms } from "../output/answer.ts";
 import { field, headerFields } from "../output/fields.ts";
+import { messageFormats, type Printable } from "../output/printable.ts";
 import { action } from "../session/session.ts";
 import { badArguments } from "./arguments.ts";
 
@@ -25,10 +25,10 @@ export function alarmName(alarm: number): string {
   return NAMES[alarm] ?? String(alarm);
 }
 
-function alarmAnswer(response: AlarmResponse, hex: boolean): Answer {
+function alarmOutput(response: AlarmResponse, hex: boolean): Printable {
   const { header, alarms } = response;
   return {
-    ...messageForms(AlarmResponseCodec, response),
+    ...messageFormats(AlarmResponseCodec, response),
     simple: () => alarms.map(alarmLine),
     fields: () => {
       const parts = alarms.map(
@@ -51,7 +51,7 @@ const listCommand = command({
   run: action(async (session, args) => {
     if (args.length > 0) throw badArguments("alarm list command accepts no arguments");
     const request = { action: AlarmAction.GET, alarm: AlarmType.NONE };
-    session.print(alarmAnswer(await session.unary(MaintenanceService.methods.alarm, request), session.hex));
+    session.print(alarmOutput(await session.unary(MaintenanceService.methods.alarm, request), session.hex));
   }),
 });
 
@@ -62,13 +62,13 @@ const disarmCommand = command({
     if (args.length > 0) throw badArguments("alarm disarm command accepts no arguments");
     const { alarm } = MaintenanceService.methods;
     const raised = await session.unary(alarm, { action: AlarmAction.GET, alarm: AlarmType.NONE });
-    const disarmed = createAlarmResponse(); // without a header, like the original's
+    const disarmed = createAlarmResponse(); // without a header, like upstream's
     for (const { memberId, alarm: type } of raised.alarms) {
       const request = { action: AlarmAction.DEACTIVATE, memberId, alarm: type };
-      const answer = await session.unary(alarm, request);
-      disarmed.alarms.push(...answer.alarms);
+      const response = await session.unary(alarm, request);
+      disarmed.alarms.push(...response.alarms);
     }
-    session.print(alarmAnswer(disarmed, session.hex));
+    session.print(alarmOutput(disarmed, session.hex));
   }),
 });
 

@@ -1,4 +1,4 @@
-/** Parses arguments like the original, with its error messages. */
+/** Parses arguments like upstream, with its error messages. */
 
 import { prefixEnd, ZERO } from "@etcd-ts/client";
 import { CommandError, EXIT_BAD_ARGUMENTS } from "@etcd-ts/command-line";
@@ -12,23 +12,23 @@ export function badArguments(text: string): CommandError {
 
 /** Returns the number, or the reason in the words of Go's `strconv.ParseInt`. */
 export function parseHex(text: string, name: "ParseInt" | "ParseUint"): bigint | string {
-  const refusal = (reason: string) => `strconv.${name}: parsing ${JSON.stringify(text)}: ${reason}`;
+  const makeError = (reason: string) => `strconv.${name}: parsing ${JSON.stringify(text)}: ${reason}`;
   const [, sign = "", digits] = /^([-+]?)([\da-f]+)$/i.exec(text) ?? [];
-  if (digits === undefined || (name === "ParseUint" && sign !== "")) return refusal("invalid syntax");
+  if (digits === undefined || (name === "ParseUint" && sign !== "")) return makeError("invalid syntax");
   const value = BigInt(`${sign === "-" ? "-" : ""}1`) * BigInt(`0x${digits}`);
   const [lo, hi] = name === "ParseInt" ? [-INT64_MAX - 1n, INT64_MAX] : [0n, 2n ** 64n - 1n];
-  return value < lo || value > hi ? refusal("value out of range") : value;
+  return value < lo || value > hi ? makeError("value out of range") : value;
 }
 
 export function leaseId(text: string): bigint {
-  return hexOrRefuse(text, "ParseInt", "bad lease ID arg");
+  return parseHexId(text, "ParseInt", "bad lease ID arg");
 }
 
 export function memberId(text: string): bigint {
-  return hexOrRefuse(text, "ParseUint", "bad member ID arg");
+  return parseHexId(text, "ParseUint", "bad member ID arg");
 }
 
-export function hexOrRefuse(text: string, name: "ParseInt" | "ParseUint", what: string): bigint {
+export function parseHexId(text: string, name: "ParseInt" | "ParseUint", what: string): bigint {
   const value = parseHex(text, name);
   if (typeof value === "string") throw badArguments(`${what} (${value}), expecting ID in Hex`);
   return value;

@@ -2,7 +2,7 @@
 
 import { type Command, CommandError, command } from "@etcd-ts/command-line";
 import { AuthService, AuthStatusResponseCodec, ERRORS } from "@etcd-ts/proto";
-import { messageForms } from "../output/answer.ts";
+import { messageFormats } from "../output/printable.ts";
 import { action, type Session } from "../session/session.ts";
 import { badArguments } from "./arguments.ts";
 
@@ -52,7 +52,7 @@ const statusCommand = command({
     noArguments("status", args);
     const status = await session.unary(AuthService.methods.authStatus, {});
     session.print({
-      ...messageForms(AuthStatusResponseCodec, status),
+      ...messageFormats(AuthStatusResponseCodec, status),
       simple: () => [`Authentication Status: ${status.enabled}\nAuthRevision: ${status.authRevision}\n`],
     });
   }),

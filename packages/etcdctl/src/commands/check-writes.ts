@@ -1,6 +1,6 @@
 /**
  * `check writes`: shows where the time of writes goes in each member, and names the slowest step
- * and the slowest member. Only this server measures that, so the original does not have the
+ * and the slowest member. Only this server measures that, so upstream does not have the
  * command.
  */
 
@@ -15,7 +15,7 @@ import {
   tableText,
 } from "@etcd-ts/command-line";
 import { ClusterService, type Member } from "@etcd-ts/proto";
-import type { Answer } from "../output/answer.ts";
+import type { Printable } from "../output/printable.ts";
 import { type Metrics, metricsOf } from "../session/server-metrics.ts";
 import { action, type Session } from "../session/session.ts";
 
@@ -55,13 +55,13 @@ export const writesCommand: Command = command({
     await sleep(intervalMs);
     const after = await metricsOfAll(session, members);
     if (!after.some((metrics) => metrics.has(`${STEP}_count{step="fsync"}`)))
-      throw new CommandError(EXIT_ERROR, "no member tells how long the steps of writes take");
+      throw new CommandError(EXIT_ERROR, "no member reports how long the steps of writes take");
     const changes = after.map((metrics, i) => new Change(before[i] ?? NO_METRICS, metrics));
-    session.print(answerOf(members.map((member, i) => writesOf(member, changes[i]!, changes))));
+    session.print(outputOf(members.map((member, i) => writesOf(member, changes[i]!, changes))));
   }),
 });
 
-/** A member that does not answer has no metrics. */
+/** A member that does not respond has no metrics. */
 function metricsOfAll(session: Session, members: readonly Member[]): Promise<readonly Metrics[]> {
   return Promise.all(
     members.map(({ clientUrls: [url] }) =>
@@ -109,7 +109,7 @@ function writesOf({ id, name }: Member, own: Change, all: readonly Change[]): Me
 
 // ---- output -------------------------------------------------------------------------------------
 
-function answerOf(all: readonly MemberWrites[]): Answer {
+function outputOf(all: readonly MemberWrites[]): Printable {
   const headers = ["MEMBER", ...STEPS.map((step) => step.toUpperCase()), "ON DISK", "BEHIND"];
   const rows = all.map(({ member, leads, steps, onDisk, lag }) => [
     member,
@@ -124,7 +124,7 @@ function answerOf(all: readonly MemberWrites[]): Answer {
   };
 }
 
-/** The lines that an operator looks for. A member that lags is slower than its last writes tell. */
+/** The lines that an operator looks for. A member that lags is slower than its last writes show. */
 function verdict(all: readonly MemberWrites[]): readonly string[] {
   const steps = all.flatMap(({ member, steps }) =>
     STEPS.map((step) => ({ what: `${step} on ${member}`, seconds: steps[step] ?? 0 })),

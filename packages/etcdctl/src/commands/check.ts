@@ -73,19 +73,19 @@ const flagsOf = (prefix: string) =>
   ] as const;
 
 function loadOf(session: Session, loads: readonly Load[]): Load {
-  const asked = session.text("load");
-  const load = loads.find(({ names }) => names.includes(asked));
-  if (load === undefined) throw new CommandError(EXIT_BAD_FEATURE, `unknown load option ${asked}`);
+  const requested = session.text("load");
+  const load = loads.find(({ names }) => names.includes(requested));
+  if (load === undefined) throw new CommandError(EXIT_BAD_FEATURE, `unknown load option ${requested}`);
   return load;
 }
 
-/** Of the original's length, in random order. */
+/** Of upstream's length, in random order. */
 function newKey(prefix: string): Buffer {
   const key = Buffer.alloc(Buffer.byteLength(prefix) + KEY_BYTES);
   return randomFillSync(key, key.write(prefix), 8);
 }
 
-async function refuseKeys(session: Session, prefix: string, quote: string): Promise<void> {
+async function rejectExistingKeys(session: Session, prefix: string, quote: string): Promise<void> {
   const request = { ...keyRange([prefix], { prefix: true, fromKey: false }), limit: 1 };
   const { kvs } = await session.unary(KVService.methods.range, request);
   if (kvs.length === 0) return;
@@ -144,10 +144,10 @@ const perfCommand = command({
   run: action(async (session) => {
     const load = loadOf(session, PERF_LOADS);
     const prefix = session.text("prefix");
-    await refuseKeys(session, prefix, "'");
+    await rejectExistingKeys(session, prefix, "'");
     const measured = await write(session, load, prefix);
     await cleanUp(session, prefix);
-    const lines = judge(measured, load);
+    const lines = evaluate(measured, load);
     for (const line of lines) process.stdout.write(`${line}\n`);
     const isGood = lines.every((line) => line.startsWith("PASS"));
     process.stdout.write(isGood ? "PASS\n" : "FAIL\n");
@@ -198,15 +198,15 @@ async function timed(
   }
 }
 
-function judge({ seconds, errors }: Measured, { amount }: Load): readonly string[] {
+function evaluate({ seconds, errors }: Measured, { amount }: Load): readonly string[] {
   const rate = Math.floor(seconds.length / PERF_SECONDS);
   const slowest = seconds.reduce((a, b) => Math.max(a, b), 0);
   const mean = seconds.reduce((a, b) => a + b, 0) / Math.max(seconds.length, 1);
   const variance = seconds.reduce((sum, value) => sum + (value - mean) ** 2, 0) / Math.max(seconds.length, 1);
   const deviation = Math.sqrt(variance);
-  const told = [...errors].map(([text, count]) => `FAIL: ERROR(${text}) -> ${count}`);
+  const reported = [...errors].map(([text, count]) => `FAIL: ERROR(${text}) -> ${count}`);
   return [
-    ...(errors.size > 0 ? ["FAIL: too many errors", ...told] : []),
+    ...(errors.size > 0 ? ["FAIL: too many errors", ...reported] : []),
     rate < amount * THROUGHPUT_SHARE_MIN
       ? `FAIL: Throughput too low: ${rate} writes/s`
       : `PASS: Throughput is ${rate} writes/s`,
@@ -229,7 +229,7 @@ const dataScaleCommand = command({
   run: action(async (session) => {
     const load = loadOf(session, DATA_LOADS);
     const prefix = session.text("prefix");
-    await refuseKeys(session, prefix, "");
+    await rejectExistingKeys(session, prefix, "");
     const [endpoint = ""] = await session.endpoints();
     const before = await residentBytes(session, endpoint);
     const { amount, clients } = load;

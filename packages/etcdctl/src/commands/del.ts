@@ -8,11 +8,11 @@ import {
   DeleteRangeResponseCodec,
   KVService,
 } from "@etcd-ts/proto";
-import { type Answer, messageForms } from "../output/answer.ts";
 import { field, headerFields, keyValueFields } from "../output/fields.ts";
+import { messageFormats, type Printable } from "../output/printable.ts";
 import { action } from "../session/session.ts";
 import { badArguments, checkRangeArguments, keyRange } from "./arguments.ts";
-import { pairLines } from "./get.ts";
+import { keyValueLines } from "./get.ts";
 
 /** Time to cancel before a range is deleted without `--range`. */
 const SECOND_THOUGHT_MS = 2000;
@@ -44,7 +44,7 @@ export const delCommand: Command = command({
       );
       await sleep(SECOND_THOUGHT_MS);
     }
-    session.print(deleteAnswer(await session.unary(KVService.methods.deleteRange, request), session.hex));
+    session.print(deleteOutput(await session.unary(KVService.methods.deleteRange, request), session.hex));
   }),
 });
 
@@ -56,14 +56,14 @@ export function deleteRequest(args: readonly string[], flags: FlagValues): Parti
   return { ...keyRange(args, rangeFlags), prevKv: flags["prev-kv"] === true };
 }
 
-export function deleteAnswer(response: DeleteRangeResponse, hex: boolean): Answer {
+export function deleteOutput(response: DeleteRangeResponse, hex: boolean): Printable {
   const { header, deleted, prevKvs } = response;
   return {
-    simple: () => [`${deleted}\n`, ...prevKvs.flatMap((pair) => pairLines(pair, hex))],
+    simple: () => [`${deleted}\n`, ...prevKvs.flatMap((kv) => keyValueLines(kv, hex))],
     fields: () => {
-      const pairs = prevKvs.map((pair) => keyValueFields(pair, hex, "Prev")).join("");
+      const pairs = prevKvs.map((kv) => keyValueFields(kv, hex, "Prev")).join("");
       return `${headerFields(header, hex)}${field("Deleted", deleted)}${pairs}`;
     },
-    ...messageForms(DeleteRangeResponseCodec, response),
+    ...messageFormats(DeleteRangeResponseCodec, response),
   };
 }

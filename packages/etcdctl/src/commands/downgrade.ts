@@ -2,15 +2,15 @@
 
 import { type Command, command } from "@etcd-ts/command-line";
 import { DowngradeAction, DowngradeResponseCodec, MaintenanceService } from "@etcd-ts/proto";
-import { messageForms } from "../output/answer.ts";
+import { messageFormats } from "../output/printable.ts";
 import { action, type Session } from "../session/session.ts";
 import { badArguments } from "./arguments.ts";
 
-async function ask(session: Session, name: string, act: number, version: string): Promise<void> {
-  const answer = await session.unary(MaintenanceService.methods.downgrade, { action: act, version });
+async function requestDowngrade(session: Session, name: string, act: number, version: string): Promise<void> {
+  const response = await session.unary(MaintenanceService.methods.downgrade, { action: act, version });
   session.print({
-    ...messageForms(DowngradeResponseCodec, answer),
-    simple: () => [`Downgrade ${name} success, cluster version ${answer.version}\n`],
+    ...messageFormats(DowngradeResponseCodec, response),
+    simple: () => [`Downgrade ${name} success, cluster version ${response.version}\n`],
   });
 }
 
@@ -25,20 +25,22 @@ const validateCommand = command({
   name: "validate",
   use: "validate <TARGET_VERSION> [flags]",
   text: "Validate downgrade capability before starting downgrade",
-  run: action((session, args) => ask(session, "validate", DowngradeAction.VALIDATE, target(args))),
+  run: action((session, args) =>
+    requestDowngrade(session, "validate", DowngradeAction.VALIDATE, target(args)),
+  ),
 });
 
 const enableCommand = command({
   name: "enable",
   use: "enable <TARGET_VERSION> [flags]",
   text: "Start a downgrade action to cluster",
-  run: action((session, args) => ask(session, "enable", DowngradeAction.ENABLE, target(args))),
+  run: action((session, args) => requestDowngrade(session, "enable", DowngradeAction.ENABLE, target(args))),
 });
 
 const cancelCommand = command({
   name: "cancel",
   text: "Cancel the ongoing downgrade action to cluster",
-  run: action((session) => ask(session, "cancel", DowngradeAction.CANCEL, "")),
+  run: action((session) => requestDowngrade(session, "cancel", DowngradeAction.CANCEL, "")),
 });
 
 export const downgradeCommand: Command = command({

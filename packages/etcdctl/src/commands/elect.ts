@@ -7,11 +7,10 @@ import { errorText, WaitQueue } from "@etcd-ts/client";
 import { type Command, CommandError, command, EXIT_ERROR } from "@etcd-ts/command-line";
 import { ERRORS, EtcdError } from "@etcd-ts/proto";
 import { wordBytes } from "../input/word-bytes.ts";
-import { whileOwning } from "../session/ownership.ts";
+import { Interruption, whileOwning } from "../session/ownership.ts";
 import { action, type Session } from "../session/session.ts";
-import { Interruption } from "../session/signals.ts";
 import { badArguments } from "./arguments.ts";
-import { rangeAnswer } from "./get.ts";
+import { rangeOutput } from "./get.ts";
 import { SESSION_SECONDS } from "./lock.ts";
 
 export const electCommand: Command = command({
@@ -43,7 +42,7 @@ async function observe(session: Session, name: string): Promise<void> {
         interruption = new Interruption();
         void interruption.came.then(() => client.close());
       }
-      if (leader.kvs.length > 0) session.print(rangeAnswer(leader, session.hex));
+      if (leader.kvs.length > 0) session.print(rangeOutput(leader, session.hex));
     }
   } catch (error) {
     if (interruption?.signal.aborted) return;
@@ -61,7 +60,7 @@ async function campaign(session: Session, name: string, proposal: string): Promi
     expiredText: "elect: session expired",
   };
   await whileOwning(client, claim, (own, ended) => {
-    session.print(rangeAnswer(own, session.hex));
+    session.print(rangeOutput(own, session.hex));
     return ended();
   });
 }

@@ -14,9 +14,9 @@ import {
   MaintenanceService,
   type StatusResponse,
 } from "@etcd-ts/proto";
-import { type Answer, cellLines } from "../output/answer.ts";
 import { field, headerFields } from "../output/fields.ts";
 import { jsonText, messageJson } from "../output/go-json.ts";
+import { cellLines, type Printable } from "../output/printable.ts";
 import { quoted } from "../output/text.ts";
 import { type Session, timedAction } from "../session/session.ts";
 import { alarmName } from "./alarm.ts";
@@ -34,24 +34,24 @@ export async function endpointsOf(session: Session): Promise<readonly string[]> 
   await session.client().catch((error: Error) => {
     throw new CommandError(EXIT_ERROR, error.message);
   });
-  const refusal = (text: string) =>
+  const makeError = (text: string) =>
     new CommandError(EXIT_ERROR, `failed to fetch endpoints from etcd cluster member list: ${text}`);
   const { members } = await session.unary(
     ClusterService.methods.memberList,
     { linearizable: true },
-    { refusal },
+    { makeError },
   );
   return members.flatMap(({ clientUrls }) => clientUrls);
 }
 
-/** Runs `ask`, and closes the client. */
-async function askOnce<T>(
+/** Runs `query`, and closes the client. */
+async function queryOnce<T>(
   session: Session,
   client: Client,
-  ask: (client: Client, timeoutMs: number) => Promise<T>,
+  query: (client: Client, timeoutMs: number) => Promise<T>,
 ): Promise<T | Error> {
   try {
-    return await ask(client, session.milliseconds("command-timeout"));
+    return await query(client, session.milliseconds("command-timeout"));
   } catch (error) {
     return new Error(errorText(error), { cause: error });
   } finally {
@@ -80,14 +80,14 @@ const healthCommand = command({
         healths.push(await healthOf(session, endpoint));
       }),
     );
-    if (session.form === "simple") for (const health of healths) tellHealth(health);
-    else session.print(healthAnswer(healths));
+    if (session.format === "simple") for (const health of healths) printHealth(health);
+    else session.print(healthOutput(healths));
     if (healths.some(({ error }) => error !== "")) throw new CommandError(EXIT_ERROR, "unhealthy cluster");
   }),
 });
 
 /**
- * A linearizable read needs a leader and a quorum. The answer that the user has no rights proves
+ * A linearizable read needs a leader and a quorum. A permission error proves
  * the same.
  */
 async function healthOf(session: Session, endpoint: string): Promise<Health> {
@@ -96,7 +96,7 @@ async function healthOf(session: Session, endpoint: string): Promise<Health> {
     .catch((error: Error) => error);
   if (connected instanceof Error) return { endpoint, healthy: false, took: "", error: connected.message };
   const begunMs = performance.now();
-  const outcome = await askOnce(session, connected, async (client, timeoutMs) => {
+  const outcome = await queryOnce(session, connected, async (client, timeoutMs) => {
     try {
       await client.unary(KVService.methods.range, { key: Buffer.from("health") }, { timeoutMs });
     } catch (error) {
@@ -120,13 +120,13 @@ async function activeAlarms(client: Client, timeoutMs: number): Promise<string> 
   }
 }
 
-function tellHealth({ endpoint, healthy, took, error }: Health): void {
+function printHealth({ endpoint, healthy, took, error }: Health): void {
   if (healthy)
     process.stdout.write(`${endpoint} is healthy: successfully committed proposal: took = ${took}\n`);
   else process.stderr.write(`${endpoint} is unhealthy: failed to commit proposal: ${error}\n`);
 }
 
-function healthAnswer(healths: readonly Health[]): Answer {
+function healthOutput(healths: readonly Health[]): Printable {
   const rows = healths.map(({ endpoint, healthy, took, error }) => [endpoint, String(healthy), took, error]);
   const table = { headers: ["ENDPOINT", "HEALTH", "TOOK", "ERROR"], rows };
   const json = healths.map(({ endpoint, healthy, took, error }) => ({
@@ -151,28 +151,28 @@ function healthAnswer(healths: readonly Health[]): Answer {
 
 // ---- status -------------------------------------------------------------------------------------
 
-interface Asked<T> {
+interface EndpointResponse<T> {
   readonly endpoint: string;
-  readonly answer: T;
+  readonly response: T;
 }
 
-/** Asks the endpoints one after the other, and reports those that do not answer. */
-async function askEach<T>(
+/** Queries the endpoints one after the other, and reports those that do not respond. */
+async function queryEach<T>(
   session: Session,
   what: string,
-  ask: (client: Client, timeoutMs: number) => Promise<T>,
-): Promise<{ readonly answers: readonly Asked<T>[]; readonly failure: string | undefined }> {
-  const answers: Asked<T>[] = [];
+  query: (client: Client, timeoutMs: number) => Promise<T>,
+): Promise<{ readonly responses: readonly EndpointResponse<T>[]; readonly failure: string | undefined }> {
+  const responses: EndpointResponse<T>[] = [];
   let failure: string | undefined;
   for (const endpoint of await endpointsOf(session)) {
     const client = await session.connect([endpoint], await session.credentials());
-    const answer = await askOnce(session, client, ask);
-    if (answer instanceof Error) {
-      failure = answer.message;
+    const response = await queryOnce(session, client, query);
+    if (response instanceof Error) {
+      failure = response.message;
       process.stderr.write(`Failed to get the ${what} of endpoint ${endpoint} (${failure})\n`);
-    } else answers.push({ endpoint, answer });
+    } else responses.push({ endpoint, response });
   }
-  return { answers, failure };
+  return { responses, failure };
 }
 
 const statusCommand = command({
@@ -180,10 +180,10 @@ const statusCommand = command({
   text: "Prints out the status of endpoints specified in `--endpoints` flag",
   more: "The simple form has the columns of --write-out=table, without their names.",
   run: timedAction(async (session) => {
-    const { answers, failure } = await askEach(session, "status", (client, timeoutMs) =>
+    const { responses, failure } = await queryEach(session, "status", (client, timeoutMs) =>
       client.unary(MaintenanceService.methods.status, {}, { timeoutMs }),
     );
-    session.print(statusAnswer(answers, session.hex));
+    session.print(statusOutput(responses, session.hex));
     if (failure !== undefined) throw new CommandError(EXIT_ERROR, "");
   }),
 });
@@ -207,7 +207,7 @@ const STATUS_HEADERS = [
   "DOWNGRADE ENABLED",
 ];
 
-function statusAnswer(statuses: readonly Asked<StatusResponse>[], hex: boolean): Answer {
+function statusOutput(statuses: readonly EndpointResponse<StatusResponse>[], hex: boolean): Printable {
   const table = { headers: STATUS_HEADERS, rows: statuses.map(statusRow) };
   return {
     simple: () => cellLines(table),
@@ -217,56 +217,56 @@ function statusAnswer(statuses: readonly Asked<StatusResponse>[], hex: boolean):
       jsonText(
         statuses.length === 0
           ? null
-          : statuses.map(({ endpoint, answer }) => ({
+          : statuses.map(({ endpoint, response }) => ({
               Endpoint: endpoint,
-              Status: messageJson("etcdserverpb.StatusResponse", answer),
+              Status: messageJson("etcdserverpb.StatusResponse", response),
             })),
       ),
   };
 }
 
-function statusRow({ endpoint, answer }: Asked<StatusResponse>): readonly string[] {
-  const { header, dbSize, dbSizeInUse, downgradeInfo } = answer;
+function statusRow({ endpoint, response }: EndpointResponse<StatusResponse>): readonly string[] {
+  const { header, dbSize, dbSizeInUse, downgradeInfo } = response;
   const memberId = header?.memberId ?? 0n;
   const usedPercent = dbSize === 0 ? 100 : Math.floor((dbSizeInUse * 100) / dbSize);
   return [
     endpoint,
     memberId.toString(16),
-    answer.version,
-    answer.storageVersion,
+    response.version,
+    response.storageVersion,
     humanBytes(dbSize),
     humanBytes(dbSizeInUse),
     `${100 - usedPercent}%`,
-    humanBytes(answer.dbSizeQuota),
-    String(answer.leader === memberId),
-    String(answer.isLearner),
-    String(answer.raftTerm),
-    String(answer.raftIndex),
-    String(answer.raftAppliedIndex),
-    answer.errors.join(", "),
+    humanBytes(response.dbSizeQuota),
+    String(response.leader === memberId),
+    String(response.isLearner),
+    String(response.raftTerm),
+    String(response.raftIndex),
+    String(response.raftAppliedIndex),
+    response.errors.join(", "),
     downgradeInfo?.targetVersion ?? "",
     String(downgradeInfo?.enabled ?? false),
   ];
 }
 
-function statusFields({ endpoint, answer }: Asked<StatusResponse>, hex: boolean): string {
+function statusFields({ endpoint, response }: EndpointResponse<StatusResponse>, hex: boolean): string {
   const text = (value: string) => quoted(Buffer.from(value));
   return [
-    headerFields(answer.header, hex),
-    field("Version", text(answer.version)),
-    field("StorageVersion", text(answer.storageVersion)),
-    field("DBSize", answer.dbSize),
-    field("DBSizeInUse", answer.dbSizeInUse),
-    field("DBSizeQuota", answer.dbSizeQuota),
-    field("Leader", answer.leader),
-    field("IsLearner", answer.isLearner),
-    field("RaftIndex", answer.raftIndex),
-    field("RaftTerm", answer.raftTerm),
-    field("RaftAppliedIndex", answer.raftAppliedIndex),
-    field("Errors", `[${answer.errors.join(" ")}]`),
+    headerFields(response.header, hex),
+    field("Version", text(response.version)),
+    field("StorageVersion", text(response.storageVersion)),
+    field("DBSize", response.dbSize),
+    field("DBSizeInUse", response.dbSizeInUse),
+    field("DBSizeQuota", response.dbSizeQuota),
+    field("Leader", response.leader),
+    field("IsLearner", response.isLearner),
+    field("RaftIndex", response.raftIndex),
+    field("RaftTerm", response.raftTerm),
+    field("RaftAppliedIndex", response.raftAppliedIndex),
+    field("Errors", `[${response.errors.join(" ")}]`),
     field("Endpoint", text(endpoint)),
-    field("DowngradeTargetVersion", text(answer.downgradeInfo?.targetVersion ?? "")),
-    field("DowngradeEnabled", answer.downgradeInfo?.enabled ?? false),
+    field("DowngradeTargetVersion", text(response.downgradeInfo?.targetVersion ?? "")),
+    field("DowngradeEnabled", response.downgradeInfo?.enabled ?? false),
     "\n",
   ].join("");
 }
@@ -280,20 +280,24 @@ const hashKvCommand = command({
     { name: "rev", kind: "int", initial: 0, text: "maximum revision to hash (default: latest revision)" },
   ],
   run: timedAction(async (session) => {
-    const { answers, failure } = await askEach(session, "hash", (client, timeoutMs) =>
+    const { responses, failure } = await queryEach(session, "hash", (client, timeoutMs) =>
       client.unary(MaintenanceService.methods.hashKv, { revision: session.number("rev") }, { timeoutMs }),
     );
-    session.print(hashAnswer(answers, session.hex));
+    session.print(hashOutput(responses, session.hex));
     if (failure !== undefined) throw new CommandError(EXIT_ERROR, failure);
   }),
 });
 
-function hashAnswer(hashes: readonly Asked<HashKVResponse>[], hex: boolean): Answer {
-  const rows = hashes.map(({ endpoint, answer }) => [endpoint, `${answer.hash}`, `${answer.hashRevision}`]);
+function hashOutput(hashes: readonly EndpointResponse<HashKVResponse>[], hex: boolean): Printable {
+  const rows = hashes.map(({ endpoint, response }) => [
+    endpoint,
+    `${response.hash}`,
+    `${response.hashRevision}`,
+  ]);
   const table = { headers: ["ENDPOINT", "HASH", "HASH REVISION"], rows };
-  const json = hashes.map(({ endpoint, answer }) => ({
+  const json = hashes.map(({ endpoint, response }) => ({
     Endpoint: endpoint,
-    HashKV: messageJson("etcdserverpb.HashKVResponse", answer),
+    HashKV: messageJson("etcdserverpb.HashKVResponse", response),
   }));
   return {
     simple: () => cellLines(table),
@@ -301,12 +305,15 @@ function hashAnswer(hashes: readonly Asked<HashKVResponse>[], hex: boolean): Ans
     json: () => jsonText(json.length === 0 ? null : json),
     fields: () =>
       hashes
-        .map(({ endpoint, answer }) => {
-          const lines = [headerFields(answer.header, hex), field("Endpoint", quoted(Buffer.from(endpoint)))];
+        .map(({ endpoint, response }) => {
+          const lines = [
+            headerFields(response.header, hex),
+            field("Endpoint", quoted(Buffer.from(endpoint))),
+          ];
           return [
             ...lines,
-            field("Hash", answer.hash),
-            field("HashRevision", answer.hashRevision),
+            field("Hash", response.hash),
+            field("HashRevision", response.hashRevision),
             "\n",
           ].join("");
         })

@@ -14,8 +14,8 @@ import {
   type RangeResponse,
   RangeResponseCodec,
 } from "@etcd-ts/proto";
-import { type Answer, messageForms } from "../output/answer.ts";
 import { field, headerFields, keyValueFields } from "../output/fields.ts";
+import { messageFormats, type Printable } from "../output/printable.ts";
 import { byteLine, type Text } from "../output/text.ts";
 import { action, type Session } from "../session/session.ts";
 import { badArguments, checkRangeArguments, keyRange } from "./arguments.ts";
@@ -80,11 +80,11 @@ export const getCommand: Command = command({
     const response = session.isSet("stream")
       ? await streamed(session, request)
       : await session.unary(KVService.methods.range, request);
-    if (session.isSet("count-only") && session.form !== "fields")
+    if (session.isSet("count-only") && session.format !== "fields")
       throw badArguments("--count-only is only for `--write-out=fields`");
-    if (session.isSet("print-value-only") && session.form !== "simple")
+    if (session.isSet("print-value-only") && session.format !== "simple")
       throw badArguments("print-value-only is only for `--write-out=simple`");
-    session.print(rangeAnswer(response, session.hex, session.isSet("print-value-only")));
+    session.print(rangeOutput(response, session.hex, session.isSet("print-value-only")));
   }),
 });
 
@@ -149,20 +149,20 @@ async function streamed(session: Session, request: Partial<RangeRequest>): Promi
   return whole;
 }
 
-export function rangeAnswer(response: RangeResponse, hex: boolean, valuesOnly = false): Answer {
+export function rangeOutput(response: RangeResponse, hex: boolean, valuesOnly = false): Printable {
   return {
-    simple: () => response.kvs.flatMap((pair) => pairLines(pair, hex, valuesOnly)),
+    simple: () => response.kvs.flatMap((kv) => keyValueLines(kv, hex, valuesOnly)),
     fields: () => `${headerFields(response.header, hex)}${rangeFields(response, hex)}`,
-    ...messageForms(RangeResponseCodec, response),
+    ...messageFormats(RangeResponseCodec, response),
   };
 }
 
 function rangeFields({ kvs, more, count }: RangeResponse, hex: boolean): string {
-  const pairs = kvs.map((pair) => keyValueFields(pair, hex)).join("");
+  const pairs = kvs.map((kv) => keyValueFields(kv, hex)).join("");
   return `${pairs}${field("More", more)}${field("Count", count)}`;
 }
 
-export function pairLines(pair: Uint8Array, hex: boolean, valuesOnly = false): Text {
-  const { key, value } = decodeKeyValue(pair);
+export function keyValueLines(kv: Uint8Array, hex: boolean, valuesOnly = false): Text {
+  const { key, value } = decodeKeyValue(kv);
   return [...(valuesOnly ? [] : byteLine(key, hex)), ...byteLine(value, hex)];
 }

@@ -16,9 +16,9 @@ import {
   type ResponseHeader,
   ResponseHeaderCodec,
 } from "@etcd-ts/proto";
-import { type Answer, headerAnswer } from "../output/answer.ts";
 import { field, headerFields, hexId, idField } from "../output/fields.ts";
 import { type Json, jsonText } from "../output/go-json.ts";
+import { headerOutput, type Printable } from "../output/printable.ts";
 import { quoted, type Text } from "../output/text.ts";
 import { action, EXIT_BAD_CONNECTION, type Session } from "../session/session.ts";
 import { badArguments, leaseId } from "./arguments.ts";
@@ -26,15 +26,15 @@ import { badArguments, leaseId } from "./arguments.ts";
 const badConnection = (text: string) => new CommandError(EXIT_BAD_CONNECTION, text);
 
 /**
- * In Go's structures for these answers, the header's fields are on the same level as the others.
+ * In Go's structures for these responses, the header's fields are on the same level as the others.
  */
-function leaseAnswer(
+function leaseOutput(
   header: ResponseHeader | undefined,
   hex: boolean,
   simple: Text,
   fields: string,
   json: Readonly<Record<string, Json>>,
-): Answer {
+): Printable {
   const { clusterId = 0n, memberId = 0n, revision = 0, raftTerm = 0 } = header ?? {};
   return {
     simple: () => simple,
@@ -59,12 +59,12 @@ const grantCommand = command({
     if (args.length !== 1) throw badArguments("lease grant command needs TTL argument");
     const wanted = parseFlagValue("int", args[0]!);
     if (!wanted.ok) throw badArguments(`bad TTL (${wanted.reason})`);
-    const refusal = (text: string) => new CommandError(EXIT_ERROR, `failed to grant lease (${text})`);
+    const makeError = (text: string) => new CommandError(EXIT_ERROR, `failed to grant lease (${text})`);
     const { leaseGrant } = LeaseService.methods;
-    const answer = await session.unary(leaseGrant, { ttl: Number(wanted.value) }, { refusal });
-    const { header, id, ttl, error } = answer;
+    const response = await session.unary(leaseGrant, { ttl: Number(wanted.value) }, { makeError });
+    const { header, id, ttl, error } = response;
     session.print(
-      leaseAnswer(
+      leaseOutput(
         header,
         session.hex,
         [`lease ${hexId(id)} granted with TTL(${ttl}s)\n`],
@@ -82,10 +82,10 @@ const revokeCommand = command({
   run: action(async (session, args) => {
     if (args.length !== 1) throw badArguments("lease revoke command needs 1 argument");
     const id = leaseId(args[0]!);
-    const refusal = (text: string) => new CommandError(EXIT_ERROR, `failed to revoke lease (${text})`);
-    const answer = await session.unary(LeaseService.methods.leaseRevoke, { id }, { refusal });
+    const makeError = (text: string) => new CommandError(EXIT_ERROR, `failed to revoke lease (${text})`);
+    const response = await session.unary(LeaseService.methods.leaseRevoke, { id }, { makeError });
     session.print({
-      ...headerAnswer(LeaseRevokeResponseCodec, answer, session.hex, `lease ${hexId(id)} revoked\n`),
+      ...headerOutput(LeaseRevokeResponseCodec, response, session.hex, `lease ${hexId(id)} revoked\n`),
       protobuf: () => {
         throw new CommandError(
           EXIT_BAD_FEATURE,
@@ -106,8 +106,8 @@ const timeToLiveCommand = command({
     if (args.length !== 1) throw badArguments("lease timetolive command needs lease ID as argument");
     const request = { id: leaseId(args[0]!), keys: session.isSet("keys") };
     const { leaseTimeToLive } = LeaseService.methods;
-    const answer = await session.unary(leaseTimeToLive, request, { refusal: badConnection });
-    const { header, id, ttl, grantedTtl, keys } = answer;
+    const response = await session.unary(leaseTimeToLive, request, { makeError: badConnection });
+    const { header, id, ttl, grantedTtl, keys } = response;
     const attached: Text = request.keys ? [", attached keys([", ...joined(keys), "])"] : [];
     const simple: Text =
       grantedTtl === 0 && ttl === -1
@@ -115,7 +115,7 @@ const timeToLiveCommand = command({
         : [`lease ${hexId(id)} granted with TTL(${grantedTtl}s), remaining(${ttl}s)`, ...attached, "\n"];
     const keyFields = keys.map((key) => field("Key", quoted(key))).join("");
     session.print(
-      leaseAnswer(
+      leaseOutput(
         header,
         session.hex,
         simple,
@@ -142,10 +142,10 @@ const listCommand = command({
     const { header, leases } = await session.unary(
       LeaseService.methods.leaseLeases,
       {},
-      { refusal: badConnection },
+      { makeError: badConnection },
     );
     session.print(
-      leaseAnswer(
+      leaseOutput(
         header,
         session.hex,
         [`found ${leases.length} leases\n`, ...leases.map(({ id }) => `${hexId(id)}\n`)],
@@ -179,7 +179,7 @@ const keepAliveCommand = command({
       onRenewal: (renewal) => printRenewal(session, renewal),
     });
     if (!signal.aborted) await once(signal, "abort");
-    if (session.form === "simple") process.stdout.write(`lease ${hexId(id)} expired or revoked.\n`);
+    if (session.format === "simple") process.stdout.write(`lease ${hexId(id)} expired or revoked.\n`);
   }),
 });
 
@@ -203,7 +203,7 @@ function printRenewal(
   }: { readonly header: ResponseHeader | undefined; readonly id: bigint; readonly ttl: number },
 ): void {
   session.print(
-    leaseAnswer(
+    leaseOutput(
       header,
       session.hex,
       [`lease ${hexId(id)} keepalived with TTL(${ttl})\n`],

@@ -8,7 +8,7 @@ import { logLine } from "../session/client-log.ts";
 import { whileOwning } from "../session/ownership.ts";
 import { action, type Session } from "../session/session.ts";
 import { badArguments } from "./arguments.ts";
-import { rangeAnswer } from "./get.ts";
+import { rangeOutput } from "./get.ts";
 import { runUserProgram } from "./run-program.ts";
 
 export const SESSION_SECONDS = 60;
@@ -33,7 +33,7 @@ export const lockCommand: Command = command({
     };
     await whileOwning(client, claim, (own, ended) => {
       if (words.length > 0) return runHolding(words, decodeKeyValue(own.kvs[0]!).key, own.header!.revision);
-      session.print(rangeAnswer(own, session.hex));
+      session.print(rangeOutput(own, session.hex));
       return ended();
     });
   }),

@@ -147,9 +147,9 @@ class Mirror {
       const { header, kvs, more, count } = await this.source.unary(KVService.methods.range, request);
       revision ||= header?.revision ?? 0;
       total ||= count;
-      const pairs = kvs.map((pair) => decodeKeyValue(pair));
-      for (const pair of pairs) {
-        await this.put(pair);
+      const pairs = kvs.map((keyValue) => decodeKeyValue(keyValue));
+      for (const keyValue of pairs) {
+        await this.put(keyValue);
         this.progress.show(this.copied, total);
       }
       if (!more) return revision;
@@ -157,8 +157,11 @@ class Mirror {
     }
   }
 
-  private async put(pair: KeyValue): Promise<void> {
-    await this.target.unary(KVService.methods.put, { key: this.targetKey(pair.key), value: pair.value });
+  private async put(keyValue: KeyValue): Promise<void> {
+    await this.target.unary(KVService.methods.put, {
+      key: this.targetKey(keyValue.key),
+      value: keyValue.value,
+    });
     this.copied++;
   }
 
@@ -168,13 +171,13 @@ class Mirror {
     let revision = 0;
     for (const bytes of events) {
       const { type, kv } = decodeEvent(bytes);
-      const pair = decodeKeyValue(kv!);
-      if (pair.modRevision !== revision || operations.length >= this.opsMax) {
+      const keyValue = decodeKeyValue(kv!);
+      if (keyValue.modRevision !== revision || operations.length >= this.opsMax) {
         await this.commit(operations);
         operations = [];
       }
-      revision = pair.modRevision;
-      operations.push(this.operation(type, pair));
+      revision = keyValue.modRevision;
+      operations.push(this.operation(type, keyValue));
     }
     await this.commit(operations);
   }

@@ -13,9 +13,9 @@ import {
   MemberUpdateResponseCodec,
   type ResponseHeader,
 } from "@etcd-ts/proto";
-import { type Answer, cellLines, messageForms } from "../output/answer.ts";
 import { field, headerFields } from "../output/fields.ts";
 import { jsonText } from "../output/go-json.ts";
+import { cellLines, messageFormats, type Printable } from "../output/printable.ts";
 import { quoted } from "../output/text.ts";
 import { action, type Session } from "../session/session.ts";
 import { badArguments, memberId } from "./arguments.ts";
@@ -30,17 +30,17 @@ interface MembersResponse {
 const hex = (id: bigint): string => id.toString(16);
 
 /** The line names the member and the change. */
-function changeAnswer<T extends MembersResponse>(
+function changeOutput<T extends MembersResponse>(
   session: Session,
   codec: Codec<T>,
   response: T,
   id: bigint,
   change: string,
   more = "",
-): Answer {
+): Printable {
   const cluster = hex(response.header?.clusterId ?? 0n);
   return {
-    ...messageForms(codec, response),
+    ...messageFormats(codec, response),
     ...(session.hex ? { json: () => hexJson(response) } : {}),
     simple: () => [`Member ${hex(id).padStart(16)} ${change} cluster ${cluster.padStart(16)}\n`, more],
   };
@@ -119,7 +119,7 @@ const addCommand = command({
     });
     const added = response.member!;
     session.print(
-      changeAnswer(
+      changeOutput(
         session,
         MemberAddResponseCodec,
         response,
@@ -158,7 +158,7 @@ const removeCommand = command({
   run: action(async (session, args) => {
     const id = onlyId(args);
     const response = await session.unary(ClusterService.methods.memberRemove, { id });
-    session.print(changeAnswer(session, MemberRemoveResponseCodec, response, id, "removed from"));
+    session.print(changeOutput(session, MemberRemoveResponseCodec, response, id, "removed from"));
   }),
 });
 
@@ -172,7 +172,7 @@ const updateCommand = command({
     const peerUrls = [...peerUrlsOf(session)];
     checkUrls(peerUrls);
     const response = await session.unary(ClusterService.methods.memberUpdate, { id, peerUrls });
-    session.print(changeAnswer(session, MemberUpdateResponseCodec, response, id, "updated in"));
+    session.print(changeOutput(session, MemberUpdateResponseCodec, response, id, "updated in"));
   }),
 });
 
@@ -183,7 +183,7 @@ const promoteCommand = command({
   run: action(async (session, args) => {
     const id = onlyId(args);
     const response = await session.unary(ClusterService.methods.memberPromote, { id });
-    session.print(changeAnswer(session, MemberPromoteResponseCodec, response, id, "promoted in"));
+    session.print(changeOutput(session, MemberPromoteResponseCodec, response, id, "promoted in"));
   }),
 });
 
@@ -204,21 +204,21 @@ const listCommand = command({
   ],
   run: action(async (session) => {
     const consistency = session.text("consistency");
-    // The message always names the default value, like the original's.
+    // The message always names the default value, like upstream's.
     if (!/^[ls]$/.test(consistency)) throw new CommandError(EXIT_BAD_FEATURE, 'unknown consistency flag "l"');
     const linearizable = consistency === "l";
     session.print(
-      membersAnswer(session, await session.unary(ClusterService.methods.memberList, { linearizable })),
+      membersOutput(session, await session.unary(ClusterService.methods.memberList, { linearizable })),
     );
   }),
 });
 
 const HEADERS = ["ID", "STATUS", "NAME", "PEER ADDRS", "CLIENT ADDRS", "IS LEARNER"];
 
-function membersAnswer(
+function membersOutput(
   session: Session,
   response: Parameters<typeof MemberListResponseCodec.encode>[0],
-): Answer {
+): Printable {
   const rows = response.members.map(({ id, name, peerUrls, clientUrls, isLearner }) => [
     hex(id),
     name === "" ? "unstarted" : "started",
@@ -229,7 +229,7 @@ function membersAnswer(
   ]);
   const table = { headers: HEADERS, rows };
   return {
-    ...messageForms(MemberListResponseCodec, response),
+    ...messageFormats(MemberListResponseCodec, response),
     ...(session.hex ? { json: () => hexJson(response) } : {}),
     simple: () => cellLines(table),
     table: () => table,

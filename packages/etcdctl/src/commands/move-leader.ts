@@ -3,7 +3,7 @@
 import { errorText } from "@etcd-ts/client";
 import { type Command, CommandError, command, EXIT_ERROR } from "@etcd-ts/command-line";
 import { MaintenanceService, MoveLeaderResponseCodec } from "@etcd-ts/proto";
-import { messageForms } from "../output/answer.ts";
+import { messageFormats } from "../output/printable.ts";
 import { timedAction } from "../session/session.ts";
 import { badArguments, parseHex } from "./arguments.ts";
 
@@ -24,13 +24,13 @@ export const moveLeaderCommand: Command = command({
       try {
         const { header, leader } = await client.unary(MaintenanceService.methods.status, {}, { timeoutMs });
         if (header?.memberId !== leader) continue;
-        const answer = await client.unary(
+        const response = await client.unary(
           MaintenanceService.methods.moveLeader,
           { targetId: targetId },
           { timeoutMs },
         );
         session.print({
-          ...messageForms(MoveLeaderResponseCodec, answer),
+          ...messageFormats(MoveLeaderResponseCodec, response),
           simple: () => [`Leadership transferred from ${leader.toString(16)} to ${targetId.toString(16)}\n`],
         });
         return;

@@ -5,11 +5,11 @@ import { EMPTY_BYTES } from "@etcd-ts/base";
 import { type Command, command, type FlagValues } from "@etcd-ts/command-line";
 import { KVService, type PutRequest, type PutResponse, PutResponseCodec } from "@etcd-ts/proto";
 import { wordBytes } from "../input/word-bytes.ts";
-import { type Answer, messageForms } from "../output/answer.ts";
 import { headerFields, keyValueFields } from "../output/fields.ts";
+import { messageFormats, type Printable } from "../output/printable.ts";
 import { action } from "../session/session.ts";
-import { badArguments, hexOrRefuse } from "./arguments.ts";
-import { pairLines } from "./get.ts";
+import { badArguments, parseHexId } from "./arguments.ts";
+import { keyValueLines } from "./get.ts";
 
 export const putCommand: Command = command({
   name: "put",
@@ -43,7 +43,7 @@ What begins with "-" is a flag, unless "--" stands before it:
   ],
   run: action(async (session, args) => {
     const request = putRequest(args, session.invocation.flags);
-    session.print(putAnswer(await session.unary(KVService.methods.put, request), session.hex));
+    session.print(putOutput(await session.unary(KVService.methods.put, request), session.hex));
   }),
 });
 
@@ -58,7 +58,7 @@ export function putRequest(args: readonly string[], flags: FlagValues): Partial<
   return {
     key: wordBytes(args[0]!),
     value,
-    lease: hexOrRefuse(String(flags.lease), "ParseInt", "bad lease ID"),
+    lease: parseHexId(String(flags.lease), "ParseInt", "bad lease ID"),
     prevKv: flags["prev-kv"] === true,
     ignoreValue,
     ignoreLease: flags["ignore-lease"] === true,
@@ -69,12 +69,12 @@ function standardInput(): Uint8Array {
   return readFileSync(0);
 }
 
-export function putAnswer(response: PutResponse, hex: boolean): Answer {
+export function putOutput(response: PutResponse, hex: boolean): Printable {
   const { header, prevKv } = response;
   return {
-    simple: () => ["OK\n", ...(prevKv === undefined ? [] : pairLines(prevKv, hex))],
+    simple: () => ["OK\n", ...(prevKv === undefined ? [] : keyValueLines(prevKv, hex))],
     fields: () =>
       `${headerFields(header, hex)}${prevKv === undefined ? "" : keyValueFields(prevKv, hex, "Prev")}`,
-    ...messageForms(PutResponseCodec, response),
+    ...messageFormats(PutResponseCodec, response),
   };
 }

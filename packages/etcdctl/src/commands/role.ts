@@ -16,8 +16,8 @@ import {
   PermissionType,
 } from "@etcd-ts/proto";
 import { wordBytes } from "../input/word-bytes.ts";
-import { headerAnswer, messageForms } from "../output/answer.ts";
 import { field, headerFields } from "../output/fields.ts";
+import { headerOutput, messageFormats } from "../output/printable.ts";
 import { quoted, type Text } from "../output/text.ts";
 import { action, type Session } from "../session/session.ts";
 import { badArguments, type KeyRange } from "./arguments.ts";
@@ -41,8 +41,8 @@ const addCommand = command({
   text: "Adds a new role",
   run: action(async (session, args) => {
     const name = onlyName("add", args);
-    const answer = await session.unary(AuthService.methods.roleAdd, { name });
-    session.print(headerAnswer(AuthRoleAddResponseCodec, answer, session.hex, `Role ${name} created\n`));
+    const response = await session.unary(AuthService.methods.roleAdd, { name });
+    session.print(headerOutput(AuthRoleAddResponseCodec, response, session.hex, `Role ${name} created\n`));
   }),
 });
 
@@ -53,8 +53,8 @@ const deleteCommand = command({
   text: "Deletes a role",
   run: action(async (session, args) => {
     const role = onlyName("delete", args);
-    const answer = await session.unary(AuthService.methods.roleDelete, { role });
-    session.print(headerAnswer(AuthRoleDeleteResponseCodec, answer, session.hex, `Role ${role} deleted\n`));
+    const response = await session.unary(AuthService.methods.roleDelete, { role });
+    session.print(headerOutput(AuthRoleDeleteResponseCodec, response, session.hex, `Role ${role} deleted\n`));
   }),
 });
 
@@ -71,7 +71,7 @@ const getCommand = command({
 export async function printRole(session: Session, role: string): Promise<void> {
   const response = await session.unary(AuthService.methods.roleGet, { role });
   session.print({
-    ...messageForms(AuthRoleGetResponseCodec, response),
+    ...messageFormats(AuthRoleGetResponseCodec, response),
     simple: () => roleLines(role, response),
     fields: () => headerFields(response.header, session.hex) + response.perm.map(permissionFields).join(""),
   });
@@ -107,12 +107,12 @@ const listCommand = command({
   text: "Lists all roles",
   run: action(async (session, args) => {
     if (args.length > 0) throw badArguments("role list command requires no arguments");
-    const answer = await session.unary(AuthService.methods.roleList, {});
-    const names = answer.roles.map((role) => ` ${quoted(wordBytes(role))}`).join("");
+    const response = await session.unary(AuthService.methods.roleList, {});
+    const names = response.roles.map((role) => ` ${quoted(wordBytes(role))}`).join("");
     session.print({
-      ...messageForms(AuthRoleListResponseCodec, answer),
-      simple: () => answer.roles.map((role) => `${role}\n`),
-      fields: () => `${headerFields(answer.header, session.hex)}"Roles" :${names}\n`,
+      ...messageFormats(AuthRoleListResponseCodec, response),
+      simple: () => response.roles.map((role) => `${role}\n`),
+      fields: () => `${headerFields(response.header, session.hex)}"Roles" :${names}\n`,
     });
   }),
 });
@@ -154,9 +154,9 @@ const grantCommand = command({
     const permType = TYPES[type.toLowerCase()];
     if (permType === undefined) throw badArguments(`invalid permission type: ${type}`);
     const perm = { permType, ...permittedRange(session, range) };
-    const answer = await session.unary(AuthService.methods.roleGrantPermission, { name, perm });
+    const response = await session.unary(AuthService.methods.roleGrantPermission, { name, perm });
     const line = `Role ${name} updated\n`;
-    session.print(headerAnswer(AuthRoleGrantPermissionResponseCodec, answer, session.hex, line));
+    session.print(headerOutput(AuthRoleGrantPermissionResponseCodec, response, session.hex, line));
   }),
 });
 
@@ -172,9 +172,9 @@ const revokeCommand = command({
         "role revoke-permission command requires role name and key [endkey] as its argument",
       );
     const permission = permittedRange(session, range);
-    const answer = await session.unary(AuthService.methods.roleRevokePermission, { role, ...permission });
+    const response = await session.unary(AuthService.methods.roleRevokePermission, { role, ...permission });
     session.print({
-      ...headerAnswer(AuthRoleRevokePermissionResponseCodec, answer, session.hex, ""),
+      ...headerOutput(AuthRoleRevokePermissionResponseCodec, response, session.hex, ""),
       simple: () => [
         "Permission of ",
         ...revokedText(range[0]!, permission),

@@ -57,10 +57,12 @@ export function runUserProgram(
   });
 }
 
-/** Without this check, a shell would tell in its own words that there is no such program. */
+/** Without this check, a shell would report in its own words that there is no such program. */
 function isFound(program: string): boolean {
   const path = process.env.PATH ?? "";
-  const places = program.includes("/") ? [program] : path.split(":").map((folder) => `${folder}/${program}`);
+  const places = program.includes("/")
+    ? [program]
+    : path.split(":").map((directory) => `${directory}/${program}`);
   return places.some((place) => {
     try {
       accessSync(place, constants.X_OK);

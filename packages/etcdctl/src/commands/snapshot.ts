@@ -96,7 +96,7 @@ function moveInto(part: string, path: string): void {
   }
 }
 
-/** Of Node's "EACCES: permission denied, open 'file'", the part that the original prints. */
+/** Of Node's "EACCES: permission denied, open 'file'", the part that upstream prints. */
 function reasonOf(error: unknown): string {
   return (error as Error).message.replace(/^E[A-Z]+: (.*?), .*$/s, "$1");
 }
@@ -112,14 +112,14 @@ async function receive(session: Session, client: Client, endpoint: string, file:
     const stream = client.stream(MaintenanceService.methods.snapshot, { timeoutMs });
     stream.send({});
     stream.end();
-    for await (const { blob, remainingBytes, version: told } of stream) {
+    for await (const { blob, remainingBytes, version: reported } of stream) {
       if (bytes === 0) {
-        tellOpened();
+        logOpened();
         logLine(HERE, "info", "", "fetching snapshot", { endpoint });
       }
       writeAll(file, blob);
       bytes += blob.length;
-      version = told || version;
+      version = reported || version;
       progress.show(bytes, bytes + remainingBytes);
     }
     progress.end();
@@ -128,28 +128,28 @@ async function receive(session: Session, client: Client, endpoint: string, file:
   } catch (error) {
     progress.end();
     const text =
-      error instanceof EtcdError ? tellFailure(error, bytes === 0) : `write ${part}: ${reasonOf(error)}`;
+      error instanceof EtcdError ? logFailure(error, bytes === 0) : `write ${part}: ${reasonOf(error)}`;
     throw failure(bytes === 0 ? text : `could not write snapshot: ${text}`);
   } finally {
     client.close();
   }
 }
 
-function tellOpened(): void {
+function logOpened(): void {
   logLine(HERE, "info", LOGGER, "opened snapshot stream; downloading", {});
 }
 
 /** Returns the text for the user. */
-function tellFailure(error: EtcdError, isFirst: boolean): string {
+function logFailure(error: EtcdError, isFirst: boolean): string {
   const status = describeStatus(error.status);
   if (isUnsent(error)) {
     const stacktrace = new Error().stack ?? "";
     logLine(HERE, "error", LOGGER, "streamer failed to create ClientStream", { error: status, stacktrace });
     return errorText(error);
   }
-  if (isFirst) tellOpened();
+  if (isFirst) logOpened();
   logLine(HERE, "warn", LOGGER, "failed to receive from snapshot stream; closing", { error: status });
-  // Errors of this stream are printed with their codes, like in the original.
+  // Errors of this stream are printed with their codes, like upstream.
   return !isFirst && error.code === Code.DeadlineExceeded ? errorText(error) : status;
 }
 

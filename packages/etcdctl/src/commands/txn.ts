@@ -17,22 +17,22 @@ import { EXIT_BAD_INPUT } from "../exit-codes.ts";
 import { compareOf } from "../input/compare-line.ts";
 import { nextLine } from "../input/lines.ts";
 import { splitWords } from "../input/words.ts";
-import { type Answer, messageForms } from "../output/answer.ts";
 import { field, headerFields } from "../output/fields.ts";
 import { jsonText, messageJson } from "../output/go-json.ts";
+import { messageFormats, type Printable } from "../output/printable.ts";
 import type { Text } from "../output/text.ts";
 import { action } from "../session/session.ts";
 import { badArguments } from "./arguments.ts";
-import { delCommand, deleteAnswer, deleteRequest } from "./del.ts";
-import { getCommand, rangeAnswer, rangeRequest } from "./get.ts";
-import { putAnswer, putCommand, putRequest } from "./put.ts";
+import { delCommand, deleteOutput, deleteRequest } from "./del.ts";
+import { getCommand, rangeOutput, rangeRequest } from "./get.ts";
+import { putCommand, putOutput, putRequest } from "./put.ts";
 
 export const txnCommand: Command = command({
   name: "txn",
   use: "txn [options] [flags]",
   text: "Txn processes all the requests in one transaction",
   more: `Standard input has three parts, and an empty line ends each: comparisons, requests for when all of them hold, and requests
-for when one does not. With -i the parts are asked for.
+for when one does not. With -i each part is prompted for.
 
   etcdctl txn <<<$'value("greeting") = "hello"\\n\\nput greeting "hello again"\\n\\nget greeting\\n'
 
@@ -49,7 +49,7 @@ Keys are compared by value, create, mod or ver, with =, !=, < or >. Requests are
   ],
   run: action(async (session, args) => {
     if (args.length !== 0) throw badArguments("txn command does not accept argument");
-    await session.client(); // a user without access gets no questions
+    await session.client(); // a user without access is not prompted
     const isInteractive = session.isSet("interactive");
     const section = async <T>(title: string, read: (line: string) => T): Promise<T[]> => {
       if (isInteractive) process.stdout.write(`${title}:\n`);
@@ -66,7 +66,7 @@ Keys are compared by value, create, mod or ver, with =, !=, < or >. Requests are
     const failure = await section("failure requests (get, put, del)", operationOf);
     const request = { compare, success, failure };
     const response = await session.unary(KVService.methods.txn, request, { unlimited: true });
-    session.print(txnAnswer(response, session.hex));
+    session.print(txnOutput(response, session.hex));
   }),
 });
 
@@ -120,16 +120,16 @@ function withDefaults<K extends keyof typeof REQUEST_CODECS>(
   return codec.create(request as never) as ReturnType<(typeof REQUEST_CODECS)[K]["create"]>;
 }
 
-export function txnAnswer(response: TxnResponse, hex: boolean): Answer {
+export function txnOutput(response: TxnResponse, hex: boolean): Printable {
   const { header, succeeded, responses } = response;
   return {
-    ...messageForms(TxnResponseCodec, response),
+    ...messageFormats(TxnResponseCodec, response),
     simple: () => [
       succeeded ? "SUCCESS\n" : "FAILURE\n",
-      ...responses.flatMap((one): Text => ["\n", ...answerOf(one, hex).simple()]),
+      ...responses.flatMap((one): Text => ["\n", ...outputOf(one, hex).simple()]),
     ],
     fields: () => {
-      const parts = responses.map((one) => answerOf(one, hex).fields!()).join("");
+      const parts = responses.map((one) => outputOf(one, hex).fields!()).join("");
       return `${headerFields(header, hex)}${field("Succeeded", succeeded)}${parts}`;
     },
     // Go has a wrapper with its own name for each type of response.
@@ -145,16 +145,16 @@ export function txnAnswer(response: TxnResponse, hex: boolean): Answer {
   };
 }
 
-function answerOf(response: ResponseOp, hex: boolean): Answer {
+function outputOf(response: ResponseOp, hex: boolean): Printable {
   switch (response.case) {
     case "responseRange":
-      return rangeAnswer(response.value, hex);
+      return rangeOutput(response.value, hex);
     case "responsePut":
-      return putAnswer(response.value, hex);
+      return putOutput(response.value, hex);
     case "responseDeleteRange":
-      return deleteAnswer(response.value, hex);
+      return deleteOutput(response.value, hex);
     case "responseTxn":
-      return txnAnswer(response.value, hex);
+      return txnOutput(response.value, hex);
     default:
       return { simple: () => [], fields: () => "", json: () => "{}" };
   }

@@ -12,7 +12,7 @@ import {
   AuthUserRevokeRoleResponseCodec,
 } from "@etcd-ts/proto";
 import { nextLine } from "../input/lines.ts";
-import { headerAnswer, messageForms } from "../output/answer.ts";
+import { headerOutput, messageFormats } from "../output/printable.ts";
 import { askPassword } from "../session/prompt.ts";
 import { action, type Session } from "../session/session.ts";
 import { badArguments } from "./arguments.ts";
@@ -54,8 +54,8 @@ const addCommand = command({
   run: action(async (session, args) => {
     const { name, password } = await newUser(session, onlyName("add", args));
     const options = { noPassword: session.isSet("no-password") };
-    const answer = await session.unary(AuthService.methods.userAdd, { name, password, options });
-    session.print(headerAnswer(AuthUserAddResponseCodec, answer, session.hex, `User ${name} created\n`));
+    const response = await session.unary(AuthService.methods.userAdd, { name, password, options });
+    session.print(headerOutput(AuthUserAddResponseCodec, response, session.hex, `User ${name} created\n`));
   }),
 });
 
@@ -91,8 +91,8 @@ const deleteCommand = command({
   text: "Deletes a user",
   run: action(async (session, args) => {
     const name = onlyName("delete", args);
-    const answer = await session.unary(AuthService.methods.userDelete, { name });
-    session.print(headerAnswer(AuthUserDeleteResponseCodec, answer, session.hex, `User ${name} deleted\n`));
+    const response = await session.unary(AuthService.methods.userDelete, { name });
+    session.print(headerOutput(AuthUserDeleteResponseCodec, response, session.hex, `User ${name} deleted\n`));
   }),
 });
 
@@ -105,11 +105,11 @@ const getCommand = command({
   ],
   run: action(async (session, args) => {
     const name = onlyName("get", args);
-    const answer = await session.unary(AuthService.methods.userGet, { name });
-    if (session.isSet("detail")) return printDetails(session, name, answer.roles);
+    const response = await session.unary(AuthService.methods.userGet, { name });
+    if (session.isSet("detail")) return printDetails(session, name, response.roles);
     session.print({
-      ...messageForms(AuthUserGetResponseCodec, answer),
-      simple: () => [`User: ${name}\nRoles:${answer.roles.map((role) => ` ${role}`).join("")}\n`],
+      ...messageFormats(AuthUserGetResponseCodec, response),
+      simple: () => [`User: ${name}\nRoles:${response.roles.map((role) => ` ${role}`).join("")}\n`],
     });
   }),
 });
@@ -128,10 +128,10 @@ const listCommand = command({
   text: "Lists all users",
   run: action(async (session, args) => {
     if (args.length > 0) throw badArguments("user list command requires no arguments");
-    const answer = await session.unary(AuthService.methods.userList, {});
+    const response = await session.unary(AuthService.methods.userList, {});
     session.print({
-      ...messageForms(AuthUserListResponseCodec, answer),
-      simple: () => answer.users.map((user) => `${user}\n`),
+      ...messageFormats(AuthUserListResponseCodec, response),
+      simple: () => response.users.map((user) => `${user}\n`),
     });
   }),
 });
@@ -144,9 +144,9 @@ const passwdCommand = command({
   run: action(async (session, args) => {
     const name = onlyName("passwd", args);
     const password = await readPassword(session, name);
-    const answer = await session.unary(AuthService.methods.userChangePassword, { name, password });
+    const response = await session.unary(AuthService.methods.userChangePassword, { name, password });
     session.print(
-      headerAnswer(AuthUserChangePasswordResponseCodec, answer, session.hex, "Password updated\n"),
+      headerOutput(AuthUserChangePasswordResponseCodec, response, session.hex, "Password updated\n"),
     );
   }),
 });
@@ -159,9 +159,9 @@ const grantCommand = command({
     const [user, role] = args;
     if (args.length !== 2)
       throw badArguments("user grant command requires user name and role name as its argument");
-    const answer = await session.unary(AuthService.methods.userGrantRole, { user: user!, role: role! });
+    const response = await session.unary(AuthService.methods.userGrantRole, { user: user!, role: role! });
     const line = `Role ${role} is granted to user ${user}\n`;
-    session.print(headerAnswer(AuthUserGrantRoleResponseCodec, answer, session.hex, line));
+    session.print(headerOutput(AuthUserGrantRoleResponseCodec, response, session.hex, line));
   }),
 });
 
@@ -173,9 +173,9 @@ const revokeCommand = command({
     const [name, role] = args;
     if (args.length !== 2)
       throw badArguments("user revoke-role requires user name and role name as its argument");
-    const answer = await session.unary(AuthService.methods.userRevokeRole, { name: name!, role: role! });
+    const response = await session.unary(AuthService.methods.userRevokeRole, { name: name!, role: role! });
     const line = `Role ${role} is revoked from user ${name}\n`;
-    session.print(headerAnswer(AuthUserRevokeRoleResponseCodec, answer, session.hex, line));
+    session.print(headerOutput(AuthUserRevokeRoleResponseCodec, response, session.hex, line));
   }),
 });
 

@@ -1,7 +1,9 @@
 /** `version` */
 
 import { type Command, command } from "@etcd-ts/command-line";
-import { VERSION } from "../version.ts";
+
+/** The release that this program behaves like. */
+export const VERSION = "3.7.1";
 
 export const versionCommand: Command = command({
   name: "version",

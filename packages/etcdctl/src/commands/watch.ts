@@ -26,13 +26,13 @@ import {
 import { EXIT_BAD_INPUT, EXIT_INTERRUPTED } from "../exit-codes.ts";
 import { nextLine } from "../input/lines.ts";
 import { splitWords } from "../input/words.ts";
-import { type Answer, messageForms } from "../output/answer.ts";
 import { headerFields, keyValueFields } from "../output/fields.ts";
 import { jsonText, messageJson } from "../output/go-json.ts";
+import { messageFormats, type Printable } from "../output/printable.ts";
 import { quoted, type Text } from "../output/text.ts";
 import { action, type Session } from "../session/session.ts";
 import { badArguments, keyRange } from "./arguments.ts";
-import { pairLines } from "./get.ts";
+import { keyValueLines } from "./get.ts";
 import { runUserProgram } from "./run-program.ts";
 
 const KEY_VARIABLE = "ETCDCTL_WATCH_KEY";
@@ -133,7 +133,7 @@ function show(session: Session, response: WatchResponse): void {
   if (response.canceled) process.stderr.write(`watch was canceled (${cancelText(response)})\n`);
   else if (response.events.length === 0)
     process.stdout.write(`progress notify: ${response.header?.revision ?? 0}\n`);
-  session.print(watchAnswer(response, session.hex));
+  session.print(watchOutput(response, session.hex));
 }
 
 function cancelText({ cancelReason, compactRevision }: WatchResponse): string {
@@ -162,10 +162,10 @@ function typeName(type: EventType): string {
   return type === EventType.DELETE ? "DELETE" : "PUT";
 }
 
-function watchAnswer(response: WatchResponse, hex: boolean): Answer {
+function watchOutput(response: WatchResponse, hex: boolean): Printable {
   const { header, events, compactRevision, canceled } = response;
   return {
-    ...messageForms(WatchResponseCodec, response),
+    ...messageFormats(WatchResponseCodec, response),
     simple: () => events.flatMap((event) => eventLines(event, hex)),
     fields: () => `${headerFields(header, hex)}${events.map((event) => eventFields(event, hex)).join("")}`,
     json: () =>
@@ -188,8 +188,8 @@ function eventLines(bytes: Uint8Array, hex: boolean): Text {
   const { type, kv, prevKv } = decodeEvent(bytes);
   return [
     `${typeName(type)}\n`,
-    ...(prevKv === undefined ? [] : pairLines(prevKv, hex)),
-    ...pairLines(kv!, hex),
+    ...(prevKv === undefined ? [] : keyValueLines(prevKv, hex)),
+    ...keyValueLines(kv!, hex),
   ];
 }
 
@@ -209,7 +209,7 @@ const LINE_COMMANDS: Program = {
 };
 
 async function watchLines(session: Session): Promise<void> {
-  await session.client(); // a user without access gets no questions
+  await session.client(); // a user without access is not prompted
   const watches: ResumableWatch[] = [];
   const failed = new Promise<never>((_, reject) => {
     const start = async (words: readonly string[], line: string) => {
@@ -224,7 +224,7 @@ async function watchLines(session: Session): Promise<void> {
   return failed;
 }
 
-/** Returns undefined if the line was refused. Further lines can follow. */
+/** Returns undefined if the line was rejected. Further lines can follow. */
 function planOfLine(words: readonly string[], line: string): WatchPlan | undefined {
   const parsed = parse({ ...LINE_COMMANDS, commands: [watchCommand] }, words);
   if (parsed.kind !== "run") throw badArguments(parsed.kind === "rejected" ? parsed.reason : line);
@@ -232,7 +232,7 @@ function planOfLine(words: readonly string[], line: string): WatchPlan | undefin
     return planOf(parsed.args, parsed.flags, parsed.behindDashes);
   } catch (error) {
     if (!(error instanceof CommandError) || error.message !== END_AND_PREFIX) throw error;
-    tell(`Invalid command ${line} (${error.message})`);
+    printError(`Invalid command ${line} (${error.message})`);
     return undefined;
   }
 }
@@ -245,15 +245,15 @@ async function readLines(
     const line = await nextLine();
     if (line === undefined) throw new CommandError(EXIT_BAD_INPUT, "error reading watch request line: EOF");
     const words = splitWords(line.trim());
-    if (words.length === 0) tell(`Invalid command: ${line} (watch and progress supported)`);
+    if (words.length === 0) printError(`Invalid command: ${line} (watch and progress supported)`);
     else if (words[0] === "progress") for (const watching of watches) watching.requestProgress();
-    else if (words[0] !== "watch") tell(`Invalid command ${line} (only support watch)`);
+    else if (words[0] !== "watch") printError(`Invalid command ${line} (only support watch)`);
     else if (words.length < 2 && (process.env[KEY_VARIABLE] ?? "") === "")
-      tell("Invalid command watch (command type or key is not provided)");
+      printError("Invalid command watch (command type or key is not provided)");
     else await start(words, line);
   }
 }
 
-function tell(text: string): void {
+function printError(text: string): void {
   process.stderr.write(`${text}\n`);
 }

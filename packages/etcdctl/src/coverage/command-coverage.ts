@@ -76,7 +76,7 @@ function commandLines({ names, command: { isHidden, isOwn }, flags }: Row): read
     line(
       name,
       flags.filter((flag) => !flag.isHidden),
-      isHidden ? moved : `${workOf(name)}${isOwn ? "; the original does not have it" : ""}`,
+      isHidden ? moved : `${workOf(name)}${isOwn ? "; upstream does not have it" : ""}`,
     ),
     ...(old.length === 0 ? [] : [line(name, old, moved)]),
   ];

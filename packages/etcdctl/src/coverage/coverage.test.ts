@@ -15,10 +15,10 @@ test("docs/COVERAGE.md has the commands and flags of the program", () => {
 });
 
 test("no flag is read and forgotten", () => {
-  const folder = new URL("..", import.meta.url);
-  const sources = readdirSync(folder, { recursive: true, encoding: "utf8" })
+  const directory = new URL("..", import.meta.url);
+  const sources = readdirSync(directory, { recursive: true, encoding: "utf8" })
     .filter((path) => /(commands|session|input)\/.*\.js$/.test(path) && !path.includes("test"))
-    .map((path) => readFileSync(new URL(path, folder), "utf8"))
+    .map((path) => readFileSync(new URL(path, directory), "utf8"))
     .join("\n")
     // After this, each remaining occurrence is a use.
     .replace(/\bname: "[^"]+"/g, "");

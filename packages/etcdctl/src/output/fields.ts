@@ -1,4 +1,4 @@
-/** The form `fields`: one line `"Name" : value` for each value, in the original's order. */
+/** The format `fields`: one line `"Name" : value` for each value, in upstream's order. */
 
 import { decodeKeyValue, type ResponseHeader } from "@etcd-ts/proto";
 import { quoted } from "./text.ts";
@@ -25,8 +25,8 @@ export function headerFields(header: ResponseHeader | undefined, hex: boolean): 
 }
 
 /** `prefix` is "Prev" for the previous key and value. */
-export function keyValueFields(pair: Uint8Array, hex: boolean, prefix: "" | "Prev" = ""): string {
-  const { key, createRevision, modRevision, version, value, lease } = decodeKeyValue(pair);
+export function keyValueFields(kv: Uint8Array, hex: boolean, prefix: "" | "Prev" = ""): string {
+  const { key, createRevision, modRevision, version, value, lease } = decodeKeyValue(kv);
   return [
     field(`${prefix}Key`, quoted(key)),
     field(`${prefix}CreateRevision`, createRevision),

@@ -1,5 +1,5 @@
 /**
- * Formats messages as JSON like Go's `encoding/json` does with the original's structures: declared
+ * Formats messages as JSON like Go's `encoding/json` does with upstream's structures: declared
  * names and order, no fields with zero values, 64-bit integers and enums as numbers, and bytes in
  * base64.
  */

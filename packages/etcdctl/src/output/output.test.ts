@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createRangeResponse, encodeKeyValue, RangeResponseCodec } from "@etcd-ts/proto";
-import { answerBytes } from "./answer.ts";
 import { jsonText, messageJson } from "./go-json.ts";
+import { render } from "./printable.ts";
 import { byteLine, quoted, textBytes } from "./text.ts";
 
 test("bytes are quoted as Go quotes them", () => {
@@ -24,8 +24,8 @@ test("keys and values leave as they are, or each byte in hex", () => {
 });
 
 test("a message becomes the JSON of Go's structure", () => {
-  const pair = { key: Buffer.from("a<b"), value: Buffer.alloc(0), createRevision: 2, modRevision: 3 };
-  const kv = encodeKeyValue({ ...pair, version: 2, lease: 2n ** 62n });
+  const keyValue = { key: Buffer.from("a<b"), value: Buffer.alloc(0), createRevision: 2, modRevision: 3 };
+  const kv = encodeKeyValue({ ...keyValue, version: 2, lease: 2n ** 62n });
   const response = createRangeResponse({
     header: { clusterId: 2n ** 64n - 1n, memberId: 1n, revision: 3, raftTerm: 2 },
     kvs: [kv],
@@ -42,8 +42,8 @@ test("a message becomes the JSON of Go's structure", () => {
   );
 });
 
-test("a form that an answer does not have is refused", () => {
-  const answer = { simple: () => ["x\n"], json: () => "{}" };
-  assert.equal(String(answerBytes(answer, "simple")), "x\n");
-  assert.throws(() => answerBytes(answer, "table"), /table not supported as output format/);
+test("an unsupported output format is rejected", () => {
+  const printable = { simple: () => ["x\n"], json: () => "{}" };
+  assert.equal(String(render(printable, "simple")), "x\n");
+  assert.throws(() => render(printable, "table"), /table not supported as output format/);
 });

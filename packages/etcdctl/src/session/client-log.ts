@@ -1,4 +1,4 @@
-/** The client's log: JSON lines on standard error, with fields in the original's order. */
+/** The client's log: JSON lines on standard error, with fields in upstream's order. */
 
 import type { LogFields, LogLevel } from "@etcd-ts/base";
 import { jsonLine } from "@etcd-ts/command-line";

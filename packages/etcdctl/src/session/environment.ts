@@ -1,6 +1,6 @@
 /**
- * Sets global flags from variables, for example `--write-out` from `ETCDCTL_WRITE_OUT`. Like in the
- * original, a variable together with its flag is an error, invalid values are ignored silently, and
+ * Sets global flags from variables, for example `--write-out` from `ETCDCTL_WRITE_OUT`. Like
+ * upstream, a variable together with its flag is an error, invalid values are ignored silently, and
  * a switch with an invalid value is off: `ETCDCTL_INSECURE_TRANSPORT=no` asks for TLS.
  */
 
@@ -21,7 +21,7 @@ export interface VariableRules {
   /** Variables that the command reads itself. */
   readonly variables?: readonly string[];
   /**
-   * Whether `ETCDCTL_COMMAND_TIMEOUT` can shorten the command's time. In the original, most
+   * Whether `ETCDCTL_COMMAND_TIMEOUT` can shorten the command's time. In upstream, most
    * commands ignore the variable. Here it can only give them more time, so that none fails because
    * of it.
    */

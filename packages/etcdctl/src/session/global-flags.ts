@@ -1,7 +1,7 @@
 /** Flags that all commands have. */
 
 import type { Flag } from "@etcd-ts/command-line";
-import { FORMS } from "../output/answer.ts";
+import { FORMATS } from "../output/printable.ts";
 
 const SECOND = 1e9;
 
@@ -21,7 +21,7 @@ export const GLOBAL_FLAGS: readonly Flag[] = [
     initial: "simple",
     shown: '"simple"',
     text: "set the output format (fields, json, protobuf, simple, table)",
-    choices: FORMS,
+    choices: FORMATS,
   },
   { name: "hex", kind: "bool", initial: false, text: "print byte strings as hex encoded strings" },
   {

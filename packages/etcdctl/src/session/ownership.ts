@@ -7,7 +7,6 @@ import { once } from "node:events";
 import { type Client, errorText, keepGranted, WaitQueue } from "@etcd-ts/client";
 import { CommandError, EXIT_ERROR } from "@etcd-ts/command-line";
 import { KVService, LeaseService, type RangeResponse } from "@etcd-ts/proto";
-import { Interruption } from "./signals.ts";
 
 interface Claim {
   readonly name: Uint8Array;
@@ -57,4 +56,25 @@ export async function whileOwning(
 
 function fail(error: unknown): never {
   throw new CommandError(EXIT_ERROR, errorText(error));
+}
+
+/** Catches SIGINT and SIGTERM, so that the command can clean up. */
+export class Interruption {
+  /** Resolves with the first signal. */
+  readonly came: Promise<void>;
+  private readonly controller = new AbortController();
+
+  constructor() {
+    this.came = new Promise((resolve) => {
+      for (const name of ["SIGINT", "SIGTERM"] as const)
+        process.once(name, () => {
+          this.controller.abort();
+          resolve();
+        });
+    });
+  }
+
+  get signal(): AbortSignal {
+    return this.controller.signal;
+  }
 }

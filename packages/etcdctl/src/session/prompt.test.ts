@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { test } from "node:test";
 
-function ask(input: string, isTerminal: boolean) {
+function runPrompt(input: string, isTerminal: boolean) {
   const module = new URL("prompt.js", import.meta.url).href;
   const program = `import { askPassword } from "${module}";
     process.stdin.isTTY = ${isTerminal};
@@ -12,10 +12,10 @@ function ask(input: string, isTerminal: boolean) {
 }
 
 test("passwords arrive as they were typed, or piped", () => {
-  assert.equal(ask("a b\nc", false).stdout, 'Password: \nAgain: \n["a b","c"]\n');
-  assert.equal(ask("", false).stdout, 'Password: \nAgain: \n["",""]\n');
+  assert.equal(runPrompt("a b\nc", false).stdout, 'Password: \nAgain: \n["a b","c"]\n');
+  assert.equal(runPrompt("", false).stdout, 'Password: \nAgain: \n["",""]\n');
 });
 
-test("Ctrl-C instead of a password ends the program as in the original", () => {
-  assert.equal(ask("\x03", true).status, 255);
+test("Ctrl-C instead of a password ends the program as upstream", () => {
+  assert.equal(runPrompt("\x03", true).status, 255);
 });

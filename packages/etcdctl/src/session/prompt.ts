@@ -1,4 +1,4 @@
-/** Asks for a text in the terminal without showing what is typed. */
+/** Prompts for a text in the terminal without showing what is typed. */
 
 import { createInterface } from "node:readline";
 import { Writable } from "node:stream";
@@ -7,8 +7,8 @@ import { nextLine } from "../input/lines.ts";
 
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT"] as const;
 
-export async function askPassword(question: string): Promise<string> {
-  process.stdout.write(question);
+export async function askPassword(prompt: string): Promise<string> {
+  process.stdout.write(prompt);
   const giveUp = () => process.exit(EXIT_NO_PASSWORD);
   for (const signal of SIGNALS) process.once(signal, giveUp);
   const typed = process.stdin.isTTY ? await hiddenLine(giveUp) : await nextLine();

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { FlagValues } from "./secure-options.ts";
 import { type FlagPrefix, secureOptions, tlsOptions } from "./secure-options.ts";
-import type { Session } from "./session.ts";
 
 function serverName(insecureDiscovery: boolean, prefix: FlagPrefix): string | undefined {
   const session = {
@@ -9,7 +9,7 @@ function serverName(insecureDiscovery: boolean, prefix: FlagPrefix): string | un
     text: (flag: string) => (flag === "discovery-srv" ? "example.com" : ""),
     isSet: (flag: string) => flag === "insecure-discovery" && insecureDiscovery,
   };
-  return tlsOptions(secureOptions(session as unknown as Session, prefix)).servername;
+  return tlsOptions(secureOptions(session as unknown as FlagValues, prefix)).servername;
 }
 
 test("with secure discovery, the discovered servers need a certificate for the domain", () => {

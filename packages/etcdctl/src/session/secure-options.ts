@@ -2,10 +2,16 @@
 
 import { readFileSync } from "node:fs";
 import { HERE } from "@etcd-ts/base";
-import { CommandError, EXIT_BAD_ARGUMENTS } from "@etcd-ts/command-line";
+import { CommandError, EXIT_BAD_ARGUMENTS, type Invocation } from "@etcd-ts/command-line";
 import { checkKeyPair, parseCertificates } from "@etcd-ts/tls/client";
 import { logLine } from "./client-log.ts";
-import type { Session } from "./session.ts";
+
+/** The values of a command's flags. */
+export interface FlagValues {
+  readonly invocation: Invocation;
+  isSet(flag: string): boolean;
+  text(flag: string): string;
+}
 
 export interface SecureOptions {
   /** Whether endpoints without a scheme use TLS. */
@@ -21,24 +27,21 @@ export interface SecureOptions {
 /** Flags with the prefix `dest-` are for the destination of a mirror. */
 export type FlagPrefix = "" | "dest-";
 
-export function secureOptions(session: Session, prefix: FlagPrefix = ""): SecureOptions {
+export function secureOptions(flags: FlagValues, prefix: FlagPrefix = ""): SecureOptions {
   for (const flag of ["cert", "key", "cacert"]) {
-    if (session.invocation.given.has(`${prefix}${flag}`) && session.text(`${prefix}${flag}`) === "")
+    if (flags.invocation.given.has(`${prefix}${flag}`) && flags.text(`${prefix}${flag}`) === "")
       throw new CommandError(EXIT_BAD_ARGUMENTS, `empty string is passed to --${flag} option`);
   }
-  const [certFile, keyFile, caFile] = ["cert", "key", "cacert"].map((flag) =>
-    session.text(`${prefix}${flag}`),
-  );
+  const [certFile, keyFile, caFile] = ["cert", "key", "cacert"].map((flag) => flags.text(`${prefix}${flag}`));
   if ((certFile === "") !== (keyFile === "")) {
     const files = `[key: ${keyFile}, cert: ${certFile}]`;
     throw new CommandError(EXIT_BAD_ARGUMENTS, `KeyFile and CertFile must both be present${files}`);
   }
-  const skipsVerification = session.isSet("insecure-skip-tls-verify");
+  const skipsVerification = flags.isSet("insecure-skip-tls-verify");
   // SRV records are not authenticated, so their targets must have a certificate for the domain.
-  const serverName =
-    prefix !== "" || session.isSet("insecure-discovery") ? "" : session.text("discovery-srv");
+  const serverName = prefix !== "" || flags.isSet("insecure-discovery") ? "" : flags.text("discovery-srv");
   const isSecure =
-    !session.isSet(`${prefix}insecure-transport`) || caFile !== "" || certFile !== "" || serverName !== "";
+    !flags.isSet(`${prefix}insecure-transport`) || caFile !== "" || certFile !== "" || serverName !== "";
   const [cert, key, ca] = [certFile, keyFile, caFile].map((path) => read(path!));
   try {
     if (cert !== undefined && key !== undefined) checkKeyPair(cert, key);

@@ -31,7 +31,7 @@ function fetchText(url: string, secure: SecureOptions, timeoutMs: number): Promi
     const request = url.startsWith("https:")
       ? requestTls(url, clientTlsOptions(tlsOptions(secure)))
       : requestPlain(url);
-    request.setTimeout(timeoutMs, () => request.destroy(new Error(`${url} does not answer`)));
+    request.setTimeout(timeoutMs, () => request.destroy(new Error(`${url} does not respond`)));
     request.on("error", (error) => reject(new CommandError(EXIT_ERROR, error.message)));
     request.on("response", (response) => {
       let text = "";

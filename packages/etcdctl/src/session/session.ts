@@ -21,13 +21,13 @@ import {
   type FlagValue,
   type Invocation,
 } from "@etcd-ts/command-line";
+import { lookupSrv } from "@etcd-ts/dialer";
 import { describeStatus, type Method } from "@etcd-ts/proto";
-import { type Answer, answerBytes, FORMS, type Form } from "../output/answer.ts";
+import { FORMATS, type Format, type Printable, render } from "../output/printable.ts";
 import { logLine } from "./client-log.ts";
-import { discoveredEndpoints } from "./discovery.ts";
 import { type VariableRules, variableOf, withEnvironment } from "./environment.ts";
 import { GLOBAL_FLAGS } from "./global-flags.ts";
-import { credentialsOf } from "./login.ts";
+import { askPassword } from "./prompt.ts";
 import { type FlagPrefix, secureOptions, tlsOptions } from "./secure-options.ts";
 
 export const EXIT_BAD_CONNECTION = 2;
@@ -41,7 +41,7 @@ export interface SessionCallOptions extends CallOptions {
   /** Whether `--command-timeout` does not apply to the command. */
   readonly unlimited?: boolean;
   /** Converts an error text. Default: the unchanged text, and exit code 1. */
-  readonly refusal?: (text: string) => CommandError;
+  readonly makeError?: (text: string) => CommandError;
 }
 
 interface ConnectOptions {
@@ -52,7 +52,7 @@ interface ConnectOptions {
 }
 
 export class Session {
-  readonly form: Form;
+  readonly format: Format;
   readonly hex: boolean;
   readonly invocation: Invocation;
   private clientMade: Client | undefined;
@@ -62,9 +62,9 @@ export class Session {
   constructor(invocation: Invocation) {
     this.invocation = invocation;
     this.hex = this.isSet("hex");
-    const form = FORMS.find((known) => known === this.text("write-out"));
-    if (form === undefined) throw new CommandError(EXIT_BAD_FEATURE, "unsupported output format");
-    this.form = form;
+    const format = FORMATS.find((known) => known === this.text("write-out"));
+    if (format === undefined) throw new CommandError(EXIT_BAD_FEATURE, "unsupported output format");
+    this.format = format;
   }
 
   // ---- flags ------------------------------------------------------------------------------------
@@ -91,7 +91,7 @@ export class Session {
 
   // ---- calls ------------------------------------------------------------------------------------
 
-  /** Asks for a missing password once, however many connections use it. */
+  /** Prompts for a missing password once, however many connections use it. */
   credentials(prefix: FlagPrefix = ""): Promise<Credentials | undefined> {
     const known = this.credentialsMade.get(prefix) ?? credentialsOf(this, prefix);
     this.credentialsMade.set(prefix, known);
@@ -142,16 +142,16 @@ export class Session {
           keepaliveIntervalMs: Math.max(this.milliseconds("keepalive-time"), KEEPALIVE_MS_MIN),
           keepaliveTimeoutMs: this.milliseconds("keepalive-timeout"),
           maxReceiveMessageBytes: this.bytes("max-recv-bytes", RECEIVE_BYTES_MAX),
-          ...(this.invocation.flags.debug === true ? { onState: tellConnection(loggerName) } : {}),
+          ...(this.invocation.flags.debug === true ? { onState: logConnection(loggerName) } : {}),
         },
       },
       maxRequestBytes: this.bytes("max-request-bytes", REQUEST_BYTES_MAX),
-      // As in the original, the flag no longer limits the connection itself. 0 or less: no limit.
+      // As upstream, the flag no longer limits the connection itself. 0 or less: no limit.
       loginTimeoutMs:
         this.milliseconds("dial-timeout") > 0 ? this.milliseconds("dial-timeout") : Number.POSITIVE_INFINITY,
       ...(credentials === undefined ? {} : { credentials }),
       ...(token === "" ? {} : { token }),
-      onFailedAttempt: (failure) => tellFailure(loggerName, failure),
+      onFailedAttempt: (failure) => logFailure(loggerName, failure),
     });
     this.opened.push(client);
     if (credentials !== undefined) await this.logIn(client);
@@ -178,7 +178,7 @@ export class Session {
     try {
       return await client.unary(method, request, { timeoutMs, ...options });
     } catch (error) {
-      throw (options.refusal ?? plainRefusal)(errorText(error));
+      throw (options.makeError ?? defaultError)(errorText(error));
     }
   }
 
@@ -208,8 +208,8 @@ export class Session {
 
   // ---- output -----------------------------------------------------------------------------------
 
-  print(answer: Answer): void {
-    process.stdout.write(answerBytes(answer, this.form));
+  print(printable: Printable): void {
+    process.stdout.write(render(printable, this.format));
   }
 
   close(): void {
@@ -221,7 +221,7 @@ function beginningAt(first: number, endpoints: readonly string[]): readonly stri
   return [...endpoints.slice(first), ...endpoints.slice(0, first)];
 }
 
-function tellFailure(loggerName: string, { endpoint, path, attempt, error }: FailedAttempt): void {
+function logFailure(loggerName: string, { endpoint, path, attempt, error }: FailedAttempt): void {
   logLine(HERE, "warn", loggerName, "retrying of unary invoker failed", {
     target: `etcd-endpoints://0x1/${endpoint}`,
     peer: endpoint,
@@ -231,7 +231,7 @@ function tellFailure(loggerName: string, { endpoint, path, attempt, error }: Fai
   });
 }
 
-function tellConnection(loggerName: string) {
+function logConnection(loggerName: string) {
   return ({ server, state, reason }: ConnectionChange) =>
     logLine(HERE, "debug", loggerName, "connection state", {
       server,
@@ -240,7 +240,7 @@ function tellConnection(loggerName: string) {
     });
 }
 
-function plainRefusal(text: string): CommandError {
+function defaultError(text: string): CommandError {
   return new CommandError(EXIT_ERROR, text);
 }
 
@@ -254,7 +254,7 @@ export function action(
     if (conflict !== undefined) throw conflictError(conflict);
     for (const variable of unknown)
       logLine(HERE, "warn", "", "unrecognized environment variable", { "environment-variable": variable });
-    if (invocation.flags.debug === true) tellFlags(invocation);
+    if (invocation.flags.debug === true) logFlags(invocation);
     const session = new Session(invocation);
     try {
       await run(session, invocation.args);
@@ -280,7 +280,7 @@ function conflictError(variable: string): CommandError {
   return new CommandError(EXIT_ERROR, "");
 }
 
-function tellFlags({ flags }: Invocation): void {
+function logFlags({ flags }: Invocation): void {
   for (const { name } of GLOBAL_FLAGS.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
     const value = flags[name];
     const text = flagText(GLOBAL_FLAGS.find((flag) => flag.name === name)!, value!);
@@ -291,4 +291,51 @@ function tellFlags({ flags }: Invocation): void {
 function flagText({ kind }: Flag, value: FlagValue): string {
   if (Array.isArray(value)) return `[${value.join(",")}]`;
   return kind === "duration" ? formatDuration(Number(value)) : String(value);
+}
+
+const SERVICES = [
+  { service: "etcd-client-ssl", scheme: "https" },
+  { service: "etcd-client", scheme: "http" },
+] as const;
+
+/** Returns undefined if the flag is not set. */
+export async function discoveredEndpoints(session: Session): Promise<readonly string[] | undefined> {
+  const domain = session.text("discovery-srv");
+  if (domain === "") return undefined;
+  const name = session.text("discovery-srv-name");
+  const lists = await Promise.allSettled(
+    SERVICES.map(({ service, scheme }) => endpointsOf(service + (name && `-${name}`), domain, scheme)),
+  );
+  // One of the two services is enough.
+  const found = lists.flatMap((list) => (list.status === "fulfilled" ? list.value : []));
+  const failures = lists.flatMap((list) => (list.status === "rejected" ? [errorText(list.reason)] : []));
+  if (failures.length === SERVICES.length)
+    throw new CommandError(EXIT_ERROR, `dns lookup errors: ${failures.join(" and ")}`);
+  return session.isSet("insecure-discovery") ? found : found.filter(isSecure);
+}
+
+async function endpointsOf(service: string, domain: string, scheme: string): Promise<readonly string[]> {
+  return (await lookupSrv(service, domain)).map(({ host, port }) => `${scheme}://${host}:${port}`);
+}
+
+function isSecure(endpoint: string): boolean {
+  if (!endpoint.startsWith("http://")) return true;
+  process.stderr.write(`ignoring discovered insecure endpoint ${JSON.stringify(endpoint)}\n`);
+  return false;
+}
+
+/** Returns undefined if no login is needed. This includes an empty name or password. */
+export async function credentialsOf(
+  session: Session,
+  prefix: FlagPrefix = "",
+): Promise<Credentials | undefined> {
+  const user = session.text(`${prefix}user`);
+  if (user === "" || session.text("auth-jwt-token") !== "") return undefined;
+  const password = session.text(`${prefix}password`);
+  if (password !== "") return { user, password };
+  const colon = user.indexOf(":");
+  const [name, inline] = colon < 0 ? [user, undefined] : [user.slice(0, colon), user.slice(colon + 1)];
+  const prompt = prefix === "" ? "Password: " : "Destination Password: ";
+  const typed = inline ?? (await askPassword(prompt));
+  return name === "" || typed === "" ? undefined : { user: name, password: typed };
 }

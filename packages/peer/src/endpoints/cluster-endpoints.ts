@@ -107,8 +107,8 @@ function serveDowngrade(exchange: Exchange, { member, expectTurnEnd }: PeerHttpP
 }
 
 function serveHash(exchange: Exchange, parts: PeerHttpParts): void {
-  const asked = exchange.header("x-etcd-cluster-id");
-  if (asked !== undefined && asked !== hex(parts.clusterId))
+  const queried = exchange.header("x-etcd-cluster-id");
+  if (queried !== undefined && queried !== hex(parts.clusterId))
     return respondWithError(exchange, 412, "cluster ID mismatch");
   exchange.readBody(BODY_BYTES_MAX, (body) => {
     const revision = body === undefined ? undefined : revisionOf(body.toString());

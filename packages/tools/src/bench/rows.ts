@@ -66,7 +66,7 @@ const onRandomKeys =
   (server, { time, keys }) =>
     generate(server, { call, keys, ...time, ...options });
 /**
- * For large responses. h2load cannot be used: if its socket always has data, it reads for ever and
+ * For large responses. h2load cannot be used: if its socket always has data, it reads forever and
  * counts nothing.
  */
 const ranges =

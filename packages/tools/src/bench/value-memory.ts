@@ -27,7 +27,7 @@ const [keys, valueBytes, seconds] = [
   Number(values["value-bytes"]),
   Number(values.seconds),
 ];
-/** After this time the values are in memory again, as far as there is room. */
+/** After this time the values are in memory again, as far as there is space. */
 const WARM_MS = 10_000;
 
 const lines: Cell[][] = [];

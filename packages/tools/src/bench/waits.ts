@@ -54,9 +54,9 @@ async function measure(contender: string) {
   try {
     await server.start();
     await generate(server, { call: "fill", keys: KEYS, connections: 8, streams: 4 });
-    for (const [title, ask] of REQUESTS) {
+    for (const [title, send] of REQUESTS) {
       const loop = env.LOOP_PROBE_FILE === undefined ? undefined : () => takeProbe(server, probeFile);
-      lines.push([title, contender, ...(await beside(server, ask, loop))]);
+      lines.push([title, contender, ...(await beside(server, send, loop))]);
     }
   } finally {
     await server.member.dispose();
@@ -66,12 +66,12 @@ async function measure(contender: string) {
 
 async function beside(
   server: Server,
-  ask: (server: Server) => Promise<void>,
+  send: (server: Server) => Promise<void>,
   loop?: () => Promise<{ turnMs: number; collectionMs: number }>,
 ) {
   await loop?.();
   const begin = performance.now();
-  const latencies = await getsDuring(server, () => ask(server));
+  const latencies = await getsDuring(server, () => send(server));
   const seconds = (performance.now() - begin) / 1000;
   const turn = await loop?.();
   return [

@@ -137,11 +137,11 @@ export class Member {
    */
   async responds() {
     for (const until = Date.now() + READY_TIMEOUT_MS; Date.now() < until; await sleep(50)) {
-      const answered = await fetch(this.clientUrl).then(
+      const responded = await fetch(this.clientUrl).then(
         () => true,
         () => false,
       );
-      if (answered) return;
+      if (responded) return;
     }
     throw new Error("server did not become ready");
   }

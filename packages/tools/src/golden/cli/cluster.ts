@@ -189,7 +189,7 @@ export class Cluster {
 }
 
 // A server decides on the version of its cluster a moment after the start, and
-// brings its storage to that version up to 5 s later. (Only 3.7 tells the latter.)
+// brings its storage to that version up to 5 s later. (Only 3.7 reports the latter.)
 function knowsItsVersions(version: { etcdcluster?: string; storage?: string } | undefined) {
   const minor = (text: string | undefined) => /^\d+\.\d+/.exec(text ?? "")?.[0];
   const cluster = minor(version?.etcdcluster);

@@ -21,7 +21,7 @@ const PATTERNS: [RegExp, string][] = [
   [/"stacktrace":"[^"]*"/g, '"stacktrace":"<stack>"'],
   [/"remote-addr":"[^"]*"/g, '"remote-addr":"<peer>"'],
   // Log lines of etcdutl (console style on standard error). Lines of the
-  // database library tell how the file is opened, not what the tool does.
+  // database library show how the file is opened, not what the tool does.
   [/^\d{4}-\d\d-\d\dT\S+\t\w+\tbbolt\t.*\n/gm, ""],
   [/^\d{4}-\d\d-\d\dT[\d:.]+(Z|[+-]\d{4})\t/gm, "<ts>\t"],
   [/\t[\w@./-]+\.(?:go|ts):\d+\t/g, "\t<caller>\t"],

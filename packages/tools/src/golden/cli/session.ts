@@ -30,7 +30,7 @@ const COMMAND_TIMEOUT_MS = 60_000;
 const UNTIL_TIMEOUT_MS = 30_000;
 const WATCHERS_TIMEOUT_MS = 3_000;
 // On a busy machine a short --command-timeout may end before the first attempt to
-// connect has: then the log line tells nothing, and the command is run again.
+// connect has: then the log line shows nothing, and the command is run again.
 const NOT_YET_CONNECTED = /while waiting for connections to become ready/;
 const SIZES: Record<string, number> = { none: 0, single: 1, tls: 1, three: 3 };
 

@@ -2,7 +2,7 @@ import type { Json, Mask } from "../mask.ts";
 
 const HIDDEN = new Set(["level", "ts", "caller", "msg", "stacktrace"]);
 
-/** Parses JSON log lines; a line that is no JSON becomes {text}. */
+/** Parses JSON log lines; a line that is not JSON becomes {text}. */
 export function parseLog(text: string) {
   return text
     .split("\n")

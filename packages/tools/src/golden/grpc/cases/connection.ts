@@ -25,7 +25,7 @@ export default async function run(t: CaseRun) {
   out.line(await settingsOf(second));
   second.destroy();
 
-  // Pings: more often than --grpc-keepalive-min-time (5 s) is answered by GOAWAY; an idle
+  // Pings: more often than --grpc-keepalive-min-time (5 s) causes GOAWAY; an idle
   // connection may ping every 2 h.
   out.title("pings in a row without a stream");
   await pingAway(out, await connect(member));
@@ -91,12 +91,12 @@ async function pingAway(out: Transcript, session: http2.ClientHttp2Session, gapM
   session.on("goaway", (code, _lastStream, data) => {
     goaway = `GOAWAY code ${code} ${JSON.stringify(data ? String(data) : "")}`;
   });
-  let answered = 0;
+  let responded = 0;
   for (let i = 0; i < 6 && !goaway && !session.destroyed; i++) {
     await new Promise((resolve) => {
       if (
         !session.ping(() => {
-          answered += 1;
+          responded += 1;
           resolve(undefined);
         })
       )
@@ -106,7 +106,7 @@ async function pingAway(out: Transcript, session: http2.ClientHttp2Session, gapM
     await sleep(gapMs);
   }
   await sleep(300);
-  out.line(goaway ?? `no GOAWAY, ${answered} answers`);
+  out.line(goaway ?? `no GOAWAY, ${responded} answers`);
   session.destroy();
 }
 

@@ -60,16 +60,17 @@ export default async function run(t: CaseRun) {
   await hash("now", 0);
   grpc.close();
 
-  // A compaction at 0 is possible once, and HashKV of "now" (0) answers with its hash from then on.
+  // A compaction at 0 is possible once, and HashKV of "now" (0) responds with its hash from then
+  // on.
   const fresh = new Grpc(t, await (await t.sandbox.member({}, "fresh")).start(), { file: "zero" });
-  const ask = (title: string, rpc: string, request?: object) =>
+  const probe = (title: string, rpc: string, request?: object) =>
     fresh.call(title, `/etcdserverpb.${rpc}`, request);
-  await ask("compact a fresh store at 0", "KV/Compact", { revision: 0, physical: true });
-  await ask("again", "KV/Compact", { revision: 0 });
-  await ask("put", "KV/Put", { key: "a", value: "1" });
-  await ask("hash of 0", "Maintenance/HashKV", {});
-  await ask("hash of 2", "Maintenance/HashKV", { revision: 2 });
-  await ask("compact at 1, physical", "KV/Compact", { revision: 1, physical: true });
-  await ask("hash of 0 again", "Maintenance/HashKV", {});
+  await probe("compact a fresh store at 0", "KV/Compact", { revision: 0, physical: true });
+  await probe("again", "KV/Compact", { revision: 0 });
+  await probe("put", "KV/Put", { key: "a", value: "1" });
+  await probe("hash of 0", "Maintenance/HashKV", {});
+  await probe("hash of 2", "Maintenance/HashKV", { revision: 2 });
+  await probe("compact at 1, physical", "KV/Compact", { revision: 1, physical: true });
+  await probe("hash of 0 again", "Maintenance/HashKV", {});
   fresh.close();
 }

@@ -1,4 +1,4 @@
-/** KV.Txn: compares, branches, nesting, validation, headers of inner answers. */
+/** KV.Txn: compares, branches, nesting, validation, headers of inner responses. */
 import type { CaseRun } from "../../case-run.ts";
 import { Grpc } from "../grpc.ts";
 

@@ -68,7 +68,7 @@ export default async function run(t: CaseRun) {
     targetID: added?.member?.ID ?? 0,
   });
   await one.call("promote it", "/etcdserverpb.Cluster/MemberPromote", { ID: added?.member?.ID ?? 0 });
-  await sleep(6000); // until then the new voter does not count as connected, and a removal would be refused as unhealthy
+  await sleep(6000); // until then the new voter does not count as connected, and a removal would be rejected as unhealthy
   await one.call("promote it again", "/etcdserverpb.Cluster/MemberPromote", { ID: added?.member?.ID ?? 0 });
   await two.call("it serves now", "/etcdserverpb.KV/Range", { key: "a" });
   await one.call("remove it", "/etcdserverpb.Cluster/MemberRemove", { ID: added?.member?.ID ?? 0 });

@@ -1,5 +1,5 @@
 /**
- * Three members: what leader and followers answer, leader transfer, and the loss of the quorum.
+ * Three members: what leader and followers return, leader transfer, and the loss of the quorum.
  */
 
 import { setTimeout as sleep } from "node:timers/promises";

@@ -56,17 +56,17 @@ export default async function run(t: CaseRun) {
   await maintenance("downgrade, cancel", "downgrade", { action: "CANCEL" });
 
   // Snapshot: the lines differ in size, so only what must hold between them is recorded.
-  const answer = await fetch(`${member.clientUrl}/v3/maintenance/snapshot`, { method: "POST", body: "{}" });
-  const lines = (await answer.text()).split("\n");
+  const response = await fetch(`${member.clientUrl}/v3/maintenance/snapshot`, { method: "POST", body: "{}" });
+  const lines = (await response.text()).split("\n");
   const results = lines.filter(Boolean).map((line) => JSON.parse(line).result ?? {});
   const blobs = results.map((result) => Buffer.from(result.blob ?? "", "base64"));
   const sha = createHash("sha256")
     .update(Buffer.concat(blobs.slice(0, -1)))
     .digest();
   web.out.title("snapshot");
-  web.out.line(`POST /v3/maintenance/snapshot\n{}\n---- ${answer.status}`);
+  web.out.line(`POST /v3/maintenance/snapshot\n{}\n---- ${response.status}`);
   for (const name of ["content-type", "transfer-encoding", "grpc-metadata-content-type"])
-    web.out.line(`${name}: ${answer.headers.get(name)}`);
+    web.out.line(`${name}: ${response.headers.get(name)}`);
   web.out.line(`the last line ends in a newline: ${lines.at(-1) === ""}`);
   web.out.line(`fields: ${[...new Set(results.flatMap((result) => Object.keys(result)))].sort().join(", ")}`);
   web.out.line(`the last blob is the SHA-256 of the rest: ${blobs.at(-1)?.equals(sha)}`);

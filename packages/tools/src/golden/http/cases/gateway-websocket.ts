@@ -127,7 +127,7 @@ export default async function run(t: CaseRun) {
   await post("/v3/auth/enable", {});
   const { token } = await post("/v3/auth/authenticate", { name: "root", password: "p" });
   t.mask.name(token ?? "-", "token");
-  // Watches, since a unary call gives no answer before the client closes.
+  // Watches, since a unary call gives no response before the client closes.
   const watch = (ws: WebSocket) => ws.send(JSON.stringify({ create_request: { key: base64("a") } }));
   await socket("auth on, no token", "/v3/watch", {}, watch, 1);
   await socket(

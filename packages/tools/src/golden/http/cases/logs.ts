@@ -1,5 +1,5 @@
 /**
- * The log of a life: start, requests, slow requests, leader change, stop. Lines are listed in order
+ * The log of a run: start, requests, slow requests, leader change, stop. Lines are listed in order
  * of first appearance; those of goroutines that race each other follow in order of the alphabet.
  */
 
@@ -127,7 +127,7 @@ function phases(t: CaseRun, member: Member, part: string, noise = BUSY) {
   const out = t.file(part);
   const seen: { process?: Member["process"]; at: number } = { at: 0 };
   return async (title: string) => {
-    await sleep(200); // the last lines come after the answer
+    await sleep(200); // the last lines come after the response
     if (seen.process !== member.process) {
       seen.process = member.process;
       seen.at = 0;

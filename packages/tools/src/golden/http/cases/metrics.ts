@@ -108,7 +108,7 @@ export default async function run(t: CaseRun) {
     "a single member with --metrics=extensive after the workload",
   );
 
-  const answers = t.file();
+  const responses = t.file();
   for (const [title, headers] of [
     ["text", {}],
     ["accept text/plain", { Accept: "text/plain" }],
@@ -126,15 +126,15 @@ export default async function run(t: CaseRun) {
     ["deflate", { "Accept-Encoding": "deflate" }],
     ["text version 1.0.0", { Accept: "text/plain; version=1.0.0; escaping=allow-utf-8" }],
   ] as const) {
-    const answer = await exchange({ port: fresh.clientPort, path: "/metrics", headers });
-    answers.title(title);
-    for (const [name, value] of Object.entries(headers)) answers.line(`${name}: ${value}`);
-    answers.line(`---- ${answer.status}`);
+    const response = await exchange({ port: fresh.clientPort, path: "/metrics", headers });
+    responses.title(title);
+    for (const [name, value] of Object.entries(headers)) responses.line(`${name}: ${value}`);
+    responses.line(`---- ${response.status}`);
     for (const name of ["content-type", "content-encoding", "transfer-encoding", "content-length", "vary"])
-      if (answer.headers?.[name])
-        answers.line(`${name}: ${name === "content-length" ? "<length>" : answer.headers[name]}`);
-    const text = String(answer.body);
-    answers.line(
+      if (response.headers?.[name])
+        responses.line(`${name}: ${name === "content-length" ? "<length>" : response.headers[name]}`);
+    const text = String(response.body);
+    responses.line(
       `ends in # EOF: ${text.endsWith("# EOF\n")}, has TYPE lines: ${text.includes("# TYPE ")}, one HELP line for each family: ${(text.match(/^# HELP /gm) ?? []).length === (text.match(/^# TYPE /gm) ?? []).length}`,
     );
   }
@@ -184,7 +184,7 @@ function samples(family: Family | undefined, mask: Mask, name: string, onlyNonZe
   return shown.length > 0 ? shown : [`${name} has no samples`];
 }
 
-/** The same requests every time, each answered before the next. */
+/** The same requests every time, each completed before the next. */
 async function workload(port: number) {
   const post = (path: string, body?: Body, headers: Headers = {}) =>
     exchange({ port, method: "POST", path: `/v3/${path}`, body: JSON.stringify(body), headers });

@@ -1,4 +1,4 @@
-/** What the peer port answers to unknown peers. */
+/** What the peer port returns to unknown peers. */
 
 import { createHash } from "node:crypto";
 import type { CaseRun } from "../../case-run.ts";

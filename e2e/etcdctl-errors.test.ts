@@ -1,4 +1,4 @@
-/** etcdctl fails as the original does: same text, same exit code. Ctrl-C ends it at any time. */
+/** etcdctl fails as upstream does: same text, same exit code. Ctrl-C ends it at any time. */
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { test } from "node:test";
 import { Member, mustRun, ours, runCommand, upstream, withoutUpstream } from "@etcd-ts/harness";
 
-const REFUSED = [
+const REJECTED = [
   "--user root:wrong endpoint status",
   "--user root:wrong endpoint status --cluster",
   "--user root:wrong defrag",
@@ -23,31 +23,31 @@ const REFUSED = [
 
 /** Runs both programs. */
 async function mustFailAlike(words: string): Promise<void> {
-  const [theirs, answer] = await Promise.all(
+  const [theirs, response] = await Promise.all(
     [upstream("etcdctl"), ours("etcdctl")].map(async (program) => {
       const { stdout, stderr, code } = await runCommand(program, words.split(" "));
       return { stdout, code, errors: stderr.replace(/^\{.*\n/gm, "") };
     }),
   );
-  assert.deepEqual(answer, theirs, words);
-  assert.notEqual(answer!.code, 0, words);
+  assert.deepEqual(response, theirs, words);
+  assert.notEqual(response!.code, 0, words);
 }
 
-test("what the original refuses, with the same words", { skip: withoutUpstream("etcdctl") }, async () => {
+test("what upstream rejects, with the same words", { skip: withoutUpstream("etcdctl") }, async () => {
   const member = await Member.create({ program: ours("etcd") });
   try {
     await member.start();
     const env = { ETCDCTL_ENDPOINTS: member.clientUrl };
     for (const words of ["user add root:root", "user add guest:guest", "auth enable"])
       await mustRun(ours("etcdctl"), words.split(" "), { env });
-    for (const words of REFUSED)
+    for (const words of REJECTED)
       await mustFailAlike(words.includes("--endpoints") ? words : `--endpoints ${member.clientUrl} ${words}`);
   } finally {
     await member.dispose();
   }
 });
 
-test("a watch that the server refuses", { skip: withoutUpstream("etcdctl") }, async () => {
+test("a watch that the server rejects", { skip: withoutUpstream("etcdctl") }, async () => {
   const status = {
     "content-type": "application/grpc",
     "grpc-status": "9",
@@ -72,7 +72,7 @@ test("a snapshot that breaks off", { skip: withoutUpstream("etcdctl") }, async (
   server.close();
 });
 
-test("a lock and an election that no server answers end with Ctrl-C", { timeout: 60_000 }, async () => {
+test("a lock and an election that no server responds end with Ctrl-C", { timeout: 60_000 }, async () => {
   for (const words of ["lock name", "elect name value", "elect -l name"]) {
     const child = spawn(ours("etcdctl"), ["--debug", "--endpoints=127.0.0.1:1", ...words.split(" ")]);
     await once(child.stderr, "data"); // printed when the command begins

@@ -1,5 +1,5 @@
 /**
- * Moves a data directory between releases of the original and this server, in both directions. At
+ * Moves a data directory between releases of upstream etcd and this server, in both directions. At
  * each step, the program that wrote it and the next one start with equal copies, and must report
  * the same contents.
  *
@@ -39,10 +39,10 @@ const DELETERS = 8;
 const DELETES_BEFORE_STOP = 200;
 const NOSPACE = 1;
 
-describe("hand-over", { skip: withoutUpstream("etcd", "etcdctl", "etcdutl") }, () => {
+describe("data migration", { skip: withoutUpstream("etcd", "etcdctl", "etcdutl") }, () => {
   for (const [i, release] of RELEASES.entries()) {
     const program = upstreamOf(release);
-    const skip = existsSync(program) ? false : `the original ${release} is not here (${program})`;
+    const skip = existsSync(program) ? false : `upstream ${release} is not here (${program})`;
     for (const signal of IS_LONG ? SIGNALS : [SIGNALS[i % 2]!]) {
       test(`${release} -> ours -> 3.7 -> ours by ${signal}`, { skip }, () => chain(program, signal));
     }
@@ -81,12 +81,12 @@ async function compare(member: Member, writer: string, taker: string): Promise<v
   const copy = `${member.dataDir}.copy`;
   cpSync(member.dataDir, copy, { recursive: true });
   await member.start(writer);
-  const told = await describeMember(member);
+  const reported = await describeMember(member);
   await member.stop("SIGKILL");
   rmSync(member.dataDir, { recursive: true });
   renameSync(copy, member.dataDir);
   await member.start(taker);
-  assert.deepEqual(await describeMember(member), told);
+  assert.deepEqual(await describeMember(member), reported);
 }
 
 // ---- contents of a directory --------------------------------------------------------------------
@@ -129,7 +129,7 @@ async function putSmallKeys(client: KvClient, step: number): Promise<void> {
 }
 
 /**
- * The alarm refuses puts, but not deletes. During the deletes a compaction is requested, and then
+ * The alarm rejects puts, but not deletes. During the deletes a compaction is requested, and then
  * the process is stopped.
  */
 async function deleteUntilStopped(
@@ -144,8 +144,8 @@ async function deleteUntilStopped(
   const remove = async (): Promise<void> => {
     for (;;) {
       const request = createDeleteRangeRequest({ key: smallKey(step, next++) });
-      const answer = await client.call("/etcdserverpb.KV/DeleteRange", encodeDeleteRangeRequest(request));
-      if (answer === undefined || next > SMALL_KEYS - DELETERS) return;
+      const response = await client.call("/etcdserverpb.KV/DeleteRange", encodeDeleteRangeRequest(request));
+      if (response === undefined || next > SMALL_KEYS - DELETERS) return;
       if (next >= DELETES_BEFORE_STOP) stopping ??= compactAndStop(client, revision, member, signal);
     }
   };
@@ -183,7 +183,7 @@ async function describeMember(member: Member): Promise<unknown> {
   const keys = leases.map((id) => etcdctl(member, "lease", "timetolive", "--keys", id));
   return {
     revision,
-    pairs: await etcdctl(member, "get", "", "--prefix", "--rev", String(revision), "-w", "fields").then(
+    keyValues: await etcdctl(member, "get", "", "--prefix", "--rev", String(revision), "-w", "fields").then(
       withoutHeader,
     ),
     hashes: await Promise.all([0, 1, 50, 150].map((back) => hashOf(member, revision - back))),
@@ -211,7 +211,7 @@ async function statusOf(member: Member): Promise<Status> {
   };
 }
 
-/** Runs this project's check of the pages and the original's. */
+/** Runs this project's check of the pages and upstream's. */
 async function checkFile(member: Member): Promise<void> {
   const { database } = dataDirectory(member.dataDir);
   assert.deepEqual(checkDatabase(new RealDisk(), database).problems, []);
@@ -222,9 +222,9 @@ async function checkFile(member: Member): Promise<void> {
 function finishedCompaction(member: Member): number {
   const { database } = dataDirectory(member.dataDir);
   const storage = InlineStorage.open(new RealDisk(), database, { sync: true })!;
-  const pair = storage.opened.small.find(({ key }) => Buffer.from(key).toString() === "finishedCompactRev");
+  const kv = storage.opened.small.find(({ key }) => Buffer.from(key).toString() === "finishedCompactRev");
   storage.close();
-  return pair === undefined ? 0 : Number(Buffer.from(pair.value).readBigInt64BE(0));
+  return kv === undefined ? 0 : Number(Buffer.from(kv.value).readBigInt64BE(0));
 }
 
 async function withClient<T>(member: Member, use: (client: KvClient) => Promise<T>): Promise<T> {

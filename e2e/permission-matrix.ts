@@ -1,6 +1,6 @@
 /**
- * Calls every RPC and every path of the gateway as each kind of caller, and returns the answers as
- * text. The server uses TLS with client certificates, so that a certificate can also identify a
+ * Calls every RPC and every path of the gateway as each kind of caller, and returns the responses
+ * as text. The server uses TLS with client certificates, so that a certificate can also identify a
  * user.
  */
 import { type ClientHttp2Session, connect, constants } from "node:http2";
@@ -18,8 +18,8 @@ import type { TestAuthority } from "@etcd-ts/tls/testing";
 import { encodePlain, gatewayJson, type PlainMessage } from "./plain-message.ts";
 
 const TOKEN_TTL_SECONDS = 5;
-/** Every call has an answer, but a busy machine can be slow. */
-const ANSWER_TIMEOUT_MS = 30_000;
+/** Every call has a response, but a busy machine can be slow. */
+const RESPONSE_TIMEOUT_MS = 30_000;
 const PASSWORD = "p";
 
 /** Flags that are needed in addition to those for TLS. */
@@ -87,7 +87,7 @@ const CALLERS = [
   "root",
 ] as const;
 
-export class RightsMatrix {
+export class PermissionMatrix {
   private readonly url: string;
   private readonly authority: TestAuthority;
   /** One session for each client certificate. The certificate of `nobody` contains no name. */
@@ -126,12 +126,12 @@ export class RightsMatrix {
         for (const message of REQUESTS[name] ?? [{}]) {
           const shown = JSON.stringify(message);
           const bytes = encodePlain(request.typeName, message);
-          lines.push(`${name} ${shown}`, ...(await this.askAll((caller) => this.call(caller, path, bytes))));
+          lines.push(`${name} ${shown}`, ...(await this.callAll((caller) => this.call(caller, path, bytes))));
           const json = gatewayJson(request.typeName, message);
           for (const gatewayPath of gatewayPaths)
             lines.push(
               `${gatewayPath} ${shown}`,
-              ...(await this.askAll((caller) => this.post(caller, gatewayPath, json))),
+              ...(await this.callAll((caller) => this.post(caller, gatewayPath, json))),
             );
         }
       }
@@ -166,10 +166,10 @@ export class RightsMatrix {
   }
 
   /** Returns one line for each outcome, with the callers who get it. */
-  private async askAll(ask: (caller: string) => Promise<string>): Promise<string[]> {
+  private async callAll(send: (caller: string) => Promise<string>): Promise<string[]> {
     const callers = new Map<string, string[]>();
     for (const caller of CALLERS) {
-      const outcome = await ask(caller);
+      const outcome = await send(caller);
       callers.set(outcome, [...(callers.get(outcome) ?? []), caller]);
     }
     // Auth may have been disabled by the last call.
@@ -212,28 +212,28 @@ export class RightsMatrix {
     const agent = this.agents[caller === "certificate" ? caller : "nobody"];
     const token = await this.tokenOf(caller);
     const headers = {
-      // Without this field, the original treats a JSON call as one by the user in its own
+      // Without this field, upstream treats a JSON call as one by the user in its own
       // certificate.
       Accept: "*/*",
       "Content-Length": Buffer.byteLength(body),
       ...(token && { Authorization: token }),
     };
     return new Promise((resolve, reject) => {
-      const sent = httpsRequest(this.url + path, { method: "POST", agent, headers }, (answer) => {
+      const sent = httpsRequest(this.url + path, { method: "POST", agent, headers }, (response) => {
         const end = (text: string) => {
           clearTimeout(timer);
-          resolve(`${answer.statusCode}${reasonIn(text)}`);
-          answer.destroy();
+          resolve(`${response.statusCode}${reasonIn(text)}`);
+          response.destroy();
         };
-        const timer = setTimeout(() => end(""), ANSWER_TIMEOUT_MS);
+        const timer = setTimeout(() => end(""), RESPONSE_TIMEOUT_MS);
         let text = "";
-        answer.setEncoding("utf8").on("data", (chunk: string) => {
+        response.setEncoding("utf8").on("data", (chunk: string) => {
           text += chunk;
           if (text.includes("\n")) end(text);
         });
-        answer.on("end", () => end(text)).on("error", () => end(text));
+        response.on("end", () => end(text)).on("error", () => end(text));
       });
-      sent.setTimeout(ANSWER_TIMEOUT_MS, () => {
+      sent.setTimeout(RESPONSE_TIMEOUT_MS, () => {
         resolve("(nothing comes)");
         sent.destroy();
       });
@@ -244,7 +244,7 @@ export class RightsMatrix {
 }
 
 /**
- * The gateway's error, from an answer or from the first line of a stream. Empty if there is none.
+ * The gateway's error, from a response or from the first line of a stream. Empty if there is none.
  */
 function reasonIn(text: string): string {
   const reason = /"(?:message|cancel_reason)":"((?:[^"\\]|\\.)*)"/.exec(text)?.[1];
@@ -260,7 +260,7 @@ function methodOf(name: string) {
 interface Exchanged {
   readonly status?: number;
   readonly text?: string;
-  /** The first message of the answer. */
+  /** The first message of the response. */
   readonly message?: Buffer;
 }
 
@@ -284,7 +284,7 @@ function exchange(
       resolve(outcome);
       stream.close(constants.NGHTTP2_CANCEL);
     };
-    const timer = setTimeout(() => end({}), ANSWER_TIMEOUT_MS);
+    const timer = setTimeout(() => end({}), RESPONSE_TIMEOUT_MS);
     const onFields = (fields: Record<string, unknown>) => {
       if (fields["grpc-status"] === undefined) return;
       end({

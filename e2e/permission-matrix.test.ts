@@ -1,7 +1,7 @@
 /**
- * `rights-matrix.txt` contains the answers that each kind of caller gets from every RPC and gateway
- * path. This server and the original must both give these answers. ETCD_TS_WRITE=1 writes the file
- * from the original's answers.
+ * `permission-matrix.txt` contains the responses that each kind of caller gets from every RPC and
+ * gateway path. This server and upstream must both give these responses. ETCD_TS_WRITE=1 writes the
+ * file from upstream's responses.
  */
 import assert from "node:assert/strict";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -10,21 +10,21 @@ import { join } from "node:path";
 import { after, test } from "node:test";
 import { Member, ours, ROOT, upstream, withoutUpstream } from "@etcd-ts/harness";
 import { TestAuthority } from "@etcd-ts/tls/testing";
-import { MATRIX_FLAGS, RightsMatrix } from "./rights-matrix.ts";
+import { MATRIX_FLAGS, PermissionMatrix } from "./permission-matrix.ts";
 
-const EXPECTED = join(ROOT, "e2e", "rights-matrix.txt");
+const EXPECTED = join(ROOT, "e2e", "permission-matrix.txt");
 
-const folder = mkdtempSync(join(tmpdir(), "etcd-e2e-"));
-after(() => rmSync(folder, { recursive: true }));
+const directory = mkdtempSync(join(tmpdir(), "etcd-e2e-"));
+after(() => rmSync(directory, { recursive: true }));
 
 async function matrixOf(program: string): Promise<string> {
   const authority = new TestAuthority("the authority");
   const file = (name: string, text: string) => {
-    writeFileSync(join(folder, name), text);
-    return join(folder, name);
+    writeFileSync(join(directory, name), text);
+    return join(directory, name);
   };
   const server = authority.issue({ names: ["127.0.0.1"], usage: "server" });
-  // The original's gateway uses this certificate to call its own server.
+  // Upstream's gateway uses this certificate to call its own server.
   const gateway = authority.issue({});
   const flags = [
     `--cert-file=${file("server.pem", server.cert)}`,
@@ -36,10 +36,10 @@ async function matrixOf(program: string): Promise<string> {
     ...MATRIX_FLAGS,
   ];
   const member = await Member.create({ program, clientScheme: "https", flags });
-  let matrix: RightsMatrix | undefined;
+  let matrix: PermissionMatrix | undefined;
   try {
     await member.start();
-    matrix = new RightsMatrix(member.clientUrl, authority);
+    matrix = new PermissionMatrix(member.clientUrl, authority);
     return await matrix.run();
   } finally {
     matrix?.close();
@@ -47,7 +47,7 @@ async function matrixOf(program: string): Promise<string> {
   }
 }
 
-/** Compares the actual answers of each request with the expected ones. */
+/** Compares the actual responses of each request with the expected ones. */
 function differences(matrix: string): string[] {
   const [actual, expected] = [matrix, readFileSync(EXPECTED, "utf8")].map(
     (text) => new Map(text.split(/\n(?! )/).map((part) => [part.split("\n", 1)[0]!, part])),
@@ -59,11 +59,11 @@ function differences(matrix: string): string[] {
 
 /** Every RPC and every gateway path that the .proto files declare. */
 function declaredRequests(): string[] {
-  const folder = join(ROOT, "packages", "proto", "proto");
+  const directory = join(ROOT, "packages", "proto", "proto");
   const declared: string[] = [];
-  for (const file of readdirSync(folder)) {
+  for (const file of readdirSync(directory)) {
     let service = "";
-    for (const [, kind, name = ""] of readFileSync(join(folder, file), "utf8").matchAll(
+    for (const [, kind, name = ""] of readFileSync(join(directory, file), "utf8").matchAll(
       /\b(service|rpc|post:) ?"?([\w/-]+)/g,
     )) {
       if (kind === "service") service = name;
@@ -74,8 +74,8 @@ function declaredRequests(): string[] {
 }
 
 test("the matrix has every RPC and every path of the gateway", () => {
-  const asked = readFileSync(EXPECTED, "utf8").match(/^\S+/gm) ?? [];
-  assert.deepEqual([...new Set(asked)].sort(), declaredRequests().sort());
+  const queried = readFileSync(EXPECTED, "utf8").match(/^\S+/gm) ?? [];
+  assert.deepEqual([...new Set(queried)].sort(), declaredRequests().sort());
 });
 
 test("older: the list of members is for users, and snapshots are for administrators", () => {
@@ -86,7 +86,7 @@ test("older: the list of members is for users, and snapshots are for administrat
   assert.equal(allowed("/v3/maintenance/snapshot"), "root");
 });
 
-test("the original's callers get what the matrix says", { skip: withoutUpstream("etcd") }, async () => {
+test("upstream's callers get what the matrix says", { skip: withoutUpstream("etcd") }, async () => {
   const matrix = await matrixOf(upstream("etcd"));
   if (process.env.ETCD_TS_WRITE) writeFileSync(EXPECTED, matrix);
   assert.deepEqual(differences(matrix), []);
