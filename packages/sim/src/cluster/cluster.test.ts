@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { setImmediate } from "node:timers/promises";
 import { IS_LONG } from "@etcd-ts/base/testing";
 import { reproducingLine } from "./report.ts";
 import { type ClusterRunOptions, runCluster } from "./run-cluster.ts";
@@ -7,12 +8,16 @@ import { type ClusterRunOptions, runCluster } from "./run-cluster.ts";
 const SHORT: Omit<ClusterRunOptions, "seed"> = { safetyMs: 3000, plan: { members: 3 } };
 const SEEDS = IS_LONG ? 12 : 2;
 
-test("whatever goes wrong, a cluster keeps its promises, and serves again when it is healed", () => {
+test("a cluster is safe under random faults, and serves again when it is healed", async (t) => {
   let acknowledged = 0;
   for (let seed = 1; seed <= SEEDS; seed++) {
-    const result = runCluster({ seed, ...(IS_LONG ? {} : SHORT) });
-    assert.deepEqual(result.faults, [], `${reproducingLine(seed)}: ${result.plan}`);
-    acknowledged += result.acknowledged;
+    await t.test(`seed ${seed}`, () => {
+      const result = runCluster({ seed, ...(IS_LONG ? {} : SHORT) });
+      assert.deepEqual(result.faults, [], `${reproducingLine(seed)}: ${result.plan}`);
+      acknowledged += result.acknowledged;
+    });
+    // Lets the result reach the runner, which kills a file that reports nothing for too long.
+    await setImmediate();
   }
   assert.ok(acknowledged > 100 * (SEEDS - 1), "the runs did something");
 });
