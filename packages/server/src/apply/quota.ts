@@ -10,6 +10,7 @@ import {
   type RequestOp,
   type TxnRequest,
 } from "@etcd-ts/proto";
+import type { ControlField } from "./raft-request.ts";
 
 const QUOTA_BYTES_DEFAULT = 2 * 1024 * 1024 * 1024;
 /** Estimated overhead of a stored key. */
@@ -39,7 +40,13 @@ export function costOf({ field, request }: RaftCommand): number {
       return costOfTxn(request);
     case RaftRequestField.leaseGrant:
       return LEASE_COST_BYTES;
+    case RaftRequestField.range:
+    case RaftRequestField.deleteRange:
+    case RaftRequestField.compaction:
+    case RaftRequestField.leaseRevoke:
+      return 0;
     default:
+      field satisfies ControlField;
       return 0;
   }
 }

@@ -31,6 +31,17 @@ export type RaftRequest = RaftCommand & {
   readonly addsInvalidName?: boolean;
 };
 
+type Fields = typeof RaftRequestField;
+
+/**
+ * Requests that manage the cluster, and to which neither the quota nor alarms apply. A switch over
+ * requests checks its default against this type, so that a new kind must be classified to compile.
+ */
+export type ControlField = Fields[
+  | "alarm"
+  | "leaseCheckpoint"
+  | Extract<keyof Fields, `${"auth" | "cluster" | "downgrade"}${string}`>];
+
 /** A request as it is stored in the log. */
 export type LoggedRequest = RaftRequest & {
   /** The two words of the id by which the proposer finds its request again. */

@@ -41,7 +41,7 @@ import type { ServerMetrics } from "../metrics/server-metrics.ts";
 import type { Proposal } from "../proposal/proposal.ts";
 import { type AuthCommand, type AuthContext, applyAuthRequest } from "./auth-request.ts";
 import { costOf } from "./quota.ts";
-import { MalformedEntryError, type RaftRequest } from "./raft-request.ts";
+import { type ControlField, MalformedEntryError, type RaftRequest } from "./raft-request.ts";
 import type { Headers, Responses } from "./responses.ts";
 import { settle, settleWithError, settleWithHeader, statusOfStoreError, tooLargeToSend } from "./settle.ts";
 
@@ -141,7 +141,13 @@ export function alarmError(alarms: AlarmStore, request: RaftCommand): Status | u
       return ERRORS.noSpace;
     case RaftRequestField.txn:
       return costOf(request) > 0 ? ERRORS.noSpace : undefined;
+    case RaftRequestField.range:
+    case RaftRequestField.deleteRange:
+    case RaftRequestField.compaction:
+    case RaftRequestField.leaseRevoke:
+      return undefined;
     default:
+      request.field satisfies ControlField;
       return undefined;
   }
 }
@@ -182,7 +188,13 @@ function writeTaskOf(
       return context.store.txn(request.request, (responseBytes) =>
         awaitsResponse(context, proposal, responseBytes),
       );
+    case RaftRequestField.range:
+    case RaftRequestField.compaction:
+    case RaftRequestField.leaseGrant:
+    case RaftRequestField.leaseRevoke:
+      return undefined;
     default:
+      request.field satisfies ControlField;
       return undefined;
   }
 }
