@@ -95,7 +95,9 @@ export class Machine {
     return () => signal("SIGCONT");
   }
 
-  /** Delays every sync of the running process. Unlike a preloaded library, this works for Go too. */
+  /**
+   * Delays every sync of the running process. Unlike a preloaded library, this works for Go too.
+   */
   slowDisk(delayMs: number): Undo {
     if (!this.member.isRunning) return () => {};
     const calls = "fsync,fdatasync";

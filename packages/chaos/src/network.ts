@@ -139,7 +139,9 @@ export class Network {
   }
 }
 
-/** Delayed packets arrive on another device than their sender's, so reverse-path filters are off. */
+/**
+ * Delayed packets arrive on another device than their sender's, so reverse-path filters are off.
+ */
 const ROUTER_SETTINGS = { ip_forward: "1", "conf/all/rp_filter": "0", "conf/default/rp_filter": "0" };
 
 function shell(script: string): void {

@@ -93,7 +93,9 @@ export class Workload {
     });
   }
 
-  /** Sends at a fixed rate, because a client that waits for a timeout misses the end of an outage. */
+  /**
+   * Sends at a fixed rate, because a client that waits for a timeout misses the end of an outage.
+   */
   private startProbe(machine: Machine): void {
     let count = 0;
     this.repeat(200, () => {

@@ -37,8 +37,8 @@ export interface RaftConfig {
    */
   readonly earlyVoteRequests?: boolean;
   /**
-   * Repeat an unacknowledged probe without its entries. Upstream repeats all of it at each heartbeat
-   * response, and every linearizable read causes one.
+   * Repeat an unacknowledged probe without its entries. Upstream repeats all of it at each
+   * heartbeat response, and every linearizable read causes one.
    */
   readonly emptyRepeatedProbes?: boolean;
   /** Size limit of the entries in one append. 0: one entry each. Default: no limit. */

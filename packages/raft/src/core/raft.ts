@@ -1363,15 +1363,9 @@ function comesFromLeader(type: MessageType): boolean {
   return type === MessageType.App || type === MessageType.Heartbeat || type === MessageType.Snap;
 }
 
-// ---- proposals ----------------------------------------------------------------------------------
-
 function changeOf(entry: Entry): ConfChangeV2 {
   const data = entry.data ?? NO_PAYLOAD;
   return entry.type === EntryType.ConfChange
     ? asConfChangeV2(decodeConfChange(data))
     : decodeConfChangeV2(data);
 }
-
-// ---- responses ------------------------------------------------------------------------------------
-
-// ---- transfer -----------------------------------------------------------------------------------

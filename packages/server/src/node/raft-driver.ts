@@ -170,9 +170,9 @@ export class RaftDriver {
   }
 
   /**
-   * Whether the WAL has completed no pending write for half an election timeout. A leader then sends
-   * no heartbeats, like an upstream leader during any sync, so that the followers replace it if the
-   * stall lasts: it cannot apply entries or expire leases.
+   * Whether the WAL has completed no pending write for half an election timeout. A leader then
+   * sends no heartbeats, like an upstream leader during any sync, so that the followers replace it
+   * if the stall lasts: it cannot apply entries or expire leases.
    */
   get isLogStalled(): boolean {
     return 2 * this.appends.ticksWithoutProgress > this.node.raft.config.electionTicks;
@@ -212,9 +212,9 @@ export class RaftDriver {
   }
 
   /**
-   * As upstream, a slow sync counts as one tick. Otherwise a stall of shared storage would depose the
-   * leader, and candidates would time out before their votes are durable. A leader keeps ticking
-   * for as long as it sends heartbeats.
+   * As upstream, a slow sync counts as one tick. Otherwise a stall of shared storage would depose
+   * the leader, and candidates would time out before their votes are durable. A leader keeps
+   * ticking for as long as it sends heartbeats.
    */
   tick(): void {
     this.ticks++;

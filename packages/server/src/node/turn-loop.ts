@@ -3,7 +3,7 @@
  * arrived is passed on together.
  *
  *     propose ─┐                            ┌─> append ── log-synced ──┐
- *     read ────┼─ turn-end ─> raft ─ ready ─┼─> messages               ├─> raft ─> apply ─> responses
+ *     read ────┼─ turn-end ─> raft ─ ready ─┼─> messages               ├─> raft ─> apply ─> results
  *     message ─┘                            └─> fetch ─── pages ───────┘            │
  *                                                          batch ── committed <─────┘
  *

@@ -220,7 +220,9 @@ export class WritePath {
     return appendsInFlight < BATCHES_IN_FLIGHT_MAX || durableAppend >= this.batchAppends[0]!;
   }
 
-  /** Proposals wait during a leadership transfer or a stall, and then go to whichever member leads. */
+  /**
+   * Proposals wait during a leadership transfer or a stall, and then go to whichever member leads.
+   */
   private get leaderAccepts(): boolean {
     const { raft } = this.context;
     if (raft.isLeader && raft.isLogStalled) return false;
@@ -274,7 +276,7 @@ export class WritePath {
     this.proposals.sweep();
   }
 
-  // ---- without a response ------------------------------------------------------------------------
+  // ---- without a response -----------------------------------------------------------------------
 
   /** Called when the first entry of this term is applied. */
   onNewTerm(term: number): void {

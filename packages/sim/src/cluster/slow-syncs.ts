@@ -1,6 +1,6 @@
 /**
- * A liveness check for a healthy cluster. While syncs are slow but shorter than an election timeout,
- * every member must complete its writes, and the leader must stay.
+ * A liveness check for a healthy cluster. While syncs are slow but shorter than an election
+ * timeout, every member must complete its writes, and the leader must stay.
  */
 
 import type { Scheduler } from "../scheduler.ts";

@@ -1,7 +1,7 @@
 /**
- * `node scripts/run.mjs raft/trace/edge/main [--rewrite] [FILE or FOLDER ...]`: replays trace files
- * and compares them byte for byte. Without arguments it replays all reference traces. Exits with 1
- * if anything differs. `--rewrite` writes the present outputs into the files.
+ * `node scripts/run.mjs raft/trace/edge/main [--rewrite] [FILE or DIRECTORY ...]`: replays trace
+ * files and compares them byte for byte. Without arguments it replays all reference traces. Exits
+ * with 1 if anything differs. `--rewrite` writes the present outputs into the files.
  */
 
 import { readFileSync, writeFileSync } from "node:fs";
