@@ -102,8 +102,8 @@ export class PeerNetwork implements PeerPort {
 
   /**
    * One member's report is enough: after `--force-new-cluster` only one member knows of the
-   * removal, and the others would form a second cluster. The URL of a member that is not known to have started
-   * may belong to some other server, so its report must carry this cluster's ID.
+   * removal, and the others would form a second cluster. The URL of a member that is not known to
+   * have started may belong to some other server, so its report must carry this cluster's ID.
    */
   private onRemovalReported(by: bigint, hasClusterId = false): boolean {
     const isMember =
