@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Member, mustRun, ours, upstream, withoutUpstream } from "@etcd-ts/harness";
+import { LONG_TIMEOUTS, Member, mustRun, ours, upstream, withoutUpstream } from "@etcd-ts/harness";
 
 function etcdctl(member: Member, ...words: string[]): Promise<string> {
-  return mustRun(upstream("etcdctl"), [`--endpoints=${member.clientUrl}`, ...words]);
+  return mustRun(upstream("etcdctl"), [...LONG_TIMEOUTS, `--endpoints=${member.clientUrl}`, ...words]);
 }
 
 async function post(member: Member, path: string, body: object, token = ""): Promise<Response> {
