@@ -38,7 +38,7 @@ export function quorumTrace(): (directive: Directive) => string {
     [...voters].forEach((id, i) => {
       if (input.values[i] !== 0) known.set(id, input.values[i]!);
     });
-    if (directive.command === "backend-committed") return committed(input, voters, known);
+    if (directive.command === "committed") return committed(input, voters, known);
     if (directive.command === "vote") return vote(input, known);
     throw new CommandError("unknown command");
   };
