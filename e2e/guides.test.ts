@@ -17,7 +17,7 @@ interface Block {
 
 const DOCUMENTS = ["README.md", "README.zh.md", "docs/OPERATIONS.md"];
 const REPAIRS = [
-  ["docs/OPERATIONS.md", "Space exceeded, and its repair"],
+  ["docs/OPERATIONS.md", "Recovering from NOSPACE"],
   ["README.zh.md", "备份、恢复、空间不足"],
 ] as const;
 const skip = withoutSandbox();

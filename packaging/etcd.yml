@@ -4,6 +4,7 @@
 # ETCD_ variables are ignored. Durations are whole numbers of nanoseconds.
 
 name: m1
+# Relative to the working directory. Under systemd or in a container, use /var/lib/etcd/data.
 data-dir: m1.etcd
 
 # Where clients connect, and the advertised address. For other machines: http://0.0.0.0:2379 here, and the

@@ -19,7 +19,7 @@ export const REQUEST_LIMITS: readonly Limit[] = [
     value: MEMBER_FLAGS["max-request-bytes"].initial,
     unit: "bytes",
     reason: "A write becomes one entry of the log, and others wait behind it on every member.",
-    whenFull: "refused: request is too large",
+    whenFull: "rejected: request is too large",
     flag: "--max-request-bytes",
   },
   {
@@ -27,7 +27,7 @@ export const REQUEST_LIMITS: readonly Limit[] = [
     value: MEMBER_FLAGS["max-txn-ops"].initial,
     unit: "count",
     reason: "A txn is applied in one step, while everybody else waits.",
-    whenFull: "refused: too many operations in txn request",
+    whenFull: "rejected: too many operations in txn request",
     flag: "--max-txn-ops",
   },
 ];

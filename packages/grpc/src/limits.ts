@@ -25,7 +25,7 @@ export const QUEUED_RESPONSE_BYTES: Limit = {
   name: "responses of a connection that wait for its client's windows",
   value: 16_777_216,
   unit: "bytes",
-  reason: "A client can ask for much and take nothing.",
+  reason: "A client can request large responses and never read them.",
   whenFull: "its further requests wait",
 };
 
@@ -71,7 +71,7 @@ export const UNREAD_OUTPUT: Limit = {
 };
 
 export const IDLE_FRAMES: Limit = {
-  name: "frames at once that bring nothing forward",
+  name: "burst of control and empty frames",
   value: 100_000, // Three for each call that a connection can have open.
   unit: "count",
   reason:
@@ -80,7 +80,7 @@ export const IDLE_FRAMES: Limit = {
 };
 
 export const IDLE_FRAMES_PER_SECOND: Limit = {
-  name: "frames that bring nothing forward, in the long run",
+  name: "sustained rate of control and empty frames",
   value: 1000,
   unit: "count/s",
   reason: "As above. What is sent to a client earns it more of them.",

@@ -70,7 +70,7 @@ export const TURN_SHARE: Limit = {
 };
 
 export const UNREAD_BODY_BYTES: Limit = {
-  name: "rest of a body that nobody wants",
+  name: "unread remainder of a request body",
   value: 256 * 1024,
   unit: "bytes",
   reason: "it is read only so that the connection can serve another request",

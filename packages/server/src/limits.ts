@@ -39,7 +39,7 @@ export const FORWARDED_BYTES_WAITING: Limit = {
   name: "writes of other members that wait here for the next leader",
   value: 64 * MIB,
   unit: "bytes",
-  reason: "Members go on sending to a leader that has just lost its office.",
+  reason: "Members go on sending to a leader that has just stepped down.",
   whenFull: "Dropped: their clients get a time-out from their own member.",
 };
 
@@ -78,7 +78,7 @@ export const KEYLESS_TXNS: Limit = {
 };
 
 export const READS_WAITING: Limit = {
-  name: "reads that wait for the disk, and as many that wait for the leader's word",
+  name: "reads that wait for the disk, and as many that wait for a read index",
   value: 100_000,
   unit: "requests",
   reason: "While the disk stalls, or there is no leader, clients keep sending requests.",

@@ -13,7 +13,7 @@ export const DESCRIPTORS_LEFT_BY_CLIENTS: Limit = {
   name: "file descriptors that connections of clients leave to the rest of the server",
   value: 150,
   unit: "count",
-  reason: "Without a descriptor the log cannot go on, and the member ends.",
+  reason: "Without a descriptor the WAL cannot open a segment, and the member exits.",
   whenFull: "further connections wait in the system's queue until one closes",
 };
 const LEFT_BY_METRICS = 130;

@@ -34,8 +34,8 @@ const CHAPTERS: readonly Chapter[] = [
 
 const INTRODUCTION = `# Limits
 
-What others can make the server do has bounds. Each is told here with its reason, and with what happens to whoever goes beyond it. Bounds with a flag have the value that
-holds unless the flag says otherwise. The tables are made from the code: \`node packages/etcd/dist/limits/generate-limits.js\`.
+These limits bound the work and memory that clients and peers can cause. For a limit with a flag,
+the table shows the default. The tables are made from the code: \`node packages/etcd/dist/limits/generate-limits.js\`.
 `;
 
 export function limitsDocument(): string {

@@ -16,7 +16,7 @@ export const PEER_PIPELINE_QUEUE: Limit = {
   value: 64,
   unit: "count",
   reason: "a member that cannot be reached would fill the memory of those that send to it",
-  whenFull: "the message is dropped, and raft hears that the member is unreachable",
+  whenFull: "the message is dropped, and raft is notified that the member is unreachable",
 };
 
 const IN_FLIGHT_MAX = 4;

@@ -94,8 +94,8 @@ export const SUITES: Suite[] = [
     }),
     line: PYTEST_LINE,
     remarks: [
-      "`test_auth` connects to port 2379, whatever it is told",
-      "`test_snapshot` calls `etcdctl snapshot status`, which 3.7 has no more",
+      "`test_auth` connects to port 2379, regardless of its configuration",
+      "`test_snapshot` calls `etcdctl snapshot status`, which 3.7 no longer has",
     ],
   },
   {
