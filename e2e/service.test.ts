@@ -38,7 +38,7 @@ function lacks(...programs: readonly string[]): string | false {
 }
 
 for (const kind of ["file", "abstract"])
-  test(`systemd hears from the main process that the member serves: ${kind} socket`, {
+  test(`systemd is notified by the main process that the member serves: ${kind} socket`, {
     skip: lacks("python3"),
   }, async () => {
     const dir = mkdtempSync(join(tmpdir(), "etcd-e2e-"));

@@ -30,7 +30,8 @@ export const CLIENT_MEMORY: Limit = {
   unit: "bytes",
   reason:
     "Incomplete requests, unread responses and open watches hold memory for as long as the client chooses.",
-  whenFull: "the connection with the largest and oldest backlog is closed, over HTTP/2 with ENHANCE_YOUR_CALM",
+  whenFull:
+    "the connection with the largest and oldest backlog is closed, over HTTP/2 with ENHANCE_YOUR_CALM",
   flag: "--client-memory-megabytes",
 };
 

@@ -43,7 +43,7 @@ export const FLAG_TESTS: Readonly<Record<string, readonly (FlagName | GateName)[
     "peer-key-file",
     "peer-trusted-ca-file",
   ],
-  "e2e/rightssion-matrix.test.ts": ["auth-token-ttl"],
+  "e2e/permission-matrix.test.ts": ["auth-token-ttl"],
   "e2e/secure-cluster.test.ts": [
     "auth-token",
     "bcrypt-cost",

@@ -9,14 +9,16 @@ import { ROOT } from "../commands/root.ts";
 const BEGIN = "<!-- etcdctl: begin (made by packages/etcdctl/src/coverage/generate-coverage.ts) -->";
 const END = "<!-- etcdctl: end -->";
 
-/** The tests that see commands at work. A command counts for those below it. */
-const SEEN_AT_WORK: Readonly<Record<string, readonly string[]>> = {
+/** The tests that exercise each command. A command counts for those below it. */
+const COMMAND_TESTS: Readonly<Record<string, readonly string[]>> = {
   "e2e/coverage.test.ts": ["move-leader"],
-  "e2e/etcdctl-access.test.ts": ["auth", "completion", "defrag", "options", "role", "user", "version"],
   "e2e/etcdctl-check.test.ts": ["check datascale"],
-  "e2e/etcdctl-cluster.test.ts": ["alarm", "downgrade", "endpoint", "member update", "snapshot save"],
-  "e2e/etcdctl-keys.test.ts": ["compaction", "del", "get", "put", "txn", "watch"],
-  "e2e/etcdctl-leases.test.ts": ["check perf", "elect", "lease", "lock", "make-mirror"],
+  "e2e/golden-cli.test.ts": [
+    ...["auth", "completion", "defrag", "options", "role", "user", "version"],
+    ...["alarm", "downgrade", "endpoint", "member update", "snapshot save"],
+    ...["compaction", "del", "get", "put", "txn", "watch"],
+    ...["check perf", "elect", "lease", "lock", "make-mirror"],
+  ],
   "e2e/three-members.test.ts": [
     "check writes",
     "member add",
@@ -43,7 +45,7 @@ export function commandCoverage(): string {
     "",
     "| command | flags | state |",
     "|---|---|---|",
-    line("etcdctl", ROOT.flags, "works: `e2e/etcdctl-access.test.ts`; each flag also as `ETCDCTL_…`"),
+    line("etcdctl", ROOT.flags, "works: `e2e/golden-cli.test.ts`; each flag also as `ETCDCTL_…`"),
     ...rows.flatMap(commandLines),
   ].join("\n");
 }
@@ -83,8 +85,8 @@ function commandLines({ names, command: { isHidden, isOwn }, flags }: Row): read
 }
 
 function workOf(command: string): string {
-  const tests = Object.keys(SEEN_AT_WORK).filter((file) =>
-    SEEN_AT_WORK[file]!.some((name) => `${command} `.startsWith(`${name} `)),
+  const tests = Object.keys(COMMAND_TESTS).filter((file) =>
+    COMMAND_TESTS[file]!.some((name) => `${command} `.startsWith(`${name} `)),
   );
   return tests.length === 0 ? "untested" : `works: \`${tests[0]}\``;
 }
