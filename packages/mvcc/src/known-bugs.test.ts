@@ -12,7 +12,17 @@ import {
 } from "@etcd-ts/proto";
 import type { MvccStore } from "./mvcc-store.ts";
 import { FakeBackend } from "./testing/fake-backend.ts";
-import { bytesOf, compact, hash, kvs, openStore, put, remove, restored } from "./testing/store-calls.ts";
+import {
+  bytesOf,
+  compact,
+  hash,
+  kvs,
+  openStore,
+  put,
+  remove,
+  restored,
+  runAll,
+} from "./testing/store-calls.ts";
 
 test("17780: the revision outlives its records, which older releases took to the last one", () => {
   const backend = new FakeBackend();
@@ -82,3 +92,25 @@ function valuesAt(revision: number): string {
   const newest = [0, 1, 2].map((key) => revision - ((revision - key) % 3));
   return newest.map((value, key) => `k${key}=${value}`).join();
 }
+
+test("15919: the hash is the same at every step of a compaction, also after a restart", () => {
+  for (const deletedFrom of ["a", "c"]) {
+    const backend = new FakeBackend();
+    const store = openStore(backend);
+    for (const key of "abcabc") put(store, key, "1");
+    remove(store, "b");
+    put(store, "c", "2");
+    remove(store, deletedFrom, "\0");
+    store.compact(9);
+    const first = store.hashKv(0);
+    runAll(first);
+    assert.ok(first.outcome !== undefined && first.outcome.error === undefined);
+    while (store.compaction !== undefined) {
+      store.compaction.run(1);
+      assert.deepEqual(hash(store, 0), first.outcome.result);
+      const hasher = restored(backend).recordHasher();
+      backend.current().scanRecords(0, 0, Infinity, hasher.add);
+      assert.equal(hasher.value, first.outcome.result.hash);
+    }
+  }
+});

@@ -21,7 +21,7 @@ import { type Backend, type BackendView, MISS, type VisitRecord } from "@etcd-ts
 import { Removal, SCHEDULED_COMPACTION } from "./compaction/compaction.ts";
 import { KeyIndex, ResolvedChange } from "./index/key-index.ts";
 import { COLD, LIVE } from "./index/key-slots.ts";
-import { HashScan, KnownHash } from "./read/hash-scan.ts";
+import { HashScan, IndexedHasher, KnownHash } from "./read/hash-scan.ts";
 import { RangeTask, StreamTask } from "./read/read-tasks.ts";
 import { KVS_TAG } from "./read/responses.ts";
 import { revisionKey } from "./records/key-value.ts";
@@ -38,6 +38,7 @@ import type {
   QuiescentIndex,
   RangeStreamTask,
   ReadTask,
+  RecordHasher,
   ResponseCheck,
   StoreCounters,
   StoreError,
@@ -69,7 +70,7 @@ export class MvccStore implements KeyValueStore {
   private readonly state: StoreState;
   private readonly writer: Writer;
   private readonly removals: Removal[] = [];
-  private readonly hashes: CompactionHash[] = [];
+  readonly compactionHashes: CompactionHash[] = [];
   /** The slot that {@link prepareGet} found; −1: none. */
   private preparedSlot = -1;
 
@@ -245,11 +246,16 @@ export class MvccStore implements KeyValueStore {
   }
 
   hashKv(revision: number): HashTask {
-    const known = this.hashes.find((hash) => hash.revision === revision);
+    const known = this.compactionHashes.find((hash) => hash.revision === revision);
     if (known === undefined) return new HashScan(this.state, revision);
     const { hash, compactRevision } = known;
     const { currentRevision } = this.state;
     return new KnownHash({ hash, hashRevision: revision, compactRevision, currentRevision });
+  }
+
+  recordHasher(): RecordHasher {
+    const { index, compactRevision, currentRevision } = this.state;
+    return new IndexedHasher(index, compactRevision, currentRevision, this.keyCount);
   }
 
   // ---- start and upkeep -------------------------------------------------------------------------
@@ -335,7 +341,7 @@ export class MvccStore implements KeyValueStore {
   }
 
   private rememberHash(hash: CompactionHash): void {
-    this.hashes.push(hash);
-    if (this.hashes.length > HASHES_MAX) this.hashes.shift();
+    this.compactionHashes.push(hash);
+    if (this.compactionHashes.length > HASHES_MAX) this.compactionHashes.shift();
   }
 }

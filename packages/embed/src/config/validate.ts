@@ -147,7 +147,9 @@ function validateLeaseCheckpoint({ featureGates }: Config): string | undefined {
   return "enabling feature gate LeaseCheckpointPersist requires enabling feature gate LeaseCheckpoint";
 }
 
-function validateHashCheck({ compactHashCheckTime: time }: Config): string | undefined {
+function validateHashCheck({ compactHashCheckTime: time, corruptCheckTime }: Config): string | undefined {
+  if (corruptCheckTime < 0)
+    return `--corrupt-check-time must be >=0 (set to ${formatDuration(corruptCheckTime)})`;
   return time <= 0 ? `--compact-hash-check-time must be >0 (set to ${formatDuration(time)})` : undefined;
 }
 
@@ -187,14 +189,12 @@ function warn(config: Config, isSet: IsSet, log: Logger): void {
     );
   }
   for (const flag of FLAG_NAMES.filter((candidate) => isSet(candidate) && !isInitial(config, candidate))) {
-    const { idle, pending } = FLAGS[flag];
+    const { idle } = FLAGS[flag];
     if (idle !== undefined) log.info(HERE, `--${flag} has no effect: ${idle}`);
-    if (pending !== undefined) log.info(HERE, `--${flag} has no effect yet: ${pending}`);
   }
   for (const gate of GATE_NAMES.filter((candidate) => featureGates.isOn(candidate) !== GATES[candidate].on)) {
-    const { idle, pending }: Gate = GATES[gate];
+    const { idle }: Gate = GATES[gate];
     if (idle !== undefined) log.info(HERE, `feature gate ${gate} has no effect: ${idle}`);
-    if (pending !== undefined) log.info(HERE, `feature gate ${gate} has no effect yet: ${pending}`);
   }
   if (name !== FLAGS.name.initial) return;
   log.warn(

@@ -11,17 +11,14 @@ export type GateStage = "ALPHA" | "BETA";
 export interface Gate {
   readonly stage: GateStage;
   readonly on: boolean;
-  /** The reason if the gate has no effect, or none yet. */
+  /** The reason if the gate has no effect. */
   readonly idle?: string;
-  readonly pending?: string;
 }
 
-const CHECKS = "members are not compared yet";
-
 export const GATES = {
-  CompactHashCheck: { stage: "ALPHA", on: false, pending: CHECKS },
+  CompactHashCheck: { stage: "ALPHA", on: false },
   FastLeaseKeepAlive: { stage: "BETA", on: true, idle: "keep-alives never wait for the log" },
-  InitialCorruptCheck: { stage: "ALPHA", on: false, pending: CHECKS },
+  InitialCorruptCheck: { stage: "ALPHA", on: false },
   LeaseCheckpoint: { stage: "ALPHA", on: false },
   LeaseCheckpointPersist: { stage: "ALPHA", on: false },
   PriorityRequest: { stage: "ALPHA", on: false },

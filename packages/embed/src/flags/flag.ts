@@ -24,11 +24,6 @@ export interface Flag<T> {
   /** The part that is not implemented yet. A message reports it where it matters. */
   readonly partly?: string;
   /**
-   * Why any value is accepted without effect, if the feature does not exist yet and its absence
-   * does no harm.
-   */
-  readonly pending?: string;
-  /**
    * Why any value is accepted without effect, if the flag adjusts a part of upstream that this
    * server does not have.
    */

@@ -17,7 +17,6 @@ import {
 } from "./kind.ts";
 
 const MMAP = "the database is not memory-mapped";
-const CHECKS = "members are not compared yet";
 const FREE_LIST = "the free list has one form in memory";
 
 export function urls(list: string): readonly Url[] {
@@ -94,11 +93,9 @@ export const MEMBER_FLAGS = {
 export const TUNING_FLAGS = {
   "corrupt-check-time": flag(DURATION, 0, "Time between two comparisons of all members' data (0: none).", {
     since: "3.6",
-    pending: CHECKS,
   }),
   "compact-hash-check-time": flag(DURATION, MINUTE, "Time between two comparisons of compaction hashes.", {
     since: "3.6",
-    pending: CHECKS,
   }),
   "compaction-batch-limit": flag(INT, 0, "Revisions that one compaction batch examines (0: 1000).", {
     since: "3.6",

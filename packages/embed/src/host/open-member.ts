@@ -65,6 +65,8 @@ export interface OpenedMember {
   readonly directory: DataDirectory;
   /** Whether the index came from a checkpoint, so that the values are not in memory. */
   readonly isCold: boolean;
+  /** Whether this is the first start of the member. */
+  readonly isNew: boolean;
 }
 
 interface OpenedStorage {
@@ -123,6 +125,7 @@ export async function openMember(
     walThread,
     database,
     directory,
+    isNew,
     isCold: ready !== undefined,
   };
 }

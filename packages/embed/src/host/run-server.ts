@@ -11,7 +11,7 @@ import { ByteBudget, errorMessage, HERE, type Logger } from "@etcd-ts/base";
 import { MILLISECOND } from "@etcd-ts/command-line";
 import { GrpcServer } from "@etcd-ts/grpc";
 import { nowMicros } from "@etcd-ts/logging";
-import { peerHttp } from "@etcd-ts/peer";
+import { CorruptionMonitor, peerHttp } from "@etcd-ts/peer";
 import { addMethods, isExactFor, type Member, methodTable, Passwords, SlowRequests } from "@etcd-ts/server";
 import { auditOf } from "../audit/audit.ts";
 import { bcryptCostOf, loginsOf } from "../auth/logins.ts";
@@ -28,7 +28,8 @@ import { connectionLimits, DESCRIPTORS_LEFT_BY_CLIENTS } from "./connection-limi
 import { DatabaseEvents, HostedMember } from "./hosted-member.ts";
 import { ClientListeners, ClientSockets, type ListenerParts } from "./listen.ts";
 import { clientBytesOf, memoryOfProcess } from "./memory-limits.ts";
-import { openMember } from "./open-member.ts";
+import { type OpenedMember, openMember } from "./open-member.ts";
+import { peerDialOptions } from "./peer-dial-options.ts";
 import { PeerListeners } from "./peer-listener.ts";
 import { memberConfigOf, milliseconds } from "./server-config.ts";
 import { StartLogger } from "./start-logger.ts";
@@ -81,6 +82,7 @@ export async function runServer(requested: Config, log: Logger, hooks: ServerHoo
   const events = new DatabaseEvents(onFatal);
   const opened = await openMember(memberConfig, events, log, startLogger);
   const { member } = opened;
+  const corruption = await checkCorruption(opened, config, log, () => expectTurnEnd());
   const tracing = tracingOf(config, log);
   const budget = new ByteBudget(clientBytesOf(config.clientMemoryMegabytes, memoryOfProcess()));
   const server = new GrpcServer({
@@ -138,10 +140,49 @@ export async function runServer(requested: Config, log: Logger, hooks: ServerHoo
   startLogger.ready();
   hooks.onReady?.();
   startLogger.serving();
+  corruption?.start();
   if (opened.isCold) host.warmValues();
   if (member.auth.enabled) passwordThread.begin();
-  const parts = { config, log, server, listeners, http, host, member, peers, passwordThread, tracing, audit };
+  const parts = {
+    config,
+    log,
+    server,
+    listeners,
+    http,
+    host,
+    member,
+    peers,
+    passwordThread,
+    tracing,
+    audit,
+    corruption,
+  };
   return { config, member, expectTurnEnd, stop: () => stopServer(parts) };
+}
+
+/** Runs the initial check if it is enabled. Returns undefined if no corruption check is. */
+async function checkCorruption(
+  { member, clusterId, database, isNew }: OpenedMember,
+  config: Config,
+  logger: Logger,
+  expectTurnEnd: () => void,
+): Promise<CorruptionMonitor | undefined> {
+  const { featureGates, corruptCheckTime, compactHashCheckTime } = config;
+  const checksNow = featureGates.isOn("InitialCorruptCheck") && !isNew;
+  const checksCompactions = featureGates.isOn("CompactHashCheck");
+  if (!checksNow && !checksCompactions && corruptCheckTime === 0) return undefined;
+  const monitor = new CorruptionMonitor({
+    member,
+    clusterId,
+    reader: database.reader,
+    connecting: peerDialOptions(config, logger),
+    logger,
+    periodicIntervalMs: milliseconds(corruptCheckTime),
+    compactionIntervalMs: checksCompactions ? milliseconds(compactHashCheckTime) : 0,
+    expectTurnEnd,
+  });
+  if (checksNow) await monitor.checkInitial();
+  return monitor;
 }
 
 /** Checks the configuration and binds all addresses, before the member's data is opened. */

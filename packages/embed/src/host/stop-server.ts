@@ -6,6 +6,7 @@
 import { setTimeout as wait } from "node:timers/promises";
 import type { Logger } from "@etcd-ts/base";
 import type { GrpcServer } from "@etcd-ts/grpc";
+import type { CorruptionMonitor } from "@etcd-ts/peer";
 import type { Status } from "@etcd-ts/proto";
 import { type Member, requestTimeoutMs } from "@etcd-ts/server";
 import type { Audit } from "../audit/audit.ts";
@@ -33,6 +34,7 @@ export interface ServerParts {
   readonly peers: PeerListeners;
   readonly passwordThread: PasswordThread;
   readonly tracing: Tracing | undefined;
+  readonly corruption: CorruptionMonitor | undefined;
   readonly audit: Audit | undefined;
 }
 
@@ -42,6 +44,7 @@ export async function stopServer(parts: ServerParts): Promise<void> {
   const endsAtMs = performance.now() + requestTimeoutMs(config.electionTimeout);
   const leftMs = () => endsAtMs - performance.now();
   stopLogger.closing();
+  parts.corruption?.stop();
   listeners.close();
   server.drain();
   http.drain();

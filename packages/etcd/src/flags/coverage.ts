@@ -29,7 +29,7 @@ export function flagCoverage(): string {
   const gone = Object.keys(GONE).map((name) => [name, goneState(name)] as const);
   const ignored = [...IGNORED].map((name) => [name, "ignored without a word"] as const);
   const all = [...rows, ...old, ...gone, ...ignored];
-  const counts = ["works", "untested", "pending", "no effect", "rejected", "deprecated", "ignored"].map(
+  const counts = ["works", "untested", "no effect", "rejected", "deprecated", "ignored"].map(
     (word) => `${all.filter(([, state]) => state.startsWith(word)).length} ${word}`,
   );
   const lines = all.map(([name, state]) => `| \`--${name}\` | ${state} |`);
@@ -42,8 +42,7 @@ function gateLines(): readonly string[] {
   return [`${rows.length} feature gates.`, "", "| gate | state |", "|---|---|", ...rows];
 }
 
-function gateState(name: GateName, { idle, pending }: Gate): string {
-  if (pending !== undefined) return `pending: accepted, ${pending}`;
+function gateState(name: GateName, { idle }: Gate): string {
   return idle === undefined ? workOf(name) : `no effect: ${idle}`;
 }
 
@@ -60,11 +59,10 @@ export function withFlagCoverage(document: string): string {
 }
 
 function stateOf(name: FlagName): string {
-  const { unsupported, partly, pending, idle, warning } = FLAGS[name];
+  const { unsupported, partly, idle, warning } = FLAGS[name];
   if (name in OWN_FLAGS) return `${workOf(name)}; upstream does not have it`;
   if (unsupported !== undefined) return `rejected: ${unsupported}`;
   if (partly !== undefined) return `${workOf(name)}, except: ${partly}`;
-  if (pending !== undefined) return `pending: accepted, ${pending}`;
   if (idle !== undefined) return `no effect: ${idle}`;
   return warning === undefined ? workOf(name) : "deprecated, accepted with upstream's warning";
 }

@@ -7,6 +7,12 @@ import type { FlagName, GateName } from "@etcd-ts/embed";
 export const FLAG_TESTS: Readonly<Record<string, readonly (FlagName | GateName)[]>> = {
   "e2e/backup.test.ts": ["downgrade-check-time"],
   "e2e/calls-at-stop.test.ts": ["heartbeat-interval"],
+  "e2e/corruption.test.ts": [
+    "corrupt-check-time",
+    "compact-hash-check-time",
+    "CompactHashCheck",
+    "InitialCorruptCheck",
+  ],
   "e2e/executables.test.ts": ["version"],
   "e2e/flags.test.ts": [
     "max-txn-ops",

@@ -4,11 +4,11 @@
  */
 
 import { MISS, type VisitRecord } from "@etcd-ts/storage";
-import { ResolvedChange } from "../index/key-index.ts";
+import { type KeyIndex, ResolvedChange } from "../index/key-index.ts";
 import { keyIn } from "../records/key-value.ts";
 import { RevisionHash } from "../records/revision-hash.ts";
 import type { StoreState } from "../state/store-state.ts";
-import type { HashOutcome, HashTask, Progress } from "../state/store-types.ts";
+import type { HashOutcome, HashTask, Progress, RecordHasher } from "../state/store-types.ts";
 import { CountScan } from "./count-scan.ts";
 
 /** Hashing this many bytes costs as much of the budget as one record. */
@@ -48,7 +48,7 @@ export class HashScan implements HashTask {
   private compactRevision = 0;
   private currentRevision = 0;
   private counting: CountScan | undefined;
-  private hashing: RevisionHash | undefined;
+  private hashing: RecordHasher | undefined;
   private main = 0;
   private sub = 0;
   private left = 0;
@@ -74,7 +74,12 @@ export class HashScan implements HashTask {
       this.counting ??= this.begin();
       if (this.counting === undefined) return "done";
       if (!this.counting.run(budget)) return "more";
-      this.hashing = new RevisionHash(this.compactRevision, this.counting.count === 0);
+      this.hashing = new IndexedHasher(
+        this.state.index,
+        this.compactRevision,
+        this.revision,
+        this.counting.count,
+      );
     }
     this.left = budget;
     const view = this.state.backend.current();
@@ -103,20 +108,45 @@ export class HashScan implements HashTask {
   private readonly visit: VisitRecord = (main, sub, tombstone, bytes, start, end) => {
     this.main = main;
     this.sub = sub + 1;
-    const hashing = this.hashing as RevisionHash;
-    // A record without a value marks a raised revision. Upstream treats it as a key that stays
-    // live.
-    const isKept = hashing.needsKeepCheck(main) && (end === start || this.isKept(main, sub, bytes, start));
-    hashing.add(main, sub, tombstone, isKept, bytes, start, end);
+    this.hashing!.add(main, sub, tombstone, bytes, start, end);
     this.left -= 1 + Math.floor((end - start) / BYTES_PER_RECORD);
     return this.left > 0;
   };
+}
+
+/** Hashes the records up to a revision. The progress of a compaction does not affect the result. */
+export class IndexedHasher implements RecordHasher {
+  private readonly index: KeyIndex;
+  private readonly hash: RevisionHash;
+  /** A record at or below the compact revision counts only if it is visible at this revision. */
+  private readonly visibleAt: number;
+
+  /** `keyCount`: the number of live keys at `revision`. */
+  constructor(index: KeyIndex, compactRevision: number, revision: number, keyCount: number) {
+    this.index = index;
+    this.hash = new RevisionHash(compactRevision, false);
+    // Without live keys, upstream hashes every record that the finished compaction leaves.
+    this.visibleAt = keyCount === 0 ? compactRevision : revision;
+  }
+
+  get value(): number {
+    return this.hash.value;
+  }
+
+  readonly add: VisitRecord = (main, sub, tombstone, bytes, start, end) => {
+    // A record without a value marks a raised revision. Upstream treats it as a key that stays
+    // live.
+    const isKept =
+      this.hash.needsKeepCheck(main) &&
+      (end === start || (!tombstone && this.isKept(main, sub, bytes, start)));
+    this.hash.add(main, sub, tombstone, isKept, bytes, start, end);
+    return true;
+  };
 
   private isKept(main: number, sub: number, bytes: Uint8Array, start: number): boolean {
-    const { index } = this.state;
-    const slot = index.find(keyIn(bytes, start));
-    return (
-      slot >= 0 && index.resolve(slot, this.revision, change) && change.main === main && change.sub === sub
-    );
+    const slot = this.index.find(keyIn(bytes, start));
+    // The file was changed after the index checkpoint was written. The hash must show that.
+    if (slot < 0) return true;
+    return this.index.resolve(slot, this.visibleAt, change) && change.main === main && change.sub === sub;
   }
 }

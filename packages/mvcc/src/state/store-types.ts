@@ -241,7 +241,12 @@ export interface KeyValueStore {
   /** Number of removals scheduled since the start. */
   readonly compactionsScheduled: number;
 
+  /** The hashes of the last ten uninterrupted compactions since the start, oldest first. */
+  readonly compactionHashes: readonly CompactionHash[];
+
   hashKv(revision: number): HashTask;
+  /** HashKV at the current revision, for a caller that reads the file. The store must be idle. */
+  recordHasher(): RecordHasher;
 
   /**
    * The key-value of a key at a revision, from memory or the database. For the `prev_kv` of
@@ -264,6 +269,12 @@ export interface KeyValueStore {
   reclaim(): void;
   /** Throws if the internal structures are inconsistent. For tests and the simulator. */
   invariants(): void;
+}
+
+export interface RecordHasher {
+  /** Takes the records of the database, in order. */
+  readonly add: VisitRecord;
+  readonly value: number;
 }
 
 export interface CompactionHash {

@@ -206,7 +206,11 @@ export class MemberLogger {
       hash: hash?.hash,
       ...sizeFields(sizes),
     });
-    if (hash === undefined) return;
+    if (hash === undefined)
+      return this.logger.info(
+        HERE,
+        "previous compaction was interrupted, skip storing compaction hash value",
+      );
     this.logger.info(HERE, "storing new hash", {
       hash: hash.hash,
       revision: hash.revision,
