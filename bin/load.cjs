@@ -26,8 +26,8 @@ const SECTOR_WORDS = 128;
 const BUILD = /\n\/\/ build ([0-9a-f]+)\n$/;
 
 /** Returns the exports of the bundle. */
-exports.run = (name) => {
-  nameProcess(name);
+exports.run = (name, processName = name) => {
+  nameProcess(processName);
   const path = join(__dirname, "..", "dist", "bin", `${name}.js`);
   let source;
   try {

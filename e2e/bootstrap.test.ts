@@ -160,3 +160,25 @@ test("a joining member waits for the cluster, and may spell its URLs differently
   await first.start();
   await joiner.logged(READY);
 });
+
+test("proxies use only the discovered endpoints that TLS verifies", WITH_DNS, async (t) => {
+  const { services, wrapper } = await startDns(t);
+  const member = await create(t, {
+    program: upstream("etcd"),
+    clientScheme: "https",
+    flags: serverTls("--"),
+  });
+  await member.start();
+  services.set("_etcd-client-ssl._tcp.node.etcd.test", [byName(member.clientUrl)]);
+  services.set("_etcd-client._tcp.node.etcd.test", ["http://plain.etcd.test:1"]);
+  for (const options of [
+    { proxy: "gateway", clientScheme: "https", flags: [`--trusted-ca-file=${ca}`] },
+    { proxy: "grpc-proxy", flags: clientTls("--") },
+  ] as const) {
+    const proxy = await create(t, { program: ours("etcd"), wrapper, ...options });
+    proxy.flags.push("--discovery-srv=node.etcd.test");
+    await proxy.start();
+    assert.match(proxy.log, /plain.etcd.test:1\S+ is insecure/);
+    assert.equal(await etcdctl(proxy, "put", "k", "v"), "OK\n");
+  }
+});

@@ -96,11 +96,36 @@ export async function resolveAddress({
   return joinHostPort(ip, Number(port));
 }
 
+export interface SrvRecord {
+  readonly host: string;
+  readonly port: number;
+  readonly priority: number;
+  readonly weight: number;
+}
+
+/** The client endpoints of a domain, those with TLS first. Rejects if there are none. */
+export async function lookupClientSrv(
+  domain: string,
+  serviceName: string,
+): Promise<(SrvRecord & { readonly url: string })[]> {
+  const lookUp = async (service: string, scheme: string) => {
+    const records = await lookupSrv(service + (serviceName && `-${serviceName}`), domain);
+    return records.map((record) => ({ ...record, url: `${scheme}://${record.host}:${record.port}` }));
+  };
+  const results = await Promise.allSettled([
+    lookUp("etcd-client-ssl", "https"),
+    lookUp("etcd-client", "http"),
+  ]);
+  const errors = results.flatMap((result) => (result.status === "rejected" ? [result.reason.message] : []));
+  if (errors.length === results.length) throw new Error(`dns lookup errors: ${errors.join(" and ")}`);
+  return results.flatMap((result) => (result.status === "fulfilled" ? result.value : []));
+}
+
 /**
  * Returns the targets of the SRV records of `_service._tcp.domain`, lowest priority first. Rejects
  * if there are none.
  */
-export async function lookupSrv(service: string, domain: string): Promise<{ host: string; port: number }[]> {
+export async function lookupSrv(service: string, domain: string): Promise<SrvRecord[]> {
   const name = `_${service}._tcp.${domain}`;
   const resolver = new Resolver({ timeout: 5000, tries: 2 });
   let failure: Error | undefined;
@@ -108,7 +133,7 @@ export async function lookupSrv(service: string, domain: string): Promise<{ host
     try {
       const records = await resolver.resolveSrv(candidate);
       records.sort((a, b) => a.priority - b.priority);
-      return records.map(({ name, port }) => ({ host: name.replace(/\.$/, ""), port }));
+      return records.map(({ name, ...record }) => ({ host: name.replace(/\.$/, ""), ...record }));
     } catch (error) {
       if (candidate === name) failure = error as Error;
     }

@@ -6,6 +6,13 @@
 export { Backoff } from "./backoff.ts";
 export { ConnectionPool } from "./connection-pool.ts";
 export { type Address, DialError, type DialOptions, dial, socketErrorText } from "./dial.ts";
-export { joinHostPort, lookupHost, lookupSrv, resolveAddress } from "./dns.ts";
+export {
+  joinHostPort,
+  lookupClientSrv,
+  lookupHost,
+  lookupSrv,
+  resolveAddress,
+  type SrvRecord,
+} from "./dns.ts";
 export { FailoverUrls } from "./failover-urls.ts";
 export { type HttpProxy, proxyFor, proxyHeaders } from "./proxy.ts";

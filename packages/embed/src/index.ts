@@ -46,8 +46,15 @@ export {
   settingKey,
 } from "./flags/server-flags.ts";
 export { DESCRIPTORS_LEFT_BY_CLIENTS } from "./host/connection-limits.ts";
+export { notifyInitDaemon } from "./host/init-daemon.ts";
 export { CLIENT_MEMORY } from "./host/memory-limits.ts";
+export { openSocket } from "./host/open-socket.ts";
 export { type RunningServer, runServer } from "./host/run-server.ts";
+export { httpService } from "./http/client-http.ts";
+export { addProfiles } from "./http/debug/pprof.ts";
+export { grpcFamilies } from "./http/metrics/grpc-families.ts";
+export { MetricsEndpoint } from "./http/metrics/metrics-endpoint.ts";
+export { GcObserver, ProcessFamilies } from "./http/metrics/process-families.ts";
 export { type EtcdCluster, startCluster } from "./library/cluster.ts";
 export { type EtcdServer, startEtcd } from "./library/server.ts";
 export { ETCD_LIMITS, REQUEST_LIMITS } from "./limits.ts";

@@ -6,10 +6,15 @@
 import { HERE, type LogFields } from "@etcd-ts/base";
 import { ignoreSignals } from "@etcd-ts/command-line";
 import type { Config } from "@etcd-ts/embed";
-import { ListenerError, LoggedStartError, type RunningServer, runServer } from "@etcd-ts/embed";
+import {
+  ListenerError,
+  LoggedStartError,
+  notifyInitDaemon,
+  type RunningServer,
+  runServer,
+} from "@etcd-ts/embed";
 import { drainOutputs } from "@etcd-ts/logging";
 import { startUp } from "./config/start-up.ts";
-import { notifyInitDaemon } from "./init-daemon.ts";
 import { firstCommand, summaryText, wantsSummary } from "./summary.ts";
 
 ignoreSignals();

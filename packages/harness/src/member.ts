@@ -12,6 +12,7 @@ import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 
 const READY_LINE = "ready to serve client requests";
+const PROXY_READY_LINES = { gateway: "ready to proxy client requests", "grpc-proxy": "started gRPC proxy" };
 /**
  * Starts can take very long on a busy machine. If a start fails, its process ends, and this is
  * noticed at once.
@@ -23,6 +24,8 @@ const LOG_TAIL_CHARS = 1_000_000;
 
 export interface MemberOptions {
   readonly program: string;
+  /** Starts this proxy on the client URL, instead of a member. */
+  readonly proxy?: keyof typeof PROXY_READY_LINES;
   /** Default: `m1`. */
   readonly name?: string;
   /** The user of the process. Only root can set it. */
@@ -107,7 +110,7 @@ export class Member {
    */
   async start(program = this.options.program): Promise<void> {
     this.launch(program);
-    await this.logged(READY_LINE);
+    await this.logged(this.options.proxy ? PROXY_READY_LINES[this.options.proxy] : READY_LINE);
   }
 
   /** Starts the process without waiting. */
@@ -204,7 +207,8 @@ export class Member {
   /** The complete command line of the next start, without the program. */
   get args(): string[] {
     const { clientUrl, peerUrl, dataDir } = this;
-    const { listenHost, peerHost = listenHost } = this.options;
+    const { listenHost, peerHost = listenHost, proxy } = this.options;
+    if (proxy) return [proxy, "start", `--listen-addr=${new URL(clientUrl).host}`, ...this.flags];
     return [
       `--name=${this.name}`,
       `--data-dir=${dataDir}`,

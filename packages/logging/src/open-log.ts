@@ -36,8 +36,8 @@ const STREAMS: Readonly<Record<string, number>> = {
 };
 
 /** The log that is used until the settings are known. */
-export function defaultLog(): LineLogger {
-  return new LineLogger({ level: "info", format: jsonLine, outputs: [outputTo(STDERR, jsonLine)] });
+export function defaultLog(level: "info" | "debug" = "info"): LineLogger {
+  return new LineLogger({ level, format: jsonLine, outputs: [outputTo(STDERR, jsonLine)] });
 }
 
 /** `underSystemd`: whether standard error is connected to the journal. */

@@ -6,7 +6,10 @@ import { type ListenAddress, ListeningSocket } from "@etcd-ts/grpc";
 import type { Config } from "../config/config.ts";
 
 /** Throws if the address cannot be opened. No connections are accepted yet. */
-export async function openSocket(url: Url, config: Config): Promise<ListeningSocket> {
+export async function openSocket(
+  url: Url,
+  config: Pick<Config, "socketReusePort">,
+): Promise<ListeningSocket> {
   if (isUnix(url)) removeLeftOver(url.host);
   try {
     return await ListeningSocket.open(addressOf(url, config));
@@ -23,7 +26,7 @@ export function boundUrl(url: Url, { port }: ListeningSocket): Url {
   return { ...url, host, text: url.text.replace(url.host, host) };
 }
 
-function addressOf(url: Url, { socketReusePort: reusePort }: Config): ListenAddress {
+function addressOf(url: Url, { socketReusePort: reusePort }: Pick<Config, "socketReusePort">): ListenAddress {
   if (isUnix(url)) return { kind: "unix", path: url.host };
   const { host, port } = splitHostPort(url.host)!;
   return { kind: "tcp", host, port: Number(port), reusePort };

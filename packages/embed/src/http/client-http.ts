@@ -159,7 +159,7 @@ function addGateway(routes: Routes, gateway: Gateway): void {
   });
 }
 
-function httpService(options: Http1ServerOptions, serve: (exchange: Exchange) => void): HttpService {
+export function httpService(options: Http1ServerOptions, serve: (exchange: Exchange) => void): HttpService {
   return {
     http1: new Http1Server(options, (request) => serve(new Http1Exchange(request))),
     onHttpRequest: (request) => serve(new Http2Exchange(request)),

@@ -104,7 +104,6 @@ test("an unknown key of the file is a warning where another was meant", () => {
 test("a broken rule is logged and exits with 1", () => {
   const table: ReadonlyArray<readonly [string, string]> = [
     ["nothing", '"nothing" is not a valid flag'],
-    ["grpc-proxy", 'the command "grpc-proxy" is not there: use that of etcd 3.7.1'],
     ["--pre-vote false", '"false" is not a valid flag'],
     [
       "--discovery-fallback=proxy",

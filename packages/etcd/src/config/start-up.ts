@@ -69,7 +69,8 @@ export function startUp(host: StartUpHost): StartUp {
       printError(`${line.text}\n${USAGE}\n`);
       return exit(EXIT_SYNTAX);
     case "positional":
-      if (line.words.length > 0) return fail(host, log, reasonAgainst(line.words[0]!));
+      if (line.words.length > 0)
+        return fail(host, log, `${JSON.stringify(line.words[0])} is not a valid flag`);
   }
   if (flags.settings.version) {
     print(versionText());
@@ -78,14 +79,6 @@ export function startUp(host: StartUpHost): StartUp {
   const path = flags.settings.configFile || env.ETCD_CONFIG_FILE || "";
   const requested = path === "" ? fromFlags(host, flags, log) : fromFile(host, path, log);
   return "kind" in requested ? requested : resolveConfig(host, requested, log);
-}
-
-/** Upstream has these commands beside the server. `docs/COVERAGE.md` lists them. */
-const MISSING_COMMANDS: readonly string[] = ["gateway", "grpc-proxy"];
-
-function reasonAgainst(word: string): string {
-  if (MISSING_COMMANDS.includes(word)) return `the command "${word}" is not there: use that of etcd 3.7.1`;
-  return `${JSON.stringify(word)} is not a valid flag`;
 }
 
 function fromFlags(host: StartUpHost, flags: FlagSet, log: Logger): RequestedConfig | StartUp {

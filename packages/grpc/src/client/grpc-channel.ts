@@ -38,6 +38,8 @@ export interface ChannelOptions {
   readonly authority?: string;
   /** Undefined means plain text. */
   readonly tls?: ConnectionOptions | undefined;
+  /** Replaces `tls` for each new connection, so that certificates can be rotated. */
+  readonly reloadTls?: (() => ConnectionOptions) | undefined;
   /** Opens the connection to `address`. Default: none. */
   readonly proxy?: HttpProxy | undefined;
   readonly maxReceiveMessageBytes?: number;
@@ -46,6 +48,8 @@ export interface ChannelOptions {
   /** While calls are open, the server is pinged after it was silent for this long. 0: never. */
   readonly keepaliveIntervalMs?: number;
   readonly keepaliveTimeoutMs?: number;
+  /** Pings even while no call is open. Default: off, since most servers then disconnect. */
+  readonly keepaliveWithoutCalls?: boolean;
   /** Time limit for opening a connection. */
   readonly connectTimeoutMs?: number;
   readonly onState?: (change: ConnectionChange) => void;
@@ -201,7 +205,7 @@ export class GrpcChannel {
     dial(address, {
       connectTimeoutMs: this.connectTimeoutMs,
       handshakeTimeoutMs: this.connectTimeoutMs,
-      tls: tls && (() => ({ ALPNProtocols: ["h2"], ...tls })),
+      tls: tls && (() => ({ ALPNProtocols: ["h2"], ...(this.options.reloadTls?.() ?? tls) })),
       proxy,
       signal: this.dialing.signal,
     }).then(
@@ -223,7 +227,11 @@ export class GrpcChannel {
       turns,
       socket,
       {
-        keepalive: { keepaliveIntervalMs, keepaliveTimeoutMs, onlyDuringCalls: true },
+        keepalive: {
+          keepaliveIntervalMs,
+          keepaliveTimeoutMs,
+          onlyDuringCalls: !this.options.keepaliveWithoutCalls,
+        },
         handshakeMs: this.connectTimeoutMs,
         onClosed: () => this.onClosed(link),
       },

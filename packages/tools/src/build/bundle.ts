@@ -21,7 +21,7 @@ import { placeForThisSystem } from "./native-library.ts";
 
 /** A change to these files needs no new bundles. */
 const NEVER_BUNDLED = /\.(test|bench|fuzz)\.js$|\/packages\/(sim|chaos|harness|tools(?!\/dist\/build))\//;
-const EXECUTABLES = ["etcd", "etcdctl", "etcdutl", "benchmark"];
+const EXECUTABLES = ["etcd", "etcdctl", "etcdutl", "proxy", "benchmark"];
 const OUT_DIR = join(ROOT, "dist", "bin");
 /** What `import "etcd-ts"` loads. One CommonJS bundle serves both `import` and `require`. */
 const LIBRARY = join(ROOT, "packages", "embed", "dist", "library", "index.js");

@@ -1,0 +1,159 @@
+/** `etcd grpc-proxy`: connects the client of the cluster, the services and the listeners. */
+
+import { errorStack, HERE, isTls, type Logger, parseUrl } from "@etcd-ts/base";
+import { Client, errorText, splitEndpoint, syncEndpoints, type Transport } from "@etcd-ts/client";
+import { addProfiles, httpService, notifyInitDaemon, openSocket } from "@etcd-ts/embed";
+import { type Routes, serveRequest } from "@etcd-ts/gateway";
+import {
+  ConnectionCount,
+  DEFAULT_SERVER_OPTIONS,
+  GrpcServer,
+  type ListeningSocket,
+  type PortHandlers,
+  PortListener,
+} from "@etcd-ts/grpc";
+import { defaultLog } from "@etcd-ts/logging";
+import { ClusterService, LeaseService, WatchService } from "@etcd-ts/proto";
+import type { TlsAcceptor } from "@etcd-ts/tls";
+import { discoverEndpoints, openListenAddress } from "./addresses.ts";
+import { listenerTls, memberTls } from "./certificates.ts";
+import { type GrpcProxyFlags, timerMs, validateFlags } from "./flags.ts";
+import { addUnary, Forwarder } from "./forwarding.ts";
+import { KeepAlives } from "./keep-alives.ts";
+import { monitoringRoutes } from "./monitoring.ts";
+import { Namespace } from "./namespace.ts";
+import { RangeCache } from "./range-cache.ts";
+import { listProxies, register } from "./registration.ts";
+import { WatchGroups } from "./watch-group.ts";
+import { WatchStream } from "./watch-stream.ts";
+
+/** As in grpc-go. Members disconnect clients that ping much more often. */
+const PING_INTERVAL_MS_MIN = 10_000;
+/** Far below a member's limit, so that no client can break the connection that all share. */
+const HEADER_LIST_BYTES_MAX = 64 * 1024;
+
+export async function startGrpcProxy(flags: GrpcProxyFlags): Promise<void> {
+  const error = validateFlags(flags);
+  if (error !== undefined) throw new Error(error);
+  const logger = defaultLog(flags.debug ? "debug" : "info");
+  const address = flags["listen-addr"];
+  const tls = listenerTls(flags, logger);
+  const socket = await openListenAddress(flags);
+  logger.info(HERE, "listening for gRPC proxy client requests", { address });
+
+  const transport = memberTransport(flags, logger);
+  const client = await createClient(flags, transport, logger);
+  const server = createServer(flags, logger);
+  const monitored = { client, transport, server, ...addServices(server, client, flags) };
+  const routes = monitoringRoutes(monitored);
+  if (flags["enable-pprof"]) {
+    addProfiles(routes);
+    logger.info(HERE, "gRPC proxy enabled pprof", { path: "/debug/pprof" });
+  }
+  serve(socket, tls, server, routes, true);
+  if (flags["metrics-addr"] !== "") {
+    const url = parseUrl(flags["metrics-addr"]);
+    if (!url.ok) throw new Error(`cannot parse ${JSON.stringify(flags["metrics-addr"])}`);
+    if (isTls(url.value) && tls === undefined)
+      throw new Error(`cannot listen on TLS for ${url.value.host}: KeyFile and CertFile are not presented`);
+    const metricsSocket = await openSocket(url.value, { socketReusePort: false });
+    logger.info(HERE, "gRPC proxy listening for metrics", { address: url.value.text });
+    serve(metricsSocket, isTls(url.value) ? tls : undefined, server, monitoringRoutes(monitored), false);
+    logger.info(HERE, "gRPC proxy server metrics URL serving");
+  }
+  if (flags["resolver-prefix"] !== "") void register(client, flags, logger);
+  logger.info(HERE, "started gRPC proxy", { address });
+  notifyInitDaemon(logger);
+}
+
+function memberTransport(flags: GrpcProxyFlags, logger: Logger): Transport {
+  const reloadTls = memberTls(flags, logger);
+  const pingMs = timerMs(flags["dial-keepalive-time"]);
+  return {
+    tlsByDefault: reloadTls !== undefined,
+    channel: {
+      reloadTls,
+      keepaliveIntervalMs: pingMs && Math.max(pingMs, PING_INTERVAL_MS_MIN),
+      keepaliveTimeoutMs:
+        timerMs(flags["dial-keepalive-timeout"]) || DEFAULT_SERVER_OPTIONS.keepaliveTimeoutMs,
+      keepaliveWithoutCalls: flags["permit-without-stream"],
+      ...(flags["max-recv-bytes"] > 0 && { maxReceiveMessageBytes: flags["max-recv-bytes"] }),
+      onState({ server: address, state, reason }) {
+        if (state === "failed")
+          logger.warn(HERE, "failed to connect to endpoint", { address, error: reason });
+        else logger.debug(HERE, "connection state changed", { address, state });
+      },
+    },
+  };
+}
+
+async function createClient(flags: GrpcProxyFlags, transport: Transport, logger: Logger): Promise<Client> {
+  const discovered = await discoverEndpoints(flags, flags.cacert, logger);
+  const endpoints = discovered.length > 0 ? discovered.map(({ url }) => url) : flags.endpoints;
+  if (endpoints.length === 0) throw new Error("etcdclient: no available endpoints");
+  const maxRequestBytes = flags["max-send-bytes"] > 0 ? flags["max-send-bytes"] : undefined;
+  const client = new Client({ endpoints, transport, maxRequestBytes });
+  const intervalMs = timerMs(flags["endpoints-auto-sync-interval"]);
+  const usesTls = endpoints.some((it) => splitEndpoint(it, transport.tlsByDefault ?? false)[0].endsWith("s"));
+  if (intervalMs > 0)
+    void syncEndpoints(client, intervalMs, usesTls, (error) => {
+      if (error) logger.info(HERE, "Auto sync endpoints failed.", { error: errorText(error) });
+      else logger.debug(HERE, "set etcd endpoints by autoSync", { endpoints: client.pool.endpoints });
+    });
+  return client;
+}
+
+function createServer(flags: GrpcProxyFlags, logger: Logger): GrpcServer {
+  const { maxConcurrentStreams, maxReceiveMessageBytes, keepaliveTimeoutMs } = DEFAULT_SERVER_OPTIONS;
+  return new GrpcServer({
+    maxConcurrentStreams:
+      Math.min(flags["max-concurrent-streams"], maxConcurrentStreams) || maxConcurrentStreams,
+    maxReceiveMessageBytes: Math.max(flags["max-send-bytes"], maxReceiveMessageBytes),
+    maxHeaderListBytes: HEADER_LIST_BYTES_MAX,
+    keepaliveMinTimeMs: timerMs(flags["grpc-keepalive-min-time"]),
+    keepaliveIntervalMs: timerMs(flags["grpc-keepalive-interval"]),
+    keepaliveTimeoutMs: timerMs(flags["grpc-keepalive-timeout"]) || keepaliveTimeoutMs,
+    onUnexpected: (error) => logger.error(HERE, "unexpected error in a call", { error: errorStack(error) }),
+  });
+}
+
+function addServices(server: GrpcServer, client: Client, flags: GrpcProxyFlags) {
+  const namespace = flags.namespace === "" ? undefined : new Namespace(flags.namespace);
+  const cache = new RangeCache(() => performance.now());
+  const watches = new WatchGroups(client, namespace);
+  const keepAlives = new KeepAlives(client);
+  new Forwarder(client, namespace, cache).addTo(server);
+  server.addStream(WatchService.methods.watch.path, (call) => new WatchStream(call, watches));
+  server.addStream(LeaseService.methods.leaseKeepAlive.path, (call) => keepAlives.serve(call));
+  if (flags["advertise-client-url"] !== "") {
+    const { memberList } = ClusterService.methods;
+    addUnary(server, memberList, async () =>
+      memberList.response.encode({ header: undefined, members: await listProxies(client, flags) }),
+    );
+  }
+  return { cache, watches };
+}
+
+function serve(
+  listening: ListeningSocket,
+  tls: TlsAcceptor | undefined,
+  server: GrpcServer,
+  routes: Routes,
+  servesGrpc: boolean,
+): void {
+  const { budget, onUnexpected } = server.options;
+  const { http1, onHttpRequest } = httpService({ budget, onUnexpected }, (exchange) =>
+    serveRequest(exchange, routes),
+  );
+  const handlers: PortHandlers = {
+    onHttp1: (socket, bytes) => http1.accept(socket, bytes),
+    onHttp2: (socket, bytes) => server.accept(socket, bytes, { onHttpRequest, servesGrpc }),
+  };
+  new PortListener(listening, {
+    plain: tls ? undefined : handlers,
+    tls: tls && { ...handlers, handshakes: tls },
+    count: new ConnectionCount(),
+    // A proxy has no files to reserve descriptors for.
+    connectionsMax: Number.POSITIVE_INFINITY,
+  });
+}

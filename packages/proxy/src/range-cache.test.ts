@@ -1,0 +1,39 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { utf8Bytes as bytes, utf8String } from "@etcd-ts/base";
+import { RangeCache } from "./range-cache.ts";
+
+async function read(cache: RangeCache, key: string, stored: string): Promise<string> {
+  return utf8String(await cache.read(bytes(key), { key: bytes(key) }, async () => bytes(stored)));
+}
+
+test("an entry expires after a second", async () => {
+  let nowMs = 0;
+  const cache = new RangeCache(() => nowMs);
+  await read(cache, "a", "old");
+  nowMs = 999;
+  assert.equal(await read(cache, "a", "new"), "old");
+  nowMs = 1000;
+  assert.equal(await read(cache, "a", "new"), "new");
+});
+
+test("a write invalidates exactly the overlapping reads, including those in flight", async () => {
+  const cache = new RangeCache(() => 0);
+  const readAll = (stored: string) =>
+    Promise.all(["a", "b", "c", "é"].map((key) => read(cache, key, stored)));
+  const inFlight = readAll("old");
+  cache.invalidate([
+    { key: bytes("b"), rangeEnd: bytes("c") },
+    { key: bytes("d"), rangeEnd: bytes("\0") },
+  ]);
+  await inFlight;
+  assert.deepEqual(await readAll("new"), ["old", "new", "old", "new"]);
+});
+
+test("entries and bytes are bounded", async () => {
+  const cache = new RangeCache(() => 0);
+  for (let i = 0; i < 3000; i++) await read(cache, `${i}`, "");
+  assert.equal(cache.size, 2048);
+  for (const key of "ab") await read(cache, key, "x".repeat(33 << 20));
+  assert.equal(cache.size, 1);
+});

@@ -1,0 +1,236 @@
+/**
+ * Coalesces watches. A group is one watch on a member, on its own stream, and the watchers that
+ * receive its events.
+ *
+ * Every watcher starts in a new group, so the member authorizes and validates each one. A group
+ * that has caught up with the member merges into another with the same caller and request.
+ *
+ * Invariant: a group's `nextRevision` is at most that of each of its watchers, so none misses an
+ * event. A watcher that is ahead skips the events that it does not need.
+ */
+
+import { setTimeout as sleep } from "node:timers/promises";
+import { keyString } from "@etcd-ts/base";
+import type { ClientStream, RpcClient } from "@etcd-ts/client";
+import {
+  Code,
+  createWatchResponse,
+  decodeEvent,
+  decodeKeyValue,
+  ERRORS,
+  EtcdError,
+  encodeWatchCreateRequest,
+  encodeWatchResponse,
+  type ResponseHeader,
+  statusOf,
+  type WatchCreateRequest,
+  type WatchRequest,
+  type WatchResponse,
+  WatchService,
+} from "@etcd-ts/proto";
+import type { Caller } from "./caller.ts";
+import type { Namespace } from "./namespace.ts";
+
+/** The watch ID of a response that is for no particular watcher. */
+export const NO_WATCH_ID = -1n;
+const RECONNECT_DELAY_MS = 100;
+/** A member may drop a progress request, so a group repeats one after this time if asked again. */
+const PROGRESS_TIMEOUT_MS = 50;
+
+/** An encoded response: the fields before its watch ID, and those after it. */
+export type SharedResponse = readonly [header: Uint8Array, body: Uint8Array];
+
+export interface Watcher {
+  readonly request: WatchCreateRequest;
+  /** All earlier events have been sent. 0 until the member has chosen the start. */
+  nextRevision: number;
+  group: WatchGroup | undefined;
+  /** The member has accepted or rejected the watch. Called again whenever it is resumed. */
+  onCreated(response: WatchResponse): void;
+  /** The fragments of one response. */
+  onEvents(header: ResponseHeader, fragments: readonly SharedResponse[]): void;
+  onProgress(header: ResponseHeader, wasRequested: boolean): void;
+  onCanceled(response: WatchResponse): void;
+  onError(error: unknown): void;
+}
+
+/** What the groups of a proxy share. */
+export class WatchGroups {
+  readonly client: RpcClient;
+  readonly namespace: Namespace | undefined;
+  readonly mergeTargets = new Map<string, WatchGroup>();
+  /** For metrics: watchers and deliveries beyond the first of each group. */
+  coalescedWatchers = 0;
+  coalescedEvents = 0;
+
+  constructor(client: RpcClient, namespace: Namespace | undefined) {
+    this.client = client;
+    this.namespace = namespace;
+  }
+
+  /** Starts or resumes a watcher at its `nextRevision`. */
+  attach(caller: Caller, watcher: Watcher): void {
+    void new WatchGroup(this, caller, watcher).run();
+  }
+}
+
+export class WatchGroup {
+  private readonly groups: WatchGroups;
+  private readonly caller: Caller;
+  private readonly request: WatchCreateRequest;
+  private readonly key: string;
+  /** The group ends when this becomes empty. */
+  private readonly watchers = new Set<Watcher>();
+  private nextRevision: number;
+  private stream: ClientStream<WatchRequest, WatchResponse> | undefined;
+  /** Undefined while no member serves the watch. */
+  private memberId: bigint | undefined;
+  private progressRequestedMs: number | undefined;
+
+  constructor(groups: WatchGroups, caller: Caller, watcher: Watcher) {
+    this.groups = groups;
+    this.caller = caller;
+    // Progress notifications keep the position of a quiet watch ahead of compactions.
+    this.request = { ...watcher.request, watchId: 0n, startRevision: 0, progressNotify: true };
+    groups.namespace?.prefixRange(this.request);
+    this.key = caller.id + keyString(encodeWatchCreateRequest(this.request));
+    this.nextRevision = watcher.nextRevision;
+    this.add(watcher);
+  }
+
+  /** Serves the watchers until none is left, and resumes at another member after a failure. */
+  async run(): Promise<void> {
+    while (this.watchers.size > 0) {
+      try {
+        await this.receive();
+      } catch (error) {
+        const { code, message } = statusOf(error);
+        const isRetriable =
+          (code === Code.Unavailable || code === Code.Canceled) && message !== ERRORS.noLeader.message;
+        if (!isRetriable) for (const watcher of this.watchers) watcher.onError(error);
+      }
+      this.memberId = undefined;
+      if (this.watchers.size > 0) await sleep(RECONNECT_DELAY_MS);
+    }
+  }
+
+  remove(watcher: Watcher): void {
+    watcher.group = undefined;
+    this.watchers.delete(watcher);
+    if (this.watchers.size > 0) this.groups.coalescedWatchers--;
+    else {
+      this.stream?.cancel();
+      if (this.groups.mergeTargets.get(this.key) === this) this.groups.mergeTargets.delete(this.key);
+    }
+  }
+
+  requestProgress(): void {
+    const nowMs = performance.now();
+    if (this.memberId === undefined || nowMs - (this.progressRequestedMs ?? 0) < PROGRESS_TIMEOUT_MS) return;
+    this.progressRequestedMs = nowMs;
+    this.stream?.send({ case: "progressRequest", value: {} });
+  }
+
+  private add(watcher: Watcher): void {
+    if (this.watchers.size > 0) this.groups.coalescedWatchers++;
+    this.watchers.add(watcher);
+    watcher.group = this;
+  }
+
+  private async receive(): Promise<void> {
+    this.stream = this.groups.client.stream(WatchService.methods.watch, { metadata: this.caller.metadata });
+    this.stream.send({ case: "createRequest", value: { ...this.request, startRevision: this.nextRevision } });
+    const fragments: WatchResponse[] = [];
+    for await (const response of this.stream) {
+      const { header } = response;
+      if (this.watchers.size === 0) return;
+      if (header === undefined)
+        throw new EtcdError({ code: Code.Internal, message: "watch response without a header" });
+      if (response.created) this.onCreated(header, response);
+      else if (response.canceled) return this.onCanceled(response);
+      else if (response.events.length === 0) this.onProgress(header, response.watchId === NO_WATCH_ID);
+      else {
+        fragments.push(response);
+        if (response.fragment) continue;
+        this.onEvents(header, fragments.splice(0));
+      }
+      if (this.watchers.size > 0 && this.nextRevision === header.revision + 1) this.maybeMerge();
+    }
+  }
+
+  private onCreated(header: ResponseHeader, response: WatchResponse): void {
+    this.memberId = header.memberId;
+    this.nextRevision ||= header.revision + 1;
+    for (const watcher of this.watchers) {
+      watcher.nextRevision ||= this.nextRevision;
+      watcher.onCreated(response);
+    }
+  }
+
+  /** Watchers that are ahead of a compaction stay, and the group resumes for them. */
+  private onCanceled(response: WatchResponse): void {
+    this.nextRevision = Number.POSITIVE_INFINITY;
+    for (const watcher of this.watchers) {
+      if (response.compactRevision === 0 || watcher.nextRevision < response.compactRevision)
+        watcher.onCanceled(response);
+      else this.nextRevision = Math.min(this.nextRevision, watcher.nextRevision);
+    }
+  }
+
+  private onProgress(header: ResponseHeader, wasRequested: boolean): void {
+    if (wasRequested) this.progressRequestedMs = undefined;
+    const next = header.revision + 1;
+    this.nextRevision = Math.max(this.nextRevision, next);
+    for (const watcher of this.watchers) {
+      if (watcher.nextRevision > next) continue;
+      watcher.nextRevision = next;
+      watcher.onProgress(header, wasRequested);
+    }
+  }
+
+  private onEvents(header: ResponseHeader, fragments: readonly WatchResponse[]): void {
+    const first = revisionOf(fragments[0]!.events[0]!);
+    const last = revisionOf(fragments.at(-1)!.events.at(-1)!);
+    const all = this.encodeEvents(fragments, 0);
+    this.nextRevision = last + 1;
+    this.groups.coalescedEvents += this.watchers.size - 1;
+    for (const watcher of this.watchers) {
+      const from = watcher.nextRevision;
+      if (from > last) continue;
+      watcher.nextRevision = last + 1;
+      watcher.onEvents(header, from <= first ? all : this.encodeEvents(fragments, from));
+    }
+  }
+
+  private encodeEvents(fragments: readonly WatchResponse[], fromRevision: number): SharedResponse[] {
+    const { namespace } = this.groups;
+    return fragments.flatMap(({ header, fragment, events: all }): SharedResponse[] => {
+      const needed = fromRevision === 0 ? all : all.filter((event) => revisionOf(event) >= fromRevision);
+      const events = namespace ? needed.map((event) => namespace.stripEvent(event)) : needed;
+      return events.length === 0 ? [] : [[encodeFields({ header }), encodeFields({ fragment, events })]];
+    });
+  }
+
+  /** A group on another member is no target, because that member may be partitioned. */
+  private maybeMerge(): void {
+    const target = this.groups.mergeTargets.get(this.key);
+    if (target === undefined || target.memberId !== this.memberId)
+      this.groups.mergeTargets.set(this.key, this);
+    else if (target !== this && target.nextRevision <= this.nextRevision) {
+      for (const watcher of this.watchers) {
+        this.remove(watcher);
+        target.add(watcher);
+      }
+      if (this.progressRequestedMs !== undefined) target.requestProgress();
+    }
+  }
+}
+
+/** Encodes some fields of a response. Concatenated results form one message. */
+export function encodeFields(fields: Partial<WatchResponse>): Uint8Array {
+  return encodeWatchResponse(createWatchResponse(fields));
+}
+
+function revisionOf(event: Uint8Array): number {
+  return decodeKeyValue(decodeEvent(event).kv!).modRevision;
+}

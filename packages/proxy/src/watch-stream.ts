@@ -1,0 +1,205 @@
+/**
+ * A client's watch stream: its watch IDs, progress requests and flow control. Requests are handled
+ * in order, so the stream is not read while a member creates a watcher.
+ *
+ * A slow client delays no other, and has no queue of events. Its watchers leave their groups, and
+ * resume from the member's history when the client reads again.
+ */
+
+import { EMPTY_BYTES } from "@etcd-ts/base";
+import type { StreamCall, StreamListener } from "@etcd-ts/grpc";
+import {
+  Code,
+  decodeWatchRequest,
+  EtcdError,
+  type ResponseHeader,
+  type WatchCreateRequest,
+  type WatchResponse,
+} from "@etcd-ts/proto";
+import { callerOf, failCall } from "./caller.ts";
+import {
+  encodeFields,
+  NO_WATCH_ID,
+  type SharedResponse,
+  type Watcher,
+  type WatchGroups,
+} from "./watch-group.ts";
+
+const DUPLICATE_ID = "mvcc: duplicate watch ID provided on the WatchStream";
+/** Counted against a client's memory budget, with the copies of the request. */
+const WATCHER_BYTES = 4096;
+
+interface ClientWatcher extends Watcher {
+  id: bigint;
+  encodedId: Uint8Array;
+  readonly heldBytes: number;
+}
+
+export class WatchStream implements StreamListener {
+  private readonly call: StreamCall;
+  private readonly groups: WatchGroups;
+  private readonly watchers = new Map<bigint, ClientWatcher>();
+  private creating: ClientWatcher | undefined;
+  /** Watchers that have left their groups until the client reads again. */
+  private readonly suspended = new Set<ClientWatcher>();
+  /** The watchers that a progress request still waits for. */
+  private readonly awaitingProgress = new Set<ClientWatcher>();
+  private nextId = 0n;
+  private isBlocked = false;
+  /** The latest header from a member. */
+  private header: ResponseHeader | undefined;
+
+  constructor(call: StreamCall, groups: WatchGroups) {
+    this.call = call;
+    this.groups = groups;
+  }
+
+  onMessage(message: Buffer): void {
+    try {
+      const request = decodeWatchRequest(new Uint8Array(message)); // A watcher outlives the chunk.
+      if (request.case === "createRequest") this.create(request.value, message.length);
+      else if (request.case === "cancelRequest") this.cancel(request.value.watchId);
+      else if (request.case === "progressRequest") this.requestProgress();
+    } catch (error) {
+      this.fail(error);
+    }
+  }
+
+  onHalfClose(): void {}
+
+  onCancel(): void {
+    for (const watcher of [this.creating, ...this.watchers.values()]) watcher?.group?.remove(watcher);
+    this.watchers.clear();
+    this.suspended.clear();
+  }
+
+  onDrain(): void {
+    this.isBlocked = false;
+    for (const watcher of this.suspended) this.groups.attach(callerOf(this.call), watcher);
+    this.suspended.clear();
+    if (this.creating === undefined) this.call.resume();
+  }
+
+  private create(request: WatchCreateRequest, requestBytes: number): void {
+    const caller = callerOf(this.call);
+    const watcher: ClientWatcher = {
+      request,
+      id: request.watchId,
+      encodedId: EMPTY_BYTES,
+      heldBytes: WATCHER_BYTES + 3 * requestBytes + 16 * request.filters.length + caller.id.length,
+      nextRevision: request.startRevision,
+      group: undefined,
+      onCreated: (response) => this.onCreated(watcher, response),
+      onEvents: (header, fragments) => this.onEvents(watcher, header, fragments),
+      onProgress: (header, wasRequested) => this.onProgress(watcher, header, wasRequested),
+      onCanceled: (response) => {
+        // As on a member, the ID stays in use until the client cancels it.
+        watcher.group?.remove(watcher);
+        this.send({ ...response, watchId: watcher.id });
+      },
+      onError: (error) => this.fail(error),
+    };
+    this.creating = watcher;
+    this.call.pause();
+    this.groups.attach(caller, watcher);
+    this.call.hold(watcher.heldBytes);
+  }
+
+  private onCreated(watcher: ClientWatcher, response: WatchResponse): void {
+    this.header = response.header;
+    if (watcher !== this.creating) {
+      // The token may have expired. Unavailable makes the client log in and resume by itself.
+      if (response.canceled)
+        this.fail(new EtcdError({ code: Code.Unavailable, message: response.cancelReason }));
+      return;
+    }
+    this.creating = undefined;
+    if (response.canceled || (watcher.id !== 0n && this.watchers.has(watcher.id))) {
+      this.release(watcher);
+      this.send({
+        ...response,
+        watchId: NO_WATCH_ID,
+        canceled: true,
+        cancelReason: response.cancelReason || DUPLICATE_ID,
+      });
+    } else {
+      while (this.watchers.has(this.nextId) && watcher.id === 0n) this.nextId++;
+      watcher.id ||= this.nextId++;
+      watcher.encodedId = encodeFields({ watchId: watcher.id });
+      this.watchers.set(watcher.id, watcher);
+      this.send({ ...response, watchId: watcher.id });
+      if (this.awaitingProgress.size > 0) this.awaitProgress(watcher);
+    }
+    if (!this.isBlocked) this.call.resume();
+  }
+
+  private onEvents(
+    watcher: ClientWatcher,
+    header: ResponseHeader,
+    fragments: readonly SharedResponse[],
+  ): void {
+    const wasBlocked = this.isBlocked;
+    this.header = header;
+    for (const [head, body] of fragments) this.sendParts([head, watcher.encodedId, body]);
+    if (!wasBlocked || !this.isBlocked) return;
+    watcher.group?.remove(watcher);
+    this.suspended.add(watcher);
+  }
+
+  private cancel(watchId: bigint): void {
+    const watcher = this.watchers.get(watchId);
+    if (watcher === undefined) return;
+    this.watchers.delete(watchId);
+    this.release(watcher);
+    this.send({ header: this.header, watchId, canceled: true });
+  }
+
+  private requestProgress(): void {
+    for (const watcher of this.watchers.values()) this.awaitProgress(watcher);
+  }
+
+  private awaitProgress(watcher: ClientWatcher): void {
+    this.awaitingProgress.add(watcher);
+    watcher.group?.requestProgress();
+  }
+
+  private onProgress(watcher: ClientWatcher, header: ResponseHeader, wasRequested: boolean): void {
+    this.header = header;
+    if (this.isBlocked) return;
+    if (!wasRequested) {
+      if (watcher.request.progressNotify) this.send({ header, watchId: watcher.id });
+    } else if (this.awaitingProgress.delete(watcher) && this.awaitingProgress.size === 0)
+      this.reportProgress(header);
+  }
+
+  /** Groups advance independently. If no revision is true for all watchers, each gets its own. */
+  private reportProgress(header: ResponseHeader): void {
+    const watchers = [...this.watchers.values()];
+    if (watchers.every(({ nextRevision }) => nextRevision === header.revision + 1))
+      return this.send({ header, watchId: NO_WATCH_ID });
+    for (const { id, nextRevision } of watchers)
+      this.send({ header: { ...header, revision: nextRevision - 1 }, watchId: id });
+  }
+
+  private release(watcher: ClientWatcher): void {
+    watcher.group?.remove(watcher);
+    this.suspended.delete(watcher);
+    this.awaitingProgress.delete(watcher);
+    this.call.hold(-watcher.heldBytes);
+  }
+
+  private send(response: Partial<WatchResponse>): void {
+    this.sendParts([encodeFields(response)]);
+  }
+
+  private sendParts(parts: readonly Uint8Array[]): void {
+    if (this.call.sendParts(parts)) return;
+    this.isBlocked = true;
+    this.call.pause();
+  }
+
+  private fail(error: unknown): void {
+    failCall(this.call, error);
+    this.onCancel();
+  }
+}
