@@ -41,9 +41,3 @@ test("the executables begin with the same lines, which a link to one cannot find
   assert.equal(linesOf("etcdctl"), linesOf("etcdutl"));
   assert.equal(linesOf("etcd"), linesOf("etcdctl"));
 });
-
-test("the tool of a later version says so and fails", async () => {
-  const { stdout, stderr, code } = await runCommand(ours("benchmark"), []);
-  assert.deepEqual([stdout, code], ["", 1]);
-  assert.match(stderr, /^benchmark: not part of this version yet[^\n]*\n$/);
-});

@@ -1,6 +1,31 @@
-/** The executable `benchmark`. Its load generator does not exist yet. */
+/** The executable `benchmark`: a load generator with upstream's subcommands, flags and report. */
 
-process.stderr.write(
-  "benchmark: not part of this version yet; the original's benchmark drives this server\n",
-);
-process.exit(1);
+import {
+  command,
+  endWithOutput,
+  PROCESS_TERMINAL,
+  type Program,
+  runProgram,
+  tableFlags,
+} from "@etcd-ts/command-line";
+import { KV_COMMANDS } from "./kv.ts";
+import { MVCC_COMMAND } from "./mvcc.ts";
+import { GLOBAL_FLAGS } from "./run.ts";
+import { STM_COMMAND } from "./stm.ts";
+import { WATCH_COMMANDS } from "./watch.ts";
+
+const ROOT: Program = {
+  ...command({
+    name: "benchmark",
+    text: "A load generator for etcd",
+    flags: tableFlags(GLOBAL_FLAGS),
+    commands: [...KV_COMMANDS, MVCC_COMMAND, STM_COMMAND, ...WATCH_COMMANDS],
+  }),
+  repeatsUsageErrors: false,
+  hasOptionsCommand: false,
+};
+
+endWithOutput();
+runProgram(ROOT, process.argv.slice(2), PROCESS_TERMINAL).then((exitCode) => {
+  process.exitCode = exitCode;
+});

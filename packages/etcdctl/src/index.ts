@@ -1,3 +1,4 @@
-/** Only tests import the program, to compare its commands with upstream's. */
+/** The commands, for tests, and the password prompt, for `benchmark`. */
 
 export { ROOT } from "./commands/root.ts";
+export { askPassword } from "./session/prompt.ts";
