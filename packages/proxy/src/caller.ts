@@ -33,5 +33,7 @@ function readCaller(call: Call): Caller {
 /** Ends a call with the status of a member's error, or of an invalid request. */
 export function failCall(call: Call, error: unknown): void {
   const { code, message } = statusOf(error);
-  call.fail(code, error instanceof ProtoError ? `grpc: error unmarshalling request: ${message}` : message);
+  if (!(error instanceof ProtoError)) call.fail(code, message);
+  else if ("respond" in call) call.fail(code, `grpc: error unmarshalling request: ${message}`);
+  else call.fail(code, `grpc: failed to unmarshal the received message: ${message}`);
 }

@@ -19,6 +19,7 @@ const { leaseTimeToLive } = LeaseService.methods;
 const CLEARS_CACHE = /^(Compact|LeaseRevoke|AuthEnable|Lock|Unlock|Campaign|Proclaim|Resign)$/;
 /** Counted against a client's memory budget: what the client library buffers for a stream. */
 const STREAM_BUFFER_BYTES = 2 * 1024 * 1024;
+const IDLE_CONTROLLERS_MAX = 1024;
 
 const BYTES: Codec<Uint8Array> = {
   typeName: "bytes",
@@ -38,6 +39,8 @@ export class Forwarder {
   private readonly client: RpcClient;
   private readonly namespace: Namespace | undefined;
   private readonly cache: RangeCache;
+  /** Reused, because an AbortSignal is expensive to create. */
+  private readonly idleControllers: AbortController[] = [];
 
   constructor(client: RpcClient, namespace: Namespace | undefined, cache: RangeCache) {
     this.client = client;
@@ -121,14 +124,20 @@ export class Forwarder {
 
   private unchanged(method: Method): Handler {
     const raw = { ...method, request: BYTES, response: BYTES };
-    return (call, bytes) => {
-      const controller = new AbortController();
+    return async (call, bytes) => {
+      const controller = this.idleControllers.pop() ?? new AbortController();
       call.data = controller;
-      return this.client.invoke(raw, bytes, {
-        metadata: callerOf(call).metadata,
-        timeoutMs: call.deadline - performance.now(),
-        signal: controller.signal,
-      });
+      try {
+        return await this.client.invoke(raw, bytes, {
+          metadata: callerOf(call).metadata,
+          timeoutMs: call.deadline - performance.now(),
+          signal: controller.signal,
+        });
+      } finally {
+        call.data = undefined;
+        if (!controller.signal.aborted && this.idleControllers.length < IDLE_CONTROLLERS_MAX)
+          this.idleControllers.push(controller);
+      }
     };
   }
 
@@ -162,7 +171,7 @@ export class Forwarder {
   }
 }
 
-/** Adds or replaces a method. An AbortController in `call.data` is aborted if the client cancels. */
+/** Adds or replaces a method. An AbortController in `call.data` is aborted on cancellation. */
 export function addUnary(router: Router, { path }: Method, handler: Handler): void {
   router.addUnary(
     path,

@@ -147,7 +147,8 @@ function serve(
   );
   const handlers: PortHandlers = {
     onHttp1: (socket, bytes) => http1.accept(socket, bytes),
-    onHttp2: (socket, bytes) => server.accept(socket, bytes, { onHttpRequest, servesGrpc }),
+    onHttp2: (socket, bytes) =>
+      server.accept(socket, bytes, servesGrpc && !tls ? {} : { onHttpRequest, servesGrpc }),
   };
   new PortListener(listening, {
     plain: tls ? undefined : handlers,
