@@ -26,8 +26,10 @@ const SECTOR_WORDS = 128;
 const BUILD = /\n\/\/ build ([0-9a-f]+)\n$/;
 
 /** Returns the exports of the bundle. */
-exports.run = (name, processName = name) => {
-  nameProcess(processName);
+exports.run = (program) => {
+  nameProcess(program);
+  // The proxies have their own bundle, so that a member loads none of their code.
+  const name = program === "etcd" && /^(gateway|grpc-proxy)$/.test(process.argv[2]) ? "proxy" : program;
   const path = join(__dirname, "..", "dist", "bin", `${name}.js`);
   let source;
   try {

@@ -93,7 +93,8 @@ export class Forwarder {
     const bypass = this.invalidating(range);
     return (call, bytes) => {
       const request = range.request.decode(bytes);
-      if (!request.serializable || !callerOf(call).isAnonymous) return bypass(call, bytes);
+      const { isAnonymous, metadata } = callerOf(call);
+      if (!request.serializable || !isAnonymous || metadata.hasleader) return bypass(call, bytes);
       return this.cache.read(bytes, request, () => load(call, bytes));
     };
   }
