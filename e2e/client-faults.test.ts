@@ -3,7 +3,9 @@
  * of "Tested failures" in the client's README. `CLIENT_OUTAGE_SECONDS` lengthens scenario 11.
  */
 import assert from "node:assert/strict";
+import dns from "node:dns/promises";
 import { cpSync, renameSync, rmSync } from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
 import { describe, type TestContext, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { IS_LONG } from "@etcd-ts/base/testing";
@@ -11,6 +13,7 @@ import { connect, type Etcd, LeaseLostError, type Lock, ResumableWatch } from "@
 import {
   CertificateDirectory,
   Cluster,
+  FaultyProxy,
   freePort,
   LONG_TIMEOUTS,
   type Member,
@@ -358,6 +361,71 @@ async function clusterScenarios(t: TestContext, program: string): Promise<void> 
   });
 }
 
+async function partitionScenario(t: TestContext, program: string): Promise<void> {
+  const cluster = await Cluster.create(3, { program });
+  t.after(() => cluster.dispose());
+  const { members } = cluster;
+  const proxies = await Promise.all(members.map(({ peerUrl }) => FaultyProxy.start(peerUrl)));
+  for (const [i, member] of members.entries()) {
+    t.after(() => proxies[i]!.close());
+    member.flags.push(`--initial-advertise-peer-urls=${proxies[i]!.url}`);
+    member.initialCluster = members.map(({ name }, j) => `${name}=${proxies[j]!.url}`).join();
+  }
+  await cluster.start();
+  const [first, ...others] = members.map(({ clientUrl }) => clientUrl);
+  // The unreachable endpoint lies between the partitioned member and the healthy ones.
+  const etcd = await clientOf(t, [first!, "127.0.0.1:1", ...others]);
+  const change = next(etcd.watch({ key: "5", fromRevision: 1 }));
+  let index = -1;
+  await until(async () => {
+    index = (await Promise.all(members.map(watcherCount))).indexOf(1);
+    return index >= 0;
+  });
+  const { header } = await etcd.maintenance.status({ endpoint: members[index]!.clientUrl });
+  proxies[index]!.mode = "reject";
+  for (const proxy of proxies) {
+    proxy.rejectedRequests = new RegExp(`x-server-from: ${header!.memberId.toString(16)}`, "i");
+    proxy.cut();
+  }
+  const writer = await clientOf(t, members[(index + 1) % 3]!.clientUrl);
+  await until(() => writer.put("5", "a", { timeoutMs: 2000 }).then(Boolean, () => false));
+  assert.equal((await change).events[0]?.value, "a");
+  const partitioned = await clientOf(t, members[index]!.clientUrl);
+  assert.equal(await partitioned.get("5", { serializable: true }), undefined);
+}
+
+async function addressScenario(t: TestContext, program: string): Promise<void> {
+  let address = "127.0.0.1";
+  const lookup = t.mock.method(dns, "lookup", async () => [{ address, family: 4 }]);
+  syncBuiltinESMExports();
+  t.after(() => {
+    lookup.mock.restore();
+    syncBuiltinESMExports();
+  });
+  const member = await startMember(t, { program });
+  const { port } = new URL(member.clientUrl);
+  await using etcd = await connect({ endpoints: `localhost:${port}`, timeoutMs: 60_000 });
+  const session = await etcd.session({ ttlSeconds: 600 });
+  const watch = etcd.watch({ key: "16", fromRevision: 1 });
+  await Promise.all([next(watch), etcd.put("16", address)]);
+  const change = next(watch);
+  await member.end();
+  member.flags.push(`--listen-client-urls=http://127.0.0.2:${port}`);
+  await member.start();
+  await assert.rejects(etcd.get("16", { timeoutMs: 200 }));
+  address = "127.0.0.2";
+  await etcd.put("16", address, { lease: session });
+  assert.equal((await change).events[0]?.value, address);
+}
+
+// These replace the resolver of the process, so they run alone.
+for (const { name, program, skip } of SERVERS)
+  test(
+    `16: a name resolves to a new address, on ${name}`,
+    { skip: skip || (process.platform !== "linux" && "needs 127.0.0.2") },
+    (t) => addressScenario(t, program),
+  );
+
 // The watch scenarios load the event loop, so they do not run beside those with short leases.
 describe("watches", { concurrency: true }, () => {
   for (const { name, program, skip } of SERVERS)
@@ -368,6 +436,7 @@ describe("locks, calls and clusters", { concurrency: true }, () => {
   for (const { name, program, etcdctl, skip } of SERVERS) {
     test(`locks on ${name}`, { skip }, (t) => lockScenarios(t, program, etcdctl));
     test(`calls on ${name}`, { skip }, (t) => callScenarios(t, program));
+    test(`5: a watch leaves a partitioned member of ${name}`, { skip }, (t) => partitionScenario(t, program));
     test(`a cluster of ${name}`, { skip }, (t) => clusterScenarios(t, program));
   }
 });

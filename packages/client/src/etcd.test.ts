@@ -14,12 +14,14 @@ import {
   encodeKeyValue,
   encodeWatchResponse,
   KVService,
+  LockService,
   RangeResponseCodec,
   type Status,
   type WatchResponse,
   WatchService,
 } from "@etcd-ts/proto";
 import { createClient } from "./connect.ts";
+import { channelTo } from "./endpoint.ts";
 
 const header = (revision: number) => createResponseHeader({ revision });
 const event = (modRevision: number) =>
@@ -41,7 +43,7 @@ test("a watch resumes after its last complete event or progress, and never earli
     [{ fragment: true, events: [event(9)] }],
     [{ fragment: true, events: [event(9)] }, { events: [event(9)] }, { header: header(20) }],
     [{ header: header(3) }],
-    [{ events: [event(21)] }],
+    [{ header: header(50), events: [event(7)] }, { events: [event(9), event(21)] }],
   ];
   const starts: number[] = [];
   server.addStream(WatchService.methods.watch.path, (call) => ({
@@ -83,6 +85,22 @@ test("a write is retried only after a certain rejection, and its error has the o
   }
 });
 
+test("a rejected Lock call may already have written its key", async (t) => {
+  const { server, etcd } = setUp(t);
+  const { code, message } = ERRORS.permissionDenied;
+  server.addUnary(LockService.methods.lock.path, (call) => call.fail(code, message));
+  await assert.rejects(etcd.raw.lock.lock(), { message, outcome: "unknown" });
+});
+
+test("failover reaches a healthy member behind a leaderless and an unreachable one", async (t) => {
+  const leaderless = new GrpcServer({});
+  const { code, message } = ERRORS.noLeader;
+  leaderless.addUnary(KVService.methods.range.path, (call) => call.fail(code, message));
+  const channels = [new LocalChannel(leaderless), channelTo("no port"), new LocalChannel(setUp(t).server)];
+  await using etcd = createClient({ endpoints: "0,1,2", channel: (index) => channels[Number(index)]! });
+  assert.equal(await etcd.count(), 0);
+});
+
 test("wrong arguments from plain JavaScript are TypeErrors", async (t) => {
   // biome-ignore lint/suspicious/noExplicitAny: the test bypasses the types
   const [etcd, create]: any[] = [setUp(t).etcd, createClient];
@@ -101,6 +119,15 @@ test("wrong arguments from plain JavaScript are TypeErrors", async (t) => {
     () => etcd.deleteRange({ from: "a" }),
     () => etcd.list("a"),
     () => etcd.watch({ prefx: "a" }),
+    () => etcd.watch({ key: "a" }, () => {}),
+    () => etcd.list(/a/),
+    () => etcd.put("a", "", Promise.resolve()),
+    () => etcd.json().put("a", Promise.resolve(1)),
+    () => etcd.json().put("a", { tags: new Set([1]) }),
+    () => etcd.members.add(["http://a:1"], true),
+    () => etcd.maintenance.compact(1, true),
+    () => etcd.maintenance.hashKv(1),
+    () => etcd.maintenance.defragment(1n),
     () => etcd.namespace(),
     () => etcd.txn().check(undefined),
     () => etcd.txn().if("a", "version", ">=", 1),

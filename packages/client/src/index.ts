@@ -13,4 +13,5 @@ export * from "./node.ts";
 export { syncEndpoints } from "./rpc/endpoint-sync.ts";
 export { errorText, isUnsent } from "./rpc/request-error.ts";
 export { RpcClient } from "./rpc/rpc-client.ts";
+export { onAbort, startTimer } from "./runtime/timers.ts";
 export { ResumableWatch } from "./watch/resumable-watch.ts";

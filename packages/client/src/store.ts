@@ -222,12 +222,16 @@ export class Store<V> {
    * Delivers every revision that changes the selected keys, once and in order, across reconnects.
    * Throws a `WatchGapError` if that has become impossible.
    */
-  watch(options: WatchOptions = {}): Watcher<V> {
+  watch(options?: WatchOptions): Watcher<V>;
+  watch(options: WatchOptions = {}, callback?: unknown): Watcher<V> {
+    rejectCallback(callback);
     return watch(this.keyspace, checkOptions(options, WATCH_RULES));
   }
 
   /** Delivers the current entries as a reset, then every change, and a new reset after a gap. */
-  follow(options: FollowOptions = {}): Subscription<Reset<V> | Change<V>> {
+  follow(options?: FollowOptions): Subscription<Reset<V> | Change<V>>;
+  follow(options: FollowOptions = {}, callback?: unknown): Subscription<Reset<V> | Change<V>> {
+    rejectCallback(callback);
     return follow(this.keyspace, checkOptions(options, FOLLOW_RULES));
   }
 
@@ -277,4 +281,9 @@ export class Store<V> {
     );
     return { revision: header!.revision, deleted };
   }
+}
+
+function rejectCallback(callback: unknown): void {
+  if (typeof callback === "function")
+    throw new TypeError("a watch takes no callback; read it with for await");
 }

@@ -14,6 +14,8 @@ export class FaultyProxy {
   target: string;
   /** What happens to new connections. */
   mode: "forward" | "reject" | "blackhole" = "forward";
+  /** Closes a connection whose client sends a matching chunk, such as the header of one peer. */
+  rejectedRequests: RegExp | undefined;
   /** Added to every chunk, in both directions. */
   delayMs = 0;
   private readonly connections = new Set<Connection>();
@@ -71,6 +73,11 @@ export class FaultyProxy {
     const drops = this.mode === "blackhole";
     const connection = { client, server, dropsRequests: drops, dropsResponses: drops };
     this.connections.add(connection);
+    client.on("data", (chunk: Buffer) => {
+      if (!this.rejectedRequests?.test(chunk.toString("latin1"))) return;
+      connection.dropsRequests = true;
+      client.destroy();
+    });
     this.forward(client, server, () => connection.dropsRequests);
     this.forward(server, client, () => connection.dropsResponses);
     server.on("close", () => connection.dropsResponses || client.destroy());

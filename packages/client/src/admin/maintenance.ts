@@ -10,7 +10,7 @@ import {
 import type { RawApi } from "../rpc/raw-api.ts";
 import { hasReason, isUnsent } from "../rpc/request-error.ts";
 import type { RequestOptions } from "../rpc/rpc-client.ts";
-import { check, ID, oneOf, POSITIVE, STRING } from "../runtime/arguments.ts";
+import { check, ID, OBJECT, oneOf, POSITIVE, STRING } from "../runtime/arguments.ts";
 
 /** The options of a call that concerns one member. */
 export interface MemberOptions extends RequestOptions {
@@ -45,19 +45,20 @@ export class Maintenance {
     revision: number,
     options: RequestOptions & { readonly physical?: boolean } = {},
   ): Promise<void> {
-    const { physical, ...call } = options;
+    const { physical, ...call } = check("options", options, OBJECT);
     await this.raw.kv.compact({ revision: check("revision", revision, POSITIVE), physical }, call);
   }
 
   /** Shrinks one member's database file. It has no default timeout. */
-  async defragment(options?: MemberOptions): Promise<void> {
+  async defragment(options: MemberOptions = {}): Promise<void> {
+    check("options", options, OBJECT);
     await this.raw.maintenance.defragment({}, { timeoutMs: Number.POSITIVE_INFINITY, ...options });
   }
 
   /** A checksum of one member's keys up to `revision`, for comparing members. */
-  hashKv(options: MemberOptions & { readonly revision?: number } = {}): Promise<HashKVResponse> {
-    const { revision, ...call } = options;
-    return this.raw.maintenance.hashKv({ revision }, call);
+  async hashKv(options: MemberOptions & { readonly revision?: number } = {}): Promise<HashKVResponse> {
+    const { revision, ...call } = check("options", options, OBJECT);
+    return await this.raw.maintenance.hashKv({ revision }, call);
   }
 
   /** A checksum of one member's whole database. */
@@ -93,7 +94,8 @@ export class Maintenance {
   }
 
   /** Transfers the leadership to a member. The current leader must be among the endpoints. */
-  async moveLeader(targetId: bigint, options?: RequestOptions): Promise<void> {
+  async moveLeader(targetId: bigint, options: RequestOptions = {}): Promise<void> {
+    check("options", options, OBJECT);
     check("targetId", targetId, ID);
     let failure: unknown;
     for (const endpoint of this.endpoints()) {

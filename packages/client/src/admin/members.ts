@@ -3,7 +3,7 @@
 import type { Member } from "@etcd-ts/proto";
 import type { RawApi } from "../rpc/raw-api.ts";
 import type { RequestOptions } from "../rpc/rpc-client.ts";
-import { ARRAY, BOOLEAN, check, ID } from "../runtime/arguments.ts";
+import { ARRAY, BOOLEAN, check, ID, OBJECT } from "../runtime/arguments.ts";
 
 /** Cluster membership: `etcd.members`. */
 export class Members {
@@ -16,7 +16,7 @@ export class Members {
 
   /** All members. With `serializable`, the list needs no quorum but may be stale. */
   async list(options: RequestOptions & { readonly serializable?: boolean } = {}): Promise<Member[]> {
-    const { serializable = false, ...call } = options;
+    const { serializable = false, ...call } = check("options", options, OBJECT);
     const linearizable = !check("serializable", serializable, BOOLEAN);
     return (await this.rpc.memberList({ linearizable }, call)).members;
   }
@@ -26,7 +26,7 @@ export class Members {
     peerUrls: readonly string[],
     options: RequestOptions & { readonly learner?: boolean } = {},
   ): Promise<Member> {
-    const { learner: isLearner, ...call } = options;
+    const { learner: isLearner, ...call } = check("options", options, OBJECT);
     return (await this.rpc.memberAdd({ peerUrls: check("peerUrls", peerUrls, ARRAY), isLearner }, call))
       .member!;
   }

@@ -19,7 +19,7 @@ export interface LockOptions {
   readonly ttlSeconds?: number | undefined;
   /** Gives the lock up when this session is closed or lost. */
   readonly session?: Session | undefined;
-  /** The limit for the whole wait. Default: none. */
+  /** The limit for the whole wait. Default: none, but the client's limit to reach the cluster. */
   readonly timeoutMs?: number | undefined;
   /** Cancels the wait, which rejects with the signal's reason. It does not affect a held lock. */
   readonly signal?: AbortSignal | undefined;
@@ -55,6 +55,8 @@ export class Lock {
   /** The ID of the lock's lease. Keys attached to it are deleted together with the lock. */
   readonly lease: bigint;
   private readonly session: Session;
+  /** Whether the holder itself ended the lock, and not its session or client. */
+  private isReleased = false;
 
   /** @internal */
   constructor({ session, info }: Ownership) {
@@ -71,7 +73,16 @@ export class Lock {
 
   /** Lets the next contender proceed. Never rejects: at worst, the lease is left to expire. */
   release(): Promise<void> {
+    this.isReleased ||= !this.signal.aborted;
     return this.session.close();
+  }
+
+  /** @internal After `release`: throws unless the lock was held until then. */
+  throwIfLost(): void {
+    const { reason } = this.signal;
+    if (reason instanceof LeaseLostError) throw reason;
+    if (!this.isReleased) throw new LeaseLostError(this.lease, "ended with its session or client");
+    if (this.session.wasMissing) throw new LeaseLostError(this.lease, "has expired or was revoked");
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -94,7 +105,8 @@ export async function acquire<V>(
   onAbort(signal, startTimer(timeoutMs, timeOut));
   let session: Session | undefined;
   try {
-    session = await sessions.open({ ttlSeconds: options.ttlSeconds ?? parent?.ttlSeconds, signal });
+    const ttlSeconds = options.ttlSeconds ?? parent?.ttlSeconds;
+    session = await sessions.open({ ttlSeconds, signal, timeoutMs: options.timeoutMs });
     const { id, keepAlive } = session;
     onAbort(keepAlive.signal, () => wait.abort(keepAlive.signal.reason));
     if (parent !== undefined) closeWith(parent, session);
@@ -136,7 +148,8 @@ export async function whileHolding<L extends Lock, Result>(
 ): Promise<Result> {
   try {
     const result = await body(lock);
-    if (lock.signal.reason instanceof LeaseLostError) throw lock.signal.reason;
+    await lock.release();
+    lock.throwIfLost();
     return result;
   } finally {
     await lock.release();

@@ -1,7 +1,7 @@
 /** How values are stored: as text, as bytes, or as JSON with optional validation. */
 
 import { errorMessage, strictUtf8String, utf8Bytes } from "@etcd-ts/base";
-import { BYTES, check, FUNCTION, STRING } from "../runtime/arguments.ts";
+import { BYTES, check, FUNCTION, STRING, typeName } from "../runtime/arguments.ts";
 
 /** Converts between values and stored bytes. Both functions throw for an invalid value. */
 export interface ValueCodec<V> {
@@ -68,12 +68,21 @@ export function jsonCodec<V>(schema: Schema<V> | undefined): ValueCodec<V> {
     encode(value) {
       const text: string | undefined = JSON.stringify(value);
       if (text === undefined) throw new TypeError(`a value of type ${typeof value} has no JSON form`);
+      if (text.includes("{}")) JSON.stringify(value, rejectOpaque);
       // Validates what readers will see: NaN, for example, has become null.
       if (schema !== undefined) parse(text);
       return utf8Bytes(text);
     },
     decode: (bytes) => parse(TEXT_CODEC.decode(bytes)),
   };
+}
+
+/** JSON would store these as `{}`, and lose their contents. */
+function rejectOpaque(_key: string, value: unknown): unknown {
+  const type = typeName(value);
+  if (["Promise", "Map", "Set", "RegExp", "ArrayBuffer"].includes(type))
+    throw new TypeError(`a value of type ${type} has no JSON form`);
+  return value;
 }
 
 function validate<V>(schema: Schema<V>, value: unknown): V {

@@ -3,7 +3,7 @@
 import { LeaseService } from "@etcd-ts/proto";
 import { CLIENT_CLOSED, hasReason, RequestError } from "../rpc/request-error.ts";
 import type { RequestOptions, RpcClient } from "../rpc/rpc-client.ts";
-import { noop, nowMs, onAbort } from "../runtime/timers.ts";
+import { nowMs, onAbort } from "../runtime/timers.ts";
 import { type KeepAlive, keepGranted } from "./keep-alive.ts";
 
 /** The options of a session. `timeoutMs` and `signal` apply only to its creation. */
@@ -23,11 +23,13 @@ export class Session {
   readonly ttlSeconds: number;
   /** @internal */
   readonly keepAlive: KeepAlive;
-  private readonly revoke: () => Promise<void>;
+  /** @internal Set by `close` if the lease had already ended on the server. */
+  wasMissing = false;
+  private readonly revoke: () => Promise<boolean>;
   private closing: Promise<void> | undefined;
 
   /** @internal */
-  constructor(keepAlive: KeepAlive, ttlSeconds: number, revoke: () => Promise<void>) {
+  constructor(keepAlive: KeepAlive, ttlSeconds: number, revoke: () => Promise<boolean>) {
     this.id = keepAlive.id;
     this.ttlSeconds = ttlSeconds;
     this.keepAlive = keepAlive;
@@ -48,7 +50,9 @@ export class Session {
    */
   close(): Promise<void> {
     this.keepAlive.stop();
-    this.closing ??= this.revoke();
+    this.closing ??= this.revoke().then((wasMissing) => {
+      this.wasMissing = wasMissing;
+    });
     return this.closing;
   }
 
@@ -61,7 +65,7 @@ export class Session {
 export class SessionRegistry {
   private readonly client: RpcClient;
   private readonly sessions = new Set<Session>();
-  private readonly revocations = new Set<Promise<void>>();
+  private readonly revocations = new Set<Promise<boolean>>();
   private isClosed = false;
 
   constructor(client: RpcClient) {
@@ -79,7 +83,10 @@ export class SessionRegistry {
       if (error.outcome === "unknown") void this.revoke(id);
       throw error;
     });
-    const keepAlive = await keepGranted(client, grant, sentMs, options);
+    const keepAlive = await keepGranted(client, grant, sentMs, options).catch((error) => {
+      void this.revoke(id);
+      throw error;
+    });
     const session = new Session(keepAlive, grant.ttl, () => this.revoke(id));
     if (this.isClosed) {
       await session.close();
@@ -96,10 +103,14 @@ export class SessionRegistry {
     await Promise.all(this.revocations);
   }
 
-  private revoke(id: bigint): Promise<void> {
+  /** Resolves with true if the lease had certainly ended before. */
+  private revoke(id: bigint): Promise<boolean> {
     const revocation = this.client
       .invoke(LeaseService.methods.leaseRevoke, { id }, { timeoutMs: REVOKE_TIMEOUT_MS })
-      .then(noop, noop)
+      .then(
+        () => false,
+        (error) => hasReason(error, "leaseNotFound") && error.outcome === "not-applied",
+      )
       .finally(() => this.revocations.delete(revocation));
     this.revocations.add(revocation);
     return revocation;

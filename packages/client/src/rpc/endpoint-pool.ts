@@ -11,6 +11,8 @@ interface Link {
   readonly channel: Channel;
   readonly calls: Set<ChannelCall>;
   messagesReceived: number;
+  /** Whether the member has failed a call. Its connection then says nothing about its health. */
+  hasFailed: boolean;
 }
 
 /** A shorter timeout says more about the caller than about the connection. */
@@ -71,21 +73,24 @@ export class EndpointPool {
     return call;
   }
 
-  /** Switches to the next endpoint, unless another call has already left this one. */
+  /** Leaves a member that has failed a call. */
   leave(endpoint: string): void {
-    if (endpoint === this.current) this.index = (this.index + 1) % this.endpoints.length;
+    const link = this.links.get(endpoint);
+    if (link !== undefined) link.hasFailed = true;
+    this.advanceFrom(endpoint);
   }
 
   /** Leaves an unreachable endpoint. Returns true if all have been tried, so a pause is due. */
   skip(endpoint: string): boolean {
     const isReady = (candidate: string) => this.links.get(candidate)?.channel.isReady;
-    const ready = this.endpoints.findIndex(isReady);
+    const ready = this.endpoints.findIndex((other) => isReady(other) && !this.links.get(other)!.hasFailed);
     // A connected member that rejects calls is followed by the next one, so that all get a turn.
     if (ready >= 0 && !isReady(endpoint)) {
       if (endpoint === this.current) this.index = ready;
       return false;
     }
-    this.leave(endpoint);
+    if (isReady(endpoint)) this.leave(endpoint);
+    else this.advanceFrom(endpoint);
     return this.index === 0;
   }
 
@@ -105,10 +110,20 @@ export class EndpointPool {
     }
   }
 
+  /** Switches to the next endpoint, unless another call has already left this one. */
+  private advanceFrom(endpoint: string): void {
+    if (endpoint === this.current) this.index = (this.index + 1) % this.endpoints.length;
+  }
+
   private link(endpoint: string): Link {
     let link = this.links.get(endpoint);
     if (link === undefined) {
-      link = { channel: this.createChannel(endpoint), calls: new Set(), messagesReceived: 0 };
+      link = {
+        channel: this.createChannel(endpoint),
+        calls: new Set(),
+        messagesReceived: 0,
+        hasFailed: false,
+      };
       this.links.set(endpoint, link);
     }
     return link;

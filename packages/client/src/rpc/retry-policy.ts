@@ -39,6 +39,15 @@ export function isRepeatable(method: Method): boolean {
   return isRead(method) || REPEATABLE_WRITES.has(method.name);
 }
 
+/** Whether a failed attempt can have changed anything. */
+export function mayHaveApplied(method: Method, error: RequestError): boolean {
+  if (error.isUnsent) return false;
+  // The server runs these in several steps, and can reject one after an earlier one has written.
+  if (method.name === "Lock" || method.name === "Campaign") return true;
+  if (method.name === "MemberPromote" && error.reason === "noLeader") return true;
+  return error.outcome === "unknown";
+}
+
 /** Status, member list and serializable reads must stay available without a quorum. */
 export function needsLeader(method: Method, request: unknown): boolean {
   if (method.name === "Range") return !(request as { serializable: boolean }).serializable;

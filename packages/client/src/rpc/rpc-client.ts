@@ -13,7 +13,15 @@ import { QueuedStream } from "./client-stream.ts";
 import { EndpointPool } from "./endpoint-pool.ts";
 import { CLIENT_CLOSED, hasReason, type Outcome, RequestError } from "./request-error.ts";
 import { completeMessage, type PartialMessage } from "./request-message.ts";
-import { isLogin, isMemberFault, isRead, isRepeatable, isTransient, needsLeader } from "./retry-policy.ts";
+import {
+  isLogin,
+  isMemberFault,
+  isRead,
+  isRepeatable,
+  isTransient,
+  mayHaveApplied,
+  needsLeader,
+} from "./retry-policy.ts";
 
 /** Accepted by every method that sends a request. */
 export interface RequestOptions {
@@ -254,7 +262,7 @@ export class RpcClient {
         let error = await this.attempt(endpoint, method, exchange, options, leftMs, requireLeader);
         if (error === undefined) return;
         const isMidStream = exchange.canRestart === false;
-        if ((error.outcome === "unknown" || isMidStream) && !isRead(method)) outcome = "unknown";
+        if ((mayHaveApplied(method, error) || isMidStream) && !isRead(method)) outcome = "unknown";
         if (signal?.aborted || this.closed.aborted) throw error;
         const isLate = nowMs() >= deadlineMs;
         if (isLate) error = asTimeout(error);
@@ -332,7 +340,7 @@ export class RpcClient {
     if (error.row?.retry === "elsewhere") return !isPinned && this.pool.endpoints.length > 1;
     if (exchange.canRestart !== undefined) return false;
     if (!requireLeader) return error.code === Code.Unavailable && isRepeatable(method);
-    return isTransient(error) && (error.outcome === "not-applied" || isRepeatable(method) || isLogin(method));
+    return isTransient(error) && (!mayHaveApplied(method, error) || isRepeatable(method) || isLogin(method));
   }
 
   private retryDelayMs(pauses: number): number {

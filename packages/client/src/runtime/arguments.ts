@@ -16,6 +16,13 @@ export function isObject(value: unknown): value is Record<string, unknown> {
   return typeof value === "object" && value !== null && !Array.isArray(value) && !ArrayBuffer.isView(value);
 }
 
+/** Like `typeof`, but with the names of built-in classes, such as `Promise`. */
+export function typeName(value: unknown): string {
+  if (typeof value !== "object") return typeof value;
+  const tag = Object.prototype.toString.call(value);
+  return tag === "[object Object]" ? "object" : tag.slice("[object ".length, -1);
+}
+
 /** A lone surrogate has no UTF-8 encoding; different strings would become the same key. */
 const isText = (value: unknown) => typeof value === "string" && !/\p{Surrogate}/u.test(value);
 const isId = (value: unknown) => typeof value === "bigint" && value >= -(2n ** 63n) && value < 2n ** 64n;
@@ -25,7 +32,8 @@ export const BYTES: Rule = ["a Uint8Array", isBytes];
 export const TEXT_OR_BYTES: Rule = ["a well-formed string or a Uint8Array", (v) => isText(v) || isBytes(v)];
 export const BOOLEAN: Rule = ["a boolean", (v) => typeof v === "boolean"];
 export const FUNCTION: Rule = ["a function", (v) => typeof v === "function"];
-export const OBJECT: Rule = ["an object", isObject];
+/** Excludes a Promise, RegExp or Map, which would pass as an object without any options. */
+export const OBJECT: Rule = ["an object", (v) => typeName(v) === "object"];
 export const ARRAY: Rule = ["an array", Array.isArray];
 export const INTEGER: Rule = ["an integer", Number.isInteger];
 export const POSITIVE: Rule = ["a positive integer", (v) => Number.isSafeInteger(v) && Number(v) > 0];
@@ -45,13 +53,16 @@ export function oneOf(...choices: readonly string[]): Rule {
  */
 export function check<T>(name: string, value: T, rule: Rule): T {
   if (rule[1](value)) return value;
-  const actual = value === null || typeof value === "number" ? String(value) : typeof value;
+  const actual = value === null || typeof value === "number" ? String(value) : typeName(value);
   throw new TypeError(`${name} must be ${rule[0]}; received ${actual}`);
 }
 
 /** Returns `options`, or throws a TypeError. An option that is `undefined` counts as absent. */
 export function checkOptions<T extends object>(options: T, rules: Rules): T {
-  check("options", options, OBJECT);
+  if (!OBJECT[1](options))
+    throw new TypeError(
+      `options must be { ${Object.keys(rules).join(", ")} }; received ${typeName(options)}`,
+    );
   for (const name in options) {
     if (!Object.hasOwn(rules, name))
       throw new TypeError(`unknown option "${name}"; expected one of: ${Object.keys(rules).join(", ")}`);

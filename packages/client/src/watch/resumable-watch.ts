@@ -105,6 +105,7 @@ export class ResumableWatch {
           } else if (response.fragment) fragments = fragments.concat(response.events);
           else if (isCreated) {
             if (fragments.length > 0) response.events = fragments.splice(0).concat(response.events);
+            if (!this.dropDelivered(response)) continue;
             this.advance(response);
             failures = 0;
             yield response;
@@ -150,13 +151,28 @@ export class ResumableWatch {
     if (!continues(current, observed)) throw new WatchGapError("restored", current.revision);
   }
 
+  /**
+   * A lagging upstream member can send events from before the start revision (etcd-io/etcd#20221).
+   * Returns false if no others remain, because the response would then look like progress.
+   */
+  private dropDelivered({ events }: WatchResponse): boolean {
+    if (events.length === 0) return true;
+    const first = events.findIndex((event) => revisionOf(event) >= this.nextRevision);
+    if (first > 0) events.splice(0, first);
+    return first >= 0;
+  }
+
   private advance({ header, events }: WatchResponse): void {
     const last = events.at(-1);
-    const revision = last ? decodeKeyValue(decodeEvent(last).kv!).modRevision : (header?.revision ?? 0);
+    const revision = last ? revisionOf(last) : (header?.revision ?? 0);
     // The progress of a lagging member can be behind this watch.
     this.nextRevision = Math.max(this.nextRevision, revision + 1);
     if (header && this.observed && continues(header, this.observed)) this.observed = header;
   }
+}
+
+function revisionOf(event: Uint8Array): number {
+  return decodeKeyValue(decodeEvent(event).kv!).modRevision;
 }
 
 function continues(later: ResponseHeader, earlier: ResponseHeader): boolean {
