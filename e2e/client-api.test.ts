@@ -1,4 +1,4 @@
-/** The features of the client library, over gRPC and the gateway, on our server and upstream. */
+/** The features of the client library, over each transport, on our server and upstream. */
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
@@ -13,7 +13,8 @@ import {
   type ListOptions,
   type Schema,
 } from "@etcd-ts/client";
-import { upstreamOf } from "@etcd-ts/harness";
+import { startEtcd } from "@etcd-ts/embed";
+import { Cluster, upstreamOf } from "@etcd-ts/harness";
 import { abortReason, clientOf, concurrently, next, SERVERS, startMember, until } from "./client-fixtures.ts";
 
 const COUNT: Schema<number> = {
@@ -120,6 +121,7 @@ const CASES: Record<
   async "a session's keys and locks end with it"(etcd) {
     const { id, lock } = await etcd.withSession(async (session) => {
       await etcd.put("a", "", { lease: session });
+      assert.ok((await etcd.leases.list()).includes(session.id));
       assert.equal((await etcd.leases.renew(session.id)).ttlSeconds, 30);
       assert.deepEqual((await etcd.leases.get(session.id, { keys: true }))?.keys, ["a"]);
       return { id: session.id, lock: await etcd.lock("l", { session }) };
@@ -132,12 +134,27 @@ const CASES: Record<
       outcome: "not-applied",
     });
   },
-  async "withLock rejects if the lock was lost"(etcd) {
+  async "withLock rejects if the lock was lost"(etcd, another) {
     const held = etcd.withLock("l", async (lock) => {
       await etcd.delete(lock.fullKey);
       await abortReason(lock.signal);
     });
     await assert.rejects(held, LeaseLostError);
+    await assert.rejects(
+      etcd.withLock("l", ({ lease }) => etcd.leases.revoke(lease)),
+      LeaseLostError,
+    );
+    const session = await etcd.session();
+    await assert.rejects(
+      etcd.withLock("l", () => session.close(), { session }),
+      LeaseLostError,
+    );
+    const closing = await another({});
+    await assert.rejects(
+      closing.withLock("l", () => closing.close()),
+      LeaseLostError,
+    );
+    await etcd.withLock("l", (lock) => lock.release());
   },
   async "an election is visible to observers and to the server's Election service"(etcd) {
     const election = etcd.election("e");
@@ -157,6 +174,9 @@ const CASES: Record<
     const { leader } = await maintenance.status();
     const learner = await members.add(["http://127.0.0.1:1"], { learner: true });
     assert.equal((await members.list()).find(({ isLearner }) => isLearner)?.id, learner.id);
+    await members.update(learner.id, ["http://127.0.0.1:2"]);
+    const listed = await members.list({ serializable: true });
+    assert.deepEqual(listed.find(({ id }) => id === learner.id)?.peerUrls, ["http://127.0.0.1:2"]);
     await members.remove(learner.id);
     await maintenance.moveLeader(leader);
     await raw.maintenance.alarm({ action: 1, alarm: 1, memberId: leader });
@@ -168,6 +188,39 @@ const CASES: Record<
     for await (const chunk of maintenance.snapshot()) chunks.push(chunk);
     const file = Buffer.concat(chunks);
     assert.deepEqual(createHash("sha256").update(file.subarray(0, -32)).digest(), file.subarray(-32));
+  },
+  async "hashes cover the keys up to a revision"(etcd) {
+    const { maintenance } = etcd;
+    const { revision } = await etcd.put("a", "1");
+    const [whole, { hash }] = [await maintenance.hash(), await maintenance.hashKv()];
+    await etcd.put("a", "2");
+    assert.notEqual(await maintenance.hash(), whole);
+    assert.notEqual((await maintenance.hashKv()).hash, hash);
+    assert.equal((await maintenance.hashKv({ revision })).hash, hash);
+  },
+  async "users, roles and permissions can be listed and removed"({ auth }) {
+    await auth.addUser("u", null);
+    await auth.addRole("r");
+    await auth.grantRole("u", "r");
+    assert.deepEqual(
+      [await auth.users(), await auth.roles(), await auth.rolesOf("u")],
+      [["u"], ["r"], ["r"]],
+    );
+    for (const range of [
+      { key: "a" },
+      { from: "a", to: "c" },
+      { all: true },
+      { all: true, from: "b" },
+    ] as const) {
+      await auth.grantPermission("r", "write", range);
+      assert.deepEqual(await auth.permissionsOf("r"), [{ access: "write", range }]);
+      await auth.revokePermission("r", range);
+    }
+    await auth.revokeRole("u", "r");
+    assert.deepEqual(await auth.rolesOf("u"), []);
+    await auth.deleteUser("u");
+    await auth.deleteRole("r");
+    assert.deepEqual([await auth.users(), await auth.roles()], [[], []]);
   },
   async "a rejected watch fails alone, and an invalid token is refreshed (scenarios 6, 7)"(_, another) {
     const root = await another({ credentials: { user: "root", password: "secret" } });
@@ -192,6 +245,10 @@ const CASES: Record<
     await auth.changePassword("app", "secret");
     await app.put("app/a", "2");
     assert.equal((await next(watch)).events[0]?.value, "2");
+    assert.equal((await auth.status()).enabled, true);
+    await auth.disable();
+    assert.equal((await auth.status()).enabled, false);
+    await app.put("elsewhere", "");
   },
 };
 
@@ -212,3 +269,50 @@ for (const { name, program, skip } of [...SERVERS, ...OLDER_SERVERS])
           await run(etcd, (more) => clientOf(t, clientUrl, { ...options, ...more }));
         });
     });
+
+test("the client in process, on an embedded member", async (t) => {
+  await using server = await startEtcd({ flags: { "bcrypt-cost": 4 } });
+  const open = async (options: ConnectOptions) => {
+    const etcd = server.client({ inProcess: true, timeoutMs: 60_000, ...options });
+    await etcd.leases.get(1n); // logs in, as `connect` does
+    return etcd;
+  };
+  for (const [title, run] of Object.entries(CASES))
+    await t.test(title, async () => {
+      await using etcd = await open({});
+      await etcd.deleteRange({ all: true });
+      await run(etcd, open);
+    });
+});
+
+for (const { name, program, skip } of SERVERS)
+  test(`promotion, leadership transfer and downgrade, on ${name}`, { skip }, async (t) => {
+    const cluster = await Cluster.create(1, { program, flags: ["--strict-reconfig-check=false"] });
+    t.after(() => cluster.dispose());
+    await cluster.start();
+    const learner = await cluster.extend();
+    const { members, maintenance } = await clientOf(
+      t,
+      cluster.members.map(({ clientUrl }) => clientUrl),
+    );
+    const { leader } = await maintenance.status();
+    const { id } = await members.add([learner.peerUrl], { learner: true });
+    await assert.rejects(members.promote(id), { reason: "learnerNotReady", outcome: "not-applied" });
+    await learner.start();
+    await until(() =>
+      members.promote(id).then(
+        () => true,
+        () => false,
+      ),
+    );
+    for (const target of [id, leader]) {
+      await maintenance.moveLeader(target);
+      await until(async () => (await maintenance.status()).leader === target);
+    }
+    await assert.rejects(maintenance.validateDowngrade("3.1"), /invalid downgrade target version/);
+    await maintenance.validateDowngrade("3.6");
+    await maintenance.enableDowngrade("3.6");
+    assert.equal((await maintenance.status()).downgradeInfo?.enabled, true);
+    await maintenance.cancelDowngrade();
+    assert.equal((await maintenance.status()).downgradeInfo?.enabled, false);
+  });

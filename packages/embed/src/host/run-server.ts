@@ -9,7 +9,7 @@
 import { join } from "node:path";
 import { ByteBudget, errorMessage, HERE, type Logger } from "@etcd-ts/base";
 import { MILLISECOND } from "@etcd-ts/command-line";
-import { GrpcServer } from "@etcd-ts/grpc";
+import { GrpcServer, type Router } from "@etcd-ts/grpc";
 import { nowMicros } from "@etcd-ts/logging";
 import { CorruptionMonitor, peerHttp } from "@etcd-ts/peer";
 import { addMethods, isExactFor, type Member, methodTable, Passwords, SlowRequests } from "@etcd-ts/server";
@@ -42,6 +42,8 @@ export interface RunningServer {
   /** The configuration in effect, with real ports in place of port 0. */
   readonly config: Config;
   readonly member: Member;
+  /** The client services, for in-process calls. */
+  readonly router: Router;
   /** Must be called after work is given to `member` from outside a request. */
   expectTurnEnd(): void;
   /** Finishes running calls, and then writes everything to the disk. */
@@ -157,7 +159,7 @@ export async function runServer(requested: Config, log: Logger, hooks: ServerHoo
     audit,
     corruption,
   };
-  return { config, member, expectTurnEnd, stop: () => stopServer(parts) };
+  return { config, member, router: server, expectTurnEnd, stop: () => stopServer(parts) };
 }
 
 /** Runs the initial check if it is enabled. Returns undefined if no corruption check is. */

@@ -4,8 +4,8 @@
  */
 
 import { randomUUID } from "node:crypto";
-import type { ConnectOptions, Etcd } from "@etcd-ts/client/node";
-import { type ClusterOptions, checkOptions, flagTexts } from "./options.ts";
+import type { Etcd } from "@etcd-ts/client/node";
+import { type ClientOptions, type ClusterOptions, checkOptions, flagTexts } from "./options.ts";
 import { OwnedClients } from "./owned-clients.ts";
 import type { RaftProgress } from "./protocol.ts";
 import { EmbeddedServer, type EtcdServer, startOrClose } from "./server.ts";
@@ -28,7 +28,7 @@ export interface EtcdCluster extends AsyncDisposable {
   /** The client URLs of all members. */
   readonly endpoints: readonly string[];
   /** Creates a client of all members. `close()` closes it too. */
-  client(options?: ConnectOptions): Etcd;
+  client(options?: ClientOptions): Etcd;
   /** Waits until the available members follow one of them. Rejects if they are not a quorum. */
   leader(): Promise<EtcdServer>;
   /** Cuts a member off from its peers until `heal()`. Clients can still reach it. */
@@ -103,8 +103,8 @@ class EmbeddedCluster implements EtcdCluster {
     await Promise.all(members.map((each) => each.setIsolated(false)));
   }
 
-  client(options?: ConnectOptions): Etcd {
-    return this.clients.create(this.endpoints, options);
+  client(options?: ClientOptions): Etcd {
+    return this.clients.create(this.members, options);
   }
 
   async dropConnections(): Promise<void> {
@@ -129,7 +129,11 @@ class EmbeddedCluster implements EtcdCluster {
 
   async close(): Promise<void> {
     this.signal?.removeEventListener("abort", this.onAbort);
-    await Promise.all([this.clients.close(), ...this.members.map(({ clients }) => clients.close())]);
+    await Promise.all(
+      [this.clients, ...this.members.map(({ clients }) => clients)].map((clients) =>
+        clients.close({ revokesLeases: false }),
+      ),
+    );
     // A graceful stop would wait for leadership transfers to members that are stopping too.
     await Promise.all(this.members.flatMap((member) => [member.kill(), member.close()]));
   }

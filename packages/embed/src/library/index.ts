@@ -4,5 +4,12 @@
 
 export * from "@etcd-ts/client/node";
 export { type EtcdCluster, startCluster } from "./cluster.ts";
-export type { ClusterOptions, LogEntry, ServerFlags, ServerOptions, StartOptions } from "./options.ts";
+export type {
+  ClientOptions,
+  ClusterOptions,
+  LogEntry,
+  ServerFlags,
+  ServerOptions,
+  StartOptions,
+} from "./options.ts";
 export { type EtcdServer, startEtcd } from "./server.ts";

@@ -100,6 +100,46 @@ test("an isolated leader is replaced, and receives nothing until it is healed", 
   assert.match(await readLocally(), /"count":"1"/);
 });
 
+test("an in-process client has flow control, and exact outcomes across restarts", async () => {
+  await using server = await startEtcd();
+  const etcd = server.client({ inProcess: true, timeoutMs: 60_000 });
+  const stalled = etcd.watch({ key: "k", fromRevision: 1 });
+  await Promise.all([stalled.next(), etcd.put("k", "")]);
+  for (let i = 0; i < 40; i++) await etcd.put("k", "x".repeat(500_000));
+  const metrics = await (await fetch(`${server.endpoints[0]}/metrics`)).text();
+  assert.ok(Number(/^etcd_network_client_grpc_sent_bytes_total (.*)$/m.exec(metrics)![1]) < 10e6);
+  const [{ revision }] = await Promise.all([etcd.put("k", "in flight"), server.stop()]);
+  await assert.rejects(etcd.put("k", "never", { timeoutMs: 50 }), { outcome: "not-applied" });
+  await server.start();
+  for (let i = 3; i <= revision; i++) assert.equal((await stalled.next()).value.revision, i);
+  await Promise.all([assert.rejects(etcd.put("k", ""), { outcome: "unknown" }), server.kill()]);
+});
+
+test("an in-process watch leaves an isolated member", async () => {
+  await using cluster = await startCluster();
+  const etcd = cluster.client({ inProcess: true, timeoutMs: 60_000 });
+  const watch = etcd.watch({ key: "k", fromRevision: 1 });
+  await Promise.all([watch.next(), etcd.put("k", "before")]);
+  await cluster.isolate(cluster.members[0]!);
+  await (await cluster.leader()).client().put("k", "after");
+  assert.equal((await watch.next()).value.events[0].value, "after");
+});
+
+test("process.exit() during a start ends the process with its code", async () => {
+  for (let round = 0; round < (IS_LONG ? 20 : 2); round++) {
+    // Exits as soon as the gate counts a thread in native code.
+    const script = `
+      const threads = require("node:worker_threads");
+      let gate;
+      threads.Worker = class extends threads.Worker {
+        constructor(url, options) { super(url, options); gate = options.workerData.nativeGate; }
+      };
+      require(${JSON.stringify(BUNDLE)}).startEtcd().then(() => process.exit(7));
+      setInterval(() => gate && Atomics.load(gate, 0) > 0 && process.exit(7), 1);`;
+    await assert.rejects(promisify(execFile)(process.execPath, ["-e", script]), { code: 7, stderr: "" });
+  }
+});
+
 test("invalid options are TypeErrors", async () => {
   for (const [options, message] of [
     [{ datadir: "x" }, /unknown option "datadir"/],

@@ -18,6 +18,7 @@ import type {
   MemberRequest,
   MemberWorkerData,
 } from "./protocol.ts";
+import { ThreadCalls } from "./thread-calls.ts";
 
 export interface MemberThreadListener {
   readonly onLogLine: ((line: string) => void) | undefined;
@@ -27,7 +28,15 @@ export interface MemberThreadListener {
   onFailure(error: Error): void;
 }
 
+/** The gates of the live threads. Node terminates those threads when the application exits. */
+const openGates = new Set<Int32Array>();
+
+function closeGates(): void {
+  for (const gate of openGates) closeNativeGate(gate);
+}
+
 export class MemberThread {
+  readonly calls = new ThreadCalls((requests) => this.worker.postMessage(requests));
   private readonly worker: Worker;
   private readonly listener: MemberThreadListener;
   private readonly pending = new Map<number, { resolve(value: unknown): void; reject(error: Error): void }>();
@@ -55,12 +64,13 @@ export class MemberThread {
       execArgv: [],
     });
     this.worker.on("message", (message: MemberMessage) => this.onMessage(message));
-    this.worker.on("error", (error) => {
-      if (this.endReason !== undefined) return;
-      this.endReason = localError(error);
-      listener.onFailure(this.endReason);
-    });
+    this.worker.on("error", (error) => this.onFailure(localError(error)));
+    if (openGates.add(this.nativeGate).size === 1) process.prependListener("exit", closeGates);
     this.exited = new Promise((resolve) => this.worker.once("exit", resolve)).then(() => {
+      openGates.delete(this.nativeGate);
+      if (openGates.size === 0) process.off("exit", closeGates);
+      this.onFailure(new Error("the member's thread has exited"));
+      this.calls.onThreadExit();
       for (const { reject } of this.pending.values()) reject(this.endReason!);
       closeDescriptorTable(descriptors);
     });
@@ -83,6 +93,7 @@ export class MemberThread {
   /** Stops the member gracefully, and ends the thread. `terminate` can cut that short. */
   async stop(): Promise<void> {
     try {
+      await Promise.resolve(); // The calls of this tick are posted first.
       await this.call("stop");
     } catch (error) {
       if (!this.isTerminated) throw error;
@@ -100,8 +111,16 @@ export class MemberThread {
     return this.exited;
   }
 
+  private onFailure(error: Error): void {
+    if (this.endReason !== undefined) return;
+    this.endReason = error;
+    this.listener.onFailure(error);
+  }
+
   private onMessage(message: MemberMessage): void {
     if (message.kind === "log") this.listener.onLogLine?.(message.line);
+    else if (message.kind === "calls")
+      for (const response of message.responses) this.calls.onResponse(response);
     else if (message.kind === "removed") this.listener.onRemoved();
     else {
       const { resolve, reject } = this.pending.get(message.id)!;

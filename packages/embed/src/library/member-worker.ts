@@ -19,7 +19,14 @@ import type { Config } from "../config/config.ts";
 import { type RunningServer, runServer } from "../host/run-server.ts";
 import { addressesOf, configure, withAdvertisedUrls } from "./member-config.ts";
 import { NetworkFaults } from "./network-faults.ts";
-import type { MemberCommands, MemberMessage, MemberRequest, MemberWorkerData } from "./protocol.ts";
+import type {
+  CallRequest,
+  MemberCommands,
+  MemberMessage,
+  MemberRequest,
+  MemberWorkerData,
+} from "./protocol.ts";
+import { ServedCalls } from "./served-calls.ts";
 
 const { flags, forwardsLog, descriptors, nativeGate } = workerData as MemberWorkerData; // From MemberThread.
 
@@ -27,6 +34,8 @@ const { flags, forwardsLog, descriptors, nativeGate } = workerData as MemberWork
 let running: Promise<RunningServer>;
 let faults: NetworkFaults;
 let resumeStart: (initialCluster: string | undefined) => void;
+/** Set by `serve`. The application opens calls only afterwards. */
+let calls: ServedCalls;
 
 const commands: MemberCommands = {
   bind: () =>
@@ -54,10 +63,13 @@ const commands: MemberCommands = {
 
   async serve(initialCluster) {
     resumeStart(initialCluster);
-    return (await running).member.id;
+    const { member, router } = await running;
+    calls = new ServedCalls(router, (responses) => send({ kind: "calls", responses }));
+    return member.id;
   },
 
   async stop() {
+    await calls.close();
     await (await running).stop();
     drainOutputs();
   },
@@ -115,7 +127,12 @@ selectDescriptorTable(descriptors);
 selectNativeGate(nativeGate);
 // After an uncaught exception, Node terminates the storage threads.
 process.on("exit", () => closeNativeGate(nativeGate));
-parentPort!.on("message", ({ id, command, args }: MemberRequest) => {
+parentPort!.on("message", (message: MemberRequest | CallRequest[]) => {
+  if (Array.isArray(message)) {
+    for (const request of message) calls.onRequest(request);
+    return;
+  }
+  const { id, command, args } = message;
   Reflect.apply(commands[command], undefined, args).then(
     (value: unknown) => send({ kind: "result", id, value }),
     (error: Error) => send({ kind: "error", id, error }),

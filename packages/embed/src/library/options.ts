@@ -1,5 +1,6 @@
 /** The options of `startEtcd` and `startCluster`, and their checks for callers without types. */
 
+import type { ConnectOptions } from "@etcd-ts/client/node";
 import type { FlagName } from "../flags/server-flags.ts";
 
 /**
@@ -48,9 +49,16 @@ export interface ClusterOptions extends StartOptions {
   readonly members?: number | undefined;
 }
 
+/** The options of `client()`. */
+export interface ClientOptions extends ConnectOptions {
+  /** Passes calls to the member's thread without a socket, and so without TLS. Default: false. */
+  readonly inProcess?: boolean | undefined;
+}
+
 type Rule = readonly [expected: string, isValid: (value: unknown) => boolean];
 
-const isObject = (value: unknown): value is object =>
+/** @internal */
+export const isObject = (value: unknown): value is object =>
   typeof value === "object" && value !== null && !Array.isArray(value);
 const isFlagValue = (value: unknown) =>
   Array.isArray(value)
@@ -62,13 +70,14 @@ const integer = (min: number, max: number): Rule => [
 ];
 const TEXT: Rule = ["a non-empty string", (value) => typeof value === "string" && value !== ""];
 
-const RULES: Readonly<Record<keyof (ServerOptions & ClusterOptions), Rule>> = {
+const RULES: Readonly<Record<keyof (ServerOptions & ClusterOptions) | "inProcess", Rule>> = {
   flags: [
     "an object of strings, numbers, booleans or string arrays",
     (value) => isObject(value) && Object.values(value).every(isFlagValue),
   ],
   onLog: ["a function", (value) => typeof value === "function"],
   signal: ["an AbortSignal", (value) => isObject(value) && "throwIfAborted" in value],
+  inProcess: ["a boolean", (value) => typeof value === "boolean"],
   name: TEXT,
   dataDir: TEXT,
   port: integer(0, 65_535),

@@ -1,5 +1,8 @@
 /** The messages between an application and the worker thread of an embedded member. */
 
+import type { ChannelCallOptions } from "@etcd-ts/client/node";
+import type { Status } from "@etcd-ts/proto";
+
 export type FlagTexts = Readonly<Record<string, string>>;
 
 export interface MemberWorkerData {
@@ -51,4 +54,35 @@ export type MemberMessage =
   | { readonly kind: "result"; readonly id: number; readonly value: unknown }
   | { readonly kind: "error"; readonly id: number; readonly error: Error }
   | { readonly kind: "log"; readonly line: string }
+  | { readonly kind: "calls"; readonly responses: readonly CallResponse[] }
   | { readonly kind: "removed" };
+
+/** A step of an in-process call. The application posts them in arrays. */
+export type CallRequest = { readonly id: number } & (
+  | ({ readonly kind: "open"; readonly path: string } & ChannelCallOptions)
+  | { readonly kind: "message"; readonly message: Uint8Array }
+  | { readonly kind: "acknowledge"; readonly bytes: number }
+  | { readonly kind: "end" | "stop" }
+);
+
+export type CallResponse = { readonly id: number } & (
+  | { readonly kind: "message"; readonly message: Uint8Array }
+  | { readonly kind: "status"; readonly status: Status }
+);
+
+/** The member pauses a call that has this many unacknowledged response bytes. */
+export const CALL_WINDOW_BYTES = 1024 * 1024;
+/** Counted for each message, so that the window bounds tiny messages too. */
+const MESSAGE_OVERHEAD_BYTES = 256;
+
+export function windowBytesOf(message: Uint8Array): number {
+  return message.length + MESSAGE_OVERHEAD_BYTES;
+}
+
+/** Collects the items of one tick into one message. It uses no timer, which could be fake. */
+export function batched<T>(post: (items: T[]) => void): (item: T) => void {
+  const items: T[] = [];
+  return (item) => {
+    if (items.push(item) === 1) void Promise.resolve().then(() => post(items.splice(0)));
+  };
+}

@@ -6,9 +6,9 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import type { ConnectOptions, Etcd } from "@etcd-ts/client/node";
+import type { Etcd } from "@etcd-ts/client/node";
 import { MemberThread } from "./member-thread.ts";
-import { checkOptions, flagTexts, type ServerOptions } from "./options.ts";
+import { type ClientOptions, checkOptions, flagTexts, type ServerOptions } from "./options.ts";
 import { OwnedClients } from "./owned-clients.ts";
 import type { FlagTexts } from "./protocol.ts";
 
@@ -29,7 +29,7 @@ export interface EtcdServer extends AsyncDisposable {
    */
   readonly closed: Promise<void>;
   /** Creates a client of this member. `close()` closes it too. */
-  client(options?: ConnectOptions): Etcd;
+  client(options?: ClientOptions): Etcd;
   /** Stops gracefully, as on SIGTERM, and keeps the data for `start()`. */
   stop(): Promise<void>;
   /** Stops at once, as on SIGKILL, and keeps the data for `start()`. */
@@ -192,8 +192,8 @@ export class EmbeddedServer implements EtcdServer {
     await this.start();
   }
 
-  client(options?: ConnectOptions): Etcd {
-    return this.clients.create(this.endpoints, options);
+  client(options?: ClientOptions): Etcd {
+    return this.clients.create([this], options);
   }
 
   async dropConnections(): Promise<void> {
@@ -237,11 +237,14 @@ export class EmbeddedServer implements EtcdServer {
 
   private async release(): Promise<void> {
     this.options.signal?.removeEventListener("abort", this.onAbort);
-    await this.clients.close();
-    await this.stop().catch((error: Error) => {
-      this.failure ??= error;
-    });
-    if (this.options.dataDir === undefined) rmSync(this.dataDir, { recursive: true, force: true });
+    await this.clients.close({ revokesLeases: this.isRunning });
+    await this.stop()
+      .finally(() => {
+        if (this.options.dataDir === undefined) rmSync(this.dataDir, { recursive: true, force: true });
+      })
+      .catch((error: Error) => {
+        this.failure ??= error;
+      });
     this.settleClosed();
   }
 }
