@@ -84,8 +84,9 @@ export class ResumableWatch {
       const { token } = client;
       const stream = client.stream(WatchService.methods.watch, { metadata: METADATA, signal });
       this.stream = stream;
+      const startRevision = this.nextRevision;
       try {
-        stream.send({ case: "createRequest", value: { ...this.request, startRevision: this.nextRevision } });
+        stream.send({ case: "createRequest", value: { ...this.request, startRevision } });
         let fragments: Uint8Array[] = [];
         let isCreated = false;
         while (stream.isReadable || (await this.waitForResponse(stream, isCreated))) {
@@ -105,7 +106,7 @@ export class ResumableWatch {
           } else if (response.fragment) fragments = fragments.concat(response.events);
           else if (isCreated) {
             if (fragments.length > 0) response.events = fragments.splice(0).concat(response.events);
-            if (!this.dropDelivered(response)) continue;
+            if (!dropEventsBefore(startRevision, response)) continue;
             this.advance(response);
             failures = 0;
             yield response;
@@ -151,17 +152,6 @@ export class ResumableWatch {
     if (!continues(current, observed)) throw new WatchGapError("restored", current.revision);
   }
 
-  /**
-   * A lagging upstream member can send events from before the start revision (etcd-io/etcd#20221).
-   * Returns false if no others remain, because the response would then look like progress.
-   */
-  private dropDelivered({ events }: WatchResponse): boolean {
-    if (events.length === 0) return true;
-    const first = events.findIndex((event) => revisionOf(event) >= this.nextRevision);
-    if (first > 0) events.splice(0, first);
-    return first >= 0;
-  }
-
   private advance({ header, events }: WatchResponse): void {
     const last = events.at(-1);
     const revision = last ? revisionOf(last) : (header?.revision ?? 0);
@@ -169,6 +159,17 @@ export class ResumableWatch {
     this.nextRevision = Math.max(this.nextRevision, revision + 1);
     if (header && this.observed && continues(header, this.observed)) this.observed = header;
   }
+}
+
+/**
+ * A lagging upstream member can send events from before the start revision (etcd-io/etcd#20221).
+ * Returns false if no others remain, because the response would then look like progress.
+ */
+function dropEventsBefore(startRevision: number, { events }: WatchResponse): boolean {
+  if (events.length === 0) return true;
+  const first = events.findIndex((event) => revisionOf(event) >= startRevision);
+  if (first > 0) events.splice(0, first);
+  return first >= 0;
 }
 
 function revisionOf(event: Uint8Array): number {
