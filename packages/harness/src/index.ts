@@ -6,3 +6,4 @@ export * from "./command.ts";
 export * from "./faulty-proxy.ts";
 export * from "./member.ts";
 export * from "./programs.ts";
+export * from "./server-process.ts";

@@ -2,39 +2,26 @@
  * A server process, ours or upstream's: the one launcher of all tests and tools. By default it has
  * free loopback ports and a temporary data directory. It is stopped by its process ID.
  */
-import { type ChildProcess, spawn } from "node:child_process";
 import { createSocket } from "node:dgram";
-import { once } from "node:events";
-import { appendFileSync, mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
+import { type Exit, type ProcessOptions, ServerProcess } from "./server-process.ts";
 
 const READY_LINE = "ready to serve client requests";
 const PROXY_READY_LINES = { gateway: "ready to proxy client requests", "grpc-proxy": "started gRPC proxy" };
-/**
- * Starts can take very long on a busy machine. If a start fails, its process ends, and this is
- * noticed at once.
- */
-const READY_TIMEOUT_MS = 300_000;
 const POLL_INTERVAL_MS = 50;
-const STOP_TIMEOUT_MS = 60_000;
-const LOG_TAIL_CHARS = 1_000_000;
 
-export interface MemberOptions {
+export interface MemberOptions extends ProcessOptions {
   readonly program: string;
   /** Starts this proxy on the client URL, instead of a member. */
   readonly proxy?: keyof typeof PROXY_READY_LINES;
   /** Default: `m1`. */
   readonly name?: string;
-  /** The user of the process. Only root can set it. */
-  readonly uid?: number;
   /** Flags in addition to name, directory and addresses. */
   readonly flags?: readonly string[];
-  readonly env?: Readonly<Record<string, string>>;
-  /** The directory in which the process starts. */
-  readonly cwd?: string;
   /** Scheme of the peer URL. */
   readonly peerScheme?: "http" | "https";
   /** An additional address for other members. The loopback address is advertised. */
@@ -51,16 +38,6 @@ export interface MemberOptions {
   readonly dataDir?: string;
   /** A command that executes the program in its own place, such as `["taskset", "1"]`. */
   readonly wrapper?: readonly string[];
-  /** A file to which the log of every start is appended. `log` then keeps only its tail. */
-  readonly logFile?: string;
-  /** Starts the process in its own process group, out of the reach of Ctrl-C. */
-  readonly detached?: boolean;
-}
-
-/** How a process ended: with the exit code `code`, or by the signal `signal`. */
-export interface Exit {
-  readonly code: number | null;
-  readonly signal: NodeJS.Signals | null;
 }
 
 export class Member {
@@ -72,11 +49,8 @@ export class Member {
   initialCluster: string;
   /** Flags in addition to name, directory and addresses. The next start uses them. */
   readonly flags: string[];
-  /** Everything that the current process has written to its standard error. */
-  log = "";
   private readonly options: MemberOptions;
-  private child: ChildProcess | undefined;
-  private exit: Promise<Exit> | undefined;
+  private latest: ServerProcess | undefined;
 
   private constructor(options: MemberOptions, ports: readonly [number, number]) {
     this.options = options;
@@ -93,15 +67,24 @@ export class Member {
     return new Member(options, options.ports ?? [await freePort(), await freePort()]);
   }
 
-  get isRunning(): boolean {
-    return this.child !== undefined && this.child.exitCode === null && this.child.signalCode === null;
+  private get process(): ServerProcess {
+    if (this.latest === undefined) throw new Error("the member was never started");
+    return this.latest;
   }
 
-  /** The process id. The member must be running. */
+  get isRunning(): boolean {
+    return this.latest?.child.exitCode === null && this.latest.child.signalCode === null;
+  }
+
+  /** The process ID. The member must be running. */
   get pid(): number {
-    const pid = this.child?.pid;
-    if (pid === undefined) throw new Error("the member is not running");
-    return pid;
+    if (!this.isRunning) throw new Error("the member is not running");
+    return this.process.child.pid!;
+  }
+
+  /** What the latest process has written to its standard error. */
+  get log(): string {
+    return this.latest?.stderr ?? "";
   }
 
   /**
@@ -115,41 +98,13 @@ export class Member {
 
   /** Starts the process without waiting. */
   launch(program = this.options.program): void {
-    this.log = "";
-    const env = { PATH: process.env.PATH ?? "", ...this.options.env };
-    const { uid, cwd, detached, logFile, wrapper = [] } = this.options;
-    const user = uid === undefined ? {} : { uid, gid: uid };
-    const [command, ...args] = [...wrapper, program, ...this.args];
-    const child = spawn(command!, args, { env, cwd, detached, ...user, stdio: ["ignore", "ignore", "pipe"] });
-    child.stderr.setEncoding("utf8").on("data", (text: string) => {
-      this.log += text;
-      if (logFile === undefined) return;
-      appendFileSync(logFile, text);
-      if (this.log.length > 2 * LOG_TAIL_CHARS) this.log = this.log.slice(-LOG_TAIL_CHARS);
-    });
-    this.exit = new Promise((resolve, reject) => {
-      child.once("error", reject);
-      child.once("close", (code, signal) => resolve({ code, signal }));
-    });
-    this.child = child;
+    const [command, ...args] = [...(this.options.wrapper ?? []), program, ...this.args];
+    this.latest = new ServerProcess(command!, args, this.options);
   }
 
   /** Resolves when the log contains the text. */
-  async logged(text: string): Promise<void> {
-    const child = this.child;
-    if (child?.stderr == null || this.exit === undefined) throw new Error("the member is not running");
-    const limit = AbortSignal.timeout(READY_TIMEOUT_MS);
-    let ended = false;
-    const end = this.exit.then(() => {
-      ended = true;
-    });
-    while (!this.log.includes(text)) {
-      if (ended) throw new Error(`the process ended without logging "${text}":\n${this.log}`);
-      if (limit.aborted) throw new Error(`"${text}" was not logged in ${READY_TIMEOUT_MS} ms:\n${this.log}`);
-      // After the limit, the next round throws.
-      const data = once(child.stderr, "data", { signal: limit }).catch(() => {});
-      await Promise.race([data, end]);
-    }
+  logged(text: string): Promise<void> {
+    return this.process.logged(text);
   }
 
   /** Resolves when the member serves clients. For members whose log goes elsewhere. */
@@ -169,27 +124,13 @@ export class Member {
    * Sends the signal and waits for the end. If the process does not end, it is killed, and an error
    * is thrown.
    */
-  async stop(signal: NodeJS.Signals = "SIGTERM"): Promise<Exit> {
-    const child = this.child;
-    if (child === undefined || this.exit === undefined) throw new Error("the member is not running");
-    child.kill(signal);
-    let obeyed = true;
-    const last = setTimeout(() => {
-      obeyed = false;
-      child.kill("SIGKILL");
-    }, STOP_TIMEOUT_MS);
-    const exit = await this.exit;
-    clearTimeout(last);
-    this.child = undefined;
-    if (!obeyed)
-      throw new Error(`the process did not end within ${STOP_TIMEOUT_MS} ms of ${signal}:\n${this.log}`);
-    return exit;
+  stop(signal?: NodeJS.Signals): Promise<Exit> {
+    return this.process.stop(signal);
   }
 
   /** Waits until the process ends by itself. */
-  async ended(): Promise<Exit> {
-    if (this.exit === undefined) throw new Error("the member was never started");
-    return this.exit;
+  ended(): Promise<Exit> {
+    return this.process.ended;
   }
 
   /** Kills the process if it is running. */

@@ -1,9 +1,8 @@
 /**
  * The servers of one gRPC or HTTP case. Unlike a member of the harness, these take arbitrary and
- * invalid command lines, and their standard output is recorded.
+ * invalid command lines.
  */
 
-import { type ChildProcess, spawn } from "node:child_process";
 import { createHash } from "node:crypto";
 import { mkdtempSync, rmSync } from "node:fs";
 import http from "node:http";
@@ -11,11 +10,10 @@ import https from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Exit, freePort } from "@etcd-ts/harness";
+import { freePort, ServerProcess } from "@etcd-ts/harness";
 import type { Mask } from "./mask.ts";
 
 const READY_TIMEOUT_MS = 120_000;
-const STOP_TIMEOUT_MS = 60_000;
 const CLUSTER_TOKEN = "golden";
 
 /** Flags by name. `true` is a flag without a value, and `undefined` omits a flag. */
@@ -31,46 +29,6 @@ function memberId(peerUrl: string) {
     .readBigUInt64BE(0);
 }
 
-/** One process. `log` grows while it runs; `exit` is {code, signal} once it has ended. */
-export class Process {
-  stdout = "";
-  stderr = "";
-  exit: Exit | undefined;
-  readonly ended: Promise<Exit>;
-  readonly child: ChildProcess;
-
-  constructor(command: string, args: string[], { env = {}, cwd }: { env?: Env; cwd?: string } = {}) {
-    this.child = spawn(command, args, {
-      cwd,
-      env: { PATH: process.env.PATH, ...env },
-      stdio: ["ignore", "pipe", "pipe"],
-    });
-    this.child.stdout!.on("data", (data) => {
-      this.stdout += data;
-    });
-    this.child.stderr!.on("data", (data) => {
-      this.stderr += data;
-    });
-    this.ended = new Promise((resolve, reject) => {
-      this.child.once("error", reject);
-      this.child.once("close", (code, signal) => {
-        this.exit ??= { code, signal };
-        resolve(this.exit);
-      });
-    });
-  }
-
-  /** Ends the process; falls back to SIGKILL when it does not obey. */
-  async stop(signal: NodeJS.Signals = "SIGTERM") {
-    if (this.exit) return this.exit;
-    this.child.kill(signal);
-    const timer = setTimeout(() => this.child.kill("SIGKILL"), STOP_TIMEOUT_MS);
-    const exit = await this.ended;
-    clearTimeout(timer);
-    return exit;
-  }
-}
-
 /** A member: its addresses, its flags, and the process when it runs. */
 export class Member {
   readonly name: string;
@@ -80,7 +38,7 @@ export class Member {
   httpPort: number | undefined;
   scheme = "http";
   flags: Flags = {};
-  process!: Process;
+  process!: ServerProcess;
   private readonly sandbox: Sandbox;
 
   constructor(sandbox: Sandbox, name: string, clientPort: number, peerPort: number) {
@@ -107,7 +65,10 @@ export class Member {
   }
 
   spawn(env?: Env) {
-    this.process = new Process(this.sandbox.binary("etcd"), this.args(), { env, cwd: this.sandbox.dir });
+    this.process = new ServerProcess(this.sandbox.binary("etcd"), this.args(), {
+      env,
+      cwd: this.sandbox.dir,
+    });
     this.sandbox.processes.add(this.process);
     return this.process;
   }
@@ -186,7 +147,7 @@ function getVersion(scheme: string, port: number): Promise<Record<string, string
  */
 export class Sandbox {
   readonly dir: string;
-  readonly processes = new Set<Process>();
+  readonly processes = new Set<ServerProcess>();
   private readonly binDir: string;
   private readonly mask: Mask;
 
@@ -260,7 +221,7 @@ export class Sandbox {
     args: string[],
     { env, port, timeoutMs = 60_000 }: { env?: Env; port: number; timeoutMs?: number },
   ) {
-    const process = new Process(this.binary(name), args, { env, cwd: this.dir });
+    const process = new ServerProcess(this.binary(name), args, { env, cwd: this.dir });
     this.processes.add(process);
     let serves = false;
     for (const until = Date.now() + timeoutMs; !process.exit && !serves && Date.now() < until; ) {

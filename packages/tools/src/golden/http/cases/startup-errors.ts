@@ -6,10 +6,11 @@
 import { chmodSync, mkdirSync, writeFileSync } from "node:fs";
 import net from "node:net";
 import { join } from "node:path";
+import type { ServerProcess } from "@etcd-ts/harness";
 import { freePort } from "@etcd-ts/harness";
 import type { CaseRun } from "../../case-run.ts";
 import type { Json, Mask } from "../../mask.ts";
-import type { Flags, Process } from "../../sandbox.ts";
+import type { Flags } from "../../sandbox.ts";
 import { parseLog } from "../logs.ts";
 
 const IN_PARALLEL = 2;
@@ -21,7 +22,7 @@ interface Plan {
   readonly env: NodeJS.ProcessEnv | undefined;
   readonly port: number;
   readonly hidden: Set<string>;
-  result?: { process: Process; serves: boolean };
+  result?: { process: ServerProcess; serves: boolean };
 }
 
 type Urls = ReturnType<typeof urls>;
