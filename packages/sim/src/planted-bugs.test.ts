@@ -57,8 +57,8 @@ const CATCHES: Record<MemberBug, Catch> = {
   "put-handler-responds-early": { words: /is missing/, seed: 1 },
   "get-handler-drops-revision": { words: /read what was not its value/, seed: 1 },
   "watch-handler-drops-drain": { words: /watch of .*: received nothing where/, seed: 1 },
-  "compares-ignored": { words: /a model does not: its compares hold: true/, seed: 1 },
-  "old-revision-ignored": { words: /a model does not: step 1: /, seed: 1 },
+  "compares-ignored": { words: /differs from the model: its compares hold: true/, seed: 1 },
+  "old-revision-ignored": { words: /differs from the model: step 1: /, seed: 1 },
 };
 
 const SHOW_EARLY = PLANTED_BUGS.filter((bug) => !SHOW_LATE.has(bug));
