@@ -2,7 +2,7 @@
 
 import { parentPort, workerData } from "node:worker_threads";
 import { compareSync, genSaltSync, hashSync } from "bcryptjs";
-import type { PasswordResult, PasswordTask, PasswordWorkerData } from "./password-thread.ts";
+import type { PasswordResult, PasswordTask, PasswordWorkerData } from "./password-pool.ts";
 
 const { cost } = workerData as PasswordWorkerData;
 

@@ -15,7 +15,7 @@ import { CorruptionMonitor, peerHttp } from "@etcd-ts/peer";
 import { addMethods, isExactFor, type Member, methodTable, Passwords, SlowRequests } from "@etcd-ts/server";
 import { auditOf } from "../audit/audit.ts";
 import { bcryptCostOf, loginsOf } from "../auth/logins.ts";
-import { PasswordThread } from "../auth/password-thread.ts";
+import { PasswordPool } from "../auth/password-pool.ts";
 import { type Config, effective } from "../config/config.ts";
 import { checkPermission, type DirKind, identifyDataDir } from "../config/data-dir.ts";
 import { checkStart, LoggedStartError, reusePortReason } from "../config/start-checks.ts";
@@ -111,7 +111,7 @@ export async function runServer(requested: Config, log: Logger, hooks: ServerHoo
     found: found?.members ?? [],
     onRemoved,
   });
-  const passwordThread = new PasswordThread({
+  const passwordPool = new PasswordPool({
     cost: bcryptCost,
     beforeResult: expectTurnEnd,
     onFailure: ({ message }) => log.error(HERE, "the thread for passwords has failed", { error: message }),
@@ -119,7 +119,7 @@ export async function runServer(requested: Config, log: Logger, hooks: ServerHoo
   const services = {
     member,
     audit: audit?.trail,
-    passwords: new Passwords(passwordThread),
+    passwords: new Passwords(passwordPool),
     stopsToDefragment: config.featureGates.isOn("StopGRPCServiceOnDefrag"),
   };
   addMethods(server, methodTable(services), services);
@@ -144,7 +144,7 @@ export async function runServer(requested: Config, log: Logger, hooks: ServerHoo
   startLogger.serving();
   corruption?.start();
   if (opened.isCold) host.warmValues();
-  if (member.auth.enabled) passwordThread.begin();
+  if (member.auth.enabled) passwordPool.begin();
   const parts = {
     config,
     log,
@@ -154,7 +154,7 @@ export async function runServer(requested: Config, log: Logger, hooks: ServerHoo
     host,
     member,
     peers,
-    passwordThread,
+    passwordPool,
     tracing,
     audit,
     corruption,

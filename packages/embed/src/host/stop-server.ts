@@ -10,7 +10,7 @@ import type { CorruptionMonitor } from "@etcd-ts/peer";
 import type { Status } from "@etcd-ts/proto";
 import { type Member, requestTimeoutMs } from "@etcd-ts/server";
 import type { Audit } from "../audit/audit.ts";
-import type { PasswordThread } from "../auth/password-thread.ts";
+import type { PasswordPool } from "../auth/password-pool.ts";
 import type { Config } from "../config/config.ts";
 import type { ClientHttp } from "../http/client-http.ts";
 import type { Tracing } from "../tracing/tracing.ts";
@@ -32,14 +32,14 @@ export interface ServerParts {
   readonly host: HostedMember;
   readonly member: Member;
   readonly peers: PeerListeners;
-  readonly passwordThread: PasswordThread;
+  readonly passwordPool: PasswordPool;
   readonly tracing: Tracing | undefined;
   readonly corruption: CorruptionMonitor | undefined;
   readonly audit: Audit | undefined;
 }
 
 export async function stopServer(parts: ServerParts): Promise<void> {
-  const { config, log, server, listeners, http, host, peers, passwordThread, tracing, audit } = parts;
+  const { config, log, server, listeners, http, host, peers, passwordPool, tracing, audit } = parts;
   const stopLogger = new StopLogger(log, config);
   const endsAtMs = performance.now() + requestTimeoutMs(config.electionTimeout);
   const leftMs = () => endsAtMs - performance.now();
@@ -54,7 +54,7 @@ export async function stopServer(parts: ServerParts): Promise<void> {
   await lastProposals(parts, Math.max(leftMs(), LAST_PROPOSALS_MS));
   await transferLeadership(parts, stopLogger);
   stopLogger.listenersClosed();
-  await passwordThread.stop();
+  await passwordPool.stop();
   await host.stop();
   peers.close();
   stopLogger.peersClosed();

@@ -6,6 +6,7 @@ import { PASSWORDS_OF_A_USER, PASSWORDS_WAITING, Passwords } from "./passwords.t
 class HeldWork {
   readonly responses: (() => void)[] = [];
   hasThread = true;
+  concurrency = 1;
 
   check(password: string, storedHash: string, then: (isRight: boolean | undefined) => void): void {
     this.responses.push(() => then(this.hasThread ? storedHash === `hash of ${password}` : undefined));
@@ -61,6 +62,17 @@ test("a correct guess neither enters a full queue nor overtakes wrong ones", () 
     work.respondToAll();
     assert.deepEqual(results, expected);
   }
+});
+
+test("checks run on all threads, and a verified password still waits for a free one", () => {
+  const { work, results, login } = loginsOfAnn();
+  work.concurrency = 2;
+  for (const password of ["x", "y", "z", "x"]) login(password);
+  assert.equal(work.responses.length, 2);
+  work.responses.shift()!();
+  assert.deepEqual(results, [true]);
+  work.responses.shift()!();
+  assert.deepEqual(results, [true, false, true]);
 });
 
 test("a wrong credential is checked each time", () => {

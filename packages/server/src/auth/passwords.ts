@@ -1,11 +1,11 @@
 /**
- * The bounded queue in front of the bcrypt thread ({@link PasswordWork}). The thread gets one task
+ * The bounded queue in front of the bcrypt threads ({@link PasswordWork}). A thread gets one task
  * at a time, so that tasks of cancelled calls can be dropped. Users take turns, so that guessing
  * one user's password does not lock out the others.
  *
- * Invariant: a password is examined only at the head of the queue, and a wrong one then occupies
- * the thread for a full check. Neither admission nor the position in the queue depends on the
- * password.
+ * Invariant: a password is examined only at the head of the queue while a thread is free, and a
+ * wrong one then occupies that thread for a full check. Neither admission nor the position in the
+ * queue depends on the password.
  *
  * Many replicas of one application often log in at once. A password that proved correct is
  * therefore not checked again until the queue has drained. Nothing is retained after that.
@@ -37,10 +37,12 @@ const NEW_PASSWORDS = "";
 const PASSWORD_CHARACTERS_READ = 72;
 
 /**
- * Runs one task at a time, on another thread. Each response arrives in a later turn. It is
+ * Runs the tasks on other threads. Each response arrives in a later turn. It is
  * undefined if the system has no thread for the task.
  */
 export interface PasswordWork {
+  /** How many tasks can run at once. The default is 1. */
+  readonly concurrency?: number;
   check(password: string, storedHash: string, then: (isRight: boolean | undefined) => void): void;
   /** `hash` is a bcrypt string. */
   hash(password: string, then: (hash: string | undefined) => void): void;
@@ -56,7 +58,7 @@ export interface PasswordCaller<Result> {
 
 interface Task {
   readonly isGone: () => boolean;
-  /** Either completes at once, or occupies the thread. */
+  /** Either completes at once, or occupies a thread. */
   readonly run: () => void;
 }
 
@@ -66,7 +68,7 @@ export class Passwords {
   private readonly queue = new FairQueue<string, Task>();
   /** By user: a digest of the stored hash and the password that matched it in the current burst. */
   private readonly verified = new Map<string, string>();
-  private isBusy = false;
+  private inFlight = 0;
 
   constructor(work: PasswordWork) {
     this.work = work;
@@ -113,21 +115,21 @@ export class Passwords {
     return true;
   }
 
-  /** Holds the queue until the returned callback gets the thread's result. */
+  /** Counts a thread as busy until the returned callback gets the thread's result. */
   private occupyThread<Result>(onResult: (result: Result) => void): (result: Result) => void {
-    this.isBusy = true;
+    this.inFlight++;
     return (result) => {
-      this.isBusy = false;
+      this.inFlight--;
       onResult(result);
       this.drain();
     };
   }
 
   private drain(): void {
-    while (!this.isBusy && this.queue.length > 0) {
+    while (this.inFlight < (this.work.concurrency ?? 1) && this.queue.length > 0) {
       const task = this.queue.take();
       if (!task.isGone()) task.run();
     }
-    if (!this.isBusy) this.verified.clear();
+    if (this.inFlight === 0) this.verified.clear();
   }
 }

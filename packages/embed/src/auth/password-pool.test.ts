@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { PasswordThread } from "./password-thread.ts";
+import { PasswordPool } from "./password-pool.ts";
 
 const COST = 4;
 /** The beginning of a hash with this cost. */
 const PREFIX = "$2a$04$";
 
 test("a thread hashes a password and knows it again", async () => {
-  const thread = new PasswordThread({
+  const thread = new PasswordPool({
     cost: COST,
     beforeResult: () => {},
     onFailure: (error) => assert.fail(error),
