@@ -1,7 +1,6 @@
 /**
  * `etcdserverpb.InternalRaftRequest`, the content of every normal raft entry. The codec is written
- * by hand, because the body is the client's request exactly as it was received: it is never decoded
- * and encoded again.
+ * by hand, so that the body can stay encoded.
  *
  *     InternalRaftRequest := body (field 3 .. 11), header (100) | header, body (field 1000 ..)
  *     header              := { ID 1, username 2, auth_revision 3 }
@@ -13,6 +12,7 @@
 import { assert, EMPTY_BYTES } from "@etcd-ts/base";
 import { decodeV2Request } from "./gen/etcdserver.ts";
 import { raftRequestBodyCodecs } from "./gen/raft-request-bodies.ts";
+import { hasEscapedBytes, losslessBytes } from "./wire/lossless-string.ts";
 import { ProtoError } from "./wire/proto-error.ts";
 import { openReader, type Reader } from "./wire/reader.ts";
 import { uint64FromWords } from "./wire/words.ts";
@@ -21,6 +21,7 @@ import {
   sizeOfString,
   sizeOfVarint,
   sizeOfWords,
+  writeBytes,
   writeString,
   writeVarint,
   writeWords,
@@ -47,7 +48,7 @@ export interface InternalRaftRequest {
    */
   idLo: number;
   idHi: number;
-  /** The user who made the request. Empty if auth is off. */
+  /** The user who made the request, as a `losslessString`. Empty if auth is off. */
   username: string;
   /** Revision of the auth store at which the user's permissions were checked. 0 if auth is off. */
   authRevision: number;
@@ -136,7 +137,7 @@ function readHeader(reader: Reader, request: InternalRaftRequest): void {
         request.idHi = reader.hi;
         break;
       case TAG_HEADER_USERNAME:
-        request.username = reader.string();
+        request.username = reader.losslessString();
         break;
       case TAG_HEADER_AUTH_REVISION:
         request.authRevision = reader.uint64();
@@ -189,7 +190,8 @@ function writeBody(request: InternalRaftRequest, buf: Uint8Array, pos: number): 
 function sizeOfHeader({ idLo, idHi, username, authRevision }: InternalRaftRequest): number {
   let size = 0;
   if ((idLo | idHi) !== 0) size += 1 + sizeOfWords(idLo, idHi);
-  if (username !== "") size += 1 + sizeOfString(username);
+  if (username !== "")
+    size += 1 + (hasEscapedBytes(username) ? sizeOfLengthAnd(username.length) : sizeOfString(username));
   if (authRevision !== 0) size += 1 + sizeOfVarint(authRevision);
   return size;
 }
@@ -203,7 +205,9 @@ function writeHeader(request: InternalRaftRequest, buf: Uint8Array, pos: number)
   }
   if (request.username !== "") {
     buf[pos++] = TAG_HEADER_USERNAME;
-    pos = writeString(buf, pos, request.username);
+    pos = hasEscapedBytes(request.username)
+      ? writeBytes(buf, pos, losslessBytes(request.username))
+      : writeString(buf, pos, request.username);
   }
   if (request.authRevision !== 0) {
     buf[pos++] = TAG_HEADER_AUTH_REVISION;

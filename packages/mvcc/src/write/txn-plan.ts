@@ -77,24 +77,13 @@ export class TxnPlanning {
   }
 }
 
-/** Why the chosen path cannot run. */
-export function planError(state: StoreState, plan: TxnPlan, revision: number): StoreError | undefined {
-  for (let i = 0; i < plan.ops.length; i++) {
-    const error = opError(state, plan, i, revision);
-    if (error !== undefined) return error;
-  }
-  return undefined;
-}
-
-function opError(state: StoreState, plan: TxnPlan, i: number, revision: number): StoreError | undefined {
-  const op = plan.ops[i] as RequestOp;
+/** Why an operation on the chosen path cannot run. */
+export function opError(state: StoreState, op: RequestOp, revision: number): StoreError | undefined {
   switch (op.case) {
     case "requestRange":
       return rangeError(state, op.value, revision);
     case "requestPut":
       return putError(state, op.value);
-    case "requestTxn":
-      return planError(state, plan.nested[i] as TxnPlan, revision);
     default:
       return undefined;
   }

@@ -31,7 +31,7 @@ import type {
 } from "../state/store-types.ts";
 import { RangeDeletion } from "./delete-write.ts";
 import { applyPut, readsFirst } from "./put-write.ts";
-import { planError, type TxnPlan, TxnPlanning } from "./txn-plan.ts";
+import { opError, type TxnPlan, TxnPlanning } from "./txn-plan.ts";
 import type { Writer } from "./writer.ts";
 
 /** An operation that is not a txn. Steps run in order. */
@@ -42,16 +42,43 @@ interface Step {
   response: EncodedMessage | undefined;
 }
 
-function stepsOf(plan: TxnPlan, steps: Step[]): Step[] {
-  plan.ops.forEach((op, i) => {
-    const nested = plan.nested[i];
-    if (nested !== undefined) stepsOf(nested, steps);
-    else steps.push({ op, reading: undefined, deletion: undefined, response: undefined });
-  });
-  return steps;
+/** Does not recurse, as a txn from another member can be nested to any depth. */
+function stepsOf(root: TxnPlan): Step[] {
+  const steps: Step[] = [];
+  const parents: { plan: TxnPlan; next: number }[] = [];
+  let plan = root;
+  let next = 0;
+  for (;;) {
+    if (next === plan.ops.length) {
+      const parent = parents.pop();
+      if (parent === undefined) return steps;
+      ({ plan, next } = parent);
+      continue;
+    }
+    const nested = plan.nested[next];
+    const op = plan.ops[next++]!;
+    if (nested === undefined) {
+      steps.push({ op, reading: undefined, deletion: undefined, response: undefined });
+    } else {
+      parents.push({ plan, next });
+      plan = nested;
+      next = 0;
+    }
+  }
 }
 
-/** Arranges the responses of the steps as the plan names them. */
+function firstError(state: StoreState, steps: readonly Step[], revision: number): StoreError | undefined {
+  for (const { op } of steps) {
+    const error = opError(state, op, revision);
+    if (error !== undefined) return error;
+  }
+  return undefined;
+}
+
+/**
+ * Arranges the responses of the steps as the plan names them. Only txns from this member's own
+ * clients have a response, and `NESTING_DEPTH_MAX` bounds their depth.
+ */
 function responsesOf(plan: TxnPlan, responses: Iterator<EncodedMessage>): EncodedMessage[] {
   return plan.ops.map((_, i) => {
     const nested = plan.nested[i];
@@ -138,12 +165,13 @@ export class TxnTask implements WriteTask {
       if (progress !== "done") return progress;
       left = planning.left;
       this.isAwaited = this.awaits(0);
-      const error = planError(state, planning.root, state.currentRevision);
+      const steps = stepsOf(planning.root);
+      const error = firstError(state, steps, state.currentRevision);
       if (error !== undefined) {
         this.outcome = rejection(error);
         return "done";
       }
-      this.steps = stepsOf(planning.root, []);
+      this.steps = steps;
       writer.begin();
     }
     for (; this.next < this.steps.length; this.next++) {
@@ -271,12 +299,13 @@ export class ReadTxnTask implements ReadTask, PinnedReader {
       const progress = planning.run(budget);
       if (progress !== "done") return progress;
       left = planning.left;
-      const error = planError(state, planning.root, this.revision);
+      const steps = stepsOf(planning.root);
+      const error = firstError(state, steps, this.revision);
       if (error !== undefined) {
         this.outcome = rejection(error);
         return "done";
       }
-      this.steps = stepsOf(planning.root, []);
+      this.steps = steps;
     }
     for (; this.next < this.steps.length; this.next++) {
       if (left <= 0) return "more";

@@ -64,9 +64,7 @@ function emitFile(file: FileSchema, schema: readonly FileSchema[]): string {
 function imports(file: FileSchema, code: string, schema: readonly FileSchema[]): string {
   const uses = (name: string) => new RegExp(`\\b${name}\\b`).test(code);
   const base = ["allocateBytes", "assert", "EMPTY_BYTES"].filter(uses);
-  const reading = ["openReader", "type Reader", "readNested", "setCase"].filter((name) =>
-    uses(name.replace("type ", "")),
-  );
+  const reading = ["openReader", "type Reader", "setCase"].filter((name) => uses(name.replace("type ", "")));
   const writing = WIRE_NAMES.filter(uses);
   const lines = [
     `import { ${base.join(", ")} } from "@etcd-ts/base";`,

@@ -225,8 +225,8 @@ function readField(field: FieldSchema, message: MessageSchema): string {
       `message.${message.oneof?.property} = "${field.property}";`,
     );
   if (inner !== undefined) {
-    if (field.repeated) lines.push(`${target}.push(readNested(reader, create${inner}(), read${inner}));`);
-    else lines.push(`${target} = readNested(reader, ${target} ?? create${inner}(), read${inner});`);
+    if (field.repeated) lines.push(`${target}.push(reader.nested(create${inner}(), read${inner}));`);
+    else lines.push(`${target} = reader.nested(${target} ?? create${inner}(), read${inner});`);
   } else if (field.repeated) lines.push(`${target}.push(reader.${scalarOf(field).read}());`);
   else if (field.encoded) lines.push(`${target} = reader.encoded(${target});`);
   else lines.push(`${target} = reader.${scalarOf(field).read}();`);
@@ -237,7 +237,7 @@ function readWholeOneof(field: FieldSchema): string {
   const inner = decodedMessage(field);
   if (inner === undefined) throw new Error(`a message that is one oneof has message members: ${field.name}`);
   return `
-        setCase(message, "${field.property}", readNested(reader, message.case === "${field.property}" ? message.value : create${inner}(), read${inner}));`;
+        setCase(message, "${field.property}", reader.nested(message.case === "${field.property}" ? message.value : create${inner}(), read${inner}));`;
 }
 
 // ---- encoding -----------------------------------------------------------------------------------

@@ -2,7 +2,7 @@
 
 import { allocateBytes, assert, EMPTY_BYTES } from "@etcd-ts/base";
 import type { Codec } from "../codec.ts";
-import { openReader, type Reader, readNested } from "../wire/reader.ts";
+import { openReader, type Reader } from "../wire/reader.ts";
 import { sizeOfBytes, sizeOfLengthAnd, sizeOfString, sizeOfVarint, writeBytes, writeString, writeVarint } from "../wire/writer.ts";
 
 /** Open: other numbers survive decoding and encoding. */
@@ -118,7 +118,7 @@ export function readAuthUser(reader: Reader, message: AuthUser): void {
         message.roles.push(reader.string());
         break;
       case 34:
-        message.options = readNested(reader, message.options ?? createUserAddOptions(), readUserAddOptions);
+        message.options = reader.nested(message.options ?? createUserAddOptions(), readUserAddOptions);
         break;
       default:
         reader.skip(tag);
@@ -296,7 +296,7 @@ export function readAuthRole(reader: Reader, message: AuthRole): void {
         message.name = reader.bytes();
         break;
       case 18:
-        message.keyPermission.push(readNested(reader, createPermission(), readPermission));
+        message.keyPermission.push(reader.nested(createPermission(), readPermission));
         break;
       default:
         reader.skip(tag);

@@ -2,7 +2,7 @@
 
 import { allocateBytes, assert } from "@etcd-ts/base";
 import type { Codec } from "../codec.ts";
-import { openReader, type Reader, readNested } from "../wire/reader.ts";
+import { openReader, type Reader } from "../wire/reader.ts";
 import { sizeOfLengthAnd, sizeOfString, sizeOfVarint, writeString, writeVarint } from "../wire/writer.ts";
 
 /** Open: other numbers survive decoding and encoding. */
@@ -211,7 +211,7 @@ export function readHealthListResponse(reader: Reader, message: HealthListRespon
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.statuses.push(readNested(reader, createHealthListEntry(), readHealthListEntry));
+        message.statuses.push(reader.nested(createHealthListEntry(), readHealthListEntry));
         break;
       default:
         reader.skip(tag);
@@ -280,7 +280,7 @@ export function readHealthListEntry(reader: Reader, message: HealthListEntry): v
         message.key = reader.string();
         break;
       case 18:
-        message.value = readNested(reader, message.value ?? createHealthCheckResponse(), readHealthCheckResponse);
+        message.value = reader.nested(message.value ?? createHealthCheckResponse(), readHealthCheckResponse);
         break;
       default:
         reader.skip(tag);

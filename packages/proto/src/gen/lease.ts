@@ -2,7 +2,7 @@
 
 import { allocateBytes, assert } from "@etcd-ts/base";
 import type { Codec } from "../codec.ts";
-import { openReader, type Reader, readNested } from "../wire/reader.ts";
+import { openReader, type Reader } from "../wire/reader.ts";
 import { sizeOfBigVarint, sizeOfLengthAnd, sizeOfVarint, writeBigVarint, writeVarint } from "../wire/writer.ts";
 import { type LeaseTimeToLiveRequest, type LeaseTimeToLiveResponse, createLeaseTimeToLiveRequest, readLeaseTimeToLiveRequest, sizeOfLeaseTimeToLiveRequest, writeLeaseTimeToLiveRequest, createLeaseTimeToLiveResponse, readLeaseTimeToLiveResponse, sizeOfLeaseTimeToLiveResponse, writeLeaseTimeToLiveResponse } from "./rpc.ts";
 
@@ -116,7 +116,7 @@ export function readLeaseInternalRequest(reader: Reader, message: LeaseInternalR
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.leaseTimeToLiveRequest = readNested(reader, message.leaseTimeToLiveRequest ?? createLeaseTimeToLiveRequest(), readLeaseTimeToLiveRequest);
+        message.leaseTimeToLiveRequest = reader.nested(message.leaseTimeToLiveRequest ?? createLeaseTimeToLiveRequest(), readLeaseTimeToLiveRequest);
         break;
       default:
         reader.skip(tag);
@@ -179,7 +179,7 @@ export function readLeaseInternalResponse(reader: Reader, message: LeaseInternal
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.leaseTimeToLiveResponse = readNested(reader, message.leaseTimeToLiveResponse ?? createLeaseTimeToLiveResponse(), readLeaseTimeToLiveResponse);
+        message.leaseTimeToLiveResponse = reader.nested(message.leaseTimeToLiveResponse ?? createLeaseTimeToLiveResponse(), readLeaseTimeToLiveResponse);
         break;
       default:
         reader.skip(tag);

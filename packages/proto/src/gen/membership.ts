@@ -2,7 +2,7 @@
 
 import { allocateBytes, assert } from "@etcd-ts/base";
 import type { Codec } from "../codec.ts";
-import { openReader, type Reader, readNested } from "../wire/reader.ts";
+import { openReader, type Reader } from "../wire/reader.ts";
 import { sizeOfBigVarint, sizeOfLengthAnd, sizeOfString, writeBigVarint, writeString, writeVarint } from "../wire/writer.ts";
 
 export interface MembershipRaftAttributes {
@@ -183,10 +183,10 @@ export function readMembershipMember(reader: Reader, message: MembershipMember):
         message.id = reader.bigUint64();
         break;
       case 18:
-        message.raftAttributes = readNested(reader, message.raftAttributes ?? createMembershipRaftAttributes(), readMembershipRaftAttributes);
+        message.raftAttributes = reader.nested(message.raftAttributes ?? createMembershipRaftAttributes(), readMembershipRaftAttributes);
         break;
       case 26:
-        message.memberAttributes = readNested(reader, message.memberAttributes ?? createMembershipAttributes(), readMembershipAttributes);
+        message.memberAttributes = reader.nested(message.memberAttributes ?? createMembershipAttributes(), readMembershipAttributes);
         break;
       default:
         reader.skip(tag);
@@ -331,7 +331,7 @@ export function readClusterMemberAttrSetRequest(reader: Reader, message: Cluster
         message.memberId = reader.bigUint64();
         break;
       case 18:
-        message.memberAttributes = readNested(reader, message.memberAttributes ?? createMembershipAttributes(), readMembershipAttributes);
+        message.memberAttributes = reader.nested(message.memberAttributes ?? createMembershipAttributes(), readMembershipAttributes);
         break;
       default:
         reader.skip(tag);

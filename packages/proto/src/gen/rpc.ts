@@ -2,7 +2,7 @@
 
 import { allocateBytes, assert, EMPTY_BYTES } from "@etcd-ts/base";
 import type { Codec } from "../codec.ts";
-import { openReader, type Reader, readNested, setCase } from "../wire/reader.ts";
+import { openReader, type Reader, setCase } from "../wire/reader.ts";
 import { sizeOfBigVarint, sizeOfBytes, sizeOfLengthAnd, sizeOfPacked, sizeOfString, sizeOfVarint, writeBigVarint, writeBytes, writeLengthBefore, writePacked, writeString, writeVarint } from "../wire/writer.ts";
 import { type UserAddOptions, type Permission, createUserAddOptions, readUserAddOptions, sizeOfUserAddOptions, writeUserAddOptions, createPermission, readPermission, sizeOfPermission, writePermission } from "./auth.ts";
 
@@ -434,7 +434,7 @@ export function readRangeResponse(reader: Reader, message: RangeResponse): void 
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.header = readNested(reader, message.header ?? createResponseHeader(), readResponseHeader);
+        message.header = reader.nested(message.header ?? createResponseHeader(), readResponseHeader);
         break;
       case 18:
         message.kvs.push(reader.bytes());
@@ -657,7 +657,7 @@ export function readPutResponse(reader: Reader, message: PutResponse): void {
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.header = readNested(reader, message.header ?? createResponseHeader(), readResponseHeader);
+        message.header = reader.nested(message.header ?? createResponseHeader(), readResponseHeader);
         break;
       case 18:
         message.prevKv = reader.encoded(message.prevKv);
@@ -823,7 +823,7 @@ export function readDeleteRangeResponse(reader: Reader, message: DeleteRangeResp
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.header = readNested(reader, message.header ?? createResponseHeader(), readResponseHeader);
+        message.header = reader.nested(message.header ?? createResponseHeader(), readResponseHeader);
         break;
       case 16:
         message.deleted = reader.int64();
@@ -907,16 +907,16 @@ export function readRequestOp(reader: Reader, message: RequestOp): void {
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        setCase(message, "requestRange", readNested(reader, message.case === "requestRange" ? message.value : createRangeRequest(), readRangeRequest));
+        setCase(message, "requestRange", reader.nested(message.case === "requestRange" ? message.value : createRangeRequest(), readRangeRequest));
         break;
       case 18:
-        setCase(message, "requestPut", readNested(reader, message.case === "requestPut" ? message.value : createPutRequest(), readPutRequest));
+        setCase(message, "requestPut", reader.nested(message.case === "requestPut" ? message.value : createPutRequest(), readPutRequest));
         break;
       case 26:
-        setCase(message, "requestDeleteRange", readNested(reader, message.case === "requestDeleteRange" ? message.value : createDeleteRangeRequest(), readDeleteRangeRequest));
+        setCase(message, "requestDeleteRange", reader.nested(message.case === "requestDeleteRange" ? message.value : createDeleteRangeRequest(), readDeleteRangeRequest));
         break;
       case 34:
-        setCase(message, "requestTxn", readNested(reader, message.case === "requestTxn" ? message.value : createTxnRequest(), readTxnRequest));
+        setCase(message, "requestTxn", reader.nested(message.case === "requestTxn" ? message.value : createTxnRequest(), readTxnRequest));
         break;
       default:
         reader.skip(tag);
@@ -1015,16 +1015,16 @@ export function readResponseOp(reader: Reader, message: ResponseOp): void {
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        setCase(message, "responseRange", readNested(reader, message.case === "responseRange" ? message.value : createRangeResponse(), readRangeResponse));
+        setCase(message, "responseRange", reader.nested(message.case === "responseRange" ? message.value : createRangeResponse(), readRangeResponse));
         break;
       case 18:
-        setCase(message, "responsePut", readNested(reader, message.case === "responsePut" ? message.value : createPutResponse(), readPutResponse));
+        setCase(message, "responsePut", reader.nested(message.case === "responsePut" ? message.value : createPutResponse(), readPutResponse));
         break;
       case 26:
-        setCase(message, "responseDeleteRange", readNested(reader, message.case === "responseDeleteRange" ? message.value : createDeleteRangeResponse(), readDeleteRangeResponse));
+        setCase(message, "responseDeleteRange", reader.nested(message.case === "responseDeleteRange" ? message.value : createDeleteRangeResponse(), readDeleteRangeResponse));
         break;
       case 34:
-        setCase(message, "responseTxn", readNested(reader, message.case === "responseTxn" ? message.value : createTxnResponse(), readTxnResponse));
+        setCase(message, "responseTxn", reader.nested(message.case === "responseTxn" ? message.value : createTxnResponse(), readTxnResponse));
         break;
       default:
         reader.skip(tag);
@@ -1313,13 +1313,13 @@ export function readTxnRequest(reader: Reader, message: TxnRequest): void {
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.compare.push(readNested(reader, createCompare(), readCompare));
+        message.compare.push(reader.nested(createCompare(), readCompare));
         break;
       case 18:
-        message.success.push(readNested(reader, createRequestOp(), readRequestOp));
+        message.success.push(reader.nested(createRequestOp(), readRequestOp));
         break;
       case 26:
-        message.failure.push(readNested(reader, createRequestOp(), readRequestOp));
+        message.failure.push(reader.nested(createRequestOp(), readRequestOp));
         break;
       default:
         reader.skip(tag);
@@ -1402,13 +1402,13 @@ export function readTxnResponse(reader: Reader, message: TxnResponse): void {
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.header = readNested(reader, message.header ?? createResponseHeader(), readResponseHeader);
+        message.header = reader.nested(message.header ?? createResponseHeader(), readResponseHeader);
         break;
       case 16:
         message.succeeded = reader.bool();
         break;
       case 26:
-        message.responses.push(readNested(reader, createResponseOp(), readResponseOp));
+        message.responses.push(reader.nested(createResponseOp(), readResponseOp));
         break;
       default:
         reader.skip(tag);
@@ -1561,7 +1561,7 @@ export function readCompactionResponse(reader: Reader, message: CompactionRespon
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.header = readNested(reader, message.header ?? createResponseHeader(), readResponseHeader);
+        message.header = reader.nested(message.header ?? createResponseHeader(), readResponseHeader);
         break;
       default:
         reader.skip(tag);
@@ -1742,7 +1742,7 @@ export function readHashKVResponse(reader: Reader, message: HashKVResponse): voi
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.header = readNested(reader, message.header ?? createResponseHeader(), readResponseHeader);
+        message.header = reader.nested(message.header ?? createResponseHeader(), readResponseHeader);
         break;
       case 16:
         message.hash = reader.uint32();
@@ -1838,7 +1838,7 @@ export function readHashResponse(reader: Reader, message: HashResponse): void {
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.header = readNested(reader, message.header ?? createResponseHeader(), readResponseHeader);
+        message.header = reader.nested(message.header ?? createResponseHeader(), readResponseHeader);
         break;
       case 16:
         message.hash = reader.uint32();
@@ -1970,7 +1970,7 @@ export function readSnapshotResponse(reader: Reader, message: SnapshotResponse):
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.header = readNested(reader, message.header ?? createResponseHeader(), readResponseHeader);
+        message.header = reader.nested(message.header ?? createResponseHeader(), readResponseHeader);
         break;
       case 16:
         message.remainingBytes = reader.uint64();
@@ -2063,13 +2063,13 @@ export function readWatchRequest(reader: Reader, message: WatchRequest): void {
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        setCase(message, "createRequest", readNested(reader, message.case === "createRequest" ? message.value : createWatchCreateRequest(), readWatchCreateRequest));
+        setCase(message, "createRequest", reader.nested(message.case === "createRequest" ? message.value : createWatchCreateRequest(), readWatchCreateRequest));
         break;
       case 18:
-        setCase(message, "cancelRequest", readNested(reader, message.case === "cancelRequest" ? message.value : createWatchCancelRequest(), readWatchCancelRequest));
+        setCase(message, "cancelRequest", reader.nested(message.case === "cancelRequest" ? message.value : createWatchCancelRequest(), readWatchCancelRequest));
         break;
       case 26:
-        setCase(message, "progressRequest", readNested(reader, message.case === "progressRequest" ? message.value : createWatchProgressRequest(), readWatchProgressRequest));
+        setCase(message, "progressRequest", reader.nested(message.case === "progressRequest" ? message.value : createWatchProgressRequest(), readWatchProgressRequest));
         break;
       default:
         reader.skip(tag);
@@ -2443,7 +2443,7 @@ export function readWatchResponse(reader: Reader, message: WatchResponse): void 
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.header = readNested(reader, message.header ?? createResponseHeader(), readResponseHeader);
+        message.header = reader.nested(message.header ?? createResponseHeader(), readResponseHeader);
         break;
       case 16:
         message.watchId = reader.bigInt64();
@@ -2660,7 +2660,7 @@ export function readLeaseGrantResponse(reader: Reader, message: LeaseGrantRespon
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.header = readNested(reader, message.header ?? createResponseHeader(), readResponseHeader);
+        message.header = reader.nested(message.header ?? createResponseHeader(), readResponseHeader);
         break;
       case 16:
         message.id = reader.bigInt64();
@@ -2815,7 +2815,7 @@ export function readLeaseRevokeResponse(reader: Reader, message: LeaseRevokeResp
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.header = readNested(reader, message.header ?? createResponseHeader(), readResponseHeader);
+        message.header = reader.nested(message.header ?? createResponseHeader(), readResponseHeader);
         break;
       default:
         reader.skip(tag);
@@ -2954,7 +2954,7 @@ export function readLeaseCheckpointRequest(reader: Reader, message: LeaseCheckpo
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.checkpoints.push(readNested(reader, createLeaseCheckpoint(), readLeaseCheckpoint));
+        message.checkpoints.push(reader.nested(createLeaseCheckpoint(), readLeaseCheckpoint));
         break;
       default:
         reader.skip(tag);
@@ -3018,7 +3018,7 @@ export function readLeaseCheckpointResponse(reader: Reader, message: LeaseCheckp
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.header = readNested(reader, message.header ?? createResponseHeader(), readResponseHeader);
+        message.header = reader.nested(message.header ?? createResponseHeader(), readResponseHeader);
         break;
       default:
         reader.skip(tag);
@@ -3149,7 +3149,7 @@ export function readLeaseKeepAliveResponse(reader: Reader, message: LeaseKeepAli
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.header = readNested(reader, message.header ?? createResponseHeader(), readResponseHeader);
+        message.header = reader.nested(message.header ?? createResponseHeader(), readResponseHeader);
         break;
       case 16:
         message.id = reader.bigInt64();
@@ -3317,7 +3317,7 @@ export function readLeaseTimeToLiveResponse(reader: Reader, message: LeaseTimeTo
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.header = readNested(reader, message.header ?? createResponseHeader(), readResponseHeader);
+        message.header = reader.nested(message.header ?? createResponseHeader(), readResponseHeader);
         break;
       case 16:
         message.id = reader.bigInt64();
@@ -3533,10 +3533,10 @@ export function readLeaseLeasesResponse(reader: Reader, message: LeaseLeasesResp
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.header = readNested(reader, message.header ?? createResponseHeader(), readResponseHeader);
+        message.header = reader.nested(message.header ?? createResponseHeader(), readResponseHeader);
         break;
       case 18:
-        message.leases.push(readNested(reader, createLeaseStatus(), readLeaseStatus));
+        message.leases.push(reader.nested(createLeaseStatus(), readLeaseStatus));
         break;
       default:
         reader.skip(tag);
@@ -3798,13 +3798,13 @@ export function readMemberAddResponse(reader: Reader, message: MemberAddResponse
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.header = readNested(reader, message.header ?? createResponseHeader(), readResponseHeader);
+        message.header = reader.nested(message.header ?? createResponseHeader(), readResponseHeader);
         break;
       case 18:
-        message.member = readNested(reader, message.member ?? createMember(), readMember);
+        message.member = reader.nested(message.member ?? createMember(), readMember);
         break;
       case 26:
-        message.members.push(readNested(reader, createMember(), readMember));
+        message.members.push(reader.nested(createMember(), readMember));
         break;
       default:
         reader.skip(tag);
@@ -3947,10 +3947,10 @@ export function readMemberRemoveResponse(reader: Reader, message: MemberRemoveRe
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.header = readNested(reader, message.header ?? createResponseHeader(), readResponseHeader);
+        message.header = reader.nested(message.header ?? createResponseHeader(), readResponseHeader);
         break;
       case 18:
-        message.members.push(readNested(reader, createMember(), readMember));
+        message.members.push(reader.nested(createMember(), readMember));
         break;
       default:
         reader.skip(tag);
@@ -4097,10 +4097,10 @@ export function readMemberUpdateResponse(reader: Reader, message: MemberUpdateRe
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.header = readNested(reader, message.header ?? createResponseHeader(), readResponseHeader);
+        message.header = reader.nested(message.header ?? createResponseHeader(), readResponseHeader);
         break;
       case 18:
-        message.members.push(readNested(reader, createMember(), readMember));
+        message.members.push(reader.nested(createMember(), readMember));
         break;
       default:
         reader.skip(tag);
@@ -4237,10 +4237,10 @@ export function readMemberListResponse(reader: Reader, message: MemberListRespon
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.header = readNested(reader, message.header ?? createResponseHeader(), readResponseHeader);
+        message.header = reader.nested(message.header ?? createResponseHeader(), readResponseHeader);
         break;
       case 18:
-        message.members.push(readNested(reader, createMember(), readMember));
+        message.members.push(reader.nested(createMember(), readMember));
         break;
       default:
         reader.skip(tag);
@@ -4375,10 +4375,10 @@ export function readMemberPromoteResponse(reader: Reader, message: MemberPromote
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.header = readNested(reader, message.header ?? createResponseHeader(), readResponseHeader);
+        message.header = reader.nested(message.header ?? createResponseHeader(), readResponseHeader);
         break;
       case 18:
-        message.members.push(readNested(reader, createMember(), readMember));
+        message.members.push(reader.nested(createMember(), readMember));
         break;
       default:
         reader.skip(tag);
@@ -4498,7 +4498,7 @@ export function readDefragmentResponse(reader: Reader, message: DefragmentRespon
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.header = readNested(reader, message.header ?? createResponseHeader(), readResponseHeader);
+        message.header = reader.nested(message.header ?? createResponseHeader(), readResponseHeader);
         break;
       default:
         reader.skip(tag);
@@ -4624,7 +4624,7 @@ export function readMoveLeaderResponse(reader: Reader, message: MoveLeaderRespon
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.header = readNested(reader, message.header ?? createResponseHeader(), readResponseHeader);
+        message.header = reader.nested(message.header ?? createResponseHeader(), readResponseHeader);
         break;
       default:
         reader.skip(tag);
@@ -4850,10 +4850,10 @@ export function readAlarmResponse(reader: Reader, message: AlarmResponse): void 
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.header = readNested(reader, message.header ?? createResponseHeader(), readResponseHeader);
+        message.header = reader.nested(message.header ?? createResponseHeader(), readResponseHeader);
         break;
       case 18:
-        message.alarms.push(readNested(reader, createAlarmMember(), readAlarmMember));
+        message.alarms.push(reader.nested(createAlarmMember(), readAlarmMember));
         break;
       default:
         reader.skip(tag);
@@ -5002,7 +5002,7 @@ export function readDowngradeResponse(reader: Reader, message: DowngradeResponse
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.header = readNested(reader, message.header ?? createResponseHeader(), readResponseHeader);
+        message.header = reader.nested(message.header ?? createResponseHeader(), readResponseHeader);
         break;
       case 18:
         message.version = reader.string();
@@ -5215,7 +5215,7 @@ export function readStatusResponse(reader: Reader, message: StatusResponse): voi
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.header = readNested(reader, message.header ?? createResponseHeader(), readResponseHeader);
+        message.header = reader.nested(message.header ?? createResponseHeader(), readResponseHeader);
         break;
       case 18:
         message.version = reader.string();
@@ -5251,7 +5251,7 @@ export function readStatusResponse(reader: Reader, message: StatusResponse): voi
         message.dbSizeQuota = reader.int64();
         break;
       case 106:
-        message.downgradeInfo = readNested(reader, message.downgradeInfo ?? createDowngradeInfo(), readDowngradeInfo);
+        message.downgradeInfo = reader.nested(message.downgradeInfo ?? createDowngradeInfo(), readDowngradeInfo);
         break;
       default:
         reader.skip(tag);
@@ -5706,7 +5706,7 @@ export function readAuthUserAddRequest(reader: Reader, message: AuthUserAddReque
         message.password = reader.string();
         break;
       case 26:
-        message.options = readNested(reader, message.options ?? createUserAddOptions(), readUserAddOptions);
+        message.options = reader.nested(message.options ?? createUserAddOptions(), readUserAddOptions);
         break;
       case 34:
         message.hashedPassword = reader.string();
@@ -6442,7 +6442,7 @@ export function readAuthRoleGrantPermissionRequest(reader: Reader, message: Auth
         message.name = reader.string();
         break;
       case 18:
-        message.perm = readNested(reader, message.perm ?? createPermission(), readPermission);
+        message.perm = reader.nested(message.perm ?? createPermission(), readPermission);
         break;
       default:
         reader.skip(tag);
@@ -6598,7 +6598,7 @@ export function readAuthEnableResponse(reader: Reader, message: AuthEnableRespon
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.header = readNested(reader, message.header ?? createResponseHeader(), readResponseHeader);
+        message.header = reader.nested(message.header ?? createResponseHeader(), readResponseHeader);
         break;
       default:
         reader.skip(tag);
@@ -6661,7 +6661,7 @@ export function readAuthDisableResponse(reader: Reader, message: AuthDisableResp
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.header = readNested(reader, message.header ?? createResponseHeader(), readResponseHeader);
+        message.header = reader.nested(message.header ?? createResponseHeader(), readResponseHeader);
         break;
       default:
         reader.skip(tag);
@@ -6729,7 +6729,7 @@ export function readAuthStatusResponse(reader: Reader, message: AuthStatusRespon
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.header = readNested(reader, message.header ?? createResponseHeader(), readResponseHeader);
+        message.header = reader.nested(message.header ?? createResponseHeader(), readResponseHeader);
         break;
       case 16:
         message.enabled = reader.bool();
@@ -6814,7 +6814,7 @@ export function readAuthenticateResponse(reader: Reader, message: AuthenticateRe
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.header = readNested(reader, message.header ?? createResponseHeader(), readResponseHeader);
+        message.header = reader.nested(message.header ?? createResponseHeader(), readResponseHeader);
         break;
       case 18:
         message.token = reader.string();
@@ -6887,7 +6887,7 @@ export function readAuthUserAddResponse(reader: Reader, message: AuthUserAddResp
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.header = readNested(reader, message.header ?? createResponseHeader(), readResponseHeader);
+        message.header = reader.nested(message.header ?? createResponseHeader(), readResponseHeader);
         break;
       default:
         reader.skip(tag);
@@ -6952,7 +6952,7 @@ export function readAuthUserGetResponse(reader: Reader, message: AuthUserGetResp
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.header = readNested(reader, message.header ?? createResponseHeader(), readResponseHeader);
+        message.header = reader.nested(message.header ?? createResponseHeader(), readResponseHeader);
         break;
       case 18:
         message.roles.push(reader.string());
@@ -7025,7 +7025,7 @@ export function readAuthUserDeleteResponse(reader: Reader, message: AuthUserDele
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.header = readNested(reader, message.header ?? createResponseHeader(), readResponseHeader);
+        message.header = reader.nested(message.header ?? createResponseHeader(), readResponseHeader);
         break;
       default:
         reader.skip(tag);
@@ -7088,7 +7088,7 @@ export function readAuthUserChangePasswordResponse(reader: Reader, message: Auth
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.header = readNested(reader, message.header ?? createResponseHeader(), readResponseHeader);
+        message.header = reader.nested(message.header ?? createResponseHeader(), readResponseHeader);
         break;
       default:
         reader.skip(tag);
@@ -7151,7 +7151,7 @@ export function readAuthUserGrantRoleResponse(reader: Reader, message: AuthUserG
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.header = readNested(reader, message.header ?? createResponseHeader(), readResponseHeader);
+        message.header = reader.nested(message.header ?? createResponseHeader(), readResponseHeader);
         break;
       default:
         reader.skip(tag);
@@ -7214,7 +7214,7 @@ export function readAuthUserRevokeRoleResponse(reader: Reader, message: AuthUser
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.header = readNested(reader, message.header ?? createResponseHeader(), readResponseHeader);
+        message.header = reader.nested(message.header ?? createResponseHeader(), readResponseHeader);
         break;
       default:
         reader.skip(tag);
@@ -7277,7 +7277,7 @@ export function readAuthRoleAddResponse(reader: Reader, message: AuthRoleAddResp
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.header = readNested(reader, message.header ?? createResponseHeader(), readResponseHeader);
+        message.header = reader.nested(message.header ?? createResponseHeader(), readResponseHeader);
         break;
       default:
         reader.skip(tag);
@@ -7342,10 +7342,10 @@ export function readAuthRoleGetResponse(reader: Reader, message: AuthRoleGetResp
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.header = readNested(reader, message.header ?? createResponseHeader(), readResponseHeader);
+        message.header = reader.nested(message.header ?? createResponseHeader(), readResponseHeader);
         break;
       case 18:
-        message.perm.push(readNested(reader, createPermission(), readPermission));
+        message.perm.push(reader.nested(createPermission(), readPermission));
         break;
       default:
         reader.skip(tag);
@@ -7418,7 +7418,7 @@ export function readAuthRoleListResponse(reader: Reader, message: AuthRoleListRe
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.header = readNested(reader, message.header ?? createResponseHeader(), readResponseHeader);
+        message.header = reader.nested(message.header ?? createResponseHeader(), readResponseHeader);
         break;
       case 18:
         message.roles.push(reader.string());
@@ -7493,7 +7493,7 @@ export function readAuthUserListResponse(reader: Reader, message: AuthUserListRe
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.header = readNested(reader, message.header ?? createResponseHeader(), readResponseHeader);
+        message.header = reader.nested(message.header ?? createResponseHeader(), readResponseHeader);
         break;
       case 18:
         message.users.push(reader.string());
@@ -7566,7 +7566,7 @@ export function readAuthRoleDeleteResponse(reader: Reader, message: AuthRoleDele
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.header = readNested(reader, message.header ?? createResponseHeader(), readResponseHeader);
+        message.header = reader.nested(message.header ?? createResponseHeader(), readResponseHeader);
         break;
       default:
         reader.skip(tag);
@@ -7629,7 +7629,7 @@ export function readAuthRoleGrantPermissionResponse(reader: Reader, message: Aut
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.header = readNested(reader, message.header ?? createResponseHeader(), readResponseHeader);
+        message.header = reader.nested(message.header ?? createResponseHeader(), readResponseHeader);
         break;
       default:
         reader.skip(tag);
@@ -7692,7 +7692,7 @@ export function readAuthRoleRevokePermissionResponse(reader: Reader, message: Au
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.header = readNested(reader, message.header ?? createResponseHeader(), readResponseHeader);
+        message.header = reader.nested(message.header ?? createResponseHeader(), readResponseHeader);
         break;
       default:
         reader.skip(tag);
@@ -7757,7 +7757,7 @@ export function readRangeStreamResponse(reader: Reader, message: RangeStreamResp
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.rangeResponse = readNested(reader, message.rangeResponse ?? createRangeResponse(), readRangeResponse);
+        message.rangeResponse = reader.nested(message.rangeResponse ?? createRangeResponse(), readRangeResponse);
         break;
       default:
         reader.skip(tag);

@@ -2,7 +2,7 @@
 
 import { allocateBytes, assert, EMPTY_BYTES } from "@etcd-ts/base";
 import type { Codec } from "../codec.ts";
-import { openReader, type Reader, readNested } from "../wire/reader.ts";
+import { openReader, type Reader } from "../wire/reader.ts";
 import { sizeOfBigVarint, sizeOfBytes, sizeOfLengthAnd, sizeOfVarint, writeBigVarint, writeBytes, writeVarint } from "../wire/writer.ts";
 import { type ResponseHeader, createResponseHeader, readResponseHeader, sizeOfResponseHeader, writeResponseHeader } from "./rpc.ts";
 
@@ -117,10 +117,10 @@ export function readCampaignResponse(reader: Reader, message: CampaignResponse):
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.header = readNested(reader, message.header ?? createResponseHeader(), readResponseHeader);
+        message.header = reader.nested(message.header ?? createResponseHeader(), readResponseHeader);
         break;
       case 18:
-        message.leader = readNested(reader, message.leader ?? createLeaderKey(), readLeaderKey);
+        message.leader = reader.nested(message.leader ?? createLeaderKey(), readLeaderKey);
         break;
       default:
         reader.skip(tag);
@@ -357,7 +357,7 @@ export function readLeaderResponse(reader: Reader, message: LeaderResponse): voi
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.header = readNested(reader, message.header ?? createResponseHeader(), readResponseHeader);
+        message.header = reader.nested(message.header ?? createResponseHeader(), readResponseHeader);
         break;
       case 18:
         message.kv = reader.encoded(message.kv);
@@ -430,7 +430,7 @@ export function readResignRequest(reader: Reader, message: ResignRequest): void 
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.leader = readNested(reader, message.leader ?? createLeaderKey(), readLeaderKey);
+        message.leader = reader.nested(message.leader ?? createLeaderKey(), readLeaderKey);
         break;
       default:
         reader.skip(tag);
@@ -493,7 +493,7 @@ export function readResignResponse(reader: Reader, message: ResignResponse): voi
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.header = readNested(reader, message.header ?? createResponseHeader(), readResponseHeader);
+        message.header = reader.nested(message.header ?? createResponseHeader(), readResponseHeader);
         break;
       default:
         reader.skip(tag);
@@ -558,7 +558,7 @@ export function readProclaimRequest(reader: Reader, message: ProclaimRequest): v
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.leader = readNested(reader, message.leader ?? createLeaderKey(), readLeaderKey);
+        message.leader = reader.nested(message.leader ?? createLeaderKey(), readLeaderKey);
         break;
       case 18:
         message.value = reader.bytes();
@@ -631,7 +631,7 @@ export function readProclaimResponse(reader: Reader, message: ProclaimResponse):
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.header = readNested(reader, message.header ?? createResponseHeader(), readResponseHeader);
+        message.header = reader.nested(message.header ?? createResponseHeader(), readResponseHeader);
         break;
       default:
         reader.skip(tag);

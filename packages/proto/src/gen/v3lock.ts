@@ -2,7 +2,7 @@
 
 import { allocateBytes, assert, EMPTY_BYTES } from "@etcd-ts/base";
 import type { Codec } from "../codec.ts";
-import { openReader, type Reader, readNested } from "../wire/reader.ts";
+import { openReader, type Reader } from "../wire/reader.ts";
 import { sizeOfBigVarint, sizeOfBytes, sizeOfLengthAnd, writeBigVarint, writeBytes, writeVarint } from "../wire/writer.ts";
 import { type ResponseHeader, createResponseHeader, readResponseHeader, sizeOfResponseHeader, writeResponseHeader } from "./rpc.ts";
 
@@ -108,7 +108,7 @@ export function readLockResponse(reader: Reader, message: LockResponse): void {
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.header = readNested(reader, message.header ?? createResponseHeader(), readResponseHeader);
+        message.header = reader.nested(message.header ?? createResponseHeader(), readResponseHeader);
         break;
       case 18:
         message.key = reader.bytes();
@@ -244,7 +244,7 @@ export function readUnlockResponse(reader: Reader, message: UnlockResponse): voi
     const tag = reader.tag();
     switch (tag) {
       case 10:
-        message.header = readNested(reader, message.header ?? createResponseHeader(), readResponseHeader);
+        message.header = reader.nested(message.header ?? createResponseHeader(), readResponseHeader);
         break;
       default:
         reader.skip(tag);

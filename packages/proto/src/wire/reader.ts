@@ -12,6 +12,7 @@
  */
 
 import { assert, concatBytes, EMPTY_BYTES, strictUtf8String } from "@etcd-ts/base";
+import { losslessString } from "./lossless-string.ts";
 import { failInvalid, INVALID_UTF8, NESTED_TOO_DEEPLY, ProtoError } from "./proto-error.ts";
 import { int64FromWords, int64Number, uint64FromWords, uint64Number } from "./words.ts";
 import { BYTES } from "./writer.ts";
@@ -125,6 +126,23 @@ export class Reader {
     return text;
   }
 
+  /** Reads a string that need not be UTF-8. */
+  losslessString(): string {
+    const length = this.length();
+    const start = this.pos;
+    this.pos = start + length;
+    const text = length <= ASCII_LOOP_MAX ? this.ascii(start, this.pos) : undefined;
+    return text ?? losslessString(this.buf.subarray(start, this.pos));
+  }
+
+  /** Reads a submessage into `message`, and returns it. */
+  nested<T>(message: T, read: (reader: Reader, message: T) => void): T {
+    const outer = this.enter();
+    read(this, message);
+    this.leave(outer);
+    return message;
+  }
+
   /**
    * Reads a submessage that stays encoded. If it occurs twice, both are merged by appending the
    * encodings.
@@ -227,13 +245,18 @@ export class Reader {
         hi |= bits << (shift - 32);
       }
       if (byte < 0x80) {
-        if (shift === 63 && byte > 1) failInvalid();
+        if (shift === 63 && byte > 1) this.onVarintOverflow();
         this.pos = pos;
         this.lo = lo;
         this.hi = hi;
         return;
       }
     }
+    failInvalid();
+  }
+
+  /** Called for a varint with more than 64 bits. If it returns, the extra bits are dropped. */
+  protected onVarintOverflow(): void {
     failInvalid();
   }
 
@@ -250,7 +273,7 @@ export class Reader {
   }
 }
 
-const shared = new Reader();
+let shared = new Reader();
 
 /** The shared reader, positioned at `buf[start, end)`. */
 export function openReader(buf: Uint8Array, start: number, end: number): Reader {
@@ -258,12 +281,15 @@ export function openReader(buf: Uint8Array, start: number, end: number): Reader 
   return shared;
 }
 
-/** Reads a submessage into `message`, and returns it. */
-export function readNested<T>(reader: Reader, message: T, read: (reader: Reader, message: T) => void): T {
-  const outer = reader.enter();
-  read(reader, message);
-  reader.leave(outer);
-  return message;
+/** Makes the generated decoders use `reader` during `decode`. */
+export function withReader<T>(reader: Reader, decode: () => T): T {
+  const previous = shared;
+  shared = reader;
+  try {
+    return decode();
+  } finally {
+    shared = previous;
+  }
 }
 
 /**

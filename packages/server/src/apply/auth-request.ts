@@ -116,7 +116,8 @@ function change(auth: AuthStore, { field, request }: AuthChange): Status | undef
 }
 
 function addUser(auth: AuthStore, { name, options, hashedPassword }: AuthUserAddRequest): Status | undefined {
-  return auth.addUser(name, storedPassword(hashedPassword), options?.noPassword ?? false);
+  const noPassword = options?.noPassword ?? false;
+  return auth.addUser(name, storedPassword(noPassword ? "" : hashedPassword), noPassword);
 }
 
 /** The log contains the bcrypt string in base64; the database stores it decoded. */
@@ -126,7 +127,7 @@ function storedPassword(base64: string): Uint8Array {
 
 /**
  * The password was checked before the request was proposed, but the user may have been deleted
- * since.
+ * or replaced since.
  */
 function logIn(
   context: AuthContext,
@@ -134,7 +135,8 @@ function logIn(
 ): Status | Uint8Array {
   const { auth, logins } = context;
   if (!auth.enabled) return ERRORS.authNotEnabled;
-  if (auth.user(name) === undefined) return ERRORS.authFailed;
+  const user = auth.user(name);
+  if (user === undefined || user.options?.noPassword) return ERRORS.authFailed;
   const token = logins.add(name, simpleToken, context.applyingIndex, auth.revision, context.nowMs);
   if (token === undefined) return ERRORS.verifyOnlyKey;
   return encodeAuthenticateResponse({ header: context.headers.current(), token });

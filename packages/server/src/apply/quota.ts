@@ -9,6 +9,7 @@ import {
   RaftRequestField,
   type RequestOp,
   type TxnRequest,
+  withNestedTxns,
 } from "@etcd-ts/proto";
 import type { ControlField } from "./raft-request.ts";
 
@@ -57,14 +58,21 @@ export function costOfPut(request: PutRequest): number {
 
 /** The cost of the more expensive branch, including nested txns. */
 export function costOfTxn(request: TxnRequest): number {
-  return Math.max(costOfOps(request.success), costOfOps(request.failure));
+  const txns = withNestedTxns(request);
+  const nestedCosts = txns.length > 1 ? new Map<TxnRequest, number>() : undefined;
+  let cost = 0;
+  for (let txn = txns.pop(); txn !== undefined; txn = txns.pop()) {
+    cost = Math.max(costOfOps(txn.success, nestedCosts), costOfOps(txn.failure, nestedCosts));
+    nestedCosts?.set(txn, cost);
+  }
+  return cost;
 }
 
-function costOfOps(ops: readonly RequestOp[]): number {
+function costOfOps(ops: readonly RequestOp[], nestedCosts: Map<TxnRequest, number> | undefined): number {
   let cost = 0;
   for (const op of ops) {
     if (op.case === "requestPut") cost += costOfPut(op.value);
-    else if (op.case === "requestTxn") cost += costOfTxn(op.value);
+    else if (op.case === "requestTxn") cost += nestedCosts!.get(op.value)!;
   }
   return cost;
 }

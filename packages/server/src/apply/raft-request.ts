@@ -8,9 +8,8 @@ import {
   createClusterVersionSetRequest,
   createMembershipAttributes,
   decodeInternalRaftRequest,
+  decodeReplicated,
   decodeV2Request,
-  INVALID_UTF8,
-  type InternalRaftRequest,
   ProtoError,
   type RaftCommand,
   RaftRequestField,
@@ -27,8 +26,6 @@ export type RaftRequest = RaftCommand & {
    */
   readonly username?: string;
   readonly authRevision?: number;
-  /** The entry adds a user or role whose name is not UTF-8. See {@link withInvalidName}. */
-  readonly addsInvalidName?: boolean;
 };
 
 type Fields = typeof RaftRequestField;
@@ -55,41 +52,23 @@ export class MalformedEntryError extends Error {
 }
 
 export function decodeRaftRequest(data: Uint8Array, index: number): LoggedRequest {
-  let envelope: InternalRaftRequest | undefined;
   try {
-    envelope = decodeInternalRaftRequest(data);
     // Every entry from another member is decoded here. A spread object would cost more than the
     // decoding.
-    const { idLo, idHi, username, authRevision, field, body } = envelope;
+    const { idLo, idHi, username, authRevision, field, body } = decodeInternalRaftRequest(data);
     if (field === V2_REQUEST_FIELD)
       return { idLo, idHi, username, authRevision, ...mustTranslate(body, index) };
-    const request = raftRequestBodyCodecs.get(field)?.decode(body);
+    const codec = raftRequestBodyCodecs.get(field);
+    const request = codec && decodeReplicated(codec, body);
     // The field chose the codec. An unknown field has no request, and fails `canApply`.
     return { idLo, idHi, username, authRevision, field, request } as LoggedRequest;
   } catch (cause) {
     if (!(cause instanceof ProtoError)) throw cause;
-    const substitute = cause.message === INVALID_UTF8 && envelope !== undefined && withInvalidName(envelope);
-    if (substitute) return substitute;
     throw new MalformedEntryError(
       `the entry at index ${index} of the log is not a request: ${cause.message}`,
       { cause },
     );
   }
-}
-
-/**
- * Members before 3.7 propose auth requests whose strings are not UTF-8. No user or role has such a
- * name, so these change nothing, and are replaced by a read. The exception is a permitted request
- * to add one, which cannot be applied.
- */
-function withInvalidName({ idLo, idHi, username, field }: InternalRaftRequest): LoggedRequest | undefined {
-  const isAuth = Object.entries(RaftRequestField).some(
-    ([name, number]) => number === field && name.startsWith("auth"),
-  );
-  if (!isAuth) return undefined;
-  const addsInvalidName = field === RaftRequestField.authUserAdd || field === RaftRequestField.authRoleAdd;
-  // Listing roles needs the same permission as adding one.
-  return { idLo, idHi, username, field: RaftRequestField.authRoleList, request: {}, addsInvalidName };
 }
 
 /**

@@ -41,7 +41,7 @@ import type { ServerMetrics } from "../metrics/server-metrics.ts";
 import type { Proposal } from "../proposal/proposal.ts";
 import { type AuthCommand, type AuthContext, applyAuthRequest } from "./auth-request.ts";
 import { costOf } from "./quota.ts";
-import { type ControlField, MalformedEntryError, type RaftRequest } from "./raft-request.ts";
+import type { ControlField, RaftRequest } from "./raft-request.ts";
 import type { Headers, Responses } from "./responses.ts";
 import { settle, settleWithError, settleWithHeader, statusOfStoreError, tooLargeToSend } from "./settle.ts";
 
@@ -115,10 +115,6 @@ export function applyRequest(
   if (request.field === RaftRequestField.leaseRevoke) return applyLeaseRevocation(context, request, proposal);
   const task = writeTaskOf(context, request, proposal);
   if (task !== undefined) return { task, request, proposal, overQuota };
-  if (request.addsInvalidName)
-    throw new MalformedEntryError(
-      `the entry at index ${context.applyingIndex} adds a user or role with text that is not UTF-8`,
-    );
   const succeeded = applyOther(context, request, proposal, overQuota);
   context.metrics.applies.add(request.field, succeeded);
   return undefined;

@@ -11,15 +11,20 @@
  * text, and who the caller is.
  */
 
-import { compareBytes, EMPTY_BYTES, equalBytes, firstIndex, utf8Bytes, utf8String } from "@etcd-ts/base";
+import { compareBytes, concatBytes, EMPTY_BYTES, equalBytes, firstIndex, utf8Bytes } from "@etcd-ts/base";
 import {
   type AuthRole,
+  AuthRoleCodec,
   type AuthUser,
-  decodeAuthRole,
-  decodeAuthUser,
+  AuthUserCodec,
+  bytesField,
+  createAuthUser,
+  decodeReplicated,
   ERRORS,
   encodeAuthRole,
   encodeAuthUser,
+  losslessBytes,
+  losslessString,
   type Permission,
   PermissionType,
   type Status,
@@ -37,6 +42,7 @@ export const ROOT = "root";
 
 const ENABLED_KEY = utf8Bytes("authEnabled");
 const REVISION_KEY = utf8Bytes("authRevision");
+const USER_ROLES_FIELD = 3;
 const ON = Uint8Array.of(1);
 const OFF = Uint8Array.of(0);
 /** Revision of an empty store, as in upstream. */
@@ -95,10 +101,10 @@ export class AuthStore {
         else if (equalBytes(key, REVISION_KEY)) this.revisionNow = decodeRevision(value);
         return;
       case "authUsers":
-        this.keepUser(utf8String(key), decodeAuthUser(value));
+        this.keepUser(losslessString(key), decodeReplicated(AuthUserCodec, value));
         return;
       case "authRoles":
-        this.keepRole(utf8String(key), decodeAuthRole(value));
+        this.keepRole(losslessString(key), decodeReplicated(AuthRoleCodec, value));
         return;
       default:
         return;
@@ -222,7 +228,7 @@ export class AuthStore {
     if (name === "") return ERRORS.userEmpty;
     if (isTooLong(name)) return ERRORS.requestTooLarge;
     if (this.users.has(name)) return ERRORS.userAlreadyExist;
-    this.putUser(name, { name: utf8Bytes(name), password, roles: [], options: { noPassword } });
+    this.putUser(name, { name: losslessBytes(name), password, roles: [], options: { noPassword } });
     return undefined;
   }
 
@@ -230,7 +236,7 @@ export class AuthStore {
     if (this.isOn && name === ROOT) return ERRORS.invalidAuthMgmt;
     if (!this.users.delete(name)) return ERRORS.userNotFound;
     this.sortedUsers.delete(name);
-    this.backend.delete("authUsers", utf8Bytes(name));
+    this.backend.delete("authUsers", losslessBytes(name));
     this.countChange();
     this.listener.onUserChanged(name);
     return undefined;
@@ -273,7 +279,7 @@ export class AuthStore {
 
   private storeUser(name: string, user: AuthUser): void {
     this.keepUser(name, user);
-    this.backend.put("authUsers", utf8Bytes(name), encodeAuthUser(user));
+    this.backend.put("authUsers", losslessBytes(name), encodeUser(user));
   }
 
   private keepUser(name: string, user: AuthUser): void {
@@ -287,7 +293,7 @@ export class AuthStore {
     if (name === "") return ERRORS.roleEmpty;
     if (isTooLong(name)) return ERRORS.requestTooLarge;
     if (this.roles.has(name)) return ERRORS.roleAlreadyExist;
-    this.putRole(name, { name: utf8Bytes(name), keyPermission: [] });
+    this.putRole(name, { name: losslessBytes(name), keyPermission: [] });
     return undefined;
   }
 
@@ -296,7 +302,7 @@ export class AuthStore {
     if (this.isOn && name === ROOT) return ERRORS.invalidAuthMgmt;
     if (!this.roles.delete(name)) return ERRORS.roleNotFound;
     this.sortedRoles.delete(name);
-    this.backend.delete("authRoles", utf8Bytes(name));
+    this.backend.delete("authRoles", losslessBytes(name));
     for (const [holder, user] of this.users) {
       if (!hasRole(user, name)) continue;
       this.storeUser(holder, { ...user, roles: user.roles.filter((held) => held !== name) });
@@ -336,7 +342,7 @@ export class AuthStore {
 
   private putRole(name: string, role: AuthRole): void {
     this.keepRole(name, role);
-    this.backend.put("authRoles", utf8Bytes(name), encodeAuthRole(role));
+    this.backend.put("authRoles", losslessBytes(name), encodeAuthRole(role));
     this.countChange();
   }
 
@@ -360,13 +366,22 @@ export class AuthStore {
   }
 }
 
+/** The generated encoder would alter a role name that is not UTF-8. */
+function encodeUser({ name, password, roles, options }: AuthUser): Uint8Array {
+  return concatBytes([
+    encodeAuthUser(createAuthUser({ name, password })),
+    ...roles.map((role) => bytesField(USER_ROLES_FIELD, losslessBytes(role))),
+    encodeAuthUser(createAuthUser({ options })),
+  ]);
+}
+
 function decodeRevision(value: Uint8Array): number {
   return Number(Buffer.from(value).readBigUInt64BE());
 }
 
 /** Names are keys of the database, which takes no longer ones. */
 function isTooLong(name: string): boolean {
-  return utf8Bytes(name).length > KEY_BYTES_MAX;
+  return losslessBytes(name).length > KEY_BYTES_MAX;
 }
 
 function hasRole(user: AuthUser, role: string): boolean {

@@ -103,7 +103,9 @@ function sessionOf(claims: Claims | undefined): JwtSession | undefined {
   const startsMs = milliseconds(nbf, Number.NEGATIVE_INFINITY);
   const endsMs = milliseconds(exp, Number.POSITIVE_INFINITY);
   if (Number.isNaN(startsMs) || Number.isNaN(endsMs)) return undefined;
-  return { user: username, authRevision: revision, startsMs, endsMs };
+  // As upstream, an unpaired surrogate becomes U+FFFD. It must not stand for a raw byte of a name.
+  const user = Buffer.from(username).toString();
+  return { user, authRevision: revision, startsMs, endsMs };
 }
 
 function milliseconds(seconds: unknown, absent: number): number {

@@ -19,6 +19,7 @@ import {
   type RequestOp,
   type Status,
   type TxnRequest,
+  withNestedTxns,
 } from "@etcd-ts/proto";
 import { NO_END, ONE_KEY } from "../watch/watcher.ts";
 import type { AuthStore } from "./auth-store.ts";
@@ -117,12 +118,14 @@ export class PermissionCheck {
     return this.write(key, rangeEnd) ?? (prevKv ? this.read(key, rangeEnd) : undefined);
   }
 
-  /** Nested txns are checked in the same way. The API layer limits their depth. */
-  txn({ compare, success, failure }: TxnRequest): Status | undefined {
-    return (
-      firstError(compare, (one: Compare) => this.read(one.key, one.rangeEnd)) ??
-      firstError(success, (op) => this.operation(op)) ??
-      firstError(failure, (op) => this.operation(op))
+  /** The order of the checks does not matter: a caller gets the same error for every denied key. */
+  txn(request: TxnRequest): Status | undefined {
+    return firstError(
+      withNestedTxns(request),
+      ({ compare, success, failure }) =>
+        firstError(compare, (one: Compare) => this.read(one.key, one.rangeEnd)) ??
+        firstError(success, (op) => this.operation(op)) ??
+        firstError(failure, (op) => this.operation(op)),
     );
   }
 
@@ -181,7 +184,7 @@ export class PermissionCheck {
       case "requestDeleteRange":
         return this.deleteRange(op.value);
       case "requestTxn":
-        return this.txn(op.value);
+        return undefined; // `txn` visits it.
       default:
         return ERRORS.keyNotFound;
     }

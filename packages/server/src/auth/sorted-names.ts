@@ -3,7 +3,8 @@
  * request long lists repeatedly.
  */
 
-import { compareBytes, firstIndex, utf8Bytes } from "@etcd-ts/base";
+import { compareBytes, firstIndex } from "@etcd-ts/base";
+import { losslessBytes } from "@etcd-ts/proto";
 
 export class SortedNames {
   private names: string[] = [];
@@ -35,8 +36,8 @@ export class SortedNames {
 
 /** Position of the first name that is not before this one. */
 export function placeOf(names: readonly string[], name: string): number {
-  const bytes = utf8Bytes(name);
-  const isReached = (at: number) => compareBytes(utf8Bytes(names[at]!), bytes) >= 0;
+  const bytes = losslessBytes(name);
+  const isReached = (at: number) => compareBytes(losslessBytes(names[at]!), bytes) >= 0;
   // At a start, names are added in their order.
   if (names.length > 0 && !isReached(names.length - 1)) return names.length;
   return firstIndex(names.length, isReached);
