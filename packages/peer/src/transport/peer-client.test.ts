@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { once } from "node:events";
+import { EventEmitter, once } from "node:events";
 import { createServer, type RequestListener, type ServerResponse } from "node:http";
-import type { AddressInfo } from "node:net";
+import { type AddressInfo, Socket } from "node:net";
 import { type TestContext, test } from "node:test";
 import { PEER_CONNECTIONS, PeerClient } from "./peer-client.ts";
 
@@ -22,7 +22,8 @@ test("a member whose address leads nowhere cannot be reached, and nothing else h
 });
 
 async function serve(t: TestContext, listener: RequestListener) {
-  const server = createServer(listener).listen(0, "127.0.0.1");
+  // On a busy machine, the default timeout closes connections that the client is about to reuse.
+  const server = createServer({ keepAliveTimeout: 0 }, listener).listen(0, "127.0.0.1");
   const client = new PeerClient({ tlsOptions: () => ({}), localAddress: undefined, dialTimeoutMs: 60_000 });
   t.after(() => {
     client.close();
@@ -67,4 +68,22 @@ test("plain requests go to HTTP_PROXY with an absolute URL", async (t) => {
   process.env = env;
   const result = await pending;
   assert.equal(result.ok && String(result.body), "http://far.invalid:2380/version");
+});
+
+test("a request that spent its timeout waiting for a connection does not close it", async (t) => {
+  const arrivals = new EventEmitter();
+  const { client, url } = await serve(t, (_, response) => arrivals.emit("request", response));
+  const destroy = t.mock.method(Socket.prototype, "destroy");
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const result = client.request(url, { path: "/", timeoutMs: 1000 });
+  t.mock.timers.tick(999);
+  const [{ socket }] = await once(arrivals, "request");
+  const isClosed = () => destroy.mock.callCount() > 0;
+  destroy.mock.resetCalls();
+  t.mock.timers.tick(1);
+  assert.equal(isClosed(), false);
+  assert.deepEqual(await result, { ok: false, reason: "i/o timeout" });
+  t.mock.timers.tick(999);
+  assert.equal(isClosed(), true);
+  await once(socket, "close");
 });

@@ -76,6 +76,7 @@ const RESPONSE_BYTES_MAX = 64 * 1024 * 1024;
 /** The other side closes idle connections after five seconds, so this side closes them earlier. */
 const IDLE_TIMEOUT_MS = 4000;
 const HANDSHAKE_TIMEOUT_MS = 10_000;
+const TIMED_OUT = new Error("i/o timeout");
 
 export class PeerClient {
   private readonly connecting: PeerDialOptions;
@@ -91,19 +92,36 @@ export class PeerClient {
   }
 
   /** Makes a short request on a pooled connection. Never rejects. */
-  async request(
+  request(url: string, request: HttpRequest): Promise<HttpResult> {
+    return new Promise((resolve) => {
+      const timeout = new AbortController();
+      const timer = setTimeout(() => {
+        resolve({ ok: false, reason: TIMED_OUT.message });
+        timeout.abort(TIMED_OUT);
+      }, request.timeoutMs);
+      void this.exchange(url, request, timeout.signal).then((result) => {
+        clearTimeout(timer);
+        resolve(result);
+      });
+    });
+  }
+
+  /**
+   * `signal` ends only the wait for a connection, which then gets a whole timeout of its own.
+   * Otherwise requests that were queued for long would close healthy connections, and an overloaded
+   * member would spend its time on handshakes.
+   */
+  private async exchange(
     url: string,
     { path, headers, body, method = body ? "POST" : "GET", timeoutMs }: HttpRequest,
+    signal: AbortSignal,
   ): Promise<HttpResult> {
-    const timeout = new AbortController();
     let socket: Socket | undefined;
-    const timer = setTimeout(() => {
-      timeout.abort();
-      socket?.destroy();
-    }, timeoutMs);
+    let timer: NodeJS.Timeout | undefined;
     try {
       const route = this.routeTo(url);
-      socket = await this.poolFor(url, route).acquire(timeout.signal);
+      socket = await this.poolFor(url, route).acquire(signal);
+      timer = setTimeout(() => socket?.destroy(), timeoutMs);
       const request = httpRequest({
         ...this.head(route, path, { ...headers, Connection: "keep-alive" }),
         method,
@@ -119,7 +137,7 @@ export class PeerClient {
       };
     } catch (error) {
       socket?.destroy();
-      return { ok: false, reason: timeout.signal.aborted ? "i/o timeout" : failureText(error as Error) };
+      return { ok: false, reason: failureText(error as Error) };
     } finally {
       clearTimeout(timer);
     }
