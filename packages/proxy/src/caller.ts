@@ -31,9 +31,9 @@ function readCaller(call: Call): Caller {
 }
 
 /** Ends a call with the status of a member's error, or of an invalid request. */
-export function failCall(call: Call, error: unknown): void {
+export function failCall(call: Call, error: unknown, { isStream = false } = {}): void {
   const { code, message } = statusOf(error);
   if (!(error instanceof ProtoError)) call.fail(code, message);
-  else if ("respond" in call) call.fail(code, `grpc: error unmarshalling request: ${message}`);
+  else if (!isStream) call.fail(code, `grpc: error unmarshalling request: ${message}`);
   else call.fail(code, `grpc: failed to unmarshal the received message: ${message}`);
 }

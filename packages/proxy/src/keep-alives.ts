@@ -47,7 +47,7 @@ export class KeepAlives {
           // The deadline was the proxy's. Unavailable makes the client retry.
           if (error instanceof EtcdError && error.code === Code.DeadlineExceeded)
             call.fail(Code.Unavailable, error.message);
-          else failCall(call, error);
+          else failCall(call, error, { isStream: true });
         });
         if (++pending >= PENDING_MAX) call.pause();
       },

@@ -199,7 +199,7 @@ export class WatchStream implements StreamListener {
   }
 
   private fail(error: unknown): void {
-    failCall(this.call, error);
+    failCall(this.call, error, { isStream: true });
     this.onCancel();
   }
 }
