@@ -95,10 +95,10 @@ export function dataRequest(source: RequestSource, readsHistory: boolean): Unary
 /**
  * A put that takes effect only if the user may read a random range. It makes that decision visible.
  */
-function permissionProbe(source: RequestSource): UnaryRequest {
+export function permissionProbe(source: RequestSource): UnaryRequest {
   const { txn, put, range } = KVService.methods;
   const read = { ...range.request.create(), key: source.key(), rangeEnd: source.key() };
-  const write = { ...put.request.create(), key: source.key(), value: latin1("probe") };
+  const write = { ...put.request.create(), key: read.key, value: latin1("probe") };
   return requestOf(txn, {
     success: [{ case: "requestPut", value: write }],
     failure: [{ case: "requestRange", value: read }],

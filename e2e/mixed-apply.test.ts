@@ -22,6 +22,7 @@ import {
   dataRequest,
   nonCanonical,
   PASSWORD,
+  permissionProbe,
   ROLES,
   requestOf,
   USERS,
@@ -35,7 +36,8 @@ const PROGRAMS =
   (["3.5", "3.6", "3.7"] as const).map(upstreamOf);
 const ROUNDS_MIN = 20;
 const REQUESTS_PER_ROUND = 40;
-/** Limits the rate to 400 requests per second. */
+const PROBES_PER_ROUND = 20;
+/** Limits the rate to 600 requests per second. */
 const ROUND_MIN_MS = 100;
 const ROUNDS_PER_LEADER = 5;
 const ATTEMPTS_MAX = 10;
@@ -72,13 +74,22 @@ class Fuzzer {
 
   /** `minor`: the peer's minor version. Requests that it applies unlike 3.7 are left out. */
   async step(minor: number): Promise<void> {
-    const { source, counts } = this;
+    const { source } = this;
     const isAdmin = source.once(4);
     const plain = isAdmin ? adminRequest(source, minor >= 6) : dataRequest(source, minor >= 7);
     const request = source.once(3) ? nonCanonical(source, plain) : plain;
     const isRoot = isAdmin ? !source.once(10) : source.once(3);
     const user = isRoot ? "root" : source.once(20) ? "nobody" : source.pick(USERS);
-    const server = source.pick(this.servers);
+    await this.sendTraced(source.pick(this.servers), user, request);
+  }
+
+  /** Probes enter through upstream, because our member does not propose a write that it denies. */
+  async probe(): Promise<void> {
+    await this.sendTraced(this.servers[1], this.source.pick(USERS), permissionProbe(this.source));
+  }
+
+  private async sendTraced(server: ComparedServer, user: string, request: UnaryRequest): Promise<void> {
+    const { counts } = this;
     const via = server === this.servers[0] ? "ours" : "upstream";
     this.trace.push(`${user} via ${via}: ${request.path} ${Buffer.from(request.bytes).toString("hex")}`);
     const { status } = await this.send(server, user, request);
@@ -188,6 +199,7 @@ for (const program of PROGRAMS) {
       for (let round = 1; round <= ROUNDS_MIN || performance.now() < end; round++) {
         const rateLimit = delay(ROUND_MIN_MS);
         for (let i = 0; i < REQUESTS_PER_ROUND; i++) await fuzzer.step(minor);
+        for (let i = 0; i < PROBES_PER_ROUND; i++) await fuzzer.probe();
         await fuzzer.compare();
         if (round % ROUNDS_PER_LEADER === 0) await fuzzer.swapLeader();
         await rateLimit;
