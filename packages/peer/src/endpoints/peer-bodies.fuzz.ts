@@ -74,6 +74,8 @@ export const target: FuzzTarget<Passed> = {
 function partsFor(path: string, passed: Passed): PeerHttpParts {
   const member = {
     id: MEMBER,
+    leadership: { isCertain: false },
+    atTurnEnd: (then: () => void) => then(),
     read: () => {
       passed.read = true;
     },
