@@ -6,8 +6,8 @@ import assert from "node:assert/strict";
 import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
-import { setTimeout as delay } from "node:timers/promises";
 import { Cluster, etcdctl, type Member, ours, upstream, withoutUpstream } from "@etcd-ts/harness";
+import { call, compact, eventually, makeLeader, post, put } from "./retrying-calls.ts";
 
 const INITIAL = ["--feature-gates=InitialCorruptCheck=true"];
 const PERIODIC = ["--corrupt-check-time=300ms"];
@@ -16,37 +16,6 @@ const ALL = [...PERIODIC, `${INITIAL[0]},CompactHashCheck=true`, COMPACTION[1]!]
 const PASSED = /initial corruption checking passed; no corruption/;
 const VALUE = "the-value-as-written";
 
-interface GatewayResponse {
-  readonly header: { readonly revision: string; readonly member_id: string };
-  readonly leader?: string;
-  readonly alarms?: readonly { readonly memberID: string; readonly alarm: string }[];
-}
-
-/** Retries for up to two minutes, because elections can occur at any time on a busy machine. */
-async function eventually<T>(attempt: () => Promise<T>): Promise<T> {
-  for (const timeout = AbortSignal.timeout(120_000); !timeout.aborted; await delay(100)) {
-    try {
-      return await attempt();
-    } catch {}
-  }
-  return await attempt();
-}
-
-function post(member: Member, path: string, body: object = {}): Promise<Response> {
-  return fetch(`${member.clientUrl}/v3/${path}`, { method: "POST", body: JSON.stringify(body) });
-}
-
-function call(member: Member, path: string, body?: object): Promise<GatewayResponse> {
-  return eventually(async () => {
-    const response = await post(member, path, body);
-    const text = await response.text();
-    assert.ok(response.ok, text);
-    return JSON.parse(text);
-  });
-}
-
-const put = (member: Member, key: string, value = "v") =>
-  call(member, "kv/put", { key: btoa(key), value: btoa(value) });
 const idOf = async (member: Member) => (await call(member, "maintenance/status")).header.member_id;
 const alarmsOf = async (member: Member) => (await call(member, "maintenance/alarm")).alarms ?? [];
 const catchUp = (members: readonly Member[]) =>
@@ -60,22 +29,6 @@ async function fill(member: Member, count: number): Promise<void> {
     }));
     await call(member, "kv/txn", { success });
   }
-}
-
-/** Compacts at a new revision, and returns it. */
-function compact(member: Member): Promise<string> {
-  return eventually(async () => {
-    const { revision } = (await put(member, "k")).header;
-    assert.ok((await post(member, "kv/compaction", { revision })).ok);
-    return revision;
-  });
-}
-
-async function makeLeader({ members }: Cluster, member: Member): Promise<void> {
-  const { leader, header } = await call(member, "maintenance/status");
-  if (leader === header.member_id) return;
-  for (const other of members)
-    await post(other, "maintenance/transfer-leadership", { targetID: header.member_id });
 }
 
 function setFlags(member: Member, flags: readonly string[]): void {

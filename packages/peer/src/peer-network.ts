@@ -74,6 +74,7 @@ export class PeerNetwork implements PeerPort {
       },
       events: {
         onMessages: (messages) => {
+          // failpoint: raftDropHeartbeat then return
           // A snapshot is valid only together with its database, which streams do not carry.
           for (const message of messages) if (message.type !== MessageType.Snap) parts.receive(message);
         },

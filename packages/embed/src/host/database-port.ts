@@ -86,7 +86,9 @@ export class ThreadedDatabase implements DatabasePort {
     const disk = new RealDisk();
     removeCheckpoint(disk, directory.checkpoint);
     const snapshotter = new Snapshotter(disk, directory.snap);
+    // failpoint: applyBeforeOpenSnapshot
     const opened = await threads.replace(snapshotter.databasePath(index));
+    // failpoint: applyAfterOpenSnapshot
     snapshotter.releaseDatabases(index);
     const keys = await makeIndex(indexDemandOf(opened, hashSeed));
     this.emit({ kind: "database-received", received: { index, opened, keys } });

@@ -154,7 +154,9 @@ export class Removal implements Task, FinishedCompaction {
   }
 
   private finish(): void {
+    // failpoint: compactBeforeSetFinishedCompact
     this.state.backend.put("meta", FINISHED_COMPACTION, revisionKey(this.revision, 0, false));
+    // failpoint: compactAfterSetFinishedCompact
     this.state.finishedMark = this.revision;
     if (this.hashing === undefined) return;
     const { revision, previousRevision } = this;

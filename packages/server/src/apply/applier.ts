@@ -131,7 +131,9 @@ export class Applier {
     }
     if (this.open === undefined) this.context.backend.beginEntry();
     const progress = this.applyOnce(entry);
+    // failpoint: beforeWritebackBuf if progress === "done"
     if (progress === "done") this.context.backend.endEntry(entry.index, entry.term);
+    // failpoint: afterWritebackBuf if progress === "done"
     return progress;
   }
 
@@ -146,11 +148,13 @@ export class Applier {
   }
 
   private applyOnce(entry: Entry): "done" | "miss" | "more" {
+    // failpoint: beforeApplyOneEntryNormal if entry.type === EntryType.Normal && !this.open
     if (entry.type === EntryType.Normal) return this.applyNormal(entry);
     assert(
       entry.type === EntryType.ConfChange,
       "a configuration change of the second kind is never proposed",
     );
+    // failpoint: beforeApplyOneConfChange
     applyConfChange(this.context, decodeConfChange(entry.data ?? new Uint8Array(0)));
     return "done";
   }

@@ -58,6 +58,8 @@ export class Compactions {
 
   /** Called when an entry has scheduled a removal. */
   onScheduled(): void {
+    // failpoint: compactBeforeCommitScheduledCompact
+    // failpoint: compactAfterCommitScheduledCompact via this.persistence.whenAllCommitted
     this.metrics.lastCompaction = this.metrics.clock.unixSeconds();
     this.scheduledAtMs = this.metrics.clock.nowMs();
   }
@@ -85,6 +87,8 @@ export class Compactions {
     const { metrics } = this;
     const sliceBegunAtMs = metrics.clock.nowMs();
     const progress = this.store.compaction?.run(this.pace.sliceRecords);
+    // failpoint: compactBeforeCommitBatch if progress !== "miss"
+    // failpoint: compactAfterCommitBatch via this.persistence.whenAllCommitted
     const endedAtMs = metrics.clock.nowMs();
     // A slice removes records from the database and from the index, so both have the same pause.
     metrics.compactionPauseMs.observe(endedAtMs - sliceBegunAtMs);

@@ -123,6 +123,7 @@ export class LogAppends {
       }
       this.held.unshift(message);
       const { index, term, confState } = snapshot.metadata;
+      // failpoint: raftBeforeSaveSnap
       this.savingIndex = index;
       this.sink.effects.snapshots.push({ index, term, confState, data: snapshot.data });
     }
@@ -134,6 +135,7 @@ export class LogAppends {
    */
   onLeaderSnapshotSaved(index: number): boolean {
     if (index !== this.savingIndex) return false;
+    // failpoint: raftAfterSaveSnap
     this.savedIndex = index;
     this.savingIndex = 0;
     this.appendHeld();

@@ -280,6 +280,7 @@ export class RaftDriver {
       const ready = this.node.ready();
       for (const state of ready.readStates) this.sink.onReadState(state);
       for (const message of ready.messages) this.route(message);
+      // failpoint: raftBeforeAdvance
     }
   }
 
@@ -330,7 +331,9 @@ export class RaftDriver {
   }
 
   private onSnapshotStored(snapshot: Snapshot): void {
+    // failpoint: raftBeforeApplySnap
     const rejection = this.storage.applySnapshot(snapshot);
+    // failpoint: raftAfterApplySnap
     assert(rejection === undefined, "a leader's snapshot is newer than the log");
     this.sink.onSnapshotStored(snapshot.metadata);
   }
@@ -403,6 +406,8 @@ export class RaftDriver {
   }
 
   private send(message: Message): void {
+    // failpoint: raftBeforeLeaderSend if this.isLeader
+    // failpoint: raftBeforeFollowerSend if !this.isLeader
     this.sink.effects.messages.push(message);
   }
 }

@@ -150,6 +150,7 @@ export class TurnLoop {
   }
 
   private onSnapshotSaved(index: number): void {
+    // failpoint: raftBeforeWALSaveSnaphot
     const { raft, state } = this.core;
     if (raft.onLeaderSnapshotSaved(index)) return this.pumpAndApply();
     const snapshot = state.snapshots.end(index);
@@ -239,6 +240,7 @@ export class TurnLoop {
     const { publication, raft, leaderDuties } = this.core;
     const proposal = publication.takeDue(raft.leader !== 0n);
     if (proposal === undefined) return;
+    // failpoint: beforePublishing
     this.core.propose(proposal);
     leaderDuties.watchVersions();
   }

@@ -137,12 +137,16 @@ export class Committer {
     const { database, file } = this.current;
     const { nowMs = () => 0 } = this.options;
     const beganAtMs = nowMs();
+    // failpoint: beforeStartDBTxn
     for (const chunk of batch.chunks) database.apply(chunk);
+    // failpoint: afterStartDBTxn
     const takeMs = nowMs() - beganAtMs;
     // What the loop reads in another file does not matter for this one.
     const ofLoop = batch.file === this.fileNumber ? batch.oldestReader : 0;
     const oldestReader = Math.min(ofLoop, this.defragmentation?.oldestReader ?? Infinity);
+    // failpoint: beforeCommit
     const { times, ...commit } = database.commit({ oldestReader });
+    // failpoint: afterCommit
     const report = {
       id: batch.id,
       file: this.fileNumber,

@@ -97,7 +97,9 @@ export class Defragmentation {
     this.sliceBytes = options.sliceBytes ?? SLICE_BYTES;
     this.base = from.root;
     this.temporaryPath = `${parentOf(path)}/${PREFIX}${from.root.transaction}`;
+    // failpoint: defragOpenFileError then throw new DiskError("EIO", path, value)
     this.target = disk.open(this.temporaryPath, "create");
+    // failpoint: defragBeforeCopy
     const meta = { ...from.root, pageBytes: from.pageBytes, sequence: 0, freeList: undefined };
     this.copy = new CompactedCopy(from.file, meta, this.target);
   }
@@ -130,6 +132,7 @@ export class Defragmentation {
   /** Renames the new file to the database's name. The caller closes the old file. */
   takePlace(): Database {
     assert(this.database !== undefined && this.round === undefined, "the new file is whole");
+    // failpoint: defragBeforeRename
     this.disk.rename(this.temporaryPath, this.path);
     this.disk.syncDirectory(parentOf(this.path));
     return this.database;
@@ -147,6 +150,7 @@ export class Defragmentation {
   }
 
   private advanceCopy(): void {
+    // failpoint: defragdbFail then throw new DiskError("EIO", this.path, value)
     const isWhole = this.copy.advance(this.sliceBytes);
     this.bytesUnsynced += this.sliceBytes;
     if (isWhole) this.finishCopy();

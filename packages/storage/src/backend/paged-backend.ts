@@ -202,7 +202,9 @@ export class PagedBackend implements Backend {
     if (this.overlay.inFlight !== undefined || this.entryIsOpen) return undefined;
     const indexIsNew = this.consistentIndex !== this.writtenIndex;
     if (this.pendingOperations === 0 && !(force && indexIsNew)) return undefined;
+    // failpoint: commitBeforePreCommitHook
     this.writeIndex();
+    // failpoint: commitAfterPreCommitHook
     const part = this.overlay.seal();
     this.indexInFlight = this.consistentIndex;
     const { number, readers } = this.file;

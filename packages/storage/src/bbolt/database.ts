@@ -198,8 +198,10 @@ export class Database {
       const treesAtMs = nowMs();
       const highWaterMark = this.store.highWaterMark;
       this.store.flush();
+      // failpoint: beforeSyncDataPages
       this.sync();
       this.writeMeta({ ...this.meta, root, transaction, highWaterMark, freeList: undefined });
+      // failpoint: beforeSyncMetaPage
       this.sync();
       const times = { treesMs: treesAtMs - beganAtMs, writeMs: nowMs() - treesAtMs };
       return { ...this.report(this.takeWritten()), times };

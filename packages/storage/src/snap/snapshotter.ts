@@ -114,6 +114,8 @@ export class Snapshotter {
    */
   keepDatabase(temporaryName: string, index: number): void {
     this.disk.rename(`${this.path}/${temporaryName}`, this.databasePath(index));
+    // failpoint: snapDBRenameBeforeDirSync
+    // failpoint: snapDBDirSyncError then throw new Error(value)
     this.disk.syncDirectory(this.path);
   }
 

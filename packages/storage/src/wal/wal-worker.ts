@@ -63,6 +63,7 @@ class LogJobs {
     const { wal, channel } = this;
     this.receiveBuffers();
     const beganAtMs = performance.now();
+    // failpoint: raftBeforeSave
     let release = -1;
     let closes = false;
     for (let number = taken + 1; number <= upTo; number++) {
@@ -74,10 +75,12 @@ class LogJobs {
     }
     this.writtenAtMs = 0;
     wal.flush(this.noteWritten);
+    // failpoint: raftAfterSave
     const endedAtMs = performance.now();
     if (this.writtenAtMs === 0) channel.setTimes(upTo, endedAtMs - beganAtMs, 0);
     else channel.setTimes(upTo, this.writtenAtMs - beganAtMs, endedAtMs - this.writtenAtMs);
     if (release >= 0) wal.release(release);
+    // failpoint: raftAfterWALRelease if release >= 0
     return closes;
   }
 

@@ -150,7 +150,9 @@ export class Wal {
     this.write();
     if (this.needsSync) {
       onWritten?.();
+      // failpoint: walBeforeSync
       this.sync(this.files.at(-1)!);
+      // failpoint: walAfterSync
     }
     this.needsSync = false;
     this.failed = false;

@@ -11,7 +11,7 @@
 
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, renameSync, statSync, writeFileSync } from "node:fs";
-import { basename, join, relative } from "node:path";
+import { basename, dirname, join, relative } from "node:path";
 import { ROOT } from "@etcd-ts/harness";
 import type { BuildOptions } from "esbuild";
 import { fail } from "../command.ts";
@@ -63,7 +63,7 @@ export async function build(log: (line: string) => void) {
 }
 
 /** The existing programs, the library, and the workers of all packages. */
-function entryPoints() {
+export function entryPoints() {
   const mains = EXECUTABLES.map((name) => join(ROOT, "packages", name, "dist", "main.js")).filter(existsSync);
   const workers = sources(join(ROOT, "packages"), /-worker\.js$/).filter(
     (path) => hasSource(path) && !NEVER_BUNDLED.test(path),
@@ -88,7 +88,15 @@ function hasSource(path: string) {
   return existsSync(path.replace("/dist/", "/src/").replace(/\.js$/, ".ts"));
 }
 
-async function bundle(entries: readonly { path: string; out: string }[]) {
+/** How a test build differs from the release. */
+interface Variant {
+  /** Rewrites each compiled module of this repository. */
+  readonly transform: (code: string) => string;
+  readonly define: Readonly<Record<string, string>>;
+}
+
+/** All outputs must be in one directory directly below dist/. */
+export async function bundle(entries: readonly { path: string; out: string }[], variant?: Variant) {
   const esbuild = await import("esbuild");
   const { bundlePlugins } = await import("./plugins.ts");
   const options = {
@@ -104,12 +112,13 @@ async function bundle(entries: readonly { path: string; out: string }[]) {
     metafile: true,
     write: false,
     banner: { js: HEAD },
-    define: { "import.meta.url": "bundleUrl" },
-    plugins: await bundlePlugins(),
+    define: { "import.meta.url": "bundleUrl", ...variant?.define },
+    plugins: await bundlePlugins(variant?.transform),
     logLevel: "warning",
   } satisfies BuildOptions;
-  mkdirSync(OUT_DIR, { recursive: true });
-  writeFileSync(join(OUT_DIR, "package.json"), PACKAGE);
+  const outDir = dirname(entries[0]!.out);
+  mkdirSync(outDir, { recursive: true });
+  writeFileSync(join(outDir, "package.json"), PACKAGE);
   const results = await Promise.all(
     entries.map(({ path, out }) =>
       esbuild.build({
@@ -121,7 +130,7 @@ async function bundle(entries: readonly { path: string; out: string }[]) {
     ),
   );
   const files = results.flatMap(({ metafile }) => Object.keys(metafile.inputs));
-  writeFileSync(LICENSES, licensesText([...packagesOf(files), "koffi"]));
+  if (variant === undefined) writeFileSync(LICENSES, licensesText([...packagesOf(files), "koffi"]));
   for (const { path, text } of results.flatMap(({ outputFiles }) => outputFiles))
     replaceFile(path, path.endsWith(".js") ? signed(text) : text);
   // Otherwise esbuild's process would run as long as this one.
@@ -140,7 +149,7 @@ function replaceFile(path: string, text: string) {
   renameSync(`${path}.new`, path);
 }
 
-function sources(dir: string, pattern: RegExp): string[] {
+export function sources(dir: string, pattern: RegExp): string[] {
   return readdirSync(dir, { withFileTypes: true }).flatMap((entry) => {
     if (entry.name === "node_modules") return [];
     const path = join(dir, entry.name);

@@ -25,14 +25,17 @@ export function withCallers(compiled: string, source: string, path: string) {
   return placed;
 }
 
-export const LOG_CALLERS: Plugin = {
-  name: "log-places",
-  setup(build) {
-    build.onLoad({ filter: /\/packages\/[^/]+\/dist\/.*\.js$/ }, ({ path }) => {
-      const compiled = readFileSync(path, "utf8");
-      if (!compiled.includes("HERE")) return undefined;
-      const source = path.replace("/dist/", "/src/").replace(/\.js$/, ".ts");
-      return { contents: withCallers(compiled, readFileSync(source, "utf8"), source) };
-    });
-  },
-};
+/** esbuild lets only one plugin load a module, so this one also applies `transform`. */
+export function logCallers(transform: (code: string) => string): Plugin {
+  return {
+    name: "log-places",
+    setup(build) {
+      build.onLoad({ filter: /\/packages\/[^/]+\/dist\/.*\.js$/ }, ({ path }) => {
+        const compiled = transform(readFileSync(path, "utf8"));
+        if (!compiled.includes("HERE")) return { contents: compiled };
+        const source = path.replace("/dist/", "/src/").replace(/\.js$/, ".ts");
+        return { contents: withCallers(compiled, readFileSync(source, "utf8"), source) };
+      });
+    },
+  };
+}

@@ -6,7 +6,7 @@
  */
 
 import type { Plugin } from "esbuild";
-import { LOG_CALLERS } from "./log-callers.ts";
+import { logCallers } from "./log-callers.ts";
 
 const LAZY = [
   "child_process",
@@ -28,11 +28,11 @@ const LAZY_PACKAGES = ["ws", "yaml"];
 
 const NAMESPACE = "lazy";
 
-export async function bundlePlugins() {
+export async function bundlePlugins(transform = (code: string) => code) {
   const names = new Map<string, string[]>();
   for (const name of LAZY) names.set(name, Object.keys(await import(`node:${name}`)));
   for (const name of LAZY_PACKAGES) names.set(name, Object.keys(await import(name)));
-  return [lazyModules(names), KOFFI, LOG_CALLERS];
+  return [lazyModules(names), KOFFI, logCallers(transform)];
 }
 
 function lazyModules(names: Map<string, string[]>): Plugin {
