@@ -28,5 +28,5 @@ exec '${ours("etcd")}' "$@"`;
   const args = [...CHAOS, "--faults=kill-all", `--programs=${forgetful}`];
   const { code, stdout } = await runCommand(process.execPath, args, { env: { TMPDIR: directory } });
   assert.equal(code, 1);
-  assert.match(stdout, /^VIOLATION: m\d is at revision \d+, but revision \d+ was acknowledged$/m);
+  assert.match(stdout, /^VIOLATION: m\d lost the write of revision \d+$/m);
 });

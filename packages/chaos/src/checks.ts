@@ -4,7 +4,7 @@
  * other watches and responses, and add up to the final keys of every member.
  */
 import { isDeepStrictEqual } from "node:util";
-import { utf8String } from "@etcd-ts/base";
+import { utf8Bytes, utf8String } from "@etcd-ts/base";
 import { decodeKeyValue, KVService, LeaseService, MaintenanceService } from "@etcd-ts/proto";
 import {
   checkAtomicity,
@@ -21,16 +21,30 @@ import {
 import { eventually } from "./cluster.ts";
 import type { Machine } from "./machine.ts";
 
-/** Checks that all members have the same HashKV and no alarm. Returns the violations. */
-export function checkAgreement(machines: readonly Machine[], history: History): Promise<string[]> {
+const MARKER = utf8Bytes("marker");
+
+/** Writes a key that must survive the next round. Returns its revision. */
+export async function writeMarker({ root }: Machine): Promise<number> {
+  const { header } = await eventually("write a marker", () =>
+    root.call(KVService.methods.put, { key: MARKER }),
+  );
+  return header!.revision;
+}
+
+/** Checks that all members have the marker, the same HashKV and no alarm. Returns violations. */
+export function checkAgreement(
+  machines: readonly Machine[],
+  history: History,
+  markerRevision: number,
+): Promise<string[]> {
   const { alarm, hashKv } = MaintenanceService.methods;
   return eventually("compare the hashes of all members", async () => {
     const revision = history.revisionSeen;
     const check = new HashCheck();
     for (const { root, host } of machines) {
-      const { header } = await root.call(KVService.methods.range, { key: Uint8Array.of(0) });
-      if (header!.revision < revision)
-        return [`${host.name} is at revision ${header!.revision}, but revision ${revision} was acknowledged`];
+      const { kvs } = await root.call(KVService.methods.range, { key: MARKER });
+      if (kvs[0] === undefined || decodeKeyValue(kvs[0]).modRevision < markerRevision)
+        return [`${host.name} lost the write of revision ${markerRevision}`];
       check.onHash(host.name, await root.call(hashKv, { revision }));
     }
     // Hashes from before and after a compaction cannot be compared.

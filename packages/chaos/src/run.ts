@@ -8,7 +8,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { inspect } from "node:util";
 import { type Random, SeededRandom } from "@etcd-ts/base";
-import { checkAgreement, checkHistory } from "./checks.ts";
+import { checkAgreement, checkHistory, writeMarker } from "./checks.ts";
 import { ChaosCluster, type ClusterOptions, eventually } from "./cluster.ts";
 import { FAULTS } from "./faults.ts";
 import type { Machine } from "./machine.ts";
@@ -61,6 +61,7 @@ export async function runChaos(options: ChaosOptions): Promise<string[]> {
     const endMs = performance.now() + options.durationMs;
     for (const names of schedule(faults, random)) {
       if (performance.now() > endMs && rounds.length >= faults.length) break;
+      const markerRevision = await writeMarker(cluster.machines[0]!);
       print(`${new Date().toISOString()} ${names.join(" + ")}`);
       await Promise.all(
         names.map((name) => inject(name, names.length === 1, new SeededRandom(random.uint32()))),
@@ -68,7 +69,7 @@ export async function runChaos(options: ChaosOptions): Promise<string[]> {
       const healedAtMs = performance.now();
       await cluster.recover();
       const recoveryMs = performance.now() - healedAtMs;
-      violations.push(...(await checkAgreement(cluster.machines, history)));
+      violations.unshift(...(await checkAgreement(cluster.machines, history, markerRevision)));
       if (violations.length > 0) break;
       await awaitWrite("after the recovery");
       const outageMs = workload.takeLongestOutageMs();
