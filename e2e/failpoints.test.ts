@@ -94,7 +94,15 @@ async function trigger(name: string, target: Member): Promise<void> {
     await post(target, "cluster/member/update", { ID: header.member_id, peerURLs: [target.peerUrl] });
 }
 
-for (const size of [1, 3]) {
+/** A leader keeps its log for a while after it sent a snapshot, so such cases share no cluster. */
+const GROUPS = [
+  NAMES.filter((name) => !needsPeers(name)),
+  NAMES.filter((name) => needsPeers(name) && !NEEDS_SNAPSHOT.test(name)),
+  ...NAMES.filter((name) => NEEDS_SNAPSHOT.test(name)).map((name) => [name]),
+];
+
+for (const names of GROUPS) {
+  const size = names.some(needsPeers) ? 3 : 1;
   test(`a crash loses nothing in a cluster of ${size}`, async (t) => {
     const { cluster, target, gofail, launchWith } = await setUp(t, size);
     const last = cluster.members.at(-1)!;
@@ -106,7 +114,8 @@ for (const size of [1, 3]) {
       if (NEEDS_SNAPSHOT.test(name) || name === "beforePublishing") {
         await eventually(async () => {
           await target.end();
-          if (size > 1) await load.waitFor(30);
+          // The leader keeps the entries of a follower until it counts as inactive.
+          if (size > 1) await load.waitFor(250);
           launchWith(`${name}=panic`);
           await assert.rejects(target.logged("ready to serve client requests"));
         });
@@ -121,7 +130,7 @@ for (const size of [1, 3]) {
       assert.match(target.log, new RegExp(`failpoint panic: ${name}\n`));
     }
 
-    for (const name of NAMES.filter((name) => needsPeers(name) === size > 1)) {
+    for (const name of names) {
       await t.test(name, async () => {
         // Superseded revisions give compactions something to remove.
         await put(last, "k");
