@@ -12,7 +12,6 @@ import { WebSocket } from "ws";
 const GIB = 2 ** 30;
 /** For requests that once got no response at all. */
 const TIMEOUT = { timeout: 60_000 };
-const isLong = process.env.ETCD_TS_LONG === "1";
 
 describe("the gateway's limits", () => {
   let member: Member;
@@ -97,9 +96,7 @@ describe("the gateway's limits", () => {
     assert.equal(response, '400 {"code":9,"message":"etcdserver: authentication is not enabled"}');
   });
 
-  test("a response longer than a string may be arrives complete", {
-    skip: !isLong && "runs only with --long",
-  }, async () => {
+  test("a response that exceeds the maximum string length arrives complete", async () => {
     const value = Buffer.alloc(1_000_000, 1);
     for (let i = 0; i < 420; i++) assert.match(await put(`big${i}`, value), /^200 /);
     const response = await fetch(`${member.clientUrl}/v3/kv/range`, {
