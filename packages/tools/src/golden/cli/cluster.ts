@@ -12,9 +12,8 @@
 import { createHash } from "node:crypto";
 import http from "node:http";
 import https from "node:https";
-import net from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
-import { freePort, Member, type MemberOptions } from "@etcd-ts/harness";
+import { canBind, freePort, Member, type MemberOptions } from "@etcd-ts/harness";
 
 const START_TIMEOUT_MS = 120_000;
 const INITIAL_IDS = { lo: 1n << 60n, hi: 1n << 62n };
@@ -141,7 +140,7 @@ export class Cluster {
       const good = (second: number) =>
         within(memberId(urls, "", now + second), { lo: this.addedIdFloor, hi });
       if (![...Array(ADD_WINDOW_SECONDS).keys()].every(good)) continue;
-      if (!(await isFree(ports[0]!))) continue;
+      if (!(await canBind(ports[0]!))) continue;
       this.addedIdFloor = hi;
       return ports;
     }
@@ -230,14 +229,6 @@ function chooseToken(peerUrls: string[]) {
     const id = clusterId(ids);
     if (within(id, { lo: INITIAL_IDS.lo, hi: ADDED_IDS.hi })) return { token, ids, clusterId: id };
   }
-}
-
-function isFree(port: number) {
-  return new Promise((resolve) => {
-    const server = net.createServer();
-    server.once("error", () => resolve(false));
-    server.listen(port, "127.0.0.1", () => server.close(() => resolve(true)));
-  });
 }
 
 function parseJson(text: string | undefined) {
