@@ -213,18 +213,14 @@ export class Sandbox {
   }
 
   /**
-   * Runs a command until it ends, or serves /version on `port`, or `timeoutMs` are over; then ends
-   * it.
+   * Runs a command until it exits or serves /version on `port`, and then kills it. The timeout is
+   * well above the minute for which a joining member retries.
    */
-  async attempt(
-    name: string,
-    args: string[],
-    { env, port, timeoutMs = 60_000 }: { env?: Env; port: number; timeoutMs?: number },
-  ) {
+  async attempt(name: string, args: string[], { env, port }: { env?: Env; port: number }) {
     const process = new ServerProcess(this.binary(name), args, { env, cwd: this.dir });
     this.processes.add(process);
     let serves = false;
-    for (const until = Date.now() + timeoutMs; !process.exit && !serves && Date.now() < until; ) {
+    for (const until = Date.now() + READY_TIMEOUT_MS; !process.exit && !serves && Date.now() < until; ) {
       await Promise.race([process.ended, sleep(40)]);
       if (!process.exit) serves = (await getVersion("http", port)) !== undefined;
     }

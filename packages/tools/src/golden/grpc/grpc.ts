@@ -11,6 +11,7 @@
  */
 
 import http2 from "node:http2";
+import { setTimeout as sleep } from "node:timers/promises";
 import { gunzipSync, gzipSync } from "node:zlib";
 import type { CaseRun, Transcript } from "../case-run.ts";
 import type { Json, Mask, MaskOptions } from "../mask.ts";
@@ -106,6 +107,14 @@ export class Grpc {
     stream.halfClose({ quietly: true });
     await stream.ended(options.timeoutMs ?? CALL_TIMEOUT_MS);
     return { message: stream.messages[0], status: stream.status, text: stream.statusText };
+  }
+
+  /** Waits until `key` exists, or until it is gone. Records nothing. */
+  async waitForKey(key: string, exists = true) {
+    const signal = AbortSignal.timeout(CALL_TIMEOUT_MS);
+    const count = async () =>
+      (await this.quietly("/etcdserverpb.KV/Range", { key })).message?.kvs?.length ?? 0;
+    while ((await count()) > 0 !== exists) await sleep(10, undefined, { signal });
   }
 
   /** Opens a call whose messages the case sends and awaits itself. */

@@ -1,6 +1,5 @@
 /** The lock and election services, with leases of the client's choice and of the server's. */
 
-import { setTimeout as sleep } from "node:timers/promises";
 import type { CaseRun } from "../../case-run.ts";
 import type { CallOptions } from "../grpc.ts";
 import { Grpc } from "../grpc.ts";
@@ -20,12 +19,12 @@ export default async function run(t: CaseRun) {
   await range("the key of the lock", { key: keyOf("l", 1) });
   await lock("take again with the same lease", "Lock", { name: "l", lease: 1 });
   await lock("wait until the deadline", "Lock", { name: "l", lease: 2 }, { timeout: "300m" });
-  await sleep(200);
+  await grpc.waitForKey(keyOf("l", 2), false);
   await range("the waiter has left no key", { key: "l/", range_end: "l0" });
   const waiter = grpc.open("lock: wait for the owner", "/v3lockpb.Lock/Lock");
   waiter.send({ name: "l", lease: 2 });
   waiter.halfClose();
-  await sleep(300);
+  await grpc.waitForKey(keyOf("l", 2));
   await grpc.quietly("/v3lockpb.Lock/Unlock", { key: keyOf("l", 1) });
   await waiter.end();
   await lock("release", "Unlock", { key: keyOf("l", 2) });
@@ -40,15 +39,14 @@ export default async function run(t: CaseRun) {
   const expired = grpc.open("lock: the owner gives its lease back", "/v3lockpb.Lock/Lock");
   expired.send({ name: "hex", lease: 2 });
   expired.halfClose();
-  await sleep(300);
+  await grpc.waitForKey(keyOf("hex", 2));
   await grpc.quietly("/etcdserverpb.Lease/LeaseRevoke", { ID: 10 });
   await expired.end();
   const lost = grpc.open("lock: the waiter loses its own lease", "/v3lockpb.Lock/Lock");
   lost.send({ name: "hex", lease: 3 });
   lost.halfClose();
-  await sleep(300);
+  await grpc.waitForKey(keyOf("hex", 3));
   await grpc.quietly("/etcdserverpb.Lease/LeaseRevoke", { ID: 3 });
-  await sleep(200);
   await grpc.quietly("/v3lockpb.Lock/Unlock", { key: keyOf("hex", 2) });
   await lost.end({ timeoutMs: 3000 });
 
@@ -71,7 +69,7 @@ export default async function run(t: CaseRun) {
     { name: "e", lease: 2, value: "two" },
     { timeout: "300m" },
   );
-  await sleep(200);
+  await grpc.waitForKey(keyOf("e", 2), false);
   await range("the candidate has left no key", { key: "e/", range_end: "e0" });
   await election("campaign with an unknown lease", "Campaign", { name: "e", lease: 99, value: "x" });
   await election("campaign without a lease", "Campaign", { name: "mine", value: "x" });
@@ -86,7 +84,7 @@ export default async function run(t: CaseRun) {
   const second = grpc.open("election: a second candidate waits", "/v3electionpb.Election/Campaign");
   second.send({ name: "e", lease: 2, value: "two" });
   second.halfClose();
-  await sleep(300);
+  await grpc.waitForKey(keyOf("e", 2));
   await grpc.quietly("/v3electionpb.Election/Resign", { leader: key });
   await second.end();
   grpc.out.title("election: the observer sees the new leader");

@@ -70,7 +70,7 @@ export default async function run(t: CaseRun) {
   await one!.quietly("/etcdserverpb.Lease/LeaseGrant", { ID: 8, TTL: 600 });
   lock.send({ name: "l", lease: 8 });
   lock.halfClose();
-  await sleep(300);
+  await two!.waitForKey("l/8");
   await three!.quietly("/v3lockpb.Lock/Unlock", { key: "l/7" });
   await lock.end();
 
