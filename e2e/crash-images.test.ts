@@ -9,6 +9,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync
 import { dirname } from "node:path";
 import { describe, test } from "node:test";
 import { errorMessage } from "@etcd-ts/base";
+import { IS_LONG } from "@etcd-ts/base/testing";
 import { Member, mustRun, ours, upstream, upstreamOf, withoutUpstream } from "@etcd-ts/harness";
 import {
   type CrashImageResult,
@@ -22,7 +23,6 @@ import {
 import { FaultyDisk } from "@etcd-ts/storage/testing";
 import { KvClient } from "./kv-client.ts";
 
-const IS_LONG = process.env.ETCD_TS_LONG === "1";
 const IMAGES = IS_LONG ? 200 : 8;
 const IMAGES_A_LOAD = Math.ceil(IMAGES / LOADS.length);
 const LOSSES: readonly Loss[] = ["forgotten", 11, "bytes-lost", 12, "names-lost", "kept", "reordered", 13];

@@ -8,9 +8,11 @@
  * With `ETCD_TS_LONG=1`, each sequence of releases is tried with a clean stop and with a kill;
  * otherwise with one of them.
  */
+
 import assert from "node:assert/strict";
 import { cpSync, existsSync, renameSync, rmSync } from "node:fs";
 import { describe, test } from "node:test";
+import { IS_LONG } from "@etcd-ts/base/testing";
 import { Member, mustRun, ours, upstream, upstreamOf, withoutUpstream } from "@etcd-ts/harness";
 import {
   AlarmRequestCodec,
@@ -29,7 +31,6 @@ import { storeFreeList } from "./stored-free-list.ts";
 
 const RELEASES = ["3.4", "3.5", "3.6", "3.7"] as const;
 const SIGNALS = ["SIGTERM", "SIGKILL"] as const;
-const IS_LONG = process.env.ETCD_TS_LONG === "1";
 
 const BIG_VALUES = 66;
 const BIG_VALUE_BYTES = 1_000_000;

@@ -23,26 +23,3 @@ export const FROZEN_CLOCK: Clock = {
  * The longest delay that Node's timers accept, 24 days. They fire at once if they get a longer one.
  */
 export const TIMER_MS_MAX = 2 ** 31 - 1;
-
-/** Measures the time that one kind of work has used in the current turn of the event loop. */
-export class TimeSlice {
-  usedMs = 0;
-  private readonly clock: Pick<Clock, "nowMs">;
-
-  constructor(clock: Pick<Clock, "nowMs"> = FROZEN_CLOCK) {
-    this.clock = clock;
-  }
-
-  /** Called at the beginning of each turn. */
-  renew(): void {
-    this.usedMs = 0;
-  }
-
-  /** Runs `work` at once, and counts its time. */
-  time<Result>(work: () => Result): Result {
-    const startedAtMs = this.clock.nowMs();
-    const result = work();
-    this.usedMs += this.clock.nowMs() - startedAtMs;
-    return result;
-  }
-}

@@ -3,7 +3,7 @@
  * lines. HTTP and WebSockets use the same code with different transports.
  */
 
-import type { ByteAccount, SliceScheduler } from "@etcd-ts/base";
+import type { ByteAccount, StepRunner } from "@etcd-ts/base";
 import { CancelReason, Code, LocalStreamCall, type Peer, type Router, type StreamSink } from "@etcd-ts/grpc";
 import type { Status } from "@etcd-ts/proto";
 import { badRequest, errorLine, type FaultListener, httpStatusOf } from "./gateway-error.ts";
@@ -44,7 +44,7 @@ export interface OpenEndedCall {
 /** What a stream needs from its `Gateway`. */
 interface StreamOwner {
   readonly parts: { readonly server: Router };
-  readonly scheduler: SliceScheduler;
+  readonly scheduler: StepRunner;
   readonly faults: FaultListener;
   readonly openEnded: Set<OpenEndedCall>;
 }

@@ -3,7 +3,7 @@
  * (`http-endpoints.md` 8). Streaming calls are in `gateway-stream.ts`.
  */
 
-import { type ByteAccount, ByteReservation, SliceScheduler } from "@etcd-ts/base";
+import { type ByteAccount, ByteReservation, StepRunner } from "@etcd-ts/base";
 import { Code, LocalUnaryCall, type Router, type UnaryResult } from "@etcd-ts/grpc";
 import { type MethodKind, type Service, type Status, services } from "@etcd-ts/proto";
 import {
@@ -58,14 +58,14 @@ const STOPPED: Status = { code: Code.Unavailable, message: "error reading from s
 
 export class Gateway {
   readonly parts: GatewayParts;
-  readonly scheduler: SliceScheduler;
+  readonly scheduler: StepRunner;
   /** Calls that continue until their clients end them. */
   readonly openEnded = new Set<OpenEndedCall>();
   private readonly routes = gatewayRoutes();
 
   constructor(parts: GatewayParts) {
     this.parts = parts;
-    this.scheduler = new SliceScheduler({ ...parts.server.options, stepsPerTurn: STEPS_PER_TURN });
+    this.scheduler = new StepRunner({ ...parts.server.options, stepsPerTurn: STEPS_PER_TURN });
   }
 
   get faults(): FaultListener {

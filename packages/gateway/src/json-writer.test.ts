@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ByteBudget, FROZEN_CLOCK, SliceScheduler } from "@etcd-ts/base";
+import { ByteBudget, FROZEN_CLOCK, StepRunner } from "@etcd-ts/base";
 import type { Status } from "@etcd-ts/proto";
 import { createKeyValue, encodeKeyValue } from "@etcd-ts/proto";
 import { JsonPrinter } from "./json-printer.ts";
@@ -34,7 +34,7 @@ class SlowClient implements JsonTarget {
 function bench(chunkCharacters: number) {
   const client = new SlowClient();
   const parts = {
-    scheduler: new SliceScheduler({ stepsPerTurn: STEPS_PER_TURN, clock: FROZEN_CLOCK }),
+    scheduler: new StepRunner({ stepsPerTurn: STEPS_PER_TURN, clock: FROZEN_CLOCK }),
     faults: { onUnexpected() {} },
   };
   const writer = new JsonWriter(client, parts, chunkCharacters);

@@ -3,7 +3,7 @@
  * protobuf form. It is converted chunk by chunk, each one when the last has been sent.
  */
 
-import { type ByteAccount, ByteReservation, type SliceScheduler } from "@etcd-ts/base";
+import { type ByteAccount, ByteReservation, type StepRunner } from "@etcd-ts/base";
 import { Code } from "@etcd-ts/grpc";
 import type { Status } from "@etcd-ts/proto";
 import { type FaultListener, statusOfFault } from "./gateway-error.ts";
@@ -24,7 +24,7 @@ export interface JsonTarget {
 }
 
 export interface WriterParts {
-  readonly scheduler: SliceScheduler;
+  readonly scheduler: StepRunner;
   readonly faults: FaultListener;
 }
 

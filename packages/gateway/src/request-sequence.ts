@@ -4,7 +4,7 @@
  * body can contain thousands.
  */
 
-import { type ByteAccount, ByteReservation, type SliceScheduler } from "@etcd-ts/base";
+import { type ByteAccount, ByteReservation, type StepRunner } from "@etcd-ts/base";
 import type { Status } from "@etcd-ts/proto";
 import { READ_BYTES_PER_STEP, REQUESTS_PER_STEP } from "./limits.ts";
 import { type RequestForm, type RequestOutcome, RequestReader } from "./request-reader.ts";
@@ -24,7 +24,7 @@ export interface RequestConsumer {
 export class RequestSequence {
   private readonly consumer: RequestConsumer;
   private readonly form: RequestForm;
-  private readonly scheduler: SliceScheduler;
+  private readonly scheduler: StepRunner;
   private readonly reservation: ByteReservation;
   private reader: RequestReader;
   /** Chunks that have not been read. The first one is read up to `at`. */
@@ -36,7 +36,7 @@ export class RequestSequence {
   private isBodyOver = false;
   private isOver = false;
 
-  constructor(consumer: RequestConsumer, form: RequestForm, scheduler: SliceScheduler) {
+  constructor(consumer: RequestConsumer, form: RequestForm, scheduler: StepRunner) {
     this.consumer = consumer;
     this.form = form;
     this.scheduler = scheduler;

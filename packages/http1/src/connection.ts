@@ -10,7 +10,7 @@
  */
 
 import type { Socket } from "node:net";
-import type { ByteAccount, ByteBudget, SliceScheduler } from "@etcd-ts/base";
+import type { ByteAccount, ByteBudget, StepRunner } from "@etcd-ts/base";
 import type { BodyEvent } from "./chunked-body.ts";
 import { HALF_CLOSED_TIMEOUT, HEAD_TIMEOUT, LINGER_TIMEOUT, READ_AHEAD_BYTES, TURN_SHARE } from "./limits.ts";
 import { encodeRejection, type Rejection } from "./rejection.ts";
@@ -23,7 +23,7 @@ const NOTHING = Buffer.alloc(0);
 export interface ConnectionOwner {
   readonly budget: ByteBudget;
   /** Shared by all connections. */
-  readonly scheduler: SliceScheduler;
+  readonly scheduler: StepRunner;
   readonly isDraining: boolean;
   /** Receives exceptions of the reader and of handlers. Undefined: they are thrown on. */
   readonly onUnexpected: ((error: unknown) => void) | undefined;

@@ -7,7 +7,7 @@
  */
 
 import type { Socket } from "node:net";
-import { type ByteBudget, SliceScheduler } from "@etcd-ts/base";
+import { type ByteBudget, StepRunner } from "@etcd-ts/base";
 import { Connection, type ConnectionOwner } from "./connection.ts";
 import type { ServedRequest } from "./served-request.ts";
 
@@ -29,7 +29,7 @@ export class Http1Server implements ConnectionOwner {
   readonly budget: ByteBudget;
   readonly onRequest: RequestHandler;
   readonly onUnexpected: ((error: unknown) => void) | undefined;
-  readonly scheduler = new SliceScheduler();
+  readonly scheduler = new StepRunner();
   isDraining = false;
   private readonly idleTimeoutMs: number;
   private readonly connections = new Set<Connection>();

@@ -6,6 +6,7 @@
  * message, a timer) starts a turn of its own, or leaves at once if the host calls `flush`.
  */
 
+import { SliceScheduler, TimeSlice } from "@etcd-ts/base";
 import { TURN_INPUT_TIME, TURN_OUTPUT_TIME } from "../limits.ts";
 import { DeadlineWheel, WHEEL_TICK_MS, type WheelEntry } from "./deadline-wheel.ts";
 
@@ -26,12 +27,20 @@ export class Turns {
   /** The number of the current turn. */
   number = 0;
   private touched: TurnMember[] = [];
-  /** Those with more work, and those with much output. Who has waited longest is first. */
-  private readonly waiting = new Set<TurnMember>();
-  private readonly unwritten = new Set<TurnMember>();
+  private readonly input = new TimeSlice(this, TURN_INPUT_TIME.value);
+  private readonly output = new TimeSlice(this, TURN_OUTPUT_TIME.value);
+  /** Connections with more input, and those with much output. */
+  private readonly waiting = new SliceScheduler<TurnMember>(
+    this.input,
+    (member) => member.resume(),
+    () => this.expectEnd(),
+  );
+  private readonly unwritten = new SliceScheduler<TurnMember>(
+    this.output,
+    (member) => member.flush(),
+    () => this.expectEnd(),
+  );
   private endExpected = false;
-  /** When this turn began to read connections. Undefined until then. */
-  private startedAtMs: number | undefined = undefined;
   private readonly deadlines = new DeadlineWheel(performance.now());
   private deadlineTimer: NodeJS.Timeout | undefined = undefined;
   private readonly onTurnEnd: () => void;
@@ -46,7 +55,7 @@ export class Turns {
 
   /** No more time of this turn is for input, except for the small part that is always handled. */
   get isLong(): boolean {
-    return this.startedAtMs !== undefined && this.nowMs() - this.startedAtMs >= TURN_INPUT_TIME.value;
+    return this.input.isSpent;
   }
 
   flushAtEnd(member: TurnMember): void {
@@ -68,7 +77,10 @@ export class Turns {
       if (member.hasMuchOutput) this.unwritten.add(member);
       else member.flush();
     }
-    if (this.unwritten.size > 0) this.flushLarge();
+    if (this.unwritten.length === 0) return;
+    this.output.renew();
+    this.output.start();
+    this.unwritten.run();
   }
 
   addDeadline(entry: WheelEntry): void {
@@ -87,7 +99,7 @@ export class Turns {
   expectEnd(): void {
     if (this.endExpected) return;
     this.endExpected = true;
-    this.startedAtMs ??= this.nowMs();
+    this.input.start();
     setImmediate(this.endTurn);
   }
 
@@ -101,37 +113,11 @@ export class Turns {
   private readonly endTurn = (): void => {
     this.endExpected = false;
     this.number++;
-    this.startedAtMs = undefined;
-    if (this.waiting.size > 0) this.resumeWaiting();
+    this.input.renew();
+    if (this.waiting.length > 0) {
+      this.input.start();
+      this.waiting.run();
+    }
     this.onTurnEnd();
   };
-
-  private resumeWaiting(): void {
-    this.startedAtMs = this.nowMs();
-    this.serve(this.waiting, (member) => {
-      member.resume();
-      return !this.isLong;
-    });
-  }
-
-  private flushLarge(): void {
-    const endsAtMs = this.nowMs() + TURN_OUTPUT_TIME.value;
-    this.serve(this.unwritten, (member) => {
-      member.flush();
-      return this.nowMs() < endsAtMs;
-    });
-  }
-
-  /**
-   * Serves members as long as `servedInTime` returns true, and at least one. The others wait for
-   * the next turn, and so does one that is added again meanwhile.
-   */
-  private serve(members: Set<TurnMember>, servedInTime: (member: TurnMember) => boolean): void {
-    let left = members.size;
-    for (const member of members) {
-      members.delete(member);
-      if (!servedInTime(member) || --left === 0) break;
-    }
-    if (members.size > 0) this.expectEnd();
-  }
 }

@@ -171,8 +171,10 @@ export class Applier {
       if (entry.term !== this.appliedTerm) this.context.onNewTerm(entry.term);
       return "done";
     }
-    let proposal = entry.decoded as Proposal | undefined;
-    let request = entry.decoded as RaftRequest | undefined;
+    // Raft carries the slot without knowing its type. Only `encodeProposals` fills it.
+    const local = entry.decoded as (Proposal & RaftRequest) | undefined;
+    let proposal: Proposal | undefined = local;
+    let request: RaftRequest | undefined = local;
     if (request === undefined) {
       const logged = decodeRaftRequest(data, entry.index);
       request = logged;

@@ -7,7 +7,7 @@
  * pages were already requested, it is repeated after the next response.
  */
 
-import { type Clock, FairQueue } from "@etcd-ts/base";
+import { type Clock, FairQueue, SliceScheduler } from "@etcd-ts/base";
 import { ERRORS, type Status } from "@etcd-ts/proto";
 import { READS_WAITING } from "../limits.ts";
 import { type Read, ReadTurn } from "./read.ts";
@@ -28,8 +28,7 @@ export class ReadQueue {
    * needed.
    */
   private missed: Read[] = [];
-  /** Both by client. */
-  private readonly sliced = new FairQueue<object | undefined, Read>();
+  private readonly sliced: SliceScheduler<Read>;
   /** Reads that arrived when enough long ones had begun in the turn. */
   private readonly late = new FairQueue<object | undefined, Read>();
   /** Number of long reads that began in this turn. */
@@ -42,6 +41,7 @@ export class ReadQueue {
   /** `onMore`: called when the next turn has work. */
   constructor(onMore: () => void, clock?: Clock) {
     this.turn = new ReadTurn(clock);
+    this.sliced = new SliceScheduler(this.turn, (read) => this.run(read), onMore);
     this.onMore = onMore;
   }
 
@@ -85,7 +85,7 @@ export class ReadQueue {
   /** Continues a read in the next turn. */
   resume(read: Read): void {
     this.suspended.delete(read);
-    this.sliced.push(read.client, read);
+    this.sliced.addFor(read.client, read);
     this.onMore();
   }
 
@@ -93,11 +93,7 @@ export class ReadQueue {
     this.turn.renew();
     this.begun = 0;
     while (this.late.length > 0 && this.mayBegin) this.begin(this.late.take());
-    // One continues even if those that begin take all the time.
-    const count = Math.min(this.sliced.length, SLICES_PER_TURN);
-    for (let i = 0; i < count && !this.turn.isFull && (i === 0 || !this.turn.isLong); i++) {
-      this.run(this.sliced.take());
-    }
+    if (!this.turn.isFull) this.sliced.run(Math.min(this.sliced.length, SLICES_PER_TURN));
     if (this.late.length + this.sliced.length > 0) this.onMore();
   }
 

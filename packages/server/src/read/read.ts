@@ -4,7 +4,7 @@
  * when pages arrive, and may take several turns.
  */
 
-import { TimeSlice } from "@etcd-ts/base";
+import { type Clock, FROZEN_CLOCK, TimeSlice } from "@etcd-ts/base";
 import type { ReadTask } from "@etcd-ts/mvcc";
 import type { Status } from "@etcd-ts/proto";
 import { READ_BYTES_PER_TURN, READ_TIME_PER_TURN } from "../limits.ts";
@@ -80,6 +80,10 @@ const SLICE = 2000;
 export class ReadTurn extends TimeSlice {
   private bytesLeft = READ_BYTES_PER_TURN.value;
 
+  constructor(clock: Pick<Clock, "nowMs"> = FROZEN_CLOCK) {
+    super(clock, READ_TIME_PER_TURN.value);
+  }
+
   /** Whether all together have copied as much as they may. */
   get isFull(): boolean {
     return this.bytesLeft <= 0;
@@ -87,7 +91,11 @@ export class ReadTurn extends TimeSlice {
 
   /** Whether all together have taken as much time as they may. */
   get isLong(): boolean {
-    return this.usedMs >= READ_TIME_PER_TURN.value;
+    return super.isSpent;
+  }
+
+  override get isSpent(): boolean {
+    return this.isFull || this.isLong;
   }
 
   override renew(): void {

@@ -1,14 +1,10 @@
 /**
- * Runs long work in small steps: the input of connections, long responses, long sequences of
- * requests. All of them take turns, and after some time the event loop continues, so that other
- * work need not wait.
- *
- * Two kinds of work are scheduled elsewhere. Reads of the store use a {@link TimeSlice} directly,
- * since the deterministic core has no `setImmediate`. HTTP/2 connections resume in the callback
- * that ends a turn, so that their requests join that turn's batch.
+ * Drives a {@link SliceScheduler} with `setImmediate`, for owners that have no turns of their own:
+ * the HTTP/1 server and the gateway.
  */
 
-import { type Clock, TimeSlice } from "./clock.ts";
+import type { Clock } from "./clock.ts";
+import { SliceScheduler, TimeSlice } from "./slice-scheduler.ts";
 
 /** One step takes about a millisecond. Returns whether there is more to do now. */
 export type Step = () => boolean;
@@ -19,7 +15,7 @@ const TURN_MS = 5;
 /** How long a turn may take if thousands of clients have a little work each. */
 const BUSY_TURN_MS = 20;
 
-export interface SliceSchedulerOptions {
+export interface StepRunnerOptions {
   /** How many steps one turn may have, however short they are. */
   readonly stepsPerTurn?: number;
   /** Receives what a step throws. Without this function it is thrown on. */
@@ -29,18 +25,20 @@ export interface SliceSchedulerOptions {
 
 const REAL_CLOCK = { nowMs: () => performance.now() };
 
-export class SliceScheduler extends TimeSlice {
-  private readonly steps: Step[] = [];
-  private readonly options: SliceSchedulerOptions;
+export class StepRunner extends TimeSlice {
+  private readonly steps: SliceScheduler<Step> = new SliceScheduler(
+    this,
+    (step) => {
+      if (this.time(() => this.run(step))) this.steps.add(step);
+    },
+    () => this.schedule(),
+  );
+  private readonly options: StepRunnerOptions;
   private isScheduled = false;
 
-  constructor(options: SliceSchedulerOptions = {}) {
-    super(options.clock ?? REAL_CLOCK);
+  constructor(options: StepRunnerOptions = {}) {
+    super(options.clock ?? REAL_CLOCK, TURN_MS);
     this.options = options;
-  }
-
-  private get isLong(): boolean {
-    return this.usedMs >= TURN_MS;
   }
 
   /**
@@ -53,7 +51,7 @@ export class SliceScheduler extends TimeSlice {
 
   /** Calls `step` in a later turn, and again as long as it returns true. */
   add(step: Step): void {
-    this.steps.push(step);
+    this.steps.add(step);
     this.schedule();
   }
 
@@ -73,10 +71,7 @@ export class SliceScheduler extends TimeSlice {
     const { stepsPerTurn = Number.POSITIVE_INFINITY } = this.options;
     this.isScheduled = false;
     this.renew();
-    for (let i = 0; i < stepsPerTurn && this.steps.length > 0 && !this.isLong; i++) {
-      const step = this.steps.shift()!;
-      if (this.time(() => this.run(step))) this.steps.push(step);
-    }
+    this.steps.run(stepsPerTurn);
     this.renew(); // what arrives now has time of its own
   };
 

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SliceScheduler } from "./real-slice-scheduler.ts";
+import { StepRunner } from "./real-step-runner.ts";
 
 const LITTLE = 100;
 const MUCH = 10_000;
 
 test("when the time of a turn is used up, large work waits, and small work a little later", () => {
   let nowMs = 0;
-  const turns = new SliceScheduler({ clock: { nowMs: () => nowMs } });
+  const turns = new StepRunner({ clock: { nowMs: () => nowMs } });
   const work = (ms: number) =>
     turns.time(() => {
       nowMs += ms;
