@@ -1,141 +1,34 @@
-/**
- * Runs the commands in the guides exactly as they are written. Blocks marked `sh` are only run; for
- * blocks marked `console` the output is also compared. One of the tests below runs each such block
- * of the documents.
- */
+/** Runs the commands of every guide. `GUIDE=WORD` selects pages by their path. */
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
-import { dirname, join } from "node:path";
-import { before, describe, test } from "node:test";
-import { ROOT, upstream, withoutUpstream } from "@etcd-ts/harness";
-import { preparePackage, runInSandbox, withoutSandbox } from "./sandbox.ts";
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { ROOT, withoutUpstream } from "@etcd-ts/harness";
+import { followGuide, stepsOf } from "./guide-runner.ts";
+import { preparePackage, withoutSandbox } from "./sandbox.ts";
 
-interface Block {
-  readonly kind: string;
-  readonly text: string;
-}
-
-const DOCUMENTS = ["README.md", "README.zh.md", "docs/OPERATIONS.md"];
-const REPAIRS = [
-  ["docs/OPERATIONS.md", "Recovering from NOSPACE"],
-  ["README.zh.md", "备份、恢复、空间不足"],
-] as const;
+const PAGES = readdirSync(join(ROOT, "docs/guides")).map((name) => `docs/guides/${name}`);
 const skip = withoutSandbox();
-const run = new Set<string>();
 
-/** The blocks to run below a heading. */
-function blocksOf(document: string, heading: string): Block[] {
-  run.add(`${document}: ${heading}`);
-  const blocks = allBlocks(document).get(heading);
-  assert.ok(blocks !== undefined, `${document} has nothing to run below "${heading}"`);
-  return blocks;
-}
-
-function allBlocks(document: string): Map<string, Block[]> {
-  const found = new Map<string, Block[]>();
-  const text = readFileSync(join(ROOT, document), "utf8");
-  let heading = "";
-  for (const [, title, kind, body] of text.matchAll(/^#+ (.+)$|^```(sh|console)\n([\s\S]*?)^```$/gm)) {
-    if (title !== undefined) heading = title;
-    else found.set(heading, [...(found.get(heading) ?? []), { kind: kind!, text: body! }]);
-  }
-  return found;
-}
-
-function scriptOf(document: string, heading: string): string {
-  return blocksOf(document, heading)
-    .map(({ text }) => text)
-    .join("\n");
-}
-
-async function mustRun(script: string, programs = join(ROOT, "bin")): Promise<string> {
-  const PATH = `${programs}:${join(ROOT, "bin")}:${process.env.PATH}`;
-  const { code, stdout, stderr } = await runInSandbox(script, { PATH, ETCD: join(ROOT, "bin", "etcd") });
-  assert.equal(code, 0, `${stdout}\n${stderr}`);
-  return stdout;
-}
-
-/**
- * Starts a member on the default ports. Its data is in the temporary directory, which is also the
- * place for the guide's own files.
- */
-function withMember(flags: string, body: string): string {
-  return `cd "$SCRATCH"
-    "$ETCD" --data-dir m.etcd ${flags} 2> log &
-    wait_for "ready to serve client requests" log
-    ${body}
-    kill %1; wait %1 || true`;
-}
-
-const TOOLS = [
-  { name: "ours", programs: join(ROOT, "bin"), missing: skip },
-  {
-    name: "upstream's",
-    programs: dirname(upstream("etcdctl")),
-    missing: skip || withoutUpstream("etcdctl", "etcdutl"),
-  },
-];
-
-for (const { name, programs, missing } of TOOLS)
-  describe(`with ${name} tools`, { skip: missing }, () => {
-    for (const [document, heading] of REPAIRS)
-      test(`the repair of NOSPACE in ${document} repairs`, async () => {
-        const fill = `while head -c 1000000 /dev/zero | etcdctl put big; do :; done 2> refused
-        grep -q "database space exceeded" refused`;
-        const after = `etcdctl put after repair
-        etcdctl endpoint status -w json | grep -o '"dbSize":[0-9]*'`;
-        const repair = scriptOf(document, heading);
-        const script = withMember("--quota-backend-bytes=5000000", `${fill}\n${repair}\n${after}`);
-        const printed = await mustRun(script, programs);
-        assert.match(printed, /\nOK\n"dbSize":\d+\n$/);
-        // One value of a megabyte is left, and unused space for growth.
-        assert.ok(Number(/(\d+)\n$/.exec(printed)?.[1]) < 3_000_000, printed);
-      });
-
-    test("a backup is restored", async () => {
-      const guide = scriptOf("docs/OPERATIONS.md", "Backup and restore");
-      const script = `${withMember("", `etcdctl put key kept\n${guide}`)}
-        "$ETCD" --data-dir new.etcd --name m1 2> log.new &
-        wait_for "ready to serve client requests" log.new
-        etcdctl get key`;
-      assert.match(await mustRun(script, programs), /\nkey\nkept\n$/);
-    });
+for (const path of PAGES.filter((name) => name.includes(process.env.GUIDE ?? ""))) {
+  const page = readFileSync(join(ROOT, path), "utf8");
+  if (stepsOf(page).length === 0) continue;
+  const missing = skip || (page.includes("$UPSTREAM") && withoutUpstream("etcd", "etcdctl", "etcdutl"));
+  test(`${path} works as written`, { skip: missing }, async () => {
+    if (stepsOf(page).some(({ script }) => script.includes("npm pack"))) preparePackage();
+    await followGuide(page);
   });
+}
 
-for (const [document, heading] of [
-  ["README.md", "Start it"],
-  ["README.zh.md", "启动"],
-] as const)
-  test(`the first steps of ${document} print what it says`, { skip }, async () => {
-    const [block] = blocksOf(document, heading);
-    const commands = block!.text.split("\n").filter((line) => line.startsWith("$ "));
-    const script = `npm start > "$SCRATCH/log" 2>&1 &
-      wait_for "serves clients at http://localhost:2379" "$SCRATCH/log"
-      ${commands.map((line) => `echo ${quoted(line)}\n${line.slice(2)}`).join("\n")}`;
-    assert.equal(await mustRun(script), block!.text);
-  });
-
-describe("installing", { skip }, () => {
-  before(preparePackage);
-
-  for (const [document, heading] of [
-    ["README.md", "Install it"],
-    ["README.zh.md", "安装"],
-    ["docs/OPERATIONS.md", "Installing"],
-  ] as const)
-    test(`the installation of ${document} installs`, async () => {
-      const script = `${scriptOf(document, heading)}\ncd /\netcdctl version\netcd --version`;
-      assert.match(await mustRun(script, "/usr/local/bin"), /\netcd Version: 3\.7\.1\n/);
-    });
-});
-
-test("no block is left out", () => {
-  const all = DOCUMENTS.flatMap((document) =>
-    [...allBlocks(document).keys()].map((heading) => `${document}: ${heading}`),
+test("the runner rejects failures and wrong output, and accepts variable text", { skip }, async () => {
+  const follow = (language: string, body: string) => followGuide(`\`\`\`${language}\n${body}\n\`\`\``);
+  await follow(
+    "console",
+    "$ stty size\n24 80\n$ echo 8e9e05c52164 took 1.5s; seq 3\n91bc3c39 took 2ms\n...\n3",
   );
-  assert.deepEqual([...run].sort(), all.sort());
+  await assert.rejects(follow("sh", "false\ntrue"), /exit status 1/);
+  await assert.rejects(follow("sh", "touch /etc/file"), /Permission denied/);
+  await assert.rejects(follow("sh", "exit"), /did not complete/);
+  await assert.rejects(follow("console", "$ echo revision 12\nrevision 13"), /The page shows/);
+  await assert.rejects(follow("console", "$ echo Error\nError"), /exit status 0/);
 });
-
-function quoted(text: string): string {
-  return `'${text.replaceAll("'", "'\\''")}'`;
-}

@@ -3,7 +3,8 @@
  * loopback device, so the default ports are free. All changes to the checkout and to the system's
  * directories are discarded at the end. Needs root, which CI has.
  */
-import { execFileSync } from "node:child_process";
+import { type ChildProcess, execFileSync, spawn } from "node:child_process";
+import { once } from "node:events";
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -40,6 +41,28 @@ export async function runInSandbox(
       env: { HOME: dir, SCRATCH: dir, ...env },
     });
   } finally {
+    rmSync(dir, { recursive: true });
+  }
+}
+
+/** Runs a script with pipes on descriptors 0, 1 and 3, and kills it when `use` has settled. */
+export async function withSandbox(
+  script: string,
+  env: Readonly<Record<string, string>>,
+  use: (shell: ChildProcess) => Promise<void>,
+): Promise<void> {
+  const dir = mkdtempSync(join(tmpdir(), "etcd-e2e-sandbox-"));
+  // Without `exit`, bash would replace itself, and process 1 would no longer reap orphans.
+  const shell = spawn("unshare", [...NAMESPACES, "bash", "-ec", `${enter(dir)}\n${script}\nexit`], {
+    env: { ...process.env, HOME: dir, ...env },
+    stdio: ["pipe", "pipe", "inherit", "pipe"],
+  });
+  const closed = once(shell, "close");
+  try {
+    await use(shell);
+  } finally {
+    shell.kill("SIGKILL");
+    await closed;
     rmSync(dir, { recursive: true });
   }
 }
