@@ -50,9 +50,6 @@ test("three members replicate, survive the death of their leader, and take it ba
     for (const member of cluster.members)
       assert.equal(await etcdctl(member, "get", "by-", "--prefix"), everything);
 
-    const writes = await etcdctl(cluster.members[0]!, "check", "writes", "--interval=0s");
-    assert.match(writes, /slowest step: \w+ on m\d, .*\nslowest member: m\d, /);
-
     const dead = await cluster.leader(cluster.members[0]!);
     const survivors = cluster.members.filter((member) => member !== dead);
     const locked = await waiterForLock([dead, ...survivors]);

@@ -8,6 +8,7 @@ import type * as node from "./bytes.ts";
 export * from "./assert.ts";
 export * from "./clock.ts";
 export * from "./errors.ts";
+export * from "./human-text.ts";
 export * from "./status-code.ts";
 
 const encoder = new TextEncoder();

@@ -1,5 +1,5 @@
 /** One machine of the cluster: a host on the network, a small disk, and the member's process. */
-import { execFileSync, spawn } from "node:child_process";
+import { execFileSync } from "node:child_process";
 import { mkdirSync, rmSync, statfsSync } from "node:fs";
 import { join } from "node:path";
 import { Member } from "@etcd-ts/harness";
@@ -95,15 +95,8 @@ export class Machine {
     return () => signal("SIGCONT");
   }
 
-  /**
-   * Delays every sync of the running process. Unlike a preloaded library, this works for Go too.
-   */
   slowDisk(delayMs: number): Undo {
-    if (!this.member.isRunning) return () => {};
-    const calls = "fsync,fdatasync";
-    const flags = `-f -p ${this.member.pid} -e trace=${calls} -e inject=${calls}:delay_enter=${delayMs}ms`;
-    const tracer = spawn("strace", flags.split(" "), { stdio: "ignore" });
-    return () => tracer.kill();
+    return this.member.isRunning ? this.member.delaySyncs(delayMs) : () => {};
   }
 
   fillDisk(): Undo {

@@ -11,6 +11,7 @@ export { prefixEnd, ZERO } from "./kv/keyspace.ts";
 export { KeepAlive, keepGranted } from "./lease/keep-alive.ts";
 export * from "./node.ts";
 export { syncEndpoints } from "./rpc/endpoint-sync.ts";
+export { rawApi } from "./rpc/raw-api.ts";
 export { errorText, isUnsent } from "./rpc/request-error.ts";
 export { RpcClient } from "./rpc/rpc-client.ts";
 export { onAbort, startTimer } from "./runtime/timers.ts";

@@ -5,7 +5,7 @@
 
 import { type ByteAccount, ByteReservation, StepRunner } from "@etcd-ts/base";
 import { Code, LocalUnaryCall, type Router, type UnaryResult } from "@etcd-ts/grpc";
-import { type MethodKind, type Service, type Status, services } from "@etcd-ts/proto";
+import { allServices, type MethodKind, type Status } from "@etcd-ts/proto";
 import {
   badRequest,
   type FaultListener,
@@ -168,7 +168,7 @@ export interface GatewayRoute {
 /** By HTTP path. */
 function gatewayRoutes(): ReadonlyMap<string, GatewayRoute> {
   const routes = new Map<string, GatewayRoute>();
-  for (const service of services as readonly Service[]) {
+  for (const service of allServices) {
     for (const { path, kind, request, response, gatewayPaths } of Object.values(service.methods)) {
       if (gatewayPaths.length === 0) continue;
       const route = {

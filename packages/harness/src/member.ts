@@ -2,6 +2,7 @@
  * A server process, ours or upstream's: the one launcher of all tests and tools. By default it has
  * free loopback ports and a temporary data directory. It is stopped by its process ID.
  */
+import { spawn } from "node:child_process";
 import { createSocket } from "node:dgram";
 import { mkdtempSync, rmSync } from "node:fs";
 import { createServer } from "node:net";
@@ -126,6 +127,17 @@ export class Member {
    */
   stop(signal?: NodeJS.Signals): Promise<Exit> {
     return this.process.stop(signal);
+  }
+
+  /**
+   * Delays every sync of the running process, until the returned function is called. Needs strace,
+   * which unlike a preloaded library works for Go too.
+   */
+  delaySyncs(delayMs: number): () => void {
+    const calls = "fsync,fdatasync";
+    const flags = `-f -p ${this.pid} -e trace=${calls} -e inject=${calls}:delay_enter=${delayMs}ms`;
+    const tracer = spawn("strace", flags.split(" "), { stdio: "ignore" });
+    return () => tracer.kill();
   }
 
   /** Waits until the process ends by itself. */

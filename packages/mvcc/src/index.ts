@@ -47,6 +47,7 @@ export {
   type KeyValueStore,
   type RangeStreamTask,
   type ReadTask,
+  type SpaceTask,
   StoreCounters,
   type StoreError,
   type Task,

@@ -24,6 +24,7 @@ import { COLD, LIVE } from "./index/key-slots.ts";
 import { HashScan, IndexedHasher, KnownHash } from "./read/hash-scan.ts";
 import { RangeTask, StreamTask } from "./read/read-tasks.ts";
 import { KVS_TAG } from "./read/responses.ts";
+import { SpaceScan } from "./read/space-scan.ts";
 import { revisionKey } from "./records/key-value.ts";
 import { RecordCheck } from "./records/record-check.ts";
 import { type CompactionMarks, Restoration } from "./restore/restoration.ts";
@@ -40,10 +41,12 @@ import type {
   ReadTask,
   RecordHasher,
   ResponseCheck,
+  SpaceTask,
   StoreCounters,
   StoreError,
   StoreOptions,
   Task,
+  VisitSpace,
   WriteTask,
 } from "./state/store-types.ts";
 import { liveSlot } from "./write/put-write.ts";
@@ -198,6 +201,10 @@ export class MvccStore implements KeyValueStore {
 
   readTxn(request: TxnRequest): ReadTask {
     return new ReadTxnTask(this.state, request);
+  }
+
+  scanSpace(visit: VisitSpace): SpaceTask {
+    return new SpaceScan(this.state, visit);
   }
 
   keyValueAt(key: Uint8Array, revision: number, view: BackendView): Uint8Array | undefined | "miss" {

@@ -3,7 +3,7 @@
  * arrive as lines of JSON; its requests must all be sent in the tick in which it was opened.
  */
 
-import { Code, ERRORS, type Method, type Status, services } from "@etcd-ts/proto";
+import { allServices, Code, ERRORS, type Method, type Status } from "@etcd-ts/proto";
 import type { Channel, ChannelCall, ChannelCallOptions, ChannelListener } from "../rpc/channel.ts";
 import { checkOptions, FUNCTION, isObject } from "../runtime/arguments.ts";
 import { noop, startTimer } from "../runtime/timers.ts";
@@ -21,7 +21,7 @@ export interface GatewayOptions {
  */
 export function gateway(options: GatewayOptions = {}): (endpoint: string) => Channel {
   const { fetch: send = fetch } = checkOptions(options, { fetch: FUNCTION });
-  const methods = services.flatMap((service) => Object.values<Method>(service.methods));
+  const methods = allServices.flatMap((service) => Object.values<Method>(service.methods));
   return (endpoint) => {
     if (/^unixs?:/i.test(endpoint)) throw new TypeError("the gateway transport needs an HTTP endpoint");
     const base = (/^https?:\/\//i.test(endpoint) ? endpoint : `http://${endpoint}`).replace(/\/+$/, "");

@@ -11,6 +11,7 @@ import {
   MaintenanceService,
   type Method,
   type Service,
+  UsageService,
   WatchService,
 } from "@etcd-ts/proto";
 import { checkOptions, isObject, REQUEST_RULES, type Rules, STRING } from "../runtime/arguments.ts";
@@ -46,6 +47,8 @@ export interface RawApi {
   readonly lock: RawService<typeof LockService>;
   readonly election: RawService<typeof ElectionService>;
   readonly health: RawService<typeof HealthService>;
+  /** Space by prefix and load by client. Upstream responds with the code Unimplemented. */
+  readonly usage: RawService<typeof UsageService>;
 }
 
 const isField = ([name, value]: [string, unknown]) =>
@@ -72,6 +75,7 @@ export function rawApi(client: RpcClient): RawApi {
     lock: bind(LockService),
     election: bind(ElectionService),
     health: bind(HealthService),
+    usage: bind(UsageService),
   };
 }
 

@@ -16,6 +16,8 @@ const READS: ReadonlySet<string> = new Set([
   "UserList",
   "RoleGet",
   "RoleList",
+  "Prefixes",
+  "Clients",
 ]);
 
 /** Writes that do no harm if they are applied twice, as in clientv3. */

@@ -13,6 +13,7 @@ import { GrpcServer, type Router } from "@etcd-ts/grpc";
 import { nowMicros } from "@etcd-ts/logging";
 import { CorruptionMonitor, peerHttp } from "@etcd-ts/peer";
 import { addMethods, isExactFor, type Member, methodTable, Passwords, SlowRequests } from "@etcd-ts/server";
+import { usageMethods } from "@etcd-ts/usage";
 import { auditOf } from "../audit/audit.ts";
 import { bcryptCostOf, loginsOf } from "../auth/logins.ts";
 import { PasswordPool } from "../auth/password-pool.ts";
@@ -122,7 +123,7 @@ export async function runServer(requested: Config, log: Logger, hooks: ServerHoo
     passwords: new Passwords(passwordPool),
     stopsToDefragment: config.featureGates.isOn("StopGRPCServiceOnDefrag"),
   };
-  addMethods(server, methodTable(services), services);
+  addMethods(server, [...methodTable(services), ...usageMethods(server)], services);
   const http = new ClientHttp({ config, log, member, server, budget, expectTurnEnd });
   const listeners = clientListeners({ config, log, sockets, limits, server, http });
   const { clusterId } = opened;

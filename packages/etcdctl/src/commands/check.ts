@@ -10,7 +10,6 @@ import { Progress } from "../session/progress.ts";
 import { residentBytes } from "../session/server-metrics.ts";
 import { action, type Session } from "../session/session.ts";
 import { keyRange } from "./arguments.ts";
-import { writesCommand } from "./check-writes.ts";
 
 interface Load {
   readonly names: readonly string[];
@@ -268,5 +267,5 @@ export const checkCommand: Command = command({
   name: "check",
   text: "commands for checking properties of the etcd cluster",
   group: "Utility commands",
-  commands: [dataScaleCommand, perfCommand, writesCommand],
+  commands: [dataScaleCommand, perfCommand],
 });

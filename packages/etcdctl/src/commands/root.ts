@@ -8,6 +8,7 @@ import { checkCommand } from "./check.ts";
 import { compactionCommand } from "./compaction.ts";
 import { defragCommand } from "./defrag.ts";
 import { delCommand } from "./del.ts";
+import { doctorCommand } from "./doctor.ts";
 import { downgradeCommand } from "./downgrade.ts";
 import { electCommand } from "./elect.ts";
 import { endpointCommand } from "./endpoint.ts";
@@ -20,6 +21,7 @@ import { moveLeaderCommand } from "./move-leader.ts";
 import { putCommand } from "./put.ts";
 import { roleCommand } from "./role.ts";
 import { snapshotCommand } from "./snapshot.ts";
+import { topCommand } from "./top.ts";
 import { txnCommand } from "./txn.ts";
 import { userCommand } from "./user.ts";
 import { versionCommand } from "./version.ts";
@@ -44,11 +46,13 @@ export const ROOT: Program = {
       watchCommand,
       alarmCommand,
       defragCommand,
+      doctorCommand,
       downgradeCommand,
       endpointCommand,
       memberCommand,
       moveLeaderCommand,
       snapshotCommand,
+      topCommand,
       electCommand,
       lockCommand,
       authCommand,

@@ -12,6 +12,8 @@ const END = "<!-- etcdctl: end -->";
 /** The tests that exercise each command. A command counts for those below it. */
 const COMMAND_TESTS: Readonly<Record<string, readonly string[]>> = {
   "e2e/coverage.test.ts": ["move-leader"],
+  "e2e/doctor.test.ts": ["doctor"],
+  "e2e/top.test.ts": ["top"],
   "e2e/etcdctl-check.test.ts": ["check datascale"],
   "e2e/golden-cli.test.ts": [
     ...["auth", "completion", "defrag", "options", "role", "user", "version"],
@@ -19,13 +21,7 @@ const COMMAND_TESTS: Readonly<Record<string, readonly string[]>> = {
     ...["compaction", "del", "get", "put", "txn", "watch"],
     ...["check perf", "elect", "lease", "lock", "make-mirror"],
   ],
-  "e2e/three-members.test.ts": [
-    "check writes",
-    "member add",
-    "member list",
-    "member promote",
-    "member remove",
-  ],
+  "e2e/three-members.test.ts": ["member add", "member list", "member promote", "member remove"],
 };
 
 interface Row {

@@ -49,6 +49,8 @@ interface ConnectOptions {
   readonly prefix?: FlagPrefix;
   /** Names the client in its log. */
   readonly loggerName?: string | undefined;
+  /** Failed attempts are not logged, because the command expects and reports them. */
+  readonly isQuiet?: boolean;
 }
 
 export class Session {
@@ -127,7 +129,7 @@ export class Session {
   async connect(
     endpoints: readonly string[],
     credentials?: Credentials,
-    { prefix = "", loggerName = "etcd-client" }: ConnectOptions = {},
+    { prefix = "", loggerName = "etcd-client", isQuiet }: ConnectOptions = {},
   ): Promise<Client> {
     if (endpoints.length === 0)
       throw new CommandError(EXIT_BAD_CONNECTION, "etcdclient: no available endpoints");
@@ -151,7 +153,7 @@ export class Session {
         this.milliseconds("dial-timeout") > 0 ? this.milliseconds("dial-timeout") : Number.POSITIVE_INFINITY,
       ...(credentials === undefined ? {} : { credentials }),
       ...(token === "" ? {} : { token }),
-      onFailedAttempt: (failure) => logFailure(loggerName, failure),
+      onFailedAttempt: isQuiet ? undefined : (failure) => logFailure(loggerName, failure),
     });
     this.opened.push(client);
     if (credentials !== undefined) await this.logIn(client);

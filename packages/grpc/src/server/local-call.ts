@@ -140,6 +140,7 @@ abstract class LocalCall {
     if (this.heldBytes !== 0) this.origin.hold?.(-this.heldBytes);
     this.counters.handled[code]!++;
     this.counters.times?.end(this.startedAtMs);
+    this.counters.meter?.onEnd(this);
     this.span?.end(code);
     return true;
   }
@@ -147,11 +148,13 @@ abstract class LocalCall {
   protected received(message: Buffer): void {
     this.counters.received++;
     this.counters.receivedBytes += message.length;
+    this.counters.meter?.onReceived(this, message.length);
   }
 
   protected sent(size: number): void {
     this.counters.sent++;
     this.counters.sentBytes += size;
+    this.counters.meter?.onSent(this, size);
   }
 }
 

@@ -47,6 +47,7 @@ export function newCounters(path: string, kind: MethodKind): MethodCounters {
     receivedBytes: 0,
     sentBytes: 0,
     times: undefined,
+    meter: undefined,
   };
 }
 

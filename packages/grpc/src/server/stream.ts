@@ -285,6 +285,7 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
     const { counters, kind } = this.method;
     counters.received++;
     counters.receivedBytes += message.length;
+    counters.meter?.onReceived(this, message.length);
     if (this.listener !== undefined) this.notifyMessage(this.listener, message);
     else if (kind === "server_stream") this.keepRequest(message, owner);
     else {
@@ -420,6 +421,7 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
     const { counters } = this.method;
     counters.handled[code]!++;
     if (this.startedAtMs > 0) counters.times?.end(this.startedAtMs);
+    counters.meter?.onEnd(this);
     this.span?.end(code);
   }
 
@@ -440,6 +442,7 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
     const { counters } = this.method;
     counters.sent++;
     counters.sentBytes += size;
+    counters.meter?.onSent(this, size);
   }
 }
 

@@ -172,6 +172,14 @@ export interface MethodCounters {
   sentBytes: number;
   /** Set to measure how long calls take. Undefined: no clock is read. */
   times: CallTimes | undefined;
+  /** Set to attribute messages to their callers. It also sees calls that are already open. */
+  meter: CallMeter | undefined;
+}
+
+export interface CallMeter {
+  onReceived(call: TracedCall, bytes: number): void;
+  onSent(call: TracedCall, bytes: number): void;
+  onEnd(call: TracedCall): void;
 }
 
 export interface CallTimes {

@@ -85,6 +85,15 @@ export interface HashOutcome {
   readonly currentRevision: number;
 }
 
+/** `key` is valid only during the call. A record that is not live is history. */
+export type VisitSpace = (key: Uint8Array, recordBytes: number, isLive: boolean) => void;
+
+/** Delays compactions past its revision until it is done or closed. */
+export interface SpaceTask extends Task {
+  readonly revision: number;
+  close(): void;
+}
+
 export interface HashTask extends Task {
   readonly outcome:
     | { readonly error: undefined; readonly result: HashOutcome }
@@ -243,6 +252,9 @@ export interface KeyValueStore {
 
   /** The hashes of the last ten uninterrupted compactions since the start, oldest first. */
   readonly compactionHashes: readonly CompactionHash[];
+
+  /** Visits every stored record up to the current revision. */
+  scanSpace(visit: VisitSpace): SpaceTask;
 
   hashKv(revision: number): HashTask;
   /** HashKV at the current revision, for a caller that reads the file. The store must be idle. */

@@ -190,13 +190,22 @@ function since(version: string | undefined): string | undefined {
 function emitServices(schema: readonly FileSchema[]): string {
   const services = schema.flatMap((file) => file.services);
   const codecs = new Set(services.flatMap((s) => s.methods.flatMap((m) => [m.request, m.response])));
+  const names = (isExtension: boolean) =>
+    services
+      .filter(({ fullName }) => fullName.startsWith("etcdtspb.") === isExtension)
+      .map(({ name }) => `${name}Service`)
+      .join(", ");
   const tables = services.map((service) => emitService(service)).join("\n");
   return `${header("proto/*.proto")}
 import type { Method, Service } from "../service.ts";
 ${codecImports([...codecs], schema, true)}
 
 ${tables}
-export const services = [${services.map((service) => `${service.name}Service`).join(", ")}] as const satisfies readonly Service[];
+/** The services that upstream has. */
+export const services = [${names(false)}] as const satisfies readonly Service[];
+
+/** With this server's extensions. */
+export const allServices: readonly Service[] = [...services, ${names(true)}];
 `;
 }
 

@@ -23,6 +23,7 @@ export const GENERATED_FILES = [
   "v3lock.proto",
   "v3election.proto",
   "health.proto",
+  "usage.proto",
 ] as const;
 
 export const DOCUMENTING_FILES = ["raft.proto", "record.proto", "snap.proto"] as const;

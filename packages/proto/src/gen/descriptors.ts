@@ -604,6 +604,43 @@ const messages: readonly MessageDescriptor[] = [
       { name: "key", jsonName: "key", property: "key", number: 1, type: "string" },
       { name: "value", jsonName: "value", property: "value", number: 2, type: "message", typeName: "grpc.health.v1.HealthCheckResponse" },
     ] },
+  { typeName: "etcdtspb.PrefixesRequest", fields: [
+      { name: "prefix", jsonName: "prefix", property: "prefix", number: 1, type: "bytes" },
+      { name: "depth", jsonName: "depth", property: "depth", number: 2, type: "uint32" },
+      { name: "limit", jsonName: "limit", property: "limit", number: 3, type: "uint32" },
+    ] },
+  { typeName: "etcdtspb.PrefixUsage", fields: [
+      { name: "prefix", jsonName: "prefix", property: "prefix", number: 1, type: "bytes" },
+      { name: "keys", jsonName: "keys", property: "keys", number: 2, type: "int64" },
+      { name: "live_bytes", jsonName: "liveBytes", property: "liveBytes", number: 3, type: "int64" },
+      { name: "history_revisions", jsonName: "historyRevisions", property: "historyRevisions", number: 4, type: "int64" },
+      { name: "history_bytes", jsonName: "historyBytes", property: "historyBytes", number: 5, type: "int64" },
+    ] },
+  { typeName: "etcdtspb.PrefixesResponse", fields: [
+      { name: "header", jsonName: "header", property: "header", number: 1, type: "message", typeName: "etcdserverpb.ResponseHeader" },
+      { name: "prefixes", jsonName: "prefixes", property: "prefixes", number: 2, type: "message", typeName: "etcdtspb.PrefixUsage", repeated: true },
+      { name: "total", jsonName: "total", property: "total", number: 3, type: "message", typeName: "etcdtspb.PrefixUsage" },
+      { name: "approximate", jsonName: "approximate", property: "approximate", number: 4, type: "bool" },
+    ] },
+  { typeName: "etcdtspb.ClientsRequest", fields: [
+      { name: "duration_ms", jsonName: "durationMs", property: "durationMs", number: 1, type: "uint32" },
+      { name: "by_connection", jsonName: "byConnection", property: "byConnection", number: 2, type: "bool" },
+    ] },
+  { typeName: "etcdtspb.ClientUsage", fields: [
+      { name: "user", jsonName: "user", property: "user", number: 1, type: "string" },
+      { name: "address", jsonName: "address", property: "address", number: 2, type: "string" },
+      { name: "requests", jsonName: "requests", property: "requests", number: 3, type: "int64" },
+      { name: "received_bytes", jsonName: "receivedBytes", property: "receivedBytes", number: 4, type: "int64" },
+      { name: "sent_bytes", jsonName: "sentBytes", property: "sentBytes", number: 5, type: "int64" },
+      { name: "watchers", jsonName: "watchers", property: "watchers", number: 6, type: "int64" },
+      { name: "slow_watchers", jsonName: "slowWatchers", property: "slowWatchers", number: 7, type: "int64" },
+      { name: "method", jsonName: "method", property: "method", number: 8, type: "string" },
+    ] },
+  { typeName: "etcdtspb.ClientsResponse", fields: [
+      { name: "header", jsonName: "header", property: "header", number: 1, type: "message", typeName: "etcdserverpb.ResponseHeader" },
+      { name: "clients", jsonName: "clients", property: "clients", number: 2, type: "message", typeName: "etcdtspb.ClientUsage", repeated: true },
+      { name: "duration_ms", jsonName: "durationMs", property: "durationMs", number: 3, type: "uint32" },
+    ] },
 ];
 
 const enums: readonly EnumDescriptor[] = [

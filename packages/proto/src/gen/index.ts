@@ -12,5 +12,6 @@ export * from "./raft-internal.ts";
 export * from "./raft-request-bodies.ts";
 export * from "./rpc.ts";
 export * from "./services.ts";
+export * from "./usage.ts";
 export * from "./v3election.ts";
 export * from "./v3lock.ts";

@@ -5,6 +5,7 @@ import { type RangeRequest, RangeRequestCodec, type RangeResponse, RangeResponse
 import { type LockRequest, LockRequestCodec, type LockResponse, LockResponseCodec, type UnlockRequest, UnlockRequestCodec, type UnlockResponse, UnlockResponseCodec } from "./v3lock.ts";
 import { type CampaignRequest, CampaignRequestCodec, type CampaignResponse, CampaignResponseCodec, type LeaderRequest, LeaderRequestCodec, type LeaderResponse, LeaderResponseCodec, type ResignRequest, ResignRequestCodec, type ResignResponse, ResignResponseCodec, type ProclaimRequest, ProclaimRequestCodec, type ProclaimResponse, ProclaimResponseCodec } from "./v3election.ts";
 import { type HealthCheckRequest, HealthCheckRequestCodec, type HealthCheckResponse, HealthCheckResponseCodec, type HealthListRequest, HealthListRequestCodec, type HealthListResponse, HealthListResponseCodec } from "./health.ts";
+import { type PrefixesRequest, PrefixesRequestCodec, type PrefixesResponse, PrefixesResponseCodec, type ClientsRequest, ClientsRequestCodec, type ClientsResponse, ClientsResponseCodec } from "./usage.ts";
 
 export const KVService = {
   name: "etcdserverpb.KV",
@@ -476,4 +477,30 @@ export const HealthService = {
   },
 } as const satisfies Service;
 
+export const UsageService = {
+  name: "etcdtspb.Usage",
+  methods: {
+    prefixes: {
+      name: "Prefixes",
+      path: "/etcdtspb.Usage/Prefixes",
+      kind: "unary",
+      request: PrefixesRequestCodec,
+      response: PrefixesResponseCodec,
+      gatewayPaths: ["/v3/usage/prefixes"],
+    } satisfies Method<PrefixesRequest, PrefixesResponse>,
+    clients: {
+      name: "Clients",
+      path: "/etcdtspb.Usage/Clients",
+      kind: "unary",
+      request: ClientsRequestCodec,
+      response: ClientsResponseCodec,
+      gatewayPaths: ["/v3/usage/clients"],
+    } satisfies Method<ClientsRequest, ClientsResponse>,
+  },
+} as const satisfies Service;
+
+/** The services that upstream has. */
 export const services = [KVService, WatchService, LeaseService, ClusterService, MaintenanceService, AuthService, LockService, ElectionService, HealthService] as const satisfies readonly Service[];
+
+/** With this server's extensions. */
+export const allServices: readonly Service[] = [...services, UsageService];

@@ -99,7 +99,7 @@ export class WatchHub {
   /** Ended streams whose watchers are not removed yet. */
   private closing: WatchStream[] = [];
   private nowMs = 0;
-  private streams = 0;
+  private readonly streams = new Set<WatchStream>();
   private watchers = 0;
 
   constructor(options: WatchHubOptions) {
@@ -119,6 +119,10 @@ export class WatchHub {
   }
 
   get streamCount(): number {
+    return this.streams.size;
+  }
+
+  get openStreams(): ReadonlySet<WatchStream> {
     return this.streams;
   }
 
@@ -139,10 +143,11 @@ export class WatchHub {
   // ---- requests ---------------------------------------------------------------------------------
 
   openStream(sink: WatchSink): WatchStream {
-    this.streams++;
     const interval = Math.max(this.options.progressIntervalMs, PROGRESS_INTERVAL_MS_MIN);
     const jitter = this.options.random.below(Math.floor(interval / 10) + 1);
-    return new WatchStream(sink, this.nowMs, interval + jitter);
+    const stream = new WatchStream(sink, this.nowMs, interval + jitter);
+    this.streams.add(stream);
+    return stream;
   }
 
   /** Rejects the creation of a watch, with the reason. */
@@ -203,7 +208,7 @@ export class WatchHub {
   close(stream: WatchStream): void {
     if (stream.closed) return;
     stream.closed = true;
-    this.streams--;
+    this.streams.delete(stream);
     this.delivery.onUnblocked(stream);
     this.closing.push(stream);
     this.options.wake();

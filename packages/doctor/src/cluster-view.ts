@@ -1,0 +1,174 @@
+/** An observation arranged by member, and the vocabulary of the rules that examine it. */
+
+import { formatMilliseconds } from "@etcd-ts/base";
+import type { Member } from "@etcd-ts/proto";
+import type { Metrics } from "./metrics.ts";
+import type { EndpointObservation, Observation, Sample } from "./observe.ts";
+
+/** In milliseconds. The first three are those of upstream's alerting rules. */
+export const DEFAULT_THRESHOLDS = { fsync: 500, commit: 250, network: 150, cpu: 50, backup: 60_000 };
+export type Thresholds = Readonly<typeof DEFAULT_THRESHOLDS>;
+
+export interface Problem {
+  /** `critical`: requests fail or data is at risk now. */
+  readonly severity: "warning" | "critical";
+  /** The name of the member, if the problem concerns one. */
+  readonly member?: string;
+  readonly title: string;
+  readonly evidence: string;
+  readonly consequence: string;
+  /** Shell commands, and comments that start with `#`. Upper-case words are placeholders. */
+  readonly fix: readonly string[];
+}
+
+/** A problem, the reason for skipping a check, or false if all is well. */
+export type Verdict = Problem | string | false;
+export type Rule = (cluster: ClusterView) => Verdict | readonly Verdict[];
+
+export interface MemberView {
+  readonly id: string;
+  readonly name: string;
+  /** Undefined without access to the member list. */
+  readonly record: Member | undefined;
+}
+
+/** A member that has responded to both samples. */
+export interface LiveMember extends MemberView, Pick<EndpointObservation, "endpoint" | "probes"> {
+  readonly before: State;
+  readonly now: State;
+  /** The increase of the metrics between the samples. */
+  readonly recent: Metrics | undefined;
+  readonly intervalMs: number;
+  /** `etcdctl` with this member as its endpoint. */
+  readonly etcdctl: string;
+}
+
+type State = ReturnType<typeof stateOf>;
+
+export class ClusterView {
+  readonly observation: Observation;
+  readonly thresholds: Thresholds;
+  readonly members: readonly MemberView[];
+  readonly live: readonly LiveMember[];
+  readonly voters: readonly MemberView[];
+  readonly quorum: number;
+  readonly leader: LiveMember | undefined;
+
+  constructor(observation: Observation, thresholds: Thresholds) {
+    this.observation = observation;
+    this.thresholds = thresholds;
+    const byName = (a: MemberView, b: MemberView) => a.name.localeCompare(b.name);
+    this.live = observation.endpoints
+      .filter(({ before, after }) => after.id !== undefined && before.id === after.id)
+      .map(({ endpoint, probes, before, after }) => ({
+        ...this.member(after.id!),
+        endpoint,
+        probes,
+        before: stateOf(before),
+        now: stateOf(after),
+        recent: before.metrics && after.metrics?.since(before.metrics),
+        intervalMs: after.atMs - before.atMs,
+        etcdctl: `etcdctl --endpoints=${shellWord(endpoint)}`,
+      }))
+      .sort(byName);
+    const listed = observation.members.map(({ id }) => id.toString(16));
+    const known = this.live.flatMap(({ id, now }) => [id, ...peersOf(now, "known")]);
+    this.members = [...new Set(listed.length > 0 ? listed : known)].map((id) => this.member(id)).sort(byName);
+    this.voters = this.members.filter(({ id, record }) => !(record ?? this.find(id)?.now)?.isLearner);
+    this.quorum = Math.floor(this.voters.length / 2) + 1;
+    this.leader = this.live.find(({ now }) => now.isLeader);
+  }
+
+  /** How many more voters can fail. Negative if the quorum is lost. */
+  get failuresTolerated(): number {
+    const hasLeader = this.live.some(({ now }) => now.hasLeader);
+    const spare =
+      this.voters.filter((it) => this.find(it.id)?.now.hasLeader ?? !this.isDown(it)).length - this.quorum;
+    return hasLeader ? spare : Math.min(spare, -1);
+  }
+
+  member(id: string): MemberView {
+    const record = this.observation.members.find((member) => member.id.toString(16) === id);
+    return { id, record, name: record?.name || id };
+  }
+
+  find(id: string): LiveMember | undefined {
+    return this.live.find((member) => member.id === id);
+  }
+
+  /** The failed attempt to contact the member. Undefined if there was no attempt. */
+  failureOf({ id, record }: MemberView): EndpointObservation | undefined {
+    return this.observation.endpoints.find(
+      ({ endpoint, before, after }) =>
+        after.id === undefined && (before.id === id || record?.clientUrls.includes(endpoint)),
+    );
+  }
+
+  /** Whether neither the observer nor a peer is in contact with the member. */
+  isDown(member: MemberView): boolean {
+    if (this.find(member.id)) return false;
+    const witnesses = this.live.filter(({ now }) => now.metrics !== undefined);
+    if (witnesses.length === 0) return this.failureOf(member) !== undefined || member.record?.name === "";
+    return !witnesses.some(({ now }) => peersOf(now, "active").includes(member.id));
+  }
+}
+
+/** A rule that examines each member that responds. */
+export function eachMember(check: (member: LiveMember, cluster: ClusterView) => Verdict): Rule {
+  return (cluster) =>
+    cluster.live.map((member) => {
+      const verdict = check(member, cluster);
+      if (typeof verdict === "string") return `${member.name}: ${verdict}`;
+      return verdict && { member: member.name, ...verdict };
+    });
+}
+
+export const NO_METRICS = "/metrics is not available";
+
+export function peersOf({ metrics }: State, kind: "known" | "active"): string[] {
+  const series = metrics?.series(`etcd_network_${kind}_peers`) ?? [];
+  return series.filter(({ value }) => value > 0).map(({ labels }) => labels.Remote!);
+}
+
+/** With two significant digits. */
+export function duration(ms: number): string {
+  return formatMilliseconds(Number(ms.toPrecision(2)));
+}
+
+/** Members choose their URLs, and operators paste our commands into a shell. */
+function shellWord(text: string): string {
+  return /^[\w:/.-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
+}
+
+function stateOf({ status, metrics, atMs }: Sample) {
+  const metric = (name: string) => metrics?.get(`etcd_${name}`) ?? 0;
+  const alarms =
+    status?.errors.map(
+      (text) =>
+        /alarm:(\w+)/.exec(text) && {
+          type: /alarm:(\w+)/.exec(text)![1],
+          id: BigInt(/memberID:(\d+)/.exec(text)?.[1] ?? 0).toString(16),
+        },
+    ) ??
+    metrics!
+      .series("etcd_debugging_server_alarms")
+      .map(({ labels, value }) => value > 0 && { type: labels.alarm_type, id: labels.server_id! });
+  return {
+    status,
+    metrics,
+    metric,
+    alarms: alarms.flatMap((alarm) => alarm || []),
+    version: status?.version ?? metrics?.series("etcd_server_version")[0]?.labels.server_version ?? "",
+    hasLeader: status ? status.leader !== 0n : metric("server_has_leader") > 0,
+    isLeader: status ? status.leader === status.header?.memberId : metric("server_is_leader") > 0,
+    isLearner: status?.isLearner ?? metric("server_is_learner") > 0,
+    committedIndex: status?.raftIndex ?? metric("server_proposals_committed_total"),
+    appliedIndex: status?.raftAppliedIndex ?? metric("server_proposals_applied_total"),
+    revision: status?.header?.revision ?? metric("debugging_mvcc_current_revision"),
+    sizeBytes: status?.dbSize ?? metric("mvcc_db_total_size_in_bytes"),
+    inUseBytes: status?.dbSizeInUse ?? metric("mvcc_db_total_size_in_use_in_bytes"),
+    /** 0 if unknown, and negative if there is no quota. */
+    quotaBytes: metric("server_quota_backend_bytes") || (status?.dbSizeQuota ?? 0),
+    uptimeMs: Math.max(atMs - 1000 * (metrics?.get("process_start_time_seconds") ?? 0), 0),
+  };
+}

@@ -1,0 +1,117 @@
+/** Applies all rules to an observation. This is a pure function. */
+
+import { AVAILABILITY_RULES } from "./availability-rules.ts";
+import {
+  ClusterView,
+  DEFAULT_THRESHOLDS,
+  type MemberView,
+  type Problem,
+  type Rule,
+  type Thresholds,
+} from "./cluster-view.ts";
+import { cpuDelayMs, FSYNC, LATENCY_RULES, meanMs, ROUND_TRIP } from "./latency-rules.ts";
+import type { Observation } from "./observe.ts";
+import { STORAGE_RULES } from "./storage-rules.ts";
+
+const RULES = { ...AVAILABILITY_RULES, ...STORAGE_RULES, ...LATENCY_RULES };
+
+/** Permanent: scripts and translations refer to these. */
+export type FindingId = keyof typeof RULES;
+export const FINDING_IDS = Object.keys(RULES) as readonly FindingId[];
+
+export interface Finding extends Problem {
+  readonly id: FindingId;
+}
+
+/** Can be serialized as JSON. */
+export interface Report {
+  readonly members: readonly MemberSummary[];
+  /** How many more voters can fail. Negative without a quorum. */
+  readonly failuresTolerated: number;
+  /** Critical findings come first. */
+  readonly findings: readonly Finding[];
+  /** Checks that could not run, or not for every member. */
+  readonly skipped: readonly { readonly id: FindingId; readonly reason: string }[];
+  readonly passed: readonly FindingId[];
+}
+
+/** Durations are means. What could not be measured is undefined. */
+export interface MemberSummary {
+  /** Hexadecimal. */
+  readonly id: string;
+  readonly name: string;
+  /** `unknown`: it was not examined, and is not known to be down. */
+  readonly state: "leader" | "follower" | "learner" | "down" | "unknown";
+  readonly endpoint?: string;
+  readonly version?: string;
+  readonly sizeBytes?: number;
+  readonly quotaBytes?: number;
+  readonly fsyncMs?: number | undefined;
+  readonly roundTripMs?: number | undefined;
+  readonly cpuDelayMs?: number | undefined;
+  /** The entries that it lacks, according to a leader that runs this server. */
+  readonly lagEntries: number | undefined;
+  /** The steps of writes during the measurement. Upstream does not report them. */
+  readonly writeStepsMs: Readonly<Record<string, number>>;
+}
+
+interface DiagnoseOptions {
+  readonly thresholds?: Partial<Thresholds>;
+  readonly skip?: readonly string[];
+}
+
+/** These rules need no responding member, and do not assume that all are in one cluster. */
+const BASIC: readonly FindingId[] = ["endpoint-unreachable", "cluster-mismatch", "certificate-expiry"];
+const WRITE_STEP = "etcd_server_write_step_duration_seconds";
+
+export function diagnose(observation: Observation, { thresholds, skip = [] }: DiagnoseOptions = {}): Report {
+  const cluster = new ClusterView(observation, { ...DEFAULT_THRESHOLDS, ...thresholds });
+  const isSplit = typeof RULES["cluster-mismatch"](cluster) === "object";
+  const obstacle = cluster.live.length === 0 ? "no member responds" : isSplit && "there are several clusters";
+  const findings: Finding[] = [];
+  const skipped: { id: FindingId; reason: string }[] = [];
+  for (const id of FINDING_IDS) {
+    const rule: Rule = RULES[id];
+    const reason = skip.includes(id) ? "not requested" : !BASIC.includes(id) && obstacle;
+    for (const verdict of [reason || rule(cluster)].flat()) {
+      if (typeof verdict === "string") skipped.push({ id, reason: verdict });
+      else if (verdict) findings.push({ id, ...verdict });
+    }
+  }
+  return {
+    members: cluster.members.map((member) => summarize(member, cluster)),
+    failuresTolerated: cluster.failuresTolerated,
+    findings: findings.sort((a, b) => Number(b.severity === "critical") - Number(a.severity === "critical")),
+    skipped,
+    passed: FINDING_IDS.filter((id) => ![...findings, ...skipped].some((result) => result.id === id)),
+  };
+}
+
+function summarize(member: MemberView, cluster: ClusterView): MemberSummary {
+  const { id, name } = member;
+  const { leader } = cluster;
+  const live = cluster.find(id);
+  const lagEntries = leader?.now.metrics?.get("etcd_server_follower_lag_entries", { To: id });
+  if (!live)
+    return { id, name, state: cluster.isDown(member) ? "down" : "unknown", lagEntries, writeStepsMs: {} };
+  const { endpoint, now, recent } = live;
+  const writeStepsMs: Record<string, number> = {};
+  for (const { labels, value } of recent?.series(`${WRITE_STEP}_count`) ?? [])
+    if (value > 0) writeStepsMs[labels.step!] = meanMs(live, WRITE_STEP, labels)!;
+  const replicated = leader?.recent?.mean("etcd_server_follower_write_duration_seconds", { To: id });
+  if (replicated !== undefined) writeStepsMs.replicated = 1000 * replicated;
+  return {
+    id,
+    name,
+    state: now.isLeader ? "leader" : now.isLearner ? "learner" : "follower",
+    endpoint,
+    version: now.version,
+    sizeBytes: now.sizeBytes,
+    quotaBytes: now.quotaBytes,
+    fsyncMs: meanMs(live, FSYNC),
+    roundTripMs: meanMs(live, ROUND_TRIP),
+    cpuDelayMs: cpuDelayMs(live),
+    lagEntries,
+    writeStepsMs,
+  };
+}

@@ -1,0 +1,25 @@
+/**
+ * Examines a cluster, ours or upstream's, through its public API: `diagnose(await observe(…))`.
+ * The package uses no Node built-in, so it also runs in a browser.
+ */
+
+export { DEFAULT_THRESHOLDS, duration, type Thresholds } from "./cluster-view.ts";
+export {
+  diagnose,
+  FINDING_IDS,
+  type Finding,
+  type FindingId,
+  type MemberSummary,
+  type Report,
+} from "./diagnose.ts";
+export { Metrics } from "./metrics.ts";
+export {
+  type Certificate,
+  discover,
+  type Observation,
+  type ObserveOptions,
+  observe,
+  type Page,
+} from "./observe.ts";
+export { PrefixTable } from "./prefix-table.ts";
+export { type Space, spaceByPrefix } from "./space-by-prefix.ts";

@@ -1,0 +1,236 @@
+/**
+ * Collects what the rules need: two samples of each member, and its response times in between.
+ * No request enters the raft log or needs a quorum. That excludes listing alarms, which upstream
+ * proposes. Status and `/metrics` substitute for each other: only the former requires a login, and
+ * only the latter can be on another port.
+ */
+
+import { errorMessage } from "@etcd-ts/base";
+import type { RawApi } from "@etcd-ts/client/browser";
+import type { Member, StatusResponse } from "@etcd-ts/proto";
+import { Metrics } from "./metrics.ts";
+
+export interface ObserveOptions {
+  readonly raw: RawApi;
+  readonly endpoints: readonly string[];
+  /** Also contacts the other members at their advertised URLs. Default: true. */
+  readonly discover?: boolean;
+  /** Compares hashes, for which each member reads its whole database. Default: true. */
+  readonly hashes?: boolean;
+  /** The time between the samples. Default: 5000. */
+  readonly intervalMs?: number;
+  /** The limit for each request. A hash may take a minute longer. Default: 5000. */
+  readonly timeoutMs?: number;
+  readonly signal?: AbortSignal | undefined;
+  /** Sends an HTTP GET, and rejects unless the status is 200. Default: `fetch`. */
+  readonly get?: (endpoint: string, path: "/metrics" | "/version", signal: AbortSignal) => Promise<Page>;
+  /** Reads the certificate of a URL, if it uses TLS. Without it, certificates are not checked. */
+  readonly certificate?: (url: string, signal: AbortSignal) => Promise<Certificate | undefined>;
+}
+
+export interface Page {
+  readonly text: string;
+  /** The `Date` header. */
+  readonly date?: string | undefined;
+}
+
+export interface Certificate {
+  readonly url: string;
+  readonly notBeforeMs: number;
+  readonly notAfterMs: number;
+}
+
+export interface Sample {
+  readonly atMs: number;
+  /** The member's ID in hexadecimal. Undefined if it has not responded. */
+  readonly id?: string | undefined;
+  readonly status?: StatusResponse | undefined;
+  readonly metrics?: Metrics | undefined;
+  /** Why there is no status. */
+  readonly error?: string | undefined;
+}
+
+/** A request that takes the member no work and no disk access. */
+interface Probe {
+  readonly sentMs: number;
+  readonly receivedMs: number;
+  /** The member's clock, rounded down to a second. NaN if unknown. */
+  readonly dateMs: number;
+  /** How late the observer's own timer was. */
+  readonly lateMs: number;
+}
+
+export interface EndpointObservation {
+  readonly endpoint: string;
+  readonly before: Sample;
+  readonly after: Sample;
+  readonly probes: readonly Probe[];
+}
+
+interface Hash {
+  readonly id: string;
+  readonly revision: number;
+  readonly compactRevision: number;
+  readonly hash: number;
+}
+
+/** Times are milliseconds since 1970, by the observer's clock. */
+export interface Observation {
+  readonly atMs: number;
+  /** Empty if no endpoint has returned the list. */
+  readonly members: readonly Member[];
+  readonly endpoints: readonly EndpointObservation[];
+  /** Comparable hashes, or the reason why there are none. */
+  readonly hashes: readonly Hash[] | string;
+  readonly certificates: readonly Certificate[];
+}
+
+const TIMEOUT_MS = 5000;
+const PROBES = 25;
+const HASH_ATTEMPTS = 3;
+
+/** Failures become part of the result. Rejects only if the signal aborts. */
+export async function observe(options: ObserveOptions): Promise<Observation> {
+  const { members, contacts } = await discover(options);
+  const endpoints = await Promise.all(
+    contacts.map(async ({ endpoint, sample }) => {
+      if (sample.id === undefined) return { endpoint, before: sample, after: sample, probes: [] };
+      const before = await takeSample(options, endpoint);
+      const probes = await probe(options, endpoint);
+      return { endpoint, before, probes, after: await takeSample(options, endpoint) };
+    }),
+  );
+  const peerUrls = options.discover === false ? [] : members.flatMap(({ peerUrls }) => peerUrls);
+  const urls = [...contacts.map(({ endpoint }) => endpoint), ...peerUrls];
+  const [hashes, certificates] = await Promise.all([
+    options.hashes === false ? "not requested" : hashesOf(options, endpoints),
+    successes(urls.map((url) => withTimeout(options, async (signal) => options.certificate?.(url, signal)))),
+  ]);
+  options.signal?.throwIfAborted();
+  return { atMs: Date.now(), members, endpoints, hashes, certificates };
+}
+
+/** Finds one endpoint for each member that responds, and the endpoints that do not respond. */
+export async function discover(options: ObserveOptions) {
+  const { raw, endpoints } = options;
+  const contact = (urls: readonly string[]) =>
+    Promise.all(
+      [...new Set(urls)].map(async (endpoint) => ({ endpoint, sample: await takeSample(options, endpoint) })),
+    );
+  const all = await contact(endpoints);
+  const newestFirst = all
+    .filter(({ sample }) => sample.status !== undefined)
+    .sort((a, b) => b.sample.status!.raftAppliedIndex - a.sample.status!.raftAppliedIndex);
+  const lists = await successes(
+    newestFirst.map(({ endpoint }) =>
+      raw.cluster.memberList({ linearizable: false }, callTo(options, endpoint)),
+    ),
+  );
+  const members = lists[0]?.members ?? [];
+  // A client that was given TLS endpoints must not send its token in plain text.
+  const isSecure = (url: string) => /^(https|unixs):/i.test(url);
+  const advertised = members
+    .filter(({ id }) => !all.some(({ sample }) => sample.id === id.toString(16)))
+    .flatMap(({ clientUrls }) => clientUrls)
+    .filter((url) => !endpoints.includes(url) && (isSecure(url) || !endpoints.some(isSecure)));
+  if (options.discover !== false) all.push(...(await contact(advertised)));
+  const contacts = all.filter(
+    ({ sample: { id } }, i) => id === undefined || all.findIndex(({ sample }) => sample.id === id) === i,
+  );
+  return { members, contacts };
+}
+
+async function takeSample(options: ObserveOptions, endpoint: string): Promise<Sample> {
+  let error: string | undefined;
+  const [status, metrics] = await Promise.all([
+    options.raw.maintenance.status({}, callTo(options, endpoint)).catch((reason) => {
+      error = errorMessage(reason).replace("latest balancer error: ", "");
+      return undefined;
+    }),
+    get(options, endpoint, "/metrics").then(
+      ({ text }) => Metrics.parse(text),
+      () => undefined,
+    ),
+  ]);
+  const scrapedId = metrics?.series("etcd_server_id")[0]?.labels.server_id;
+  const id = status?.header?.memberId.toString(16) ?? scrapedId;
+  // A proxy or a load balancer can return the metrics of another process.
+  return { atMs: Date.now(), id, status, metrics: id === scrapedId ? metrics : undefined, error };
+}
+
+/** Probes leave on a schedule. If each waited for the last, a stall would be sampled only once. */
+async function probe(options: ObserveOptions, endpoint: string): Promise<Probe[]> {
+  const periodMs = (options.intervalMs ?? 5000) / PROBES;
+  const probes: Promise<Probe | undefined>[] = [];
+  for (let i = 0; i < PROBES && !options.signal?.aborted; i++) {
+    // Uneven pauses do not synchronize with the period of a CPU quota.
+    const pauseMs = periodMs * (0.5 + i / (PROBES - 1));
+    const dueMs = Date.now() + pauseMs;
+    await new Promise((resolve) => setTimeout(resolve, pauseMs));
+    const sentMs = Date.now();
+    const onPage = ({ date = "" }: Page) => ({
+      sentMs,
+      receivedMs: Date.now(),
+      dateMs: Date.parse(date),
+      lateMs: sentMs - dueMs,
+    });
+    probes.push(get(options, endpoint, "/version").then(onPage, () => undefined));
+  }
+  return await successes(probes);
+}
+
+/** A compaction in progress can make hashes differ, so a mismatch must occur in every attempt. */
+async function hashesOf(
+  options: ObserveOptions,
+  all: readonly EndpointObservation[],
+): Promise<Hash[] | string> {
+  const voters = all.filter(({ after: { status } }) => status?.isLearner === false && status.leader !== 0n);
+  if (voters.length < 2) return "fewer than two voters report their status and have a leader";
+  const kinds = voters.map(
+    ({ after: { status } }) => `${status!.header?.clusterId} ${status!.version.split(".", 2)}`,
+  );
+  if (new Set(kinds).size > 1) return "the members differ in their minor version or cluster ID";
+  const revision = Math.min(...voters.map(({ after }) => after.status!.header!.revision));
+  const hashOf = async ({ endpoint, after }: EndpointObservation): Promise<Hash> => {
+    const call = callTo(options, endpoint, 60_000);
+    const { hash, compactRevision } = await options.raw.maintenance.hashKv({ revision }, call);
+    return { id: after.id!, revision, compactRevision, hash };
+  };
+  try {
+    for (let attempt = 1; ; attempt++) {
+      const hashes = await Promise.all(voters.map(hashOf));
+      const agree = (field: keyof Hash) => hashes.every((hash) => hash[field] === hashes[0]![field]);
+      if (!agree("compactRevision")) return "the members have compacted at different revisions";
+      if (agree("hash") || attempt === HASH_ATTEMPTS) return hashes;
+    }
+  } catch (error) {
+    return errorMessage(error);
+  }
+}
+
+function callTo({ timeoutMs = TIMEOUT_MS, signal }: ObserveOptions, endpoint: string, extraMs = 0) {
+  return { endpoint, timeoutMs: timeoutMs + extraMs, signal };
+}
+
+function get(options: ObserveOptions, endpoint: string, path: "/metrics" | "/version"): Promise<Page> {
+  return withTimeout(options, (signal) => (options.get ?? fetchPage)(endpoint, path, signal));
+}
+
+async function fetchPage(endpoint: string, path: string, signal: AbortSignal): Promise<Page> {
+  // A browser would otherwise queue equal requests behind one cache entry.
+  const init = { signal, cache: "no-store" } as const;
+  const response = await fetch(endpoint.replace(/\/$/, "") + path, init);
+  const text = await response.text();
+  if (!response.ok) throw new Error(`HTTP ${response.status}`);
+  return { text, date: response.headers.get("date") ?? undefined };
+}
+
+async function withTimeout<T>(options: ObserveOptions, run: (signal: AbortSignal) => Promise<T>): Promise<T> {
+  options.signal?.throwIfAborted();
+  return await run(AbortSignal.timeout(Math.ceil(options.timeoutMs ?? TIMEOUT_MS)));
+}
+
+async function successes<T>(attempts: readonly Promise<T | undefined>[]): Promise<T[]> {
+  const results = await Promise.allSettled(attempts);
+  return results.flatMap((result) => (result.status === "fulfilled" && result.value ? [result.value] : []));
+}
