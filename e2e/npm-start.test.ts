@@ -65,8 +65,8 @@ function commandLine(pid: string): string {
 test("npm start reports the address that is served, and SIGTERM to npm stops the member cleanly", async () => {
   const { url, dataDir, flags } = await flagsAt("stopped");
   const start = new NpmStart(flags);
-  await start.said("Ctrl-C stops it");
-  assert.ok(start.log.includes(`serves clients at ${url}\n`), start.log);
+  await start.said("Ctrl-C");
+  assert.ok(start.log.includes(`clients  ${url}\n`), start.log);
   assert.equal((await fetch(`${url}/health`)).status, 200);
   start.child.kill("SIGTERM");
   await once(start.child, "close");
@@ -77,9 +77,9 @@ test("npm start reports the address that is served, and SIGTERM to npm stops the
 test("npm start says that it waits for a data directory in use", async () => {
   const { dataDir, flags } = await flagsAt("shared");
   const first = new NpmStart(flags);
-  await first.said("Ctrl-C stops it");
+  await first.said("Ctrl-C");
   const second = new NpmStart([...(await flagsAt("other")).flags, `--data-dir=${dataDir}`]);
-  await second.said("serves no clients yet");
+  await second.said("not ready yet");
   await second.said("waiting for another process that uses this data directory");
   for (const { child } of [second, first]) {
     child.kill("SIGTERM");
@@ -96,5 +96,5 @@ test("npm start names no address that somebody else has", async () => {
   other.close();
   assert.match(start.log, /address already in use/);
   assert.match(start.log, /if an address is in use,.*\n.* npm start -- --data-dir=/);
-  assert.doesNotMatch(start.log, /serves clients at/);
+  assert.doesNotMatch(start.log, /is serving as/);
 });

@@ -4,7 +4,7 @@
  */
 
 import { HERE, type LogFields } from "@etcd-ts/base";
-import { ignoreSignals } from "@etcd-ts/command-line";
+import { ignoreSignals, isPersonReading } from "@etcd-ts/command-line";
 import type { Config } from "@etcd-ts/embed";
 import {
   ListenerError,
@@ -15,24 +15,26 @@ import {
 } from "@etcd-ts/embed";
 import { drainOutputs } from "@etcd-ts/logging";
 import { startUp } from "./config/start-up.ts";
-import { firstCommand, summaryText, wantsSummary } from "./summary.ts";
+import { summaryText } from "./terminal.ts";
 
 ignoreSignals();
 process.on("exit", drainOutputs);
 const start = startUp({
   words: [process.argv[1] ?? "etcd", ...process.argv.slice(2)],
   env: process.env,
+  isPerson: isPersonReading(),
   print: (text) => process.stdout.write(text),
   printError: (text) => process.stderr.write(text),
 });
 
-export { firstCommand };
+export { summaryText };
 
-let onServing: (config: Config) => void;
-/** Resolves with the configuration when clients are served. */
-export const served = new Promise<Config>((resolve) => {
-  onServing = resolve;
-});
+/** `npm start` replaces this. */
+export const hooks = {
+  onServing(config: Config): void {
+    if (isPersonReading()) process.stderr.write(summaryText(config));
+  },
+};
 
 if (start.kind === "exit") process.exitCode = start.code;
 else void serve(start);
@@ -80,8 +82,7 @@ async function serve({ config, log }: Extract<typeof start, { readonly kind: "ru
     );
     process.exit(1);
   }
-  onServing(server.config);
-  if (wantsSummary(config, process.stdout.isTTY)) process.stdout.write(summaryText(server.config));
+  hooks.onServing(server.config);
 }
 
 function errorFields(cause: unknown): LogFields {

@@ -103,7 +103,7 @@ class LogCore {
     if (!this.sampler.admits(levelRank, message, now)) return;
     const time = this.timestamps.show(now);
     const line = this.format({ level, time, logger, caller, message, fields: madeFields(fields) });
-    for (const output of this.outputs) output.write(line);
+    if (line !== "") for (const output of this.outputs) output.write(line);
   }
 }
 

@@ -3,7 +3,7 @@
  * messages for errors are upstream's.
  */
 import { bad, good, type LogLevel, type ParseResult, systemReason } from "@etcd-ts/base";
-import { consoleLine, jsonLine, type LineFormat } from "@etcd-ts/command-line";
+import { consoleLine, isPersonReading, jsonLine, type LineFormat, plainLine } from "@etcd-ts/command-line";
 import { FdOutput, openForAppend } from "./fd-output.ts";
 import { LineLogger, type LogOutput, parseLevel } from "./line-logger.ts";
 import { RotatingFile } from "./rotating-file.ts";
@@ -36,12 +36,19 @@ const STREAMS: Readonly<Record<string, number>> = {
 };
 
 /** The log that is used until the settings are known. */
-export function defaultLog(level: "info" | "debug" = "info"): LineLogger {
-  return new LineLogger({ level, format: jsonLine, outputs: [outputTo(STDERR, jsonLine)] });
+export function defaultLog(
+  level: "info" | "debug" = "info",
+  format: LineFormat = isPersonReading() ? plainLine : jsonLine,
+): LineLogger {
+  return new LineLogger({ level, format, outputs: [outputTo(STDERR, format)] });
 }
 
 /** `underSystemd`: whether standard error is connected to the journal. */
-export function openLog(settings: LogSettings, underSystemd: boolean): LogOutcome {
+export function openLog(
+  settings: LogSettings,
+  underSystemd: boolean,
+  formatOverride?: LineFormat,
+): LogOutcome {
   const validationError = validateSettings(settings, underSystemd);
   if (validationError !== undefined) return bad(validationError);
   const rotation = settings.enableLogRotation
@@ -53,7 +60,7 @@ export function openLog(settings: LogSettings, underSystemd: boolean): LogOutcom
     return { ok: false, panic: `unrecognized level: ${JSON.stringify(settings.logLevel)}` };
   const format = formatOf(settings.logFormat);
   if (!format.ok) return format;
-  return open(settings.logOutputs, level, format.value, rotation.value);
+  return open(settings.logOutputs, level, formatOverride ?? format.value, rotation.value);
 }
 
 function validateSettings(

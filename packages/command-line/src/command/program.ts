@@ -4,6 +4,7 @@
  */
 
 import { toError } from "@etcd-ts/base";
+import { isPersonReading } from "../output/line-format.ts";
 import { COMPLETION_COMMANDS, choicesFor, choicesText } from "./choices.ts";
 import { type Command, CommandError, EXIT_ERROR, type Invocation, type Program } from "./command.ts";
 import { helpText, suggestions, usageText } from "./help.ts";
@@ -25,7 +26,7 @@ export const PROCESS_TERMINAL: Terminal = {
   out: (text) => process.stdout.write(text),
   error: (text) => process.stderr.write(text),
   get isPerson() {
-    return process.stderr.isTTY === true;
+    return isPersonReading();
   },
 };
 

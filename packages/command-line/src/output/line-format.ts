@@ -1,10 +1,12 @@
 /**
- * The two forms of a log line: one JSON object, or columns separated by tabs with the fields as
- * JSON at the end. The text includes the line feed.
+ * The forms of a log line: upstream's JSON and tab-separated columns, and plain text for a person.
+ * The text includes the line feed.
  *
  *     {"level":"info","ts":"2026-01-02T03:04:05.123456Z","logger":"raft","caller":"a.ts:1", …}
  *     2026-01-02T03:04:05.123456Z⇥info⇥raft⇥a.ts:1⇥text⇥{"field": 1}
+ *     warning: text (field=1)
  */
+import { isatty } from "node:tty";
 import {
   type LogFields,
   type LogFieldsOrMaker,
@@ -24,6 +26,7 @@ export interface LogLine {
   readonly fields: LogFields | undefined;
 }
 
+/** An empty result omits the line. */
 export type LineFormat = (line: LogLine) => string;
 
 export const jsonLine: LineFormat = ({ level, time, logger, caller, message, fields }) => {
@@ -39,6 +42,28 @@ export const consoleLine: LineFormat = ({ level, time, logger, caller, message, 
   if (tail !== "") columns.push(`{${tail}}`);
   return `${columns.join("\t")}\n`;
 };
+
+/**
+ * Whether a person reads standard error. Tools that match upstream's output on a pseudo-terminal
+ * give it no type or no size, and `TERM=dumb` requests that output explicitly.
+ */
+export function isPersonReading(): boolean {
+  return (process.env.TERM || "dumb") !== "dumb" && isatty(2) && process.stderr.columns > 0;
+}
+
+export function plainLine(line: Pick<LogLine, "level" | "message" | "fields">): string {
+  const { error, stacktrace, ...rest } = line.fields ?? {};
+  const label = line.level === "info" ? "" : `${line.level === "warn" ? "warning" : line.level}: `;
+  const show = (value: LogValue) => (typeof value === "string" ? value : encode(value, ",", ":"));
+  const details = Object.entries(rest).flatMap(([name, value]) =>
+    value === undefined || value === "" ? [] : `${name}=${show(value)}`,
+  );
+  const reason = error ? `: ${show(error)}` : "";
+  const text = `${label}${line.message}${reason}${details.length > 0 ? ` (${details.join(", ")})` : ""}`;
+  // Remote clients choose some of these texts, and must not control the terminal.
+  const safe = (part: string) => part.replace(/\p{Cc}/gu, encodeURIComponent);
+  return [text, ...(stacktrace ? show(stacktrace).split("\n") : []), ""].map(safe).join("\n");
+}
 
 function members(fields: LogFields, comma: string, colon: string): string {
   let text = "";
@@ -73,8 +98,9 @@ export const log: Pick<Logger, "info" | "warn" | "panic"> = {
 };
 
 function write(level: LogLevel, caller: string, message: string, fields: LogFieldsOrMaker | undefined): void {
-  const time = timeText(new Date());
-  process.stderr.write(consoleLine({ level, time, logger: "", caller, message, fields: madeFields(fields) }));
+  const line = { level, time: timeText(new Date()), logger: "", caller, message, fields: madeFields(fields) };
+  if (!isPersonReading()) process.stderr.write(consoleLine(line));
+  else process.stderr.write(level === "info" ? `${message}\n` : plainLine(line));
 }
 
 /** RFC 3339 with the local time zone's offset, or `Z` for UTC. */

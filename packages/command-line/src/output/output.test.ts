@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { timeText } from "./line-format.ts";
+import { plainLine, timeText } from "./line-format.ts";
 import { type Column, resultText, writeOutOf } from "./printer.ts";
 
 const COLUMNS: readonly Column[] = [
@@ -37,4 +37,12 @@ test("one result in all its forms", () => {
 
 test("the log's time is printed to the second, with the zone", () => {
   assert.match(timeText(new Date()), /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(Z|[-+]\d\d:\d\d)$/);
+});
+
+test("a plain line shows the error and the fields, without control characters", () => {
+  const fields = { error: "EOF", name: "a\x1b[2J\nb", empty: "", urls: [1, 2] };
+  assert.equal(
+    plainLine({ level: "warn", message: "rejected", fields }),
+    "warning: rejected: EOF (name=a%1B[2J%0Ab, urls=[1,2])\n",
+  );
 });

@@ -29,6 +29,7 @@ import {
 } from "@etcd-ts/embed";
 import type { LineLogger } from "@etcd-ts/logging";
 import { defaultLog, openLog } from "@etcd-ts/logging";
+import { briefLine, terminalLine } from "../terminal.ts";
 import { readConfigFile } from "./config-file.ts";
 import { type Environment, readEnvironment } from "./environment.ts";
 
@@ -40,6 +41,8 @@ export interface StartUpHost {
   readonly printError: (text: string) => void;
   /** The log that is used until the configuration is known. */
   readonly log?: Logger;
+  /** Whether a person reads standard error. */
+  readonly isPerson?: boolean;
 }
 
 export type StartUp =
@@ -57,7 +60,13 @@ interface RequestedConfig {
 }
 
 export function startUp(host: StartUpHost): StartUp {
-  const { words, env, print, printError, log = defaultLog() } = host;
+  const {
+    words,
+    env,
+    print,
+    printError,
+    log = defaultLog("info", host.isPerson ? briefLine : undefined),
+  } = host;
   const flags = new FlagSet();
   const line = parseArguments(flags, words.slice(1));
   switch (line.kind) {
@@ -155,7 +164,9 @@ function resolveConfig(
   { settings, isSet, fromFile }: RequestedConfig,
   earlyLog: Logger,
 ): StartUp {
-  const opened = openLog(settings, host.env.JOURNAL_STREAM !== undefined);
+  const isPlain = host.isPerson && !isSet("log-format") && !isSet("log-outputs");
+  const plainFormat = isSet("log-level") ? terminalLine : briefLine;
+  const opened = openLog(settings, host.env.JOURNAL_STREAM !== undefined, isPlain ? plainFormat : undefined);
   if (!opened.ok) {
     if ("reason" in opened) return fail(host, earlyLog, opened.reason);
     host.printError(`panic: ${opened.panic}\n`);

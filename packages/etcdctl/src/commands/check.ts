@@ -5,7 +5,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { type Client, errorText } from "@etcd-ts/client";
 import { type Command, CommandError, command, EXIT_BAD_FEATURE, EXIT_ERROR } from "@etcd-ts/command-line";
 import { decodeKeyValue, KVService, MaintenanceService } from "@etcd-ts/proto";
-import { EXIT_BAD_INPUT } from "../exit-codes.ts";
+import { EXIT_BAD_INPUT, EXIT_INTERRUPTED } from "../exit-codes.ts";
+import { Interruption } from "../session/ownership.ts";
 import { Progress } from "../session/progress.ts";
 import { residentBytes } from "../session/server-metrics.ts";
 import { action, type Session } from "../session/session.ts";
@@ -92,6 +93,15 @@ async function rejectExistingKeys(session: Session, prefix: string, quote: strin
   throw new CommandError(EXIT_BAD_INPUT, `prefix ${JSON.stringify(prefix)} has keys. ${hint}`);
 }
 
+/** Removes the keys that `work` writes, also if a signal ends it early. */
+async function withCleanUp<T>(session: Session, prefix: string, work: (signal: AbortSignal) => Promise<T>) {
+  const { signal } = new Interruption();
+  const result = await work(signal);
+  await cleanUp(session, prefix);
+  if (signal.aborted) throw new CommandError(EXIT_INTERRUPTED, "the check was interrupted");
+  return result;
+}
+
 /** Deletes the keys. Depending on the flags, it also compacts their history and defragments. */
 async function cleanUp(session: Session, prefix: string): Promise<void> {
   const revision = await deleteKeys(session, prefix);
@@ -144,8 +154,7 @@ const perfCommand = command({
     const load = loadOf(session, PERF_LOADS);
     const prefix = session.text("prefix");
     await rejectExistingKeys(session, prefix, "'");
-    const measured = await write(session, load, prefix);
-    await cleanUp(session, prefix);
+    const measured = await withCleanUp(session, prefix, (signal) => write(session, load, prefix, signal));
     const lines = evaluate(measured, load);
     for (const line of lines) process.stdout.write(`${line}\n`);
     const isGood = lines.every((line) => line.startsWith("PASS"));
@@ -160,7 +169,7 @@ interface Measured {
 }
 
 /** The clients write in turns, at an even rate. A client that is late writes without pauses. */
-async function write(session: Session, load: Load, prefix: string): Promise<Measured> {
+async function write(session: Session, load: Load, prefix: string, signal: AbortSignal): Promise<Measured> {
   const clients = await session.clientOfEach();
   const seconds: number[] = [];
   const errors = new Map<string, number>();
@@ -168,7 +177,7 @@ async function write(session: Session, load: Load, prefix: string): Promise<Meas
   const begunMs = performance.now();
   const endMs = begunMs + PERF_SECONDS * 1000;
   const writer = async (number: number): Promise<void> => {
-    for (let n = 0; performance.now() < endMs; n++) {
+    for (let n = 0; performance.now() < endMs && !signal.aborted; n++) {
       const dueMs = begunMs + ((n * load.clients + number) * 1000) / load.amount;
       if (dueMs >= endMs) return;
       if (dueMs > performance.now()) await sleep(dueMs - performance.now());
@@ -235,20 +244,26 @@ const dataScaleCommand = command({
     process.stdout.write(
       `Start data scale check for work load [${amount} key-value pairs, ${VALUE.length} bytes per key-value, ${clients} concurrent clients].\n`,
     );
-    await fill(await session.clientOfEach(), load, prefix);
-    const used = (await residentBytes(session, endpoint)) - before;
-    await cleanUp(session, prefix);
+    const used = await withCleanUp(session, prefix, async (signal) => {
+      await fill(await session.clientOfEach(), load, prefix, signal);
+      return (await residentBytes(session, endpoint)) - before;
+    });
     const megabytes = (used / 1024 / 1024).toFixed(2);
     process.stdout.write(`PASS: Approximate system memory used : ${megabytes} MB.\n`);
   }),
 });
 
-async function fill(all: readonly Client[], { amount, clients }: Load, prefix: string): Promise<void> {
+async function fill(
+  all: readonly Client[],
+  { amount, clients }: Load,
+  prefix: string,
+  signal: AbortSignal,
+): Promise<void> {
   const progress = new Progress("check");
   let next = 0;
   const writer = async (number: number): Promise<void> => {
     const client = all[number % all.length]!;
-    while (next < amount) {
+    while (next < amount && !signal.aborted) {
       next++;
       await client.unary(KVService.methods.put, { key: newKey(prefix), value: VALUE });
       progress.show(next, amount);

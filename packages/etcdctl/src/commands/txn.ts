@@ -3,7 +3,15 @@
  * standard input. A blank line ends each part.
  */
 
-import { type Command, CommandError, command, type Program, parse, usageText } from "@etcd-ts/command-line";
+import {
+  type Command,
+  CommandError,
+  command,
+  isPersonReading,
+  type Program,
+  parse,
+  usageText,
+} from "@etcd-ts/command-line";
 import {
   type Compare,
   createRequestOp,
@@ -51,19 +59,34 @@ Keys are compared by value, create, mod or ver, with =, !=, < or >. Requests are
     if (args.length !== 0) throw badArguments("txn command does not accept argument");
     await session.client(); // a user without access is not prompted
     const isInteractive = session.isSet("interactive");
-    const section = async <T>(title: string, read: (line: string) => T): Promise<T[]> => {
+    // Skipping a line of a script would run the requests without one of their conditions.
+    const isTyped = isInteractive && process.stdin.isTTY && isPersonReading();
+    let hasSkippedLine = false;
+    const section = async <T>(title: string, example: string, read: (line: string) => T): Promise<T[]> => {
       if (isInteractive) process.stdout.write(`${title}:\n`);
+      if (isTyped) process.stderr.write(`  (for example: ${example}; an empty line ends this part)\n`);
       const items: T[] = [];
       for (;;) {
         const line = (await nextLine())?.trim();
         if (line === undefined) throw new CommandError(EXIT_BAD_INPUT, "EOF");
         if (line === "") return items;
-        items.push(read(line));
+        try {
+          items.push(read(line));
+        } catch (error) {
+          if (!isTyped || !(error instanceof CommandError)) throw error;
+          process.stderr.write(`${error.message}\nEnter the line again.\n`);
+          hasSkippedLine = true;
+        }
       }
     };
-    const compare: Compare[] = await section("compares", compareOf);
-    const success = await section("success requests (get, put, del)", operationOf);
-    const failure = await section("failure requests (get, put, del)", operationOf);
+    const compare: Compare[] = await section("compares", 'value("key") = "old"', compareOf);
+    const success = await section("success requests (get, put, del)", "put key new", operationOf);
+    const failure = await section("failure requests (get, put, del)", "get key", operationOf);
+    // In pasted text, the line after a mistake is not its correction.
+    if (hasSkippedLine) {
+      process.stderr.write("Run the transaction without the rejected lines? [y/N] ");
+      if ((await nextLine())?.trim() !== "y") throw new CommandError(EXIT_BAD_INPUT, "txn canceled");
+    }
     const request = { compare, success, failure };
     const response = await session.unary(KVService.methods.txn, request, { unlimited: true });
     session.print(txnOutput(response, session.hex));

@@ -1,7 +1,9 @@
-/** The client's log: JSON lines on standard error, with fields in upstream's order. */
+/** The client's log on standard error: upstream's JSON lines, or plain warnings for a person. */
 
 import type { LogFields, LogLevel } from "@etcd-ts/base";
-import { jsonLine } from "@etcd-ts/command-line";
+import type { ConnectionChange, FailedAttempt } from "@etcd-ts/client";
+import { isPersonReading, jsonLine, plainLine } from "@etcd-ts/command-line";
+import { Code } from "@etcd-ts/proto";
 
 export function logLine(
   caller: string,
@@ -10,6 +12,11 @@ export function logLine(
   message: string,
   fields: LogFields,
 ): void {
+  if (isPersonReading()) {
+    const line = { level, message, fields: { ...fields, stacktrace: undefined } };
+    if (level !== "info") process.stderr.write(plainLine(line));
+    return;
+  }
   const now = new Date();
   const zone = -now.getTimezoneOffset();
   const local = new Date(now.getTime() + zone * 60_000).toISOString().slice(0, -1);
@@ -21,4 +28,57 @@ function offsetText(minutes: number): string {
   const two = (part: number) => String(part).padStart(2, "0");
   const size = Math.abs(minutes);
   return `${minutes < 0 ? "-" : "+"}${two(Math.floor(size / 60))}${two(size % 60)}`;
+}
+
+const HINTS: readonly (readonly [reason: RegExp, hint: string])[] = [
+  [/connection refused|no such file/, "Is etcd running there? --endpoints selects another address."],
+  [/unknown authority/, "Pass the certificate of the server's CA with --cacert."],
+  [/certificate required|bad certificate/, "Pass a trusted client certificate with --cert and --key."],
+  [/handshake failed: (EOF|.*first record)/, "If the server does not use TLS, use http://."],
+  [/server preface/, "If the server uses TLS, use https:// with --cacert, --cert and --key."],
+];
+
+/**
+ * Tells a person why a client waits. It is silent while an endpoint remains to be tried, and about
+ * errors that the command itself reports.
+ */
+export class ConnectionAdvice {
+  private readonly endpointCount: number;
+  private readonly failures = new Map<string, string>();
+  private hasReported = false;
+
+  constructor(endpoints: readonly string[]) {
+    this.endpointCount = new Set(endpoints).size;
+  }
+
+  readonly onState = ({ server, state, reason }: ConnectionChange): void => {
+    if (state === "ready") {
+      this.failures.clear();
+      this.hasReported = false;
+    } else if (state === "failed") {
+      this.failures.set(server, reason);
+      if (this.failures.size >= this.endpointCount) this.report();
+    }
+  };
+
+  readonly onFailedAttempt = ({ endpoint, error }: FailedAttempt): void => {
+    if (error.code !== Code.DeadlineExceeded) return;
+    if (this.failures.size > 0) this.report();
+    else say(`no response from ${endpoint}: it is unreachable, slow or has no quorum`);
+  };
+
+  private report(): void {
+    if (this.hasReported) return;
+    this.hasReported = true;
+    for (const [server, reason] of this.failures) {
+      const cause = reason.replace(/^transport: (Error while dialing: dial .*?: (connect: )?)?/, "");
+      say(`cannot connect to ${server}: ${cause.replace("authentication handshake", "TLS handshake")}`);
+    }
+    const hint = HINTS.find(([pattern]) => pattern.test([...this.failures.values()].join("\n")));
+    if (hint !== undefined) say(hint[1]);
+  }
+}
+
+function say(message: string): void {
+  process.stderr.write(plainLine({ level: "info", message, fields: undefined }));
 }

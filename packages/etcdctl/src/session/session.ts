@@ -20,11 +20,12 @@ import {
   type Flag,
   type FlagValue,
   type Invocation,
+  isPersonReading,
 } from "@etcd-ts/command-line";
 import { lookupClientSrv } from "@etcd-ts/dialer";
 import { describeStatus, type Method } from "@etcd-ts/proto";
 import { FORMATS, type Format, type Printable, render } from "../output/printable.ts";
-import { logLine } from "./client-log.ts";
+import { ConnectionAdvice, logLine } from "./client-log.ts";
 import { type VariableRules, variableOf, withEnvironment } from "./environment.ts";
 import { GLOBAL_FLAGS } from "./global-flags.ts";
 import { askPassword } from "./prompt.ts";
@@ -135,6 +136,8 @@ export class Session {
       throw new CommandError(EXIT_BAD_CONNECTION, "etcdclient: no available endpoints");
     const token = this.text("auth-jwt-token");
     const secure = secureOptions(this, prefix);
+    const advice =
+      !isQuiet && isPersonReading() && !this.isSet("debug") ? new ConnectionAdvice(endpoints) : undefined;
     const client = new Client({
       endpoints,
       transport: {
@@ -145,6 +148,7 @@ export class Session {
           keepaliveTimeoutMs: this.milliseconds("keepalive-timeout"),
           maxReceiveMessageBytes: this.bytes("max-recv-bytes", RECEIVE_BYTES_MAX),
           ...(this.invocation.flags.debug === true ? { onState: logConnection(loggerName) } : {}),
+          ...(advice && { onState: advice.onState }),
         },
       },
       maxRequestBytes: this.bytes("max-request-bytes", REQUEST_BYTES_MAX),
@@ -153,7 +157,9 @@ export class Session {
         this.milliseconds("dial-timeout") > 0 ? this.milliseconds("dial-timeout") : Number.POSITIVE_INFINITY,
       ...(credentials === undefined ? {} : { credentials }),
       ...(token === "" ? {} : { token }),
-      onFailedAttempt: isQuiet ? undefined : (failure) => logFailure(loggerName, failure),
+      onFailedAttempt: isQuiet
+        ? undefined
+        : (advice?.onFailedAttempt ?? ((failure) => logFailure(loggerName, failure))),
     });
     this.opened.push(client);
     if (credentials !== undefined) await this.logIn(client);
@@ -272,6 +278,8 @@ export function timedAction(run: Parameters<typeof action>[0]): ReturnType<typeo
 }
 
 function conflictError(variable: string): CommandError {
+  if (isPersonReading())
+    return new CommandError(EXIT_ERROR, `${variable} and its flag are both set; use only one of them`);
   logLine(
     HERE,
     "fatal",

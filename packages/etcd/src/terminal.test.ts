@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { FlagSet, parseArguments } from "@etcd-ts/embed";
-import { firstCommand, summaryText, wantsSummary } from "./summary.ts";
+import { firstCommand, summaryText } from "./terminal.ts";
 
 function settings(...args: string[]) {
   const flags = new FlagSet();
@@ -9,13 +9,7 @@ function settings(...args: string[]) {
   return flags.settings;
 }
 
-test("the summary is printed only on a terminal, with the console log format", () => {
-  assert.ok(wantsSummary(settings("--log-format=console"), true));
-  assert.ok(!wantsSummary(settings("--log-format=console"), false));
-  assert.ok(!wantsSummary(settings(), true));
-});
-
-test("it names the addresses and the directory", () => {
+test("the summary names the addresses and the directory", () => {
   const text = summaryText(
     settings("--name=m1", "--data-dir=/d", "--listen-metrics-urls=http://127.0.0.1:1"),
   );
@@ -23,12 +17,13 @@ test("it names the addresses and the directory", () => {
     text,
     [
       "",
-      'etcd 3.7.1 serves as "m1"',
+      'etcd 3.7.1 is serving as "m1"',
       "  clients  http://localhost:2379",
-      "  members  http://localhost:2380",
+      "  peers    http://localhost:2380",
       "  metrics  http://127.0.0.1:1",
       "  data     /d",
       "  try      etcdctl put greeting hello",
+      "  log      --log-level=info shows every message",
       "  stop     Ctrl-C",
       "",
       "",
