@@ -229,13 +229,13 @@ describe("doctor", { concurrency: 4 }, () => {
         (await post(member, "kv/put", { key: btoa("k"), value: btoa("v".repeat(40_000)) })).text();
       const fillTo = async (bytes: number) => {
         // The size is that of the last commit, which a hash forces.
-        while (Reflect.get(await call(member, "maintenance/status"), "dbSize") < bytes) {
+        while (Reflect.get(await call(member, "maintenance/status"), "dbSizeInUse") < bytes) {
           await Promise.all(Array.from({ length: 8 }, write));
           await call(member, "maintenance/hash");
         }
       };
       await fillTo(6_450_000);
-      await expectFindings(member, ["no-compaction", "quota-near m1"]);
+      await expectFindings(member, ["no-compaction", "quota-near m1"], "--skip=fragmented");
       const { revision } = (await put(member, "k")).header;
       await etcdctl(member, "compaction", "--physical", revision);
       await applyFix(

@@ -79,12 +79,12 @@ export class ClusterView {
     this.leader = this.live.find(({ now }) => now.isLeader);
   }
 
-  /** How many more voters can fail. Negative if the quorum is lost. */
+  /** How many more voters can fail. -1 if the quorum is lost. */
   get failuresTolerated(): number {
     const hasLeader = this.live.some(({ now }) => now.hasLeader);
     const spare =
       this.voters.filter((it) => this.find(it.id)?.now.hasLeader ?? !this.isDown(it)).length - this.quorum;
-    return hasLeader ? spare : Math.min(spare, -1);
+    return hasLeader ? Math.max(spare, -1) : -1;
   }
 
   member(id: string): MemberView {

@@ -26,7 +26,7 @@ export interface Finding extends Problem {
 /** Can be serialized as JSON. */
 export interface Report {
   readonly members: readonly MemberSummary[];
-  /** How many more voters can fail. Negative without a quorum. */
+  /** How many more voters can fail. -1 without a quorum. */
   readonly failuresTolerated: number;
   /** Critical findings come first. */
   readonly findings: readonly Finding[];

@@ -20,6 +20,7 @@ export {
   type ObserveOptions,
   observe,
   type Page,
+  PROBE_PATH,
 } from "./observe.ts";
 export { PrefixTable } from "./prefix-table.ts";
 export { type Space, spaceByPrefix } from "./space-by-prefix.ts";

@@ -54,7 +54,7 @@ export const LATENCY_RULES = {
 
   "cpu-starvation": eachMember((member, { thresholds }) => {
     const { name, probes, recent, intervalMs } = member;
-    if (probes.length === 0) return "it does not respond to HTTP requests";
+    if (probes.length === 0) return "/livez is not available";
     if (isObserverLate(member, thresholds)) return "the examining host is itself short of CPU";
     const cores = ((recent?.get("process_cpu_seconds_total") ?? 0) * 1000) / intervalMs;
     return (

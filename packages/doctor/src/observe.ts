@@ -22,8 +22,8 @@ export interface ObserveOptions {
   /** The limit for each request. A hash may take a minute longer. Default: 5000. */
   readonly timeoutMs?: number;
   readonly signal?: AbortSignal | undefined;
-  /** Sends an HTTP GET, and rejects unless the status is 200. Default: `fetch`. */
-  readonly get?: (endpoint: string, path: "/metrics" | "/version", signal: AbortSignal) => Promise<Page>;
+  /** Gets `/metrics` or `PROBE_PATH`, and rejects unless the status is 200. Default: `fetch`. */
+  readonly get?: (endpoint: string, path: string, signal: AbortSignal) => Promise<Page>;
   /** Reads the certificate of a URL, if it uses TLS. Without it, certificates are not checked. */
   readonly certificate?: (url: string, signal: AbortSignal) => Promise<Certificate | undefined>;
 }
@@ -85,6 +85,9 @@ export interface Observation {
   readonly certificates: readonly Certificate[];
 }
 
+/** Upstream's `/version` and Status wait for a running commit, so they would measure the disk. */
+export const PROBE_PATH = "/livez?exclude=serializable_read";
+
 const TIMEOUT_MS = 5000;
 const PROBES = 25;
 const HASH_ATTEMPTS = 3;
@@ -92,14 +95,19 @@ const HASH_ATTEMPTS = 3;
 /** Failures become part of the result. Rejects only if the signal aborts. */
 export async function observe(options: ObserveOptions): Promise<Observation> {
   const { members, contacts } = await discover(options);
-  const endpoints = await Promise.all(
-    contacts.map(async ({ endpoint, sample }) => {
-      if (sample.id === undefined) return { endpoint, before: sample, after: sample, probes: [] };
-      const before = await takeSample(options, endpoint);
-      const probes = await probe(options, endpoint);
-      return { endpoint, before, probes, after: await takeSample(options, endpoint) };
-    }),
+  // Rules compare members, so each phase ends everywhere before the next one begins.
+  const sampleAll = () =>
+    Promise.all(contacts.map(({ endpoint, sample }) => (sample.id ? takeSample(options, endpoint) : sample)));
+  const before = await sampleAll();
+  const probes = await Promise.all(
+    contacts.map(({ endpoint, sample }) => (sample.id ? probe(options, endpoint) : [])),
   );
+  const endpoints = (await sampleAll()).map((after, i) => ({
+    endpoint: contacts[i]!.endpoint,
+    before: before[i]!,
+    probes: probes[i]!,
+    after,
+  }));
   const peerUrls = options.discover === false ? [] : members.flatMap(({ peerUrls }) => peerUrls);
   const urls = [...contacts.map(({ endpoint }) => endpoint), ...peerUrls];
   const [hashes, certificates] = await Promise.all([
@@ -119,8 +127,8 @@ export async function discover(options: ObserveOptions) {
     );
   const all = await contact(endpoints);
   const newestFirst = all
-    .filter(({ sample }) => sample.status !== undefined)
-    .sort((a, b) => b.sample.status!.raftAppliedIndex - a.sample.status!.raftAppliedIndex);
+    .filter(({ sample }) => sample.id !== undefined)
+    .sort((a, b) => (b.sample.status?.raftAppliedIndex ?? 0) - (a.sample.status?.raftAppliedIndex ?? 0));
   const lists = await successes(
     newestFirst.map(({ endpoint }) =>
       raw.cluster.memberList({ linearizable: false }, callTo(options, endpoint)),
@@ -174,7 +182,7 @@ async function probe(options: ObserveOptions, endpoint: string): Promise<Probe[]
       dateMs: Date.parse(date),
       lateMs: sentMs - dueMs,
     });
-    probes.push(get(options, endpoint, "/version").then(onPage, () => undefined));
+    probes.push(get(options, endpoint, PROBE_PATH).then(onPage, () => undefined));
   }
   return await successes(probes);
 }
@@ -212,7 +220,7 @@ function callTo({ timeoutMs = TIMEOUT_MS, signal }: ObserveOptions, endpoint: st
   return { endpoint, timeoutMs: timeoutMs + extraMs, signal };
 }
 
-function get(options: ObserveOptions, endpoint: string, path: "/metrics" | "/version"): Promise<Page> {
+function get(options: ObserveOptions, endpoint: string, path: string): Promise<Page> {
   return withTimeout(options, (signal) => (options.get ?? fetchPage)(endpoint, path, signal));
 }
 

@@ -1,0 +1,93 @@
+/** Boundaries of the rules. `e2e/doctor.test.ts` provokes the findings on real clusters. */
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { test } from "node:test";
+import { diagnose, FINDING_IDS, Metrics, type Observation } from "./index.ts";
+import { FSYNC } from "./latency-rules.ts";
+
+const DAY_MS = 86_400_000;
+const NOW_MS = 1000 * DAY_MS;
+
+interface Scene extends Partial<Observation> {
+  readonly before?: string;
+  readonly after?: string;
+  readonly responseMs?: readonly number[];
+  readonly lateMs?: number;
+}
+
+/** The findings for one member with these metrics. */
+function findings({ before = "", after = before, responseMs = [1], lateMs = 0, ...rest }: Scene): string {
+  const sample = (text: string, atMs: number) => ({
+    id: "1",
+    atMs,
+    metrics: Metrics.parse(`etcd_server_has_leader 1\n${text}`),
+  });
+  const probes = responseMs.map((receivedMs) => ({ sentMs: 0, receivedMs, dateMs: 0, lateMs }));
+  const endpoints = [
+    { endpoint: "e", before: sample(before, NOW_MS - 5000), after: sample(after, NOW_MS), probes },
+  ];
+  return diagnose({ atMs: NOW_MS, members: [], endpoints, hashes: "none", certificates: [], ...rest })
+    .findings.map(({ id }) => id)
+    .join();
+}
+
+function syncs(fast: number, medium: number, slow: number): string {
+  const all = fast + medium + slow;
+  const buckets = Object.entries({ 0.128: fast, 0.512: fast + medium, "+Inf": all });
+  return `${buckets.map(([le, count]) => `${FSYNC}_bucket{le="${le}"} ${count}\n`).join("")}${FSYNC}_count ${all}`;
+}
+
+test("a disk is judged by its recent syncs, and not by one outlier", () => {
+  assert.equal(findings({ after: syncs(5, 0, 1) }), "");
+  assert.equal(findings({ after: syncs(1000, 0, 9) }), "");
+  assert.equal(findings({ after: syncs(100, 0, 2) }), "slow-disk");
+  assert.equal(findings({ after: syncs(9, 10, 0) }), "slow-disk");
+  assert.equal(findings({ before: syncs(0, 0, 50), after: syncs(10, 0, 50) }), "");
+  assert.equal(findings({ before: syncs(0, 0, 50) }), "slow-disk");
+});
+
+test("starvation is not confused with the disk, with distance or with a busy observer", () => {
+  assert.equal(findings({ responseMs: [1, 30, 60, 90], after: syncs(0, 0, 9) }), "cpu-starvation");
+  assert.equal(findings({ responseMs: [300, 301, 305, 310] }), "");
+  assert.equal(findings({ responseMs: [1, 1, 1, 1, 900] }), "");
+  assert.equal(findings({ responseMs: [1, 30, 60, 90], lateMs: 40 }), "");
+});
+
+test("elections are counted relative to the uptime", () => {
+  const elections = (count: number, uptimeMs: number) =>
+    findings({
+      before: `etcd_server_leader_changes_seen_total ${count}\nprocess_start_time_seconds ${(NOW_MS - uptimeMs) / 1000}`,
+    });
+  assert.deepEqual(
+    [elections(4, 60_000), elections(5, 60_000), elections(50, DAY_MS)],
+    ["", "leader-changes", ""],
+  );
+});
+
+test("a short-lived certificate is reported only when its renewal is overdue", () => {
+  const certificate = (ageDays: number, leftDays: number) =>
+    findings({
+      certificates: [
+        { url: "u", notBeforeMs: NOW_MS - ageDays * DAY_MS, notAfterMs: NOW_MS + leftDays * DAY_MS },
+      ],
+    });
+  assert.deepEqual([certificate(334, 31), certificate(2, 1)], ["", ""]);
+  assert.deepEqual([certificate(336, 29), certificate(9, 1)], Array(2).fill("certificate-expiry"));
+});
+
+test("metrics are filtered, summed, subtracted and interpolated", () => {
+  const metrics = Metrics.parse(
+    `# HELP a 1\na{x="} \\"",y="1"} 2 123\na{x="b",y="1"} 3e0\n${syncs(2, 2, 1)}`,
+  );
+  assert.deepEqual([metrics.get("a"), metrics.get("a", { x: '} "' }), metrics.get("b")], [5, 2, undefined]);
+  assert.equal(metrics.since(Metrics.parse('a{x="b",y="1"} 1')).get("a"), 4);
+  assert.deepEqual(
+    [0.2, 0.6, 1].map((q) => metrics.quantile(FSYNC, q)),
+    [0.064, 0.32, 0.512],
+  );
+});
+
+test("the guide lists every finding", () => {
+  const guide = readFileSync(new URL("../../../docs/guides/doctor.md", import.meta.url), "utf8");
+  for (const id of FINDING_IDS) assert.ok(guide.includes(`| \`${id}\` |`), id);
+});
