@@ -15,7 +15,7 @@ export { CorruptionMonitor } from "./corruption/corruption-monitor.ts";
 export { peerHttp } from "./endpoints/peer-http.ts";
 export { versionEndpoint } from "./endpoints/version.ts";
 export { PeerNetwork } from "./peer-network.ts";
-export type { PeerDialOptions } from "./transport/peer-client.ts";
+export { PeerClient, type PeerDialOptions } from "./transport/peer-client.ts";
 export const PEER_LIMITS = [
   PEER_STREAM_QUEUE,
   PEER_PIPELINE_QUEUE,

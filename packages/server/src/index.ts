@@ -68,6 +68,7 @@ export { addMethods, type MethodRow, unary } from "./rpc/admission.ts";
 export { authorize, type CalledBy, whenCancelled } from "./rpc/authorization.ts";
 export { HashKvRead } from "./rpc/hash-kv-read.ts";
 export { type RenewalResult, renewLease } from "./rpc/lease-renewal.ts";
+export { runDefragmentation } from "./rpc/maintenance-service.ts";
 export { addMember, promoteMember, removeMember } from "./rpc/member-change.ts";
 export { ProbeRead } from "./rpc/probe-read.ts";
 export { bootstrapCluster, type InitialMember, initialMemberRecords } from "./start/bootstrap.ts";

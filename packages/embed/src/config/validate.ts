@@ -5,7 +5,7 @@
  */
 import { isIPv4, isIPv6 } from "node:net";
 import { HERE, isUnix, type Logger, showUrls, splitHostPort, type Url } from "@etcd-ts/base";
-import { formatDuration } from "@etcd-ts/command-line";
+import { formatDuration, SECOND } from "@etcd-ts/command-line";
 import { GATE_NAMES, GATES, type Gate } from "../flags/feature-gates.ts";
 import { NO_GATES } from "../flags/kind.ts";
 import { FLAG_NAMES, FLAGS, type FlagName, settingKey } from "../flags/server-flags.ts";
@@ -41,6 +41,7 @@ export function validate(config: Config, isSet: IsSet, fromFile: boolean, log: L
     validateTiming,
     (_, set) => (fromFile ? undefined : validateAdvertiseIsSet(set)),
     validateCompactionMode,
+    validateEmergencyCompaction,
     validateTracing,
     validateLeaseCheckpoint,
     validateHashCheck,
@@ -130,6 +131,15 @@ function validateAdvertiseIsSet(isSet: IsSet): string | undefined {
 function validateCompactionMode({ autoCompactionMode: mode }: Config): string | undefined {
   if (mode === "periodic" || mode === "revision") return undefined;
   return mode === "" ? "undefined auto-compaction-mode" : `unknown auto-compaction-mode ${quoted(mode)}`;
+}
+
+function validateEmergencyCompaction(config: Config): string | undefined {
+  const { emergencyCompactionRetention: retention, autoDefrag } = config;
+  if (retention === 0) return undefined;
+  // A number in a configuration file counts nanoseconds, and would discard all history.
+  if (retention < SECOND)
+    return `--emergency-compaction-retention must be 0 or at least 1s (set to ${formatDuration(retention)})`;
+  return autoDefrag ? undefined : "--emergency-compaction-retention requires --auto-defrag";
 }
 
 function validateTracing({

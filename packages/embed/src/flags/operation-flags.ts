@@ -76,6 +76,16 @@ export const OWN_FLAGS = {
     0,
     "Megabytes of requests and unsent responses held for clients; above it, the connection with the largest and oldest backlog is closed (0: an eighth of the memory, from 64 to 1024).",
   ),
+  "auto-defrag": flag(
+    BOOL,
+    false,
+    "Defragment when much of the database is unused, one member at a time, and clear this member's NOSPACE alarm once there is room.",
+  ),
+  "emergency-compaction-retention": flag(
+    DURATION,
+    0,
+    "During a NOSPACE alarm, compact all history that is older than this (0: never). Requires --auto-defrag.",
+  ),
   "audit-log-file": flag(
     STRING,
     "",

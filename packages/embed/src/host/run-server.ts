@@ -86,6 +86,7 @@ export async function runServer(requested: Config, log: Logger, hooks: ServerHoo
   const opened = await openMember(memberConfig, events, log, startLogger);
   const { member } = opened;
   const corruption = await checkCorruption(opened, config, log, () => expectTurnEnd());
+  const autoDefrag = await autoDefragOf(member, config, log, () => expectTurnEnd());
   const tracing = tracingOf(config, log);
   const budget = new ByteBudget(clientBytesOf(config.clientMemoryMegabytes, memoryOfProcess()));
   const server = new GrpcServer({
@@ -128,7 +129,8 @@ export async function runServer(requested: Config, log: Logger, hooks: ServerHoo
   const listeners = clientListeners({ config, log, sockets, limits, server, http });
   const { clusterId } = opened;
   const snapDirectory = opened.directory.snap;
-  const forPeers = { member, clusterId, network: host.network, snapDirectory, log, expectTurnEnd };
+  const endpoints = { ...autoDefrag?.endpoints };
+  const forPeers = { endpoints, member, clusterId, network: host.network, snapDirectory, log, expectTurnEnd };
   // A peer's connection has traffic in one direction only: requests are read, and streams are
   // written.
   const { raftReadTimeout, raftWriteTimeout } = effective(config);
@@ -143,6 +145,7 @@ export async function runServer(requested: Config, log: Logger, hooks: ServerHoo
   startLogger.ready();
   hooks.onReady?.();
   startLogger.serving();
+  void autoDefrag?.run();
   corruption?.start();
   if (opened.isCold) host.warmValues();
   if (member.auth.enabled) passwordPool.begin();
@@ -156,6 +159,7 @@ export async function runServer(requested: Config, log: Logger, hooks: ServerHoo
     member,
     peers,
     passwordPool,
+    autoDefrag,
     tracing,
     audit,
     corruption,
@@ -186,6 +190,14 @@ async function checkCorruption(
   });
   if (checksNow) await monitor.checkInitial();
   return monitor;
+}
+
+async function autoDefragOf(member: Member, config: Config, logger: Logger, expectTurnEnd: () => void) {
+  if (!config.autoDefrag) return undefined;
+  const { AutoDefrag } = await import("@etcd-ts/auto-defrag");
+  const connecting = peerDialOptions(config, logger);
+  const retentionMs = milliseconds(config.emergencyCompactionRetention);
+  return new AutoDefrag({ member, connecting, retentionMs, logger, expectTurnEnd });
 }
 
 /** Checks the configuration and binds all addresses, before the member's data is opened. */

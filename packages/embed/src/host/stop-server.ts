@@ -4,6 +4,7 @@
  */
 
 import { setTimeout as wait } from "node:timers/promises";
+import type { AutoDefrag } from "@etcd-ts/auto-defrag";
 import type { Logger } from "@etcd-ts/base";
 import type { GrpcServer } from "@etcd-ts/grpc";
 import type { CorruptionMonitor } from "@etcd-ts/peer";
@@ -33,6 +34,7 @@ export interface ServerParts {
   readonly member: Member;
   readonly peers: PeerListeners;
   readonly passwordPool: PasswordPool;
+  readonly autoDefrag: AutoDefrag | undefined;
   readonly tracing: Tracing | undefined;
   readonly corruption: CorruptionMonitor | undefined;
   readonly audit: Audit | undefined;
@@ -44,6 +46,7 @@ export async function stopServer(parts: ServerParts): Promise<void> {
   const endsAtMs = performance.now() + requestTimeoutMs(config.electionTimeout);
   const leftMs = () => endsAtMs - performance.now();
   stopLogger.closing();
+  parts.autoDefrag?.stop();
   parts.corruption?.stop();
   listeners.close();
   server.drain();

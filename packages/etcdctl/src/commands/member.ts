@@ -1,7 +1,14 @@
-/** `member add|remove|update|promote|list` */
+/** `member add|remove|update|promote|replace|list` */
 
 import { parseUrls } from "@etcd-ts/base";
-import { type Command, CommandError, command, EXIT_BAD_FEATURE, EXIT_ERROR } from "@etcd-ts/command-line";
+import {
+  type Command,
+  CommandError,
+  command,
+  EXIT_BAD_FEATURE,
+  EXIT_ERROR,
+  SECOND,
+} from "@etcd-ts/command-line";
 import {
   ClusterService,
   type Codec,
@@ -19,6 +26,7 @@ import { cellLines, messageFormats, type Printable } from "../output/printable.t
 import { quoted } from "../output/text.ts";
 import { action, type Session } from "../session/session.ts";
 import { badArguments, memberId } from "./arguments.ts";
+import { replaceMember, startSettings } from "./member-replace.ts";
 
 interface MembersResponse {
   readonly header: ResponseHeader | undefined;
@@ -84,9 +92,11 @@ function peerUrlsOf(session: Session): readonly string[] {
   return text.split(",");
 }
 
-function checkUrls(urls: readonly string[]): void {
+/** Returns the URLs as the cluster stores them. */
+function checkUrls(urls: readonly string[]): string[] {
   const parsed = parseUrls(urls.join(","));
   if (!parsed.ok) throw new CommandError(EXIT_ERROR, parsed.reason);
+  return parsed.value.map(({ text }) => text);
 }
 
 function onlyId(args: readonly string[]): bigint {
@@ -131,26 +141,6 @@ const addCommand = command({
   }),
 });
 
-/** The settings with which the new member must be started. */
-function startSettings(
-  name: string,
-  peerUrls: readonly string[],
-  id: bigint,
-  members: readonly Member[],
-): string {
-  const cluster = members.flatMap((member) =>
-    member.peerUrls.map((url) => `${member.id === id ? name : member.name}=${url}`),
-  );
-  return [
-    "",
-    `ETCD_NAME=${JSON.stringify(name)}`,
-    `ETCD_INITIAL_CLUSTER=${JSON.stringify(cluster.join(","))}`,
-    `ETCD_INITIAL_ADVERTISE_PEER_URLS=${JSON.stringify(peerUrls.join(","))}`,
-    'ETCD_INITIAL_CLUSTER_STATE="existing"',
-    "",
-  ].join("\n");
-}
-
 const removeCommand = command({
   name: "remove",
   use: "remove <memberID> [flags]",
@@ -184,6 +174,43 @@ const promoteCommand = command({
     const id = onlyId(args);
     const response = await session.unary(ClusterService.methods.memberPromote, { id });
     session.print(changeOutput(session, MemberPromoteResponseCodec, response, id, "promoted in"));
+  }),
+});
+
+const replaceCommand = command({
+  name: "replace",
+  use: "replace <memberID> <newMemberName> [options] [flags]",
+  text: "Replaces a member with a new one, which joins as a learner",
+  more: "Prints the plan and the settings for the new member, and waits until you start it.",
+  isOwn: true,
+  flags: [
+    PEER_URLS,
+    { name: "dead", kind: "bool", initial: false, text: "the old member is lost: remove it first" },
+    { name: "dry-run", kind: "bool", initial: false, text: "print the plan and change nothing" },
+    { name: "resume", kind: "bool", initial: false, text: "continue an interrupted replacement" },
+    {
+      name: "stable-time",
+      kind: "duration",
+      initial: 10 * SECOND,
+      shown: "10s",
+      text: "how long the learner must keep up with the leader before it is promoted",
+    },
+  ],
+  run: action(async (session, args) => {
+    const [id, name] = args;
+    if (!id || !name || args.length > 2)
+      throw badArguments("member replace needs a member ID and a new member name");
+    if (/[,=]/.test(name)) throw badArguments('a member name cannot contain "," or "="');
+    if (session.number("stable-time") < 0) throw badArguments("--stable-time cannot be negative");
+    if (session.format !== "simple")
+      throw new CommandError(EXIT_BAD_FEATURE, `${session.format} not supported as output format`);
+    await replaceMember(session, {
+      oldId: memberId(id),
+      name,
+      peerUrls: checkUrls(peerUrlsOf(session)),
+      isDead: session.isSet("dead"),
+      resumes: session.isSet("resume"),
+    });
   }),
 });
 
@@ -255,5 +282,5 @@ export const memberCommand: Command = command({
   name: "member",
   text: "Membership related commands",
   group: "Cluster maintenance commands",
-  commands: [addCommand, listCommand, promoteCommand, removeCommand, updateCommand],
+  commands: [addCommand, listCommand, promoteCommand, removeCommand, replaceCommand, updateCommand],
 });

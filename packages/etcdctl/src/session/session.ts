@@ -52,6 +52,8 @@ interface ConnectOptions {
   readonly loggerName?: string | undefined;
   /** Failed attempts are not logged, because the command expects and reports them. */
   readonly isQuiet?: boolean;
+  /** The first call logs in, so that the command can retry a login that an election interrupts. */
+  readonly defersLogin?: boolean;
 }
 
 export class Session {
@@ -130,7 +132,7 @@ export class Session {
   async connect(
     endpoints: readonly string[],
     credentials?: Credentials,
-    { prefix = "", loggerName = "etcd-client", isQuiet }: ConnectOptions = {},
+    { prefix = "", loggerName = "etcd-client", isQuiet, defersLogin }: ConnectOptions = {},
   ): Promise<Client> {
     if (endpoints.length === 0)
       throw new CommandError(EXIT_BAD_CONNECTION, "etcdclient: no available endpoints");
@@ -162,7 +164,7 @@ export class Session {
         : (advice?.onFailedAttempt ?? ((failure) => logFailure(loggerName, failure))),
     });
     this.opened.push(client);
-    if (credentials !== undefined) await this.logIn(client);
+    if (credentials !== undefined && !defersLogin) await this.logIn(client);
     return client;
   }
 

@@ -1,6 +1,7 @@
 /** What the endpoints of the peer port share: the member, and the checks of a raft message. */
 
 import { HERE, type Limit, type Logger } from "@etcd-ts/base";
+import type { Handler } from "@etcd-ts/gateway";
 import { decodeMessage, type Message } from "@etcd-ts/proto";
 import { hex, type ServedMember } from "@etcd-ts/server";
 import type { PeerNetwork } from "../peer-network.ts";
@@ -20,6 +21,8 @@ export interface PeerHttpParts {
   /** The directory for databases from the leader. */
   readonly snapDirectory: string;
   readonly log: Logger;
+  /** The endpoints of optional features, by path. */
+  readonly endpoints?: Readonly<Record<string, Handler>>;
   /** Called when work begins outside of the gRPC engine's turn. */
   expectTurnEnd(): void;
 }

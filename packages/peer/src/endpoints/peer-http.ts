@@ -22,5 +22,6 @@ export function peerRoutes(parts: PeerHttpParts): Routes {
   addClusterEndpoints(routes, parts);
   addLeaseEndpoints(routes, parts);
   addRaftEndpoints(routes, parts);
+  for (const [path, handler] of Object.entries(parts.endpoints ?? {})) routes.add(path, handler);
   return routes;
 }

@@ -129,6 +129,18 @@ function onHash(member: ServedMember, call: UnaryCall): void {
 }
 
 function onDefragment(member: ServedMember, call: UnaryCall, stopped: HealthStatus | undefined): void {
+  runDefragmentation(member, stopped, (failure) => {
+    if (failure !== undefined) call.fail(Code.Unknown, failure);
+    else call.respond(encodeDefragmentResponse({ header: undefined }));
+  });
+}
+
+/** Defragments the database, with log lines and metrics. `onEnd` gets the reason of a failure. */
+export function runDefragmentation(
+  member: ServedMember,
+  stopped: HealthStatus | undefined,
+  onEnd: (failure: string | undefined) => void,
+): void {
   const { metrics, memberLogger } = member;
   const before = member.databaseSizes();
   const beganAtMs = member.nowMs;
@@ -144,8 +156,7 @@ function onDefragment(member: ServedMember, call: UnaryCall, stopped: HealthStat
     memberLogger.serviceStatus("SERVING");
     metrics.defragmentationsInFlight--;
     metrics.defragmentation.observe((metrics.clock.nowMs() - begunAtMs) / 1000);
-    if (failure !== undefined) call.fail(Code.Unknown, failure);
-    else call.respond(encodeDefragmentResponse({ header: undefined }));
+    onEnd(failure);
   });
 }
 

@@ -1,0 +1,95 @@
+/** `etcdctl member replace` under load, with authentication and TLS, killed after every step. */
+import assert from "node:assert/strict";
+import { describe, type TestContext, test } from "node:test";
+import { setTimeout as pause } from "node:timers/promises";
+import { ours, ServerProcess, upstream, withoutUpstream } from "@etcd-ts/harness";
+import { securedCluster } from "./secured-cluster.ts";
+
+const MILESTONES = /^(If this|Added|ETCD_INITIAL_CLUSTER_STATE|Checking|Promoted|Transferred|Removed)/gm;
+
+async function replaceLeader(t: TestContext, programs: string[], newProgram: string, isDead: boolean) {
+  const { cluster, client, ctlFlags } = await securedCluster(t, programs);
+  const fresh = await cluster.extend();
+  const etcd = await client(cluster.members);
+  const list = async () => (await etcd.raw.cluster.memberList({ linearizable: true })).members;
+  const before = await list();
+  const { leader } = await etcd.raw.maintenance.status({});
+  const { id, name } = before.find((member) => member.id === leader) ?? before[0]!;
+  const old = cluster.members.find((member) => member.name === name)!;
+  const others = cluster.members.filter((member) => member !== old);
+
+  const acknowledged: string[] = [];
+  let [failed, isLoading] = [0, true];
+  const load = [1, 2, 3, 4].map(async (writer) => {
+    for (let i = 0; isLoading && !t.signal.aborted; i++, await pause(40))
+      await etcd.put(`${writer}/${i}`, "v").then(
+        () => acknowledged.push(`${writer}/${i}`),
+        () => failed++,
+      );
+  });
+
+  if (isDead) await old.stop("SIGKILL");
+  const words = [
+    "member",
+    "replace",
+    id.toString(16),
+    fresh.name,
+    `--peer-urls=${fresh.peerUrl}`,
+    "--stable-time=1s",
+  ];
+  if (isDead) words.push("--dead");
+  const killedAt: string[] = [];
+  for (;;) {
+    const flags = [
+      ...ctlFlags(old),
+      `--endpoints=${others[0]!.clientUrl}`,
+      ...(killedAt.length > 0 ? ["--resume"] : []),
+    ];
+    const run = new ServerProcess(ours("etcdctl"), [...words, ...flags]);
+    t.after(() => run.child.kill("SIGKILL"));
+    run.child.stdout!.on("data", () => {
+      const reached = run.stdout.match(MILESTONES)?.find((line) => !killedAt.includes(line));
+      if (reached !== undefined && !run.child.killed && run.child.kill("SIGKILL")) killedAt.push(reached);
+    });
+    if ((await run.ended).signal === null) {
+      assert.deepEqual([run.exit?.code, run.stderr], [0, ""], run.stdout);
+      break;
+    }
+    if (killedAt.at(-1) !== "ETCD_INITIAL_CLUSTER_STATE") continue;
+    const waiting = await list();
+    assert.equal(
+      waiting.some((member) => member.id === id),
+      !isDead,
+    );
+    assert.deepEqual(
+      waiting.filter(({ isLearner }) => isLearner).map(({ peerUrls }) => peerUrls),
+      [[fresh.peerUrl]],
+    );
+    // Upstream's server cannot join through a member that has not yet applied its addition.
+    for (const { isRunning, clientUrl: endpoint } of cluster.members)
+      if (isRunning) await etcd.raw.cluster.memberList({ linearizable: true }, { endpoint });
+    fresh.initialCluster = /^ETCD_INITIAL_CLUSTER="(.*)"/m.exec(run.stdout)![1]!;
+    await fresh.start(newProgram);
+  }
+  isLoading = false;
+  await Promise.all(load);
+
+  assert.deepEqual(
+    (await list()).map((member) => [member.name, member.isLearner]).sort(),
+    others.map((member) => [member.name, false]),
+  );
+  const stored = new Set((await (await client([fresh])).list().toArray()).map(({ key }) => key));
+  assert.ok(acknowledged.length > 0);
+  assert.deepEqual(
+    acknowledged.filter((key) => !stored.has(key)),
+    [],
+  );
+  t.diagnostic(`${acknowledged.length} writes, ${failed} failed; killed at: ${killedAt.join(", ")}`);
+}
+
+describe("member replace", { concurrency: true, skip: withoutUpstream("etcd") }, () => {
+  const [our, their] = [ours("etcd"), upstream("etcd")];
+  test("a dead leader, with an upstream member", (t) => replaceLeader(t, [our, our, our], their, true));
+  test("a live leader of upstream members", (t) => replaceLeader(t, [their, their, their], our, false));
+  test("the only member", (t) => replaceLeader(t, [our], our, false));
+});

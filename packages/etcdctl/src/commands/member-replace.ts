@@ -1,0 +1,250 @@
+/**
+ * Runs `member replace`. Each round surveys the cluster and attempts the first remaining step, so
+ * a retry, a lost response and a resumed command all take the same path.
+ */
+
+import { setTimeout as delay } from "node:timers/promises";
+import { type Client, errorText, isTransient, RequestError } from "@etcd-ts/client";
+import { CommandError, EXIT_ERROR } from "@etcd-ts/command-line";
+import { ClusterService, MaintenanceService, type Member, type Method } from "@etcd-ts/proto";
+import type { Session } from "../session/session.ts";
+import {
+  countVoters,
+  label,
+  newMember,
+  planText,
+  quorumOf,
+  type Replacement,
+  remainingSteps,
+  type SurveyedMember,
+} from "./replacement-plan.ts";
+
+interface ProbedMember extends SurveyedMember {
+  /** Where the member responded. */
+  readonly endpoint?: string;
+  readonly isLeader?: boolean;
+  readonly appliedIndex?: number;
+}
+
+interface Survey {
+  readonly members: readonly ProbedMember[];
+  readonly leader: ProbedMember;
+}
+
+/** A step cannot be taken yet. The message says why. */
+class NotReady extends Error {}
+
+const { memberList, memberAdd, memberPromote, memberRemove } = ClusterService.methods;
+const { status, moveLeader, alarm } = MaintenanceService.methods;
+const RETRY_MS = 500;
+/** Only guards against a wrong ID: the operator has declared the member dead. */
+const DEAD_PROBE_MS = 3000;
+const LAG_MS_MAX = 1000;
+/** Enough to outlast an election. Once the plan is printed, attempts are unlimited. */
+const FIRST_SURVEY_ATTEMPTS = 5;
+/** The survey was outdated, or a member is still catching up. */
+const RETRIED: readonly RequestError["reason"][] = [
+  "peerUrlExist",
+  "memberNotFound",
+  "memberNotLearner",
+  "memberNotEnoughStarted",
+  "learnerNotReady",
+  "notLeader",
+  "invalidAuthToken",
+  "authOldRevision",
+];
+
+export async function replaceMember(session: Session, replacement: Replacement): Promise<void> {
+  const endpoints = await session.endpoints();
+  const client = await session.connect(endpoints, await session.credentials(), {
+    isQuiet: true,
+    defersLogin: true,
+  });
+  try {
+    await new Replacer(session, client, replacement).run();
+  } catch (error) {
+    throw error instanceof CommandError ? error : new CommandError(EXIT_ERROR, errorText(error));
+  }
+}
+
+class Replacer {
+  private readonly session: Session;
+  private readonly client: Client;
+  private readonly replacement: Replacement;
+  private readonly givenEndpoints: readonly string[];
+  private lastLine = "";
+  private hasPlan = false;
+  private hasSeenNewMember = false;
+
+  constructor(session: Session, client: Client, replacement: Replacement) {
+    this.session = session;
+    this.client = client;
+    this.replacement = replacement;
+    this.givenEndpoints = client.pool.endpoints;
+  }
+
+  async run(): Promise<void> {
+    const { oldId, name } = this.replacement;
+    const { members } = await this.retry(() => this.survey(), FIRST_SURVEY_ATTEMPTS);
+    this.say(planText(this.replacement, members));
+    this.hasPlan = true;
+    if (this.session.isSet("dry-run")) return;
+    this.say("\nIf this command is interrupted, run it again with --resume.");
+    while (await this.retry(() => this.step()));
+    this.say(`Replaced ${oldId.toString(16)} with ${name}. Update the endpoints of your clients.`);
+    const { alarms } = await this.retry(() => this.call(alarm, {}));
+    if (alarms.some(({ memberId }) => memberId === oldId))
+      this.say('The old member has left an alarm. Clear it with "etcdctl alarm disarm".');
+  }
+
+  /** Returns false if nothing remains to be done. */
+  private async step(): Promise<boolean> {
+    const survey = await this.survey();
+    const added = newMember(this.replacement, survey.members);
+    if (added !== undefined) this.hasSeenNewMember = true;
+    else if (this.hasSeenNewMember) throw new CommandError(EXIT_ERROR, "the new member has been removed");
+    const [step] = remainingSteps(this.replacement, survey.members);
+    if (step === "add") await this.add(survey);
+    else if (step === "promote") await this.promote(survey, added!);
+    else if (step === "remove") await this.remove(survey, added);
+    return step !== undefined;
+  }
+
+  private async add({ leader }: Survey): Promise<void> {
+    const { name, peerUrls } = this.replacement;
+    const { member } = await this.call(memberAdd, { peerUrls: [...peerUrls], isLearner: true }, leader);
+    this.say(`Added ${label({ ...member!, name })} as a learner.`);
+  }
+
+  private async promote({ members, leader }: Survey, learner: ProbedMember): Promise<void> {
+    const { name, peerUrls } = this.replacement;
+    if (learner.name === "") {
+      const settings = startSettings(name, peerUrls, learner.id, members);
+      throw new NotReady(`start ${name} with an empty data directory and these settings:\n${settings}`);
+    }
+    mustBeHealthy(learner);
+    this.say(`Checking that ${name} keeps up with the leader.`);
+    // The server accepts a learner with 90% of the log, which can be minutes behind.
+    const endMs = performance.now() + this.session.milliseconds("stable-time");
+    do {
+      const { raftIndex } = await this.call(status, {}, leader);
+      await delay(LAG_MS_MAX);
+      const { raftAppliedIndex, leader: known } = await this.call(status, {}, learner);
+      if (known !== leader.id) throw new NotReady(`${name} has lost its leader`);
+      if (raftAppliedIndex < raftIndex)
+        throw new NotReady(`${name} is ${raftIndex - raftAppliedIndex} entries behind`);
+    } while (performance.now() < endMs);
+    await this.call(memberPromote, { id: learner.id }, leader);
+    this.say(`Promoted ${label(learner)}.`);
+  }
+
+  private async remove({ members, leader }: Survey, added: ProbedMember | undefined): Promise<void> {
+    const old = members.find(({ id }) => id === this.replacement.oldId)!;
+    const others = members.filter((member) => member !== old && !member.isLearner);
+    if (!this.replacement.isDead) mustBeHealthy(added!);
+    const { voters, healthy } = countVoters(others);
+    if (healthy < quorumOf(voters)) throw new NotReady(`there is no healthy quorum without ${label(old)}`);
+    if (old === leader) {
+      const [next] = others
+        .filter(({ isHealthy }) => isHealthy)
+        .sort((a, b) => b.appliedIndex! - a.appliedIndex!);
+      await this.call(moveLeader, { targetId: next!.id }, leader);
+      return this.say(`Transferred leadership to ${label(next!)}.`);
+    }
+    await this.call(memberRemove, { id: old.id }, leader);
+    this.say(`Removed ${label(old)}.`);
+  }
+
+  private async survey(): Promise<Survey> {
+    const listed = await this.call(memberList, { linearizable: true }).catch((error) => {
+      throw isTransient(error) ? new NotReady(`cannot reach a quorum: ${errorText(error)}`) : error;
+    });
+    const members = await Promise.all(listed.members.map((member) => this.probe(member)));
+    const leader = members.find(({ isLeader }) => isLeader);
+    if (leader === undefined) throw new NotReady("cannot reach the leader; add its address to --endpoints");
+    // The given endpoints may include only the member that is removed.
+    const voters = members.flatMap(({ endpoint, isLearner }) => (endpoint && !isLearner ? [endpoint] : []));
+    this.client.pool.replace([...new Set([...voters, ...this.givenEndpoints])]);
+    return { members, leader };
+  }
+
+  /** Advertised URLs may be unreachable from here, or lead to another member, as localhost does. */
+  private async probe(member: Member): Promise<ProbedMember> {
+    const isDead = this.replacement.isDead && member.id === this.replacement.oldId;
+    if (member.name === "" || (isDead && this.hasPlan)) return { ...member, isHealthy: false };
+    const timeoutMs = isDead ? DEAD_PROBE_MS : this.session.milliseconds("command-timeout");
+    const done = new AbortController();
+    const attempts = [...new Set([...member.clientUrls, ...this.givenEndpoints])].map(async (endpoint) => {
+      const { header, leader, raftAppliedIndex } = await this.client.unary(
+        status,
+        {},
+        { endpoint, timeoutMs, signal: done.signal },
+      );
+      if (header?.memberId !== member.id) throw new NotReady("another member");
+      return {
+        endpoint,
+        isHealthy: leader !== 0n,
+        isLeader: leader === member.id,
+        appliedIndex: raftAppliedIndex,
+      };
+    });
+    const found = await Promise.any(attempts).catch(() => ({ isHealthy: false }));
+    done.abort();
+    return { ...member, ...found };
+  }
+
+  private call<Request, Response>(
+    method: Method<Request, Response>,
+    request: Partial<Request>,
+    to?: ProbedMember,
+  ) {
+    const timeoutMs = this.session.milliseconds("command-timeout");
+    return this.client.unary(method, request, { endpoint: to?.endpoint, timeoutMs });
+  }
+
+  private async retry<T>(attempt: () => Promise<T>, attempts = Number.POSITIVE_INFINITY): Promise<T> {
+    for (let made = 1; ; made++) {
+      try {
+        return await attempt();
+      } catch (error) {
+        const isRetried =
+          error instanceof RequestError
+            ? isTransient(error) || RETRIED.includes(error.reason)
+            : error instanceof NotReady;
+        if (!isRetried || made >= attempts) throw error;
+        this.say(`Waiting: ${errorText(error)}`);
+      }
+      await delay(RETRY_MS);
+    }
+  }
+
+  private say(line: string): void {
+    if (line !== this.lastLine) process.stdout.write(`${line}\n`);
+    this.lastLine = line;
+  }
+}
+
+function mustBeHealthy(member: ProbedMember): void {
+  if (!member.isHealthy)
+    throw new NotReady(`${label(member)} is not healthy at ${member.clientUrls.join(",")}`);
+}
+
+/** The settings with which the new member must be started. */
+export function startSettings(
+  name: string,
+  peerUrls: readonly string[],
+  id: bigint,
+  members: readonly Member[],
+): string {
+  const cluster = members.flatMap((member) =>
+    member.peerUrls.map((url) => `${member.id === id ? name : member.name}=${url}`),
+  );
+  return [
+    "",
+    `ETCD_NAME=${JSON.stringify(name)}`,
+    `ETCD_INITIAL_CLUSTER=${JSON.stringify(cluster.join(","))}`,
+    `ETCD_INITIAL_ADVERTISE_PEER_URLS=${JSON.stringify(peerUrls.join(","))}`,
+    'ETCD_INITIAL_CLUSTER_STATE="existing"',
+    "",
+  ].join("\n");
+}
