@@ -27,6 +27,7 @@ const BUILD = /\n\/\/ build ([0-9a-f]+)\n$/;
 
 /** Returns the exports of the bundle. */
 exports.run = (program) => {
+  if (process.pid === 1) restoreDefaultSignals();
   nameProcess(program);
   // The proxies have their own bundle, so that a member loads none of their code.
   const name = program === "etcd" && /^(gateway|grpc-proxy)$/.test(process.argv[2]) ? "proxy" : program;
@@ -52,6 +53,17 @@ exports.run = (program) => {
   if (cache !== undefined && runs < RUNS_MAX) keepCode(cache, script, runs + 1);
   return bundle.exports;
 };
+
+/**
+ * The kernel discards the signals that PID 1 does not handle. With these handlers, a signal that
+ * arrives while the program loads is queued for it, and ends a program that has no handler.
+ */
+function restoreDefaultSignals() {
+  for (const [signal, number] of Object.entries({ SIGINT: 2, SIGTERM: 15 }))
+    process.on(signal, () => {
+      if (process.listenerCount(signal) === 1) process.exit(128 + number);
+    });
+}
 
 /** Lets `ps`, `pidof` and `pgrep` show and find the program instead of Node. */
 function nameProcess(name) {

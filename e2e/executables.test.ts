@@ -35,8 +35,6 @@ test("the executables begin with the same lines, which a link to one cannot find
   const linesOf = (program: "etcd" | "etcdctl" | "etcdutl") =>
     readFileSync(ours(program), "utf8")
       .replaceAll(program, "NAME")
-      // Only the server handles signals while it loads.
-      .replace(/^(\/\/.*\n)*if \(process\.pid === 1\).*\n/m, "")
       .replace(/^exec node .*"\$0"/m, 'exec node "$0"');
   assert.equal(linesOf("etcdctl"), linesOf("etcdutl"));
   assert.equal(linesOf("etcd"), linesOf("etcdctl"));

@@ -1,10 +1,18 @@
 /**
- * The package from `npm pack` must install without a network and without a compiler, and its
+ * The package of a release must install without a network and without a compiler, and its
  * programs must run.
  */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { after, before, describe, test } from "node:test";
@@ -50,16 +58,39 @@ function freshClone(target: string): void {
   });
 }
 
-describe("the tarball of npm pack, made in a fresh clone", () => {
+describe("a release, made in a fresh clone", () => {
   const dir = mkdtempSync(join(tmpdir(), "etcd-e2e-"));
+  const clone = join(dir, "clone");
+  const release = join(clone, "dist", "release");
   let tarball: string;
   after(() => rmSync(dir, { recursive: true }));
 
   before(() => {
-    const clone = join(dir, "clone");
     freshClone(clone);
-    const name = execFileSync("npm", ["pack", "--silent"], { cwd: clone, encoding: "utf8", stdio: "pipe" });
-    tarball = join(clone, name.trim());
+    execFileSync("npm", ["run", "release"], { cwd: clone, stdio: "pipe" });
+    tarball = join(release, readdirSync(release).find((name) => /^etcd-ts-\d.*tgz$/.test(name))!);
+  });
+
+  test("has checksums, and an SBOM of what is bundled", () => {
+    const verified = execFileSync("sha256sum", ["--check", "SHA256SUMS"], { cwd: release, encoding: "utf8" });
+    assert.equal(verified.match(/: OK$/gm)?.length, 6);
+    const sbom = readFileSync(tarball.replace(/tgz$/, "cdx.json"), "utf8");
+    for (const name of ["bcryptjs", "yaml", "%40koromix/koffi-darwin-arm64"])
+      assert.ok(sbom.includes(`"pkg:npm/${name}@`), name);
+    assert.doesNotMatch(sbom, /pkg:npm\/typescript@/);
+  });
+
+  test("an installation from Git builds itself", async () => {
+    const commit =
+      "git init -q && git add -A && git -c user.name=test -c user.email=test@example.com commit -qm test";
+    execFileSync("sh", ["-c", commit], { cwd: clone });
+    const cwd = mkdtempSync(join(dir, "from-git-"));
+    writeFileSync(join(cwd, "package.json"), "{}");
+    execFileSync("npm", ["install", "--prefer-offline", "--no-audit", `git+file://${clone}`], {
+      cwd,
+      stdio: "pipe",
+    });
+    await serveFrom(join(cwd, "node_modules/.bin/etcd"), process.execPath);
   });
 
   for (const node of NODES)

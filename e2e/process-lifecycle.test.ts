@@ -13,6 +13,7 @@ import {
   ours,
   ROOT,
   runCommand,
+  ServerProcess,
   upstream,
   withoutUpstream,
 } from "@etcd-ts/harness";
@@ -62,6 +63,37 @@ test("as PID 1, a member that waits for a quorum stops on SIGTERM", { skip }, as
   const child = Number.parseInt(readFileSync(`/proc/${member.pid}/task/${member.pid}/children`, "utf8"), 10);
   process.kill(child, "SIGTERM");
   assert.deepEqual(await member.ended(), { code: 0, signal: null });
+});
+
+test("as PID 1, etcdctl ends on SIGTERM", { skip }, async (t) => {
+  const watch = new ServerProcess("unshare", [
+    ...AS_PID_1,
+    ours("etcdctl"),
+    "--debug",
+    "--endpoints=127.0.0.1:1",
+    "watch",
+    "k",
+  ]);
+  t.after(() => watch.child.kill("SIGKILL"));
+  await watch.logged("ETCDCTL_");
+  const { pid } = watch.child;
+  process.kill(Number.parseInt(readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8"), 10), "SIGTERM");
+  assert.deepEqual(await watch.ended, { code: 143, signal: null });
+});
+
+test("an unsupported system or runtime gets one line, and etcdctl runs there", async () => {
+  for (const [object, name, value, line] of [
+    ["process", "platform", "win32", "Linux or macOS; on Windows, use WSL 2 or a container"],
+    ["process", "arch", "s390x", `Linux or macOS on x64 or arm64; this is ${process.platform}/s390x`],
+    ["process.versions", "bun", "1.5.0", "Node 20.19 or newer; this is Bun"],
+    ["process.versions", "node", "18.20.0", "Node 20.19 or newer; this is 18.20.0"],
+  ]) {
+    const disguise = `--import=data:text/javascript,Object.defineProperty(${object},"${name}",{value:"${value}"})`;
+    const run = (program: "etcd" | "etcdctl") =>
+      runCommand(process.execPath, [disguise, ours(program), "--help"]);
+    assert.deepEqual(await run("etcd"), { code: 1, stdout: "", stderr: `etcd needs ${line}\n` });
+    assert.equal((await run("etcdctl")).code, name === "node" ? 1 : 0);
+  }
 });
 
 test("an inaccessible compile cache is ignored", async (t) => {

@@ -1,16 +1,15 @@
 /**
- * The server as a systemd service: the unit must be valid, and the server must report its readiness
- * on the socket that systemd names.
+ * The server as a systemd service: it must report its readiness on the socket that systemd names.
+ * The installation guide tests the unit.
  */
 import assert from "node:assert/strict";
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { Member, ours, ROOT } from "@etcd-ts/harness";
-import { preparePackage, runInSandbox, withoutSandbox } from "./sandbox.ts";
+import { Member, ours } from "@etcd-ts/harness";
 
 /**
  * Systemd's end of the socket. It prints the sender of the first datagram, which the kernel
@@ -62,30 +61,6 @@ for (const kind of ["file", "abstract"])
       rmSync(dir, { recursive: true });
     }
   });
-
-test("the unit is installed by the commands it begins with, and starts as its user", {
-  skip: withoutSandbox() || lacks("systemd-analyze", "setpriv"),
-}, async () => {
-  preparePackage();
-  const unit = readFileSync(join(ROOT, "packaging", "etcd.service"), "utf8");
-  const steps = [...unit.matchAll(/^# {5}(.+)$/gm)].map(([, command]) => command!);
-  const [user, program] = ["User", "ExecStart"].map(
-    (key) => new RegExp(`^${key}=(.+)$`, "m").exec(unit)?.[1],
-  );
-  const settings = [...unit.matchAll(/^Environment=(.+)$/gm)].map(([, pair]) => pair!.replace("%H", "host"));
-  const { code, stdout, stderr } = await runInSandbox(`
-    ${steps.filter((command) => !command.startsWith("systemctl")).join("\n")}
-    systemd-analyze verify --man=no /etc/systemd/system/etcd.service > "$SCRATCH/verified" 2>&1
-    if grep etcd.service "$SCRATCH/verified" >&2; then exit 1; fi
-    install --directory --owner=${user} --mode=0700 /var/lib/etcd
-    cd /
-    env -i PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin ${settings.join(" ")} \\
-      setpriv --reuid=${user} --regid=${user} --clear-groups ${program} 2> "$SCRATCH/log" &
-    wait_for "ready to serve client requests" "$SCRATCH/log"
-    ls /var/lib/etcd`);
-  assert.equal(code, 0, stdout + stderr);
-  assert.match(stdout, /\ndata\n$/);
-});
 
 function mayUnshare(): string | false {
   try {

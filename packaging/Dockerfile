@@ -1,21 +1,23 @@
-# A container image of the executables:
-#
-#     docker build -f packaging/Dockerfile -t etcd-ts .
-#     docker run --rm -p 2379:2379 -v etcd-data:/var/lib/etcd etcd-ts \
-#         --listen-client-urls=http://0.0.0.0:2379 --advertise-client-urls=http://127.0.0.1:2379
+# In a checkout: docker build -f packaging/Dockerfile -t etcd-ts .
+# See docs/guides/install.md.
 
-FROM node:22-slim AS build
+FROM node:24-slim AS build
 WORKDIR /src
 COPY . .
-RUN npm pack --pack-destination /tmp
+RUN npm pack --pack-destination /usr/src
 
-FROM node:22-slim
-COPY --from=build /tmp/etcd-ts-*.tgz /tmp/
-RUN npm install --global --offline --ignore-scripts /tmp/etcd-ts-*.tgz && rm -r /tmp/etcd-ts-*.tgz \
- && useradd --system --home-dir /var/lib/etcd --create-home etcd && chmod 0700 /var/lib/etcd
-USER etcd
-VOLUME /var/lib/etcd
-ENV ETCD_DATA_DIR=/var/lib/etcd/data ETCD_NAME=m1
+FROM node:24-slim
+COPY --from=build /usr/src/etcd-ts-*.tgz /usr/src/
+# Upstream's examples mount a volume at /etcd-data. A new volume inherits the directory's owner.
+# hadolint ignore=DL3016
+RUN npm install --global --prefix /usr/local --offline --ignore-scripts /usr/src/etcd-ts-*.tgz \
+ && install --directory --owner=10001 --group=10001 --mode=0700 /var/lib/etcd /etcd-data
+WORKDIR /var/lib/etcd
+# One run fills the compile cache, which the image's user cannot write.
+RUN etcd --log-level=error --unsafe-no-fsync & \
+    etcdctl --command-timeout=2m put key value && sleep 3 && kill $! && wait && rm -r default.etcd
+USER 10001:10001
 EXPOSE 2379 2380
-STOPSIGNAL SIGTERM
-ENTRYPOINT ["etcd"]
+# As in upstream's image, there is no entry point and no ETCD_ variable: flags would conflict with them.
+ENTRYPOINT []
+CMD ["/usr/local/bin/etcd"]

@@ -4,7 +4,7 @@
 # ETCD_ variables are ignored. Durations are whole numbers of nanoseconds.
 
 name: m1
-# Relative to the working directory. Under systemd or in a container, use /var/lib/etcd/data.
+# Relative to the working directory, which is /var/lib/etcd under the systemd unit and in the container.
 data-dir: m1.etcd
 
 # Where clients connect, and the advertised address. For other machines: http://0.0.0.0:2379 here, and the

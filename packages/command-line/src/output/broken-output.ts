@@ -4,6 +4,8 @@
  */
 export function endWithOutput(): void {
   process.stdout.on("error", ({ code }: NodeJS.ErrnoException) => {
+    // Windows has no such signal, and several error codes for a closed pipe.
+    if (process.platform === "win32") process.exit(1);
     if (code !== "EPIPE") return;
     // Node ignores the signal. A handler that is removed again restores its default action.
     const handler = () => {};

@@ -48,6 +48,8 @@ export class MemberThread {
   private endReason: Error | undefined;
 
   constructor(flags: FlagTexts, listener: MemberThreadListener) {
+    if (process.versions.bun || process.versions.deno)
+      throw new Error("the embedded server needs Node; Bun and Deno can run only the client");
     const descriptors = createDescriptorTable();
     const workerData: MemberWorkerData = {
       flags,

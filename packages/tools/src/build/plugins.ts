@@ -83,7 +83,8 @@ const KOFFI: Plugin = {
               reason ??= error;
             }
           }
-          throw reason;
+          const needs = "etcd-ts needs Linux (glibc 2.28 or newer, or musl) or macOS, on x64 or arm64: ";
+          throw new Error(needs + reason.message.split("\\n")[0]);
         }`,
     }));
   },
