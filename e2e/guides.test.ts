@@ -1,22 +1,61 @@
-/** Runs the commands of every guide. `GUIDE=WORD` selects pages by their path. */
+/** Runs the commands of every guide. `GUIDE=PATTERN` selects pages by their path. */
 import assert from "node:assert/strict";
-import { readdirSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { ROOT, withoutUpstream } from "@etcd-ts/harness";
+import { ROOT, upstream, withoutUpstream } from "@etcd-ts/harness";
 import { followGuide, stepsOf } from "./guide-runner.ts";
 import { preparePackage, withoutSandbox } from "./sandbox.ts";
 
 const PAGES = readdirSync(join(ROOT, "docs/guides")).map((name) => `docs/guides/${name}`);
 const skip = withoutSandbox();
+const isSelected = (path: string) => new RegExp(process.env.GUIDE ?? "").test(path);
+const read = (path: string) => readFileSync(join(ROOT, path), "utf8");
+const withoutKubernetes =
+  !existsSync(join(upstream("etcd"), "../../kubernetes/bin/kube-apiserver")) &&
+  "Kubernetes is not installed; see .ci/run";
 
-for (const path of PAGES.filter((name) => name.includes(process.env.GUIDE ?? ""))) {
-  const page = readFileSync(join(ROOT, path), "utf8");
+for (const path of PAGES.filter(isSelected)) {
+  const page = read(path);
   if (stepsOf(page).length === 0) continue;
-  const missing = skip || (page.includes("$UPSTREAM") && withoutUpstream("etcd", "etcdctl", "etcdutl"));
+  const missing =
+    skip ||
+    (path.endsWith("kubernetes.md") && withoutKubernetes) ||
+    (page.includes("$UPSTREAM") && withoutUpstream("etcd", "etcdctl", "etcdutl"));
   test(`${path} works as written`, { skip: missing }, async () => {
     if (stepsOf(page).some(({ script }) => script.includes("npm pack"))) preparePackage();
     await followGuide(page);
+  });
+}
+
+/** Forwards the peer port of each member to port 2381, with 100 ms of delay in each direction. */
+const DELAY_PROXY = `net.createServer({ noDelay: true }, (client) => {
+  const server = net.connect({ host: client.localAddress, port: 2381, noDelay: true });
+  for (const [from, to] of [[client, server], [server, client]])
+    from.on("error", () => {})
+      .on("data", (chunk) => setTimeout(() => to.write(chunk), 100))
+      .on("close", () => setTimeout(() => to.end(), 100));
+}).listen(2380, "0.0.0.0")`;
+
+if (isSelected("docs/guides/cluster.md")) {
+  const followEdited = (text: string, edited: string) => {
+    const page = read("docs/guides/cluster.md");
+    assert.ok(page.includes(text));
+    return followGuide(page.replace(text, () => edited));
+  };
+  const members = (length: number) => Array.from({ length }, (_, i) => `m${i + 1}=10.0.0.${i + 1}`).join(" ");
+
+  for (const size of [5, 7])
+    test(`${size} members from the guide survive the loss of a minority`, { skip }, () =>
+      followEdited(members(3), members(size)),
+    );
+
+  test("three members that are 100 ms apart work with the timeouts from the guide", { skip }, () => {
+    const timeouts = stepsOf(read("docs/guides/tuning.md")).find(({ script }) =>
+      script.includes("HEARTBEAT"),
+    );
+    const delay = `sed -i /LISTEN_PEER/s/2380/2381/ */etcd.env; spawn proxy node -e '${DELAY_PROXY}'`;
+    return followEdited("## Start the members", `<!-- test\n${timeouts!.script}${delay}\n-->`);
   });
 }
 
