@@ -67,7 +67,9 @@ test("Vitest, by import, with fake timers, in processes and in threads", async (
 });
 
 test("the guide's examples compile as strict TypeScript, and run", async () => {
-  const guide = readFileSync(join(ROOT, "docs/guides/embedding.md"), "utf8");
+  const guide = ["README.md", "README.zh.md", "docs/guides/embedding.md"]
+    .map((path) => readFileSync(join(ROOT, path), "utf8"))
+    .join("");
   const examples = [...guide.matchAll(/```ts\n(.*?)```/gs)].map(([, code], i) => {
     write(`example-${i}.mts`, code!);
     return `example-${i}`;

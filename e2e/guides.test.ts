@@ -7,7 +7,8 @@ import { ROOT, upstream, withoutUpstream } from "@etcd-ts/harness";
 import { followGuide, stepsOf } from "./guide-runner.ts";
 import { preparePackage, withoutSandbox } from "./sandbox.ts";
 
-const PAGES = readdirSync(join(ROOT, "docs/guides")).map((name) => `docs/guides/${name}`);
+const GUIDES = readdirSync(join(ROOT, "docs/guides"));
+const PAGES = ["README.md", "README.zh.md", ...GUIDES.map((name) => `docs/guides/${name}`)];
 const skip = withoutSandbox();
 const isSelected = (path: string) => new RegExp(process.env.GUIDE ?? "").test(path);
 const read = (path: string) => readFileSync(join(ROOT, path), "utf8");

@@ -1,7 +1,6 @@
 /**
  * Seeds that once failed, and what they showed. They are run before all others. Changes to the
- * simulation also change the run of a seed, so each bug has its own test too:
- * `docs/TRACK-RECORD.md` names it.
+ * simulation also change the run of a seed, so each bug has its own test too.
  */
 
 export const REGRESSION_SEEDS: readonly { readonly seed: number; readonly showed: string }[] = [
