@@ -14,6 +14,7 @@ RUN npm install --global --prefix /usr/local --offline --ignore-scripts /usr/src
  && install --directory --owner=10001 --group=10001 --mode=0700 /var/lib/etcd /etcd-data
 WORKDIR /var/lib/etcd
 # One run fills the compile cache, which the image's user cannot write.
+# hadolint ignore=DL3001
 RUN etcd --log-level=error --unsafe-no-fsync & \
     etcdctl --command-timeout=2m put key value && sleep 3 && kill $! && wait && rm -r default.etcd
 USER 10001:10001
