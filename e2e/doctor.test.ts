@@ -126,6 +126,18 @@ const PROGRAMS = [
 
 describe("doctor", { concurrency: 4 }, () => {
   for (const [name, program, skip] of PROGRAMS) {
+    if (IS_FULL)
+      test(`${name}: no findings with the default thresholds`, { skip }, async (t) => {
+        const cluster = await Cluster.create(3, { program });
+        t.after(() => cluster.dispose());
+        await cluster.start();
+        const m1 = cluster.members[0]!;
+        for (let i = 0; i < 10; i++) {
+          const { code, stdout } = await (i % 2 ? doctor(m1) : during(writing(m1), () => doctor(m1)));
+          assert.equal(code, 0, stdout);
+        }
+      });
+
     test(`${name}: a healthy cluster, then lost links, members and quorum`, { skip }, async (t) => {
       const { proxies, lead, m1, m2, m3 } = await startCluster(t, program);
       await eventually(async () => {
@@ -140,10 +152,6 @@ describe("doctor", { concurrency: 4 }, () => {
         assert.equal(failuresTolerated, 1);
         assert.equal("fsync" in members[0]!.writeStepsMs, program === ours("etcd"));
       });
-      for (let i = 0; IS_FULL && i < 10; i++) {
-        const { code, stdout } = await (i % 2 ? doctor(m1) : during(writing(m1), () => doctor(m1)));
-        assert.equal(code, 0, stdout);
-      }
       const raftIndex = async () => Reflect.get(await call(m1, "maintenance/status"), "raftIndex");
       await eventually(async () => {
         const before = await raftIndex();

@@ -93,7 +93,9 @@ export const AVAILABILITY_RULES = {
           "# On its host:",
           "systemctl start etcd",
           "# If it is lost for good, and the cluster has a quorum:",
-          `etcdctl member remove ${member.id}`,
+          isVoter && !isNew
+            ? `etcdctl member replace ${member.id} NEW_NAME --peer-urls=URL --dead`
+            : `etcdctl member remove ${member.id}`,
         ],
       };
     }),

@@ -5,7 +5,7 @@ import type { SpaceTask } from "@etcd-ts/mvcc";
 import { EtcdError, type PrefixesRequest, type PrefixesResponse, type Status } from "@etcd-ts/proto";
 import type { Read, ReadProgress, ServedMember } from "@etcd-ts/server";
 
-const SLICE_RECORDS = 500;
+const SLICE_RECORDS = 250;
 
 /**
  * Scans the member's database. By default it returns the 20 largest prefixes of depth 2. Rejects
