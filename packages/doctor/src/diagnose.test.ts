@@ -43,6 +43,7 @@ test("a disk is judged by its recent syncs, and not by one outlier", () => {
   assert.equal(findings({ after: syncs(100, 0, 2) }), "slow-disk");
   assert.equal(findings({ after: syncs(9, 10, 0) }), "slow-disk");
   assert.equal(findings({ before: syncs(0, 0, 50), after: syncs(10, 0, 50) }), "");
+  assert.equal(findings({ before: syncs(70, 0, 2) }), "");
   assert.equal(findings({ before: syncs(0, 0, 50) }), "slow-disk");
 });
 

@@ -176,7 +176,7 @@ function slowOperations(
   const metrics = isRecent ? recent! : now.metrics!;
   const count = metrics.get(`${histogram}_count`) ?? 0;
   for (const [ms, countMin] of [
-    [limitMs, Math.max(2, count / 100)],
+    [limitMs, Math.max(isRecent ? 2 : 10, count / 100)],
     [limitMs / 5, Math.max(10, count / 2)],
   ] as const) {
     const slow = metrics.countAbove(histogram, ms / 1000);
