@@ -75,7 +75,7 @@ function etcdctlPackage(): string {
     "dist/LICENSES.txt",
     "dist/bin/etcdctl.js",
   ])
-    cpSync(join(ROOT, path), join(directory, path));
+    cpSync(join(ROOT, path), join(directory, path), { recursive: true });
   const launcher =
     '#!/usr/bin/env node\nrequire("./platform.cjs").mustSupport("etcdctl");\nrequire("./load.cjs").run("etcdctl");\n';
   writeFileSync(join(directory, "bin/etcdctl.cjs"), launcher, { mode: 0o755 });

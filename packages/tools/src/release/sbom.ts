@@ -35,13 +35,14 @@ export function sbomOf(installed: string): object {
   };
 }
 
-/** The lockfile's keys of the packages whose code a file contains. */
+/** The lockfile's keys of the packages whose code a file or an asset directory contains. */
 function librariesIn(installed: string, file: string): string[] {
   const system = /^dist\/native\/([^/]+)\/.*\.node$/.exec(file)?.[1];
   if (system !== undefined) return ["node_modules/koffi", `node_modules/@koromix/koffi-${system}`];
-  if (!/\.c?js$/.test(file)) return [];
+  const hasMap = existsSync(join(ROOT, `${file}.map`));
+  if (!hasMap && !/\.c?js$/.test(file)) return [];
   // A minified bundle has a source map in the build. Any other names its sources in comments.
-  const sources: string[] = existsSync(join(ROOT, `${file}.map`))
+  const sources: string[] = hasMap
     ? readJson(ROOT, `${file}.map`).sources
     : (readFileSync(join(installed, file), "utf8").match(/(?<=^\/\/ )\S+$/gm) ?? []);
   return sources.flatMap((source) => /^[./]*(.*node_modules\/(?:@[^/]+\/)?[^/]+)\//.exec(source)?.[1] ?? []);
