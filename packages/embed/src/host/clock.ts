@@ -11,16 +11,15 @@ export class TurnClock implements Clock {
   private atMs = 0;
 
   turnMs(): number {
-    return this.isFresh ? this.atMs : this.nowMs();
+    if (this.isFresh) return this.atMs;
+    this.isFresh = true;
+    setImmediate(this.expire);
+    return this.nowMs();
   }
 
-  /** The result is also the time of this turn from now on. */
+  /** Also advances the time of this turn. */
   nowMs(): number {
     this.atMs = performance.now();
-    if (!this.isFresh) {
-      this.isFresh = true;
-      setImmediate(this.expire);
-    }
     return this.atMs;
   }
 

@@ -35,7 +35,7 @@ it("fires each entry once, not before its deadline and not a tick too late, unle
       for (const action of steps) {
         if ("add" in action) {
           open.push(new Entry(now + action.add, (due) => fired.push(due)));
-          wheel.add(open.at(-1)!);
+          assert.ok(wheel.add(open.at(-1)!) <= now + action.add + WHEEL_TICK_MS);
         } else if ("remove" in action) {
           const [removed] = open.splice(action.remove, 1);
           if (removed !== undefined) wheel.remove(removed);
@@ -50,6 +50,8 @@ it("fires each entry once, not before its deadline and not a tick too late, unle
           for (const left of open) assert.ok(left.deadline > now - WHEEL_TICK_MS);
         }
         assert.equal(wheel.length, open.length);
+        assert.ok(wheel.nextAdvanceMs() > now);
+        for (const { deadline } of open) assert.ok(wheel.nextAdvanceMs() <= deadline + WHEEL_TICK_MS);
       }
     }),
   );

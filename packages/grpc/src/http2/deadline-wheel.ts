@@ -35,7 +35,8 @@ export class DeadlineWheel {
     this.tick = Math.floor(nowMs / WHEEL_TICK_MS);
   }
 
-  add(entry: WheelEntry): void {
+  /** Returns the time by which the wheel must be advanced, at most one round ahead. */
+  add(entry: WheelEntry): number {
     const tick = Math.max(Math.ceil(entry.deadline / WHEEL_TICK_MS), this.tick + 1);
     const slot = tick % SLOTS;
     const first = this.slots[slot];
@@ -45,6 +46,7 @@ export class DeadlineWheel {
     if (first !== undefined) first.wheelPrevious = entry;
     this.slots[slot] = entry;
     this.length++;
+    return Math.min(tick, this.tick + SLOTS) * WHEEL_TICK_MS;
   }
 
   remove(entry: WheelEntry): void {
@@ -58,13 +60,21 @@ export class DeadlineWheel {
     this.length--;
   }
 
+  /** The time of the next occupied slot, before which nothing is due. Infinity if there is none. */
+  nextAdvanceMs(): number {
+    if (this.length === 0) return Number.POSITIVE_INFINITY;
+    let tick = this.tick + 1;
+    while (this.slots[tick % SLOTS] === undefined) tick++;
+    return tick * WHEEL_TICK_MS;
+  }
+
   /** Fires all entries that are due at `nowMs`. */
   advanceTo(nowMs: number): void {
     const target = Math.floor(nowMs / WHEEL_TICK_MS);
     const slots = Math.min(target - this.tick, SLOTS);
     const start = this.tick + 1;
     this.tick = Math.max(target, this.tick);
-    for (let i = 0; i < slots; i++) this.fire((start + i) % SLOTS, nowMs);
+    for (let i = 0; i < slots && this.length > 0; i++) this.fire((start + i) % SLOTS, nowMs);
   }
 
   private fire(slot: number, nowMs: number): void {

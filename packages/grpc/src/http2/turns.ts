@@ -8,10 +8,10 @@
 
 import { SliceScheduler, TimeSlice } from "@etcd-ts/base";
 import { TURN_INPUT_TIME, TURN_OUTPUT_TIME } from "../limits.ts";
-import { DeadlineWheel, WHEEL_TICK_MS, type WheelEntry } from "./deadline-wheel.ts";
+import { DeadlineWheel, type WheelEntry } from "./deadline-wheel.ts";
 
 // Captured on import, so that an application's fake timers do not affect its client.
-const { setInterval, clearInterval, setImmediate, performance } = globalThis;
+const { setTimeout, clearTimeout, setImmediate, performance } = globalThis;
 
 /** A connection with its socket. */
 export interface TurnMember {
@@ -43,6 +43,7 @@ export class Turns {
   private endExpected = false;
   private readonly deadlines = new DeadlineWheel(performance.now());
   private deadlineTimer: NodeJS.Timeout | undefined = undefined;
+  private deadlineTimerAtMs = Number.POSITIVE_INFINITY;
   private readonly onTurnEnd: () => void;
 
   constructor(onTurnEnd: () => void) {
@@ -83,16 +84,16 @@ export class Turns {
     this.unwritten.run();
   }
 
+  /** The timer outlives its calls, so that a series of short calls wakes the process only once. */
   addDeadline(entry: WheelEntry): void {
-    if (this.deadlineTimer === undefined) {
-      this.deadlines.advanceTo(this.nowMs());
-      this.deadlineTimer = setInterval(this.onDeadlineTick, WHEEL_TICK_MS);
-    }
-    this.deadlines.add(entry);
+    const atMs = this.deadlines.add(entry);
+    if (atMs < this.deadlineTimerAtMs) this.setDeadlineTimer(atMs);
+    else if (this.deadlines.length === 1) this.deadlineTimer?.ref();
   }
 
   removeDeadline(entry: WheelEntry): void {
     this.deadlines.remove(entry);
+    if (this.deadlines.length === 0) this.deadlineTimer?.unref();
   }
 
   /** Makes sure that this turn gets an end. */
@@ -103,11 +104,18 @@ export class Turns {
     setImmediate(this.endTurn);
   }
 
-  private readonly onDeadlineTick = (): void => {
+  private setDeadlineTimer(atMs: number): void {
+    clearTimeout(this.deadlineTimer);
+    this.deadlineTimerAtMs = atMs;
+    this.deadlineTimer =
+      atMs === Number.POSITIVE_INFINITY
+        ? undefined
+        : setTimeout(this.onDeadlineTimer, Math.max(Math.ceil(atMs - this.nowMs()), 1));
+  }
+
+  private readonly onDeadlineTimer = (): void => {
     this.deadlines.advanceTo(this.nowMs());
-    if (this.deadlines.length > 0) return;
-    clearInterval(this.deadlineTimer);
-    this.deadlineTimer = undefined;
+    this.setDeadlineTimer(this.deadlines.nextAdvanceMs());
   };
 
   private readonly endTurn = (): void => {

@@ -18,6 +18,8 @@ import type { WalWorkerData, WalWorkerMessage } from "./wal-thread.ts";
  * client, jobs follow each other more quickly.
  */
 const IDLE_AFTER_MS = 20;
+/** Fewer bytes use up too few of the zeros to be worth a wake-up. */
+const REFILL_AFTER_BYTES = 256 * 1024;
 const job: Job = { buffer: 0, length: 0, release: 0, close: false };
 
 class LogJobs {
@@ -26,6 +28,7 @@ class LogJobs {
   private readonly channel: WalChannel;
   private readonly buffers: Uint8Array[] = [];
   private bufferMessages = 0;
+  private bytesSinceRefill = 0;
   private writtenAtMs = 0;
   private readonly noteWritten = (): void => {
     this.writtenAtMs = performance.now();
@@ -44,12 +47,13 @@ class LogJobs {
     for (let taken = 0; ; ) {
       const posted = channel.postedBeyond(taken);
       if (posted === 0) {
-        if (!channel.waitForJob(taken, timeoutMs))
-          timeoutMs = wal.prepare(true) ? 0 : Number.POSITIVE_INFINITY;
+        if (channel.waitForJob(taken, timeoutMs)) continue;
+        timeoutMs = wal.prepare(true) ? 0 : Number.POSITIVE_INFINITY;
+        this.bytesSinceRefill = 0;
         continue;
       }
-      timeoutMs = IDLE_AFTER_MS;
       const closes = this.work(taken, taken + posted);
+      if (timeoutMs === 0 || this.bytesSinceRefill >= REFILL_AFTER_BYTES) timeoutMs = IDLE_AFTER_MS;
       taken += posted;
       if (closes) wal.close();
       channel.reportDone(taken);
@@ -70,6 +74,7 @@ class LogJobs {
       channel.read(number, job);
       channel.setTimes(number, 0, 0);
       if (job.length > 0) wal.append(this.buffers[job.buffer]!, job.length);
+      this.bytesSinceRefill += job.length;
       release = Math.max(release, job.release);
       closes ||= job.close;
     }

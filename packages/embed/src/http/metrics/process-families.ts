@@ -22,10 +22,12 @@ import { fileDescriptorLimit, type ProcessMemory, processMemory } from "../debug
 /** Ticks of the kernel's clock per second, for user programs. */
 const TICKS_PER_SECOND = 100;
 const KIBIBYTE = 1024;
+/** Each sample of the event loop's delay wakes an idle process. */
+const LAG_INTERVAL_MS = 250;
 
 export class ProcessFamilies {
   private readonly collections: GcObserver;
-  private readonly delay = monitorEventLoopDelay({ resolution: 20 });
+  private readonly delay = monitorEventLoopDelay({ resolution: LAG_INTERVAL_MS });
 
   constructor(collections: GcObserver) {
     this.collections = collections;
@@ -144,11 +146,24 @@ function nodeFamilies(
     gauge(
       "process_nodejs_eventloop_lag_mean_seconds",
       "Mean delay of the event loop.",
-      (delay.mean || 0) / 1e9,
+      lagSeconds(delay.mean || 0),
     ),
-    gauge("process_nodejs_eventloop_lag_max_seconds", "Largest delay of the event loop.", delay.max / 1e9),
-    gauge("process_nodejs_eventloop_lag_p99_seconds", "99th percentile of it.", delay.percentile(99) / 1e9),
+    gauge(
+      "process_nodejs_eventloop_lag_max_seconds",
+      "Largest delay of the event loop.",
+      lagSeconds(delay.max),
+    ),
+    gauge(
+      "process_nodejs_eventloop_lag_p99_seconds",
+      "99th percentile of it.",
+      lagSeconds(delay.percentile(99)),
+    ),
   ];
+}
+
+/** Node records the time between two samples, which includes the interval. */
+function lagSeconds(nanoseconds: number): number {
+  return Math.max(nanoseconds / 1e6 - LAG_INTERVAL_MS, 0) / 1000;
 }
 
 // Values that only the system knows. 0 if it does not report them.
