@@ -121,6 +121,7 @@ export const LOG_BYTES_FOLLOWED: Limit = {
 export const BYTES_UNCOMMITTED: Limit = {
   name: "bytes applied and not yet durable in the database",
   value: 256 * MIB,
+  valueText: "256 MiB; less with under 2 GiB of memory",
   unit: "bytes",
   reason: "They are held in memory until the database has them.",
   whenFull: "Applying waits, then writes are rejected.",

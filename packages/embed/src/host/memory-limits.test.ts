@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { totalmem } from "node:os";
 import { test } from "node:test";
-import { clientBytesOf, memoryOfProcess, valueBytesOf } from "./memory-limits.ts";
+import { bufferBytesOf, clientBytesOf, memoryOfProcess, valueBytesOf } from "./memory-limits.ts";
 
 const MB = 1024 * 1024;
 
@@ -9,7 +9,12 @@ test("values have what the flag says, or half of the memory that the rest of the
   assert.equal(valueBytesOf(100, 512 * MB), 100 * MB);
   assert.equal(valueBytesOf(0, 512 * MB), 64 * MB);
   assert.equal(valueBytesOf(0, 16_384 * MB), 8000 * MB);
-  assert.equal(valueBytesOf(0, 128 * MB), 32 * MB);
+  assert.equal(valueBytesOf(0, 128 * MB), 4 * MB);
+});
+
+test("buffers shrink with the memory limit", () => {
+  const megabytes = [64, 128, 512, 65_536].map((limit) => bufferBytesOf(limit * MB) / MB);
+  assert.deepEqual(megabytes, [4, 4, 52, 256]);
 });
 
 test("clients have what the flag says, or an eighth of the memory within bounds", () => {

@@ -17,7 +17,18 @@ const VALUE_BYTES_MIN = 32 * MEGABYTE;
  */
 export function valueBytesOf(megabytes: number, memoryBytes: number): number {
   if (megabytes > 0) return megabytes * MEGABYTE;
-  return Math.max(VALUE_BYTES_MIN, Math.floor((memoryBytes - MEMORY_BESIDES_BYTES) / 2));
+  return Math.max(
+    Math.min(VALUE_BYTES_MIN, bufferBytesOf(memoryBytes)),
+    Math.floor((memoryBytes - MEMORY_BESIDES_BYTES) / 2),
+  );
+}
+
+/** Node and its threads, before the member holds any data. */
+const RUNTIME_BYTES = 96 * MEGABYTE;
+
+/** The limit in bytes of each cache and write buffer: 4 MiB of 128 MiB, and 256 MiB at most. */
+export function bufferBytesOf(memoryBytes: number): number {
+  return Math.min(Math.max(Math.floor((memoryBytes - RUNTIME_BYTES) / 8), 4 * MEGABYTE), 256 * MEGABYTE);
 }
 
 const CLIENT_SHARE = 1 / 8;

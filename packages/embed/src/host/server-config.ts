@@ -7,7 +7,7 @@ import { CHECKPOINT_PACE } from "@etcd-ts/mvcc";
 import type { JoinedCluster } from "@etcd-ts/peer";
 import type { AutoCompactionMode } from "@etcd-ts/server";
 import { type Config, compactionRetention, effective } from "../config/config.ts";
-import { memoryOfProcess, valueBytesOf } from "./memory-limits.ts";
+import { bufferBytesOf, memoryOfProcess, valueBytesOf } from "./memory-limits.ts";
 import type { MemberConfig } from "./open-member.ts";
 
 /**
@@ -31,6 +31,7 @@ export function memberConfigOf(config: Config, log: Logger, joined: JoinedCluste
     compactionSleepInterval,
     watchProgressNotifyInterval,
   } = effective(config);
+  const bufferBytes = bufferBytesOf(memoryOfProcess());
   return {
     name: config.name,
     dataDir: config.dataDir,
@@ -78,7 +79,8 @@ export function memberConfigOf(config: Config, log: Logger, joined: JoinedCluste
     defragmentBytesMin: config.bootstrapDefragThresholdMegabytes * 1024 * 1024,
     downgradeCheckMs: milliseconds(config.downgradeCheckTime),
     ranksRevocations: config.featureGates.isOn("PriorityRequest"),
-    pageCacheBytesMax: PAGE_CACHE_BYTES_MAX,
+    pageCacheBytesMax: Math.min(PAGE_CACHE_BYTES_MAX, bufferBytes),
+    uncommittedBytesMax: bufferBytes,
     valueBytesMax: valueBytes(config, log),
     // Not from the clock, which may have been set back. Request ids begin with these numbers.
     random: new SeededRandom(randomInt(SEED_MAX)),

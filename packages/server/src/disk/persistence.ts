@@ -1,11 +1,12 @@
 /**
  * Decides when the database is written, and keeps the callers that wait for it. A batch is due
- * after a time or a number of operations, or at once if a caller waits.
+ * after a time, a number of operations or of bytes, or at once if a caller waits.
  *
  * Not responsible for: the content of a batch (the backend), and files (the host).
  */
 
 import type { Backend, CommitBatch } from "@etcd-ts/storage";
+import { BYTES_UNCOMMITTED } from "../limits.ts";
 
 /** When a batch is due if no caller waits for it. */
 export interface BatchPace {
@@ -31,10 +32,20 @@ export class Persistence {
   private batchesTaken = 0;
   private batchesCommitted = 0;
   private readonly pace: BatchPace;
+  private readonly bytesMax: number;
 
-  constructor(backend: Backend, pace: BatchPace = DEFAULT_BATCH_PACE) {
+  constructor(backend: Backend, pace: BatchPace = DEFAULT_BATCH_PACE, bytesMax = BYTES_UNCOMMITTED.value) {
     this.backend = backend;
     this.pace = pace;
+    this.bytesMax = bytesMax;
+  }
+
+  /**
+   * Whether applying must wait for the batch in flight. Without one it must continue: a single
+   * entry can exceed the limit, and a batch closes only between entries.
+   */
+  get isFull(): boolean {
+    return this.batchesCommitted < this.batchesTaken && this.backend.overlayBytes > this.bytesMax;
   }
 
   /** The batch that is due now, or undefined. */
@@ -43,7 +54,9 @@ export class Persistence {
     const waiting = this.waiters.length > 0;
     if (backend.pendingOperations === 0 && !waiting) return undefined;
     const due =
-      nowMs - this.lastBatchMs >= this.pace.intervalMs || backend.pendingOperations >= this.pace.operations;
+      nowMs - this.lastBatchMs >= this.pace.intervalMs ||
+      backend.pendingOperations >= this.pace.operations ||
+      2 * backend.overlayBytes >= this.bytesMax;
     if (!due && !waiting) return undefined;
     const batch = backend.takeBatch(waiting);
     if (batch !== undefined) {

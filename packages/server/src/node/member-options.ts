@@ -34,6 +34,8 @@ export interface MemberOptions {
   readonly watchProgressIntervalMs: number;
   /** `--backend-batch-interval` and `--backend-batch-limit`. */
   readonly batchPace?: BatchPace;
+  /** Lowers `BYTES_UNCOMMITTED` for a member with little memory. */
+  readonly uncommittedBytesMax?: number;
   /** `--compaction-batch-limit` and `--compaction-sleep-interval`. */
   readonly compactionPace?: CompactionPace;
   /** `--auto-compaction-mode` and `--auto-compaction-retention`. Undefined: off. */

@@ -1,7 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { utf8Bytes } from "@etcd-ts/base";
-import { createPutRequest, ERRORS, PutRequestCodec, RaftRequestField, type Status } from "@etcd-ts/proto";
+import {
+  createDeleteRangeRequest,
+  createPutRequest,
+  ERRORS,
+  PutRequestCodec,
+  RaftRequestField,
+  type Status,
+} from "@etcd-ts/proto";
 import { WRITE_BYTES_WAITING, WRITES_WAITING } from "../limits.ts";
 import { OwnProposal } from "../proposal/proposal.ts";
 import { LoneMember } from "../testing/lone-member.ts";
@@ -49,6 +56,16 @@ test("large ones up to a bound in bytes", () => {
   const outcomes = putWhileStalled(new LoneMember(), valueBytes, most + 20);
   const rejected = outcomes.indexOf(ERRORS.tooManyRequests);
   assert.ok(rejected >= most && rejected < most + 5);
+});
+
+test("an entry that writes more than the limit of uncommitted bytes is applied to its end", () => {
+  const lone = new LoneMember({ uncommittedBytesMax: 1000 });
+  for (let i = 0; i < 5000; i++)
+    lone.propose(RaftRequestField.put, createPutRequest({ key: utf8Bytes(`k${i}`) }));
+  const all = createDeleteRangeRequest({ key: utf8Bytes("k"), rangeEnd: utf8Bytes("l") });
+  const deletion = lone.propose(RaftRequestField.deleteRange, all);
+  lone.pass(3000);
+  assert.deepEqual(deletion, { ended: true, error: undefined });
 });
 
 test("no lease is ended while the log takes nothing: another member may lead before it does, and have renewed it", () => {

@@ -34,7 +34,7 @@ import { Persistence } from "../disk/persistence.ts";
 import { SLICE_MS, SlicePace } from "../disk/slice-pace.ts";
 import { StorageLayout } from "../disk/storage-layout.ts";
 import type { Lessor } from "../lease/lessor.ts";
-import { BYTES_UNCOMMITTED, TXN_RESPONSE_BYTES } from "../limits.ts";
+import { TXN_RESPONSE_BYTES } from "../limits.ts";
 import type { DatabaseSizes, MemberLogger } from "../log/member-logger.ts";
 import type { SlowRequests } from "../log/slow-requests.ts";
 import type { MemberRecord } from "../membership/member-record.ts";
@@ -147,7 +147,7 @@ export class StateMachine implements ApplierContext {
     this.headers = new Headers(options.clusterId, context.id, this.store);
     this.responses = new Responses(this.store);
     this.applier = new Applier(this, start.index, start.term);
-    this.persistence = new Persistence(this.backend, options.batchPace);
+    this.persistence = new Persistence(this.backend, options.batchPace, options.uncommittedBytesMax);
     const { index, snapshotIndexMin } = start;
     this.snapshots = new LogSnapshots(this.persistence, options.snapshotEntries, index, snapshotIndexMin);
     this.layout = new StorageLayout(restored.storageVersion, this.backend, this.snapshots, this.memberLogger);
@@ -212,7 +212,7 @@ export class StateMachine implements ApplierContext {
    */
   apply(): "idle" | "later" {
     if (this.applier.pending === 0) return "idle";
-    if (this.applyWaitsForPages || this.backend.overlayBytes > BYTES_UNCOMMITTED.value) return "later";
+    if (this.applyWaitsForPages || this.persistence.isFull) return "later";
     this.metrics.beginApplies();
     const progress = this.applier.run(this.applyPace.size, SLICE_MS);
     this.applyPace.learn(this.metrics.endApplies(), progress === "more");

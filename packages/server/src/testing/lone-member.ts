@@ -34,6 +34,7 @@ export interface LoneMemberOptions {
   /** The value of the flag. */
   readonly quotaBackendBytes?: number;
   readonly valueBytesMax?: number;
+  readonly uncommittedBytesMax?: number;
   readonly clock?: Clock;
 }
 
@@ -121,6 +122,7 @@ function settingsOf({
   quotaBackendBytes = 0,
   valueBytesMax = Number.POSITIVE_INFINITY,
   clock = FROZEN_CLOCK,
+  ...others
 }: LoneMemberOptions): MemberSettings {
   return {
     name: "lone",
@@ -144,5 +146,6 @@ function settingsOf({
     pageCacheBytesMax: 1024 * 1024,
     valueBytesMax,
     clock,
+    ...others,
   };
 }
