@@ -39,6 +39,9 @@ exports.run = (program) => {
     process.stderr.write(`${name} is not built; "npm run build" in the checkout builds it\n`);
     process.exit(1);
   }
+  // This thread's heap has its size. While the flag is set, it would override the limits of other
+  // threads, and make V8 reject Node's precompiled modules.
+  if (name === "etcd") require("node:v8").setFlagsFromString("--max-semi-space-size=0");
   const cache = cachePath(name, source);
   const cachedData = cache && readCache(cache);
   const script = new vm.Script(`(function (module, require, __filename, __dirname) {${source}})`, {
@@ -50,7 +53,7 @@ exports.run = (program) => {
   script.runInThisContext()(bundle, createRequire(path), path, dirname(path));
   // V8 rejects code that was compiled with other flags, for example by an earlier release.
   const runs = script.cachedDataRejected ? 0 : (cachedData?.runs ?? 0);
-  if (cache !== undefined && runs < RUNS_MAX) keepCode(cache, script, runs + 1);
+  if (cache !== undefined && runs < RUNS_MAX) keepCode(cache, script, runs + 1, bundle.exports.compileCache);
   return bundle.exports;
 };
 
@@ -79,15 +82,18 @@ function nameProcess(name) {
   }
 }
 
-function keepCode(cache, script, runs) {
+/** A program that changes V8's flags exports a `hook`, because code saved later is rejected. */
+function keepCode(cache, script, runs, hook) {
   let isWritten = false;
-  process.once("exit", () => {
-    if (!isWritten) writeCache(cache, script.createCachedData(), runs);
-  });
-  setTimeout(() => {
-    writeCache(cache, script.createCachedData(), RUNS_MAX);
+  const flagsTag = () => hook && require("node:v8").cachedDataVersionTag();
+  const startTag = flagsTag();
+  const write = (count) => {
+    if (!isWritten && flagsTag() === startTag) writeCache(cache, script, count);
     isWritten = true;
-  }, LONG_RUN_MS).unref();
+  };
+  process.once("exit", () => write(runs));
+  if (hook) hook.save = () => write(RUNS_MAX);
+  else setTimeout(write, LONG_RUN_MS, RUNS_MAX).unref();
 }
 
 function cachePath(name, source) {
@@ -109,13 +115,15 @@ function readCache(path) {
 }
 
 /** Writes to a temporary file first, because other processes may read or write the same cache. */
-function writeCache(path, code, runs) {
+function writeCache(path, script, runs) {
   const temporary = `${path}.${process.pid}`;
-  const head = Buffer.alloc(HEAD_BYTES);
-  head.writeUInt32LE(sumOf(code), 0);
-  head.writeUInt32LE(runs, 4);
   try {
     fs.mkdirSync(dirname(path), { recursive: true });
+    fs.accessSync(dirname(path), fs.constants.W_OK);
+    const code = script.createCachedData();
+    const head = Buffer.alloc(HEAD_BYTES);
+    head.writeUInt32LE(sumOf(code), 0);
+    head.writeUInt32LE(runs, 4);
     fs.writeFileSync(temporary, Buffer.concat([head, code]));
     fs.renameSync(temporary, path);
     removeOlder(path);

@@ -26,6 +26,8 @@ const UNIX_SOCKETS = 1;
 const DATAGRAMS = 2;
 const CLOSE_ON_EXEC = 0o2000000;
 const NO_SIGNAL = 0x4000;
+const MALLOC_TRIM_THRESHOLD = -1;
+const MALLOC_MMAP_THRESHOLD = -3;
 
 /** Another open file has the lock. */
 const TAKEN = new Set(["EAGAIN", "EACCES"]);
@@ -54,6 +56,8 @@ interface Calls {
     address: Uint8Array,
     addressBytes: number,
   ) => number;
+  readonly mallocTrim: ((padBytes: number) => number) | undefined;
+  readonly mallopt: ((option: number, value: number) => number) | undefined;
   readonly close: (descriptor: number) => number;
   readonly setsockopt: (
     descriptor: number,
@@ -124,6 +128,20 @@ export function setSocketOption(descriptor: number, level: number, name: number,
   mustSucceed("setsockopt", calls().setsockopt(descriptor, level, name, bytes, bytes.length));
 }
 
+/** Returns the free pages of glibc's allocator to the system. Does nothing without glibc. */
+export function trimAllocator(): void {
+  calls().mallocTrim?.(0);
+}
+
+/**
+ * Sets how many free bytes glibc keeps at the end of each of its heaps, 64 MiB at most. Blocks of
+ * half that size are mapped separately. Left alone, glibc raises both limits and never lowers them.
+ */
+export function setAllocatorSlack(bytes: number): void {
+  calls().mallopt?.(MALLOC_TRIM_THRESHOLD, bytes);
+  calls().mallopt?.(MALLOC_MMAP_THRESHOLD, bytes / 2);
+}
+
 /** Loads the native library now. By the first call, an upgrade may have removed its file. */
 export function loadSystemCalls(): void {
   calls();
@@ -141,7 +159,16 @@ function load(): Calls {
     const call = library.func(declaration);
     return (...values: unknown[]) => throughNativeGate(() => call(...values));
   };
+  const maybeDeclare = (declaration: string) => {
+    try {
+      return declare(declaration);
+    } catch {
+      return undefined;
+    }
+  };
   return {
+    mallocTrim: maybeDeclare("int malloc_trim(size_t pad)"),
+    mallopt: maybeDeclare("int mallopt(int option, int value)"),
     errno: () => throughNativeGate(() => koffi.errno()),
     flock: declare("int flock(int descriptor, int how)"),
     fcntl: declare("int fcntl(int descriptor, int command, ...)"),

@@ -2,11 +2,14 @@
 
 import { isMainThread, Worker, type WorkerOptions } from "node:worker_threads";
 
+/** These threads work on buffers. V8 would let the garbage of each one grow to 32 MB and more. */
+const HEAP_LIMITS = { maxYoungGenerationSizeMb: 3 };
+
 /** `file`: the entry point of the thread, a `…-worker.js`. */
 export function startThread(file: URL, options: WorkerOptions): Worker {
   // An embedded member runs in a worker, and leaves the application's directory alone.
   if (isMainThread) leaveRemovedDirectory();
-  return new Worker(file, options);
+  return new Worker(file, { resourceLimits: HEAP_LIMITS, ...options });
 }
 
 /**

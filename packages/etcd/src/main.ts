@@ -15,6 +15,7 @@ import {
 } from "@etcd-ts/embed";
 import { drainOutputs } from "@etcd-ts/logging";
 import { startUp } from "./config/start-up.ts";
+import { tuneRuntime } from "./runtime.ts";
 import { summaryText } from "./terminal.ts";
 
 ignoreSignals();
@@ -35,6 +36,9 @@ export const hooks = {
     if (isPersonReading()) process.stderr.write(summaryText(config));
   },
 };
+
+/** Set by the launcher. Compiled code is reusable only if it is saved before V8's flags change. */
+export const compileCache = { save() {} };
 
 if (start.kind === "exit") process.exitCode = start.code;
 else void serve(start);
@@ -71,6 +75,7 @@ async function serve({ config, log }: Extract<typeof start, { readonly kind: "ru
   // A start can wait indefinitely for a quorum or a lock, and PID 1 has no default signal actions.
   process.on("SIGTERM", onSignal);
   process.on("SIGINT", onSignal);
+  const setFlags = tuneRuntime();
   try {
     server = await runServer(config, log, { onFatal, onRemoved, onReady: () => notifyInitDaemon(log) });
   } catch (error) {
@@ -83,6 +88,8 @@ async function serve({ config, log }: Extract<typeof start, { readonly kind: "ru
     process.exit(1);
   }
   hooks.onServing(server.config);
+  compileCache.save();
+  setFlags();
 }
 
 function errorFields(cause: unknown): LogFields {

@@ -1,0 +1,124 @@
+/**
+ * Decides when the process may take memory to save CPU time, and when it gives memory back: after a
+ * burst, and near a small limit. A busy member with memory to spare is left alone.
+ */
+
+const MEBIBYTE = 1024 * 1024;
+/** The member is busy while its event loop works for this share of the time. */
+const BUSY_UTILIZATION = 0.25;
+/** Its loop is starved if work takes this many times longer than its CPU time. */
+const STARVED_RATIO = 2;
+const CHECK_INTERVAL_MS = 1000;
+/** A burst has ended after this time. */
+const QUIET_MS = 5000;
+/** Below this limit, V8 collects dead buffers too late. */
+const SMALL_LIMIT_BYTES = 384 * MEBIBYTE;
+const SMALL_LIMIT_BUSY_INTERVAL_MS = 25;
+const SMALL_LIMIT_INTERVAL_MS = 200;
+/** The growth of resident memory after which garbage is collected. */
+const GROWTH_BYTES = 32 * MEBIBYTE;
+const SMALL_LIMIT_GROWTH_BYTES = 6 * MEBIBYTE;
+/** What a start adds to it, mostly for threads. */
+const START_BYTES = 32 * MEBIBYTE;
+/** A collection stops the loop for 1 to 2 ms per mebibyte. Larger heaps are left to V8. */
+const OLD_HEAP_BYTES_MAX = 64 * MEBIBYTE;
+/** A quiet member spends at most one part in this many of its time on returning memory. */
+const PAUSE_PER_WORK = 200;
+/** The young generation grows only while it fills in less time. */
+const YOUNG_FILL_MS = 250;
+const QUIET_YOUNG_BYTES_MAX = 8 * MEBIBYTE;
+
+export interface Runtime {
+  nowMs(): number;
+  /** The total time that the event loop has not been waiting. */
+  busyMs(): number;
+  /** The total CPU time of all threads. */
+  cpuMs(): number;
+  heapBytes(generation: "new" | "old"): number;
+  residentBytes(): number;
+  /** How much free memory the allocator keeps for reuse. */
+  setAllocatorSlack(bytes: number): void;
+  /** Collects all garbage. Buffers are freed a moment later. */
+  collect(): void;
+  /** Returns freed memory to the system. */
+  trim(): void;
+}
+
+export class MemoryGovernor {
+  readonly hasSmallLimit: boolean;
+  private readonly limitBytes: number;
+  private readonly runtime: Runtime;
+  private last = { atMs: 0, busyMs: 0, cpuMs: 0 };
+  private collectedAtMs = 0;
+  private releaseAtMs = QUIET_MS;
+  private quietReleases = 0;
+  private slackBytes = 0;
+  /** The least resident memory since the last collection. */
+  private lowBytes: number;
+  private isTrimDue = false;
+
+  constructor(limitBytes: number, runtime: Runtime) {
+    this.hasSmallLimit = limitBytes < SMALL_LIMIT_BYTES;
+    this.limitBytes = limitBytes;
+    this.runtime = runtime;
+    this.lowBytes = runtime.residentBytes() + START_BYTES;
+  }
+
+  /** Whether the young generation may double, given V8's collections since the last call. */
+  mayGrowAfter(collections: number): boolean {
+    const { runtime, collectedAtMs } = this;
+    this.collectedAtMs = runtime.nowMs();
+    const isFrequent = this.collectedAtMs - collectedAtMs < collections * YOUNG_FILL_MS;
+    return isFrequent && !this.hasSmallLimit && runtime.heapBytes("new") <= this.limitBytes / 24;
+  }
+
+  /** Returns the milliseconds until the next call. */
+  check(): number {
+    const { runtime, last, hasSmallLimit } = this;
+    const atMs = runtime.nowMs();
+    this.last = { atMs, busyMs: runtime.busyMs(), cpuMs: runtime.cpuMs() };
+    const busyMs = this.last.busyMs - last.busyMs;
+    const cpuMs = this.last.cpuMs - last.cpuMs;
+    const busyMsMin = BUSY_UTILIZATION * (atMs - last.atMs);
+    const isBusy = Math.min(busyMs, cpuMs) >= busyMsMin;
+    this.setSlack(isBusy && !hasSmallLimit ? 64 * MEBIBYTE : MEBIBYTE);
+    if (isBusy) {
+      this.releaseAtMs = atMs + QUIET_MS;
+      this.quietReleases = 0;
+    }
+    if (this.isTrimDue) {
+      this.isTrimDue = false;
+      runtime.trim();
+      this.lowBytes = runtime.residentBytes();
+    } else if (atMs >= this.releaseAtMs) {
+      runtime.trim();
+      // V8 shrinks the young generation only at a collection that follows a quiet time.
+      const mayShrink = this.quietReleases++ < 3 && runtime.heapBytes("new") > QUIET_YOUNG_BYTES_MAX;
+      // Without enough CPU, the pause could last long enough to cause an election.
+      const isStarved = busyMs > STARVED_RATIO * cpuMs;
+      if (!isStarved && (this.hasGrown(GROWTH_BYTES) || mayShrink)) this.maybeCollect();
+      this.releaseAtMs = atMs + Math.max(QUIET_MS, (runtime.nowMs() - atMs) * PAUSE_PER_WORK);
+    } else if (hasSmallLimit && this.hasGrown(SMALL_LIMIT_GROWTH_BYTES, 0.6 * this.limitBytes))
+      this.maybeCollect();
+    if (!hasSmallLimit) return CHECK_INTERVAL_MS;
+    return busyMs >= busyMsMin ? SMALL_LIMIT_BUSY_INTERVAL_MS : SMALL_LIMIT_INTERVAL_MS;
+  }
+
+  private setSlack(bytes: number): void {
+    if (bytes !== this.slackBytes) this.runtime.setAllocatorSlack(bytes);
+    this.slackBytes = bytes;
+  }
+
+  private hasGrown(growthBytes: number, residentBytesMin = 0): boolean {
+    const bytes = this.runtime.residentBytes();
+    this.lowBytes = Math.min(this.lowBytes, bytes);
+    return bytes >= Math.max(residentBytesMin, this.lowBytes + growthBytes);
+  }
+
+  private maybeCollect(): void {
+    const { runtime } = this;
+    if (runtime.heapBytes("old") > OLD_HEAP_BYTES_MAX) return;
+    runtime.collect();
+    this.isTrimDue = true;
+  }
+}

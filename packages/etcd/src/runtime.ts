@@ -1,0 +1,77 @@
+/**
+ * Adapts V8 and the C allocator to the load and to the memory limit. By themselves, both keep the
+ * memory of the busiest moment, and V8 lets 64 MB of dead buffers pile up whatever the limit is.
+ * The settings apply to the whole process, so embedded members do not use them.
+ */
+
+import { readFileSync } from "node:fs";
+import { PerformanceObserver } from "node:perf_hooks";
+import { getHeapSpaceStatistics, setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
+import { setAllocatorSlack, trimAllocator } from "@etcd-ts/base";
+import { memoryOfProcess } from "@etcd-ts/embed";
+import { MemoryGovernor } from "./memory-governor.ts";
+
+/** The newest V8 that is known to have these flags. It prints an error for an unknown one. */
+const V8_MAJOR_MAX = 14;
+
+/**
+ * Returns the function to call once clients are served. Flags are set only from then on: with any
+ * but the default ones, V8 rejects Node's precompiled modules, and each thread compiles them again.
+ */
+export function tuneRuntime(): () => void {
+  let hasSetFlags = false;
+  const governor = new MemoryGovernor(memoryOfProcess(), {
+    nowMs: () => performance.now(),
+    busyMs: () => performance.eventLoopUtilization().active,
+    cpuMs() {
+      const { user, system } = process.cpuUsage();
+      return (user + system) / 1000;
+    },
+    heapBytes: (generation) =>
+      getHeapSpaceStatistics().find((it) => it.space_name === `${generation}_space`)?.space_size ?? 0,
+    residentBytes,
+    setAllocatorSlack,
+    collect,
+    trim: trimAllocator,
+  });
+  const check = () => void setTimeout(check, governor.check()).unref();
+  const steerGrowth = (collections: number) =>
+    setFlagsFromString(`--semi-space-growth-factor=${governor.mayGrowAfter(collections) ? 2 : 1}`);
+  const setFlags = () => {
+    if (hasSetFlags || Number.parseInt(process.versions.v8, 10) > V8_MAJOR_MAX) return;
+    hasSetFlags = true;
+    // A call passes through many small functions. This saves a sixth of a put's CPU time, but the
+    // compiler needs more memory.
+    if (!governor.hasSmallLimit) setFlagsFromString("--max-inlined-bytecode-size-cumulative=3000");
+    steerGrowth(0);
+    new PerformanceObserver((list) => steerGrowth(list.getEntries().length)).observe({ entryTypes: ["gc"] });
+    // V8 resets the factor whenever it creates a heap.
+    process.on("worker", (worker) => worker.once("online", () => steerGrowth(0)));
+  };
+  setTimeout(check, 100).unref();
+  // A slower start is better than one that exceeds the limit.
+  if (governor.hasSmallLimit) setImmediate(setFlags);
+  return setFlags;
+}
+
+/** Without mapped files, which the kernel evicts near the limit and which would hide growth. */
+function residentBytes(): number {
+  try {
+    if (process.platform !== "linux") return process.memoryUsage.rss();
+    return 1024 * Number(/^RssAnon:\s+(\d+)/m.exec(readFileSync("/proc/self/status", "utf8"))?.[1] ?? 0);
+  } catch {
+    return 0; // There is no /proc, or no free file descriptor.
+  }
+}
+
+let gc: (() => void) | undefined;
+
+function collect(): void {
+  if (gc === undefined) {
+    setFlagsFromString("--expose-gc");
+    gc = runInNewContext("gc") as () => void;
+    setFlagsFromString("--no-expose-gc");
+  }
+  gc();
+}
