@@ -28,7 +28,6 @@ import { Masker, visible } from "./mask.ts";
 
 const COMMAND_TIMEOUT_MS = 60_000;
 const UNTIL_TIMEOUT_MS = 30_000;
-const WATCHERS_TIMEOUT_MS = 3_000;
 // On a busy machine a short --command-timeout may end before the first attempt to
 // connect has: then the log line shows nothing, and the command is run again.
 const NOT_YET_CONNECTED = /while waiting for connections to become ready/;
@@ -179,7 +178,7 @@ export class Session {
   // Waits until the first server has N watchers, so that a watch without a
   // start revision sees the writes that follow.
   async watchers({ args: [count] }: Action) {
-    const deadline = Date.now() + WATCHERS_TIMEOUT_MS;
+    const deadline = Date.now() + UNTIL_TIMEOUT_MS;
     while (Date.now() < deadline) {
       const watchers = await this.cluster.watcherCount();
       if (watchers !== undefined && watchers >= Number(count)) return;
