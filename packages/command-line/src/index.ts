@@ -12,6 +12,7 @@ export { endWithOutput } from "./output/broken-output.ts";
 export * from "./output/line-format.ts";
 export { log } from "./output/line-format.ts";
 export * from "./output/printer.ts";
+export { Progress } from "./output/progress.ts";
 export { outputWidth, tableText } from "./output/table.ts";
 export * from "./values/duration.ts";
 export * from "./values/initial-cluster.ts";

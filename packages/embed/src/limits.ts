@@ -32,4 +32,13 @@ export const REQUEST_LIMITS: readonly Limit[] = [
   },
 ];
 
-export const ETCD_LIMITS: readonly Limit[] = [LOG_BACKLOG, AUDIT_BACKLOG];
+export const BACKUP_BACKLOG: Limit = {
+  name: "entries that wait for the continuous backup",
+  value: 128 * 1024 * 1024,
+  valueText: "a sixteenth of the memory, at most 128 MiB",
+  unit: "bytes",
+  reason: "Writes never wait for the backup storage.",
+  whenFull: "The oldest are dropped. The backup has a gap, and continues with a new snapshot.",
+};
+
+export const ETCD_LIMITS: readonly Limit[] = [LOG_BACKLOG, AUDIT_BACKLOG, BACKUP_BACKLOG];

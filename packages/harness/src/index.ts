@@ -7,3 +7,4 @@ export * from "./faulty-proxy.ts";
 export * from "./member.ts";
 export * from "./programs.ts";
 export * from "./server-process.ts";
+export * from "./s3-server.ts";

@@ -5,7 +5,7 @@
  */
 import { isIPv4, isIPv6 } from "node:net";
 import { HERE, isUnix, type Logger, showUrls, splitHostPort, type Url } from "@etcd-ts/base";
-import { formatDuration, SECOND } from "@etcd-ts/command-line";
+import { formatDuration, MILLISECOND, SECOND } from "@etcd-ts/command-line";
 import { GATE_NAMES, GATES, type Gate } from "../flags/feature-gates.ts";
 import { NO_GATES } from "../flags/kind.ts";
 import { FLAG_NAMES, FLAGS, type FlagName, settingKey } from "../flags/server-flags.ts";
@@ -43,6 +43,7 @@ export function validate(config: Config, isSet: IsSet, fromFile: boolean, log: L
     validateCompactionMode,
     validateEmergencyCompaction,
     validateTracing,
+    validateBackup,
     validateLeaseCheckpoint,
     validateHashCheck,
     (given, set) => {
@@ -92,6 +93,21 @@ function validateHosts(urls: readonly Url[]): string | undefined {
 /** A file can contain any text; for a flag, the text was already checked. */
 function validateClusterState({ initialClusterState: state }: Config): string | undefined {
   return state === "new" || state === "existing" ? undefined : `unexpected clusterState ${quoted(state)}`;
+}
+
+function validateBackup(config: Config): string | undefined {
+  const names = [
+    "backup-recipients",
+    "backup-interval",
+    "backup-snapshot-interval",
+    "backup-retention",
+  ] as const;
+  const changed = names.find((name) => String(config[settingKey(name)]) !== String(FLAGS[name].initial));
+  if (config.backupUrl === "") return changed && `--${changed} requires --backup-url`;
+  if (config.backupInterval < 100 * MILLISECOND) return "--backup-interval must be at least 100ms";
+  if (config.backupSnapshotInterval < config.backupInterval)
+    return "--backup-snapshot-interval must not be less than --backup-interval";
+  return config.backupRetention < 0 ? "--backup-retention must not be negative" : undefined;
 }
 
 function validateDiscovery(config: Config): string | undefined {

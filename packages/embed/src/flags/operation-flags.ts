@@ -1,5 +1,5 @@
 /** Flags for operators: profiles, metrics, logs and traces. */
-import { MILLISECOND } from "@etcd-ts/command-line";
+import { HOUR, MILLISECOND, SECOND } from "@etcd-ts/command-line";
 import { flag } from "./flag.ts";
 import { BOOL, DURATION, INT, STRING, STRINGS, UINT, URLS } from "./kind.ts";
 
@@ -85,6 +85,19 @@ export const OWN_FLAGS = {
     DURATION,
     0,
     "During a NOSPACE alarm, compact all history that is older than this (0: never). Requires --auto-defrag.",
+  ),
+  "backup-url": flag(
+    STRING,
+    "",
+    "Back up continuously to a directory, or to s3://BUCKET/PREFIX[?region=REGION&endpoint=URL] (empty: disabled).",
+  ),
+  "backup-recipients": flag(STRINGS, [], "Encrypt the backup to these age public keys."),
+  "backup-interval": flag(DURATION, 5 * SECOND, "Time after which a write is uploaded to the backup."),
+  "backup-snapshot-interval": flag(DURATION, 24 * HOUR, "Time between full snapshots in the backup."),
+  "backup-retention": flag(
+    DURATION,
+    72 * HOUR,
+    "How far back the backup can be restored (0: never remove files).",
   ),
   "audit-log-file": flag(
     STRING,

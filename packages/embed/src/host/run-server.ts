@@ -23,6 +23,7 @@ import { checkStart, LoggedStartError, reusePortReason } from "../config/start-c
 import { ClientHttp } from "../http/client-http.ts";
 import { fileDescriptorLimit } from "../http/debug-vars.ts";
 import { allOf, tracingOf } from "../tracing/tracing.ts";
+import { backupOf } from "./backup.ts";
 import { bootstrap, failStart, withInitialCluster } from "./bootstrap.ts";
 import { TurnClock } from "./clock.ts";
 import { connectionLimits, DESCRIPTORS_LEFT_BY_CLIENTS } from "./connection-limits.ts";
@@ -77,6 +78,7 @@ export async function runServer(requested: Config, log: Logger, hooks: ServerHoo
   const { config, found } =
     kind === "empty" ? await bootstrap(listed, log) : { config: listed, found: undefined };
   const audit = auditOf(config, log, onFatal);
+  const backup = await backupOf(config, log);
   const logins = loginsOf(config, log);
   const bcryptCost = bcryptCostOf(config, log);
   const clock = new TurnClock();
@@ -102,6 +104,7 @@ export async function runServer(requested: Config, log: Logger, hooks: ServerHoo
     onUnexpected: (error) => logFailure(log, error),
   });
   const expectTurnEnd = () => server.expectTurnEnd();
+  backup?.attach(member, expectTurnEnd);
   const host = new HostedMember(opened, events, {
     heartbeatMs: memberConfig.heartbeatMs,
     snapshotsMax: config.maxSnapshots,
@@ -125,7 +128,7 @@ export async function runServer(requested: Config, log: Logger, hooks: ServerHoo
     stopsToDefragment: config.featureGates.isOn("StopGRPCServiceOnDefrag"),
   };
   addMethods(server, [...methodTable(services), ...usageMethods(server)], services);
-  const http = new ClientHttp({ config, log, member, server, budget, expectTurnEnd });
+  const http = new ClientHttp({ backup, config, log, member, server, budget, expectTurnEnd });
   const listeners = clientListeners({ config, log, sockets, limits, server, http });
   const { clusterId } = opened;
   const snapDirectory = opened.directory.snap;
@@ -145,6 +148,7 @@ export async function runServer(requested: Config, log: Logger, hooks: ServerHoo
   startLogger.ready();
   hooks.onReady?.();
   startLogger.serving();
+  backup?.start();
   void autoDefrag?.run();
   corruption?.start();
   if (opened.isCold) host.warmValues();
@@ -162,6 +166,7 @@ export async function runServer(requested: Config, log: Logger, hooks: ServerHoo
     autoDefrag,
     tracing,
     audit,
+    backup,
     corruption,
   };
   return { config, member, router: server, expectTurnEnd, stop: () => stopServer(parts) };

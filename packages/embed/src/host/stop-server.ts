@@ -5,6 +5,7 @@
 
 import { setTimeout as wait } from "node:timers/promises";
 import type { AutoDefrag } from "@etcd-ts/auto-defrag";
+import type { Backup } from "@etcd-ts/backup/member";
 import type { Logger } from "@etcd-ts/base";
 import type { GrpcServer } from "@etcd-ts/grpc";
 import type { CorruptionMonitor } from "@etcd-ts/peer";
@@ -32,6 +33,7 @@ export interface ServerParts {
   readonly http: ClientHttp;
   readonly host: HostedMember;
   readonly member: Member;
+  readonly backup?: Backup | undefined;
   readonly peers: PeerListeners;
   readonly passwordPool: PasswordPool;
   readonly autoDefrag: AutoDefrag | undefined;
@@ -57,6 +59,7 @@ export async function stopServer(parts: ServerParts): Promise<void> {
   await lastProposals(parts, Math.max(leftMs(), LAST_PROPOSALS_MS));
   await transferLeadership(parts, stopLogger);
   stopLogger.listenersClosed();
+  await parts.backup?.stop();
   await passwordPool.stop();
   await host.stop();
   peers.close();

@@ -3,6 +3,7 @@
  * metrics (`http-endpoints.md` 1).
  */
 
+import type { Backup } from "@etcd-ts/backup/member";
 import type { ByteBudget, Logger } from "@etcd-ts/base";
 import {
   type Exchange,
@@ -39,6 +40,7 @@ export interface ClientHttpParts {
   readonly config: Config;
   readonly log: Logger;
   readonly member: Member;
+  readonly backup?: Backup | undefined;
   /** The gRPC server with the services that the gateway calls. */
   readonly server: GrpcServer;
   /** The memory budget of the whole process. */
@@ -71,6 +73,7 @@ export class ClientHttp {
         member,
         server: parts.server,
         budget: parts.budget,
+        backup: parts.backup,
         gates: config.featureGates,
         extensive: config.metrics === "extensive",
         health: this.health,

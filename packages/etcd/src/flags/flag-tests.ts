@@ -14,6 +14,13 @@ export const FLAG_TESTS: Readonly<Record<string, readonly (FlagName | GateName)[
     "CompactHashCheck",
     "InitialCorruptCheck",
   ],
+  "e2e/continuous-backup.test.ts": [
+    "backup-url",
+    "backup-recipients",
+    "backup-interval",
+    "backup-snapshot-interval",
+    "backup-retention",
+  ],
   "e2e/executables.test.ts": ["version"],
   "e2e/flags.test.ts": [
     "max-txn-ops",

@@ -3,11 +3,17 @@
 import { randomFillSync } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Client, errorText } from "@etcd-ts/client";
-import { type Command, CommandError, command, EXIT_BAD_FEATURE, EXIT_ERROR } from "@etcd-ts/command-line";
+import {
+  type Command,
+  CommandError,
+  command,
+  EXIT_BAD_FEATURE,
+  EXIT_ERROR,
+  Progress,
+} from "@etcd-ts/command-line";
 import { decodeKeyValue, KVService, MaintenanceService } from "@etcd-ts/proto";
 import { EXIT_BAD_INPUT, EXIT_INTERRUPTED } from "../exit-codes.ts";
 import { Interruption } from "../session/ownership.ts";
-import { Progress } from "../session/progress.ts";
 import { residentBytes } from "../session/server-metrics.ts";
 import { action, type Session } from "../session/session.ts";
 import { keyRange } from "./arguments.ts";

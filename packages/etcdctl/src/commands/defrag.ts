@@ -2,9 +2,8 @@
 
 import { formatDuration } from "@etcd-ts/base";
 import { errorText } from "@etcd-ts/client";
-import { type Command, CommandError, command, EXIT_ERROR } from "@etcd-ts/command-line";
+import { type Command, CommandError, command, EXIT_ERROR, Progress } from "@etcd-ts/command-line";
 import { MaintenanceService } from "@etcd-ts/proto";
-import { Progress } from "../session/progress.ts";
 import { type Session, timedAction } from "../session/session.ts";
 import { endpointsOf } from "./endpoint.ts";
 import { runEtcdutl } from "./moved-to-etcdutl.ts";

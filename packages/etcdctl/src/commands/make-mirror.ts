@@ -5,7 +5,7 @@
 
 import { setInterval as every } from "node:timers";
 import { type Client, errorText, ResumableWatch } from "@etcd-ts/client";
-import { type Command, CommandError, command, EXIT_ERROR } from "@etcd-ts/command-line";
+import { type Command, CommandError, command, EXIT_ERROR, Progress } from "@etcd-ts/command-line";
 import {
   createDeleteRangeRequest,
   createPutRequest,
@@ -18,7 +18,6 @@ import {
   type RequestOp,
 } from "@etcd-ts/proto";
 import { wordBytes } from "../input/word-bytes.ts";
-import { Progress } from "../session/progress.ts";
 import { action, type Session } from "../session/session.ts";
 import { badArguments, keyRange } from "./arguments.ts";
 

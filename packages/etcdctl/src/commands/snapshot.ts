@@ -6,12 +6,11 @@
 import { closeSync, fsyncSync, openSync, renameSync, rmSync, statSync } from "node:fs";
 import { formatDuration, HERE, humanBytes } from "@etcd-ts/base";
 import { type Client, errorText, isUnsent } from "@etcd-ts/client";
-import { type Command, CommandError, command } from "@etcd-ts/command-line";
+import { type Command, CommandError, command, Progress } from "@etcd-ts/command-line";
 import { Code, describeStatus, EtcdError, MaintenanceService } from "@etcd-ts/proto";
 import { EXIT_INTERRUPTED } from "../exit-codes.ts";
 import { writeAll } from "../output/write-all.ts";
 import { logLine } from "../session/client-log.ts";
-import { Progress } from "../session/progress.ts";
 import { type Session, timedAction } from "../session/session.ts";
 import { badArguments } from "./arguments.ts";
 import { movedCommand } from "./moved-to-etcdutl.ts";

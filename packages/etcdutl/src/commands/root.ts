@@ -2,6 +2,7 @@
 
 import { command, completionCommand, type Program } from "@etcd-ts/command-line";
 import { SERVER_VERSION } from "@etcd-ts/server";
+import { backupCommand } from "./backup.ts";
 import { defragCommand } from "./defrag.ts";
 import { hashKvCommand } from "./hashkv.ts";
 import { migrateCommand } from "./migrate.ts";
@@ -44,6 +45,7 @@ export const ROOT: Program = {
       },
     ],
     commands: [
+      backupCommand,
       completionCommand("etcdutl"),
       defragCommand,
       hashKvCommand,

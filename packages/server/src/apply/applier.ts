@@ -42,6 +42,8 @@ export interface ApplierContext extends RequestContext, ConfChangeContext {
   readonly backend: Backend;
   /** Called when the first entry of a leader's term is applied. */
   onNewTerm(term: number): void;
+  /** Called after each entry, including those that the database already contained. */
+  onApplied(entry: Entry): void;
   /**
    * The proposal on this member that waits for the request with this id (two 32-bit words).
    * Undefined if nobody waits, or if another member proposed it.
@@ -116,6 +118,7 @@ export class Applier {
       this.pendingBytes -= entry.data?.length ?? 0;
       this.appliedIndex = entry.index;
       this.appliedTerm = entry.term;
+      this.context.onApplied(entry);
       if (this.isTimed && metrics.clock.nowMs() >= untilMs) break;
     }
     return this.pending === 0 ? "idle" : "more";

@@ -71,6 +71,7 @@ export class MemberCore implements RaftSink, StateContext {
   /** The host's clock at the last event with a time. */
   nowMs = 0;
   isStopped = false;
+  appliedObserver: StateContext["appliedObserver"] = undefined;
 
   /** Replaced when the leader has sent a database. Read it again at each use. */
   state: StateMachine;

@@ -11,7 +11,7 @@
 
 import type { Clock } from "@etcd-ts/base";
 import type { KeyValueStore, LastCheckpoint } from "@etcd-ts/mvcc";
-import { ERRORS, type Status } from "@etcd-ts/proto";
+import { type Entry, ERRORS, type Status } from "@etcd-ts/proto";
 import type { Backend } from "@etcd-ts/storage";
 import type { AlarmStore } from "../alarm/alarm-store.ts";
 import { reportedQuota } from "../apply/quota.ts";
@@ -89,6 +89,14 @@ export class Member implements ServedMember {
   /** Must be called once in the lifetime of a member that begins a new cluster. */
   applyFirst(): void {
     this.loop.applyFirst();
+  }
+
+  /**
+   * Sets the function that sees each entry directly after it is applied. It must change nothing.
+   * Indexes jump when the member receives a snapshot.
+   */
+  observeApplied(observer: (entry: Entry) => void): void {
+    this.core.appliedObserver = observer;
   }
 
   /** Returns the contents of the last index checkpoint, if one is needed. */

@@ -90,6 +90,7 @@ export interface StateContext {
   readonly effects: Effects;
   /** Clock of the turn. It moves the leader's lease deadlines, but nothing that is replicated. */
   readonly nowMs: number;
+  readonly appliedObserver: ((entry: Entry) => void) | undefined;
   proposalOf(idLo: number, idHi: number): Proposal | undefined;
   takeChange(id: bigint): ChangeWaiter | undefined;
   /** Passes the change to raft. Returns the new configuration. */
@@ -227,6 +228,10 @@ export class StateMachine implements ApplierContext {
 
   proposalOf(idLo: number, idHi: number): Proposal | undefined {
     return this.context.proposalOf(idLo, idHi);
+  }
+
+  onApplied(entry: Entry): void {
+    this.context.appliedObserver?.(entry);
   }
 
   onNewTerm(term: number): void {

@@ -2,7 +2,7 @@
  * Bundles each program with all its imports into one file in
  * dist/bin, so that it starts quickly. Worker threads have their own bundles: `NAME-worker.ts`
  * becomes dist/bin/NAME-worker.js, where `new URL("./NAME-worker.js", import.meta.url)` finds it
- * from within a bundle.
+ * from within a bundle. So does `NAME-on-demand.ts`, for `import()`.
  *
  * Bundles are CommonJS, because Node can cache their compiled code (`bin/load.cjs`). The modules of
  * a program therefore have no top-level `await`. Code that a start does not need is loaded when it
@@ -65,7 +65,7 @@ export async function build(log: (line: string) => void) {
 /** The existing programs, the library, and the workers of all packages. */
 export function entryPoints() {
   const mains = EXECUTABLES.map((name) => join(ROOT, "packages", name, "dist", "main.js")).filter(existsSync);
-  const workers = sources(join(ROOT, "packages"), /-worker\.js$/).filter(
+  const workers = sources(join(ROOT, "packages"), /-(worker|on-demand)\.js$/).filter(
     (path) => hasSource(path) && !NEVER_BUNDLED.test(path),
   );
   const entries = [

@@ -21,6 +21,9 @@ export function licensesText(names: readonly string[]) {
     const directory = join(ROOT, "node_modules", name);
     const { version, license } = JSON.parse(readFileSync(join(directory, "package.json"), "utf8"));
     const file = readdirSync(directory).find((entry) => /^licen[cs]e/i.test(entry));
+    // Some packages of the AWS SDK have no copy of their license, which is the same as ours.
+    if (file === undefined && license === "Apache-2.0")
+      return `${name} ${version} (${license})\n\nSee LICENSE.\n`;
     if (file === undefined || license === undefined) fail(`${name} has no license that could be passed on`);
     return `${name} ${version} (${license})\n\n${readFileSync(join(directory, file), "utf8").trim()}\n`;
   });

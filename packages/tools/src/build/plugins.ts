@@ -5,6 +5,8 @@
  * at once.
  */
 
+import { readFileSync } from "node:fs";
+import { basename } from "node:path";
 import type { Plugin } from "esbuild";
 import { logCallers } from "./log-callers.ts";
 
@@ -32,7 +34,7 @@ export async function bundlePlugins(transform = (code: string) => code) {
   const names = new Map<string, string[]>();
   for (const name of LAZY) names.set(name, Object.keys(await import(`node:${name}`)));
   for (const name of LAZY_PACKAGES) names.set(name, Object.keys(await import(name)));
-  return [lazyModules(names), KOFFI, logCallers(transform)];
+  return [lazyModules(names), ON_DEMAND, KOFFI, logCallers(transform)];
 }
 
 function lazyModules(names: Map<string, string[]>): Plugin {
@@ -60,6 +62,24 @@ function lazyModules(names: Map<string, string[]>): Plugin {
       });
     },
   };
+}
+
+/** Refers to the bundle of a `NAME-on-demand.ts`, so that other bundles do not grow by its code. */
+const ON_DEMAND: Plugin = {
+  name: "on-demand",
+  setup(build) {
+    build.onLoad({ filter: /-on-demand\.js$/ }, ({ path }) =>
+      basename(path) === basename(build.initialOptions.outfile ?? path)
+        ? undefined
+        : {
+            contents: `import { createRequire } from "node:module"; export const { ${exportsOf(path)} } = createRequire(__filename)("./${basename(path)}");`,
+          },
+    );
+  },
+};
+
+function exportsOf(path: string): string[] {
+  return readFileSync(path, "utf8").match(/(?<=^export (?:class|const|(?:async )?function) )\w+/gm) ?? [];
 }
 
 /**

@@ -1,5 +1,6 @@
 /** Collects all metrics for `/metrics`. */
 
+import type { Backup } from "@etcd-ts/backup/member";
 import type { ByteBudget } from "@etcd-ts/base";
 import type { GrpcServer } from "@etcd-ts/grpc";
 import {
@@ -20,6 +21,7 @@ import { GcObserver, ProcessFamilies } from "./process-families.ts";
 
 export interface MetricsSources {
   readonly member: Member;
+  readonly backup?: Backup | undefined;
   readonly server: GrpcServer;
   readonly budget: ByteBudget;
   readonly gates: FeatureGates;
@@ -47,6 +49,7 @@ export function familyCollector(sources: MetricsSources): () => Family[] {
       ...checkFamilies(sources.checks),
       ...programFamilies(sources.gates),
       ...clientMemoryFamilies(sources.budget),
+      ...(sources.backup?.families() ?? []),
       ...processes.families(),
     ];
   };

@@ -1,0 +1,153 @@
+/** `--backup-url` and `etcdutl backup`, with real members and a real S3 server. */
+import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { setTimeout as pause } from "node:timers/promises";
+import { etcdctl, FaultyProxy, Member, mustRun, ours, runCommand, S3_ENV, startS3, upstream, withoutS3, withoutUpstream } from "@etcd-ts/harness";
+
+const etcdutl = (...words: string[]) => mustRun(ours("etcdutl"), words, { env: S3_ENV });
+const backup = async (...words: string[]) => JSON.parse(await etcdutl("backup", ...words, "-w=json"));
+
+function scratch(): string {
+  const directory = mkdtempSync(join(tmpdir(), "etcd-e2e-"));
+  process.once("exit", () => rmSync(directory, { recursive: true }));
+  return directory;
+}
+
+async function memberOf(t: TestContext, url: string, ...more: string[]): Promise<Member> {
+  const flags = [`--backup-url=${url}`, "--backup-interval=100ms", "--bcrypt-cost=4", ...more];
+  const member = await Member.create({ program: ours("etcd"), flags, env: S3_ENV });
+  t.after(() => member.dispose());
+  await member.start();
+  await member.logged("archived a snapshot");
+  return member;
+}
+
+async function until(condition: () => Promise<boolean> | boolean): Promise<void> {
+  for (const signal = AbortSignal.timeout(120_000); !(await condition()); await pause(50)) assert(!signal.aborted, `${condition}`);
+}
+
+async function metric(member: Member, name: string): Promise<number> {
+  const text = await (await fetch(`${member.clientUrl}/metrics`)).text();
+  return Number(new RegExp(`^etcd_backup_${name} (.*)`, "m").exec(text)![1]);
+}
+
+async function put(member: Member, key: string, value = Buffer.from("v")): Promise<number> {
+  const body = JSON.stringify({ key: btoa(key), value: value.toString("base64") });
+  const response = await fetch(`${member.clientUrl}/v3/kv/put`, { method: "POST", body });
+  return Number(JSON.parse(await response.text()).header.revision);
+}
+
+async function archived(member: Member, revision: number): Promise<void> {
+  await until(async () => (await metric(member, "archived_revision")) >= revision && (await metric(member, "lag_seconds")) === 0);
+}
+
+function filesOf(directory: string, pattern = /\.gz/): string[] {
+  return readdirSync(directory).flatMap((timeline) => readdirSync(join(directory, timeline)).map((name) => join(directory, timeline, name))).filter((path) => pattern.test(path)).sort();
+}
+
+/** Keeps the name and the URLs, and therefore the cluster ID. */
+async function restoreInto(member: Member, snapshot: string, tool = ours("etcdutl")): Promise<void> {
+  await member.end();
+  rmSync(member.dataDir, { recursive: true });
+  const flags = member.args.filter((flag) => /^--(name|data-dir|initial-)/.test(flag));
+  await mustRun(tool, ["snapshot", "restore", snapshot, ...flags]);
+}
+
+test("upstream restores leases and users, and revisions never go backwards", { skip: withoutUpstream("etcd", "etcdutl") }, async (t) => {
+  const [url, output] = [scratch(), join(scratch(), "out.db")];
+  const member = await memberOf(t, url);
+  const lease = (await etcdctl(member, "lease", "grant", "3600")).split(" ")[1]!;
+  await etcdctl(member, "put", "leased", "v", `--lease=${lease}`);
+  const asRoot = (...words: string[]) => etcdctl(member, "--user=root:pw", ...words);
+  for (const line of ["user add root:pw", "auth enable"]) await etcdctl(member, ...line.split(" "));
+  await asRoot("put", "plain", "v");
+  await asRoot("lease", "revoke", lease);
+  await archived(member, 4);
+  const [change] = await backup("changes", url, "--deletes");
+  assert.deepEqual([change.revision, change.request, change.user], [4, "leaseRevoke", "root"]);
+  await backup("restore", url, output, "--revision=3");
+  await mustRun(upstream("etcdutl"), ["snapshot", "status", output]);
+  await restoreInto(member, output, upstream("etcdutl"));
+  member.flags.length = 0;
+  await member.start(upstream("etcd"));
+  assert.match(await asRoot("lease", "timetolive", lease, "--keys"), /TTL\(3600s\).*\[leased\]/);
+  assert.equal(JSON.parse(await asRoot("get", "plain", "-w=json")).header.revision, 1_000_000_004);
+  await assert.rejects(asRoot("get", "plain", "--rev=3"), /compacted/);
+  await assert.rejects(etcdctl(member, "get", "plain"), /user name is empty/);
+});
+
+test("a restart continues the timeline; a restored or forced cluster starts its own", async (t) => {
+  const [url, output] = [scratch(), join(scratch(), "out.db")];
+  const member = await memberOf(t, url);
+  await put(member, "a");
+  await member.stop();
+  await member.start();
+  for (let i = 0; i < 20; i++) await put(member, "b");
+  await archived(member, 22);
+  assert.equal((await backup("restore", url, output)).revision, 22);
+  await restoreInto(member, output);
+  const production = filesOf(url);
+  member.flags.push("--backup-retention=1ms", "--backup-snapshot-interval=100ms");
+  await member.start();
+  await member.logged("archived a snapshot");
+  await archived(member, await put(member, "c"));
+  await member.logged("removed expired backup files");
+  await member.stop();
+  assert.deepEqual(filesOf(url, /\/000001-.*gz/), production);
+  await assert.rejects(backup("restore", url, `${output}2`), /several timelines fit/);
+  assert.equal((await backup("restore", url, `${output}2`, "--timeline=latest")).keys, 3);
+  member.flags.push("--force-new-cluster");
+  await member.start();
+  await member.logged("started a backup timeline");
+});
+
+test("damage leaves no result, and the member notices a gap by itself", async (t) => {
+  const [url, outputs] = [scratch(), scratch()];
+  const member = await memberOf(t, url);
+  for (const key of "abc") await archived(member, await put(member, key));
+  const [path] = filesOf(url, /\d{16}-\d+-3-/);
+  const restore = (...flags: string[]) => backup("restore", url, join(outputs, "out.db"), ...flags);
+  writeFileSync(path!, readFileSync(path!).fill(0, 40, 48));
+  await assert.rejects(restore(), /cannot read .*last restorable point is revision 2 /);
+  await assert.rejects(backup("verify", url), /cannot read/);
+  assert.deepEqual(readdirSync(outputs), []);
+  assert.equal((await restore("--revision=2")).keys, 1);
+  rmSync(path!);
+  await member.stop();
+  await member.start();
+  await until(() => filesOf(url, /db\.gz/).length === 2);
+  assert.match(await etcdutl("backup", "verify", url), /1 to 2, and after a gap 4 to 4/);
+});
+
+test("an encrypted backup in S3 survives an outage, which does not block writes", { skip: withoutS3() }, async (t) => {
+  const s3 = await startS3();
+  t.after(() => s3.dispose());
+  const proxy = await FaultyProxy.start(s3.url);
+  t.after(() => proxy.close());
+  const key = join(scratch(), "key");
+  await mustRun("age-keygen", ["-o", key]);
+  const url = `s3://backup/a/b?endpoint=${proxy.url}`;
+  const member = await memberOf(t, url, `--backup-recipients=${(await mustRun("age-keygen", ["-y", key])).trim()}`);
+  proxy.mode = "reject";
+  proxy.cut();
+  // Enough for a multipart upload.
+  for (let i = 0; i < 18; i++) await put(member, `k${i}`, randomBytes(1 << 20));
+  await member.logged("backup failed");
+  const doctor = ["doctor", `--endpoints=${member.clientUrl}`, "--interval=1s", "--thresholds=backup=1s"];
+  await until(async () => (await runCommand(ours("etcdctl"), doctor)).stdout.includes("[backup-lag]"));
+  proxy.mode = "forward";
+  await archived(member, 19);
+  await assert.rejects(backup("verify", url), /encrypted; pass --identity-file/);
+  const hashKv = Number((await etcdctl(member, "endpoint", "hashkv")).split(", ")[1]);
+  assert.deepEqual((await backup("verify", url, `--identity-file=${key}`, "--record")).ranges, [{ from: 1, to: 19, hashKv }]);
+  await member.stop();
+  member.flags.push("--backup-retention=1ms", "--backup-snapshot-interval=100ms");
+  await member.start();
+  await member.logged("removed expired backup files");
+  await until(async () => (await backup("list", url))[0].from?.revision === 19);
+  assert((await metric(member, "last_verification_timestamp_seconds")) > 0);
+});

@@ -1,0 +1,129 @@
+/**
+ * Reads and writes the files of an archive. They are compressed with gzip, which also provides
+ * their checksum, and then optionally encrypted with age, so standard tools can open them.
+ */
+
+import { resolve } from "node:path";
+import { pipeline, Readable, type Transform } from "node:stream";
+import { ReadableStream } from "node:stream/web";
+import { fileURLToPath } from "node:url";
+import { createGunzip, createGzip } from "node:zlib";
+import type { Decrypter, Encrypter } from "age-encryption";
+import {
+  type ArchiveFile,
+  type Catalog,
+  catalogOf,
+  type FileInfo,
+  fileName,
+  namePrefix,
+  TIMELINE,
+} from "./catalog.ts";
+import { DirectoryStore } from "./directory-store.ts";
+import type { Chunks, ObjectStore } from "./object-store.ts";
+
+const chunkSize = 256 * 1024;
+
+/** Keys in the text form of age. */
+export interface Keys {
+  /** Public keys for writing. Without any, files are not encrypted. */
+  readonly recipients?: readonly string[];
+  /** Private keys for reading. */
+  readonly identities?: readonly string[];
+}
+
+export class Archive {
+  readonly store: ObjectStore;
+  private encrypter: Encrypter | undefined;
+  private decrypter: Decrypter | undefined;
+
+  private constructor(store: ObjectStore) {
+    this.store = store;
+  }
+
+  /** Throws if the location or a key is invalid. Does not access the storage. */
+  static async open(location: string, { recipients = [], identities = [] }: Keys = {}): Promise<Archive> {
+    const archive = new Archive(await openStore(location));
+    if (recipients.length + identities.length === 0) return archive;
+    const age = await import("age-encryption");
+    try {
+      if (recipients.length > 0) archive.encrypter = new age.Encrypter();
+      if (identities.length > 0) archive.decrypter = new age.Decrypter();
+      for (const key of recipients) archive.encrypter!.addRecipient(key);
+      for (const key of identities) archive.decrypter!.addIdentity(key);
+    } catch {
+      // The library's message may quote the key.
+      const expected = recipients.length > 0 ? "public key (age1...)" : "private key (AGE-SECRET-KEY-1...)";
+      throw new Error(`expected an age ${expected}`);
+    }
+    return archive;
+  }
+
+  /** Oldest first. */
+  async timelines(): Promise<string[]> {
+    return (await this.store.directories()).filter((name) => TIMELINE.test(name)).sort();
+  }
+
+  /** Omits the files that end before `fromIndex`. */
+  async catalog(timeline: string, fromIndex = 0): Promise<Catalog> {
+    return catalogOf(timeline, await this.store.list(timeline, fromIndex ? namePrefix(fromIndex) : ""));
+  }
+
+  /** The timelines that have files, oldest first. Throws if there is none. */
+  async catalogs(): Promise<Catalog[]> {
+    const all = await Promise.all((await this.timelines()).map((timeline) => this.catalog(timeline)));
+    const catalogs = all.filter(({ snapshots, segments }) => snapshots.length + segments.length > 0);
+    if (catalogs.length === 0) throw new Error("there is no backup at this location");
+    return catalogs;
+  }
+
+  /** Returns the stored size. */
+  async write(timeline: string, info: FileInfo, content: Chunks | readonly Uint8Array[]): Promise<number> {
+    const compressed = transformed(content, createGzip({ level: 1, chunkSize }));
+    let bytes = 0;
+    try {
+      const stored: Chunks = (await this.encrypter?.encrypt(ReadableStream.from(compressed))) ?? compressed;
+      const path = `${timeline}/${fileName(info)}${this.encrypter ? ".age" : ""}`;
+      await this.store.put(
+        path,
+        observed(stored, ({ length }) => (bytes += length)),
+      );
+      return bytes;
+    } finally {
+      compressed.destroy();
+    }
+  }
+
+  /** The content is valid only if the iteration ends without an error. */
+  async *read({ path }: ArchiveFile, onStoredBytes: (bytes: number) => void): Chunks {
+    const decrypter = path.endsWith(".age") && this.decrypter;
+    if (decrypter === undefined) throw new Error("the file is encrypted; pass --identity-file");
+    const stored = observed(await this.store.get(path), ({ length }) => onStoredBytes(length));
+    const compressed = decrypter ? await decrypter.decrypt(ReadableStream.from(stored)) : stored;
+    yield* transformed(compressed, createGunzip({ chunkSize }));
+  }
+
+  recordVerification(timeline: string): Promise<void> {
+    return this.store.put(`${timeline}/verified-${Date.now()}`, Readable.from([]));
+  }
+}
+
+async function openStore(location: string): Promise<ObjectStore> {
+  if (location.startsWith("s3://"))
+    return new (await import("./s3-store-on-demand.ts")).S3Store(new URL(location));
+  if (location.startsWith("file://")) return new DirectoryStore(fileURLToPath(location));
+  if (/^\w\w+:|^$/.test(location))
+    throw new Error("expected a directory, file:///PATH or s3://BUCKET/PREFIX");
+  return new DirectoryStore(resolve(location));
+}
+
+/** An error of either side is thrown to the reader of the result. */
+function transformed(source: Chunks | readonly Uint8Array[], transform: Transform): Transform {
+  return pipeline(Readable.from(source, { highWaterMark: 1 }), transform, () => {});
+}
+
+async function* observed(chunks: Chunks, observe: (chunk: Uint8Array) => unknown): Chunks {
+  for await (const chunk of chunks) {
+    observe(chunk);
+    yield chunk;
+  }
+}

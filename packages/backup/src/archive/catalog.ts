@@ -1,0 +1,122 @@
+/**
+ * The layout of an archive. Permanent.
+ *
+ *     TIMELINE/LAST-FIRST-REVISION-TIME-FINGERPRINT-WRITER.log.gz[.age]   a segment of the log
+ *     TIMELINE/LAST-0-REVISION-TIME-FINGERPRINT-WRITER.db.gz[.age]        an ordinary snapshot
+ *     TIMELINE/verified-TIME                                              empty
+ *
+ * A timeline is one history of the log; a cluster ID is not, since it survives a restore. Names
+ * carry all that planning needs, so there is no manifest to update, and neither members nor
+ * `backup list` need a private key. Files never change, and no two writers use the same name.
+ * Segments may overlap.
+ */
+
+import { randomBytes } from "node:crypto";
+import type { StoredObject } from "./object-store.ts";
+
+/** The state of the cluster after one entry. */
+export interface Point {
+  /** The index of the entry. */
+  readonly last: number;
+  readonly revision: number;
+  /** When the uploader had applied it, in Unix time. */
+  readonly timeMs: number;
+  /** See `batch.ts`. */
+  readonly fingerprint: string;
+}
+
+export interface FileInfo extends Point {
+  /** The index of the first entry of a segment. 0 for a snapshot. */
+  readonly first: number;
+  /** Random for each run of a member. */
+  readonly writer: string;
+}
+
+export interface ArchiveFile extends FileInfo {
+  readonly path: string;
+  readonly bytes: number;
+}
+
+/** The files of a timeline, each kind in ascending order. */
+export interface Catalog {
+  readonly timeline: string;
+  readonly snapshots: readonly ArchiveFile[];
+  readonly segments: readonly ArchiveFile[];
+  readonly verifications: readonly { readonly path: string; readonly timeMs: number }[];
+}
+
+/** Files without a gap. Each point from the first snapshot to `end` can be restored. */
+export interface Chain {
+  /** If there is none, nothing in the chain can be restored. */
+  readonly snapshots: ArchiveFile[];
+  readonly segments: ArchiveFile[];
+  readonly end: ArchiveFile;
+}
+
+export const TIMELINE = /^\d{6}-[0-9a-f]{8}$/;
+const FILE = /^(\d{16})-(\d+)-(\d+)-(\d+)-(\w+)-(\w+)\.(?:log|db)\.gz(?:\.age)?$/;
+const VERIFICATION = /^verified-(\d+)$/;
+
+export function randomId(): string {
+  return randomBytes(4).toString("hex");
+}
+
+/** A name that sorts after the existing ones, which are in ascending order. */
+export function newTimeline(existing: readonly string[]): string {
+  return `${String(Number.parseInt(existing.at(-1) ?? "0", 10) + 1).padStart(6, "0")}-${randomId()}`;
+}
+
+export function namePrefix(last: number): string {
+  return String(last).padStart(16, "0");
+}
+
+export function fileName({ last, first, revision, timeMs, fingerprint, writer }: FileInfo): string {
+  const fields = [namePrefix(last), first, revision, timeMs, fingerprint, writer];
+  return `${fields.join("-")}.${first === 0 ? "db" : "log"}.gz`;
+}
+
+/** Ignores files with other names. */
+export function catalogOf(timeline: string, objects: readonly StoredObject[]): Catalog {
+  const files: ArchiveFile[] = [];
+  const verifications = [];
+  for (const { name, bytes } of objects.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
+    const path = `${timeline}/${name}`;
+    const verified = VERIFICATION.exec(name);
+    if (verified !== null) verifications.push({ path, timeMs: Number(verified[1]) });
+    const match = FILE.exec(name);
+    if (match === null) continue;
+    const [last = 0, first = 0, revision = 0, timeMs = 0] = match.slice(1, 5).map(Number);
+    files.push({ path, bytes, last, first, revision, timeMs, fingerprint: match[5]!, writer: match[6]! });
+  }
+  const [snapshots, segments] = [files.filter((file) => !file.first), files.filter((file) => file.first)];
+  return { timeline, snapshots, segments, verifications };
+}
+
+/** The chains of a timeline, oldest first. There is a gap between any two. */
+export function chainsOf({ snapshots, segments }: Catalog): Chain[] {
+  const chains: (Omit<Chain, "end"> & { end: ArchiveFile })[] = [];
+  const startOf = ({ first, last }: ArchiveFile) => (first === 0 ? last : first - 1);
+  for (const file of [...snapshots, ...segments].sort((a, b) => startOf(a) - startOf(b))) {
+    if (startOf(file) > (chains.at(-1)?.end.last ?? -1))
+      chains.push({ snapshots: [], segments: [], end: file });
+    const chain = chains.at(-1)!;
+    (file.first === 0 ? chain.snapshots : chain.segments).push(file);
+    if (file.last > chain.end.last) chain.end = file;
+  }
+  return chains;
+}
+
+/**
+ * The files that no point since `sinceMs` needs. Snapshots come first, so that an interrupted
+ * removal leaves no snapshot without its log. The last segment stays, because it identifies the
+ * timeline.
+ */
+export function expiredPaths({ snapshots, segments, verifications }: Catalog, sinceMs: number): string[] {
+  const keptIndex = snapshots.findLast(({ timeMs }) => timeMs <= sinceMs)?.last ?? 0;
+  const files = [...snapshots, ...segments.slice(0, -1)].filter(({ last }) => last < keptIndex);
+  return [...files, ...verifications.slice(0, -1)].map(({ path }) => path);
+}
+
+export function totalBytes(files: readonly ArchiveFile[]): number {
+  return files.reduce((sum, { bytes }) => sum + bytes, 0);
+}

@@ -1,0 +1,87 @@
+/** An archive in a bucket of S3 or a compatible service. The AWS SDK finds the credentials. */
+
+import { Readable } from "node:stream";
+import { DeleteObjectCommand, GetObjectCommand, paginateListObjectsV2, S3Client } from "@aws-sdk/client-s3";
+import { Upload } from "@aws-sdk/lib-storage";
+import type { Chunks, ObjectStore, StoredObject } from "./object-store.ts";
+
+/** Uploads have at most 10,000 parts, so a compressed snapshot can have 160 GiB. */
+const PART_BYTES = 16 * 1024 * 1024;
+const PARALLEL_DELETES = 16;
+/** They limit silence, not the duration of a transfer. */
+const TIMEOUTS_MS = { connectionTimeout: 5000, socketTimeout: 20_000 };
+
+export class S3Store implements ObjectStore {
+  private readonly client: S3Client;
+  private readonly bucket: string;
+  private readonly prefix: string;
+
+  /** `url`: `s3://BUCKET/PREFIX?region=REGION&endpoint=URL`. Throws if it is invalid. */
+  constructor(url: URL) {
+    const { region, endpoint, ...others } = Object.fromEntries(url.searchParams);
+    const [unknown] = Object.keys(others);
+    if (unknown !== undefined) throw new Error(`unknown parameter "${unknown}"; expected region or endpoint`);
+    if (url.hostname === "" || url.port || url.username || url.password || url.hash)
+      throw new Error("expected s3://BUCKET/PREFIX, without a port or credentials");
+    if (endpoint !== undefined && !(/^https?:\/\//.test(endpoint) && URL.canParse(endpoint)))
+      throw new Error("the endpoint must be an http or https URL");
+    this.bucket = url.hostname;
+    this.prefix = decodeURIComponent(url.pathname).replace(/\/*$/, "/").slice(1);
+    // The warning concerns future releases of the SDK, and would break the format of the log.
+    process.env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED = "true";
+    this.client = new S3Client({
+      ...(endpoint && { endpoint, forcePathStyle: true, region: process.env.AWS_REGION ?? "us-east-1" }),
+      ...(region && { region }),
+      // Other providers reject the newer checksums. The files have their own.
+      ...(endpoint && { requestChecksumCalculation: "WHEN_REQUIRED" }),
+      responseChecksumValidation: "WHEN_REQUIRED",
+      requestHandler: TIMEOUTS_MS,
+    });
+  }
+
+  async directories(): Promise<string[]> {
+    const names = [];
+    for await (const { CommonPrefixes = [] } of this.pages(this.prefix, ""))
+      for (const { Prefix } of CommonPrefixes) names.push(Prefix!.slice(this.prefix.length, -1));
+    return names;
+  }
+
+  async list(directory: string, after: string): Promise<StoredObject[]> {
+    const prefix = `${this.prefix}${directory}/`;
+    const objects = [];
+    for await (const { Contents = [] } of this.pages(prefix, after))
+      for (const { Key, Size } of Contents) objects.push({ name: Key!.slice(prefix.length), bytes: Size! });
+    return objects;
+  }
+
+  async get(path: string): Promise<Chunks> {
+    const { Body } = await this.client.send(new GetObjectCommand(this.locate(path)));
+    return Body as Readable; // The other types are those of browsers.
+  }
+
+  async put(path: string, content: Chunks): Promise<void> {
+    const params = { ...this.locate(path), Body: Readable.from(content, { objectMode: false }) };
+    await new Upload({ client: this.client, params, partSize: PART_BYTES, queueSize: 2 }).done();
+  }
+
+  /** Does not use `DeleteObjects`, which some providers lack. */
+  async remove(paths: readonly string[]): Promise<void> {
+    const remove = (path: string) =>
+      this.client.send(new DeleteObjectCommand(this.locate(path))).catch((error: Error) => {
+        if (error.name !== "NoSuchKey") throw error;
+      });
+    for (let i = 0; i < paths.length; i += PARALLEL_DELETES)
+      await Promise.all(paths.slice(i, i + PARALLEL_DELETES).map(remove));
+  }
+
+  private pages(prefix: string, after: string) {
+    return paginateListObjectsV2(
+      { client: this.client },
+      { Bucket: this.bucket, Prefix: prefix, Delimiter: "/", ...(after && { StartAfter: prefix + after }) },
+    );
+  }
+
+  private locate(path: string) {
+    return { Bucket: this.bucket, Key: this.prefix + path };
+  }
+}

@@ -1,0 +1,222 @@
+/** What operators do with an archive: restore, verify and search it. None of this writes to it. */
+
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { appendFile, truncate } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { equalBytes, errorMessage } from "@etcd-ts/base";
+import type { Changes } from "@etcd-ts/mvcc";
+import { decodeInternalRaftRequest, RaftRequestField } from "@etcd-ts/proto";
+import type { Archive } from "../archive/archive.ts";
+import { type ArchiveFile, type Catalog, chainsOf } from "../archive/catalog.ts";
+import { renameDurably } from "../archive/directory-store.ts";
+import { digestOf, mustMatch, Playback, pointText, type ReplayHooks, type Target } from "./playback.ts";
+import type { Replica } from "./replica.ts";
+
+export interface ReadOptions extends ReplayHooks {
+  /** The name of a timeline, or `latest`. Required if several fit. */
+  readonly timeline?: string | undefined;
+}
+
+export interface RestoreOptions extends ReadOptions {
+  /** Default: the end of the timeline. */
+  readonly target?: Target | undefined;
+  /** The new revision is this far above the highest in the archive. 0 keeps the revision. */
+  readonly bump: number;
+}
+
+/** Writes an ordinary snapshot to `output`, which must not exist. A failure leaves no file. */
+export async function restore(archive: Archive, output: string, options: RestoreOptions) {
+  if (existsSync(output)) throw new Error(`${output} already exists`);
+  const catalogs = await archive.catalogs();
+  const catalog = chooseTimeline(catalogs, options.timeline, options.target);
+  const target = options.target ?? endOf(catalog);
+  const bumped = Math.max(...catalogs.map((each) => lastFile(each).revision)) + options.bump;
+  if (bumped > 2 ** 52) throw new Error("the bumped revision is too large");
+  const snapshots = catalog.snapshots.filter((snapshot) => snapshot[target.by] <= target.value);
+  if (snapshots.length === 0) throw noSnapshot(catalog);
+  return await withScratchFile(`${output}.partial-`, async (path) => {
+    for (;;) {
+      const playback = new Playback(archive, catalog, snapshots.pop()!, target, options);
+      const replica = await playback.open(path).catch((error) => {
+        if (snapshots.length === 0) throw error;
+        options.onDamage?.(errorMessage(error));
+      });
+      if (!replica) continue;
+      try {
+        await playback.run(replica);
+        const { summary, store } = replica;
+        const newRevision = options.bump > 0 ? bumped : summary.revision;
+        await truncate(path, replica.finish(newRevision));
+        await appendFile(path, await digestOf(path));
+        await renameDurably(path, output);
+        return {
+          timeline: catalog.timeline,
+          ...summary,
+          keys: store.keyCount,
+          timeMs: playback.timeMs,
+          newRevision,
+        };
+      } finally {
+        replica.close();
+      }
+    }
+  });
+}
+
+/**
+ * Replays a timeline from each snapshot to the next, compares the result with that snapshot, and
+ * replays the rest. Throws at the first damage, or if the end cannot be restored. Returns the
+ * verified ranges; there is a gap between any two.
+ */
+export async function verify(archive: Archive, options: ReadOptions) {
+  const catalog = chooseTimeline(await archive.catalogs(), options.timeline);
+  const ranges: { from: number; to: number; hashKv: number | string }[] = [];
+  let damage: string | undefined;
+  let replayed: { index: number; digest: ReturnType<Replica["digest"]> } | undefined;
+  const hooks = { ...options, onDamage: (message: string) => (damage ??= message) };
+  await replayEach(archive, catalog, catalog.snapshots, hooks, async (playback, replica, snapshot) => {
+    let from = snapshot.revision;
+    if (replayed?.index === replica.index) {
+      from = ranges.pop()!.from;
+      try {
+        mustMatch(replayed.digest, replica.digest());
+      } catch (error) {
+        throw new Error(`the replayed log differs from ${snapshot.path}: ${errorMessage(error)}`);
+      }
+    }
+    await playback.run(replica);
+    if (damage !== undefined) throw new Error(`${damage}; other files cover its entries`);
+    replayed = { index: replica.index, digest: replica.digest() };
+    ranges.push({ from, to: replayed.digest.revision, hashKv: replayed.digest.hashKv });
+  });
+  return { timeline: catalog.timeline, ranges };
+}
+
+/** What one revision did to the keys with a prefix. */
+export interface Change {
+  readonly revision: number;
+  readonly timeMs: number;
+  /** The kind of request, such as `deleteRange`, `txn` or `leaseRevoke`. */
+  readonly request: string;
+  /** Empty without authentication. */
+  readonly user: string;
+  readonly puts: number;
+  readonly deletes: number;
+  readonly firstKey: Uint8Array;
+}
+
+export interface SearchOptions extends ReadOptions {
+  readonly prefix: Uint8Array;
+  readonly sinceMs: number;
+  onChange(change: Change): void;
+}
+
+/** Reports changes in order, including those that the cluster has compacted since. */
+export async function findChanges(archive: Archive, options: SearchOptions): Promise<void> {
+  const { prefix, sinceMs } = options;
+  const catalog = chooseTimeline(await archive.catalogs(), options.timeline);
+  const start = Math.max(
+    0,
+    catalog.snapshots.findLastIndex(({ timeMs }) => timeMs < sinceMs),
+  );
+  const requests = new Map<number, string>(
+    Object.entries(RaftRequestField).map(([name, field]) => [field, name]),
+  );
+  let searched = Number.POSITIVE_INFINITY;
+  await replayEach(
+    archive,
+    catalog,
+    catalog.snapshots.slice(start),
+    options,
+    async (playback, replica, snapshot) => {
+      function onChange(revision: number, changes: Changes): void {
+        const { entry, timeMs } = playback;
+        const counts = { puts: 0, deletes: 0 };
+        let firstKey: Uint8Array | undefined;
+        for (let i = 0; i < changes.length; i++) {
+          if (!equalBytes(changes.key(i).subarray(0, prefix.length), prefix)) continue;
+          firstKey ??= Uint8Array.from(changes.key(i));
+          counts[changes.isDelete(i) ? "deletes" : "puts"]++;
+        }
+        if (firstKey === undefined || timeMs < sinceMs) return;
+        const { field, username: user } = decodeInternalRaftRequest(entry!.data!);
+        options.onChange({ revision, timeMs, request: requests.get(field)!, user, ...counts, firstKey });
+      }
+      if (snapshot.revision > searched)
+        options.onDamage?.(`revisions ${searched + 1} to ${snapshot.revision} are in a gap`);
+      replica.store.listener = { onChange, unservedRevision: Number.POSITIVE_INFINITY };
+      await playback.run(replica);
+      searched = replica.summary.revision;
+    },
+  );
+}
+
+/** Opens each snapshot, with a playback up to the next one or the gap before it. */
+async function replayEach(
+  archive: Archive,
+  catalog: Catalog,
+  snapshots: readonly ArchiveFile[],
+  hooks: ReplayHooks,
+  visit: (playback: Playback, replica: Replica, snapshot: ArchiveFile) => Promise<void>,
+): Promise<void> {
+  if (snapshots.length === 0) throw noSnapshot(catalog);
+  const chains = chainsOf(catalog);
+  await withScratchFile(join(tmpdir(), "etcd-backup-"), async (path) => {
+    for (const [i, snapshot] of snapshots.entries()) {
+      const next = snapshots[i + 1];
+      const { end } = chains.find((chain) => chain.snapshots.includes(snapshot))!;
+      const target: Target = next ? { by: "last", value: Math.min(next.last, end.last) } : endOf(catalog);
+      const playback = new Playback(archive, catalog, snapshot, target, hooks);
+      const replica = await playback.open(path);
+      await visit(playback, replica, snapshot).finally(() => replica.close());
+    }
+  });
+}
+
+function chooseTimeline(catalogs: readonly Catalog[], name: string | undefined, target?: Target): Catalog {
+  if (name === "latest") return catalogs.at(-1)!;
+  const fits = (catalog: Catalog) =>
+    target === undefined ||
+    ([...catalog.snapshots, ...catalog.segments].some((file) => file[target.by] <= target.value) &&
+      (target.by === "timeMs" || target.value <= lastFile(catalog)[target.by]));
+  const found = catalogs.filter((catalog) =>
+    name ? catalog.timeline === name : catalogs.length === 1 || fits(catalog),
+  );
+  if (found.length === 1) return found[0]!;
+  const lines = (found.length > 0 ? found : catalogs).map(
+    (catalog) => `\n  ${catalog.timeline} ends at ${pointText(lastFile(catalog))}`,
+  );
+  throw new Error(
+    `${found.length > 0 ? "several timelines fit; choose one with --timeline" : "no timeline fits"}:${lines.join("")}`,
+  );
+}
+
+function lastFile(catalog: Catalog): ArchiveFile {
+  return chainsOf(catalog).at(-1)!.end;
+}
+
+function endOf(catalog: Catalog): Target {
+  return { by: "last", value: lastFile(catalog).last };
+}
+
+function noSnapshot({ timeline, snapshots: [first] }: Catalog): Error {
+  return new Error(
+    first
+      ? `the first restorable point is ${pointText(first)}`
+      : `timeline ${timeline} has no snapshot, so it cannot be restored`,
+  );
+}
+
+/** The file has decrypted data, so it is private, and removed even if the program exits early. */
+async function withScratchFile<T>(directoryPrefix: string, use: (path: string) => Promise<T>): Promise<T> {
+  const directory = mkdtempSync(directoryPrefix);
+  const remove = () => rmSync(directory, { recursive: true, force: true });
+  process.once("exit", remove);
+  try {
+    return await use(join(directory, "db"));
+  } finally {
+    process.off("exit", remove);
+    remove();
+  }
+}

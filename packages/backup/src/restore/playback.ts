@@ -1,0 +1,193 @@
+/**
+ * Replays a timeline from one of its snapshots. It either reaches its target with every check
+ * passed, or throws an error that names the last restorable point.
+ */
+
+import { createHash } from "node:crypto";
+import { createReadStream } from "node:fs";
+import { stat, truncate, writeFile } from "node:fs/promises";
+import { buffer } from "node:stream/consumers";
+import { errorMessage, firstIndex, toError } from "@etcd-ts/base";
+import type { Entry } from "@etcd-ts/proto";
+import type { Archive } from "../archive/archive.ts";
+import {
+  type Batch,
+  contradicts,
+  decodeSegment,
+  entriesOf,
+  fingerprintAt,
+  type Segment,
+} from "../archive/batch.ts";
+import { type ArchiveFile, type Catalog, type Point, totalBytes } from "../archive/catalog.ts";
+import { Replica } from "./replica.ts";
+
+const DIGEST_BYTES = 32;
+/** A day has thousands of small segments, so downloads overlap, up to this many and this size. */
+const READ_AHEAD = { files: 16, bytes: 1024 * 1024 };
+
+/** Where a replay ends: at an index, at the entry that made a revision, or at a time. */
+export interface Target {
+  readonly by: "last" | "revision" | "timeMs";
+  readonly value: number;
+}
+
+export interface ReplayHooks {
+  /** Stored bytes read, and an estimate of those needed. */
+  onProgress?(done: number, total: number): void;
+  /** A file is unusable. The replay continues if other files can replace it. */
+  onDamage?(message: string): void;
+}
+
+export class Playback {
+  /** The entry that is being applied, and its approximate time. */
+  entry: Entry | undefined;
+  timeMs: number;
+  private readonly archive: Archive;
+  private readonly snapshot: ArchiveFile;
+  private readonly target: Target;
+  private readonly hooks: ReplayHooks;
+  /** The segments that reach the snapshot or beyond, by their first index. */
+  private readonly segments: ArchiveFile[];
+  /** The same and the snapshots, by their last index. */
+  private readonly points: ArchiveFile[];
+  private readonly downloads = new Map<ArchiveFile, Promise<Segment | Error>>();
+  private readonly bytesNeeded: number;
+  private bytesRead = 0;
+
+  constructor(archive: Archive, catalog: Catalog, snapshot: ArchiveFile, target: Target, hooks: ReplayHooks) {
+    this.archive = archive;
+    this.snapshot = snapshot;
+    this.target = target;
+    this.hooks = hooks;
+    this.timeMs = snapshot.timeMs;
+    this.points = [...catalog.snapshots, ...catalog.segments]
+      .filter(({ last }) => last >= snapshot.last)
+      .sort((a, b) => a.last - b.last);
+    this.segments = this.points
+      .filter(({ first, last }) => first > 0 && last > snapshot.last)
+      .sort((a, b) => a.first - b.first);
+    this.bytesNeeded =
+      snapshot.bytes + totalBytes(this.segments.filter((file) => file[target.by] <= target.value));
+  }
+
+  /** Downloads the snapshot to `path`, and opens it. The caller closes the result. */
+  async open(path: string): Promise<Replica> {
+    const { snapshot, segments } = this;
+    let replica: Replica | undefined;
+    try {
+      await writeFile(path, this.read(snapshot), { mode: 0o600 });
+      const start = Math.max(0, (await stat(path)).size - DIGEST_BYTES);
+      const digest = await buffer(createReadStream(path, { start }));
+      await truncate(path, start);
+      if (!digest.equals(await digestOf(path))) throw new Error("incorrect SHA-256");
+      const first = segments[0] && (await this.download(segments[0]));
+      replica = new Replica(path, first instanceof Error ? undefined : first?.origin);
+      mustMatch({ last: replica.index, revision: replica.summary.revision }, snapshot);
+      return replica;
+    } catch (error) {
+      replica?.close();
+      throw new Error(`cannot read ${snapshot.path}: ${errorMessage(error)}`);
+    }
+  }
+
+  async run(replica: Replica): Promise<void> {
+    const { segments, target } = this;
+    let damage: string | undefined;
+    let isDone = this.hasReached(replica);
+    for (const [i, file] of segments.entries()) {
+      // After the target, only segments that overlap what was applied are read, to compare them.
+      if (file.first > replica.index + (isDone ? 0 : 1)) break;
+      const ahead = segments.slice(i, i + READ_AHEAD.files);
+      if (totalBytes(ahead) < READ_AHEAD.bytes) for (const next of ahead) void this.download(next);
+      const segment = await this.download(file);
+      this.downloads.delete(file);
+      if (segment instanceof Error) {
+        damage = `cannot read ${file.path}: ${segment.message}`;
+        this.hooks.onDamage?.(damage);
+        continue;
+      }
+      try {
+        this.mustAgree(file, segment);
+        if (file.last > replica.index) damage = undefined;
+        for (const batch of segment.batches) isDone ||= this.applyBatch(replica, batch);
+      } catch (error) {
+        throw this.failure(`cannot replay ${file.path}: ${errorMessage(error)}`, file.first - 1);
+      }
+    }
+    const isAtEnd = replica.index >= this.points.at(-1)!.last;
+    if (isDone || (isAtEnd && target.by === "timeMs")) return;
+    const missing = isAtEnd
+      ? `the backup ends before revision ${target.value}`
+      : `the log has a gap after index ${replica.index}`;
+    throw this.failure(damage ?? missing, replica.index);
+  }
+
+  /** Returns whether the target is reached. */
+  private applyBatch(replica: Replica, batch: Batch): boolean {
+    if (batch.last <= replica.index) return false;
+    if (this.target.by === "timeMs" && batch.timeMs > this.target.value) return true;
+    this.timeMs = batch.timeMs;
+    for (const entry of entriesOf(batch).slice(replica.index + 1 - batch.first)) {
+      if (this.hasReached(replica)) return true;
+      this.entry = entry;
+      replica.apply(entry);
+    }
+    if (batch.revision > 0) mustMatch(replica.summary, batch);
+    return this.hasReached(replica);
+  }
+
+  private hasReached({ index, store }: Replica): boolean {
+    const { by, value } = this.target;
+    return by !== "timeMs" && (by === "last" ? index : store.currentRevision) >= value;
+  }
+
+  /** Compares a segment with every file that ends within it or directly before it. */
+  private mustAgree(file: ArchiveFile, { batches }: Segment): void {
+    const { points } = this;
+    const after = (index: number) => firstIndex(points.length, (i) => points[i]!.last > index);
+    for (const { last, fingerprint, path } of points.slice(after(file.first - 2), after(file.last)))
+      if (contradicts(fingerprint, fingerprintAt(batches, last)))
+        throw new Error(`it conflicts with ${path}`);
+  }
+
+  private download(file: ArchiveFile): Promise<Segment | Error> {
+    const decode = (content: Buffer) => {
+      const segment = decodeSegment(content);
+      const { last, fingerprint } = segment.batches.at(-1)!;
+      mustMatch({ first: segment.batches[0]!.first, last, fingerprint }, file);
+      return segment;
+    };
+    if (!this.downloads.has(file))
+      this.downloads.set(file, buffer(this.read(file)).then(decode).catch(toError));
+    return this.downloads.get(file)!;
+  }
+
+  private read(file: ArchiveFile) {
+    return this.archive.read(file, (bytes) => {
+      this.bytesRead += bytes;
+      this.hooks.onProgress?.(this.bytesRead, Math.max(this.bytesRead, this.bytesNeeded));
+    });
+  }
+
+  private failure(reason: string, soundIndex: number): Error {
+    const point = this.points.findLast(({ last }) => last <= soundIndex);
+    return new Error(point ? `${reason}; the last restorable point is ${pointText(point)}` : reason);
+  }
+}
+
+export function pointText({ revision, timeMs }: Point): string {
+  return `revision ${revision} (${new Date(timeMs).toISOString()})`;
+}
+
+/** Throws if a field of `found` has another value in `recorded`. */
+export function mustMatch<T extends object>(found: T, recorded: NoInfer<T>): void {
+  for (const name in found)
+    if (found[name] !== recorded[name])
+      throw new Error(`${name} is ${found[name]}, but ${recorded[name]} was recorded`);
+}
+
+export async function digestOf(path: string): Promise<Buffer> {
+  const hash = createHash("sha256");
+  for await (const chunk of createReadStream(path)) hash.update(chunk);
+  return hash.digest();
+}

@@ -1,0 +1,169 @@
+/**
+ * The member's state machine on a database file, without raft, clients or a clock. No lease expires
+ * and nothing is proposed, so the state depends only on the entries.
+ */
+
+import { createHash } from "node:crypto";
+import { EMPTY_BYTES, FROZEN_CLOCK, SeededRandom, SILENT_LOGGER, utf8Bytes } from "@etcd-ts/base";
+import { CHECKPOINT_PACE, type KeyValueStore, type Task } from "@etcd-ts/mvcc";
+import { AlarmType, decodeLeaseRecord, type Entry, encodeLeaseRecord } from "@etcd-ts/proto";
+import {
+  MemberLogger,
+  type MemberSettings,
+  newEffects,
+  ServerMetrics,
+  StateMachine,
+  StateRestore,
+} from "@etcd-ts/server";
+import { type BucketName, encodeRecordKey, InlineStorage, RealDisk } from "@etcd-ts/storage";
+import type { Origin } from "../archive/batch.ts";
+
+const SLICE = 10_000;
+const CACHE_BYTES = 64 * 1024 * 1024;
+const COMMIT_BYTES = 16 * 1024 * 1024;
+const OWNER = { clusterId: 0n, memberId: 0n };
+
+export class Replica {
+  private readonly storage: InlineStorage;
+  private readonly state: StateMachine;
+
+  /** `origin` is needed only to apply entries. */
+  constructor(path: string, origin: Origin | undefined) {
+    const settings = { ...SETTINGS, ...origin };
+    this.storage = InlineStorage.open(new RealDisk(), path, { sync: false })!;
+    const { opened } = this.storage;
+    const restore = new StateRestore(settings, OWNER, opened, undefined);
+    this.storage.load(opened, (chunk) => restore.addRecords(chunk));
+    while (this.storage.committer.work());
+    const start = { index: opened.consistentIndex, term: opened.term, snapshotIndexMin: 0 };
+    this.state = new StateMachine({ ...settings, ...OWNER }, restore.finish(), start, {
+      id: OWNER.memberId,
+      metrics: new ServerMetrics(FROZEN_CLOCK),
+      memberLogger: new MemberLogger(SILENT_LOGGER, OWNER.memberId, OWNER.clusterId, path),
+      slow: undefined,
+      effects: newEffects(),
+      nowMs: 0,
+      appliedObserver: undefined,
+      proposalOf: () => undefined,
+      takeChange: () => undefined,
+      // `snapshot restore` replaces the members.
+      applyToRaft: () => this.state.confState(),
+      onNewTerm: () => {},
+      // The alarms that members raised are entries of the log.
+      raiseNoSpace: () => {},
+    });
+  }
+
+  get index(): number {
+    return this.state.appliedIndex;
+  }
+
+  get store(): KeyValueStore {
+    return this.state.store;
+  }
+
+  /** The values that each batch records. */
+  get summary() {
+    const { store, lessor, auth } = this.state;
+    return { revision: store.currentRevision, leases: lessor.count, authRevision: auth.revision };
+  }
+
+  apply(entry: Entry): void {
+    const { state } = this;
+    state.push([entry]);
+    while (state.apply() !== "idle") this.serveBackend();
+    state.store.reclaim();
+    if (entry.index % SLICE === 0) state.logins.onReset(); // Tokens would never expire.
+    while (state.store.compaction !== undefined) this.run(state.store.compaction);
+    if (state.backend.overlayBytes > COMMIT_BYTES) this.commit();
+  }
+
+  /** Values that are equal on all members at the same index. Reads the whole database. */
+  digest() {
+    const hashing = this.store.hashKv(0);
+    this.run(hashing);
+    const outcome = hashing.outcome!;
+    const hash = (parts: Uint8Array[]) => createHash("sha256").update(Buffer.concat(parts)).digest("hex");
+    return {
+      ...this.summary,
+      hashKv: outcome.error === undefined ? outcome.result.hash : outcome.error,
+      // The stored TTLs depend on the flags of a member.
+      leaseIds: hash(this.records("lease").map(([id]) => id)),
+      users: hash([...this.records("authUsers"), ...this.records("authRoles")].flat()),
+      authEnabled: this.state.auth.enabled,
+    };
+  }
+
+  /**
+   * Prepares the database for a new cluster: gives leases their full TTL, clears NOSPACE, and
+   * raises the revision as `snapshot restore --mark-compacted` does. Returns its size in bytes.
+   */
+  finish(revision: number): number {
+    const { backend, alarms, store } = this.state;
+    for (const [key, value] of this.records("lease"))
+      backend.put("lease", key, encodeLeaseRecord({ ...decodeLeaseRecord(value), remainingTtl: 0 }));
+    for (const { memberId, alarm } of alarms.list(AlarmType.NOSPACE)) alarms.deactivate(memberId, alarm);
+    if (revision > store.currentRevision) {
+      backend.putRecord(revision, 0, false, EMPTY_BYTES, 0, 0);
+      backend.put("meta", utf8Bytes("scheduledCompactRev"), encodeRecordKey(revision, 0, false));
+    }
+    this.commit();
+    return backend.size;
+  }
+
+  close(): void {
+    this.storage.close();
+  }
+
+  private records(bucket: BucketName): [key: Uint8Array, value: Uint8Array][] {
+    const records: [Uint8Array, Uint8Array][] = [];
+    for (let from: Uint8Array = EMPTY_BYTES; ; this.serveBackend()) {
+      const result = this.state.backend
+        .current()
+        .scan(bucket, from, undefined, (...pair) => records.push(pair) > 0);
+      if (result.done) return records;
+      from = result.resumeKey;
+    }
+  }
+
+  private run(task: Task): void {
+    while (task.run(SLICE) !== "done") this.serveBackend();
+  }
+
+  /** Does the work of a member's storage threads. */
+  private serveBackend(): void {
+    const { backend } = this.state;
+    const fetch = backend.takeMisses();
+    if (fetch !== undefined) this.state.onPages(fetch.id, this.storage.read(fetch));
+    else if (backend.overlayBytes > COMMIT_BYTES) this.commit();
+  }
+
+  private commit(): void {
+    const batch = this.state.backend.takeBatch(true);
+    if (batch !== undefined) this.state.backend.onCommitted(this.storage.commit(batch));
+  }
+}
+
+/** Apart from those in `Origin`, none of these affects the state. */
+const SETTINGS: MemberSettings = {
+  name: "",
+  clientUrls: [],
+  heartbeatMs: 100,
+  electionMs: 1000,
+  learnersMax: 1,
+  preVote: true,
+  requestBytesMax: 0,
+  txnOpsMax: 0,
+  quotaBackendBytes: -1,
+  snapshotEntries: 0,
+  catchUpEntries: 0,
+  checkpointPace: CHECKPOINT_PACE,
+  applySliceKeys: SLICE,
+  watchProgressIntervalMs: 0,
+  leaseCheckpointIntervalMs: undefined,
+  leaseCheckpointsPersist: false,
+  downgradeCheckMs: 0,
+  random: new SeededRandom(1),
+  pageCacheBytesMax: CACHE_BYTES,
+  valueBytesMax: CACHE_BYTES,
+};

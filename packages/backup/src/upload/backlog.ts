@@ -1,0 +1,78 @@
+/** The batches that a member keeps until they are archived. Above a limit, the oldest are lost. */
+
+import { type AppliedBatch, type Batch, fingerprintAt, linkBatch } from "../archive/batch.ts";
+
+const SEGMENT_BYTES = 8 * 1024 * 1024;
+/** The memory of a batch beside its data. */
+const OVERHEAD_BYTES = 512;
+
+export class Backlog {
+  private readonly batches: Batch[] = [];
+  private readonly bytesMax: number;
+  private bytes = 0;
+  private archivedIndex = 0;
+  /** Bytes of the batches that are not archived. */
+  private pendingBytes = 0;
+  /** The time of the oldest batch that is not archived, even if it is lost. 0 if there is none. */
+  pendingSinceMs = 0;
+
+  constructor(bytesMax: number) {
+    this.bytesMax = bytesMax;
+  }
+
+  get lastIndex(): number {
+    return this.batches.at(-1)?.last ?? 0;
+  }
+
+  /** How many full segments are pending. They are smaller if the limit is low. */
+  get pendingSegments(): number {
+    return this.pendingBytes / Math.min(SEGMENT_BYTES, this.bytesMax / 16);
+  }
+
+  add(batch: AppliedBatch): void {
+    this.batches.push(linkBatch(batch, this.batches.at(-1)));
+    this.bytes += batch.data.length + OVERHEAD_BYTES;
+    this.pendingBytes += batch.data.length;
+    this.pendingSinceMs ||= batch.timeMs;
+    this.dropWhile(() => this.bytes > this.bytesMax);
+  }
+
+  fingerprintAt(index: number): string {
+    return fingerprintAt(this.batches, index);
+  }
+
+  /** Sets the index at which the archive ends. */
+  markArchived(index: number): void {
+    if (index === this.archivedIndex) return;
+    this.archivedIndex = index;
+    const pending = this.batches.filter(({ last }) => last > index);
+    this.pendingBytes = pending.reduce((sum, { data }) => sum + data.length, 0);
+    this.pendingSinceMs = pending[0]?.timeMs ?? 0;
+  }
+
+  dropArchived(): void {
+    this.dropWhile(({ last }) => last < this.archivedIndex);
+  }
+
+  /** The next consecutive batches to upload. The last one has a known revision. */
+  nextSegment(): Batch[] {
+    let segment: Batch[] = [];
+    let bytes = 0;
+    for (const batch of this.batches) {
+      if (batch.last <= this.archivedIndex) continue;
+      const before = segment.at(-1);
+      const follows = before?.last === batch.first - 1;
+      if (before?.revision && (!follows || bytes >= 2 * SEGMENT_BYTES)) break;
+      if (!follows) segment = [];
+      segment.push(batch);
+      bytes += batch.data.length;
+    }
+    return segment.at(-1)?.revision ? segment : [];
+  }
+
+  /** The last batch stays, for the fingerprints of the next one. */
+  private dropWhile(condition: (oldest: Batch) => boolean): void {
+    while (this.batches.length > 1 && condition(this.batches[0]!))
+      this.bytes -= this.batches.shift()!.data.length + OVERHEAD_BYTES;
+  }
+}

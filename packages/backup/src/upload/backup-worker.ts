@@ -1,0 +1,67 @@
+/** The backup thread: runs the uploader, and forwards its calls and log lines to the member. */
+
+import { parentPort, workerData } from "node:worker_threads";
+import { type Logger, madeFields } from "@etcd-ts/base";
+import { Archive } from "../archive/archive.ts";
+import type { BackupSettings, FromThread, Source, ToThread } from "./protocol.ts";
+import { Uploader } from "./uploader.ts";
+
+const settings: BackupSettings = workerData;
+const TICK_MS = Math.min(250, settings.intervalMs / 4);
+const calls = new Map<number, (result: Extract<ToThread, { kind: "result" }>) => void>();
+let lastCall = 0;
+
+void Archive.open(settings.url, settings).then((archive) => {
+  const source: Source = {
+    rank: remote("rank"),
+    catchUp: remote("catchUp"),
+    openSnapshot: remote("openSnapshot"),
+    readSnapshot: remote("readSnapshot"),
+    closeSnapshot: remote("closeSnapshot"),
+  };
+  const uploader = new Uploader(archive, source, settings, { info: logAt("info"), warn: logAt("warn") });
+  let reported = "";
+  function tick(): void {
+    void uploader.tick();
+    const { status } = uploader;
+    if (JSON.stringify(status) !== reported) send({ kind: "status", status });
+    reported = JSON.stringify(status);
+  }
+  parentPort!.on("message", (message: ToThread) => {
+    switch (message.kind) {
+      case "batch":
+        uploader.add(message.batch);
+        reported = ""; // The member now assumes that there is lag.
+        return send({ kind: "received", bytes: message.batch.data.length });
+      case "result":
+        return calls.get(message.id)!(message);
+      case "start":
+        setInterval(tick, TICK_MS);
+        return tick();
+      case "stop":
+        void uploader.finish().then(() => send({ kind: "stopped" }));
+    }
+  });
+  send({ kind: "ready" });
+});
+
+function send(message: FromThread): void {
+  parentPort!.postMessage(message);
+}
+
+function remote<T>(method: keyof Source): () => Promise<T> {
+  return () =>
+    new Promise((resolve, reject) => {
+      calls.set(++lastCall, ({ id, value, error }) => {
+        calls.delete(id);
+        if (error === undefined) resolve(value as T);
+        else reject(new Error(error));
+      });
+      send({ kind: "call", id: lastCall, method });
+    });
+}
+
+function logAt(level: "info" | "warn"): Logger["info"] {
+  return (caller, message, fields) =>
+    send({ kind: "log", level, line: [caller, message, madeFields(fields)] });
+}

@@ -1,0 +1,119 @@
+/** All that backup does on the member's thread: it copies applied entries, and opens snapshots. */
+
+import { type Entry, sizeOfEntry, writeEntry } from "@etcd-ts/proto";
+import { BarrierRead, type Member } from "@etcd-ts/server";
+import type { AppliedBatch } from "../archive/batch.ts";
+import type { Source } from "./protocol.ts";
+
+/** The resolution of a restore to a time. */
+const BATCH_MS = 100;
+const BATCH_BYTES = 1024 * 1024;
+const CHUNK_BYTES = 1024 * 1024;
+const ABANDONED = "the snapshot was abandoned, because the database was growing toward its quota";
+
+interface OpenSnapshot {
+  readonly job: ReturnType<Member["jobs"]["openSnapshot"]>;
+  /** The size of the database at which the snapshot is abandoned. */
+  readonly databaseBytesMax: number;
+  isComplete: boolean;
+  read?: { resolve(chunk: Uint8Array): void; reject(error: Error): void };
+}
+
+export class MemberSource implements Source {
+  private readonly member: Member;
+  private readonly expectTurnEnd: () => void;
+  private readonly onBatch: (batch: AppliedBatch) => void;
+  private buffer = Buffer.allocUnsafeSlow(BATCH_BYTES);
+  private length = 0;
+  private readonly batch = { first: 0, last: 0, revision: 0, leases: 0, authRevision: 0 };
+  private readonly timer = setTimeout(() => this.flush(), BATCH_MS).unref();
+  private snapshot: OpenSnapshot | undefined;
+
+  constructor(member: Member, expectTurnEnd: () => void, onBatch: (batch: AppliedBatch) => void) {
+    this.member = member;
+    this.expectTurnEnd = expectTurnEnd;
+    this.onBatch = onBatch;
+    member.observeApplied((entry) => this.add(entry));
+  }
+
+  private add(entry: Entry): void {
+    const { batch, member } = this;
+    const size = sizeOfEntry(entry);
+    if (entry.index !== batch.last + 1 || this.length + 4 + size > BATCH_BYTES) this.flush();
+    if (4 + size > this.buffer.length) this.buffer = Buffer.allocUnsafeSlow(4 + size);
+    if (this.length === 0) {
+      batch.first = entry.index;
+      this.timer.refresh();
+    }
+    this.length = writeEntry(entry, this.buffer, this.buffer.writeUInt32LE(size, this.length));
+    batch.last = entry.index;
+    batch.revision = entry.index === member.backend.consistentIndex ? member.store.currentRevision : 0;
+    batch.leases = member.lessor.count;
+    batch.authRevision = member.auth.revision;
+  }
+
+  flush(): void {
+    if (this.length === 0) return;
+    const data = new Uint8Array(this.buffer.subarray(0, this.length));
+    this.length = 0;
+    this.onBatch({ ...this.batch, timeMs: Date.now(), data });
+    // No page is reused while a snapshot is open. A stalled upload must not lead to NOSPACE.
+    if (this.snapshot && this.member.backend.size > this.snapshot.databaseBytesMax) void this.closeSnapshot();
+  }
+
+  async rank(): Promise<number> {
+    const { isLeader, membership, id } = this.member;
+    return isLeader ? 0 : 1 + membership.list().filter((other) => other.id < id).length;
+  }
+
+  catchUp(): Promise<void> {
+    return new Promise((resolve, reject) => {
+      this.member.read(new BarrierRead((error) => (error ? reject(new Error(error.message)) : resolve())));
+      this.expectTurnEnd();
+    });
+  }
+
+  openSnapshot(): ReturnType<Source["openSnapshot"]> {
+    const { member } = this;
+    return new Promise((resolve) => {
+      member.jobs.openSnapshot({
+        onOpen: (job, bytes) => {
+          const { quotaBytes } = member.status;
+          const databaseBytesMax = quotaBytes > bytes ? (bytes + quotaBytes) / 2 : Number.POSITIVE_INFINITY;
+          this.snapshot = { job, databaseBytesMax, isComplete: false };
+          // The member may have applied more by now, so this must come from the committed root.
+          const { root, contents } = member.core.state.pinCommitted();
+          root.release();
+          resolve({ last: contents.index, revision: contents.revision });
+        },
+        onChunk: ({ bytes, digest }) => {
+          if (this.snapshot === undefined) return;
+          this.snapshot.read?.resolve(digest ? Buffer.concat([bytes, digest]) : bytes);
+          if (digest === undefined) return;
+          this.snapshot.job.end();
+          this.snapshot.isComplete = true;
+        },
+      });
+      this.expectTurnEnd();
+    });
+  }
+
+  readSnapshot(): Promise<Uint8Array | undefined> {
+    const { snapshot } = this;
+    return new Promise((resolve, reject) => {
+      if (snapshot === undefined) return reject(new Error(ABANDONED));
+      if (snapshot.isComplete) return resolve(undefined);
+      snapshot.read = { resolve, reject };
+      snapshot.job.next(CHUNK_BYTES);
+      this.expectTurnEnd();
+    });
+  }
+
+  async closeSnapshot(): Promise<void> {
+    if (this.snapshot === undefined) return;
+    this.snapshot.job.end();
+    this.snapshot.read?.reject(new Error(ABANDONED));
+    this.snapshot = undefined;
+    this.expectTurnEnd();
+  }
+}

@@ -1,0 +1,59 @@
+/** What a member and its backup thread exchange. */
+
+import type { LogFields } from "@etcd-ts/base";
+import type { AppliedBatch, Origin } from "../archive/batch.ts";
+
+export interface BackupSettings {
+  readonly url: string;
+  readonly recipients: readonly string[];
+  readonly intervalMs: number;
+  readonly snapshotIntervalMs: number;
+  /** 0 keeps everything. */
+  readonly retentionMs: number;
+  readonly backlogBytesMax: number;
+  /** Whether no existing timeline may be continued. */
+  readonly startsTimeline: boolean;
+  readonly origin: Origin;
+}
+
+/** The member, as the uploader sees it. What it has applied arrives before each result. */
+export interface Source {
+  /** 0 for the leader. Otherwise the member's position among all members by ID, from 1. */
+  rank(): Promise<number>;
+  /** Waits until all that the cluster has committed is applied. Rejects without a quorum. */
+  catchUp(): Promise<void>;
+  /** Returns the index and the revision of the snapshot. Only one can be open. */
+  openSnapshot(): Promise<{ readonly last: number; readonly revision: number }>;
+  /** Returns undefined at the end. */
+  readSnapshot(): Promise<Uint8Array | undefined>;
+  closeSnapshot(): Promise<void>;
+}
+
+/** Times are Unix times, or 0 if there is none. */
+export class BackupStatus {
+  /** When the oldest entry was applied that is not known to be restorable. */
+  exposedSinceMs = 0;
+  isUploader = false;
+  archivedRevision = 0;
+  snapshotAtMs = 0;
+  verifiedAtMs = 0;
+  uploadedBytes = 0;
+  failures = 0;
+  gaps = 0;
+}
+
+export type ToThread =
+  | { readonly kind: "batch"; readonly batch: AppliedBatch }
+  | { readonly kind: "result"; readonly id: number; readonly value?: unknown; readonly error?: string }
+  | { readonly kind: "start" | "stop" };
+
+export type FromThread =
+  | { readonly kind: "ready" | "stopped" }
+  | { readonly kind: "received"; readonly bytes: number }
+  | { readonly kind: "call"; readonly id: number; readonly method: keyof Source }
+  | { readonly kind: "status"; readonly status: BackupStatus }
+  | {
+      readonly kind: "log";
+      readonly level: "info" | "warn";
+      readonly line: [string, string, LogFields | undefined];
+    };

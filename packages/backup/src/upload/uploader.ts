@@ -1,0 +1,296 @@
+/**
+ * Keeps an archive up to date. Every member runs an uploader, and they coordinate only through the
+ * archive: each uploads what is still missing when its turn comes. The leader's turn is after one
+ * interval and the others' are later, in the order of their IDs. So followers take over if the
+ * leader is upstream's, is gone, or cannot reach the storage. Two uploaders at once are harmless.
+ *
+ * Snapshots and retention are a second task, so that a long snapshot does not delay the log.
+ */
+
+import { errorMessage, HERE, type Logger } from "@etcd-ts/base";
+import type { Archive } from "../archive/archive.ts";
+import { type AppliedBatch, contradicts, encodeSegment, UNKNOWN } from "../archive/batch.ts";
+import {
+  type Catalog,
+  chainsOf,
+  expiredPaths,
+  type FileInfo,
+  newTimeline,
+  randomId,
+  totalBytes,
+} from "../archive/catalog.ts";
+import { Backlog } from "./backlog.ts";
+import { type BackupSettings, BackupStatus, type Source } from "./protocol.ts";
+
+/** The whole timeline is listed once in this many intervals, to find missing and expired files. */
+const INSPECTION_INTERVALS = 120;
+/** Less log than this is quick to replay, however small the database is. */
+const LOG_BYTES_PER_SNAPSHOT_MIN = 64 * 1024 * 1024;
+const RETRY_MS_MAX = 1000;
+const WARNING_INTERVAL_MS = 60_000;
+
+export class Uploader {
+  private readonly archive: Archive;
+  private readonly source: Source;
+  private readonly settings: BackupSettings;
+  private readonly log: Pick<Logger, "info" | "warn">;
+  private readonly writer = randomId();
+  private readonly backlog: Backlog;
+  private readonly counters = new BackupStatus();
+  /** The timeline that is known to be this member's history, and its last segment. */
+  private current: { readonly timeline: string; readonly head: FileInfo } | undefined;
+  /** For each timeline, the index up to which it was listed, or that it is another history. */
+  private readonly seen = new Map<string, number | "foreign">();
+  private rank = 0;
+  private uploading: Promise<void> | undefined;
+  private inspecting: Promise<void> | undefined;
+  private uploadAfter = new Deadline(0);
+  private inspectAfter = new Deadline(0);
+  private warnAfter = new Deadline(0);
+  /** Until then, a follower leaves a new timeline or a gap to members that may know more. */
+  private deferral: Deadline | undefined;
+  /** Since when the end of the timeline lacks a snapshot. 0 if it has one. */
+  private unrestorableSinceMs = 0;
+  private reportedGap = "";
+  private failedInspections = 0;
+
+  constructor(archive: Archive, source: Source, settings: BackupSettings, log: Uploader["log"]) {
+    this.archive = archive;
+    this.source = source;
+    this.settings = settings;
+    this.log = log;
+    this.backlog = new Backlog(settings.backlogBytesMax);
+  }
+
+  get status(): BackupStatus {
+    const { isUploader } = this;
+    const exposedSinceMs = (isUploader && this.unrestorableSinceMs) || this.backlog.pendingSinceMs;
+    return {
+      ...this.counters,
+      isUploader,
+      exposedSinceMs,
+      archivedRevision: this.current?.head.revision ?? 0,
+    };
+  }
+
+  private get isUploader(): boolean {
+    return this.current?.head.writer === this.writer;
+  }
+
+  add(batch: AppliedBatch): void {
+    this.backlog.add(batch);
+  }
+
+  /** Starts the work that is due, and resolves when it has ended. Never rejects. */
+  async tick(isLast = false): Promise<void> {
+    if (this.uploading !== undefined) return;
+    this.uploading = this.uploadLog(isLast).catch((error) => {
+      this.uploadAfter = new Deadline(Math.min(RETRY_MS_MAX, this.settings.intervalMs));
+      this.onFailure(error);
+    });
+    await this.uploading;
+    this.uploading = undefined;
+    if (this.inspecting !== undefined || !this.isUploader || !this.inspectAfter.hasPassed) return;
+    this.inspecting = this.inspect(this.current!.timeline).catch((error) => {
+      this.inspectIn(Math.min(2 ** this.failedInspections++, INSPECTION_INTERVALS / 10));
+      this.onFailure(error);
+    });
+    await this.inspecting;
+    this.inspecting = undefined;
+  }
+
+  /** Uploads the backlog without waiting for this member's turn. */
+  async finish(): Promise<void> {
+    while (this.uploading !== undefined) await this.uploading;
+    await this.tick(true);
+    await this.inspecting;
+  }
+
+  // ---- the log ----------------------------------------------------------------------------------
+
+  private async uploadLog(isLast: boolean): Promise<void> {
+    const { backlog, settings } = this;
+    const isDue = (rank: number) => backlog.pendingSinceMs > 0 && (isLast || this.isTurnOf(rank));
+    if (!isDue(0)) return;
+    this.rank = await this.source.rank();
+    if (!isDue(this.rank)) return;
+    const timeline = await this.findTimeline();
+    for (const { lastIndex } = backlog; isDue(this.rank) && (this.current?.head.last ?? 0) < lastIndex; ) {
+      const batches = backlog.nextSegment();
+      if (batches.length === 0) return;
+      const { data: _, ...head } = { ...batches.at(-1)!, first: batches[0]!.first, writer: this.writer };
+      const continues = this.current !== undefined && head.first <= this.current.head.last + 1;
+      if (!continues && this.rank > 0) {
+        this.deferral ??= new Deadline(2 * settings.intervalMs);
+        this.uploadAfter = new Deadline(settings.intervalMs / 2);
+        if (!this.deferral.hasPassed) return;
+      }
+      await this.write(timeline, head, encodeSegment({ origin: settings.origin, batches }));
+      if (this.current === undefined) this.log.info(HERE, "started a backup timeline", { timeline });
+      if (!continues) this.unrestorableSinceMs ||= backlog.pendingSinceMs;
+      // A follower that steps in once must not repeat a snapshot that the leader is uploading.
+      if (!continues || !this.isUploader) this.inspectIn(continues && this.rank > 0 ? 3 : 0);
+      this.moveTo({ timeline, head });
+    }
+    this.deferral = undefined;
+  }
+
+  private isTurnOf(rank: number): boolean {
+    if (!this.uploadAfter.hasPassed) return false;
+    if (rank === 0 && this.current === undefined) return true;
+    const { pendingSinceMs, pendingSegments } = this.backlog;
+    // The clock may have been set back.
+    const intervals = Math.abs(Date.now() - pendingSinceMs) / this.settings.intervalMs;
+    return intervals >= 2 - 1 / (1 + rank / 2) || pendingSegments >= (rank === 0 ? 1 : 3 + rank);
+  }
+
+  /** Moves to the newest timeline of this member's history. Returns it, or an unused name. */
+  private async findTimeline(): Promise<string> {
+    const timelines = await this.archive.timelines();
+    const mayContinue = this.current !== undefined || !this.settings.startsTimeline;
+    for (const timeline of timelines.toReversed()) {
+      if (!mayContinue) this.seen.set(timeline, "foreign");
+      const head = await this.matchingHead(timeline);
+      if (head === undefined) continue;
+      if (timeline !== this.current?.timeline)
+        this.log.info(HERE, "continuing a backup timeline", { timeline });
+      this.moveTo({ timeline, head });
+      // Not directly after an upload: the batches must be compared with concurrent uploads first.
+      this.backlog.dropArchived();
+      return timeline;
+    }
+    if (this.current !== undefined)
+      this.log.warn(HERE, "the backup timeline was removed, or another cluster writes to it", {
+        timeline: this.current.timeline,
+      });
+    this.moveTo(undefined);
+    return newTimeline(timelines);
+  }
+
+  /** The last segment of a timeline, if the local log continues it. */
+  private async matchingHead(timeline: string): Promise<FileInfo | undefined> {
+    const { backlog, seen, archive } = this;
+    const from = seen.get(timeline) ?? 0;
+    if (from === "foreign") return undefined;
+    let { segments } = await archive.catalog(timeline, from);
+    if (segments.length === 0 && from > 0) ({ segments } = await archive.catalog(timeline));
+    const head = segments.at(-1);
+    if (head === undefined) return undefined;
+    // Only a quorum can tell a member that lags from a cluster whose indexes have restarted.
+    if (head.last > backlog.lastIndex) await this.source.catchUp();
+    const differs = ({ last, fingerprint }: FileInfo) =>
+      contradicts(fingerprint, backlog.fingerprintAt(last));
+    const isForeign = head.last > backlog.lastIndex || segments.some(differs);
+    seen.set(timeline, isForeign ? "foreign" : head.last);
+    const isProven = head.fingerprint !== UNKNOWN && head.fingerprint === backlog.fingerprintAt(head.last);
+    return !isForeign && (isProven || timeline === this.current?.timeline) ? head : undefined;
+  }
+
+  private moveTo(current: Uploader["current"]): void {
+    this.current = current;
+    this.backlog.markArchived(current?.head.last ?? 0);
+  }
+
+  // ---- snapshots and retention ------------------------------------------------------------------
+
+  private inspectIn(intervals: number): void {
+    const { intervalMs, snapshotIntervalMs } = this.settings;
+    this.inspectAfter = new Deadline(Math.min(intervals * intervalMs, snapshotIntervalMs));
+  }
+
+  private async inspect(timeline: string): Promise<void> {
+    const { archive, counters, settings } = this;
+    this.inspectIn(INSPECTION_INTERVALS);
+    const { inspectAfter, current } = this;
+    const catalog = await archive.catalog(timeline);
+    counters.snapshotAtMs = catalog.snapshots.at(-1)?.timeMs ?? 0;
+    counters.verifiedAtMs = catalog.verifications.at(-1)?.timeMs ?? 0;
+    // The end of the log was deleted. An idle member would not notice that otherwise.
+    if ((catalog.segments.at(-1)?.last ?? 0) < current!.head.last) {
+      this.backlog.markArchived(0);
+      return this.inspectIn(2);
+    }
+    const reason = this.snapshotReason(catalog);
+    if (reason !== undefined) await this.uploadSnapshot(timeline, reason);
+    // Otherwise another gap has appeared meanwhile.
+    if (inspectAfter === this.inspectAfter) this.unrestorableSinceMs = 0;
+    this.failedInspections = 0;
+    const expired = settings.retentionMs > 0 ? expiredPaths(catalog, Date.now() - settings.retentionMs) : [];
+    if (expired.length === 0) return;
+    await archive.store.remove(expired).then(
+      () => this.log.info(HERE, "removed expired backup files", { timeline, files: expired.length }),
+      (error) => this.log.warn(HERE, "could not remove expired backup files", { error: errorMessage(error) }),
+    );
+  }
+
+  /** Why a snapshot is due, if it is. Reports a gap at the end of the timeline. */
+  private snapshotReason(catalog: Catalog): string | undefined {
+    const chains = chainsOf(catalog);
+    const { snapshots, segments } = chains.at(-1)!;
+    const snapshot = snapshots.at(-1);
+    if (snapshot === undefined) {
+      this.unrestorableSinceMs ||= segments[0]!.timeMs;
+      const before = chains.at(-2)?.end;
+      if (before === undefined) return "the timeline has no snapshot";
+      if (this.reportedGap !== before.path) {
+        this.reportedGap = before.path;
+        this.counters.gaps++;
+        this.log.warn(HERE, "the backup has a gap", {
+          timeline: catalog.timeline,
+          "after-revision": before.revision,
+        });
+      }
+      return "the log has a gap";
+    }
+    const logBytes = totalBytes(segments.filter(({ last }) => last > snapshot.last));
+    if (logBytes > Math.max(snapshot.bytes, LOG_BYTES_PER_SNAPSHOT_MIN))
+      return "the log has outgrown the snapshot";
+    const isOld = Date.now() - snapshot.timeMs >= this.settings.snapshotIntervalMs;
+    return isOld && logBytes > 0 ? "the snapshot interval has passed" : undefined;
+  }
+
+  private async uploadSnapshot(timeline: string, reason: string): Promise<void> {
+    const { source, writer } = this;
+    const { last, revision } = await source.openSnapshot();
+    const info = {
+      first: 0,
+      last,
+      revision,
+      timeMs: Date.now(),
+      fingerprint: this.backlog.fingerprintAt(last),
+      writer,
+    };
+    async function* chunks() {
+      for (let chunk = await source.readSnapshot(); chunk; chunk = await source.readSnapshot()) yield chunk;
+    }
+    await this.write(timeline, info, chunks()).finally(() => source.closeSnapshot());
+    this.counters.snapshotAtMs = info.timeMs;
+    this.log.info(HERE, "archived a snapshot", { timeline, revision, reason });
+  }
+
+  private async write(...file: Parameters<Archive["write"]>): Promise<void> {
+    const bytes = await this.archive.write(...file);
+    this.counters.uploadedBytes += bytes;
+  }
+
+  private onFailure(error: unknown): void {
+    this.counters.failures++;
+    if (!this.warnAfter.hasPassed) return;
+    this.warnAfter = new Deadline(WARNING_INTERVAL_MS);
+    this.log.warn(HERE, "backup failed", { error: errorMessage(error) });
+  }
+}
+
+/** The end of a delay. It also passes when the clock is set back, which must not stop backups. */
+class Deadline {
+  private readonly startMs = Date.now();
+  private readonly delayMs: number;
+
+  constructor(delayMs: number) {
+    this.delayMs = delayMs;
+  }
+
+  get hasPassed(): boolean {
+    return Math.abs(Date.now() - this.startMs) >= this.delayMs;
+  }
+}

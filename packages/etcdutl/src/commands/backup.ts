@@ -1,0 +1,232 @@
+/** `backup list`, `verify`, `changes` and `restore`: read the archive of `etcd --backup-url`. */
+
+import { readFileSync } from "node:fs";
+import { constants } from "node:os";
+import type { Change, Target } from "@etcd-ts/backup";
+import { humanBytes, utf8Bytes, utf8String } from "@etcd-ts/base";
+import {
+  type Command,
+  CommandError,
+  command,
+  EXIT_BAD_ARGUMENTS,
+  EXIT_BAD_FEATURE,
+  type Flag,
+  type Invocation,
+  MILLISECOND,
+  Progress,
+  parseDuration,
+  writeOutOf,
+} from "@etcd-ts/command-line";
+
+const TIME_FORMS = "a time such as 2030-01-31T12:00:00Z, or an age such as 10m";
+const BUMP = 1_000_000_000;
+
+const READ_FLAGS: Flag[] = [
+  {
+    name: "timeline",
+    kind: "string",
+    initial: "",
+    text: 'Timeline to read, or "latest" (required if several fit)',
+  },
+  {
+    name: "identity-file",
+    kind: "string",
+    initial: "",
+    text: "File with the age private keys of an encrypted backup",
+  },
+];
+
+export const backupCommand = command({
+  name: "backup",
+  text: "Reads a continuous backup (etcd --backup-url)",
+  isOwn: true,
+  commands: [
+    subcommand("changes <url>", "Lists changes to keys, for example to find an accidental delete", changes, [
+      ...READ_FLAGS,
+      { name: "prefix", kind: "string", initial: "", text: "Only keys with this prefix" },
+      { name: "deletes", kind: "bool", initial: false, text: "Only revisions that deleted keys" },
+      { name: "since", kind: "string", initial: "", text: `Only changes after ${TIME_FORMS}` },
+      {
+        name: "limit",
+        kind: "uint",
+        initial: 50,
+        shown: "50",
+        text: "Number of most recent revisions to show",
+      },
+    ]),
+    subcommand("list <url>", "Lists the revisions and times that can be restored", list, []),
+    subcommand("restore <url> <filename>", "Writes a snapshot of the latest or an earlier state", restore, [
+      ...READ_FLAGS,
+      { name: "revision", kind: "uint", initial: 0, text: "Restore the state at this revision" },
+      { name: "time", kind: "string", initial: "", text: `Restore the state at ${TIME_FORMS}` },
+      {
+        name: "bump-revision",
+        kind: "uint",
+        initial: BUMP,
+        shown: String(BUMP),
+        text: "Continue this far above the highest archived revision, and compact (0: keep revision and history)",
+      },
+    ]),
+    subcommand("verify <url>", "Replays a backup and compares it with the recorded state", verify, [
+      ...READ_FLAGS,
+      {
+        name: "record",
+        kind: "bool",
+        initial: false,
+        text: "Record a success in the backup, for the members' metrics",
+      },
+    ]),
+  ],
+});
+
+type Context = Awaited<ReturnType<typeof openContext>>;
+
+interface Output {
+  readonly json: unknown;
+  readonly text: string;
+}
+
+function subcommand(
+  use: string,
+  text: string,
+  run: (context: Context) => Promise<Output>,
+  flags: Flag[],
+): Command {
+  const [name, ...parameters] = use.split(" ");
+  return command({
+    name: name!,
+    use: `${use} [flags]`,
+    text,
+    flags,
+    isOwn: true,
+    validateArgs: ({ length }) =>
+      length === parameters.length ? undefined : `accepts ${parameters.length} arg(s), received ${length}`,
+    async run(invocation) {
+      const form = writeOutOf(invocation.flags);
+      if (form !== "simple" && form !== "json")
+        throw new CommandError(EXIT_BAD_FEATURE, `${form} not supported as output format`);
+      // Unlike the default action, an exit removes the temporary database.
+      for (const signal of ["SIGHUP", "SIGINT", "SIGTERM"] as const)
+        if (process.listenerCount(signal) === 0)
+          process.once(signal, () => process.exit(128 + constants.signals[signal]));
+      const progress = new Progress("Replaying", humanBytes);
+      const output = await run(await openContext(invocation, progress)).finally(() => progress.end());
+      process.stdout.write(form === "json" ? `${JSON.stringify(output.json)}\n` : output.text);
+    },
+  });
+}
+
+async function openContext(invocation: Invocation, progress: Progress) {
+  const { args, flags } = invocation;
+  const backup = await import("@etcd-ts/backup");
+  const lines = flags["identity-file"]
+    ? readFileSync(String(flags["identity-file"]), "utf8").split("\n")
+    : [];
+  const identities = lines.map((line) => line.trim()).filter((line) => /^[^#]/.test(line));
+  const warn = (message: string) => {
+    progress.end();
+    process.stderr.write(`Warning: ${message}\n`);
+  };
+  const options = {
+    timeline: String(flags.timeline),
+    onProgress: progress.show.bind(progress),
+    onDamage: warn,
+  };
+  return {
+    ...invocation,
+    backup,
+    archive: await backup.Archive.open(args[0]!, { identities }),
+    options,
+    warn,
+  };
+}
+
+async function list({ backup, archive }: Context): Promise<Output> {
+  const pointOf = (file: { revision: number; timeMs: number }) => ({
+    revision: file.revision,
+    time: timeText(file.timeMs),
+  });
+  const json = (await archive.catalogs()).flatMap((catalog) =>
+    backup.chainsOf(catalog).map(({ snapshots, segments, end }) => ({
+      timeline: catalog.timeline,
+      from: snapshots[0] ? pointOf(snapshots[0]) : null,
+      to: pointOf(end),
+      snapshots: snapshots.length,
+      segments: segments.length,
+      bytes: backup.totalBytes([...snapshots, ...segments]),
+    })),
+  );
+  const lines = json.flatMap(({ timeline, from, to, bytes }, i) => [
+    timeline === json[i - 1]?.timeline ? "  gap" : `Timeline ${timeline}`,
+    from ? `  from revision ${from.revision} at ${from.time}` : "  no snapshot: not restorable",
+    `  to   revision ${to.revision} at ${to.time} (${humanBytes(bytes)})`,
+  ]);
+  return { json, text: `${lines.join("\n")}\n` };
+}
+
+async function verify({ backup, archive, options, flags }: Context): Promise<Output> {
+  const json = await backup.verify(archive, options);
+  if (flags.record) await archive.recordVerification(json.timeline);
+  const ranges = json.ranges.map(({ from, to }) => `${from} to ${to}`).join(", and after a gap ");
+  return { json, text: `Verified timeline ${json.timeline}: revisions ${ranges}\n` };
+}
+
+async function changes({ backup, archive, options, flags, given, warn }: Context): Promise<Output> {
+  const limit = Number(flags.limit);
+  if (limit === 0) throw new CommandError(EXIT_BAD_ARGUMENTS, "--limit must be positive");
+  const recent: Change[] = [];
+  let count = 0;
+  await backup.findChanges(archive, {
+    ...options,
+    prefix: utf8Bytes(String(flags.prefix)),
+    sinceMs: given.has("since") ? parseTime("since", String(flags.since)) : 0,
+    onChange(change) {
+      if (change.deletes > 0 || !flags.deletes) recent[count++ % limit] = change;
+    },
+  });
+  if (count > limit) warn(`showing the last ${limit} of ${count} revisions; see --limit`);
+  const json = recent
+    .sort((a, b) => a.revision - b.revision)
+    .map(({ timeMs, firstKey, ...change }) => ({
+      ...change,
+      time: timeText(timeMs),
+      firstKey: utf8String(firstKey),
+    }));
+  // Quoting keeps the control characters of keys and names from the terminal.
+  const lines = json.map(({ revision, time, request, user, puts, deletes, firstKey }) => {
+    const counts = [deletes && `${deletes} deleted`, puts && `${puts} put`].filter(Boolean).join(", ");
+    return `${revision} ${time} ${request}${user && ` by ${JSON.stringify(user)}`}: ${counts}, first ${JSON.stringify(firstKey)}\n`;
+  });
+  return { json, text: lines.join("") };
+}
+
+async function restore({ backup, archive, options, args, flags, given, warn }: Context): Promise<Output> {
+  if (given.has("revision") && given.has("time"))
+    throw new CommandError(EXIT_BAD_ARGUMENTS, "--revision and --time exclude each other");
+  let target: Target | undefined;
+  if (given.has("revision")) target = { by: "revision", value: Number(flags.revision) };
+  if (given.has("time")) target = { by: "timeMs", value: parseTime("time", String(flags.time)) };
+  const { timeMs, ...result } = await backup.restore(archive, args[1]!, {
+    ...options,
+    target,
+    bump: Number(flags["bump-revision"]),
+  });
+  const json = { ...result, time: timeText(timeMs) };
+  if (json.authRevision > 1) warn("passwords and permissions are restored too; repeat later changes");
+  const text = `Restored revision ${json.revision} (about ${json.time}) to ${args[1]}
+Keys: ${json.keys}, leases: ${json.leases}, revision of the snapshot: ${json.newRevision}\n`;
+  return { json, text };
+}
+
+/** Returns Unix milliseconds. A time without a zone is rejected, because it is ambiguous. */
+function parseTime(flag: string, text: string): number {
+  const age = parseDuration(text);
+  if (age.ok && age.value >= 0) return Date.now() - age.value / MILLISECOND;
+  const timeMs = /^\d{4}-\d\d-\d\dT[\d:.]+(Z|[+-]\d\d:\d\d)$/.test(text) ? Date.parse(text) : Number.NaN;
+  if (Number.isNaN(timeMs)) throw new CommandError(EXIT_BAD_ARGUMENTS, `--${flag} must be ${TIME_FORMS}`);
+  return timeMs;
+}
+
+function timeText(timeMs: number): string {
+  return new Date(timeMs).toISOString();
+}
