@@ -6,7 +6,19 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
-import { etcdctl, FaultyProxy, Member, mustRun, ours, runCommand, S3_ENV, startS3, upstream, withoutS3, withoutUpstream } from "@etcd-ts/harness";
+import {
+  etcdctl,
+  FaultyProxy,
+  Member,
+  mustRun,
+  ours,
+  runCommand,
+  S3_ENV,
+  startS3,
+  upstream,
+  withoutS3,
+  withoutUpstream,
+} from "@etcd-ts/harness";
 
 const etcdutl = (...words: string[]) => mustRun(ours("etcdutl"), words, { env: S3_ENV });
 const backup = async (...words: string[]) => JSON.parse(await etcdutl("backup", ...words, "-w=json"));
@@ -27,7 +39,8 @@ async function memberOf(t: TestContext, url: string, ...more: string[]): Promise
 }
 
 async function until(condition: () => Promise<boolean> | boolean): Promise<void> {
-  for (const signal = AbortSignal.timeout(120_000); !(await condition()); await pause(50)) assert(!signal.aborted, `${condition}`);
+  for (const signal = AbortSignal.timeout(120_000); !(await condition()); await pause(50))
+    assert(!signal.aborted, `${condition}`);
 }
 
 async function metric(member: Member, name: string): Promise<number> {
@@ -42,11 +55,19 @@ async function put(member: Member, key: string, value = Buffer.from("v")): Promi
 }
 
 async function archived(member: Member, revision: number): Promise<void> {
-  await until(async () => (await metric(member, "archived_revision")) >= revision && (await metric(member, "lag_seconds")) === 0);
+  await until(
+    async () =>
+      (await metric(member, "archived_revision")) >= revision && (await metric(member, "lag_seconds")) === 0,
+  );
 }
 
 function filesOf(directory: string, pattern = /\.gz/): string[] {
-  return readdirSync(directory).flatMap((timeline) => readdirSync(join(directory, timeline)).map((name) => join(directory, timeline, name))).filter((path) => pattern.test(path)).sort();
+  return readdirSync(directory)
+    .flatMap((timeline) =>
+      readdirSync(join(directory, timeline)).map((name) => join(directory, timeline, name)),
+    )
+    .filter((path) => pattern.test(path))
+    .sort();
 }
 
 /** Keeps the name and the URLs, and therefore the cluster ID. */
@@ -57,7 +78,9 @@ async function restoreInto(member: Member, snapshot: string, tool = ours("etcdut
   await mustRun(tool, ["snapshot", "restore", snapshot, ...flags]);
 }
 
-test("upstream restores leases and users, and revisions never go backwards", { skip: withoutUpstream("etcd", "etcdutl") }, async (t) => {
+test("upstream restores leases and users, and revisions never go backwards", {
+  skip: withoutUpstream("etcd", "etcdutl"),
+}, async (t) => {
   const [url, output] = [scratch(), join(scratch(), "out.db")];
   const member = await memberOf(t, url);
   const lease = (await etcdctl(member, "lease", "grant", "3600")).split(" ")[1]!;
@@ -84,10 +107,13 @@ test("a restart continues the timeline; a restored or forced cluster starts its 
   const [url, output] = [scratch(), join(scratch(), "out.db")];
   const member = await memberOf(t, url);
   await put(member, "a");
+  await archived(member, 2);
   await member.stop();
+  const time = `--time=${new Date().toISOString()}`;
   await member.start();
   for (let i = 0; i < 20; i++) await put(member, "b");
   await archived(member, 22);
+  assert.equal((await backup("restore", url, `${output}1`, time)).revision, 2);
   assert.equal((await backup("restore", url, output)).revision, 22);
   await restoreInto(member, output);
   const production = filesOf(url);
@@ -123,7 +149,9 @@ test("damage leaves no result, and the member notices a gap by itself", async (t
   assert.match(await etcdutl("backup", "verify", url), /1 to 2, and after a gap 4 to 4/);
 });
 
-test("an encrypted backup in S3 survives an outage, which does not block writes", { skip: withoutS3() }, async (t) => {
+test("an encrypted backup in S3 survives an outage, which does not block writes", {
+  skip: withoutS3(),
+}, async (t) => {
   const s3 = await startS3();
   t.after(() => s3.dispose());
   const proxy = await FaultyProxy.start(s3.url);
@@ -131,7 +159,11 @@ test("an encrypted backup in S3 survives an outage, which does not block writes"
   const key = join(scratch(), "key");
   await mustRun("age-keygen", ["-o", key]);
   const url = `s3://backup/a/b?endpoint=${proxy.url}`;
-  const member = await memberOf(t, url, `--backup-recipients=${(await mustRun("age-keygen", ["-y", key])).trim()}`);
+  const member = await memberOf(
+    t,
+    url,
+    `--backup-recipients=${(await mustRun("age-keygen", ["-y", key])).trim()}`,
+  );
   proxy.mode = "reject";
   proxy.cut();
   // Enough for a multipart upload.
@@ -143,7 +175,9 @@ test("an encrypted backup in S3 survives an outage, which does not block writes"
   await archived(member, 19);
   await assert.rejects(backup("verify", url), /encrypted; pass --identity-file/);
   const hashKv = Number((await etcdctl(member, "endpoint", "hashkv")).split(", ")[1]);
-  assert.deepEqual((await backup("verify", url, `--identity-file=${key}`, "--record")).ranges, [{ from: 1, to: 19, hashKv }]);
+  assert.deepEqual((await backup("verify", url, `--identity-file=${key}`, "--record")).ranges, [
+    { from: 1, to: 19, hashKv },
+  ]);
   await member.stop();
   member.flags.push("--backup-retention=1ms", "--backup-snapshot-interval=100ms");
   await member.start();

@@ -6,5 +6,5 @@ export * from "./command.ts";
 export * from "./faulty-proxy.ts";
 export * from "./member.ts";
 export * from "./programs.ts";
-export * from "./server-process.ts";
 export * from "./s3-server.ts";
+export * from "./server-process.ts";

@@ -20,7 +20,10 @@ export function withoutS3(): string | false {
 export async function startS3(host = "127.0.0.1") {
   const directory = mkdtempSync(join(tmpdir(), "etcd-s3-"));
   const credentials = [{ accessKey: S3_ENV.AWS_ACCESS_KEY_ID, secretKey: S3_ENV.AWS_SECRET_ACCESS_KEY }];
-  writeFileSync(join(directory, "s3.json"), JSON.stringify({ identities: [{ name: "tester", credentials, actions: ["Admin"] }] }));
+  writeFileSync(
+    join(directory, "s3.json"),
+    JSON.stringify({ identities: [{ name: "tester", credentials, actions: ["Admin"] }] }),
+  );
   const ports: Record<string, number> = {};
   for (const part of ["master", "volume", "filer", "s3"])
     for (const flag of [`${part}.port`, `${part}.port.grpc`]) ports[flag] = await freePort();

@@ -82,6 +82,13 @@ export function linkBatch(batch: AppliedBatch, before: Batch | undefined): Batch
   return { ...batch, previous, fingerprint: computeFingerprint(batch, previous, batch.last) };
 }
 
+/** The part of a batch after `index`, which must be below its end. */
+export function batchAfter(batch: Batch, index: number): Batch {
+  if (index < batch.first) return batch;
+  const data = batch.data.subarray(offsetsOf(batch.data)[index + 1 - batch.first]);
+  return { ...batch, first: index + 1, previous: fingerprintAt([batch], index), data };
+}
+
 export function fingerprintAt(batches: readonly Batch[], index: number): string {
   const batch = batches.find(({ last }) => last >= index);
   if (batch === undefined || index < batch.first - 1) return UNKNOWN;

@@ -1,6 +1,6 @@
 /** The batches that a member keeps until they are archived. Above a limit, the oldest are lost. */
 
-import { type AppliedBatch, type Batch, fingerprintAt, linkBatch } from "../archive/batch.ts";
+import { type AppliedBatch, type Batch, batchAfter, fingerprintAt, linkBatch } from "../archive/batch.ts";
 
 const SEGMENT_BYTES = 8 * 1024 * 1024;
 /** The memory of a batch beside its data. */
@@ -64,7 +64,8 @@ export class Backlog {
       const follows = before?.last === batch.first - 1;
       if (before?.revision && (!follows || bytes >= 2 * SEGMENT_BYTES)) break;
       if (!follows) segment = [];
-      segment.push(batch);
+      // After a restart, archived entries are applied again. They must keep their first time.
+      segment.push(batchAfter(batch, this.archivedIndex));
       bytes += batch.data.length;
     }
     return segment.at(-1)?.revision ? segment : [];
