@@ -27,6 +27,7 @@ jobs:
         with:
           go-version-file: packages/tools/upstream/3.7.1/go.mod
           cache: false
+      - uses: mamba-org/setup-micromamba@v2
       - uses: actions/cache@v4
         with:
           path: .upstream
