@@ -57,7 +57,7 @@ function surfaceTables(): string {
     family,
     untested === undefined ? "works" : `untested: ${untested}`,
   ]);
-  const own = OWN_METRIC_FAMILIES.map((family) => [family, "own, or a stand-in for Go's run-time"]);
+  const own = OWN_METRIC_FAMILIES.map((family) => [family, "added, or replaces a Go runtime metric"]);
   return [
     chapter("RPCs", `${TOUR} sees each of them at work.`, allWork(METHODS.map(({ path }) => path.slice(1)))),
     chapter("Gateway paths", `${TOUR} sees each of them at work.`, allWork(paths)),

@@ -26,7 +26,7 @@ export const REQUEST_LIMITS: readonly Limit[] = [
     name: "operations of a txn, and its comparisons",
     value: MEMBER_FLAGS["max-txn-ops"].initial,
     unit: "count",
-    reason: "A txn is applied in one step, while everybody else waits.",
+    reason: "A txn is applied in one step, while other requests wait.",
     whenFull: "rejected: too many operations in txn request",
     flag: "--max-txn-ops",
   },

@@ -9,12 +9,12 @@ export const HEADER_LIST_BYTES: Limit = {
   name: "headers of one call",
   value: 1_048_576,
   unit: "bytes",
-  reason: "They are held until they are whole. A few bytes can stand for many.",
+  reason: "Headers are buffered, and HPACK can expand them greatly.",
   whenFull: "the call is reset; four times as many end the connection with ENHANCE_YOUR_CALM",
 };
 
 export const UNREAD_REQUEST_BYTES: Limit = {
-  name: "data of a connection on its way to the server",
+  name: "receive window of a connection",
   value: 4_194_304,
   unit: "bytes",
   reason: "Clients send as much as their window allows, whether it can be handled or not.",
@@ -22,7 +22,7 @@ export const UNREAD_REQUEST_BYTES: Limit = {
 };
 
 export const QUEUED_RESPONSE_BYTES: Limit = {
-  name: "responses of a connection that wait for its client's windows",
+  name: "responses blocked by flow control, per connection",
   value: 16_777_216,
   unit: "bytes",
   reason: "A client can request large responses and never read them.",
@@ -34,12 +34,12 @@ export const TURN_WORK: Limit = {
   value: 1024,
   unit: "count",
   reason:
-    "One connection that is full of requests keeps the others waiting. Long header lists, gzip and many messages in a frame count as many frames.",
+    "A busy connection would delay the others. Long header lists, gzip and many messages in a frame count as many frames.",
   whenFull: "the rest waits for the next turn, and the socket is not read",
 };
 
 export const TURN_INPUT_TIME: Limit = {
-  name: "time of a turn in which connections have more than 64 frames handled",
+  name: "time per turn for input beyond 64 frames per connection",
   value: 5,
   unit: "ms",
   reason: "A few connections that send without pause keep the others waiting.",
@@ -55,7 +55,7 @@ export const TURN_OUTPUT: Limit = {
 };
 
 export const TURN_OUTPUT_TIME: Limit = {
-  name: "time of a turn in which connections have more than 64 KiB written",
+  name: "time per turn for output beyond 64 KiB per connection",
   value: 3,
   unit: "ms",
   reason: "Large responses to many connections keep other clients waiting.",
@@ -63,11 +63,11 @@ export const TURN_OUTPUT_TIME: Limit = {
 };
 
 export const UNREAD_OUTPUT: Limit = {
-  name: "output of a connection that its client does not take",
+  name: "unread output of a connection",
   value: 1_048_576,
   unit: "bytes",
   reason: "Pings, settings and rejected requests get responses regardless of flow control.",
-  whenFull: "the client is not read until it reads",
+  whenFull: "the server stops reading from the connection",
 };
 
 export const IDLE_FRAMES: Limit = {
@@ -75,7 +75,7 @@ export const IDLE_FRAMES: Limit = {
   value: 100_000, // Three for each call that a connection can have open.
   unit: "count",
   reason:
-    "PING, SETTINGS, PRIORITY, WINDOW_UPDATE and empty frames cost little to send and are work for nothing. All count alike.",
+    "PING, SETTINGS, PRIORITY, WINDOW_UPDATE and empty frames are cheap to send but take time to process.",
   whenFull: "the connection ends with ENHANCE_YOUR_CALM, too_many_idle_frames",
 };
 
@@ -83,12 +83,12 @@ export const IDLE_FRAMES_PER_SECOND: Limit = {
   name: "sustained rate of control and empty frames",
   value: 1000,
   unit: "count/s",
-  reason: "As above. What is sent to a client earns it more of them.",
+  reason: "As above. Responses increase the allowance.",
   whenFull: "as above",
 };
 
 export const RESETS: Limit = {
-  name: "calls reset by the server at once",
+  name: "burst of calls reset by the server",
   value: 10_000,
   unit: "count",
   reason: "A call that violates the protocol is wasted work. Calls that the client cancels do not count.",
@@ -96,7 +96,7 @@ export const RESETS: Limit = {
 };
 
 export const RESETS_PER_SECOND: Limit = {
-  name: "calls reset by the server, in the long run",
+  name: "sustained rate of calls reset by the server",
   value: 1000,
   unit: "count/s",
   reason: "As above.",
@@ -107,8 +107,8 @@ export const PING_PAUSE: Limit = {
   name: "time between two pings of a client",
   value: 5000,
   unit: "ms",
-  reason: "Clients that ping often keep the server and the network awake. Responses in between excuse them.",
-  whenFull: "the third that comes too soon ends the connection with ENHANCE_YOUR_CALM, too_many_pings",
+  reason: "Frequent pings waste resources. A response resets the count.",
+  whenFull: "the third early ping ends the connection with ENHANCE_YOUR_CALM, too_many_pings",
   flag: "--grpc-keepalive-min-time",
 };
 
@@ -117,7 +117,7 @@ export const STREAMS: Limit = {
   value: 32_768,
   unit: "count",
   reason: "Upstream sets no limit. All calls end at once when their connection does.",
-  whenFull: "the call is rejected with REFUSED_STREAM, which clients try again",
+  whenFull: "the call is rejected with REFUSED_STREAM, which clients retry",
   flag: "--max-concurrent-streams",
 };
 
@@ -130,10 +130,10 @@ export const LINGERING_STREAMS: Limit = {
 };
 
 export const CUT_STREAMS: Limit = {
-  name: "calls that were reset and are remembered",
+  name: "recently reset streams",
   value: 1024,
   unit: "count",
-  reason: "Frames that were on their way then are no fault of the client.",
+  reason: "Frames in flight during a reset are not errors.",
   whenFull: "the oldest are forgotten, and a late frame of theirs causes RST_STREAM",
 };
 
@@ -142,7 +142,7 @@ export const GZIP_MESSAGE: Limit = {
   value: 262_144,
   unit: "bytes",
   reason: "Compression happens while other clients wait.",
-  whenFull: "the message leaves uncompressed, which gRPC allows for each",
+  whenFull: "the message is sent uncompressed",
 };
 
 export const GRPC_LIMITS: readonly Limit[] = [

@@ -9,7 +9,7 @@ export const HEAD_BYTES: Limit = {
   name: "head of an HTTP/1 request",
   value: 1024 * 1024 + 4096,
   unit: "bytes",
-  reason: "a head is held until it is whole",
+  reason: "the head is buffered until it is complete",
   whenFull: "431, and the connection ends",
 };
 
@@ -25,23 +25,23 @@ export const HEAD_TIMEOUT: Limit = {
   name: "time for the head of an HTTP/1 request",
   value: 300_000,
   unit: "ms",
-  reason: "heads that never end would hold their connections for ever",
+  reason: "incomplete requests hold connections",
   whenFull: "the connection ends",
 };
 
 export const CHUNK_LINE_BYTES: Limit = {
-  name: "line with a chunk's size",
+  name: "chunk size line",
   value: 4096,
   unit: "bytes",
-  reason: "extensions of chunks can be of any length, and nobody reads them",
+  reason: "chunk extensions are unbounded and unused",
   whenFull: "the request is malformed, and the connection ends",
 };
 
 export const CHUNK_OVERHEAD_BYTES: Limit = {
-  name: "framing of chunks beyond what their data justifies",
+  name: "chunk framing overhead",
   value: 16 * 1024,
   unit: "bytes",
-  reason: "much to read could bring nothing",
+  reason: "framing without data wastes CPU time",
   whenFull: "the request is malformed, and the connection ends",
 };
 
@@ -49,23 +49,23 @@ export const TRAILER_BYTES: Limit = {
   name: "trailers of a chunked request",
   value: 4096,
   unit: "bytes",
-  reason: "they are held until they are whole, and nobody reads them",
+  reason: "trailers are buffered and unused",
   whenFull: "the request is malformed, and the connection ends",
 };
 
 export const READ_AHEAD_BYTES: Limit = {
-  name: "bytes read behind a request that is being served",
+  name: "buffered pipelined requests",
   value: 64 * 1024,
   unit: "bytes",
-  reason: "a client could send requests without taking responses",
-  whenFull: "the socket is not read until the response has left",
+  reason: "a client could send requests without reading responses",
+  whenFull: "the socket is not read until the response is sent",
 };
 
 export const TURN_SHARE: Limit = {
-  name: "time at once for the input of an HTTP/1 connection",
+  name: "time per turn for the input of an HTTP/1 connection",
   value: 1,
   unit: "ms",
-  reason: "a socket has up to 2 MiB at once, and JSON of that size keeps everybody waiting",
+  reason: "parsing megabytes of JSON would delay other clients",
   whenFull: "the rest waits for the next turn",
 };
 
@@ -78,11 +78,11 @@ export const UNREAD_BODY_BYTES: Limit = {
 };
 
 export const HALF_CLOSED_TIMEOUT: Limit = {
-  name: "time without a byte for a client that has closed its sending side",
+  name: "idle time of a half-closed connection",
   value: 10_000,
   unit: "ms",
-  reason: "such a client may wait for its response, or be gone; requests end by themselves before that",
-  whenFull: "the client is taken to be gone: its watch or its place in the queue for a lock ends",
+  reason: "a half-close looks the same as a disconnect",
+  whenFull: "the client counts as disconnected: its watch or its place in the queue for a lock ends",
 };
 
 export const LINGER_TIMEOUT: Limit = {
@@ -90,7 +90,7 @@ export const LINGER_TIMEOUT: Limit = {
   value: 1000,
   unit: "ms",
   reason: "closing while the client still sends would discard the response",
-  whenFull: "the connection is cut off",
+  whenFull: "the connection is closed",
 };
 
 export const HTTP1_LIMITS: readonly Limit[] = [

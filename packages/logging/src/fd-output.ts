@@ -13,7 +13,7 @@ export const LOG_BACKLOG: Limit = {
   name: "log lines that wait for their reader",
   value: 1_048_576,
   unit: "bytes",
-  reason: "A reader that stands still would stop the server, or fill its memory.",
+  reason: "A stalled reader would block the server, or fill its memory.",
   whenFull: "further lines are dropped, and one line reports how many",
 };
 

@@ -23,7 +23,7 @@ export const WRITES_WAITING: Limit = {
   name: "writes that wait for the log",
   value: 50_000,
   unit: "requests",
-  reason: "While the disk stalls, clients go on sending.",
+  reason: "While the disk stalls, clients keep sending.",
   whenFull: "Rejected: too many requests.",
 };
 
@@ -36,11 +36,11 @@ export const WRITE_BYTES_WAITING: Limit = {
 };
 
 export const FORWARDED_BYTES_WAITING: Limit = {
-  name: "writes of other members that wait here for the next leader",
+  name: "forwarded writes that wait for the next leader",
   value: 64 * MIB,
   unit: "bytes",
-  reason: "Members go on sending to a leader that has just stepped down.",
-  whenFull: "Dropped: their clients get a time-out from their own member.",
+  reason: "Members keep sending to a leader that has just stepped down.",
+  whenFull: "Dropped: their clients get a timeout from their own member.",
 };
 
 export const TXN_RESPONSE_BYTES: Limit = {
@@ -56,8 +56,8 @@ export const REQUEST_TEXT: Limit = {
   name: "characters of a slow request that its log line shows",
   value: 10_000,
   unit: "count",
-  reason: "Keys can be as long as a request, and all clients wait while their text is made.",
-  whenFull: "The line has three dots in place of the rest.",
+  reason: "Keys can be as long as a request, and formatting them delays other clients.",
+  whenFull: "The line is truncated.",
 };
 
 export const VALUES_IN_LIST: Limit = {
@@ -89,12 +89,12 @@ export const READ_BYTES_PER_TURN: Limit = {
   name: "bytes that all long reads together copy in a turn, after the first 2 MiB of each",
   value: 4 * MIB,
   unit: "bytes",
-  reason: "A few clients that read much would keep everybody else waiting.",
+  reason: "Large reads would delay other clients.",
   whenFull: "The others continue in the next turn.",
 };
 
 export const READ_TIME_PER_TURN: Limit = {
-  name: "time of a turn in which long reads go on",
+  name: "time per turn for long reads",
   value: 3,
   unit: "ms",
   reason: "As above, with ranges that sort many keys.",
@@ -105,12 +105,12 @@ export const ENTRIES_BEHIND: Limit = {
   name: "entries committed and not applied",
   value: 5000,
   unit: "count",
-  reason: "A member that applies more slowly than the cluster commits would fall behind for good.",
+  reason: "A member that applies more slowly than the cluster commits would never catch up.",
   whenFull: "Writes are rejected: too many requests.",
 };
 
 export const LOG_BYTES_FOLLOWED: Limit = {
-  name: "entries kept in memory for members that follow, but lag",
+  name: "entries kept in memory for lagging followers",
   value: 64 * 1024 * 1024,
   unit: "bytes",
   reason: "A member that cannot keep up would hold the whole log in the leader's memory.",
@@ -133,10 +133,10 @@ const WATCH_LIMITS: readonly Limit[] = [
     value: STREAM_HIGH_WATER_BYTES,
     unit: "bytes",
     reason: "There may be thousands of clients that do not read.",
-    whenFull: "What follows is read from history when the client has taken them. Nothing is lost.",
+    whenFull: "Later events are read from history when the client catches up. Nothing is lost.",
   },
   {
-    name: "events of one watch response out of history",
+    name: "size of a watch response from history",
     value: DEFAULT_WATCH_LIMITS.responseBytesMax,
     unit: "bytes",
     reason: "Most clients reject messages above 4 MiB, and a large one stalls a slow connection.",
@@ -146,7 +146,7 @@ const WATCH_LIMITS: readonly Limit[] = [
     name: "recent events in memory for watchers that lag",
     value: DEFAULT_WATCH_LIMITS.logBytesMax,
     unit: "bytes",
-    reason: "A watcher may lag as far as it likes.",
+    reason: "A watcher can lag arbitrarily far.",
     whenFull: "Older events are read from the database.",
   },
 ];

@@ -10,7 +10,7 @@ import type { Limit } from "@etcd-ts/base";
 import { ConnectionCount } from "@etcd-ts/grpc";
 
 export const DESCRIPTORS_LEFT_BY_CLIENTS: Limit = {
-  name: "file descriptors that connections of clients leave to the rest of the server",
+  name: "reserved file descriptors",
   value: 150,
   unit: "count",
   reason: "Without a descriptor the WAL cannot open a segment, and the member exits.",

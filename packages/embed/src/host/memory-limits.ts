@@ -35,7 +35,7 @@ const CLIENT_SHARE = 1 / 8;
 const CLIENT_BYTES_MIN = 64 * MEGABYTE;
 
 export const CLIENT_MEMORY: Limit = {
-  name: "memory that all connections together make the server hold",
+  name: "memory of all connections",
   value: 1024 * MEGABYTE,
   valueText: "an eighth of the memory, from 64 MiB to 1 GiB",
   unit: "bytes",

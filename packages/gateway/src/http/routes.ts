@@ -11,7 +11,7 @@ export const TARGET_LENGTH: Limit = {
   name: "path and query of an HTTP request",
   value: 16_384,
   unit: "bytes",
-  reason: "To decode a path of a megabyte takes a tenth of a second, and no path that is served is so long.",
+  reason: "Long paths are slow to decode, and none is valid.",
   whenFull: "414",
 };
 

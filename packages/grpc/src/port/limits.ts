@@ -6,7 +6,7 @@ export const ACCEPTED_AT_ONCE: Limit = {
   name: "connections accepted in a turn",
   value: 8,
   unit: "connections",
-  reason: "Thousands come at once after a restart, and clients that are connected wait meanwhile.",
+  reason: "A burst of connections would delay existing clients.",
   whenFull: "the others wait for the next turn",
 };
 
@@ -14,7 +14,7 @@ export const HANDSHAKE_TIME: Limit = {
   name: "time for a TLS handshake",
   value: 10_000,
   unit: "ms",
-  reason: "Handshakes that are never finished would stay.",
+  reason: "Incomplete handshakes hold resources.",
   whenFull: "the connection is closed",
 };
 

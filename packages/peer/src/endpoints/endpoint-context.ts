@@ -10,7 +10,7 @@ export const PEER_MESSAGE: Limit = {
   name: "message of another member over HTTP",
   value: 67_108_864,
   unit: "bytes",
-  reason: "It is collected until it is whole. An entry can be as large as `--max-request-bytes` allows.",
+  reason: "It is buffered until it is complete. An entry can be as large as `--max-request-bytes` allows.",
   whenFull: "400",
 };
 

@@ -18,11 +18,11 @@ const LENGTH_BYTES = 8;
 
 /** Upstream responds only after one sync of the whole file, which can take minutes. */
 export const PEER_SNAPSHOT_IDLE: Limit = {
-  name: "time in which a member takes nothing of a database that it is sent, or does not respond",
+  name: "time without progress in a snapshot transfer",
   value: 300_000,
   unit: "ms",
-  reason: "The database's pages would be kept for it for ever, and it would get no other snapshot.",
-  whenFull: "The snapshot has failed, and the member gets another one.",
+  reason: "A stalled transfer pins database pages and blocks the next snapshot.",
+  whenFull: "The transfer fails and is retried.",
 };
 
 /** Reads `database` to its end, unless the peer gives up. Calls `then` once. */

@@ -51,16 +51,16 @@ export const TOKENS_AWAITED: Limit = {
   name: "calls that wait for the entry that made their token",
   value: 10_000,
   unit: "requests",
-  reason: "a token can be made up that names an entry far in the future",
+  reason: "a forged token can name an entry far in the future",
   whenFull: "the one with the furthest entry is rejected with `etcdserver: invalid auth token`",
 };
 
 export const SIGNED_TOKENS_REMEMBERED: Limit = {
-  name: "signed tokens remembered as good",
+  name: "cached JWT verifications",
   value: 10_000,
   unit: "count",
   reason: "checking a signature for each request would cost more than the request",
-  whenFull: "the one that was remembered first is checked anew",
+  whenFull: "the oldest is evicted",
 };
 
 export const TOKEN_BYTES: Limit = {

@@ -12,11 +12,11 @@
 import type { Limit, Random } from "@etcd-ts/base";
 
 export const SIMPLE_TOKENS: Limit = {
-  name: "tokens of clients that are logged in",
+  name: "active simple tokens",
   value: 250_000,
   unit: "count",
   reason: "a client may log in for each of its requests, and a token lives for minutes",
-  whenFull: "the one that was used longest ago ends; its client logs in again",
+  whenFull: "the least recently used token expires; its client logs in again",
 };
 
 const LETTERS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
