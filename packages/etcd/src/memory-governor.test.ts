@@ -67,15 +67,17 @@ test("a member that is starved of CPU is not paused", () => {
   assert.equal(state.collections, 0);
 });
 
-test("the young generation grows only while it fills quickly and is small for the limit", () => {
-  const mayGrow = (limitMb: number, sizeMb: number, fillMs: number) => {
-    const { state, governor } = processWith(limitMb);
+test("the young generation grows only under load, and while it is small for the limit", () => {
+  const mayGrow = (limitMb: number, sizeMb: number, fillMs: number, utilization = 0) => {
+    const { state, governor, run } = processWith(limitMb);
+    run(2, utilization);
     governor.mayGrowAfter(1);
     Object.assign(state, { new: sizeMb, nowMs: state.nowMs + fillMs });
     return governor.mayGrowAfter(1);
   };
   assert.equal(mayGrow(8192, 32, 50), true);
   assert.equal(mayGrow(8192, 2, 1000), false);
+  assert.equal(mayGrow(8192, 2, 1000, 1), true);
   assert.equal(mayGrow(512, 32, 50), false);
   assert.equal(mayGrow(128, 2, 50), false);
 });

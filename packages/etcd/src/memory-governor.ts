@@ -24,7 +24,7 @@ const START_BYTES = 32 * MEBIBYTE;
 const OLD_HEAP_BYTES_MAX = 64 * MEBIBYTE;
 /** A quiet member spends at most one part in this many of its time on returning memory. */
 const PAUSE_PER_WORK = 200;
-/** The young generation grows only while it fills in less time. */
+/** Unless the member is busy, the young generation grows only while it fills in less time. */
 const YOUNG_FILL_MS = 250;
 const QUIET_YOUNG_BYTES_MAX = 8 * MEBIBYTE;
 
@@ -52,6 +52,7 @@ export class MemoryGovernor {
   private collectedAtMs = 0;
   private releaseAtMs = QUIET_MS;
   private quietReleases = 0;
+  private isBusy = false;
   private slackBytes = 0;
   /** The least resident memory since the last collection. */
   private lowBytes: number;
@@ -69,7 +70,9 @@ export class MemoryGovernor {
     const { runtime, collectedAtMs } = this;
     this.collectedAtMs = runtime.nowMs();
     const isFrequent = this.collectedAtMs - collectedAtMs < collections * YOUNG_FILL_MS;
-    return isFrequent && !this.hasSmallLimit && runtime.heapBytes("new") <= this.limitBytes / 24;
+    return (
+      (isFrequent || this.isBusy) && !this.hasSmallLimit && runtime.heapBytes("new") <= this.limitBytes / 24
+    );
   }
 
   /** Returns the milliseconds until the next call. */
@@ -80,9 +83,9 @@ export class MemoryGovernor {
     const busyMs = this.last.busyMs - last.busyMs;
     const cpuMs = this.last.cpuMs - last.cpuMs;
     const busyMsMin = BUSY_UTILIZATION * (atMs - last.atMs);
-    const isBusy = Math.min(busyMs, cpuMs) >= busyMsMin;
-    this.setSlack(isBusy && !hasSmallLimit ? 64 * MEBIBYTE : MEBIBYTE);
-    if (isBusy) {
+    this.isBusy = Math.min(busyMs, cpuMs) >= busyMsMin;
+    this.setSlack(this.isBusy && !hasSmallLimit ? 64 * MEBIBYTE : MEBIBYTE);
+    if (this.isBusy) {
       this.releaseAtMs = atMs + QUIET_MS;
       this.quietReleases = 0;
     }

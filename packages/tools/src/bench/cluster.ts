@@ -7,7 +7,7 @@ const POLL_MS = 50;
 export class Cluster {
   /** Known after `start`. */
   leader!: Server;
-  private readonly members: Server[] = [];
+  readonly members: Server[] = [];
 
   static async create(contender: string, size: number, options?: Partial<MemberOptions>) {
     const cluster = new Cluster();

@@ -79,13 +79,14 @@ export async function h2load(
   server: Server,
   method: string,
   message: Buffer,
-  { seconds = 5, warmUpSeconds = 1, connections = 50, streams = 20 },
+  { seconds = 5, warmUpSeconds = 1, connections = 50, streams = 20, ratePerSecond = 0 },
 ) {
   const body = join(server.dir, `${method}.body`);
   writeFileSync(body, framed(message));
   const headers = ["-H", "content-type: application/grpc", "-H", "te: trailers"];
   const time = ["-D", String(seconds), `--warm-up-time=${warmUpSeconds}`];
   const shape = ["-c", String(connections), "-m", String(streams), "-t", "1"];
+  if (ratePerSecond > 0) shape.push(`--rps=${ratePerSecond}`);
   const { stdout } = await run("h2load", [
     ...shape,
     ...time,

@@ -8,15 +8,18 @@
  *
  * A contender is `upstream`, `ours`, or the path of an etcd. `npm run upstream` installs
  * upstream's programs. h2load comes from Debian's package nghttp2-client.
+ *
+ * `--costs all`, or some of `light,start,burst,container`, prints the table of `costs.ts` instead.
  */
 
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { cpus } from "node:os";
-import { join } from "node:path";
-import { ROOT, upstream } from "@etcd-ts/harness";
+import { basename, dirname, join } from "node:path";
+import { freePort, ROOT, upstream } from "@etcd-ts/harness";
 import { fail, log, readFlags } from "../command.ts";
 import { Cluster } from "./cluster.ts";
+import { COST_STEPS, measureCosts } from "./costs.ts";
 import { generate } from "./load.ts";
 import { type Context, ROWS, type Row, STORES } from "./rows.ts";
 import { programOf, Server } from "./server.ts";
@@ -24,6 +27,7 @@ import { markdown, type RowResult, type Run, shortTableOf, tableOf } from "./tab
 
 const { values } = readFlags({
   options: {
+    costs: { type: "string" },
     rows: { type: "string" },
     seconds: { type: "string" },
     alternations: { type: "string" },
@@ -44,9 +48,8 @@ const settings = {
 const chosen =
   values.rows === undefined ? ROWS : ROWS.filter(({ id }) => values.rows!.split(",").includes(id));
 check();
+if (values.costs !== undefined) await runCosts(values.costs);
 
-const TABLE_BEGINS = "<!-- bench: begin -->";
-const TABLE_ENDS = "<!-- bench: end -->";
 const results: RowResult[] = [];
 const memory: {
   when: string;
@@ -84,7 +87,7 @@ async function measureStore(store: Row["store"], rows: Row[]) {
         await Cluster.create(
           contender,
           store === "three" ? 3 : 1,
-          tls && { clientScheme: "https", flags: tls.flags },
+          tls && { clientScheme: "https", flags: [...tls.flags, await separateHttpFlag()] },
         ),
       );
     const count = storeSize(store);
@@ -166,6 +169,11 @@ function noteMemory(when: string, servers: Server[], startSeconds: number[] = []
     memory.push({ when, contender: server.label, startSeconds: startSeconds[i], ...server.memory() });
 }
 
+/** With HTTP on a port of its own, upstream serves gRPC over TLS several times faster. */
+async function separateHttpFlag() {
+  return `--listen-client-http-urls=https://127.0.0.1:${await freePort()}`;
+}
+
 /** A certificate for 127.0.0.1, which upstream generates. */
 async function certificate() {
   const maker = await Server.create("certificate", upstream("etcd"), {
@@ -179,12 +187,22 @@ async function certificate() {
   return { flags, dispose: () => maker.member.dispose() };
 }
 
+async function runCosts(list: string) {
+  const all = Object.keys(COST_STEPS);
+  const steps = list === "all" ? all : list.split(",");
+  if (steps.some((step) => !all.includes(step))) fail(`--costs takes all, or some of ${all.join(", ")}`);
+  const table = await measureCosts(contenders, steps);
+  if (list === "all" && !values["no-write"]) record("costs", table);
+  await new Promise((resolve) => process.stdout.write(`\n${table}\n`, resolve));
+  process.exit(0);
+}
+
 function finish() {
   process.stdout.write(`\n${tableOf(contenders, results)}\n`);
   if (memory.length > 0) process.stdout.write(`\n${memoryTable()}\n`);
   if (values["no-write"]) return;
   writeResults();
-  if (chosen === ROWS) showInReadme();
+  if (chosen === ROWS) record("bench", `${shortTableOf(results)}\n\n${memoryTable()}`);
 }
 
 function memoryTable() {
@@ -199,14 +217,18 @@ function memoryTable() {
   return markdown(head, lines);
 }
 
-/** Updates the table in the documentation after a run with all rows. */
-function showInReadme() {
+/** Replaces a marked section of the documentation, if the usual contenders were measured. */
+function record(section: string, tables: string) {
+  if (values.contenders !== "upstream,ours") return;
   const path = join(ROOT, "docs", "BENCHMARKS.md");
-  const [before, rest] = readFileSync(path, "utf8").split(TABLE_BEGINS);
-  const after = rest?.split(TABLE_ENDS)[1];
-  if (after === undefined) fail(`${path} has no ${TABLE_BEGINS} … ${TABLE_ENDS}`);
-  const text = `${TABLE_BEGINS}\n${shortTableOf(results)}\n\n${memoryTable()}\n${TABLE_ENDS}`;
-  writeFileSync(path, `${before}${text}${after}`);
+  const [begin, end] = [`<!-- ${section}: begin -->`, `<!-- ${section}: end -->`];
+  const [before, rest] = readFileSync(path, "utf8").split(begin);
+  const after = rest?.split(end)[1];
+  if (after === undefined) fail(`${path} has no ${begin} … ${end}`);
+  const date = new Date().toISOString().slice(0, 10);
+  const versions = `upstream ${basename(dirname(programOf("upstream")))} and Node ${process.versions.node}`;
+  const conditions = `Measured on ${date} with ${versions} on ${cpus().length} cores.`;
+  writeFileSync(path, `${before}${begin}\n${conditions}\n\n${tables}\n${end}${after}`);
 }
 
 function writeResults() {

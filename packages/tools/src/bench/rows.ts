@@ -304,14 +304,14 @@ export const ROWS: Row[] = [
     id: "put-tls",
     title: "put over TLS, one hot key",
     store: "tls",
-    target: 10,
+    target: 4,
     load: onHotKey("Put", putMessage(0)),
   },
   {
     id: "get-tls",
     title: "get over TLS, one hot key",
     store: "tls",
-    target: 10,
+    target: 4,
     load: onHotKey("Range", getMessage(0)),
   },
   {

@@ -1,6 +1,6 @@
 /** A measured server: its process, its address, and the resources that the kernel reports. */
 import { execFileSync } from "node:child_process";
-import { readFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { Member, type MemberOptions, ours, upstream } from "@etcd-ts/harness";
 
@@ -10,6 +10,20 @@ const TICKS_PER_SECOND = Number(execFileSync("getconf", ["CLK_TCK"], { encoding:
 export function programOf(contender: string): string {
   if (contender === "upstream") return upstream("etcd", "3.7.5");
   return contender === "ours" ? ours("etcd") : contender;
+}
+
+/** Creates a child of this process's control group, version 1 or 2. */
+export function memoryGroup(megabytes: number) {
+  const groups = readFileSync("/proc/self/cgroup", "utf8");
+  const isV1 = existsSync("/sys/fs/cgroup/memory");
+  const own = (isV1 ? /:memory:(.*)/ : /^0::(.*)/m).exec(groups)![1];
+  const path = `/sys/fs/cgroup${isV1 ? "/memory" : ""}${own}/bench-${process.pid}`;
+  mkdirSync(path);
+  writeFileSync(`${path}/${isV1 ? "memory.limit_in_bytes" : "memory.max"}`, `${megabytes}M`);
+  return {
+    wrapper: ["sh", "-c", 'echo $$ > "$0/cgroup.procs" && exec "$@"', path],
+    remove: () => rmdirSync(path),
+  };
 }
 
 export class Server {

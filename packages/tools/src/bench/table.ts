@@ -50,18 +50,17 @@ export function tableOf(labels: string[], results: RowResult[]) {
 
 /** The documentation's table, with only the most important columns. */
 export function shortTableOf(results: RowResult[]) {
-  const lines = results.map(({ title, target, runs }) => {
+  const lines = results.map(({ title, runs }) => {
     const [first, second] = [summary(runs[0]!), summary(runs[1]!)];
     return [
       title,
       fixed(first.perSecond),
       fixed(second.perSecond),
       `${fixed(second.perSecond / first.perSecond)}x`,
-      `${target}x`,
       `${fixed(first.cpu / second.cpu)}x`,
     ];
   });
-  return markdown(["work", "upstream /s", "ours /s", "ratio", "goal", "less CPU"], lines);
+  return markdown(["work", "upstream /s", "ours /s", "ratio", "less CPU"], lines);
 }
 
 function summary(runs: Run[]) {
@@ -91,7 +90,7 @@ function percent(share: number) {
   return `${Math.round(share * 100)} %`;
 }
 
-function fixed(value: number) {
+export function fixed(value: number) {
   if (!Number.isFinite(value)) return "-";
   return value >= 100 ? Math.round(value).toLocaleString("en-US") : value.toPrecision(3);
 }
