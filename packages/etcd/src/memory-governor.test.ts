@@ -70,7 +70,7 @@ test("a member that is starved of CPU is not paused", () => {
 test("the young generation grows only under load, and while it is small for the limit", () => {
   const mayGrow = (limitMb: number, sizeMb: number, fillMs: number, utilization = 0) => {
     const { state, governor, run } = processWith(limitMb);
-    run(2, utilization);
+    run(4, utilization);
     governor.mayGrowAfter(1);
     Object.assign(state, { new: sizeMb, nowMs: state.nowMs + fillMs });
     return governor.mayGrowAfter(1);

@@ -6,11 +6,15 @@
 const MEBIBYTE = 1024 * 1024;
 /** The member is busy while its event loop works for this share of the time. */
 const BUSY_UTILIZATION = 0.25;
+/** At this share it is busy however little CPU time it gets. */
+const SATURATED_UTILIZATION = 0.8;
 /** Its loop is starved if work takes this many times longer than its CPU time. */
 const STARVED_RATIO = 2;
-const CHECK_INTERVAL_MS = 1000;
+const CHECK_INTERVAL_MS = 2000;
 /** A burst has ended after this time. */
 const QUIET_MS = 5000;
+/** Memory is returned a few times at that interval, and then at this one. */
+const SETTLED_MS = 30_000;
 /** Below this limit, V8 collects dead buffers too late. */
 const SMALL_LIMIT_BYTES = 384 * MEBIBYTE;
 const SMALL_LIMIT_BUSY_INTERVAL_MS = 25;
@@ -83,7 +87,8 @@ export class MemoryGovernor {
     const busyMs = this.last.busyMs - last.busyMs;
     const cpuMs = this.last.cpuMs - last.cpuMs;
     const busyMsMin = BUSY_UTILIZATION * (atMs - last.atMs);
-    this.isBusy = Math.min(busyMs, cpuMs) >= busyMsMin;
+    const isSaturated = busyMs >= SATURATED_UTILIZATION * (atMs - last.atMs);
+    this.isBusy = isSaturated || Math.min(busyMs, cpuMs) >= busyMsMin;
     this.setSlack(this.isBusy && !hasSmallLimit ? 64 * MEBIBYTE : MEBIBYTE);
     if (this.isBusy) {
       this.releaseAtMs = atMs + QUIET_MS;
@@ -95,12 +100,14 @@ export class MemoryGovernor {
       this.lowBytes = runtime.residentBytes();
     } else if (atMs >= this.releaseAtMs) {
       runtime.trim();
+      const isSettled = this.quietReleases++ >= 3;
       // V8 shrinks the young generation only at a collection that follows a quiet time.
-      const mayShrink = this.quietReleases++ < 3 && runtime.heapBytes("new") > QUIET_YOUNG_BYTES_MAX;
+      const mayShrink = !isSettled && runtime.heapBytes("new") > QUIET_YOUNG_BYTES_MAX;
       // Without enough CPU, the pause could last long enough to cause an election.
       const isStarved = busyMs > STARVED_RATIO * cpuMs;
       if (!isStarved && (this.hasGrown(GROWTH_BYTES) || mayShrink)) this.maybeCollect();
-      this.releaseAtMs = atMs + Math.max(QUIET_MS, (runtime.nowMs() - atMs) * PAUSE_PER_WORK);
+      const pauseMs = isSettled ? SETTLED_MS : QUIET_MS;
+      this.releaseAtMs = atMs + Math.max(pauseMs, (runtime.nowMs() - atMs) * PAUSE_PER_WORK);
     } else if (hasSmallLimit && this.hasGrown(SMALL_LIMIT_GROWTH_BYTES, 0.6 * this.limitBytes))
       this.maybeCollect();
     if (!hasSmallLimit) return CHECK_INTERVAL_MS;
