@@ -23,5 +23,6 @@ export { SliceScheduler, type Step } from "./real-slice-scheduler.ts";
 export * from "./real-system-calls.ts";
 export { startThread } from "./real-thread.ts";
 export * from "./sliced-sort.ts";
+export * from "./spare-buffers.ts";
 export * from "./status-code.ts";
 export * from "./url.ts";

@@ -33,6 +33,7 @@ import type {
   ChangeListener,
   CompactionHash,
   FinishedCompaction,
+  HashFile,
   HashTask,
   KeyValueStore,
   QuiescentIndex,
@@ -245,9 +246,9 @@ export class MvccStore implements KeyValueStore {
     return this.removals.length === 0 ? undefined : this.runningRemoval;
   }
 
-  hashKv(revision: number): HashTask {
+  hashKv(revision: number, hashFile?: HashFile): HashTask {
     const known = this.compactionHashes.find((hash) => hash.revision === revision);
-    if (known === undefined) return new HashScan(this.state, revision);
+    if (known === undefined) return new HashScan(this.state, revision, hashFile);
     const { hash, compactRevision } = known;
     const { currentRevision } = this.state;
     return new KnownHash({ hash, hashRevision: revision, compactRevision, currentRevision });

@@ -11,6 +11,8 @@ export const MESSAGE_PREFIX_BYTES = 5;
 /** The prefix has 32 bits for the length of a message. */
 export const MESSAGE_BYTES_MAX = 2 ** 32 - 1;
 const FIRST_BODY_BYTES = 4096;
+/** Each step leaves a buffer to the garbage collector, so there are few. */
+const GROWTH = 8;
 
 export class MessageAssembly {
   flag = 0;
@@ -57,7 +59,7 @@ export class MessageAssembly {
   }
 
   private grow(needed: number): void {
-    const size = Math.min(this.bodyLength, Math.max(needed, this.body.length * 2, FIRST_BODY_BYTES));
+    const size = Math.min(this.bodyLength, Math.max(needed * GROWTH, FIRST_BODY_BYTES));
     const larger = Buffer.allocUnsafeSlow(size);
     this.body.copy(larger, 0, 0, this.received);
     this.body = larger;

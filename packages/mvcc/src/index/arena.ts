@@ -12,7 +12,7 @@
  * only those, and a slab is free as soon as its values are gone.
  */
 
-import { assert } from "@etcd-ts/base";
+import { assert, SpareBuffers } from "@etcd-ts/base";
 import { copyBytes, SHORT_BYTES } from "../records/key-value.ts";
 import {
   FREE,
@@ -32,6 +32,9 @@ import {
 
 const VALUE_SLOT_BYTES_MAX = 32 * 1024;
 const SPARE_SLABS_MAX = 4;
+/** Slabs of single records have sizes in these steps, so that they fit other records later. */
+const LARGE_STEP_BYTES = 4096;
+const spareLargeSlabs = new SpareBuffers<ArrayBuffer>(8 * SLAB_BYTES);
 const CACHE_LINE_WORDS = 16;
 /** Limit of records freed by one {@link Arena.reclaim}. */
 const RECLAIM_MAX = 16_384;
@@ -108,6 +111,7 @@ export class Arena {
     slab.live--;
     if (slab.sizeClass === LARGE_CLASS) {
       this.dropSlab(slab);
+      spareLargeSlabs.give(slab.memory);
       return;
     }
     slab.words[word] = slab.freeHead;
@@ -323,7 +327,7 @@ export class Arena {
   }
 
   private takeSlab(shelf: number): Slab {
-    const slab = this.spare.pop() ?? this.newSlab(SLAB_BYTES);
+    const slab = this.spare.pop() ?? this.newSlab(new ArrayBuffer(SLAB_BYTES));
     slab.shelf = shelf;
     slab.sizeClass = shelf % VALUES;
     slab.slotBytes = slotBytesOf(slab.sizeClass);
@@ -333,13 +337,13 @@ export class Arena {
     return slab;
   }
 
-  private newSlab(byteLength: number): Slab {
+  private newSlab(memory: ArrayBuffer): Slab {
     const id = this.freeIds.pop() ?? this.slabs.length;
     assert(id < 1 << (32 - SLAB_SHIFT), "the arena is within the reach of its references");
     const unused = { slotBytes: 0, sizeClass: -1, shelf: -1, bump: 0, live: 0, freeHead: -1 };
-    const slab = slabOf({ memory: new ArrayBuffer(byteLength), id, ...unused });
+    const slab = slabOf({ memory, id, ...unused });
     this.slabs[id] = slab;
-    this.slabBytes += byteLength;
+    this.slabBytes += memory.byteLength;
     return slab;
   }
 
@@ -369,8 +373,8 @@ export class Arena {
   }
 
   private allocateLarge(length: number, owner: number, isValue: boolean): number {
-    const slotBytes = (length + RECORD_HEADER_BYTES + 7) & ~7;
-    const slab = this.newSlab(slotBytes);
+    const slotBytes = (length + RECORD_HEADER_BYTES + LARGE_STEP_BYTES - 1) & -LARGE_STEP_BYTES;
+    const slab = this.newSlab(spareLargeSlabs.take(slotBytes) ?? new ArrayBuffer(slotBytes));
     slab.sizeClass = LARGE_CLASS;
     slab.shelf = isValue ? VALUES + LARGE_CLASS : LARGE_CLASS;
     if (isValue) {

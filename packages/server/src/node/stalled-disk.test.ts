@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { utf8Bytes } from "@etcd-ts/base";
-import { createPutRequest, ERRORS, PutRequestCodec, RaftRequestField, type Status } from "@etcd-ts/proto";
+import { createPutRequest, ERRORS, RaftRequestField, type Status } from "@etcd-ts/proto";
 import { WRITE_BYTES_WAITING, WRITES_WAITING } from "../limits.ts";
 import { OwnProposal } from "../proposal/proposal.ts";
 import { LoneMember } from "../testing/lone-member.ts";
@@ -16,15 +16,12 @@ function putWhileStalled(
   count: number,
 ): (Status | "put" | undefined)[] {
   const request = createPutRequest({ key: utf8Bytes("k"), value: new Uint8Array(valueBytes) });
-  const body = PutRequestCodec.encode(request);
   const outcomes: (Status | "put" | undefined)[] = new Array(count).fill(undefined);
   lone.isStalled = true;
   for (let i = 0; i < count; i++) {
     const put = new OwnProposal(RaftRequestField.put, request, (error) => {
       outcomes[i] = error ?? "put";
     });
-    // One shared body keeps the test small in memory.
-    Object.assign(put, { body });
     lone.member.propose(put);
     // The first puts are already on their way to the disk.
     if (i < 5) lone.turn();

@@ -61,6 +61,6 @@ export class Server {
     const status = readFileSync(`/proc/${this.member.pid}/status`, "utf8");
     const megabytes = (name: string) =>
       Math.round(Number(new RegExp(`${name}:\\s+(\\d+)`).exec(status)![1]) / 1024);
-    return { nowMb: megabytes("VmRSS"), peakMb: megabytes("VmHWM") };
+    return { nowMb: megabytes("VmRSS"), peakMb: megabytes("VmHWM"), anonymousMb: megabytes("RssAnon") };
   }
 }
