@@ -1,0 +1,2 @@
+export const KINDS: Record<string, string> = {};
+export const MESSAGES: string[] = [];
