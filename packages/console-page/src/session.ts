@@ -24,7 +24,9 @@ const ANY_MEMBER = "any";
 const UNRESTRICTED = { isRoot: true, readable: [EVERYTHING], writable: [EVERYTHING] };
 const HEARTBEAT_MS = 2000;
 
-export const state = signal<"connecting" | "online" | "offline" | "no-leader" | "signed-out" | "expired">("connecting");
+export const state = signal<"connecting" | "online" | "offline" | "no-leader" | "signed-out" | "expired">(
+  "connecting",
+);
 export const identity = signal<Identity | undefined>(undefined);
 /** Changes when views should load again: after a write, and after an outage. */
 export const generation = signal(0);
@@ -51,13 +53,20 @@ export async function runSession(): Promise<void> {
       await heartbeat();
     } catch (error) {
       if (state.peek() === "expired") return;
-      state.value = needsSignIn(error) ? "signed-out" : reasonOf(error) === "noLeader" ? "no-leader" : "offline";
+      state.value = needsSignIn(error)
+        ? "signed-out"
+        : reasonOf(error) === "noLeader"
+          ? "no-leader"
+          : "offline";
     }
   }
 }
 
 export async function signIn(credentials: Credentials): Promise<void> {
-  const { token } = await etcd.raw.auth.authenticate({ name: credentials.user, password: credentials.password });
+  const { token } = await etcd.raw.auth.authenticate({
+    name: credentials.user,
+    password: credentials.password,
+  });
   await etcd.close();
   Object.assign(sessionStorage, { token, user: credentials.user });
   etcd = newClient(credentials);
@@ -80,11 +89,18 @@ export async function rolesOf(user: string) {
 export async function readRole(name: string) {
   if (name === "root") return { name, permissions: [], ...UNRESTRICTED };
   const { perm: permissions } = await etcd.raw.auth.roleGet({ role: name });
-  const except = (type: PermissionType) => permissions.filter(({ permType }) => permType !== type).map(decodeSpan);
-  return { name, permissions, isRoot: false, readable: except(PermissionType.WRITE), writable: except(PermissionType.READ) };
+  const except = (type: PermissionType) =>
+    permissions.filter(({ permType }) => permType !== type).map(decodeSpan);
+  return {
+    name,
+    permissions,
+    isRoot: false,
+    readable: except(PermissionType.WRITE),
+    writable: except(PermissionType.READ),
+  };
 }
 
-/** Reads `/metrics` or `/version` of a member. */
+/** Reads `/metrics` or `/livez` of a member. */
 export async function readPage(endpoint: string, path: string, abort: AbortSignal) {
   const headers = sessionStorage.token ? { authorization: sessionStorage.token } : {};
   const response = await send(endpoint, API + path, { headers, signal: abort });
@@ -97,7 +113,13 @@ function newClient(credentials?: Credentials) {
   const channel = (endpoint: string) => gateway({ fetch: (url, init) => send(endpoint, url, init) })(API);
   // The member's own limit decides.
   const maxRequestBytes = 2 ** 30;
-  return createClient({ endpoints: ANY_MEMBER, credentials, token: sessionStorage.token, channel, maxRequestBytes });
+  return createClient({
+    endpoints: ANY_MEMBER,
+    credentials,
+    token: sessionStorage.token,
+    channel,
+    maxRequestBytes,
+  });
 }
 
 async function send(endpoint: string, url: string, init: RequestInit): Promise<Response> {
@@ -105,16 +127,20 @@ async function send(endpoint: string, url: string, init: RequestInit): Promise<R
   if (endpoint !== ANY_MEMBER) headers.set("grpc-metadata-member", endpoint);
   if (localStorage.secret) headers.set("console-secret", localStorage.secret);
   // The client renews its token by itself, and a reload needs the latest one.
-  if (headers.has("authorization") && sessionStorage.token) sessionStorage.token = headers.get("authorization");
+  if (headers.has("authorization") && sessionStorage.token)
+    sessionStorage.token = headers.get("authorization");
   const response = await fetch(url, { ...init, headers, cache: "no-store" });
-  if (response.status === 401 && !response.headers.get("content-type")?.includes("json")) state.value = "expired";
+  if (response.status === 401 && !response.headers.get("content-type")?.includes("json"))
+    state.value = "expired";
   return response;
 }
 
 /** A used link still opens in the browser that used it. */
 async function openSession(): Promise<string> {
   const token = /^#token=(\w+)$/.exec(location.hash)?.[1];
-  const exchange = token ? await fetch(`${API}/session`, { method: "POST", headers: { "console-secret": token } }) : undefined;
+  const exchange = token
+    ? await fetch(`${API}/session`, { method: "POST", headers: { "console-secret": token } })
+    : undefined;
   if (token) history.replaceState(null, "", location.pathname);
   const response = exchange?.ok ? exchange : await send(ANY_MEMBER, `${API}/session`, { method: "POST" });
   const { secret, user = "" } = await response.json();
@@ -155,11 +181,20 @@ async function heartbeat(): Promise<void> {
 /** The cheapest call that needs a valid token and a leader in every release. */
 function probe() {
   const key = keyBytes(identity.value?.readable[0]?.[0] ?? "\0");
-  return etcd.raw.kv.range({ key, countOnly: true, serializable: true }, { timeoutMs: 4000, metadata: { hasleader: "true" } });
+  return etcd.raw.kv.range(
+    { key, countOnly: true, serializable: true },
+    { timeoutMs: 4000, metadata: { hasleader: "true" } },
+  );
 }
 
 function needsSignIn(error: unknown): boolean {
   if (error instanceof RequestError && error.code === Code.Unauthenticated) return true;
-  const reasons: ReturnType<typeof reasonOf>[] = ["userEmpty", "userNotFound", "permissionDenied", "authFailed", "authOldRevision"];
+  const reasons: ReturnType<typeof reasonOf>[] = [
+    "userEmpty",
+    "userNotFound",
+    "permissionDenied",
+    "authFailed",
+    "authOldRevision",
+  ];
   return reasons.includes(reasonOf(error));
 }

@@ -9,9 +9,16 @@ import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { ByteBudget } from "@etcd-ts/base";
 import type { PageReader, RpcClient } from "@etcd-ts/client";
-import { type Handler, Http1Exchange, JSON_TYPE, Routes, respondWithError, serveRequest } from "@etcd-ts/gateway";
+import {
+  type Handler,
+  Http1Exchange,
+  JSON_TYPE,
+  Routes,
+  respondWithError,
+  serveRequest,
+} from "@etcd-ts/gateway";
 import { Http1Server } from "@etcd-ts/http1";
-import { ClusterService, MaintenanceService, type Method, services, UsageService } from "@etcd-ts/proto";
+import { allServices, ClusterService, MaintenanceService, type Method } from "@etcd-ts/proto";
 import { type Metadata, relay } from "./relay.ts";
 import { ROOT_PATH, site } from "./site.ts";
 
@@ -32,9 +39,11 @@ const CONNECTIONS_MAX = 256;
 const RESOLVE_TIMEOUT_MS = 2000;
 
 /** Resolves with the link to open. Rejects if the port cannot be bound. */
-export async function loopbackConsole(options: LoopbackConsoleOptions): Promise<{ link: string; close(): void }> {
+export async function loopbackConsole(
+  options: LoopbackConsoleOptions,
+): Promise<{ link: string; close(): void }> {
   const budget = new ByteBudget(MEMORY_BYTES_MAX);
-  const methods = [...services, UsageService].flatMap((service) => Object.values<Method>(service.methods));
+  const methods = allServices.flatMap((service) => Object.values<Method>(service.methods));
   const toCluster = relay({ ...options, budget, methods, resolve: resolver(options) });
   const [token, secret] = [randomBytes(16).toString("hex"), randomBytes(16).toString("hex")];
   let isTokenUsed = false;
@@ -47,7 +56,10 @@ export async function loopbackConsole(options: LoopbackConsoleOptions): Promise<
   };
   const routes = new Routes();
   // Any port, because an SSH tunnel can change it.
-  routes.add(ROOT_PATH, site(({ host }) => /^(127\.0\.0\.1|localhost)(:\d+)?$/.test(host), api));
+  routes.add(
+    ROOT_PATH,
+    site(({ host }) => /^(127\.0\.0\.1|localhost)(:\d+)?$/.test(host), api),
+  );
   const http = new Http1Server({ budget, onUnexpected: options.onUnexpected }, (request) =>
     serveRequest(new Http1Exchange(request), routes),
   );

@@ -14,7 +14,7 @@ import { site } from "./site.ts";
 export interface MemberConsoleParts {
   /** This member's JSON gateway. */
   readonly gateway: Handler;
-  /** This member's `/metrics` and `/version`. */
+  /** This member's `/metrics` and `/livez`. */
   readonly pages: Handler;
   /** This member's advertised client URLs. */
   readonly ownUrls: readonly string[];
@@ -23,19 +23,21 @@ export interface MemberConsoleParts {
   /** Further names of this member. `*` has no special meaning. */
   readonly hosts: readonly string[];
   /** The authorities of the other members' certificates. Default: the system's. */
-  readonly ca: Buffer | undefined;
+  readCa(): Buffer | undefined;
   readonly budget: ByteBudget;
   onUnexpected(error: unknown): void;
 }
 
 /** `serve` handles `/console/` and everything below it. */
 export function memberConsole(parts: MemberConsoleParts): { serve: Handler; close(): void } {
-  const { ownUrls, ca } = parts;
+  const { ownUrls } = parts;
+  const isSecure = ownUrls.some((url) => url.startsWith("https:"));
+  const ca = isSecure ? parts.readCa() : undefined;
   const transport: Transport = { tls: ca === undefined ? {} : { ca } };
   const client = new Client({ endpoints: ownUrls, transport });
   const { status, defragment, moveLeader } = MaintenanceService.methods;
   // A token that arrived over TLS must not leave in plain text.
-  const scheme = ownUrls.some((url) => url.startsWith("https:")) ? /^https:/ : /^https?:/;
+  const scheme = isSecure ? /^https:/ : /^https?:/;
   const toOthers = relay({
     ...parts,
     client,
@@ -51,7 +53,7 @@ export function memberConsole(parts: MemberConsoleParts): { serve: Handler; clos
     const member = exchange.header(MEMBER_HEADER);
     if (url.path === "/session") exchange.respond(200, [JSON_TYPE], "{}");
     else if (member !== undefined && !ownUrls.includes(member)) toOthers(exchange, url);
-    else if (PAGES.includes(url.path)) parts.pages(exchange, url);
+    else if (PAGES.has(url.path)) parts.pages(exchange, url);
     else parts.gateway(exchange, url);
   });
   return { serve, close: () => client.close() };

@@ -5,13 +5,15 @@
 
 import { type ByteBudget, errorMessage } from "@etcd-ts/base";
 import type { CallOptions, PageReader, RpcClient } from "@etcd-ts/client";
+import { PROBE_PATH } from "@etcd-ts/doctor";
 import { type Exchange, Gateway, type Handler, PLAIN_TEXT, respondWithError } from "@etcd-ts/gateway";
 import { type Call, Router, type StreamCall } from "@etcd-ts/grpc";
 import { Code, EtcdError, type Method, statusOf } from "@etcd-ts/proto";
 
 /** Selects a member by one of its advertised client URLs. */
 export const MEMBER_HEADER = "grpc-metadata-member";
-export const PAGES = ["/metrics", "/version"];
+/** The targets that are relayed besides calls, by path. */
+export const PAGES = new Map(["/metrics", PROBE_PATH].map((target) => [target.split("?")[0]!, target]));
 const PAGE_TIMEOUT_MS = 10_000;
 
 export type Metadata = Record<string, string>;
@@ -41,7 +43,11 @@ export function relay({ client, readPage, methods, budget, resolve, onUnexpected
         if (call.metadata.has("hasleader")) options.metadata.hasleader = "true";
         return send({ ...options, signal });
       })
-      .catch((error) => call.fail(statusOf(error).code, statusOf(error).message));
+      .catch((error) => {
+        // A client from another bundle has its own error classes.
+        const { code, message } = error.status ?? statusOf(error);
+        call.fail(code, message);
+      });
   }
 
   /** The page sends one request on each stream. */
@@ -72,7 +78,10 @@ export function relay({ client, readPage, methods, budget, resolve, onUnexpected
 
   async function forwardPage(exchange: Exchange, path: string) {
     try {
-      const { endpoint } = await route(exchange.header(MEMBER_HEADER) ?? "", exchange.header("authorization"));
+      const { endpoint } = await route(
+        exchange.header(MEMBER_HEADER) ?? "",
+        exchange.header("authorization"),
+      );
       const { text, date = "" } = await readPage(endpoint!, path, AbortSignal.timeout(PAGE_TIMEOUT_MS));
       exchange.respond(200, [PLAIN_TEXT, ["Member-Date", date]], text);
     } catch (error) {
@@ -89,7 +98,9 @@ export function relay({ client, readPage, methods, budget, resolve, onUnexpected
           const controller = new AbortController();
           call.data = controller;
           forward(call, controller, async (options) =>
-            call.respond(method.response.encode(await client.invoke(method, method.request.decode(bytes), options))),
+            call.respond(
+              method.response.encode(await client.invoke(method, method.request.decode(bytes), options)),
+            ),
           );
         },
         ({ data }) => data instanceof AbortController && data.abort(),
@@ -98,5 +109,5 @@ export function relay({ client, readPage, methods, budget, resolve, onUnexpected
   }
   const gateway = new Gateway({ server: router, tlsHeaders: [] });
   return (exchange, url) =>
-    PAGES.includes(url.path) ? void forwardPage(exchange, url.path) : gateway.serve(exchange, url);
+    PAGES.has(url.path) ? void forwardPage(exchange, PAGES.get(url.path)!) : gateway.serve(exchange, url);
 }

@@ -26,14 +26,16 @@ export function site(isOwnHost: (exchange: Exchange) => boolean, api: Handler): 
   const serveFile = onlyGet((exchange, { path }) => {
     if (path === ROOT_PATH) return servePage(exchange, gunzipSync(files.get("index.html")!).toString());
     const [file, type] = [files.get(path.slice(ROOT_PATH.length)), TYPES[path.split(".").at(-1)!]];
-    if (file === undefined || type === undefined) return respondWithError(exchange, 404, "404 page not found");
+    if (file === undefined || type === undefined)
+      return respondWithError(exchange, 404, "404 page not found");
     // The name of each file contains its hash.
     exchange.extraHeaders.push(
       ["Cache-Control", "max-age=31536000, immutable"],
       ["Content-Type", type],
       ["Vary", "Accept-Encoding"],
     );
-    if (!exchange.header("accept-encoding")?.includes("gzip")) exchange.respond(200, [NO_SNIFF], gunzipSync(file));
+    if (!exchange.header("accept-encoding")?.includes("gzip"))
+      exchange.respond(200, [NO_SNIFF], gunzipSync(file));
     else exchange.respond(200, [NO_SNIFF, ["Content-Encoding", "gzip"]], file);
   });
   return (exchange, url) => {

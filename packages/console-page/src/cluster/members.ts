@@ -19,7 +19,9 @@ const TIMEOUT_MS = 3000;
 
 export async function readMembers(signal: AbortSignal): Promise<MemberState[]> {
   const members = await etcd.members.list({ serializable: true, signal });
-  const states = await Promise.all(members.map((member) => readMember({ ...member, name: member.name || member.id.toString(16) }, signal)));
+  const states = await Promise.all(
+    members.map((member) => readMember({ ...member, name: member.name || member.id.toString(16) }, signal)),
+  );
   return states.sort((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
 }
 
@@ -28,8 +30,11 @@ async function readMember(member: Member, signal: AbortSignal): Promise<MemberSt
   for (const endpoint of member.clientUrls) {
     try {
       const status = await etcd.maintenance.status({ endpoint, signal, timeoutMs: TIMEOUT_MS });
-      if (status.header!.memberId !== member.id) throw new Error(t("Another member responds at its URL.", "其 URL 上响应的是另一个成员。"));
-      const page = await readPage(endpoint, "/metrics", AbortSignal.timeout(TIMEOUT_MS)).catch(() => undefined);
+      if (status.header!.memberId !== member.id)
+        throw new Error(t("Another member responds at its URL.", "其 URL 上响应的是另一个成员。"));
+      const page = await readPage(endpoint, "/metrics", AbortSignal.timeout(TIMEOUT_MS)).catch(
+        () => undefined,
+      );
       return { ...member, endpoint, status, metrics: page && Metrics.parse(page.text), atMs: Date.now() };
     } catch (failure) {
       error = errorMessage(failure);
@@ -40,5 +45,7 @@ async function readMember(member: Member, signal: AbortSignal): Promise<MemberSt
 
 /** The most advanced status. A deposed leader may not know of the newer term yet. */
 export function newestStatus(members: readonly MemberState[]): StatusResponse | undefined {
-  return members.flatMap(({ status }) => status ?? []).sort((a, b) => b.raftTerm - a.raftTerm || b.raftIndex - a.raftIndex)[0];
+  return members
+    .flatMap(({ status }) => status ?? [])
+    .sort((a, b) => b.raftTerm - a.raftTerm || b.raftIndex - a.raftIndex)[0];
 }

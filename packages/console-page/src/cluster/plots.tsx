@@ -24,9 +24,33 @@ export function Plots({ members }: { members: readonly MemberState[] }) {
   const [writes, reads] = [t("Writes", "写"), t("Reads", "读")];
   return (
     <div class="plots">
-      <Plot title={t("Requests per second", "每秒请求数")} unit="" points={points} series={[["writes", writes], ["reads", reads]]} />
-      <Plot title={t("Request latency, p99", "请求延迟 p99")} unit=" ms" points={points} series={[["writeMs", writes], ["readMs", reads]]} />
-      <Plot title={t("Disk latency, p99", "磁盘延迟 p99")} unit=" ms" points={points} series={[["fsyncMs", "WAL"], ["commitMs", t("Commit", "提交")]]} />
+      <Plot
+        title={t("Requests per second", "每秒请求数")}
+        unit=""
+        points={points}
+        series={[
+          ["writes", writes],
+          ["reads", reads],
+        ]}
+      />
+      <Plot
+        title={t("Request latency, p99", "请求延迟 p99")}
+        unit=" ms"
+        points={points}
+        series={[
+          ["writeMs", writes],
+          ["readMs", reads],
+        ]}
+      />
+      <Plot
+        title={t("Disk latency, p99", "磁盘延迟 p99")}
+        unit=" ms"
+        points={points}
+        series={[
+          ["fsyncMs", "WAL"],
+          ["commitMs", t("Commit", "提交")],
+        ]}
+      />
     </div>
   );
 }
@@ -35,13 +59,20 @@ export function Plots({ members }: { members: readonly MemberState[] }) {
 function measure(before: readonly MemberState[], members: readonly MemberState[]) {
   const changes = members.flatMap(({ id, metrics, atMs }) => {
     const earlier = before.find((other) => other.id === id);
-    return metrics && earlier?.metrics ? { change: metrics.since(earlier.metrics), seconds: (atMs - earlier.atMs) / 1000 } : [];
+    return metrics && earlier?.metrics
+      ? { change: metrics.since(earlier.metrics), seconds: (atMs - earlier.atMs) / 1000 }
+      : [];
   });
-  const calls = (change: Metrics, grpc_method: string) => change.get("grpc_server_started_total", { grpc_method }) ?? 0;
+  const calls = (change: Metrics, grpc_method: string) =>
+    change.get("grpc_server_started_total", { grpc_method }) ?? 0;
   const rate = (...methods: string[]) =>
-    changes.flatMap(({ change, seconds }) => methods.map((method) => calls(change, method) / seconds)).reduce((a, b) => a + b, changes.length > 0 ? 0 : Number.NaN);
+    changes
+      .flatMap(({ change, seconds }) => methods.map((method) => calls(change, method) / seconds))
+      .reduce((a, b) => a + b, changes.length > 0 ? 0 : Number.NaN);
   const p99 = (name: string, filters = [{}]) => {
-    const values = changes.flatMap(({ change }) => filters.flatMap((filter) => change.quantile(name, 0.99, filter) ?? []));
+    const values = changes.flatMap(({ change }) =>
+      filters.flatMap((filter) => change.quantile(name, 0.99, filter) ?? []),
+    );
     return values.length > 0 ? 1000 * Math.max(...values) : Number.NaN;
   };
   return {
@@ -55,7 +86,17 @@ function measure(before: readonly MemberState[], members: readonly MemberState[]
   };
 }
 
-function Plot({ title, unit, points, series }: { title: string; unit: string; points: readonly Point[]; series: readonly Series[] }) {
+function Plot({
+  title,
+  unit,
+  points,
+  series,
+}: {
+  title: string;
+  unit: string;
+  points: readonly Point[];
+  series: readonly Series[];
+}) {
   const [pointed, setPointed] = useState<Point>();
   const endMs = points.at(-1)?.atMs ?? Date.now();
   const windowMs = Math.max(WINDOW_MS_MIN, endMs - (points[0]?.atMs ?? endMs));
@@ -65,7 +106,13 @@ function Plot({ title, unit, points, series }: { title: string; unit: string; po
   const top = Math.ceil(highest / step) * step;
   const x = ({ atMs }: Point) => 100 - (100 * (endMs - atMs)) / windowMs;
   const line = (name: keyof Point) =>
-    points.map((point, i) => Number.isNaN(point[name]) ? "" : `${Number.isFinite(points[i - 1]?.[name]) ? "L" : "M"}${x(point)} ${100 - (100 * point[name]) / top}h0`).join("");
+    points
+      .map((point, i) =>
+        Number.isNaN(point[name])
+          ? ""
+          : `${Number.isFinite(points[i - 1]?.[name]) ? "L" : "M"}${x(point)} ${100 - (100 * point[name]) / top}h0`,
+      )
+      .join("");
   const text = (value = Number.NaN) => (Number.isNaN(value) ? "–" : rounded(value) + unit);
   const time = (ms: number) => new Date(ms).toTimeString().slice(0, 8);
   function onPointerMove({ clientX, currentTarget }: PointerEvent) {
@@ -75,16 +122,39 @@ function Plot({ title, unit, points, series }: { title: string; unit: string; po
   return (
     <Card title={title}>
       <div class="plot">
-        <div class="row">{series.map(([name, label], i) => (
-          <span key={name} class={`legend series-${i}`}>{label} <strong>{text((pointed ?? points.at(-1))?.[name])}</strong></span>
-        ))}</div>
-        <small>{points.length === 0 ? t("Measuring…", "测量中…") : series.some(([name]) => line(name)) ? text(top) : t("No samples", "没有样本")}</small>
-        <svg viewBox="0 0 100 100" preserveAspectRatio="none" role="img" onPointerMove={onPointerMove} onPointerLeave={() => setPointed(undefined)}
-          aria-label={series.map(([name, label]) => `${label}: ${t("peak", "峰值")} ${text(peak(name))}`).join(", ")}>
+        <div class="row">
+          {series.map(([name, label], i) => (
+            <span key={name} class={`legend series-${i}`}>
+              {label} <strong>{text((pointed ?? points.at(-1))?.[name])}</strong>
+            </span>
+          ))}
+        </div>
+        <small>
+          {points.length === 0
+            ? t("Measuring…", "测量中…")
+            : series.some(([name]) => line(name))
+              ? text(top)
+              : t("No samples", "没有样本")}
+        </small>
+        <svg
+          viewBox="0 0 100 100"
+          preserveAspectRatio="none"
+          role="img"
+          onPointerMove={onPointerMove}
+          onPointerLeave={() => setPointed(undefined)}
+          aria-label={series
+            .map(([name, label]) => `${label}: ${t("peak", "峰值")} ${text(peak(name))}`)
+            .join(", ")}
+        >
           <path d={`M0 0h100M0 50h100M0 100h100${pointed ? `M${x(pointed)} 0v100` : ""}`} />
-          {series.map(([name], i) => <path key={name} class={`series-${i}`} d={line(name)} />)}
+          {series.map(([name], i) => (
+            <path key={name} class={`series-${i}`} d={line(name)} />
+          ))}
         </svg>
-        <small class="row"><span class="grow">{time(endMs - windowMs)}</span>{time(pointed?.atMs ?? endMs)}</small>
+        <small class="row">
+          <span class="grow">{time(endMs - windowMs)}</span>
+          {time(pointed?.atMs ?? endMs)}
+        </small>
       </div>
     </Card>
   );

@@ -16,7 +16,10 @@ export const keySpan = (key: Key): Span => [key, `${key}\0`];
 export function prefixSpan(prefix: Key): Span {
   let last = prefix.length - 1;
   while (prefix[last] === "\xff") last--;
-  return [prefix || "\0", last < 0 ? END : prefix.slice(0, last) + String.fromCharCode(prefix.charCodeAt(last) + 1)];
+  return [
+    prefix || "\0",
+    last < 0 ? END : prefix.slice(0, last) + String.fromCharCode(prefix.charCodeAt(last) + 1),
+  ];
 }
 
 export function encodeSpan([from, to]: Span) {
@@ -45,7 +48,8 @@ export function intersect(spans: readonly Span[], [low, high]: Span): Span[] {
     .filter(([from, to]) => from < to);
 }
 
-export const contains = (spans: readonly Span[], key: Key) => spans.some(([from, to]) => from <= key && key < to);
+export const contains = (spans: readonly Span[], key: Key) =>
+  spans.some(([from, to]) => from <= key && key < to);
 
 const NOT_PLAIN = /[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}|[^ -~]|\\| $/g;
 const INVISIBLE = /[\p{C}\p{Z}\p{Default_Ignorable_Code_Point}]/u;
@@ -70,7 +74,8 @@ export function parseKey(text: string): Key {
 }
 
 /** For display only: a key can have a megabyte. */
-export const shortKey = (key: Key) => (key.length > 300 ? `${formatKey(key.slice(0, 300))}…` : formatKey(key));
+export const shortKey = (key: Key) =>
+  key.length > 300 ? `${formatKey(key.slice(0, 300))}…` : formatKey(key);
 
 /**
  * The child of `prefix` that leads to `key`, if that is a prefix itself. A leading slash is part of

@@ -47,7 +47,9 @@ export function Tree({ selected }: { selected: Selection }) {
     if (event.isComposing) return;
     if (event.key === "ArrowDown") rows()[0]?.focus();
     if (event.key !== "Enter") return;
-    const pair = await keyReader().get(filter, 0).catch(() => undefined);
+    const pair = await keyReader()
+      .get(filter, 0)
+      .catch(() => undefined);
     navigate(pair ? keyHref(filter) : prefixHref(filter));
   }
 
@@ -56,7 +58,8 @@ export function Tree({ selected }: { selected: Selection }) {
     const row = event.target as HTMLElement;
     const at = all.indexOf(row);
     const toggle = () => row.querySelector<HTMLElement>(".toggle")!.click();
-    const parent = () => all.slice(0, at).findLast((other) => Number(other.ariaLevel) < Number(row.ariaLevel));
+    const parent = () =>
+      all.slice(0, at).findLast((other) => Number(other.ariaLevel) < Number(row.ariaLevel));
     const move = {
       ArrowDown: () => all[at + 1]?.focus(),
       ArrowUp: () => (all[at - 1] ?? input.current)?.focus(),
@@ -80,11 +83,28 @@ export function Tree({ selected }: { selected: Selection }) {
   return (
     <div class="side">
       <div class="jump">
-        <input ref={input} type="search" spellcheck={false} autocapitalize="off" aria-label={label} placeholder={label} value={typed}
-          onInput={(event) => setTyped(event.currentTarget.value)} onKeyDown={onInputKey} />
+        <input
+          ref={input}
+          type="search"
+          spellcheck={false}
+          autocapitalize="off"
+          aria-label={label}
+          placeholder={label}
+          value={typed}
+          onInput={(event) => setTyped(event.currentTarget.value)}
+          onKeyDown={onInputKey}
+        />
         {typed === "" && <kbd>/</kbd>}
       </div>
-      <div ref={tree} role="tree" aria-label={t("Keys", "键")} tabIndex={hasFocus ? -1 : 0} onKeyDown={onTreeKey} onFocusIn={onFocus} onFocusOut={() => setHasFocus(false)}>
+      <div
+        ref={tree}
+        role="tree"
+        aria-label={t("Keys", "键")}
+        tabIndex={hasFocus ? -1 : 0}
+        onKeyDown={onTreeKey}
+        onFocusIn={onFocus}
+        onFocusOut={() => setHasFocus(false)}
+      >
         <Level key={filter} prefix={parentPrefix(filter)} filter={filter} depth={1} selected={selected} />
       </div>
     </div>
@@ -126,9 +146,19 @@ function Level({ prefix, filter = prefix, depth, selected }: Position & { filter
   };
   return (
     <>
-      {start !== "" && <Note depth={depth} onClick={move(starts.slice(0, -1))}>{t("Previous…", "上一页…")}</Note>}
-      {data?.rows.map((child) => <Row key={child.path} child={child} prefix={prefix} depth={depth} selected={selected} />)}
-      {data?.next !== undefined && <Note depth={depth} onClick={move([...starts, data.next])}>{t("Next…", "下一页…")}</Note>}
+      {start !== "" && (
+        <Note depth={depth} onClick={move(starts.slice(0, -1))}>
+          {t("Previous…", "上一页…")}
+        </Note>
+      )}
+      {data?.rows.map((child) => (
+        <Row key={child.path} child={child} prefix={prefix} depth={depth} selected={selected} />
+      ))}
+      {data?.next !== undefined && (
+        <Note depth={depth} onClick={move([...starts, data.next])}>
+          {t("Next…", "下一页…")}
+        </Note>
+      )}
       {data?.rows.length === 0 && <Note depth={depth}>{t("No keys", "没有键")}</Note>}
       {!isComplete && <Note depth={depth}>{error ? errorMessage(error) : t("Loading…", "加载中…")}</Note>}
     </>
@@ -152,8 +182,17 @@ function Row({ child: { path, isPrefix, count }, prefix, depth, selected }: Posi
   }
   return (
     <>
-      <a ref={element} role="treeitem" tabIndex={isSelected ? 0 : -1} href={isPrefix ? prefixHref(path) : keyHref(path)} style={{ "--depth": depth }}
-        aria-level={depth} aria-selected={isSelected} aria-expanded={isPrefix ? isOpen : undefined} onClick={onClick}>
+      <a
+        ref={element}
+        role="treeitem"
+        tabIndex={isSelected ? 0 : -1}
+        href={isPrefix ? prefixHref(path) : keyHref(path)}
+        style={{ "--depth": depth }}
+        aria-level={depth}
+        aria-selected={isSelected}
+        aria-expanded={isPrefix ? isOpen : undefined}
+        onClick={onClick}
+      >
         <span class="toggle">{isPrefix && <Icon name="chevron" />}</span>
         <Icon name={isPrefix ? "prefix" : "key"} />
         <span class="name">{shortKey(path.slice(prefix.length) || path)}</span>
@@ -165,7 +204,16 @@ function Row({ child: { path, isPrefix, count }, prefix, depth, selected }: Posi
 }
 
 const Note = ({ depth, onClick, children }: Parent & { depth: number; onClick?: (event: Event) => void }) => (
-  <button type="button" role="treeitem" tabIndex={-1} aria-level={depth} aria-disabled={!onClick} style={{ "--depth": depth }} onClick={onClick}>
-    <span class="toggle" />{children}
+  <button
+    type="button"
+    role="treeitem"
+    tabIndex={-1}
+    aria-level={depth}
+    aria-disabled={!onClick}
+    style={{ "--depth": depth }}
+    onClick={onClick}
+  >
+    <span class="toggle" />
+    {children}
   </button>
 );

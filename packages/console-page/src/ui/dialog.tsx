@@ -32,10 +32,19 @@ export function announce(text: string): void {
   generation.value++;
   message.value = text;
   clearTimeout(messageTimer);
-  messageTimer = window.setTimeout(() => { message.value = ""; }, 6000);
+  messageTimer = window.setTimeout(() => {
+    message.value = "";
+  }, 6000);
 }
 
-export const Overlays = () => <>{dialog.value}<div class="toast" role="status">{message.value && <span>{message.value}</span>}</div></>;
+export const Overlays = () => (
+  <>
+    {dialog.value}
+    <div class="toast" role="status">
+      {message.value && <span>{message.value}</span>}
+    </div>
+  </>
+);
 
 export function useSubmit(run: (fields: Fields) => unknown) {
   const [status, setStatus] = useState<{ isBusy?: boolean; error?: unknown }>({});
@@ -80,7 +89,13 @@ export function Dialog({ title, verb, isDangerous, isDisabled, run, children }: 
         <footer class="row">
           {isBusy && <Spinner>{progress ?? t("Working…", "执行中…")}</Spinner>}
           <Button onClick={close}>{isBusy && !progress ? t("Close", "关闭") : t("Cancel", "取消")}</Button>
-          <Button type="submit" class={isDangerous ? "primary danger" : "primary"} disabled={isBusy || isDisabled}>{verb}</Button>
+          <Button
+            type="submit"
+            class={isDangerous ? "primary danger" : "primary"}
+            disabled={isBusy || isDisabled}
+          >
+            {verb}
+          </Button>
         </footer>
       </form>
     </dialog>
@@ -88,9 +103,17 @@ export function Dialog({ title, verb, isDangerous, isDisabled, run, children }: 
 }
 
 /** A button that opens a {@link Dialog}. With `isCompact`, it shows only its icon. */
-export function Action({ icon, isCompact, ...props }: DialogProps & { icon?: IconName; isCompact?: boolean }) {
+export function Action({
+  icon,
+  isCompact,
+  ...props
+}: DialogProps & { icon?: IconName; isCompact?: boolean }) {
   return (
-    <Button {...(icon && { icon })} {...(isCompact && { class: "quiet", "aria-label": props.title, title: props.title })} onClick={() => openDialog(<Dialog {...props} />)}>
+    <Button
+      {...(icon && { icon })}
+      {...(isCompact && { class: "quiet", "aria-label": props.title, title: props.title })}
+      onClick={() => openDialog(<Dialog {...props} />)}
+    >
       {!isCompact && props.verb}
     </Button>
   );

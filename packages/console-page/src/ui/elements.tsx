@@ -36,56 +36,107 @@ const ICONS = {
 export type IconName = keyof typeof ICONS;
 
 export const Icon = ({ name }: { name: IconName }) => (
-  <svg class={`icon icon-${name}`} viewBox="0 0 24 24" aria-hidden="true"><path d={ICONS[name]} /></svg>
+  <svg class={`icon icon-${name}`} viewBox="0 0 24 24" aria-hidden="true">
+    <path d={ICONS[name]} />
+  </svg>
 );
 
 export const Button = ({ icon, children, ...rest }: ComponentProps<"button"> & { icon?: IconName }) => (
-  <button type="button" {...rest}>{icon && <Icon name={icon} />}{children}</button>
+  <button type="button" {...rest}>
+    {icon && <Icon name={icon} />}
+    {children}
+  </button>
 );
 
 export const Field = ({ label, ...rest }: ComponentProps<"input"> & { label: string }) => (
-  <label class="field">{label}<input autocomplete="off" autocapitalize="off" spellcheck={false} {...rest} /></label>
+  <label class="field">
+    {label}
+    <input autocomplete="off" autocapitalize="off" spellcheck={false} {...rest} />
+  </label>
 );
 
 /** `options` are pairs of value and label. */
-export function Choice({ label, options, ...rest }: ComponentProps<"select"> & { label: string; options: readonly (readonly string[])[] }) {
+export function Choice({
+  label,
+  options,
+  ...rest
+}: ComponentProps<"select"> & { label: string; options: readonly (readonly string[])[] }) {
   return (
-    <label class="field">{label}
-      <select aria-label={label} {...rest}>{options.map(([value, text = value]) => <option key={value} value={value}>{text}</option>)}</select>
+    <label class="field">
+      {label}
+      <select aria-label={label} {...rest}>
+        {options.map(([value, text = value]) => (
+          <option key={value} value={value}>
+            {text}
+          </option>
+        ))}
+      </select>
     </label>
   );
 }
 
-export const Card = ({ title, actions, children }: Parent & { title: string; actions?: ComponentChildren }) => (
-  <section class="card" aria-label={title}><header><h2>{title}</h2>{actions}</header>{children}</section>
+export const Card = ({
+  title,
+  actions,
+  children,
+}: Parent & { title: string; actions?: ComponentChildren }) => (
+  <section class="card" aria-label={title}>
+    <header>
+      <h2>{title}</h2>
+      {actions}
+    </header>
+    {children}
+  </section>
 );
 
 export const Empty = ({ icon, title, children }: Parent & { icon: IconName; title: string }) => (
-  <div class="empty"><Icon name={icon} /><strong>{title}</strong>{children}</div>
+  <div class="empty">
+    <Icon name={icon} />
+    <strong>{title}</strong>
+    {children}
+  </div>
 );
 
 export const Notice = ({ tone = "warn", children }: Parent & { tone?: "good" | "warn" | "bad" }) => (
-  <div class={`notice ${tone}`} role={tone === "bad" ? "alert" : "status"}><Icon name={tone === "good" ? "check" : "warning"} />{children}</div>
+  <div class={`notice ${tone}`} role={tone === "bad" ? "alert" : "status"}>
+    <Icon name={tone === "good" ? "check" : "warning"} />
+    {children}
+  </div>
 );
 
-export const Spinner = ({ children }: Parent) => <div class="spinner" role="status">{children ?? t("Loading…", "加载中…")}</div>;
+export const Spinner = ({ children }: Parent) => (
+  <div class="spinner" role="status">
+    {children ?? t("Loading…", "加载中…")}
+  </div>
+);
 
 export function Failure({ error, children }: Parent & { error: unknown }) {
   if (error === undefined) return null;
   const isUnknown = error instanceof RequestError && error.outcome === "unknown";
   return (
     <Notice tone="bad">
-      <span>{errorMessage(error)}{isUnknown && t(" (the change may have been applied)", "（修改可能已生效）")}</span>
+      <span>
+        {errorMessage(error)}
+        {isUnknown && t(" (the change may have been applied)", "（修改可能已生效）")}
+      </span>
       {children}
     </Notice>
   );
 }
 
 /** Older data stays visible below an error. */
-export function Await<T>({ value: { data, error }, children }: { value: Loaded<T>; children: (data: T) => ComponentChildren }) {
+export function Await<T>({
+  value: { data, error },
+  children,
+}: {
+  value: Loaded<T>;
+  children: (data: T) => ComponentChildren;
+}) {
   return (
     <>
-      <Failure error={error}><Button onClick={() => generation.value++}>{t("Retry", "重试")}</Button></Failure>
+      <Failure error={error}>
+        <Button onClick={() => generation.value++}>{t("Retry", "重试")}</Button>
+      </Failure>
       {data !== undefined ? children(data) : error === undefined && <Spinner />}
     </>
   );
@@ -96,31 +147,56 @@ export const Table = ({ head, children }: Parent & { head: readonly string[] }) 
   // biome-ignore lint/a11y/noNoninteractiveTabindex: it scrolls on a narrow screen
   <div class="table" tabIndex={0}>
     <table>
-      <thead><tr>{head.map((text) => (
-        <th key={text} scope="col" class={text[0] === "#" ? "number" : ""}>{text.replace("#", "") || <span class="hidden">{t("Actions", "操作")}</span>}</th>
-      ))}</tr></thead>
+      <thead>
+        <tr>
+          {head.map((text) => (
+            <th key={text} scope="col" class={text[0] === "#" ? "number" : ""}>
+              {text.replace("#", "") || <span class="hidden">{t("Actions", "操作")}</span>}
+            </th>
+          ))}
+        </tr>
+      </thead>
       <tbody>{children}</tbody>
     </table>
   </div>
 );
 
-export const Fact = ({ name, children }: Parent & { name: string }) => <div><dt>{name}</dt><dd>{children}</dd></div>;
+export const Fact = ({ name, children }: Parent & { name: string }) => (
+  <div>
+    <dt>{name}</dt>
+    <dd>{children}</dd>
+  </div>
+);
 
 /** A stacked bar for numbers that are also given as text. */
 export const Bar = ({ parts, total }: { parts: readonly number[]; total: number }) => (
-  <span class="bar">{parts.map((part, i) => <i key={i} style={{ width: part > 0 ? `max(2px, ${(100 * part) / total}%)` : "0" }} />)}</span>
+  <span class="bar">
+    {parts.map((part, i) => (
+      <i key={i} style={{ width: part > 0 ? `max(2px, ${(100 * part) / total}%)` : "0" }} />
+    ))}
+  </span>
 );
 
 export const keyHref = (key: Key) => href("keys", { key: formatKey(key) });
 export const prefixHref = (prefix: Key, view = "keys") => href(view, { prefix: formatKey(prefix) });
-export const KeyLink = ({ name }: { name: Key }) => <a class="mono" href={keyHref(name)}>{shortKey(name)}</a>;
+export const KeyLink = ({ name }: { name: Key }) => (
+  <a class="mono" href={keyHref(name)}>
+    {shortKey(name)}
+  </a>
+);
 
 /** A key or prefix as a heading, with links to the prefixes above it. */
 export function Path({ path, view }: { path: Key; view?: string }) {
-  const ends = [...path.slice(0, Math.min(300, path.length - 1)).matchAll(/(?!^)\//g)].map(({ index }) => index + 1);
+  const ends = [...path.slice(0, Math.min(300, path.length - 1)).matchAll(/(?!^)\//g)].map(
+    ({ index }) => index + 1,
+  );
   return (
     <h1 class="mono path">
-      {ends.map((end, i) => <a key={end} href={prefixHref(path.slice(0, end), view)}>{shortKey(path.slice(ends[i - 1], end))}</a>)}
+      {ends.map((end, i) => (
+        <a key={end} href={prefixHref(path.slice(0, end), view)}>
+          {shortKey(path.slice(ends[i - 1], end))}
+        </a>
+      ))}
       {shortKey(path.slice(ends.at(-1)))}
     </h1>
   );

@@ -16,7 +16,8 @@ export function href(view: string, parameters: Parameters = {}): string {
 }
 
 /** The current view with some other parameters. */
-export const hrefWith = (changes: Parameters) => href(route.value.view, { ...route.value.parameters, ...changes });
+export const hrefWith = (changes: Parameters) =>
+  href(route.value.view, { ...route.value.parameters, ...changes });
 
 export function navigate(target: string): void {
   location.hash = target;
@@ -29,7 +30,8 @@ function parse(): { view: string; parameters: Parameters } {
 
 addEventListener("hashchange", ({ oldURL }) => {
   if (location.hash.startsWith("#token=")) location.reload();
-  else if (!hasUnsavedEdit.value || confirm(t("Discard your changes?", "放弃未保存的修改？"))) route.value = parse();
+  else if (!hasUnsavedEdit.value || confirm(t("Discard your changes?", "放弃未保存的修改？")))
+    route.value = parse();
   else history.replaceState(null, "", oldURL);
 });
 addEventListener("beforeunload", (event) => hasUnsavedEdit.value && event.preventDefault());

@@ -36,7 +36,9 @@ export function useLoad<T>(
         const startMs = performance.now();
         await load(signal, show, loaded.data).then(show, (error) => update({ error }));
         if (refreshMs === undefined) return;
-        await pause(Math.max(refreshMs, Math.min(PAUSE_FACTOR * (performance.now() - startMs), 5 * refreshMs)));
+        await pause(
+          Math.max(refreshMs, Math.min(PAUSE_FACTOR * (performance.now() - startMs), 5 * refreshMs)),
+        );
         while (document.hidden && !signal.aborted) await pause(500);
       }
     })();

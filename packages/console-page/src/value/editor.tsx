@@ -17,7 +17,13 @@ export function Editor({ format, panes }: { format: Format; panes: readonly Pane
   useLayoutEffect(() => editor.current?.update(panes));
   return (
     <div class="editor">
-      {panes.length > 1 && <div class="captions">{panes.map(({ label }) => <span key={label}>{label}</span>)}</div>}
+      {panes.length > 1 && (
+        <div class="captions">
+          {panes.map(({ label }) => (
+            <span key={label}>{label}</span>
+          ))}
+        </div>
+      )}
       <Await value={library}>{() => null}</Await>
       <div class="panes" ref={element} />
     </div>

@@ -30,7 +30,8 @@ function decodeMessage(bytes: WireValue, row: string, depth = 0): Fields {
   const slots = row.split(" ");
   const result: Fields = {};
   for (const [number, wire] of wireFields(bytes)) {
-    const [, name = `#${number}`, mark = "*", type] = /^(.*)([*%?:])(\w+)$/.exec(slots[number - 1] ?? "") ?? [];
+    const [, name = `#${number}`, mark = "*", type] =
+      /^(.*)([*%?:])(\w+)$/.exec(slots[number - 1] ?? "") ?? [];
     if (mark === "%") {
       const { key, value } = decodeMessage(wire, `key:string value:${type}`);
       result[name] ??= Object.create(null);
@@ -64,7 +65,9 @@ function decodeValue(wire: WireValue, type: string): unknown {
     case "MicroTime": {
       const { seconds, nanos = 0 } = decodeMessage(wire, "seconds:int64 nanos:int32");
       const fraction = type === "Time" ? "" : `.${String(nanos).padStart(9, "0").slice(0, 6)}`;
-      return seconds === undefined ? null : new Date(Number(seconds) * 1000).toISOString().replace(".000", fraction);
+      return seconds === undefined
+        ? null
+        : new Date(Number(seconds) * 1000).toISOString().replace(".000", fraction);
     }
     case "FieldsV1":
     case "RawExtension": {

@@ -66,7 +66,9 @@ export async function readHistory(key: Key, revision: number, limit: number, sig
 /** Writes only if `base` is still current, and keeps the lease. Otherwise returns the conflict. */
 export async function writeAfter(base: Version | undefined, name: Key, value: Uint8Array) {
   const key = keyBytes(name);
-  const result = await etcd.bytes().txn()
+  const result = await etcd
+    .bytes()
+    .txn()
     .if(key, "modRevision", "==", base?.modRevision ?? 0)
     .put(key, value, { keepLease: base !== undefined })
     .else((otherwise) => otherwise.get(key))

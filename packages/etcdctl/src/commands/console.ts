@@ -14,16 +14,27 @@ export const consoleCommand: Command = command({
   use: "console [flags]",
   text: "Serves a web console for the cluster on the loopback address",
   group: "Utility commands",
-  flags: [{ name: "port", kind: "int", initial: 0, shown: "0", text: "port to listen on (0: any free port)" }],
+  flags: [
+    { name: "port", kind: "int", initial: 0, shown: "0", text: "port to listen on (0: any free port)" },
+  ],
   run: action(async (session, args) => {
     if (args.length > 0) throw badArguments("console command takes no arguments");
     const port = session.number("port");
     if (port < 0 || port > 65_535) throw badArguments("--port must be between 0 and 65535");
-    const client = await session.connect(await session.endpoints(), await session.credentials(), { isQuiet: true });
+    const client = await session.connect(await session.endpoints(), await session.credentials(), {
+      isQuiet: true,
+    });
     const { endpoints, get: readPage } = await observerOf(session, client);
-    const { loopbackConsole } = await import("@etcd-ts/console/loopback");
-    const options = { client, endpoints, readPage, port, user: await userOf(session), onUnexpected: console.error };
-    const served = await loopbackConsole(options).catch((error) => {
+    const { consoles } = await import("@etcd-ts/console");
+    const options = {
+      client,
+      endpoints,
+      readPage,
+      port,
+      user: await userOf(session),
+      onUnexpected: console.error,
+    };
+    const served = await consoles.loopback(options).catch((error) => {
       throw new CommandError(EXIT_ERROR, errorMessage(error));
     });
     const { came } = new Interruption();

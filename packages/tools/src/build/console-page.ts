@@ -33,5 +33,8 @@ export async function bundleConsolePage(bundleDirectory: string): Promise<string
     html = html.replace(`"${basename(path).replace(/-\w+\./, ".")}"`, `"${basename(path)}"`);
   }
   writeFileSync(join(outdir, "index.html.gz"), gzipSync(html));
-  return Object.keys(metafile.inputs);
+  const sources = Object.keys(metafile.inputs);
+  // For the bill of materials.
+  writeFileSync(`${outdir}.map`, JSON.stringify({ sources }));
+  return sources;
 }

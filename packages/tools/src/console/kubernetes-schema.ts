@@ -63,7 +63,8 @@ function reference(type: string): string {
   if (/^([a-z].*|(Micro)?Time|Quantity|IntOrString|FieldsV1|RawExtension)$/.test(scalar)) return scalar;
   if (!indexes.has(type)) {
     const slots: string[] = [];
-    for (const field of messages.get(type)!) slots[field.number - 1] = field.name + field.mark + reference(field.type);
+    for (const field of messages.get(type)!)
+      slots[field.number - 1] = field.name + field.mark + reference(field.type);
     const row = slots.join(" ");
     if (!rows.includes(row)) rows.push(row);
     indexes.set(type, rows.indexOf(row));
