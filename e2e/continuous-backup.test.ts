@@ -1,12 +1,14 @@
 /** `--backup-url` and `etcdutl backup`, with real members and a real S3 server. */
 import assert from "node:assert/strict";
-import { randomBytes } from "node:crypto";
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { randomBytes, randomInt } from "node:crypto";
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
+import { IS_LONG } from "@etcd-ts/base/testing";
 import {
+  Cluster,
   etcdctl,
   FaultyProxy,
   Member,
@@ -48,10 +50,19 @@ async function metric(member: Member, name: string): Promise<number> {
   return Number(new RegExp(`^etcd_backup_${name} (.*)`, "m").exec(text)![1]);
 }
 
+async function call(member: Member, path: string, request: object = {}) {
+  const response = await fetch(`${member.clientUrl}/v3/${path}`, {
+    method: "POST",
+    body: JSON.stringify(request),
+  });
+  const text = await response.text();
+  assert(response.ok, text);
+  return JSON.parse(text);
+}
+
 async function put(member: Member, key: string, value = Buffer.from("v")): Promise<number> {
-  const body = JSON.stringify({ key: btoa(key), value: value.toString("base64") });
-  const response = await fetch(`${member.clientUrl}/v3/kv/put`, { method: "POST", body });
-  return Number(JSON.parse(await response.text()).header.revision);
+  const { header } = await call(member, "kv/put", { key: btoa(key), value: value.toString("base64") });
+  return Number(header.revision);
 }
 
 async function archived(member: Member, revision: number): Promise<void> {
@@ -147,6 +158,146 @@ test("damage leaves no result, and the member notices a gap by itself", async (t
   await member.start();
   await until(() => filesOf(url, /db\.gz/).length === 2);
   assert.match(await etcdutl("backup", "verify", url), /1 to 2, and after a gap 4 to 4/);
+});
+
+test("expired leases and alarms are replayed, and NOSPACE is cleared at the end", async (t) => {
+  const [url, output] = [scratch(), join(scratch(), "out.db")];
+  const member = await memberOf(t, url);
+  await until(async () => {
+    const { ID: lease } = await call(member, "lease/grant", { TTL: 1 });
+    return await call(member, "kv/put", { key: btoa("leased"), lease }).catch(() => false);
+  });
+  await archived(member, 3);
+  for (const key of "ab") await put(member, key);
+  await call(member, "maintenance/alarm", { action: "ACTIVATE", memberID: 1, alarm: "NOSPACE" });
+  await assert.rejects(put(member, "rejected"), /space exceeded/);
+  await call(member, "kv/deleterange", { key: btoa("a") });
+  await archived(member, 6);
+  assert.equal((await backup("restore", url, `${output}1`, "--revision=2")).keys, 1);
+  const { stderr } = await runCommand(ours("etcdutl"), ["backup", "restore", url, output, "--time=0s"]);
+  assert.match(stderr, /Warning: the timeline ends at revision 6 /);
+  await restoreInto(member, output);
+  await member.start();
+  await put(member, "c");
+  assert.equal(await etcdctl(member, "get", "", "--prefix"), "b\nv\nc\nv\n");
+});
+
+test("identical overlaps are accepted; conflicts and a mislabeled snapshot are rejected", async (t) => {
+  const [url, copies, fork] = [scratch(), scratch(), scratch()];
+  const copy = (from: string, to: string) => cpSync(from, to, { recursive: true });
+  const restore = (from: string) => backup("restore", from, join(scratch(), "out.db"));
+  const member = await memberOf(t, url);
+  await archived(member, await put(member, "a"));
+  await member.stop();
+  copy(member.dataDir, copies);
+  copy(url, fork);
+  await member.start();
+  await archived(member, await put(member, "b"));
+  await member.stop();
+  for (const path of filesOf(url)) copy(path, path.replace(/\w+(\.\w+\.gz)$/, "other$1"));
+  assert.equal((await restore(url)).keys, 2);
+
+  rmSync(member.dataDir, { recursive: true });
+  copy(copies, member.dataDir);
+  member.flags.push(`--backup-url=${fork}`);
+  await member.start();
+  await archived(member, await put(member, "c"));
+  await member.stop();
+  copy(fork, url);
+  await assert.rejects(restore(url), /conflicts with .*last restorable point is revision 2 /);
+
+  const [snapshot] = filesOf(fork, /db\.gz/);
+  copy(snapshot!, snapshot!.replace(/\d{16}-0-/, "0000000000000001-0-"));
+  rmSync(snapshot!);
+  await assert.rejects(restore(fork), /but 1 was recorded/);
+});
+
+test("random revisions are restored after crashes, S3 outages and an upstream leader", {
+  skip: withoutS3() || withoutUpstream("etcd", "etcdutl"),
+}, async (t) => {
+  const [rounds, samples, interval] = IS_LONG ? [5, 10, "5s"] : [2, 2, "300ms"];
+  const s3 = await startS3();
+  t.after(() => s3.dispose());
+  const proxy = await FaultyProxy.start(s3.url);
+  t.after(() => proxy.close());
+  const url = `s3://backup?endpoint=${proxy.url}`;
+  const flags = [`--backup-url=${url}`, `--backup-interval=${interval}`, "--backup-snapshot-interval=5s"];
+  const cluster = await Cluster.create(3, { program: ours("etcd"), flags, env: S3_ENV });
+  t.after(() => cluster.dispose());
+  const { members } = cluster;
+  const [witness, own] = [members[2]!, members.slice(0, 2)];
+  witness.flags.length = 0;
+  await Promise.all([witness.start(upstream("etcd")), ...own.map((member) => member.start())]);
+  for (const member of own) await archived(member, 1);
+  await until(async () => (await backup("list", url)).at(-1).from !== null);
+
+  const acknowledged = [{ revision: 1, atMs: 0 }];
+  const latest = () => acknowledged.at(-1)!.revision;
+  const key = () => btoa(`k${randomInt(50)}`);
+  async function write(): Promise<void> {
+    const lease = randomInt(5) ? 0 : (await call(witness, "lease/grant", { TTL: 2 })).ID;
+    if (randomInt(5) === 0) await call(witness, "kv/deleterange", { key: key(), range_end: key() });
+    const { header } = await call(witness, "kv/put", { key: key(), value: key(), lease });
+    acknowledged.push({ revision: Number(header.revision), atMs: Date.now() });
+  }
+  const writing = (async () => {
+    for (; witness.isRunning; await pause(20)) await write().catch(() => {});
+  })();
+  const progress = (from = latest()) => until(() => latest() > from + 20);
+  const lead = (member: Member) =>
+    until(async () => {
+      const { header, leader } = await call(member, "maintenance/status");
+      if (leader === header.member_id) return true;
+      const request = { targetID: header.member_id };
+      await Promise.allSettled(members.map((each) => call(each, "maintenance/transfer-leadership", request)));
+      return false;
+    });
+
+  const hashes = new Map<number, number>();
+  for (let round = 0; round < rounds; round++) {
+    const first = latest() + 1;
+    const [victim, survivor] = [own[round % 2]!, own[1 - (round % 2)]!];
+    await lead(round % 2 ? witness : victim);
+    const failures = await metric(survivor, "failures_total");
+    proxy.mode = "reject";
+    proxy.cut();
+    await progress();
+    await victim.end();
+    await until(async () => (await metric(survivor, "failures_total")) > failures);
+    proxy.mode = "forward";
+    await Promise.all([victim.start(), progress()]);
+    const last = latest();
+    while (hashes.size < (round + 1) * samples) {
+      const revision = randomInt(first, last);
+      hashes.set(revision, (await call(witness, "maintenance/hashkv", { revision })).hash);
+    }
+    await until(async () => (await metric(survivor, "archived_revision")) >= last);
+    await until(() =>
+      call(witness, "kv/compaction", { revision: last }).catch((error) => /compacted/.test(error.message)),
+    );
+    await progress();
+  }
+  const destroyedAtMs = Date.now();
+  await cluster.dispose();
+  await writing;
+
+  type Range = { timeline: string; from: { revision: number } | null; to: { revision: number } };
+  const ranges: Range[] = await backup("list", url);
+  const timelines = new Set<string>();
+  for (const [revision, hash] of hashes) {
+    const range = ranges.findLast(
+      ({ from, to }) => from && from.revision <= revision && revision <= to.revision,
+    );
+    assert(range, `revision ${revision} is not in ${JSON.stringify(ranges)}`);
+    const [output, timeline] = [join(scratch(), "out.db"), `--timeline=${range.timeline}`];
+    timelines.add(timeline);
+    await backup("restore", url, output, timeline, `--revision=${revision}`, "--bump-revision=0");
+    const restored = JSON.parse(await mustRun(upstream("etcdutl"), ["hashkv", output, "-w=json"]));
+    assert.deepEqual([restored.hashRevision, restored.hash], [revision, hash]);
+  }
+  for (const timeline of timelines) await backup("verify", url, timeline);
+  const lost = acknowledged.find(({ revision }) => ranges.every(({ to }) => to.revision < revision));
+  t.diagnostic(`${lost ? destroyedAtMs - lost.atMs : 0} ms of writes lost; ${JSON.stringify(ranges)}`);
 });
 
 test("an encrypted backup in S3 survives an outage, which does not block writes", {

@@ -15,6 +15,7 @@ import {
   catalogOf,
   type FileInfo,
   fileName,
+  isEncrypted,
   namePrefix,
   TIMELINE,
 } from "./catalog.ts";
@@ -94,10 +95,10 @@ export class Archive {
   }
 
   /** The content is valid only if the iteration ends without an error. */
-  async *read({ path }: ArchiveFile, onStoredBytes: (bytes: number) => void): Chunks {
-    const decrypter = path.endsWith(".age") && this.decrypter;
+  async *read(file: ArchiveFile, onStoredBytes: (bytes: number) => void): Chunks {
+    const decrypter = isEncrypted(file) && this.decrypter;
     if (decrypter === undefined) throw new Error("the file is encrypted; pass --identity-file");
-    const stored = observed(await this.store.get(path), ({ length }) => onStoredBytes(length));
+    const stored = observed(await this.store.get(file.path), ({ length }) => onStoredBytes(length));
     const compressed = decrypter ? await decrypter.decrypt(ReadableStream.from(stored)) : stored;
     yield* transformed(compressed, createGunzip({ chunkSize }));
   }

@@ -62,8 +62,8 @@ export function randomId(): string {
 }
 
 /** A name that sorts after the existing ones, which are in ascending order. */
-export function newTimeline(existing: readonly string[]): string {
-  return `${String(Number.parseInt(existing.at(-1) ?? "0", 10) + 1).padStart(6, "0")}-${randomId()}`;
+export function newTimeline(existing: readonly string[], id: string): string {
+  return `${String(Number.parseInt(existing.at(-1) ?? "0", 10) + 1).padStart(6, "0")}-${id}`;
 }
 
 export function namePrefix(last: number): string {
@@ -73,6 +73,10 @@ export function namePrefix(last: number): string {
 export function fileName({ last, first, revision, timeMs, fingerprint, writer }: FileInfo): string {
   const fields = [namePrefix(last), first, revision, timeMs, fingerprint, writer];
   return `${fields.join("-")}.${first === 0 ? "db" : "log"}.gz`;
+}
+
+export function isEncrypted({ path }: ArchiveFile): boolean {
+  return path.endsWith(".age");
 }
 
 /** Ignores files with other names. */
@@ -112,7 +116,9 @@ export function chainsOf({ snapshots, segments }: Catalog): Chain[] {
  * timeline.
  */
 export function expiredPaths({ snapshots, segments, verifications }: Catalog, sinceMs: number): string[] {
-  const keptIndex = snapshots.findLast(({ timeMs }) => timeMs <= sinceMs)?.last ?? 0;
+  // A snapshot from a member whose clock is behind must not expire the recent ones before it.
+  const recent = snapshots.findIndex(({ timeMs }) => timeMs > sinceMs);
+  const keptIndex = snapshots[(recent < 0 ? snapshots.length : recent) - 1]?.last ?? 0;
   const files = [...snapshots, ...segments.slice(0, -1)].filter(({ last }) => last < keptIndex);
   return [...files, ...verifications.slice(0, -1)].map(({ path }) => path);
 }

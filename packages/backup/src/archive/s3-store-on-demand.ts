@@ -23,8 +23,8 @@ export class S3Store implements ObjectStore {
     if (unknown !== undefined) throw new Error(`unknown parameter "${unknown}"; expected region or endpoint`);
     if (url.hostname === "" || url.port || url.username || url.password || url.hash)
       throw new Error("expected s3://BUCKET/PREFIX, without a port or credentials");
-    if (endpoint !== undefined && !(/^https?:\/\//.test(endpoint) && URL.canParse(endpoint)))
-      throw new Error("the endpoint must be an http or https URL");
+    if (endpoint !== undefined && !(/^https?:\/\/[^@]*$/.test(endpoint) && URL.canParse(endpoint)))
+      throw new Error("the endpoint must be an http or https URL without credentials");
     this.bucket = url.hostname;
     this.prefix = decodeURIComponent(url.pathname).replace(/\/*$/, "/").slice(1);
     // The warning concerns future releases of the SDK, and would break the format of the log.

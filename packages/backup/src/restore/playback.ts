@@ -19,9 +19,12 @@ import {
   type Segment,
 } from "../archive/batch.ts";
 import { type ArchiveFile, type Catalog, type Point, totalBytes } from "../archive/catalog.ts";
+import type { Chunks } from "../archive/object-store.ts";
 import { Replica } from "./replica.ts";
 
 const DIGEST_BYTES = 32;
+/** Far more than the backlog of a member. A small file can decompress to any size. */
+const SEGMENT_BYTES_MAX = 512 * 1024 * 1024;
 /** A day has thousands of small segments, so downloads overlap, up to this many and this size. */
 const READ_AHEAD = { files: 16, bytes: 1024 * 1024 };
 
@@ -34,7 +37,7 @@ export interface Target {
 export interface ReplayHooks {
   /** Stored bytes read, and an estimate of those needed. */
   onProgress?(done: number, total: number): void;
-  /** A file is unusable. The replay continues if other files can replace it. */
+  /** Data is unusable or may be missing. The replay continues if it can. */
   onDamage?(message: string): void;
 }
 
@@ -115,7 +118,12 @@ export class Playback {
       }
     }
     const isAtEnd = replica.index >= this.points.at(-1)!.last;
-    if (isDone || (isAtEnd && target.by === "timeMs")) return;
+    if (isDone) return;
+    // The archive cannot tell an idle cluster from a backup that has stopped.
+    if (isAtEnd && target.by === "timeMs")
+      return this.hooks.onDamage?.(
+        `the timeline ends at ${pointText(this.points.at(-1)!)}; any later writes are missing`,
+      );
     const missing = isAtEnd
       ? `the backup ends before revision ${target.value}`
       : `the log has a gap after index ${replica.index}`;
@@ -158,7 +166,7 @@ export class Playback {
       return segment;
     };
     if (!this.downloads.has(file))
-      this.downloads.set(file, buffer(this.read(file)).then(decode).catch(toError));
+      this.downloads.set(file, segmentContent(this.read(file)).then(decode).catch(toError));
     return this.downloads.get(file)!;
   }
 
@@ -173,6 +181,17 @@ export class Playback {
     const point = this.points.findLast(({ last }) => last <= soundIndex);
     return new Error(point ? `${reason}; the last restorable point is ${pointText(point)}` : reason);
   }
+}
+
+export async function segmentContent(content: Chunks): Promise<Buffer> {
+  const chunks = [];
+  let bytes = 0;
+  for await (const chunk of content) {
+    bytes += chunk.length;
+    if (bytes > SEGMENT_BYTES_MAX) throw new Error("the segment is too large");
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks);
 }
 
 export function pointText({ revision, timeMs }: Point): string {

@@ -29,7 +29,8 @@ export class Replica {
 
   /** `origin` is needed only to apply entries. */
   constructor(path: string, origin: Origin | undefined) {
-    const settings = { ...SETTINGS, ...origin };
+    const { heartbeatMs, electionMs, learnersMax } = origin ?? SETTINGS;
+    const settings = { ...SETTINGS, heartbeatMs, electionMs, learnersMax };
     this.storage = InlineStorage.open(new RealDisk(), path, { sync: false })!;
     const { opened } = this.storage;
     const restore = new StateRestore(settings, OWNER, opened, undefined);

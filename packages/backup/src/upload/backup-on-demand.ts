@@ -28,6 +28,9 @@ export class Backup {
   private source: MemberSource | undefined;
   private status: BackupStatus = { ...new BackupStatus(), exposedSinceMs: Date.now() };
   private bytesInFlight = 0;
+  /** Batches may be lost, but not the latest: it shows the uploader that something is missing. */
+  private latest: AppliedBatch | undefined;
+  private isLatestSent = false;
   private restart: NodeJS.Timeout | undefined;
   private onStopped = () => {};
 
@@ -105,6 +108,8 @@ export class Backup {
     worker.on("error", (error) => this.source && worker === this.worker && this.onCrash(error));
     this.worker = worker;
     this.bytesInFlight = 0;
+    this.isLatestSent = false;
+    this.maybeSendLatest();
     return worker;
   }
 
@@ -128,9 +133,17 @@ export class Backup {
   /** A dropped batch becomes a gap, which the uploader reports and closes with a snapshot. */
   private onBatch(batch: AppliedBatch): void {
     this.status.exposedSinceMs ||= batch.timeMs;
-    if (this.bytesInFlight > this.settings.backlogBytesMax) return;
+    this.latest = batch;
+    this.isLatestSent = false;
+    this.maybeSendLatest();
+  }
+
+  private maybeSendLatest(): void {
+    const batch = this.latest;
+    if (!batch || this.isLatestSent || this.bytesInFlight > this.settings.backlogBytesMax) return;
+    this.isLatestSent = true;
     this.bytesInFlight += batch.data.length;
-    this.worker?.postMessage({ kind: "batch", batch } satisfies ToThread, [batch.data.buffer as ArrayBuffer]);
+    this.worker?.postMessage({ kind: "batch", batch } satisfies ToThread);
   }
 
   private send(message: ToThread): void {
@@ -144,6 +157,7 @@ export class Backup {
     else if (message.kind === "log") this.log[message.level](...message.line);
     else if (message.kind === "call") void this.call(message.id, message.method);
     else if (message.kind === "stopped") this.onStopped();
+    this.maybeSendLatest();
   }
 
   private async call(id: number, method: keyof Source): Promise<void> {

@@ -66,9 +66,14 @@ export class MemberSource implements Source {
     return isLeader ? 0 : 1 + membership.list().filter((other) => other.id < id).length;
   }
 
-  catchUp(): Promise<void> {
+  catchUp(): Promise<number> {
+    const { member } = this;
     return new Promise((resolve, reject) => {
-      this.member.read(new BarrierRead((error) => (error ? reject(new Error(error.message)) : resolve())));
+      member.read(
+        new BarrierRead((error) =>
+          error ? reject(new Error(error.message)) : resolve(member.backend.consistentIndex),
+        ),
+      );
       this.expectTurnEnd();
     });
   }
@@ -78,8 +83,7 @@ export class MemberSource implements Source {
     return new Promise((resolve) => {
       member.jobs.openSnapshot({
         onOpen: (job, bytes) => {
-          const { quotaBytes } = member.status;
-          const databaseBytesMax = quotaBytes > bytes ? (bytes + quotaBytes) / 2 : Number.POSITIVE_INFINITY;
+          const databaseBytesMax = growthLimit(bytes, member.status.quotaBytes);
           this.snapshot = { job, databaseBytesMax, isComplete: false };
           // The member may have applied more by now, so this must come from the committed root.
           const { root, contents } = member.core.state.pinCommitted();
@@ -116,4 +120,10 @@ export class MemberSource implements Source {
     this.snapshot = undefined;
     this.expectTurnEnd();
   }
+}
+
+/** Half of the remaining quota, but never its last tenth, which repeated attempts would use up. */
+export function growthLimit(bytes: number, quotaBytes: number): number {
+  if (quotaBytes <= bytes) return Number.POSITIVE_INFINITY;
+  return Math.max(bytes, Math.min((bytes + quotaBytes) / 2, 0.9 * quotaBytes));
 }

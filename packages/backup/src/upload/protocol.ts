@@ -20,8 +20,8 @@ export interface BackupSettings {
 export interface Source {
   /** 0 for the leader. Otherwise the member's position among all members by ID, from 1. */
   rank(): Promise<number>;
-  /** Waits until all that the cluster has committed is applied. Rejects without a quorum. */
-  catchUp(): Promise<void>;
+  /** Applies all that is committed, and returns the applied index. Rejects without a quorum. */
+  catchUp(): Promise<number>;
   /** Returns the index and the revision of the snapshot. Only one can be open. */
   openSnapshot(): Promise<{ readonly last: number; readonly revision: number }>;
   /** Returns undefined at the end. */

@@ -15,6 +15,7 @@ import {
   chainsOf,
   expiredPaths,
   type FileInfo,
+  isEncrypted,
   newTimeline,
   randomId,
   totalBytes,
@@ -41,6 +42,7 @@ export class Uploader {
   private current: { readonly timeline: string; readonly head: FileInfo } | undefined;
   /** For each timeline, the index up to which it was listed, or that it is another history. */
   private readonly seen = new Map<string, number | "foreign">();
+  private foundEncrypted = false;
   private rank = 0;
   private uploading: Promise<void> | undefined;
   private inspecting: Promise<void> | undefined;
@@ -147,9 +149,7 @@ export class Uploader {
   /** Moves to the newest timeline of this member's history. Returns it, or an unused name. */
   private async findTimeline(): Promise<string> {
     const timelines = await this.archive.timelines();
-    const mayContinue = this.current !== undefined || !this.settings.startsTimeline;
     for (const timeline of timelines.toReversed()) {
-      if (!mayContinue) this.seen.set(timeline, "foreign");
       const head = await this.matchingHead(timeline);
       if (head === undefined) continue;
       if (timeline !== this.current?.timeline)
@@ -164,7 +164,8 @@ export class Uploader {
         timeline: this.current.timeline,
       });
     this.moveTo(undefined);
-    return newTimeline(timelines);
+    // A failed upload may leave an empty directory, so each attempt uses the same name.
+    return newTimeline([...this.seen.keys()].sort(), this.writer);
   }
 
   /** The last segment of a timeline, if the local log continues it. */
@@ -176,11 +177,14 @@ export class Uploader {
     if (segments.length === 0 && from > 0) ({ segments } = await archive.catalog(timeline));
     const head = segments.at(-1);
     if (head === undefined) return undefined;
+    this.foundEncrypted ||= segments.some(isEncrypted);
     // Only a quorum can tell a member that lags from a cluster whose indexes have restarted.
-    if (head.last > backlog.lastIndex) await this.source.catchUp();
+    // The backlog cannot: it lacks the entries that arrived in a snapshot.
+    const isAhead = head.last > backlog.lastIndex && head.last > (await this.source.catchUp());
+    const mayContinue = this.current !== undefined || !this.settings.startsTimeline;
     const differs = ({ last, fingerprint }: FileInfo) =>
       contradicts(fingerprint, backlog.fingerprintAt(last));
-    const isForeign = head.last > backlog.lastIndex || segments.some(differs);
+    const isForeign = !mayContinue || isAhead || segments.some(differs);
     seen.set(timeline, isForeign ? "foreign" : head.last);
     const isProven = head.fingerprint !== UNKNOWN && head.fingerprint === backlog.fingerprintAt(head.last);
     return !isForeign && (isProven || timeline === this.current?.timeline) ? head : undefined;
@@ -245,7 +249,7 @@ export class Uploader {
     const logBytes = totalBytes(segments.filter(({ last }) => last > snapshot.last));
     if (logBytes > Math.max(snapshot.bytes, LOG_BYTES_PER_SNAPSHOT_MIN))
       return "the log has outgrown the snapshot";
-    const isOld = Date.now() - snapshot.timeMs >= this.settings.snapshotIntervalMs;
+    const isOld = Math.abs(Date.now() - snapshot.timeMs) >= this.settings.snapshotIntervalMs;
     return isOld && logBytes > 0 ? "the snapshot interval has passed" : undefined;
   }
 
@@ -269,6 +273,8 @@ export class Uploader {
   }
 
   private async write(...file: Parameters<Archive["write"]>): Promise<void> {
+    if (this.foundEncrypted && this.settings.recipients.length === 0)
+      throw new Error("the backup is encrypted; set --backup-recipients, or use another --backup-url");
     const bytes = await this.archive.write(...file);
     this.counters.uploadedBytes += bytes;
   }

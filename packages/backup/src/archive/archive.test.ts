@@ -1,0 +1,32 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Archive } from "./archive.ts";
+import { catalogOf, expiredPaths, fileName } from "./catalog.ts";
+
+/** Snapshots at indexes 10, 20 and so on, and the segments between them, each from another writer. */
+function expiredIndexes(snapshotTimes: number[], sinceMs: number): number[] {
+  const objects = snapshotTimes.flatMap((timeMs, i) =>
+    [0, 10 * i + 1].map((first) => ({
+      name: fileName({ first, last: 10 * i + 10, revision: 1, timeMs, fingerprint: "x", writer: `w${i}` }),
+      bytes: 1,
+    })),
+  );
+  return expiredPaths(catalogOf("t", objects), sinceMs).map((path) => Number.parseInt(path.slice(2), 10));
+}
+
+test("retention covers all writers, and keeps the snapshot that the oldest point needs", () => {
+  assert.deepEqual(expiredIndexes([100, 200, 300], 50), []);
+  assert.deepEqual(expiredIndexes([100, 200, 300], 250), [10, 10]);
+  assert.deepEqual(expiredIndexes([100, 200, 300], 999), [10, 20, 10, 20]);
+});
+
+test("a snapshot from a clock that is behind expires nothing recent", () => {
+  assert.deepEqual(expiredIndexes([100, 200, 1], 150), []);
+});
+
+test("secrets in the flags are rejected without being quoted", async () => {
+  const isDiscreet = ({ message }: Error) => !message.includes("SECRET");
+  for (const url of ["s3://a:SECRET@b", "s3://b?key=SECRET", "s3://b?endpoint=https://a:SECRET@host"])
+    await assert.rejects(Archive.open(url), isDiscreet);
+  await assert.rejects(Archive.open(".", { recipients: ["AGE-SECRET-KEY-1"] }), isDiscreet);
+});

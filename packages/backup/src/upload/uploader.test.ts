@@ -1,0 +1,168 @@
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { Readable } from "node:stream";
+import { type TestContext, test } from "node:test";
+import { SILENT_LOGGER } from "@etcd-ts/base";
+import { decodeEntry, type Entry, sizeOfEntry, writeEntry } from "@etcd-ts/proto";
+import type { Member } from "@etcd-ts/server";
+import { generateIdentity, identityToRecipient } from "age-encryption";
+import { Archive } from "../archive/archive.ts";
+import { chainsOf } from "../archive/catalog.ts";
+import { Backup } from "./backup-on-demand.ts";
+import { growthLimit } from "./member-source.ts";
+import type { BackupSettings, Source } from "./protocol.ts";
+import { Uploader } from "./uploader.ts";
+
+function settingsOf(t: TestContext): BackupSettings {
+  const url = mkdtempSync(join(tmpdir(), "etcd-backup-"));
+  process.once("exit", () => rmSync(url, { recursive: true }));
+  t.mock.timers.enable({ apis: ["Date", "setTimeout"], now: 1e12 });
+  const origin = { version: "", heartbeatMs: 100, electionMs: 1000, learnersMax: 1 };
+  const times = { intervalMs: 5000, snapshotIntervalMs: 1e9, retentionMs: 0 };
+  return { url, origin, ...times, recipients: [], backlogBytesMax: 10_000, startsTimeline: false };
+}
+
+function entryAt(index: number, text = "request"): Entry {
+  return { ...decodeEntry(new Uint8Array()), index, term: 1, data: Buffer.from(text) };
+}
+
+/** An uploader whose member makes one revision with each entry. */
+async function memberOf(settings: BackupSettings, rank = 0) {
+  const archive = await Archive.open(settings.url, settings);
+  const state = { index: 0 };
+  const source: Source = {
+    rank: async () => rank,
+    catchUp: async () => state.index,
+    openSnapshot: async () => ({ last: state.index, revision: state.index }),
+    readSnapshot: async () => undefined,
+    closeSnapshot: async () => {},
+  };
+  const uploader = new Uploader(archive, source, settings, SILENT_LOGGER);
+  function apply(count = 1, text?: string): Uploader {
+    for (let i = 0; i < count; i++) {
+      const last = ++state.index;
+      const entry = entryAt(last, text);
+      const data = Buffer.alloc(4 + sizeOfEntry(entry));
+      writeEntry(entry, data, data.writeUInt32LE(data.length - 4));
+      uploader.add({
+        first: last,
+        last,
+        revision: last,
+        leases: 0,
+        authRevision: 1,
+        timeMs: Date.now(),
+        data,
+      });
+    }
+    return uploader;
+  }
+  return { archive, uploader, state, apply };
+}
+
+/** A leader and a follower that know that the first entry is archived. */
+async function pairOf(settings: BackupSettings, ofFollower = settings) {
+  const pair = [await memberOf(settings), await memberOf(ofFollower, 1)] as const;
+  for (const member of pair) await member.apply().finish();
+  return pair;
+}
+
+/** The restorable indexes of each timeline. */
+async function ranges(archive: Archive): Promise<string[]> {
+  return (await archive.catalogs()).map((catalog) =>
+    chainsOf(catalog)
+      .map(({ snapshots, end }) => `${snapshots[0]?.last}-${end.last}`)
+      .join(),
+  );
+}
+
+test("a follower uploads within two intervals what the leader has not", async (t) => {
+  const [, { apply, uploader, archive }] = await pairOf(settingsOf(t));
+  apply();
+  for (const expected of ["1-1", "1-2"]) {
+    t.mock.timers.tick(5000);
+    await uploader.tick();
+    assert.deepEqual(await ranges(archive), [expected]);
+  }
+});
+
+test("a follower that caught up through a snapshot stays on the timeline", async (t) => {
+  const [leader, follower] = await pairOf(settingsOf(t));
+  await leader.apply(5).finish();
+  follower.apply();
+  follower.state.index = 6;
+  for (let i = 0; i < 2; i++) {
+    t.mock.timers.tick(10_000);
+    await follower.uploader.tick();
+  }
+  assert.deepEqual(await ranges(leader.archive), ["1-6"]);
+  assert.equal(follower.uploader.status.exposedSinceMs, 0);
+});
+
+test("a member leaves a timeline that another history has continued", async (t) => {
+  const [member, clone] = await pairOf(settingsOf(t));
+  await clone.apply(1, "other").finish();
+  await member.apply(2).finish();
+  assert.deepEqual(await ranges(member.archive), ["1-2", "3-3"]);
+});
+
+test("an overflow of the backlog is reported as a gap, and followed by a snapshot", async (t) => {
+  const [leader] = await pairOf(settingsOf(t));
+  await leader.apply(99).finish();
+  assert.deepEqual(await ranges(leader.archive), ["1-1,100-100"]);
+  assert.equal(leader.uploader.status.gaps, 1);
+});
+
+test("failed attempts to start a timeline leave only one directory", async (t) => {
+  const { archive, apply } = await memberOf({ ...settingsOf(t), startsTimeline: true });
+  const put = archive.store.put.bind(archive.store);
+  const fail = (path: string) =>
+    put(
+      path,
+      Readable.from([0]).map(() => assert.fail("disk full")),
+    );
+  t.mock.method(archive.store, "put", fail, { times: 3 });
+  for (let i = 0; i < 4; i++) await apply().finish();
+  assert.deepEqual(await ranges(archive), ["4-4"]);
+  assert.equal((await archive.timelines()).length, 1);
+});
+
+test("a member without recipients adds nothing to an encrypted backup", async (t) => {
+  const settings = settingsOf(t);
+  const recipients = [await identityToRecipient(await generateIdentity())];
+  const [, follower] = await pairOf({ ...settings, recipients }, settings);
+  await follower.apply().finish();
+  assert.deepEqual(await ranges(follower.archive), ["1-1"]);
+  const { failures, exposedSinceMs } = follower.uploader.status;
+  assert.deepEqual([failures, exposedSinceMs], [1, Date.now()]);
+});
+
+test("the last write of an idle member is archived after a crash of the thread", async (t) => {
+  const settings = settingsOf(t);
+  const [{ archive }] = await pairOf(settings);
+  const backup = await Backup.create(settings, SILENT_LOGGER);
+  const member = {
+    isLeader: true,
+    backend: { consistentIndex: 2 },
+    store: { currentRevision: 2 },
+    lessor: { count: 0 },
+    auth: { revision: 1 },
+    observeApplied(observe: (entry: Entry) => void) {
+      for (const index of [1, 2]) observe(entryAt(index));
+    },
+  };
+  backup.attach(member as unknown as Member, () => {});
+  t.mock.timers.tick(1000);
+  Reflect.get(backup, "worker").emit("error", new Error("out of memory"));
+  t.mock.timers.tick(10_000);
+  await backup.stop();
+  assert.deepEqual(await ranges(archive), ["1-2"]);
+});
+
+test("repeatedly stalled snapshots do not use up the quota", () => {
+  assert.deepEqual(
+    [200, 600, 800, 900, 950].map((bytes) => growthLimit(bytes, 1000)),
+    [600, 800, 900, 900, 950],
+  );
+});
