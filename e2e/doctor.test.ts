@@ -20,6 +20,7 @@ import {
   FaultyProxy,
   Member,
   type MemberOptions,
+  mustRun,
   ours,
   runCommand,
   upstream,
@@ -107,11 +108,11 @@ const writing = (member: Member) => () => {
 };
 
 /** Runs the `etcdctl` commands that a finding recommends. */
-async function applyFix(member: Member, { findings }: Report, id: FindingId): Promise<void> {
+async function applyFix({ findings }: Report, id: FindingId): Promise<void> {
   for (const line of findings.find((finding) => finding.id === id)!.fix) {
     if (line.startsWith("#")) continue;
     await eventually(() =>
-      etcdctl(member, ...line.split(" ").slice(1)).catch((error) => {
+      mustRun(ours("etcdctl"), line.split(" ").slice(1)).catch((error) => {
         // An attempt that timed out has had its effect.
         assert.match(String(error), /has been compacted|can only promote a learner member\n/);
       }),
@@ -247,17 +248,17 @@ describe("doctor", { concurrency: 4 }, () => {
       const { revision } = (await put(member, "k")).header;
       await etcdctl(member, "compaction", "--physical", revision);
       await applyFix(
-        member,
         await during(writing(member), () => expectFindings(member, ["fragmented m1"])),
         "fragmented",
       );
       await expectFindings(member, []);
       while (!(await write()).includes("database space exceeded"));
-      await applyFix(
-        member,
-        await expectFindings(member, ["nospace-alarm"], "--skip=fragmented"),
-        "nospace-alarm",
-      );
+      await eventually(async () => {
+        const env = { ETCDCTL_ENDPOINTS: member.clientUrl, ETCDCTL_COMMAND_TIMEOUT: "1m" };
+        const { stdout } = await runCommand(ours("etcdctl"), ["doctor", "--interval=1s"], { env });
+        assert.match(stdout, / ETCDCTL_COMMAND_TIMEOUT=10m etcdctl defrag --cluster\n/);
+      });
+      await applyFix(await expectFindings(member, ["nospace-alarm"], "--skip=fragmented"), "nospace-alarm");
       await put(member, "accepted");
       await expectFindings(member, []);
     });
@@ -294,7 +295,6 @@ describe("doctor", { concurrency: 4 }, () => {
       m2.flags.push("--quota-backend-bytes=1000000000");
       await m2.start();
       await applyFix(
-        m1,
         await expectFindings(m1, ["unpromoted-learner m2", "quota-mismatch"]),
         "unpromoted-learner",
       );

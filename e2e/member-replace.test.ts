@@ -1,8 +1,19 @@
 /** `etcdctl member replace` under load, with authentication and TLS, killed after every step. */
 import assert from "node:assert/strict";
+import { once } from "node:events";
+import { type AddressInfo, createServer } from "node:net";
 import { describe, type TestContext, test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
-import { ours, ServerProcess, upstream, withoutUpstream } from "@etcd-ts/harness";
+import {
+  etcdctl,
+  LONG_TIMEOUTS,
+  Member,
+  ours,
+  runCommand,
+  ServerProcess,
+  upstream,
+  withoutUpstream,
+} from "@etcd-ts/harness";
 import { securedCluster } from "./secured-cluster.ts";
 
 const MILESTONES = /^(If this|Added|ETCD_INITIAL_CLUSTER_STATE|Checking|Promoted|Transferred|Removed)/gm;
@@ -92,4 +103,40 @@ describe("member replace", { concurrency: true, skip: withoutUpstream("etcd") },
   test("a dead leader, with an upstream member", (t) => replaceLeader(t, [our, our, our], their, true));
   test("a live leader of upstream members", (t) => replaceLeader(t, [their, their, their], our, false));
   test("the only member", (t) => replaceLeader(t, [our], our, false));
+
+  test("a new member that forms its own cluster is not mistaken for success", async (t) => {
+    const [member, stray] = [await Member.create({ program: our }), await Member.create({ program: our })];
+    t.after(() => Promise.all([member.dispose(), stray.dispose()]));
+    await member.start();
+    const [id] = (await etcdctl(member, "member", "list")).split(",");
+    const flags = [...LONG_TIMEOUTS, `--endpoints=${member.clientUrl},${stray.clientUrl}`];
+    const run = runCommand(ours("etcdctl"), [
+      "member",
+      "replace",
+      id!,
+      "new",
+      `--peer-urls=${stray.peerUrl}`,
+      ...flags,
+    ]);
+    await member.logged('"added-peer-is-learner":true');
+    // Without the printed settings, the new member forms its own cluster, in which it is a voter.
+    await stray.start();
+    await member.end();
+    assert.match((await run).stderr, /the endpoints belong to different clusters/);
+  });
+
+  test("credentials are not sent to an advertised URL without TLS", async (t) => {
+    let connections = 0;
+    const plain = createServer((socket) => socket.destroy()).on("connection", () => connections++);
+    t.after(() => plain.close());
+    await once(plain.listen(0, "127.0.0.1"), "listening");
+    const { cluster, ctl } = await securedCluster(t, [our]);
+    const member = cluster.members[0]!;
+    await member.stop();
+    member.flags.push(`--advertise-client-urls=http://127.0.0.1:${(plain.address() as AddressInfo).port}`);
+    await member.start();
+    const [id] = (await ctl(member, "member list")).split(",");
+    await ctl(member, `member replace ${id} new --peer-urls=https://127.0.0.1:1 --dry-run`);
+    assert.equal(connections, 0);
+  });
 });

@@ -137,3 +137,21 @@ test("a failed defragmentation keeps the alarm, frees the turn, and is retried a
   assert.equal(member.warnings.match(/no space to defragment/g)?.length, 2);
   assert.equal(member.policy.report().busy, false);
 });
+
+test("a peer that never ends its turn is reported", async () => {
+  const member = new FakeMember({ ...sizes(1000, 1), ...ALARM });
+  member.peers = () => [{ busy: true, full: true }];
+  assert.deepEqual(await member.run(700), []);
+  assert.equal(member.warnings.match(/another member is defragmenting/g)?.length, 2);
+});
+
+test("a change while the peers respond cancels the defragmentation", async () => {
+  for (const change of [{ isHealthy: false }, { isDefragmenting: true }]) {
+    const member = new FakeMember(sizes(900, 1));
+    member.peers = () => {
+      member.set(change);
+      return [];
+    };
+    assert.deepEqual(await member.run(1), []);
+  }
+});

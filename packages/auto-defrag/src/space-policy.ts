@@ -52,6 +52,7 @@ const PAUSE_MS = 5000;
 const WARNING_INTERVAL_MS = 10 * MINUTE_MS;
 const DISARMS_PER_HOUR_MAX = 10;
 const SAMPLES_PER_RETENTION = 10;
+const ALARM_REMAINS = "NOSPACE alarm remains active";
 
 export class SpacePolicy {
   private readonly member: SpaceMember;
@@ -135,7 +136,13 @@ export class SpacePolicy {
     this.hasTurn = true;
     try {
       const peers = await member.peerReports();
-      if (peers.some((peer) => peer?.busy)) return;
+      // An unreachable peer delays the reports by seconds.
+      const { isHealthy, isDefragmenting } = member.state();
+      if (!isHealthy || isDefragmenting) return;
+      if (peers.some((peer) => peer?.busy)) {
+        if (state.alarms.length > 0) await this.warn(ALARM_REMAINS, "another member is defragmenting");
+        return;
+      }
       if (isUrgent || !peers.includes(undefined)) await this.defragment(reason);
       else await this.warn("postponed automatic defragmentation", "a voting member is unreachable");
     } finally {
@@ -165,7 +172,7 @@ export class SpacePolicy {
     const state = member.state();
     if (state.alarms.length === 0) return;
     const remains = (reason: string, fields?: () => Promise<LogFields>) =>
-      this.warn("NOSPACE alarm remains active", reason, fields);
+      this.warn(ALARM_REMAINS, reason, fields);
     if (this.report().full) {
       if (this.defragmentationReason(state) !== undefined) return;
       return remains(this.fullReason(state), async () => ({

@@ -1,6 +1,6 @@
 /** Rules about who is up, who leads, and whether the members are configured alike. */
 
-import { duration, eachMember, NO_METRICS, peersOf, type Rule } from "./cluster-view.ts";
+import { duration, eachMember, NO_METRICS, peersOf, type Rule, shellWord } from "./cluster-view.ts";
 
 const MINUTE_MS = 60_000;
 const DAY_MS = 86_400_000;
@@ -94,8 +94,8 @@ export const AVAILABILITY_RULES = {
           "systemctl start etcd",
           "# If it is lost for good, and the cluster has a quorum:",
           isVoter && !isNew
-            ? `etcdctl member replace ${member.id} NEW_NAME --peer-urls=URL --dead`
-            : `etcdctl member remove ${member.id}`,
+            ? `etcdctl member replace ${shellWord(member.id)} NEW_NAME --peer-urls=URL --dead`
+            : `etcdctl member remove ${shellWord(member.id)}`,
         ],
       };
     }),
@@ -112,7 +112,7 @@ export const AVAILABILITY_RULES = {
         consequence: "A member that cannot reach the leader serves no writes or linearizable reads.",
         fix: [
           "# Check the firewall and the peer certificates. If a peer URL is wrong:",
-          ...missing.map((peer) => `etcdctl member update ${peer.id} --peer-urls=URL`),
+          ...missing.map((peer) => `etcdctl member update ${shellWord(peer.id)} --peer-urls=URL`),
         ],
       }
     );
@@ -167,7 +167,7 @@ export const AVAILABILITY_RULES = {
         title: `${name} is still a learner`,
         evidence: `It has caught up with the leader, at index ${now.appliedIndex}.`,
         consequence: "It adds no fault tolerance, and rejects most requests.",
-        fix: [`etcdctl member promote ${id}`],
+        fix: [`etcdctl member promote ${shellWord(id)}`],
       }
     );
   }),

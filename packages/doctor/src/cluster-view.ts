@@ -135,9 +135,9 @@ export function duration(ms: number): string {
   return formatMilliseconds(Number(ms.toPrecision(2)));
 }
 
-/** Members choose their URLs, and operators paste our commands into a shell. */
-function shellWord(text: string): string {
-  return /^[\w:/.-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
+/** Members choose their URLs and the IDs in their metrics, and operators paste our commands into a shell. */
+export function shellWord(text: string): string {
+  return /^[\w:/.,-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }
 
 function stateOf({ status, metrics, atMs }: Sample) {

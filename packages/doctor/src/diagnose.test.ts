@@ -16,7 +16,7 @@ interface Scene extends Partial<Observation> {
 }
 
 /** The findings for one member with these metrics. */
-function findings({ before = "", after = before, responseMs = [1], lateMs = 0, ...rest }: Scene): string {
+function examine({ before = "", after = before, responseMs = [1], lateMs = 0, ...rest }: Scene) {
   const sample = (text: string, atMs: number) => ({
     id: "1",
     atMs,
@@ -27,9 +27,19 @@ function findings({ before = "", after = before, responseMs = [1], lateMs = 0, .
     { endpoint: "e", before: sample(before, NOW_MS - 5000), after: sample(after, NOW_MS), probes },
   ];
   return diagnose({ atMs: NOW_MS, members: [], endpoints, hashes: "none", certificates: [], ...rest })
-    .findings.map(({ id }) => id)
-    .join();
+    .findings;
 }
+
+const findings = (scene: Scene) =>
+  examine(scene)
+    .map(({ id }) => id)
+    .join();
+const fixOf = (id: string, before: string) =>
+  examine({ before })
+    .find((it) => it.id === id)!
+    .fix.join("\n");
+const peers = (kind: string, ...ids: string[]) =>
+  ids.map((id) => `etcd_network_${kind}_peers{Remote="${id}"} 1\n`).join("");
 
 function syncs(fast: number, medium: number, slow: number): string {
   const all = fast + medium + slow;
@@ -91,4 +101,14 @@ test("metrics are filtered, summed, subtracted and interpolated", () => {
 test("the guide lists every finding", () => {
   const guide = readFileSync(new URL("../../../docs/guides/doctor.md", import.meta.url), "utf8");
   for (const id of FINDING_IDS) assert.ok(guide.includes(`| \`${id}\` |`), id);
+});
+
+test("a fix that blocks a member waits for it, and warns if the quorum needs it", () => {
+  const cluster = `etcd_mvcc_db_total_size_in_bytes 1e9\n${peers("known", "2", "3")}`;
+  assert.match(fixOf("fragmented", cluster + peers("active", "2")), /^# Caution.* defrag --command-timeout/s);
+  assert.doesNotMatch(fixOf("fragmented", cluster + peers("active", "2", "3")), /Caution/);
+});
+
+test("metrics cannot inject a command into a fix", () => {
+  assert.match(fixOf("member-down", peers("known", "2;reboot")), /member replace '2;reboot' /);
 });

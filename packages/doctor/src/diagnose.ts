@@ -62,20 +62,35 @@ interface DiagnoseOptions {
 
 /** These rules need no responding member, and do not assume that all are in one cluster. */
 const BASIC: readonly FindingId[] = ["endpoint-unreachable", "cluster-mismatch", "certificate-expiry"];
+/** The fixes of these findings restart or block a member. */
+const DISRUPTIVE: readonly FindingId[] = [
+  "leader-changes",
+  "version-mismatch",
+  "nospace-alarm",
+  "quota-near",
+  "quota-mismatch",
+  "fragmented",
+  "no-compaction",
+  "slow-disk",
+  "slow-network",
+];
+const NO_SPARE = "# Caution: no voter can be spared. While one restarts or is blocked, the cluster stops.";
 const WRITE_STEP = "etcd_server_write_step_duration_seconds";
 
 export function diagnose(observation: Observation, { thresholds, skip = [] }: DiagnoseOptions = {}): Report {
   const cluster = new ClusterView(observation, { ...DEFAULT_THRESHOLDS, ...thresholds });
   const isSplit = typeof RULES["cluster-mismatch"](cluster) === "object";
   const obstacle = cluster.live.length === 0 ? "no member responds" : isSplit && "there are several clusters";
+  const hasNoSpare = cluster.voters.length > 1 && cluster.failuresTolerated === 0;
   const findings: Finding[] = [];
   const skipped: { id: FindingId; reason: string }[] = [];
   for (const id of FINDING_IDS) {
     const rule: Rule = RULES[id];
     const reason = skip.includes(id) ? "not requested" : !BASIC.includes(id) && obstacle;
+    const caution = hasNoSpare && DISRUPTIVE.includes(id) ? [NO_SPARE] : [];
     for (const verdict of [reason || rule(cluster)].flat()) {
       if (typeof verdict === "string") skipped.push({ id, reason: verdict });
-      else if (verdict) findings.push({ id, ...verdict });
+      else if (verdict) findings.push({ id, ...verdict, fix: [...caution, ...verdict.fix] });
     }
   }
   return {

@@ -3,7 +3,7 @@
  * The package uses no Node built-in, so it also runs in a browser.
  */
 
-export { DEFAULT_THRESHOLDS, duration, type Thresholds } from "./cluster-view.ts";
+export { DEFAULT_THRESHOLDS, duration, shellWord, type Thresholds } from "./cluster-view.ts";
 export {
   diagnose,
   FINDING_IDS,
@@ -16,11 +16,12 @@ export { Metrics } from "./metrics.ts";
 export {
   type Certificate,
   discover,
+  keepsTls,
   type Observation,
   type ObserveOptions,
   observe,
   type Page,
   PROBE_PATH,
 } from "./observe.ts";
-export { PrefixTable } from "./prefix-table.ts";
+export { PREFIX_LIMITS, PrefixTable } from "./prefix-table.ts";
 export { type Space, spaceByPrefix } from "./space-by-prefix.ts";

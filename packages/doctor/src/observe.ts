@@ -135,17 +135,21 @@ export async function discover(options: ObserveOptions) {
     ),
   );
   const members = lists[0]?.members ?? [];
-  // A client that was given TLS endpoints must not send its token in plain text.
-  const isSecure = (url: string) => /^(https|unixs):/i.test(url);
   const advertised = members
     .filter(({ id }) => !all.some(({ sample }) => sample.id === id.toString(16)))
     .flatMap(({ clientUrls }) => clientUrls)
-    .filter((url) => !endpoints.includes(url) && (isSecure(url) || !endpoints.some(isSecure)));
+    .filter((url) => !endpoints.includes(url) && keepsTls(url, endpoints));
   if (options.discover !== false) all.push(...(await contact(advertised)));
   const contacts = all.filter(
     ({ sample: { id } }, i) => id === undefined || all.findIndex(({ sample }) => sample.id === id) === i,
   );
   return { members, contacts };
+}
+
+/** A client that was given a TLS endpoint must not send its credentials to a URL without TLS. */
+export function keepsTls(advertisedUrl: string, givenUrls: readonly string[]): boolean {
+  const isSecure = (url: string) => /^(https|unixs):/i.test(url);
+  return isSecure(advertisedUrl) || !givenUrls.some(isSecure);
 }
 
 async function takeSample(options: ObserveOptions, endpoint: string): Promise<Sample> {

@@ -13,6 +13,8 @@ import {
 const HOUR_MS = 3_600_000;
 const NO_QUOTA = "the quota is unknown or disabled";
 const AT_QUOTA = "At the quota, the whole cluster rejects puts.";
+/** After a timeout, `defrag` proceeds to the next member while the previous one is still blocked. */
+const LONG_TIMEOUT = "--command-timeout=10m";
 
 export const STORAGE_RULES = {
   "corrupt-alarm": (cluster) => {
@@ -129,7 +131,7 @@ export const STORAGE_RULES = {
         consequence: "Free pages count toward the quota, and make snapshots larger.",
         fix: [
           "# One member at a time. An upstream member blocks requests meanwhile:",
-          `${member.etcdctl} defrag`,
+          `${member.etcdctl} defrag ${LONG_TIMEOUT}`,
         ],
       },
   ),
@@ -204,8 +206,8 @@ function reclaim({ now }: LiveMember): string[] {
       ? []
       : [
           "# If history is the cause, this discards all of it:",
-          `etcdctl compaction --physical ${now.revision}`,
+          `etcdctl compaction --physical ${now.revision} ${LONG_TIMEOUT}`,
         ]),
-    "etcdctl defrag --cluster",
+    `etcdctl defrag --cluster ${LONG_TIMEOUT}`,
   ];
 }

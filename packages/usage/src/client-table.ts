@@ -4,7 +4,7 @@ import type { TracedCall } from "@etcd-ts/grpc";
 import { type ClientUsage, createClientUsage } from "@etcd-ts/proto";
 
 /** Further clients share one row without an address. */
-const CLIENTS_MAX = 5000;
+export const CLIENTS_MAX = 5000;
 
 interface Row {
   readonly usage: ClientUsage;

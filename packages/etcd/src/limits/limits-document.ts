@@ -13,6 +13,7 @@ import { GRPC_LIMITS, PORT_LIMITS } from "@etcd-ts/grpc";
 import { HTTP1_LIMITS } from "@etcd-ts/http1";
 import { PEER_LIMITS } from "@etcd-ts/peer";
 import { CORE_LIMITS } from "@etcd-ts/server";
+import { USAGE_LIMITS } from "@etcd-ts/usage";
 
 interface Chapter {
   readonly title: string;
@@ -29,6 +30,7 @@ const CHAPTERS: readonly Chapter[] = [
   { title: "The JSON gateway", limits: GATEWAY_LIMITS },
   { title: "Reads, writes and watches", limits: [...REQUEST_LIMITS, ...CORE_LIMITS] },
   { title: "Other members", limits: PEER_LIMITS },
+  { title: "`etcdctl top`", limits: USAGE_LIMITS },
   { title: "Logs", limits: ETCD_LIMITS },
 ];
 

@@ -21,6 +21,7 @@ import {
   type MemberSummary,
   observe,
   type Report,
+  shellWord,
 } from "@etcd-ts/doctor";
 import { ERRORS } from "@etcd-ts/proto";
 import { EXIT_CRITICAL, EXIT_WARNINGS } from "../exit-codes.ts";
@@ -68,12 +69,42 @@ export const doctorCommand: Command = command({
       discover: session.isSet("cluster"),
       hashes: !skip.includes("hash-mismatch"),
     });
-    const report = diagnose(observation, { thresholds, skip });
+    const diagnosis = diagnose(observation, { thresholds, skip });
+    const isImplied =
+      process.env.ETCDCTL_ENDPOINTS ||
+      !["endpoints", "discovery-srv"].some((flag) => session.invocation.given.has(flag));
+    const endpoints = isImplied ? undefined : observer.endpoints.join();
+    const findings = diagnosis.findings.map((it) => ({
+      ...it,
+      fix: it.fix.map((line) => forThisShell(line, endpoints)),
+    }));
+    const report = { ...diagnosis, findings };
     process.stdout.write(isJson ? `${JSON.stringify(report)}\n` : reportText(reportLines(report)));
     const [worst] = report.findings;
     if (worst) throw new CommandError(worst.severity === "critical" ? EXIT_CRITICAL : EXIT_WARNINGS, "");
   }),
 });
+
+/**
+ * A pasted command must reach the examined cluster, and not another one at the default endpoint.
+ * It also cannot have a flag whose environment variable is set.
+ */
+function forThisShell(line: string, endpoints: string | undefined): string {
+  if (!line.startsWith("etcdctl ")) return line;
+  const [program, ...words] = line.match(/(?:'[^']*'|\\.|\S)+/g)!;
+  if (endpoints && !words[0]!.startsWith("--endpoints="))
+    words.unshift(`--endpoints=${shellWord(endpoints)}`);
+  const assignment = (word: string) => {
+    const [, flag, value] = /^--([\w-]+)=(.*)/s.exec(word) ?? [];
+    const name = flag && `ETCDCTL_${flag.toUpperCase().replaceAll("-", "_")}`;
+    return name && process.env[name] ? `${name}=${value}` : undefined;
+  };
+  return [
+    ...words.flatMap((word) => assignment(word) ?? []),
+    program,
+    ...words.filter((word) => !assignment(word)),
+  ].join(" ");
+}
 
 function parseThreshold(text: string): [name: string, ms: number] {
   const [name = "", value = ""] = text.split(/=(.*)/);

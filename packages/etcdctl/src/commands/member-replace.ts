@@ -4,9 +4,12 @@
  */
 
 import { setTimeout as delay } from "node:timers/promises";
-import { type Client, errorText, isTransient, RequestError } from "@etcd-ts/client";
+import { type Client, errorText, isTransient, RequestError, splitEndpoint } from "@etcd-ts/client";
 import { CommandError, EXIT_ERROR } from "@etcd-ts/command-line";
+import { keepsTls } from "@etcd-ts/doctor";
 import { ClusterService, MaintenanceService, type Member, type Method } from "@etcd-ts/proto";
+import { reportText } from "../output/report.ts";
+import { secureOptions } from "../session/secure-options.ts";
 import type { Session } from "../session/session.ts";
 import {
   countVoters,
@@ -72,6 +75,8 @@ class Replacer {
   private readonly client: Client;
   private readonly replacement: Replacement;
   private readonly givenEndpoints: readonly string[];
+  private readonly givenUrls: readonly string[];
+  private clusterId: bigint | undefined;
   private lastLine = "";
   private hasPlan = false;
   private hasSeenNewMember = false;
@@ -81,6 +86,8 @@ class Replacer {
     this.client = client;
     this.replacement = replacement;
     this.givenEndpoints = client.pool.endpoints;
+    const { tlsByDefault } = secureOptions(session);
+    this.givenUrls = this.givenEndpoints.map((endpoint) => splitEndpoint(endpoint, tlsByDefault).join("://"));
   }
 
   async run(): Promise<void> {
@@ -159,6 +166,10 @@ class Replacer {
     const listed = await this.call(memberList, { linearizable: true }).catch((error) => {
       throw isTransient(error) ? new NotReady(`cannot reach a quorum: ${errorText(error)}`) : error;
     });
+    // In another cluster's list, the old member would appear to have been removed already.
+    this.clusterId ??= listed.header!.clusterId;
+    if (listed.header!.clusterId !== this.clusterId)
+      throw new CommandError(EXIT_ERROR, "the endpoints belong to different clusters");
     const members = await Promise.all(listed.members.map((member) => this.probe(member)));
     const leader = members.find(({ isLeader }) => isLeader);
     if (leader === undefined) throw new NotReady("cannot reach the leader; add its address to --endpoints");
@@ -174,13 +185,15 @@ class Replacer {
     if (member.name === "" || (isDead && this.hasPlan)) return { ...member, isHealthy: false };
     const timeoutMs = isDead ? DEAD_PROBE_MS : this.session.milliseconds("command-timeout");
     const done = new AbortController();
-    const attempts = [...new Set([...member.clientUrls, ...this.givenEndpoints])].map(async (endpoint) => {
+    const advertised = member.clientUrls.filter((url) => keepsTls(url, this.givenUrls));
+    const attempts = [...new Set([...advertised, ...this.givenEndpoints])].map(async (endpoint) => {
       const { header, leader, raftAppliedIndex } = await this.client.unary(
         status,
         {},
         { endpoint, timeoutMs, signal: done.signal },
       );
-      if (header?.memberId !== member.id) throw new NotReady("another member");
+      if (header?.memberId !== member.id || header.clusterId !== this.clusterId)
+        throw new NotReady("another member");
       return {
         endpoint,
         isHealthy: leader !== 0n,
@@ -219,7 +232,7 @@ class Replacer {
   }
 
   private say(line: string): void {
-    if (line !== this.lastLine) process.stdout.write(`${line}\n`);
+    if (line !== this.lastLine) process.stdout.write(reportText(line.split("\n")));
     this.lastLine = line;
   }
 }

@@ -51,3 +51,10 @@ test("rejects mistakes before any change", () => {
   ] as const)
     assert.throws(() => planText(replacement, members(cluster)), error);
 });
+
+test("a member's name cannot command the terminal", () => {
+  assert.match(
+    planText(LIVE, [{ ...members("1")[0]!, name: "\x1b[2J\n\u202e" }]),
+    /remove \ufffd\[2J\ufffd{2} /,
+  );
+});

@@ -5,6 +5,7 @@
 
 import { CommandError, EXIT_ERROR } from "@etcd-ts/command-line";
 import type { Member } from "@etcd-ts/proto";
+import { plainText } from "../output/report.ts";
 
 export interface Replacement {
   readonly oldId: bigint;
@@ -40,7 +41,7 @@ export function quorumOf(voters: number): number {
 }
 
 export function label({ id, name }: Member): string {
-  return name === "" ? id.toString(16) : `${name} (${id.toString(16)})`;
+  return name === "" ? id.toString(16) : `${plainText(name)} (${id.toString(16)})`;
 }
 
 /** The plan as a table. Throws a `CommandError` if the replacement is unsafe or cannot finish. */
@@ -78,7 +79,7 @@ function objection(replacement: Replacement, members: readonly SurveyedMember[])
   // A mistyped ID or URL looks like a finished step, and would grow or shrink the cluster.
   const hint = "to continue an interrupted replacement, add --resume";
   if (old === undefined && !(resumes && (isDead || added)))
-    return `member ${oldId.toString(16)} not found; ${hint}${added ? "" : " and --dead"}`;
+    return `member ${oldId.toString(16)} not found; check the ID, or, ${hint}${added ? "" : " and --dead"}`;
   if (added !== undefined) {
     const isSame =
       added.peerUrls.toSorted().join() === peerUrls.toSorted().join() && ["", name].includes(added.name);

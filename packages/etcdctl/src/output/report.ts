@@ -20,6 +20,10 @@ export function columns(headers: readonly string[], rows: readonly (readonly str
 }
 
 /** Replaces control characters, so that a name cannot command the terminal or forge a line. */
+export function plainText(text: string): string {
+  return text.replace(/[\p{Cc}\p{Bidi_Control}]/gu, "\ufffd");
+}
+
 export function reportText(lines: readonly string[]): string {
-  return lines.map((line) => `${line.replace(/\p{Cc}/gu, "\ufffd")}\n`).join("");
+  return lines.map((line) => `${plainText(line)}\n`).join("");
 }
