@@ -1,11 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SILENT_LOGGER } from "@etcd-ts/base";
+import { ERRORS } from "@etcd-ts/proto";
 import { type CheckedMember, CorruptionChecker } from "./corruption-checker.ts";
 
 const LOCAL = { hash: 7, hashRevision: 30, currentRevision: 30, compactRevision: 10 };
 const SAME = {};
 const CHANGED = { hash: 8 };
+/** Has not applied the compactions. */
+const LAGGING = { hash: 8 };
 const DOWN = undefined;
 
 /** Member 1, with peers 2, 3 and so on, each given by how its response differs. */
@@ -29,7 +32,11 @@ function setUp(...peers: (Partial<typeof LOCAL> | undefined)[]) {
       return peers.map((peer, i) => ({
         id: BigInt(i + 2),
         peerUrls: [],
-        ...(peer === DOWN ? { error: "i/o timeout" } : { result: { ...LOCAL, ...peer } }),
+        ...(peer === DOWN
+          ? { error: "i/o timeout" }
+          : revision % 10 !== 0 && peer !== LAGGING
+            ? { error: ERRORS.compacted.message }
+            : { result: { ...LOCAL, ...peer } }),
       }));
     },
     readBarrier: async () => {},
@@ -65,6 +72,15 @@ test("a follower may be ahead of the leader only before the read barrier", async
   }
 });
 
+test("the periodic check compares no hashes of a compacted store without keys", async () => {
+  const { checker, store, alarms } = setUp(CHANGED);
+  for (const keyCount of [0, 1]) {
+    store.keyCount = keyCount;
+    await checker.checkPeriodic();
+    assert.equal(alarms.length, keyCount);
+  }
+});
+
 test("a leader whose hash changes without a write reports itself", async () => {
   const { checker, member, alarms } = setUp(SAME);
   let hash = 0;
@@ -80,6 +96,7 @@ test("the compaction check reports the minority, or the cluster without a majori
       [3n, 5n],
     ],
     [[CHANGED, CHANGED], [1n]],
+    [[SAME, LAGGING], []],
     [[CHANGED, DOWN], [0n]],
     [[SAME, CHANGED, CHANGED], [0n]],
     [[SAME, { ...CHANGED, compactRevision: 30 }], []],

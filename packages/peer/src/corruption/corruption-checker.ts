@@ -5,6 +5,9 @@
  * comparable only if both revisions are equal. A peer without a comparable hash is skipped: being
  * slow or unreachable is no evidence of corruption. Log messages are upstream's.
  *
+ * At a revision without live keys, the hash also covers compacted records that are not deleted yet,
+ * and a compaction and a scan hash different records. Healthy members can then disagree.
+ *
  * Not responsible for timers and I/O (`corruption-monitor.ts`).
  */
 
@@ -23,7 +26,7 @@ export interface CheckedMember {
   hasPeers(): boolean;
   /** Hashes the database file at the current revision, before the member has applied any entry. */
   hashDatabase(): Promise<HashOutcome>;
-  /** Hashes the running store at the current revision. */
+  /** Hashes the running store at the revision that it has when this is called. */
   hashStore(): Promise<HashOutcome>;
   peerHashes(revision: number): Promise<readonly PeerHash[]>;
   /** Resolves when everything that was committed before the call is applied. */
@@ -55,11 +58,8 @@ export class CorruptionChecker {
   async checkInitial(): Promise<void> {
     const { member, logger } = this;
     logger.info(HERE, "starting initial corruption check", this.startFields());
-    const { currentRevision, compactRevision, keyCount } = member.store();
-    // Without live keys, a compaction and a scan hash different records of the same history, and
-    // a peer may respond with either hash.
-    const isAmbiguous = keyCount === 0 && compactRevision > 0;
-    if (member.hasPeers() && !isAmbiguous) {
+    const { currentRevision } = member.store();
+    if (member.hasPeers() && !this.isAmbiguous) {
       const [peers, local] = await Promise.all([member.peerHashes(currentRevision), member.hashDatabase()]);
       const conflicts = peers.filter((peer) => this.conflictsAtStart(local, peer));
       if (conflicts.length > 0) {
@@ -103,12 +103,13 @@ export class CorruptionChecker {
    */
   async checkPeriodic(): Promise<void> {
     const { member } = this;
+    const { isAmbiguous } = this;
     const local = await member.hashStore();
     const peers = await member.peerHashes(local.hashRevision);
     // After the barrier, no response can be ahead of this member, even if it no longer leads.
     await member.readBarrier();
-    const isStable = await this.isReproducible(local);
-    const conflicts = peers.filter((peer) => this.conflictsWithLeader(local, peer));
+    const isStable = isAmbiguous || (await this.isReproducible(local));
+    const conflicts = peers.filter((peer) => this.conflictsWithLeader(local, peer, isAmbiguous));
     const suspect = isStable ? conflicts[0] : member;
     if (suspect !== undefined) member.raiseAlarm(suspect.id);
     this.logger.info(HERE, "finished peer corruption check", {
@@ -133,7 +134,7 @@ export class CorruptionChecker {
     return false;
   }
 
-  private conflictsWithLeader(local: HashOutcome, { id, result }: PeerHash): boolean {
+  private conflictsWithLeader(local: HashOutcome, { id, result }: PeerHash, isAmbiguous: boolean): boolean {
     if (result === undefined) return false;
     const { currentRevision, compactRevision } = this.member.store();
     const violations = [
@@ -151,7 +152,8 @@ export class CorruptionChecker {
         },
       },
       {
-        applies: result.compactRevision === local.compactRevision && result.hash !== local.hash,
+        applies:
+          !isAmbiguous && result.compactRevision === local.compactRevision && result.hash !== local.hash,
         message: "same compact revision then hashes must match",
         fields: {
           "leader-compact-revision": compactRevision,
@@ -178,10 +180,31 @@ export class CorruptionChecker {
     let count = 0;
     for (const local of pending.reverse()) {
       count++;
-      const peers = await member.peerHashes(local.revision);
+      const peers = await this.compactionHashes(local);
       if (peers.length > 0 && this.compareCompaction(local, peers)) break;
     }
     logger.info(HERE, "finished compaction hash check", { "number-of-hashes-checked": count });
+  }
+
+  /** A peer that has not applied the compaction responds with a scan, which may differ. */
+  private async compactionHashes({
+    revision,
+    compactRevision,
+    hash,
+  }: CompactionHash): Promise<readonly PeerHash[]> {
+    const { member } = this;
+    const differs = ({ result }: PeerHash) =>
+      result?.compactRevision === compactRevision && result.hash !== hash;
+    const peers = await member.peerHashes(revision);
+    if (compactRevision <= 0 || !peers.some(differs)) return peers;
+    const applied = (await member.peerHashes(revision - 1)).filter(
+      ({ error }) => error === ERRORS.compacted.message,
+    );
+    return (await member.peerHashes(revision)).map((peer) =>
+      differs(peer) && !applied.some(({ id }) => id === peer.id)
+        ? { ...peer, result: undefined, error: "the compaction is not applied" }
+        : peer,
+    );
   }
 
   /** Returns whether the result is conclusive: all members agree, or an alarm was raised. */
@@ -252,6 +275,11 @@ export class CorruptionChecker {
         "peer-ids": ids.map(hex).join(),
         "quorum-exist": hasMajority,
       });
+  }
+
+  private get isAmbiguous(): boolean {
+    const { keyCount, compactRevision } = this.member.store();
+    return keyCount === 0 && compactRevision > 0;
   }
 
   private startFields() {

@@ -1,7 +1,7 @@
 /** Runs the corruption checks of a member: connects them to its store and peers, and to timers. */
 
 import { setTimeout as delay, setImmediate as nextTurn } from "node:timers/promises";
-import { errorMessage, formatMilliseconds, HERE, type Logger } from "@etcd-ts/base";
+import { errorMessage, formatMilliseconds, HERE, type Logger, TIMER_MS_MAX } from "@etcd-ts/base";
 import type { HashOutcome } from "@etcd-ts/mvcc";
 import { AlarmAction, AlarmType, createAlarmRequest, RaftRequestField } from "@etcd-ts/proto";
 import { BarrierRead, HashKvRead, hex, type Member, OwnProposal, type Read } from "@etcd-ts/server";
@@ -9,9 +9,6 @@ import type { ReaderThread } from "@etcd-ts/storage";
 import { PeerClient, type PeerDialOptions } from "../transport/peer-client.ts";
 import { CorruptionChecker } from "./corruption-checker.ts";
 import { fetchPeerHashes } from "./peer-hashes.ts";
-
-/** Node fires a longer timer immediately. */
-const TIMER_MS_MAX = 2 ** 31 - 1;
 
 export interface CorruptionMonitorOptions {
   readonly member: Member;
@@ -111,11 +108,9 @@ export class CorruptionMonitor {
 
   private hashStore(): Promise<HashOutcome> {
     const { member } = this.options;
-    // After a compaction at revision 0, that number selects the stored hash of the compaction.
-    const revision = member.store.compactionHashes[0]?.revision === 0 ? member.store.currentRevision : 0;
     return new Promise((resolve, reject) =>
       this.read(
-        new HashKvRead(member, revision, {
+        new HashKvRead(member, member.store.currentRevision, {
           isGone: () => false,
           onEnd: (end) =>
             end.error === undefined ? resolve(end.result) : reject(new Error(end.error.message)),
