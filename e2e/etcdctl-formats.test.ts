@@ -91,7 +91,7 @@ test("etcdctl's output formats", { skip: withoutUpstream("etcdctl") }, async (t)
         HEX.map((hex) => `--write-out=${format} --hex=${hex}`),
       )) {
         const args = [...LONG_TIMEOUTS, `--endpoints=${proxy.address}`, ...`${flags} ${line}`.split(" ")];
-        expected[flags] = await run(upstream("etcdctl"), args);
+        expected[flags] = await run(upstream("etcdctl", "3.7.5"), args);
         actual[flags] = await run(ours("etcdctl"), args);
       }
       assert.ok(

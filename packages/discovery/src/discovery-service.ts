@@ -99,7 +99,9 @@ function clientFor(config: DiscoveryConfig): Client {
           connectTimeoutMs: config.discoveryDialTimeout / MILLISECOND,
         }),
         keepaliveIntervalMs: keepaliveMs > 0 ? Math.max(keepaliveMs, KEEPALIVE_MS_MIN) : 0,
-        keepaliveTimeoutMs: config.discoveryKeepaliveTimeout / MILLISECOND,
+        ...(config.discoveryKeepaliveTimeout > 0 && {
+          keepaliveTimeoutMs: config.discoveryKeepaliveTimeout / MILLISECOND,
+        }),
       },
     },
   });

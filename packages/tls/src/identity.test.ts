@@ -59,6 +59,16 @@ test("a certificate of one's own: for its hosts, signed by itself, with its key"
   assert.equal(statSync(keyFile).mode & 0o777, 0o600);
 });
 
+test("hosts need no port, and an empty host is omitted", () => {
+  const namesOf = (...hosts: string[]) =>
+    new X509Certificate(readFileSync(make(`hosts-${hosts.length}`, hosts).certFile)).subjectAltName;
+  assert.equal(namesOf(":1"), undefined);
+  assert.equal(
+    namesOf(":1", "a", "::1", "[::ffff:1.2.3.4]:1"),
+    "DNS:a, IP Address:0:0:0:0:0:0:0:1, IP Address:0:0:0:0:0:FFFF:102:304",
+  );
+});
+
 test("it is kept; peers are clients too", () => {
   const first = make("kept");
   const bytes = readFileSync(first.certFile);

@@ -83,6 +83,7 @@ const CLIENT_AUTH = "1.3.6.1.5.5.7.3.2";
 
 function extensions(options: SelfSignedOptions, keyInfo: Buffer): Buffer[] {
   const usages = options.forPeers ? [CLIENT_AUTH, SERVER_AUTH] : [SERVER_AUTH];
+  const names = alternativeNames(options.hosts);
   const keyId = createHash("sha1")
     .update(keyInfo.subarray(keyInfo.length - POINT_BYTES))
     .digest();
@@ -91,7 +92,7 @@ function extensions(options: SelfSignedOptions, keyInfo: Buffer): Buffer[] {
     extension("2.5.29.37", false, sequence(...usages.map(oid))),
     extension("2.5.29.19", true, sequence(element(Tag.BOOLEAN, Buffer.of(0xff)))),
     extension("2.5.29.14", false, element(Tag.OCTET_STRING, keyId)),
-    extension("2.5.29.17", false, sequence(...alternativeNames(options.hosts))),
+    ...(names.length > 0 ? [extension("2.5.29.17", false, sequence(...names))] : []),
   ];
 }
 
@@ -107,7 +108,7 @@ const DNS_NAME = 2;
 const IP_ADDRESS = 7;
 
 function alternativeNames(hosts: readonly string[]): Buffer[] {
-  const names = new Set(hosts.map(withoutPort));
+  const names = new Set(hosts.map(withoutPort).filter(Boolean));
   return [...names].map((name) =>
     isIPv4(name) || isIPv6(name)
       ? context(IP_ADDRESS, addressBytes(name), false)
@@ -122,7 +123,10 @@ function withoutPort(host: string): string {
 
 function addressBytes(address: string): Buffer {
   if (isIPv4(address)) return Buffer.from(address.split(".").map(Number));
-  const [head = "", tail] = address.replace(/%.*$/, "").split("::");
+  // The URL parser rewrites an embedded IPv4 address as two groups.
+  const [head = "", tail] = new URL(`http://[${address.replace(/%.*$/, "")}]`).hostname
+    .slice(1, -1)
+    .split("::");
   const front = head === "" ? [] : head.split(":");
   const back = tail === undefined || tail === "" ? [] : tail.split(":");
   const zeros = tail === undefined ? 0 : 8 - front.length - back.length;

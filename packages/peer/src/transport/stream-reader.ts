@@ -138,9 +138,11 @@ export class StreamReader {
         request.destroy();
       }
     });
-    response.on("error", (error) => {
-      reason ||= failureText(error);
-    });
+    // A timeout is an error of the request; the response only reports that it was aborted.
+    for (const source of [request, response])
+      source.on("error", (error: Error) => {
+        reason ||= failureText(error);
+      });
     response.once("close", () => this.onLost(url, reason || (response.complete ? "EOF" : "unexpected EOF")));
   }
 
