@@ -75,10 +75,10 @@ async function checkMetrics(members: readonly Member[]): Promise<void> {
     [],
     "add to metric-families.ts",
   );
-  const idle = SERVER_METRIC_FAMILIES.filter(({ family, untested }) => {
+  const idle = SERVER_METRIC_FAMILIES.filter(({ family, untested, needsFault }) => {
     const [name, type] = family.split(" ");
     const moved = new RegExp(`^${name}(?:\\{.*\\})? [^0]`, "m");
-    return type !== "histogram" && untested === undefined && !moved.test(text);
+    return type !== "histogram" && untested === undefined && !needsFault && !moved.test(text);
   });
   assert.deepEqual(idle, []);
 }

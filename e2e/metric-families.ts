@@ -6,12 +6,14 @@ export interface MetricFamily {
   readonly family: string;
   /** What it measures, if the members of the tests have always had 0 there. */
   readonly untested?: string;
+  /** Only `alert-metrics.test.ts` makes it change. */
+  readonly needsFault?: true;
 }
 
 const EVENTS_WAIT = "counts what waits for clients that read slowly";
 const FAILURES = "counts failures and delays";
 const DATABASE = "counts databases that the leader sends to members that lag";
-const PROXY = "always 0, since there is no proxy";
+const PROXY = "always 0 on a member; the gRPC proxy has its own";
 /** Version 3.7 has no such store either, but still defines its metrics. */
 const V2 = "always 0, since there is no store of version 2";
 const V2_HIDDEN = "never shown, since there is no store of version 2";
@@ -40,11 +42,8 @@ export const SERVER_METRIC_FAMILIES: readonly MetricFamily[] = [
   { family: "etcd_debugging_mvcc_total_put_size_in_bytes gauge" },
   { family: "etcd_debugging_mvcc_watch_stream_total gauge" },
   { family: "etcd_debugging_mvcc_watcher_total gauge" },
-  { family: "etcd_debugging_server_alarms gauge", untested: "has a row for each alarm" },
-  {
-    family: "etcd_debugging_server_lease_expired_total counter",
-    untested: "counts leases that nobody kept alive",
-  },
+  { family: "etcd_debugging_server_alarms gauge", needsFault: true },
+  { family: "etcd_debugging_server_lease_expired_total counter", needsFault: true },
   { family: "etcd_debugging_server_watch_send_loop_control_stream_duration_seconds histogram" },
   { family: "etcd_debugging_server_watch_send_loop_progress_duration_seconds histogram" },
   { family: "etcd_debugging_server_watch_send_loop_watch_stream_duration_per_event_seconds histogram" },
@@ -82,28 +81,28 @@ export const SERVER_METRIC_FAMILIES: readonly MetricFamily[] = [
   { family: "etcd_network_active_peers gauge" },
   { family: "etcd_network_client_grpc_received_bytes_total counter" },
   { family: "etcd_network_client_grpc_sent_bytes_total counter" },
-  { family: "etcd_network_disconnected_peers_total counter", untested: FAILURES },
+  { family: "etcd_network_disconnected_peers_total counter", needsFault: true },
   { family: "etcd_network_known_peers gauge" },
   { family: "etcd_network_peer_received_bytes_total counter" },
   { family: "etcd_network_peer_received_failures_total counter", untested: FAILURES },
   { family: "etcd_network_peer_round_trip_time_seconds histogram" },
   { family: "etcd_network_peer_sent_bytes_total counter" },
-  { family: "etcd_network_peer_sent_failures_total counter", untested: FAILURES },
+  { family: "etcd_network_peer_sent_failures_total counter", needsFault: true },
   { family: "etcd_network_server_stream_failures_total counter", untested: FAILURES },
   { family: "etcd_network_snapshot_receive_failures counter", untested: DATABASE },
   { family: "etcd_network_snapshot_receive_inflights_total gauge", untested: DATABASE },
-  { family: "etcd_network_snapshot_receive_success counter", untested: DATABASE },
-  { family: "etcd_network_snapshot_receive_total_duration_seconds histogram", untested: DATABASE },
+  { family: "etcd_network_snapshot_receive_success counter", needsFault: true },
+  { family: "etcd_network_snapshot_receive_total_duration_seconds histogram", needsFault: true },
   { family: "etcd_network_snapshot_send_failures counter", untested: DATABASE },
   { family: "etcd_network_snapshot_send_inflights_total gauge", untested: DATABASE },
-  { family: "etcd_network_snapshot_send_success counter", untested: DATABASE },
-  { family: "etcd_network_snapshot_send_total_duration_seconds histogram", untested: DATABASE },
+  { family: "etcd_network_snapshot_send_success counter", needsFault: true },
+  { family: "etcd_network_snapshot_send_total_duration_seconds histogram", needsFault: true },
   { family: "etcd_server_apply_duration_seconds histogram" },
   { family: "etcd_server_client_requests_total counter" },
   { family: "etcd_server_feature_enabled gauge" },
   { family: "etcd_server_go_version gauge" },
   { family: "etcd_server_has_leader gauge" },
-  { family: "etcd_server_health_failures counter", untested: FAILURES },
+  { family: "etcd_server_health_failures counter", needsFault: true },
   { family: "etcd_server_health_success counter" },
   { family: "etcd_server_healthcheck gauge" },
   { family: "etcd_server_healthchecks_total counter" },
@@ -116,21 +115,21 @@ export const SERVER_METRIC_FAMILIES: readonly MetricFamily[] = [
   { family: "etcd_server_learner_promote_successes counter" },
   { family: "etcd_server_proposals_applied_total gauge" },
   { family: "etcd_server_proposals_committed_total gauge" },
-  { family: "etcd_server_proposals_failed_total counter", untested: FAILURES },
-  { family: "etcd_server_proposals_pending gauge", untested: "0 as soon as the log has all writes" },
+  { family: "etcd_server_proposals_failed_total counter", needsFault: true },
+  { family: "etcd_server_proposals_pending gauge", needsFault: true },
   { family: "etcd_server_quota_backend_bytes gauge" },
   { family: "etcd_server_range_duration_seconds histogram" },
-  { family: "etcd_server_read_indexes_failed_total counter", untested: FAILURES },
+  { family: "etcd_server_read_indexes_failed_total counter", needsFault: true },
   { family: "etcd_server_request_duration_seconds histogram" },
-  { family: "etcd_server_slow_apply_total counter", untested: FAILURES },
-  { family: "etcd_server_slow_read_indexes_total counter", untested: FAILURES },
+  { family: "etcd_server_slow_apply_total counter", needsFault: true },
+  { family: "etcd_server_slow_read_indexes_total counter", needsFault: true },
   {
     family: "etcd_server_snapshot_apply_in_progress_total gauge",
     untested: "1 while the leader's database arrives",
   },
   { family: "etcd_server_version gauge" },
-  { family: "etcd_snap_db_fsync_duration_seconds histogram", untested: DATABASE },
-  { family: "etcd_snap_db_save_total_duration_seconds histogram", untested: DATABASE },
+  { family: "etcd_snap_db_fsync_duration_seconds histogram", needsFault: true },
+  { family: "etcd_snap_db_save_total_duration_seconds histogram", needsFault: true },
   { family: "etcd_snap_fsync_duration_seconds histogram" },
   { family: "grpc_server_handled_total counter" },
   { family: "grpc_server_handling_seconds histogram" },

@@ -8,7 +8,7 @@ const [TYPE_A, TYPE_SRV] = [1, 33];
 const HEADER_BYTES = 12;
 
 export class NameServer {
-  /** The URLs whose hosts and ports are the SRV records of a name. */
+  /** The SRV records of a name, as URLs with an optional `?priority=N&weight=N`. */
   readonly services = new Map<string, readonly string[]>();
   private readonly socket = createSocket("udp4");
 
@@ -46,9 +46,12 @@ export class NameServer {
 }
 
 function srvRecord(url: string): Buffer {
-  const { hostname, port } = new URL(url);
+  const { hostname, port, searchParams: query } = new URL(url);
   const labels = `${hostname}.`.split(".").map((label) => String.fromCharCode(label.length) + label);
-  return Buffer.concat([words(0, 0, Number(port)), Buffer.from(labels.join(""))]);
+  return Buffer.concat([
+    words(Number(query.get("priority")), Number(query.get("weight")), Number(port)),
+    Buffer.from(labels.join("")),
+  ]);
 }
 
 function words(...values: number[]): Buffer {

@@ -1,5 +1,8 @@
 /** `etcd gateway` and `etcd grpc-proxy` in front of real members. */
 import assert from "node:assert/strict";
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import { connect as connectHttp2 } from "node:http2";
 import { after, before, type TestContext, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { utf8Bytes as bytes, utf8String } from "@etcd-ts/base";
@@ -7,11 +10,14 @@ import { Client, type ClientOptions } from "@etcd-ts/client";
 import {
   CertificateDirectory,
   Cluster,
+  FaultyProxy,
   freePort,
   Member,
   type MemberOptions,
   ours,
   runCommand,
+  upstream,
+  withoutUpstream,
 } from "@etcd-ts/harness";
 import {
   AuthService,
@@ -20,11 +26,14 @@ import {
   decodeKeyValue,
   KVService,
   LeaseService,
+  MaintenanceService,
   type WatchCreateRequest,
   type WatchResponse,
   WatchService,
 } from "@etcd-ts/proto";
 import { TestAuthority } from "@etcd-ts/tls/testing";
+import { NameServer } from "./name-server.ts";
+import { withoutSandbox } from "./sandbox.ts";
 
 const kv = KVService.methods;
 const auth = AuthService.methods;
@@ -42,7 +51,7 @@ const proxy = await Member.create({
 before(() => Promise.all([member.start(), proxy.start()]));
 after(() => Promise.all([member.dispose(), proxy.dispose()]));
 
-async function start(t: TestContext, options: Omit<MemberOptions, "program">): Promise<Member> {
+async function start(t: TestContext, options: Partial<MemberOptions>): Promise<Member> {
   const started = await Member.create({ program, ...options });
   t.after(() => started.dispose());
   await started.start();
@@ -149,6 +158,41 @@ test("a client that does not read delays nobody, and misses nothing", async (t) 
   }
   assert.equal(await metric(proxy, "etcd_grpc_proxy_watchers_coalescing_total", "/proxy/metrics"), 0);
   assert.deepEqual(await slow.revisionsUpTo(revisions.at(-1)!), revisions);
+});
+
+test("the watchers of a blocked stream share its backlog, and resume as one watch", async (t) => {
+  const client = connect(t, proxy);
+  const { create, next } = watchStream(connect(t, proxy));
+  await Promise.all(Array.from({ length: 20 }, () => create("wide")));
+  const started = () =>
+    metric(member, 'grpc_server_started_total{grpc_method="Watch",grpc_service="etcdserverpb.*');
+  const before = await started();
+  const revisions = [];
+  for (let i = 0; i < 6; i++) revisions.push(await put(client, "wide", "x".repeat(400_000)));
+  const received = Array.from({ length: 20 }, (): number[] => []);
+  while (received.flat().length < 20 * revisions.length) {
+    const { watchId, events } = await next();
+    for (const event of events)
+      received[Number(watchId)]!.push(decodeKeyValue(decodeEvent(event).kv!).modRevision);
+  }
+  assert.deepEqual(received, Array(20).fill(revisions));
+  assert.ok((await started()) - before < 20);
+});
+
+test("watches and stalled streams take nothing from other calls", async (t) => {
+  const front = await startProxy(t, await start(t, { flags: ["--max-concurrent-streams=2"] }));
+  const client = connect(t, front);
+  const watch = watchStream(client);
+  for (const key of "ab") await watch.create(key);
+  for (let i = 0; i < 8; i++) await put(client, `k${i}`, "x".repeat(1_000_000));
+  const stalled = [1, 2].map(() => connect(t, front).stream(MaintenanceService.methods.snapshot));
+  for (const stream of stalled) {
+    stream.send({});
+    stream.end();
+    await stream.readable(120_000);
+  }
+  await put(client, "a");
+  assert.deepEqual(await watch.events(), ["a="]);
 });
 
 test("watch IDs, progress requests and compactions work as on a member", async (t) => {
@@ -268,7 +312,9 @@ test("TLS works on both sides, and no certificate makes a client a user", async 
   const ca = files.write("ca", authority.cert);
   const server = authority.issue({ names: ["127.0.0.1"], usage: "both" });
   const root = authority.issue({ commonNames: ["root"] });
+  const revoked = authority.issue({ commonNames: ["revoked"] });
   const listen = [
+    `--client-crl-file=${files.write("crl", authority.revoke([revoked]))}`,
     `--cert-file=${files.write("server.crt", server.cert)}`,
     `--key-file=${files.write("server.key", server.key)}`,
     `--trusted-ca-file=${ca}`,
@@ -297,6 +343,8 @@ test("TLS works on both sides, and no certificate makes a client a user", async 
 
   get(connect(t, front, { transport: { tls: { ca: authority.cert } } }), "k").catch(() => {});
   await front.logged("rejected connection");
+  get(connect(t, front, { transport: { tls: { ca: authority.cert, ...revoked } } }), "k").catch(() => {});
+  await front.logged(" revoked");
 
   dialAs(root);
   assert.equal((await fetch(`${metricsUrl}/metrics`)).status, 500);
@@ -339,6 +387,159 @@ test("a watch continues at a synchronized endpoint, and health follows the quoru
   assert.equal((await fetch(`${front.clientUrl}/health`)).status, 503);
 });
 
+test("calls are balanced over the endpoints that respond, and a sent write is not repeated", async (t) => {
+  const other = await start(t, {});
+  const link = await FaultyProxy.start(other.clientUrl);
+  t.after(() => link.close());
+  const front = await startProxy(t, member, `--endpoints=${link.url}`);
+  const client = connect(t, front);
+  const serving = () => client.unary(kv.range, { key: bytes("none") }).then(({ header }) => header!.memberId);
+  const alternates = async () => new Set([await serving(), await serving()]).size === 2;
+  await until(alternates);
+
+  process.kill(other.pid, "SIGSTOP");
+  const responds = () =>
+    client.unary(kv.range, { key: bytes("none") }, { timeoutMs: 500 }).then(Boolean, () => false);
+  await until(async () => (await Promise.all([responds(), responds()])).every(Boolean));
+  process.kill(other.pid, "SIGCONT");
+  await until(alternates);
+
+  const single = connect(
+    t,
+    await start(t, { proxy: "grpc-proxy", flags: [`--endpoints=${link.url},${link.url}`] }),
+  );
+  await put(single, "once", "1");
+  link.blackhole("responses");
+  const lost = assert.rejects(put(single, "once", "2"), /error reading from server/);
+  const direct = connect(t, other);
+  await until(async () => (await get(direct, "once")) === "once=2");
+  link.cut();
+  await lost;
+});
+
+test("with ordering, no serializable read goes back in time", async (t) => {
+  // A separate cluster stands in for a member that lags.
+  const [ahead, behind] = await Promise.all([start(t, {}), start(t, {})]);
+  await put(connect(t, ahead), "k", "new");
+  const client = connect(
+    t,
+    await startProxy(t, ahead, `--endpoints=${behind.clientUrl}`, "--experimental-serializable-ordering"),
+  );
+  const read = () =>
+    client.unary(kv.txn, { success: [{ case: "requestRange", value: { ...ALL, serializable: true } }] });
+  const value = () => get(client, "k").catch(() => "unavailable");
+  await until(async () => (await value()) === "k=new");
+  for (let i = 0; i < 6; i++) assert.notEqual(await value(), "");
+  await ahead.end();
+  await until(() =>
+    read().then(
+      () => assert.fail("a stale read"),
+      ({ message }) => /no cluster members have a revision higher/.test(message),
+    ),
+  );
+});
+
+test("writes revoke the keys that upstream's proxy has leased", {
+  skip: withoutUpstream("etcd"),
+}, async (t) => {
+  const flags = [
+    `--endpoints=${member.clientUrl}`,
+    "--namespace=app/",
+    "--experimental-leasing-prefix=leased/",
+  ];
+  const owner = connect(t, await start(t, { program: upstream("etcd"), proxy: "grpc-proxy", flags }));
+  const [client, direct] = [connect(t, await start(t, { proxy: "grpc-proxy", flags })), connect(t, member)];
+  const readAll = (from: Client) =>
+    Promise.all(
+      [..."abcd"].map(async (key) => (await from.unary(kv.range, { key: bytes(key) })).kvs.map(pair).join()),
+    );
+  for (const key of "abcd") await put(client, key, "old");
+  await Promise.all([readAll(owner), readAll(client)]);
+  assert.ok((await put(client, "a", "new")) > 0);
+  assert.equal((await client.unary(kv.deleteRange, { key: bytes("aa"), rangeEnd: bytes("c") })).deleted, 1);
+  await client.unary(kv.txn, { success: [{ case: "requestPut", value: { key: bytes("c") } }] });
+  await put(direct, "app/d", "new");
+  assert.deepEqual(await readAll(client), ["a=new", "", "c=", "d=new"]);
+  // This stale linearizable read is why our proxy leases no keys.
+  assert.deepEqual(await readAll(owner), ["a=new", "", "c=", "d=old"]);
+});
+
+test("logged calls have their content and errors, but no password", async (t) => {
+  const front = await startProxy(t, member, "--experimental-enable-grpc-logging");
+  const client = connect(t, front);
+  await assert.rejects(client.unary(auth.authenticate, { name: "alice", password: "secret" }));
+  await watchStream(client).create("log", { filters: [1, 1] });
+  await put(client, "log");
+  await front.logged('"grpc.response.error":"etcdserver: authentication is not enabled"');
+  for (const json of [
+    '{"name":"alice"}',
+    '"filters":["NODELETE","NODELETE"]',
+    '{"key":"bG9n"}',
+    '"events":[',
+  ])
+    await front.logged(json.replaceAll('"', '\\"'));
+  assert.doesNotMatch(front.log, /secret/);
+});
+
+test("auto-TLS, profiles and pings in both directions follow their flags", async (t) => {
+  const [files, link] = [new CertificateDirectory(), await FaultyProxy.start(member.clientUrl)];
+  t.after(() => [files.remove(), link.close()]);
+  const front = await start(t, {
+    proxy: "grpc-proxy",
+    clientScheme: "https",
+    flags: [
+      `--endpoints=${link.url}`,
+      "--auto-tls",
+      `--data-dir=${files.pathOf("data")}`,
+      "--enable-pprof",
+      "--grpc-keepalive-interval=1s",
+      "--dial-keepalive-time=10s",
+      "--dial-keepalive-timeout=1s",
+      "--permit-without-stream",
+      "--debug",
+    ],
+  });
+  const ca = readFileSync(files.pathOf("data/fixtures/proxy/cert.pem"));
+  await get(connect(t, front, { transport: { tls: { ca } } }), "k");
+  link.blackhole();
+  const session = connectHttp2(front.clientUrl, { ca }).on("error", () => {});
+  t.after(() => session.destroy());
+  const [response] = await once(session.request({ ":path": "/debug/pprof/" }).resume(), "response");
+  assert.deepEqual(
+    [response[":status"], (await fetch(`${proxy.clientUrl}/debug/pprof/`)).status],
+    [200, 404],
+  );
+  await once(session, "ping");
+  await front.logged('"state":"lost"');
+});
+
+test("the gateway follows the priorities and weights of SRV records", {
+  skip: withoutSandbox(),
+}, async (t) => {
+  const [dns, files] = [new NameServer(), new CertificateDirectory()];
+  const records = ["weight=3", "weight=1", "weight=9&priority=1"];
+  const links = await Promise.all(records.map(() => FaultyProxy.start(member.clientUrl)));
+  t.after(() => [files.remove(), [dns, ...links].map((it) => it.close())]);
+  dns.services.set(
+    "_etcd-client._tcp.etcd.test",
+    links.map(({ url }, i) => `http://m.etcd.test:${new URL(url).port}?${records[i]}`),
+  );
+  const wrapper = await dns.start(files.pathOf("resolv.conf"));
+  const gateway = await start(t, {
+    proxy: "gateway",
+    wrapper,
+    flags: ["--discovery-srv=etcd.test", "--insecure-discovery"],
+  });
+  for (let i = 0; i < 8; i++) await get(connect(t, gateway), "k");
+  assert.deepEqual(
+    links.map(({ connectionCount }) => connectionCount),
+    [6, 2, 0],
+  );
+  for (const link of links.slice(0, 2)) link.close();
+  await get(connect(t, gateway), "k");
+  assert.equal(links[2]!.connectionCount, 1);
+});
+
 test("the gateway skips a failed endpoint, and uses it again when it is back", async (t) => {
   const late = await Member.create({ program });
   t.after(() => late.dispose());
@@ -355,10 +556,9 @@ test("the gateway skips a failed endpoint, and uses it again when it is back", a
   assert.deepEqual(await gateway.stop(), { code: null, signal: "SIGTERM" });
 });
 
-test("invalid and unsupported flags exit with 1", async () => {
+test("invalid flags exit with 1", async () => {
   for (const [line, expected] of [
     ["grpc-proxy start --resolver-prefix=p", /^invalid resolver-ttl 0\n$/],
-    ["grpc-proxy start --experimental-leasing-prefix=p", /leasing-prefix is not supported/],
     [`grpc-proxy start --listen-addr=${new URL(member.clientUrl).host}`, /address already in use/],
     ["gateway start --endpoints=127.0.0.1:23790", /should not resolve to the gateway listen addr/],
   ] as const) {

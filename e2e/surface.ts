@@ -76,7 +76,7 @@ function surfaceTables(): string {
     ),
     chapter(
       "Metric families",
-      `${TOUR} sees the values of those that work change, and \`e2e/metrics.test.ts\` the histograms.`,
+      `${TOUR} sees the values of those that work change, \`e2e/metrics.test.ts\` the histograms, and \`e2e/alert-metrics.test.ts\` those that need a fault.`,
       [...metrics, ...own],
     ),
   ].join("\n\n");

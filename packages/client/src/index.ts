@@ -13,7 +13,7 @@ export * from "./node.ts";
 export { syncEndpoints } from "./rpc/endpoint-sync.ts";
 export { rawApi } from "./rpc/raw-api.ts";
 export { errorText, isUnsent } from "./rpc/request-error.ts";
-export { isTransient } from "./rpc/retry-policy.ts";
+export { isMemberFault, isRead, isTransient } from "./rpc/retry-policy.ts";
 export { RpcClient } from "./rpc/rpc-client.ts";
 export { onAbort, startTimer } from "./runtime/timers.ts";
 export { ResumableWatch } from "./watch/resumable-watch.ts";

@@ -47,7 +47,7 @@ export {
 } from "./flags/server-flags.ts";
 export { DESCRIPTORS_LEFT_BY_CLIENTS } from "./host/connection-limits.ts";
 export { notifyInitDaemon } from "./host/init-daemon.ts";
-export { CLIENT_MEMORY, memoryOfProcess } from "./host/memory-limits.ts";
+export { CLIENT_MEMORY, clientBytesOf, memoryOfProcess } from "./host/memory-limits.ts";
 export { openSocket } from "./host/open-socket.ts";
 export { type RunningServer, runServer } from "./host/run-server.ts";
 export { httpService } from "./http/client-http.ts";

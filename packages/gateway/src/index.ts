@@ -17,4 +17,6 @@ export {
 export { Http1Exchange } from "./http/http1-exchange.ts";
 export { Http2Exchange } from "./http/http2-exchange.ts";
 export { cleanPath, htmlText, parseTarget, Routes, serveRequest, TARGET_LENGTH } from "./http/routes.ts";
+export { JsonPrinter } from "./json-printer.ts";
 export { GATEWAY_LIMITS } from "./limits.ts";
+export { messagePlan } from "./message-plan.ts";

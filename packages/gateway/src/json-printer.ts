@@ -124,9 +124,9 @@ export class JsonPrinter {
   private lengthDelimited(planned: FieldPlan, length: number): string {
     const { type } = planned.field;
     if (type === "message") return this.beginMessage(planned.message!, length);
+    if (type !== "string" && type !== "bytes") return this.packed(planned, length);
     const bytes = this.source.take(length);
     if (type === "string") return this.quote(bytes.utf8Slice(0, length));
-    assert(type === "bytes", "responses hold no packed numbers");
     const isText = this.form.textMode && isUtf8(bytes);
     const [opening, closing] = this.form.textMode && !isText ? ['{"base64":"', '"}'] : ['"', '"'];
     if (length > SLICE_BYTES) {
@@ -134,6 +134,13 @@ export class JsonPrinter {
       return opening;
     }
     return isText ? this.quote(bytes.utf8Slice(0, length)) : opening + bytes.toString("base64") + closing;
+  }
+
+  private packed(planned: FieldPlan, length: number): string {
+    const values = [];
+    for (const end = this.source.position + length; this.source.position < end; )
+      values.push(scalarText(planned, this.source.varint()));
+    return values.join();
   }
 
   private beginMessage(plan: MessagePlan, length: number): string {

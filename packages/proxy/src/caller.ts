@@ -3,17 +3,22 @@
  * decision: it forwards the caller's metadata, and the member decides.
  */
 
-import type { Call } from "@etcd-ts/grpc";
-import { ProtoError, statusOf } from "@etcd-ts/proto";
+import type { Call, UnaryCall } from "@etcd-ts/grpc";
+import { type Method, ProtoError, statusOf } from "@etcd-ts/proto";
 
 const FORWARDED_METADATA = ["token", "authorization", "hasleader", "client-api-version"];
 
 export interface Caller {
   readonly metadata: Readonly<Record<string, string>>;
+  /** The same metadata, as alternating names and values. */
+  readonly fields: readonly string[];
   /** Equal only if a member cannot distinguish two callers. Only such callers share anything. */
   readonly id: string;
   readonly isAnonymous: boolean;
 }
+
+/** Sends an encoded request on behalf of a call, and returns the encoded response. */
+export type Forward = (call: UnaryCall, method: Method, request: Uint8Array) => Promise<Uint8Array>;
 
 export function callerOf(call: Call): Caller {
   call.metadata.memo ??= readCaller(call);
@@ -27,7 +32,7 @@ function readCaller(call: Call): Caller {
     if (value !== undefined) metadata[name] = value;
   }
   const isAnonymous = metadata.token === undefined && metadata.authorization === undefined;
-  return { metadata, id: JSON.stringify(metadata), isAnonymous };
+  return { metadata, fields: Object.entries(metadata).flat(), id: JSON.stringify(metadata), isAnonymous };
 }
 
 /** Ends a call with the status of a member's error, or of an invalid request. */

@@ -24,6 +24,8 @@ export function listenerTls(flags: GrpcProxyFlags, logger: Logger): TlsAcceptor 
     keyFile: flags["key-file"],
     trustedCaFile: flags["trusted-ca-file"],
   };
+  if (flags["client-crl-file"] !== "" && files.trustedCaFile === "")
+    logger.warn(HERE, "--client-crl-file has no effect without --trusted-ca-file");
   if (!Object.values(files).some(Boolean)) {
     if (!flags["auto-tls"]) return undefined;
     const directory = join(flags["data-dir"], "fixtures", "proxy");

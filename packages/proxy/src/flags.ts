@@ -17,15 +17,15 @@ export const GATEWAY_FLAGS = {
   "retry-delay": ["duration", MINUTE, "interval at which failed endpoints are probed"],
 } as const;
 
-const UNSUPPORTED_FLAGS = {
-  "experimental-serializable-ordering": ["bool", false, "not supported"],
-  "experimental-leasing-prefix": ["string", "", "not supported"],
-  "experimental-enable-grpc-logging": ["bool", false, "not supported"],
-} as const;
-
 export const GRPC_PROXY_FLAGS = {
   ...COMMON_FLAGS,
-  ...UNSUPPORTED_FLAGS,
+  "experimental-serializable-ordering": [
+    "bool",
+    false,
+    "never serve a read from an older revision than before",
+  ],
+  "experimental-leasing-prefix": ["string", "", "make writes revoke the leasing keys under this prefix"],
+  "experimental-enable-grpc-logging": ["bool", false, "log every request and response"],
   "metrics-addr": ["string", "", "additional URL for metrics and health"],
   "endpoints-auto-sync-interval": ["duration", 0, "interval at which the member list replaces the endpoints"],
   "dial-keepalive-time": ["duration", 0, "ping a member that is silent for this long (at least 10s)"],
@@ -65,8 +65,6 @@ export type GrpcProxyFlags = ValuesOf<typeof GRPC_PROXY_FLAGS>;
 
 /** Returns the first error, if there is one. */
 export function validateFlags(flags: GrpcProxyFlags): string | undefined {
-  for (const [name, value] of Object.entries(flags))
-    if (value && name in UNSUPPORTED_FLAGS) return `--${name} is not supported by this proxy`;
   const {
     "resolver-prefix": prefix,
     "resolver-ttl": ttl,

@@ -1,25 +1,25 @@
 /**
- * Forwards the calls that have one request. Messages pass as bytes, and are decoded only where the
- * namespace or the cache needs their keys. The client library provides failover, and never repeats
- * a key-value write that a member may have applied.
+ * Forwards the calls that have one request. Messages pass as bytes, and are decoded only where a
+ * layer needs their content. From the client to the member, the layers are the cache, leasing, the
+ * namespace, ordering and the balancer.
  */
 
 import { EMPTY_BYTES } from "@etcd-ts/base";
 import type { RpcClient } from "@etcd-ts/client";
 import type { Router, StreamCall, UnaryCall } from "@etcd-ts/grpc";
-import { type Codec, KVService, LeaseService, type Method, services } from "@etcd-ts/proto";
-import { callerOf, failCall } from "./caller.ts";
-import { type KvRequest, type KvResponse, type Namespace, rangesOf } from "./namespace.ts";
+import { Code, type Codec, ERRORS, EtcdError, KVService, type Method, services } from "@etcd-ts/proto";
+import { BalancedCall, type Balancer } from "./balancer.ts";
+import { callerOf, type Forward, failCall } from "./caller.ts";
+import { isKvMethod, type Namespace, rangesOf } from "./namespace.ts";
+import type { Ordering } from "./ordering.ts";
 import type { RangeCache } from "./range-cache.ts";
 
-const { range, rangeStream, put, deleteRange, txn } = KVService.methods;
-const { leaseTimeToLive } = LeaseService.methods;
+const { range, rangeStream } = KVService.methods;
 
 /** These methods can change the result of a read, but their requests do not say of which. */
 const CLEARS_CACHE = /^(Compact|LeaseRevoke|AuthEnable|Lock|Unlock|Campaign|Proclaim|Resign)$/;
 /** Counted against a client's memory budget: what the client library buffers for a stream. */
 const STREAM_BUFFER_BYTES = 2 * 1024 * 1024;
-const IDLE_CONTROLLERS_MAX = 1024;
 
 const BYTES: Codec<Uint8Array> = {
   typeName: "bytes",
@@ -33,24 +33,31 @@ const BYTES: Codec<Uint8Array> = {
   },
 };
 
-type Handler = (call: UnaryCall, request: Uint8Array) => Promise<Uint8Array>;
+export interface ForwarderParts {
+  /** For unary calls. */
+  readonly forward: Forward;
+  /** For server streams. */
+  readonly client: RpcClient;
+  readonly namespace: Namespace | undefined;
+  readonly ordering: Ordering | undefined;
+  readonly cache: RangeCache;
+}
 
 export class Forwarder {
-  private readonly client: RpcClient;
-  private readonly namespace: Namespace | undefined;
-  private readonly cache: RangeCache;
-  /** Reused, because an AbortSignal is expensive to create. */
-  private readonly idleControllers: AbortController[] = [];
+  private readonly parts: ForwarderParts;
 
-  constructor(client: RpcClient, namespace: Namespace | undefined, cache: RangeCache) {
-    this.client = client;
-    this.namespace = namespace;
-    this.cache = cache;
+  constructor(parts: ForwarderParts) {
+    this.parts = parts;
   }
 
   addTo(router: Router): void {
     for (const method of services.flatMap(({ methods }) => Object.values<Method>(methods))) {
-      if (method.kind === "unary") addUnary(router, method, this.handlerOf(method));
+      if (method.kind === "unary")
+        router.addUnary(
+          method.path,
+          (call, request) => void this.forwardUnary(call, method, request),
+          ({ data }) => data instanceof BalancedCall && data.cancel(),
+        );
       if (method.kind !== "serverStream") continue;
       router.addServerStream(method.path, (call, request) => {
         const controller = new AbortController();
@@ -73,73 +80,36 @@ export class Forwarder {
     }
   }
 
-  private handlerOf(method: Method): Handler {
-    if (method === range) return this.cachedRange();
-    for (const write of [put, deleteRange, txn]) if (method === write) return this.invalidating(write);
-    const { namespace, cache } = this;
-    const forward = this.unchanged(method);
-    if (CLEARS_CACHE.test(method.name))
-      return (call, bytes) => forward(call, bytes).finally(() => cache.clear());
-    if (method !== leaseTimeToLive || namespace === undefined) return forward;
-    return async (call, bytes) => {
-      const response = leaseTimeToLive.response.decode(await forward(call, bytes));
-      return leaseTimeToLive.response.encode({ ...response, keys: namespace.stripKeys(response.keys) });
-    };
+  private async forwardUnary(call: UnaryCall, method: Method, bytes: Uint8Array): Promise<void> {
+    const { forward, cache, ordering } = this.parts;
+    const { isAnonymous, metadata } = callerOf(call);
+    const mayCache = method === range && isAnonymous && !metadata.hasleader && ordering === undefined;
+    // Without an await, so that the engine holds back the requests of a client that does not read.
+    const cached = mayCache ? cache.get(bytes) : undefined;
+    if (cached !== undefined) return call.respondParts([cached]);
+    try {
+      const read = mayCache ? range.request.decode(bytes) : undefined;
+      if (read?.serializable)
+        return call.respondParts([await cache.load(bytes, read, forward(call, method, bytes))]);
+      call.respondParts([await forward(call, method, bytes)]);
+    } catch (error) {
+      failCall(call, error);
+    }
+    if (cache.size > 0) this.invalidate(method, bytes);
   }
 
-  private cachedRange(): Handler {
-    const load = this.namespaced(range);
-    // A cached response must not be older than a linearizable one that a client has already seen.
-    const bypass = this.invalidating(range);
-    return (call, bytes) => {
-      const request = range.request.decode(bytes);
-      const { isAnonymous, metadata } = callerOf(call);
-      if (!request.serializable || !isAnonymous || metadata.hasleader) return bypass(call, bytes);
-      return this.cache.read(bytes, request, () => load(call, bytes));
-    };
-  }
-
-  /** Invalidates after an error too, because the write may have been applied. */
-  private invalidating(method: Method<KvRequest, KvResponse>): Handler {
-    const forward = this.namespaced(method);
-    return async (call, bytes) => {
-      try {
-        return await forward(call, bytes);
-      } finally {
-        if (this.cache.size > 0) this.cache.invalidate(rangesOf(method.request.decode(bytes)));
-      }
-    };
-  }
-
-  private namespaced(method: Method<KvRequest, KvResponse>): Handler {
-    const { namespace } = this;
-    const forward = this.unchanged(method);
-    if (namespace === undefined) return forward;
-    return async (call, bytes) => {
-      const request = method.request.encode(namespace.prefixRequest(method.request.decode(bytes)));
-      const response = method.response.decode(await forward(call, request));
-      namespace.stripResponse(response);
-      return method.response.encode(response);
-    };
-  }
-
-  private unchanged(method: Method): Handler {
-    const raw = { ...method, request: BYTES, response: BYTES };
-    return async (call, bytes) => {
-      const controller = this.idleControllers.pop() ?? new AbortController();
-      call.data = controller;
-      try {
-        return await this.client.invoke(raw, bytes, {
-          metadata: callerOf(call).metadata,
-          timeoutMs: call.deadline - performance.now(),
-          signal: controller.signal,
-        });
-      } finally {
-        call.data = undefined;
-        if (!controller.signal.aborted && this.idleControllers.length < IDLE_CONTROLLERS_MAX)
-          this.idleControllers.push(controller);
-      }
-    };
+  /**
+   * Follows errors too, because the write may have been applied. Follows uncached reads, because a
+   * cached response must not be older than one that a client has already seen.
+   */
+  private invalidate(method: Method, bytes: Uint8Array): void {
+    const { cache } = this.parts;
+    if (CLEARS_CACHE.test(method.name)) return cache.clear();
+    try {
+      if (isKvMethod(method)) cache.invalidate(rangesOf(method.request.decode(bytes)));
+    } catch {
+      cache.clear(); // An upstream member accepts deeper txns than the proxy decodes.
+    }
   }
 
   private async forwardStream(
@@ -149,9 +119,13 @@ export class Forwarder {
     signal: AbortSignal,
     drained: () => Promise<void>,
   ): Promise<void> {
-    const namespace = method === rangeStream ? this.namespace : undefined;
-    const request = namespace?.prefixRequest(range.request.decode(bytes)) ?? method.request.decode(bytes);
-    const stream = this.client.stream(
+    const { client, namespace, ordering } = this.parts;
+    const read = method === rangeStream && (namespace || ordering) && range.request.decode(bytes);
+    if (read) namespace?.prefixRequest(read);
+    // Chunks that have been sent cannot be retried.
+    if (read && ordering) read.serializable = false;
+    const request = read || method.request.decode(bytes);
+    const stream = client.stream(
       { ...method, response: BYTES },
       { metadata: callerOf(call).metadata, signal },
     );
@@ -159,7 +133,7 @@ export class Forwarder {
       stream.send(request as object); // Every decoded message is an object.
       stream.end();
       for await (const response of stream) {
-        if (call.send(namespace ? stripChunk(namespace, response) : response)) continue;
+        if (call.send(read ? this.rewriteChunk(response) : response)) continue;
         call.hold(STREAM_BUFFER_BYTES);
         if (call.finished) return;
         await drained();
@@ -170,25 +144,25 @@ export class Forwarder {
       stream.cancel();
     }
   }
+
+  private rewriteChunk(bytes: Uint8Array): Uint8Array {
+    const chunk = rangeStream.response.decode(bytes);
+    this.parts.namespace?.stripResponse(chunk.rangeResponse);
+    this.parts.ordering?.observe(chunk.rangeResponse?.header);
+    return rangeStream.response.encode(chunk);
+  }
 }
 
-/** Adds or replaces a method. An AbortController in `call.data` is aborted on cancellation. */
-export function addUnary(router: Router, { path }: Method, handler: Handler): void {
-  router.addUnary(
-    path,
-    async (call, request) => {
-      try {
-        call.respond(await handler(call, request));
-      } catch (error) {
-        failCall(call, error);
-      }
-    },
-    ({ data }) => data instanceof AbortController && data.abort(),
-  );
-}
-
-function stripChunk(namespace: Namespace, bytes: Uint8Array): Uint8Array {
-  const chunk = rangeStream.response.decode(bytes);
-  namespace.stripResponse(chunk.rangeResponse);
-  return rangeStream.response.encode(chunk);
+/** The innermost layer. It keeps the member's call in `call.data`, for cancellation. */
+export function forwardTo(balancer: Balancer, requestBytesMax: number): Forward {
+  return (call, method, request) => {
+    if (call.finished) throw new EtcdError(ERRORS.contextCanceled);
+    if (request.length > requestBytesMax) {
+      const message = `trying to send message larger than max (${request.length} vs. ${requestBytesMax})`;
+      throw new EtcdError({ code: Code.ResourceExhausted, message });
+    }
+    const forwarded = new BalancedCall(balancer, method, request, callerOf(call), call.deadline);
+    call.data = forwarded;
+    return forwarded.response;
+  };
 }

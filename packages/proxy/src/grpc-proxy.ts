@@ -1,8 +1,15 @@
 /** `etcd grpc-proxy`: connects the client of the cluster, the services and the listeners. */
 
-import { errorStack, HERE, isTls, type Logger, parseUrl } from "@etcd-ts/base";
+import { ByteBudget, errorStack, HERE, isTls, type Logger, parseUrl } from "@etcd-ts/base";
 import { Client, errorText, splitEndpoint, syncEndpoints, type Transport } from "@etcd-ts/client";
-import { addProfiles, httpService, notifyInitDaemon, openSocket } from "@etcd-ts/embed";
+import {
+  addProfiles,
+  clientBytesOf,
+  httpService,
+  memoryOfProcess,
+  notifyInitDaemon,
+  openSocket,
+} from "@etcd-ts/embed";
 import { type Routes, serveRequest } from "@etcd-ts/gateway";
 import {
   ConnectionCount,
@@ -16,12 +23,17 @@ import { defaultLog } from "@etcd-ts/logging";
 import { ClusterService, LeaseService, WatchService } from "@etcd-ts/proto";
 import type { TlsAcceptor } from "@etcd-ts/tls";
 import { discoverEndpoints, openListenAddress } from "./addresses.ts";
+import { Balancer } from "./balancer.ts";
+import { logCalls } from "./call-log.ts";
 import { listenerTls, memberTls } from "./certificates.ts";
 import { type GrpcProxyFlags, timerMs, validateFlags } from "./flags.ts";
-import { addUnary, Forwarder } from "./forwarding.ts";
+import { Forwarder, forwardTo } from "./forwarding.ts";
 import { KeepAlives } from "./keep-alives.ts";
+import { withLeasing } from "./leasing.ts";
+import { METADATA_BYTES } from "./limits.ts";
 import { monitoringRoutes } from "./monitoring.ts";
 import { Namespace } from "./namespace.ts";
+import { Ordering } from "./ordering.ts";
 import { RangeCache } from "./range-cache.ts";
 import { listProxies, register } from "./registration.ts";
 import { WatchGroups } from "./watch-group.ts";
@@ -29,8 +41,14 @@ import { WatchStream } from "./watch-stream.ts";
 
 /** As in grpc-go. Members disconnect clients that ping much more often. */
 const PING_INTERVAL_MS_MIN = 10_000;
-/** Far below a member's limit, so that no client can break the connection that all share. */
-const HEADER_LIST_BYTES_MAX = 64 * 1024;
+/** clientv3's value for `--max-send-bytes=0`. */
+const DEFAULT_SEND_BYTES = 2 * 1024 * 1024;
+
+/**
+ * Each kind of traffic has its own connections. A member limits the streams and the unread responses
+ * of a connection, and neither watches nor a stalled snapshot must take them from other calls.
+ */
+type Clients = Readonly<Record<"unary" | "watches" | "streams", Client>>;
 
 export async function startGrpcProxy(flags: GrpcProxyFlags): Promise<void> {
   const error = validateFlags(flags);
@@ -42,9 +60,10 @@ export async function startGrpcProxy(flags: GrpcProxyFlags): Promise<void> {
   logger.info(HERE, "listening for gRPC proxy client requests", { address });
 
   const transport = memberTransport(flags, logger);
-  const client = await createClient(flags, transport, logger);
+  const clients = await createClients(flags, transport, logger);
+  const client = clients.unary;
   const server = createServer(flags, logger);
-  const monitored = { client, transport, server, ...addServices(server, client, flags) };
+  const monitored = { client, transport, server, ...addServices(server, clients, flags, logger) };
   const routes = monitoringRoutes(monitored);
   if (flags["enable-pprof"]) {
     addProfiles(routes);
@@ -87,20 +106,25 @@ function memberTransport(flags: GrpcProxyFlags, logger: Logger): Transport {
   };
 }
 
-async function createClient(flags: GrpcProxyFlags, transport: Transport, logger: Logger): Promise<Client> {
+async function createClients(flags: GrpcProxyFlags, transport: Transport, logger: Logger): Promise<Clients> {
   const discovered = await discoverEndpoints(flags, flags.cacert, logger);
   const endpoints = discovered.length > 0 ? discovered.map(({ url }) => url) : flags.endpoints;
   if (endpoints.length === 0) throw new Error("etcdclient: no available endpoints");
-  const maxRequestBytes = flags["max-send-bytes"] > 0 ? flags["max-send-bytes"] : undefined;
-  const client = new Client({ endpoints, transport, maxRequestBytes });
+  const connect = () => new Client({ endpoints, transport, maxRequestBytes: sendBytesMax(flags) });
+  const [unary, watches, streams] = [connect(), connect(), connect()];
   const intervalMs = timerMs(flags["endpoints-auto-sync-interval"]);
   const usesTls = endpoints.some((it) => splitEndpoint(it, transport.tlsByDefault ?? false)[0].endsWith("s"));
   if (intervalMs > 0)
-    void syncEndpoints(client, intervalMs, usesTls, (error) => {
+    void syncEndpoints(unary, intervalMs, usesTls, (error) => {
+      for (const { pool } of [watches, streams]) pool.replace(unary.pool.endpoints);
       if (error) logger.info(HERE, "Auto sync endpoints failed.", { error: errorText(error) });
-      else logger.debug(HERE, "set etcd endpoints by autoSync", { endpoints: client.pool.endpoints });
+      else logger.debug(HERE, "set etcd endpoints by autoSync", { endpoints: unary.pool.endpoints });
     });
-  return client;
+  return { unary, watches, streams };
+}
+
+function sendBytesMax({ "max-send-bytes": bytes }: GrpcProxyFlags): number {
+  return bytes > 0 ? bytes : DEFAULT_SEND_BYTES;
 }
 
 function createServer(flags: GrpcProxyFlags, logger: Logger): GrpcServer {
@@ -109,7 +133,8 @@ function createServer(flags: GrpcProxyFlags, logger: Logger): GrpcServer {
     maxConcurrentStreams:
       Math.min(flags["max-concurrent-streams"], maxConcurrentStreams) || maxConcurrentStreams,
     maxReceiveMessageBytes: Math.max(flags["max-send-bytes"], maxReceiveMessageBytes),
-    maxHeaderListBytes: HEADER_LIST_BYTES_MAX,
+    maxHeaderListBytes: METADATA_BYTES.value,
+    budget: new ByteBudget(clientBytesOf(0, memoryOfProcess())),
     keepaliveMinTimeMs: timerMs(flags["grpc-keepalive-min-time"]),
     keepaliveIntervalMs: timerMs(flags["grpc-keepalive-interval"]),
     keepaliveTimeoutMs: timerMs(flags["grpc-keepalive-timeout"]) || keepaliveTimeoutMs,
@@ -117,20 +142,41 @@ function createServer(flags: GrpcProxyFlags, logger: Logger): GrpcServer {
   });
 }
 
-function addServices(server: GrpcServer, client: Client, flags: GrpcProxyFlags) {
+function addServices(server: GrpcServer, clients: Clients, flags: GrpcProxyFlags, logger: Logger) {
+  const balancer = new Balancer(clients.unary.pool);
+  void balancer.monitor(clients.unary, logger, (endpoint) => {
+    for (const { pool } of Object.values(clients)) pool.leave(endpoint);
+  });
   const namespace = flags.namespace === "" ? undefined : new Namespace(flags.namespace);
+  const ordering = flags["experimental-serializable-ordering"] ? new Ordering() : undefined;
+  const leasingPrefix = flags["experimental-leasing-prefix"];
+  let forward = forwardTo(balancer, sendBytesMax(flags));
+  if (ordering) forward = ordering.wrap(forward);
+  if (namespace) forward = namespace.wrap(forward);
+  if (leasingPrefix) {
+    forward = withLeasing(forward, leasingPrefix);
+    logger.warn(
+      HERE,
+      "writes revoke leasing keys, but this proxy acquires none; linearizable reads need a quorum",
+    );
+  }
   const cache = new RangeCache(() => performance.now());
-  const watches = new WatchGroups(client, namespace);
-  const keepAlives = new KeepAlives(client);
-  new Forwarder(client, namespace, cache).addTo(server);
+  const watches = new WatchGroups(clients.watches, namespace);
+  const keepAlives = new KeepAlives(balancer);
+  new Forwarder({ forward, client: clients.streams, namespace, ordering, cache }).addTo(server);
   server.addStream(WatchService.methods.watch.path, (call) => new WatchStream(call, watches));
   server.addStream(LeaseService.methods.leaseKeepAlive.path, (call) => keepAlives.serve(call));
   if (flags["advertise-client-url"] !== "") {
     const { memberList } = ClusterService.methods;
-    addUnary(server, memberList, async () =>
-      memberList.response.encode({ header: undefined, members: await listProxies(client, flags) }),
-    );
+    let inFlight: ReturnType<typeof listProxies> | undefined;
+    server.addUnary(memberList.path, async (call) => {
+      inFlight ??= listProxies(clients.unary, flags).finally(() => {
+        inFlight = undefined;
+      });
+      call.respond(memberList.response.encode({ header: undefined, members: await inFlight }));
+    });
   }
+  if (flags["experimental-enable-grpc-logging"]) logCalls(server, logger);
   return { cache, watches };
 }
 

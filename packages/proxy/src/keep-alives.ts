@@ -4,26 +4,26 @@
  * renewal that began after its request, and a client can trust its TTL.
  */
 
-import type { RpcClient } from "@etcd-ts/client";
 import type { StreamCall, StreamListener } from "@etcd-ts/grpc";
-import { Code, EtcdError, type LeaseKeepAliveResponse, LeaseService } from "@etcd-ts/proto";
+import { Code, EtcdError, LeaseService } from "@etcd-ts/proto";
+import { BalancedCall, type Balancer } from "./balancer.ts";
 import { type Caller, callerOf, failCall } from "./caller.ts";
+import { KEEP_ALIVES, STREAM_KEEP_ALIVES } from "./limits.ts";
 
 const { leaseKeepAlive } = LeaseService.methods;
 const RENEWAL_TIMEOUT_MS = 5000;
-/** A stream is not read while this many of its requests are pending. */
-const PENDING_MAX = 128;
 /** Counted against a client's memory budget. */
 const PENDING_BYTES = 2048;
 
-type Renewal = Promise<LeaseKeepAliveResponse>;
+type Renewal = Promise<Uint8Array>;
 
 export class KeepAlives {
-  private readonly client: RpcClient;
+  private readonly balancer: Balancer;
+  private pendingTotal = 0;
   private readonly renewals = new Map<string, { readonly ended: Promise<unknown>; next?: Renewal }>();
 
-  constructor(client: RpcClient) {
-    this.client = client;
+  constructor(balancer: Balancer) {
+    this.balancer = balancer;
   }
 
   /** Responses have the order of their requests. */
@@ -31,11 +31,15 @@ export class KeepAlives {
     let responded = Promise.resolve();
     let pending = 0;
     let isBlocked = false;
-    const updateFlow = () => (isBlocked || pending >= PENDING_MAX ? call.pause() : call.resume());
+    const updateFlow = () =>
+      isBlocked || pending >= STREAM_KEEP_ALIVES.value ? call.pause() : call.resume();
     const respond = async (message: Uint8Array, previous: Promise<void>) => {
-      const response = await this.renew(callerOf(call), leaseKeepAlive.request.decode(message).id);
+      if (this.pendingTotal >= KEEP_ALIVES.value) return call.fail(Code.Unavailable, "too many keep-alives");
+      const renewal = this.renew(callerOf(call), leaseKeepAlive.request.decode(message).id);
+      this.pendingTotal++;
+      const response = await renewal.finally(() => this.pendingTotal--);
       await previous;
-      isBlocked = !call.send(leaseKeepAlive.response.encode(response));
+      isBlocked = !call.send(response);
       pending--;
       call.hold(-PENDING_BYTES);
       updateFlow();
@@ -49,7 +53,7 @@ export class KeepAlives {
             call.fail(Code.Unavailable, error.message);
           else failCall(call, error, { isStream: true });
         });
-        if (++pending >= PENDING_MAX) call.pause();
+        if (++pending >= STREAM_KEEP_ALIVES.value) call.pause();
       },
       onHalfClose: () => void responded.then(() => call.end()),
       onCancel() {},
@@ -67,11 +71,9 @@ export class KeepAlives {
       inFlight.next ??= inFlight.ended.then(() => this.renew(caller, id));
       return inFlight.next;
     }
-    const renewal = this.client.invoke(
-      leaseKeepAlive,
-      { id },
-      { metadata: caller.metadata, timeoutMs: RENEWAL_TIMEOUT_MS },
-    );
+    const request = leaseKeepAlive.request.encode({ id });
+    const deadlineMs = performance.now() + RENEWAL_TIMEOUT_MS;
+    const renewal = new BalancedCall(this.balancer, leaseKeepAlive, request, caller, deadlineMs).response;
     const remove = () => this.renewals.delete(key);
     this.renewals.set(key, { ended: renewal.then(remove, remove) });
     return renewal;

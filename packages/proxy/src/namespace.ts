@@ -13,11 +13,18 @@ import {
   EtcdError,
   encodeEvent,
   encodeKeyValue,
+  KVService,
+  LeaseService,
+  type Method,
   type PutResponse,
   type RangeResponse,
   type TxnRequest,
   type TxnResponse,
 } from "@etcd-ts/proto";
+import type { Forward } from "./caller.ts";
+
+const { range, put, deleteRange, txn } = KVService.methods;
+const { leaseTimeToLive } = LeaseService.methods;
 
 export interface KeyRange {
   key: Uint8Array;
@@ -25,7 +32,12 @@ export interface KeyRange {
 }
 
 export type KvRequest = KeyRange | TxnRequest;
-export type KvResponse = RangeResponse | PutResponse | DeleteRangeResponse | TxnResponse;
+type KvResponse = RangeResponse | PutResponse | DeleteRangeResponse | TxnResponse;
+
+/** Whether the method is unary and names keys. */
+export function isKvMethod(method: Method): method is Method<KvRequest, KvResponse> {
+  return method === range || method === put || method === deleteRange || method === txn;
+}
 
 /** Every key and range that a request names, at any depth. */
 export function rangesOf(request: KvRequest, ranges: KeyRange[] = []): KeyRange[] {
@@ -42,6 +54,20 @@ export class Namespace {
 
   constructor(prefix: string) {
     this.prefix = utf8Bytes(prefix);
+  }
+
+  wrap(forward: Forward): Forward {
+    return async (call, method, bytes) => {
+      if (method === leaseTimeToLive) {
+        const response = leaseTimeToLive.response.decode(await forward(call, method, bytes));
+        return leaseTimeToLive.response.encode({ ...response, keys: this.stripKeys(response.keys) });
+      }
+      if (!isKvMethod(method)) return forward(call, method, bytes);
+      const request = method.request.encode(this.prefixRequest(method.request.decode(bytes)));
+      const response = method.response.decode(await forward(call, method, request));
+      this.stripResponse(response);
+      return method.response.encode(response);
+    };
   }
 
   /** Throws for an empty key, which the member could not recognize behind the prefix. */
@@ -77,7 +103,7 @@ export class Namespace {
   }
 
   /** Omits the keys outside the namespace. */
-  stripKeys(keys: readonly Uint8Array[]): Uint8Array[] {
+  private stripKeys(keys: readonly Uint8Array[]): Uint8Array[] {
     const { length } = this.prefix;
     return keys
       .filter((key) => equalBytes(key.subarray(0, length), this.prefix))

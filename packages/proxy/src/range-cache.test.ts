@@ -3,8 +3,9 @@ import { test } from "node:test";
 import { utf8Bytes as bytes, utf8String } from "@etcd-ts/base";
 import { RangeCache } from "./range-cache.ts";
 
-async function read(cache: RangeCache, key: string, stored: string): Promise<string> {
-  return utf8String(await cache.read(bytes(key), { key: bytes(key) }, async () => bytes(stored)));
+async function read(cache: RangeCache, key: string, stored: string, end = ""): Promise<string> {
+  const [request, range] = [bytes(key + end), { key: bytes(key), rangeEnd: bytes(end) }];
+  return utf8String(cache.get(request) ?? (await cache.load(request, range, Promise.resolve(bytes(stored)))));
 }
 
 test("an entry expires after a second", async () => {
@@ -30,10 +31,20 @@ test("a write invalidates exactly the overlapping reads, including those in flig
   assert.deepEqual(await readAll("new"), ["old", "new", "old", "new"]);
 });
 
+test("a put invalidates its key and the ranges that contain it", async () => {
+  const cache = new RangeCache(() => 0);
+  const readAll = (stored: string) =>
+    Promise.all(["a", "b", "ab", "ac"].map(([key, end]) => read(cache, key!, stored, end)));
+  await readAll("old");
+  cache.invalidate([{ key: bytes("b") }]);
+  assert.deepEqual(await readAll("new"), ["old", "new", "old", "new"]);
+});
+
 test("entries and bytes are bounded", async () => {
   const cache = new RangeCache(() => 0);
   for (let i = 0; i < 3000; i++) await read(cache, `${i}`, "");
   assert.equal(cache.size, 2048);
+  cache.clear();
   for (const key of "ab") await read(cache, key, "x".repeat(33 << 20));
-  assert.equal(cache.size, 1);
+  assert.deepEqual([cache.get(bytes("a"))?.length, cache.get(bytes("b"))?.length], [33 << 20, undefined]);
 });

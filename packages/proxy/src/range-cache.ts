@@ -1,14 +1,13 @@
 /**
  * Recent responses to serializable reads. Only anonymous reads may use it: the proxy cannot know
- * when a token or a permission is revoked. It does not see writes that bypass it either, so entries
- * expire. They are evicted in the order in which they expire.
+ * when a token or a permission is revoked. It does not see writes that bypass it either, so it is
+ * emptied every second.
  */
 
 import { EMPTY_BYTES, keyString } from "@etcd-ts/base";
+import { CACHE_BYTES, CACHE_ENTRIES } from "./limits.ts";
 import type { KeyRange } from "./namespace.ts";
 
-const ENTRIES_MAX = 2048;
-const BYTES_MAX = 64 * 1024 * 1024;
 const LIFETIME_MS = 1000;
 /** A request with more ranges clears the cache, which bounds the cost of an invalidation. */
 const INVALIDATED_RANGES_MAX = 16;
@@ -18,7 +17,7 @@ const NO_END = "\u0100";
 interface Entry {
   readonly lo: string;
   readonly hi: string;
-  readonly expiresMs: number;
+  readonly id: string;
   /** Undefined while the read is in flight, so that a concurrent write invalidates it too. */
   response: Uint8Array | undefined;
 }
@@ -27,7 +26,10 @@ export class RangeCache {
   hits = 0;
   misses = 0;
   private readonly entries = new Map<string, Entry>();
+  /** Reads of one key are listed under it, and reads of ranges under `NO_END`. */
+  private readonly index = new Map<string, Set<Entry>>();
   private bytes = 0;
+  private expiresMs = 0;
   private readonly nowMs: () => number;
 
   constructor(nowMs: () => number) {
@@ -38,50 +40,73 @@ export class RangeCache {
     return this.entries.size;
   }
 
-  /** Returns the response to the encoded `request`, which reads `range`. */
-  async read(request: Uint8Array, range: KeyRange, load: () => Promise<Uint8Array>): Promise<Uint8Array> {
-    const id = keyString(request);
-    let entry = this.entries.get(id);
-    if (entry === undefined || entry.expiresMs <= this.nowMs()) {
-      this.delete(id);
-      entry = { ...boundsOf(range), expiresMs: this.nowMs() + LIFETIME_MS, response: undefined };
-      this.entries.set(id, entry);
-      this.grow(2 * id.length); // The bounds are another copy.
-    }
-    if (entry.response !== undefined) {
-      this.hits++;
-      return entry.response;
-    }
+  /** The response to an encoded request. */
+  get(request: Uint8Array): Uint8Array | undefined {
+    const response = this.size > 0 ? this.entries.get(keyString(request))?.response : undefined;
+    if (response === undefined || this.maybeExpire()) return undefined;
+    this.hits++;
+    return response;
+  }
+
+  /** Keeps the response to a `request` for `range` that has just been sent, if there is room. */
+  async load(request: Uint8Array, range: KeyRange, pending: Promise<Uint8Array>): Promise<Uint8Array> {
     this.misses++;
-    const response = await load();
-    if (this.entries.get(id) === entry && entry.response === undefined) {
+    this.maybeExpire();
+    const id = keyString(request);
+    const entry = this.entries.get(id) ?? this.maybeAdd(id, range);
+    const response = await pending;
+    if (entry && !entry.response && this.entries.get(id) === entry && this.maybeGrow(response.length))
       entry.response = new Uint8Array(response); // A view would retain the socket's whole chunk.
-      this.grow(response.length);
-    }
     return response;
   }
 
   invalidate(ranges: readonly KeyRange[]): void {
-    if (ranges.length > INVALIDATED_RANGES_MAX) return this.clear();
-    const nowMs = this.nowMs();
-    for (const { lo, hi } of ranges.map(boundsOf))
-      for (const [id, entry] of this.entries)
-        if (entry.expiresMs <= nowMs || (lo < entry.hi && entry.lo < hi)) this.delete(id);
+    if (this.maybeExpire() || ranges.length > INVALIDATED_RANGES_MAX) return this.clear();
+    for (const range of ranges) {
+      const { lo, hi } = boundsOf(range);
+      for (const key of range.rangeEnd?.length ? this.index.keys() : [lo, NO_END])
+        for (const entry of this.index.get(key) ?? [])
+          if (lo < entry.hi && entry.lo < hi) this.delete(key, entry);
+    }
   }
 
   clear(): void {
     this.entries.clear();
+    this.index.clear();
     this.bytes = 0;
   }
 
-  private grow(bytes: number): void {
-    this.bytes += bytes;
-    while (this.size > ENTRIES_MAX || this.bytes > BYTES_MAX) this.delete(this.entries.keys().next().value!);
+  private maybeExpire(): boolean {
+    const nowMs = this.nowMs();
+    if (nowMs < this.expiresMs) return false;
+    this.expiresMs = nowMs + LIFETIME_MS;
+    this.clear();
+    return true;
   }
 
-  private delete(id: string): void {
-    const responseBytes = this.entries.get(id)?.response?.length ?? 0;
-    if (this.entries.delete(id)) this.bytes -= 2 * id.length + responseBytes;
+  private maybeAdd(id: string, range: KeyRange): Entry | undefined {
+    // The bounds are a second copy of the request.
+    if (this.size >= CACHE_ENTRIES.value || !this.maybeGrow(2 * id.length)) return undefined;
+    const { lo, hi } = boundsOf(range);
+    const entry: Entry = { lo, hi, id, response: undefined };
+    const key = range.rangeEnd?.length ? NO_END : lo;
+    this.entries.set(id, entry);
+    this.index.set(key, (this.index.get(key) ?? new Set<Entry>()).add(entry));
+    return entry;
+  }
+
+  private maybeGrow(bytes: number): boolean {
+    const fits = this.bytes + bytes <= CACHE_BYTES.value;
+    if (fits) this.bytes += bytes;
+    return fits;
+  }
+
+  private delete(key: string, entry: Entry): void {
+    const listed = this.index.get(key)!;
+    listed.delete(entry);
+    if (listed.size === 0) this.index.delete(key);
+    this.entries.delete(entry.id);
+    this.bytes -= 2 * entry.id.length + (entry.response?.length ?? 0);
   }
 }
 

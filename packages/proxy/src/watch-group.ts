@@ -35,7 +35,7 @@ import type { Namespace } from "./namespace.ts";
 export const NO_WATCH_ID = -1n;
 const RECONNECT_DELAY_MS = 100;
 /** A member may drop a progress request, so a group repeats one after this time if asked again. */
-const PROGRESS_TIMEOUT_MS = 50;
+export const PROGRESS_TIMEOUT_MS = 50;
 
 /** An encoded response: the fields before its watch ID, and those after it. */
 export type SharedResponse = readonly [header: Uint8Array, body: Uint8Array];
@@ -68,9 +68,16 @@ export class WatchGroups {
     this.namespace = namespace;
   }
 
-  /** Starts or resumes a watcher at its `nextRevision`. */
-  attach(caller: Caller, watcher: Watcher): void {
-    void new WatchGroup(this, caller, watcher).run();
+  /** Starts or resumes watchers, each at its `nextRevision`. Equal ones share a watch at once. */
+  attach(caller: Caller, watchers: Iterable<Watcher>): void {
+    const started = new Map<string, WatchGroup>();
+    for (const watcher of watchers) {
+      const group = new WatchGroup(this, caller, watcher);
+      const id = watcher.nextRevision + group.key;
+      if (!started.has(id)) started.set(id, group);
+      started.get(id)!.add(watcher);
+    }
+    for (const group of started.values()) void group.run();
   }
 }
 
@@ -78,7 +85,7 @@ export class WatchGroup {
   private readonly groups: WatchGroups;
   private readonly caller: Caller;
   private readonly request: WatchCreateRequest;
-  private readonly key: string;
+  readonly key: string;
   /** The group ends when this becomes empty. */
   private readonly watchers = new Set<Watcher>();
   private nextRevision: number;
@@ -95,7 +102,6 @@ export class WatchGroup {
     groups.namespace?.prefixRange(this.request);
     this.key = caller.id + keyString(encodeWatchCreateRequest(this.request));
     this.nextRevision = watcher.nextRevision;
-    this.add(watcher);
   }
 
   /** Serves the watchers until none is left, and resumes at another member after a failure. */
@@ -131,7 +137,7 @@ export class WatchGroup {
     this.stream?.send({ case: "progressRequest", value: {} });
   }
 
-  private add(watcher: Watcher): void {
+  add(watcher: Watcher): void {
     if (this.watchers.size > 0) this.groups.coalescedWatchers++;
     this.watchers.add(watcher);
     watcher.group = this;

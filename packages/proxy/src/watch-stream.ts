@@ -2,8 +2,9 @@
  * A client's watch stream: its watch IDs, progress requests and flow control. Requests are handled
  * in order, so the stream is not read while a member creates a watcher.
  *
- * A slow client delays no other, and has no queue of events. Its watchers leave their groups, and
- * resume from the member's history when the client reads again.
+ * A slow client delays no other. Its backlog refers to the responses that watchers share, and
+ * copies none. When it is full, the watchers leave their groups, and resume from the member's
+ * history when the client has caught up.
  */
 
 import { EMPTY_BYTES } from "@etcd-ts/base";
@@ -17,9 +18,11 @@ import {
   type WatchResponse,
 } from "@etcd-ts/proto";
 import { callerOf, failCall } from "./caller.ts";
+import { WATCH_BACKLOG_BYTES } from "./limits.ts";
 import {
   encodeFields,
   NO_WATCH_ID,
+  PROGRESS_TIMEOUT_MS,
   type SharedResponse,
   type Watcher,
   type WatchGroups,
@@ -28,6 +31,7 @@ import {
 const DUPLICATE_ID = "mvcc: duplicate watch ID provided on the WatchStream";
 /** Counted against a client's memory budget, with the copies of the request. */
 const WATCHER_BYTES = 4096;
+const BACKLOG_ENTRY_BYTES = 128;
 
 interface ClientWatcher extends Watcher {
   id: bigint;
@@ -44,6 +48,12 @@ export class WatchStream implements StreamListener {
   private readonly suspended = new Set<ClientWatcher>();
   /** The watchers that a progress request still waits for. */
   private readonly awaitingProgress = new Set<ClientWatcher>();
+  /** Responses that wait while the call is blocked. */
+  private readonly backlog: { readonly parts: readonly Uint8Array[]; readonly bytes: number }[] = [];
+  private backlogBytes = 0;
+  /** The response that was queued last. It is counted once, however many watchers get it. */
+  private counted: readonly SharedResponse[] | undefined;
+  private progressRequestedMs = 0;
   private nextId = 0n;
   private isBlocked = false;
   /** The latest header from a member. */
@@ -75,7 +85,16 @@ export class WatchStream implements StreamListener {
 
   onDrain(): void {
     this.isBlocked = false;
-    for (const watcher of this.suspended) this.groups.attach(callerOf(this.call), watcher);
+    let sent = 0;
+    while (sent < this.backlog.length && !this.isBlocked) {
+      const { parts, bytes } = this.backlog[sent++]!;
+      this.growBacklog(-bytes);
+      this.sendParts(parts, 0);
+    }
+    this.backlog.splice(0, sent);
+    if (this.isBlocked) return;
+    this.counted = undefined;
+    this.groups.attach(callerOf(this.call), this.suspended);
     this.suspended.clear();
     if (this.creating === undefined) this.call.resume();
   }
@@ -101,7 +120,7 @@ export class WatchStream implements StreamListener {
     };
     this.creating = watcher;
     this.call.pause();
-    this.groups.attach(caller, watcher);
+    this.groups.attach(caller, [watcher]);
     this.call.hold(watcher.heldBytes);
   }
 
@@ -138,10 +157,11 @@ export class WatchStream implements StreamListener {
     header: ResponseHeader,
     fragments: readonly SharedResponse[],
   ): void {
-    const wasBlocked = this.isBlocked;
     this.header = header;
-    for (const [head, body] of fragments) this.sendParts([head, watcher.encodedId, body]);
-    if (!wasBlocked || !this.isBlocked) return;
+    for (const [head, body] of fragments)
+      this.sendParts([head, watcher.encodedId, body], fragments === this.counted ? 0 : body.length);
+    if (this.backlogBytes > 0) this.counted = fragments;
+    if (this.backlogBytes <= WATCH_BACKLOG_BYTES.value) return;
     watcher.group?.remove(watcher);
     this.suspended.add(watcher);
   }
@@ -154,7 +174,11 @@ export class WatchStream implements StreamListener {
     this.send({ header: this.header, watchId, canceled: true });
   }
 
+  /** A request costs work for every watcher, so those in a burst share one response. */
   private requestProgress(): void {
+    const nowMs = performance.now();
+    if (this.awaitingProgress.size > 0 && nowMs - this.progressRequestedMs < PROGRESS_TIMEOUT_MS) return;
+    this.progressRequestedMs = nowMs;
     for (const watcher of this.watchers.values()) this.awaitProgress(watcher);
   }
 
@@ -189,13 +213,25 @@ export class WatchStream implements StreamListener {
   }
 
   private send(response: Partial<WatchResponse>): void {
-    this.sendParts([encodeFields(response)]);
+    const bytes = encodeFields(response);
+    this.sendParts([bytes], bytes.length);
   }
 
-  private sendParts(parts: readonly Uint8Array[]): void {
-    if (this.call.sendParts(parts)) return;
-    this.isBlocked = true;
-    this.call.pause();
+  /** `retainedBytes` is the memory that the response would add to the backlog. */
+  private sendParts(parts: readonly Uint8Array[], retainedBytes: number): void {
+    if (this.isBlocked) {
+      const bytes = retainedBytes + BACKLOG_ENTRY_BYTES;
+      this.backlog.push({ parts, bytes });
+      this.growBacklog(bytes);
+    } else if (!this.call.sendParts(parts)) {
+      this.isBlocked = true;
+      this.call.pause();
+    }
+  }
+
+  private growBacklog(bytes: number): void {
+    this.backlogBytes += bytes;
+    this.call.hold(bytes);
   }
 
   private fail(error: unknown): void {

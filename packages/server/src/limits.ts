@@ -5,6 +5,7 @@
  */
 
 import type { Limit } from "@etcd-ts/base";
+import { NESTING_DEPTH_MAX } from "@etcd-ts/proto";
 import { SIGNED_TOKENS_REMEMBERED, TOKEN_BYTES, TOKENS_AWAITED } from "./auth/logins.ts";
 import { PASSWORDS_OF_A_USER, PASSWORDS_WAITING } from "./auth/passwords.ts";
 import { SIMPLE_TOKENS } from "./auth/simple-tokens.ts";
@@ -75,6 +76,14 @@ export const KEYLESS_TXNS: Limit = {
   reason:
     "They need no permission, and every member applies them. Twice `--max-txn-ops` are allowed if that is more.",
   whenFull: "Rejected with `etcdserver: too many operations in txn request`.",
+};
+
+const TXN_DEPTH: Limit = {
+  name: "depth of nested txns in a client's request",
+  value: NESTING_DEPTH_MAX / 2,
+  unit: "levels",
+  reason: "Each level takes stack. `--max-txn-ops` limits the depth too, by default to 128.",
+  whenFull: KEYLESS_TXNS.whenFull,
 };
 
 export const READS_WAITING: Limit = {
@@ -159,6 +168,7 @@ export const CORE_LIMITS: readonly Limit[] = [
   REQUEST_TEXT,
   VALUES_IN_LIST,
   KEYLESS_TXNS,
+  TXN_DEPTH,
   READS_WAITING,
   READ_BYTES_PER_TURN,
   READ_TIME_PER_TURN,

@@ -5,6 +5,7 @@
 import type { FlagName, GateName } from "@etcd-ts/embed";
 
 export const FLAG_TESTS: Readonly<Record<string, readonly (FlagName | GateName)[]>> = {
+  "e2e/alert-metrics.test.ts": ["raft-read-timeout"],
   "e2e/auto-defrag.test.ts": ["auto-defrag", "emergency-compaction-retention"],
   "e2e/backup.test.ts": ["downgrade-check-time"],
   "e2e/calls-at-stop.test.ts": ["heartbeat-interval"],

@@ -12,6 +12,7 @@ import { GATEWAY_LIMITS, TARGET_LENGTH } from "@etcd-ts/gateway";
 import { GRPC_LIMITS, PORT_LIMITS } from "@etcd-ts/grpc";
 import { HTTP1_LIMITS } from "@etcd-ts/http1";
 import { PEER_LIMITS } from "@etcd-ts/peer";
+import { PROXY_LIMITS } from "@etcd-ts/proxy/limits";
 import { CORE_LIMITS } from "@etcd-ts/server";
 import { USAGE_LIMITS } from "@etcd-ts/usage";
 
@@ -31,6 +32,7 @@ const CHAPTERS: readonly Chapter[] = [
   { title: "Reads, writes and watches", limits: [...REQUEST_LIMITS, ...CORE_LIMITS] },
   { title: "Other members", limits: PEER_LIMITS },
   { title: "`etcdctl top`", limits: USAGE_LIMITS },
+  { title: "The gRPC proxy", limits: PROXY_LIMITS },
   { title: "Logs", limits: ETCD_LIMITS },
 ];
 

@@ -7,6 +7,8 @@ const POLL_MS = 50;
 export class Cluster {
   /** Known after `start`. */
   leader!: Server;
+  /** Known after `startProxy`. */
+  proxy!: Server;
   readonly members: Server[] = [];
 
   static async create(contender: string, size: number, options?: Partial<MemberOptions>) {
@@ -28,6 +30,14 @@ export class Cluster {
           this.leader = member;
       await new Promise((resolve) => setTimeout(resolve, POLL_MS));
     }
+  }
+
+  /** Starts the contender's gRPC proxy in front of the leader. */
+  async startProxy(contender: string) {
+    const flags = [`--endpoints=${this.leader.url}`];
+    this.proxy = await Server.create(contender, programOf(contender), { proxy: "grpc-proxy", flags });
+    this.members.push(this.proxy);
+    await this.proxy.start();
   }
 
   get follower() {

@@ -85,15 +85,16 @@ async function measureStore(store: Row["store"], rows: Row[]) {
     for (const contender of contenders)
       clusters.push(
         await Cluster.create(
-          contender,
+          store === "proxy" ? "ours" : contender,
           store === "three" ? 3 : 1,
           tls && { clientScheme: "https", flags: [...tls.flags, await separateHttpFlag()] },
         ),
       );
     const count = storeSize(store);
     const fills = [];
-    for (const cluster of clusters) {
+    for (const [i, cluster] of clusters.entries()) {
       await cluster.start();
+      if (store === "proxy") await cluster.startProxy(contenders[i]!);
       const server = cluster.leader;
       if (count > 0) {
         log(`filling ${server.label} with ${count} keys`);
@@ -124,7 +125,7 @@ async function measureRow(row: Row, clusters: Cluster[], context: Context) {
   const servers = clusters.map((cluster) => cluster[row.at ?? "leader"]);
   const runs = servers.map((): Run[] => []);
   // The tool has no warm-up, so a shorter run comes first.
-  if (row.id.startsWith("tool-")) {
+  if (row.id.includes("tool-")) {
     for (const server of servers) await row.load(server, { ...context, total: context.total / 5 });
   }
   for (let turn = 0; turn < (row.alternations ?? settings.alternations); turn++) {
@@ -135,9 +136,7 @@ async function measureRow(row: Row, clusters: Cluster[], context: Context) {
       const { requests, perSecond } = run;
       // The CPU time includes some requests of the warm-up that are not in the count. Their number
       // is computed from the rate.
-      const counted = row.id.startsWith("tool-")
-        ? requests
-        : requests + perSecond * context.time.warmUpSeconds;
+      const counted = row.id.includes("tool-") ? requests : requests + perSecond * context.time.warmUpSeconds;
       runs[i]!.push({
         ...run,
         cpuPer100k: ((measured.cpuSeconds() - before) / counted) * 100_000,

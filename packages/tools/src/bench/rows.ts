@@ -40,8 +40,8 @@ export interface Row {
   readonly alternations?: number;
   readonly load: Load;
   /** The member that gets the load. Default: the leader. */
-  readonly at?: "follower";
-  readonly cpuOf?: "follower";
+  readonly at?: "follower" | "proxy";
+  readonly cpuOf?: "follower" | "proxy";
 }
 
 /** Stores by their number of keys, as shares of `--keys`. */
@@ -55,6 +55,8 @@ export const STORES = {
   tls: 0.1,
   /** With three members. */
   three: 0,
+  /** One of our members behind the contender's gRPC proxy. */
+  proxy: "10000",
 };
 
 const onHotKey =
@@ -353,7 +355,23 @@ export const ROWS: Row[] = [
     at: "follower",
     load: onRandomKeys("get"),
   },
+  proxyRow("put", "put, random keys", onRandomKeys("put")),
+  proxyRow("get", "get, random keys", onRandomKeys("get")),
+  proxyRow("cached", "cached get", onHotKey("Range", getMessage(0, { serializable: true }))),
+  proxyRow("tool-put", "benchmark put", ofTool(["put", "--key-size=31", "--val-size=256"])),
 ];
+
+function proxyRow(id: string, title: string, load: Load): Row {
+  return {
+    id: `proxy-${id}`,
+    title: `proxy: ${title}`,
+    store: "proxy",
+    target: 3,
+    at: "proxy",
+    cpuOf: "proxy",
+    load,
+  };
+}
 
 /**
  * Puts a key that 1,000 watchers on 50 connections watch. The CPU time is that of puts and events

@@ -41,7 +41,8 @@ export class Server {
   }
 
   static async create(label: string, program: string, options: Partial<MemberOptions> = {}): Promise<Server> {
-    const flags = ["--quota-backend-bytes=8589934592", ...(options.flags ?? [])];
+    const quota = options.proxy ? [] : ["--quota-backend-bytes=8589934592"];
+    const flags = [...quota, ...(options.flags ?? [])];
     return new Server(label, await Member.create({ ...options, program, flags }));
   }
 

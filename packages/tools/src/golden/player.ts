@@ -17,6 +17,8 @@ export interface Programs {
   readonly upstreamServer?: boolean;
   /** etcdctl and etcdutl. */
   readonly upstreamTools?: boolean;
+  /** Whose gRPC proxy the `grpc` cases call. Default: they call the members. */
+  readonly proxy?: "ours" | "upstream" | undefined;
 }
 
 export function goldenCases(set: "cli" | "grpc" | "http"): string[] {
@@ -39,6 +41,7 @@ export async function play(name: string, programs: Programs): Promise<Map<string
     `./${dirname(name)}/cases/${basename(name)}.js`
   );
   const run = new CaseRun(name, serverDir);
+  run.sandbox.proxyProgram = programs.proxy && { ours, upstream }[programs.proxy]("etcd");
   await module.default(run).finally(() => run.sandbox.dispose());
   return new Map([...run.files].map(([part, { lines }]) => [part, `${lines.join("\n")}\n`]));
 }

@@ -36,6 +36,8 @@ export class Member {
   readonly peerPort: number;
   /** Set if HTTP has a port of its own. */
   httpPort: number | undefined;
+  /** Set if gRPC calls go through a proxy. */
+  proxyUrl: string | undefined;
   scheme = "http";
   flags: Flags = {};
   process!: ServerProcess;
@@ -86,10 +88,11 @@ export class Member {
     for (;;) {
       if (this.process.exit) throw new Error(`server did not start: exit ${this.process.exit.code}`);
       const version = await getVersion(this.scheme, port);
-      if (version && (isSettled(version) || Date.now() > settleUntil)) return;
+      if (version && (isSettled(version) || Date.now() > settleUntil)) break;
       if (Date.now() > giveUpAt) throw new Error("server did not become ready");
       await sleep(25);
     }
+    this.proxyUrl ??= await this.sandbox.maybeStartProxy(this);
   }
 
   /**
@@ -148,6 +151,8 @@ function getVersion(scheme: string, port: number): Promise<Record<string, string
 export class Sandbox {
   readonly dir: string;
   readonly processes = new Set<ServerProcess>();
+  /** The `etcd` whose gRPC proxy is started in front of each member. Default: none. */
+  proxyProgram: string | undefined;
   private readonly binDir: string;
   private readonly mask: Mask;
 
@@ -160,6 +165,22 @@ export class Sandbox {
 
   binary(name: string) {
     return join(this.binDir, name);
+  }
+
+  /** Resolves to the proxy's URL. It passes on the member list, and requests of any size. */
+  async maybeStartProxy({ clientUrl }: Member): Promise<string | undefined> {
+    if (this.proxyProgram === undefined) return undefined;
+    const address = `127.0.0.1:${await freePort()}`;
+    const flags = [
+      `--listen-addr=${address}`,
+      `--endpoints=${clientUrl}`,
+      "--advertise-client-url=",
+      "--max-send-bytes=16777216",
+    ];
+    const proxy = new ServerProcess(this.proxyProgram, ["grpc-proxy", "start", ...flags], { cwd: this.dir });
+    this.processes.add(proxy);
+    await proxy.logged("started gRPC proxy");
+    return `http://${address}`;
   }
 
   /** A member with the usual flags; `flags` adds to them or (undefined) takes one away. */

@@ -80,7 +80,7 @@ export class Grpc {
   constructor(t: CaseRun, member: Member, { file }: { file?: string | undefined } = {}) {
     this.mask = t.mask;
     this.out = t.file(file);
-    this.url = member.clientUrl;
+    this.url = member.proxyUrl ?? member.clientUrl;
   }
 
   get session() {

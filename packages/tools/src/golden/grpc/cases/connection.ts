@@ -60,7 +60,7 @@ export default async function run(t: CaseRun) {
 
 function connect(member: Member): Promise<http2.ClientHttp2Session> {
   return new Promise((resolve) => {
-    const session = http2.connect(member.clientUrl);
+    const session = http2.connect(member.proxyUrl ?? member.clientUrl);
     session.on("error", () => {});
     session.once("remoteSettings", () => resolve(session));
   });
