@@ -9,7 +9,7 @@ const BUSY_UTILIZATION = 0.25;
 /** At this share it is busy however little CPU time it gets. */
 const SATURATED_UTILIZATION = 0.8;
 /** Its loop is starved if work takes this many times longer than its CPU time. */
-const STARVED_RATIO = 2;
+const STARVED_RATIO = 4;
 const CHECK_INTERVAL_MS = 2000;
 /** A burst has ended after this time. */
 const QUIET_MS = 5000;
@@ -20,7 +20,7 @@ const SMALL_LIMIT_BYTES = 384 * MEBIBYTE;
 const SMALL_LIMIT_BUSY_INTERVAL_MS = 25;
 const SMALL_LIMIT_INTERVAL_MS = 200;
 /** The growth of resident memory after which garbage is collected. */
-const GROWTH_BYTES = 32 * MEBIBYTE;
+const GROWTH_BYTES = 16 * MEBIBYTE;
 const SMALL_LIMIT_GROWTH_BYTES = 6 * MEBIBYTE;
 /** What a start adds to it, mostly for threads. */
 const START_BYTES = 32 * MEBIBYTE;
@@ -29,7 +29,7 @@ const OLD_HEAP_BYTES_MAX = 64 * MEBIBYTE;
 /** A quiet member spends at most one part in this many of its time on returning memory. */
 const PAUSE_PER_WORK = 200;
 /** Unless the member is busy, the young generation grows only while it fills in less time. */
-const YOUNG_FILL_MS = 250;
+const YOUNG_FILL_MS = 100;
 const QUIET_YOUNG_BYTES_MAX = 8 * MEBIBYTE;
 
 export interface Runtime {
@@ -94,24 +94,30 @@ export class MemoryGovernor {
       this.releaseAtMs = atMs + QUIET_MS;
       this.quietReleases = 0;
     }
+    // Without enough CPU, a pause could last long enough to cause an election.
+    const isStarved = busyMs > STARVED_RATIO * cpuMs;
     if (this.isTrimDue) {
       this.isTrimDue = false;
       runtime.trim();
       this.lowBytes = runtime.residentBytes();
-    } else if (atMs >= this.releaseAtMs) {
-      runtime.trim();
-      const isSettled = this.quietReleases++ >= 3;
-      // V8 shrinks the young generation only at a collection that follows a quiet time.
-      const mayShrink = !isSettled && runtime.heapBytes("new") > QUIET_YOUNG_BYTES_MAX;
-      // Without enough CPU, the pause could last long enough to cause an election.
-      const isStarved = busyMs > STARVED_RATIO * cpuMs;
-      if (!isStarved && (this.hasGrown(GROWTH_BYTES) || mayShrink)) this.maybeCollect();
-      const pauseMs = isSettled ? SETTLED_MS : QUIET_MS;
-      this.releaseAtMs = atMs + Math.max(pauseMs, (runtime.nowMs() - atMs) * PAUSE_PER_WORK);
+    } else if (atMs >= this.releaseAtMs && !isStarved) {
+      this.release(atMs);
     } else if (hasSmallLimit && this.hasGrown(SMALL_LIMIT_GROWTH_BYTES, 0.6 * this.limitBytes))
       this.maybeCollect();
     if (!hasSmallLimit) return CHECK_INTERVAL_MS;
     return busyMs >= busyMsMin ? SMALL_LIMIT_BUSY_INTERVAL_MS : SMALL_LIMIT_INTERVAL_MS;
+  }
+
+  private release(atMs: number): void {
+    const { runtime } = this;
+    runtime.trim();
+    const hasGrown = this.hasGrown(GROWTH_BYTES);
+    const isSettled = this.quietReleases++ >= 3;
+    // V8 shrinks the young generation only at a collection that follows a quiet time.
+    if (hasGrown || (!isSettled && runtime.heapBytes("new") > QUIET_YOUNG_BYTES_MAX)) this.maybeCollect();
+    if (hasGrown && this.isTrimDue) this.quietReleases = 0;
+    const pauseMs = this.quietReleases > 3 ? SETTLED_MS : QUIET_MS;
+    this.releaseAtMs = atMs + Math.max(pauseMs, (runtime.nowMs() - atMs) * PAUSE_PER_WORK);
   }
 
   private setSlack(bytes: number): void {

@@ -225,16 +225,17 @@ const LARGE_KEPT_MAX = 64;
 
 const EMPTY = Buffer.alloc(0);
 const small: Buffer[] = [];
-const large: Buffer[] = [];
+/** Held weakly, so that a garbage collection after a burst frees them. */
+const large: WeakRef<Buffer>[] = [];
 
 export function recycle(buffer: Buffer): void {
   if (buffer.length === SMALL_BYTES && small.length < SMALL_KEPT_MAX) small.push(buffer);
-  else if (buffer.length === LARGE_BYTES && large.length < LARGE_KEPT_MAX) large.push(buffer);
+  else if (buffer.length === LARGE_BYTES && large.length < LARGE_KEPT_MAX) large.push(new WeakRef(buffer));
 }
 
 function bufferFor(count: number): Buffer {
   if (count <= SMALL_BYTES) return small.pop() ?? Buffer.allocUnsafeSlow(SMALL_BYTES);
-  if (count <= LARGE_BYTES) return large.pop() ?? Buffer.allocUnsafeSlow(LARGE_BYTES);
+  if (count <= LARGE_BYTES) return large.pop()?.deref() ?? Buffer.allocUnsafeSlow(LARGE_BYTES);
   return Buffer.allocUnsafeSlow(count * 2);
 }
 
