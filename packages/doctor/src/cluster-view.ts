@@ -135,7 +135,7 @@ export function duration(ms: number): string {
   return formatMilliseconds(Number(ms.toPrecision(2)));
 }
 
-/** Members choose their URLs and the IDs in their metrics, and operators paste our commands into a shell. */
+/** Members choose their URLs and metric labels, and operators paste our commands into a shell. */
 export function shellWord(text: string): string {
   return /^[\w:/.,-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }

@@ -13,7 +13,7 @@ import {
 const HOUR_MS = 3_600_000;
 const NO_QUOTA = "the quota is unknown or disabled";
 const AT_QUOTA = "At the quota, the whole cluster rejects puts.";
-/** After a timeout, `defrag` proceeds to the next member while the previous one is still blocked. */
+/** After a timeout, `defrag` proceeds to the next member while the previous one is blocked. */
 const LONG_TIMEOUT = "--command-timeout=10m";
 
 export const STORAGE_RULES = {

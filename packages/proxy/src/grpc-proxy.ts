@@ -45,8 +45,8 @@ const PING_INTERVAL_MS_MIN = 10_000;
 const DEFAULT_SEND_BYTES = 2 * 1024 * 1024;
 
 /**
- * Each kind of traffic has its own connections. A member limits the streams and the unread responses
- * of a connection, and neither watches nor a stalled snapshot must take them from other calls.
+ * Each kind of traffic has its own connections. A member limits the streams and the unread
+ * responses of a connection, and watches or a stalled snapshot must not take them from other calls.
  */
 type Clients = Readonly<Record<"unary" | "watches" | "streams", Client>>;
 

@@ -1,7 +1,7 @@
 /**
  * `--experimental-leasing-prefix`: the writer's side of clientv3's leasing protocol. The owner of
- * the key PREFIX + K serves reads of K from its memory. A writer sets that key to `REVOKE`, and waits
- * until the owner deletes it or its lease expires.
+ * the key PREFIX + K serves reads of K from its memory. A writer sets that key to `REVOKE`, and
+ * waits until the owner deletes it or its lease expires.
  *
  * This proxy never becomes an owner. It could not authorize a read without a member, and its
  * linearizable reads would be stale after any write that ignores the protocol.

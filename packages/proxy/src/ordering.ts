@@ -1,6 +1,6 @@
 /**
- * `--experimental-serializable-ordering`: a serializable read is never served from an older revision
- * than a key-value response that the proxy returned before the read began.
+ * `--experimental-serializable-ordering`: a serializable read is never served from an older
+ * revision than a key-value response that the proxy returned before the read began.
  */
 
 import { setTimeout as sleep } from "node:timers/promises";

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { Archive } from "./archive.ts";
 import { catalogOf, expiredPaths, fileName } from "./catalog.ts";
 
-/** Snapshots at indexes 10, 20 and so on, and the segments between them, each from another writer. */
+/** Snapshots at indexes 10, 20, …, and the segments between them, each from another writer. */
 function expiredIndexes(snapshotTimes: number[], sinceMs: number): number[] {
   const objects = snapshotTimes.flatMap((timeMs, i) =>
     [0, 10 * i + 1].map((first) => ({
