@@ -1,10 +1,10 @@
 /**
  * Keeps threads out of native code while they are terminated. Terminating a worker during a koffi
  * call aborts the whole process, so the owner of a worker first closes a gate that the worker and
- * its descendants share. Threads without a gate are not affected.
+ * its descendants share. The main thread and threads without a gate are not affected.
  */
 
-import { getEnvironmentData, setEnvironmentData } from "node:worker_threads";
+import { getEnvironmentData, isMainThread, setEnvironmentData } from "node:worker_threads";
 
 const GATE_KEY = "etcd-ts.native-gate";
 /** The slots of a gate: the number of threads in native code, and whether it is closed. */
@@ -24,6 +24,14 @@ export function selectNativeGate(gate: Int32Array): void {
   setEnvironmentData(GATE_KEY, gate);
 }
 
+/** Gives the threads that this one starts a gate that closes at its exit, unless they have one. */
+export function ensureNativeGate(): void {
+  if (getEnvironmentData(GATE_KEY) !== undefined) return;
+  const gate = createNativeGate();
+  selectNativeGate(gate);
+  process.on("exit", () => closeNativeGate(gate));
+}
+
 /** Waits for the calls in flight. Later calls block until their thread is terminated. */
 export function closeNativeGate(gate: Int32Array): void {
   Atomics.store(gate, CLOSED, 1);
@@ -36,7 +44,7 @@ export function closeNativeGate(gate: Int32Array): void {
 /** Runs `body` either completely or, if the gate is closed, never. Calls can be nested. */
 export function throughNativeGate<T>(body: () => T): T {
   const gate = getEnvironmentData(GATE_KEY) as Int32Array | undefined; // Only this module sets it.
-  if (gate === undefined || isInside) return body();
+  if (gate === undefined || isInside || isMainThread) return body();
   Atomics.add(gate, INSIDE, 1);
   isInside = true;
   try {

@@ -1,6 +1,7 @@
 /** Starts worker threads. */
 
 import { isMainThread, Worker, type WorkerOptions } from "node:worker_threads";
+import { ensureNativeGate } from "./real-native-gate.ts";
 
 /** These threads work on buffers. V8 would let the garbage of each one grow to 32 MB and more. */
 const HEAP_LIMITS = { maxYoungGenerationSizeMb: 3 };
@@ -9,6 +10,7 @@ const HEAP_LIMITS = { maxYoungGenerationSizeMb: 3 };
 export function startThread(file: URL, options: WorkerOptions): Worker {
   // An embedded member runs in a worker, and leaves the application's directory alone.
   if (isMainThread) leaveRemovedDirectory();
+  ensureNativeGate();
   return new Worker(file, { resourceLimits: HEAP_LIMITS, ...options });
 }
 

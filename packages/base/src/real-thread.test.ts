@@ -1,0 +1,31 @@
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { test } from "node:test";
+import { fileURLToPath } from "node:url";
+import { isMainThread, parentPort } from "node:worker_threads";
+import { takesBytes } from "./real-system-calls.ts";
+import { startThread } from "./real-thread.ts";
+
+const EXIT_CODE = 3;
+const THREADS = 4;
+
+if (!isMainThread) {
+  parentPort!.postMessage("started");
+  for (;;) takesBytes(2);
+} else if (process.argv[2] === "exit") {
+  let started = 0;
+  for (let i = 0; i < THREADS; i++)
+    startThread(new URL(import.meta.url), {}).on("message", () => {
+      if (++started === Number(process.argv[3])) process.exit(EXIT_CODE);
+    });
+  // The log is flushed like this.
+  process.on("exit", () => takesBytes(2));
+} else {
+  test("a process keeps its exit code while its threads load or call native code", () => {
+    for (let round = 0; round < 3 * THREADS; round++) {
+      const words = [fileURLToPath(import.meta.url), "exit", String(1 + (round % THREADS))];
+      const { status, stderr } = spawnSync(process.execPath, words, { encoding: "utf8" });
+      assert.deepEqual({ status, stderr }, { status: EXIT_CODE, stderr: "" });
+    }
+  });
+}
