@@ -18,6 +18,7 @@ const CHUNK_BYTES = 8192;
 
 export const EMPTY_BYTES = new Uint8Array(0);
 export const allocateBytes: typeof node.allocateBytes = (length) => new Uint8Array(length);
+export const setBytes: typeof node.setBytes = (target, source, position) => target.set(source, position);
 export const utf8Bytes: typeof node.utf8Bytes = (text) => encoder.encode(text);
 export const utf8String: typeof node.utf8String = (bytes) => decoder.decode(bytes);
 export const utf8Length: typeof node.utf8Length = (text) => utf8Bytes(text).length;

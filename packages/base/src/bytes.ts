@@ -92,3 +92,12 @@ export function copyBytes(bytes: Uint8Array, start: number, end: number): Uint8A
   copy.set(bytes.subarray(start, end));
   return copy;
 }
+
+/**
+ * `target.set(source, position)` for arrays that do not overlap and may be in shared memory. There
+ * V8 copies byte by byte unless both are aligned alike, ten times slower than `fill`.
+ */
+export function setBytes(target: Uint8Array, source: Uint8Array, position: number): void {
+  if (source.length < 1024) target.set(source, position);
+  else asBuffer(target).fill(source, position, position + source.length);
+}

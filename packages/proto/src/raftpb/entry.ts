@@ -9,6 +9,7 @@
  * buffer.
  */
 
+import { setBytes } from "@etcd-ts/base";
 import { BYTES, sizeOfBigVarint, sizeOfVarint, VARINT, writeBigVarint, writeVarint } from "../wire/writer.ts";
 import { Entry, type EntryType, type HardState } from "./types.ts";
 import { WireReader } from "./wire.ts";
@@ -36,7 +37,7 @@ export function writeEntry(entry: Entry, out: Uint8Array, position: number): num
   out[pos] = 0x22;
   pos = writeVarint(out, pos + 1, data.length);
   // Short payloads are copied byte by byte, since `set` costs at least fifty nanoseconds.
-  if (data.length > 32) out.set(data, pos);
+  if (data.length > 32) setBytes(out, data, pos);
   else for (let i = 0; i < data.length; i++) out[pos + i] = data[i]!;
   return pos + data.length;
 }

@@ -4,6 +4,7 @@
  * together.
  */
 
+import { setBytes } from "@etcd-ts/base";
 import type { ElementList } from "./element-list.ts";
 import { ELEMENT_BYTES, FLAG_BRANCH, FLAG_LEAF, PAGE_HEADER_BYTES, writePageHeader } from "./page-layout.ts";
 
@@ -80,7 +81,7 @@ function copyData(list: ElementList, lo: number, hi: number, target: Uint8Array,
 
 function copyRun(bytes: Uint8Array, start: number, end: number, target: Uint8Array, at: number): void {
   if (end - start > SHORT_COPY_BYTES) {
-    target.set(bytes.subarray(start, end), at);
+    setBytes(target, bytes.subarray(start, end), at);
     return;
   }
   for (let i = start; i < end; i++) target[at + i - start] = bytes[i]!;

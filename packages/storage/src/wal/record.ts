@@ -11,7 +11,7 @@
  * completely or not at all.
  */
 
-import { crc32cUpdate } from "@etcd-ts/base";
+import { crc32cUpdate, setBytes } from "@etcd-ts/base";
 import { writeVarint } from "@etcd-ts/proto";
 
 export const RecordType = { Metadata: 1, Entry: 2, State: 3, Crc: 4, Snapshot: 5 } as const;
@@ -67,7 +67,7 @@ export function writeRecord(
 
 function copyInto(out: Uint8Array, position: number, source: Uint8Array, start: number, end: number): number {
   // `subarray` and `set` cost about a hundred nanoseconds, so short data are copied in a loop.
-  if (end - start > 64) out.set(source.subarray(start, end), position);
+  if (end - start > 64) setBytes(out, source.subarray(start, end), position);
   else for (let i = start, o = position; i < end; i++, o++) out[o] = source[i]!;
   return position + end - start;
 }
