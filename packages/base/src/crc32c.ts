@@ -3,9 +3,14 @@
  * hashes use it. The value of no bytes is 0, and `crc32cUpdate(crc32cUpdate(0, a), b)` is the value
  * of `a` followed by `b`.
  *
- * Uses eight tables, and eight bytes a step. All code calls this file, so that the implementation
- * can be changed in one place.
+ * Uses eight tables, and eight bytes a step. Long inputs are folded first (`crc32c-fold.ts`).
  */
+
+import { FOLD_BYTES_MAX, type Fold, maybeCreateFold } from "./crc32c-fold.ts";
+
+const FOLD_BYTES_MIN = 768;
+/** Created by the first long input. */
+let fold: Fold | null | undefined;
 
 const POLYNOMIAL = 0x82f63b78;
 
@@ -38,7 +43,26 @@ const T7 = TABLES[7]!;
 
 /** Continues the checksum `crc` with `bytes[start, end)`. Returns an unsigned 32-bit number. */
 export function crc32cUpdate(crc: number, bytes: Uint8Array, start = 0, end = bytes.length): number {
-  let c = ~crc;
+  return (
+    ~(end - start < FOLD_BYTES_MIN
+      ? byTables(~crc, bytes, start, end)
+      : byFolding(~crc, bytes, start, end)) >>> 0
+  );
+}
+
+function byFolding(register: number, bytes: Uint8Array, start: number, end: number): number {
+  if (fold === undefined) fold = maybeCreateFold();
+  while (fold !== null && end - start >= FOLD_BYTES_MIN) {
+    const length = Math.min(end - start, FOLD_BYTES_MAX) & ~15;
+    const remainder = fold(register, bytes.subarray(start, start + length));
+    register = byTables(0, remainder, 0, remainder.length);
+    start += length;
+  }
+  return byTables(register, bytes, start, end);
+}
+
+function byTables(register: number, bytes: Uint8Array, start: number, end: number): number {
+  let c = register;
   let i = start;
   for (; i + 8 <= end; i += 8) {
     c ^= bytes[i]! | (bytes[i + 1]! << 8) | (bytes[i + 2]! << 16) | (bytes[i + 3]! << 24);
@@ -53,7 +77,7 @@ export function crc32cUpdate(crc: number, bytes: Uint8Array, start = 0, end = by
       T0[bytes[i + 7]!]!;
   }
   for (; i < end; i++) c = T0[(c ^ bytes[i]!) & 0xff]! ^ (c >>> 8);
-  return ~c >>> 0;
+  return c;
 }
 
 export function crc32c(bytes: Uint8Array): number {

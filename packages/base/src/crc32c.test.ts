@@ -1,0 +1,34 @@
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { createHash } from "node:crypto";
+import { test } from "node:test";
+import { crc32c, crc32cUpdate } from "./crc32c.ts";
+import { maybeCreateFold } from "./crc32c-fold.ts";
+
+test("the check value is that of CRC-32C", () => {
+  assert.equal(crc32c(Buffer.from("123456789")), 0xe3069283);
+});
+
+test("folding agrees with the bitwise definition, in plain and shared memory", () => {
+  assert.notEqual(maybeCreateFold(), null);
+  const plain = createHash("shake128", { outputLength: 100_000 }).digest();
+  const shared = new Uint8Array(new SharedArrayBuffer(plain.length));
+  shared.set(plain);
+  const prefixes = [0];
+  for (const byte of plain) {
+    let register = ~prefixes.at(-1)! ^ byte;
+    for (let bit = 0; bit < 8; bit++) register = (register >>> 1) ^ (register & 1 ? 0x82f63b78 : 0);
+    prefixes.push(~register >>> 0);
+  }
+  for (let length = 99_000; length >= 0; length -= length % 32_768 < 1200 ? 1 : 61) {
+    const start = length % 37;
+    for (const bytes of [plain, shared])
+      assert.equal(crc32cUpdate(prefixes[start]!, bytes, start, start + length), prefixes[start + length]);
+  }
+});
+
+test("the result is the same without WebAssembly", () => {
+  const program = `delete globalThis.WebAssembly;
+    import("${new URL("./crc32c.js", import.meta.url)}").then((m) => console.log("" + m.crc32c(Buffer.alloc(5000, "etcd"))))`;
+  assert.equal(Number(execFileSync(process.execPath, ["-e", program])), crc32c(Buffer.alloc(5000, "etcd")));
+});
