@@ -24,5 +24,6 @@ export * from "./real-system-calls.ts";
 export { startThread } from "./real-thread.ts";
 export * from "./slice-scheduler.ts";
 export * from "./sliced-sort.ts";
+export * from "./spare-buffers.ts";
 export * from "./status-code.ts";
 export * from "./url.ts";

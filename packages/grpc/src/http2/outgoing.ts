@@ -14,7 +14,7 @@
  * `inReady`; `waiting` holds the streams that have a queue.
  */
 
-import { asBuffer, assert } from "@etcd-ts/base";
+import { asBuffer, assert, SpareBuffers } from "@etcd-ts/base";
 import { TURN_OUTPUT, TURN_WORK } from "../limits.ts";
 import { INITIAL_WINDOW_BYTES, MAX_FRAME_BYTES, WINDOW_BYTES_MAX } from "./frame.ts";
 import { FrameWriter } from "./frame-writer.ts";
@@ -225,6 +225,20 @@ const SEGMENT_BYTES = 128;
 /** Segments that were sent are removed once there are this many and they are the majority. */
 const LEFT_MAX = 64;
 
+const REUSED_BYTES_MIN = 65_536;
+const REUSED_STEP_BYTES = 4096;
+const spareSegments = new SpareBuffers<ArrayBufferLike>(16 * 1024 * 1024);
+const reusedSegments = new WeakSet<Buffer>();
+
+/** Returns arbitrary bytes to fill and enqueue once. Their memory is reused after they are sent. */
+export function allocateSegment(length: number): Buffer {
+  if (length < REUSED_BYTES_MIN) return Buffer.allocUnsafeSlow(length);
+  const bytes = Math.ceil(length / REUSED_STEP_BYTES) * REUSED_STEP_BYTES;
+  const segment = Buffer.from(spareSegments.take(bytes) ?? Buffer.allocUnsafeSlow(bytes).buffer, 0, length);
+  reusedSegments.add(segment);
+  return segment;
+}
+
 /**
  * Bytes of one stream that wait for window or for the socket, in order. Segments are not copied.
  */
@@ -262,6 +276,7 @@ export class SendQueue {
 
   private dropFirst(segment: Buffer): void {
     this.heldBytes -= segment.length + SEGMENT_BYTES;
+    if (reusedSegments.delete(segment)) spareSegments.give(segment.buffer);
     this.segments[this.first++] = NOTHING;
     this.offset = 0;
     if (this.first < LEFT_MAX || this.first * 2 < this.segments.length) return;

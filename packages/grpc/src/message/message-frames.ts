@@ -16,7 +16,7 @@ import {
   writeUint32,
 } from "../http2/frame.ts";
 import type { FrameWriter } from "../http2/frame-writer.ts";
-import type { Outgoing } from "../http2/outgoing.ts";
+import { allocateSegment, type Outgoing } from "../http2/outgoing.ts";
 import type { Http2Stream } from "../http2/stream.ts";
 import { compress } from "./compression.ts";
 import { MESSAGE_PREFIX_BYTES } from "./message-assembly.ts";
@@ -126,7 +126,7 @@ function putMessage<T>(
  * would keep the pool alive.
  */
 function frameMessage<T>(gzip: boolean, size: number, encode: EncodeInto<T>, message: T): Buffer[] {
-  const framed = Buffer.allocUnsafeSlow(size + MESSAGE_PREFIX_BYTES);
+  const framed = allocateSegment(size + MESSAGE_PREFIX_BYTES);
   putMessage(framed, 0, size, encode, message);
   const compressed = gzip ? compress(framed.subarray(MESSAGE_PREFIX_BYTES)) : undefined;
   if (compressed === undefined) return [framed];

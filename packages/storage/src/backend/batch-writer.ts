@@ -9,7 +9,7 @@
  * a millisecond of page faults.
  */
 
-import { assert } from "@etcd-ts/base";
+import { assert, SpareBuffers } from "@etcd-ts/base";
 import { OPERATION_DELETE, OPERATION_PUT } from "../bbolt/operation-batch.ts";
 
 // The layout of the table that OperationReader reads.
@@ -22,24 +22,8 @@ export const CHUNK_BYTES = 1 << CHUNK_BITS;
 const CHUNKS_MAX = 2 ** (32 - CHUNK_BITS);
 const TABLE_ENTRIES_MIN = 1024;
 
-/** Unused chunks of the usual size, at most `limit`. */
-export class ChunkPool {
-  private readonly free: Uint8Array[] = [];
-  private readonly limit: number;
-
-  constructor(limit: number) {
-    this.limit = limit;
-  }
-
-  take(): Uint8Array {
-    return this.free.pop() ?? new Uint8Array(new SharedArrayBuffer(CHUNK_BYTES));
-  }
-
-  /** Takes back a chunk that nobody reads any more. */
-  give(chunk: Uint8Array): void {
-    if (chunk.length === CHUNK_BYTES && this.free.length < this.limit) this.free.push(chunk);
-  }
-}
+/** Unused chunks, shared by all writers of the thread. */
+const spareChunks = new SpareBuffers<Uint8Array>(64 * CHUNK_BYTES);
 
 export class BatchWriter {
   /** The chunk with the operation that was reserved last, and where its key begins. */
@@ -55,11 +39,9 @@ export class BatchWriter {
   private readonly chunks: Uint8Array[];
   /** Finished chunks, cut to the used length. */
   private finished: Uint8Array[] = [];
-  private readonly pool: ChunkPool;
 
-  constructor(pool: ChunkPool) {
-    this.pool = pool;
-    this.bytes = pool.take();
+  constructor() {
+    this.bytes = newChunk(CHUNK_BYTES);
     this.chunks = [this.bytes];
   }
 
@@ -92,8 +74,7 @@ export class BatchWriter {
 
   /** Starts a new batch and releases the chunks, which nobody may read any more. */
   clear(): void {
-    for (let i = 1; i < this.chunks.length; i++) this.pool.give(this.chunks[i]!);
-    this.chunks.length = 1;
+    for (const chunk of this.chunks.splice(1)) spareChunks.give(chunk);
     this.bytes = this.chunks[0]!;
     this.finished = [];
     this.at = 0;
@@ -109,8 +90,7 @@ export class BatchWriter {
   private nextChunk(bytesMin: number): void {
     assert(this.chunks.length < CHUNKS_MAX, "a batch has too many chunks");
     if (this.count > 0) this.finishChunk();
-    const used = usedBytes(bytesMin, 1);
-    this.bytes = used > CHUNK_BYTES ? new Uint8Array(new SharedArrayBuffer(used)) : this.pool.take();
+    this.bytes = newChunk(Math.max(usedBytes(bytesMin, 1), CHUNK_BYTES));
     this.chunks.push(this.bytes);
   }
 
@@ -130,6 +110,10 @@ export class BatchWriter {
     grown.set(this.table);
     this.table = grown;
   }
+}
+
+function newChunk(bytes: number): Uint8Array {
+  return spareChunks.take(bytes) ?? new Uint8Array(new SharedArrayBuffer(bytes));
 }
 
 /** Offset of the operation's key in its chunk. */

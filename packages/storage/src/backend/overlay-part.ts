@@ -9,10 +9,10 @@
  * the small buckets are copied before a write if a view may use them.
  */
 
-import { assert, copyBytes } from "@etcd-ts/base";
+import { assert, copyBytes, setBytes } from "@etcd-ts/base";
 import { KEY_BYTES_MAX } from "../bbolt/page-layout.ts";
 import { BUCKETS } from "./backend-types.ts";
-import { BatchWriter, type ChunkPool, placeOffset } from "./batch-writer.ts";
+import { BatchWriter, placeOffset } from "./batch-writer.ts";
 import { recordKeyBytes, writeRecordKey } from "./record-key.ts";
 import { DELETED, RecordRun, RUN_BYTES_PER_RECORD } from "./record-run.ts";
 import { SmallMap } from "./small-map.ts";
@@ -48,7 +48,7 @@ export class OverlayPart {
   readonly ascending = new RecordRun();
   late = new RecordRun();
   maps: (SmallMap | undefined)[] = new Array(BUCKETS.length).fill(undefined);
-  readonly writer: BatchWriter;
+  readonly writer = new BatchWriter();
   operations = 0;
   /** Memory of the operations and of their look-up structures. */
   bytes = 0;
@@ -62,10 +62,6 @@ export class OverlayPart {
   private mapsShared = false;
   private readonly mapShared = new Uint8Array(BUCKETS.length);
 
-  constructor(pool: ChunkPool) {
-    this.writer = new BatchWriter(pool);
-  }
-
   putRecord(main: number, minor: number, source: Uint8Array, start: number, end: number): void {
     const valueBytes = end - start;
     const keyBytes = recordKeyBytes(minor);
@@ -73,7 +69,7 @@ export class OverlayPart {
     const place = writer.reserve(RECORD_BUCKET, false, keyBytes, valueBytes);
     writeRecordKey(writer.bytes, writer.at, main, minor);
     const whole = start === 0 && end === source.length;
-    writer.bytes.set(whole ? source : source.subarray(start, end), writer.at + keyBytes);
+    setBytes(writer.bytes, whole ? source : source.subarray(start, end), writer.at + keyBytes);
     this.note(main, minor, place, valueBytes);
     this.bytes += OPERATION_BYTES + RUN_BYTES_PER_RECORD + keyBytes + valueBytes;
   }

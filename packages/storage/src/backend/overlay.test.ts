@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { utf8Bytes, utf8String } from "@etcd-ts/base";
 import { OPERATION_DELETE, OperationReader } from "../bbolt/index.ts";
 import { BUCKETS } from "./backend-types.ts";
-import { BatchWriter, CHUNK_BYTES, ChunkPool } from "./batch-writer.ts";
+import { BatchWriter, CHUNK_BYTES } from "./batch-writer.ts";
 import { Overlay } from "./overlay.ts";
 import type { OverlayPart } from "./overlay-part.ts";
 
@@ -62,7 +62,7 @@ test("a batch holds its operations in order, each whole in one chunk", () => {
 });
 
 test("many small operations fill a chunk exactly and go on in the next", () => {
-  const writer = new BatchWriter(new ChunkPool(2));
+  const writer = new BatchWriter();
   const count = 100_000;
   for (let i = 0; i < count; i++) {
     writer.reserve(META, false, 1 + (i % 3), i % 5);

@@ -8,20 +8,14 @@
  */
 
 import { assert } from "@etcd-ts/base";
-import { ChunkPool } from "./batch-writer.ts";
 import { OverlayLayer, OverlayPart } from "./overlay-part.ts";
 
-/**
- * How many chunks and parts are kept for reuse: enough for a usual batch of 10,000 small puts, and
- * some more.
- */
-const CHUNKS_KEPT = 8;
+/** How many parts are kept for reuse. */
 const PARTS_KEPT = 2;
 
 export class Overlay {
   open: OverlayPart;
   inFlight: OverlayPart | undefined;
-  private readonly chunks = new ChunkPool(CHUNKS_KEPT);
   private readonly spares: OverlayPart[] = [];
   private liveLayers: readonly OverlayLayer[];
 
@@ -81,7 +75,7 @@ export class Overlay {
   }
 
   private freshPart(): OverlayPart {
-    const part = this.spares.pop() ?? new OverlayPart(this.chunks);
+    const part = this.spares.pop() ?? new OverlayPart();
     part.pins = 1;
     return part;
   }

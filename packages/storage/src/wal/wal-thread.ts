@@ -31,7 +31,7 @@ export type WalWorkerMessage =
   | { readonly kind: "failed"; readonly code: string; readonly path: string; readonly message: string };
 
 /** Larger buffers are not kept for the next batch. */
-const KEPT_BUFFER_BYTES_MAX = 4_194_304;
+const KEPT_BUFFER_BYTES_MAX = 8_388_608;
 const NO_RELEASE = -1;
 
 export class WalThread implements WalWriter {
@@ -214,9 +214,9 @@ class SharedBuffers {
   }
 
   take(sizeMin: number): Uint8Array {
-    const kept = this.free.findIndex((buffer) => buffer.length >= sizeMin);
-    if (kept >= 0) return this.free.splice(kept, 1)[0]!;
-    const memory = new SharedArrayBuffer(sizeMin);
+    // The largest one, because a batch that outgrows its buffer is copied.
+    if ((this.free[0]?.length ?? 0) >= sizeMin) return this.free.shift()!;
+    const memory = new SharedArrayBuffer(2 ** Math.ceil(Math.log2(sizeMin)));
     const buffer = new Uint8Array(memory);
     const vacant = this.numbered.indexOf(undefined);
     const number = vacant < 0 ? this.numbered.length : vacant;
@@ -227,8 +227,13 @@ class SharedBuffers {
   }
 
   giveBack(buffer: Uint8Array): void {
-    if (buffer.length <= KEPT_BUFFER_BYTES_MAX) this.free.push(buffer);
-    else this.numbered[this.numberOf(buffer)] = undefined;
+    const { free } = this;
+    let dropped: Uint8Array | undefined = buffer;
+    if (buffer.length <= KEPT_BUFFER_BYTES_MAX) {
+      free.splice(free.findLastIndex(({ length }) => length > buffer.length) + 1, 0, buffer);
+      dropped = free.length > JOBS_ON_THE_WAY_MAX ? free.pop() : undefined;
+    }
+    if (dropped !== undefined) this.numbered[this.numberOf(dropped)] = undefined;
   }
 
   numberOf(buffer: Uint8Array): number {
