@@ -58,6 +58,16 @@ export interface InternalRaftRequest {
   body: Uint8Array;
 }
 
+/** A body that is encoded directly into its entry. `length`: its encoded size. */
+export interface UnencodedBody {
+  readonly length: number;
+  readonly message: unknown;
+}
+
+export interface OutgoingRaftRequest extends Omit<InternalRaftRequest, "body"> {
+  body: Uint8Array | UnencodedBody;
+}
+
 export function createInternalRaftRequest(partial?: Partial<InternalRaftRequest>): InternalRaftRequest {
   const request = { idLo: 0, idHi: 0, username: "", authRevision: 0, field: 0, body: EMPTY_BYTES };
   return partial === undefined ? request : Object.assign(request, partial);
@@ -67,13 +77,13 @@ export function requestId(request: InternalRaftRequest): bigint {
   return uint64FromWords(request.idLo, request.idHi);
 }
 
-export function sizeOfInternalRaftRequest(request: InternalRaftRequest): number {
+export function sizeOfInternalRaftRequest(request: OutgoingRaftRequest): number {
   const headerSize = sizeOfTag(HEADER_FIELD) + sizeOfLengthAnd(sizeOfHeader(request));
   if (request.field === 0) return headerSize;
   return headerSize + sizeOfTag(request.field) + sizeOfLengthAnd(request.body.length);
 }
 
-export function writeInternalRaftRequest(request: InternalRaftRequest, buf: Uint8Array, pos: number): number {
+export function writeInternalRaftRequest(request: OutgoingRaftRequest, buf: Uint8Array, pos: number): number {
   const bodyFirst = request.field !== 0 && request.field < HEADER_FIELD;
   if (bodyFirst) pos = writeBody(request, buf, pos);
   pos = writeHeader(request, buf, pos);
@@ -180,14 +190,18 @@ function isV2Request(bytes: Uint8Array): boolean {
   }
 }
 
-function writeBody(request: InternalRaftRequest, buf: Uint8Array, pos: number): number {
+function writeBody(request: OutgoingRaftRequest, buf: Uint8Array, pos: number): number {
   pos = writeVarint(buf, pos, request.field * 8 + 2);
   pos = writeVarint(buf, pos, request.body.length);
-  buf.set(request.body, pos);
-  return pos + request.body.length;
+  const { body, field } = request;
+  const end = pos + body.length;
+  if (body instanceof Uint8Array) buf.set(body, pos);
+  else
+    assert(raftRequestBodyCodecs.get(field)!.write(body.message, buf, pos) === end, "a body keeps its size");
+  return end;
 }
 
-function sizeOfHeader({ idLo, idHi, username, authRevision }: InternalRaftRequest): number {
+function sizeOfHeader({ idLo, idHi, username, authRevision }: OutgoingRaftRequest): number {
   let size = 0;
   if ((idLo | idHi) !== 0) size += 1 + sizeOfWords(idLo, idHi);
   if (username !== "")
@@ -196,7 +210,7 @@ function sizeOfHeader({ idLo, idHi, username, authRevision }: InternalRaftReques
   return size;
 }
 
-function writeHeader(request: InternalRaftRequest, buf: Uint8Array, pos: number): number {
+function writeHeader(request: OutgoingRaftRequest, buf: Uint8Array, pos: number): number {
   pos = writeVarint(buf, pos, TAG_HEADER);
   pos = writeVarint(buf, pos, sizeOfHeader(request));
   if ((request.idLo | request.idHi) !== 0) {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SILENT_LOGGER } from "@etcd-ts/base";
-import { decodeCompactionRequest, ERRORS, type Status } from "@etcd-ts/proto";
+import { type CompactionRequest, ERRORS, type Status } from "@etcd-ts/proto";
 import type { OwnProposal } from "../proposal/proposal.ts";
 import { AutoCompaction, type AutoCompactionMode } from "./auto-compaction.ts";
 
@@ -27,7 +27,7 @@ class Clock {
     for (; this.nowMs <= untilMs; this.nowMs += this.tickMs) {
       const due = this.auto.takeDue(this.nowMs, this.isLeader, revisionAt(this.nowMs));
       if (due === undefined) continue;
-      const { revision } = decodeCompactionRequest(due.body);
+      const { revision } = due.request as CompactionRequest;
       this.compacted.push([this.nowMs / MINUTE, revision]);
       if (this.outcome === undefined) (due as OwnProposal).succeed();
       else due.fail(this.outcome);

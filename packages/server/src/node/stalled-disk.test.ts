@@ -5,7 +5,6 @@ import {
   createDeleteRangeRequest,
   createPutRequest,
   ERRORS,
-  PutRequestCodec,
   RaftRequestField,
   type Status,
 } from "@etcd-ts/proto";
@@ -23,15 +22,12 @@ function putWhileStalled(
   count: number,
 ): (Status | "put" | undefined)[] {
   const request = createPutRequest({ key: utf8Bytes("k"), value: new Uint8Array(valueBytes) });
-  const body = PutRequestCodec.encode(request);
   const outcomes: (Status | "put" | undefined)[] = new Array(count).fill(undefined);
   lone.isStalled = true;
   for (let i = 0; i < count; i++) {
     const put = new OwnProposal(RaftRequestField.put, request, (error) => {
       outcomes[i] = error ?? "put";
     });
-    // One shared body keeps the test small in memory.
-    Object.assign(put, { body });
     lone.member.propose(put);
     // The first puts are already on their way to the disk.
     if (i < 5) lone.turn();

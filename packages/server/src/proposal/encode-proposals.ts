@@ -8,7 +8,7 @@ import {
   createInternalRaftRequest,
   Entry,
   EntryType,
-  type InternalRaftRequest,
+  type OutgoingRaftRequest,
   sizeOfInternalRaftRequest,
   writeInternalRaftRequest,
 } from "@etcd-ts/proto";
@@ -37,13 +37,13 @@ export function proposalBytes(proposal: Proposal, ids: RequestIds): number {
   return sizeOf(createInternalRaftRequest(), proposal, ids);
 }
 
-function sizeOf(envelope: InternalRaftRequest, proposal: Proposal, ids: RequestIds): number {
+function sizeOf(envelope: OutgoingRaftRequest, proposal: Proposal, ids: RequestIds): number {
   if (proposal.id === 0) proposal.id = ids.next();
   fill(envelope, proposal, ids);
   return sizeOfInternalRaftRequest(envelope);
 }
 
-function fill(envelope: InternalRaftRequest, proposal: Proposal, ids: RequestIds): void {
+function fill(envelope: OutgoingRaftRequest, proposal: Proposal, ids: RequestIds): void {
   envelope.idLo = ids.lowWord(proposal.id);
   envelope.idHi = ids.highWord(proposal.id);
   envelope.username = proposal.username ?? "";

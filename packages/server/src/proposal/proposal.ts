@@ -6,7 +6,13 @@
  */
 
 import type { EncodedMessage } from "@etcd-ts/mvcc";
-import { type RaftBodies, type RaftField, raftRequestBodyCodecs, type Status } from "@etcd-ts/proto";
+import {
+  type RaftBodies,
+  type RaftField,
+  raftRequestBodyCodecs,
+  type Status,
+  type UnencodedBody,
+} from "@etcd-ts/proto";
 import { ROOT } from "../auth/auth-store.ts";
 
 export interface Proposal {
@@ -14,8 +20,8 @@ export interface Proposal {
   readonly field: RaftField;
   /** The decoded request in that field. */
   readonly request: RaftBodies[RaftField];
-  /** The result of `encodeBody`. These bytes are copied into the entry. */
-  readonly body: Uint8Array;
+  /** The result of `bodyOf`. The request must not change afterwards. */
+  readonly body: UnencodedBody;
   /** The user who made the request. Missing while auth is off. */
   readonly username?: string;
   readonly authRevision?: number;
@@ -45,12 +51,12 @@ export interface Proposal {
 }
 
 /**
- * The canonical encoding of a request, at every depth. A client's own bytes must never enter the
+ * A request is encoded canonically, at every depth. A client's own bytes must never enter the
  * log: releases of etcd disagree about explicit defaults, repeated fields and wrong wire types, so
  * the members of a mixed cluster would apply different requests.
  */
-export function encodeBody<F extends RaftField>(field: F, request: RaftBodies[F]): Uint8Array {
-  return raftRequestBodyCodecs.get(field)!.encode(request);
+export function bodyOf<F extends RaftField>(field: F, request: RaftBodies[F]): UnencodedBody {
+  return { length: raftRequestBodyCodecs.get(field)!.sizeOf(request), message: request };
 }
 
 /**
@@ -60,7 +66,7 @@ export function encodeBody<F extends RaftField>(field: F, request: RaftBodies[F]
 export class OwnProposal<F extends RaftField = RaftField> implements Proposal {
   readonly field: F;
   readonly request: RaftBodies[F];
-  readonly body: Uint8Array;
+  readonly body: UnencodedBody;
   username = "";
   authRevision = 0;
   id = 0;
@@ -73,7 +79,7 @@ export class OwnProposal<F extends RaftField = RaftField> implements Proposal {
   constructor(field: F, request: RaftBodies[F], onEnd: (error: Status | undefined) => void) {
     this.field = field;
     this.request = request;
-    this.body = encodeBody(field, request);
+    this.body = bodyOf(field, request);
     this.onEnd = onEnd;
   }
 

@@ -5,11 +5,11 @@
 
 import type { UnaryCall } from "@etcd-ts/grpc";
 import type { EncodedMessage, ReadTask } from "@etcd-ts/mvcc";
-import type { RaftBodies, RaftCommand, RaftField, Status } from "@etcd-ts/proto";
+import type { RaftBodies, RaftCommand, RaftField, Status, UnencodedBody } from "@etcd-ts/proto";
 import { statusOfStoreError, tooLargeToSend } from "../apply/settle.ts";
 import { type Identity, NOBODY } from "../auth/permission-check.ts";
 import type { ServedMember } from "../node/served-member.ts";
-import { encodeBody, type Proposal } from "../proposal/proposal.ts";
+import { bodyOf, type Proposal } from "../proposal/proposal.ts";
 import type { Read, ReadProgress, ReadTurn } from "../read/read.ts";
 
 /** Larger responses are sent in chunks, because writing them at once would block the event loop. */
@@ -43,7 +43,7 @@ function writeResponse(response: EncodedMessage, target: Buffer, position: numbe
 export class UnaryProposal implements Proposal {
   readonly field: RaftField;
   readonly request: RaftBodies[RaftField];
-  readonly body: Uint8Array;
+  readonly body: UnencodedBody;
   id = 0;
   proposedAtMs = 0;
   settled = false;
@@ -60,7 +60,7 @@ export class UnaryProposal implements Proposal {
     this.call = call;
     this.field = field;
     this.request = request;
-    this.body = encodeBody(field, request);
+    this.body = bodyOf(field, request);
   }
 
   get gone(): boolean {

@@ -5,7 +5,7 @@ import { beforeEach, test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import { asBuffer, utf8Bytes } from "@etcd-ts/base";
+import { asBuffer, SeededRandom, utf8Bytes } from "@etcd-ts/base";
 import { type CallOrigin, LocalStreamCall, LocalUnaryCall, Router } from "@etcd-ts/grpc";
 import {
   AuthService,
@@ -13,6 +13,7 @@ import {
   createTxnRequest,
   createWatchCreateRequest,
   decodeAuthenticateResponse,
+  decodeInternalRaftRequest,
   decodeWatchResponse,
   ElectionService,
   ERRORS,
@@ -26,6 +27,8 @@ import {
 } from "@etcd-ts/proto";
 import { AuditTrail } from "../audit/audit-trail.ts";
 import { Passwords, type PasswordWork } from "../auth/passwords.ts";
+import { encodeProposals } from "../proposal/encode-proposals.ts";
+import { RequestIds } from "../proposal/request-ids.ts";
 import { addMethods } from "../rpc/admission.ts";
 import { callerWith } from "../testing/caller.ts";
 import { LoneMember } from "../testing/lone-member.ts";
@@ -242,7 +245,8 @@ test("entries hold canonical encodings at every depth, whatever the client sent"
   for (const [method, sent, logged] of cases) {
     mock.resetCalls();
     call(method, Buffer.from(sent, "hex"), root);
-    assert.equal(asBuffer(mock.calls[0]!.arguments[0].body).toString("hex"), logged, sent);
+    const [entry] = encodeProposals([mock.calls[0]!.arguments[0]], new RequestIds(1n, new SeededRandom(1)));
+    assert.equal(asBuffer(decodeInternalRaftRequest(entry!.data!).body).toString("hex"), logged, sent);
   }
 });
 
