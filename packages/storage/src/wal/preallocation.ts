@@ -4,7 +4,7 @@
  * Node has no `fallocate`. A write into existing blocks syncs in two thirds of the time, and a full
  * disk is noticed while writing zeros and not during a real write. Zeros are written as fast as the
  * tail grows, or faster if there is nothing else to do. So a member that writes little fills
- * little.
+ * little. Large batches gain nothing from zeros, which would double the bytes written.
  */
 
 import type { Disk, DiskFile } from "../disk/disk.ts";
@@ -15,6 +15,7 @@ const SPARE_NAME = "0.tmp";
 const ALIGNMENT_BYTES = 4096;
 /** How many chunks of zeros an idle log keeps ahead of its tail. */
 const CHUNKS_AHEAD = 16;
+const LARGE_BATCH_BYTES = 65_536;
 
 export class Preallocation {
   private readonly disk: Disk;
@@ -24,6 +25,9 @@ export class Preallocation {
   private filledOffset: number;
   private spare: DiskFile | undefined;
   private spareFilledEnd = 0;
+  private lastEnd = Number.POSITIVE_INFINITY;
+  /** A moving average of the size of batches. */
+  private batchBytes = 0;
 
   constructor(disk: Disk, directory: string, options: Required<WalOptions>, filledEnd: number) {
     this.disk = disk;
@@ -48,6 +52,9 @@ export class Preallocation {
     const { segmentSizeBytes, fillChunkBytes } = this.options;
     if (fillChunkBytes === 0) return false;
     this.filledOffset = Math.max(this.filledOffset, alignedUp(end));
+    if (end > this.lastEnd) this.batchBytes += (end - this.lastEnd - this.batchBytes) / 8;
+    this.lastEnd = end;
+    if (this.batchBytes >= LARGE_BATCH_BYTES) return false;
     const wantedEnd = Math.min(segmentSizeBytes, end + fillChunkBytes * (idle ? CHUNKS_AHEAD : 1));
     if (this.filledOffset < wantedEnd) {
       this.filledOffset = this.fillChunk(growing, this.filledOffset);

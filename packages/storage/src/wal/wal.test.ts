@@ -297,4 +297,23 @@ describe("saving", () => {
     assert.deepEqual(disk.list(DIRECTORY), [segmentName(0, 0).name, segmentName(1, 3).name]);
     wal.close();
   });
+
+  test("writes no zeros while batches are large, and then never over a record", () => {
+    const disk = newDisk();
+    const wal = newWal(disk, { segmentSizeBytes: 1_000_000, fillChunkBytes: 4096 });
+    const entries: Entry[] = [];
+    const add = (count: number, bytes: number) => {
+      for (let i = 0; i < count; i++) {
+        entries.push(normal(entries.length + 1, 1, "x".repeat(bytes)));
+        save(wal, (batch) => batch.addEntry(entries.at(-1)!));
+      }
+    };
+    add(13, 300_000);
+    assert.equal(wal.prepare(true), false);
+    add(30, 10);
+    assert.equal(wal.prepare(true), true);
+    while (wal.prepare(true));
+    wal.close();
+    assert.deepEqual(textsOf(readWal(disk, DIRECTORY, LOG_START).entries), textsOf(entries));
+  });
 });
