@@ -28,7 +28,7 @@ import type { StreamKind } from "./transport/stream-kind.ts";
 import type { OutgoingStream } from "./transport/stream-writer.ts";
 import { Transport } from "./transport/transport.ts";
 
-const SNAPSHOT_CHUNK_BYTES = 256 * 1024;
+const SNAPSHOT_CHUNK_BYTES = 1024 * 1024;
 /** Limit of the unknown senders. A cluster has fewer members than this. */
 const UNKNOWN_SENDERS_MAX = 16;
 const EXIT_DELAY_MS = 1000;
@@ -141,7 +141,7 @@ export class PeerNetwork implements PeerPort {
   }
 
   sendSnapshot({ message, root }: SnapshotToSend): void {
-    const reading = this.parts.reader.snapshot(root);
+    const reading = this.parts.reader.snapshot(root, { omitsDigest: true });
     const database = Readable.from(chunksOf(reading), { objectMode: false });
     this.transport.sendSnapshot(message, database, reading.bytes);
   }

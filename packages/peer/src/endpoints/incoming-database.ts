@@ -25,6 +25,9 @@ export class IncomingDatabase {
   private readonly name = `tmp-received-${process.pid}-${++IncomingDatabase.count}`;
   private readonly file: Promise<FileHandle>;
   private work: Promise<void> = Promise.resolve();
+  /** What has arrived since the last write began. */
+  private readonly chunks: Uint8Array[] = [];
+  private syncing: Promise<void> = Promise.resolve();
   private unsyncedBytes = 0;
 
   constructor(directory: string) {
@@ -39,20 +42,36 @@ export class IncomingDatabase {
    */
   write(bytes: Uint8Array, then: () => void): void {
     this.waitingBytes += bytes.length;
-    this.work = this.work
-      .then(() => this.writeNow(bytes))
-      .finally(() => {
-        this.waitingBytes -= bytes.length;
-      });
+    if (this.chunks.push(bytes) === 1)
+      this.work = this.work.then(
+        () => this.writeChunks(),
+        (error) => {
+          this.waitingBytes = this.chunks.length = 0;
+          throw error;
+        },
+      );
     this.work.then(then, then);
   }
 
-  private async writeNow(bytes: Uint8Array): Promise<void> {
-    const file = await this.file;
-    await file.writeFile(bytes);
-    this.unsyncedBytes += bytes.length;
-    if (this.unsyncedBytes < SYNC_BYTES) return;
-    await file.datasync();
+  private async writeChunks(): Promise<void> {
+    const chunks = this.chunks.splice(0);
+    const bytes = this.waitingBytes;
+    try {
+      const file = await this.file;
+      const { bytesWritten } = await file.writev(chunks);
+      if (bytesWritten < bytes) await file.writeFile(Buffer.concat(chunks).subarray(bytesWritten));
+      this.unsyncedBytes += bytes;
+      if (this.unsyncedBytes >= SYNC_BYTES) await this.beginSync(file);
+    } finally {
+      this.waitingBytes -= bytes;
+    }
+  }
+
+  /** Writes go on during a sync. The next sync, or `keep`, reports its failure. */
+  private async beginSync(file: FileHandle): Promise<void> {
+    await this.syncing;
+    this.syncing = file.datasync();
+    this.syncing.catch(() => {});
     this.unsyncedBytes = 0;
   }
 
@@ -63,6 +82,7 @@ export class IncomingDatabase {
    */
   async keep(index: number): Promise<KeptDatabase> {
     await this.work;
+    await this.syncing;
     const file = await this.file;
     const begunAtMs = performance.now();
     await file.sync();

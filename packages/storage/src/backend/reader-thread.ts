@@ -126,9 +126,9 @@ export class ReaderThread {
     return hashOf(await this.send((job) => ({ kind: "hash-records", job, root: plain(root), options })));
   }
 
-  snapshot(root: CommittedRoot): SnapshotReading {
+  snapshot(root: CommittedRoot, { omitsDigest = false } = {}): SnapshotReading {
     const job = this.nextJob++;
-    this.post({ kind: "snapshot", job, root: plain(root) });
+    this.post({ kind: "snapshot", job, root: plain(root), omitsDigest });
     return {
       bytes: root.highWaterMark * this.pageBytes.get(root.file)!,
       next: async (bytesMax) =>

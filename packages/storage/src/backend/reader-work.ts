@@ -34,7 +34,12 @@ export type ReaderRequest =
       readonly root: CommittedRoot;
       readonly options: RecordHashOptions;
     }
-  | { readonly kind: "snapshot"; readonly job: number; readonly root: CommittedRoot }
+  | {
+      readonly kind: "snapshot";
+      readonly job: number;
+      readonly root: CommittedRoot;
+      readonly omitsDigest?: boolean;
+    }
   | { readonly kind: "next-snapshot-chunk"; readonly job: number; readonly bytesMax: number }
   /** Ends a snapshot, complete or not. */
   | { readonly kind: "end-snapshot"; readonly job: number }
@@ -61,7 +66,7 @@ export type Reply = (reply: ReaderReply, transfer: readonly ArrayBuffer[]) => vo
 
 interface Snapshot {
   readonly stream: PageStream;
-  readonly digest: Hash;
+  readonly digest: Hash | undefined;
 }
 
 interface Load {
@@ -109,7 +114,7 @@ export class ReaderWork {
         );
         return;
       case "snapshot":
-        this.startSnapshot(request.job, request.root);
+        this.startSnapshot(request.job, request.root, request.omitsDigest);
         return;
       case "next-snapshot-chunk":
         this.nextChunk(request.job, request.bytesMax);
@@ -189,18 +194,18 @@ export class ReaderWork {
     return idle.length > 0 || loader.isDone;
   }
 
-  private startSnapshot(job: number, root: CommittedRoot): void {
+  private startSnapshot(job: number, root: CommittedRoot, omitsDigest = false): void {
     const stream = new PageStream(this.file(root.file), root);
-    this.snapshots.set(job, { stream, digest: createHash("sha256") });
+    this.snapshots.set(job, { stream, digest: omitsDigest ? undefined : createHash("sha256") });
   }
 
   private nextChunk(job: number, bytesMax: number): void {
     const snapshot = this.snapshots.get(job);
     assert(snapshot !== undefined, "a chunk of a snapshot that has ended");
     const bytes = snapshot.stream.next(bytesMax);
-    snapshot.digest.update(bytes);
+    snapshot.digest?.update(bytes);
     const isLast = snapshot.stream.position === snapshot.stream.bytes;
-    const digest = isLast ? Uint8Array.from(snapshot.digest.digest()) : undefined;
+    const digest = isLast && snapshot.digest ? Uint8Array.from(snapshot.digest.digest()) : undefined;
     this.reply({ kind: "snapshot-chunk", job, bytes, digest }, [bytes.buffer]);
   }
 }

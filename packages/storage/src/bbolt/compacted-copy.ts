@@ -9,7 +9,7 @@ import type { DiskFile } from "../disk/disk.ts";
 import { BulkWriter } from "./bulk-writer.ts";
 import type { Meta } from "./meta-page.ts";
 import { DatabaseError, describePage, pageId } from "./page-layout.ts";
-import { readNode } from "./page-store.ts";
+import { nodeReader } from "./page-store.ts";
 import { FOUND, rootBucket, TreeCursor } from "./tree-cursor.ts";
 
 export class CompactedCopy {
@@ -27,7 +27,7 @@ export class CompactedCopy {
    * `pageBytes` (default: the same size).
    */
   constructor(from: DiskFile, meta: Meta, to: DiskFile, pageBytes = meta.pageBytes) {
-    const pages = { node: (page: number) => readNode(from, page, meta.pageBytes, meta.highWaterMark) };
+    const pages = { node: nodeReader(from, meta.pageBytes, meta.highWaterMark) };
     this.from = from;
     this.pageBytes = meta.pageBytes;
     this.writer = new BulkWriter(to, pageBytes);

@@ -35,7 +35,7 @@ import {
   pageOverflow,
   readUint64,
 } from "./page-layout.ts";
-import { readNode } from "./page-store.ts";
+import { nodeReader } from "./page-store.ts";
 import { readStoredFreeList } from "./stored-free-list.ts";
 import { DEPTH_MAX } from "./tree-cursor.ts";
 
@@ -85,6 +85,7 @@ class PageCheck {
   private reached = new PageBits(0);
   private reachedPages = 0;
   private records = 0;
+  private read: ((page: number) => Uint8Array) | undefined;
 
   constructor(file: DiskFile) {
     this.file = file;
@@ -130,7 +131,8 @@ class PageCheck {
 
   private readNode(page: number): Uint8Array | undefined {
     try {
-      return readNode(this.file, page, this.pageBytes, this.highWaterMark);
+      this.read ??= nodeReader(this.file, this.pageBytes, this.highWaterMark);
+      return this.read(page);
     } catch (error) {
       if (!(error instanceof DatabaseError)) throw error;
       this.problems.push({ page, text: error.message });

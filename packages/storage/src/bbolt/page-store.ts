@@ -22,6 +22,7 @@ import {
 } from "./page-layout.ts";
 
 const STAGING_BYTES = 1024 * 1024;
+const READ_AHEAD_BYTES_MAX = 256 * 1024;
 const SLAB_PAGES = 32;
 /**
  * The file grows to the needed size and one such step more, as in upstream etcd, which maps 10 GiB
@@ -218,6 +219,41 @@ export function readNode(
   const fault = nodeFault(node, page);
   if (fault !== undefined) throw damaged(file, page, pageBytes, fault);
   return node;
+}
+
+/**
+ * Returns a {@link readNode} for walks over a whole tree. Nodes share allocations, and while their
+ * pages follow each other, ever more of them come with one read.
+ */
+export function nodeReader(
+  file: DiskFile,
+  pageBytes: number,
+  highWaterMark: number,
+): (page: number) => Uint8Array {
+  let block = EMPTY_BYTES;
+  let first = 0;
+  let usedBytes = 0;
+  const find = (page: number): Uint8Array | undefined => {
+    const at = (page - first) * pageBytes;
+    if (at < 0 || at + pageBytes > block.length) return undefined;
+    const end = at + (1 + pageOverflow(block.subarray(at))) * pageBytes;
+    const node = block.subarray(at, end);
+    return end <= block.length && nodeFault(node, page) === undefined ? node : undefined;
+  };
+  return (page) => {
+    let node = find(page);
+    if (node === undefined && page >= 2 && page < highWaterMark) {
+      const bytes = Math.min(2 * usedBytes, READ_AHEAD_BYTES_MAX, (highWaterMark - page) * pageBytes);
+      block = new Uint8Array(bytes);
+      block = block.subarray(0, file.read(block, 0, bytes, page * pageBytes));
+      first = page;
+      usedBytes = 0;
+      node = find(page);
+    }
+    node ??= readNode(file, page, pageBytes, highWaterMark);
+    usedBytes += node.length;
+    return node;
+  };
 }
 
 function readFully(file: DiskFile, target: Uint8Array, page: number, pageBytes: number): void {
