@@ -6,6 +6,7 @@ import type { Cluster, Member } from "@etcd-ts/harness";
 interface GatewayResponse {
   readonly header: { readonly revision: string; readonly member_id: string };
   readonly hash?: number;
+  readonly compact_revision?: string;
   readonly kvs?: readonly { readonly key: string; readonly value: string }[];
   readonly leader?: string;
   readonly alarms?: readonly { readonly memberID: string; readonly alarm: string }[];

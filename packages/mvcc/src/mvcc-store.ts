@@ -34,6 +34,7 @@ import type {
   ChangeListener,
   CompactionHash,
   FinishedCompaction,
+  HashFile,
   HashTask,
   KeyValueStore,
   QuiescentIndex,
@@ -252,9 +253,9 @@ export class MvccStore implements KeyValueStore {
     return this.removals.length === 0 ? undefined : this.runningRemoval;
   }
 
-  hashKv(revision: number): HashTask {
+  hashKv(revision: number, hashFile?: HashFile): HashTask {
     const known = this.compactionHashes.find((hash) => hash.revision === revision);
-    if (known === undefined) return new HashScan(this.state, revision);
+    if (known === undefined) return new HashScan(this.state, revision, hashFile);
     const { hash, compactRevision } = known;
     const { currentRevision } = this.state;
     return new KnownHash({ hash, hashRevision: revision, compactRevision, currentRevision });

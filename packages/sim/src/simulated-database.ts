@@ -12,6 +12,7 @@ import {
   type Disk,
   type InlineStorage,
   type PageFetch,
+  RecordHash,
   Snapshotter,
 } from "@etcd-ts/storage";
 import type { IncarnationClock } from "./incarnation-clock.ts";
@@ -92,6 +93,14 @@ export class SimulatedDatabase implements DatabasePort {
     switch (command.kind) {
       case "close-file":
         return this.storage.closeFile(command.file);
+      case "hash":
+        return void this.clock.withinOfDisk(FETCH_MS_MAX, () => {
+          const { job, root, records } = command;
+          if (records === undefined) throw new Error("the simulator only supports HashKV");
+          const hashing = new RecordHash(this.storage.fileOf(root), root, records);
+          while (!hashing.run());
+          this.emit({ kind: "hashed", job, hash: hashing.hash });
+        });
       case "defragment":
         this.defragmenting = command.job;
         this.storage.committer.defragment();

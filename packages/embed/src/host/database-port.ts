@@ -13,6 +13,7 @@ import {
   type DataDirectory,
   type PageFetch,
   RealDisk,
+  type RecordHashOptions,
   type SnapshotReading,
   Snapshotter,
 } from "@etcd-ts/storage";
@@ -51,7 +52,7 @@ export class ThreadedDatabase implements DatabasePort {
     const { reader } = this.threads;
     switch (command.kind) {
       case "hash":
-        this.hash(command.job, command.root);
+        this.hash(command.job, command.root, command.records);
         return;
       case "open-snapshot":
         this.snapshots.set(command.job, reader.snapshot(command.root));
@@ -94,8 +95,10 @@ export class ThreadedDatabase implements DatabasePort {
     this.emit({ kind: "database-received", received: { index, opened, keys } });
   }
 
-  private hash(job: number, root: CommittedRoot): void {
-    this.threads.reader.hash(root).then((hash) => this.emit({ kind: "hashed", job, hash }), ignore);
+  private hash(job: number, root: CommittedRoot, records: RecordHashOptions | undefined): void {
+    const { reader } = this.threads;
+    const hashing = records === undefined ? reader.hash(root) : reader.hashRecords(root, records);
+    hashing.then((hash) => this.emit({ kind: "hashed", job, hash }), ignore);
   }
 
   private defragment(job: number): void {

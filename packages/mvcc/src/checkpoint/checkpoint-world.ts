@@ -157,7 +157,7 @@ export class World {
     this.storage.close();
   }
 
-  private run(task: Task): void {
+  run(task: Task): void {
     for (;;) {
       const progress = task.run(50);
       if (progress === "done") return;

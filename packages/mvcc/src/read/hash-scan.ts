@@ -1,18 +1,21 @@
 /**
  * HashKV as a task (`api-semantics.md` 14): reads the database's records in slices, and asks the
- * index which ones are kept.
+ * index which ones are kept. If another thread can read the file instead, the task only lists the
+ * records that it must leave out.
  */
 
-import { MISS, type VisitRecord } from "@etcd-ts/storage";
+import { MISS, packRevision, type VisitRecord } from "@etcd-ts/storage";
 import { type KeyIndex, ResolvedChange } from "../index/key-index.ts";
 import { keyIn } from "../records/key-value.ts";
 import { RevisionHash } from "../records/revision-hash.ts";
 import type { StoreState } from "../state/store-state.ts";
-import type { HashOutcome, HashTask, Progress, RecordHasher } from "../state/store-types.ts";
+import type { HashFile, HashOutcome, HashTask, Progress, RecordHasher } from "../state/store-types.ts";
 import { CountScan } from "./count-scan.ts";
 
 /** Hashing this many bytes costs as much of the budget as one record. */
 const BYTES_PER_RECORD = 128;
+/** The thread sorts the list at once, while fetches of pages wait. */
+const SUPERSEDED_MAX = 1_000_000;
 const EVERYTHING = new Uint8Array(0);
 const change = new ResolvedChange();
 
@@ -48,13 +51,18 @@ export class HashScan implements HashTask {
   private compactRevision = 0;
   private currentRevision = 0;
   private counting: CountScan | undefined;
-  private hashing: RecordHasher | undefined;
+  private hashing: IndexedHasher | undefined;
+  private hashFile: HashFile | undefined;
+  private isDelegated = false;
+  private readonly superseded: number[] = [];
+  private slot = 0;
   private main = 0;
   private sub = 0;
   private left = 0;
 
-  constructor(state: StoreState, revision: number) {
+  constructor(state: StoreState, revision: number, hashFile?: HashFile) {
     this.state = state;
+    this.hashFile = hashFile;
     this.revision = revision;
   }
 
@@ -82,14 +90,58 @@ export class HashScan implements HashTask {
       );
     }
     this.left = budget;
+    if (this.hashFile !== undefined) {
+      if (!this.listSuperseded(this.hashing.visibleAt)) return "more";
+      this.maybeDelegate();
+    }
+    if (this.isDelegated) return this.outcome === undefined ? "more" : "done";
     const view = this.state.backend.current();
     const missed = view.scanRecords(this.main, this.sub, this.revision + 1, this.visit);
     if (missed === MISS) return "miss";
     if (this.left <= 0) return "more";
-    const { currentRevision, compactRevision, revision, hashing } = this;
-    const result = { hash: hashing.value, hashRevision: revision, compactRevision, currentRevision };
-    this.outcome = { error: undefined, result };
+    this.finish(this.hashing.value);
     return "done";
+  }
+
+  /**
+   * Lists the puts at or below the compact revision that a later change hides at `visibleAt`. Between
+   * slices, writes add none, and a removal only takes records that the file will not have either.
+   * Returns true at the end. Gives up `hashFile` if the list cannot hold them.
+   */
+  private listSuperseded(visibleAt: number): boolean {
+    const { index } = this.state;
+    const { slots, history } = index;
+    const { superseded, compactRevision } = this;
+    for (; compactRevision > 0 && this.slot < slots.end; this.slot++) {
+      if (this.left-- <= 0) return false;
+      const { slot } = this;
+      const count = slots.isUsed(slot) ? history.positionAfter(slot, compactRevision) : 0;
+      const isVisible = count > 0 && index.resolve(slot, visibleAt, change);
+      this.left -= count;
+      for (let i = 0; i < count; i++) {
+        history.read(slot, i);
+        const { main, sub, tombstone } = history;
+        if (tombstone || (isVisible && change.main === main && change.sub === sub)) continue;
+        const packed = packRevision(main, sub);
+        if (superseded.push(packed) <= SUPERSEDED_MAX && !Number.isNaN(packed)) continue;
+        this.hashFile = undefined;
+        return true;
+      }
+    }
+    return true;
+  }
+
+  private maybeDelegate(): void {
+    const { revision, compactRevision } = this;
+    const options = { revision, compactRevision, kept: { except: new Float64Array(this.superseded) } };
+    this.isDelegated = this.hashFile?.(options, (hash) => this.finish(hash)) ?? false;
+    this.hashFile = undefined;
+    this.superseded.length = 0;
+  }
+
+  private finish(hash: number): void {
+    const { currentRevision, compactRevision, revision: hashRevision } = this;
+    this.outcome = { error: undefined, result: { hash, hashRevision, compactRevision, currentRevision } };
   }
 
   private begin(): CountScan | undefined {
@@ -119,7 +171,7 @@ export class IndexedHasher implements RecordHasher {
   private readonly index: KeyIndex;
   private readonly hash: RevisionHash;
   /** A record at or below the compact revision counts only if it is visible at this revision. */
-  private readonly visibleAt: number;
+  readonly visibleAt: number;
 
   /** `keyCount`: the number of live keys at `revision`. */
   constructor(index: KeyIndex, compactRevision: number, revision: number, keyCount: number) {

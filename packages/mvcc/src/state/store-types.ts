@@ -18,7 +18,7 @@
  */
 
 import type { DeleteRangeRequest, PutRequest, RangeRequest, TxnRequest } from "@etcd-ts/proto";
-import type { BackendView, VisitRecord } from "@etcd-ts/storage";
+import type { BackendView, RecordHashOptions, VisitRecord } from "@etcd-ts/storage";
 import type { KeyIndex } from "../index/key-index.ts";
 
 export type Progress = "done" | "more" | "miss";
@@ -93,6 +93,12 @@ export interface SpaceTask extends Task {
   readonly revision: number;
   close(): void;
 }
+
+/**
+ * Commits everything, hashes the file on another thread, and calls `onHash` in a later step. Until
+ * then the task makes no progress. Returns false to decline: the task then reads the records itself.
+ */
+export type HashFile = (options: RecordHashOptions, onHash: (hash: number) => void) => boolean;
 
 export interface HashTask extends Task {
   readonly outcome:
@@ -256,7 +262,7 @@ export interface KeyValueStore {
   /** Visits every stored record up to the current revision. */
   scanSpace(visit: VisitSpace): SpaceTask;
 
-  hashKv(revision: number): HashTask;
+  hashKv(revision: number, hashFile?: HashFile): HashTask;
   /** HashKV at the current revision, for a caller that reads the file. The store must be idle. */
   recordHasher(): RecordHasher;
 

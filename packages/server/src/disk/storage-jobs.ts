@@ -10,7 +10,7 @@
  */
 
 import { assert } from "@etcd-ts/base";
-import type { Backend, CommittedRoot, PinnedRoot, SnapshotChunk } from "@etcd-ts/storage";
+import type { Backend, CommittedRoot, PinnedRoot, RecordHashOptions, SnapshotChunk } from "@etcd-ts/storage";
 
 /**
  * A snapshot is reported as slow after this time, or after the time that its bytes take at this
@@ -18,10 +18,20 @@ import type { Backend, CommittedRoot, PinnedRoot, SnapshotChunk } from "@etcd-ts
  */
 const SLOW_SNAPSHOT_MS = 30_000;
 const SNAPSHOT_BYTES_PER_MS = 100_000;
+/** The loop hashes a smaller database in about the time that a commit takes. */
+const THREAD_HASH_BYTES_MIN = 4 * 1024 * 1024;
+/** Each holds a few mebibytes, and delays the thread's fetches by one slice. */
+const THREAD_HASHES_MAX = 8;
 
 /** Commands for the host's threads. They are completed by events with the same job number. */
 export type StorageCommand =
-  | { readonly kind: "hash"; readonly job: number; readonly root: CommittedRoot }
+  /** HashKV if there are `records`, or else the hash of all buckets. */
+  | {
+      readonly kind: "hash";
+      readonly job: number;
+      readonly root: CommittedRoot;
+      readonly records?: RecordHashOptions;
+    }
   | { readonly kind: "open-snapshot"; readonly job: number; readonly root: CommittedRoot }
   | { readonly kind: "next-chunk"; readonly job: number; readonly bytesMax: number }
   /** Sent whether the snapshot was read to its end or not. */
@@ -83,6 +93,7 @@ export class StorageJobs {
   private hashing: Hashing | undefined;
   /** Callers that wait for the next hash. */
   private hashesNext: OnHashed[] = [];
+  private readonly recordHashes = new Map<number, OnHashed>();
   private readonly snapshots = new Map<number, Snapshot>();
   private defragmentation: { readonly job: number; readonly onEnd: readonly OnDefragmented[] } | undefined;
   /** Callers that wait for the next run. */
@@ -110,6 +121,25 @@ export class StorageJobs {
       hashing.pinned = backend.pinCommitted();
       commands.push({ kind: "hash", job: hashing.job, root: plainRoot(hashing.pinned) });
     });
+  }
+
+  /** Computes HashKV from the file. Returns false if the caller has to do it. */
+  maybeHashRecords(records: RecordHashOptions, onHash: OnHashed): boolean {
+    const { context, recordHashes } = this;
+    if (context.backend.sizeInUse < THREAD_HASH_BYTES_MIN || recordHashes.size >= THREAD_HASHES_MAX)
+      return false;
+    const job = ++this.lastJob;
+    let pinned: PinnedRoot;
+    recordHashes.set(job, (hash) => {
+      recordHashes.delete(job);
+      pinned.release();
+      onHash(hash);
+    });
+    context.whenAllIsCommitted(() => {
+      pinned = context.backend.pinCommitted();
+      context.commands.push({ kind: "hash", job, root: plainRoot(pinned), records });
+    });
+    return true;
   }
 
   /** Opens a snapshot with everything that is applied now. */
@@ -142,6 +172,8 @@ export class StorageJobs {
   }
 
   onHash(job: number, hash: number): void {
+    const onRecords = this.recordHashes.get(job);
+    if (onRecords !== undefined) return onRecords(hash);
     const done = this.hashing;
     assert(done?.job === job, "a hash that was not requested");
     done.pinned?.release();

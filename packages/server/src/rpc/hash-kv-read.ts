@@ -25,6 +25,7 @@ export class HashKvRead implements Read {
   arrivedAtMs = 0;
   readonly tookLong = true;
   private task: HashTask | undefined;
+  private waitsForThread = false;
   private begunAtMs = 0;
   private readonly member: ServedMember;
   private readonly revision: number;
@@ -45,6 +46,7 @@ export class HashKvRead implements Read {
     const task = this.task ?? this.begin();
     this.task = task;
     const progress = turn.time(() => task.run(HASH_SLICE_RECORDS));
+    if (this.waitsForThread) return "suspended";
     if (progress !== "done") return progress;
     const outcome = task.outcome!;
     const { metrics } = this.member;
@@ -56,6 +58,7 @@ export class HashKvRead implements Read {
   close(): void {
     this.task?.close();
     this.task = undefined;
+    this.waitsForThread = false;
   }
 
   fail(error: Status): void {
@@ -65,6 +68,17 @@ export class HashKvRead implements Read {
 
   private begin(): HashTask {
     this.begunAtMs = this.member.metrics.clock.nowMs();
-    return this.member.store.hashKv(this.revision);
+    const { store, jobs } = this.member;
+    const task = store.hashKv(this.revision, (options, onHash) => {
+      this.waitsForThread = jobs.maybeHashRecords(options, (hash) => {
+        // The read has failed, or has started again on a received database.
+        if (this.task !== task) return;
+        this.waitsForThread = false;
+        onHash(hash);
+        this.member.resumeRead(this);
+      });
+      return this.waitsForThread;
+    });
+    return task;
   }
 }

@@ -9,7 +9,7 @@
  *   that a compaction would keep.
  */
 
-import { crc32cUpdate, equalBytes, utf8Bytes } from "@etcd-ts/base";
+import { crc32cUpdate, EMPTY_BYTES, equalBytes, utf8Bytes } from "@etcd-ts/base";
 import type { CommittedRoot } from "./backend-types.ts";
 import type { NodeFile } from "./node-file.ts";
 import { recordMain, recordMinor } from "./record-key.ts";
@@ -79,8 +79,16 @@ export interface RecordHashOptions {
   readonly revision: number;
   /** -1 if there was no compaction. */
   readonly compactRevision: number;
-  /** Of the records at or below the compacted revision, only these count. Empty: all. */
-  readonly kept: KeptRevisions;
+  /**
+   * Of the records at or below the compacted revision, only these count (empty: all). Or else all
+   * puts count `except` some, given by {@link packRevision} in any order: usually a far shorter list.
+   */
+  readonly kept: KeptRevisions | { readonly except: Float64Array };
+}
+
+/** A revision as one number, in the same order. NaN if it does not fit. */
+export function packRevision(main: number, sub: number): number {
+  return main < 2 ** 37 && sub < 2 ** 16 ? main * 2 ** 16 + sub : Number.NaN;
 }
 
 export class RecordHash implements HashJob {
@@ -88,44 +96,71 @@ export class RecordHash implements HashJob {
   private readonly walk: TreeWalk;
   private readonly options: RecordHashOptions;
   private readonly exists: boolean;
-  private nextKept = 0;
+  /** Position in the list of the options. */
+  private next = 0;
+  /**
+   * Adjacent records of one leaf that are not hashed yet: long inputs are faster. They must end at
+   * the cursor, because a step may overwrite every other leaf.
+   */
+  private node = EMPTY_BYTES;
+  private start = 0;
+  private end = 0;
 
   constructor(file: NodeFile, root: CommittedRoot, options: RecordHashOptions) {
     const name = utf8Bytes("key");
     this.options = options;
+    if ("except" in options.kept) options.kept.except.sort();
     this.walk = new TreeWalk(file, root);
     this.exists = this.walk.enter(name);
     this.hash = crc32cUpdate(0, name);
   }
 
   run(): boolean {
+    const isDone = this.walkWindow();
+    this.flush();
+    return isDone;
+  }
+
+  private walkWindow(): boolean {
     const { windowsRead } = this.walk;
     while (this.walk.windowsRead === windowsRead) {
       if (!this.exists || !this.walk.step()) return true;
       const { node, keyStart, keyEnd, valueEnd } = this.walk.cursor;
       const main = recordMain(node, keyStart);
       if (main > this.options.revision) return true;
-      if (this.counts(main, recordMinor(node, keyStart, keyEnd - keyStart))) {
-        this.hash = crc32cUpdate(this.hash, node, keyStart, valueEnd);
+      if (!this.counts(main, recordMinor(node, keyStart, keyEnd - keyStart))) {
+        this.flush();
+        continue;
       }
+      if (node !== this.node || keyStart !== this.end) {
+        this.flush();
+        this.node = node;
+        this.start = keyStart;
+      }
+      this.end = valueEnd;
     }
     return false;
   }
 
-  private counts(main: number, minor: number): boolean {
-    const { compactRevision } = this.options;
-    if (main > compactRevision) return true;
-    const isTombstone = (minor & 1) === 1;
-    return this.isKept(main, minor >>> 1) && !(isTombstone && main === compactRevision);
+  private flush(): void {
+    this.hash = crc32cUpdate(this.hash, this.node, this.start, this.end);
+    this.start = this.end;
   }
 
   /** Must be called in ascending order. */
-  private isKept(main: number, sub: number): boolean {
-    const { mains, subs } = this.options.kept;
-    if (mains.length === 0) return true;
-    while (mains[this.nextKept]! < main || (mains[this.nextKept] === main && subs[this.nextKept]! < sub)) {
-      this.nextKept++;
+  private counts(main: number, minor: number): boolean {
+    const { compactRevision, kept } = this.options;
+    if (main > compactRevision) return true;
+    const isTombstone = (minor & 1) === 1;
+    const sub = minor >>> 1;
+    if ("except" in kept) {
+      const packed = packRevision(main, sub);
+      while (kept.except[this.next]! < packed) this.next++;
+      return !isTombstone && kept.except[this.next] !== packed;
     }
-    return mains[this.nextKept] === main && subs[this.nextKept] === sub;
+    if (isTombstone && main === compactRevision) return false;
+    const { mains, subs } = kept;
+    while (mains[this.next]! < main || (mains[this.next] === main && subs[this.next]! < sub)) this.next++;
+    return mains.length === 0 || (mains[this.next] === main && subs[this.next] === sub);
   }
 }

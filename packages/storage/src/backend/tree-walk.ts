@@ -31,6 +31,8 @@ class Window implements PageSource {
   private readonly file: NodeFile;
   private readonly highWaterMark: number;
   private readonly branches = new Map<number, Uint8Array>();
+  /** Average size of the leaves that were read last. */
+  leafBytes = WINDOW_BYTES;
   private leaves = new Map<number, Uint8Array>();
   private readonly buffers: [Uint8Array, Uint8Array] = [new Uint8Array(0), new Uint8Array(0)];
 
@@ -50,10 +52,14 @@ class Window implements PageSource {
     if (this.buffers[free].length < bytes) this.buffers[free] = new Uint8Array(Math.max(bytes, WINDOW_BYTES));
     this.leaves = new Map();
     if (this.branches.size > BRANCHES_MAX) this.branches.clear();
+    let leavesBytes = 0;
     this.file.readInto(this.buffers[free], pages, this.highWaterMark, (page, node) => {
-      if (isLeaf(node)) this.leaves.set(page, node);
-      else this.branches.set(page, node.slice());
+      if (isLeaf(node)) {
+        this.leaves.set(page, node);
+        leavesBytes += node.length;
+      } else this.branches.set(page, node.slice());
     });
+    if (leavesBytes > 0) this.leafBytes = leavesBytes / this.leaves.size;
   }
 }
 
@@ -63,7 +69,6 @@ export class TreeWalk {
   /** Number of windows read so far. Work in slices stops when it changes. */
   windowsRead = 0;
   private readonly window: Window;
-  private readonly windowPages: number;
   private readonly root: CommittedRoot;
   private bucket: Bucket = rootBucket(0);
   private outcome: SeekResult = ABSENT;
@@ -81,7 +86,6 @@ export class TreeWalk {
     this.root = root;
     this.path = file.file.path;
     this.window = new Window(file, root.highWaterMark);
-    this.windowPages = Math.max(4, Math.floor(WINDOW_BYTES / file.pageBytes));
     this.cursor = new TreeCursor(this.window);
   }
 
@@ -135,7 +139,8 @@ export class TreeWalk {
   private readAhead(): void {
     const pages: number[] = [];
     const from = this.begun ? this.cursor.keyCopy() : this.from;
-    this.cursor.collectMissing(this.bucket, from, undefined, this.windowPages, pages);
+    const count = Math.max(4, Math.floor(WINDOW_BYTES / this.window.leafBytes));
+    this.cursor.collectMissing(this.bucket, from, undefined, count, pages);
     const { missing, node } = this.cursor;
     this.window.read(pages.includes(missing) ? pages : [missing, ...pages], node);
     this.windowsRead++;
