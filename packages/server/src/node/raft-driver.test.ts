@@ -26,13 +26,17 @@ function from(member: bigint, type: MessageType, fields: Partial<Message>): Mess
 }
 
 /** A follower of three that starts with a committed log, of which it has applied nothing. */
-function restarted(effects = noEffects()): RaftDriver {
+function restarted(
+  effects = noEffects(),
+  data?: Uint8Array,
+  memberLogger = new MemberLogger(NO_LOG, 1n, 1n),
+): RaftDriver {
   const sink: RaftSink = {
     raftLogger: SILENT_LOGGER,
     effects,
     appendBytesMax: 1024 * 1024,
     metrics: new ServerMetrics(),
-    memberLogger: new MemberLogger(NO_LOG, 1n, 1n),
+    memberLogger,
     onCommittedEntries() {},
     onReadState() {},
     onForwarded() {},
@@ -40,7 +44,7 @@ function restarted(effects = noEffects()): RaftDriver {
     onSnapshotWanted() {},
     onSnapshotStored() {},
   };
-  const entries = Array.from({ length: ENTRIES }, (_, i) => new Entry(EntryType.Normal, 1, i + 2, undefined));
+  const entries = Array.from({ length: ENTRIES }, (_, i) => new Entry(EntryType.Normal, 1, i + 2, data));
   const start = {
     memberId: 1n,
     random: new SeededRandom(1),
@@ -62,6 +66,24 @@ test("a member stands for election while it applies a long log in slices, and tr
   driver.trimLog(applied, Number.POSITIVE_INFINITY, false, () => VOTERS);
   driver.campaign();
   assert.equal(driver.isFollower, false);
+});
+
+test("large applied entries leave memory early, but only without followers", (t) => {
+  const trimmedTo = (bytes: number, isAlone: boolean) => {
+    const logger = new MemberLogger(NO_LOG, 1n, 1n);
+    const { mock } = t.mock.method(logger, "logTrimmed");
+    const driver = restarted(noEffects(), new Uint8Array(bytes), logger);
+    // Raft hands out committed entries a limited number of bytes at a time.
+    for (let index = 2; index <= ENTRIES + 1; index++) {
+      driver.pump();
+      driver.onApplied(index);
+    }
+    driver.trimLog(ENTRIES + 1, Number.POSITIVE_INFINITY, isAlone, () => VOTERS);
+    return mock.calls[0]?.arguments[0];
+  };
+  assert.equal(trimmedTo(100, true), undefined);
+  assert.equal(trimmedTo(50_000, true), ENTRIES);
+  assert.equal(trimmedTo(50_000, false), ENTRIES + 1 - 10);
 });
 
 test("a snapshot of this member that comes late is not recorded behind a newer one of the leader", () => {

@@ -41,6 +41,8 @@ import { faultOf } from "./received-message.ts";
 
 /** How many applied entries stay in memory if there are no followers. */
 const CATCH_UP_ENTRIES_ALONE = 100;
+/** Large ones go earlier. */
+const CATCH_UP_BYTES_ALONE = 4 * 1024 * 1024;
 /** The log is trimmed only when it has this many entries too many. */
 const TRIM_ENTRIES_MAX = 1000;
 const INFLIGHT_MESSAGES_MAX = 512;
@@ -97,6 +99,8 @@ export class RaftDriver {
   private readonly applying: { readonly index: number; readonly message: Message }[] = [];
   /** The log need not be trimmed before this index is applied. */
   private nextTrimIndex = 0;
+  /** Of committed entries. */
+  private bytesSinceTrim = 0;
   /** All ticks, including those that raft did not get. */
   private ticks = 0;
   /** For each other member, the tick of its last response to this member as the leader. */
@@ -344,18 +348,20 @@ export class RaftDriver {
    * or later; `confState` returns the configuration for it.
    */
   trimLog(appliedIndex: number, neededIndex: number, isAlone: boolean, confState: () => ConfState): void {
-    const kept = isAlone ? CATCH_UP_ENTRIES_ALONE : this.catchUpEntries;
+    const isLarge = isAlone && this.bytesSinceTrim >= CATCH_UP_BYTES_ALONE;
+    const kept = isLarge ? 1 : isAlone ? CATCH_UP_ENTRIES_ALONE : this.catchUpEntries;
     const step = Math.min(kept, TRIM_ENTRIES_MAX);
     // Raft still reads committed entries until it knows that all of them are applied.
     const most = Math.min(appliedIndex - kept, neededIndex, this.node.raft.log.applied);
     const firstIndex = this.storage.firstIndex();
-    if (most - firstIndex < step || appliedIndex < this.nextTrimIndex) return;
+    if (most - firstIndex < step || (!isLarge && appliedIndex < this.nextTrimIndex)) return;
     const target = Math.min(most, this.followedIndex());
     this.nextTrimIndex = appliedIndex + step;
     if (target - firstIndex < step) return;
     const made = this.storage.createSnapshot(appliedIndex, confState(), undefined);
     assert(typeof made !== "string", "snapshots are made in order");
     this.storage.compact(target);
+    this.bytesSinceTrim = 0;
     this.sink.memberLogger.logTrimmed(target);
   }
 
@@ -383,6 +389,7 @@ export class RaftDriver {
       case MessageType.StorageAppend:
         return this.appends.add(message);
       case MessageType.StorageApply:
+        for (const { data } of message.entries) this.bytesSinceTrim += data?.length ?? 0;
         this.applying.push({ index: message.entries.at(-1)!.index, message });
         return this.sink.onCommittedEntries(message.entries);
       case MessageType.Snap:
