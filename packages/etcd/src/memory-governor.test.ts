@@ -81,3 +81,14 @@ test("the young generation grows only under load, and while it is small for the 
   assert.equal(mayGrow(512, 32, 50), false);
   assert.equal(mayGrow(128, 2, 50), false);
 });
+
+test("the old generation gets more space only under load, while it is small and memory is ample", () => {
+  const percent = (limitMb: number, sizeMb: number, utilization: number) => {
+    const { state, governor, run } = processWith(limitMb);
+    state.old = sizeMb;
+    run(4, utilization);
+    return governor.oldGrowthPercent;
+  };
+  assert.equal(percent(8192, 12, 1), 400);
+  assert.deepEqual([percent(8192, 12, 0), percent(8192, 100, 1), percent(1024, 12, 1)], [0, 0, 0]);
+});

@@ -31,6 +31,13 @@ const PAUSE_PER_WORK = 200;
 /** Unless the member is busy, the young generation grows only while it fills in less time. */
 const YOUNG_FILL_MS = 100;
 const QUIET_YOUNG_BYTES_MAX = 8 * MEBIBYTE;
+/**
+ * Buffers count toward the old generation's limit, and V8 sets that of a small heap only a few
+ * mebibytes above its size. With large values, it would do a full collection every few requests.
+ */
+const BUSY_OLD_GROWTH_PERCENT = 400;
+const BUSY_OLD_GROWTH_HEAP_BYTES_MAX = 32 * MEBIBYTE;
+const BUSY_OLD_GROWTH_LIMIT_BYTES_MIN = 2048 * MEBIBYTE;
 
 export interface Runtime {
   nowMs(): number;
@@ -77,6 +84,13 @@ export class MemoryGovernor {
     return (
       (isFrequent || this.isBusy) && !this.hasSmallLimit && runtime.heapBytes("new") <= this.limitBytes / 24
     );
+  }
+
+  /** How much the old generation may grow between full collections. 0: V8 decides. */
+  get oldGrowthPercent(): number {
+    const hasSpace = this.isBusy && this.limitBytes >= BUSY_OLD_GROWTH_LIMIT_BYTES_MIN;
+    const isSmall = hasSpace && this.runtime.heapBytes("old") <= BUSY_OLD_GROWTH_HEAP_BYTES_MAX;
+    return isSmall ? BUSY_OLD_GROWTH_PERCENT : 0;
   }
 
   /** Returns the milliseconds until the next call. */

@@ -36,8 +36,10 @@ export function tuneRuntime(): () => void {
     trim: trimAllocator,
   });
   const check = () => void setTimeout(check, governor.check()).unref();
-  const steerGrowth = (collections: number) =>
+  const steerGrowth = (collections: number) => {
     setFlagsFromString(`--semi-space-growth-factor=${governor.mayGrowAfter(collections) ? 2 : 1}`);
+    setFlagsFromString(`--heap-growing-percent=${governor.oldGrowthPercent}`);
+  };
   const setFlags = () => {
     if (hasSetFlags || Number.parseInt(process.versions.v8, 10) > V8_MAJOR_MAX) return;
     hasSetFlags = true;
