@@ -12,7 +12,7 @@ import { spawn } from "node:child_process";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { ours } from "@etcd-ts/harness";
-import { getsDuring } from "../bench/paced-gets.ts";
+import { pacedCallsDuring } from "../bench/paced-calls.ts";
 import { Server } from "../bench/server.ts";
 import { type Cell, markdown } from "../bench/table.ts";
 import { readFlags } from "../command.ts";
@@ -74,7 +74,7 @@ async function measure(server: Server, attack: Scenario) {
     most = Math.max(most, server.memory().nowMb);
   }, POLL_MS);
   let count = 0;
-  const latencies = await getsDuring(
+  const latencies = await pacedCallsDuring(
     server,
     async () => {
       count = await runAttacker(server, attack);

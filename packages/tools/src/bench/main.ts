@@ -5,6 +5,9 @@
  *
  *     npm run bench -- [--rows put-hot,get-hot] [--seconds 5] [--alternations 5] [--keys 1000000]
  *                      [--quick] [--contenders upstream,ours] [--no-write]
+ *     npm run bench -- --gigabytes 7.8 [--members 3] [--memory-megabytes 4096] [--steps hashkv]
+ *
+ * The second form prints the table of `large-database.ts` instead.
  *
  * A contender is `upstream`, `ours`, or the path of an etcd. `npm run upstream` installs
  * upstream's programs. h2load comes from Debian's package nghttp2-client.
@@ -20,6 +23,7 @@ import { freePort, ROOT, upstream } from "@etcd-ts/harness";
 import { fail, log, readFlags } from "../command.ts";
 import { Cluster } from "./cluster.ts";
 import { COST_STEPS, measureCosts } from "./costs.ts";
+import { LARGE_DATABASE_STEPS, measureLargeDatabase } from "./large-database.ts";
 import { generate } from "./load.ts";
 import { type Context, ROWS, type Row, STORES } from "./rows.ts";
 import { programOf, Server } from "./server.ts";
@@ -32,6 +36,10 @@ const { values } = readFlags({
     seconds: { type: "string" },
     alternations: { type: "string" },
     keys: { type: "string" },
+    gigabytes: { type: "string" },
+    members: { type: "string", default: "1" },
+    "memory-megabytes": { type: "string", default: "0" },
+    steps: { type: "string" },
     quick: { type: "boolean", default: false },
     contenders: { type: "string", default: "upstream,ours" },
     "no-write": { type: "boolean", default: false },
@@ -39,6 +47,7 @@ const { values } = readFlags({
 });
 
 const contenders = values.contenders.split(",");
+if (values.gigabytes !== undefined) await runLargeDatabase();
 const settings = {
   keys: Number(values.keys ?? (values.quick ? 20_000 : 1_000_000)),
   alternations: Number(values.alternations ?? (values.quick ? 2 : 5)),
@@ -65,6 +74,18 @@ for (const store of new Set(chosen.map((row) => row.store))) {
   );
 }
 finish();
+
+async function runLargeDatabase() {
+  const [gigabytes, members] = [Number(values.gigabytes), Number(values.members)];
+  const memoryMegabytes = Number(values["memory-megabytes"]);
+  const steps = values.steps?.split(",");
+  if (!(gigabytes > 0 && members >= 1 && memoryMegabytes >= 0)) fail("sizes must be positive numbers");
+  if (steps?.some((step) => !(step in LARGE_DATABASE_STEPS)))
+    fail(`the steps are ${Object.keys(LARGE_DATABASE_STEPS).join(", ")}`);
+  const table = await measureLargeDatabase(contenders, { gigabytes, members, memoryMegabytes, steps });
+  await new Promise((resolve) => process.stdout.write(`\n${table}\n`, resolve));
+  process.exit(0);
+}
 
 function check() {
   if (contenders.length !== 2) fail("--contenders takes two names");

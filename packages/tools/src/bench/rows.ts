@@ -6,6 +6,7 @@
  * counts, if it is not that of all.
  */
 
+import assert from "node:assert/strict";
 import {
   benchmarkTool,
   benchmarkWatch,
@@ -53,6 +54,10 @@ export const STORES = {
   half: 0.5,
   full: 1,
   tls: 0.1,
+  /** For large values. Each grows by gigabytes. */
+  "4 KB": 0,
+  "64 KB": 0,
+  "1 MB": 0,
   /** With three members. */
   three: 0,
   /** One of our members behind the contender's gRPC proxy. */
@@ -302,6 +307,21 @@ export const ROWS: Row[] = [
     // Few at a time, because upstream visits all keys for each of them.
     load: (server, { time }) => generate(server, { call: "count", ...time, connections: 4, streams: 8 }),
   },
+  largePutRow("4 KB", 4096, { connections: 20, streams: 10 }),
+  largePutRow("64 KB", 65_536, { connections: 10, streams: 4 }),
+  largePutRow("1 MB", 1_000_000, { connections: 4, streams: 2 }),
+  {
+    id: "get-1mb",
+    title: "get of 1 MB",
+    store: "1 MB",
+    target: 1,
+    load: async (server, { time }) => {
+      const put = { key: keyOf(0).toString("base64"), value: Buffer.alloc(1_000_000).toString("base64") };
+      const response = await fetch(`${server.url}/v3/kv/put`, { method: "POST", body: JSON.stringify(put) });
+      assert(response.ok, await response.text());
+      return generate(server, { call: "get", connections: 4, streams: 2, ...time });
+    },
+  },
   {
     id: "put-tls",
     title: "put over TLS, one hot key",
@@ -360,6 +380,27 @@ export const ROWS: Row[] = [
   proxyRow("cached", "cached get", onHotKey("Range", getMessage(0, { serializable: true }))),
   proxyRow("tool-put", "benchmark put", ofTool(["put", "--key-size=31", "--val-size=256"])),
 ];
+
+function largePutRow(
+  size: Row["store"],
+  bytes: number,
+  shape: { connections: number; streams: number },
+): Row {
+  return {
+    id: `put-${size.replace(" ", "").toLowerCase()}`,
+    title: `put of ${size}`,
+    store: size,
+    target: bytes <= 4096 ? 2 : bytes <= 65_536 ? 1.2 : 1,
+    alternations: 3,
+    load: async (server, { time }) => {
+      const before = await server.metric("etcd_mvcc_put_total");
+      const result = await h2load(server, "Put", putMessage(0, bytes), { ...time, ...shape });
+      // h2load also counts a response with a gRPC error, such as an exceeded quota.
+      assert((await server.metric("etcd_mvcc_put_total")) - before >= result.requests, "puts have failed");
+      return result;
+    },
+  };
+}
 
 function proxyRow(id: string, title: string, load: Load): Row {
   return {

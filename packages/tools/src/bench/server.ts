@@ -41,7 +41,7 @@ export class Server {
   }
 
   static async create(label: string, program: string, options: Partial<MemberOptions> = {}): Promise<Server> {
-    const quota = options.proxy ? [] : ["--quota-backend-bytes=8589934592"];
+    const quota = options.proxy ? [] : [`--quota-backend-bytes=${2 ** 40}`];
     const flags = [...quota, ...(options.flags ?? [])];
     return new Server(label, await Member.create({ ...options, program, flags }));
   }
@@ -76,6 +76,6 @@ export class Server {
     const status = readFileSync(`/proc/${this.member.pid}/status`, "utf8");
     const megabytes = (name: string) =>
       Math.round(Number(new RegExp(`${name}:\\s+(\\d+)`).exec(status)![1]) / 1024);
-    return { nowMb: megabytes("VmRSS"), peakMb: megabytes("VmHWM") };
+    return { nowMb: megabytes("VmRSS"), peakMb: megabytes("VmHWM"), anonymousMb: megabytes("RssAnon") };
   }
 }

@@ -11,7 +11,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { ROOT, upstream } from "@etcd-ts/harness";
 import { generate } from "./load.ts";
-import { getsDuring } from "./paced-gets.ts";
+import { pacedCallsDuring } from "./paced-calls.ts";
 import { KEY_BYTES, VALUE_BYTES } from "./requests.ts";
 import { programOf, Server } from "./server.ts";
 import { type Cell, markdown } from "./table.ts";
@@ -71,7 +71,7 @@ async function beside(
 ) {
   await loop?.();
   const begin = performance.now();
-  const latencies = await getsDuring(server, () => send(server));
+  const latencies = await pacedCallsDuring(server, () => send(server));
   const seconds = (performance.now() - begin) / 1000;
   const turn = await loop?.();
   return [
