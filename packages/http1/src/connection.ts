@@ -75,6 +75,10 @@ export class Connection implements RequestTransport {
     return this.request !== undefined && !this.request.openEnded;
   }
 
+  get waitsForHandler(): boolean {
+    return !this.closing && this.request?.waitsForHandler === true;
+  }
+
   /** Closes at once if nothing is being served, otherwise after the response. */
   drain(): void {
     if (this.request === undefined) this.close();

@@ -14,7 +14,10 @@ import type { ServedRequest } from "./served-request.ts";
 export interface Http1ServerOptions {
   /** Counts the memory of all connections. */
   readonly budget: ByteBudget;
-  /** A connection without any traffic for this long is cut off, even during a request. 0: never. */
+  /**
+   * A connection without any traffic for this long is cut off, even during a request, unless it
+   * waits for its handler to respond or to take more of the body. 0: never.
+   */
   readonly idleTimeoutMs?: number;
   /**
    * Receives exceptions that a client's request caused, here or in a handler. Only that client
@@ -54,8 +57,12 @@ export class Http1Server implements ConnectionOwner {
       socket.destroy();
       return;
     }
-    if (this.idleTimeoutMs > 0) socket.setTimeout(this.idleTimeoutMs, () => socket.destroy());
     const connection = new Connection(socket, this);
+    if (this.idleTimeoutMs > 0)
+      socket.setTimeout(this.idleTimeoutMs).on("timeout", () => {
+        if (connection.waitsForHandler) socket.setTimeout(this.idleTimeoutMs);
+        else socket.destroy();
+      });
     this.connections.add(connection);
     connection.open(firstBytes);
   }

@@ -119,6 +119,11 @@ export class ServedRequest {
     return this.ended && this.headSent && (this.bodyEnded || !this.persistent);
   }
 
+  /** The client can do nothing until the handler responds or resumes the body. */
+  get waitsForHandler(): boolean {
+    return this.response === undefined && (this.bodyEnded || this.bodyPaused);
+  }
+
   get wantsBody(): boolean {
     if (this.bodyEnded || this.isThrough) return false;
     return this.response !== undefined || (this.listener !== undefined && !this.bodyPaused);
