@@ -10,7 +10,7 @@
  * key-value without its value is a prefix of the key-value.
  */
 
-import { assert } from "@etcd-ts/base";
+import { assert, setBytes } from "@etcd-ts/base";
 import { sizeOfBigVarint, sizeOfVarint, writeBigVarint, writeVarint } from "@etcd-ts/proto";
 
 const TAG_KEY = 0x0a;
@@ -42,7 +42,7 @@ export function copyBytes(
   } else if (start === 0 && length === source.length) {
     target.set(source, position);
   } else {
-    target.set(new Uint8Array(source.buffer, source.byteOffset + start, length), position);
+    setBytes(target, new Uint8Array(source.buffer, source.byteOffset + start, length), position);
   }
   return position + length;
 }
