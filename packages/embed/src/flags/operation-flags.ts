@@ -69,7 +69,7 @@ export const OWN_FLAGS = {
   "values-in-memory-megabytes": flag(
     UINT,
     0,
-    "Megabytes of current values that are held in memory; others are read from the database (0: half of the memory above 384 MB).",
+    "Megabytes of current values that are held in memory; others are read from the database (0: half of the memory above 384 MB, at most 2048).",
   ),
   "client-memory-megabytes": flag(
     UINT,

@@ -5,10 +5,11 @@ import { bufferBytesOf, clientBytesOf, memoryOfProcess, valueBytesOf } from "./m
 
 const MB = 1024 * 1024;
 
-test("values have what the flag says, or half of the memory that the rest of the server leaves", () => {
+test("values have what the flag says, or half of the memory that the rest of the server leaves, up to 2 GiB", () => {
   assert.equal(valueBytesOf(100, 512 * MB), 100 * MB);
   assert.equal(valueBytesOf(0, 512 * MB), 64 * MB);
-  assert.equal(valueBytesOf(0, 16_384 * MB), 8000 * MB);
+  assert.equal(valueBytesOf(0, 16_384 * MB), 2048 * MB);
+  assert.equal(valueBytesOf(8000, 16_384 * MB), 8000 * MB);
   assert.equal(valueBytesOf(0, 128 * MB), 4 * MB);
 });
 

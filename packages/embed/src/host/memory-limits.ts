@@ -10,6 +10,11 @@ const MEGABYTE = 1024 * 1024;
  */
 const MEMORY_BESIDES_BYTES = 384 * MEGABYTE;
 const VALUE_BYTES_MIN = 32 * MEGABYTE;
+/**
+ * The default quota, so a database within it stays in memory. Beyond it, the kernel's cache of the
+ * file serves values without a second copy, and gives way to other processes.
+ */
+const VALUE_BYTES_MAX = 2048 * MEGABYTE;
 
 /**
  * The limit in bytes for a value of `--values-in-memory-megabytes`, on a machine with this much
@@ -19,7 +24,7 @@ export function valueBytesOf(megabytes: number, memoryBytes: number): number {
   if (megabytes > 0) return megabytes * MEGABYTE;
   return Math.max(
     Math.min(VALUE_BYTES_MIN, bufferBytesOf(memoryBytes)),
-    Math.floor((memoryBytes - MEMORY_BESIDES_BYTES) / 2),
+    Math.min(Math.floor((memoryBytes - MEMORY_BESIDES_BYTES) / 2), VALUE_BYTES_MAX),
   );
 }
 
