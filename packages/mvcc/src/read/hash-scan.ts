@@ -104,9 +104,9 @@ export class HashScan implements HashTask {
   }
 
   /**
-   * Lists the puts at or below the compact revision that a later change hides at `visibleAt`. Between
-   * slices, writes add none, and a removal only takes records that the file will not have either.
-   * Returns true at the end. Gives up `hashFile` if the list cannot hold them.
+   * Lists the puts at or below the compact revision that a later change hides at `visibleAt`.
+   * Between slices, writes add none, and a removal only takes records that the file will not have
+   * either. Returns true at the end. Gives up `hashFile` if the list cannot hold them.
    */
   private listSuperseded(visibleAt: number): boolean {
     const { index } = this.state;

@@ -96,7 +96,7 @@ export interface SpaceTask extends Task {
 
 /**
  * Commits everything, hashes the file on another thread, and calls `onHash` in a later step. Until
- * then the task makes no progress. Returns false to decline: the task then reads the records itself.
+ * then the task makes no progress. Returns false to decline: the task then reads the records.
  */
 export type HashFile = (options: RecordHashOptions, onHash: (hash: number) => void) => boolean;
 

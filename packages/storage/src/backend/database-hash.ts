@@ -81,7 +81,7 @@ export interface RecordHashOptions {
   readonly compactRevision: number;
   /**
    * Of the records at or below the compacted revision, only these count (empty: all). Or else all
-   * puts count `except` some, given by {@link packRevision} in any order: usually a far shorter list.
+   * puts count `except` some, given by {@link packRevision} in any order.
    */
   readonly kept: KeptRevisions | { readonly except: Float64Array };
 }
