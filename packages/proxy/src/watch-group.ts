@@ -29,6 +29,7 @@ import {
   WatchService,
 } from "@etcd-ts/proto";
 import type { Caller } from "./caller.ts";
+import { joinEvents } from "./joined-events.ts";
 import type { Namespace } from "./namespace.ts";
 
 /** The watch ID of a response that is for no particular watcher. */
@@ -144,10 +145,11 @@ export class WatchGroup {
   }
 
   private async receive(): Promise<void> {
-    this.stream = this.groups.client.stream(WatchService.methods.watch, { metadata: this.caller.metadata });
-    this.stream.send({ case: "createRequest", value: { ...this.request, startRevision: this.nextRevision } });
+    const stream = this.groups.client.stream(WatchService.methods.watch, { metadata: this.caller.metadata });
+    this.stream = stream;
+    stream.send({ case: "createRequest", value: { ...this.request, startRevision: this.nextRevision } });
     const fragments: WatchResponse[] = [];
-    for await (const response of this.stream) {
+    for await (const response of joinEvents(stream)) {
       const { header } = response;
       if (this.watchers.size === 0) return;
       if (header === undefined)
