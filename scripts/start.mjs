@@ -14,6 +14,9 @@ const say = (line) => process.stderr.write(`etcd-ts: ${line}\n`);
 await setUp(say);
 
 process.argv[1] = join(ROOT, "bin", "etcd");
+// A flag that the user gives comes later, and counts. A subcommand must stay the first argument.
+if (!process.env.ETCD_CONSOLE && (process.argv[2] ?? "-").startsWith("-"))
+  process.argv.splice(2, 0, "--console");
 process.once("exit", explainFailure);
 const longStart = setTimeout(() => say("not ready yet; see the warnings above"), LONG_START_MS).unref();
 const { hooks, summaryText } = createRequire(import.meta.url)("../bin/load.cjs").run("etcd");

@@ -25,8 +25,11 @@ export const utf8Length: typeof node.utf8Length = (text) => utf8Bytes(text).leng
 export const writeUtf8: typeof node.writeUtf8 = (target, position, _, text) =>
   target.set(utf8Bytes(text), position);
 export const equalBytes: typeof node.equalBytes = (a, b) => compareBytes(a, b) === 0;
-export const keyBytes: typeof node.keyBytes = (text) =>
-  allocateBytes(text.length).map((_, i) => text.charCodeAt(i));
+export const keyBytes: typeof node.keyBytes = (text) => {
+  const bytes = allocateBytes(text.length);
+  for (let i = 0; i < text.length; i++) bytes[i] = text.charCodeAt(i);
+  return bytes;
+};
 
 export const strictUtf8String: typeof node.strictUtf8String = (bytes, start, end) => {
   const part = bytes.subarray(start, end);
@@ -42,7 +45,7 @@ export const compareBytes: typeof node.compareBytes = (a, b) => {
 export const keyString: typeof node.keyString = (key) => {
   let text = "";
   for (let i = 0; i < key.length; i += CHUNK_BYTES)
-    text += String.fromCharCode(...key.subarray(i, i + CHUNK_BYTES));
+    text += Reflect.apply(String.fromCharCode, null, key.subarray(i, i + CHUNK_BYTES));
   return text;
 };
 

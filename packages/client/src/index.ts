@@ -10,6 +10,7 @@ export { splitEndpoint, type Transport } from "./endpoint.ts";
 export { prefixEnd, ZERO } from "./kv/keyspace.ts";
 export { KeepAlive, keepGranted } from "./lease/keep-alive.ts";
 export * from "./node.ts";
+export { type PageReader, pageReader } from "./page-reader.ts";
 export { syncEndpoints } from "./rpc/endpoint-sync.ts";
 export { rawApi } from "./rpc/raw-api.ts";
 export { errorText, isUnsent } from "./rpc/request-error.ts";

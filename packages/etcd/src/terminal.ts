@@ -31,10 +31,17 @@ export const briefLine: LineFormat = (line) => {
 };
 
 export function summaryText(config: Config, etcdctl = "etcdctl"): string {
+  const web = [...config.listenClientHttpUrls, ...config.listenClientUrls].find(({ scheme }) =>
+    scheme.startsWith("http"),
+  );
   const rows: readonly (readonly [string, string])[] = [
     ["clients", list([...config.listenClientUrls, ...config.listenClientHttpUrls])],
     ["peers", list(config.listenPeerUrls)],
     ["metrics", list(config.listenMetricsUrls)],
+    [
+      "console",
+      config.console && web ? `${web.text.replace(/\b0\.0\.0\.0|\[::\]/, "localhost")}/console` : "",
+    ],
     ["data", resolve(config.dataDir)],
     ["try", firstCommand(config, etcdctl)],
     ["log", "--log-level=info shows every message"],

@@ -66,6 +66,7 @@ export const GENERAL_FLAGS = {
  * set them there.
  */
 export const OWN_FLAGS = {
+  console: flag(BOOL, false, "Serve the web console under /console on the client URLs."),
   "values-in-memory-megabytes": flag(
     UINT,
     0,

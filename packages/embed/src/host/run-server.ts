@@ -77,6 +77,7 @@ export async function runServer(requested: Config, log: Logger, hooks: ServerHoo
   startLogger.starting(kind);
   const { config, found } =
     kind === "empty" ? await bootstrap(listed, log) : { config: listed, found: undefined };
+  const openConsole = config.console ? (await import("@etcd-ts/console")).consoles.member : undefined;
   const audit = auditOf(config, log, onFatal);
   const backup = await backupOf(config, log);
   const logins = loginsOf(config, log);
@@ -128,7 +129,7 @@ export async function runServer(requested: Config, log: Logger, hooks: ServerHoo
     stopsToDefragment: config.featureGates.isOn("StopGRPCServiceOnDefrag"),
   };
   addMethods(server, [...methodTable(services), ...usageMethods(server)], services);
-  const http = new ClientHttp({ backup, config, log, member, server, budget, expectTurnEnd });
+  const http = new ClientHttp({ backup, openConsole, config, log, member, server, budget, expectTurnEnd });
   const listeners = clientListeners({ config, log, sockets, limits, server, http });
   const { clusterId } = opened;
   const snapDirectory = opened.directory.snap;

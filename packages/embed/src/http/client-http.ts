@@ -3,8 +3,10 @@
  * metrics (`http-endpoints.md` 1).
  */
 
+import { readFileSync } from "node:fs";
 import type { Backup } from "@etcd-ts/backup/member";
 import type { ByteBudget, Logger } from "@etcd-ts/base";
+import type { consoles } from "@etcd-ts/console";
 import {
   type Exchange,
   Gateway,
@@ -45,6 +47,7 @@ export interface ClientHttpParts {
   readonly server: GrpcServer;
   /** The memory budget of the whole process. */
   readonly budget: ByteBudget;
+  readonly openConsole?: typeof consoles.member | undefined;
   expectTurnEnd(): void;
 }
 
@@ -59,6 +62,7 @@ export class ClientHttp {
   readonly health: HealthCounters = { success: 0, failures: 0 };
   readonly checks: CheckEndpoints;
   private readonly gateway: Gateway | undefined;
+  private readonly console: ReturnType<typeof consoles.member> | undefined;
   private drained: Promise<unknown> = Promise.resolve();
 
   constructor(parts: ClientHttpParts) {
@@ -101,9 +105,20 @@ export class ClientHttp {
       hosts: config.hostWhitelist,
       certificatesAreUsers: () => config.clientCertAuth && config.enableGrpcGateway && member.auth.enabled,
     };
-    this.gateway = config.enableGrpcGateway ? gatewayOf(parts) : undefined;
-    if (this.gateway !== undefined) addGateway(forClients, this.gateway);
+    this.gateway = config.enableGrpcGateway || config.console ? gatewayOf(parts) : undefined;
+    if (config.enableGrpcGateway) addGateway(forClients, this.gateway!);
     const options = { budget: parts.budget, onUnexpected: parts.server.options.onUnexpected };
+    this.console = parts.openConsole?.({
+      budget: parts.budget,
+      gateway: (exchange, url) => this.gateway!.serve(exchange, url),
+      pages: (exchange, url) => forMetrics.serve(exchange, url),
+      ownUrls: config.advertiseClientUrls.map(({ text }) => text),
+      clusterUrls: () => member.membership.list().flatMap(({ clientUrls }) => clientUrls),
+      hosts: config.hostWhitelist,
+      readCa: () => (config.trustedCaFile === "" ? undefined : readFileSync(config.trustedCaFile)),
+      onUnexpected: (error) => options.onUnexpected?.(error),
+    });
+    if (this.console !== undefined) forClients.add("/console/", this.console.serve);
     this.clients = httpService(options, (exchange) =>
       serveRequest(exchange, forClients, (url) => passAccess(access, exchange, url)),
     );
@@ -129,6 +144,7 @@ export class ClientHttp {
    */
   async stop(graceMs: number): Promise<void> {
     this.gateway?.endStreams();
+    this.console?.close();
     let timer: NodeJS.Timeout | undefined;
     const passed = new Promise<void>((resolve) => {
       timer = setTimeout(resolve, graceMs);

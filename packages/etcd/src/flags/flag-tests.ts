@@ -41,6 +41,7 @@ export const FLAG_TESTS: Readonly<Record<string, readonly (FlagName | GateName)[
   "e2e/full-device.test.ts": ["wal-dir"],
   "e2e/guides.test.ts": ["quota-backend-bytes"],
   "e2e/h2spec.test.ts": ["max-concurrent-streams"],
+  "e2e/console.test.ts": ["console"],
   "e2e/http-surface.test.ts": ["cors", "enable-pprof"],
   "e2e/listeners.test.ts": ["auto-tls", "listen-client-http-urls", "listen-metrics-urls"],
   "e2e/log-lines.test.ts": [

@@ -6,6 +6,7 @@ import { alarmCommand } from "./alarm.ts";
 import { authCommand } from "./auth.ts";
 import { checkCommand } from "./check.ts";
 import { compactionCommand } from "./compaction.ts";
+import { consoleCommand } from "./console.ts";
 import { defragCommand } from "./defrag.ts";
 import { delCommand } from "./del.ts";
 import { doctorCommand } from "./doctor.ts";
@@ -59,6 +60,7 @@ export const ROOT: Program = {
       roleCommand,
       userCommand,
       checkCommand,
+      consoleCommand,
       makeMirrorCommand,
       { ...completionCommand("etcdctl"), ...UTILITY },
       command({

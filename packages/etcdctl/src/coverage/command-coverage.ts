@@ -15,6 +15,7 @@ const COMMAND_TESTS: Readonly<Record<string, readonly string[]>> = {
   "e2e/doctor.test.ts": ["doctor"],
   "e2e/top.test.ts": ["top"],
   "e2e/etcdctl-check.test.ts": ["check datascale"],
+  "e2e/console.test.ts": ["console"],
   "e2e/member-replace.test.ts": ["member replace"],
   "e2e/golden-cli.test.ts": [
     ...["auth", "completion", "defrag", "options", "role", "user", "version"],

@@ -15,6 +15,7 @@ import { basename, dirname, join, relative } from "node:path";
 import { ROOT } from "@etcd-ts/harness";
 import type { BuildOptions } from "esbuild";
 import { fail } from "../command.ts";
+import { bundleConsolePage, PAGE_SOURCES } from "./console-page.ts";
 import { copyDeclarations } from "./declarations.ts";
 import { licensesText, packagesOf } from "./licenses.ts";
 import { placeForThisSystem } from "./native-library.ts";
@@ -52,6 +53,7 @@ export async function build(log: (line: string) => void) {
   placeForThisSystem();
   const entries = entryPoints();
   const inputs = sources(join(ROOT, "packages"), /\.js$/).filter((path) => !NEVER_BUNDLED.test(path));
+  inputs.push(...sources(PAGE_SOURCES, /\.(css|html|svg)$/));
   if (
     [LICENSES, ...entries.map(({ out }) => out)].every(existsSync) &&
     newest(inputs) <= oldest(entries.map(({ out }) => out))
@@ -130,6 +132,7 @@ export async function bundle(entries: readonly { path: string; out: string }[], 
     ),
   );
   const files = results.flatMap(({ metafile }) => Object.keys(metafile.inputs));
+  files.push(...(await bundleConsolePage(outDir)));
   if (variant === undefined) writeFileSync(LICENSES, licensesText([...packagesOf(files), "koffi"]));
   for (const { path, text } of results.flatMap(({ outputFiles }) => outputFiles))
     replaceFile(path, path.endsWith(".js") ? signed(text) : text);

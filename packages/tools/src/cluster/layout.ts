@@ -13,7 +13,7 @@ export async function createMembers(count: number, firstPort: number, directory:
     const port = firstPort + i * (firstPort + PORT_STEP * i > 65_000 ? 10 : PORT_STEP);
     const name = `m${i + 1}`;
     const dataDir = join(directory, name);
-    const flags = [`--initial-cluster-state=${i < count ? "new" : "existing"}`];
+    const flags = ["--console", `--initial-cluster-state=${i < count ? "new" : "existing"}`];
     const options = { program: ours("etcd"), name, dataDir, flags, logFile: `${dataDir}.log` };
     members.push(await Member.create({ ...options, ports: [port, port + 1], detached: true }));
   }

@@ -73,6 +73,8 @@ function etcdctlPackage(): string {
     "bin/load.cjs",
     "bin/platform.cjs",
     "dist/LICENSES.txt",
+    "dist/bin/console",
+    "dist/bin/console-on-demand.js",
     "dist/bin/etcdctl.js",
   ])
     cpSync(join(ROOT, path), join(directory, path), { recursive: true });

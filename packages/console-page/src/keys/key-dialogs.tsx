@@ -1,0 +1,177 @@
+/** Creating, exporting and deleting keys. The last two act on exactly what their preview shows. */
+
+import { keyBytes, keyString, strictUtf8String, utf8Bytes } from "@etcd-ts/base";
+import { CompareResult, CompareTarget } from "@etcd-ts/proto";
+import { useState } from "preact/hooks";
+import { etcd, generation, keyReader } from "../session.ts";
+import { Dialog, type Fields } from "../ui/dialog.tsx";
+import { Await, Choice, download, Field, keyHref } from "../ui/elements.tsx";
+import { keyCount, number, t } from "../ui/locale.ts";
+import { navigate } from "../ui/route.ts";
+import { useLoad } from "../ui/use-load.ts";
+import { parseHex } from "../value/formats.ts";
+import { encodeSpan, formatKey, type Key, parseKey, type Span, shortKey } from "./key.ts";
+
+const PREVIEW_KEYS = 8;
+
+export function CreateDialog({ name }: { name: Key }) {
+  const [text, setText] = useState("");
+  async function run({ key: typed = "", format, ttl }: Fields) {
+    const key = keyBytes(parseKey(typed));
+    const value = format === "hex" ? parseHex(text) : utf8Bytes(text);
+    if (value === undefined) throw invalidHex();
+    const lease = ttl ? await etcd.leases.grant(Number(ttl)) : undefined;
+    const { succeeded } = await etcd.bytes().txn().ifAbsent(key).put(key, value, { lease }).commit();
+    // A browser can send a request twice, so an unused lease is left to expire and not revoked.
+    if (!succeeded) throw new Error(t("This key already exists.", "该键已存在。"));
+    navigate(keyHref(parseKey(typed)));
+    return t("Key created", "键已创建");
+  }
+  return (
+    <Dialog title={t("New key", "新建键")} verb={t("Create", "创建")} run={run}>
+      <Field label={t("Key", "键")} name="key" class="mono" defaultValue={formatKey(name)} required />
+      <label class="field">
+        {t("Value", "值")}
+        <textarea
+          class="mono"
+          rows={7}
+          spellcheck={false}
+          onInput={(event) => setText(event.currentTarget.value)}
+        />
+      </label>
+      <div class="row">
+        <Choice
+          label={t("Format", "格式")}
+          name="format"
+          options={[
+            ["text", t("Text", "文本")],
+            ["hex", t("Hex", "十六进制")],
+          ]}
+        />
+        <Field
+          label={t("Expires after (seconds)", "过期时间（秒）")}
+          name="ttl"
+          type="number"
+          min={1}
+          placeholder={t("Never", "永不")}
+        />
+      </div>
+    </Dialog>
+  );
+}
+
+export const invalidHex = () =>
+  new Error(t("Each byte needs two hexadecimal digits.", "每个字节需要两位十六进制数字。"));
+
+export function ExportDialog({ span }: { span: Span }) {
+  const { data, list } = usePreview(span);
+  async function run(_: Fields, signal: AbortSignal, report: (progress: string) => void) {
+    const reader = keyReader(signal);
+    reader.revision = data!.revision;
+    const field = (bytes: Uint8Array) => strictUtf8String(bytes) ?? { base64: btoa(keyString(bytes)) };
+    const parts: Blob[] = [];
+    let count = 0;
+    for await (const pairs of reader.scan(span)) {
+      parts.push(
+        new Blob([
+          pairs
+            .map(({ key, value }) => `${JSON.stringify({ key: field(key), value: field(value) })}\n`)
+            .join(""),
+        ]),
+      );
+      count += pairs.length;
+      report(keyCount(count));
+    }
+    download(`etcd-keys-${reader.revision}.jsonl`, parts);
+    return t(`Exported ${keyCount(count)}`, `已导出 ${keyCount(count)}`);
+  }
+  return (
+    <Dialog title={t("Export keys", "导出键")} verb={t("Export", "导出")} isDisabled={!data?.count} run={run}>
+      {list}
+      <p>
+        {t(
+          "The file has one line of JSON for each key and value, without leases or history.",
+          "文件中每个键值对占一行 JSON，不含租约和历史。",
+        )}
+      </p>
+    </Dialog>
+  );
+}
+
+export function DeleteDialog({ span }: { span: Span }) {
+  const { data, list } = usePreview(span);
+  const [typed, setTyped] = useState("");
+  const count = data?.count ?? 0;
+  async function run() {
+    const ranges = data!.spans.map(encodeSpan);
+    const unchanged = {
+      target: CompareTarget.MOD,
+      result: CompareResult.LESS,
+      targetUnion: "modRevision",
+      modRevision: data!.revision + 1,
+    } as const;
+    const { succeeded, header } = await etcd.raw.kv.txn(
+      {
+        compare: ranges.map((range) => ({ ...range, ...unchanged })),
+        success: ranges.map((value) => ({ case: "requestDeleteRange", value })),
+      },
+      { timeoutMs: 60_000 },
+    );
+    if (succeeded)
+      return t(`Deleted at revision ${header!.revision}`, `已在修订版本 ${header!.revision} 删除`);
+    generation.value++;
+    throw new Error(
+      t(
+        "Keys were written after the preview, so nothing was deleted. Check the new preview.",
+        "预览之后有键被写入，因此未删除任何内容。请检查新的预览。",
+      ),
+    );
+  }
+  return (
+    <Dialog
+      title={t("Delete keys", "删除键")}
+      verb={t("Delete", "删除")}
+      isDangerous
+      isDisabled={count === 0 || (count > 1 && typed !== String(count))}
+      run={run}
+    >
+      {list}
+      <p>
+        {t(
+          "Watchers see the deletion at once. Old values remain in the history until it is compacted.",
+          "监听者会立即看到删除。旧值保留在历史中，直到被压缩。",
+        )}
+      </p>
+      {count > 1 && (
+        <Field
+          label={t(`Type ${count} to confirm`, `输入 ${count} 以确认`)}
+          onInput={(event) => setTyped(event.currentTarget.value)}
+        />
+      )}
+    </Dialog>
+  );
+}
+
+function usePreview(span: Span) {
+  const preview = useLoad((signal) => keyReader(signal).preview(span, PREVIEW_KEYS), []);
+  const list = (
+    <Await value={preview}>
+      {({ count, pairs }) => (
+        <div class="preview">
+          <strong>{keyCount(count)}</strong>
+          {pairs.map(({ key }, i) => (
+            <div key={i} class="mono">
+              {shortKey(keyString(key))}
+            </div>
+          ))}
+          {count > pairs.length && (
+            <div class="muted">
+              {t(`and ${number(count - pairs.length)} more`, `以及另外 ${number(count - pairs.length)} 个`)}
+            </div>
+          )}
+        </div>
+      )}
+    </Await>
+  );
+  return { data: preview.data, list };
+}

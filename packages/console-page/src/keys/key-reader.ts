@@ -1,0 +1,105 @@
+/**
+ * Reads prefixes in bounded pages. Every request stays within the user's readable spans, because
+ * etcd rejects a range that is only partly permitted. Reads need no quorum.
+ */
+
+import { keyString } from "@etcd-ts/base";
+import type { RawApi } from "@etcd-ts/client/browser";
+import { decodeKeyValue, type KeyValue, type RangeRequest } from "@etcd-ts/proto";
+import { childPrefix, END, encodeSpan, intersect, type Key, keySpan, prefixSpan, type Span } from "./key.ts";
+
+export interface Child {
+  readonly path: Key;
+  readonly isPrefix: boolean;
+  count: number;
+}
+
+const PAGE_BYTES = 1_000_000;
+const PAGE_KEYS_MAX = 2000;
+/** After a large prefix, the next one is probably large too, and its keys would be discarded. */
+const PROBE_KEYS = 8;
+const LIST_KEYS_MAX = 256;
+
+/** All reads of one instance see the same revision. */
+export class KeyReader {
+  /** 0 until the first response. */
+  revision = 0;
+  private readonly kv: Pick<RawApi["kv"], "range">;
+  private readonly readable: readonly Span[];
+  private readonly signal: AbortSignal | undefined;
+
+  constructor(kv: Pick<RawApi["kv"], "range">, readable: readonly Span[], signal?: AbortSignal) {
+    this.kv = kv;
+    this.readable = readable;
+    this.signal = signal;
+  }
+
+  async get(key: Key, revision: number): Promise<KeyValue | undefined> {
+    return (await this.read(keySpan(key), { revision })).pairs[0];
+  }
+
+  /** The number of keys in a span, and the first `limit` of them without values. */
+  async preview(span: Span, limit: number) {
+    const result = { count: 0, pairs: [] as KeyValue[], spans: intersect(this.readable, span) };
+    for (const part of result.spans) {
+      const { count, pairs } = await this.read(part, { limit, keysOnly: true });
+      result.count += count;
+      result.pairs = [...result.pairs, ...pairs].slice(0, limit);
+    }
+    return { ...result, revision: this.revision };
+  }
+
+  /** Yields pages of about a megabyte, as far as the previous page predicts the next. */
+  async *scan(span: Span, keysOnly = false): AsyncGenerator<KeyValue[]> {
+    for (let [from, to] of intersect(this.readable, span)) {
+      for (let limit = PROBE_KEYS; ; ) {
+        const { pairs, more } = await this.read([from, to], { limit, keysOnly });
+        yield pairs;
+        if (!more) break;
+        from = `${keyString(pairs.at(-1)!.key)}\0`;
+        const bytes = pairs.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
+        limit = Math.min(4 * limit, PAGE_KEYS_MAX, Math.ceil((limit * PAGE_BYTES) / bytes));
+      }
+    }
+  }
+
+  /**
+   * Yields the children of `prefix` that start with `filter`, from `start` on. A child that extends
+   * past a page is skipped. The next response tells how many keys remain, and so how many it had.
+   */
+  async *children(prefix: Key, filter: Key, start: Key): AsyncGenerator<Child> {
+    let open: Child | undefined;
+    for (let [from, to] of intersect(intersect(this.readable, prefixSpan(filter)), [start, END])) {
+      let unread = 0;
+      for (let limit = LIST_KEYS_MAX / 2; from < to; ) {
+        const { pairs, count } = await this.read([from, to], { limit, keysOnly: true });
+        if (unread > 0) open!.count += unread - count;
+        limit = unread - count > LIST_KEYS_MAX ? PROBE_KEYS : LIST_KEYS_MAX;
+        for (const pair of pairs) {
+          const key = keyString(pair.key);
+          const child = childPrefix(prefix, key);
+          if (open?.isPrefix && open.path === child) open.count++;
+          else {
+            if (open !== undefined) yield open;
+            open = { path: child ?? key, isPrefix: child !== undefined, count: 1 };
+          }
+        }
+        unread = count - pairs.length;
+        if (unread === 0) break;
+        from = (open!.isPrefix ? prefixSpan : keySpan)(open!.path)[1];
+      }
+      if (unread > 0) open!.count += unread;
+    }
+    if (open !== undefined) yield open;
+  }
+
+  private async read(span: Span, fields: Partial<RangeRequest>) {
+    const request = { ...encodeSpan(span), revision: this.revision, serializable: true, ...fields };
+    const { header, kvs, count, more } = await this.kv.range(request, {
+      signal: this.signal,
+      timeoutMs: 30_000,
+    });
+    this.revision ||= header!.revision;
+    return { pairs: kvs.map((kv) => decodeKeyValue(kv)), count, more };
+  }
+}

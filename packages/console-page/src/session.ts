@@ -1,0 +1,200 @@
+/**
+ * The connection and the signed-in user. The user's permissions only decide what the page requests
+ * and offers: the members enforce them. A password stays in memory, and a token in its tab.
+ */
+
+import { keyBytes } from "@etcd-ts/base";
+import { type Credentials, createClient, gateway, RequestError } from "@etcd-ts/client/browser";
+import { Code, PermissionType } from "@etcd-ts/proto";
+import { signal } from "@preact/signals";
+import { decodeSpan, EVERYTHING, type Span, union } from "./keys/key.ts";
+import { KeyReader } from "./keys/key-reader.ts";
+
+interface Identity {
+  /** Empty if authentication is off. */
+  readonly user: string;
+  readonly isRoot: boolean;
+  readonly readable: readonly Span[];
+  readonly writable: readonly Span[];
+}
+
+const API = new URL("api", location.href).href;
+/** The endpoint for calls that any member can serve. Other endpoints are advertised URLs. */
+const ANY_MEMBER = "any";
+const UNRESTRICTED = { isRoot: true, readable: [EVERYTHING], writable: [EVERYTHING] };
+const HEARTBEAT_MS = 2000;
+
+export const state = signal<"connecting" | "online" | "offline" | "no-leader" | "signed-out" | "expired">(
+  "connecting",
+);
+export const identity = signal<Identity | undefined>(undefined);
+/** Changes when views should load again: after a write, and after an outage. */
+export const generation = signal(0);
+export const isVisible = signal(!document.hidden);
+document.addEventListener("visibilitychange", () => {
+  isVisible.value = !document.hidden;
+});
+
+export let etcd = newClient();
+/** The user of `etcdctl console`. */
+let relayUser: string | undefined;
+
+export const keyReader = (abort?: AbortSignal) => new KeyReader(etcd.raw.kv, identity.value!.readable, abort);
+export const reasonOf = (error: unknown) => (error instanceof RequestError ? error.reason : undefined);
+export const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
+
+/** Connects, and keeps `state` current for as long as the page is open. */
+export async function runSession(): Promise<void> {
+  for (; state.value !== "expired"; await pause(HEARTBEAT_MS)) {
+    if (state.value === "signed-out" || (document.hidden && identity.value)) continue;
+    try {
+      relayUser ??= await openSession();
+      identity.value ??= await identify(sessionStorage.user ?? relayUser);
+      await heartbeat();
+    } catch (error) {
+      if (state.peek() === "expired") return;
+      state.value = needsSignIn(error)
+        ? "signed-out"
+        : reasonOf(error) === "noLeader"
+          ? "no-leader"
+          : "offline";
+    }
+  }
+}
+
+export async function signIn(credentials: Credentials): Promise<void> {
+  const { token } = await etcd.raw.auth.authenticate({
+    name: credentials.user,
+    password: credentials.password,
+  });
+  await etcd.close();
+  Object.assign(sessionStorage, { token, user: credentials.user });
+  etcd = newClient(credentials);
+  identity.value = await identify(credentials.user);
+  state.value = "online";
+  generation.value++;
+}
+
+export function signOut(): void {
+  void etcd.close();
+  sessionStorage.clear();
+  location.reload();
+}
+
+/** The roles of a user with their permissions. Every user may read their own. */
+export async function rolesOf(user: string) {
+  return await Promise.all((await etcd.auth.rolesOf(user)).map(readRole));
+}
+
+export async function readRole(name: string) {
+  if (name === "root") return { name, permissions: [], ...UNRESTRICTED };
+  const { perm: permissions } = await etcd.raw.auth.roleGet({ role: name });
+  const except = (type: PermissionType) =>
+    permissions.filter(({ permType }) => permType !== type).map(decodeSpan);
+  return {
+    name,
+    permissions,
+    isRoot: false,
+    readable: except(PermissionType.WRITE),
+    writable: except(PermissionType.READ),
+  };
+}
+
+/** Reads `/metrics` or `/livez` of a member. */
+export async function readPage(endpoint: string, path: string, abort: AbortSignal) {
+  const headers = sessionStorage.token ? { authorization: sessionStorage.token } : {};
+  const response = await send(endpoint, API + path, { headers, signal: abort });
+  const text = await response.text();
+  if (!response.ok) throw new Error(text);
+  return { text, date: response.headers.get("member-date") ?? response.headers.get("date") ?? undefined };
+}
+
+function newClient(credentials?: Credentials) {
+  const channel = (endpoint: string) => gateway({ fetch: (url, init) => send(endpoint, url, init) })(API);
+  // The member's own limit decides.
+  const maxRequestBytes = 2 ** 30;
+  return createClient({
+    endpoints: ANY_MEMBER,
+    credentials,
+    token: sessionStorage.token,
+    channel,
+    maxRequestBytes,
+  });
+}
+
+async function send(endpoint: string, url: string, init: RequestInit): Promise<Response> {
+  const headers = new Headers(init.headers);
+  if (endpoint !== ANY_MEMBER) headers.set("grpc-metadata-member", endpoint);
+  if (localStorage.secret) headers.set("console-secret", localStorage.secret);
+  // The client renews its token by itself, and a reload needs the latest one.
+  if (headers.has("authorization") && sessionStorage.token)
+    sessionStorage.token = headers.get("authorization");
+  const response = await fetch(url, { ...init, headers, cache: "no-store" });
+  if (response.status === 401 && !response.headers.get("content-type")?.includes("json"))
+    state.value = "expired";
+  return response;
+}
+
+/** A used link still opens in the browser that used it. */
+async function openSession(): Promise<string> {
+  const token = /^#token=(\w+)$/.exec(location.hash)?.[1];
+  const exchange = token
+    ? await fetch(`${API}/session`, { method: "POST", headers: { "console-secret": token } })
+    : undefined;
+  if (token) history.replaceState(null, "", location.pathname);
+  const response = exchange?.ok ? exchange : await send(ANY_MEMBER, `${API}/session`, { method: "POST" });
+  const { secret, user = "" } = await response.json();
+  if (secret) localStorage.secret = secret;
+  return user;
+}
+
+/** Reading roles needs a quorum, so this avoids it where it can. */
+async function identify(user: string): Promise<Identity> {
+  try {
+    await probe();
+    if (user === "" || user === "root" || !(await etcd.auth.status()).enabled)
+      return { ...UNRESTRICTED, user: user === "root" ? user : "" };
+  } catch (error) {
+    if (reasonOf(error) === "noLeader") {
+      await etcd.count({ serializable: true }).catch(() => Promise.reject(error));
+      return { ...UNRESTRICTED, user };
+    }
+    if (user === "" || reasonOf(error) !== "permissionDenied") throw error;
+  }
+  const roles = await rolesOf(user);
+  return {
+    user,
+    isRoot: roles.some(({ isRoot }) => isRoot),
+    readable: union(roles.flatMap(({ readable }) => readable)),
+    writable: union(roles.flatMap(({ writable }) => writable)),
+  };
+}
+
+async function heartbeat(): Promise<void> {
+  await probe().catch((error) => {
+    if (reasonOf(error) !== "permissionDenied" || identity.value!.user === "") throw error;
+  });
+  if (state.value !== "online" && state.value !== "connecting") generation.value++;
+  state.value = "online";
+}
+
+/** The cheapest call that needs a valid token and a leader in every release. */
+function probe() {
+  const key = keyBytes(identity.value?.readable[0]?.[0] ?? "\0");
+  return etcd.raw.kv.range(
+    { key, countOnly: true, serializable: true },
+    { timeoutMs: 4000, metadata: { hasleader: "true" } },
+  );
+}
+
+function needsSignIn(error: unknown): boolean {
+  if (error instanceof RequestError && error.code === Code.Unauthenticated) return true;
+  const reasons: ReturnType<typeof reasonOf>[] = [
+    "userEmpty",
+    "userNotFound",
+    "permissionDenied",
+    "authFailed",
+    "authOldRevision",
+  ];
+  return reasons.includes(reasonOf(error));
+}

@@ -1,0 +1,80 @@
+/** The versions of one key: following the current one, reading older ones, writing the next. */
+
+import { equalBytes, keyBytes } from "@etcd-ts/base";
+import type { KeyValue } from "@etcd-ts/proto";
+import type { Key } from "../keys/key.ts";
+import { etcd, isVisible, keyReader, reasonOf } from "../session.ts";
+import { useLoad } from "../ui/use-load.ts";
+
+export type Version = Omit<KeyValue, "key">;
+
+interface Live {
+  readonly current: Version | undefined;
+  /** Outlasts a deletion. */
+  readonly latest: Version | undefined;
+}
+
+const RENDER_INTERVAL_MS = 100;
+
+/**
+ * This is the page's only watch, and a hidden tab closes it: all tabs share the six connections
+ * that a browser opens to a host.
+ */
+export function useLiveKey(key: Key) {
+  return useLoad<Live>(
+    async (signal, show, previous) => {
+      // Unlike the watch, this read works without a quorum.
+      const first = await keyReader(signal).get(key, 0);
+      let live: Live = { current: first, latest: first ?? previous?.latest };
+      if (!isVisible.value) return live;
+      show(live);
+      let timer = 0;
+      for await (const update of etcd.bytes().follow({ key: keyBytes(key), signal })) {
+        const last = update.type === "reset" ? update.entries[0] : update.events.at(-1);
+        const current = last?.value === undefined ? undefined : last;
+        if (current?.modRevision === live.current?.modRevision) continue;
+        live = { current, latest: current ?? live.latest };
+        timer ||= window.setTimeout(() => {
+          timer = 0;
+          show(live);
+        }, RENDER_INTERVAL_MS);
+      }
+      return live;
+    },
+    [key],
+    { refreshMs: 1000, reloadOn: isVisible.value },
+  );
+}
+
+/** At most `limit` versions, newest first, from the one that was current at `revision`. */
+export async function readHistory(key: Key, revision: number, limit: number, signal: AbortSignal) {
+  const versions: Version[] = [];
+  try {
+    for (let at = revision; versions.length < limit; ) {
+      const version = await keyReader(signal).get(key, at);
+      if (version !== undefined) versions.push(version);
+      if (version === undefined || version.version === 1) return { versions, end: "created" } as const;
+      at = version.modRevision - 1;
+    }
+    return { versions, end: "limit" } as const;
+  } catch (error) {
+    if (reasonOf(error) === "compacted") return { versions, end: "compacted" } as const;
+    throw error;
+  }
+}
+
+/** Writes only if `base` is still current, and keeps the lease. Otherwise returns the conflict. */
+export async function writeAfter(base: Version | undefined, name: Key, value: Uint8Array) {
+  const key = keyBytes(name);
+  const result = await etcd
+    .bytes()
+    .txn()
+    .if(key, "modRevision", "==", base?.modRevision ?? 0)
+    .put(key, value, { keepLease: base !== undefined })
+    .else((otherwise) => otherwise.get(key))
+    .commit();
+  if (result.succeeded) return undefined;
+  const [theirs] = result.results;
+  // A browser can send a request twice, which then conflicts with itself.
+  return theirs !== undefined && equalBytes(theirs.value, value) ? undefined : { theirs };
+}

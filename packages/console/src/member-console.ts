@@ -1,0 +1,64 @@
+/**
+ * The console on a member's client port. It has no identity of its own: calls to other members
+ * carry the user's token and never a certificate, which could name a user with more permissions.
+ */
+
+import { isIP } from "node:net";
+import type { ByteBudget } from "@etcd-ts/base";
+import { Client, pageReader, type Transport } from "@etcd-ts/client";
+import { type Exchange, type Handler, JSON_TYPE } from "@etcd-ts/gateway";
+import { ClusterService, MaintenanceService } from "@etcd-ts/proto";
+import { MEMBER_HEADER, PAGES, relay } from "./relay.ts";
+import { site } from "./site.ts";
+
+export interface MemberConsoleParts {
+  /** This member's JSON gateway. */
+  readonly gateway: Handler;
+  /** This member's `/metrics` and `/livez`. */
+  readonly pages: Handler;
+  /** This member's advertised client URLs. */
+  readonly ownUrls: readonly string[];
+  /** The advertised client URLs of all members. */
+  clusterUrls(): readonly string[];
+  /** Further names of this member. `*` has no special meaning. */
+  readonly hosts: readonly string[];
+  /** The authorities of the other members' certificates. Default: the system's. */
+  readCa(): Buffer | undefined;
+  readonly budget: ByteBudget;
+  onUnexpected(error: unknown): void;
+}
+
+/** `serve` handles `/console/` and everything below it. */
+export function memberConsole(parts: MemberConsoleParts): { serve: Handler; close(): void } {
+  const { ownUrls } = parts;
+  const isSecure = ownUrls.some((url) => url.startsWith("https:"));
+  const ca = isSecure ? parts.readCa() : undefined;
+  const transport: Transport = { tls: ca === undefined ? {} : { ca } };
+  const client = new Client({ endpoints: ownUrls, transport });
+  const { status, defragment, moveLeader } = MaintenanceService.methods;
+  // A token that arrived over TLS must not leave in plain text.
+  const scheme = isSecure ? /^https:/ : /^https?:/;
+  const toOthers = relay({
+    ...parts,
+    client,
+    readPage: pageReader(transport),
+    methods: [status, defragment, moveLeader, ClusterService.methods.memberList],
+    resolve: async (url) => (scheme.test(url) && parts.clusterUrls().includes(url) ? url : undefined),
+  });
+  const names = ["localhost", ...parts.hosts, ...ownUrls.map(hostName)];
+  // DNS rebinding needs a name that the attacker controls, and fails against a certificate.
+  const isOwnHost = ({ tls, host }: Exchange) =>
+    tls || isIP(hostName(host)) !== 0 || names.includes(hostName(host));
+  const serve = site(isOwnHost, (exchange, url) => {
+    const member = exchange.header(MEMBER_HEADER);
+    if (url.path === "/session") exchange.respond(200, [JSON_TYPE], "{}");
+    else if (member !== undefined && !ownUrls.includes(member)) toOthers(exchange, url);
+    else if (PAGES.has(url.path)) parts.pages(exchange, url);
+    else parts.gateway(exchange, url);
+  });
+  return { serve, close: () => client.close() };
+}
+
+function hostName(urlOrHost: string): string {
+  return urlOrHost.replace(/^\w+:\/\/|:\d+$|[[\]]/g, "").toLowerCase();
+}

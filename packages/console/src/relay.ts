@@ -1,0 +1,113 @@
+/**
+ * A JSON gateway in front of a gRPC client. The page contacts only its own origin, so this is how
+ * it reaches other members. The relay forwards the caller's token, and the members authorize.
+ */
+
+import { type ByteBudget, errorMessage } from "@etcd-ts/base";
+import type { CallOptions, PageReader, RpcClient } from "@etcd-ts/client";
+import { PROBE_PATH } from "@etcd-ts/doctor";
+import { type Exchange, Gateway, type Handler, PLAIN_TEXT, respondWithError } from "@etcd-ts/gateway";
+import { type Call, Router, type StreamCall } from "@etcd-ts/grpc";
+import { Code, EtcdError, type Method, statusOf } from "@etcd-ts/proto";
+
+/** Selects a member by one of its advertised client URLs. */
+export const MEMBER_HEADER = "grpc-metadata-member";
+/** The targets that are relayed besides calls, by path. */
+export const PAGES = new Map(["/metrics", PROBE_PATH].map((target) => [target.split("?")[0]!, target]));
+const PAGE_TIMEOUT_MS = 10_000;
+
+export type Metadata = Record<string, string>;
+
+interface RelayOptions {
+  readonly client: RpcClient;
+  readonly readPage: PageReader;
+  readonly methods: readonly Method[];
+  readonly budget: ByteBudget;
+  /** The endpoint for an advertised URL. Undefined if it must not be contacted. */
+  resolve(url: string, metadata: Metadata): Promise<string | undefined>;
+  onUnexpected(error: unknown): void;
+}
+
+export function relay({ client, readPage, methods, budget, resolve, onUnexpected }: RelayOptions): Handler {
+  async function route(member: string | undefined, token: string | undefined) {
+    const metadata: Metadata = token === undefined ? {} : { token };
+    if (member === undefined) return { metadata };
+    const endpoint = await resolve(member, metadata);
+    if (endpoint !== undefined) return { metadata, endpoint };
+    throw new EtcdError({ code: Code.FailedPrecondition, message: "the console does not relay to this URL" });
+  }
+
+  function forward(call: Call, { signal }: AbortController, send: (options: CallOptions) => Promise<void>) {
+    route(call.metadata.get("member"), call.metadata.get("authorization"))
+      .then((options) => {
+        if (call.metadata.has("hasleader")) options.metadata.hasleader = "true";
+        return send({ ...options, signal });
+      })
+      .catch((error) => {
+        // A client from another bundle has its own error classes.
+        const { code, message } = error.status ?? statusOf(error);
+        call.fail(code, message);
+      });
+  }
+
+  /** The page sends one request on each stream. */
+  function forwardStream(method: Method<object>, call: StreamCall) {
+    const controller = new AbortController();
+    let wake = () => {};
+    const onCancel = () => {
+      controller.abort();
+      wake();
+    };
+    const onMessage = (request: Uint8Array) => {
+      call.pause();
+      forward(call, controller, async (options) => {
+        const stream = client.stream(method, options);
+        stream.send(method.request.decode(request));
+        if (method.name !== "Watch") stream.end();
+        for await (const response of stream) {
+          if (call.send(method.response.encode(response))) continue;
+          await new Promise<void>((resume) => {
+            wake = resume;
+          });
+        }
+        call.end();
+      });
+    };
+    return { onMessage, onCancel, onDrain: () => wake(), onHalfClose() {} };
+  }
+
+  async function forwardPage(exchange: Exchange, path: string) {
+    try {
+      const { endpoint } = await route(
+        exchange.header(MEMBER_HEADER) ?? "",
+        exchange.header("authorization"),
+      );
+      const { text, date = "" } = await readPage(endpoint!, path, AbortSignal.timeout(PAGE_TIMEOUT_MS));
+      exchange.respond(200, [PLAIN_TEXT, ["Member-Date", date]], text);
+    } catch (error) {
+      respondWithError(exchange, 502, errorMessage(error));
+    }
+  }
+
+  const router = new Router({ budget, onUnexpected });
+  for (const method of methods as readonly Method<object>[]) {
+    if (method.kind === "unary")
+      router.addUnary(
+        method.path,
+        (call, bytes) => {
+          const controller = new AbortController();
+          call.data = controller;
+          forward(call, controller, async (options) =>
+            call.respond(
+              method.response.encode(await client.invoke(method, method.request.decode(bytes), options)),
+            ),
+          );
+        },
+        ({ data }) => data instanceof AbortController && data.abort(),
+      );
+    else router.addStream(method.path, (call) => forwardStream(method, call));
+  }
+  const gateway = new Gateway({ server: router, tlsHeaders: [] });
+  return (exchange, url) =>
+    PAGES.has(url.path) ? void forwardPage(exchange, PAGES.get(url.path)!) : gateway.serve(exchange, url);
+}

@@ -1,0 +1,61 @@
+/** `console` */
+
+import { X509Certificate } from "node:crypto";
+import { errorMessage } from "@etcd-ts/base";
+import { type Command, CommandError, command, EXIT_ERROR } from "@etcd-ts/command-line";
+import { Interruption } from "../session/ownership.ts";
+import { secureOptions } from "../session/secure-options.ts";
+import { observerOf } from "../session/server-metrics.ts";
+import { action, type Session } from "../session/session.ts";
+import { badArguments } from "./arguments.ts";
+
+export const consoleCommand: Command = command({
+  name: "console",
+  use: "console [flags]",
+  text: "Serves a web console for the cluster on the loopback address",
+  group: "Utility commands",
+  flags: [
+    { name: "port", kind: "int", initial: 0, shown: "0", text: "port to listen on (0: any free port)" },
+  ],
+  run: action(async (session, args) => {
+    if (args.length > 0) throw badArguments("console command takes no arguments");
+    const port = session.number("port");
+    if (port < 0 || port > 65_535) throw badArguments("--port must be between 0 and 65535");
+    const client = await session.connect(await session.endpoints(), await session.credentials(), {
+      isQuiet: true,
+    });
+    const { endpoints, get: readPage } = await observerOf(session, client);
+    const { consoles } = await import("@etcd-ts/console");
+    const options = {
+      client,
+      endpoints,
+      readPage,
+      port,
+      user: await userOf(session),
+      onUnexpected: console.error,
+    };
+    const served = await consoles.loopback(options).catch((error) => {
+      throw new CommandError(EXIT_ERROR, errorMessage(error));
+    });
+    const { came } = new Interruption();
+    process.stdout.write(`${served.link}\n`);
+    process.stderr.write("Open this link in a browser. It works once. Ctrl-C stops the console.\n");
+    await came;
+    served.close();
+  }),
+});
+
+/** The page needs the name to look up the user's key ranges. The API has no call that tells it. */
+async function userOf(session: Session): Promise<string> {
+  const claims = session.text("auth-jwt-token").split(".")[1];
+  if (claims !== undefined) {
+    try {
+      return String(JSON.parse(Buffer.from(claims, "base64url").toString()).username ?? "");
+    } catch {
+      throw badArguments("--auth-jwt-token is not a JSON Web Token");
+    }
+  }
+  const { cert } = secureOptions(session);
+  const commonName = cert && [new X509Certificate(cert).toLegacyObject().subject?.CN].flat().at(-1);
+  return (await session.credentials())?.user ?? commonName ?? "";
+}
