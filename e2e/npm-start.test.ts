@@ -67,7 +67,8 @@ test("npm start reports the address that is served, and SIGTERM to npm stops the
   const start = new NpmStart(flags);
   await start.said("Ctrl-C");
   assert.ok(start.log.includes(`clients  ${url}\n`), start.log);
-  assert.equal((await fetch(`${url}/health`)).status, 200);
+  assert.ok(start.log.includes(`console  ${url}/console\n`), start.log);
+  for (const path of ["health", "console"]) assert.equal((await fetch(`${url}/${path}`)).status, 200);
   start.child.kill("SIGTERM");
   await once(start.child, "close");
   assert.match(start.log, /"msg":"closed etcd server"/);

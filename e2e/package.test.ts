@@ -75,7 +75,7 @@ describe("a release, made in a fresh clone", () => {
     const verified = execFileSync("sha256sum", ["--check", "SHA256SUMS"], { cwd: release, encoding: "utf8" });
     assert.equal(verified.match(/: OK$/gm)?.length, 6);
     const sbom = readFileSync(tarball.replace(/tgz$/, "cdx.json"), "utf8");
-    for (const name of ["bcryptjs", "yaml", "%40koromix/koffi-darwin-arm64"])
+    for (const name of ["bcryptjs", "yaml", "preact", "%40koromix/koffi-darwin-arm64"])
       assert.ok(sbom.includes(`"pkg:npm/${name}@`), name);
     assert.doesNotMatch(sbom, /pkg:npm\/typescript@/);
   });
@@ -112,7 +112,8 @@ describe("a release, made in a fresh clone", () => {
     execFileSync("tar", ["-xzf", tarball, "-C", dir]);
     const root = join(dir, "package");
     const licenses = readFileSync(join(root, "dist", "LICENSES.txt"), "utf8");
-    for (const name of ["koffi", "ws", "yaml"]) assert.match(licenses, new RegExp(`^${name} \\d`, "m"));
+    for (const name of ["koffi", "ws", "yaml", "preact", "@codemirror/view"])
+      assert.match(licenses, new RegExp(`^${name} \\d`, "m"));
     const documents = readdirSync(root, { recursive: true, encoding: "utf8" }).filter((path) =>
       path.endsWith(".md"),
     );

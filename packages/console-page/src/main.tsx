@@ -7,10 +7,10 @@ import { AccessView } from "./access/access-view.tsx";
 import { ClusterView } from "./cluster/cluster-view.tsx";
 import { LeasesView } from "./cluster/leases-view.tsx";
 import { SpaceView } from "./cluster/space-view.tsx";
-import { parseKey } from "./keys/key.ts";
+import { contains, parseKey } from "./keys/key.ts";
 import { PrefixView } from "./keys/prefix-view.tsx";
 import { Tree } from "./keys/tree.tsx";
-import { identity, runSession, signIn, signOut, state } from "./session.ts";
+import { identity, offlineReason, runSession, signIn, signOut, state } from "./session.ts";
 import { Overlays, useSubmit } from "./ui/dialog.tsx";
 import { Button, Empty, Failure, Field, Icon, Notice, type Parent, Spinner } from "./ui/elements.tsx";
 import { language, t } from "./ui/locale.ts";
@@ -69,10 +69,13 @@ function App() {
       </header>
       {state.value === "offline" && (
         <Notice tone="bad">
-          {t(
-            "The member is not responding. What you see may be out of date. Reconnecting…",
-            "成员没有响应，显示的内容可能已过时。正在重新连接…",
-          )}
+          <span>
+            {t(
+              "The member is not responding. What you see may be out of date. Reconnecting…",
+              "成员没有响应，显示的内容可能已过时。正在重新连接…",
+            )}
+            <small lang="en">{offlineReason.value}</small>
+          </span>
         </Notice>
       )}
       {state.value === "no-leader" && (
@@ -120,7 +123,15 @@ function KeysView() {
   return (
     <div class="split">
       <Tree selected={{ path, isPrefix: !key }} />
-      <Boundary key={path}>{key ? <ValueView name={path} /> : <PrefixView prefix={path} />}</Boundary>
+      <Boundary key={path}>
+        {!key ? (
+          <PrefixView prefix={path} />
+        ) : contains(identity.value!.readable, path) ? (
+          <ValueView name={path} />
+        ) : (
+          <Empty icon="lock" title={t("You may not read this key", "你无权读取此键")} />
+        )}
+      </Boundary>
     </div>
   );
 }

@@ -3,7 +3,7 @@
  * and offers: the members enforce them. A password stays in memory, and a token in its tab.
  */
 
-import { keyBytes } from "@etcd-ts/base";
+import { errorMessage, keyBytes } from "@etcd-ts/base";
 import { type Credentials, createClient, gateway, RequestError } from "@etcd-ts/client/browser";
 import { Code, PermissionType } from "@etcd-ts/proto";
 import { signal } from "@preact/signals";
@@ -23,10 +23,14 @@ const API = new URL("api", location.href).href;
 const ANY_MEMBER = "any";
 const UNRESTRICTED = { isRoot: true, readable: [EVERYTHING], writable: [EVERYTHING] };
 const HEARTBEAT_MS = 2000;
+/** Generous, because the heartbeat reports a member that does not respond. */
+const TIMEOUT_MS = 60_000;
 
 export const state = signal<"connecting" | "online" | "offline" | "no-leader" | "signed-out" | "expired">(
   "connecting",
 );
+/** Why the state is "offline", such as a certificate that etcdctl does not trust. */
+export const offlineReason = signal("");
 export const identity = signal<Identity | undefined>(undefined);
 /** Changes when views should load again: after a write, and after an outage. */
 export const generation = signal(0);
@@ -38,8 +42,10 @@ document.addEventListener("visibilitychange", () => {
 export let etcd = newClient();
 /** The user of `etcdctl console`. */
 let relayUser: string | undefined;
+let mayBeOutdated = false;
 
-export const keyReader = (abort?: AbortSignal) => new KeyReader(etcd.raw.kv, identity.value!.readable, abort);
+export const keyReader = (abort?: AbortSignal, spans = identity.value!.readable) =>
+  new KeyReader(etcd.raw.kv, spans, abort);
 export const reasonOf = (error: unknown) => (error instanceof RequestError ? error.reason : undefined);
 export const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 
@@ -51,8 +57,10 @@ export async function runSession(): Promise<void> {
       relayUser ??= await openSession();
       identity.value ??= await identify(sessionStorage.user ?? relayUser);
       await heartbeat();
+      if (mayBeOutdated) await identifyAgain();
     } catch (error) {
       if (state.peek() === "expired") return;
+      offlineReason.value = errorMessage(error);
       state.value = needsSignIn(error)
         ? "signed-out"
         : reasonOf(error) === "noLeader"
@@ -60,6 +68,14 @@ export async function runSession(): Promise<void> {
           : "offline";
     }
   }
+}
+
+/**
+ * The page requests only what is permitted, so a denial means that the roles have changed. They
+ * are not polled, because upstream makes a raft proposal for each read of a role.
+ */
+export function noteFailure(error: unknown): void {
+  mayBeOutdated ||= reasonOf(error) === "permissionDenied";
 }
 
 export async function signIn(credentials: Credentials): Promise<void> {
@@ -119,6 +135,7 @@ function newClient(credentials?: Credentials) {
     token: sessionStorage.token,
     channel,
     maxRequestBytes,
+    timeoutMs: TIMEOUT_MS,
   });
 }
 
@@ -170,6 +187,15 @@ async function identify(user: string): Promise<Identity> {
   };
 }
 
+async function identifyAgain(): Promise<void> {
+  const before = identity.value!;
+  const after = await identify(before.user);
+  mayBeOutdated = false;
+  if (identity.value !== before || JSON.stringify(after) === JSON.stringify(before)) return;
+  identity.value = after;
+  generation.value++;
+}
+
 async function heartbeat(): Promise<void> {
   await probe().catch((error) => {
     if (reasonOf(error) !== "permissionDenied" || identity.value!.user === "") throw error;
@@ -183,7 +209,7 @@ function probe() {
   const key = keyBytes(identity.value?.readable[0]?.[0] ?? "\0");
   return etcd.raw.kv.range(
     { key, countOnly: true, serializable: true },
-    { timeoutMs: 4000, metadata: { hasleader: "true" } },
+    { timeoutMs: 5000, metadata: { hasleader: "true" } },
   );
 }
 

@@ -9,6 +9,7 @@ import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { ByteBudget } from "@etcd-ts/base";
 import type { PageReader, RpcClient } from "@etcd-ts/client";
+import { keepsTls } from "@etcd-ts/doctor";
 import {
   type Handler,
   Http1Exchange,
@@ -82,7 +83,6 @@ function equals(given: string, expected: string): boolean {
 
 /** Prefers the given endpoints, because the advertised URLs may be unreachable from here. */
 function resolver({ client, endpoints }: LoopbackConsoleOptions) {
-  const isSecure = (url: string) => /^(https|unixs):/.test(url);
   const known = new Map<string, string>();
   async function refresh(metadata: Metadata) {
     const call = { metadata, timeoutMs: RESOLVE_TIMEOUT_MS };
@@ -97,7 +97,7 @@ function resolver({ client, endpoints }: LoopbackConsoleOptions) {
     for (const { id, clientUrls } of members)
       for (const url of clientUrls) {
         const given = endpoints[ids.indexOf(id)];
-        if (given !== undefined || isSecure(url) || !endpoints.some(isSecure)) known.set(url, given ?? url);
+        if (given !== undefined || keepsTls(url, endpoints)) known.set(url, given ?? url);
       }
   }
   return async (url: string, metadata: Metadata) => {

@@ -6,7 +6,14 @@
 import { type ByteBudget, errorMessage } from "@etcd-ts/base";
 import type { CallOptions, PageReader, RpcClient } from "@etcd-ts/client";
 import { PROBE_PATH } from "@etcd-ts/doctor";
-import { type Exchange, Gateway, type Handler, PLAIN_TEXT, respondWithError } from "@etcd-ts/gateway";
+import {
+  type Exchange,
+  Gateway,
+  type Handler,
+  NO_SNIFF,
+  PLAIN_TEXT,
+  respondWithError,
+} from "@etcd-ts/gateway";
 import { type Call, Router, type StreamCall } from "@etcd-ts/grpc";
 import { Code, EtcdError, type Method, statusOf } from "@etcd-ts/proto";
 
@@ -15,6 +22,8 @@ export const MEMBER_HEADER = "grpc-metadata-member";
 /** The targets that are relayed besides calls, by path. */
 export const PAGES = new Map(["/metrics", PROBE_PATH].map((target) => [target.split("?")[0]!, target]));
 const PAGE_TIMEOUT_MS = 10_000;
+/** Pages need no login, and each one holds a connection to another member. */
+const PAGES_IN_FLIGHT_MAX = 32;
 
 export type Metadata = Record<string, string>;
 
@@ -58,8 +67,14 @@ export function relay({ client, readPage, methods, budget, resolve, onUnexpected
       controller.abort();
       wake();
     };
+    // Pausing the call instead would hide the end of its request, and that of its connection.
+    let hasRequest = false;
     const onMessage = (request: Uint8Array) => {
-      call.pause();
+      if (hasRequest) {
+        onCancel();
+        return call.fail(Code.InvalidArgument, "the console relays one request on each stream");
+      }
+      hasRequest = true;
       forward(call, controller, async (options) => {
         const stream = client.stream(method, options);
         stream.send(method.request.decode(request));
@@ -76,16 +91,25 @@ export function relay({ client, readPage, methods, budget, resolve, onUnexpected
     return { onMessage, onCancel, onDrain: () => wake(), onHalfClose() {} };
   }
 
+  let pagesInFlight = 0;
   async function forwardPage(exchange: Exchange, path: string) {
+    if (pagesInFlight === PAGES_IN_FLIGHT_MAX) return respondWithError(exchange, 429, "too many requests");
+    const controller = new AbortController();
+    const timer = setTimeout(() => controller.abort(), PAGE_TIMEOUT_MS).unref();
+    exchange.onDisconnect = () => controller.abort();
+    pagesInFlight++;
     try {
       const { endpoint } = await route(
         exchange.header(MEMBER_HEADER) ?? "",
         exchange.header("authorization"),
       );
-      const { text, date = "" } = await readPage(endpoint!, path, AbortSignal.timeout(PAGE_TIMEOUT_MS));
-      exchange.respond(200, [PLAIN_TEXT, ["Member-Date", date]], text);
+      const { text, date = "" } = await readPage(endpoint!, path, controller.signal);
+      exchange.respond(200, [PLAIN_TEXT, NO_SNIFF, ["Member-Date", date]], text);
     } catch (error) {
       respondWithError(exchange, 502, errorMessage(error));
+    } finally {
+      pagesInFlight--;
+      clearTimeout(timer);
     }
   }
 

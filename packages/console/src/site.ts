@@ -12,11 +12,19 @@ export const ROOT_PATH = "/console/";
 const API_PATH = "/console/api";
 /** Beside the bundle that contains this module. All files are compressed with gzip. */
 const DIRECTORY = new URL("./console/", import.meta.url);
+/** These replace the CORS headers of the client port. */
+const HEADERS: readonly [string, string][] = [
+  ["Cross-Origin-Resource-Policy", "same-origin"],
+  ["X-Frame-Options", "DENY"],
+];
 const TYPES: Readonly<Record<string, string>> = {
   js: "text/javascript; charset=utf-8",
   css: "text/css; charset=utf-8",
   svg: "image/svg+xml",
 };
+const UNKNOWN_HOST =
+  "The console is not served under this host name. Use an IP address or localhost. " +
+  "A member also accepts HTTPS, its advertised names, and those in --host-whitelist.";
 
 /** `api` gets paths such as `/v3/kv/range`. Throws if the page has not been built. */
 export function site(isOwnHost: (exchange: Exchange) => boolean, api: Handler): Handler {
@@ -39,9 +47,8 @@ export function site(isOwnHost: (exchange: Exchange) => boolean, api: Handler): 
     else exchange.respond(200, [NO_SNIFF, ["Content-Encoding", "gzip"]], file);
   });
   return (exchange, url) => {
-    exchange.extraHeaders.splice(0, Infinity, ["Cross-Origin-Resource-Policy", "same-origin"]);
-    if (!isOwnHost(exchange))
-      return respondWithError(exchange, 421, "the console is not served under this host name");
+    exchange.extraHeaders.splice(0, Infinity, ...HEADERS);
+    if (!isOwnHost(exchange)) return respondWithError(exchange, 421, UNKNOWN_HOST);
     if (!url.path.startsWith(`${API_PATH}/`)) return serveFile(exchange, url);
     if (!isSameOrigin(exchange)) return respondWithError(exchange, 403, "cross-origin request");
     exchange.extraHeaders.push(["Cache-Control", "no-store"]);

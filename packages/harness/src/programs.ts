@@ -3,7 +3,7 @@
  * `.upstream/VERSION/`, or below ETCD_UPSTREAM_DIR. Tests that need a missing program are skipped.
  */
 import { existsSync } from "node:fs";
-import { dirname, join, resolve } from "node:path";
+import { delimiter, dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 
 export const ROOT = join(dirname(fileURLToPath(import.meta.url)), "..", "..", "..");
@@ -26,6 +26,18 @@ export function upstream(name: ProgramName, version = RELEASES["3.7"]): string {
 export function withoutUpstream(...names: readonly ProgramName[]): string | false {
   const missing = names.filter((name) => !existsSync(upstream(name)));
   return missing.length > 0 && `upstream's ${missing.join(", ")} is not installed (npm run upstream)`;
+}
+
+/** Playwright's options for the Chromium on PATH. Undefined if there is none. */
+export function chromiumOptions(): { executablePath: string; args: string[] } | undefined {
+  const executablePath = (process.env.PATH ?? "")
+    .split(delimiter)
+    .map((directory) => join(directory, "chromium"))
+    .find(existsSync);
+  // Names below `.test` stand for foreign sites. No other name resolves.
+  const hosts = "MAP *.test 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost";
+  const args = ["--disable-gpu", "--disable-quic", "--no-proxy-server", `--host-resolver-rules=${hosts}`];
+  return executablePath === undefined ? undefined : { executablePath, args };
 }
 
 /** The path of upstream's server of a minor version, which may be missing. */

@@ -15,7 +15,7 @@ export interface MemberState extends Member {
   readonly atMs: number;
 }
 
-const TIMEOUT_MS = 3000;
+const TIMEOUT_MS = 5000;
 
 export async function readMembers(signal: AbortSignal): Promise<MemberState[]> {
   const members = await etcd.members.list({ serializable: true, signal });

@@ -3,14 +3,14 @@
 import { keyBytes, keyString, strictUtf8String, utf8Bytes } from "@etcd-ts/base";
 import { CompareResult, CompareTarget } from "@etcd-ts/proto";
 import { useState } from "preact/hooks";
-import { etcd, generation, keyReader } from "../session.ts";
+import { etcd, generation, identity, keyReader } from "../session.ts";
 import { Dialog, type Fields } from "../ui/dialog.tsx";
 import { Await, Choice, download, Field, keyHref } from "../ui/elements.tsx";
 import { keyCount, number, t } from "../ui/locale.ts";
 import { navigate } from "../ui/route.ts";
 import { useLoad } from "../ui/use-load.ts";
 import { parseHex } from "../value/formats.ts";
-import { encodeSpan, formatKey, type Key, parseKey, type Span, shortKey } from "./key.ts";
+import { encodeSpan, formatKey, intersect, type Key, parseKey, type Span, shortKey } from "./key.ts";
 
 const PREVIEW_KEYS = 8;
 
@@ -99,7 +99,11 @@ export function ExportDialog({ span }: { span: Span }) {
 }
 
 export function DeleteDialog({ span }: { span: Span }) {
-  const { data, list } = usePreview(span);
+  const { readable, writable } = identity.value!;
+  const { data, list } = usePreview(
+    span,
+    writable.flatMap((part) => intersect(readable, part)),
+  );
   const [typed, setTyped] = useState("");
   const count = data?.count ?? 0;
   async function run() {
@@ -110,13 +114,10 @@ export function DeleteDialog({ span }: { span: Span }) {
       targetUnion: "modRevision",
       modRevision: data!.revision + 1,
     } as const;
-    const { succeeded, header } = await etcd.raw.kv.txn(
-      {
-        compare: ranges.map((range) => ({ ...range, ...unchanged })),
-        success: ranges.map((value) => ({ case: "requestDeleteRange", value })),
-      },
-      { timeoutMs: 60_000 },
-    );
+    const { succeeded, header } = await etcd.raw.kv.txn({
+      compare: ranges.map((range) => ({ ...range, ...unchanged })),
+      success: ranges.map((value) => ({ case: "requestDeleteRange", value })),
+    });
     if (succeeded)
       return t(`Deleted at revision ${header!.revision}`, `已在修订版本 ${header!.revision} 删除`);
     generation.value++;
@@ -152,8 +153,8 @@ export function DeleteDialog({ span }: { span: Span }) {
   );
 }
 
-function usePreview(span: Span) {
-  const preview = useLoad((signal) => keyReader(signal).preview(span, PREVIEW_KEYS), []);
+function usePreview(span: Span, permitted?: readonly Span[]) {
+  const preview = useLoad((signal) => keyReader(signal, permitted).preview(span, PREVIEW_KEYS), []);
   const list = (
     <Await value={preview}>
       {({ count, pairs }) => (

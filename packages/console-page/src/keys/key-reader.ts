@@ -95,10 +95,7 @@ export class KeyReader {
 
   private async read(span: Span, fields: Partial<RangeRequest>) {
     const request = { ...encodeSpan(span), revision: this.revision, serializable: true, ...fields };
-    const { header, kvs, count, more } = await this.kv.range(request, {
-      signal: this.signal,
-      timeoutMs: 30_000,
-    });
+    const { header, kvs, count, more } = await this.kv.range(request, { signal: this.signal });
     this.revision ||= header!.revision;
     return { pairs: kvs.map((kv) => decodeKeyValue(kv)), count, more };
   }

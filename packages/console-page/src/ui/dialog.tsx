@@ -3,7 +3,7 @@
 import { signal } from "@preact/signals";
 import type { VNode } from "preact";
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
-import { generation } from "../session.ts";
+import { generation, noteFailure } from "../session.ts";
 import { Button, Failure, type IconName, type Parent, Spinner } from "./elements.tsx";
 import { t } from "./locale.ts";
 
@@ -56,6 +56,7 @@ export function useSubmit(run: (fields: Fields) => unknown) {
       await run(Object.fromEntries(new FormData(event.currentTarget as HTMLFormElement)) as Fields);
       setStatus({});
     } catch (error) {
+      noteFailure(error);
       setStatus({ error });
     }
   }

@@ -1,7 +1,7 @@
 /** Asynchronous data in components. */
 
 import { useEffect, useLayoutEffect, useMemo, useState } from "preact/hooks";
-import { generation, pause } from "../session.ts";
+import { generation, noteFailure, pause } from "../session.ts";
 
 export interface Loaded<T> {
   data?: T;
@@ -34,7 +34,10 @@ export function useLoad<T>(
     void (async () => {
       while (!signal.aborted) {
         const startMs = performance.now();
-        await load(signal, show, loaded.data).then(show, (error) => update({ error }));
+        await load(signal, show, loaded.data).then(show, (error) => {
+          noteFailure(error);
+          update({ error });
+        });
         if (refreshMs === undefined) return;
         await pause(
           Math.max(refreshMs, Math.min(PAUSE_FACTOR * (performance.now() - startMs), 5 * refreshMs)),

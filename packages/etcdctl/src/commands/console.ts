@@ -56,6 +56,7 @@ async function userOf(session: Session): Promise<string> {
     }
   }
   const { cert } = secureOptions(session);
-  const commonName = cert && [new X509Certificate(cert).toLegacyObject().subject?.CN].flat().at(-1);
-  return (await session.credentials())?.user ?? commonName ?? "";
+  // On Node 20, `toLegacyObject` breaks `node:tls` if that has not been loaded yet.
+  const commonName = cert && new X509Certificate(cert).subject?.match(/(?<=^CN=).*/gm)?.at(-1);
+  return (await session.credentials())?.user ?? commonName?.replace(/\\(.)/g, "$1") ?? "";
 }

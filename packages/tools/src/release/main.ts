@@ -8,7 +8,7 @@ import { createHash } from "node:crypto";
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { LONG_TIMEOUTS, Member, mustRun, ROOT } from "@etcd-ts/harness";
+import { LONG_TIMEOUTS, Member, mustRun, ROOT, ServerProcess } from "@etcd-ts/harness";
 import { buildPackage, PACKAGE_DIR } from "../client/package-builder.ts";
 import { log, readFlags } from "../command.ts";
 import { sbomOf } from "./sbom.ts";
@@ -98,7 +98,7 @@ async function smokeTest(): Promise<void> {
   const program = (project: string, name: string) => join(project, "node_modules", ".bin", name);
   const evaluate = (cwd: string, code: string) =>
     mustRun(process.execPath, ["--input-type=module", "-e", code], { cwd });
-  const member = await Member.create({ program: program(server, "etcd") });
+  const member = await Member.create({ program: program(server, "etcd"), flags: ["--console"] });
   try {
     await member.start();
     const flags = [...LONG_TIMEOUTS, `--endpoints=${member.clientUrl}`];
@@ -109,6 +109,9 @@ async function smokeTest(): Promise<void> {
       await mustRun(program(server, "etcdutl"), ["snapshot", "status", "-w=json", snapshot]),
       /"revision":2/,
     );
+    assert.ok((await fetch(`${member.clientUrl}/console`)).ok);
+    const served = new ServerProcess(program(etcdctl, "etcdctl"), [...flags, "console"]);
+    await served.logged("Open this link").finally(() => served.stop());
     const get = `import { connect } from "@etcd-ts/client";
       const etcd = await connect({ endpoints: "${member.clientUrl}", timeoutMs: 60000 });
       console.log((await etcd.get("key")).value);
