@@ -102,6 +102,7 @@ test("the page reports a lost quorum and a dead member, keeps an edit, and recov
   await ui.shows("The member has no leader");
   await ui.page.reload();
   await ui.shows("Unreachable", ui.page.getByRole("row", { name: /^m2/ }));
+  await ui.assertAccessible();
   await ui.go("keys", { key: "key" });
   await ui.lists(ui.pane("Value"), ["before"]);
   await ui.button("Edit").click();
@@ -109,6 +110,7 @@ test("the page reports a lost quorum and a dead member, keeps an edit, and recov
 
   await member.end();
   await ui.shows("The member is not responding");
+  await ui.assertAccessible();
   await cluster.start();
   await put(other, "key", "after");
   await ui.shows("Connected");

@@ -112,8 +112,14 @@ test("a restricted user receives nothing about other keys, not even a count", { 
 
   const ui = await ConsolePage.open(t, `${member.clientUrl}/console/`);
   const ranges: Promise<{ count?: string; kvs?: { key: string }[] }>[] = [];
-  ui.page.on("response", (response) => {
-    if (response.url().endsWith("/kv/range")) ranges.push(response.json().catch(() => ({})));
+  ui.page.on("requestfinished", (sent) => {
+    if (sent.url().endsWith("/kv/range"))
+      ranges.push(
+        sent
+          .response()
+          .then((response) => response!.json())
+          .catch(() => ({})),
+      );
   });
   await ui.signIn({ user: "ann", password: "wrong" });
   await ui.shows("authentication failed");

@@ -261,10 +261,8 @@ const SCENARIOS: Record<string, (scene: Scene) => Promise<void>> = {
     await ui.shows("frees about", ui.dialog);
     await ui.confirm("Defragment");
     for (const member of cluster.members) {
-      assert.match(
-        await metricsOf(member),
-        new RegExp(`backend_defrag_duration_seconds_count ${Number(member === last)}\n`),
-      );
+      const count = `backend_defrag_duration_seconds_count ${Number(member === last)}\n`;
+      await eventually(async () => assert.ok((await metricsOf(member)).includes(count), member.name));
     }
 
     await ui.button("Download snapshot").click();

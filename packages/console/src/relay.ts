@@ -129,6 +129,12 @@ export function relay({ client, readPage, methods, budget, resolve, onUnexpected
         },
         ({ data }) => data instanceof AbortController && data.abort(),
       );
+    else if (method.kind === "serverStream")
+      router.addServerStream(method.path, (call, request) => {
+        const listener = forwardStream(method, call);
+        listener.onMessage(request);
+        return listener;
+      });
     else router.addStream(method.path, (call) => forwardStream(method, call));
   }
   const gateway = new Gateway({ server: router, tlsHeaders: [] });

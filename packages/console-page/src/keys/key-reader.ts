@@ -15,7 +15,8 @@ export interface Child {
 }
 
 const PAGE_BYTES = 1_000_000;
-const PAGE_KEYS_MAX = 2000;
+/** Bounds the page in which small values are followed by large ones. */
+const PAGE_KEYS_MAX = 1000;
 /** After a large prefix, the next one is probably large too, and its keys would be discarded. */
 const PROBE_KEYS = 8;
 const LIST_KEYS_MAX = 256;

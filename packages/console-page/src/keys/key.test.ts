@@ -9,7 +9,7 @@ const key = fc.string({ unit: fc.constantFrom("\0", "a", "b", "\xff"), minLength
 test("the notation of a key has only visible characters, and gives the same bytes back", () => {
   const unit = fc.oneof(
     fc.nat(255).map((byte) => String.fromCharCode(byte)),
-    fc.string({ unit: "binary", maxLength: 1 }).map((text) => keyString(utf8Bytes(text))),
+    fc.nat(0x1ffff).map((point) => keyString(utf8Bytes(String.fromCodePoint(point)))),
     fc.constantFrom("\\", "\\x41", "\xef\xbb\xbf", "\xe2\x80\xae", " "),
   );
   fc.assert(

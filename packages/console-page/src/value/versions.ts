@@ -28,14 +28,16 @@ export function useLiveKey(key: Key) {
       let live: Live = { current: first, latest: first ?? previous?.latest };
       if (!isVisible.value) return live;
       show(live);
-      let timer = 0;
+      let isScheduled = false;
       for await (const update of etcd.bytes().follow({ key: keyBytes(key), signal })) {
         const last = update.type === "reset" ? update.entries[0] : update.events.at(-1);
         const current = last?.value === undefined ? undefined : last;
         if (current?.modRevision === live.current?.modRevision) continue;
         live = { current, latest: current ?? live.latest };
-        timer ||= window.setTimeout(() => {
-          timer = 0;
+        if (isScheduled) continue;
+        isScheduled = true;
+        setTimeout(() => {
+          isScheduled = false;
           show(live);
         }, RENDER_INTERVAL_MS);
       }
