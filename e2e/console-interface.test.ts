@@ -1,4 +1,4 @@
-/** The web console's accessibility, themes, languages and layouts, and its behavior in an outage. */
+/** The web console's accessibility, themes, languages and layouts, and outages of its member. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { AlarmAction, AlarmType } from "@etcd-ts/proto";

@@ -7,7 +7,7 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { createClient } from "@etcd-ts/client";
-import { CertificateDirectory, Member, ours, ROOT } from "@etcd-ts/harness";
+import { CertificateDirectory, Cluster, Member, ours, ROOT } from "@etcd-ts/harness";
 import { TestAuthority } from "@etcd-ts/tls/testing";
 import { ConsolePage, startCluster, startLoopback, withoutChromium } from "./console-browser.ts";
 import { eventually } from "./retrying-calls.ts";
@@ -247,6 +247,28 @@ test("etcdctl console acts as the user in its certificate", { skip }, async (t) 
   const ui = await ConsolePage.open(t, link);
   await ui.shows("ann");
   await ui.lists(ui.page.getByRole("treeitem"), ["mine"]);
+});
+
+test("members serve the console over TLS, and reach each other with the peers' CA", { skip }, async (t) => {
+  const directory = new CertificateDirectory();
+  const authority = new TestAuthority("test");
+  const { cert, key } = authority.issue({ names: ["127.0.0.1"], usage: "both" });
+  const files = { "cert-file": cert, "key-file": key, "peer-trusted-ca-file": authority.cert };
+  const flags = Object.entries(files).map(([name, text]) => `--${name}=${directory.write(name, text)}`);
+  flags.push("--console", "--enable-grpc-gateway=false", "--election-timeout=3000");
+  const cluster = await Cluster.create(2, { program: ours("etcd"), clientScheme: "https", flags });
+  t.after(() => cluster.dispose().finally(() => directory.remove()));
+  await cluster.start();
+  const { clientUrl } = cluster.members[0]!;
+  const ui = await ConsolePage.open(t, `${clientUrl}/console/#cluster`, { ignoreHTTPSErrors: true });
+  await ui.shows("2 / 2");
+  await ui.go("keys", { key: "k" });
+  await ui.shows("This key does not exist");
+  const etcd = createClient({ endpoints: clientUrl, tls: { ca: authority.cert } });
+  t.after(() => etcd.close());
+  await eventually(() => etcd.put("k", "live"));
+  await ui.lists(ui.pane("Value"), ["live"]);
+  await ui.assertNoFaults();
 });
 
 test("a member checks Host and Origin, and serves only the console's files", async (t) => {

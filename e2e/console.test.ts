@@ -174,11 +174,8 @@ const SCENARIOS: Record<string, (scene: Scene) => Promise<void>> = {
     await ui.shows("This key was deleted");
   },
 
-  async "space is shown by prefix, and a value that was left is no longer watched"({ ui, member }) {
+  async "space is shown by prefix"({ ui }) {
     await ui.go("space");
-    await eventually(async () =>
-      assert.match(await metricsOf(member), /^etcd_debugging_mvcc_watcher_total 0$/m),
-    );
     await ui.link("/app/").click();
     await ui.page.getByRole("row", { name: /^\/app\/jobs\/ 300 [\d.]+ kB/ }).waitFor();
   },
@@ -282,6 +279,12 @@ const SCENARIOS: Record<string, (scene: Scene) => Promise<void>> = {
       await eventually(async () => assert.equal((await etcd.maintenance.status()).leader, target.id));
     }
   },
+
+  async "values that were left are no longer watched"({ member }) {
+    await eventually(async () =>
+      assert.match(await metricsOf(member), /^etcd_debugging_mvcc_watcher_total 0$/m),
+    );
+  },
 };
 
 for (const setup of SETUPS) {
@@ -296,7 +299,7 @@ for (const setup of SETUPS) {
         : (await startLoopback(t, [`--endpoints=${clientUrl}`])).link;
     const ui = await ConsolePage.open(t, url);
     if (hasAuth) await ui.signIn();
-    // Each scenario continues with the keys of the previous ones, so the first failure ends the run.
+    // Each scenario needs the keys of the previous ones, so the first failure ends the run.
     for (const [name, scenario] of Object.entries(SCENARIOS)) {
       let hasPassed = false;
       await t.test(name, async () => {

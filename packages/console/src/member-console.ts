@@ -3,7 +3,9 @@
  * carry the user's token and never a certificate, which could name a user with more permissions.
  */
 
+import { readFileSync } from "node:fs";
 import { isIP } from "node:net";
+import { rootCertificates } from "node:tls";
 import type { ByteBudget } from "@etcd-ts/base";
 import { Client, pageReader, type Transport } from "@etcd-ts/client";
 import { type Exchange, type Handler, JSON_TYPE } from "@etcd-ts/gateway";
@@ -22,8 +24,8 @@ export interface MemberConsoleParts {
   clusterUrls(): readonly string[];
   /** Further names of this member. `*` has no special meaning. */
   readonly hosts: readonly string[];
-  /** The authorities of the other members' certificates. Default: the system's. */
-  readCa(): Buffer | undefined;
+  /** Authorities of the other members' certificates, besides the public ones. Read once. */
+  readonly caFiles: readonly string[];
   readonly budget: ByteBudget;
   onUnexpected(error: unknown): void;
 }
@@ -32,8 +34,8 @@ export interface MemberConsoleParts {
 export function memberConsole(parts: MemberConsoleParts): { serve: Handler; close(): void } {
   const { ownUrls } = parts;
   const isSecure = ownUrls.some((url) => url.startsWith("https:"));
-  const ca = isSecure ? parts.readCa() : undefined;
-  const transport: Transport = { tls: ca === undefined ? {} : { ca } };
+  const own = isSecure ? parts.caFiles.map((path) => readFileSync(path)) : [];
+  const transport: Transport = { tls: own.length === 0 ? {} : { ca: [...rootCertificates, ...own] } };
   const client = new Client({ endpoints: ownUrls, transport });
   const { status, defragment, moveLeader } = MaintenanceService.methods;
   // A token that arrived over TLS must not leave in plain text.

@@ -3,7 +3,6 @@
  * metrics (`http-endpoints.md` 1).
  */
 
-import { readFileSync } from "node:fs";
 import type { Backup } from "@etcd-ts/backup/member";
 import type { ByteBudget, Logger } from "@etcd-ts/base";
 import type { consoles } from "@etcd-ts/console";
@@ -115,7 +114,7 @@ export class ClientHttp {
       ownUrls: config.advertiseClientUrls.map(({ text }) => text),
       clusterUrls: () => member.membership.list().flatMap(({ clientUrls }) => clientUrls),
       hosts: config.hostWhitelist,
-      readCa: () => (config.trustedCaFile === "" ? undefined : readFileSync(config.trustedCaFile)),
+      caFiles: [config.trustedCaFile, config.peerTrustedCaFile].filter((path) => path !== ""),
       onUnexpected: (error) => options.onUnexpected?.(error),
     });
     if (this.console !== undefined) forClients.add("/console/", this.console.serve);
