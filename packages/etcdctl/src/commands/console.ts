@@ -14,6 +14,7 @@ export const consoleCommand: Command = command({
   use: "console [flags]",
   text: "Serves a web console for the cluster on the loopback address",
   group: "Utility commands",
+  isOwn: true,
   flags: [
     { name: "port", kind: "int", initial: 0, shown: "0", text: "port to listen on (0: any free port)" },
   ],
