@@ -3,7 +3,9 @@
  * prefix is open, and for a search of all values, with the latency of puts meanwhile. The browser
  * runs on the same machine as the member.
  *
- *     node scripts/run.mjs tools/console/benchmark [--keys 1000000] [--turns 5]
+ *     node scripts/run.mjs tools/console/benchmark [--keys 1000000] [--turns 5] [--data-dir PATH]
+ *
+ * A data directory is kept, and filled only once.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { createClient } from "@etcd-ts/client";
@@ -11,12 +13,17 @@ import { chromiumOptions, Member, ours } from "@etcd-ts/harness";
 import { chromium, type Page } from "playwright-core";
 import { median } from "../bench/statistics.ts";
 import { fixed, markdown } from "../bench/table.ts";
-import { fail, readFlags } from "../command.ts";
+import { fail, log, readFlags } from "../command.ts";
 
 const { values } = readFlags({
-  options: { keys: { type: "string", default: "1000000" }, turns: { type: "string", default: "5" } },
+  options: {
+    keys: { type: "string", default: "1000000" },
+    turns: { type: "string", default: "5" },
+    "data-dir": { type: "string" },
+  },
 });
 const keys = Number(values.keys);
+const dataDir = values["data-dir"];
 const VALUE = "v".repeat(100);
 const PUT_INTERVAL_MS = 5;
 
@@ -28,13 +35,16 @@ const painted = (name: string) => `new Promise(function check(resolve) {
 })`;
 
 const browser = await chromium.launch(chromiumOptions() ?? fail("chromium is not on PATH"));
-const member = await Member.create({ program: ours("etcd"), flags: ["--console"] });
+const member = await Member.create({
+  program: ours("etcd"),
+  flags: ["--console"],
+  ...(dataDir && { dataDir }),
+});
 const etcd = createClient({ endpoints: member.clientUrl, timeoutMs: 120_000 });
 const rows = new Map<string, number[]>();
-const note = (name: string, ms: number) => rows.set(name, [...(rows.get(name) ?? []), ms]);
 try {
   await member.start();
-  await fill();
+  if ((await etcd.count()) < keys) await fill();
   for (let turn = 0; turn < Number(values.turns); turn++) {
     // A page of its own has an empty cache.
     const page = await browser.newPage();
@@ -66,6 +76,11 @@ try {
 }
 const lines = [...rows].map(([name, times]) => [name, fixed(median(times)), fixed(Math.max(...times))]);
 console.log(markdown([`${keys} keys`, "median ms", "highest ms"], lines));
+
+function note(name: string, ms: number): void {
+  log(`${name}: ${fixed(ms)} ms`);
+  rows.set(name, [...(rows.get(name) ?? []), ms]);
+}
 
 async function fill(): Promise<void> {
   let next = 0;
