@@ -27,7 +27,7 @@ const IMAGES = IS_LONG ? 200 : 8;
 const IMAGES_A_LOAD = Math.ceil(IMAGES / LOADS.length);
 const LOSSES: readonly Loss[] = ["forgotten", 11, "bytes-lost", 12, "names-lost", "kept", "reordered", 13];
 const RELEASES = ["3.4", "3.5", "3.6", "3.7"] as const;
-const TAKE_OVER = LOADS.find(({ name }) => name === "take-over")!;
+const MIGRATION = LOADS.find(({ name }) => name === "migration")!;
 const UPSTREAM_PUTS = 100;
 const SIMULATED_ROOT = "/sim.etcd";
 
@@ -49,13 +49,13 @@ describe("images of a power failure", { skip: withoutUpstream("etcd", "etcdctl",
  * The power fails while this server takes over the directory of a killed server of upstream etcd.
  * This server's own check examines the result.
  */
-describe("images of a power failure at a take-over", { skip: withoutUpstream("etcd") }, () => {
+describe("images of a power failure at a migration", { skip: withoutUpstream("etcd") }, () => {
   for (const release of RELEASES) {
     const program = upstreamOf(release);
     const skip = existsSync(program) ? false : `upstream ${release} is not here (${program})`;
     test(`from ${release}`, { skip }, async (context) => {
       const before = await killedUpstream(program);
-      const recording = record(TAKE_OVER, 1, undefined, before);
+      const recording = record(MIGRATION, 1, undefined, before);
       const result: CrashImageResult = { images: 0, points: 0, faults: [] };
       const stride = Math.ceil(recording.operations.length / (IS_LONG ? 40 : 4));
       checkRecording(recording, { seed: 1, stride, subsets: 1, continues: () => true }, result);

@@ -11,7 +11,7 @@ import { test } from "node:test";
 import { type CommandOptions, ours, runCommand, upstream, withoutUpstream } from "@etcd-ts/harness";
 
 const BAD = "nonsense";
-const DOOM = "heartbeat-interval";
+const FAILURE = "heartbeat-interval";
 const FATAL_LEVELS = new Set(["warn", "error", "panic", "fatal"]);
 const SECURITY_KEYS = [
   "cert-file",
@@ -81,15 +81,15 @@ function yamlOf(path: string): string {
 type Way = (name: string, dir: string) => { readonly words: string[]; readonly options: CommandOptions };
 
 const WAYS: Readonly<Record<string, Way>> = {
-  "command line": (name) => ({ words: [`--${name}=${BAD}`, `--${DOOM}=0`], options: {} }),
+  "command line": (name) => ({ words: [`--${name}=${BAD}`, `--${FAILURE}=0`], options: {} }),
   environment: (name) => ({
-    words: name === DOOM ? [] : [`--${DOOM}=0`],
+    words: name === FAILURE ? [] : [`--${FAILURE}=0`],
     options: { env: { [`ETCD_${name.toUpperCase().replaceAll("-", "_")}`]: BAD } },
   }),
   file: (name, dir) => {
     const path = join(dir, `${name}.yml`);
-    const doom = name === DOOM ? "" : `${DOOM}: 0\n`;
-    writeFileSync(path, `${doom}${yamlOf(KEYS.get(name) ?? name).slice(1, -1)}\n`);
+    const failure = name === FAILURE ? "" : `${FAILURE}: 0\n`;
+    writeFileSync(path, `${failure}${yamlOf(KEYS.get(name) ?? name).slice(1, -1)}\n`);
     return { words: [`--config-file=${path}`], options: {} };
   },
 };

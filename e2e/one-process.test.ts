@@ -39,9 +39,9 @@ for (const { first, second, waits, skip } of COMBINATIONS)
       client.close();
       await member.stop();
       await follower.logged("ready to serve client requests");
-      const heir = new KvClient(follower.clientUrl);
-      assert.equal((await heir.range("written"))?.keyValues.length, 1);
-      heir.close();
+      const successor = new KvClient(follower.clientUrl);
+      assert.equal((await successor.range("written"))?.keyValues.length, 1);
+      successor.close();
       await follower.stop();
     } finally {
       await follower.dispose();

@@ -120,7 +120,7 @@ test("peers must show a certificate that is trusted and names where they come fr
   const dir = mkdtempSync(join(tmpdir(), "etcd-e2e-"));
   const own = makeCertificate(dir, "own", "IP:127.0.0.1");
   const elsewhere = makeCertificate(dir, "elsewhere", "IP:192.0.2.1");
-  const untrusted = makeCertificate(dir, "stranger", "IP:127.0.0.1");
+  const untrusted = makeCertificate(dir, "untrusted", "IP:127.0.0.1");
   const trusted = join(dir, "trusted.pem");
   writeFileSync(trusted, readFileSync(own.cert, "utf8") + readFileSync(elsewhere.cert, "utf8"));
   const flags = [

@@ -33,12 +33,12 @@ describe("one member", { skip: withoutUpstream("etcd", "etcdctl") }, () => {
   });
 
   test("leaves a directory on which upstream starts", async () => {
-    await etcdctl("put", "handed-over", "yes");
+    await etcdctl("put", "migrated", "yes");
     await member.stop();
     await member.start(upstream("etcd"));
-    assert.equal(await etcdctl("get", "handed-over"), "handed-over\nyes\n");
+    assert.equal(await etcdctl("get", "migrated"), "migrated\nyes\n");
     await member.stop();
     await member.start();
-    assert.equal(await etcdctl("get", "handed-over"), "handed-over\nyes\n");
+    assert.equal(await etcdctl("get", "migrated"), "migrated\nyes\n");
   });
 });

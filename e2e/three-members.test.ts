@@ -215,7 +215,7 @@ test("a member does not believe an unknown peer at the address of a new member t
   try {
     await cluster.start();
     const url = await unknownPeer.open();
-    await etcdctl(first, "member", "add", "stranger", `--peer-urls=${url}`, "--learner");
+    await etcdctl(first, "member", "add", "outsider", `--peer-urls=${url}`, "--learner");
     await Promise.race([unknownPeer.queried(6), first.ended()]);
     assert.equal(await etcdctl(first, "put", "k", "v"), "OK\n");
   } finally {

@@ -3,8 +3,8 @@
  *
  * Each connection has an account, which counts everything that it makes the process hold:
  * incomplete requests, responses that wait to leave, bodies, inflated messages. When the budget is
- * full, the account with the greatest burden is cut off: its owner ends the connection and closes
- * the account. The burden is the memory held, multiplied by its age. So a client that retains
+ * full, the account with the highest score is cut off: its owner ends the connection and closes
+ * the account. The score is the memory held, multiplied by its age. So a client that retains
  * memory loses its own connection, and one that gets a large response and takes it is served, even
  * beside many that each hold a little forever.
  *
@@ -39,7 +39,7 @@ export class ByteBudget {
   cutOffOne(): void {
     let chosen: ByteAccount | undefined;
     for (const account of this.accounts) {
-      if (chosen === undefined || account.burden > chosen.burden) chosen = account;
+      if (chosen === undefined || account.score > chosen.score) chosen = account;
     }
     if (chosen === undefined) return;
     this.cutOffs++;
@@ -81,7 +81,7 @@ export class ByteAccount {
   /**
    * How much the account contributes to a full budget. Very old memory counts as one budget old.
    */
-  get burden(): number {
+  get score(): number {
     const { takenBytes, bytesMax } = this.budget;
     return this.heldBytes * Math.min(takenBytes - this.takenAt, bytesMax);
   }

@@ -74,8 +74,8 @@ export class ChunkedBody {
     if (!HEXADECIMAL.test(size)) return broken("invalid byte in chunk length");
     if (size.length > SIZE_DIGITS_MAX) return broken("http chunk length too large");
     this.leftBytes = Number.parseInt(size, 16);
-    const justified = OVERHEAD_FREE_BYTES + 2 * this.leftBytes;
-    this.overheadBytes = Math.max(this.overheadBytes + line.length + 2 - justified, 0);
+    const allowance = OVERHEAD_FREE_BYTES + 2 * this.leftBytes;
+    this.overheadBytes = Math.max(this.overheadBytes + line.length + 2 - allowance, 0);
     if (this.overheadBytes > CHUNK_OVERHEAD_BYTES.value)
       return broken("chunked encoding contains too much non-data");
     this.phase = this.leftBytes === 0 ? "trailers" : "data";

@@ -49,7 +49,7 @@ export class Connection implements RequestTransport {
   private closing = false;
   private pumping = false;
   /** What follows waits for the next turn, so that one client cannot keep the loop busy. */
-  private resting = false;
+  private yielded = false;
   private corked = false;
   private timer: NodeJS.Timeout | undefined;
   private timerMs = 0;
@@ -124,7 +124,7 @@ export class Connection implements RequestTransport {
     if (this.closing) return;
     this.reader.add(chunk);
     const { scheduler } = this.owner;
-    if (scheduler.mustWait(this.reader.heldBytes)) this.rest();
+    if (scheduler.mustWait(this.reader.heldBytes)) this.yieldTurn();
     scheduler.time(() => this.pump());
   };
 
@@ -155,14 +155,14 @@ export class Connection implements RequestTransport {
     const endsAtMs = performance.now() + TURN_SHARE.value;
     while (this.wantsEvents && this.guard(this.takeEvent)) {
       this.endRequest();
-      if (performance.now() >= endsAtMs) this.rest();
+      if (performance.now() >= endsAtMs) this.yieldTurn();
     }
     this.pumping = false;
     this.endRequest();
     if (this.closing) return;
-    if (this.clientEnded && this.request === undefined && !this.resting) return this.close();
+    if (this.clientEnded && this.request === undefined && !this.yielded) return this.close();
     this.countInput();
-    this.steerSocket();
+    this.pauseOrResumeSocket();
     this.watchTime();
   }
 
@@ -189,7 +189,7 @@ export class Connection implements RequestTransport {
   }
 
   private get wantsEvents(): boolean {
-    if (this.closing || this.resting) return false;
+    if (this.closing || this.yielded) return false;
     return this.request === undefined || this.request.wantsBody;
   }
 
@@ -220,14 +220,14 @@ export class Connection implements RequestTransport {
     this.hasServed = true;
     this.reader.forgetHead();
     if (!request.persistent || this.owner.isDraining) return this.close();
-    if (!this.reader.isIdle) this.rest();
+    if (!this.reader.isIdle) this.yieldTurn();
   }
 
-  private rest(): void {
-    if (this.resting) return;
-    this.resting = true;
+  private yieldTurn(): void {
+    if (this.yielded) return;
+    this.yielded = true;
     this.owner.scheduler.add(() => {
-      this.resting = false;
+      this.yielded = false;
       if (!this.closing) this.pump();
       return false;
     });
@@ -282,7 +282,7 @@ export class Connection implements RequestTransport {
     this.countedBytes = heldBytes;
   }
 
-  private steerSocket(): void {
+  private pauseOrResumeSocket(): void {
     const isFull = !this.wantsEvents && this.reader.heldBytes >= READ_AHEAD_BYTES.value;
     if (isFull) this.socket.pause();
     else if (this.socket.isPaused()) this.socket.resume();

@@ -87,8 +87,8 @@ test("a stop does not wait for the rest of a body whose request has its response
   client.send(`${POST}Content-Length: 10\r\n\r\nabc`);
   const request = await waiting.next();
   const drained = server.http.drain();
-  request.respond(200, [], "answered");
-  assert.match(await client.end(), /\r\nConnection: close\r\n.*answered$/s);
+  request.respond(200, [], "served");
+  assert.match(await client.end(), /\r\nConnection: close\r\n.*served$/s);
   client.socket.end();
   await drained;
 });

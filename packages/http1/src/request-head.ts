@@ -156,8 +156,8 @@ function expectationOf(
 function persists(fields: readonly string[], framing: BodyFraming, isHttp10: boolean): boolean {
   const connection = allValues(fields, "connection");
   if (connection.some((list) => hasWord(list, "close"))) return false;
-  const isDoubtful = firstValue(fields, isHttp10 ? "transfer-encoding" : "content-length") !== undefined;
-  if (isDoubtful && (isHttp10 || framing.kind === "chunked")) return false;
+  const isAmbiguous = firstValue(fields, isHttp10 ? "transfer-encoding" : "content-length") !== undefined;
+  if (isAmbiguous && (isHttp10 || framing.kind === "chunked")) return false;
   return !isHttp10 || connection.some((list) => hasWord(list, "keep-alive"));
 }
 

@@ -277,7 +277,7 @@ export class MvccStore implements KeyValueStore {
     return new Restoration(this.state, marks, (revision) => this.schedule(revision, false));
   }
 
-  get restingIndex(): QuiescentIndex | undefined {
+  get quiescentIndex(): QuiescentIndex | undefined {
     const { index, currentRevision: revision, finishedMark, scheduledMark, isWriting } = this.state;
     if (isWriting || this.removals.length > 0) return undefined;
     return { index, revision, finishedMark, scheduledMark };

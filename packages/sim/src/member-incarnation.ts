@@ -64,9 +64,9 @@ const LEASE_CHECKPOINT_INTERVAL_MS = 700;
 const CHECKPOINT_PACE: CheckpointPace = {
   keysMin: 1,
   changes: 60,
-  changesAtLeisure: 10,
+  changesAfterInterval: 10,
   changesAtStop: 10,
-  leisureMs: 1500,
+  intervalMs: 1500,
   pauseMsMin: 150,
   pauseMsPerKey: 0,
 };

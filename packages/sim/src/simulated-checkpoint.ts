@@ -145,9 +145,9 @@ export function mustBeAlike(quick: RestoredState, full: RestoredState): void {
 }
 
 function described({ store, lessor }: RestoredState): unknown {
-  const { currentRevision, compactRevision, restingIndex } = store;
+  const { currentRevision, compactRevision, quiescentIndex } = store;
   const leases = [...lessor.list()].flat().map((id) => [id, [...lessor.keysOf(id)].sort()]);
   // Undefined while a compaction is running, which the start has continued.
-  const contents = restingIndex && contentsOf(restingIndex.index);
+  const contents = quiescentIndex && contentsOf(quiescentIndex.index);
   return { contents, currentRevision, compactRevision, leases };
 }

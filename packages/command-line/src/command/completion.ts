@@ -45,26 +45,26 @@ export const SCRIPTS: Readonly<Record<Shell, (program: string) => string>> = {
   // Bash splits COMP_WORDS at "=" and ":", too.
   bash: (program) => `# completion of ${program}
 _${program}() {
-  local words line="\${COMP_LINE:0:COMP_POINT}" answer
+  local words line="\${COMP_LINE:0:COMP_POINT}" response
   read -ra words <<< "$line"
   [[ $line == *[[:space:]] ]] && words+=("")
-  answer=$("\${words[0]/#\\~/$HOME}" __completeNoDesc "\${words[@]:1}" 2>/dev/null)
-  [[ $answer == *:4 ]] && compopt +o default 2>/dev/null
-  COMPREPLY=(\${answer%:*})
+  response=$("\${words[0]/#\\~/$HOME}" __completeNoDesc "\${words[@]:1}" 2>/dev/null)
+  [[ $response == *:4 ]] && compopt +o default 2>/dev/null
+  COMPREPLY=(\${response%:*})
 }
 complete -o default -F _${program} ${program}
 `,
   zsh: (program) => `#compdef ${program}
 _${program}() {
-  local -a answer choices
+  local -a response choices
   local line
-  answer=("\${(@f)$(\${(Q)words[1]/#\\~/$HOME} __complete "\${(@Q)words[2,CURRENT]}" 2>/dev/null)}")
+  response=("\${(@f)$(\${(Q)words[1]/#\\~/$HOME} __complete "\${(@Q)words[2,CURRENT]}" 2>/dev/null)}")
   [[ $words[CURRENT] == -*=* ]] && compset -P '*='
-  for line in "\${(@)answer[1,-2]}"; do
+  for line in "\${(@)response[1,-2]}"; do
     choices+=("\${\${line//:/\\\\:}/$'\\t'/:}")
   done
   (( $#choices )) && _describe ${program} choices
-  [[ $answer[-1] == :4 ]] || _files
+  [[ $response[-1] == :4 ]] || _files
 }
 if [[ $funcstack[1] == _${program} ]]; then _${program}; else compdef _${program} ${program}; fi
 `,
@@ -72,10 +72,10 @@ if [[ $funcstack[1] == _${program} ]]; then _${program}; else compdef _${program
 function __${program}_choices
   set -l words (commandline -opc)
   set -l word (commandline -ct)
-  set -l answer ($words[1] __complete $words[2..-1] "$word" 2>/dev/null)
+  set -l response ($words[1] __complete $words[2..-1] "$word" 2>/dev/null)
   set -l flag (string match -r '^-.*=' -- "$word")
-  set -g __${program}_choices "$flag"$answer[1..-2]
-  test "$answer[-1]" = :4
+  set -g __${program}_choices "$flag"$response[1..-2]
+  test "$response[-1]" = :4
 end
 complete -c ${program} -n __${program}_choices -f -a '$__${program}_choices'
 `,

@@ -8,7 +8,7 @@ import type { Command } from "./command.ts";
  * `alsoCalled`; then any command with that name.
  */
 export function meantCommand(path: readonly Command[], word: string): string | undefined {
-  const found = neighbour(path, word) ?? namesake([path[0]!], word);
+  const found = findSibling(path, word) ?? findByName([path[0]!], word);
   return found?.map(({ name }) => name).join(" ");
 }
 
@@ -21,7 +21,7 @@ export function suggestionText(path: readonly Command[], word: string): string {
     : `There is no command ${JSON.stringify(`${where} ${word}`)}; did you mean ${JSON.stringify(meant)}?\n`;
 }
 
-function neighbour(path: readonly Command[], word: string): readonly Command[] | undefined {
+function findSibling(path: readonly Command[], word: string): readonly Command[] | undefined {
   const commands = path.at(-1)!.commands.filter(({ isHidden }) => !isHidden);
   const called = commands.find(({ alsoCalled }) => alsoCalled?.includes(word));
   const near = nearestName(
@@ -32,11 +32,11 @@ function neighbour(path: readonly Command[], word: string): readonly Command[] |
   return found && [...path, found];
 }
 
-function namesake(path: readonly Command[], word: string): readonly Command[] | undefined {
+function findByName(path: readonly Command[], word: string): readonly Command[] | undefined {
   for (const command of path.at(-1)!.commands) {
     const below = [...path, command];
     if (command.name === word || command.alsoCalled?.includes(word)) return below;
-    const found = namesake(below, word);
+    const found = findByName(below, word);
     if (found !== undefined) return found;
   }
   return undefined;

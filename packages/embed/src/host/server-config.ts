@@ -60,7 +60,7 @@ export function memberConfigOf(config: Config, log: Logger, joined: JoinedCluste
     walsMax: config.maxWals,
     learnersMax: config.maxLearners,
     checksReconfigurations: config.strictReconfigCheck,
-    hurriesFirstElection: config.initialElectionTickAdvance,
+    initialElectionTickAdvance: config.initialElectionTickAdvance,
     batchPace: { intervalMs: milliseconds(batchInterval), operations: batchLimit },
     compactionPace: {
       sliceRecords: compactionBatchLimit,

@@ -89,7 +89,7 @@ test("a misspelled flag gets a suggestion", () => {
 });
 
 test("an unknown key of the file is a warning where another was meant", () => {
-  const path = join(dir, "slip.yml");
+  const path = join(dir, "typo.yml");
   writeFileSync(path, `nmae: a\nsomething-else: 1\nlog-outputs: [${logPath}]\n`);
   const { logged } = start(["--config-file", path]);
   assert.deepEqual(logged, [

@@ -61,8 +61,8 @@ export function deleteOutput(response: DeleteRangeResponse, hex: boolean): Print
   return {
     simple: () => [`${deleted}\n`, ...prevKvs.flatMap((kv) => keyValueLines(kv, hex))],
     fields: () => {
-      const pairs = prevKvs.map((kv) => keyValueFields(kv, hex, "Prev")).join("");
-      return `${headerFields(header, hex)}${field("Deleted", deleted)}${pairs}`;
+      const keyValues = prevKvs.map((kv) => keyValueFields(kv, hex, "Prev")).join("");
+      return `${headerFields(header, hex)}${field("Deleted", deleted)}${keyValues}`;
     },
     ...messageFormats(DeleteRangeResponseCodec, response),
   };

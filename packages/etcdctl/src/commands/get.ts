@@ -158,8 +158,8 @@ export function rangeOutput(response: RangeResponse, hex: boolean, valuesOnly = 
 }
 
 function rangeFields({ kvs, more, count }: RangeResponse, hex: boolean): string {
-  const pairs = kvs.map((kv) => keyValueFields(kv, hex)).join("");
-  return `${pairs}${field("More", more)}${field("Count", count)}`;
+  const keyValues = kvs.map((kv) => keyValueFields(kv, hex)).join("");
+  return `${keyValues}${field("More", more)}${field("Count", count)}`;
 }
 
 export function keyValueLines(kv: Uint8Array, hex: boolean, valuesOnly = false): Text {

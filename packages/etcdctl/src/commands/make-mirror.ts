@@ -146,13 +146,13 @@ class Mirror {
       const { header, kvs, more, count } = await this.source.unary(KVService.methods.range, request);
       revision ||= header?.revision ?? 0;
       total ||= count;
-      const pairs = kvs.map((keyValue) => decodeKeyValue(keyValue));
-      for (const keyValue of pairs) {
+      const keyValues = kvs.map((keyValue) => decodeKeyValue(keyValue));
+      for (const keyValue of keyValues) {
         await this.put(keyValue);
         this.progress.show(this.copied, total);
       }
       if (!more) return revision;
-      key = Buffer.concat([pairs.at(-1)!.key, Uint8Array.of(0)]);
+      key = Buffer.concat([keyValues.at(-1)!.key, Uint8Array.of(0)]);
     }
   }
 

@@ -105,7 +105,7 @@ async function restore({ args, flags }: Invocation): Promise<void> {
   const disk = new RealDisk();
   const root = String(flags["data-dir"]) || `${cluster.value.name}.etcd`;
   const walDir = String(flags["wal-dir"]);
-  const occupied = occupation(disk, root, walDir);
+  const occupied = occupiedDirectory(disk, root, walDir);
   if (occupied !== undefined) throw new CommandError(EXIT_ERROR, occupied);
   const directory = dataDirectory(root, walDir);
   const logFields = {
@@ -128,7 +128,7 @@ async function restore({ args, flags }: Invocation): Promise<void> {
 }
 
 /** Returns the directory that is in the way, or undefined if both directories are free. */
-function occupation(disk: Disk, root: string, walDir: string): string | undefined {
+function occupiedDirectory(disk: Disk, root: string, walDir: string): string | undefined {
   if (disk.exists(root) && !isEmptyDirectory(disk, root)) {
     return `data-dir ${JSON.stringify(root)} not empty or could not be read`;
   }

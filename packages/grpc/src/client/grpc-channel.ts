@@ -279,7 +279,7 @@ export class GrpcChannel {
     this.lastFailure = reason;
     this.enter("failed", reason);
     if (this.closed) return;
-    for (const call of [...this.waiting]) if (call.isInHurry) call.fail(this.failureStatus);
+    for (const call of [...this.waiting]) if (call.failsFast) call.fail(this.failureStatus);
     this.timer = setTimeout(() => {
       this.timer = undefined;
       this.serveWaiting();
@@ -338,7 +338,7 @@ const NO_TIME: CallStatus = { code: Code.DeadlineExceeded, text: TOO_LATE };
 /** Keeps what is sent until there is a connection, then passes it to the real call. */
 class WaitingCall implements PendingCall {
   /** Whether the call may try another server. */
-  readonly isInHurry: boolean;
+  readonly failsFast: boolean;
   private readonly hadTime: boolean;
   private readonly path: string;
   private readonly metadata: readonly string[];
@@ -354,7 +354,7 @@ class WaitingCall implements PendingCall {
 
   constructor(path: string, options: CallOptions, listener: CallListener, channel: GrpcChannel) {
     const { metadata = [], timeoutMs = Number.POSITIVE_INFINITY, connectWaitMs } = options;
-    this.isInHurry = connectWaitMs !== undefined;
+    this.failsFast = connectWaitMs !== undefined;
     this.hadTime = timeoutMs > 1;
     this.path = path;
     this.metadata = metadata;

@@ -1,5 +1,5 @@
 /**
- * The socket on which a port listens. It is bound long before anyone is served, and it can rest:
+ * The socket on which a port listens. It is bound long before anyone is served, and it can pause:
  * then new connections wait in the system's queue, and none is rejected.
  *
  * Node accepts connections for as long as it listens. So this object owns the socket by a
@@ -39,7 +39,7 @@ export class ListeningSocket {
   /** The path of a socket file. */
   private readonly path: string | undefined;
   private servers: Server[] = [];
-  /** Undefined while resting. */
+  /** Undefined while paused. */
   private onSocket: ((socket: Socket) => void) | undefined;
   private closed = false;
 
@@ -59,7 +59,7 @@ export class ListeningSocket {
     this.path = path;
   }
 
-  /** Passes each connection to `onSocket` until `rest`, those that waited first. */
+  /** Passes each connection to `onSocket` until `pause`, those that waited first. */
   accept(onSocket: (socket: Socket) => void): void {
     if (this.closed) return;
     this.onSocket = onSocket;
@@ -67,7 +67,7 @@ export class ListeningSocket {
   }
 
   /** Lets connections wait in the system's queue. */
-  rest(): void {
+  pause(): void {
     this.onSocket = undefined;
     for (const server of this.servers) server.close();
     this.servers = [];
@@ -90,7 +90,7 @@ export class ListeningSocket {
   close(): void {
     if (this.closed) return;
     this.closed = true;
-    this.rest();
+    this.pause();
     closeSharedDescriptor(this.descriptor);
     if (this.path !== undefined) rmSync(this.path, { force: true });
   }

@@ -69,11 +69,11 @@ export class PortListener implements CountedPort {
 
   // ---- the count of connections -----------------------------------------------------------------
 
-  rest(): void {
-    this.listening.rest();
+  pause(): void {
+    this.listening.pause();
   }
 
-  wake(): void {
+  resume(): void {
     this.listening.accept((socket) => this.greet(socket));
   }
 
@@ -164,52 +164,52 @@ export function protocolOf(bytes: Buffer): Protocol | undefined {
 export interface CountedPort {
   readonly connectionsMax: number;
   /** Stops accepting connections. */
-  rest(): void;
+  pause(): void;
   /** Accepts connections again. */
-  wake(): void;
+  resume(): void;
 }
 
 /**
  * Counts the open connections of all ports of the process, since each takes a file descriptor.
- * Every port has its own limit on that count. At its limit a port rests until a connection closes,
+ * Every port has its own limit on that count. At its limit a port pauses until a connection closes,
  * so a port with a higher limit is served when others are full.
  */
 export class ConnectionCount {
   open = 0;
-  private readonly awake = new Set<CountedPort>();
-  private readonly resting = new Set<CountedPort>();
+  private readonly accepting = new Set<CountedPort>();
+  private readonly paused = new Set<CountedPort>();
 
   add(port: CountedPort): void {
-    this.resting.add(port);
-    this.wakePorts();
+    this.paused.add(port);
+    this.resumePorts();
   }
 
   remove(port: CountedPort): void {
-    this.awake.delete(port);
-    this.resting.delete(port);
+    this.accepting.delete(port);
+    this.paused.delete(port);
   }
 
   onOpened(): void {
     this.open++;
-    for (const port of this.awake) {
+    for (const port of this.accepting) {
       if (this.open < port.connectionsMax) continue;
-      this.awake.delete(port);
-      this.resting.add(port);
-      port.rest();
+      this.accepting.delete(port);
+      this.paused.add(port);
+      port.pause();
     }
   }
 
   onClosed(): void {
     this.open--;
-    if (this.resting.size > 0) this.wakePorts();
+    if (this.paused.size > 0) this.resumePorts();
   }
 
-  private wakePorts(): void {
-    for (const port of this.resting) {
+  private resumePorts(): void {
+    for (const port of this.paused) {
       if (this.open >= port.connectionsMax) continue;
-      this.resting.delete(port);
-      this.awake.add(port);
-      port.wake();
+      this.paused.delete(port);
+      this.accepting.add(port);
+      port.resume();
     }
   }
 }

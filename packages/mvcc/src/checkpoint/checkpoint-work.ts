@@ -143,7 +143,7 @@ export function indexOfDatabase(disk: Disk, { database, marks, shape }: IndexReq
   const records = new IndexRestore(index, { staysCold: true });
   visitRecords(disk, database, 0, records.add, (chunk, lo, hi) => records.prefetch(chunk, lo, hi));
   records.end();
-  return { parts: index.dismantle(), lastMain: records.lastMain };
+  return { parts: index.detach(), lastMain: records.lastMain };
 }
 
 /**
@@ -180,7 +180,7 @@ export class CheckpointReading {
     this.mustFit(demand);
     this.mustHaveRecordsOf(disk, demand.database);
     const { lastMain, count: added } = this.addRecordsBehind(disk, demand.database);
-    return { parts: this.index.dismantle(), lastMain, added };
+    return { parts: this.index.detach(), lastMain, added };
   }
 
   /** Checks that the database's records just before the checkpoint are unchanged. */

@@ -10,7 +10,7 @@ import type { IndexParts } from "../index/key-index.ts";
 import type { CheckpointReply, CheckpointRequest, CheckpointWorkerData } from "./checkpoint-thread.ts";
 import { CheckpointReading, CheckpointWriting, indexOfDatabase } from "./checkpoint-work.ts";
 
-/** The memory blocks of a dismantled index, for transfer to another thread. */
+/** The memory blocks of a detached index, for transfer to another thread. */
 function partsMemory({ arena, slots, tree, hash, history, generations }: IndexParts): ArrayBuffer[] {
   const memory: ArrayBuffer[] = [
     ...slots.chunks,

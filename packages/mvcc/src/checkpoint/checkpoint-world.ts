@@ -77,7 +77,7 @@ export class World {
   }
 
   get index(): KeyIndex {
-    const { index } = this.store.restingIndex ?? assert.fail("the store is busy");
+    const { index } = this.store.quiescentIndex ?? assert.fail("the store is busy");
     return index;
   }
 
@@ -117,9 +117,9 @@ export class World {
   }
 
   beginImage(): { image: IndexImage; head: Block; consistentIndex: number } {
-    const resting = this.store.restingIndex ?? assert.fail("the store is busy");
+    const quiescent = this.store.quiescentIndex ?? assert.fail("the store is busy");
     const { consistentIndex } = this.backend;
-    const { finishedMark, scheduledMark, revision, index } = resting;
+    const { finishedMark, scheduledMark, revision, index } = quiescent;
     const keys = index.slots.count;
     const head = encodeHead({
       ...IDENTITY,

@@ -10,9 +10,9 @@ import { type CheckpointCommand, Checkpoints } from "./checkpoints.ts";
 const PACE = {
   keysMin: 10,
   changes: 100,
-  changesAtLeisure: 10,
+  changesAfterInterval: 10,
   changesAtStop: 10,
-  leisureMs: 1000,
+  intervalMs: 1000,
   pauseMsMin: 100,
   pauseMsPerKey: 0,
 };
@@ -108,7 +108,7 @@ test("a checkpoint is written when enough has changed, not sooner than the pause
   assert.equal(host.world.backend.openReaders, 0, "the root is let go");
 });
 
-test("few changes wait for leisure; none make none", () => {
+test("few changes wait for the interval, and no changes cause no checkpoint", () => {
   const host = new Host();
   host.write(150);
   host.commit();

@@ -21,11 +21,11 @@ export interface CheckpointPace {
   readonly keysMin: number;
   /** A checkpoint is due after this many changes since the last one. */
   readonly changes: number;
-  /** The same, once `leisureMs` have passed. */
-  readonly changesAtLeisure: number;
+  /** The same, once `intervalMs` have passed. */
+  readonly changesAfterInterval: number;
   /** The same at a clean stop, which must wait for the checkpoint. */
   readonly changesAtStop: number;
-  readonly leisureMs: number;
+  readonly intervalMs: number;
   /** The shortest pause between the end of one checkpoint and the start of the next. */
   readonly pauseMsMin: number;
   readonly pauseMsPerKey: number;
@@ -38,9 +38,9 @@ export interface CheckpointPace {
 export const CHECKPOINT_PACE: CheckpointPace = {
   keysMin: 10_000,
   changes: 50_000,
-  changesAtLeisure: 5_000,
+  changesAfterInterval: 5_000,
   changesAtStop: 100_000,
-  leisureMs: 300_000,
+  intervalMs: 300_000,
   pauseMsMin: 10_000,
   pauseMsPerKey: 0.02,
 };
@@ -158,9 +158,10 @@ export class Checkpoints {
   atStop(): LastCheckpoint | undefined {
     this.stopped = true;
     this.abandon(this.lastEndMs);
-    const resting = this.context.store.restingIndex;
-    if (resting === undefined || !this.isBehind(resting, this.context.pace.changesAtStop)) return undefined;
-    const { head, image } = this.imageOf(resting);
+    const quiescent = this.context.store.quiescentIndex;
+    if (quiescent === undefined || !this.isBehind(quiescent, this.context.pace.changesAtStop))
+      return undefined;
+    const { head, image } = this.imageOf(quiescent);
     return {
       revision: image.revision,
       *blocks() {
@@ -180,12 +181,12 @@ export class Checkpoints {
   }
 
   private isDue(nowMs: number): boolean {
-    const { pauseMsMin, pauseMsPerKey, leisureMs, changes, changesAtLeisure } = this.context.pace;
+    const { pauseMsMin, pauseMsPerKey, intervalMs, changes, changesAfterInterval } = this.context.pace;
     const sinceMs = nowMs - this.lastEndMs;
     if (sinceMs < pauseMsMin) return false;
-    const resting = this.context.store.restingIndex;
-    if (resting === undefined || sinceMs < resting.index.slots.count * pauseMsPerKey) return false;
-    return this.isBehind(resting, sinceMs < leisureMs ? changes : changesAtLeisure);
+    const quiescent = this.context.store.quiescentIndex;
+    if (quiescent === undefined || sinceMs < quiescent.index.slots.count * pauseMsPerKey) return false;
+    return this.isBehind(quiescent, sinceMs < intervalMs ? changes : changesAfterInterval);
   }
 
   private isBehind({ index }: QuiescentIndex, changes: number): boolean {
@@ -196,11 +197,11 @@ export class Checkpoints {
   }
 
   private begin(): void {
-    const resting = this.context.store.restingIndex;
-    assert(resting !== undefined, "a checkpoint begins between writes");
-    const { head, image } = this.imageOf(resting);
+    const quiescent = this.context.store.quiescentIndex;
+    assert(quiescent !== undefined, "a checkpoint begins between writes");
+    const { head, image } = this.imageOf(quiescent);
     this.lastMark = this.context.store.compactRevision;
-    this.lastChanges = resting.index.changes;
+    this.lastChanges = quiescent.index.changes;
     this.writing = {
       image,
       consistentIndex: this.context.backend.consistentIndex,

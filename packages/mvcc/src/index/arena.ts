@@ -38,7 +38,7 @@ const RECLAIM_MAX = 16_384;
 /** There are 65,535 slab numbers. The rest is for keys, retired records and gaps. */
 const REACH_BYTES_MAX = 49_152 * SLAB_BYTES;
 
-/** A dismantled arena: its memory moves to another thread without a copy. */
+/** A detached arena: its memory moves to another thread without a copy. */
 export interface ArenaParts {
   readonly slabs: readonly SlabParts[];
 }
@@ -236,7 +236,7 @@ export class Arena {
   }
 
   /** Takes the arena apart, which must not be used afterwards. No record may be retired. */
-  dismantle(): ArenaParts {
+  detach(): ArenaParts {
     assert(this.retiredRecords === 0, "an arena is taken apart when nothing is retired");
     const slabs: SlabParts[] = [];
     for (const slab of this.slabs) {
@@ -247,7 +247,7 @@ export class Arena {
     return { slabs };
   }
 
-  /** Takes over a dismantled arena. This one must be new. */
+  /** Takes over a detached arena. This one must be new. */
   adopt({ slabs }: ArenaParts): void {
     assert(this.slabBytes === 0, "only a new arena takes another's memory");
     for (const part of slabs) this.adoptSlab(part);

@@ -95,7 +95,7 @@ export class GenerationLog {
   }
 
   /** For transfer to another thread. Nothing may ever have been trimmed. */
-  dismantle(): GenerationParts {
+  detach(): GenerationParts {
     assert(this.first === 0, "generations are taken apart when none is forgotten");
     return { revisions: this.revisions, slots: this.slots, length: this.endPosition };
   }

@@ -153,7 +153,7 @@ export class KeyHash {
   }
 
   /** For transfer to another thread. */
-  dismantle(): HashParts {
+  detach(): HashParts {
     const segments = [...new Set(this.directory)];
     const numbers = new Map(segments.map((segment, i) => [segment, i]));
     const directory = Int32Array.from(this.directory, (segment) => numbers.get(segment) as number);

@@ -161,8 +161,8 @@ export class KeyHistory {
   }
 
   /** For transfer to another thread. */
-  dismantle(): HistoryParts {
-    return { arena: this.arena.dismantle(), long: this.long };
+  detach(): HistoryParts {
+    return { arena: this.arena.detach(), long: this.long };
   }
 
   adopt({ arena, long }: HistoryParts): void {

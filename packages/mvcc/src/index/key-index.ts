@@ -17,7 +17,7 @@ import { GenerationLog, type GenerationParts } from "./generation-log.ts";
 import { type HashParts, KEY_END_WORDS, KeyHash } from "./key-hash.ts";
 import { type HistoryParts, KeyHistory } from "./key-history.ts";
 import { KeyRecords } from "./key-records.ts";
-import { COLD, KeySlots, LEASED, LIVE, READ_LATELY, type SlotsParts } from "./key-slots.ts";
+import { COLD, KeySlots, LEASED, LIVE, RECENTLY_READ, type SlotsParts } from "./key-slots.ts";
 import { KeyTree, type TreeParts } from "./key-tree.ts";
 import { recordKey } from "./record-keys.ts";
 import { SLAB_SHIFT, type Slab, UNIT_MASK } from "./slab.ts";
@@ -26,7 +26,7 @@ import { NODE_ENTRIES_LIMIT, slotOf } from "./tree-nodes.ts";
 
 const LOWEST_KEY = new Uint8Array(0);
 
-/** A dismantled index: its memory moves to another thread without a copy. */
+/** A detached index: its memory moves to another thread without a copy. */
 export interface IndexParts {
   readonly arena: ArenaParts;
   readonly slots: SlotsParts;
@@ -167,16 +167,16 @@ export class KeyIndex {
     this.noteSuperseded(slot, main);
     this.changes++;
     this.tree.setLive(false);
-    this.bury(slot, key, main, sub);
+    this.addTombstone(slot, key, main, sub);
     return slot;
   }
 
   /** Makes a tombstone the newest change of a live slot. Does not update the tree. */
-  bury(slot: number, key: Uint8Array, main: number, sub: number): void {
+  addTombstone(slot: number, key: Uint8Array, main: number, sub: number): void {
     const { slots } = this;
     this.change(slot, true, false, slots.create(slot), main, sub, slots.version(slot));
     const previous = slots.record(slot);
-    slots.setFlags(slot, 0, LIVE | LEASED | COLD | READ_LATELY);
+    slots.setFlags(slot, 0, LIVE | LEASED | COLD | RECENTLY_READ);
     this.records.setKey(slot, key, 0n);
     this.arena.retire(previous);
   }
@@ -211,15 +211,15 @@ export class KeyIndex {
   }
 
   /** For transfer to another thread. Only for a new index that was just restored. */
-  dismantle(): IndexParts {
+  detach(): IndexParts {
     this.arena.reclaim(Number.POSITIVE_INFINITY);
     return {
-      arena: this.arena.dismantle(),
-      slots: this.slots.dismantle(),
-      tree: this.tree.dismantle(),
-      hash: this.hash.dismantle(),
-      history: this.history.dismantle(),
-      generations: this.generations.dismantle(),
+      arena: this.arena.detach(),
+      slots: this.slots.detach(),
+      tree: this.tree.detach(),
+      hash: this.hash.detach(),
+      history: this.history.detach(),
+      generations: this.generations.detach(),
       newestRevision: this.newestRevision,
     };
   }

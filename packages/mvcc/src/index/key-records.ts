@@ -17,7 +17,7 @@ import {
   writeLeaseField,
 } from "../records/key-value.ts";
 import type { Arena } from "./arena.ts";
-import { COLD, type KeySlots, LEASED, LIVE, READ_LATELY } from "./key-slots.ts";
+import { COLD, type KeySlots, LEASED, LIVE, RECENTLY_READ } from "./key-slots.ts";
 import { recordKey } from "./record-keys.ts";
 import { recordsOf } from "./slab.ts";
 
@@ -69,7 +69,7 @@ export class KeyRecords {
 
   /** Records that the value is being read. It is then passed over once when values are dropped. */
   noteRead(slot: number): void {
-    if (this.notesReads) this.slots.setFlags(slot, READ_LATELY, 0);
+    if (this.notesReads) this.slots.setFlags(slot, RECENTLY_READ, 0);
   }
 
   /** Size of the key-value without value and lease. */
@@ -105,7 +105,7 @@ export class KeyRecords {
       lease,
     );
     this.slots.setRecord(slot, record);
-    this.slots.setFlags(slot, lease === 0n ? LIVE : LIVE | LEASED, LEASED | COLD | READ_LATELY);
+    this.slots.setFlags(slot, lease === 0n ? LIVE : LIVE | LEASED, LEASED | COLD | RECENTLY_READ);
   }
 
   /** Copies the key-value `bytes[start, end)`. Does not change the slot's flags. */
@@ -146,15 +146,15 @@ export class KeyRecords {
       const reference = arena.nextValue();
       const slot = arena.owner(reference);
       if (!slots.isUsed(slot) || slots.record(slot) !== reference) continue;
-      if ((slots.flags(slot) & READ_LATELY) === 0 || chances-- === 0) return slot;
-      slots.setFlags(slot, 0, READ_LATELY);
+      if ((slots.flags(slot) & RECENTLY_READ) === 0 || chances-- === 0) return slot;
+      slots.setFlags(slot, 0, RECENTLY_READ);
     }
   }
 
   private makeCold(slot: number): void {
     const reference = this.slots.record(slot);
     this.setKey(slot, recordKey(this.arena, reference), this.lease(slot));
-    this.slots.setFlags(slot, COLD, READ_LATELY);
+    this.slots.setFlags(slot, COLD, RECENTLY_READ);
     this.arena.retire(reference);
   }
 
@@ -197,7 +197,7 @@ export class KeyRecords {
     const previous = this.slots.record(slot);
     this.copyKv(slot, bytes, start, end, keyLengthAt(bytes, start));
     this.arena.retire(previous);
-    this.slots.setFlags(slot, 0, COLD | READ_LATELY);
+    this.slots.setFlags(slot, 0, COLD | RECENTLY_READ);
   }
 
   /**

@@ -23,7 +23,7 @@ export const LEASED = 2;
 /** The value is not in memory: the arena holds only the key, and the lease if there is one. */
 export const COLD = 4;
 /** The value was read since the last round through all values. */
-export const READ_LATELY = 8;
+export const RECENTLY_READ = 8;
 /** The history is a {@link LongHistory}. */
 export const LONG_HISTORY = 16;
 /** The slot is in use. */
@@ -139,7 +139,7 @@ export class KeySlots {
   }
 
   /** For transfer to another thread. No slot may ever have been freed. */
-  dismantle(): SlotsParts {
+  detach(): SlotsParts {
     assert(this.count === this.end, "slots are taken apart when all are in use");
     return { chunks: this.words.map(({ buffer }) => buffer as ArrayBuffer), end: this.end };
   }

@@ -195,11 +195,11 @@ export class KeyTree {
   }
 
   /** For transfer to another thread. */
-  dismantle(): TreeParts {
+  detach(): TreeParts {
     const { root, height, count, live, nodes } = this;
-    const leaves = this.leaves.dismantle();
-    const branches = this.branches.dismantle();
-    return { leaves, branches, separators: nodes.separators.dismantle(), root, height, count, live };
+    const leaves = this.leaves.detach();
+    const branches = this.branches.detach();
+    return { leaves, branches, separators: nodes.separators.detach(), root, height, count, live };
   }
 
   adoptParts(parts: TreeParts): void {

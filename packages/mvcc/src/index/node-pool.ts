@@ -47,7 +47,7 @@ export class NodePool {
     this.freed.push(node);
   }
 
-  dismantle(): PoolParts {
+  detach(): PoolParts {
     return {
       chunks: this.chunks.map(({ buffer }) => buffer as ArrayBuffer),
       end: this.end,

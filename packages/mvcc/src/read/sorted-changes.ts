@@ -116,7 +116,7 @@ export class SortedChanges {
     return this.sorting.run(budget);
   }
 
-  /** Reads the change at `rank` of the order into `change` and {@link pair}. Returns its slot. */
+  /** Reads the change at `rank` of the order into `change`. Returns its slot. */
   read(rank: number, change: ResolvedChange): number {
     let item = rank;
     if (this.sorting !== undefined) item = this.sorting.items[rank] as number;

@@ -5,7 +5,7 @@
 
 import type { RecordChunk, VisitRecord } from "@etcd-ts/storage";
 import type { KeyIndex } from "../index/key-index.ts";
-import { COLD, LEASED, LIVE, READ_LATELY } from "../index/key-slots.ts";
+import { COLD, LEASED, LIVE, RECENTLY_READ } from "../index/key-slots.ts";
 import { KeySort } from "../index/key-sort.ts";
 import { keyIn, parsed, readLease } from "../records/key-value.ts";
 import { RecordCheck } from "../records/record-check.ts";
@@ -99,7 +99,7 @@ export class IndexRestore {
     if (isCold) records.setKey(slot, key, leaseStart === 0 ? 0n : readLease(bytes, leaseStart));
     else records.copyKv(slot, bytes, start, end, key.length);
     const flags = LIVE | (leaseStart === 0 ? 0 : LEASED) | (isCold ? COLD : 0);
-    slots.setFlags(slot, flags, LEASED | COLD | READ_LATELY);
+    slots.setFlags(slot, flags, LEASED | COLD | RECENTLY_READ);
   }
 
   /** Adds a tombstone. If its puts were compacted away, nothing else is known of the key. */
@@ -109,7 +109,7 @@ export class IndexRestore {
     const known = hash.find(key);
     if (known >= 0 && (slots.flags(known) & LIVE) === 0) return;
     const slot = known >= 0 ? known : slots.allocate();
-    if (known >= 0) index.bury(slot, key, main, sub);
+    if (known >= 0) index.addTombstone(slot, key, main, sub);
     else {
       index.change(slot, false, false, 0, main, sub, 0);
       records.setKey(slot, key, 0n);

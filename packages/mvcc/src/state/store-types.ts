@@ -273,7 +273,7 @@ export interface KeyValueStore {
   keyValueAt(key: Uint8Array, revision: number, view: BackendView): Uint8Array | undefined | "miss";
 
   /** The index, for a checkpoint. Undefined while a write is open or a removal is due. */
-  readonly restingIndex: QuiescentIndex | undefined;
+  readonly quiescentIndex: QuiescentIndex | undefined;
   /**
    * Returns a function that takes all database records in order, and brings values back into
    * memory. A start from a checkpoint has not read them, so they are checked now. Throws a

@@ -140,7 +140,7 @@ export const KeyValueCodec: Codec<KeyValue> = {
 };
 
 /**
- * A put event carries the new pair; kv.version == 1 (or create_revision == mod_revision) marks a creation. A
+ * A put event carries the new key-value; kv.version == 1 (or create_revision == mod_revision) marks a creation. A
  * delete event carries only kv.key and kv.mod_revision.
  */
 export interface Event {

@@ -86,11 +86,11 @@ export const DowngradeAction = {
 export interface ResponseHeader {
   /** 0 inside nested txn op responses. */
   clusterId: bigint;
-  /** Member that answered. */
+  /** Member that responded. */
   memberId: bigint;
-  /** 0 in answers of the Cluster service and in headers of nested answers. */
+  /** 0 in responses of the Cluster service and in headers of nested responses. */
   revision: number;
-  /** Answering member's current term. */
+  /** Responding member's current term. */
   raftTerm: number;
 }
 
@@ -510,7 +510,7 @@ export interface PutRequest {
   value: Uint8Array;
   /** 0 = none. */
   lease: bigint;
-  /** Ask for the old pair. */
+  /** Ask for the previous key-value. */
   prevKv: boolean;
   /** Keep old value; value must be empty. */
   ignoreValue: boolean;
@@ -710,7 +710,7 @@ export const PutResponseCodec: Codec<PutResponse> = {
 export interface DeleteRangeRequest {
   key: Uint8Array;
   rangeEnd: Uint8Array;
-  /** Ask for deleted pairs. */
+  /** Ask for the deleted key-values. */
   prevKv: boolean;
 }
 
@@ -1465,7 +1465,7 @@ export const TxnResponseCodec: Codec<TxnResponse> = {
 
 export interface CompactionRequest {
   revision: number;
-  /** Wait until the old data is gone from the backend of the answering member. */
+  /** Wait until the old data is gone from the backend of the responding member. */
   physical: boolean;
 }
 

@@ -61,7 +61,7 @@ function begin<T>(procedure: Procedure<T>): Call<T> {
 
 function ended<T>(procedure: Procedure<T>): T {
   const { outcome } = begin(procedure);
-  assert.ok(outcome?.ok === true, "the call is answered");
+  assert.ok(outcome?.ok === true, "the call is served");
   return outcome.value;
 }
 

@@ -53,7 +53,7 @@ test("a rejection is thrown where it was waited for, and ends a procedure that d
       if (catches && error instanceof EtcdError) return error.message;
       throw error;
     }
-    return "answered";
+    return "served";
   };
   for (const catches of [true, false]) {
     new Running(procedure(catches), turns, (outcome) => ends.push(outcome));

@@ -31,7 +31,7 @@ export class Leadership {
   private readyTerm = 0;
   private lastTickMs = Number.NEGATIVE_INFINITY;
   /** Whether there was a stall after which no majority has confirmed yet that this member leads. */
-  private isDoubtful = false;
+  private needsConfirmation = false;
   private isConfirming = false;
 
   constructor(context: LeadershipContext, tickMs: number) {
@@ -48,7 +48,8 @@ export class Leadership {
     if (!this.isReady) return false;
     const { isOnlyVoter, nowMs, raft } = this.context;
     return (
-      isOnlyVoter || (!this.isDoubtful && nowMs - this.lastTickMs <= this.stallMs && raft.hasQuorumContact)
+      isOnlyVoter ||
+      (!this.needsConfirmation && nowMs - this.lastTickMs <= this.stallMs && raft.hasQuorumContact)
     );
   }
 
@@ -58,13 +59,13 @@ export class Leadership {
    */
   onElected(term: number): void {
     this.readyTerm = term;
-    this.isDoubtful = false;
+    this.needsConfirmation = false;
   }
 
   onTick(nowMs: number): void {
-    if (nowMs - this.lastTickMs > this.stallMs) this.isDoubtful = true;
+    if (nowMs - this.lastTickMs > this.stallMs) this.needsConfirmation = true;
     this.lastTickMs = nowMs;
-    if (this.isDoubtful && !this.isConfirming && this.isReady) this.confirm();
+    if (this.needsConfirmation && !this.isConfirming && this.isReady) this.confirm();
   }
 
   private confirm(): void {
@@ -72,7 +73,7 @@ export class Leadership {
     this.context.read(
       new BarrierRead((error) => {
         this.isConfirming = false;
-        if (error === undefined) this.isDoubtful = false;
+        if (error === undefined) this.needsConfirmation = false;
       }),
     );
   }

@@ -74,7 +74,7 @@ test("a leader polls every few seconds, and after each election", () => {
   assert.deepEqual(monitor.takeDue(0, cluster("3.6.0")), []);
   monitor.restart();
   surveys[0]!(["3.7.1"]);
-  assert.deepEqual(monitor.takeDue(100, cluster("3.6.0")), [], "told to the leader of an earlier term");
+  assert.deepEqual(monitor.takeDue(100, cluster("3.6.0")), [], "sent to the leader of an earlier term");
   surveys[1]!(["3.6.14"]);
   assert.deepEqual(monitor.takeDue(4000, cluster("3.6.0")), []);
   assert.equal(surveys.length, 2);

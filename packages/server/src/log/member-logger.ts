@@ -302,7 +302,7 @@ export class MemberLogger {
   }
 
   /** Logs that the election timeout is shortened after a start. */
-  electionHurried(electionTicks: number, heartbeatMs: number, activeMembers: number): void {
+  electionTicksAdvanced(electionTicks: number, heartbeatMs: number, activeMembers: number): void {
     this.logger.info(HERE, "initialized peer connections; fast-forwarding election ticks", {
       "local-member-id": this.member,
       "forward-ticks": electionTicks - 2,

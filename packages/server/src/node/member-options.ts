@@ -21,7 +21,7 @@ export interface MemberOptions {
   readonly catchUpEntries: number;
   readonly learnersMax: number;
   /** `--initial-election-tick-advance`. Default: true. */
-  readonly hurriesFirstElection?: boolean;
+  readonly initialElectionTickAdvance?: boolean;
   /** `--strict-reconfig-check`. Default: true. */
   readonly checksReconfigurations?: boolean;
   /** How often checkpoints of the index are written. */

@@ -22,13 +22,13 @@ import type { MemberCore } from "./member-core.ts";
 export class TurnLoop {
   private readonly core: MemberCore;
   private turnTasks: (() => void)[] = [];
-  private mayHurryElection: boolean;
+  private mayAdvanceTicks: boolean;
   /** The last leader that was logged and counted. `leader` is 0 if there was none. */
   private leaderSeen = { leader: 0n, term: 0 };
 
   constructor(core: MemberCore) {
     this.core = core;
-    this.mayHurryElection = core.options.hurriesFirstElection ?? true;
+    this.mayAdvanceTicks = core.options.initialElectionTickAdvance ?? true;
   }
 
   // ---- events -----------------------------------------------------------------------------------
@@ -163,7 +163,7 @@ export class TurnLoop {
     const { reachable, writes, nowMs } = this.core;
     reachable.onActivity(member, isActive, nowMs);
     if (!isActive) writes.onConnectionLost(member);
-    this.hurryFirstElection();
+    this.advanceElectionTicks();
   }
 
   /** Handles the result of a storage command, and runs the work that it unblocks. */
@@ -260,14 +260,14 @@ export class TurnLoop {
    * After a start, the member first waits whether there is a leader. When it can reach a majority,
    * it shortens this wait.
    */
-  private hurryFirstElection(): void {
+  private advanceElectionTicks(): void {
     const { id, raft, reachable, state, electionMs, options, memberLogger } = this.core;
-    if (!this.mayHurryElection || raft.leader !== 0n) return;
+    if (!this.mayAdvanceTicks || raft.leader !== 0n) return;
     if (!reachable.areMajority(state.membership.voters(), id)) return;
-    this.mayHurryElection = false;
+    this.mayAdvanceTicks = false;
     const ticks = electionMs / options.heartbeatMs;
     raft.advanceTo(ticks - 2);
-    memberLogger.electionHurried(ticks, options.heartbeatMs, reachable.count);
+    memberLogger.electionTicksAdvanced(ticks, options.heartbeatMs, reachable.count);
   }
 
   private noticeLeader(): void {

@@ -56,7 +56,7 @@ export class ReadBarrier {
    * Called when the first entry of a new term is committed. Repeats the round at once, because raft
    * may have delayed or dropped it.
    */
-  hurry(): void {
+  retryRound(): void {
     if (this.round !== undefined) this.round.sentAtMs = Number.NEGATIVE_INFINITY;
   }
 

@@ -119,7 +119,7 @@ export class ReadPath {
 
   /** Repeats at once what raft may have dropped because the term was new. */
   onNewTerm(): void {
-    this.barrier.hurry();
+    this.barrier.retryRound();
   }
 
   /** Called when another state machine replaces the current one. */

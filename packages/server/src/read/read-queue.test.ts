@@ -50,7 +50,7 @@ test("while the disk stalls, reads that lack pages are taken up to a bound, and 
   queue.onPages(0);
   memory.clear();
   queue.run(read);
-  assert.equal(rejection, 10, "one was answered");
+  assert.equal(rejection, 10, "one was served");
 });
 
 test("a read is repeated when its fetch is served, and not with the fetches of others", () => {

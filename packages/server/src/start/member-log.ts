@@ -30,7 +30,7 @@ import {
   CannotStartError,
   type FoundLog,
   inspect,
-  isUnborn,
+  isIncompleteBootstrap,
   needsReceivedDatabase,
   type Recovery,
 } from "./recovery.ts";
@@ -74,7 +74,7 @@ export function openMemberLog(
     return createLog(disk, directory, settings);
   }
   let recovery: Recovery | undefined;
-  let unborn = false;
+  let isIncomplete = false;
   const { wal, position, contents, repair } = openWal(
     disk,
     directory.wal,
@@ -83,13 +83,13 @@ export function openMemberLog(
     undefined,
     (contents, snapshot) => {
       const log = { ...contents, snapshot };
-      unborn = isUnborn(log, opened) && settings.joins === undefined;
-      if (unborn) mustBeSameMember(directory, log.metadata, newCluster(settings));
+      isIncomplete = isIncompleteBootstrap(log, opened) && settings.joins === undefined;
+      if (isIncomplete) mustBeSameMember(directory, log.metadata, newCluster(settings));
       else if (needsReceivedDatabase(log, opened)) mustHaveReceivedDatabase(disk, directory, snapshot.index);
       else recovery = recoverDatabase(disk, directory, log, opened);
     },
   );
-  if (unborn) {
+  if (isIncomplete) {
     wal.close();
     return createLog(disk, directory, settings);
   }

@@ -42,7 +42,7 @@ const OLDEST_LAYOUT = "3.5.0";
 export type ReadV2Store = () => MembershipSnapshot;
 
 /** Whether the log's first entries never became durable, so that the member has never run. */
-export function isUnborn(log: FoundLog, opened: OpenedDatabase | undefined): boolean {
+export function isIncompleteBootstrap(log: FoundLog, opened: OpenedDatabase | undefined): boolean {
   const { commit, term, vote } = log.hardState;
   const nothing = commit === 0 && term <= 1 && vote === 0n && log.snapshot.index === 0;
   return nothing && (opened?.consistentIndex ?? 0) === 0;

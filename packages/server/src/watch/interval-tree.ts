@@ -130,13 +130,13 @@ function withoutLeast(node: RangeNode): RangeNode | undefined {
 }
 
 function rebalance(node: RangeNode): RangeNode {
-  const tilt = heightOf(node.left) - heightOf(node.right);
-  if (tilt > 1) {
+  const balance = heightOf(node.left) - heightOf(node.right);
+  if (balance > 1) {
     const left = node.left!;
     if (heightOf(left.left) < heightOf(left.right)) node.left = rotateLeft(left);
     return rotateRight(node);
   }
-  if (tilt < -1) {
+  if (balance < -1) {
     const right = node.right!;
     if (heightOf(right.right) < heightOf(right.left)) node.right = rotateRight(right);
     return rotateLeft(node);

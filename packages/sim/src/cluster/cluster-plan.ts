@@ -38,7 +38,7 @@ export function drawPlan(random: Random): ClusterPlan {
     members: oneOf(MEMBERS, random),
     clients: 3 + random.below(4),
     users: oneOf(USERS, random),
-    conditions: drawWeather(random),
+    conditions: drawNetworkConditions(random),
     settings: {
       heartbeatMs,
       electionMs: heartbeatMs * 10,
@@ -56,7 +56,7 @@ export function drawPlan(random: Random): ClusterPlan {
   };
 }
 
-export function drawWeather(random: Random): NetworkConditions {
+export function drawNetworkConditions(random: Random): NetworkConditions {
   const isCalm = random.below(3) === 0;
   return {
     delayMsMin: random.below(3) + 0.1,

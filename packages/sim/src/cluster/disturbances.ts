@@ -5,7 +5,7 @@
 
 import type { Random } from "@etcd-ts/base";
 import type { Scheduler } from "../scheduler.ts";
-import { drawWeather } from "./cluster-plan.ts";
+import { drawNetworkConditions } from "./cluster-plan.ts";
 import type { FaultCounts } from "./fault-counts.ts";
 import type { Operator } from "./operator.ts";
 import type { ClusterMember, SimulatedCluster } from "./simulated-cluster.ts";
@@ -42,13 +42,13 @@ export class Disturbances {
     () => this.split(),
     (member) => this.clog(member),
     (member) => this.reverseRounds(member),
-    () => this.changeWeather(),
+    () => this.changeNetworkConditions(),
     () => this.transferLeadership(),
     () => this.operator.changeMembership(),
     // Rarely, because the rest of the run has few members.
     () => (this.random.below(8) === 0 ? this.operator.removeAll() : this.operator.changeMembership()),
     () => this.deposeBusyLeader(),
-    (member) => this.rivals(member),
+    (member) => this.splitVote(member),
   ];
 
   constructor(
@@ -203,9 +203,9 @@ export class Disturbances {
   /** Cuts one direction: either the member can only receive, or it can only send. */
   private cutOneWay(member: ClusterMember): void {
     const { members, network } = this.cluster;
-    const isDeaf = this.random.below(2) === 0;
+    const cutsIncoming = this.random.below(2) === 0;
     for (const other of members) {
-      if (isDeaf) network.cut(other.id, member.id);
+      if (cutsIncoming) network.cut(other.id, member.id);
       else network.cut(member.id, other.id);
     }
     this.later(() => network.heal());
@@ -221,12 +221,12 @@ export class Disturbances {
     for (const { id } of this.cluster.members) this.cluster.network.reverse(member.id, id);
   }
 
-  private changeWeather(): void {
-    this.cluster.network.conditions = drawWeather(this.random);
+  private changeNetworkConditions(): void {
+    this.cluster.network.conditions = drawNetworkConditions(this.random);
   }
 
   /** Two members start an election at the same moment. */
-  private rivals(one: ClusterMember): void {
+  private splitVote(one: ClusterMember): void {
     const { members } = this.cluster;
     for (const member of [one, members[this.random.below(members.length)]!]) {
       if (member.isRunning) this.counts.add("sudden candidates");

@@ -163,7 +163,7 @@ const ELECTION_MS = 1000;
 const ROUNDS = 5;
 
 /** The leader is gone, and two members start elections at the same moment, repeatedly. */
-function rivals(bug?: ClusterBug): readonly string[] {
+function splitVote(bug?: ClusterBug): readonly string[] {
   const settings = { heartbeatMs: 100, electionMs: ELECTION_MS, preVote: false };
   const script = new ScriptedCluster(2, { members: 5, settings }, bug);
   const { observer } = script;
@@ -184,8 +184,8 @@ function rivals(bug?: ClusterBug): readonly string[] {
 }
 
 test("of two candidates of a term one leads at most", () => {
-  assert.deepEqual(rivals(), []);
-  assert.match(rivals("votes-twice")[0] ?? "", /term \d+ has two leaders/);
+  assert.deepEqual(splitVote(), []);
+  assert.match(splitVote("votes-twice")[0] ?? "", /term \d+ has two leaders/);
 });
 
 test("a follower that starts again names the term in its responses before it knows a leader", () => {

@@ -33,7 +33,7 @@ export class Operator {
   start(): void {
     this.scheduler.after(ROUND_MS, () => {
       if (this.isOver) return;
-      this.tend();
+      this.reconcile();
       this.start();
     });
   }
@@ -79,7 +79,7 @@ export class Operator {
     requested?.simulated.dispatch((member) => removeMember(member, id, this.waiter("members removed")));
   }
 
-  private tend(): void {
+  private reconcile(): void {
     const { cluster } = this;
     for (const { simulated } of cluster.running) {
       if (simulated.member === undefined) continue;

@@ -77,7 +77,7 @@ export const LOADS: readonly Load[] = [
     defragmentationPauseMs: 20,
   },
   {
-    ...load("take-over", 24, (random) => [
+    ...load("migration", 24, (random) => [
       once(
         ofClients((i) => puts(random, `k${i}/`, 40, 1_000)),
         "kill",

@@ -7,14 +7,14 @@ const VARIANTS = IS_LONG ? 300 : 12;
 
 test("a damaged file is rejected with its name, or does no harm", () => {
   const run = new DamageRun(2);
-  const outcomes = { refused: 0, started: 0, stopped: 0, value: 0, wrong: 0 };
+  const outcomes = { rejected: 0, started: 0, stopped: 0, value: 0, wrong: 0 };
   for (let i = 0; i < VARIANTS; i++) {
     const { damage, outcome, text } = run.next();
     outcomes[outcome]++;
     assert.notEqual(outcome, "wrong", `${JSON.stringify(damage)}: ${text}`);
-    if (outcome === "refused" || outcome === "stopped")
+    if (outcome === "rejected" || outcome === "stopped")
       assert.match(text, /member|database|log/, "the line says where");
   }
   const few = VARIANTS / 6;
-  assert.ok(outcomes.refused > few && outcomes.started > few, JSON.stringify(outcomes));
+  assert.ok(outcomes.rejected > few && outcomes.started > few, JSON.stringify(outcomes));
 });

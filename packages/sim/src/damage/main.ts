@@ -13,7 +13,7 @@ const { values } = parseArgs({
 });
 /** How many variants use the same directory. */
 const VARIANTS_A_DIRECTORY = 1000;
-const OUTCOMES: readonly DamageVerdict[] = ["refused", "started", "stopped", "value", "wrong"];
+const OUTCOMES: readonly DamageVerdict[] = ["rejected", "started", "stopped", "value", "wrong"];
 const FILES = ["db", ".wal", ".snap", "0.tmp", "index-checkpoint"] as const;
 
 const counts = new Map<string, number>();
@@ -32,7 +32,7 @@ function count(variant: Variant, seed: number): void {
   const { damage, outcome, text } = variant;
   const key = `${fileOf(damage.path)} ${damage.kind} ${outcome}`;
   counts.set(key, (counts.get(key) ?? 0) + 1);
-  if (outcome === "refused" || outcome === "stopped") {
+  if (outcome === "rejected" || outcome === "stopped") {
     const kind = text
       .replace(/\/[^ ,:)]*\//g, "")
       .replace(/[0-9a-f]{16}(-[0-9a-f]{16})?/g, "…")

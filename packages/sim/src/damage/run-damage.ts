@@ -2,7 +2,7 @@
  * Damages one file after the other of a stopped member's directory, and starts the member. The
  * possible results:
  *
- * - `refused`: a clear error names a file, and nothing in the directory was changed;
+ * - `rejected`: a clear error names a file, and nothing in the directory was changed;
  * - `started`: all data is there, unchanged;
  * - `stopped`: it started, and ended with a clear error when it reached the damaged place, which it
  *   has not overwritten. This happens after a start from the index checkpoint, which needs few
@@ -28,7 +28,7 @@ import { type ByteRange, structuralRanges } from "./structural-ranges.ts";
 const ROOT = "/sim.etcd";
 const DIRECTORY = dataDirectory(ROOT);
 
-export type DamageVerdict = "refused" | "started" | "stopped" | "value" | "wrong";
+export type DamageVerdict = "rejected" | "started" | "stopped" | "value" | "wrong";
 
 export interface Variant {
   readonly damage: Damage;
@@ -85,7 +85,7 @@ export class DamageRun {
       });
     } catch (error) {
       disk.kill();
-      if (!isStarted) return verifyEnd(error as Error, "refused", before, contentOf(disk));
+      if (!isStarted) return verifyEnd(error as Error, "rejected", before, contentOf(disk));
       return verifyEnd(error as Error, "stopped", place, placeOf(disk, damage));
     }
     if (after === this.expected) return { outcome: "started", text: "" };
@@ -112,7 +112,7 @@ function firstDifference(expected: string, found: string): string {
 /** `before` and `after` must be equal. */
 function verifyEnd(
   error: Error,
-  outcome: "refused" | "stopped",
+  outcome: "rejected" | "stopped",
   before: string,
   after: string,
 ): { outcome: DamageVerdict; text: string } {

@@ -60,7 +60,7 @@ export class Administrator {
 
   private doAll([step, ...others]: readonly AuthOperation[]): void {
     if (step === undefined) this.changePermissions();
-    else this.insist(step, () => this.doAll(others));
+    else this.retryUntilDone(step, () => this.doAll(others));
   }
 
   private changePermissions(): void {
@@ -75,11 +75,11 @@ export class Administrator {
       takenAtMs: undefined,
     };
     history.permissions.push(permission);
-    this.insist({ kind: "permit", role: roleOf(user), key }, () => {
+    this.retryUntilDone({ kind: "permit", role: roleOf(user), key }, () => {
       permission.givenAtMs = scheduler.nowMs;
       this.rest(REST_MS_MAX, () => {
         permission.revokeInvokedAtMs = scheduler.nowMs;
-        this.insist({ kind: "forbid", role: roleOf(user), key }, () => {
+        this.retryUntilDone({ kind: "forbid", role: roleOf(user), key }, () => {
           permission.takenAtMs = scheduler.nowMs;
           this.rest(REST_MS_MAX, () => this.changePermissions());
         });
@@ -92,7 +92,7 @@ export class Administrator {
   }
 
   /** Calls `then` once, in a later turn. */
-  private insist(operation: AuthOperation, then: () => void): void {
+  private retryUntilDone(operation: AuthOperation, then: () => void): void {
     const { history, scheduler, endpoint } = this;
     if (history.closed) return;
     const entry = history.invoke(operation, scheduler.nowMs);
@@ -102,7 +102,7 @@ export class Administrator {
       waiting = false;
       scheduler.after(1 + this.random.below(20), next);
     };
-    const again = () => this.insist(operation, then);
+    const again = () => this.retryUntilDone(operation, then);
     const onResult = (response: OperationResult | undefined, rejection?: Status) => {
       if (waiting && response !== undefined)
         history.acknowledge(entry, { atMs: scheduler.nowMs, ...response });

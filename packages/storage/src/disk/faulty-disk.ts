@@ -118,15 +118,15 @@ export class FaultyDisk implements Disk {
 
   makeDirectory(path: string): void {
     let directory = this.root;
-    let sofar = path.startsWith("/") ? "" : ".";
+    let prefix = path.startsWith("/") ? "" : ".";
     for (const name of partsOf(path)) {
-      sofar = sofar === "." ? name : `${sofar}/${name}`;
+      prefix = prefix === "." ? name : `${prefix}/${name}`;
       const entry = directory.entries.get(name);
       if (entry instanceof Inode) throw failure("ENOTDIR", "make directory", path);
       if (entry === undefined) {
         const made = new Directory();
         const parent = directory;
-        this.change({ kind: "make-directory", path: sofar }, () => parent.link(name, made));
+        this.change({ kind: "make-directory", path: prefix }, () => parent.link(name, made));
         directory = made;
       } else directory = entry;
     }

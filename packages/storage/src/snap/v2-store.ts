@@ -84,14 +84,14 @@ class TreeWriter {
   set(path: readonly string[], value: string): void {
     this.index++;
     let directory = this.root;
-    let sofar = "";
+    let prefix = "";
     for (const name of path.slice(0, -1)) {
-      sofar += `/${name}`;
-      directory.Children![name] ??= this.node(sofar, {});
+      prefix += `/${name}`;
+      directory.Children![name] ??= this.node(prefix, {});
       directory = directory.Children![name]!;
     }
     const name = path.at(-1)!;
-    directory.Children![name] = this.node(`${sofar}/${name}`, null, value);
+    directory.Children![name] = this.node(`${prefix}/${name}`, null, value);
   }
 
   private node(path: string, children: Record<string, Node> | null, value = ""): Node {

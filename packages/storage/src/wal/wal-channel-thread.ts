@@ -1,6 +1,6 @@
 /**
  * The memory that the loop and the log thread share: at most two jobs on their way, and how many
- * are done. Compared with messages in both directions, this halves time and CPU of a hand-over.
+ * are done. Compared with messages in both directions, this halves time and CPU of a handoff.
  *
  *     words   POSTED (loop)  DONE (thread)  BUFFERS (loop)     each only counts up, modulo 2^32
  *     slots   { buffer, length, release, close, write ms, sync ms } x 2    job n uses slot n mod 2

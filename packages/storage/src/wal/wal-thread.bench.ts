@@ -63,7 +63,7 @@ async function latency(rounds: number, data: Uint8Array): Promise<void> {
     });
     samples.push((performance.now() - start) * 1000);
   }
-  console.log(`hand-over, write, sync, report:   ${quantiles(samples)}`);
+  console.log(`handoff, write, sync, report:   ${quantiles(samples)}`);
 }
 
 /**

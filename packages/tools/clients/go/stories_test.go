@@ -1,4 +1,4 @@
-// Package stories tells what programs do with the original's own Go client, its concurrency package above all, against the server that
+// Package stories runs typical uses of upstream's Go client, mainly of its concurrency package, against the server that
 // ETCD_ENDPOINT names.
 package stories
 
@@ -22,17 +22,17 @@ import (
 	"go.etcd.io/etcd/client/v3/namespace"
 )
 
-// patience is only for hangs.
-const patience = 60 * time.Second
+// timeout is only for hangs.
+const timeout = 60 * time.Second
 
 func open(t *testing.T) (*clientv3.Client, context.Context) {
 	t.Helper()
 	client, err := clientv3.New(clientv3.Config{
 		Endpoints:   []string{os.Getenv("ETCD_ENDPOINT")},
-		DialTimeout: patience,
+		DialTimeout: timeout,
 	})
 	must(t, err)
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	t.Cleanup(func() { cancel(); client.Close() })
 	return client, ctx
 }

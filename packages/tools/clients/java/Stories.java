@@ -1,5 +1,5 @@
 /**
- * What jetcd's manual shows, told against one server: `java Stories URL`. Prints PASS or FAIL and a name for each story.
+ * What jetcd's manual shows, run against one server: `java Stories URL`. Prints PASS or FAIL and a name for each story.
  */
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -34,7 +34,7 @@ public final class Stories {
   private static final int PATIENCE_SECONDS = 60;
 
   private interface Story {
-    void tell(Client client) throws Exception;
+    void run(Client client) throws Exception;
   }
 
   public static void main(String[] args) {
@@ -54,7 +54,7 @@ public final class Stories {
 
   private static int run(String name, Client client, Story story) {
     try {
-      story.tell(client);
+      story.run(client);
       System.out.println("PASS " + name);
       return 0;
     } catch (Exception | AssertionError error) {

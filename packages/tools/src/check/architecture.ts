@@ -22,7 +22,7 @@ export function brokenSteps(text: string, read: (path: string) => string | undef
  */
 export function upwardImports(text: string, sources: readonly Source[]) {
   const rows = text
-    .split(/The (?:folders|directories) of `server`/)[1]!
+    .split(/The directories of `server`/)[1]!
     .split("\n\n")[1]!
     .split("\n")
     .slice(2);

@@ -35,14 +35,14 @@ export function grpcFamilies(counters: readonly MethodCounters[]): Family[] {
       "Calls begun.",
       samples((it) => it.started),
     ),
-    labelled("grpc_server_msg_received_total", "counter", "Messages received.", samples(receptions)),
+    labelled("grpc_server_msg_received_total", "counter", "Messages received.", samples(receivedCount)),
     labelled("grpc_server_msg_sent_total", "counter", "Messages sent.", samples(transmissions)),
     labelled("grpc_server_handled_total", "counter", "Calls ended.", counted.flatMap(handledSamples)),
   ];
 }
 
 /** Upstream also counts the end of a client's stream as a received message. */
-function receptions(counters: MethodCounters): number {
+function receivedCount(counters: MethodCounters): number {
   const isStream = counters.kind === "bidi_stream" || counters.kind === "client_stream";
   return counters.received + (isStream ? ended(counters) : 0);
 }

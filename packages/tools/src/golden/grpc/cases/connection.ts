@@ -43,8 +43,8 @@ export default async function run(t: CaseRun) {
   await pingAway(out, busy);
   const lenient = await (await t.sandbox.member({ "grpc-keepalive-min-time": "1ms" }, "lenient")).start();
   out.title("pings 20 ms apart with a watch and --grpc-keepalive-min-time=1ms");
-  const patient = await connect(lenient);
-  const stream = patient.request({
+  const session = await connect(lenient);
+  const stream = session.request({
     ":method": "POST",
     ":path": WATCH,
     "content-type": "application/grpc",
@@ -53,7 +53,7 @@ export default async function run(t: CaseRun) {
   stream.on("error", () => {});
   stream.write(frame(encode("etcdserverpb.WatchRequest", { create_request: { key: "a" } })));
   await sleep(300);
-  await pingAway(out, patient, 20);
+  await pingAway(out, session, 20);
 
   await stopping(t);
 }

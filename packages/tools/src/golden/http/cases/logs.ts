@@ -16,19 +16,19 @@ export default async function run(t: CaseRun) {
   await sleep(700);
   const post = (port: number, path: string, body?: Body) =>
     exchange({ port, method: "POST", path: `/v3/${path}`, body: JSON.stringify(body) });
-  const life = phases(t, member, "single");
-  await life("start of a new member");
+  const phase = phases(t, member, "single");
+  await phase("start of a new member");
   await post(member.clientPort, "kv/put", { key: base64("a"), value: base64("1") });
   await post(member.clientPort, "kv/range", { key: base64("a") });
-  await life("a put and a range");
+  await phase("a put and a range");
   await post(member.clientPort, "kv/compaction", { revision: 2, physical: true });
   await sleep(200);
-  await life("a compaction");
+  await phase("a compaction");
   await post(member.clientPort, "maintenance/defragment", {});
-  await life("a defragmentation");
+  await phase("a defragmentation");
   await exchange({ port: member.clientPort, method: "POST", path: "/v3/maintenance/snapshot", body: "{}" });
   await sleep(200);
-  await life("a snapshot");
+  await phase("a snapshot");
   await post(member.clientPort, "maintenance/alarm", { action: "ACTIVATE", memberID: "5", alarm: "NOSPACE" });
   await exchange({ port: member.clientPort, path: "/health" });
   await post(member.clientPort, "maintenance/alarm", {
@@ -36,7 +36,7 @@ export default async function run(t: CaseRun) {
     memberID: "5",
     alarm: "NOSPACE",
   });
-  await life("an alarm");
+  await phase("an alarm");
   await post(member.clientPort, "auth/user/add", { name: "root", password: "p" });
   await post(member.clientPort, "auth/role/add", { name: "root" });
   await post(member.clientPort, "auth/user/grant", { user: "root", role: "root" });
@@ -53,11 +53,11 @@ export default async function run(t: CaseRun) {
     body: "{}",
     headers: { Authorization: token ?? "" },
   });
-  await life("auth");
+  await phase("auth");
   await exchange({ port: member.peerPort, path: "/raft" });
-  await life("a stranger on the peer port");
+  await phase("a stranger on the peer port");
   const exit = await member.stop();
-  await life(`stop by SIGTERM (ended by ${exit.signal ?? `code ${exit.code}`})`);
+  await phase(`stop by SIGTERM (ended by ${exit.signal ?? `code ${exit.code}`})`);
   await member.start();
   await sleep(700);
   const again = phases(t, member, "restart");
