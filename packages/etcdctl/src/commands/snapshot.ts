@@ -3,13 +3,12 @@
  * temporary name until it is complete.
  */
 
-import { closeSync, fsyncSync, openSync, renameSync, rmSync, statSync } from "node:fs";
+import { appendFileSync, closeSync, fsyncSync, openSync, renameSync, rmSync, statSync } from "node:fs";
 import { formatDuration, HERE, humanBytes } from "@etcd-ts/base";
 import { type Client, errorText, isUnsent } from "@etcd-ts/client";
 import { type Command, CommandError, command, Progress } from "@etcd-ts/command-line";
 import { Code, describeStatus, EtcdError, MaintenanceService } from "@etcd-ts/proto";
 import { EXIT_INTERRUPTED } from "../exit-codes.ts";
-import { writeAll } from "../output/write-all.ts";
 import { logLine } from "../session/client-log.ts";
 import { type Session, timedAction } from "../session/session.ts";
 import { badArguments } from "./arguments.ts";
@@ -116,7 +115,7 @@ async function receive(session: Session, client: Client, endpoint: string, file:
         logOpened();
         logLine(HERE, "info", "", "fetching snapshot", { endpoint });
       }
-      writeAll(file, blob);
+      appendFileSync(file, blob);
       bytes += blob.length;
       version = reported || version;
       progress.show(bytes, bytes + remainingBytes);

@@ -2,6 +2,8 @@
  * The gRPC requests of the measurements as bytes: a prefix of five bytes and the protobuf message.
  */
 
+import { encodeVarint } from "@etcd-ts/proto";
+
 export const KEY_BYTES = 31;
 export const VALUE_BYTES = 256;
 /** The largest overhead of a put in a txn, in addition to key and value. */
@@ -75,17 +77,9 @@ export function framed(message: Buffer) {
 const none = Buffer.alloc(0);
 
 export function bytes(field: number, content: Buffer) {
-  return Buffer.concat([varint(field * 8 + 2), varint(content.length), content]);
+  return Buffer.concat([encodeVarint(field * 8 + 2), encodeVarint(content.length), content]);
 }
 
 export function number(field: number, value: number) {
-  return Buffer.concat([varint(field * 8), varint(value)]);
-}
-
-function varint(value: number) {
-  const out = [];
-  let rest = value;
-  for (; rest >= 128; rest = Math.floor(rest / 128)) out.push((rest % 128) + 128);
-  out.push(rest);
-  return Buffer.from(out);
+  return Buffer.concat([encodeVarint(field * 8), encodeVarint(value)]);
 }

@@ -4,6 +4,7 @@
  * before a changed chunk that looks like its length.
  */
 import type { SeededRandom } from "@etcd-ts/base";
+import { encodeVarint } from "@etcd-ts/proto";
 
 const INTERESTING = [0, 1, 2, 3, 4, 7, 8, 15, 16, 31, 32, 63, 64, 100, 127, 128, 129, 254, 255].concat(
   [256, 1000, 1024, 4095, 4096, 16383, 16384, 32767, 32768, 65535, 65536, 2 ** 24 - 1, 2 ** 24],
@@ -104,7 +105,7 @@ export class Mutator {
         bytes.writeBigUInt64BE(BigInt(number));
         return bytes.subarray(8 - width);
       default:
-        return varint(number);
+        return [...encodeVarint(BigInt(number))];
     }
   }
 
@@ -152,11 +153,4 @@ function overwrite(bytes: Buffer, at: number, chunk: Buffer | number[]) {
 
 function splice(bytes: Buffer, at: number, removed: number, inserted: Buffer | number[]) {
   return Buffer.concat([bytes.subarray(0, at), Buffer.from(inserted), bytes.subarray(at + removed)]);
-}
-
-function varint(number: number) {
-  const bytes = [];
-  let rest = BigInt(number);
-  for (; rest >= 0x80n; rest >>= 7n) bytes.push(Number(rest & 0x7fn) | 0x80);
-  return [...bytes, Number(rest)];
 }

@@ -7,6 +7,8 @@
  * An id that was printed in decimal is shown as <name:dec>.
  */
 
+import { encodeVarint } from "@etcd-ts/proto";
+
 const FIELD = (name: string) => new RegExp(`("${name}" : )(?!0$)\\S.*$`, "gm");
 const JSON_NUMBER = (name: string) => new RegExp(`("${name}":)\\d+`, "g");
 
@@ -149,7 +151,7 @@ export class Masker {
     let hex = bytes.toString("hex");
     for (const { text, name } of this.literals)
       hex = hex.replaceAll(Buffer.from(text).toString("hex"), `"${name}"`);
-    for (const { name, value } of this.ids) hex = hex.replaceAll(varint(value), `<${name}>`);
+    for (const { name, value } of this.ids) hex = hex.replaceAll(Buffer.from(encodeVarint(value)).toString("hex"), `<${name}>`);
     return hex.replace(/(<member\d>(?:18(?:[89a-f][0-9a-f])*[0-7][0-9a-f])?20)[0-7][0-9a-f]/g, "$1<term>");
   }
 }
@@ -184,16 +186,6 @@ function splitRow(line: string, bar: string) {
 function refit(masked: string, unmasked: string) {
   if (masked === unmasked) return unmasked;
   return ` ${masked.trim()}`.padEnd(unmasked.length - 1).concat(" ");
-}
-
-function varint(value: bigint) {
-  let hex = "";
-  for (let rest = value; ; rest >>= 7n) {
-    const low = Number(rest & 0x7fn);
-    const more = rest > 0x7fn;
-    hex += (more ? low | 0x80 : low).toString(16).padStart(2, "0");
-    if (!more) return hex;
-  }
 }
 
 // Shows bytes as text: control characters and bytes that are not UTF-8 are
