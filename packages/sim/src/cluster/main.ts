@@ -1,36 +1,48 @@
 /**
- * `npm run sim -- --seed N [--seconds S] [--members M] [--bug NAME]`: runs one simulated cluster.
- * The same seed repeats the same run. The output ends with its digest. The exit code is 1 if a
- * checker found a fault.
+ * `npm run sim -- [--seed N] [--seconds S] [--members M] [--bug NAME]` runs one simulated cluster.
+ * The same seed repeats the same run, and the output ends with its digest.
+ *
+ * `npm run sim -- --minutes M [--seed N]` runs many seeds, starting at N or at a random one.
+ *
+ * The exit code is 1 if a checker found a fault.
  */
 
 import { parseArgs } from "node:util";
 import { CLUSTER_BUGS, PLANTED_BUGS } from "../planted-bugs.ts";
 import { reportOf } from "./report.ts";
 import { runCluster } from "./run-cluster.ts";
+import { SeedSearch } from "./seed-search.ts";
 
 const { values } = parseArgs({
   options: {
-    seed: { type: "string", default: "1" },
+    seed: { type: "string" },
     seconds: { type: "string" },
     members: { type: "string" },
     bug: { type: "string" },
+    minutes: { type: "string" },
   },
 });
+const seed = values.seed === undefined ? undefined : Number(values.seed);
 
-const bugs = [...PLANTED_BUGS, ...CLUSTER_BUGS];
-const bug = bugs.find((name) => name === values.bug);
-if (values.bug !== undefined && bug === undefined) {
-  process.stderr.write(`no such bug; there are: ${bugs.join(", ")}\n`);
-  process.exit(2);
+if (values.minutes === undefined) runSeed(seed ?? 1);
+else if (values.seconds ?? values.members ?? values.bug) fail("--minutes can be combined only with --seed");
+else await new SeedSearch(Number(values.minutes), seed).run();
+
+function runSeed(seed: number): void {
+  const bugs = [...PLANTED_BUGS, ...CLUSTER_BUGS];
+  const bug = bugs.find((name) => name === values.bug);
+  if (values.bug !== undefined && bug === undefined) fail(`no such bug; there are: ${bugs.join(", ")}`);
+  const result = runCluster({
+    seed,
+    ...(values.seconds === undefined ? {} : { safetyMs: Number(values.seconds) * 1000 }),
+    ...(values.members === undefined ? {} : { plan: { members: Number(values.members) } }),
+    ...(bug === undefined ? {} : { bug }),
+  });
+  process.stdout.write(reportOf(seed, result));
+  process.exitCode = result.faults.length > 0 ? 1 : 0;
 }
 
-const seed = Number(values.seed);
-const result = runCluster({
-  seed,
-  ...(values.seconds === undefined ? {} : { safetyMs: Number(values.seconds) * 1000 }),
-  ...(values.members === undefined ? {} : { plan: { members: Number(values.members) } }),
-  ...(bug === undefined ? {} : { bug }),
-});
-process.stdout.write(reportOf(seed, result));
-process.exitCode = result.faults.length > 0 ? 1 : 0;
+function fail(message: string): never {
+  process.stderr.write(`${message}\n`);
+  process.exit(2);
+}

@@ -156,5 +156,5 @@ function reference(): string {
     /^#+ (Type Parameters|Parameters|Returns|Inherited from)\n.*?(?=^#|^\*\*\*)/gms,
     "",
   );
-  return `<!-- Generated from the docstrings by \`npm run client:pack\`. -->\n\n${brief.replace("\n", `\n\n${INTRODUCTION}\n`)}`;
+  return `<!-- Generated from the docstrings by \`node scripts/run.mjs tools/client/pack\`. -->\n\n${brief.replace("\n", `\n\n${INTRODUCTION}\n`)}`;
 }

@@ -1,5 +1,5 @@
 /**
- * The suites of `npm run clients`, in fixed versions. `prepare` installs into the given directory,
+ * The suites of other clients, in fixed versions. `prepare` installs into the given directory,
  * unless it has done so before. `command` returns how to run the tests against one server.
  *
  * Some authors publish their suites with their packages. For the others (jetcd, the Go client),

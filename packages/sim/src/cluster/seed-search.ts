@@ -1,21 +1,15 @@
 /**
- * `npm run sim:many -- --minutes M [--from SEED]`: runs the seeds that once failed, and then new
- * ones, on all cores until the time is over. For each failure it prints the command that repeats
- * it. The last line is `sim: N passed, M failed`.
+ * Runs the seeds that once failed, and then new ones, on all cores until the time is over. For each
+ * failure it prints the command that repeats it. The last line is `sim: N passed, M failed`.
  */
 
 import { randomInt } from "node:crypto";
 import { availableParallelism } from "node:os";
-import { parseArgs } from "node:util";
 import { Worker } from "node:worker_threads";
 import { FaultCounts } from "./fault-counts.ts";
 import { REGRESSION_SEEDS } from "./regression-seeds.ts";
 import { reportOf, reproducingLine } from "./report.ts";
 import type { ClusterRunResult } from "./run-cluster.ts";
-
-const { values } = parseArgs({
-  options: { minutes: { type: "string", default: "1" }, from: { type: "string" } },
-});
 
 interface Ended {
   readonly seed: number;
@@ -24,10 +18,10 @@ interface Ended {
 
 const FIRST_SEED_MAX = 2 ** 40;
 
-class Batch {
-  private readonly endAtMs = Date.now() + Number(values.minutes) * 60_000;
+export class SeedSearch {
+  private readonly endAtMs: number;
   private readonly seeds = REGRESSION_SEEDS.map(({ seed }) => seed);
-  private nextSeed = values.from === undefined ? randomInt(FIRST_SEED_MAX) : Number(values.from);
+  private nextSeed: number;
   private readonly disturbances = new FaultCounts();
   private passed = 0;
   private failed = 0;
@@ -36,13 +30,18 @@ class Batch {
   private events = 0;
   private virtualMs = 0;
 
+  constructor(minutes: number, firstSeed = randomInt(FIRST_SEED_MAX)) {
+    this.endAtMs = Date.now() + minutes * 60_000;
+    this.nextSeed = firstSeed;
+  }
+
   async run(): Promise<void> {
     const beganAtMs = Date.now();
     process.stdout.write(`first seed ${this.nextSeed}\n`);
     await Promise.all(Array.from({ length: availableParallelism() }, () => this.runLane()));
     const seconds = (Date.now() - beganAtMs) / 1000;
     const hours = (this.virtualMs / 3_600_000).toFixed(2);
-    process.stdout.write(`went wrong: ${this.disturbances.describe()}\n`);
+    process.stdout.write(`faults injected: ${this.disturbances.describe()}\n`);
     process.stdout.write(`${hours} virtual hours, ${(this.events / seconds).toFixed(0)} events a second, `);
     process.stdout.write(`${this.empty} seeds did too little to count\n`);
     process.stdout.write(`sim: ${this.passed} passed, ${this.failed} failed\n`);
@@ -82,5 +81,3 @@ class Batch {
     else this.empty++;
   }
 }
-
-await new Batch().run();
