@@ -10,13 +10,13 @@ export interface MetricFamily {
   readonly needsFault?: true;
 }
 
-const EVENTS_WAIT = "counts what waits for clients that read slowly";
-const FAILURES = "counts failures and delays";
-const DATABASE = "counts databases that the leader sends to members that lag";
+const EVENTS_WAIT = "concerns slow watchers";
+const FAILURES = "counts failures";
+const DATABASE = "counts snapshot transfers";
 const PROXY = "always 0 on a member; the gRPC proxy has its own";
 /** Version 3.7 has no such store either, but still defines its metrics. */
-const V2 = "always 0, since there is no store of version 2";
-const V2_HIDDEN = "never shown, since there is no store of version 2";
+const V2 = "always 0, since there is no v2 store";
+const V2_HIDDEN = "never shown, since there is no v2 store";
 
 export const SERVER_METRIC_FAMILIES: readonly MetricFamily[] = [
   { family: "etcd_cluster_version gauge" },
@@ -109,7 +109,7 @@ export const SERVER_METRIC_FAMILIES: readonly MetricFamily[] = [
   { family: "etcd_server_heartbeat_send_failures_total counter", untested: FAILURES },
   { family: "etcd_server_id gauge" },
   { family: "etcd_server_is_leader gauge" },
-  { family: "etcd_server_is_learner gauge", untested: "1 at a learner" },
+  { family: "etcd_server_is_learner gauge", untested: "1 on a learner" },
   { family: "etcd_server_leader_changes_seen_total counter" },
   { family: "etcd_server_learner_promote_failures counter" },
   { family: "etcd_server_learner_promote_successes counter" },
@@ -125,7 +125,7 @@ export const SERVER_METRIC_FAMILIES: readonly MetricFamily[] = [
   { family: "etcd_server_slow_read_indexes_total counter", needsFault: true },
   {
     family: "etcd_server_snapshot_apply_in_progress_total gauge",
-    untested: "1 while the leader's database arrives",
+    untested: "1 while a snapshot is applied",
   },
   { family: "etcd_server_version gauge" },
   { family: "etcd_snap_db_fsync_duration_seconds histogram", needsFault: true },

@@ -59,24 +59,24 @@ function surfaceTables(): string {
   ]);
   const own = OWN_METRIC_FAMILIES.map((family) => [family, "added, or replaces a Go runtime metric"]);
   return [
-    chapter("RPCs", `${TOUR} sees each of them at work.`, allWork(METHODS.map(({ path }) => path.slice(1)))),
-    chapter("Gateway paths", `${TOUR} sees each of them at work.`, allWork(paths)),
+    chapter("RPCs", `${TOUR} tests each of them.`, allWork(METHODS.map(({ path }) => path.slice(1)))),
+    chapter("Gateway paths", `${TOUR} tests each of them.`, allWork(paths)),
     chapter(
       "Endpoints of the client port",
-      `${TOUR} sees each of them at work.`,
+      `${TOUR} tests each of them.`,
       allWork(Object.keys(ENDPOINTS)),
     ),
     chapter(
       "Endpoints of the peer port",
-      "Each that works has its test.",
+      "The table names the tests.",
       Object.entries(PEER_ENDPOINTS).map(([path, file]) => [
         path,
-        file === undefined ? "untested: takes messages while there is no stream" : `works: \`${file}\``,
+        file === undefined ? "untested: receives messages while there is no stream" : `works: \`${file}\``,
       ]),
     ),
     chapter(
       "Metric families",
-      `${TOUR} sees the values of those that work change, \`e2e/metrics.test.ts\` the histograms, and \`e2e/alert-metrics.test.ts\` those that need a fault.`,
+      `${TOUR} checks that their values change, \`e2e/metrics.test.ts\` checks the histograms, and \`e2e/alert-metrics.test.ts\` those that need a fault.`,
       [...metrics, ...own],
     ),
   ].join("\n\n");

@@ -91,7 +91,7 @@ test("versions and suites get their names in OpenSSL", () => {
   }
 });
 
-test("a run-time that cannot share ports says so", () => {
+test("a runtime that cannot share ports says so", () => {
   const wished = settings("--socket-reuse-port");
   for (const able of ["22.12.0", "22.20.1", "23.1.0", "24.0.0", "26.10.0"])
     assert.equal(reusePortReason(wished, able), undefined);

@@ -17,8 +17,14 @@ export const USAGE = `Usage:
     Print this help.
 
   etcd --config-file FILE
-    Run a member as the file says (YAML or JSON); other flags and variables are then ignored.
-    Durations in it are whole numbers of nanoseconds.
+    Run a member configured by a YAML or JSON file. Other flags and variables
+    are ignored. Durations in the file are whole numbers of nanoseconds.
+
+  etcd gateway start [flags]
+    Run a TCP proxy.
+
+  etcd grpc-proxy start [flags]
+    Run a gRPC proxy.
 `;
 
 export function helpText(): string {
@@ -34,7 +40,7 @@ function flagText(name: FlagName): string {
 
 function gatesText(): string {
   return GATE_NAMES.map(
-    (name) => `    ${name}=true|false (${GATES[name].stage}, ${GATES[name].on} if not given)\n`,
+    (name) => `    ${name}=true|false (${GATES[name].stage}, default ${GATES[name].on})\n`,
   ).join("");
 }
 

@@ -8,7 +8,7 @@ const NONE: readonly string[] = [];
 
 export const SECURITY_FLAGS = {
   "cert-file": flag(STRING, "", "TLS certificate presented to clients.", { file: `${CLIENT}.cert-file` }),
-  "key-file": flag(STRING, "", "Key for clients.", { file: `${CLIENT}.key-file` }),
+  "key-file": flag(STRING, "", "Private key of --cert-file.", { file: `${CLIENT}.key-file` }),
   "client-cert-auth": flag(BOOL, false, "Require a client certificate signed by a trusted CA.", {
     file: `${CLIENT}.client-cert-auth`,
   }),
@@ -16,7 +16,7 @@ export const SECURITY_FLAGS = {
     file: `${CLIENT}.client-cert-file`,
     idle: "the gateway calls the server without a connection",
   }),
-  "client-key-file": flag(STRING, "", "Key for them.", {
+  "client-key-file": flag(STRING, "", "Private key of --client-cert-file.", {
     file: `${CLIENT}.client-key-file`,
     idle: "the gateway calls the server without a connection",
   }),
@@ -38,14 +38,14 @@ export const SECURITY_FLAGS = {
     file: `${CLIENT}.auto-tls`,
   }),
   "peer-cert-file": flag(STRING, "", "TLS certificate presented to peers.", { file: `${PEER}.cert-file` }),
-  "peer-key-file": flag(STRING, "", "Key for peers.", { file: `${PEER}.key-file` }),
+  "peer-key-file": flag(STRING, "", "Private key of --peer-cert-file.", { file: `${PEER}.key-file` }),
   "peer-client-cert-auth": flag(BOOL, false, "Require a peer certificate signed by a trusted CA.", {
     file: `${PEER}.client-cert-auth`,
   }),
   "peer-client-cert-file": flag(STRING, "", "Certificate for requests to peers.", {
     file: `${PEER}.client-cert-file`,
   }),
-  "peer-client-key-file": flag(STRING, "", "Key for them.", {
+  "peer-client-key-file": flag(STRING, "", "Private key of --peer-client-cert-file.", {
     file: `${PEER}.client-key-file`,
   }),
   "peer-trusted-ca-file": flag(STRING, "", "CA bundle for verifying peer certificates.", {

@@ -58,7 +58,7 @@ export const FLAG_GROUPS: ReadonlyArray<{ readonly title: string; readonly names
   { title: "Distributed tracing", names: namesOf(TRACING_FLAGS) },
   { title: "Features", names: namesOf(TUNING_FLAGS) },
   { title: "Unsafe feature", names: namesOf(UNSAFE_FLAGS) },
-  { title: "Of this server alone", names: namesOf(OWN_FLAGS) },
+  { title: "Additions to upstream etcd", names: namesOf(OWN_FLAGS) },
   { title: "General", names: namesOf(GENERAL_FLAGS) },
 ];
 

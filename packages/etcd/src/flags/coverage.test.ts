@@ -14,7 +14,7 @@ test("every flag is in one group", () => {
   assert.deepEqual(FLAG_GROUPS.flatMap(({ names }) => names).sort(), [...FLAG_NAMES]);
 });
 
-test("the tests that have seen flags at work exist", () => {
+test("the tests that are named for the flags exist", () => {
   for (const file of Object.keys(FLAG_TESTS))
     assert.ok(existsSync(new URL(`../../../../${file}`, import.meta.url)), file);
 });

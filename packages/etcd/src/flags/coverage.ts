@@ -27,7 +27,7 @@ export function flagCoverage(): string {
     (name) => [name, oldState(name)] as const,
   );
   const gone = Object.keys(GONE).map((name) => [name, goneState(name)] as const);
-  const ignored = [...IGNORED].map((name) => [name, "ignored without a word"] as const);
+  const ignored = [...IGNORED].map((name) => [name, "ignored, as by upstream"] as const);
   const all = [...rows, ...old, ...gone, ...ignored];
   const counts = ["works", "untested", "no effect", "rejected", "deprecated", "ignored"].map(
     (word) => `${all.filter(([, state]) => state.startsWith(word)).length} ${word}`,
@@ -46,10 +46,10 @@ function gateState(name: GateName, { idle }: Gate): string {
   return idle === undefined ? workOf(name) : `no effect: ${idle}`;
 }
 
-/** Names the test that has seen the flag do its work. */
+/** Names the test that checks the effect of the flag. */
 function workOf(name: FlagName | GateName): string {
   const test = Object.keys(FLAG_TESTS).find((file) => FLAG_TESTS[file]!.includes(name));
-  return test === undefined ? "untested: it is used, but no test sees its effect" : `works: \`${test}\``;
+  return test === undefined ? "untested: implemented, but no test checks its effect" : `works: \`${test}\``;
 }
 
 /** Returns the document with the new table. */
@@ -76,5 +76,5 @@ function goneState(name: string): string {
   const harmless = GONE[name]?.harmless;
   if (harmless === undefined) return "no effect, accepted with a warning";
   const value = harmless[0] === "" ? "empty" : `\`${harmless[0]}\``;
-  return `no effect when ${value}; any other value is as unknown as it is to 3.7`;
+  return `no effect when ${value}; any other value is rejected, as by 3.7`;
 }

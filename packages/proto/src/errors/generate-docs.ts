@@ -13,11 +13,14 @@ export function errorsDocument(): string {
 
 Generated from \`packages/proto/src/errors/error-table.ts\` by \`npm run generate:errors -w @etcd-ts/proto\`.
 
-Clients match the texts: they are wire format. *Code* is what a client sees; where upstream's constant carries another
-one, or 3.5 sends another one, it stands behind it. *Retry* is what upstream's client does by itself: \`reads\` repeats
-reads, \`elsewhere\` asks another member, \`reauthenticate\` fetches a new token first. *Typed* errors are those that its client turns
-back into constants.
-Through Lock and Election every error arrives as Unknown with the same text.
+Clients match these texts, so they never change. The Lock and Election services return every error with the code
+Unknown and the same text.
+
+- *Code* is the gRPC code that a client receives. It is followed by the code of upstream's constant, or of etcd 3.5,
+  if that differs.
+- *Retry* is what upstream's Go client does automatically: \`reads\` retries reads, \`elsewhere\` tries another member,
+  and \`reauthenticate\` gets a new token first.
+- *Typed* errors are those that the Go client converts to its constants.
 
 | name | constant | code | text | retry | typed | when |
 |---|---|---|---|---|---|---|

@@ -14,9 +14,9 @@ export function diskFamilies(metrics: ServerMetrics, status: MemberStatus, openR
 
 function logFamilies(metrics: ServerMetrics): Family[] {
   return [
-    histogram("etcd_disk_wal_fsync_duration_seconds", "Duration of syncing the log.", metrics.walFsync),
-    histogram("etcd_disk_wal_write_duration_seconds", "Duration of writing the log.", metrics.walWrite),
-    gauge("etcd_disk_wal_write_bytes_total", "Bytes written to the log.", metrics.walBytes),
+    histogram("etcd_disk_wal_fsync_duration_seconds", "Duration of a WAL sync.", metrics.walFsync),
+    histogram("etcd_disk_wal_write_duration_seconds", "Duration of a WAL write.", metrics.walWrite),
+    gauge("etcd_disk_wal_write_bytes_total", "Bytes written to the WAL.", metrics.walBytes),
   ];
 }
 
@@ -37,10 +37,10 @@ function databaseFamilies(metrics: ServerMetrics, status: MemberStatus, openRead
       "Duration of sending the database.",
       metrics.databaseSnapshot,
     ),
-    gauge("etcd_disk_defrag_inflight", "Defragmentations under way.", metrics.defragmentationsInFlight),
+    gauge("etcd_disk_defrag_inflight", "Defragmentations in progress.", metrics.defragmentationsInFlight),
     gauge("etcd_mvcc_db_open_read_transactions", "Open readers of the database.", openReaders),
     gauge("etcd_mvcc_db_total_size_in_bytes", "Size of the database.", status.databaseBytes),
-    gauge("etcd_mvcc_db_total_size_in_use_in_bytes", "Bytes of it in use.", status.databaseBytesInUse),
+    gauge("etcd_mvcc_db_total_size_in_use_in_bytes", "Size of the database without free pages.", status.databaseBytesInUse),
   ];
 }
 

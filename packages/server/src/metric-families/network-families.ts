@@ -90,7 +90,7 @@ function byteFamilies(peers: readonly PeerMetrics[]): Family[] {
     labelled(
       `${name}_received_failures_total`,
       "counter",
-      "Broken receptions from members.",
+      "Failures to receive from peers.",
       used((it) => it.receivedFailures, from),
     ),
   ];
@@ -112,25 +112,25 @@ function snapshotFamilies(
     labelled(
       `${name}_success`,
       "counter",
-      "Snapshots that arrived.",
+      "Successful snapshot transfers.",
       samples((it) => it.successes, succeeded),
     ),
     labelled(
       `${name}_failures`,
       "counter",
-      "Snapshots that did not.",
+      "Failed snapshot transfers.",
       samples((it) => it.failures, failed),
     ),
     labelled(
       `${name}_inflights_total`,
       "gauge",
-      "Snapshots under way.",
+      "Snapshot transfers in flight.",
       samples((it) => it.inflight),
     ),
     labelled(
       `${name}_total_duration_seconds`,
       "histogram",
-      "Duration of a snapshot's way.",
+      "Duration of a snapshot transfer.",
       samples((it) => histogramValue(it.seconds), succeeded),
     ),
   ];
@@ -147,7 +147,7 @@ function streamFailures(metrics: ServerMetrics): Family {
       value,
     };
   });
-  const help = "Streams of clients that broke.";
+  const help = "Client streams that failed.";
   return labelled("etcd_network_server_stream_failures_total", "counter", help, samples);
 }
 

@@ -60,20 +60,20 @@ function raftFamilies(member: Member, metrics: ServerMetrics): Family[] {
     gauge(`${name}_is_leader`, "Whether this member leads.", Number(member.isLeader)),
     gauge(`${name}_is_learner`, "Whether this member is a learner.", Number(member.isLearner)),
     counter(`${name}_leader_changes_seen_total`, "Changes of the leader.", metrics.leaderChanges),
-    gauge(`${name}_proposals_committed_total`, "Index that is committed.", status.committedIndex),
-    gauge(`${name}_proposals_applied_total`, "Index that is applied.", status.appliedIndex),
-    gauge(`${name}_proposals_pending`, "Proposals under way.", member.pendingProposals),
+    gauge(`${name}_proposals_committed_total`, "Commit index.", status.committedIndex),
+    gauge(`${name}_proposals_applied_total`, "Applied index.", status.appliedIndex),
+    gauge(`${name}_proposals_pending`, "Pending proposals.", member.pendingProposals),
     counter(`${name}_proposals_failed_total`, "Proposals that failed.", metrics.proposalsFailed),
-    counter(`${name}_read_indexes_failed_total`, "Read barriers that failed.", metrics.readIndexesFailed),
+    counter(`${name}_read_indexes_failed_total`, "ReadIndex requests that failed.", metrics.readIndexesFailed),
     counter(
       `${name}_slow_read_indexes_total`,
-      "Read barriers without an answer in time.",
+      "ReadIndex requests that timed out.",
       metrics.slowReadIndexes,
     ),
-    counter(`${name}_slow_apply_total`, "Applies that took long.", member.slow?.slowApplies ?? 0),
+    counter(`${name}_slow_apply_total`, "Slow applies.", member.slow?.slowApplies ?? 0),
     counter(
       `${name}_heartbeat_send_failures_total`,
-      "Heartbeats that left late.",
+      "Heartbeats that were sent late.",
       metrics.heartbeatSendFailures,
     ),
     gauge(
@@ -198,7 +198,7 @@ function memberFamilies(member: Member): Family[] {
   );
   return [
     fact("etcd_server_version", "Version of this server.", "server_version", SERVER_VERSION),
-    fact("etcd_server_id", "Id of this member.", "server_id", hex(member.id)),
+    fact("etcd_server_id", "ID of this member.", "server_id", hex(member.id)),
     labelled("etcd_cluster_version", "gauge", "Version of the cluster.", versions),
     gauge("etcd_debugging_auth_revision", "Revision of the auth store.", metrics.authRevision()),
     gauge("etcd_server_quota_backend_bytes", "Quota of the database.", status.quotaBytes),
@@ -236,8 +236,8 @@ function oldFamilies(): Family[] {
     gauge(`${proxy}_cache_hits_total`, "Cache hits of the proxy.", 0),
     gauge(`${proxy}_cache_keys_total`, "Cached keys of the proxy.", 0),
     gauge(`${proxy}_cache_misses_total`, "Cache misses of the proxy.", 0),
-    gauge(`${proxy}_watchers_coalescing_total`, "Joined watchers of the proxy.", 0),
-    counter(`${proxy}_events_coalescing_total`, "Joined events of the proxy.", 0),
+    gauge(`${proxy}_watchers_coalescing_total`, "Coalesced watchers of the proxy.", 0),
+    counter(`${proxy}_events_coalescing_total`, "Coalesced events of the proxy.", 0),
   ];
 }
 

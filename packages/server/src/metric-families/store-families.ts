@@ -52,7 +52,7 @@ function compactionFamilies(metrics: ServerMetrics, store: KeyValueStore): Famil
     ),
     gauge(
       "etcd_debugging_mvcc_db_compaction_last",
-      "Unix time of the last compaction; 0 since none.",
+      "Unix time of the last compaction, or 0.",
       metrics.lastCompaction,
     ),
     histogram(
@@ -100,12 +100,12 @@ function watchFamilies(metrics: ServerMetrics, watches: WatchHub): Family[] {
     ),
     histogram(
       `${loop}_watch_stream_duration_per_event_seconds`,
-      "The same, divided by the number of events.",
+      "Duration of sending a watch response, per event.",
       metrics.watchResponsePerEvent,
     ),
     histogram(
       `${loop}_control_stream_duration_seconds`,
-      "Duration of sending one response of control.",
+      "Duration of sending one watch control response.",
       metrics.watchControl,
     ),
     histogram(
@@ -122,6 +122,6 @@ function leaseFamilies(metrics: ServerMetrics): Family[] {
     counter("etcd_debugging_lease_revoked_total", "Leases revoked.", metrics.leasesRevoked),
     counter("etcd_debugging_lease_renewed_total", "Renewals seen by the leader.", metrics.leasesRenewed),
     counter("etcd_debugging_server_lease_expired_total", "Leases that expired.", metrics.leasesExpired),
-    histogram("etcd_debugging_lease_ttl_total", "Times to live of granted leases.", metrics.leaseTtl),
+    histogram("etcd_debugging_lease_ttl_total", "TTLs of granted leases.", metrics.leaseTtl),
   ];
 }

@@ -78,7 +78,7 @@ function programFamilies(gates: FeatureGates): Family[] {
   samples.push(gateSample("AllBeta", "BETA", gates.isStageOn("AllBeta")));
   return [
     labelled("etcd_server_feature_enabled", "gauge", "Feature gates.", samples),
-    labelled("etcd_server_go_version", "gauge", "Version of the run-time.", [
+    labelled("etcd_server_go_version", "gauge", "Version of the runtime.", [
       { labels: [["server_go_version", process.version]], value: 1 },
     ]),
   ];
@@ -97,11 +97,11 @@ function gateSample(name: string, stage: string, on: boolean): Sample {
 /** Metrics of the memory that clients use. Only this server has them. */
 function clientMemoryFamilies(budget: ByteBudget): Family[] {
   return [
-    gauge("etcd_client_memory_bytes", "Memory that connections make the server hold.", budget.heldBytes),
-    gauge("etcd_client_memory_max_bytes", "The bound of that memory.", budget.bytesMax),
+    gauge("etcd_client_memory_bytes", "Memory held for client connections.", budget.heldBytes),
+    gauge("etcd_client_memory_max_bytes", "Limit of the memory for client connections.", budget.bytesMax),
     counter(
       "etcd_client_memory_cut_offs_total",
-      "Connections that were cut off because they held most when the bound was reached.",
+      "Connections closed at the client memory limit.",
       budget.cutOffs,
     ),
   ];

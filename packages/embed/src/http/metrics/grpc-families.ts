@@ -32,12 +32,12 @@ export function grpcFamilies(counters: readonly MethodCounters[]): Family[] {
     labelled(
       "grpc_server_started_total",
       "counter",
-      "Calls begun.",
+      "Calls started.",
       samples((it) => it.started),
     ),
     labelled("grpc_server_msg_received_total", "counter", "Messages received.", samples(receivedCount)),
     labelled("grpc_server_msg_sent_total", "counter", "Messages sent.", samples(transmissions)),
-    labelled("grpc_server_handled_total", "counter", "Calls ended.", counted.flatMap(handledSamples)),
+    labelled("grpc_server_handled_total", "counter", "Calls completed.", counted.flatMap(handledSamples)),
   ];
 }
 

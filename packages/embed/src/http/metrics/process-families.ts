@@ -96,7 +96,7 @@ function heapFamilies(collections: GcObserver, { external, arrayBuffers, rss }: 
     ["stack_inuse_bytes", 0],
     ["stack_sys_bytes", 0],
   ];
-  const help = "Stand-in of the run-time's memory statistics.";
+  const help = "Nearest V8 equivalent of this Go memory statistic.";
   return [
     ...memory.map(([name, value]) => gauge(`go_memstats_${name}`, help, Math.max(value, 0))),
     counter("go_memstats_alloc_bytes_total", help, heap.used_heap_size + collections.freedBytes),
@@ -110,7 +110,7 @@ function collectorFamilies(collections: GcObserver): Family[] {
     labelled("go_gc_duration_seconds", "summary", "Pauses of V8's collections.", [
       { labels: [], value: collections.summary() },
     ]),
-    gauge("go_gc_gogc_percent", "Stand-in: V8 chooses itself when to collect.", 100),
+    gauge("go_gc_gogc_percent", "Constant; V8 has no such setting.", 100),
     gauge("go_gc_gomemlimit_bytes", "Limit of V8's heap.", getHeapStatistics().heap_size_limit),
   ];
 }
@@ -119,12 +119,12 @@ function threadFamilies(): Family[] {
   return [
     gauge(
       "go_goroutines",
-      "Stand-in: what keeps the event loop busy.",
+      "Active resources of the event loop.",
       process.getActiveResourcesInfo().length,
     ),
     gauge("go_threads", "Threads of the process.", statusValues().threads),
     gauge("go_sched_gomaxprocs_threads", "Processors that the process may use.", availableParallelism()),
-    labelled("go_info", "gauge", "Version of the run-time.", [
+    labelled("go_info", "gauge", "Version of the runtime.", [
       { labels: [["version", process.version]], value: 1 },
     ]),
   ];
