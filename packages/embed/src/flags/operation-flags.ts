@@ -80,7 +80,7 @@ export const OWN_FLAGS = {
   "auto-defrag": flag(
     BOOL,
     false,
-    "Defragment when much of the database is unused, one member at a time, and clear this member's NOSPACE alarm once there is room.",
+    "Defragment when much of the database is unused, one member at a time, and clear this member's NOSPACE alarm once it is below the quota.",
   ),
   "emergency-compaction-retention": flag(
     DURATION,

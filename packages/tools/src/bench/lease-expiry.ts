@@ -1,3 +1,8 @@
+/**
+ * How long it takes until many leases with the same deadline have expired, and the rate of puts
+ * meanwhile: `node scripts/run.mjs tools/bench/lease-expiry [program] [leases]`.
+ */
+
 import { ours } from "@etcd-ts/harness";
 import { Connection } from "./connection.ts";
 import { bytes, framed, number, putMessage } from "./requests.ts";

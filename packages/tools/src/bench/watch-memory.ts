@@ -1,3 +1,8 @@
+/**
+ * The memory of a member with idle watchers, with watchers that do not read, or during a snapshot:
+ * `node scripts/run.mjs tools/bench/watch-memory [idle|unread|snapshot] [program]`.
+ */
+
 import { spawn } from "node:child_process";
 import { statSync } from "node:fs";
 import { join } from "node:path";
