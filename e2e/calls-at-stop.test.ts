@@ -113,7 +113,7 @@ function megabyteUnder(key: string): Uint8Array {
   return encodeTxnRequest(createTxnRequest({ success: [{ case: "requestPut", value }] }));
 }
 
-test("who waits for a lock or for leadership has left the line when the member has ended", async () => {
+test("waiters for a lock or an election are dequeued when the member stops", async () => {
   await withMember("http", async (member) => {
     const client = new KvClient(member.clientUrl);
     for (const id of [1n, 2n]) assert.ok(await client.call("/etcdserverpb.Lease/LeaseGrant", grantOf(id)));
@@ -243,7 +243,7 @@ for (const clientScheme of ["http", "https"] as const) {
   });
 }
 
-test("a watch over JSON gets its last line, and who waits for a lock an error", async () => {
+test("a watch over JSON gets its last line, and a lock waiter gets an error", async () => {
   await withMember("http", async (member) => {
     const [watcher, holder, waiter] = [1, 2, 3].map(() => new JsonClient(member.clientUrl));
     const watch = await watcher!.begin("/v3/watch", { create_request: { key: "k" } });

@@ -76,7 +76,7 @@ describe("the gateway's limits", () => {
     assert.match(await post("watch", "x"), /^400 .*invalid character 'x'/);
   });
 
-  test("a keep-alive is served while the body goes on", TIMEOUT, async () => {
+  test("a keep-alive is served while the body is still open", TIMEOUT, async () => {
     assert.match(await post("lease/grant", '{"ID":7,"TTL":100}'), /^200 /);
     const headers = { Expect: "100-continue" };
     const sent = request(`${member.clientUrl}/v3/lease/keepalive`, { method: "POST", headers });

@@ -155,7 +155,7 @@ test("leases are kept alive, reported by every member, and get their whole TTL f
   }
 });
 
-test("a member of a new cluster that has lost its disk does not begin anew: it may have voted", async () => {
+test("a member of a new cluster that has lost its disk does not bootstrap again: it may have voted", async () => {
   const cluster = await Cluster.create(3, { program: ours("etcd") });
   try {
     await cluster.start();
@@ -294,7 +294,7 @@ test("a leader that stops transfers leadership: others write on without an elect
   }
 });
 
-test("a member whose cluster is lost goes on alone, with all that it has", async () => {
+test("a member whose cluster is lost continues alone, with all its data", async () => {
   const cluster = await Cluster.create(3, { program: ours("etcd") });
   const survivor = cluster.members[0]!;
   try {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type ByteAccount, ByteBudget } from "./byte-budget.ts";
 
-test("a full budget cuts off the account that retains most, and others go on", () => {
+test("a full budget cuts off the account that retains most, and others continue", () => {
   const budget = new ByteBudget(100);
   const gone: string[] = [];
   const small = budget.open(() => gone.push("small"));

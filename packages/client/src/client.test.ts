@@ -123,7 +123,7 @@ test("a call that no member took in its time has exceeded its deadline", async (
     );
 });
 
-test("a read goes on to a member that has a leader; a write is not made twice", async () => {
+test("a read fails over to a member that has a leader; a write is not repeated", async () => {
   const [[away, here], endpoints] = await membersOf(2);
   away!.respondToRange = (call) => reject(call, ERRORS.noLeader);
   away!.isAway = true;

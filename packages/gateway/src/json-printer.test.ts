@@ -55,7 +55,7 @@ test("long text is not cut within a character", () => {
   assert.deepEqual(kvs[1]?.value, { base64: Buffer.alloc(100_000, 0xff).toString("base64") });
 });
 
-test("it does not matter in which parts the response lies", () => {
+test("the output does not depend on how the response is chunked", () => {
   const response = rangeOf([Buffer.from("one"), Buffer.alloc(300, 7), Buffer.from("three")]);
   const whole = print([response]);
   const cuts = fc.array(fc.integer({ min: 0, max: response.length }), { maxLength: 8 });

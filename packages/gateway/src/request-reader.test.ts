@@ -86,7 +86,7 @@ test("numbers longer than anybody writes them are rejected, and not worked out",
   }
 });
 
-test("inner messages have the right lengths, however deep they lie", () => {
+test("inner messages have the right lengths, at any depth", () => {
   const nest = (depth: number) => `${'{"success":[{"request_txn":'.repeat(depth)}{}${"}]}".repeat(depth)}`;
   const form = formOf("TxnRequest");
   let expected: Buffer = Buffer.alloc(0);

@@ -348,7 +348,7 @@ test("heads that never end are cut off after a while, connections that rest betw
   }
 });
 
-test("a socket that is taken over is whole: what came behind the request, and what comes later", async () => {
+test("a hijacked socket delivers the bytes after the request, buffered or not", async () => {
   const waiting = new Waiting();
   using server = await TestServer.open(waiting.handler);
   const client = await server.connect();

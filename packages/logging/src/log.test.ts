@@ -185,7 +185,7 @@ describe("rotation", () => {
     assert.equal(gunzipSync(readFileSync(join(dir, "packed", packed[0]!))).toString(), line("line 0"));
   });
 
-  test("goes on with a file that is there", async () => {
+  test("appends to an existing file", async () => {
     await fill("again", 1);
     await fill("again", 1);
     assert.equal(existsSync(join(dir, "again", "etcd.log")), true);

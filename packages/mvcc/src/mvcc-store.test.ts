@@ -132,7 +132,7 @@ test("a record without a value raises the revision", () => {
   assert.equal(backend.records.length, 2);
 });
 
-test("a put attaches the key to a lease that was granted anew, even if the key-value already has that lease", () => {
+test("a put attaches the key to a lease that was granted again, even if the key-value already has that lease", () => {
   const attached = new Set<string>();
   let isKnown = true;
   const store = openStore(new FakeBackend(), {

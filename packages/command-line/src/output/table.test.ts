@@ -41,7 +41,7 @@ test("one that is too wide is turned", () => {
   );
 });
 
-test("on a very narrow terminal each row has a table of its own, and long cells go on below", () => {
+test("on a very narrow terminal each row has a table of its own, and long cells continue below", () => {
   assert.equal(
     table(24),
     `

@@ -10,7 +10,7 @@ function forwarded(line: string): readonly string[] {
   return parsed.kind === "run" ? withoutConnection(parsed.args) : [];
 }
 
-test("words of a moved command go on as they are, but for flags of connections", () => {
+test("the arguments of a moved command are passed unchanged, except for connection flags", () => {
   assert.deepEqual(forwarded("snapshot restore b.db --name m1 --data-dir=d -w json"), [
     "b.db",
     "--name",

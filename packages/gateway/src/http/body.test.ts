@@ -34,7 +34,7 @@ test("a body that is too long is reported at once, and once", () => {
   assert.deepEqual([bodies, budget.heldBytes], [[undefined], 0]);
 });
 
-test("what came of a broken body is delivered with the reason", () => {
+test("the received part of a broken body is delivered with the error", () => {
   const { bodies, collector } = collect(3);
   collector.onData(Buffer.from("ab"));
   collector.onBroken("unexpected EOF");

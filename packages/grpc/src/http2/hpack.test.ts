@@ -58,7 +58,7 @@ describe("HPACK, the examples of RFC 7541 appendix C", () => {
     ]);
   });
 
-  it("C.4: requests with Huffman, which the encoder writes just so", () => {
+  it("C.4: requests with Huffman, which the encoder reproduces exactly", () => {
     const examples: Example[] = [
       ["8286 8441 8cf1 e3c2 e5f2 3a6b a0ab 90f4 ff", ...requests[0]],
       ["8286 84be 5886 a8eb 1064 9cbf", ...requests[1]],

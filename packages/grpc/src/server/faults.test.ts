@@ -65,7 +65,7 @@ describe("a service that throws", () => {
   };
 
   for (const [name, begin] of Object.entries(services)) {
-    it(`${name}: INTERNAL, and the connection goes on`, () => {
+    it(`${name}: INTERNAL, and the connection continues`, () => {
       const { client, errors } = faultyClient();
       begin(client);
       assert.match(client.read().at(-1)!, /END_STREAM .*grpc-status=13 grpc-message=internal error/);

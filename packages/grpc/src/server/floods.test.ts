@@ -157,7 +157,7 @@ describe("what inflates", () => {
     assert.equal(served, 10);
   });
 
-  it("messages of a stream too, though they lie in one frame", () => {
+  it("messages of a stream too, even within one frame", () => {
     const client = new WireClient();
     const events: string[] = [];
     client.addStream(STREAM, () => ({
@@ -177,7 +177,7 @@ describe("what inflates", () => {
   });
 });
 
-it("small messages are read over many turns, though they lie in one frame", () => {
+it("small messages are read over many turns, even within one frame", () => {
   const client = new WireClient();
   let events = 0;
   const listener = { onMessage: () => void events++, onHalfClose() {}, onCancel() {}, onDrain() {} };

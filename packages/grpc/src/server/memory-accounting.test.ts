@@ -111,7 +111,7 @@ it("whatever happens in whatever order, nothing is left when all calls are over"
 });
 
 describe("a request", () => {
-  it("counts with the chunk in which it lies, once for all requests in it", () => {
+  it("counts with the chunk that contains it, once for all requests in it", () => {
     const service = new Service();
     const { client, unary } = service;
     const before = service.heldBytes;

@@ -48,7 +48,7 @@ test("an index of a checkpoint and a tail is the one that a full read makes", ()
   }
 });
 
-test("a store goes on from a checkpoint as from a full read: writes, compaction, another checkpoint", () => {
+test("a store continues from a checkpoint as from a full read: writes, compaction, another checkpoint", () => {
   for (let seed = 0; seed < (IS_LONG ? 5 : 2); seed++) {
     const first = worldOf(seed, 50);
     first.close();

@@ -246,7 +246,7 @@ test("keys that differ in a few bits do not share a hash, whatever the seed", ()
   }
 });
 
-test("a segment whose keys lie in clusters is split; who finds no place in its half is still found", () => {
+test("a segment with clustered keys is split, and a key that overflows its half is still found", () => {
   const seed = 5;
   const placeOf = (name: string) => hashBytes(utf8Bytes(name), 0, name.length, seed) & 0xfff;
   // All keys fall into one half of a split, as a cluster across the end of the segment, which the

@@ -32,7 +32,7 @@ function assertSame(actual: readonly Message[], expected: readonly Message[]): v
   assert.deepEqual(actual.map(hex), expected.map(hex));
 }
 
-test("an append that goes on where the last one ended is sent as its entries alone", () => {
+test("an append that continues where the last one ended is sent as its entries alone", () => {
   const encoder = new AppendEncoder();
   const first = encoder.encode([append(2, 1, 5, [3])]);
   assert.equal(first[0], 2);

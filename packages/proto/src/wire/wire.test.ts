@@ -125,7 +125,7 @@ test("wire types 6 and 7, field number 0 and too large a number are errors", () 
   }
 });
 
-test("a length that reaches beyond its message is an error, even where the buffer goes on", () => {
+test("a length that reaches beyond its message is an error, even where the buffer continues", () => {
   assertInvalid(() => rpc.decodePutRequest(bytes("0a026b")));
   assertInvalid(() => rpc.decodePutRequest(bytes("0affffffffffffffffff01")));
   assertInvalid(() => rpc.decodePutResponse(bytes("0a0208 1203 0a0161")));

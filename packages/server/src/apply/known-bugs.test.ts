@@ -25,7 +25,7 @@ function nested(depth: number, valueBytes: number): TxnRequest {
   return createTxnRequest({ success: [{ case: "requestPut", value }] });
 }
 
-test("22139: what a txn costs counts against the quota however deeply it lies in it", () => {
+test("22139: nested txns count against the quota at any depth", () => {
   for (const depth of [0, 1, 3]) {
     const lone = new LoneMember({ quotaBackendBytes: QUOTA_BYTES });
     const apply = (valueBytes: number): Proposed => {

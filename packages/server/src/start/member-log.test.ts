@@ -38,7 +38,7 @@ test("a new log has the cluster's first entries, and is found again", () => {
   assert.equal(found.entries.length, 1);
 });
 
-test("a log of head records only is begun anew for the same member, and kept from another", () => {
+test("a log of head records only is recreated for the same member, and protected from another", () => {
   const { disk, storage } = begin();
   const { metadata, wal } = openMemberLog(disk, DIRECTORY, settings("t"), storage.opened);
   wal.close();

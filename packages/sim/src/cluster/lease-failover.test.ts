@@ -72,7 +72,7 @@ test("a renewal during the leadership transfer counts at the next leader, or is 
   assert.deepEqual(script.end(), []);
 });
 
-test("with checkpoints a lease loses what it has used even if its leader dies, without them it begins anew", () => {
+test("a lease's remaining TTL survives a failover with checkpoints, and is reset without", () => {
   for (const [intervalMs, expected] of [
     [5000, TTL_SECONDS - USED_SECONDS],
     [undefined, TTL_SECONDS],
@@ -89,7 +89,7 @@ test("with checkpoints a lease loses what it has used even if its leader dies, w
   }
 });
 
-test("a lease does not begin anew when raft ignores a change of the members", () => {
+test("a lease's TTL is not reset when raft ignores a membership change", () => {
   const script = withUsedLease(undefined);
   const { leader } = script;
   const change = { id: 1n, type: ConfChangeType.RemoveNode, nodeId: 1n, context: undefined };

@@ -224,7 +224,7 @@ test("overwriting with compaction leaves the file as large as it was", () => {
   assert.equal(backend.size, early);
 });
 
-test("a snapshot in chunks of any size is a database of its own, though commits go on", () => {
+test("a snapshot in chunks of any size is a database of its own, though commits continue", () => {
   const { disk, storage, backend } = filled(600);
   const expected = allRecords(storage, backend);
   const pin = backend.pinCommitted();

@@ -118,7 +118,7 @@ class Bench {
   }
 }
 
-test("the new file is packed, holds everything, and commits go on in it", () => {
+test("the new file is packed, holds everything, and commits continue in it", () => {
   const bench = new Bench(1);
   bench.fill();
   const { size } = bench.backend;
@@ -170,7 +170,7 @@ test("writers that never pause do not keep it from ending", () => {
   bench.storage.close();
 });
 
-test("views and pinned roots go on with the old file; it is closed when they end", () => {
+test("views and pinned roots continue with the old file; it is closed when they end", () => {
   const bench = new Bench(30);
   bench.fill();
   const view = bench.backend.view();
@@ -227,7 +227,7 @@ test("little in use takes little space", () => {
   bench.storage.close();
 });
 
-test("a disk without space: rejected before, or given up on the way, and commits go on", () => {
+test("a disk without space: rejected before, or given up on the way, and commits continue", () => {
   const bench = new Bench(50);
   bench.fill();
   bench.disk.capacityBytes = bench.disk.usedBytes() + 1024 * 1024;
@@ -247,7 +247,7 @@ test("a disk without space: rejected before, or given up on the way, and commits
   bench.storage.close();
 });
 
-test("in a directory that cannot be written, a defragmentation fails, and commits go on", () => {
+test("in a directory that cannot be written, a defragmentation fails, and commits continue", () => {
   const bench = new Bench(80);
   bench.fill();
   const close = () => {

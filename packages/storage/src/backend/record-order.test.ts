@@ -61,7 +61,7 @@ test("what is no record key has a fault", () => {
   }
 });
 
-test("a bound of any bytes lies between the same records as the bytes do", () => {
+test("an arbitrary bound sorts between the same records as its bytes", () => {
   const nearKey = fc.tuple(revision, fc.nat(19), fc.nat(255), fc.boolean()).map(([r, cut, byte, extend]) => {
     const key = Uint8Array.from([...encode(r).subarray(0, cut), ...(extend ? [byte] : [])]);
     return key;
@@ -101,7 +101,7 @@ test("a run holds the last operation of each record, whatever their order", () =
   );
 });
 
-test("main and minor are read from where a key lies", () => {
+test("main and minor are read in place", () => {
   const key = encodeRecordKey(2 ** 40 + 5, 9, true);
   const page = new Uint8Array(40);
   page.set(key, 11);

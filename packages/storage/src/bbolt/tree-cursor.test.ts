@@ -61,7 +61,7 @@ describe("tree cursor", () => {
     assert.equal(utf8String(cursor.valueCopy()), "1");
   });
 
-  it("names the page that it lacks, and goes on where it was when the page has come", () => {
+  it("names the page that it lacks, and continues where it was when the page has come", () => {
     const { cursor, fetch, large, nodes } = threeLevels();
     let misses = 0;
     const retryOnMiss = (step: () => number): number => {

@@ -341,7 +341,7 @@ describe("a failed commit", () => {
 });
 
 describe("making a database", () => {
-  it("is whole or absent after a crash at any change, and begins anew when it was cut off", () => {
+  it("is whole or absent after a crash at any change, and restarts when it was cut off", () => {
     for (let at = 0; at < 12; at++) {
       for (let seed = 0; seed < 4; seed++) {
         const disk = new FaultyDisk();

@@ -92,7 +92,7 @@ for (const [name, make] of [
       assert.throws(() => file.size(), isCode("EBADF"));
     });
 
-    test("a directory that cannot be made is rejected, however deep it would lie", () => {
+    test("a directory that cannot be made is rejected, at any depth", () => {
       const { disk, base } = make();
       disk.makeDirectory(base);
       writeSynced(disk, `${base}/file`, "");

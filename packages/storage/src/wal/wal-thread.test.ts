@@ -95,7 +95,7 @@ describe("the log's thread", () => {
     );
   });
 
-  test("goes on with a log that was opened, and holds its locks until it is closed", async () => {
+  test("appends to a log that was opened, and holds its locks until it is closed", async () => {
     const disk = new RealDisk();
     const options = { segmentSizeBytes: 1_000_000 };
     const log = new Log(options, (directory) => {

@@ -41,7 +41,7 @@ test("blanking keeps positions and the code inside templates", () => {
   );
 });
 
-test("the core may not name the world", () => {
+test("the core may not use clocks, timers or I/O", () => {
   for (const [line, what] of [
     ["const t = Date.now();", "Date"],
     ["setTimeout(f, 1);", "setTimeout("],
