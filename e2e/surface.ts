@@ -61,11 +61,7 @@ function surfaceTables(): string {
   return [
     chapter("RPCs", `${TOUR} tests each of them.`, allWork(METHODS.map(({ path }) => path.slice(1)))),
     chapter("Gateway paths", `${TOUR} tests each of them.`, allWork(paths)),
-    chapter(
-      "Endpoints of the client port",
-      `${TOUR} tests each of them.`,
-      allWork(Object.keys(ENDPOINTS)),
-    ),
+    chapter("Endpoints of the client port", `${TOUR} tests each of them.`, allWork(Object.keys(ENDPOINTS))),
     chapter(
       "Endpoints of the peer port",
       "The table names the tests.",

@@ -40,7 +40,11 @@ function databaseFamilies(metrics: ServerMetrics, status: MemberStatus, openRead
     gauge("etcd_disk_defrag_inflight", "Defragmentations in progress.", metrics.defragmentationsInFlight),
     gauge("etcd_mvcc_db_open_read_transactions", "Open readers of the database.", openReaders),
     gauge("etcd_mvcc_db_total_size_in_bytes", "Size of the database.", status.databaseBytes),
-    gauge("etcd_mvcc_db_total_size_in_use_in_bytes", "Size of the database without free pages.", status.databaseBytesInUse),
+    gauge(
+      "etcd_mvcc_db_total_size_in_use_in_bytes",
+      "Size of the database without free pages.",
+      status.databaseBytesInUse,
+    ),
   ];
 }
 

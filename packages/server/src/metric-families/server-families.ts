@@ -64,12 +64,12 @@ function raftFamilies(member: Member, metrics: ServerMetrics): Family[] {
     gauge(`${name}_proposals_applied_total`, "Applied index.", status.appliedIndex),
     gauge(`${name}_proposals_pending`, "Pending proposals.", member.pendingProposals),
     counter(`${name}_proposals_failed_total`, "Proposals that failed.", metrics.proposalsFailed),
-    counter(`${name}_read_indexes_failed_total`, "ReadIndex requests that failed.", metrics.readIndexesFailed),
     counter(
-      `${name}_slow_read_indexes_total`,
-      "ReadIndex requests that timed out.",
-      metrics.slowReadIndexes,
+      `${name}_read_indexes_failed_total`,
+      "ReadIndex requests that failed.",
+      metrics.readIndexesFailed,
     ),
+    counter(`${name}_slow_read_indexes_total`, "ReadIndex requests that timed out.", metrics.slowReadIndexes),
     counter(`${name}_slow_apply_total`, "Slow applies.", member.slow?.slowApplies ?? 0),
     counter(
       `${name}_heartbeat_send_failures_total`,

@@ -27,7 +27,9 @@ const programs = [
 const words = process.argv.slice(2);
 const chosen = SUITES.filter(({ name }) => words.length === 0 || words.includes(name));
 if (chosen.length === 0 || chosen.length < words.length)
-  fail(`usage: node scripts/run.mjs tools/clients/main [SUITE...]\nsuites: ${SUITES.map(({ name }) => name).join(" ")}`);
+  fail(
+    `usage: node scripts/run.mjs tools/clients/main [SUITE...]\nsuites: ${SUITES.map(({ name }) => name).join(" ")}`,
+  );
 if (!existsSync(programs[0]!.program)) fail("upstream's etcd is not installed (npm run upstream)");
 
 const rows = [];

@@ -117,11 +117,7 @@ function collectorFamilies(collections: GcObserver): Family[] {
 
 function threadFamilies(): Family[] {
   return [
-    gauge(
-      "go_goroutines",
-      "Active resources of the event loop.",
-      process.getActiveResourcesInfo().length,
-    ),
+    gauge("go_goroutines", "Active resources of the event loop.", process.getActiveResourcesInfo().length),
     gauge("go_threads", "Threads of the process.", statusValues().threads),
     gauge("go_sched_gomaxprocs_threads", "Processors that the process may use.", availableParallelism()),
     labelled("go_info", "gauge", "Version of the runtime.", [

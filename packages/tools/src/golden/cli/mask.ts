@@ -151,7 +151,8 @@ export class Masker {
     let hex = bytes.toString("hex");
     for (const { text, name } of this.literals)
       hex = hex.replaceAll(Buffer.from(text).toString("hex"), `"${name}"`);
-    for (const { name, value } of this.ids) hex = hex.replaceAll(Buffer.from(encodeVarint(value)).toString("hex"), `<${name}>`);
+    for (const { name, value } of this.ids)
+      hex = hex.replaceAll(Buffer.from(encodeVarint(value)).toString("hex"), `<${name}>`);
     return hex.replace(/(<member\d>(?:18(?:[89a-f][0-9a-f])*[0-7][0-9a-f])?20)[0-7][0-9a-f]/g, "$1<term>");
   }
 }
