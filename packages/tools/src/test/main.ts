@@ -41,7 +41,8 @@ const all = values.e2e
   : readdirSync(join(ROOT, "packages")).flatMap((name) =>
       compiledTests(`packages/${name}/src`, `packages/${name}/dist`),
     );
-const files = (chooseFiles(all, words) ?? fail(`some of these match no test file: ${words.join(" ")}`))
+const unmatched = words.filter((word) => chooseFiles(all, [word]) === undefined);
+const files = (chooseFiles(all, words) ?? fail(`no test file matches: ${unmatched.join(" ")}`))
   .toSorted((a, b) => Number(SLOW.test(b)) - Number(SLOW.test(a)))
   .map((path) => join(ROOT, path));
 
