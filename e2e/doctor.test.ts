@@ -256,7 +256,8 @@ describe("doctor", { concurrency: 4 }, () => {
       await eventually(async () => {
         const env = { ETCDCTL_ENDPOINTS: member.clientUrl, ETCDCTL_COMMAND_TIMEOUT: "1m" };
         const { stdout } = await runCommand(ours("etcdctl"), ["doctor", "--interval=1s"], { env });
-        assert.match(stdout, / ETCDCTL_COMMAND_TIMEOUT=10m etcdctl defrag --cluster\n/);
+        const fix = `ETCDCTL_ENDPOINTS=${member.clientUrl} ETCDCTL_COMMAND_TIMEOUT=10m etcdctl defrag --cluster`;
+        assert.ok(stdout.includes(` ${fix}\n`), stdout);
       });
       await applyFix(await expectFindings(member, ["nospace-alarm"], "--skip=fragmented"), "nospace-alarm");
       await put(member, "accepted");

@@ -70,13 +70,9 @@ export const doctorCommand: Command = command({
       hashes: !skip.includes("hash-mismatch"),
     });
     const diagnosis = diagnose(observation, { thresholds, skip });
-    const isImplied =
-      process.env.ETCDCTL_ENDPOINTS ||
-      !["endpoints", "discovery-srv"].some((flag) => session.invocation.given.has(flag));
-    const endpoints = isImplied ? undefined : observer.endpoints.join();
     const findings = diagnosis.findings.map((it) => ({
       ...it,
-      fix: it.fix.map((line) => forThisShell(line, endpoints)),
+      fix: it.fix.map((line) => forThisShell(line, observer.endpoints.join())),
     }));
     const report = { ...diagnosis, findings };
     process.stdout.write(isJson ? `${JSON.stringify(report)}\n` : reportText(reportLines(report)));
@@ -87,13 +83,13 @@ export const doctorCommand: Command = command({
 
 /**
  * A pasted command must reach the examined cluster, and not another one at the default endpoint.
- * It also cannot have a flag whose environment variable is set.
+ * ETCDCTL_ENDPOINTS does not ensure that, because it may be set for the doctor alone. The command
+ * also cannot have a flag whose environment variable is set.
  */
-function forThisShell(line: string, endpoints: string | undefined): string {
+function forThisShell(line: string, endpoints: string): string {
   if (!line.startsWith("etcdctl ")) return line;
   const [program, ...words] = line.match(/(?:'[^']*'|\\.|\S)+/g)!;
-  if (endpoints && !words[0]!.startsWith("--endpoints="))
-    words.unshift(`--endpoints=${shellWord(endpoints)}`);
+  if (!words[0]!.startsWith("--endpoints=")) words.unshift(`--endpoints=${shellWord(endpoints)}`);
   const assignment = (word: string) => {
     const [, flag, value] = /^--([\w-]+)=(.*)/s.exec(word) ?? [];
     const name = flag && `ETCDCTL_${flag.toUpperCase().replaceAll("-", "_")}`;
