@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
+import { gunzipSync } from "node:zlib";
 import { IS_LONG } from "@etcd-ts/base/testing";
 import {
   Cluster,
@@ -98,9 +99,16 @@ test("upstream restores leases and users, and revisions never go backwards", {
   await etcdctl(member, "put", "leased", "v", `--lease=${lease}`);
   const asRoot = (...words: string[]) => etcdctl(member, "--user=root:pw", ...words);
   for (const line of ["user add root:pw", "auth enable"]) await etcdctl(member, ...line.split(" "));
+  const { token } = await call(member, "auth/authenticate", { name: "root", password: "pw" });
   await asRoot("put", "plain", "v");
   await asRoot("lease", "revoke", lease);
   await archived(member, 4);
+  const log = Buffer.concat(filesOf(url, /log\.gz/).map((path) => gunzipSync(readFileSync(path))));
+  assert.deepEqual(
+    [log.includes("plain"), log.includes(token.split(".")[0])],
+    [true, false],
+    "no token is archived",
+  );
   const [change] = await backup("changes", url, "--deletes");
   assert.deepEqual([change.revision, change.request, change.user], [4, "leaseRevoke", "root"]);
   await backup("restore", url, output, "--revision=3");

@@ -74,7 +74,6 @@ export class Replica {
     state.push([entry]);
     while (state.apply() !== "idle") this.serveBackend();
     state.store.reclaim();
-    if (entry.index % SLICE === 0) state.logins.onReset(); // Tokens would never expire.
     while (state.store.compaction !== undefined) this.run(state.store.compaction);
     if (state.backend.overlayBytes > COMMIT_BYTES) this.commit();
   }

@@ -1,6 +1,15 @@
 /** All that backup does on the member's thread: it copies applied entries, and opens snapshots. */
 
-import { type Entry, sizeOfEntry, writeEntry } from "@etcd-ts/proto";
+import { EMPTY_BYTES } from "@etcd-ts/base";
+import {
+  decodeInternalRaftRequest,
+  type Entry,
+  EntryType,
+  encodeInternalRaftRequest,
+  RaftRequestField,
+  sizeOfEntry,
+  writeEntry,
+} from "@etcd-ts/proto";
 import { BarrierRead, type Member } from "@etcd-ts/server";
 import type { AppliedBatch } from "../archive/batch.ts";
 import type { Source } from "./protocol.ts";
@@ -33,7 +42,7 @@ export class MemberSource implements Source {
     this.member = member;
     this.expectTurnEnd = expectTurnEnd;
     this.onBatch = onBatch;
-    member.observeApplied((entry) => this.add(entry));
+    member.observeApplied((entry) => this.add(withoutToken(entry)));
   }
 
   private add(entry: Entry): void {
@@ -120,6 +129,18 @@ export class MemberSource implements Source {
     this.snapshot = undefined;
     this.expectTurnEnd();
   }
+}
+
+/**
+ * The entry of a login contains its token, with which a reader of the archive could use the running
+ * cluster. A login changes nothing in the database, so the archive has only its header.
+ */
+function withoutToken(entry: Entry): Entry {
+  // Puts and other frequent requests begin with a tag of one byte, and need not be decoded.
+  if (entry.type !== EntryType.Normal || (entry.data?.[0] ?? 0) < 0x80) return entry;
+  const request = decodeInternalRaftRequest(entry.data!);
+  if (request.field !== RaftRequestField.authenticate) return entry;
+  return { ...entry, data: encodeInternalRaftRequest({ ...request, body: EMPTY_BYTES }) };
 }
 
 /** Half of the remaining quota, but never its last tenth, which repeated attempts would use up. */

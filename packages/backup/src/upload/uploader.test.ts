@@ -100,6 +100,22 @@ test("a follower that caught up through a snapshot stays on the timeline", async
   assert.equal(follower.uploader.status.exposedSinceMs, 0);
 });
 
+for (const [title, hasFollower, expected] of [
+  ["lets a follower continue the timeline", true, ["1-6"]],
+  ["starts a timeline after one interval if nobody continues it", false, ["1-1", "6-6"]],
+] as const)
+  test(`a restarted leader that lacks entries ${title}`, async (t) => {
+    const settings = settingsOf(t);
+    const [, follower] = await pairOf(settings);
+    const leader = await memberOf(settings);
+    leader.state.index = 5;
+    await leader.apply().tick();
+    if (hasFollower) await follower.apply(5).finish();
+    t.mock.timers.tick(5000);
+    await leader.uploader.tick();
+    assert.deepEqual(await ranges(leader.archive), expected);
+  });
+
 test("a member leaves a timeline that another history has continued", async (t) => {
   const [member, clone] = await pairOf(settingsOf(t));
   await clone.apply(1, "other").finish();
@@ -136,6 +152,15 @@ test("a member without recipients adds nothing to an encrypted backup", async (t
   assert.deepEqual(await ranges(follower.archive), ["1-1"]);
   const { failures, exposedSinceMs } = follower.uploader.status;
   assert.deepEqual([failures, exposedSinceMs], [1, Date.now()]);
+});
+
+test("a member with recipients reports another's uploads without encryption", async (t) => {
+  const settings = settingsOf(t);
+  const recipients = [await identityToRecipient(await generateIdentity())];
+  const pair = await pairOf(settings, { ...settings, recipients });
+  assert.equal(pair[1].uploader.status.failures, 0, "older files may predate the flag");
+  for (const member of pair) await member.apply().finish();
+  assert.equal(pair[1].uploader.status.failures, 1);
 });
 
 test("the last write of an idle member is archived after a crash of the thread", async (t) => {

@@ -11,6 +11,7 @@ import { errorMessage, HERE, type Logger } from "@etcd-ts/base";
 import type { Archive } from "../archive/archive.ts";
 import { type AppliedBatch, contradicts, encodeSegment, UNKNOWN } from "../archive/batch.ts";
 import {
+  type ArchiveFile,
   type Catalog,
   chainsOf,
   expiredPaths,
@@ -49,7 +50,7 @@ export class Uploader {
   private uploadAfter = new Deadline(0);
   private inspectAfter = new Deadline(0);
   private warnAfter = new Deadline(0);
-  /** Until then, a follower leaves a new timeline or a gap to members that may know more. */
+  /** Until then, the member leaves a new timeline or a gap to others that may know more. */
   private deferral: Deadline | undefined;
   /** Since when the end of the timeline lacks a snapshot. 0 if it has one. */
   private unrestorableSinceMs = 0;
@@ -122,8 +123,10 @@ export class Uploader {
       if (batches.length === 0) return;
       const { data: _, ...head } = { ...batches.at(-1)!, first: batches[0]!.first, writer: this.writer };
       const continues = this.current !== undefined && head.first <= this.current.head.last + 1;
-      if (!continues && this.rank > 0) {
-        this.deferral ??= new Deadline(2 * settings.intervalMs);
+      // A leader that has restarted may lack entries that a follower still has.
+      const mayBeContinued = !isLast && [...this.seen.values()].some((index) => index !== "foreign");
+      if (!continues && (this.rank > 0 || mayBeContinued)) {
+        this.deferral ??= new Deadline((this.rank > 0 ? 2 : 1) * settings.intervalMs);
         this.uploadAfter = new Deadline(settings.intervalMs / 2);
         if (!this.deferral.hasPassed) return;
       }
@@ -178,6 +181,7 @@ export class Uploader {
     const head = segments.at(-1);
     if (head === undefined) return undefined;
     this.foundEncrypted ||= segments.some(isEncrypted);
+    if (timeline === this.current?.timeline && head.last > this.current.head.last) this.checkEncryption(head);
     // Only a quorum can tell a member that lags from a cluster whose indexes have restarted.
     // The backlog cannot: it lacks the entries that arrived in a snapshot.
     const isAhead = head.last > backlog.lastIndex && head.last > (await this.source.catchUp());
@@ -188,6 +192,12 @@ export class Uploader {
     seen.set(timeline, isForeign ? "foreign" : head.last);
     const isProven = head.fingerprint !== UNKNOWN && head.fingerprint === backlog.fingerprintAt(head.last);
     return !isForeign && (isProven || timeline === this.current?.timeline) ? head : undefined;
+  }
+
+  /** The member that lacks the recipients cannot notice that, unless it finds an encrypted file. */
+  private checkEncryption(uploaded: ArchiveFile): void {
+    if (this.settings.recipients.length === 0 || isEncrypted(uploaded)) return;
+    this.onFailure("another member uploads without encryption; set --backup-recipients on every member");
   }
 
   private moveTo(current: Uploader["current"]): void {
