@@ -1,4 +1,9 @@
 import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { buffer } from "node:stream/consumers";
 import { test } from "node:test";
 import { Archive } from "./archive.ts";
 import { catalogOf, expiredPaths, fileName } from "./catalog.ts";
@@ -22,6 +27,17 @@ test("retention covers all writers, and keeps the snapshot that the oldest point
 
 test("a snapshot from a clock that is behind expires nothing recent", () => {
   assert.deepEqual(expiredIndexes([100, 200, 1], 150), []);
+});
+
+test("a file of compressible and random chunks shrinks, and is read back", async (t) => {
+  const directory = mkdtempSync(join(tmpdir(), "etcd-backup-"));
+  t.after(() => rmSync(directory, { recursive: true }));
+  const archive = await Archive.open(directory);
+  const chunks = [Buffer.alloc(500_000), randomBytes(500_000), Buffer.alloc(500_000, "text")];
+  const info = { first: 0, last: 1, revision: 1, timeMs: 1, fingerprint: "x", writer: "w" };
+  assert.ok((await archive.write("t", info, chunks)) < 520_000);
+  const [file] = (await archive.catalog("t")).snapshots;
+  assert.ok((await buffer(archive.read(file!, () => {}))).equals(Buffer.concat(chunks)));
 });
 
 test("secrets in the flags are rejected without being quoted", async () => {

@@ -4,10 +4,11 @@
  */
 
 import { resolve } from "node:path";
-import { pipeline, Readable, type Transform } from "node:stream";
+import { pipeline, Readable } from "node:stream";
 import { ReadableStream } from "node:stream/web";
 import { fileURLToPath } from "node:url";
-import { createGunzip, createGzip } from "node:zlib";
+import { promisify } from "node:util";
+import { createGunzip, deflateRawSync, gzip } from "node:zlib";
 import type { Decrypter, Encrypter } from "age-encryption";
 import {
   type ArchiveFile,
@@ -23,6 +24,7 @@ import { DirectoryStore } from "./directory-store.ts";
 import type { Chunks, ObjectStore } from "./object-store.ts";
 
 const chunkSize = 256 * 1024;
+const SAMPLE_BYTES = 16 * 1024;
 
 /** Keys in the text form of age. */
 export interface Keys {
@@ -77,9 +79,9 @@ export class Archive {
     return catalogs;
   }
 
-  /** Returns the stored size. */
+  /** Each chunk is compressed by itself, so chunks should be large. Returns the stored size. */
   async write(timeline: string, info: FileInfo, content: Chunks | readonly Uint8Array[]): Promise<number> {
-    const compressed = transformed(content, createGzip({ level: 1, chunkSize }));
+    const compressed = Readable.from(gzipped(content), { highWaterMark: 1 });
     let bytes = 0;
     try {
       const stored: Chunks = (await this.encrypter?.encrypt(ReadableStream.from(compressed))) ?? compressed;
@@ -100,7 +102,8 @@ export class Archive {
     if (decrypter === undefined) throw new Error("the file is encrypted; pass --identity-file");
     const stored = observed(await this.store.get(file.path), ({ length }) => onStoredBytes(length));
     const compressed = decrypter ? await decrypter.decrypt(ReadableStream.from(stored)) : stored;
-    yield* transformed(compressed, createGunzip({ chunkSize }));
+    // An error of either stream is thrown to the reader.
+    yield* pipeline(Readable.from(compressed, { highWaterMark: 1 }), createGunzip({ chunkSize }), () => {});
   }
 
   recordVerification(timeline: string): Promise<void> {
@@ -117,9 +120,16 @@ async function openStore(location: string): Promise<ObjectStore> {
   return new DirectoryStore(resolve(location));
 }
 
-/** An error of either side is thrown to the reader of the result. */
-function transformed(source: Chunks | readonly Uint8Array[], transform: Transform): Transform {
-  return pipeline(Readable.from(source, { highWaterMark: 1 }), transform, () => {});
+/**
+ * Makes a gzip member of each chunk. Encrypted or compressed values take the most time and gain the
+ * least, so a chunk is only stored unless a sample shrinks by a third.
+ */
+async function* gzipped(chunks: Chunks | readonly Uint8Array[]): Chunks {
+  for await (const chunk of chunks) {
+    const sample = chunk.subarray(Math.max(0, chunk.length - SAMPLE_BYTES) >> 1).subarray(0, SAMPLE_BYTES);
+    const shrinks = deflateRawSync(sample, { level: 1 }).length < (2 / 3) * sample.length;
+    yield await promisify(gzip)(chunk, { level: shrinks ? 1 : 0, chunkSize });
+  }
 }
 
 async function* observed(chunks: Chunks, observe: (chunk: Uint8Array) => unknown): Chunks {

@@ -53,10 +53,10 @@ interface Header {
   readonly batches: readonly (Omit<Batch, "data"> & { readonly bytes: number })[];
 }
 
-export function encodeSegment({ origin, batches }: Segment): Uint8Array[] {
+export function encodeSegment({ origin, batches }: Segment): Uint8Array {
   const described = batches.map(({ data, ...batch }) => ({ ...batch, bytes: data.length }));
   const header: Header = { format: FORMAT, origin, batches: described };
-  return [Buffer.from(`${JSON.stringify(header)}\n`), ...batches.map(({ data }) => data)];
+  return Buffer.concat([Buffer.from(`${JSON.stringify(header)}\n`), ...batches.map(({ data }) => data)]);
 }
 
 export function decodeSegment(content: Buffer): Segment {

@@ -130,7 +130,7 @@ export class Uploader {
         this.uploadAfter = new Deadline(settings.intervalMs / 2);
         if (!this.deferral.hasPassed) return;
       }
-      await this.write(timeline, head, encodeSegment({ origin: settings.origin, batches }));
+      await this.write(timeline, head, [encodeSegment({ origin: settings.origin, batches })]);
       if (this.current === undefined) this.log.info(HERE, "started a backup timeline", { timeline });
       if (!continues) this.unrestorableSinceMs ||= backlog.pendingSinceMs;
       // A follower that steps in once must not repeat a snapshot that the leader is uploading.

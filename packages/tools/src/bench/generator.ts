@@ -3,7 +3,7 @@
  * Prints one line of JSON with the number of responses in the measured time and their latencies.
  *
  *     url, path        address and path
- *     call             put, get, serializable-get, range, count, txn, fill or login
+ *     call             put, random-put, get, serializable-get, range, count, txn, fill or login
  *     keys             how many keys are used at random; 1: one hot key
  *     connections, streams
  *     warmUpSeconds, seconds     0 seconds: each key once (fill)
@@ -13,6 +13,7 @@
  *     token            auth token of the calls; empty: none
  *     user, password   for logins
  */
+import { randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { HpackDecoder } from "@etcd-ts/grpc";
 import { Connection } from "./connection.ts";
@@ -28,11 +29,12 @@ import {
   putsPerFrame,
   rangeMessage,
   txnMessage,
+  VALUE_BYTES,
 } from "./requests.ts";
 
 const RESUME_MS = 5;
 
-const PATHS: Record<string, string> = { put: "Put", txn: "Txn", fill: "Txn" };
+const PATHS: Record<string, string> = { put: "Put", "random-put": "Put", txn: "Txn", fill: "Txn" };
 
 const options: GeneratorOptions = JSON.parse(process.argv[2]!);
 const keysPerFill = putsPerFrame(options.valueBytes);
@@ -137,6 +139,8 @@ function source({ call, keys, limit, revision, valueBytes, user = "", password =
   switch (call) {
     case "put":
       return patched(framed(putMessage(0, valueBytes)), keys);
+    case "random-put":
+      return withRandomEnd(patched(framed(putMessage(0, valueBytes)), keys), valueBytes ?? VALUE_BYTES);
     case "txn":
       return patched(framed(txnMessage(0)), keys);
     case "get":
@@ -175,6 +179,18 @@ function patched(template: Buffer, keys: number) {
     for (let digit = 1; digit <= KEY_DIGITS; digit++, n = Math.floor(n / 10)) {
       for (const end of places) body[end - digit] = 48 + (n % 10);
     }
+    return body;
+  };
+}
+
+/** Replaces the last `length` bytes of each body, with bytes that repeat too rarely to compress. */
+function withRandomEnd(next: () => Buffer, length: number) {
+  const pool = randomBytes(1024 * 1024 + length);
+  let at = 0;
+  return () => {
+    const body = next();
+    at = (at + length) % (pool.length - length);
+    pool.copy(body, body.length - length, at, at + length);
     return body;
   };
 }
