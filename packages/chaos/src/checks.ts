@@ -81,7 +81,7 @@ export async function checkHistory(machines: readonly Machine[], history: Histor
   ];
 }
 
-function recordsOf({ watches }: History): StoredRecord[] {
+export function recordsOf({ watches }: History): StoredRecord[] {
   const records: StoredRecord[] = [];
   for (const { revision, key, value } of watches[0]!.responses.flatMap(({ events }) => events)) {
     const previous = records.at(-1);
@@ -101,16 +101,22 @@ function checkFinalKeys(
   kvs: readonly Uint8Array[],
   records: readonly StoredRecord[],
 ): string[] {
-  const expected = new Map<string, string>();
-  for (const { main, key, value } of records) {
-    if (value === undefined) expected.delete(key);
-    else expected.set(key, `${main} ${value}`);
-  }
   const actual = kvs.map((bytes) => {
     const { key, modRevision, value } = decodeKeyValue(bytes);
     return [utf8String(key), `${modRevision} ${utf8String(value)}`] as const;
   });
-  return isDeepStrictEqual(new Map(actual), expected)
+  return isDeepStrictEqual(new Map(actual), keysAt(records))
     ? []
     : [`the keys of ${member} differ from the history`];
+}
+
+/** For each key that exists at a revision, its last revision and its value. */
+export function keysAt(records: readonly StoredRecord[], revision = Number.POSITIVE_INFINITY) {
+  const keys = new Map<string, string>();
+  for (const { main, key, value } of records) {
+    if (main > revision) break;
+    if (value === undefined) keys.delete(key);
+    else keys.set(key, `${main} ${value}`);
+  }
+  return keys;
 }

@@ -10,14 +10,14 @@ import { AuthService, ClusterService, KVService, MaintenanceService, PermissionT
 import { TestAuthority } from "@etcd-ts/tls/testing";
 import { attempt } from "./connection.ts";
 import { Machine } from "./machine.ts";
-import { Network } from "./network.ts";
+import type { Network } from "./network.ts";
 
 /** The liveness bound: how long any step of a recovery may take. */
 const RECOVERY_TIMEOUT_MS = 60_000;
 
 /** The workload's user may access the keys in `[low, high)`. */
 export const USER_KEYS = { low: "a", high: "u" };
-const LOGIN = { name: "app", password: "secret" };
+export const LOGIN = { name: "app", password: "secret" };
 
 /** A member that misses a few seconds needs a snapshot. */
 const FLAGS = ["--snapshot-count=200", "--snapshot-catchup-entries=100", "--bcrypt-cost=4"];
@@ -26,6 +26,7 @@ export interface ClusterOptions {
   /** The executable of each member. */
   readonly programs: readonly string[];
   readonly flags: readonly string[];
+  readonly env: Readonly<Record<string, string>>;
   readonly directory: string;
   readonly onCrash: (description: string) => void;
 }
@@ -39,8 +40,8 @@ export class ChaosCluster {
     this.machines = machines;
   }
 
-  static async create({ programs, flags, directory, onCrash }: ClusterOptions): Promise<ChaosCluster> {
-    const network = new Network(programs.length, directory);
+  static async create(network: Network, options: ClusterOptions): Promise<ChaosCluster> {
+    const { programs, flags, env, directory, onCrash } = options;
     const authority = new TestAuthority("chaos");
     const root = { ca: authority.cert, ...authority.issue({ commonNames: ["root"] }) };
     const user = { ca: authority.cert, ...authority.issue({ commonNames: ["nobody"] }), login: LOGIN };
@@ -51,6 +52,7 @@ export class ChaosCluster {
           host,
           program: programs[i]!,
           flags: allFlags,
+          env,
           directory,
           root,
           user,

@@ -12,6 +12,7 @@ export interface MachineOptions {
   readonly host: Host;
   readonly program: string;
   readonly flags: readonly string[];
+  readonly env: Readonly<Record<string, string>>;
   readonly directory: string;
   readonly root: Identity;
   readonly user: Identity;
@@ -43,13 +44,14 @@ export class Machine {
   }
 
   static async create(options: MachineOptions): Promise<Machine> {
-    const { host, program, flags, directory } = options;
+    const { host, program, flags, env, directory } = options;
     const disk = join(directory, `${host.name}.disk`);
     mkdirSync(disk);
     execFileSync("mount", ["-t", "tmpfs", "-o", "size=800m", "none", disk]);
     const member = await Member.create({
       program,
       flags,
+      env,
       name: host.name,
       host: host.dnsName,
       listenHost: "0.0.0.0",

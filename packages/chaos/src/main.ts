@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { ours, upstream } from "@etcd-ts/harness";
+import { ours, upstream, withoutS3, withoutUpstream } from "@etcd-ts/harness";
 import { FAULTS } from "./faults.ts";
 import { runChaos } from "./run.ts";
 
@@ -17,6 +17,8 @@ checks its history. Needs Linux, root, ip, nft, dnsmasq and strace.
   --programs LIST  ours (default), upstream, or paths; ours,upstream is mixed
   --minutes N      default 5; each fault is injected at least once
   --seed N         determines the faults
+  --restores N     back up to S3, which has outages; finally destroy all members,
+                   and restore N random revisions
   --faults LIST    default: all of
 ${Object.keys(FAULTS).join("\n").replace(/^/gm, " ".repeat(21))}`;
 
@@ -57,6 +59,7 @@ function readOptions() {
         programs: { type: "string", default: "ours" },
         minutes: { type: "string", default: "5" },
         seed: { type: "string", default: String(Date.now() % 1_000_000) },
+        restores: { type: "string", default: "0" },
         faults: { type: "string", default: Object.keys(FAULTS).join() },
       },
     });
@@ -67,11 +70,15 @@ function readOptions() {
     const [members, minutes, seed] = [Number(values.members), Number(values.minutes), Number(values.seed)];
     if (members !== 3 && members !== 5) fail("--members must be 3 or 5");
     if (!(minutes >= 0 && seed >= 0)) fail("--minutes and --seed must be numbers");
+    const restores = Number(values.restores);
+    if (!(Number.isInteger(restores) && restores >= 0)) fail("--restores must be a number");
+    const missing = restores > 0 && (withoutS3() || withoutUpstream("etcd", "etcdutl"));
+    if (missing) fail(missing);
     const faults = values.faults.split(",");
     for (const name of faults) if (!Object.hasOwn(FAULTS, name)) fail(`unknown fault "${name}"`);
     const paths = values.programs.split(",").map(pathOf);
     const programs = Array.from({ length: members }, (_, i) => paths[i % paths.length]!);
-    return { programs, faults, seed, durationMs: minutes * 60_000, flags: positionals };
+    return { programs, faults, seed, restores, durationMs: minutes * 60_000, flags: positionals };
   } catch (error) {
     return fail((error as Error).message);
   }

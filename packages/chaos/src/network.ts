@@ -9,7 +9,8 @@ import { constants, openSync, readSync, writeFileSync, writeSync } from "node:fs
 import { join } from "node:path";
 import koffi from "koffi";
 
-const DNS_ADDRESS = "10.7.0.1";
+/** Where the hosts reach the services of this process, such as DNS. */
+export const ROUTER_ADDRESS = "10.7.0.1";
 /** The routing table that leads into the delay line. */
 const DELAY_TABLE = 100;
 
@@ -65,14 +66,14 @@ export class Network {
 
   constructor(hostCount: number, directory: string) {
     const resolverFile = join(directory, "resolv.conf");
-    writeFileSync(resolverFile, `nameserver ${DNS_ADDRESS}\n`);
+    writeFileSync(resolverFile, `nameserver ${ROUTER_ADDRESS}\n`);
     for (const [setting, value] of Object.entries(ROUTER_SETTINGS))
       writeFileSync(`/proc/sys/net/ipv4/${setting}`, value);
     shell(`mount --bind '${resolverFile}' /etc/resolv.conf
       mkdir -p /run/netns
       mount -t tmpfs none /run/netns
       ip link set lo up
-      ip addr add ${DNS_ADDRESS}/32 dev lo
+      ip addr add ${ROUTER_ADDRESS}/32 dev lo
       nft add table ip chaos
       nft 'add chain ip chaos quiet { type filter hook output priority 0; ip protocol icmp drop; }'`);
     this.delayLine = openTun("delay");
@@ -110,9 +111,15 @@ export class Network {
     );
   }
 
-  private filter(rules: string): Undo {
+  /** Keeps the hosts, but not this process, from a service at `ROUTER_ADDRESS`. */
+  blockRouterPort(port: number, verdict: "drop" | "reject"): Undo {
+    const action = verdict === "drop" ? "drop" : "reject with tcp reset";
+    return this.filter(`iif != lo tcp dport ${port} ${action}`, "input");
+  }
+
+  private filter(rules: string, hook = "forward"): Undo {
     const chain = `chain ip chaos drop${++this.chains}`;
-    shell(`nft 'add ${chain} { type filter hook forward priority 0; ${rules}; }'`);
+    shell(`nft 'add ${chain} { type filter hook ${hook} priority 0; ${rules}; }'`);
     return () => shell(`nft 'flush ${chain}; delete ${chain}'`);
   }
 

@@ -8,27 +8,37 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { inspect } from "node:util";
 import { type Random, SeededRandom } from "@etcd-ts/base";
+import { ChaosBackup } from "./backup.ts";
 import { checkAgreement, checkHistory, writeMarker } from "./checks.ts";
 import { ChaosCluster, type ClusterOptions, eventually } from "./cluster.ts";
 import { FAULTS } from "./faults.ts";
 import type { Machine } from "./machine.ts";
+import { Network } from "./network.ts";
 import { Workload } from "./workload.ts";
 
-export interface ChaosOptions extends Omit<ClusterOptions, "onCrash"> {
+export interface ChaosOptions extends Omit<ClusterOptions, "env" | "onCrash"> {
   readonly seed: number;
   /** The run ends after this time, but not before each fault was injected once. */
   readonly durationMs: number;
   /** Keys of `FAULTS`. */
   readonly faults: readonly string[];
+  /** How many revisions are restored from a continuous backup at the end. 0 runs without one. */
+  readonly restores: number;
   readonly print: (line: string) => void;
 }
 
 /** Returns the violations. Processes are left running: they end with the PID namespace. */
 export async function runChaos(options: ChaosOptions): Promise<string[]> {
-  const { seed, faults, print } = options;
+  const { seed, faults, restores, directory, print } = options;
   const violations: string[] = [];
   const onViolation = (description: string) => violations.push(description);
-  const cluster = await ChaosCluster.create({ ...options, onCrash: onViolation });
+  const network = new Network(options.programs.length, directory);
+  const backup =
+    restores > 0
+      ? await ChaosBackup.create({ network, directory, print, random: new SeededRandom(seed + 2) })
+      : undefined;
+  const env = backup?.env ?? {};
+  const cluster = await ChaosCluster.create(network, { ...options, env, onCrash: onViolation });
   await cluster.start();
   const workload = new Workload(cluster.machines, new SeededRandom(seed + 1), onViolation);
   const { history } = workload;
@@ -58,6 +68,7 @@ export async function runChaos(options: ChaosOptions): Promise<string[]> {
   try {
     workload.start();
     await awaitWrite("at the start");
+    backup?.start(history);
     const endMs = performance.now() + options.durationMs;
     for (const names of schedule(faults, random)) {
       if (performance.now() > endMs && rounds.length >= faults.length) break;
@@ -77,8 +88,13 @@ export async function runChaos(options: ChaosOptions): Promise<string[]> {
       print(`  outage ${seconds(outageMs)}, all members serve after ${seconds(recoveryMs)}`);
     }
     if (violations.length === 0) {
+      await backup?.stop(history.revisionSeen);
       await workload.stop();
       (await checkHistory(cluster.machines, history)).forEach(onViolation);
+    }
+    if (violations.length === 0 && backup !== undefined) {
+      const lastWrites = await destroyUnderLoad(cluster, 5000 + random.below(10_000));
+      (await backup.checkRestores(history, restores, lastWrites)).forEach(onViolation);
     }
   } catch (error) {
     violations.push(inspect(error, { depth: 1 }));
@@ -91,6 +107,15 @@ export async function runChaos(options: ChaosOptions): Promise<string[]> {
   print(`outage per round: ${distribution(rounds.map(({ outageMs }) => outageMs))}`);
   print(`recovery per round: ${distribution(rounds.map(({ recoveryMs }) => recoveryMs))}`);
   return violations;
+}
+
+/** Writes for a while, and then kills all members and erases their disks. Returns the writes. */
+async function destroyUnderLoad({ machines }: ChaosCluster, durationMs: number) {
+  const writes = [];
+  for (const endMs = performance.now() + durationMs; performance.now() < endMs; await sleep(20))
+    writes.push({ revision: await writeMarker(machines[0]!), atMs: performance.now() });
+  await Promise.all(machines.map((machine) => machine.wipe("")));
+  return writes;
 }
 
 interface Round {

@@ -16,9 +16,9 @@ export function withoutS3(): string | false {
   return !existsSync(WEED) && `${WEED} is not installed (see .ci/run)`;
 }
 
-/** Resolves when the bucket `backup` exists. */
-export async function startS3(host = "127.0.0.1") {
-  const directory = mkdtempSync(join(tmpdir(), "etcd-s3-"));
+/** Resolves when the bucket `backup` exists. The data is in a new directory below `parent`. */
+export async function startS3(host = "127.0.0.1", parent = tmpdir()) {
+  const directory = mkdtempSync(join(parent, "etcd-s3-"));
   const credentials = [{ accessKey: S3_ENV.AWS_ACCESS_KEY_ID, secretKey: S3_ENV.AWS_SECRET_ACCESS_KEY }];
   writeFileSync(
     join(directory, "s3.json"),
