@@ -1,6 +1,6 @@
 /**
- * Builds dist/failpoints/etcd (`docs/guides/failpoints.md`). Failpoints are comments in the
- * product's code, and only this build expands them:
+ * `npm run build:failpoints`: builds dist/failpoints/etcd (`docs/guides/failpoints.md`). Failpoints
+ * are comments in the product's code, and only this build expands them:
  *
  *     failpoint: NAME                   evaluates the failpoint
  *     failpoint: NAME if CONDITION      ... only if the condition holds
