@@ -313,6 +313,8 @@ test("a member relays only a few requests, only to members, and only so many at 
     assert.match((await relay(target, "/v3/maintenance/status", "{}")).text, /does not relay/);
   }
   assert.equal(reached, 0);
+  const huge = { "grpc-metadata-member": `http://${outside}`, authorization: "t".repeat(20_000) };
+  assert.match((await send(member.clientUrl, "/console/api/metrics", huge)).text, /invalid auth token/);
   await eventually(async () =>
     assert.match((await relay(other.clientUrl, "/metrics")).text, /etcd_server_id/),
   );

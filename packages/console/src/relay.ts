@@ -15,7 +15,7 @@ import {
   respondWithError,
 } from "@etcd-ts/gateway";
 import { type Call, Router, type StreamCall } from "@etcd-ts/grpc";
-import { Code, EtcdError, type Method, statusOf } from "@etcd-ts/proto";
+import { Code, ERRORS, EtcdError, type Method, statusOf } from "@etcd-ts/proto";
 
 /** Selects a member by one of its advertised client URLs. */
 export const MEMBER_HEADER = "grpc-metadata-member";
@@ -24,6 +24,8 @@ export const PAGES = new Map(["/metrics", PROBE_PATH].map((target) => [target.sp
 const PAGE_TIMEOUT_MS = 10_000;
 /** Pages need no login, and each one holds a connection to another member. */
 const PAGES_IN_FLIGHT_MAX = 32;
+/** A member accepts no longer token, and huge headers make it close the shared connection. */
+const TOKEN_BYTES_MAX = 16 * 1024;
 
 export type Metadata = Record<string, string>;
 
@@ -39,6 +41,7 @@ interface RelayOptions {
 
 export function relay({ client, readPage, methods, budget, resolve, onUnexpected }: RelayOptions): Handler {
   async function route(member: string | undefined, token: string | undefined) {
+    if ((token?.length ?? 0) > TOKEN_BYTES_MAX) throw new EtcdError(ERRORS.invalidAuthToken);
     const metadata: Metadata = token === undefined ? {} : { token };
     if (member === undefined) return { metadata };
     const endpoint = await resolve(member, metadata);

@@ -48,6 +48,8 @@ const TIMEOUT_MS_MAX = 99_999_999;
 /** The fields before the timeout and the metadata, which may hold a secret. */
 const CONSTANT_FIELDS = 7;
 const CACHED_BLOCKS_MAX = 64;
+/** Headers have no flow control, and canceling a call does not take them back. */
+const UNSENT_BYTES_MAX = 4 * 1024 * 1024;
 
 export class ClientConnection extends Http2Connection<ResponseHead> {
   declare readonly options: ClientConnectionOptions;
@@ -79,6 +81,8 @@ export class ClientConnection extends Http2Connection<ResponseHead> {
   }
 
   get hasCapacity(): boolean {
+    const { socketBusy, writer } = this.outgoing;
+    if (socketBusy && writer.out.length >= UNSENT_BYTES_MAX) return false;
     return this.isReady && this.takesCalls && this.streams.size < this.concurrentCallsMax;
   }
 

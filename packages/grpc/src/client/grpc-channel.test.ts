@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { constants, createServer as createHttp2Server } from "node:http2";
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
 import { after, before, test } from "node:test";
+import { setImmediate } from "node:timers/promises";
 import { Code } from "@etcd-ts/base";
 import { GrpcServer } from "../server/grpc-server.ts";
 import { CallError, type CallOptions, type ConnectionChange, GrpcChannel } from "./grpc-channel.ts";
@@ -251,4 +252,31 @@ test("after a lost connection the next call has a new one", async () => {
   assert.equal(String(await next), "x");
   client.close();
   await again.stop(0);
+});
+
+test("canceled calls do not pile up in front of a server that reads nothing", async (t) => {
+  const emptySettings = Uint8Array.of(0, 0, 0, 4, 0, 0, 0, 0, 0);
+  const listener = createServer({ pauseOnConnect: true }).listen(0, "127.0.0.1");
+  listeners.push(listener);
+  await once(listener, "listening");
+  const stalled = new GrpcChannel({
+    address: { ...address, port: (listener.address() as AddressInfo).port },
+  });
+  t.after(() => stalled.close());
+  const open = (token: string) =>
+    stalled.open("/t.S/Never", { onMessage() {}, onStatus() {} }, { metadata: ["token", token] });
+  open("first");
+  const [socket] = (await once(listener, "connection")) as [Socket];
+  t.after(() => socket.destroy());
+  socket.write(emptySettings);
+  while (!stalled.isReady) await setImmediate();
+
+  // 100 MB of headers, far more than the kernel buffers.
+  for (let i = 0; i < 1000; i++) {
+    open(String(i).padEnd(100_000, "~")).stop();
+    await setImmediate();
+  }
+  assert.equal(stalled.isReady, false);
+  socket.resume();
+  while (!stalled.isReady) await setImmediate();
 });
