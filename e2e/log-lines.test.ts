@@ -153,16 +153,16 @@ test("at a terminal, and only there, the console form comes with a summary for p
   const dir = mkdtempSync(join(tmpdir(), "etcd-e2e-"));
   const program = join(dir, "at-terminal");
   const words = `${ours("etcd")} "$@" --log-outputs=${join(dir, "log")}`;
-  // `script` runs a command in a terminal and copies the output.
+  // `script` runs a command in a terminal and copies the output. A person's terminal has a size.
   writeFileSync(
     program,
-    `#!/bin/bash\nprintf -v line '%q ' "$@"\nexec script -qefc "${words.replaceAll('"', "").replace("$@", "$line")}" /dev/null >&2\n`,
+    `#!/bin/bash\nprintf -v line '%q ' "$@"\nTERM=xterm exec script -qefc "stty cols 80; exec ${words.replaceAll('"', "").replace("$@", "$line")}" /dev/null >&2\n`,
     { mode: 0o755 },
   );
   await withMember({ flags: ["--log-format=console"] }, async (member) => {
     member.launch(program);
     await member.logged("Ctrl-C");
-    assert.match(member.log, /etcd 3\.7\.1 serves as "m1"/);
+    assert.match(member.log, /etcd 3\.7\.1 is serving as "m1"/);
     assert.ok(member.log.includes(member.clientUrl));
     await member.stop();
   });

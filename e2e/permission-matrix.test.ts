@@ -57,11 +57,11 @@ function differences(matrix: string): string[] {
     .map((request) => `${actual.get(request)}\nnot\n${expected.get(request)}`);
 }
 
-/** Every RPC and every gateway path that the .proto files declare. */
+/** Every RPC and gateway path of upstream's .proto files. `top.test.ts` covers our own service. */
 function declaredRequests(): string[] {
   const directory = join(ROOT, "packages", "proto", "proto");
   const declared: string[] = [];
-  for (const file of readdirSync(directory)) {
+  for (const file of readdirSync(directory).filter((name) => name !== "usage.proto")) {
     let service = "";
     for (const [, kind, name = ""] of readFileSync(join(directory, file), "utf8").matchAll(
       /\b(service|rpc|post:) ?"?([\w/-]+)/g,
