@@ -8,7 +8,9 @@ import { RecordOverhead, TLS_OVERHEAD } from "./record-overhead.ts";
 const PERIOD_MS = 100;
 
 test("a connection whose records bring no data is ended, others are not", () => {
-  mock.timers.enable({ apis: ["setInterval"] });
+  let nowMs = 0;
+  mock.timers.enable({ apis: ["setTimeout"] });
+  mock.method(performance, "now", () => nowMs);
   const ended: string[] = [];
   const overhead = new RecordOverhead((secured) => ended.push((secured as unknown as Connection).name));
   class Connection extends EventEmitter {
@@ -33,8 +35,9 @@ test("a connection whose records bring no data is ended, others are not", () => 
     slow!.bytesRead += (period % 2) * 16_384;
     late!.emit("close");
     late!.wire.bytesRead += 1_000_000;
+    nowMs += PERIOD_MS;
     mock.timers.tick(PERIOD_MS);
   }
   assert.deepEqual(ended, ["changing keys"]);
-  mock.timers.reset();
+  mock.reset();
 });

@@ -8,8 +8,9 @@
 
 import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
-import type { Limit } from "@etcd-ts/base";
+import { type Limit, startTicker, type Ticker } from "@etcd-ts/base";
 
+/** The default heartbeat interval, so that the checks need no wake-ups of their own. */
 const CHECK_EVERY_MS = 100;
 /** Exceeds the size of a one-byte record in every cipher suite. */
 const WIRE_BYTES_PER_DATA_BYTE = 128;
@@ -33,7 +34,7 @@ interface Counted {
 export class RecordOverhead {
   private readonly connections = new Map<TLSSocket, Counted>();
   private readonly onExceeded: (secured: TLSSocket) => void;
-  private timer: NodeJS.Timeout | undefined;
+  private ticker: Ticker | undefined;
 
   constructor(onExceeded: (secured: TLSSocket) => void) {
     this.onExceeded = onExceeded;
@@ -47,15 +48,15 @@ export class RecordOverhead {
       dataBytes: secured.bytesRead,
       debtBytes: 0,
     });
-    this.timer ??= setInterval(() => this.check(), CHECK_EVERY_MS).unref();
+    this.ticker ??= startTicker(CHECK_EVERY_MS, () => this.check());
     secured.once("close", () => this.forget(secured));
   }
 
   private forget(secured: TLSSocket): void {
     this.connections.delete(secured);
     if (this.connections.size > 0) return;
-    clearInterval(this.timer);
-    this.timer = undefined;
+    this.ticker?.cancel();
+    this.ticker = undefined;
   }
 
   private check(): void {

@@ -3,8 +3,8 @@
  * event loop.
  */
 
-import type { Clock } from "@etcd-ts/base";
-import type { HostClock, HostTimer } from "@etcd-ts/server";
+import { type Clock, startTicker } from "@etcd-ts/base";
+import type { HostClock } from "@etcd-ts/server";
 
 export class TurnClock implements Clock {
   private isFresh = false;
@@ -34,34 +34,6 @@ export class TurnClock implements Clock {
   private readonly expire = (): void => {
     this.isFresh = false;
   };
-}
-
-// A timer that stays in rhythm: a late tick does not delay the following ones. Node's own intervals
-// drift on a busy machine, so an election timeout that is counted in ticks would take half as long
-// again.
-
-/** Number of ticks. An election timeout has many more. */
-const CATCH_UP_TICKS_MAX = 3;
-
-function startTicker(intervalMs: number, run: () => void): HostTimer {
-  let dueMs = performance.now() + intervalMs;
-  let timer = setTimeout(tick, intervalMs);
-  function tick(): void {
-    const nowMs = performance.now();
-    dueMs = nextTickMs(dueMs, intervalMs, nowMs);
-    timer = setTimeout(tick, Math.max(dueMs - nowMs, 0));
-    run();
-  }
-  return { cancel: () => clearTimeout(timer) };
-}
-
-/**
- * Returns the time of the tick after the one at `dueMs`. A few missed ticks are made up for, one in
- * each turn of the event loop, so that a busy machine counts the same time as others. After a long
- * stall they are skipped, because messages that arrived meanwhile must be read first.
- */
-export function nextTickMs(dueMs: number, intervalMs: number, nowMs: number): number {
-  return Math.max(dueMs + intervalMs, nowMs - CATCH_UP_TICKS_MAX * intervalMs);
 }
 
 /** Node's timers are limited to 25 days. A longer one fires early and is set again. */
