@@ -28,6 +28,7 @@ export class KeyValueList {
   private readonly tag: number;
   /** Encoded bytes of the first key-values. */
   private readonly chunks: Uint8Array[] = [];
+  private chunkBytes = 0;
   /** The remaining key-values: arena references, or −1 − index into `owned`. */
   private references = new Float64Array(FIRST_CAPACITY);
   private lengths = new Int32Array(FIRST_CAPACITY);
@@ -96,6 +97,9 @@ export class KeyValueList {
     this.lengths[gap] = bytes.length;
     this.size += 1 + sizeOfVarint(bytes.length) + bytes.length;
     this.gaps--;
+    // A cold range always pauses with new gaps. Unless it is joined here, it keeps all pages that it
+    // has read, and its last turn copies the whole response.
+    if (this.gaps === 0 && this.size - this.chunkBytes >= CHUNK_BYTES) this.joinLoose();
   }
 
   /** Copies everything out of the arena. The numbers of gaps stay valid. */
@@ -155,9 +159,10 @@ export class KeyValueList {
         bytes += 1 + sizeOfVarint(length) + length;
         to++;
       }
-      const chunk = new Uint8Array(bytes);
+      const chunk = Buffer.allocUnsafeSlow(bytes);
       this.writeLoose(chunk, 0, from, to);
       this.chunks.push(chunk);
+      this.chunkBytes += bytes;
       from = to;
     }
     this.loose = 0;
