@@ -12,6 +12,8 @@ import type { PinnedRoot, ReaderThread, RecordChunk } from "@etcd-ts/storage";
 /** This takes about a millisecond on the event loop, and as long on three other threads. */
 const SLICE_RECORDS = 1000;
 const PAUSE_MS = 3;
+/** While requests read from the database, they need the same threads. */
+const CONTENDED_PAUSE_MS = 30;
 /** Requests that waited for the start are served first. */
 const DELAY_MS = 1000;
 
@@ -27,9 +29,15 @@ export async function warmValues(
   const visit = store.warming();
   const warm = (chunk: RecordChunk, lo: number, hi: number) => visitChecked(chunk, visit, source, lo, hi);
   const isMoreWanted = () => store.hasValueCacheCapacity && !isStopped();
+  let { fetches } = reader;
+  const pause = () => {
+    const isContended = reader.fetches !== fetches;
+    fetches = reader.fetches;
+    return passed(isContended ? CONTENDED_PAUSE_MS : PAUSE_MS);
+  };
   let before: Promise<unknown> = Promise.resolve();
   await reader.load(root, (chunk) => {
-    const visited = before.then(() => warmChunk(chunk, store, warm, isMoreWanted));
+    const visited = before.then(() => warmChunk(chunk, store, warm, isMoreWanted, pause));
     before = visited;
     return visited;
   });
@@ -41,11 +49,12 @@ async function warmChunk(
   store: KeyValueStore,
   warm: (chunk: RecordChunk, lo: number, hi: number) => void,
   isMoreWanted: () => boolean,
+  pause: () => Promise<void>,
 ): Promise<boolean> {
   for (let lo = 0; lo < chunk.count && isMoreWanted(); lo += SLICE_RECORDS) {
     warm(chunk, lo, Math.min(lo + SLICE_RECORDS, chunk.count));
     store.reclaim();
-    await passed(PAUSE_MS);
+    await pause();
   }
   return isMoreWanted();
 }

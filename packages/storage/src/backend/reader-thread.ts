@@ -64,6 +64,8 @@ interface Waiter {
 const FIRST_FILE = 1;
 
 export class ReaderThread {
+  /** Number of fetches so far. Clients wait for them, so background work gives way when it rises. */
+  fetches = 0;
   private worker: Worker | undefined;
   private readonly path: string;
   /** By file: a received database can have another page size than the one before. */
@@ -101,6 +103,7 @@ export class ReaderThread {
   }
 
   fetch(fetch: PageFetch): void {
+    this.fetches++;
     this.post({ kind: "fetch", fetch });
   }
 

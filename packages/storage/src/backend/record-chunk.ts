@@ -10,7 +10,7 @@
  * returns it.
  */
 
-import { assert } from "@etcd-ts/base";
+import { assert, setBytes } from "@etcd-ts/base";
 import { pageId, pageOverflow } from "../bbolt/page-layout.ts";
 import type { VisitRecord } from "./backend-types.ts";
 
@@ -63,7 +63,7 @@ export class RecordChunk {
   /** Copies a leaf into the chunk. Returns its position. */
   addNode(node: Uint8Array): number {
     const at = this.dataBytes;
-    this.data.set(node, at);
+    setBytes(this.data, node, at);
     this.dataBytes = at + node.length;
     return at;
   }
