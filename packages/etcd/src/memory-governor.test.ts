@@ -67,7 +67,7 @@ test("a member that is starved of CPU is not paused", () => {
   assert.equal(state.collections, 0);
 });
 
-test("the young generation grows only under load, and while it is small for the limit", () => {
+test("the young generation grows only while it fills quickly, and while it is small for the limit", () => {
   const mayGrow = (limitMb: number, sizeMb: number, fillMs: number, utilization = 0) => {
     const { state, governor, run } = processWith(limitMb);
     run(4, utilization);
@@ -77,7 +77,7 @@ test("the young generation grows only under load, and while it is small for the 
   };
   assert.equal(mayGrow(8192, 32, 50), true);
   assert.equal(mayGrow(8192, 2, 1000), false);
-  assert.equal(mayGrow(8192, 2, 1000, 1), true);
+  assert.equal(mayGrow(8192, 2, 1000, 1), false);
   assert.equal(mayGrow(512, 32, 50), false);
   assert.equal(mayGrow(128, 2, 50), false);
 });

@@ -28,7 +28,7 @@ const START_BYTES = 32 * MEBIBYTE;
 const OLD_HEAP_BYTES_MAX = 64 * MEBIBYTE;
 /** A quiet member spends at most one part in this many of its time on returning memory. */
 const PAUSE_PER_WORK = 200;
-/** Unless the member is busy, the young generation grows only while it fills in less time. */
+/** The young generation grows only while it fills in less time. */
 const YOUNG_FILL_MS = 100;
 const QUIET_YOUNG_BYTES_MAX = 8 * MEBIBYTE;
 /**
@@ -81,9 +81,7 @@ export class MemoryGovernor {
     const { runtime, collectedAtMs } = this;
     this.collectedAtMs = runtime.nowMs();
     const isFrequent = this.collectedAtMs - collectedAtMs < collections * YOUNG_FILL_MS;
-    return (
-      (isFrequent || this.isBusy) && !this.hasSmallLimit && runtime.heapBytes("new") <= this.limitBytes / 24
-    );
+    return isFrequent && !this.hasSmallLimit && runtime.heapBytes("new") <= this.limitBytes / 24;
   }
 
   /** How much the old generation may grow between full collections. 0: V8 decides. */

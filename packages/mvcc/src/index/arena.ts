@@ -31,6 +31,8 @@ import {
 } from "./slab.ts";
 
 const VALUE_SLOT_BYTES_MAX = 32 * 1024;
+/** Real data has a hundred size classes, and most of them hold only a few records. */
+const FIRST_SLAB_BYTES = 64 * 1024;
 const SPARE_SLABS_MAX = 4;
 const CACHE_LINE_WORDS = 16;
 /** Limit of records freed by one {@link Arena.reclaim}. */
@@ -80,7 +82,7 @@ export class Arena {
     if (slotBytes > sharedBytesMax) return this.allocateLarge(length, owner, isValue);
     const shelf = isValue ? VALUES + sizeClassOf(slotBytes) : sizeClassOf(slotBytes);
     let slab = this.current[shelf];
-    if (slab === undefined || (slab.freeHead < 0 && slab.bump + slab.slotBytes > SLAB_BYTES)) {
+    if (slab === undefined || (slab.freeHead < 0 && slab.bump + slab.slotBytes > slab.bytes.length)) {
       slab = this.slabWithSpace(shelf);
     }
     let unit = slab.freeHead;
@@ -218,7 +220,7 @@ export class Arena {
       const slab = this.slabs[this.sparseCursor];
       if (slab === undefined || slab.sizeClass === LARGE_CLASS) continue;
       if (slab === this.current[slab.shelf]) continue;
-      if (slab.live * slab.slotBytes * 4 <= SLAB_BYTES) return slab;
+      if (slab.live * slab.slotBytes * 4 <= slab.bytes.length) return slab;
     }
     return undefined;
   }
@@ -269,7 +271,7 @@ export class Arena {
       if (slab.shelf >= VALUES) this.paddingBytes += SLAB_BYTES - slab.slotBytes;
       return;
     }
-    if (slab.freeHead < 0 && slab.bump + slab.slotBytes > SLAB_BYTES) return;
+    if (slab.freeHead < 0 && slab.bump + slab.slotBytes > slab.bytes.length) return;
     slab.listed = true;
     (this.roomy[slab.shelf] as Slab[]).push(slab);
   }
@@ -315,18 +317,21 @@ export class Arena {
       // The slab was released after it was listed, and may serve another class now.
       slab = list.pop();
     }
-    if (slab === undefined) slab = this.takeSlab(shelf);
+    if (slab === undefined) slab = this.takeSlab(shelf, previous === undefined);
     slab.listed = false;
     this.current[shelf] = slab;
     assert(previous === undefined || previous.freeHead < 0, "a slab is left when it is full");
     return slab;
   }
 
-  private takeSlab(shelf: number): Slab {
-    const slab = this.spare.pop() ?? this.newSlab(SLAB_BYTES);
+  private takeSlab(shelf: number, isFirst: boolean): Slab {
+    const slotBytes = slotBytesOf(shelf % VALUES);
+    const slab = isFirst
+      ? this.newSlab(Math.max(FIRST_SLAB_BYTES, slotBytes))
+      : (this.spare.pop() ?? this.newSlab(SLAB_BYTES));
     slab.shelf = shelf;
     slab.sizeClass = shelf % VALUES;
-    slab.slotBytes = slotBytesOf(slab.sizeClass);
+    slab.slotBytes = slotBytes;
     slab.bump = 0;
     slab.live = 0;
     slab.freeHead = -1;
@@ -337,7 +342,9 @@ export class Arena {
     const id = this.freeIds.pop() ?? this.slabs.length;
     assert(id < 1 << (32 - SLAB_SHIFT), "the arena is within the reach of its references");
     const unused = { slotBytes: 0, sizeClass: -1, shelf: -1, bump: 0, live: 0, freeHead: -1 };
-    const slab = slabOf({ memory: new ArrayBuffer(byteLength), id, ...unused });
+    // Clearing the memory would make all of it resident. The buffer is not pooled, and not shared.
+    const memory = Buffer.allocUnsafeSlow(byteLength).buffer as ArrayBuffer;
+    const slab = slabOf({ memory, id, ...unused });
     this.slabs[id] = slab;
     this.slabBytes += byteLength;
     return slab;
@@ -345,7 +352,7 @@ export class Arena {
 
   private releaseSlab(slab: Slab): void {
     if (slab.listed) this.unlist(slab);
-    if (this.spare.length >= SPARE_SLABS_MAX) {
+    if (this.spare.length >= SPARE_SLABS_MAX || slab.bytes.length < SLAB_BYTES) {
       this.dropSlab(slab);
       return;
     }
