@@ -11,6 +11,8 @@ export const MESSAGE_PREFIX_BYTES = 5;
 /** The prefix has 32 bits for the length of a message. */
 export const MESSAGE_BYTES_MAX = 2 ** 32 - 1;
 const FIRST_BODY_BYTES = 4096;
+/** The buffer is less than this many times as long as the bytes that have arrived. */
+const GROWTH = 4;
 
 export class MessageAssembly {
   flag = 0;
@@ -57,7 +59,9 @@ export class MessageAssembly {
   }
 
   private grow(needed: number): void {
-    const size = Math.min(this.bodyLength, Math.max(needed, this.body.length * 2, FIRST_BODY_BYTES));
+    // Counted down from the whole length, the steps copy a third of the body at most.
+    let size = this.bodyLength;
+    while (size > FIRST_BODY_BYTES && size >= GROWTH * needed) size = Math.ceil(size / GROWTH);
     const larger = Buffer.allocUnsafeSlow(size);
     this.body.copy(larger, 0, 0, this.received);
     this.body = larger;
