@@ -16,6 +16,11 @@ const ALIGNMENT_BYTES = 4096;
 /** How many chunks of zeros an idle log keeps ahead of its tail. */
 const CHUNKS_AHEAD = 16;
 const LARGE_BATCH_BYTES = 65_536;
+/**
+ * Linux caches a write in one piece (a folio). Every later record in it makes the whole piece dirty,
+ * and counts with that size in the process's `write_bytes`.
+ */
+const WRITE_BYTES = 16_384;
 
 export class Preallocation {
   private readonly disk: Disk;
@@ -90,7 +95,8 @@ export class Preallocation {
   private fillChunk(file: DiskFile, from: number): number {
     const { segmentSizeBytes, fillChunkBytes, syncs } = this.options;
     const length = Math.min(fillChunkBytes, segmentSizeBytes - from);
-    file.write(zeros(length), 0, length, from);
+    for (let done = 0; done < length; done += WRITE_BYTES)
+      file.write(zeros(WRITE_BYTES), 0, Math.min(WRITE_BYTES, length - done), from + done);
     if (syncs) file.sync();
     return from + length;
   }
