@@ -18,10 +18,11 @@ import { SLAB_SHIFT, type Slab, UNIT_MASK } from "./slab.ts";
 
 const ENTRY = 4;
 const HEAD = 2;
-const SHORT_MAX = 64;
-/** A long history that shrinks to this length becomes a short one again. */
-const SHORT_AGAIN = 16;
 const CHUNK = 512;
+/** A whole chunk, so that a history never takes much more than twice the size of its entries. */
+const SHORT_MAX = CHUNK;
+/** A long history that shrinks to this length becomes a short one again. */
+const SHORT_AGAIN = CHUNK / 4;
 
 interface LongHistory {
   chunks: Float64Array<ArrayBuffer>[];

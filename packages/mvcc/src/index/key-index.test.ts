@@ -186,6 +186,18 @@ test("a history of any length finds what a revision sees and forgets from the fr
   }
 });
 
+test("a history of a hundred changes takes at most twice the memory of its entries", () => {
+  const slots = new KeySlots();
+  const history = new KeyHistory(slots);
+  for (let key = 0; key < 1000; key++) {
+    const slot = slots.allocate();
+    for (let main = 1; main <= 100; main++) history.add(slot, main, 0, false, 1, main);
+  }
+  const chunks = [...history.detach().long.values()].flatMap((long) => long.chunks);
+  const bytes = chunks.reduce((sum, chunk) => sum + chunk.byteLength, history.slabBytes);
+  assert.ok(bytes <= 2 * 32 * 100_000, `${bytes} bytes`);
+});
+
 test("versions beyond 32 bits are kept", () => {
   const index = new KeyIndex({ nodeEntriesMax: 8, valueBytesMax: 1e6, hashSeed: 0 });
   const slot = index.put(utf8Bytes("k"), utf8Bytes("v"), 0n, 2 ** 40, 0);
