@@ -16,6 +16,7 @@ export * from "./logger.ts";
 export * from "./parse-result.ts";
 export * from "./random.ts";
 export { ClientIdMap } from "./real-client-id-map.ts";
+export * from "./real-garbage.ts";
 export { loadKoffi } from "./real-koffi.ts";
 export { closeNativeGate, createNativeGate, selectNativeGate } from "./real-native-gate.ts";
 export * from "./real-shared-descriptors.ts";

@@ -21,7 +21,7 @@ const SMALL_LIMIT_BUSY_INTERVAL_MS = 25;
 const SMALL_LIMIT_INTERVAL_MS = 200;
 /** The growth of resident memory after which garbage is collected. */
 const GROWTH_BYTES = 16 * MEBIBYTE;
-const SMALL_LIMIT_GROWTH_BYTES = 6 * MEBIBYTE;
+const SMALL_LIMIT_GROWTH_BYTES = 4 * MEBIBYTE;
 /** What a start adds to it, mostly for threads. */
 const START_BYTES = 32 * MEBIBYTE;
 /** A collection stops the loop for 1 to 2 ms per mebibyte. Larger heaps are left to V8. */

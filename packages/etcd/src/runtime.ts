@@ -7,13 +7,13 @@
 import { readFileSync } from "node:fs";
 import { PerformanceObserver } from "node:perf_hooks";
 import { getHeapSpaceStatistics, setFlagsFromString } from "node:v8";
-import { runInNewContext } from "node:vm";
-import { setAllocatorSlack, trimAllocator } from "@etcd-ts/base";
+import { collectGarbage, limitGarbageOfThreads, setAllocatorSlack, trimAllocator } from "@etcd-ts/base";
 import { memoryOfProcess } from "@etcd-ts/embed";
 import { MemoryGovernor } from "./memory-governor.ts";
 
 /** The newest V8 that is known to have these flags. It prints an error for an unknown one. */
 const V8_MAJOR_MAX = 14;
+const THREAD_GARBAGE_BYTES = 2 * 1024 * 1024;
 
 /**
  * Returns the function to call once clients are served. Flags are set only from then on: with any
@@ -32,7 +32,7 @@ export function tuneRuntime(): () => void {
       getHeapSpaceStatistics().find((it) => it.space_name === `${generation}_space`)?.space_size ?? 0,
     residentBytes,
     setAllocatorSlack,
-    collect,
+    collect: collectGarbage,
     trim: trimAllocator,
   });
   const check = () => void setTimeout(check, governor.check()).unref();
@@ -43,15 +43,19 @@ export function tuneRuntime(): () => void {
   const setFlags = () => {
     if (hasSetFlags || Number.parseInt(process.versions.v8, 10) > V8_MAJOR_MAX) return;
     hasSetFlags = true;
-    // A call passes through many small functions. This saves a sixth of a put's CPU time, but the
-    // compiler needs more memory.
-    if (!governor.hasSmallLimit) setFlagsFromString("--max-inlined-bytecode-size-cumulative=3000");
+    // A call passes through many small functions. Inlining more of them saves a sixth of a put's CPU
+    // time, but even with V8's default of 920 the compiler takes up to 24 MB for a moment.
+    setFlagsFromString(`--max-inlined-bytecode-size-cumulative=${governor.hasSmallLimit ? 200 : 3000}`);
+    // Smaller heaps in all threads, and one compiler less, save 20 MB on Node 24.
+    if (governor.hasSmallLimit)
+      for (const flag of ["--optimize-for-size", "--no-maglev"]) setFlagsFromString(flag);
     steerGrowth(0);
     new PerformanceObserver((list) => steerGrowth(list.getEntries().length)).observe({ entryTypes: ["gc"] });
     // V8 resets the factor whenever it creates a heap.
     process.on("worker", (worker) => worker.once("online", () => steerGrowth(0)));
   };
   setTimeout(check, 100).unref();
+  if (governor.hasSmallLimit) limitGarbageOfThreads(THREAD_GARBAGE_BYTES);
   // A slower start is better than one that exceeds the limit.
   if (governor.hasSmallLimit) setImmediate(setFlags);
   return setFlags;
@@ -65,15 +69,4 @@ function residentBytes(): number {
   } catch {
     return 0; // There is no /proc, or no free file descriptor.
   }
-}
-
-let gc: (() => void) | undefined;
-
-function collect(): void {
-  if (gc === undefined) {
-    setFlagsFromString("--expose-gc");
-    gc = runInNewContext("gc") as () => void;
-    setFlagsFromString("--no-expose-gc");
-  }
-  gc();
 }

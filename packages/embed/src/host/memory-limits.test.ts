@@ -10,12 +10,12 @@ test("values have what the flag says, or half of the memory that the rest of the
   assert.equal(valueBytesOf(0, 512 * MB), 64 * MB);
   assert.equal(valueBytesOf(0, 16_384 * MB), 2048 * MB);
   assert.equal(valueBytesOf(8000, 16_384 * MB), 8000 * MB);
-  assert.equal(valueBytesOf(0, 128 * MB), 4 * MB);
+  assert.equal(valueBytesOf(0, 128 * MB), 2 * MB);
 });
 
 test("buffers shrink with the memory limit", () => {
   const megabytes = [64, 128, 512, 65_536].map((limit) => bufferBytesOf(limit * MB) / MB);
-  assert.deepEqual(megabytes, [4, 4, 52, 256]);
+  assert.deepEqual(megabytes, [2, 2, 50, 256]);
 });
 
 test("clients have what the flag says, or an eighth of the memory within bounds", () => {

@@ -29,11 +29,19 @@ export function valueBytesOf(megabytes: number, memoryBytes: number): number {
 }
 
 /** Node and its threads, before the member holds any data. */
-const RUNTIME_BYTES = 96 * MEGABYTE;
+const RUNTIME_BYTES = 112 * MEGABYTE;
 
-/** The limit in bytes of each cache and write buffer: 4 MiB of 128 MiB, and 256 MiB at most. */
+/** The limit in bytes of each cache and write buffer: 2 MiB of 128 MiB, and 256 MiB at most. */
 export function bufferBytesOf(memoryBytes: number): number {
-  return Math.min(Math.max(Math.floor((memoryBytes - RUNTIME_BYTES) / 8), 4 * MEGABYTE), 256 * MEGABYTE);
+  return Math.min(Math.max(Math.floor((memoryBytes - RUNTIME_BYTES) / 8), 2 * MEGABYTE), 256 * MEGABYTE);
+}
+
+/**
+ * Whether there is memory to write checkpoints of the index. Their thread takes 15 MB, and without
+ * them a start only takes longer.
+ */
+export function affordsCheckpoints(memoryBytes: number): boolean {
+  return memoryBytes >= 192 * MEGABYTE;
 }
 
 const CLIENT_SHARE = 1 / 8;

@@ -7,7 +7,7 @@ import { CHECKPOINT_PACE } from "@etcd-ts/mvcc";
 import type { JoinedCluster } from "@etcd-ts/peer";
 import type { AutoCompactionMode } from "@etcd-ts/server";
 import { type Config, compactionRetention, effective } from "../config/config.ts";
-import { bufferBytesOf, memoryOfProcess, valueBytesOf } from "./memory-limits.ts";
+import { affordsCheckpoints, bufferBytesOf, memoryOfProcess, valueBytesOf } from "./memory-limits.ts";
 import type { MemberConfig } from "./open-member.ts";
 
 /**
@@ -69,7 +69,9 @@ export function memberConfigOf(config: Config, log: Logger, joined: JoinedCluste
     autoCompaction: autoCompactionOf(config),
     logger: log,
     unsafeNoFsync: config.unsafeNoFsync,
-    checkpointPace: CHECKPOINT_PACE,
+    checkpointPace: affordsCheckpoints(memoryOfProcess())
+      ? CHECKPOINT_PACE
+      : { ...CHECKPOINT_PACE, keysMin: Number.POSITIVE_INFINITY },
     applySliceKeys: APPLY_SLICE_KEYS,
     watchProgressIntervalMs: milliseconds(watchProgressNotifyInterval),
     leaseCheckpointIntervalMs: config.featureGates.isOn("LeaseCheckpoint")

@@ -33,7 +33,7 @@ import {
 const VALUE_SLOT_BYTES_MAX = 32 * 1024;
 /** Real data has a hundred size classes, and most of them hold only a few records. */
 const FIRST_SLAB_BYTES = 64 * 1024;
-const SPARE_SLABS_MAX = 4;
+const SPARE_SLABS_MAX = 2;
 const CACHE_LINE_WORDS = 16;
 /** Limit of records freed by one {@link Arena.reclaim}. */
 const RECLAIM_MAX = 16_384;

@@ -7,7 +7,7 @@
  * any durable tree, so they can reach the disk at any time before the meta page.
  */
 
-import { assert, EMPTY_BYTES } from "@etcd-ts/base";
+import { assert, EMPTY_BYTES, noteGarbage } from "@etcd-ts/base";
 import type { DiskFile } from "../disk/disk.ts";
 import type { ElementList } from "./element-list.ts";
 import { FreeList } from "./free-list.ts";
@@ -216,6 +216,7 @@ export function readNode(
     node = new Uint8Array((1 + overflow) * pageBytes);
     readFully(file, node, page, pageBytes);
   }
+  noteGarbage(node.length);
   const fault = nodeFault(node, page);
   if (fault !== undefined) throw damaged(file, page, pageBytes, fault);
   return node;

@@ -5,10 +5,9 @@
  */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { errorMessage } from "@etcd-ts/base";
 import { log } from "../command.ts";
 import { Cluster } from "./cluster.ts";
-import { generate, h2load } from "./load.ts";
+import { generate, h2load, type LoadOptions } from "./load.ts";
 import { fillMessage, getMessage } from "./requests.ts";
 import { memoryGroup, programOf, Server } from "./server.ts";
 import { median } from "./statistics.ts";
@@ -110,7 +109,10 @@ function burst(contender: string): Promise<Costs> {
   });
 }
 
-/** Needs the permission to create a control group. */
+/**
+ * Default flags in 128 MB. First a client compacts, as Kubernetes does. Then nobody does, so the
+ * history grows until the kernel kills the server. Needs the permission to create a control group.
+ */
 async function container(contender: string): Promise<Costs> {
   const loads = {
     "puts/s of 256 B": { call: "put", seconds: 30 },
@@ -118,20 +120,51 @@ async function container(contender: string): Promise<Costs> {
     "gets/s of 4 KB": { call: "get", seconds: 5 },
   };
   const group = memoryGroup(128);
-  return withServer(contender, group.wrapper, async (server) => {
-    const costs: Costs = {};
-    for (const [title, load] of Object.entries(loads)) {
-      const run = await generate(server, { ...load, keys: 10_000, streams: 2 }).catch((error) =>
-        log(errorMessage(error)),
-      );
-      costs[`128 MB limit, 100 in flight: ${title}`] =
-        run?.perSecond ?? (server.member.isRunning ? "errors" : "killed");
-    }
-    return costs;
-  }).finally(group.remove);
+  const load = (server: Server, options: LoadOptions) =>
+    generate(server, { ...options, keys: 10_000, streams: 2 }).then(
+      ({ perSecond }) => perSecond,
+      () => sleep(500).then(() => (server.member.isRunning ? "errors" : "killed")),
+    );
+  const costs: Costs = {};
+  try {
+    await withServer(contender, group.wrapper, async (server) => {
+      const compact = async () =>
+        post(server, "compaction", { revision: await revisionOf(server), physical: true });
+      for (const [title, options] of Object.entries(loads))
+        costs[`128 MB limit, compacted: ${title}`] = await repeatDuring(load(server, options), compact);
+    });
+    await withServer(contender, group.wrapper, async (server) => {
+      let revision = 0;
+      const outcome = await repeatDuring(load(server, { call: "put", seconds: 90 }), async () => {
+        revision = await revisionOf(server);
+      });
+      costs["128 MB limit, never compacted: puts until killed"] =
+        outcome === "killed" ? revision : `over ${revision}`;
+    });
+  } finally {
+    group.remove();
+  }
+  return costs;
 }
 
-async function withServer(contender: string, wrapper: string[], measure: (server: Server) => Promise<Costs>) {
+/** Runs `action` once a second. Its failures are ignored, because the server may have been killed. */
+async function repeatDuring<T>(work: Promise<T>, action: () => Promise<unknown>): Promise<T> {
+  const ended = work.then(() => true);
+  while (!(await Promise.race([ended, sleep(1000, false)]))) await action().catch(() => {});
+  return work;
+}
+
+async function revisionOf(server: Server): Promise<number> {
+  return Number(JSON.parse(await post(server, "range", { key: "AA==" })).header.revision);
+}
+
+async function post(server: Server, method: string, request: object): Promise<string> {
+  return (
+    await fetch(`${server.url}/v3/kv/${method}`, { method: "POST", body: JSON.stringify(request) })
+  ).text();
+}
+
+async function withServer<T>(contender: string, wrapper: string[], measure: (server: Server) => Promise<T>) {
   const server = await Server.create(contender, programOf(contender), { wrapper });
   try {
     await server.start();
