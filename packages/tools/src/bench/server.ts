@@ -26,6 +26,21 @@ export function memoryGroup(megabytes: number) {
   };
 }
 
+/** CPU seconds of all threads so far. */
+export function cpuSecondsOf(pid: number) {
+  const stat = readFileSync(`/proc/${pid}/stat`, "utf8");
+  const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
+  return (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND;
+}
+
+/** Resident megabytes, now and at the peak. */
+export function memoryOf(pid: number) {
+  const status = readFileSync(`/proc/${pid}/status`, "utf8");
+  const megabytes = (name: string) =>
+    Math.round(Number(new RegExp(`${name}:\\s+(\\d+)`).exec(status)![1]) / 1024);
+  return { nowMb: megabytes("VmRSS"), peakMb: megabytes("VmHWM"), anonymousMb: megabytes("RssAnon") };
+}
+
 export class Server {
   readonly label: string;
   readonly member: Member;
@@ -53,11 +68,8 @@ export class Server {
     return (performance.now() - begin) / 1000;
   }
 
-  /** CPU seconds of all threads so far. */
   cpuSeconds() {
-    const stat = readFileSync(`/proc/${this.member.pid}/stat`, "utf8");
-    const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
-    return (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND;
+    return cpuSecondsOf(this.member.pid);
   }
 
   /** The sum of a metric over all labels. */
@@ -71,11 +83,7 @@ export class Server {
     return sum;
   }
 
-  /** Resident megabytes, now and at the peak. */
   memory() {
-    const status = readFileSync(`/proc/${this.member.pid}/status`, "utf8");
-    const megabytes = (name: string) =>
-      Math.round(Number(new RegExp(`${name}:\\s+(\\d+)`).exec(status)![1]) / 1024);
-    return { nowMb: megabytes("VmRSS"), peakMb: megabytes("VmHWM"), anonymousMb: megabytes("RssAnon") };
+    return memoryOf(this.member.pid);
   }
 }

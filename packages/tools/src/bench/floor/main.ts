@@ -1,0 +1,106 @@
+/**
+ * Measures the floor: what a workload costs a minimal Node program (`member.ts`) that only moves and
+ * syncs its bytes. The difference to etcd-ts is the most that work on our own code could gain.
+ *
+ *     node scripts/run.mjs tools/bench/floor/main [--loads idle,kubernetes,put-64kb,put-1mb,range]
+ */
+
+import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { connect as connectTcp } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { fileURLToPath } from "node:url";
+import { fail, readFlags } from "../../command.ts";
+import { cpuSecondsOf, memoryOf } from "../server.ts";
+import { median } from "../statistics.ts";
+import { connect, frame, GET, HEAD_BYTES, PUT, RANGE, WATCH } from "./link.ts";
+
+const MEMBER = fileURLToPath(new URL("./member.js", import.meta.url));
+const VALUE_BYTES = 3000;
+const LOADS: Record<string, () => Promise<string>> = {
+  idle: () => quietCluster(0, 0),
+  kubernetes: () => quietCluster(15, 10),
+  "put-64kb": () => largePuts(65_536, 10, 4),
+  "put-1mb": () => largePuts(1_000_000, 4, 2),
+  range: coldRange,
+};
+const { values } = readFlags({ options: { loads: { type: "string", default: Object.keys(LOADS).join() } } });
+const names = values.loads.split(",");
+if (names.some((name) => !(name in LOADS))) fail(`the loads are ${Object.keys(LOADS).join(", ")}`);
+const children: ChildProcess[] = [];
+const directory = mkdtempSync(join(tmpdir(), "etcd-floor-"));
+
+try {
+  for (const name of names) {
+    process.stdout.write(`${name}: ${await LOADS[name]!()}\n`);
+    for (const child of children.splice(0)) child.kill("SIGKILL");
+  }
+} finally {
+  for (const child of children) child.kill("SIGKILL");
+  rmSync(directory, { recursive: true, force: true });
+}
+
+async function start(transport: "tls" | "tcp", leaderPort = 0) {
+  const args = [MEMBER, directory, transport, String(leaderPort)];
+  const child = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "inherit"] });
+  children.push(child);
+  return { pid: child.pid!, port: Number(await once(child.stdout, "data")) };
+}
+
+/** Three members with TLS and a watcher each. The leader gets these many calls per second. */
+async function quietCluster(puts: number, gets: number): Promise<string> {
+  const leader = await start("tls");
+  const members = [leader, await start("tls", leader.port), await start("tls", leader.port)];
+  for (const { port } of members) connect(port, true, () => {}).write(frame(WATCH));
+  await sleep(1000);
+  let responses = 0;
+  const client = connect(leader.port, true, () => responses++);
+  const pace = (perSecond: number, call: Buffer) =>
+    perSecond > 0 ? setInterval(() => client.write(call), 1000 / perSecond) : undefined;
+  const timers = [pace(puts, frame(PUT, Buffer.alloc(VALUE_BYTES))), pace(gets, frame(GET))];
+  await sleep(25_000);
+  const before = members.map(({ pid }) => cpuSecondsOf(pid));
+  responses = 0;
+  await sleep(30_000);
+  for (const timer of timers) clearInterval(timer);
+  const seconds = median(members.map(({ pid }, i) => cpuSecondsOf(pid) - before[i]!));
+  const megabytes = median(members.map(({ pid }) => memoryOf(pid).nowMb));
+  const percent = (seconds / 0.3).toFixed(2);
+  return `${seconds.toFixed(2)} CPU s per 30 s (${percent} %), ${megabytes} MB, ${responses} responses`;
+}
+
+async function largePuts(bytes: number, connections: number, inFlight: number): Promise<string> {
+  const { pid, port } = await start("tcp");
+  const put = frame(PUT, Buffer.alloc(bytes, 1));
+  let responses = 0;
+  for (let i = 0; i < connections; i++) {
+    const socket = connect(port, false, () => {
+      responses++;
+      socket.write(put);
+    });
+    for (let k = 0; k < inFlight; k++) socket.write(put);
+  }
+  await sleep(1000);
+  const before = cpuSecondsOf(pid);
+  responses = 0;
+  await sleep(5000);
+  const microseconds = ((cpuSecondsOf(pid) - before) / responses) * 1e6;
+  return `${Math.round(responses / 5)} puts/s, ${Math.round(microseconds)} CPU µs each`;
+}
+
+/** 100,000 values from the kernel's cache, by a process that has just started. */
+async function coldRange(): Promise<string> {
+  const keys = 100_000;
+  writeFileSync(join(directory, "pages"), Buffer.alloc(keys * 4096, 1));
+  const { port } = await start("tcp");
+  const request = Buffer.alloc(4);
+  request.writeUInt32LE(VALUE_BYTES);
+  const beginMs = performance.now();
+  const socket = connectTcp(port, "127.0.0.1");
+  socket.write(frame(RANGE, request));
+  for await (const _ of socket) if (socket.bytesRead === HEAD_BYTES + keys * VALUE_BYTES) break;
+  return `${((performance.now() - beginMs) / 1000).toFixed(2)} s`;
+}
