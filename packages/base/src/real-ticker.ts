@@ -1,10 +1,10 @@
 /**
  * Periodic timers that stay in rhythm: a late tick does not delay the following ones. Node's own
- * intervals drift on a busy machine, so an election timeout that is counted in ticks would take half
- * as long again.
+ * intervals drift on a busy machine, so an election timeout that is counted in ticks would take
+ * half as long again.
  *
- * Tickers with the same interval share one timer, because waking the process is most of what an idle
- * member costs.
+ * Tickers with the same interval share one timer, because waking the process is most of what an
+ * idle member costs.
  */
 
 /** Number of ticks. An election timeout has many more. */

@@ -43,8 +43,8 @@ export function tuneRuntime(): () => void {
   const setFlags = () => {
     if (hasSetFlags || Number.parseInt(process.versions.v8, 10) > V8_MAJOR_MAX) return;
     hasSetFlags = true;
-    // A call passes through many small functions. Inlining more of them saves a sixth of a put's CPU
-    // time, but even with V8's default of 920 the compiler takes up to 24 MB for a moment.
+    // A call passes through many small functions. Inlining more of them saves a sixth of a put's
+    // CPU time, but even with V8's default of 920 the compiler takes up to 24 MB for a moment.
     setFlagsFromString(`--max-inlined-bytecode-size-cumulative=${governor.hasSmallLimit ? 200 : 3000}`);
     // Smaller heaps in all threads, and one compiler less, save 20 MB on Node 24.
     if (governor.hasSmallLimit)

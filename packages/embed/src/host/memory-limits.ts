@@ -37,8 +37,8 @@ export function bufferBytesOf(memoryBytes: number): number {
 }
 
 /**
- * Whether there is memory to write checkpoints of the index. Their thread takes 15 MB, and without
- * them a start only takes longer.
+ * Whether there is memory to read and write checkpoints of the index. Their thread takes 15 MB,
+ * and without them a start only takes longer.
  */
 export function affordsCheckpoints(memoryBytes: number): boolean {
   return memoryBytes >= 192 * MEGABYTE;

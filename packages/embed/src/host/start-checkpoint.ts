@@ -12,6 +12,7 @@ import {
   type ReadCheckpoint,
 } from "@etcd-ts/mvcc";
 import type { Disk } from "@etcd-ts/storage";
+import { affordsCheckpoints, memoryOfProcess } from "./memory-limits.ts";
 
 export class StartCheckpoint {
   private readonly reader: CheckpointReader | undefined;
@@ -19,7 +20,8 @@ export class StartCheckpoint {
 
   constructor(disk: Disk, path: string, hashSeed: number, log: Logger) {
     this.log = log;
-    if (disk.exists(path)) this.reader = new CheckpointReader(path, { ...INDEX_SHAPE, hashSeed });
+    if (affordsCheckpoints(memoryOfProcess()) && disk.exists(path))
+      this.reader = new CheckpointReader(path, { ...INDEX_SHAPE, hashSeed });
   }
 
   abandon(): void {

@@ -14,6 +14,8 @@ const SLICE_RECORDS = 1000;
 const PAUSE_MS = 3;
 /** While requests read from the database, they need the same threads. */
 const CONTENDED_PAUSE_MS = 30;
+/** Five seconds in all. Until the end, the pinned root keeps freed pages from being reused. */
+const CONTENDED_PAUSES_MAX = 5000 / CONTENDED_PAUSE_MS;
 /** Requests that waited for the start are served first. */
 const DELAY_MS = 1000;
 
@@ -30,8 +32,9 @@ export async function warmValues(
   const warm = (chunk: RecordChunk, lo: number, hi: number) => visitChecked(chunk, visit, source, lo, hi);
   const isMoreWanted = () => store.hasValueCacheCapacity && !isStopped();
   let { fetches } = reader;
+  let contendedPauses = 0;
   const pause = () => {
-    const isContended = reader.fetches !== fetches;
+    const isContended = reader.fetches !== fetches && ++contendedPauses <= CONTENDED_PAUSES_MAX;
     fetches = reader.fetches;
     return passed(isContended ? CONTENDED_PAUSE_MS : PAUSE_MS);
   };

@@ -4,7 +4,7 @@
  * takes constant time.
  *
  *     entry (4 doubles): main | sub, or −1 − sub of a tombstone | create revision | version
- *     short history:     arena record: first | end | entries ...   capacity doubles up to SHORT_MAX
+ *     short history:     arena record: first | end | entries ...   doubles while below SHORT_MAX
  *     long history:      chunks of CHUNK entries, found by slot
  *
  * Compaction removes entries at the front, a newer change adds one at the back, and nothing else
@@ -19,7 +19,7 @@ import { SLAB_SHIFT, type Slab, UNIT_MASK } from "./slab.ts";
 const ENTRY = 4;
 const HEAD = 2;
 const CHUNK = 512;
-/** A whole chunk, so that a history never takes much more than twice the size of its entries. */
+/** A whole chunk, so that a history that has just become long is not mostly unused. */
 const SHORT_MAX = CHUNK;
 /** A long history that shrinks to this length becomes a short one again. */
 const SHORT_AGAIN = CHUNK / 4;
@@ -179,7 +179,7 @@ export class KeyHistory {
     if ((doubles[at + 1] as number) < capacity) return reference;
     const count = (doubles[at + 1] as number) - (doubles[at] as number);
     if (count * 2 <= capacity) return this.moveShort(slot, reference, capacity);
-    if (count < SHORT_MAX) return this.moveShort(slot, reference, capacity * 2);
+    if (count < SHORT_MAX) return this.moveShort(slot, reference, count * 2);
     this.lengthen(slot, reference);
     return 0;
   }

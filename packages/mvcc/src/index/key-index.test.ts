@@ -198,6 +198,20 @@ test("a history of a hundred changes takes at most twice the memory of its entri
   assert.ok(bytes <= 2 * 32 * 100_000, `${bytes} bytes`);
 });
 
+test("a long history moves to another thread, and becomes short again", () => {
+  const slots = new KeySlots();
+  const [before, history] = [new KeyHistory(slots), new KeyHistory(slots)];
+  const slot = slots.allocate();
+  for (let main = 1; main <= 2000; main++) before.add(slot, main, 0, false, 1, main);
+  history.adopt(structuredClone(before.detach()));
+  assert.equal(history.detach().long.size, 1);
+  for (let main = 1; main < 2000; main++) {
+    assert.deepEqual([history.find(slot, main), history.version], [true, main]);
+    history.removeFirst(slot);
+  }
+  assert.deepEqual([history.count(slot), history.detach().long.size], [1, 0]);
+});
+
 test("versions beyond 32 bits are kept", () => {
   const index = new KeyIndex({ nodeEntriesMax: 8, valueBytesMax: 1e6, hashSeed: 0 });
   const slot = index.put(utf8Bytes("k"), utf8Bytes("v"), 0n, 2 ** 40, 0);

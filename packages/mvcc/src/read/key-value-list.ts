@@ -97,8 +97,8 @@ export class KeyValueList {
     this.lengths[gap] = bytes.length;
     this.size += 1 + sizeOfVarint(bytes.length) + bytes.length;
     this.gaps--;
-    // A cold range always pauses with new gaps. Unless it is joined here, it keeps all pages that it
-    // has read, and its last turn copies the whole response.
+    // A cold range always pauses with new gaps. Unless it is joined here, it keeps all pages that
+    // it has read, and its last turn copies the whole response.
     if (this.gaps === 0 && this.size - this.chunkBytes >= CHUNK_BYTES) this.joinLoose();
   }
 

@@ -64,7 +64,7 @@ interface Waiter {
 const FIRST_FILE = 1;
 
 export class ReaderThread {
-  /** Number of fetches so far. Clients wait for them, so background work gives way when it rises. */
+  /** Number of fetches so far. Background work gives way while it rises. */
   fetches = 0;
   private worker: Worker | undefined;
   private readonly path: string;

@@ -17,8 +17,8 @@ const ALIGNMENT_BYTES = 4096;
 const CHUNKS_AHEAD = 16;
 const LARGE_BATCH_BYTES = 65_536;
 /**
- * Linux caches a write in one piece (a folio). Every later record in it makes the whole piece dirty,
- * and counts with that size in the process's `write_bytes`.
+ * Linux caches a write in one piece (a folio). Every later record in it makes the whole piece
+ * dirty, and counts with that size in the process's `write_bytes`.
  */
 const WRITE_BYTES = 16_384;
 

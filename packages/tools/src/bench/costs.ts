@@ -5,6 +5,7 @@
  */
 
 import { setTimeout as sleep } from "node:timers/promises";
+import { errorMessage } from "@etcd-ts/base";
 import { log } from "../command.ts";
 import { Cluster } from "./cluster.ts";
 import { generate, h2load, type LoadOptions } from "./load.ts";
@@ -110,8 +111,9 @@ function burst(contender: string): Promise<Costs> {
 }
 
 /**
- * Default flags in 128 MB. First a client compacts, as Kubernetes does. Then nobody does, so the
- * history grows until the kernel kills the server. Needs the permission to create a control group.
+ * Default flags in 128 MB. First a client compacts every second, so that the data stays small. Then
+ * nobody does, and the history grows until the kernel kills the server. The count of those puts is
+ * up to a second old. Needs the permission to create a control group.
  */
 async function container(contender: string): Promise<Costs> {
   const loads = {
@@ -120,10 +122,15 @@ async function container(contender: string): Promise<Costs> {
     "gets/s of 4 KB": { call: "get", seconds: 5 },
   };
   const group = memoryGroup(128);
+  let kills = 0;
   const load = (server: Server, options: LoadOptions) =>
     generate(server, { ...options, keys: 10_000, streams: 2 }).then(
       ({ perSecond }) => perSecond,
-      () => sleep(500).then(() => (server.member.isRunning ? "errors" : "killed")),
+      async (error) => {
+        log(errorMessage(error));
+        await sleep(500);
+        return server.member.isRunning ? "errors" : group.kills() > kills ? "killed" : "exited";
+      },
     );
   const costs: Costs = {};
   try {
@@ -132,14 +139,17 @@ async function container(contender: string): Promise<Costs> {
         post(server, "compaction", { revision: await revisionOf(server), physical: true });
       for (const [title, options] of Object.entries(loads))
         costs[`128 MB limit, compacted: ${title}`] = await repeatDuring(load(server, options), compact);
+      if (server.member.isRunning && (await server.metric("etcd_debugging_mvcc_compact_revision")) <= 0)
+        throw new Error(`${contender} has not compacted`);
     });
+    kills = group.kills();
     await withServer(contender, group.wrapper, async (server) => {
       let revision = 0;
       const outcome = await repeatDuring(load(server, { call: "put", seconds: 90 }), async () => {
         revision = await revisionOf(server);
       });
       costs["128 MB limit, never compacted: puts until killed"] =
-        outcome === "killed" ? revision : `over ${revision}`;
+        outcome === "killed" ? revision : typeof outcome === "string" ? outcome : `over ${revision}`;
     });
   } finally {
     group.remove();
@@ -147,7 +157,7 @@ async function container(contender: string): Promise<Costs> {
   return costs;
 }
 
-/** Runs `action` once a second. Its failures are ignored, because the server may have been killed. */
+/** Runs `action` once a second. It fails if the server has been killed, which is ignored. */
 async function repeatDuring<T>(work: Promise<T>, action: () => Promise<unknown>): Promise<T> {
   const ended = work.then(() => true);
   while (!(await Promise.race([ended, sleep(1000, false)]))) await action().catch(() => {});

@@ -22,6 +22,13 @@ export function memoryGroup(megabytes: number) {
   writeFileSync(`${path}/${isV1 ? "memory.limit_in_bytes" : "memory.max"}`, `${megabytes}M`);
   return {
     wrapper: ["sh", "-c", 'echo $$ > "$0/cgroup.procs" && exec "$@"', path],
+    /** The number of processes that the kernel has killed for lack of memory. */
+    kills: () =>
+      Number(
+        /^oom_kill (\d+)/m.exec(
+          readFileSync(`${path}/memory.${isV1 ? "oom_control" : "events"}`, "utf8"),
+        )![1],
+      ),
     remove: () => rmdirSync(path),
   };
 }

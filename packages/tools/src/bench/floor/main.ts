@@ -1,6 +1,7 @@
 /**
- * Measures the floor: what a workload costs a minimal Node program (`member.ts`) that only moves and
- * syncs its bytes. The difference to etcd-ts is the most that work on our own code could gain.
+ * Estimates the floor: what a workload costs a minimal Node program (`member.ts`) that only moves
+ * and syncs its bytes. It is written plainly, so it is no strict bound: it copies a large message
+ * once more than it must, does not preallocate its log, and lets the database lag behind.
  *
  *     node scripts/run.mjs tools/bench/floor/main [--loads idle,kubernetes,put-64kb,put-1mb,range]
  */
@@ -66,10 +67,11 @@ async function quietCluster(puts: number, gets: number): Promise<string> {
   responses = 0;
   await sleep(30_000);
   for (const timer of timers) clearInterval(timer);
-  const seconds = median(members.map(({ pid }, i) => cpuSecondsOf(pid) - before[i]!));
+  const each = members.map(({ pid }, i) => cpuSecondsOf(pid) - before[i]!);
   const megabytes = median(members.map(({ pid }) => memoryOf(pid).nowMb));
-  const percent = (seconds / 0.3).toFixed(2);
-  return `${seconds.toFixed(2)} CPU s per 30 s (${percent} %), ${megabytes} MB, ${responses} responses`;
+  const percent = (each.reduce((a, b) => a + b) / members.length / 0.3).toFixed(2);
+  const seconds = each.map((it) => it.toFixed(2)).join(", ");
+  return `${seconds} CPU s per 30 s (mean ${percent} %), ${megabytes} MB, ${responses} responses`;
 }
 
 async function largePuts(bytes: number, connections: number, inFlight: number): Promise<string> {
@@ -94,13 +96,15 @@ async function largePuts(bytes: number, connections: number, inFlight: number): 
 /** 100,000 values from the kernel's cache, by a process that has just started. */
 async function coldRange(): Promise<string> {
   const keys = 100_000;
-  writeFileSync(join(directory, "pages"), Buffer.alloc(keys * 4096, 1));
+  writeFileSync(join(directory, "pages"), Buffer.alloc(keys * 4096, 1), { flush: true });
   const { port } = await start("tcp");
   const request = Buffer.alloc(4);
   request.writeUInt32LE(VALUE_BYTES);
   const beginMs = performance.now();
   const socket = connectTcp(port, "127.0.0.1");
   socket.write(frame(RANGE, request));
-  for await (const _ of socket) if (socket.bytesRead === HEAD_BYTES + keys * VALUE_BYTES) break;
-  return `${((performance.now() - beginMs) / 1000).toFixed(2)} s`;
+  for await (const _ of socket)
+    if (socket.bytesRead === HEAD_BYTES + keys * VALUE_BYTES)
+      return `${((performance.now() - beginMs) / 1000).toFixed(2)} s`;
+  throw new Error("the response is incomplete");
 }

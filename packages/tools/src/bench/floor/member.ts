@@ -123,7 +123,7 @@ function serve(directory: string, isSecure: boolean, leaderPort: number): void {
   link.listen(isSecure, receive, (port) => process.stdout.write(`${port}\n`));
 }
 
-/** Responds with the first `valueBytes` of each page. It blocks the event loop, as no server may. */
+/** Responds with the first `valueBytes` of each page. Blocks the event loop meanwhile. */
 function sendRange(path: string, valueBytes: number, socket: Socket): void {
   const file = openSync(path, "r");
   const pages = Buffer.allocUnsafeSlow(256 * PAGE_BYTES);
