@@ -3,7 +3,7 @@
  * and syncs its bytes. It is written plainly, so it is no strict bound: it copies a large message
  * once more than it must, does not preallocate its log, and lets the database lag behind.
  *
- *     node scripts/run.mjs tools/bench/floor/main [--loads idle,kubernetes,put-64kb,put-1mb,range]
+ *     node scripts/run.mjs tools/bench/floor/main [--loads idle,light,kubernetes,put-64kb,range]
  */
 
 import { type ChildProcess, spawn } from "node:child_process";
@@ -23,6 +23,7 @@ const MEMBER = fileURLToPath(new URL("./member.js", import.meta.url));
 const VALUE_BYTES = 3000;
 const LOADS: Record<string, () => Promise<string>> = {
   idle: () => quietCluster(0, 0),
+  light: () => quietCluster(45, 45),
   kubernetes: () => quietCluster(15, 10),
   "put-64kb": () => largePuts(65_536, 10, 4),
   "put-1mb": () => largePuts(1_000_000, 4, 2),
