@@ -179,7 +179,7 @@ export class KeyHistory {
     if ((doubles[at + 1] as number) < capacity) return reference;
     const count = (doubles[at + 1] as number) - (doubles[at] as number);
     if (count * 2 <= capacity) return this.moveShort(slot, reference, capacity);
-    if (count < SHORT_MAX) return this.moveShort(slot, reference, count * 2);
+    if (count < SHORT_MAX) return this.moveShort(slot, reference, capacity * 2);
     this.lengthen(slot, reference);
     return 0;
   }
