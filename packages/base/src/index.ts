@@ -18,7 +18,12 @@ export * from "./random.ts";
 export { ClientIdMap } from "./real-client-id-map.ts";
 export * from "./real-garbage.ts";
 export { loadKoffi } from "./real-koffi.ts";
-export { closeNativeGate, createNativeGate, selectNativeGate } from "./real-native-gate.ts";
+export {
+  closeNativeGate,
+  createNativeGate,
+  selectNativeGate,
+  throughNativeGate,
+} from "./real-native-gate.ts";
 export * from "./real-shared-descriptors.ts";
 export { type Step, StepRunner } from "./real-step-runner.ts";
 export * from "./real-system-calls.ts";

@@ -12,7 +12,13 @@ import { once } from "node:events";
 import { existsSync, renameSync, rmSync } from "node:fs";
 import { type AddressInfo, createServer, type ListenOptions, type Server, type Socket } from "node:net";
 import { dirname } from "node:path";
-import { closeSharedDescriptor, duplicate, setSocketOption, shareDescriptor } from "@etcd-ts/base";
+import {
+  closeSharedDescriptor,
+  duplicate,
+  setSocketOption,
+  shareDescriptor,
+  throughNativeGate,
+} from "@etcd-ts/base";
 import { ACCEPTED_AT_ONCE } from "./limits.ts";
 
 export type ListenAddress =
@@ -81,7 +87,8 @@ export class ListeningSocket {
   private listen(): void {
     while (this.servers.length < ACCEPTED_AT_ONCE.value) {
       const server = createServer({ noDelay: true }, (socket) => this.onSocket?.(socket));
-      server.listen({ fd: duplicate(this.descriptor) }, QUEUE_MAX);
+      // A thread that is terminated before Node owns the copy would leave the port open.
+      throughNativeGate(() => server.listen({ fd: duplicate(this.descriptor) }, QUEUE_MAX));
       this.servers.push(server);
     }
   }
