@@ -121,57 +121,56 @@ async function container(contender: string): Promise<Costs> {
     "puts/s of 4 KB": { call: "put", seconds: 15, valueBytes: 4096 },
     "gets/s of 4 KB": { call: "get", seconds: 5 },
   };
-  const group = memoryGroup(128);
-  let kills = 0;
-  const load = (server: Server, options: LoadOptions) =>
-    generate(server, { ...options, keys: 10_000, streams: 2 }).then(
-      ({ perSecond }) => perSecond,
-      async (error) => {
-        log(errorMessage(error));
-        await sleep(500);
-        return server.member.isRunning ? "errors" : group.kills() > kills ? "killed" : "exited";
-      },
-    );
   const costs: Costs = {};
-  try {
-    await withServer(contender, group.wrapper, async (server) => {
-      const compact = async () =>
-        post(server, "compaction", { revision: await revisionOf(server), physical: true });
-      for (const [title, options] of Object.entries(loads))
-        costs[`128 MB limit, compacted: ${title}`] = await repeatDuring(load(server, options), compact);
-      if (server.member.isRunning && (await server.metric("etcd_debugging_mvcc_compact_revision")) <= 0)
-        throw new Error(`${contender} has not compacted`);
+  await inContainer(contender, async (server, load) => {
+    const compact = async () => {
+      const revision = await revisionOf(server);
+      const compacted = await server.metric("etcd_debugging_mvcc_compact_revision");
+      if (revision > compacted) await server.kv("compaction", { revision, physical: true });
+    };
+    for (const [title, options] of Object.entries(loads))
+      costs[`128 MB limit, compacted: ${title}`] = await load(options, compact);
+  });
+  await inContainer(contender, async (server, load) => {
+    let revision = 0;
+    const outcome = await load({ call: "put", seconds: 90 }, async () => {
+      revision = await revisionOf(server);
     });
-    kills = group.kills();
-    await withServer(contender, group.wrapper, async (server) => {
-      let revision = 0;
-      const outcome = await repeatDuring(load(server, { call: "put", seconds: 90 }), async () => {
-        revision = await revisionOf(server);
-      });
-      costs["128 MB limit, never compacted: puts until killed"] =
-        outcome === "killed" ? revision : typeof outcome === "string" ? outcome : `over ${revision}`;
-    });
-  } finally {
-    group.remove();
-  }
+    const title = "128 MB limit, never compacted: puts until killed";
+    if (outcome === "killed") costs[title] = revision;
+    else costs[title] = typeof outcome === "number" ? `over ${revision}` : outcome;
+  });
   return costs;
 }
 
-/** Runs `action` once a second. It fails if the server has been killed, which is ignored. */
-async function repeatDuring<T>(work: Promise<T>, action: () => Promise<unknown>): Promise<T> {
-  const ended = work.then(() => true);
-  while (!(await Promise.race([ended, sleep(1000, false)]))) await action().catch(() => {});
-  return work;
+/** Resolves to the rate of the load. If it or `everySecond` fails, to the state of the server. */
+type ContainerLoad = (
+  options: LoadOptions,
+  everySecond: () => Promise<void>,
+) => Promise<number | "errors" | "killed" | "exited">;
+
+function inContainer(contender: string, measure: (server: Server, load: ContainerLoad) => Promise<void>) {
+  const group = memoryGroup(128);
+  return withServer(contender, group.wrapper, (server) =>
+    measure(server, async (options, everySecond) => {
+      const run = generate(server, { ...options, keys: 10_000, streams: 2 });
+      const ended = Promise.allSettled([run]);
+      try {
+        while (!(await Promise.race([ended, sleep(1000, false)]))) await everySecond();
+        return (await run).perSecond;
+      } catch (error) {
+        log(errorMessage(error));
+        await ended;
+        if (group.kills() > 0) return "killed";
+        return server.member.isRunning ? "errors" : "exited";
+      }
+    }),
+  ).finally(group.remove);
 }
 
 async function revisionOf(server: Server): Promise<number> {
-  return Number(JSON.parse(await post(server, "range", { key: "AA==" })).header.revision);
-}
-
-async function post(server: Server, method: string, request: object): Promise<string> {
-  return (
-    await fetch(`${server.url}/v3/kv/${method}`, { method: "POST", body: JSON.stringify(request) })
-  ).text();
+  const { header } = await server.kv<{ header: { revision: string } }>("range", { key: "AA==" });
+  return Number(header.revision);
 }
 
 async function withServer<T>(contender: string, wrapper: string[], measure: (server: Server) => Promise<T>) {

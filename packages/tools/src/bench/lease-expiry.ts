@@ -95,14 +95,13 @@ function connect(method: string, next: () => Buffer | undefined, done: (ok: bool
 
 /** The number of keys. This read does not wait for entries that are not applied yet. */
 async function count(low: string, high: string) {
-  const body = JSON.stringify({
+  const { count } = await server.kv<{ count?: string }>("range", {
     key: btoa(low),
     range_end: btoa(high),
     serializable: true,
     count_only: true,
   });
-  const response = await fetch(`${server.url}/v3/kv/range`, { method: "POST", body });
-  return Number(((await response.json()) as { count?: string }).count ?? 0);
+  return Number(count ?? 0);
 }
 
 function median(samples: { rate: number }[]) {

@@ -317,8 +317,7 @@ export const ROWS: Row[] = [
     target: 1,
     load: async (server, { time }) => {
       const put = { key: keyOf(0).toString("base64"), value: Buffer.alloc(1_000_000).toString("base64") };
-      const response = await fetch(`${server.url}/v3/kv/put`, { method: "POST", body: JSON.stringify(put) });
-      assert(response.ok, await response.text());
+      await server.kv("put", put);
       return generate(server, { call: "get", connections: 4, streams: 2, ...time });
     },
   },

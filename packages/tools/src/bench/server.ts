@@ -79,6 +79,14 @@ export class Server {
     return cpuSecondsOf(this.member.pid);
   }
 
+  /** Calls a method of the KV service through the JSON gateway. Rejects unless it succeeds. */
+  async kv<Response>(method: string, request: object): Promise<Response> {
+    const body = JSON.stringify(request);
+    const response = await fetch(`${this.url}/v3/kv/${method}`, { method: "POST", body });
+    if (!response.ok) throw new Error(`${method} on ${this.label}: ${await response.text()}`);
+    return (await response.json()) as Response;
+  }
+
   /** The sum of a metric over all labels. */
   async metric(name: string) {
     const response = await fetch(`${this.url}/metrics`);
