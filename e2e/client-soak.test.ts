@@ -5,17 +5,13 @@
 import assert from "node:assert/strict";
 import { describe, type TestContext, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { setFlagsFromString } from "node:v8";
-import { runInNewContext } from "node:vm";
+import { collectGarbage } from "@etcd-ts/base";
 import { RequestError } from "@etcd-ts/client";
 import type { FaultyProxy } from "@etcd-ts/harness";
 import { proxied, SERVERS, startMember, until } from "./client-fixtures.ts";
 
 const DURATION_MS = Number(process.env.CLIENT_SOAK_SECONDS ?? 6) * 1000;
 const HEAP_GROWTH_BYTES_MAX = 4 * 2 ** 20;
-
-setFlagsFromString("--expose-gc");
-const collectGarbage: () => void = runInNewContext("gc");
 
 /** Every tenth fault is an outage that can outlast a lease. */
 async function injectFault(proxy: FaultyProxy, index: number): Promise<void> {

@@ -55,9 +55,11 @@ export function tuneRuntime(): () => void {
     process.on("worker", (worker) => worker.once("online", () => steerGrowth(0)));
   };
   setTimeout(check, 100).unref();
-  if (governor.hasSmallLimit) limitGarbageOfThreads(THREAD_GARBAGE_BYTES);
-  // A slower start is better than one that exceeds the limit.
-  if (governor.hasSmallLimit) setImmediate(setFlags);
+  if (governor.hasSmallLimit) {
+    limitGarbageOfThreads(THREAD_GARBAGE_BYTES);
+    // A slower start is better than one that exceeds the limit.
+    setImmediate(setFlags);
+  }
   return setFlags;
 }
 

@@ -82,7 +82,7 @@ export class Arena {
     if (slotBytes > sharedBytesMax) return this.allocateLarge(length, owner, isValue);
     const shelf = isValue ? VALUES + sizeClassOf(slotBytes) : sizeClassOf(slotBytes);
     let slab = this.current[shelf];
-    if (slab === undefined || (slab.freeHead < 0 && slab.bump + slab.slotBytes > slab.bytes.length)) {
+    if (slab === undefined || isFull(slab)) {
       slab = this.slabWithSpace(shelf);
     }
     let unit = slab.freeHead;
@@ -271,7 +271,7 @@ export class Arena {
       if (slab.shelf >= VALUES) this.paddingBytes += SLAB_BYTES - slab.slotBytes;
       return;
     }
-    if (slab.freeHead < 0 && slab.bump + slab.slotBytes > slab.bytes.length) return;
+    if (isFull(slab)) return;
     slab.listed = true;
     (this.roomy[slab.shelf] as Slab[]).push(slab);
   }
@@ -392,6 +392,10 @@ export class Arena {
     this.usedBytes += slotBytes;
     return (slab.id << SLAB_SHIFT) >>> 0;
   }
+}
+
+function isFull(slab: Slab): boolean {
+  return slab.freeHead < 0 && slab.bump + slab.slotBytes > slab.bytes.length;
 }
 
 /**

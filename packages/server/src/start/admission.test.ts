@@ -3,9 +3,7 @@
 import assert from "node:assert/strict";
 import { beforeEach, test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { setFlagsFromString } from "node:v8";
-import { runInNewContext } from "node:vm";
-import { asBuffer, SeededRandom, utf8Bytes } from "@etcd-ts/base";
+import { asBuffer, collectGarbage, SeededRandom, utf8Bytes } from "@etcd-ts/base";
 import { type CallOrigin, LocalStreamCall, LocalUnaryCall, Router } from "@etcd-ts/grpc";
 import {
   AuthService,
@@ -184,9 +182,8 @@ test("a cancelled call that waited for a token does not stay in memory", async (
     return new WeakRef(open);
   });
   lone.settle();
-  setFlagsFromString("--expose-gc");
   await nextTurn();
-  runInNewContext("gc")();
+  collectGarbage();
   assert.deepEqual(
     cancelled.flatMap((it) => it.deref()?.path ?? []),
     [],

@@ -6,8 +6,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { setFlagsFromString } from "node:v8";
-import { runInNewContext } from "node:vm";
+import { collectGarbage } from "@etcd-ts/base";
 import { ERRORS, type Status } from "@etcd-ts/proto";
 import type { MemberEvent } from "@etcd-ts/server";
 import type { ClusterBug } from "../planted-bugs.ts";
@@ -130,10 +129,9 @@ test("what the leader's database has replaced does not stay in memory", async ()
   network.heal();
   script.untilEqual();
   script.pass(1000);
-  setFlagsFromString("--expose-gc");
   // Both count as used until the end of this turn.
   await nextTurn();
-  runInNewContext("gc")();
+  collectGarbage();
   assert.equal(old.deref(), undefined);
   assert.equal(oldStore.deref(), undefined);
 });
