@@ -21,6 +21,15 @@ export function frame(type: number, body: Buffer = NOTHING, length = body.length
   return bytes;
 }
 
+/** Frames that are sent in one callback share one system call. */
+export function send(socket: net.Socket, bytes: Buffer): void {
+  if (socket.writableCorked === 0) {
+    socket.cork();
+    process.nextTick(() => socket.uncork());
+  }
+  socket.write(bytes);
+}
+
 export function listen(isSecure: boolean, receive: Receive, onPort: (port: number) => void): void {
   const accept = (socket: net.Socket) => read(socket, receive);
   const server = isSecure ? tls.createServer({ pskCallback: () => psk }, accept) : net.createServer(accept);

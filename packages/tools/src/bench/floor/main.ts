@@ -3,7 +3,7 @@
  * and syncs its bytes. It is written plainly, so it is no strict bound: it copies a large message
  * once more than it must, does not preallocate its log, and lets the database lag behind.
  *
- *     node scripts/run.mjs tools/bench/floor/main [--loads idle,light,kubernetes,put-64kb,range]
+ *     node scripts/run.mjs tools/bench/floor/main [--loads LOAD,...]
  */
 
 import { type ChildProcess, spawn } from "node:child_process";
@@ -15,9 +15,9 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { fail, readFlags } from "../../command.ts";
-import { cpuSecondsOf, memoryOf } from "../server.ts";
+import { cpuSecondsOf, memoryGroup, memoryOf } from "../server.ts";
 import { median } from "../statistics.ts";
-import { connect, frame, GET, HEAD_BYTES, PUT, RANGE, WATCH } from "./link.ts";
+import { connect, frame, GET, HEAD_BYTES, PUT, RANGE, send, WATCH } from "./link.ts";
 
 const MEMBER = fileURLToPath(new URL("./member.js", import.meta.url));
 const VALUE_BYTES = 3000;
@@ -25,9 +25,12 @@ const LOADS: Record<string, () => Promise<string>> = {
   idle: () => quietCluster(0, 0),
   light: () => quietCluster(45, 45),
   kubernetes: () => quietCluster(15, 10),
-  "put-64kb": () => largePuts(65_536, 10, 4),
-  "put-1mb": () => largePuts(1_000_000, 4, 2),
+  "put-64kb": async () => saturate(await start("tcp"), 65_536, 10, 4),
+  "put-1mb": async () => saturate(await start("tcp"), 1_000_000, 4, 2),
+  "three-put": async () => saturate((await startThree("tcp"))[0]!, 256, 50, 20),
   range: coldRange,
+  start: startCost,
+  container,
 };
 const { values } = readFlags({ options: { loads: { type: "string", default: Object.keys(LOADS).join() } } });
 const names = values.loads.split(",");
@@ -45,21 +48,28 @@ try {
   rmSync(directory, { recursive: true, force: true });
 }
 
-async function start(transport: "tls" | "tcp", leaderPort = 0) {
-  const args = [MEMBER, directory, transport, String(leaderPort)];
-  const child = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "inherit"] });
+async function start(transport: "tls" | "tcp", leaderPort = 0, wrapper: string[] = []) {
+  const [program, ...args] = [...wrapper, process.execPath, MEMBER, directory, transport, `${leaderPort}`];
+  const child = spawn(program!, args, { stdio: ["ignore", "pipe", "inherit"] });
   children.push(child);
-  return { pid: child.pid!, port: Number(await once(child.stdout, "data")) };
+  return { child, pid: child.pid!, port: Number(await once(child.stdout, "data")) };
+}
+
+/** The leader is the first. */
+async function startThree(transport: "tls" | "tcp") {
+  const leader = await start(transport);
+  const members = [leader, await start(transport, leader.port), await start(transport, leader.port)];
+  await sleep(1000);
+  return members;
 }
 
 /** Three members with TLS and a watcher each. The leader gets these many calls per second. */
 async function quietCluster(puts: number, gets: number): Promise<string> {
-  const leader = await start("tls");
-  const members = [leader, await start("tls", leader.port), await start("tls", leader.port)];
+  const members = await startThree("tls");
   for (const { port } of members) connect(port, true, () => {}).write(frame(WATCH));
   await sleep(1000);
   let responses = 0;
-  const client = connect(leader.port, true, () => responses++);
+  const client = connect(members[0]!.port, true, () => responses++);
   const pace = (perSecond: number, call: Buffer) =>
     perSecond > 0 ? setInterval(() => client.write(call), 1000 / perSecond) : undefined;
   const timers = [pace(puts, frame(PUT, Buffer.alloc(VALUE_BYTES))), pace(gets, frame(GET))];
@@ -75,23 +85,57 @@ async function quietCluster(puts: number, gets: number): Promise<string> {
   return `${seconds} CPU s per 30 s (mean ${percent} %), ${megabytes} MB, ${responses} responses`;
 }
 
-async function largePuts(bytes: number, connections: number, inFlight: number): Promise<string> {
-  const { pid, port } = await start("tcp");
+async function saturate(
+  { pid, port }: { pid: number; port: number },
+  bytes: number,
+  connections: number,
+  inFlight: number,
+  seconds = 5,
+): Promise<string> {
   const put = frame(PUT, Buffer.alloc(bytes, 1));
   let responses = 0;
   for (let i = 0; i < connections; i++) {
     const socket = connect(port, false, () => {
       responses++;
-      socket.write(put);
+      send(socket, put);
     });
-    for (let k = 0; k < inFlight; k++) socket.write(put);
+    for (let k = 0; k < inFlight; k++) send(socket, put);
   }
   await sleep(1000);
   const before = cpuSecondsOf(pid);
   responses = 0;
-  await sleep(5000);
+  await sleep(seconds * 1000);
   const microseconds = ((cpuSecondsOf(pid) - before) / responses) * 1e6;
-  return `${Math.round(responses / 5)} puts/s, ${Math.round(microseconds)} CPU µs each`;
+  return `${Math.round(responses / seconds)} puts/s, ${Math.round(microseconds)} CPU µs each`;
+}
+
+/** Node and two threads, with no data to read. */
+async function startCost(): Promise<string> {
+  const seconds = [];
+  for (let turn = 0; turn < 5; turn++) {
+    const { pid } = await start("tcp");
+    await sleep(1000);
+    seconds.push(cpuSecondsOf(pid));
+  }
+  return `${median(seconds)} CPU s`;
+}
+
+/** Needs the permission to create a control group. */
+async function container(): Promise<string> {
+  const group = memoryGroup(128);
+  const member = await start("tcp", 0, group.wrapper);
+  const exited = once(member.child, "exit");
+  try {
+    const rate = await saturate(member, 256, 50, 2, 60);
+    return `${rate} for 60 s, ${memoryOf(member.pid).nowMb} MB`;
+  } catch (error) {
+    if (group.kills() === 0) throw error;
+    return "killed";
+  } finally {
+    member.child.kill("SIGKILL");
+    await exited;
+    group.remove();
+  }
 }
 
 /** 100,000 values from the kernel's cache, by a process that has just started. */

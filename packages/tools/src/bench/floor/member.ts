@@ -80,7 +80,7 @@ function serve(directory: string, isSecure: boolean, leaderPort: number): void {
     let [votes, hasFollower] = [0, false];
     const vote = () => void (++votes === more + Math.min(followers.length, 1) && then());
     for (const follower of followers) {
-      follower.write(frame(type, body));
+      link.send(follower, frame(type, body));
       expected.get(follower)!.push(() => {
         if (!hasFollower) vote();
         hasFollower = true;
@@ -94,10 +94,10 @@ function serve(directory: string, isSecure: boolean, leaderPort: number): void {
   };
   const apply = (value: Buffer) => {
     database.add(value);
-    for (const watcher of watchers) watcher.write(frame(RESPONSE, value));
+    for (const watcher of watchers) link.send(watcher, frame(RESPONSE, value));
   };
   const receive: link.Receive = (type, body, socket) => {
-    const send = (type: number) => void socket.write(frame(type));
+    const send = (type: number) => link.send(socket, frame(type));
     const commit = () => {
       broadcast(COMMIT);
       apply(body);
