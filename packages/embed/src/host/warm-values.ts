@@ -31,13 +31,8 @@ export async function warmValues(
   const visit = store.warming();
   const warm = (chunk: RecordChunk, lo: number, hi: number) => visitChecked(chunk, visit, source, lo, hi);
   const isMoreWanted = () => store.hasValueCacheCapacity && !isStopped();
-  let { fetches } = reader;
-  let contendedPauses = 0;
-  const pause = () => {
-    const isContended = reader.fetches !== fetches && ++contendedPauses <= CONTENDED_PAUSES_MAX;
-    fetches = reader.fetches;
-    return passed(isContended ? CONTENDED_PAUSE_MS : PAUSE_MS);
-  };
+  const nextPauseMs = pacerOf(reader);
+  const pause = () => passed(nextPauseMs());
   let before: Promise<unknown> = Promise.resolve();
   await reader.load(root, (chunk) => {
     const visited = before.then(() => warmChunk(chunk, store, warm, isMoreWanted, pause));
@@ -45,6 +40,17 @@ export async function warmValues(
     return visited;
   });
   if (!isStopped()) root.release();
+}
+
+/** Returns a function that gives the milliseconds to wait after each slice. */
+export function pacerOf(reader: { readonly fetches: number }): () => number {
+  let { fetches } = reader;
+  let contendedPauses = 0;
+  return () => {
+    const isContended = reader.fetches !== fetches && ++contendedPauses <= CONTENDED_PAUSES_MAX;
+    fetches = reader.fetches;
+    return isContended ? CONTENDED_PAUSE_MS : PAUSE_MS;
+  };
 }
 
 async function warmChunk(
