@@ -90,7 +90,7 @@ export async function openMember(
   const disk = new RealDisk();
   const directory = dataDirectory(config.dataDir, config.walDir);
   prepareDataDirectory(disk, directory);
-  let checkpoint = new StartCheckpoint(disk, directory.checkpoint, config.random.uint32(), logger);
+  let checkpoint = new StartCheckpoint(disk, directory.checkpoint, config, logger);
   const hold = new DirectoryWait(startLogger, directory.database);
   const storage = await openStorage(disk, directory, config, listener, startLogger, hold);
   const { isNew, recovery, database, isReceived, walThread } = storage;
@@ -101,7 +101,7 @@ export async function openMember(
   if (hold.hasWaited) {
     // The other process may have written a newer checkpoint before it ended.
     checkpoint.abandon();
-    checkpoint = new StartCheckpoint(disk, directory.checkpoint, config.random.uint32(), logger);
+    checkpoint = new StartCheckpoint(disk, directory.checkpoint, config, logger);
   }
   logRepair(logger, log);
   new Snapshotter(disk, directory.snap).removeLeftovers();

@@ -69,9 +69,7 @@ export function memberConfigOf(config: Config, log: Logger, joined: JoinedCluste
     autoCompaction: autoCompactionOf(config),
     logger: log,
     unsafeNoFsync: config.unsafeNoFsync,
-    checkpointPace: affordsCheckpoints(memoryOfProcess())
-      ? CHECKPOINT_PACE
-      : { ...CHECKPOINT_PACE, keysMin: Number.POSITIVE_INFINITY },
+    checkpointPace: affordsCheckpoints(memoryOfProcess()) ? CHECKPOINT_PACE : undefined,
     applySliceKeys: APPLY_SLICE_KEYS,
     watchProgressIntervalMs: milliseconds(watchProgressNotifyInterval),
     leaseCheckpointIntervalMs: config.featureGates.isOn("LeaseCheckpoint")

@@ -11,16 +11,17 @@ import {
   INDEX_SHAPE,
   type ReadCheckpoint,
 } from "@etcd-ts/mvcc";
+import type { MemberSettings } from "@etcd-ts/server";
 import type { Disk } from "@etcd-ts/storage";
-import { affordsCheckpoints, memoryOfProcess } from "./memory-limits.ts";
 
 export class StartCheckpoint {
   private readonly reader: CheckpointReader | undefined;
   private readonly log: Logger;
 
-  constructor(disk: Disk, path: string, hashSeed: number, log: Logger) {
+  constructor(disk: Disk, path: string, settings: MemberSettings, log: Logger) {
     this.log = log;
-    if (affordsCheckpoints(memoryOfProcess()) && disk.exists(path))
+    const hashSeed = settings.random.uint32();
+    if (settings.checkpointPace !== undefined && disk.exists(path))
       this.reader = new CheckpointReader(path, { ...INDEX_SHAPE, hashSeed });
   }
 

@@ -67,7 +67,8 @@ export interface CheckpointsContext {
   readonly memberId: bigint;
   readonly store: KeyValueStore;
   readonly backend: Backend;
-  readonly pace: CheckpointPace;
+  /** Undefined: no checkpoint is written. */
+  readonly pace: CheckpointPace | undefined;
   command(command: CheckpointCommand): void;
   /** Milliseconds. Only used to pace the slices. */
   clockMs(): number;
@@ -159,8 +160,9 @@ export class Checkpoints {
     this.stopped = true;
     this.abandon(this.lastEndMs);
     const quiescent = this.context.store.quiescentIndex;
-    if (quiescent === undefined || !this.isBehind(quiescent, this.context.pace.changesAtStop))
-      return undefined;
+    const { pace } = this.context;
+    if (pace === undefined || quiescent === undefined) return undefined;
+    if (!this.isBehind(quiescent, pace.keysMin, pace.changesAtStop)) return undefined;
     const { head, image } = this.imageOf(quiescent);
     return {
       revision: image.revision,
@@ -181,16 +183,18 @@ export class Checkpoints {
   }
 
   private isDue(nowMs: number): boolean {
-    const { pauseMsMin, pauseMsPerKey, intervalMs, changes, changesAfterInterval } = this.context.pace;
+    const { pace } = this.context;
+    if (pace === undefined) return false;
+    const { keysMin, pauseMsMin, pauseMsPerKey, intervalMs, changes, changesAfterInterval } = pace;
     const sinceMs = nowMs - this.lastEndMs;
     if (sinceMs < pauseMsMin) return false;
     const quiescent = this.context.store.quiescentIndex;
     if (quiescent === undefined || sinceMs < quiescent.index.slots.count * pauseMsPerKey) return false;
-    return this.isBehind(quiescent, sinceMs < intervalMs ? changes : changesAfterInterval);
+    return this.isBehind(quiescent, keysMin, sinceMs < intervalMs ? changes : changesAfterInterval);
   }
 
-  private isBehind({ index }: QuiescentIndex, changes: number): boolean {
-    if (index.slots.count < this.context.pace.keysMin) return false;
+  private isBehind({ index }: QuiescentIndex, keysMin: number, changes: number): boolean {
+    if (index.slots.count < keysMin) return false;
     return (
       index.changes - this.lastChanges >= changes || this.context.store.compactRevision !== this.lastMark
     );

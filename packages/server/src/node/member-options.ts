@@ -24,8 +24,8 @@ export interface MemberOptions {
   readonly initialElectionTickAdvance?: boolean;
   /** `--strict-reconfig-check`. Default: true. */
   readonly checksReconfigurations?: boolean;
-  /** How often checkpoints of the index are written. */
-  readonly checkpointPace: CheckpointPace;
+  /** How often checkpoints of the index are written. Undefined: none is written or read. */
+  readonly checkpointPace: CheckpointPace | undefined;
   /** How many keys a slice of a large write visits before other work gets a turn. */
   readonly applySliceKeys: number;
   /** Size limit of a batch of proposals and of an append to a follower. Default: 1 MiB. */
