@@ -19,6 +19,17 @@ export function readFlags<const T extends ParseArgsConfig>(config: T): ReturnTyp
   }
 }
 
+/** The arguments of a command that has no flag but `--help`. */
+export function readArguments(): string[] {
+  return readFlags({ allowPositionals: true }).positionals;
+}
+
+/** Exits with a message that names `what`, unless `text` is a positive number. */
+export function positiveNumber(what: string, text: string | number): number {
+  const value = Number(text);
+  return value > 0 && Number.isFinite(value) ? value : fail(`${what} must be a positive number`);
+}
+
 /** Prints a progress message. Standard output is reserved for results. */
 export function log(line: string): void {
   process.stderr.write(`${line}\n`);

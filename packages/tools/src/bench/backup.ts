@@ -6,19 +6,25 @@
 
 import { join } from "node:path";
 import { mustRun, ours, S3_ENV, startS3 } from "@etcd-ts/harness";
+import { positiveNumber, readArguments } from "../command.ts";
 import { generate } from "./load.ts";
 import { Server } from "./server.ts";
 import { median, spread } from "./statistics.ts";
 import { markdown } from "./table.ts";
 
-const [turnsText = "5", secondsText = "8", setupsText = "none,directory,s3,age"] = process.argv.slice(2);
-const PUTS = { call: "random-put", keys: 100_000, warmUpSeconds: 0, seconds: Number(secondsText) };
+const [turnsText = "5", secondsText = "8", setupsText = "none,directory,s3,age"] = readArguments();
+const PUTS = {
+  call: "random-put",
+  keys: 100_000,
+  warmUpSeconds: 0,
+  seconds: positiveNumber("seconds", secondsText),
+};
 
 const runs = new Map(setupsText.split(",").map((setup) => [setup, [] as Awaited<ReturnType<typeof run>>[]]));
 const [recipient] = /age1\w+/.exec(await mustRun("age-keygen", []))!;
 const s3 = await startS3();
 try {
-  for (let turn = 0; turn < Number(turnsText); turn++)
+  for (let turn = 0; turn < positiveNumber("turns", turnsText); turn++)
     for (const [setup, results] of runs) results.push(await run(setup, turn));
 } finally {
   await s3.dispose();

@@ -7,12 +7,13 @@
 
 import { spawn } from "node:child_process";
 import { upstream } from "@etcd-ts/harness";
+import { positiveNumber, readArguments } from "../command.ts";
 import { type GeneratorResult, generate } from "./load.ts";
 import { programOf, Server } from "./server.ts";
 import { type Cell, markdown } from "./table.ts";
 
-const [keysText = "1000000", contendersText = "upstream,ours", turnsText = "2"] = process.argv.slice(2);
-const keys = Number(keysText);
+const [keysText = "1000000", contendersText = "upstream,ours", turnsText = "2"] = readArguments();
+const keys = positiveNumber("keys", keysText);
 const PUTS = {
   call: "put",
   keys,
@@ -29,7 +30,7 @@ for (const contender of contendersText.split(",")) {
   try {
     await server.start();
     for (let i = 0; i < 2; i++) await generate(server, { call: "fill", keys, connections: 8, streams: 4 });
-    for (let turn = 0; turn < Number(turnsText); turn++) {
+    for (let turn = 0; turn < positiveNumber("turns", turnsText); turn++) {
       note(contender, "without", await generate(server, PUTS), []);
       const defragmentations = repeated(server);
       const puts = await generate(server, PUTS);

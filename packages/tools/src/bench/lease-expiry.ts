@@ -4,12 +4,13 @@
  */
 
 import { ours } from "@etcd-ts/harness";
+import { positiveNumber, readArguments } from "../command.ts";
 import { Connection } from "./connection.ts";
 import { bytes, framed, number, putMessage } from "./requests.ts";
 import { Server } from "./server.ts";
 
-const [program = ours("etcd"), leasesText = "100000"] = process.argv.slice(2);
-const LEASES = Number(leasesText);
+const [program = ours("etcd"), leasesText = "100000"] = readArguments();
+const LEASES = positiveNumber("leases", leasesText);
 const SAMPLE_MS = 250;
 /** All leases and keys are created within this time. The rate of puts is measured after it. */
 const TTL_SECONDS = 40;

@@ -13,6 +13,11 @@
  * upstream's programs. h2load comes from Debian's package nghttp2-client.
  *
  * `--costs all`, or some of `light,start,burst,container`, prints the table of `costs.ts` instead.
+ * `container` and `--memory-megabytes` need the permission to create a control group.
+ *
+ * A run of all rows or all costs, without `--quick`, replaces its table in docs/BENCHMARKS.md.
+ * In the output, "target" is the ratio that the project aims for. "Of its rate alone" is the share
+ * of its rate that a load keeps while another one runs beside it.
  */
 
 import { spawnSync } from "node:child_process";
@@ -20,7 +25,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { cpus } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { freePort, ROOT, upstream } from "@etcd-ts/harness";
-import { fail, log, readFlags } from "../command.ts";
+import { fail, log, positiveNumber, readFlags } from "../command.ts";
 import { Cluster } from "./cluster.ts";
 import { COST_STEPS, measureCosts } from "./costs.ts";
 import { LARGE_DATABASE_STEPS, measureLargeDatabase } from "./large-database.ts";
@@ -49,13 +54,13 @@ const { values } = readFlags({
 const contenders = values.contenders.split(",");
 if (values.gigabytes !== undefined) await runLargeDatabase();
 const settings = {
-  keys: Number(values.keys ?? (values.quick ? 20_000 : 1_000_000)),
-  alternations: Number(values.alternations ?? (values.quick ? 2 : 5)),
-  time: { seconds: Number(values.seconds ?? (values.quick ? 2 : 5)), warmUpSeconds: 1 },
+  keys: positiveNumber("--keys", values.keys ?? (values.quick ? 20_000 : 1_000_000)),
+  alternations: positiveNumber("--alternations", values.alternations ?? (values.quick ? 2 : 5)),
+  time: { seconds: positiveNumber("--seconds", values.seconds ?? (values.quick ? 2 : 5)), warmUpSeconds: 1 },
   total: values.quick ? 20_000 : 100_000,
 };
-const chosen =
-  values.rows === undefined ? ROWS : ROWS.filter(({ id }) => values.rows!.split(",").includes(id));
+const ids = values.rows?.split(",");
+const chosen = ids === undefined ? ROWS : ROWS.filter(({ id }) => ids.includes(id));
 check();
 if (values.costs !== undefined) await runCosts(values.costs);
 
@@ -89,9 +94,11 @@ async function runLargeDatabase() {
 
 function check() {
   if (contenders.length !== 2) fail("--contenders takes two names");
-  if (chosen.length === 0) fail(`no such rows; there are ${ROWS.map(({ id }) => id).join(", ")}`);
+  const known = ROWS.map(({ id }) => id);
+  const unknown = ids?.find((id) => !known.includes(id));
+  if (unknown !== undefined) fail(`there is no row "${unknown}"; the rows are ${known.join(", ")}`);
   for (const path of [...contenders.map(programOf), upstream("benchmark")])
-    if (!existsSync(path)) fail(`${path} is missing`);
+    if (!existsSync(path)) fail(`${path} is missing; "npm run upstream" installs upstream's programs`);
   if (spawnSync("h2load", ["--version"]).error) fail("h2load is missing; Debian has it in nghttp2-client");
 }
 
@@ -149,7 +156,7 @@ async function measureRow(row: Row, clusters: Cluster[], context: Context) {
   if (row.id.includes("tool-")) {
     for (const server of servers) await row.load(server, { ...context, total: context.total / 5 });
   }
-  for (let turn = 0; turn < (row.alternations ?? settings.alternations); turn++) {
+  for (let turn = 0; turn < Math.min(row.alternations ?? Infinity, settings.alternations); turn++) {
     for (const [i, server] of servers.entries()) {
       const measured = row.cpuOf ? clusters[i]![row.cpuOf] : clusters[i]!;
       const before = measured.cpuSeconds();
@@ -222,7 +229,7 @@ function finish() {
   if (memory.length > 0) process.stdout.write(`\n${memoryTable()}\n`);
   if (values["no-write"]) return;
   writeResults();
-  if (chosen === ROWS) record("bench", `${shortTableOf(results)}\n\n${memoryTable()}`);
+  if (chosen === ROWS && !values.quick) record("bench", `${shortTableOf(results)}\n\n${memoryTable()}`);
 }
 
 function memoryTable() {

@@ -2,7 +2,7 @@
  * The table of measurements: the store of each row, and how its load is made. `target` is the
  * required ratio of the rates (second over first). `cpuTarget` is the required ratio of the
  * server's CPU per request (first over second), for rows in which the load generator limits the
- * rate. `alternations` replaces the usual number of turns. `cpuOf` names the server whose CPU
+ * rate. `alternations` limits the number of turns. `cpuOf` names the server whose CPU
  * counts, if it is not that of all.
  */
 
@@ -177,7 +177,7 @@ export const ROWS: Row[] = [
     title: "benchmark txn-mixed, random keys",
     store: "mixed",
     target: 4,
-    // Its reads are ranges. To response one, upstream visits all keys.
+    // Its reads are ranges. To respond to one, upstream visits all keys.
     load: ofTool(["txn-mixed", "--key-size=31", "--val-size=256", "--limit=10"], {
       share: 0.5,
       keySpace: 1000,

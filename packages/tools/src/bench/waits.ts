@@ -10,14 +10,15 @@ import { existsSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { ROOT, upstream } from "@etcd-ts/harness";
+import { positiveNumber, readArguments } from "../command.ts";
 import { generate } from "./load.ts";
 import { pacedCallsDuring } from "./paced-calls.ts";
 import { KEY_BYTES, VALUE_BYTES } from "./requests.ts";
 import { programOf, Server } from "./server.ts";
 import { type Cell, markdown } from "./table.ts";
 
-const [keysText = "1000000", contendersText = "upstream,ours"] = process.argv.slice(2);
-const KEYS = Number(keysText);
+const [keysText = "1000000", contendersText = "upstream,ours"] = readArguments();
+const KEYS = positiveNumber("keys", keysText);
 
 /** The order matters, because each request changes the store for the next ones. */
 const REQUESTS: [title: string, request: (server: Server) => Promise<void>][] = [

@@ -1,6 +1,7 @@
 /**
  * The memory of a member with idle watchers, with watchers that do not read, or during a snapshot:
- * `node scripts/run.mjs tools/bench/watch-memory [idle|unread|snapshot] [program]`.
+ * `node scripts/run.mjs tools/bench/watch-memory [idle|unread|snapshot] [program] [--puts]`.
+ * With `--puts`, a client writes during the snapshot.
  */
 
 import { spawn } from "node:child_process";
@@ -8,11 +9,14 @@ import { statSync } from "node:fs";
 import { join } from "node:path";
 import { ours, upstream } from "@etcd-ts/harness";
 import WebSocket from "ws";
+import { fail, readFlags } from "../command.ts";
 import { generate, generateInBackground, watchersOn } from "./load.ts";
 import { keyOf } from "./requests.ts";
 import { Server } from "./server.ts";
 
-const [what = "idle", program = ours("etcd")] = process.argv.slice(2);
+const { values, positionals } = readFlags({ allowPositionals: true, options: { puts: { type: "boolean" } } });
+const [what = "idle", program = ours("etcd")] = positionals;
+const measure = { idle, unread, snapshot }[what] ?? fail("the measurements are idle, unread and snapshot");
 const MB = 1_000_000;
 const INSPECTOR = "http://127.0.0.1:9229";
 /** With 256 bytes each. */
@@ -21,7 +25,7 @@ const KEYS_OF_GB = 3_200_000;
 const server = await Server.create("server", program);
 await server.start();
 try {
-  await { idle, unread, snapshot }[what]!();
+  await measure();
 } finally {
   await server.member.dispose();
 }
@@ -63,9 +67,7 @@ async function unread() {
 async function snapshot() {
   await generate(server, { call: "fill", keys: KEYS_OF_GB, connections: 8, streams: 4 });
   const before = await settled();
-  const stop = process.argv.includes("--puts")
-    ? generateInBackground(server, { call: "put", keys: 1000 })
-    : () => {};
+  const stop = values.puts ? generateInBackground(server, { call: "put", keys: 1000 }) : () => {};
   let peak = before;
   const timer = setInterval(() => {
     peak = Math.max(peak, server.memory().nowMb);
