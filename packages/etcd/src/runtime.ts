@@ -14,6 +14,13 @@ import { MemoryGovernor } from "./memory-governor.ts";
 /** The newest V8 that is known to have these flags. It prints an error for an unknown one. */
 const V8_MAJOR_MAX = 14;
 const THREAD_GARBAGE_BYTES = 2 * 1024 * 1024;
+const SMALL_LIMIT_FLAGS = [
+  // With V8's default of 920, the compiler takes up to 24 MB for a moment.
+  "--max-inlined-bytecode-size-cumulative=200",
+  // Smaller heaps in all threads, and one compiler less, save 20 MB on Node 24.
+  "--optimize-for-size",
+  "--no-maglev",
+];
 
 /**
  * Returns the function to call once clients are served. Flags are set only from then on: with any
@@ -43,12 +50,7 @@ export function tuneRuntime(): () => void {
   const setFlags = () => {
     if (hasSetFlags || Number.parseInt(process.versions.v8, 10) > V8_MAJOR_MAX) return;
     hasSetFlags = true;
-    // A call passes through many small functions. Inlining more of them saves a sixth of a put's
-    // CPU time, but even with V8's default of 920 the compiler takes up to 24 MB for a moment.
-    setFlagsFromString(`--max-inlined-bytecode-size-cumulative=${governor.hasSmallLimit ? 200 : 3000}`);
-    // Smaller heaps in all threads, and one compiler less, save 20 MB on Node 24.
-    if (governor.hasSmallLimit)
-      for (const flag of ["--optimize-for-size", "--no-maglev"]) setFlagsFromString(flag);
+    if (governor.hasSmallLimit) for (const flag of SMALL_LIMIT_FLAGS) setFlagsFromString(flag);
     steerGrowth(0);
     new PerformanceObserver((list) => steerGrowth(list.getEntries().length)).observe({ entryTypes: ["gc"] });
     // V8 resets the factor whenever it creates a heap.
