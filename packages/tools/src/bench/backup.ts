@@ -13,6 +13,7 @@ import { median, spread } from "./statistics.ts";
 import { markdown } from "./table.ts";
 
 const [turnsText = "5", secondsText = "8", setupsText = "none,directory,s3,age"] = readArguments();
+const turns = positiveNumber("turns", turnsText);
 const PUTS = {
   call: "random-put",
   keys: 100_000,
@@ -24,7 +25,7 @@ const runs = new Map(setupsText.split(",").map((setup) => [setup, [] as Awaited<
 const [recipient] = /age1\w+/.exec(await mustRun("age-keygen", []))!;
 const s3 = await startS3();
 try {
-  for (let turn = 0; turn < positiveNumber("turns", turnsText); turn++)
+  for (let turn = 0; turn < turns; turn++)
     for (const [setup, results] of runs) results.push(await run(setup, turn));
 } finally {
   await s3.dispose();

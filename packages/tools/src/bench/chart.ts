@@ -12,6 +12,7 @@ const ROWS: readonly (readonly [label: string, title: string, better: "higher" |
   ["Reads/s, many clients", "get, linearizable, random keys", "higher"],
   ["Writes/s, many clients", "put, random keys", "higher"],
   ["Transactions/s, many clients", "txn (compare + put), random keys", "higher"],
+  ["Writes/s, three members", "three members: put at the leader; CPU of a follower", "higher"],
   ["Writes/s, one client", "put, one client, one in flight", "higher"],
   ["Watch events/s", "watch: events of one key, 1,000 watchers on 50 connections", "higher"],
   ["Writes/s of 1 MB", "put of 1 MB", "higher"],
@@ -40,7 +41,7 @@ const rows = ROWS.flatMap(([label, title, better]) => {
 
 const scale = BAR_WIDTH_MAX / Math.max(...rows.map(({ gain }) => Math.abs(gain)));
 const bottom = TOP + rows.length * ROW_HEIGHT;
-const notes = [...conditions, "Bars have a logarithmic scale."];
+const notes = [...conditions, "Bars have a logarithmic scale. Factors below about 1.5 vary from run to run."];
 const svg = [
   `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${WIDTH} ${bottom + 14 + notes.length * 18}" font-family="system-ui, sans-serif" font-size="14">`,
   "<title>etcd-ts relative to upstream etcd, by workload</title>",

@@ -13,6 +13,7 @@ import { programOf, Server } from "./server.ts";
 import { type Cell, markdown } from "./table.ts";
 
 const [keysText = "1000000", contendersText = "upstream,ours", turnsText = "2"] = readArguments();
+const turns = positiveNumber("turns", turnsText);
 const keys = positiveNumber("keys", keysText);
 const PUTS = {
   call: "put",
@@ -30,7 +31,7 @@ for (const contender of contendersText.split(",")) {
   try {
     await server.start();
     for (let i = 0; i < 2; i++) await generate(server, { call: "fill", keys, connections: 8, streams: 4 });
-    for (let turn = 0; turn < positiveNumber("turns", turnsText); turn++) {
+    for (let turn = 0; turn < turns; turn++) {
       note(contender, "without", await generate(server, PUTS), []);
       const defragmentations = repeated(server);
       const puts = await generate(server, PUTS);

@@ -4,6 +4,9 @@
  * once more than it must, does not preallocate its log, and lets the database lag behind.
  *
  *     node scripts/run.mjs tools/bench/floor/main [--loads LOAD,...]
+ *
+ * The loads are idle, light, kubernetes, put-64kb, put-1mb, three-put, range, start and container.
+ * The last one needs the permission to create a control group.
  */
 
 import { type ChildProcess, spawn } from "node:child_process";
@@ -52,7 +55,10 @@ async function start(transport: "tls" | "tcp", leaderPort = 0, wrapper: string[]
   const [program, ...args] = [...wrapper, process.execPath, MEMBER, directory, transport, `${leaderPort}`];
   const child = spawn(program!, args, { stdio: ["ignore", "pipe", "inherit"] });
   children.push(child);
-  return { child, pid: child.pid!, port: Number(await once(child.stdout, "data")) };
+  const exited = once(child, "exit");
+  const port = await Promise.race([once(child.stdout, "data").then(Number), exited.then(() => 0)]);
+  if (port === 0) throw new Error("the member exited at its start");
+  return { child, exited, pid: child.pid!, port };
 }
 
 /** The leader is the first. */
@@ -106,7 +112,7 @@ async function saturate(
   responses = 0;
   await sleep(seconds * 1000);
   const microseconds = ((cpuSecondsOf(pid) - before) / responses) * 1e6;
-  return `${Math.round(responses / seconds)} puts/s, ${Math.round(microseconds)} CPU µs each`;
+  return `${Math.round(responses / seconds)} puts/s, ${Math.round(microseconds)} CPU µs each on the leader`;
 }
 
 /** Node and two threads, with no data to read. */
@@ -120,20 +126,19 @@ async function startCost(): Promise<string> {
   return `${median(seconds)} CPU s`;
 }
 
-/** Needs the permission to create a control group. */
 async function container(): Promise<string> {
   const group = memoryGroup(128);
-  const member = await start("tcp", 0, group.wrapper);
-  const exited = once(member.child, "exit");
+  let member: Awaited<ReturnType<typeof start>> | undefined;
   try {
+    member = await start("tcp", 0, group.wrapper);
     const rate = await saturate(member, 256, 50, 2, 60);
-    return `${rate} for 60 s, ${memoryOf(member.pid).nowMb} MB`;
+    return `${rate}; ${memoryOf(member.pid).nowMb} MB after 60 s`;
   } catch (error) {
     if (group.kills() === 0) throw error;
     return "killed";
   } finally {
-    member.child.kill("SIGKILL");
-    await exited;
+    member?.child.kill("SIGKILL");
+    await member?.exited;
     group.remove();
   }
 }
