@@ -305,6 +305,15 @@ for (const { name, program, skip } of SERVERS)
         () => false,
       ),
     );
+    // A member ignores a leadership transfer until it has applied its promotion. Only then does it
+    // accept writes.
+    const promoted = await clientOf(t, [learner.clientUrl]);
+    await until(() =>
+      promoted.put("promoted", "yes").then(
+        () => true,
+        () => false,
+      ),
+    );
     for (const target of [id, leader]) {
       await maintenance.moveLeader(target);
       await until(async () => (await maintenance.status()).leader === target);
