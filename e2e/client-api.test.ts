@@ -17,6 +17,15 @@ import { startEtcd } from "@etcd-ts/embed";
 import { Cluster, upstreamOf } from "@etcd-ts/harness";
 import { abortReason, clientOf, concurrently, next, SERVERS, startMember, until } from "./client-fixtures.ts";
 
+function untilAccepted(request: () => Promise<unknown>): Promise<void> {
+  return until(() =>
+    request().then(
+      () => true,
+      () => false,
+    ),
+  );
+}
+
 const COUNT: Schema<number> = {
   "~standard": {
     validate: (value) => (typeof value === "number" ? { value } : { issues: [{ message: "not a number" }] }),
@@ -299,21 +308,11 @@ for (const { name, program, skip } of SERVERS)
     const { id } = await members.add([learner.peerUrl], { learner: true });
     await assert.rejects(members.promote(id), { reason: "learnerNotReady", outcome: "not-applied" });
     await learner.start();
-    await until(() =>
-      members.promote(id).then(
-        () => true,
-        () => false,
-      ),
-    );
+    await untilAccepted(() => members.promote(id));
     // A member ignores a leadership transfer until it has applied its promotion. Only then does it
     // accept writes.
     const promoted = await clientOf(t, [learner.clientUrl]);
-    await until(() =>
-      promoted.put("promoted", "yes").then(
-        () => true,
-        () => false,
-      ),
-    );
+    await untilAccepted(() => promoted.put("promoted", "yes"));
     for (const target of [id, leader]) {
       await maintenance.moveLeader(target);
       await until(async () => (await maintenance.status()).leader === target);
