@@ -165,22 +165,31 @@ export class AuthStore {
     return this.keyError(name, checkedAt, range, "write");
   }
 
-  /**
-   * `checkedAt`: the auth revision at which the caller was authenticated; 0 if the caller was not.
-   */
   private keyError(
     name: string,
     checkedAt: number,
     range: KeyRange,
     kind: keyof RangePermissions,
   ): Status | undefined {
+    const permitted = this.permittedKeys(name, checkedAt, kind);
+    if (!(permitted instanceof KeyRangeSet)) return permitted;
+    return permitted.covers(range) ? undefined : ERRORS.permissionDenied;
+  }
+
+  /**
+   * The keys that the user may read or write: undefined if all, or the error that every key gets.
+   * The set is the same object until the auth revision changes.
+   *
+   * `checkedAt`: the auth revision at which the caller was authenticated; 0 if the caller was not.
+   */
+  permittedKeys(name: string, checkedAt: number, kind: "read" | "write"): KeyRangeSet | Status | undefined {
     if (!this.isOn) return undefined;
     if (checkedAt === 0) return ERRORS.userEmpty;
     if (checkedAt < this.revision) return ERRORS.authOldRevision;
     const user = this.users.get(name);
     if (user === undefined) return ERRORS.permissionDenied;
     if (hasRole(user, ROOT)) return undefined;
-    return this.rangePermissionsOf(name, user)[kind].covers(range) ? undefined : ERRORS.permissionDenied;
+    return this.rangePermissionsOf(name, user)[kind];
   }
 
   private rangePermissionsOf(name: string, user: AuthUser): RangePermissions {

@@ -63,6 +63,12 @@ export class KeyRangeSet {
     return hi !== undefined && lo < candidate.hi && hi <= candidate.hi;
   }
 
+  /** Whether the key, a `keyString`, is in the set. */
+  has(key: string): boolean {
+    const candidate = this.lastFrom(key);
+    return candidate !== undefined && isBefore(key, candidate.hi);
+  }
+
   /** The last range that begins at or before `key`. */
   private lastFrom(key: string): KeyRange | undefined {
     let lo = 0;

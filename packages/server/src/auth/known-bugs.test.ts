@@ -7,8 +7,6 @@ import { FakeBackend } from "@etcd-ts/mvcc/testing";
 import {
   AuthUserAddRequestCodec,
   createAuthUserAddRequest,
-  createPutRequest,
-  createTxnRequest,
   ERRORS,
   PermissionType,
   type RaftBodies,
@@ -16,6 +14,7 @@ import {
   type RaftField,
   RaftRequestField,
 } from "@etcd-ts/proto";
+import { AttachedKeys } from "../lease/attached-keys.ts";
 import { requestText } from "../log/request-text.ts";
 
 import { NO_END } from "../watch/watcher.ts";
@@ -27,7 +26,9 @@ import { requiredPermissions } from "./required-permissions.ts";
 const HASH = utf8Bytes("$2a$04$hash");
 const LEASE = 7n;
 /** The keys of the lease: one that ann may use, and one that she may not. */
-const leases = { keysOf: (id: bigint) => (id === LEASE ? ["a", "secret"] : []) };
+const attached = new AttachedKeys();
+for (const key of ["a", "secret"]) attached.add(key);
+const leases = { attachedTo: (id: bigint) => (id === LEASE ? attached : undefined) };
 
 let logins: Logins;
 let auth: AuthStore;
@@ -86,17 +87,4 @@ test("older: no line of a log shows a password or its hash", () => {
   const request = createAuthUserAddRequest({ name: "bob", password: "secret", hashedPassword: "secret" });
   const bytes = AuthUserAddRequestCodec.encode(request);
   assert.equal(requestText(AuthUserAddRequestCodec.typeName, bytes), 'name:"bob"');
-});
-
-test("a txn checks the keys of each lease once", (t) => {
-  const keysOf = t.mock.fn((id: bigint) => (id === LEASE ? ["secret"] : ["a"]));
-  const success = [1n, 2n, 1n, 2n, 1n, LEASE].map((lease) => ({
-    case: "requestPut" as const,
-    value: createPutRequest({ key: utf8Bytes("a"), lease }),
-  }));
-  assert.equal(
-    new PermissionCheck(auth, { keysOf }, ann).txn(createTxnRequest({ success })),
-    ERRORS.permissionDenied,
-  );
-  assert.equal(keysOf.mock.callCount(), 3);
 });

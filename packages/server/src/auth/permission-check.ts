@@ -6,7 +6,6 @@
  * would tell a user the result of a comparison.
  */
 
-import { keyBytes } from "@etcd-ts/base";
 import {
   type Compare,
   type DeleteRangeRequest,
@@ -21,9 +20,10 @@ import {
   type TxnRequest,
   withNestedTxns,
 } from "@etcd-ts/proto";
+import type { Lessor } from "../lease/lessor.ts";
 import { NO_END, ONE_KEY } from "../watch/watcher.ts";
 import type { AuthStore } from "./auth-store.ts";
-import { keyRange } from "./key-range-set.ts";
+import { KeyRangeSet, keyRange } from "./key-range-set.ts";
 import { type Need, requiredPermissions } from "./required-permissions.ts";
 
 /** The caller of a request. */
@@ -43,10 +43,7 @@ export function isSomebody({ authRevision }: Identity): boolean {
   return authRevision !== 0;
 }
 
-/** The keys attached to a lease, as `keyString`s. */
-export interface LeaseKeys {
-  keysOf(id: bigint): readonly string[];
-}
+export type LeaseKeys = Pick<Lessor, "attachedTo">;
 
 /** The error if `identity` is not who is needed, or undefined. */
 export function rejectionOf(auth: AuthStore, identity: Identity, need: Need): Status | undefined {
@@ -82,13 +79,11 @@ export function checkPermissions(
   }
 }
 
-/** Checks one request against the current state. An instance must not be reused for another. */
+/** Checks one request against the current state. */
 export class PermissionCheck {
   private readonly auth: AuthStore;
   private readonly leaseKeeper: LeaseKeys;
   private readonly identity: Identity;
-  /** Many puts of one txn can name the same lease. Its keys are checked once. */
-  private permittedLeases: Set<bigint> | undefined;
 
   constructor(auth: AuthStore, leases: LeaseKeys, identity: Identity) {
     this.auth = auth;
@@ -136,12 +131,7 @@ export class PermissionCheck {
    */
   leaseKeys(id: bigint): Status | undefined {
     if (this.auth.adminError(this.identity.user) === undefined) return undefined;
-    if (this.write(EVERYTHING, EVERYTHING) === undefined) return undefined;
-    this.permittedLeases ??= new Set();
-    if (this.permittedLeases.has(id)) return undefined;
-    const denied = firstError(this.leaseKeeper.keysOf(id), (key) => this.write(keyBytes(key), JUST_THE_KEY));
-    if (denied === undefined) this.permittedLeases.add(id);
-    return denied;
+    return this.attachedKeys(id, "write");
   }
 
   /** Renewing a lease needs the same permissions as ending it. */
@@ -150,23 +140,28 @@ export class PermissionCheck {
   }
 
   timeToLive({ id, keys }: LeaseTimeToLiveRequest): Status | undefined {
-    return this.anyUser() ?? (keys ? this.readKeys(id) : undefined);
+    return this.anyUser() ?? (keys ? this.attachedKeys(id, "read") : undefined);
   }
 
   /** A list of leases reveals their keys, so it needs the permission to read all of them. */
   leases(ids: readonly bigint[]): Status | undefined {
     const rejected = this.anyUser();
     if (rejected !== undefined || this.read(EVERYTHING, EVERYTHING) === undefined) return rejected;
-    return firstError(ids, (id) => this.readKeys(id));
+    return firstError(ids, (id) => this.attachedKeys(id, "read"));
   }
 
   private anyUser(): Status | undefined {
     return this.auth.enabled && !isSomebody(this.identity) ? ERRORS.userEmpty : undefined;
   }
 
-  private readKeys(id: bigint): Status | undefined {
-    if (this.read(EVERYTHING, EVERYTHING) === undefined) return undefined;
-    return firstError(this.leaseKeeper.keysOf(id), (key) => this.read(keyBytes(key), JUST_THE_KEY));
+  /** A lease without keys needs no permission, not even a login. */
+  private attachedKeys(id: bigint, kind: "read" | "write"): Status | undefined {
+    const keys = this.leaseKeeper.attachedTo(id);
+    if (keys === undefined || keys.size === 0 || this[kind](EVERYTHING, EVERYTHING) === undefined)
+      return undefined;
+    const permitted = this.auth.permittedKeys(this.identity.user, this.identity.authRevision, kind);
+    if (!(permitted instanceof KeyRangeSet)) return permitted;
+    return keys.areWithin(permitted) ? undefined : ERRORS.permissionDenied;
   }
 
   /** For keys of a lease as the leader reports them. This member may not know all of them yet. */

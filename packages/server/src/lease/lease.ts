@@ -1,6 +1,7 @@
 /** One lease, as the database stores it and as the lessor keeps it in memory. */
 
 import type { Deadline } from "@etcd-ts/base";
+import type { AttachedKeys } from "./attached-keys.ts";
 
 /** A lease as it is stored in the database. `remainingTtl` is 0 if there was no checkpoint. */
 export interface LeaseRecord {
@@ -26,10 +27,8 @@ export interface Lease {
   /** The lease's places in the heaps. See `DeadlineHeap` on how they follow its deadline. */
   expiry: Deadline<Lease> | undefined;
   checkpointing: Deadline<Lease> | undefined;
-  /** Keys as `keyString`s. Created with the first key. */
-  keys: Set<string> | undefined;
-  /** The same keys, if somebody has requested them since they last changed. */
-  keyList: readonly string[] | undefined;
+  /** Created with the first key. */
+  keys: AttachedKeys | undefined;
 }
 
 export function newLease(id: bigint, ttlSeconds: number, remainingTtlSeconds: number): Lease {
@@ -43,7 +42,6 @@ export function newLease(id: bigint, ttlSeconds: number, remainingTtlSeconds: nu
     expiry: undefined,
     checkpointing: undefined,
     keys: undefined,
-    keyList: undefined,
   };
 }
 

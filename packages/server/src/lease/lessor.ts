@@ -17,6 +17,7 @@
 
 import { assert, ClientIdMap, DeadlineHeap, keyString, SlicedSort } from "@etcd-ts/base";
 import { ERRORS, type Status } from "@etcd-ts/proto";
+import { AttachedKeys } from "./attached-keys.ts";
 import { type Lease, type LeaseRecord, newLease, remainingSecondsOf } from "./lease.ts";
 import { LeaseCheckpoints } from "./lease-checkpoints.ts";
 
@@ -142,16 +143,12 @@ export class Lessor {
   attach(id: bigint, key: Uint8Array): void {
     const lease = this.leases.get(id);
     assert(lease !== undefined, "a key is attached to a lease that exists");
-    lease.keys ??= new Set();
+    lease.keys ??= new AttachedKeys();
     lease.keys.add(keyString(key));
-    lease.keyList = undefined;
   }
 
   detach(id: bigint, key: Uint8Array): void {
-    const lease = this.leases.get(id);
-    if (lease?.keys === undefined) return;
-    lease.keys.delete(keyString(key));
-    lease.keyList = undefined;
+    this.leases.get(id)?.keys?.delete(keyString(key));
   }
 
   /**
@@ -161,9 +158,8 @@ export class Lessor {
   takeKeys(id: bigint): readonly string[] | undefined {
     const lease = this.leases.get(id);
     if (lease === undefined) return undefined;
-    const keys = listOf(lease);
+    const keys = lease.keys?.list() ?? NO_KEYS;
     lease.keys = undefined;
-    lease.keyList = undefined;
     return keys;
   }
 
@@ -179,8 +175,12 @@ export class Lessor {
 
   /** Many calls share one list, until a key is attached or detached. */
   keysOf(id: bigint): readonly string[] {
-    const lease = this.leases.get(id);
-    return lease === undefined ? NO_KEYS : listOf(lease);
+    return this.attachedTo(id)?.list() ?? NO_KEYS;
+  }
+
+  /** Undefined if the lease does not exist or never had a key. */
+  attachedTo(id: bigint): Pick<AttachedKeys, "size" | "list" | "areWithin"> | undefined {
+    return this.leases.get(id)?.keys;
   }
 
   /**
@@ -286,8 +286,8 @@ export class Lessor {
 
   invariants(): void {
     const attached = new Set<string>();
-    for (const { keys = NO_KEYS } of this.leases.values()) {
-      for (const key of keys) {
+    for (const { keys } of this.leases.values()) {
+      for (const key of keys?.list() ?? NO_KEYS) {
         assert(!attached.has(key), "a key hangs on one lease");
         attached.add(key);
       }
@@ -335,12 +335,6 @@ export class Lessor {
     lease.expiry = undefined;
     this.checkpoints.unschedule(lease);
   }
-}
-
-function listOf(lease: Lease): readonly string[] {
-  if (lease.keys === undefined) return NO_KEYS;
-  lease.keyList ??= [...lease.keys];
-  return lease.keyList;
 }
 
 /** Moves deadlines later, never earlier, so that leases expire at no more than the allowed rate. */

@@ -16,14 +16,17 @@ import {
   ElectionService,
   ERRORS,
   KVService,
+  LeaseService,
   LockService,
   type Method,
+  PermissionType,
   type Service,
   services,
   type WatchCreateRequest,
   WatchService,
 } from "@etcd-ts/proto";
 import { AuditTrail } from "../audit/audit-trail.ts";
+import { KeyRangeSet } from "../auth/key-range-set.ts";
 import { Passwords, type PasswordWork } from "../auth/passwords.ts";
 import { encodeProposals } from "../proposal/encode-proposals.ts";
 import { RequestIds } from "../proposal/request-ids.ts";
@@ -245,6 +248,66 @@ test("entries hold canonical encodings at every depth, whatever the client sent"
     const [entry] = encodeProposals([mock.calls[0]!.arguments[0]], new RequestIds(1n, new SeededRandom(1)));
     assert.equal(asBuffer(decodeInternalRaftRequest(entry!.data!).body).toString("hex"), logged, sent);
   }
+});
+
+const lease = LeaseService.methods;
+const LEASE = 7n;
+const LEASE_KEYS = 100;
+const leasedPut = (name: string) => createPutRequest({ key: utf8Bytes(name), lease: LEASE });
+
+/** Ann may use the prefix `app/`. */
+function withLargeLease() {
+  const root = logIn("root");
+  const perm = { permType: PermissionType.READWRITE, key: utf8Bytes("app/"), rangeEnd: utf8Bytes("app0") };
+  call(auth.roleAdd, { name: "app" }, root);
+  call(auth.roleGrantPermission, { name: "app", perm }, root);
+  call(auth.userGrantRole, { user: "ann", role: "app" }, root);
+  grantLargeLease("app/", root);
+  return { root, ann: logIn("ann") };
+}
+
+function grantLargeLease(prefix: string, root: CallOrigin): void {
+  call(lease.leaseGrant, { id: LEASE, ttl: 600 }, root);
+  const puts = Array.from({ length: LEASE_KEYS }, (_, i) => leasedPut(`${prefix}${i}`));
+  const success = puts.map((value) => ({ case: "requestPut" as const, value }));
+  assert.equal(call(kv.txn, { success }, root).error, "");
+}
+
+test("requests about a lease do not check each of its keys again, also while keys are attached", (t) => {
+  const { ann } = withLargeLease();
+  const lookups = (["has", "covers"] as const).map((name) => t.mock.method(KeyRangeSet.prototype, name).mock);
+  const rounds = 20;
+  for (let i = 0; i < rounds; i++) {
+    const success = [{ case: "requestPut" as const, value: leasedPut(`app/txn${i}`) }];
+    assert.equal(call(kv.put, leasedPut(`app/put${i}`), ann).error, "");
+    assert.equal(call(kv.txn, { success }, ann).error, "");
+    assert.equal(call(lease.leaseKeepAlive, { id: LEASE }, ann).messages.length, 1);
+    assert.equal(call(lease.leaseLeases, {}, ann).error, "");
+  }
+  assert.equal(call(lease.leaseRevoke, { id: LEASE }, ann).error, "");
+  const count = lookups[0]!.callCount() + lookups[1]!.callCount();
+  assert.ok(count <= 2 * LEASE_KEYS + 20 * rounds, `${count} lookups`);
+});
+
+test("the permission to renew a lease follows its keys, a reuse of its ID, and the user's roles", () => {
+  const { root, ann } = withLargeLease();
+  const renew = () => call(lease.leaseKeepAlive, { id: LEASE }, ann).error ?? "renewed";
+  const denied = ERRORS.permissionDenied.message;
+  const replaceLease = (prefix: string) => {
+    call(lease.leaseRevoke, { id: LEASE }, root);
+    grantLargeLease(prefix, root);
+  };
+  assert.equal(renew(), "renewed");
+  call(kv.put, leasedPut("app0"), root);
+  assert.equal(renew(), denied);
+  call(kv.put, { key: utf8Bytes("app0") }, root);
+  assert.equal(renew(), "renewed");
+  replaceLease("secret/");
+  assert.equal(renew(), denied);
+  replaceLease("app/");
+  assert.equal(renew(), "renewed");
+  call(auth.userRevokeRole, { name: "ann", role: "app" }, root);
+  assert.equal(renew(), denied);
 });
 
 test("an alarm takes precedence over a denial, as it does at apply", () => {

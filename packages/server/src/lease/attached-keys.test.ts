@@ -1,0 +1,38 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { SeededRandom } from "@etcd-ts/base";
+import { AttachedKeys } from "./attached-keys.ts";
+
+test("whether the keys of a lease are within a scope equals a scan, after any changes", () => {
+  const random = new SeededRandom(1);
+  const scopes = [1, 2, 3].map((from) => ({ has: (key: string) => Number(key) >= from }));
+  const keys = new AttachedKeys();
+  const model = new Set<string>();
+  for (let i = 0; i < 20_000; i++) {
+    const key = `${random.below(22)}`;
+    const change = random.below(2) === 0 ? "add" : "delete";
+    keys[change](key);
+    model[change](key);
+    const scope = scopes[random.below(scopes.length)]!;
+    assert.equal(keys.areWithin(scope), [...model].every(scope.has));
+  }
+});
+
+test("alternating changes and checks of a lease cost a constant amount each, permitted or not", () => {
+  let lookups = 0;
+  const scope = {
+    has(key: string) {
+      lookups++;
+      return key !== "outside";
+    },
+  };
+  const keys = new AttachedKeys();
+  for (let i = 0; i < 1000; i++) keys.add(`key ${i}`);
+  for (let i = 0; i < 5000; i++) {
+    keys.add("outside");
+    assert.equal(keys.areWithin(scope), false);
+    keys.delete("outside");
+    assert.equal(keys.areWithin(scope), true);
+  }
+  assert.ok(lookups <= 1000 + 2 * 10_000, `${lookups} lookups`);
+});

@@ -1,0 +1,87 @@
+/**
+ * The keys of one lease, as `keyString`s.
+ *
+ * Every renewal and every put with the lease asks whether a user may write all of them. So the
+ * number of keys outside of each scope is remembered, and corrected by the changes since then. The
+ * result is always that of a scan, so it does not matter that members remember different scopes.
+ *
+ * Invariant: the list of changes is no larger than the keys. When it would be, it is dropped with
+ * the counts; the scan that follows costs no more than those changes did.
+ */
+
+/** A set of keys that never changes, such as those that a user may write at one auth revision. */
+export interface KeyScope {
+  has(key: string): boolean;
+}
+
+interface History {
+  readonly changes: { readonly key: string; readonly by: 1 | -1 }[];
+  changesBytes: number;
+  /** The keys outside of a scope after the first `seen` changes. */
+  readonly counts: WeakMap<KeyScope, { outside: number; seen: number }>;
+}
+
+/** Most leases have so few keys that remembering would cost more than a scan. */
+const SCANNED_KEYS_MAX = 8;
+/** Approximate memory of a key or a change, without the characters. */
+const OVERHEAD_BYTES = 64;
+
+export class AttachedKeys {
+  private readonly keys = new Set<string>();
+  private keysBytes = 0;
+  private listed: readonly string[] | undefined;
+  private history: History | undefined;
+
+  get size(): number {
+    return this.keys.size;
+  }
+
+  add(key: string): void {
+    const { size } = this.keys;
+    if (this.keys.add(key).size > size) this.onChange(key, 1);
+  }
+
+  delete(key: string): void {
+    if (this.keys.delete(key)) this.onChange(key, -1);
+  }
+
+  /** Many calls share one list, until a key is added or deleted. */
+  list(): readonly string[] {
+    this.listed ??= [...this.keys];
+    return this.listed;
+  }
+
+  /** Scans the keys for a new `scope` object. Later calls look only at the keys that changed. */
+  areWithin(scope: KeyScope): boolean {
+    if (this.size <= SCANNED_KEYS_MAX) return this.countOutside(scope) === 0;
+    this.history ??= { changes: [], changesBytes: 0, counts: new WeakMap() };
+    const { changes, counts } = this.history;
+    let count = counts.get(scope);
+    if (count === undefined) {
+      count = { outside: this.countOutside(scope), seen: changes.length };
+      counts.set(scope, count);
+    }
+    for (; count.seen < changes.length; count.seen++) {
+      const { key, by } = changes[count.seen]!;
+      if (!scope.has(key)) count.outside += by;
+    }
+    return count.outside === 0;
+  }
+
+  private countOutside(scope: KeyScope): number {
+    let outside = 0;
+    for (const key of this.keys) if (!scope.has(key)) outside++;
+    return outside;
+  }
+
+  private onChange(key: string, by: 1 | -1): void {
+    const bytes = OVERHEAD_BYTES + key.length;
+    this.keysBytes += by * bytes;
+    this.listed = undefined;
+    const { history } = this;
+    if (history === undefined) return;
+    history.changes.push({ key, by });
+    history.changesBytes += bytes;
+    if (history.changesBytes > this.keysBytes) this.history = undefined;
+  }
+}
