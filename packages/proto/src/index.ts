@@ -12,7 +12,7 @@ export * from "./raftpb/index.ts";
 export * from "./service.ts";
 export { losslessBytes, losslessString } from "./wire/lossless-string.ts";
 export * from "./wire/proto-error.ts";
-export { eachField, NESTING_DEPTH_MAX, Reader } from "./wire/reader.ts";
+export { eachField, NESTING_DEPTH_MAX, Reader, withReader } from "./wire/reader.ts";
 export * from "./wire/replicated.ts";
 export * from "./wire/words.ts";
 export * from "./wire/writer.ts";

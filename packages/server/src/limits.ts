@@ -62,19 +62,20 @@ export const REQUEST_TEXT: Limit = {
 };
 
 export const VALUES_IN_LIST: Limit = {
-  name: "filters of a watch, and URLs of a member",
+  name: "filters of a watch, URLs of a member, and repetitions of fields in a request other than a txn",
   value: 1000,
   unit: "count",
   reason: "A request of 2 MB can have a million, and all clients wait while they are decoded.",
   whenFull: "Rejected.",
 };
 
-export const KEYLESS_TXNS: Limit = {
-  name: "nested txns in one request that have no comparison or key of their own",
+/** Enough for 64 nested txns with 64 comparisons and 64 writes each. */
+export const TXN_OPS_IN_TOTAL: Limit = {
+  name: "comparisons and operations of a txn, on all levels together",
   value: 10_000,
   unit: "count",
   reason:
-    "They need no permission, and every member applies them. Twice `--max-txn-ops` are allowed if that is more.",
+    "All clients wait while they are decoded and checked. Eight times `--max-txn-ops` are allowed if that is more.",
   whenFull: "Rejected with `etcdserver: too many operations in txn request`.",
 };
 
@@ -83,7 +84,7 @@ const TXN_DEPTH: Limit = {
   value: NESTING_DEPTH_MAX / 2,
   unit: "levels",
   reason: "Each level takes stack. `--max-txn-ops` limits the depth too, by default to 128.",
-  whenFull: KEYLESS_TXNS.whenFull,
+  whenFull: TXN_OPS_IN_TOTAL.whenFull,
 };
 
 export const READS_WAITING: Limit = {
@@ -167,7 +168,7 @@ export const CORE_LIMITS: readonly Limit[] = [
   TXN_RESPONSE_BYTES,
   REQUEST_TEXT,
   VALUES_IN_LIST,
-  KEYLESS_TXNS,
+  TXN_OPS_IN_TOTAL,
   TXN_DEPTH,
   READS_WAITING,
   READ_BYTES_PER_TURN,

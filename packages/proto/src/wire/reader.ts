@@ -24,6 +24,8 @@ import { BYTES } from "./writer.ts";
 export const NESTING_DEPTH_MAX = 500;
 
 const ASCII_LOOP_MAX = 24;
+/** More than a buffer can have, and still a small integer for V8. */
+const ANY_NUMBER = 2 ** 30 - 1;
 
 export class Reader {
   buf: Uint8Array = EMPTY_BYTES;
@@ -31,9 +33,19 @@ export class Reader {
   /** End of the message that is being read. */
   end = 0;
   private depth = 0;
+  /** How many more length-delimited values may be read. Decoding allocates an object for each. */
+  private valuesLeft = ANY_NUMBER;
+  private valuesMax = ANY_NUMBER;
   /** The two words of the last varint, as signed 32-bit integers. */
   lo = 0;
   hi = 0;
+
+  /** A reader that throws `ProtoError` at more strings, byte strings and submessages than this. */
+  static limitedTo(valuesMax: number): Reader {
+    const reader = new Reader();
+    reader.valuesMax = valuesMax;
+    return reader;
+  }
 
   open(buf: Uint8Array, start: number, end: number): void {
     assert(0 <= start && start <= end && end <= buf.length, "decoded range lies within the buffer");
@@ -41,6 +53,7 @@ export class Reader {
     this.pos = start;
     this.end = end;
     this.depth = 0;
+    this.valuesLeft = this.valuesMax;
   }
 
   /** Reads the next tag. Requires `pos < end`. */
@@ -220,6 +233,7 @@ export class Reader {
 
   /** Reads a length that fits before `end`. */
   private length(): number {
+    if (--this.valuesLeft < 0) throw new ProtoError("proto: too many fields");
     this.varint();
     const length = this.lo >>> 0;
     if (this.hi !== 0 || length > this.end - this.pos) failInvalid();

@@ -23,15 +23,19 @@ import type {
 import {
   Code,
   ERRORS,
+  KVService,
   type Method,
   NESTED_TOO_DEEPLY,
   ProtoError,
   type RaftBodies,
   type RaftCommand,
   type RaftField,
+  Reader,
   type Status,
+  withReader,
 } from "@etcd-ts/proto";
 import type { AuditTrail } from "../audit/audit-trail.ts";
+import { VALUES_IN_LIST } from "../limits.ts";
 import type { RequestCounter } from "../metrics/server-metrics.ts";
 import type { ServedMember } from "../node/served-member.ts";
 import { authorize, authorizeChange, notifyCancelled, proposeFor } from "./authorization.ts";
@@ -52,8 +56,8 @@ interface Rules<Request> {
   readonly openEnded?: boolean;
   /** The API version and `hasleader` do not apply, and the call is not counted by version. */
   readonly ignoresMetadata?: boolean;
-  /** Rejects a request that would take too long to decode. */
-  screen?(bytes: Uint8Array, member: ServedMember): Status | undefined;
+  /** Rejects a request that would take too long to decode. Can end the call by holding memory. */
+  screen?(bytes: Uint8Array, member: ServedMember, call: Call): Status | undefined;
   /** Whether a learner serves the request. Default: no. */
   onLearner?(request: Request): boolean;
   /** Bytes that the request may add to the database, for the quota. */
@@ -135,8 +139,9 @@ function admit(
 ): void {
   const { member } = context;
   const { method, access } = row;
-  const oversized = row.screen?.(bytes, member);
-  if (oversized !== undefined) return reject(call, oversized);
+  const screened = row.screen?.(bytes, member, call);
+  if (screened !== undefined) return reject(call, screened);
+  if (call.finished) return;
   // A request that lives long must not keep the connection's whole input chunk in memory.
   const request = decodeRequest(call, method, row.openEnded ? Buffer.from(bytes) : bytes);
   if (request === undefined) return;
@@ -185,14 +190,20 @@ function admitStream(
   };
 }
 
-/** Returns undefined if the request is malformed. The call has then failed with upstream's text. */
+/**
+ * Returns undefined if the request is malformed, or repeats its fields beyond `VALUES_IN_LIST`. The
+ * call has then failed, in the first case with upstream's text.
+ */
 export function decodeRequest<Request>(
   call: Call,
   method: Method<Request>,
   bytes: Uint8Array,
 ): Request | undefined {
   try {
-    return method.request.decode(bytes);
+    // A value takes at least two bytes. The values of a txn are counted by its screen.
+    if (bytes.length <= 2 * VALUES_IN_LIST.value || method.path === KVService.methods.txn.path)
+      return method.request.decode(bytes);
+    return withReader(Reader.limitedTo(VALUES_IN_LIST.value), () => method.request.decode(bytes));
   } catch (error) {
     if (!(error instanceof ProtoError)) throw error;
     const { message } = error;

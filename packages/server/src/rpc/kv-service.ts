@@ -3,7 +3,7 @@
  * (`api-semantics.md` 4-8).
  */
 
-import type { StreamCall, UnaryCall } from "@etcd-ts/grpc";
+import type { Call, StreamCall, UnaryCall } from "@etcd-ts/grpc";
 import { validateDeleteRange, validatePut, validateRange, validateTxn } from "@etcd-ts/mvcc";
 import {
   ERRORS,
@@ -14,13 +14,14 @@ import {
   type TxnRequest,
 } from "@etcd-ts/proto";
 import { costOfPut, costOfTxn } from "../apply/quota.ts";
+import { TXN_OPS_IN_TOTAL } from "../limits.ts";
 import { READ_TXN } from "../metrics/server-metrics.ts";
 import type { ServedMember } from "../node/served-member.ts";
 import { type MethodRow, replicated, serverStream, unary } from "./admission.ts";
-import { proposeFor, readFor } from "./authorization.ts";
+import { proposeFor, readFor, unknownCallerError } from "./authorization.ts";
 import { readOfRange } from "./range-read.ts";
 import { RangeStreamRead } from "./range-stream.ts";
-import { hasTooManyOps } from "./request-size.ts";
+import { countTxnOps } from "./request-size.ts";
 import { TaskRead } from "./unary.ts";
 
 const { range, rangeStream, put, deleteRange, txn, compact } = KVService.methods;
@@ -37,7 +38,7 @@ export const KV_METHODS: readonly MethodRow[] = [
   replicated(deleteRange, RaftRequestField.deleteRange, { validate: validateDeleteRange }),
   unary(txn, {
     access: "per-request",
-    screen: (bytes, member) => (hasTooManyOps(bytes, member.txnOpsMax) ? ERRORS.tooManyOps : undefined),
+    screen: screenTxn,
     cost: costOfTxn,
     validate: (request, member) => validateTxn(request, member.txnOpsMax),
     handle: onTxn,
@@ -71,6 +72,29 @@ function validateRangeStream(request: RangeRequest): Status | undefined {
   const filtered =
     minModRevision !== 0 || maxModRevision !== 0 || minCreateRevision !== 0 || maxCreateRevision !== 0;
   return filtered ? ERRORS.rangeStreamRevisionFilters : undefined;
+}
+
+/** Times `--max-txn-ops`. A txn without nested txns has at most three times as many. */
+const LARGE_TXN_FACTOR = 8;
+/** The fixed memory of a call covers this many operations. */
+const UNCOUNTED_OPS = 8;
+/** Approximate memory of a decoded operation, which can be two bytes of the request. */
+const DECODED_OP_BYTES = 300;
+
+/**
+ * Bounds what a txn costs before its caller is known. Only large txns are rejected here, so all
+ * others get their errors in upstream's order.
+ */
+function screenTxn(bytes: Uint8Array, member: ServedMember, call: Call): Status | undefined {
+  const largeOps = LARGE_TXN_FACTOR * member.txnOpsMax;
+  const opsMax = Math.max(TXN_OPS_IN_TOTAL.value, largeOps);
+  const ops = countTxnOps(bytes, opsMax);
+  if (ops > opsMax) return ERRORS.tooManyOps;
+  const rejection = ops > largeOps ? unknownCallerError(member, call) : undefined;
+  // The decoded txn may wait for a token, the barrier or the log. Holding also counts as work of
+  // the connection, which spreads a burst of txns over many turns.
+  if (rejection === undefined && ops > UNCOUNTED_OPS) call.hold(ops * DECODED_OP_BYTES);
+  return rejection;
 }
 
 function onTxn(member: ServedMember, call: UnaryCall, request: TxnRequest): void {

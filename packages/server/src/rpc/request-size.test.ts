@@ -3,61 +3,54 @@ import { test } from "node:test";
 import { utf8Bytes } from "@etcd-ts/base";
 import { validateTxn } from "@etcd-ts/mvcc";
 import {
-  createPutRequest,
+  bytesField,
+  createCompare,
+  createRangeRequest,
   createTxnRequest,
   createWatchCreateRequest,
-  ERRORS,
   encodeMemberAddRequest,
   encodeTxnRequest,
   encodeWatchRequest,
   type RequestOp,
-  type TxnRequest,
   type WatchCreateRequest,
 } from "@etcd-ts/proto";
-import { hasTooManyFields, hasTooManyFilters, hasTooManyOps } from "./request-size.ts";
+import { TXN_OPS_IN_TOTAL } from "../limits.ts";
+import { countTxnOps, hasTooManyFields, hasTooManyFilters } from "./request-size.ts";
 
-const OPS_MAX = 10;
-const value = new Uint8Array(20_000);
-let keys = 0;
+const OPS_MAX = TXN_OPS_IN_TOTAL.value;
 
-function puts(count: number): RequestOp[] {
-  return Array.from({ length: count }, () => ({
-    case: "requestPut",
-    value: createPutRequest({ key: utf8Bytes(`${keys++}`), value }),
-  }));
-}
-
-function txn(success: number, failure: number, nested?: TxnRequest): TxnRequest {
-  const inner: RequestOp[] = nested === undefined ? [] : [{ case: "requestTxn", value: nested }];
-  return createTxnRequest({ success: puts(success), failure: [...puts(failure), ...inner] });
-}
-
-test("an encoded txn has too many operations if it is rejected for them when it is decoded", () => {
-  const txns = [txn(10, 1), txn(11, 0), txn(0, 11), txn(4, 3, txn(6, 0)), txn(4, 3, txn(0, 7))];
-  const rejection = txns.map((request) => hasTooManyOps(encodeTxnRequest(request), OPS_MAX));
-  assert.deepEqual(rejection, [false, true, true, false, true]);
-  assert.deepEqual(
-    rejection,
-    txns.map((request) => validateTxn(request, OPS_MAX) === ERRORS.tooManyOps),
-  );
+test("64 nested txns with 64 comparisons and 64 operations each are within the limit of a txn", () => {
+  const key = utf8Bytes("k");
+  const full = (op: RequestOp) =>
+    createTxnRequest({ compare: Array(64).fill(createCompare({ key })), success: Array(64).fill(op) });
+  const inner = full({ case: "requestRange", value: createRangeRequest({ key, rangeEnd: key }) });
+  const txn = full({ case: "requestTxn", value: inner });
+  assert.equal(validateTxn(txn, 128), undefined);
+  assert.equal(countTxnOps(encodeTxnRequest(txn), OPS_MAX), 65 * 128);
 });
 
-test("of a million operations only the first are looked at", () => {
-  assert.equal(hasTooManyOps(Buffer.alloc(2_000_000, Buffer.from([18, 0])), 128), true);
-  assert.equal(hasTooManyOps(Buffer.alloc(100_000, 0xff), 128), false);
+test("counting the operations of a txn stops above the limit, wherever they are", () => {
+  const repeated = (...bytes: number[]) => Buffer.alloc(1_000_000, Buffer.from(bytes));
+  const nested = (txn: Uint8Array) => bytesField(2, bytesField(4, txn));
+  const txns = {
+    comparisons: repeated(10, 0),
+    "failure operations": repeated(26, 0),
+    "nested operations": nested(nested(repeated(18, 0))),
+    "requests of one operation": bytesField(2, repeated(10, 0, 18, 0)),
+    "keys of one comparison": bytesField(1, repeated(26, 0)),
+    "keys of one put": bytesField(2, bytesField(2, repeated(10, 0))),
+    "parts of one nested txn": bytesField(2, repeated(34, 2, 18, 0)),
+    "operations before malformed bytes": Buffer.concat([nested(repeated(18, 0)), repeated(0x7b)]),
+  };
+  for (const [name, bytes] of Object.entries(txns))
+    assert.equal(countTxnOps(bytes, OPS_MAX), OPS_MAX + 1, name);
 });
 
-test("nested txns are bounded in total only if they name no key", () => {
-  const nest = (value: TxnRequest, count: number) =>
-    createTxnRequest({ success: Array(count).fill({ case: "requestTxn", value }) });
-  const isRejected = (leaf: TxnRequest, counts: number[], opsMax = 128) =>
-    hasTooManyOps(encodeTxnRequest(counts.reduce(nest, leaf)), opsMax);
-  const empty = createTxnRequest();
-  const put: RequestOp = { case: "requestPut", value: createPutRequest({ key: utf8Bytes("k") }) };
-  assert.equal(isRejected(empty, [30, 30, 30]), true);
-  assert.equal(isRejected(empty, [64, 64]), false);
-  assert.equal(isRejected(empty, [20_000], 20_000), false);
-  assert.equal(isRejected(createTxnRequest({ success: [put] }), [30, 30, 30]), false);
+test("counting the operations of a txn ends where decoding fails", () => {
+  let deep: Uint8Array = new Uint8Array(0);
+  for (let i = 0; i < 1000; i++) deep = bytesField(2, bytesField(4, deep));
+  assert.equal(countTxnOps(deep, OPS_MAX), 251);
+  assert.equal(countTxnOps(Buffer.alloc(100_000, 0xff), OPS_MAX), 0);
 });
 
 const watch = (request: Partial<WatchCreateRequest>) =>

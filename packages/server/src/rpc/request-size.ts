@@ -3,54 +3,49 @@
  * 2 MB can have a million, and decoding them would take a tenth of a second.
  */
 
-import { BYTES, eachField, Reader } from "@etcd-ts/proto";
-import { KEYLESS_TXNS, VALUES_IN_LIST } from "../limits.ts";
+import { BYTES, eachField, NESTING_DEPTH_MAX, Reader } from "@etcd-ts/proto";
+import { VALUES_IN_LIST } from "../limits.ts";
 
 /** Smaller requests are decoded quickly, whatever they contain. */
 const SMALL_BYTES = 16_384;
-/** Deeper txns are rejected when they are decoded. */
-const DEPTH_MAX = 500;
 /** Fields of TxnRequest: compare, success, failure. */
-const [FIRST_LIST, LAST_LIST] = [1, 3];
-/** The field of RequestOp with a nested txn. */
+const [COMPARE, FAILURE] = [1, 3];
+/** The last field of RequestOp. All of them are requests. */
 const NESTED_TXN = 4;
+/** Key, range end and value. */
+const VALUES_OF_AN_OP = 3;
 
 /**
- * Applies the rule of `validateTxn`, and {@link KEYLESS_TXNS}. False if the bytes are malformed.
+ * Counts the comparisons and operations of a TxnRequest on all levels, and stops at `countMax + 1`.
+ * A repeated request or key within an operation is decoded each time, so it counts as one more.
+ * It reads in the decoder's order, so everything that is decoded before an error is counted.
  */
-export function hasTooManyOps(bytes: Uint8Array, opsMax: number): boolean {
-  if (bytes.length <= SMALL_BYTES) return false;
+export function countTxnOps(bytes: Uint8Array, countMax: number): number {
   const reader = new Reader();
   reader.open(bytes, 0, bytes.length);
-  return exceeds(reader, opsMax, 0, { keyless: Math.max(KEYLESS_TXNS.value, 2 * opsMax) });
-}
-
-/** Looks at the txn from `reader.pos` to `reader.end`. */
-function exceeds(reader: Reader, opsMax: number, depth: number, budget: { keyless: number }): boolean {
-  if (depth > DEPTH_MAX) return false;
-  const counts = [0, 0, 0, 0];
-  /** Start and end of each nested txn. */
-  const nested: number[] = [];
-  const isWhole = eachField(reader, (list, type) => {
-    if (type !== BYTES || list < FIRST_LIST || list > LAST_LIST) return true;
-    if (list !== FIRST_LIST) {
-      eachField(reader, (field, opType) => {
-        if (field === NESTED_TXN && opType === BYTES) nested.push(reader.pos, reader.end);
-        return nested.length <= 2 * opsMax;
-      });
-    }
-    return ++counts[list]! <= opsMax;
-  });
-  if (!isWhole) return true;
-  const isKeyless = counts[1] === 0 && counts[2]! + counts[3]! <= nested.length / 2;
-  if (isKeyless && depth > 0 && --budget.keyless < 0) return true;
-  const opsLeft = opsMax - Math.max(...counts);
-  for (let i = 0; i < nested.length; i += 2) {
-    reader.pos = nested[i]!;
-    reader.end = nested[i + 1]!;
-    if (exceeds(reader, opsLeft, depth + 1, budget)) return true;
-  }
-  return false;
+  let count = 0;
+  const visitTxn = (depth: number): boolean =>
+    eachField(reader, (list, type) => {
+      if (type !== BYTES || list > FAILURE) return true;
+      return ++count <= countMax && (list === COMPARE ? visitValues() : visitOp(depth + 1));
+    });
+  const visitOp = (depth: number): boolean => {
+    let requests = 0;
+    return eachField(reader, (field, type) => {
+      if (type !== BYTES || field > NESTED_TXN) return true;
+      if (++requests > 1 && ++count > countMax) return false;
+      return field === NESTED_TXN ? depth < NESTING_DEPTH_MAX && visitTxn(depth + 1) : visitValues();
+    });
+  };
+  const visitValues = (): boolean => {
+    let values = 0;
+    return eachField(
+      reader,
+      (_, type) => type !== BYTES || ++values <= VALUES_OF_AN_OP || ++count <= countMax,
+    );
+  };
+  visitTxn(0);
+  return count;
 }
 
 /** Fields of WatchRequest and WatchCreateRequest. */

@@ -7,6 +7,8 @@ import { asBuffer, collectGarbage, SeededRandom, utf8Bytes } from "@etcd-ts/base
 import { type CallOrigin, LocalStreamCall, LocalUnaryCall, Router } from "@etcd-ts/grpc";
 import {
   AuthService,
+  bytesField,
+  createDeleteRangeRequest,
   createPutRequest,
   createTxnRequest,
   createWatchCreateRequest,
@@ -20,6 +22,7 @@ import {
   LockService,
   type Method,
   PermissionType,
+  Reader,
   type Service,
   services,
   type WatchCreateRequest,
@@ -150,6 +153,55 @@ test("an anonymous txn without keys succeeds, and stays out of the log", () => {
   assert.equal(error, "");
   assert.equal(kv.txn.response.decode(messages[0]!).responses[0]?.case, "responseTxn");
   assert.equal(lone.member.status.committedIndex, committedIndex);
+});
+
+/** Each width adds a level of nested txns. The innermost ones delete a key. */
+function nestedDeletes(...widths: number[]) {
+  return widths.reduce(
+    (value, width) => createTxnRequest({ success: Array(width).fill({ case: "requestTxn", value }) }),
+    createTxnRequest({ success: [{ case: "requestDeleteRange", value: createDeleteRangeRequest({ key }) }] }),
+  );
+}
+
+test("a txn is not decoded if it has too many operations in total, or is large and from no user", (t) => {
+  const root = logIn("root");
+  const { mock } = t.mock.method(kv.txn.request, "decode");
+  assert.equal(call(kv.txn, nestedDeletes(25, 25, 25), root).error, ERRORS.tooManyOps.message);
+  const large = nestedDeletes(60, 60);
+  assert.equal(call(kv.txn, large).error, ERRORS.userEmpty.message);
+  assert.equal(call(kv.txn, large, callerWith({ token: "invalid" })).error, ERRORS.invalidAuthToken.message);
+  assert.equal(mock.callCount(), 0);
+  assert.equal(call(kv.txn, large, root).error, "");
+  assert.equal(mock.callCount(), 1);
+});
+
+test("decoding stops when a request repeats a field thousands of times, also in a submessage", (t) => {
+  const { mock } = t.mock.method(Reader.prototype, "bytes");
+  const repeated = (tag: number) => Buffer.alloc(900_000, Buffer.from([tag, 1, 97]));
+  assert.match(call(kv.put, repeated(10)).error!, /too many fields/);
+  assert.match(
+    call(auth.roleGrantPermission, asBuffer(bytesField(2, repeated(18)))).error!,
+    /too many fields/,
+  );
+  assert.ok(mock.callCount() <= 2002, `${mock.callCount()} values`);
+});
+
+test("an ordinary txn is validated before its caller is checked", () => {
+  assert.equal(call(kv.txn, nestedDeletes(129)).error, ERRORS.tooManyOps.message);
+});
+
+test("the decoded operations of a waiting txn count toward the budget of its client", () => {
+  let held = 0;
+  const origin = {
+    ...callerWith({ token: FUTURE_TOKEN }),
+    hold(bytes: number) {
+      held += bytes;
+    },
+  };
+  call(kv.txn, nestedDeletes(60, 60), origin);
+  assert.ok(held > 2_000_000, `${held} bytes`);
+  lone.pass(lone.member.requestTimeoutMs + 1000);
+  assert.equal(held, 0);
 });
 
 test("a watch is checked for its revision first, and then for its caller", () => {
