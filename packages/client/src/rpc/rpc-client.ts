@@ -80,6 +80,8 @@ export interface RpcClientOptions {
 interface Exchange {
   /** Set for streams only. */
   readonly canRestart?: boolean;
+  /** Whether the first response completes the call, whatever status follows. */
+  readonly endsAtResponse?: boolean;
   onOpen(call: ChannelCall, endpoint: string): void;
   onMessage(message: Uint8Array): void;
 }
@@ -138,11 +140,14 @@ export class RpcClient {
   ): Promise<Response> {
     const bytes = this.encode(method, request);
     let response: Uint8Array | undefined;
+    // Upstream's gRPC proxy cancels a stream when it is half-closed, and drops pending responses.
+    const endsAtResponse = method.kind === "bidi";
     const exchange: Exchange = {
+      endsAtResponse,
       onOpen(call) {
         response = undefined;
         call.send(bytes);
-        call.end();
+        if (!endsAtResponse) call.end();
       },
       onMessage(message) {
         response = message;
@@ -313,7 +318,12 @@ export class RpcClient {
       let call: ChannelCall | undefined;
       const unsubscribe = signal === undefined ? noop : onAbort(signal, () => call?.stop());
       const listener: ChannelListener = {
-        onMessage: (message) => exchange.onMessage(message),
+        onMessage(message) {
+          exchange.onMessage(message);
+          if (!exchange.endsAtResponse) return;
+          resolve(undefined);
+          call?.end(); // a member would count a cancellation as a failed call
+        },
         onStatus({ code, text: message }, isUnsent) {
           unsubscribe();
           resolve(code === Code.OK ? undefined : new RequestError({ code: code as Code, message }, isUnsent));

@@ -31,8 +31,9 @@ export const lockCommand: Command = command({
       ttlSeconds: secondsOf(session),
       expiredText: "session expired",
     };
-    await whileOwning(client, claim, (own, ended) => {
-      if (words.length > 0) return runHolding(words, decodeKeyValue(own.kvs[0]!).key, own.header!.revision);
+    await whileOwning(client, claim, (own, ended, lost) => {
+      if (words.length > 0)
+        return runHolding(words, decodeKeyValue(own.kvs[0]!).key, own.header!.revision, lost);
       session.print(rangeOutput(own, session.hex));
       return ended();
     });
@@ -48,8 +49,13 @@ function secondsOf(session: Session): number {
   return SESSION_SECONDS;
 }
 
-async function runHolding(words: readonly string[], key: Uint8Array, revision: number): Promise<void> {
+async function runHolding(
+  words: readonly string[],
+  key: Uint8Array,
+  revision: number,
+  lost: AbortSignal,
+): Promise<void> {
   const variables = { ETCD_LOCK_KEY: Buffer.from(key).toString(), ETCD_LOCK_REV: String(revision) };
-  const failure = await runUserProgram(words, variables);
+  const failure = await runUserProgram(words, variables, lost);
   if (failure !== undefined) throw new CommandError(failure.exitCode, failure.text);
 }

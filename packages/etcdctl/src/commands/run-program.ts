@@ -30,16 +30,25 @@ const SIGNALS: Readonly<Partial<Record<NodeJS.Signals, string>>> = {
 };
 /** Go's -1. */
 const EXIT_BY_SIGNAL = 255;
+const KILL_DELAY_MS = 5000;
 
+/** When `stop` aborts, the program gets SIGTERM, and SIGKILL 5 seconds later. */
 export function runUserProgram(
   words: readonly string[],
   variables: Readonly<Record<string, string>>,
+  stop?: AbortSignal,
 ): Promise<ProgramFailure | undefined> {
   const [program, ...args] = isFound(words[0]!) ? ignoringSignals(words) : words;
   const child = spawn(program!, args, {
     stdio: ["ignore", "inherit", "inherit"],
     env: { ...process.env, ...variables },
   });
+  const terminate = () => {
+    child.kill("SIGTERM");
+    setTimeout(() => child.kill("SIGKILL"), KILL_DELAY_MS).unref();
+  };
+  stop?.addEventListener("abort", terminate);
+  child.once("close", () => stop?.removeEventListener("abort", terminate));
   return new Promise((resolve) => {
     child.once("error", (error: NodeJS.ErrnoException) => {
       const reason = REASONS[error.code ?? ""] ?? error.message;

@@ -4,7 +4,7 @@
  */
 
 import { once } from "node:events";
-import { type Client, errorText, keepGranted, WaitQueue } from "@etcd-ts/client";
+import { type Client, errorText, type KeepAlive, keepGranted, WaitQueue } from "@etcd-ts/client";
 import { CommandError, EXIT_ERROR } from "@etcd-ts/command-line";
 import { KVService, LeaseService, type RangeResponse } from "@etcd-ts/proto";
 
@@ -18,11 +18,14 @@ interface Claim {
 
 const RELEASE_TIMEOUT_MS = 5000;
 
-/** Calls `use` as the owner. `ended` resolves on SIGINT or SIGTERM, and rejects on lease loss. */
+/**
+ * Calls `use` as the owner, and rejects if the lease was lost before `use` returned. `ended`
+ * resolves on SIGINT or SIGTERM, and rejects on lease loss, which also aborts `lost`.
+ */
 export async function whileOwning(
   client: Client,
   { name, value, ttlSeconds, expiredText }: Claim,
-  use: (own: RangeResponse, ended: () => Promise<void>) => Promise<void>,
+  use: (own: RangeResponse, ended: () => Promise<void>, lost: AbortSignal) => Promise<void>,
 ): Promise<void> {
   const sentMs = performance.now();
   const lease = await client
@@ -39,7 +42,11 @@ export async function whileOwning(
     hasJoined = true;
     const own = await Promise.race([queue.waitForTurn(ticket, signal).catch(fail), lost]);
     if (own === undefined || lease.signal.aborted) throw expired;
-    await use(own, () => Promise.race([came, lost]));
+    // If this fails, the next renewal still notices a revocation.
+    stopOnRevocation(client, queue.waitForLoss(ticket, lease.signal), lease).catch(() => undefined);
+    await use(own, () => Promise.race([came, lost]), lease.signal).finally(() => {
+      if (lease.signal.aborted) throw expired;
+    });
   } finally {
     const mayHaveKey = (hasJoined || signal.aborted) && !lease.signal.aborted;
     lease.stop();
@@ -52,6 +59,13 @@ export async function whileOwning(
         )
         .catch(() => {}); // the key expires with its lease
   }
+}
+
+/** Deleting only the key is no loss: a command may release its lock early that way. */
+async function stopOnRevocation(client: Client, deletion: Promise<void>, lease: KeepAlive): Promise<void> {
+  await deletion;
+  const { ttl } = await client.persist(LeaseService.methods.leaseKeepAlive, { id: lease.id }, lease.signal);
+  if (ttl <= 0) lease.stop();
 }
 
 function fail(error: unknown): never {

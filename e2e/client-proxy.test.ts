@@ -1,0 +1,40 @@
+/** The leases of the client library and etcdctl, through our gRPC proxy and upstream's. */
+import assert from "node:assert/strict";
+import { describe, type TestContext, test } from "node:test";
+import { LONG_TIMEOUTS, mustRun, ours, runCommand } from "@etcd-ts/harness";
+import { clientOf, SERVERS, startMember, until } from "./client-fixtures.ts";
+
+async function leaseScenarios(t: TestContext, program: string): Promise<void> {
+  const member = await startMember(t, { program });
+  const proxy = await startMember(t, {
+    program,
+    proxy: "grpc-proxy",
+    flags: [`--endpoints=${member.clientUrl}`],
+  });
+  const etcd = await clientOf(t, proxy.clientUrl);
+  const flags = [...LONG_TIMEOUTS, `--endpoints=${proxy.clientUrl}`];
+
+  await t.test("the library and etcdctl renew a lease once", async () => {
+    const lease = await etcd.leases.grant(600);
+    assert.deepEqual(await etcd.leases.renew(lease.id), lease);
+    const args = [...flags, "lease", "keep-alive", "--once", lease.id.toString(16)];
+    assert.match(await mustRun(ours("etcdctl"), args), /keepalived with TTL\(600\)/);
+    await etcd.leases.revoke(lease.id);
+    await assert.rejects(etcd.leases.renew(lease.id), { reason: "leaseNotFound" });
+  });
+
+  await t.test("etcdctl lock stops its command and fails when its lease is revoked", async () => {
+    const script = `"$0" ${flags.join(" ")} put started yes >/dev/null; exec sleep 600`;
+    const args = [...flags, "lock", "--ttl=3600", "job", "--", "sh", "-c", script, ours("etcdctl")];
+    const result = runCommand(ours("etcdctl"), args);
+    await until(async () => (await etcd.get("started")) !== undefined);
+    for await (const { lease } of etcd.list({ prefix: "job/" })) await etcd.leases.revoke(lease);
+    const { code, stderr } = await result;
+    assert.deepEqual([code, stderr], [1, "Error: session expired\n"]);
+  });
+}
+
+describe("leases through the gRPC proxy", { concurrency: true }, () => {
+  for (const { name, program, skip } of SERVERS)
+    test(`of ${name}`, { skip }, (t) => leaseScenarios(t, program));
+});
