@@ -1,6 +1,7 @@
 /** The leases of the client library and etcdctl, through our gRPC proxy and upstream's. */
 import assert from "node:assert/strict";
 import { describe, type TestContext, test } from "node:test";
+import type { Etcd } from "@etcd-ts/client";
 import { LONG_TIMEOUTS, mustRun, ours, runCommand } from "@etcd-ts/harness";
 import { clientOf, SERVERS, startMember, until } from "./client-fixtures.ts";
 
@@ -32,6 +33,29 @@ async function leaseScenarios(t: TestContext, program: string): Promise<void> {
     const { code, stderr } = await result;
     assert.deepEqual([code, stderr], [1, "Error: session expired\n"]);
   });
+
+  await t.test("a session outlives its TTL", () => assertSessionsLast(etcd, [etcd]));
+
+  await t.test("sessions outlive their TTL, with and without permission on keys", async (t) => {
+    const direct = await clientOf(t, member.clientUrl);
+    for (const user of ["root", "guest"]) await direct.auth.addUser(user, "secret");
+    await direct.auth.grantRole("root", "root");
+    await direct.auth.enable();
+    const clients = [];
+    // Upstream's proxy renews without the caller's token, so no client can renew through it now.
+    for (const { clientUrl } of program === ours("etcd") ? [member, proxy] : [member])
+      for (const user of ["root", "guest"])
+        clients.push(await clientOf(t, clientUrl, { credentials: { user, password: "secret" } }));
+    await assertSessionsLast(clients[0]!, clients);
+  });
+}
+
+async function assertSessionsLast({ leases }: Etcd, clients: readonly Etcd[]): Promise<void> {
+  const sessions = await Promise.all(clients.map((client) => client.session({ ttlSeconds: 6 })));
+  const longer = await leases.grant(7);
+  await until(async () => (await leases.get(longer.id)) === undefined);
+  for (const { signal } of sessions) assert.ifError(signal.reason);
+  await Promise.all(sessions.map((session) => session.close()));
 }
 
 describe("leases through the gRPC proxy", { concurrency: true }, () => {

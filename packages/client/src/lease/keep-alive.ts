@@ -4,11 +4,27 @@
  * The deadline counts from when the last acknowledged renewal was *sent*. The server counts from
  * some later moment, so the client gives the lease up first, even if no packet arrives any more.
  * Each renewal is a call of its own, with its own timeout, endpoint and token.
+ *
+ * Upstream's leader acknowledges a renewal alone, even if it has been deposed. So a renewal counts
+ * only if its term is at least that of a quorum probe, and from no later than the probe's start.
+ * Any later leader was elected after that moment, and restarts the TTL. Terms are compared because
+ * a proxy can send the two requests to different members.
  */
 
-import { type LeaseKeepAliveResponse, LeaseService } from "@etcd-ts/proto";
-import type { RpcClient } from "../rpc/rpc-client.ts";
-import { backoffMs, childController, noop, nowMs, onAbort, sleep, startTimer } from "../runtime/timers.ts";
+import { ERRORS, type LeaseKeepAliveResponse, LeaseService } from "@etcd-ts/proto";
+import { probeQuorum } from "../rpc/quorum-probe.ts";
+import { RequestError } from "../rpc/request-error.ts";
+import type { RequestOptions, RpcClient } from "../rpc/rpc-client.ts";
+import {
+  backoffMs,
+  childController,
+  noop,
+  nowMs,
+  onAbort,
+  sleep,
+  startTimer,
+  waitFor,
+} from "../runtime/timers.ts";
 
 /** A session, lock or leadership was lost. This is the `reason` of its signal. */
 export class LeaseLostError extends Error {
@@ -26,12 +42,22 @@ export interface KeepAliveOptions {
   /** How long the lease certainly lasts from now. If unknown: the limit for the first renewal. */
   readonly remainingMs: number;
   readonly renewAtOnce?: boolean;
+  /** Sends no quorum probes, so the signal can abort after the lease has expired. */
+  readonly skipsProbes?: boolean;
   readonly onRenewal?: (response: LeaseKeepAliveResponse) => void;
+}
+
+interface Renewal {
+  readonly response: LeaseKeepAliveResponse;
+  /** The lease lasts for the response's TTL from this moment on the monotonic clock. */
+  readonly fromMs: number;
 }
 
 /** The rest is a margin for late timers and for clocks that run at different rates. */
 const TRUSTED_FRACTION = 0.95;
 const RENEWAL_TIMEOUT_MS_MAX = 10_000;
+/** Sharing an older probe saves requests, but shortens the time that a renewal proves. */
+const PROBE_AGE_TTL_FRACTION = 0.1;
 
 export class KeepAlive {
   readonly id: bigint;
@@ -64,14 +90,20 @@ export class KeepAlive {
     const { id } = this;
     let intervalMs = options.remainingMs / 3;
     if (!options.renewAtOnce) await sleep(intervalMs, signal);
-    for (let failures = 0; !this.signal.aborted; ) {
-      const sentMs = nowMs();
+    for (let failures = 0, sentMs = 0; !this.signal.aborted; ) {
+      // Upstream's proxy can pass the late response to a failed renewal on to the next one.
+      if (failures === 0 || options.skipsProbes) sentMs = nowMs();
       try {
         const call = { signal, timeoutMs: Math.min(intervalMs, RENEWAL_TIMEOUT_MS_MAX) };
-        const response = await client.invoke(LeaseService.methods.leaseKeepAlive, { id }, call);
+        const { response, fromMs } = await renew(
+          client,
+          id,
+          options.skipsProbes ? undefined : intervalMs * 3,
+          call,
+        );
         if (response.ttl <= 0) this.stop(new LeaseLostError(id, "has expired or was revoked"));
         if (signal.aborted) return;
-        this.extend(sentMs, response.ttl * 1000);
+        this.extend(Math.min(sentMs, fromMs), response.ttl * 1000);
         options.onRenewal?.(response);
         intervalMs = (response.ttl * 1000) / 3;
         failures = 0;
@@ -100,14 +132,36 @@ export async function keepGranted(
   client: RpcClient,
   { id, ttl }: { readonly id: bigint; readonly ttl: number },
   sentMs: number,
-  options: { readonly signal?: AbortSignal | undefined } = {},
+  options: RequestOptions = {},
 ): Promise<KeepAlive> {
   let fromMs = sentMs;
   // A grant that had to wait for a connection or a leader proves too little remaining time.
   if (nowMs() - sentMs > (ttl * 1000) / 3) {
-    fromMs = nowMs();
-    const renewal = await client.invoke(LeaseService.methods.leaseKeepAlive, { id }, options);
-    if (renewal.ttl <= 0) throw new LeaseLostError(id, "expired before its first renewal");
+    const renewal = await renew(client, id, ttl * 1000, options);
+    if (renewal.response.ttl <= 0) throw new LeaseLostError(id, "expired before its first renewal");
+    fromMs = renewal.fromMs;
   }
   return new KeepAlive(client, id, { remainingMs: fromMs + ttl * 1000 - nowMs() });
+}
+
+/** Without `ttlMs`, trusts the response and sends no probe. */
+async function renew(
+  client: RpcClient,
+  id: bigint,
+  ttlMs: number | undefined,
+  options: RequestOptions,
+): Promise<Renewal> {
+  const sentMs = nowMs();
+  const send = () => client.invoke(LeaseService.methods.leaseKeepAlive, { id }, options);
+  if (ttlMs === undefined) return { response: await send(), fromMs: sentMs };
+  const { timeoutMs = RENEWAL_TIMEOUT_MS_MAX, signal } = options;
+  const probe = probeQuorum(client, { ageMsMax: ttlMs * PROBE_AGE_TTL_FRACTION, timeoutMs });
+  const response = await send();
+  if (response.ttl <= 0) return { response, fromMs: sentMs };
+  await waitFor(probe, Number.POSITIVE_INFINITY, signal);
+  signal?.throwIfAborted();
+  const { startMs, header } = await probe;
+  if (response.header !== undefined && response.header.raftTerm >= header.raftTerm)
+    return { response, fromMs: Math.min(sentMs, startMs) };
+  throw new RequestError(ERRORS.leaderChanged, false);
 }

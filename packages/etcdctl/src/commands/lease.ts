@@ -176,6 +176,7 @@ const keepAliveCommand = command({
     const { signal } = new KeepAlive(client, id, {
       remainingMs: Math.max(session.milliseconds("dial-timeout"), 0) + 1000,
       renewAtOnce: true,
+      skipsProbes: true, // it guards nothing, and prints every renewal as upstream's does
       onRenewal: (renewal) => printRenewal(session, renewal),
     });
     if (!signal.aborted) await once(signal, "abort");

@@ -1,0 +1,91 @@
+/**
+ * A linearizable request that any user may send. Its success proves that the member has applied
+ * everything that was committed when the probe started, and that no leader of a later term than the
+ * header's had been elected by then. All leases and watches of a client share recent probes.
+ */
+
+import { ClusterService, Code, KVService, MaintenanceService, type ResponseHeader } from "@etcd-ts/proto";
+import { nowMs } from "../runtime/timers.ts";
+import { RequestError } from "./request-error.ts";
+import type { CallOptions, RpcClient } from "./rpc-client.ts";
+
+export interface ProbeOptions {
+  /** A probe that started this recently is shared. */
+  readonly ageMsMax: number;
+  readonly timeoutMs: number;
+  /** Default: any member, with failover. */
+  readonly endpoint?: string | undefined;
+}
+
+export interface ProbeResult {
+  /** On the monotonic clock. */
+  readonly startMs: number;
+  /** Its revision is 0 if the response has none. */
+  readonly header: ResponseHeader;
+}
+
+interface Probe {
+  readonly startMs: number;
+  readonly timeoutMs: number;
+  readonly result: Promise<ProbeResult>;
+}
+
+type Request = (client: RpcClient, options: CallOptions) => Promise<{ header: ResponseHeader | undefined }>;
+
+/** Proxies with a leasing cache answer linearizable reads of single keys, but not of ranges. */
+const TINY_RANGE = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0, 0), countOnly: true };
+/** In order of preference. */
+const REQUESTS: readonly Request[] = [
+  // A gRPC proxy answers this one itself, without a term.
+  (client, options) => client.unary(ClusterService.methods.memberList, { linearizable: true }, options),
+  // This one needs a permission.
+  (client, options) => client.unary(KVService.methods.range, TINY_RANGE, options),
+  // Listing the alarms costs an entry in the raft log.
+  (client, options) => client.unary(MaintenanceService.methods.alarm, {}, options),
+];
+const REJECTIONS: readonly Code[] = [Code.PermissionDenied, Code.Unimplemented];
+
+const probers = new WeakMap<RpcClient, Prober>();
+
+/** Rejects with a {@link RequestError}. A failure is not remembered. */
+export function probeQuorum(client: RpcClient, options: ProbeOptions): Promise<ProbeResult> {
+  if (!probers.has(client)) probers.set(client, new Prober());
+  return probers.get(client)!.run(client, options);
+}
+
+class Prober {
+  private readonly latest = new Map<string | undefined, Probe>();
+  /** The index of the request that worked last. */
+  private preferred = 0;
+
+  run(client: RpcClient, { ageMsMax, timeoutMs, endpoint }: ProbeOptions): Promise<ProbeResult> {
+    const startMs = nowMs();
+    const latest = this.latest.get(endpoint);
+    // A probe with a longer timeout would keep this caller at a stalled member for too long.
+    if (latest !== undefined && startMs - latest.startMs <= ageMsMax && latest.timeoutMs <= timeoutMs)
+      return latest.result;
+    const result = this.send(client, { timeoutMs, endpoint }).then((header) => ({ startMs, header }));
+    this.latest.set(endpoint, { startMs, timeoutMs, result });
+    result.catch(() => this.latest.get(endpoint)?.result === result && this.latest.delete(endpoint));
+    return result;
+  }
+
+  private async send(client: RpcClient, options: CallOptions): Promise<ResponseHeader> {
+    let rejection = new RequestError(
+      { code: Code.Unimplemented, message: "no response has a raft term" },
+      false,
+    );
+    for (const index of new Set([this.preferred, ...REQUESTS.keys()])) {
+      try {
+        const { header } = await REQUESTS[index]!(client, options);
+        if (!header?.raftTerm) continue;
+        this.preferred = index;
+        return header;
+      } catch (error) {
+        if (!(error instanceof RequestError && REJECTIONS.includes(error.code))) throw error;
+        rejection = error;
+      }
+    }
+    throw rejection;
+  }
+}
