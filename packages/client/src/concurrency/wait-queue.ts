@@ -25,6 +25,7 @@ import {
 import { type ByteRange, prefixEnd } from "../kv/keyspace.ts";
 import { comparison } from "../kv/transaction.ts";
 import type { RpcClient } from "../rpc/rpc-client.ts";
+import { childController, sleep } from "../runtime/timers.ts";
 import {
   PROGRESS_INTERVAL_MS,
   ResumableWatch,
@@ -37,6 +38,8 @@ export interface Ticket {
   readonly key: Uint8Array;
   readonly createRevision: number;
 }
+
+const REREAD_INTERVAL_MS = 5000;
 
 export class WaitQueue {
   /** Reads the key of the owner. */
@@ -84,7 +87,13 @@ export class WaitQueue {
     for (;;) {
       const { header, kvs } = await this.predecessor(ticket, signal);
       if (kvs[0] === undefined) return await this.confirm(ticket, signal);
-      await this.waitForDeletion(decodeKeyValue(kvs[0]).key, header!, signal);
+      const ahead = decodeKeyValue(kvs[0]);
+      const wait = childController(signal);
+      // A watch can stall behind a proxy. A waiter that missed its turn would block all later ones.
+      await Promise.race([
+        this.waitForDeletion(ahead.key, header!, wait.signal),
+        this.pollForDeletion(ahead, wait.signal),
+      ]).finally(() => wait.abort());
     }
   }
 
@@ -126,6 +135,11 @@ export class WaitQueue {
 
   private read(request: Partial<RangeRequest>, signal: AbortSignal | undefined): Promise<RangeResponse> {
     return this.client.persist(KVService.methods.range, request, signal);
+  }
+
+  private async pollForDeletion(ticket: Ticket, signal: AbortSignal): Promise<void> {
+    do await sleep(REREAD_INTERVAL_MS, signal, this.client.closed);
+    while (!signal.aborted && (await this.confirm(ticket, signal)) !== undefined);
   }
 
   /** Returns false after a gap. */

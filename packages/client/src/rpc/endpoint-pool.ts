@@ -73,6 +73,11 @@ export class EndpointPool {
     return call;
   }
 
+  /** The channel for new calls to `endpoint`, or undefined if the next call creates one. */
+  channelOf(endpoint: string): Channel | undefined {
+    return this.links.get(endpoint)?.channel;
+  }
+
   /** Leaves a member that has failed a call. */
   leave(endpoint: string): void {
     const link = this.links.get(endpoint);

@@ -88,6 +88,7 @@ interface Exchange {
 
 const REQUEST_BYTES_MAX = 2 * 1024 * 1024;
 const LOGIN_TIMEOUT_MS = 30_000;
+const PERSIST_TIMEOUT_MS = 10_000;
 /**
  * If one of several endpoints takes longer to connect, the call goes to the next. The slow one
  * keeps connecting, and gets the call if it is ready first.
@@ -170,8 +171,11 @@ export class RpcClient {
     signal?: AbortSignal,
   ): Promise<Response> {
     for (let failures = 0; ; failures++) {
+      // Without a limit, the call would stay at a stalled member. It grows for a slow cluster.
+      const { timeoutMs: limitMs = Number.POSITIVE_INFINITY } = this.options;
+      const timeoutMs = Number.isFinite(limitMs) ? limitMs : PERSIST_TIMEOUT_MS * (failures + 1);
       try {
-        return await this.unary(method, request, { signal });
+        return await this.unary(method, request, { signal, timeoutMs });
       } catch (error) {
         if (signal?.aborted || !isTransient(error)) throw error;
       }

@@ -25,7 +25,8 @@ import type { QueuedStream } from "../rpc/client-stream.ts";
 import { RequestError } from "../rpc/request-error.ts";
 import { isTransient } from "../rpc/retry-policy.ts";
 import type { RpcClient } from "../rpc/rpc-client.ts";
-import { backoffMs, sleep } from "../runtime/timers.ts";
+import { backoffMs, childController, nowMs, sleep } from "../runtime/timers.ts";
+import { monitorMember } from "./member-monitor.ts";
 
 /** A watch cannot deliver every revision. Read the current state again, or use `follow`. */
 export class WatchGapError extends Error {
@@ -46,11 +47,16 @@ export interface ResumableWatchOptions {
   readonly signal?: AbortSignal | undefined;
   /** Requests progress after this much silence, so that compaction does not overtake the watch. */
   readonly progressIntervalMs?: number | undefined;
+  /** How often the member is probed, and how long it may take to respond. Default: 5000. */
+  readonly probeIntervalMs?: number | undefined;
   /** The header of an earlier read. If set, a rollback behind it throws a {@link WatchGapError}. */
   readonly observed?: ResponseHeader | undefined;
 }
 
 export const PROGRESS_INTERVAL_MS = 5000;
+const PROBE_INTERVAL_MS = 5000;
+/** The ID in the response to a progress request. */
+const NO_WATCH_ID = -1n;
 const CREATE_TIMEOUT_MS = 10_000;
 /** A half-duplex transport has no pings. Reopening the stream is its only liveness check. */
 const HALF_DUPLEX_IDLE_MS = 30_000;
@@ -67,6 +73,10 @@ export class ResumableWatch {
   private nextRevision: number;
   /** The header with the highest revision so far. */
   private observed: ResponseHeader | undefined;
+  /** The member's revision at its last probe, or 0 if unknown. */
+  private memberRevision = 0;
+  /** Set while a progress request on the current stream has had no response. */
+  private unanswered: { readonly repeats: number; readonly repeatAtMs: number } | undefined;
 
   constructor(client: RpcClient, request: Partial<WatchCreateRequest>, options: ResumableWatchOptions = {}) {
     this.client = client;
@@ -84,6 +94,9 @@ export class ResumableWatch {
       const { token } = client;
       const stream = client.stream(WatchService.methods.watch, { metadata: METADATA, signal });
       this.stream = stream;
+      this.memberRevision = 0;
+      this.unanswered = undefined;
+      const monitoring = childController(signal, client.closed);
       const startRevision = this.nextRevision;
       try {
         stream.send({ case: "createRequest", value: { ...this.request, startRevision } });
@@ -99,7 +112,9 @@ export class ResumableWatch {
             logins++;
             break;
           }
+          if (response.watchId === NO_WATCH_ID) this.unanswered = undefined;
           if (response.created) {
+            this.monitor(stream, monitoring.signal);
             await this.onCreated(response.header);
             isCreated = true;
             logins = 0;
@@ -115,6 +130,7 @@ export class ResumableWatch {
       } catch (error) {
         if (signal?.aborted || !isTransient(error)) throw error;
       } finally {
+        monitoring.abort();
         stream.cancel();
       }
       await sleep(backoffMs(failures), signal, client.closed);
@@ -124,6 +140,17 @@ export class ResumableWatch {
   /** The notification arrives as one of the responses. */
   requestProgress(): void {
     this.stream?.send({ case: "progressRequest", value: {} });
+  }
+
+  /** Cancels the stream when it should move, which makes `responses` open another. */
+  private monitor(stream: QueuedStream<WatchRequest, WatchResponse>, signal: AbortSignal): void {
+    const { probeIntervalMs: intervalMs = PROBE_INTERVAL_MS, progressIntervalMs } = this.options;
+    // Like upstream's, a plain watch with one endpoint sends nothing.
+    if (progressIntervalMs === undefined && this.client.pool.endpoints.length === 1) return;
+    const onRevision = (revision: number) => {
+      if (!signal.aborted) this.memberRevision = revision;
+    };
+    void monitorMember(this.client, stream.endpoint, { intervalMs, signal, onRevision }).then(stream.cancel);
   }
 
   /** Returns false if the stream should be replaced. */
@@ -136,11 +163,28 @@ export class ResumableWatch {
       if (!stream.isReadable && !isCreated) this.client.pool.leave(stream.endpoint);
       return stream.isReadable;
     }
+    const { progressIntervalMs = Number.POSITIVE_INFINITY } = this.options;
     for (;;) {
-      await stream.readable(this.options.progressIntervalMs ?? Number.POSITIVE_INFINITY);
+      await stream.readable(progressIntervalMs);
       if (stream.isReadable) return true;
-      this.requestProgress();
+      this.maybeRequestProgress(progressIntervalMs);
     }
+  }
+
+  /**
+   * Upstream's gRPC proxy ignores progress requests, and logs an error for each. Members do so only
+   * before the start revision or while the watch catches up, and silently. So an ignored request
+   * is repeated only if there is progress to report, and then ever more rarely.
+   */
+  private maybeRequestProgress(intervalMs: number): void {
+    const { unanswered, memberRevision } = this;
+    if (unanswered === undefined) this.unanswered = { repeats: 0, repeatAtMs: 0 };
+    else if (memberRevision > 0) {
+      if (memberRevision < this.nextRevision || nowMs() < unanswered.repeatAtMs) return;
+      const repeats = unanswered.repeats + 1;
+      this.unanswered = { repeats, repeatAtMs: nowMs() + intervalMs * 4 ** repeats };
+    }
+    this.requestProgress();
   }
 
   private async onCreated(header: ResponseHeader | undefined): Promise<void> {

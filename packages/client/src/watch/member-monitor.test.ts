@@ -1,0 +1,117 @@
+/** Watches and waiters at members that keep their streams open but deliver nothing. */
+import assert from "node:assert/strict";
+import { EventEmitter, once } from "node:events";
+import { type TestContext, test } from "node:test";
+import { GrpcServer, LocalChannel } from "@etcd-ts/grpc";
+import {
+  createKeyValue,
+  createRangeResponse,
+  createResponseHeader,
+  createWatchResponse,
+  decodeWatchRequest,
+  encodeKeyValue,
+  encodeWatchResponse,
+  KVService,
+  RangeResponseCodec,
+  WatchService,
+} from "@etcd-ts/proto";
+import { WaitQueue } from "../concurrency/wait-queue.ts";
+import { RpcClient } from "../rpc/rpc-client.ts";
+import { noop } from "../runtime/timers.ts";
+import { ResumableWatch } from "./resumable-watch.ts";
+
+const header = createResponseHeader({ revision: 10, raftTerm: 2 });
+const key = Uint8Array.of(1);
+
+/** Emits "read" and "watch". It ignores progress requests. */
+class SilentMember extends EventEmitter {
+  readonly server = new GrpcServer({});
+  readonly starts: number[] = [];
+  progressRequests = 0;
+  isStalled = false;
+  /** The results of the next reads. */
+  results: Uint8Array[][] = [];
+
+  constructor() {
+    super();
+    this.server.addUnary(KVService.methods.range.path, (call) => {
+      this.emit("read");
+      const response = createRangeResponse({ header, kvs: this.results.shift() ?? [] });
+      if (!this.isStalled) call.respond(RangeResponseCodec.encode(response));
+    });
+    this.server.addStream(WatchService.methods.watch.path, (call) => ({
+      onMessage: (message) => {
+        const request = decodeWatchRequest(message);
+        if (request.case !== "createRequest") return void this.progressRequests++;
+        this.starts.push(request.value.startRevision);
+        call.send(encodeWatchResponse(createWatchResponse({ created: true, header })));
+        this.emit("watch");
+      },
+      onHalfClose: noop,
+      onCancel: noop,
+      onDrain: noop,
+    }));
+  }
+
+  async reads(count: number): Promise<void> {
+    for (let i = 0; i < count; i++) await once(this, "read");
+  }
+}
+
+function setUp(t: TestContext) {
+  const members = { a: new SilentMember(), b: new SilentMember() };
+  const channel = (name: string) => new LocalChannel(members[name as "a" | "b"].server);
+  const client = new RpcClient({ endpoints: ["a", "b"], channel, requireLeader: true });
+  t.after(() => client.close());
+  const watch = () => {
+    const options = { probeIntervalMs: 50, progressIntervalMs: 20 };
+    new ResumableWatch(client, { key }, options).responses().next().catch(noop);
+    return once(members.a, "watch");
+  };
+  return { ...members, client, watch };
+}
+
+test("a watch moves from a stalled member to a healthy one, and keeps its position", async (t) => {
+  const { a, b, watch } = setUp(t);
+  a.isStalled = true;
+  await Promise.all([watch(), once(b, "watch")]);
+  assert.deepEqual(b.starts, [11]);
+});
+
+test("a watch leaves an endpoint that was removed from the pool", async (t) => {
+  const { b, client, watch } = setUp(t);
+  await watch();
+  client.pool.replace(["b"]);
+  await once(b, "watch");
+});
+
+test("a watch stays with its member while all members are slow", async (t) => {
+  const { a, b, watch } = setUp(t);
+  a.isStalled = b.isStalled = true;
+  await Promise.all([watch(), b.reads(4)]);
+  assert.deepEqual([a.starts, b.starts], [[0], []]);
+});
+
+test("a watch does not repeat an ignored progress request while there is no progress", async (t) => {
+  const { a, watch } = setUp(t);
+  await Promise.all([watch(), a.reads(2)]);
+  const { progressRequests } = a;
+  await a.reads(3);
+  assert.equal(a.progressRequests, progressRequests);
+});
+
+test("a lock waiter notices its turn although its watch delivers nothing", async (t) => {
+  const { a, client } = setUp(t);
+  client.pool.replace(["a"]);
+  const ticket = { key, createRevision: 9 };
+  const own = encodeKeyValue(createKeyValue(ticket));
+  a.results = [[encodeKeyValue(createKeyValue({ key: Uint8Array.of(2), createRevision: 8 }))]];
+  // From now on, the queue holds only the waiter's own key.
+  const { range } = KVService.methods;
+  a.once("watch", () =>
+    t.mock.method(client, "persist", async (_: typeof range, request: { key: Uint8Array }) =>
+      createRangeResponse({ header, kvs: request.key === key ? [own] : [] }),
+    ),
+  );
+  assert.deepEqual((await new WaitQueue(client, key).waitForTurn(ticket, t.signal))?.kvs, [own]);
+});
