@@ -201,7 +201,7 @@ const SCENARIOS: Record<string, (scene: Scene) => Promise<void>> = {
     await ui.dialog.getByLabel("Access").selectOption("Write");
     await ui.confirm("Grant permission", { Prefix: "/app/" });
     await ui.button("Add user").click();
-    await ui.confirm("Add user", { Name: "ann", Password: "a" });
+    await ui.confirm("Add user", { Name: "ann", Password: "a", "Confirm password": "a" });
     const ann = ui.card("Users").getByRole("row", { name: /^ann/ });
     await ui.button("Grant role", ann).click();
     await ui.dialog.getByLabel("Role").selectOption("editor");
@@ -223,6 +223,30 @@ const SCENARIOS: Record<string, (scene: Scene) => Promise<void>> = {
     await ui.button("Delete user ann").click();
     await ui.confirm("Delete");
     assert.ok(!(await etcd.auth.users()).includes("ann"));
+  },
+
+  async "a password must be entered twice, or declined explicitly"({ ui, etcd }) {
+    const field = (label: string) => ui.dialog.getByLabel(label, { exact: true });
+    async function mistype(verb: string): Promise<void> {
+      await field("Password").fill("one");
+      await field("Confirm password").fill("other");
+      await ui.button(verb, ui.dialog).click();
+      await ui.shows("The passwords do not match.", ui.dialog);
+    }
+    await ui.go("access");
+    await ui.button("Add user").click();
+    await field("Name").fill("bob");
+    await field("Name").press("Enter");
+    assert.equal(await ui.dialog.locator("input:invalid").count(), 2);
+    await mistype("Add user");
+    assert.ok(!(await etcd.auth.users()).includes("bob"));
+    await field("No password").check();
+    await ui.shows("only with a client certificate", ui.dialog);
+    await ui.confirm("Add user");
+    await ui.button("Change the password of bob").click();
+    await mistype("Change");
+    await ui.confirm("Cancel");
+    await etcd.auth.deleteUser("bob");
   },
 
   async "the cluster view has members, plots, alarms and findings"({ ui, etcd, size }) {

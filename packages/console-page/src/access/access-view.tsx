@@ -39,8 +39,8 @@ export function AccessView() {
             {!access.isEnabled && (
               <Notice>
                 {t(
-                  "Authentication is off, so every client may do everything. To turn it on, add the user root and run: etcdctl auth enable",
-                  "认证未启用，任何客户端都可以执行任何操作。要启用，请添加 root 用户并运行：etcdctl auth enable",
+                  "Authentication is off, so every client may do everything. To turn it on, add the user root with a password, and run: etcdctl auth enable",
+                  "认证未启用，任何客户端都可以执行任何操作。要启用，请添加带密码的 root 用户并运行：etcdctl auth enable",
                 )}
               </Notice>
             )}
@@ -118,15 +118,6 @@ function Verdicts({ user, name }: { user: string; name: string }) {
 }
 
 function Users({ users, roles: all }: Access) {
-  const password = (required: boolean) => (
-    <Field
-      label={t("Password", "密码")}
-      name="password"
-      type="password"
-      autocomplete="new-password"
-      required={required}
-    />
-  );
   return (
     <Card
       title={t("Users", "用户")}
@@ -135,16 +126,12 @@ function Users({ users, roles: all }: Access) {
           title={t("Add a user", "添加用户")}
           verb={t("Add user", "添加用户")}
           icon="plus"
-          run={({ name, password }) => etcd.auth.addUser(name!, password || null)}
+          run={(fields) =>
+            etcd.auth.addUser(fields.name!, fields.noPassword ? null : confirmedPassword(fields))
+          }
         >
           <Field label={t("Name", "名称")} name="name" required />
-          {password(false)}
-          <p class="muted">
-            {t(
-              "Without a password, only a client certificate identifies the user.",
-              "如果没有密码，该用户只能通过客户端证书认证。",
-            )}
-          </p>
+          <NewUserPassword />
         </RootAction>
       }
     >
@@ -198,9 +185,9 @@ function Users({ users, roles: all }: Access) {
                   icon="key"
                   title={t(`Change the password of ${name}`, `修改 ${name} 的密码`)}
                   verb={t("Change", "修改")}
-                  run={({ password }) => etcd.auth.changePassword(name, password!)}
+                  run={(fields) => etcd.auth.changePassword(name, confirmedPassword(fields))}
                 >
-                  {password(true)}
+                  <PasswordFields />
                   <p>
                     {t(
                       "The user's clients must sign in again with the new password.",
@@ -230,6 +217,47 @@ function Users({ users, roles: all }: Access) {
       )}
     </Card>
   );
+}
+
+function NewUserPassword() {
+  const [hasPassword, setHasPassword] = useState(true);
+  return (
+    <>
+      {hasPassword && <PasswordFields />}
+      <label class="row">
+        <input
+          type="checkbox"
+          name="noPassword"
+          onChange={(event) => setHasPassword(!event.currentTarget.checked)}
+        />
+        {t("No password", "不设密码")}
+      </label>
+      {!hasPassword && (
+        <Notice>
+          {t(
+            "This user can sign in only with a client certificate. If it is root and has none, enabling authentication locks you out.",
+            "该用户只能通过客户端证书登录。如果该用户是 root 且没有证书，启用认证后你将无法登录。",
+          )}
+        </Notice>
+      )}
+    </>
+  );
+}
+
+function PasswordFields() {
+  const masked = { type: "password", autocomplete: "new-password", required: true } as const;
+  return (
+    <>
+      <Field label={t("Password", "密码")} name="password" {...masked} />
+      <Field label={t("Confirm password", "确认密码")} name="confirmation" {...masked} />
+    </>
+  );
+}
+
+/** A typing error in the password of root would lock everyone out. */
+function confirmedPassword({ password, confirmation }: Fields): string {
+  if (password !== confirmation) throw new Error(t("The passwords do not match.", "两次输入的密码不一致。"));
+  return password!;
 }
 
 function Roles({ roles }: Access) {
