@@ -24,11 +24,14 @@ export const STORAGE_RULES = {
         severity: "critical",
         title: "A CORRUPT alarm is active",
         evidence: `It names ${ids.map((id) => (id === "0" ? "the whole cluster" : cluster.member(id).name)).join(", ")}.`,
-        consequence: "All members reject key-value requests.",
+        consequence: "All members reject writes. Reads are still served, also by a corrupt member.",
         fix: [
           "etcdctl endpoint hashkv --cluster",
-          "# Replace the member that differs from the majority, then:",
+          "# Stop the member that differs from the majority. The alarm may name another. Then:",
+          "etcdctl member remove ID",
           "etcdctl alarm disarm",
+          "# Only then add it again, with an empty data directory:",
+          "etcdctl member add NAME --learner --peer-urls=URL",
         ],
       }
     );
@@ -54,7 +57,7 @@ export const STORAGE_RULES = {
               "etcdutl snapshot restore BACKUP",
             ]
           : [
-              "# Keep a copy of the data directory. Remove the member, and add it again empty:",
+              "# Stop the member, and keep its data directory. Remove it, and only then add it again empty:",
               ...outliers.map(({ id }) => `etcdctl member remove ${id}`),
             ],
     };

@@ -1,13 +1,23 @@
 /**
  * Runs `member replace`. Each round surveys the cluster and attempts the first remaining step, so
  * a retry, a lost response and a resumed command all take the same path.
+ *
+ * The new member receives a copy of the leader's database, with any corruption in it. So a CORRUPT
+ * alarm or a difference between the members' hashes ends the command.
  */
 
 import { setTimeout as delay } from "node:timers/promises";
 import { type Client, errorText, isTransient, RequestError, splitEndpoint } from "@etcd-ts/client";
 import { CommandError, EXIT_ERROR } from "@etcd-ts/command-line";
 import { keepsTls } from "@etcd-ts/doctor";
-import { ClusterService, MaintenanceService, type Member, type Method } from "@etcd-ts/proto";
+import {
+  AlarmType,
+  ClusterService,
+  KVService,
+  MaintenanceService,
+  type Member,
+  type Method,
+} from "@etcd-ts/proto";
 import { reportText } from "../output/report.ts";
 import { secureOptions } from "../session/secure-options.ts";
 import type { Session } from "../session/session.ts";
@@ -38,11 +48,16 @@ interface Survey {
 class NotReady extends Error {}
 
 const { memberList, memberAdd, memberPromote, memberRemove } = ClusterService.methods;
-const { status, moveLeader, alarm } = MaintenanceService.methods;
+const { status, moveLeader, alarm, hashKv } = MaintenanceService.methods;
 const RETRY_MS = 500;
 /** Only guards against a wrong ID: the operator has declared the member dead. */
 const DEAD_PROBE_MS = 3000;
 const LAG_MS_MAX = 1000;
+/** Added to the command timeout, because a hash reads the whole database. */
+const HASH_MS = 600_000;
+/** A compaction in progress can make the hashes of healthy members differ. */
+const HASH_ATTEMPTS = 3;
+const REPAIR = `Find the member that differs with "etcdctl endpoint hashkv --cluster". Stop it, remove it with "etcdctl member remove", run "etcdctl alarm disarm", and then add a new member. Also remove any member that this command has added: it may have copied the corrupt data.`;
 /** Enough to outlast an election. Once the plan is printed, attempts are unlimited. */
 const FIRST_SURVEY_ATTEMPTS = 5;
 /** The survey was outdated, or a member is still catching up. */
@@ -53,6 +68,8 @@ const RETRIED: readonly RequestError["reason"][] = [
   "memberNotEnoughStarted",
   "learnerNotReady",
   "notLeader",
+  "compacted",
+  "futureRev",
   "invalidAuthToken",
   "authOldRevision",
 ];
@@ -80,6 +97,7 @@ class Replacer {
   private lastLine = "";
   private hasPlan = false;
   private hasSeenNewMember = false;
+  private hasComparedNewMember = false;
 
   constructor(session: Session, client: Client, replacement: Replacement) {
     this.session = session;
@@ -95,13 +113,18 @@ class Replacer {
     const { members } = await this.retry(() => this.survey(), FIRST_SURVEY_ATTEMPTS);
     this.say(planText(this.replacement, members));
     this.hasPlan = true;
-    if (this.session.isSet("dry-run")) return;
+    const isDryRun = this.session.isSet("dry-run");
+    await this.retry(
+      async () => this.compareHashes(await this.survey()),
+      isDryRun ? FIRST_SURVEY_ATTEMPTS : undefined,
+    );
+    if (isDryRun) return;
     this.say("\nIf this command is interrupted, run it again with --resume.");
     while (await this.retry(() => this.step()));
     this.say(`Replaced ${oldId.toString(16)} with ${name}. Update the endpoints of your clients.`);
     const { alarms } = await this.retry(() => this.call(alarm, {}));
-    if (alarms.some(({ memberId }) => memberId === oldId))
-      this.say('The old member has left an alarm. Clear it with "etcdctl alarm disarm".');
+    if (alarms.some((each) => each.memberId === oldId && each.alarm === AlarmType.NOSPACE))
+      this.say('The old member has left a NOSPACE alarm. Clear it with "etcdctl alarm disarm".');
   }
 
   /** Returns false if nothing remains to be done. */
@@ -111,6 +134,11 @@ class Replacer {
     if (added !== undefined) this.hasSeenNewMember = true;
     else if (this.hasSeenNewMember) throw new CommandError(EXIT_ERROR, "the new member has been removed");
     const [step] = remainingSteps(this.replacement, survey.members);
+    const hasJoined = step === undefined || (step === "remove" && !this.replacement.isDead);
+    if (hasJoined && !this.hasComparedNewMember) {
+      mustBeHealthy(added!);
+      await this.compareHashes(survey);
+    }
     if (step === "add") await this.add(survey);
     else if (step === "promote") await this.promote(survey, added!);
     else if (step === "remove") await this.remove(survey, added);
@@ -141,6 +169,12 @@ class Replacer {
       if (raftAppliedIndex < raftIndex)
         throw new NotReady(`${name} is ${raftIndex - raftAppliedIndex} entries behind`);
     } while (performance.now() < endMs);
+    await this.compareHashes(await this.survey(), learner).catch(async (error) => {
+      if (!(error instanceof RequestError && error.reason === "notSupportedForLearner")) throw error;
+      // An upstream learner does not serve its hash, so it is compared after the promotion.
+      await this.compareHashes(await this.survey());
+    });
+    await this.mustHaveNoCorruptAlarm();
     await this.call(memberPromote, { id: learner.id }, leader);
     this.say(`Promoted ${label(learner)}.`);
   }
@@ -162,6 +196,65 @@ class Replacer {
     this.say(`Removed ${label(old)}.`);
   }
 
+  /** Throws a `CommandError` unless the healthy voters and `learner` store the same data. */
+  private async compareHashes({ members, leader }: Survey, learner?: ProbedMember): Promise<void> {
+    const added = newMember(this.replacement, members);
+    const voters = members.filter(({ isHealthy, isLearner }) => isHealthy && !isLearner);
+    const staying = voters.filter(({ id }) => id !== this.replacement.oldId);
+    // A slow or corrupt follower must remain replaceable, if two others can confirm each other.
+    const needsOld =
+      leader.id === this.replacement.oldId || staying.filter((voter) => voter !== added).length < 2;
+    const compared = [...(needsOld ? voters : staying), ...(learner ? [learner] : [])];
+    for (let attempt = 1; compared.length > 1; attempt++) {
+      const hashes = await this.hashesOf(compared);
+      if (new Set(hashes.map(({ hash }) => hash)).size === 1) break;
+      // Healthy members can differ while a compacted store has no keys.
+      if (hashes[0]!.compactRevision > 0 && (await this.isEmpty(leader))) break;
+      if (attempt === HASH_ATTEMPTS) {
+        const found = compared.map((member, i) => `${label(member)} has hash ${hashes[i]!.hash}`);
+        throw new CommandError(
+          EXIT_ERROR,
+          `the members store different data: ${found.join(", ")}. ${REPAIR}`,
+        );
+      }
+      await delay(RETRY_MS);
+    }
+    this.hasComparedNewMember ||= compared.some(({ id }) => id === added?.id);
+  }
+
+  /** Hashes that cover the same revisions, in the order of `members`. */
+  private async hashesOf(members: readonly ProbedMember[]) {
+    const timeoutMs = this.session.milliseconds("command-timeout") + HASH_MS;
+    const hashesAt = (revision: number) =>
+      Promise.all(
+        members.map(({ endpoint }) => this.client.unary(hashKv, { revision }, { endpoint, timeoutMs })),
+      );
+    const statuses = await Promise.all(members.map((member) => this.call(status, {}, member)));
+    const hashes = await hashesAt(Math.min(...statuses.map(({ header }) => header!.revision))).catch(
+      async (error) => {
+        if (!(error instanceof RequestError && error.reason === "compacted")) throw error;
+        // etcd 3.5 rejects the revision of the last compaction, where an idle cluster stays.
+        const latest = await hashesAt(0);
+        if (new Set(latest.map(({ header }) => header!.revision)).size > 1) throw error;
+        return latest;
+      },
+    );
+    if (new Set(hashes.map(({ compactRevision }) => compactRevision)).size > 1)
+      throw new NotReady("the hashes are not comparable until all members have compacted");
+    return hashes;
+  }
+
+  private async isEmpty(member: ProbedMember): Promise<boolean> {
+    const all = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0), countOnly: true };
+    return (await this.call(KVService.methods.range, all, member)).count === 0;
+  }
+
+  private async mustHaveNoCorruptAlarm(): Promise<void> {
+    const { alarms } = await this.call(alarm, {});
+    if (alarms.some((each) => each.alarm === AlarmType.CORRUPT))
+      throw new CommandError(EXIT_ERROR, `a CORRUPT alarm is active. ${REPAIR}`);
+  }
+
   private async survey(): Promise<Survey> {
     const listed = await this.call(memberList, { linearizable: true }).catch((error) => {
       throw isTransient(error) ? new NotReady(`cannot reach a quorum: ${errorText(error)}`) : error;
@@ -176,6 +269,7 @@ class Replacer {
     // The given endpoints may include only the member that is removed.
     const voters = members.flatMap(({ endpoint, isLearner }) => (endpoint && !isLearner ? [endpoint] : []));
     this.client.pool.replace([...new Set([...voters, ...this.givenEndpoints])]);
+    await this.mustHaveNoCorruptAlarm();
     return { members, leader };
   }
 

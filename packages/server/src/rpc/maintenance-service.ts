@@ -49,7 +49,8 @@ export function maintenanceMethods(stopped: HealthStatus | undefined): MethodRow
       handle: (member, call) => call.respond(statusResponse(member)),
     }),
     unary(hash, { access: "admin", handle: onHash }),
-    unary(hashKv, { access: "admin", handle: onHashKv }),
+    // Unlike upstream, so that a learner can be compared with the voters before its promotion.
+    unary(hashKv, { access: "admin", onLearner: () => true, handle: onHashKv }),
     serverStream(snapshot, {
       access: "admin",
       onLearner: () => true,
