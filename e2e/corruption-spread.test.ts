@@ -1,6 +1,7 @@
-/** A value has changed on the disk of the leader, and no check is enabled. It must not be copied. */
+/** A value has changed on a disk, and no check is enabled. It must not be copied. */
 import assert from "node:assert/strict";
-import { readFileSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import {
@@ -104,3 +105,60 @@ for (const [title, program, isLearner, skip] of [
     const lines = (await etcdctl(old, "member", "list")).trim().split("\n");
     assert.deepEqual(lines.map((line) => line.endsWith("true")).sort(), [false, isLearner]);
   });
+
+function scratch(): string {
+  const directory = mkdtempSync(join(tmpdir(), "etcd-e2e-"));
+  process.once("exit", () => rmSync(directory, { recursive: true }));
+  return directory;
+}
+
+const backupFlags = (url: string) => [
+  `--backup-url=${url}`,
+  "--backup-interval=100ms",
+  "--backup-snapshot-interval=200ms",
+];
+
+function metricIsSet(member: Member, name: string): Promise<void> {
+  return eventually(async () => {
+    await put(member, "other");
+    assert.match(await (await fetch(`${member.clientUrl}/metrics`)).text(), new RegExp(`^${name} 1$`, "m"));
+  });
+}
+
+test("a member that differs from its peers uploads no snapshot", async (t) => {
+  const [url, cluster] = [scratch(), await clusterOf(t, 3)];
+  const m1 = cluster.members[0]!;
+  await corrupt(m1);
+  await m1.stop();
+  m1.flags.push(...backupFlags(url));
+  await m1.start();
+  await metricIsSet(m1, "etcd_backup_corruption_suspected");
+  assert.doesNotMatch(m1.log, /archived a snapshot/);
+});
+
+test("a corrupt snapshot fails the verification, and a restore can start before it", async (t) => {
+  const [url, outputs] = [scratch(), scratch()];
+  const backup = (...words: string[]) => runCommand(ours("etcdutl"), ["backup", ...words, url]);
+  const restore = (name: string, ...flags: string[]) =>
+    runCommand(ours("etcdutl"), ["backup", "restore", url, join(outputs, name), ...flags]);
+  const member = (await clusterOf(t, 1, ...backupFlags(url))).members[0]!;
+  await member.logged("archived a snapshot");
+  await corrupt(member);
+  await eventually(async () => {
+    await put(member, "other");
+    assert.match((await backup("verify", "--record")).stderr, /the replayed log differs/);
+  });
+  await metricIsSet(member, "etcd_backup_verification_failed");
+  await call(member, "maintenance/alarm", { action: "ACTIVATE", memberID: 1, alarm: "CORRUPT" });
+  await member.stop();
+
+  assert.match((await restore("newest")).stderr, /last verification .* failed.*CORRUPT alarm is restored/s);
+  assert.match((await restore("none", "--from-snapshot=x")).stderr, /has no snapshot x/);
+  const [, first] = /snapshot (\S+)/.exec((await backup("list")).stdout)!;
+  assert.equal(
+    JSON.parse((await restore("first", `--from-snapshot=${first}`, "-w=json")).stdout).hasCorruptAlarm,
+    true,
+  );
+  const isCorrupt = (name: string) => readFileSync(join(outputs, name)).includes(CHANGED);
+  assert.deepEqual([isCorrupt("newest"), isCorrupt("first")], [true, false]);
+});

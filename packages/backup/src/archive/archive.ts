@@ -106,8 +106,11 @@ export class Archive {
     yield* pipeline(Readable.from(compressed, { highWaterMark: 1 }), createGunzip({ chunkSize }), () => {});
   }
 
-  recordVerification(timeline: string): Promise<void> {
-    return this.store.put(`${timeline}/verified-${Date.now()}`, Readable.from([]));
+  async recordVerification(timeline: string, hasPassed: boolean): Promise<void> {
+    // The last record counts, even if an earlier one came from a clock that was ahead.
+    const { verifications } = await this.catalog(timeline);
+    const timeMs = Math.max(Date.now(), (verifications.at(-1)?.timeMs ?? 0) + 1);
+    await this.store.put(`${timeline}/${hasPassed ? "verified" : "failed"}-${timeMs}`, Readable.from([]));
   }
 }
 

@@ -4,6 +4,7 @@
  *     TIMELINE/LAST-FIRST-REVISION-TIME-FINGERPRINT-WRITER.log.gz[.age]   a segment of the log
  *     TIMELINE/LAST-0-REVISION-TIME-FINGERPRINT-WRITER.db.gz[.age]        an ordinary snapshot
  *     TIMELINE/verified-TIME                                              empty
+ *     TIMELINE/failed-TIME                                                empty; `verify` failed
  *
  * A timeline is one history of the log; a cluster ID is not, since it survives a restore. Names
  * carry all that planning needs, so there is no manifest to update, and neither members nor
@@ -37,12 +38,18 @@ export interface ArchiveFile extends FileInfo {
   readonly bytes: number;
 }
 
+interface Verification {
+  readonly path: string;
+  readonly timeMs: number;
+  readonly hasPassed: boolean;
+}
+
 /** The files of a timeline, each kind in ascending order. */
 export interface Catalog {
   readonly timeline: string;
   readonly snapshots: readonly ArchiveFile[];
   readonly segments: readonly ArchiveFile[];
-  readonly verifications: readonly { readonly path: string; readonly timeMs: number }[];
+  readonly verifications: readonly Verification[];
 }
 
 /** Files without a gap. Each point from the first snapshot to `end` can be restored. */
@@ -55,7 +62,7 @@ export interface Chain {
 
 export const TIMELINE = /^\d{6}-[0-9a-f]{8}$/;
 const FILE = /^(\d{16})-(\d+)-(\d+)-(\d+)-(\w+)-(\w+)\.(?:log|db)\.gz(?:\.age)?$/;
-const VERIFICATION = /^verified-(\d+)$/;
+const VERIFICATION = /^(verified|failed)-(\d+)$/;
 
 export function randomId(): string {
   return randomBytes(4).toString("hex");
@@ -86,14 +93,21 @@ export function catalogOf(timeline: string, objects: readonly StoredObject[]): C
   for (const { name, bytes } of objects.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
     const path = `${timeline}/${name}`;
     const verified = VERIFICATION.exec(name);
-    if (verified !== null) verifications.push({ path, timeMs: Number(verified[1]) });
+    if (verified !== null)
+      verifications.push({ path, timeMs: Number(verified[2]), hasPassed: verified[1] === "verified" });
     const match = FILE.exec(name);
     if (match === null) continue;
     const [last = 0, first = 0, revision = 0, timeMs = 0] = match.slice(1, 5).map(Number);
     files.push({ path, bytes, last, first, revision, timeMs, fingerprint: match[5]!, writer: match[6]! });
   }
   const [snapshots, segments] = [files.filter((file) => !file.first), files.filter((file) => file.first)];
+  verifications.sort((a, b) => a.timeMs - b.timeMs || Number(b.hasPassed) - Number(a.hasPassed));
   return { timeline, snapshots, segments, verifications };
+}
+
+/** Whether the last recorded verification failed. */
+export function hasFailedVerification({ verifications }: Catalog): boolean {
+  return verifications.at(-1)?.hasPassed === false;
 }
 
 /** The chains of a timeline, oldest first. There is a gap between any two. */

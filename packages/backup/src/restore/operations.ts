@@ -1,14 +1,14 @@
-/** What operators do with an archive: restore, verify and search it. None of this writes to it. */
+/** What operators do with an archive: restore, verify and search it. */
 
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { appendFile, truncate } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { equalBytes, errorMessage } from "@etcd-ts/base";
 import type { Changes } from "@etcd-ts/mvcc";
 import { decodeInternalRaftRequest, RaftRequestField } from "@etcd-ts/proto";
 import type { Archive } from "../archive/archive.ts";
-import { type ArchiveFile, type Catalog, chainsOf } from "../archive/catalog.ts";
+import { type ArchiveFile, type Catalog, chainsOf, hasFailedVerification } from "../archive/catalog.ts";
 import { renameDurably } from "../archive/directory-store.ts";
 import { digestOf, mustMatch, Playback, pointText, type ReplayHooks, type Target } from "./playback.ts";
 import type { Replica } from "./replica.ts";
@@ -21,6 +21,8 @@ export interface ReadOptions extends ReplayHooks {
 export interface RestoreOptions extends ReadOptions {
   /** Default: the end of the timeline. */
   readonly target?: Target | undefined;
+  /** The name of the snapshot file to start from. Default: the newest one that is readable. */
+  readonly fromSnapshot?: string | undefined;
   /** The new revision is this far above the highest in the archive. 0 keeps the revision. */
   readonly bump: number;
 }
@@ -33,8 +35,9 @@ export async function restore(archive: Archive, output: string, options: Restore
   const target = options.target ?? endOf(catalog);
   const bumped = Math.max(...catalogs.map((each) => lastFile(each).revision)) + options.bump;
   if (bumped > 2 ** 52) throw new Error("the bumped revision is too large");
-  const snapshots = catalog.snapshots.filter((snapshot) => snapshot[target.by] <= target.value);
-  if (snapshots.length === 0) throw noSnapshot(catalog);
+  const snapshots = startingSnapshots(catalog, target, options.fromSnapshot);
+  if (hasFailedVerification(catalog) && options.fromSnapshot === undefined)
+    options.onDamage?.("the last verification of this timeline failed; see --from-snapshot");
   return await withScratchFile(`${output}.partial-`, async (path) => {
     for (;;) {
       const playback = new Playback(archive, catalog, snapshots.pop()!, target, options);
@@ -56,6 +59,7 @@ export async function restore(archive: Archive, output: string, options: Restore
           keys: store.keyCount,
           timeMs: playback.timeMs,
           newRevision,
+          hasCorruptAlarm: replica.hasCorruptAlarm,
         };
       } finally {
         replica.close();
@@ -64,13 +68,38 @@ export async function restore(archive: Archive, output: string, options: Restore
   });
 }
 
+/** The snapshots from which a restore may start, oldest first. Throws if there is none. */
+function startingSnapshots(catalog: Catalog, target: Target, name: string | undefined): ArchiveFile[] {
+  const named = catalog.snapshots.filter(
+    ({ path }) => name === undefined || basename(path) === basename(name),
+  );
+  if (name !== undefined && named.length === 0)
+    throw new Error(`timeline ${catalog.timeline} has no snapshot ${name}`);
+  const snapshots = named.filter((snapshot) => snapshot[target.by] <= target.value);
+  if (snapshots.length === 0) throw noSnapshot({ ...catalog, snapshots: named });
+  return snapshots;
+}
+
 /**
  * Replays a timeline from each snapshot to the next, compares the result with that snapshot, and
  * replays the rest. Throws at the first damage, or if the end cannot be restored. Returns the
- * verified ranges; there is a gap between any two.
+ * verified ranges; there is a gap between any two. `records` writes the outcome to the archive.
  */
-export async function verify(archive: Archive, options: ReadOptions) {
+export async function verify(archive: Archive, options: ReadOptions & { readonly records?: boolean }) {
   const catalog = chooseTimeline(await archive.catalogs(), options.timeline);
+  const { timeline } = catalog;
+  const ranges = await verifiedRanges(archive, catalog, options).catch(async (error) => {
+    if (options.records)
+      await archive
+        .recordVerification(timeline, false)
+        .catch((cause) => options.onDamage?.(`cannot record the failure: ${errorMessage(cause)}`));
+    throw error;
+  });
+  if (options.records) await archive.recordVerification(timeline, true);
+  return { timeline, ranges };
+}
+
+async function verifiedRanges(archive: Archive, catalog: Catalog, options: ReplayHooks) {
   const ranges: { from: number; to: number; hashKv: number | string }[] = [];
   let damage: string | undefined;
   let replayed: { index: number; digest: ReturnType<Replica["digest"]> } | undefined;
@@ -82,7 +111,9 @@ export async function verify(archive: Archive, options: ReadOptions) {
       try {
         mustMatch(replayed.digest, replica.digest());
       } catch (error) {
-        throw new Error(`the replayed log differs from ${snapshot.path}: ${errorMessage(error)}`);
+        throw new Error(
+          `the replayed log differs from ${snapshot.path}: ${errorMessage(error)}; to restore without that snapshot, pass an earlier one to --from-snapshot`,
+        );
       }
     }
     await playback.run(replica);
@@ -90,7 +121,7 @@ export async function verify(archive: Archive, options: ReadOptions) {
     replayed = { index: replica.index, digest: replica.digest() };
     ranges.push({ from, to: replayed.digest.revision, hashKv: replayed.digest.hashKv });
   });
-  return { timeline: catalog.timeline, ranges };
+  return ranges;
 }
 
 /** What one revision did to the keys with a prefix. */

@@ -69,6 +69,10 @@ export class Replica {
     return { revision: store.currentRevision, leases: lessor.count, authRevision: auth.revision };
   }
 
+  get hasCorruptAlarm(): boolean {
+    return this.state.alarms.isActive(AlarmType.CORRUPT);
+  }
+
   apply(entry: Entry): void {
     const { state } = this;
     state.push([entry]);

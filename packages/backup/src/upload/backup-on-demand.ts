@@ -47,8 +47,8 @@ export class Backup {
   }
 
   /** Must be called before the member applies its log. */
-  attach(member: Member, expectTurnEnd: () => void): void {
-    this.source = new MemberSource(member, expectTurnEnd, (batch) => this.onBatch(batch));
+  attach(member: Member, expectTurnEnd: () => void, differsFromPeers: Source["differsFromPeers"]): void {
+    this.source = new MemberSource(member, expectTurnEnd, differsFromPeers, (batch) => this.onBatch(batch));
   }
 
   /** Must be called when the member is published. Its log then has a request from this run. */
@@ -95,6 +95,16 @@ export class Backup {
         "etcd_backup_last_verification_timestamp_seconds",
         "Time of the last recorded verification.",
         status.verifiedAtMs / 1000,
+      ),
+      gauge(
+        "etcd_backup_verification_failed",
+        "Whether the last recorded verification failed, which suspends retention.",
+        Number(status.isUploader && status.hasFailedVerification),
+      ),
+      gauge(
+        "etcd_backup_corruption_suspected",
+        "Whether snapshots and retention are suspended because the data may be corrupt.",
+        Number(status.isUploader && status.suspectsCorruption),
       ),
       counter("etcd_backup_uploaded_bytes_total", "Bytes written to the archive.", status.uploadedBytes),
       counter("etcd_backup_failures_total", "Failed attempts to update the archive.", status.failures),

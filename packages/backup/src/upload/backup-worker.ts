@@ -15,6 +15,8 @@ void Archive.open(settings.url, settings).then((archive) => {
   const source: Source = {
     rank: remote("rank"),
     catchUp: remote("catchUp"),
+    hasCorruptAlarm: remote("hasCorruptAlarm"),
+    differsFromPeers: remote("differsFromPeers"),
     openSnapshot: remote("openSnapshot"),
     readSnapshot: remote("readSnapshot"),
     closeSnapshot: remote("closeSnapshot"),

@@ -2,6 +2,7 @@
 
 import { EMPTY_BYTES } from "@etcd-ts/base";
 import {
+  AlarmType,
   decodeInternalRaftRequest,
   type Entry,
   EntryType,
@@ -29,6 +30,7 @@ interface OpenSnapshot {
 }
 
 export class MemberSource implements Source {
+  readonly differsFromPeers: Source["differsFromPeers"];
   private readonly member: Member;
   private readonly expectTurnEnd: () => void;
   private readonly onBatch: (batch: AppliedBatch) => void;
@@ -38,7 +40,13 @@ export class MemberSource implements Source {
   private readonly timer = setTimeout(() => this.flush(), BATCH_MS).unref();
   private snapshot: OpenSnapshot | undefined;
 
-  constructor(member: Member, expectTurnEnd: () => void, onBatch: (batch: AppliedBatch) => void) {
+  constructor(
+    member: Member,
+    expectTurnEnd: () => void,
+    differsFromPeers: Source["differsFromPeers"],
+    onBatch: (batch: AppliedBatch) => void,
+  ) {
+    this.differsFromPeers = differsFromPeers;
     this.member = member;
     this.expectTurnEnd = expectTurnEnd;
     this.onBatch = onBatch;
@@ -85,6 +93,10 @@ export class MemberSource implements Source {
       );
       this.expectTurnEnd();
     });
+  }
+
+  async hasCorruptAlarm(): Promise<boolean> {
+    return this.member.alarms.isActive(AlarmType.CORRUPT);
   }
 
   openSnapshot(): ReturnType<Source["openSnapshot"]> {

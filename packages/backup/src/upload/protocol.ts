@@ -22,6 +22,9 @@ export interface Source {
   rank(): Promise<number>;
   /** Applies all that is committed, and returns the applied index. Rejects without a quorum. */
   catchUp(): Promise<number>;
+  hasCorruptAlarm(): Promise<boolean>;
+  /** Whether as many members contradict this member's data as confirm it. Reads the database. */
+  differsFromPeers(): Promise<boolean>;
   /** Returns the index and the revision of the snapshot. Only one can be open. */
   openSnapshot(): Promise<{ readonly last: number; readonly revision: number }>;
   /** Returns undefined at the end. */
@@ -37,6 +40,9 @@ export class BackupStatus {
   archivedRevision = 0;
   snapshotAtMs = 0;
   verifiedAtMs = 0;
+  hasFailedVerification = false;
+  /** Whether snapshots and retention are suspended, because the member's data may be corrupt. */
+  suspectsCorruption = false;
   uploadedBytes = 0;
   failures = 0;
   gaps = 0;

@@ -31,10 +31,12 @@ function entryAt(index: number, text = "request"): Entry {
 /** An uploader whose member makes one revision with each entry. */
 async function memberOf(settings: BackupSettings, rank = 0) {
   const archive = await Archive.open(settings.url, settings);
-  const state = { index: 0 };
+  const state = { index: 0, hasAlarm: false, differs: false };
   const source: Source = {
     rank: async () => rank,
     catchUp: async () => state.index,
+    hasCorruptAlarm: async () => state.hasAlarm,
+    differsFromPeers: async () => state.differs,
     openSnapshot: async () => ({ last: state.index, revision: state.index }),
     readSnapshot: async () => undefined,
     closeSnapshot: async () => {},
@@ -58,7 +60,7 @@ async function memberOf(settings: BackupSettings, rank = 0) {
     }
     return uploader;
   }
-  return { archive, uploader, state, apply };
+  return { archive, uploader, source, state, apply };
 }
 
 /** A leader and a follower that know that the first entry is archived. */
@@ -130,6 +132,50 @@ test("an overflow of the backlog is reported as a gap, and followed by a snapsho
   assert.equal(leader.uploader.status.gaps, 1);
 });
 
+/** A member with snapshots at indexes 1 and 2. Each `advance` makes the next one due. */
+async function expiringMember(t: TestContext) {
+  const member = await memberOf({ ...settingsOf(t), snapshotIntervalMs: 1000, retentionMs: 1000 });
+  async function advance(): Promise<number[]> {
+    t.mock.timers.tick(5000);
+    await member.apply().finish();
+    return (await member.archive.catalogs())[0]!.snapshots.map(({ last }) => last);
+  }
+  await advance();
+  assert.deepEqual(await advance(), [1, 2]);
+  return { ...member, advance };
+}
+
+for (const [cause, field] of [
+  ["a CORRUPT alarm", "hasAlarm"],
+  ["a difference from the peers", "differs"],
+] as const)
+  test(`${cause} suspends snapshots and retention, but not the log`, async (t) => {
+    const { advance, state, archive, uploader } = await expiringMember(t);
+    state[field] = true;
+    assert.deepEqual(await advance(), [1, 2]);
+    assert.deepEqual([await ranges(archive), uploader.status.suspectsCorruption], [["1-3"], true]);
+    state[field] = false;
+    assert.deepEqual([await advance(), uploader.status.suspectsCorruption], [[2, 4], false]);
+  });
+
+test("a CORRUPT alarm discards the snapshot that is being uploaded", async (t) => {
+  const { advance, state, source } = await expiringMember(t);
+  source.readSnapshot = async () => {
+    state.hasAlarm = true;
+    return undefined;
+  };
+  assert.deepEqual(await advance(), [1, 2]);
+});
+
+test("a failed verification suspends retention until one passes", async (t) => {
+  const { advance, archive, uploader } = await expiringMember(t);
+  const [timeline] = await archive.timelines();
+  for (const hasPassed of [true, false]) await archive.recordVerification(timeline!, hasPassed);
+  assert.deepEqual([await advance(), uploader.status.hasFailedVerification], [[1, 2, 3], true]);
+  await archive.recordVerification(timeline!, true);
+  assert.deepEqual([await advance(), uploader.status.hasFailedVerification], [[3, 4], false]);
+});
+
 test("failed attempts to start a timeline leave only one directory", async (t) => {
   const { archive, apply } = await memberOf({ ...settingsOf(t), startsTimeline: true });
   const put = archive.store.put.bind(archive.store);
@@ -169,6 +215,7 @@ test("the last write of an idle member is archived after a crash of the thread",
   const backup = await Backup.create(settings, SILENT_LOGGER);
   const member = {
     isLeader: true,
+    alarms: { isActive: () => false },
     backend: { consistentIndex: 2 },
     store: { currentRevision: 2 },
     lessor: { count: 0 },
@@ -177,7 +224,11 @@ test("the last write of an idle member is archived after a crash of the thread",
       for (const index of [1, 2]) observe(entryAt(index));
     },
   };
-  backup.attach(member as unknown as Member, () => {});
+  backup.attach(
+    member as unknown as Member,
+    () => {},
+    async () => false,
+  );
   t.mock.timers.tick(1000);
   Reflect.get(backup, "worker").emit("error", new Error("out of memory"));
   t.mock.timers.tick(10_000);

@@ -4,7 +4,9 @@
  * interval and the others' are later, in the order of their IDs. So followers take over if the
  * leader is upstream's, is gone, or cannot reach the storage. Two uploaders at once are harmless.
  *
- * Snapshots and retention are a second task, so that a long snapshot does not delay the log.
+ * Snapshots and retention are a second task, so that a long snapshot does not delay the log. It is
+ * suspended while the database may be corrupt: the log does not come from the database, so with an
+ * earlier snapshot it still gives the right data.
  */
 
 import { errorMessage, HERE, type Logger } from "@etcd-ts/base";
@@ -16,6 +18,7 @@ import {
   chainsOf,
   expiredPaths,
   type FileInfo,
+  hasFailedVerification,
   isEncrypted,
   newTimeline,
   randomId,
@@ -95,7 +98,9 @@ export class Uploader {
     this.uploading = undefined;
     if (this.inspecting !== undefined || !this.isUploader || !this.inspectAfter.hasPassed) return;
     this.inspecting = this.inspect(this.current!.timeline).catch((error) => {
-      this.inspectIn(Math.min(2 ** this.failedInspections++, INSPECTION_INTERVALS / 10));
+      // A comparison makes all members read their databases, so it is not repeated early.
+      if (!this.counters.suspectsCorruption)
+        this.inspectIn(Math.min(2 ** this.failedInspections++, INSPECTION_INTERVALS / 10));
       this.onFailure(error);
     });
     await this.inspecting;
@@ -218,19 +223,46 @@ export class Uploader {
     const { inspectAfter, current } = this;
     const catalog = await archive.catalog(timeline);
     counters.snapshotAtMs = catalog.snapshots.at(-1)?.timeMs ?? 0;
-    counters.verifiedAtMs = catalog.verifications.at(-1)?.timeMs ?? 0;
+    counters.verifiedAtMs =
+      catalog.verifications.findLast(({ hasPassed }) => hasPassed)?.timeMs ?? counters.verifiedAtMs;
+    counters.hasFailedVerification = hasFailedVerification(catalog);
     // The end of the log was deleted. An idle member would not notice that otherwise.
     if ((catalog.segments.at(-1)?.last ?? 0) < current!.head.last) {
       this.backlog.markArchived(0);
       return this.inspectIn(2);
     }
     const reason = this.snapshotReason(catalog);
+    await this.mustTrustDatabase(reason !== undefined);
     if (reason !== undefined) await this.uploadSnapshot(timeline, reason);
     // Otherwise another gap has appeared meanwhile.
     if (inspectAfter === this.inspectAfter) this.unrestorableSinceMs = 0;
     this.failedInspections = 0;
-    const expired = settings.retentionMs > 0 ? expiredPaths(catalog, Date.now() - settings.retentionMs) : [];
+    if (settings.retentionMs > 0) await this.removeExpired(catalog);
+  }
+
+  /** Throws if the database may be corrupt. */
+  private async mustTrustDatabase(comparesWithPeers: boolean): Promise<void> {
+    const { source } = this;
+    const hasAlarm = await source.hasCorruptAlarm();
+    // The checks that raise the alarm are off by default.
+    const isSuspect = hasAlarm || (comparesWithPeers && (await source.differsFromPeers()));
+    this.counters.suspectsCorruption = isSuspect;
+    if (!isSuspect) return;
+    const reason = hasAlarm
+      ? "a CORRUPT alarm is active"
+      : "this member's data differs from that of its peers";
+    throw new Error(`snapshots and retention are suspended, because ${reason}`);
+  }
+
+  private async removeExpired(catalog: Catalog): Promise<void> {
+    const { archive } = this;
+    const { timeline } = catalog;
+    const expired = expiredPaths(catalog, Date.now() - this.settings.retentionMs);
     if (expired.length === 0) return;
+    // A long snapshot may have been uploaded since the listing.
+    if (hasFailedVerification(await archive.catalog(timeline)))
+      return this.log.warn(HERE, "backup retention is suspended until a verification passes", { timeline });
+    await this.mustTrustDatabase(false);
     await archive.store.remove(expired).then(
       () => this.log.info(HERE, "removed expired backup files", { timeline, files: expired.length }),
       (error) => this.log.warn(HERE, "could not remove expired backup files", { error: errorMessage(error) }),
@@ -274,8 +306,11 @@ export class Uploader {
       fingerprint: this.backlog.fingerprintAt(last),
       writer,
     };
+    const mustTrustDatabase = () => this.mustTrustDatabase(false);
     async function* chunks() {
       for (let chunk = await source.readSnapshot(); chunk; chunk = await source.readSnapshot()) yield chunk;
+      // An alarm that was raised meanwhile discards the file.
+      await mustTrustDatabase();
     }
     await this.write(timeline, info, chunks()).finally(() => source.closeSnapshot());
     this.counters.snapshotAtMs = info.timeMs;

@@ -105,7 +105,7 @@ export async function runServer(requested: Config, log: Logger, hooks: ServerHoo
     onUnexpected: (error) => logFailure(log, error),
   });
   const expectTurnEnd = () => server.expectTurnEnd();
-  backup?.attach(member, expectTurnEnd);
+  backup?.attach(member, expectTurnEnd, () => corruption!.differsFromPeers());
   const host = new HostedMember(opened, events, {
     heartbeatMs: memberConfig.heartbeatMs,
     snapshotsMax: config.maxSnapshots,
@@ -173,7 +173,7 @@ export async function runServer(requested: Config, log: Logger, hooks: ServerHoo
   return { config, member, router: server, expectTurnEnd, stop: () => stopServer(parts) };
 }
 
-/** Runs the initial check if it is enabled. Returns undefined if no corruption check is. */
+/** Runs the initial check if it is enabled. Returns undefined if nothing compares hashes. */
 async function checkCorruption(
   { member, clusterId, database, isNew }: OpenedMember,
   config: Config,
@@ -183,7 +183,7 @@ async function checkCorruption(
   const { featureGates, corruptCheckTime, compactHashCheckTime } = config;
   const checksNow = featureGates.isOn("InitialCorruptCheck") && !isNew;
   const checksCompactions = featureGates.isOn("CompactHashCheck");
-  if (!checksNow && !checksCompactions && corruptCheckTime === 0) return undefined;
+  if (!checksNow && !checksCompactions && corruptCheckTime === 0 && config.backupUrl === "") return undefined;
   const monitor = new CorruptionMonitor({
     member,
     clusterId,

@@ -2,6 +2,7 @@
 
 import { readFileSync } from "node:fs";
 import { constants } from "node:os";
+import { basename } from "node:path";
 import type { Change, Target } from "@etcd-ts/backup";
 import { humanBytes, utf8Bytes, utf8String } from "@etcd-ts/base";
 import {
@@ -60,6 +61,12 @@ export const backupCommand = command({
       { name: "revision", kind: "uint", initial: 0, text: "Restore the state at this revision" },
       { name: "time", kind: "string", initial: "", text: `Restore the state at ${TIME_FORMS}` },
       {
+        name: "from-snapshot",
+        kind: "string",
+        initial: "",
+        text: 'Replay from this snapshot file of "backup list" instead of the newest',
+      },
+      {
         name: "bump-revision",
         kind: "uint",
         initial: BUMP,
@@ -73,7 +80,7 @@ export const backupCommand = command({
         name: "record",
         kind: "bool",
         initial: false,
-        text: "Record a success in the backup, for the members' metrics",
+        text: "Record the outcome in the backup, for the members' metrics; a failure suspends retention",
       },
     ]),
   ],
@@ -152,21 +159,22 @@ async function list({ backup, archive }: Context): Promise<Output> {
       from: snapshots[0] ? pointOf(snapshots[0]) : null,
       to: pointOf(end),
       snapshots: snapshots.length,
+      snapshotFiles: snapshots.map(({ path }) => basename(path)),
       segments: segments.length,
       bytes: backup.totalBytes([...snapshots, ...segments]),
     })),
   );
-  const lines = json.flatMap(({ timeline, from, to, bytes }, i) => [
+  const lines = json.flatMap(({ timeline, from, to, bytes, snapshotFiles }, i) => [
     timeline === json[i - 1]?.timeline ? "  gap" : `Timeline ${timeline}`,
     from ? `  from revision ${from.revision} at ${from.time}` : "  no snapshot: not restorable",
     `  to   revision ${to.revision} at ${to.time} (${humanBytes(bytes)})`,
+    ...snapshotFiles.map((name) => `  snapshot ${name}`),
   ]);
   return { json, text: `${lines.join("\n")}\n` };
 }
 
 async function verify({ backup, archive, options, flags }: Context): Promise<Output> {
-  const json = await backup.verify(archive, options);
-  if (flags.record) await archive.recordVerification(json.timeline);
+  const json = await backup.verify(archive, { ...options, records: Boolean(flags.record) });
   const ranges = json.ranges.map(({ from, to }) => `${from} to ${to}`).join(", and after a gap ");
   return { json, text: `Verified timeline ${json.timeline}: revisions ${ranges}\n` };
 }
@@ -209,10 +217,15 @@ async function restore({ backup, archive, options, args, flags, given, warn }: C
   const { timeMs, ...result } = await backup.restore(archive, args[1]!, {
     ...options,
     target,
+    fromSnapshot: given.has("from-snapshot") ? String(flags["from-snapshot"]) : undefined,
     bump: Number(flags["bump-revision"]),
   });
   const json = { ...result, time: timeText(timeMs) };
   if (json.authRevision > 1) warn("passwords and permissions are restored too; repeat later changes");
+  if (json.hasCorruptAlarm)
+    warn(
+      'a CORRUPT alarm is restored too, so the cluster will reject writes; check the data with "backup verify", and then run "etcdctl alarm disarm"',
+    );
   const text = `Restored revision ${json.revision} (about ${json.time}) to ${args[1]}
 Keys: ${json.keys}, leases: ${json.leases}, revision of the snapshot: ${json.newRevision}\n`;
   return { json, text };

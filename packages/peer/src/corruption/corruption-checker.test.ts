@@ -118,3 +118,15 @@ test("a compaction is checked until all members have confirmed it", async () => 
     assert.deepEqual(requested, expected);
   }
 });
+
+test("a member differs from its peers unless most comparable hashes are its own", async () => {
+  for (const [peers, expected] of [
+    [[CHANGED, CHANGED], true],
+    [[CHANGED, DOWN], true],
+    [[CHANGED, SAME], false],
+    [[DOWN, { ...CHANGED, compactRevision: 20 }], false],
+  ] as const) {
+    const { checker, alarms } = setUp(...peers);
+    assert.deepEqual([await checker.differsFromPeers(), alarms], [expected, []]);
+  }
+});

@@ -277,6 +277,27 @@ export class CorruptionChecker {
       });
   }
 
+  // ---- before a backup, on any member -----------------------------------------------------------
+
+  /**
+   * Whether at least as many members contradict this member's hash as have it. Raises no alarm.
+   * Rejects if the local hash fails.
+   */
+  async differsFromPeers(): Promise<boolean> {
+    const { member } = this;
+    if (this.isAmbiguous) return false;
+    const local = await member.hashStore();
+    let peers = await member.peerHashes(local.hashRevision);
+    // Under load, followers apply a revision a moment after the leader.
+    if (peers.some(({ error }) => error === ERRORS.futureRev.message)) {
+      await member.readBarrier();
+      peers = await member.peerHashes(local.hashRevision);
+    }
+    const comparable = peers.filter(({ result }) => result?.compactRevision === local.compactRevision);
+    const differing = comparable.filter(({ result }) => result!.hash !== local.hash);
+    return 2 * differing.length > comparable.length;
+  }
+
   private get isAmbiguous(): boolean {
     const { keyCount, compactRevision } = this.member.store();
     return keyCount === 0 && compactRevision > 0;

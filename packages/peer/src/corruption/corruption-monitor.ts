@@ -57,6 +57,15 @@ export class CorruptionMonitor {
     return this.checker.checkInitial();
   }
 
+  /** Compares hashes once, without raising an alarm. Reads the database of every member. */
+  async differsFromPeers(): Promise<boolean> {
+    if (this.options.member.membership.list().length < 2) return false;
+    const differs = await this.checker.differsFromPeers();
+    // Requests that the stop has aborted would pass for agreement.
+    this.stopping.signal.throwIfAborted();
+    return differs;
+  }
+
   /** Starts the checks that run while this member is the leader. */
   start(): void {
     const { member, logger, periodicIntervalMs, compactionIntervalMs } = this.options;
