@@ -47,7 +47,7 @@ const queued = (etcd: Etcd, name: string, count: number) =>
 function runProgram({ clientUrl }: Member, body: string): Promise<string> {
   const source = `import { connect } from "@etcd-ts/client";
     const etcd = await connect({ endpoints: "${clientUrl}", timeoutMs: 60000 }); ${body}`;
-  return mustRun(process.execPath, ["--input-type=module", "-e", source], { cwd: ROOT });
+  return mustRun(process.execPath, [...process.execArgv, "--input-type=module", "-e", source], { cwd: ROOT });
 }
 
 async function watchScenarios(t: TestContext, program: string): Promise<void> {

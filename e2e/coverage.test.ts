@@ -14,7 +14,7 @@ import { Tour } from "./tour.ts";
 
 test("docs/COVERAGE.md has the tables of the code", () => {
   const document = readFileSync(join(ROOT, "docs", "COVERAGE.md"), "utf8");
-  assert.equal(document, withSurface(document), "run node e2e/dist/write-coverage.js");
+  assert.equal(document, withSurface(document), "run scripts/run e2e/write-coverage.ts");
 });
 
 test("every RPC, gateway path, endpoint and metric does its work", async () => {

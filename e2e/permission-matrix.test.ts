@@ -12,7 +12,7 @@ import { Member, ours, ROOT, upstream, withoutUpstream } from "@etcd-ts/harness"
 import { TestAuthority } from "@etcd-ts/tls/testing";
 import { MATRIX_FLAGS, PermissionMatrix } from "./permission-matrix.ts";
 
-const EXPECTED = join(ROOT, "e2e", "permission-matrix.txt");
+const EXPECTED = new URL("./permission-matrix.txt", import.meta.url);
 
 const directory = mkdtempSync(join(tmpdir(), "etcd-e2e-"));
 after(() => rmSync(directory, { recursive: true }));

@@ -1,6 +1,6 @@
 /**
- * Writes the tables of `surface.ts` into docs/COVERAGE.md. Run it with `node
- * e2e/dist/write-coverage.js`.
+ * Writes the tables of `surface.ts` into docs/COVERAGE.md. Run it with 
+ * `scripts/run e2e/write-coverage.ts`.
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -3,15 +3,18 @@
  * The server runs in this process, so it gets all signals directly, and no other process can
  * remain.
  */
+import { spawnSync } from "node:child_process";
 import { createRequire } from "node:module";
 import { join } from "node:path";
-import { ROOT, setUp } from "./setup.mjs";
+
+const ROOT = join(import.meta.dirname, "..");
 
 /** Such a wait has a reason, such as a database that another process uses. */
 const LONG_START_MS = 5000;
 
 const say = (line) => process.stderr.write(`etcd-ts: ${line}\n`);
-await setUp(say);
+const build = ["--no-build", join(ROOT, "packages/tools/src/build/main.ts")];
+if (spawnSync(join(ROOT, "scripts/run"), build, { stdio: ["ignore", 2, 2] }).status !== 0) process.exit(1);
 
 process.argv[1] = join(ROOT, "bin", "etcd");
 // A flag that the user gives comes later, and counts. A subcommand must stay the first argument.

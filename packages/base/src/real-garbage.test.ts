@@ -18,7 +18,7 @@ async function collectedAfter(amounts: number[]): Promise<boolean[]> {
       }
       parentPort.postMessage(collected);
     });`;
-  const workerData = { url: new URL("./real-garbage.js", import.meta.url).href, amounts };
+  const workerData = { url: new URL("./real-garbage.ts", import.meta.url).href, amounts };
   return (await once(new Worker(code, { eval: true, workerData }), "message"))[0];
 }
 

@@ -1,5 +1,5 @@
 /**
- * `node scripts/run.mjs sim/main [--seed N] [--runs N] [--crashes N] [--clients N] [--bug NAME]`:
+ * `scripts/run packages/sim/src/main.ts [--seed N] [--runs N] [--crashes N] [--clients N] [--bug NAME]`:
  * runs several seeds and prints the faults that the checkers found. The exit code is 1 if there
  * were any.
  */

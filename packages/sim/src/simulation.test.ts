@@ -11,7 +11,7 @@ const SEEDS = IS_LONG ? 5 : 2;
 const RESPONSES_MIN = 100 * OPTIONS.crashes;
 
 function repeatingLine(seed: number): string {
-  return `node scripts/run.mjs sim/main --seed ${seed} --crashes ${OPTIONS.crashes} --clients ${OPTIONS.clients}`;
+  return `scripts/run packages/sim/src/main.ts --seed ${seed} --crashes ${OPTIONS.crashes} --clients ${OPTIONS.clients}`;
 }
 
 test("a member that is crashed at any moment loses nothing that it acknowledged", () => {

@@ -9,7 +9,7 @@ import { dirname, join } from "node:path";
 import { type ProgramName, ROOT, upstream } from "@etcd-ts/harness";
 import { fail, log, readFlags } from "./command.ts";
 
-const PINS = join(ROOT, "packages", "tools", "upstream");
+const PINS = join(ROOT, "packages/tools/upstream");
 const GO_PACKAGES = new Map<ProgramName, string>([
   ["etcd", "go.etcd.io/etcd/server/v3"],
   ["etcdctl", "go.etcd.io/etcd/etcdctl/v3"],

@@ -113,7 +113,7 @@ export class Backup {
   }
 
   private spawn(): Worker {
-    const worker = startThread(new URL("./backup-worker.js", import.meta.url), { workerData: this.settings });
+    const worker = startThread(new URL("./backup-worker.ts", import.meta.url), { workerData: this.settings });
     worker.on("message", (message: FromThread) => worker === this.worker && this.onMessage(message));
     worker.on("error", (error) => this.source && worker === this.worker && this.onCrash(error));
     this.worker = worker;

@@ -22,7 +22,7 @@ export interface AuditFileOptions extends AuditWorkerData {
   readonly backlogMax?: number;
 }
 
-const WORKER_URL = new URL("./audit-worker.js", import.meta.url);
+const WORKER_URL = new URL("./audit-worker.ts", import.meta.url);
 /** Longer batches are sent before the turn ends, to limit the memory. */
 const BATCH_CHARACTERS = 262_144;
 

@@ -22,7 +22,7 @@ export interface PasswordTask {
 /** Whether the password is right, or the hash. */
 export type PasswordResult = boolean | string;
 
-const WORKER_URL = new URL("./password-worker.js", import.meta.url);
+const WORKER_URL = new URL("./password-worker.ts", import.meta.url);
 /** Each thread has its own heap, and a login needs no permission. */
 const THREADS_MAX = Math.min(availableParallelism(), 8);
 const IDLE_TIMEOUT_MS = 30_000;

@@ -60,7 +60,7 @@ export class MemberThread {
     this.listener = listener;
     // The application's loaders and preloaded modules must not run in the member's threads.
     const env = { ...process.env, NODE_OPTIONS: "" };
-    this.worker = new Worker(new URL("./member-worker.js", import.meta.url), {
+    this.worker = new Worker(new URL("./member-worker.ts", import.meta.url), {
       workerData,
       env,
       execArgv: [],

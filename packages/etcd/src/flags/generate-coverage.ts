@@ -1,6 +1,6 @@
 /**
  * Writes the table of flags into docs/COVERAGE.md. Run it with
- * `node packages/etcd/dist/flags/generate-coverage.js`.
+ * `scripts/run packages/etcd/src/flags/generate-coverage.ts`.
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { withFlagCoverage } from "./coverage.ts";

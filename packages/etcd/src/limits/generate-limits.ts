@@ -1,4 +1,4 @@
-/** Writes docs/LIMITS.md. Run it with `node packages/etcd/dist/limits/generate-limits.js`. */
+/** Writes docs/LIMITS.md. Run it with `scripts/run packages/etcd/src/limits/generate-limits.ts`. */
 import { writeFileSync } from "node:fs";
 import { limitsDocument } from "./limits-document.ts";
 

@@ -39,7 +39,7 @@ const CHAPTERS: readonly Chapter[] = [
 const INTRODUCTION = `# Limits
 
 These limits bound the work and memory that clients and peers can cause. For a limit with a flag,
-the table shows the default. The tables are generated from the code: \`node packages/etcd/dist/limits/generate-limits.js\`.
+the table shows the default. The tables are generated from the code: \`scripts/run packages/etcd/src/limits/generate-limits.ts\`.
 `;
 
 export function limitsDocument(): string {

@@ -10,7 +10,7 @@ test("docs/COVERAGE.md has the commands and flags of the program", () => {
   assert.equal(
     document,
     withCommandCoverage(document),
-    "run node packages/etcdctl/dist/coverage/generate-coverage.js",
+    "run scripts/run packages/etcdctl/src/coverage/generate-coverage.ts",
   );
 });
 

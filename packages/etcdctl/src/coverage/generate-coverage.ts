@@ -1,6 +1,6 @@
 /**
  * Writes the table of etcdctl's commands into docs/COVERAGE.md. Run it with
- * `node packages/etcdctl/dist/coverage/generate-coverage.js`.
+ * `scripts/run packages/etcdctl/src/coverage/generate-coverage.ts`.
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { withCommandCoverage } from "./command-coverage.ts";

@@ -3,12 +3,12 @@ import { spawnSync } from "node:child_process";
 import { test } from "node:test";
 
 test("the end of the input is noticed, also when it came before anybody asked", () => {
-  const module = new URL("./lines.js", import.meta.url).href;
+  const module = new URL("./lines.ts", import.meta.url).href;
   const program = `import { nextLine } from "${module}";
     const first = await nextLine();
     await new Promise((resolve) => process.stdin.once("end", resolve));
     console.log(JSON.stringify([first, await nextLine(), (await nextLine()) ?? "end"]));`;
-  const { stdout } = spawnSync(process.execPath, ["--input-type=module", "-e", program], {
+  const { stdout } = spawnSync(process.execPath, [...process.execArgv, "--input-type=module", "-e", program], {
     input: "a\nb\n",
     encoding: "utf8",
   });

@@ -18,7 +18,7 @@ test("escapes in quotes are bytes", () => {
 });
 
 test("stray bytes of the command line arrive", { skip: process.platform !== "linux" }, () => {
-  const module = new URL("word-bytes.js", import.meta.url).href;
+  const module = new URL("word-bytes.ts", import.meta.url).href;
   const program = `import { programWords, wordBytes } from "${module}";
     console.log(programWords().map((word) => Buffer.from(wordBytes(word)).toString("hex")).join());`;
   const script = `exec "$0" --input-type=module -e "$1" -- x "$(printf 'a\\377b')" 键`;

@@ -3,12 +3,12 @@ import { spawnSync } from "node:child_process";
 import { test } from "node:test";
 
 function runPrompt(input: string, isTerminal: boolean) {
-  const module = new URL("prompt.js", import.meta.url).href;
+  const module = new URL("prompt.ts", import.meta.url).href;
   const program = `import { askPassword } from "${module}";
     process.stdin.isTTY = ${isTerminal};
     const passwords = [await askPassword("Password: "), await askPassword("Again: ")];
     console.log(JSON.stringify(passwords));`;
-  return spawnSync(process.execPath, ["--input-type=module", "-e", program], { input, encoding: "utf8" });
+  return spawnSync(process.execPath, [...process.execArgv, "--input-type=module", "-e", program], { input, encoding: "utf8" });
 }
 
 test("passwords arrive as they were typed, or piped", () => {

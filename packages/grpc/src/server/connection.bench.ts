@@ -2,7 +2,7 @@
  * CPU time of a unary call without sockets, including garbage collection. One connection gets
  * chunks like those of a load generator (20 calls a chunk) and responds at once.
  *
- *     node packages/grpc/dist/server/connection.bench.js
+ *     scripts/run packages/grpc/src/server/connection.bench.ts
  */
 
 import { message, requestFields, uint32, WireClient } from "./wire-client.ts";

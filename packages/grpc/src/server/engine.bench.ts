@@ -1,7 +1,7 @@
 /**
  * A trivial unary handler for a load generator:
  *
- *     node packages/grpc/dist/server/engine.bench.js 18080 &
+ *     scripts/run packages/grpc/src/server/engine.bench.ts 18080 &
  *     h2load -c 50 -m 20 -n 500000 -d body.bin \
  *       -H 'content-type: application/grpc' -H 'te: trailers' \
  *       http://127.0.0.1:18080/bench.Echo/Fixed

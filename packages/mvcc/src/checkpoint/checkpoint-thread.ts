@@ -41,7 +41,7 @@ export type CheckpointOutcome =
   | { readonly ready: ReadCheckpoint; readonly reason: undefined }
   | { readonly ready: undefined; readonly reason: string };
 
-const WORKER_URL = new URL("./checkpoint-worker.js", import.meta.url);
+const WORKER_URL = new URL("./checkpoint-worker.ts", import.meta.url);
 
 /**
  * Starts to read the file at once. What it must match in the database is passed later, to

@@ -8,7 +8,7 @@ import { type FileHandle, open, unlink } from "node:fs/promises";
 import { startThread } from "@etcd-ts/base";
 import { RealDisk, Snapshotter } from "@etcd-ts/storage";
 
-const WORKER_URL = new URL("./database-check-worker.js", import.meta.url);
+const WORKER_URL = new URL("./database-check-worker.ts", import.meta.url);
 const PERMISSIONS = 0o600;
 const SYNC_BYTES = 32 * 1024 * 1024;
 

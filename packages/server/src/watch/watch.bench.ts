@@ -1,7 +1,7 @@
 /**
  * Cost of watches: bytes for each watch, the time of a put while others watch other keys, the time
  * to deliver an event to one watcher, and memory while clients do not read. Run it alone:
- * `node --expose-gc packages/server/dist/watch/watch.bench.js [memory|put|deliver|unread]`.
+ * `scripts/run --expose-gc packages/server/src/watch/watch.bench.ts [memory|put|deliver|unread]`.
  */
 
 import { keyBytes, SeededRandom } from "@etcd-ts/base";

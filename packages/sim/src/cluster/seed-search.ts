@@ -54,7 +54,7 @@ export class SeedSearch {
   }
 
   private runLane(): Promise<void> {
-    const worker = new Worker(new URL("run-worker.js", import.meta.url));
+    const worker = new Worker(new URL("run-worker.ts", import.meta.url));
     return new Promise((resolve, reject) => {
       const next = () => {
         const seed = this.takeSeed();

@@ -1,8 +1,8 @@
 /**
- * `node scripts/run.mjs sim/crash-images/main`: records loads, and starts a member from every disk
+ * `scripts/run packages/sim/src/crash-images/main.ts`: records loads, and starts a member from every disk
  * that a power failure could leave.
  *
- *     node scripts/run.mjs sim/crash-images/main [--minutes M] [--seed N] [--load NAME]
+ *     scripts/run packages/sim/src/crash-images/main.ts [--minutes M] [--seed N] [--load NAME]
  *         [--stride N] [--part I/N]
  *                             [--subsets N] [--recoveries N] [--bug NAME]
  *

@@ -1,5 +1,5 @@
 /**
- * `node scripts/run.mjs sim/damage/main [--variants N] [--seed N]`: damages files of a directory,
+ * `scripts/run packages/sim/src/damage/main.ts [--variants N] [--seed N]`: damages files of a directory,
  * starts a member with each, and prints a table of the results. The exit code is 1 if there was a
  * fault.
  */

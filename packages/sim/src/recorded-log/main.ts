@@ -1,5 +1,5 @@
 /**
- * `node scripts/run.mjs sim/recorded-log/main`: records a log for the present release. Run it once
+ * `scripts/run packages/sim/src/recorded-log/main.ts`: records a log for the present release. Run it once
  * a release, and commit the file: the tests of all later releases replay it.
  */
 

@@ -66,7 +66,7 @@ export class CommitThread {
   static open(options: CommitThreadOptions, listener: CommitThreadListener): Promise<CommitThread> {
     const { path, sync, defragmentBytesMin = 0, received, file = 1 } = options;
     const data: CommitWorkerData = { path, sync, defragmentBytesMin, received, file };
-    const url = options.workerUrl ?? new URL("./commit-worker.js", import.meta.url);
+    const url = options.workerUrl ?? new URL("./commit-worker.ts", import.meta.url);
     const worker = startThread(url, { workerData: data });
     return new Promise((resolve, reject) => {
       worker.once("error", reject);

@@ -1,6 +1,6 @@
 /**
  * Loading at a start: a million records of 300 bytes go from the file to the loop, which visits
- * each. Run it alone: `node packages/storage/dist/backend/load.bench.js [directory]`. It creates
+ * each. Run it alone: `scripts/run packages/storage/src/backend/load.bench.ts [directory]`. It creates
  * its file in the directory, and removes it.
  */
 

@@ -96,7 +96,7 @@ export class ReaderThread {
   begin(): void {
     if (this.worker !== undefined || this.ended !== undefined) return;
     const data: ReaderWorkerData = { path: this.path, pageBytes: this.pageBytes.get(FIRST_FILE)! };
-    this.worker = startThread(new URL("./reader-worker.js", import.meta.url), { workerData: data });
+    this.worker = startThread(new URL("./reader-worker.ts", import.meta.url), { workerData: data });
     this.worker.on("message", (reply: ReaderThreadReply) => this.onReply(reply));
     this.worker.on("error", (error) => this.fail(error));
     this.worker.on("exit", () => this.fail(new Error("the reader thread has ended")));

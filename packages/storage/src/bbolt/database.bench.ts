@@ -1,6 +1,6 @@
 /**
  * What a put costs the commit thread: batches of 10,000 puts of 300-byte records with ascending
- * revisions, on the real disk. Run: node packages/storage/dist/bbolt/database.bench.js [batches]
+ * revisions, on the real disk. Run: scripts/run packages/storage/src/bbolt/database.bench.ts [batches]
  * [directory]
  */
 

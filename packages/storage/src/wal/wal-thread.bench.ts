@@ -2,7 +2,7 @@
  * The log thread on this machine's disk: latency of one batch, and what an entry costs the loop
  * under load.
  *
- *     node packages/storage/dist/wal/wal-thread.bench.js [directory]
+ *     scripts/run packages/storage/src/wal/wal-thread.bench.ts [directory]
  */
 
 import * as fs from "node:fs";

@@ -62,7 +62,7 @@ export class WalThread implements WalWriter {
    * being opened.
    */
   static begin(): Worker {
-    return startThread(new URL("./wal-worker.js", import.meta.url), { name: "wal" });
+    return startThread(new URL("./wal-worker.ts", import.meta.url), { name: "wal" });
   }
 
   /** `wal` must have been opened on a real disk, and must not be used by the caller any more. */

@@ -3,7 +3,7 @@
  * others: how long a client waits that gets one key every two milliseconds, and how much memory the
  * server uses.
  *
- *     node scripts/run.mjs tools/attacks/main [--seconds 5] [--only reset,TLS] [--program PATH]
+ *     scripts/run packages/tools/src/attacks/main.ts [--seconds 5] [--only reset,TLS] [--program PATH]
  *
  * The first row is without an attack. It shows the effect of other work on this machine.
  */
@@ -25,7 +25,7 @@ const { values } = readFlags({
     program: { type: "string", default: ours("etcd") },
   },
 });
-const ATTACKER = join(import.meta.dirname, "attacker.js");
+const ATTACKER = join(import.meta.dirname, "attacker.ts");
 const LARGE_VALUE_BYTES = 1_000_000;
 const GETS = { everyMs: 2, inFlight: 1000, tlsOptions: { rejectUnauthorized: false } };
 const POLL_MS = 20;
@@ -101,7 +101,7 @@ async function runAttacker(server: Server, { title, run }: Scenario) {
     await sleep(Number(values.seconds) * 1000);
     return 0;
   }
-  const child = spawn(process.execPath, [ATTACKER, server.url, values.seconds, title], {
+  const child = spawn(process.execPath, [...process.execArgv, ATTACKER, server.url, values.seconds, title], {
     stdio: ["ignore", "pipe", "inherit"],
   });
   let output = "";

@@ -1,5 +1,5 @@
 /**
- * The cost of backups: `node scripts/run.mjs tools/bench/backup [turns] [seconds] [setups]`.
+ * The cost of backups: `scripts/run packages/tools/src/bench/backup.ts [turns] [seconds] [setups]`.
  * Each run saturates a new member with puts of 256 random bytes, which do not compress. The S3
  * server runs on the same machine. `age` is S3 with encryption.
  */

@@ -2,7 +2,7 @@
  * How long a script waits for one `etcdctl get`: this project's, upstream's, and Node without
  * any work, in turns. Prints the milliseconds from start to end.
  *
- *     node scripts/run.mjs tools/bench/command-starts [--turns 40]
+ *     scripts/run packages/tools/src/bench/command-starts.ts [--turns 40]
  */
 
 import { spawnSync } from "node:child_process";

@@ -1,6 +1,6 @@
 /**
  * How long a put waits while the database is defragmented again and again, compared with normal
- * operation: `node scripts/run.mjs tools/bench/defragmentation [keys] [contenders] [turns]`. The
+ * operation: `scripts/run packages/tools/src/bench/defragmentation.ts [keys] [contenders] [turns]`. The
  * store has the given number of keys, each written twice (about 0.7 GB for a million). There are
  * 1,000 puts a second on eight connections.
  */

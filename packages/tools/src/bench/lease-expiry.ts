@@ -1,6 +1,6 @@
 /**
  * How long it takes until many leases with the same deadline have expired, and the rate of puts
- * meanwhile: `node scripts/run.mjs tools/bench/lease-expiry [program] [leases]`.
+ * meanwhile: `scripts/run packages/tools/src/bench/lease-expiry.ts [program] [leases]`.
  */
 
 import { ours } from "@etcd-ts/harness";

@@ -15,8 +15,8 @@ import { framed } from "./requests.ts";
 import type { Server } from "./server.ts";
 
 const HERE = dirname(fileURLToPath(import.meta.url));
-const GENERATOR = join(HERE, "generator.js");
-const WATCHERS = join(HERE, "watchers.js");
+const GENERATOR = join(HERE, "generator.ts");
+const WATCHERS = join(HERE, "watchers.ts");
 const POLL_MS = 50;
 const run = promisify(execFile);
 
@@ -58,7 +58,7 @@ export interface GeneratorResult extends LoadResult {
 }
 
 export async function generate(server: Server, options: LoadOptions): Promise<GeneratorResult> {
-  const { stdout } = await run(process.execPath, [
+  const { stdout } = await run(process.execPath, [...process.execArgv, 
     GENERATOR,
     JSON.stringify({ ...DEFAULTS, url: server.url, ...options }),
   ]);
@@ -71,7 +71,7 @@ export async function generate(server: Server, options: LoadOptions): Promise<Ge
 /** Makes load during another measurement. Returns a function that ends it. */
 export function generateInBackground(server: Server, options: LoadOptions) {
   const all = { ...DEFAULTS, url: server.url, ...options, warmUpSeconds: 0, seconds: 3600 };
-  const child = spawn(process.execPath, [GENERATOR, JSON.stringify(all)], { stdio: "ignore" });
+  const child = spawn(process.execPath, [...process.execArgv, GENERATOR, JSON.stringify(all)], { stdio: "ignore" });
   return () => child.kill("SIGKILL");
 }
 
@@ -143,7 +143,7 @@ export async function watchersOn(
 ) {
   const before = await server.metric("etcd_debugging_mvcc_watcher_total");
   const all = { url: server.url, connections: 50, streams: 1, ...options };
-  const child = spawn(process.execPath, [WATCHERS, JSON.stringify(all)], {
+  const child = spawn(process.execPath, [...process.execArgv, WATCHERS, JSON.stringify(all)], {
     stdio: ["ignore", "ignore", "inherit"],
   });
   const count = async (wanted: number) => {

@@ -5,7 +5,7 @@
  * start and some seconds later. Then it compares a key with many revisions to a key with one: get,
  * put and compaction. Prints tables of medians.
  *
- *     node scripts/run.mjs tools/bench/starts [--keys 1000000] [--turns 3] [--load-seconds 5]
+ *     scripts/run packages/tools/src/bench/starts.ts [--keys 1000000] [--turns 3] [--load-seconds 5]
  *                                   [--revisions 1000000] [--contenders upstream,ours]
  */
 

@@ -2,7 +2,7 @@
  * The cost of users: puts and gets with auth off, with auth on, and with the audit log; logins; and
  * the rate of puts during many logins. Upstream and this server take turns.
  *
- *     node scripts/run.mjs tools/bench/users [--seconds 5] [--alternations 5]
+ *     scripts/run packages/tools/src/bench/users.ts [--seconds 5] [--alternations 5]
  */
 
 import { execFileSync } from "node:child_process";

@@ -3,7 +3,7 @@
  * again after a restart. This is done for each limit of `--values-in-memory-megabytes`; `upstream`
  * in the list means upstream.
  *
- *     node scripts/run.mjs tools/bench/value-memory [--keys 250000] [--value-bytes 8000]
+ *     scripts/run packages/tools/src/bench/value-memory.ts [--keys 250000] [--value-bytes 8000]
  *         [--bounds 4096,512]
  *                                         [--seconds 5]
  */

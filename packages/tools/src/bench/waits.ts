@@ -48,7 +48,7 @@ process.stdout.write(
 
 async function measure(contender: string) {
   const probeFile = join(ROOT, `dist/loop-probe.${process.pid}.json`);
-  const probe = new URL("./loop-probe.js", import.meta.url);
+  const probe = new URL("./loop-probe.ts", import.meta.url);
   const env: Record<string, string> =
     contender === "ours" ? { NODE_OPTIONS: `--import=${probe}`, LOOP_PROBE_FILE: probeFile } : {};
   const server = await Server.create(contender, programOf(contender), { env });

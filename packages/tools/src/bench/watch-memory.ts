@@ -1,6 +1,6 @@
 /**
  * The memory of a member with idle watchers, with watchers that do not read, or during a snapshot:
- * `node scripts/run.mjs tools/bench/watch-memory [idle|unread|snapshot] [program] [--puts]`.
+ * `scripts/run packages/tools/src/bench/watch-memory.ts [idle|unread|snapshot] [program] [--puts]`.
  * With `--puts`, a client writes during the snapshot.
  */
 

@@ -1,8 +1,8 @@
 /**
  * Bundles each program with all its imports into one file in
  * dist/bin, so that it starts quickly. Worker threads have their own bundles: `NAME-worker.ts`
- * becomes dist/bin/NAME-worker.js, where `new URL("./NAME-worker.js", import.meta.url)` finds it
- * from within a bundle. So does `NAME-on-demand.ts`, for `import()`.
+ * becomes dist/bin/NAME-worker.js, where `new URL("./NAME-worker.ts", import.meta.url)` finds it
+ * from within a bundle. So does `NAME-on-demand.ts`, for `import()`. Types are not checked.
  *
  * Bundles are CommonJS, because Node can cache their compiled code (`bin/load.cjs`). The modules of
  * a program therefore have no top-level `await`. Code that a start does not need is loaded when it
@@ -15,17 +15,16 @@ import { basename, dirname, join, relative } from "node:path";
 import { ROOT } from "@etcd-ts/harness";
 import type { BuildOptions } from "esbuild";
 import { fail } from "../command.ts";
-import { bundleConsolePage, PAGE_SOURCES } from "./console-page.ts";
-import { copyDeclarations } from "./declarations.ts";
+import { bundleConsolePage } from "./console-page.ts";
 import { licensesText, packagesOf } from "./licenses.ts";
 import { placeForThisSystem } from "./native-library.ts";
 
 /** A change to these files needs no new bundles. */
-const NEVER_BUNDLED = /\.(test|bench|fuzz)\.js$|\/packages\/(sim|chaos|harness|tools(?!\/dist\/build))\//;
+const NEVER_BUNDLED = /\.(test|bench|fuzz)\.ts$|\/src\/testing\/|\/packages\/(sim|chaos|harness|tools(?!\/src\/build))\//;
 const EXECUTABLES = ["etcd", "etcdctl", "etcdutl", "proxy", "benchmark"];
-const OUT_DIR = join(ROOT, "dist", "bin");
+export const OUT_DIR = join(ROOT, "dist", "bin");
 /** What `import "etcd-ts"` loads. One CommonJS bundle serves both `import` and `require`. */
-const LIBRARY = join(ROOT, "packages", "embed", "dist", "library", "index.js");
+export const LIBRARY = join(ROOT, "packages", "embed", "src", "library", "index.ts");
 const LICENSES = join(ROOT, "dist", "LICENSES.txt");
 
 /** The package has ES modules, but its bundles are CommonJS. */
@@ -49,34 +48,24 @@ const LIBRARY_OPTIONS = {
   },
 } satisfies BuildOptions;
 
+/** Does nothing if the bundles are newer than their sources. */
 export async function build(log: (line: string) => void) {
   placeForThisSystem();
   const entries = entryPoints();
-  const inputs = sources(join(ROOT, "packages"), /\.js$/).filter((path) => !NEVER_BUNDLED.test(path));
-  inputs.push(...sources(PAGE_SOURCES, /\.(css|html|svg)$/));
-  if (
-    [LICENSES, ...entries.map(({ out }) => out)].every(existsSync) &&
-    newest(inputs) <= oldest(entries.map(({ out }) => out))
-  )
-    return;
+  const outputs = entries.map(({ out }) => out);
+  const inputs = [...productFiles(/\.(tsx?|css|html|svg)$/), join(ROOT, "package-lock.json")];
+  if ([LICENSES, ...outputs].every(existsSync) && newest(inputs) <= oldest(outputs)) return;
   log("building the executables");
-  copyDeclarations(LIBRARY, join(OUT_DIR, "types"));
   await bundle(entries);
 }
 
-/** The existing programs, the library, and the workers of all packages. */
+/** The programs, the library, and the workers of all packages. */
 export function entryPoints() {
-  const mains = EXECUTABLES.map((name) => join(ROOT, "packages", name, "dist", "main.js")).filter(existsSync);
-  const workers = sources(join(ROOT, "packages"), /-(worker|on-demand)\.js$/).filter(
-    (path) => hasSource(path) && !NEVER_BUNDLED.test(path),
-  );
+  const entry = (path: string, name = basename(path, ".ts")) => ({ path, out: join(OUT_DIR, `${name}.js`) });
   const entries = [
-    ...mains.map((path) => ({
-      path,
-      out: join(OUT_DIR, `${relative(join(ROOT, "packages"), path).split("/")[0]}.js`),
-    })),
-    { path: LIBRARY, out: join(OUT_DIR, "library.js") },
-    ...workers.map((path) => ({ path, out: join(OUT_DIR, basename(path)) })),
+    ...EXECUTABLES.map((name) => entry(join(ROOT, "packages", name, "src", "main.ts"), name)),
+    entry(LIBRARY, "library"),
+    ...productFiles(/-(worker|on-demand)\.ts$/).map((path) => entry(path)),
   ];
   for (const [i, { out }] of entries.entries()) {
     if (entries.findIndex((other) => other.out === out) !== i)
@@ -85,14 +74,13 @@ export function entryPoints() {
   return entries;
 }
 
-/** The compiler does not remove the output of a deleted source. */
-function hasSource(path: string) {
-  return existsSync(path.replace("/dist/", "/src/").replace(/\.js$/, ".ts"));
+function productFiles(pattern: RegExp): string[] {
+  return sources(join(ROOT, "packages"), pattern).filter((path) => !NEVER_BUNDLED.test(path));
 }
 
 /** How a test build differs from the release. */
 interface Variant {
-  /** Rewrites each compiled module of this repository. */
+  /** Rewrites the source of each module of this repository. */
   readonly transform: (code: string) => string;
   readonly define: Readonly<Record<string, string>>;
 }

@@ -3,28 +3,39 @@
  * published, so the declarations that it reaches are copied, with relative paths between them.
  */
 
+import { spawnSync } from "node:child_process";
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, join, relative } from "node:path";
 import { ROOT } from "@etcd-ts/harness";
+import { fail } from "../command.ts";
 
 const OWN_IMPORT = /(?<=from "|import\("|import ")(?:\.\.?|@etcd-ts)\/[^"]+/g;
 
-/** `entry` is a compiled module. `packages/NAME/dist/FILE.d.ts` becomes `outDir/NAME/FILE.d.ts`. */
+/** Checks the types, and writes the declarations of all modules to dist/types. Exits on an error. */
+export function emitDeclarations(): void {
+  const { status } = spawnSync(join(ROOT, "node_modules", ".bin", "tsc"), { cwd: ROOT, stdio: ["ignore", 2, 2] });
+  if (status !== 0) fail("tsc failed");
+}
+
+/** The declarations that {@link emitDeclarations} wrote for a source file. */
+export function readDeclarations(source: string): string {
+  return readFileSync(join(ROOT, "dist", "types", relative(ROOT, source).replace(/ts$/, "d.ts")), "utf8");
+}
+
+/** `packages/NAME/src/FILE.ts` becomes `outDir/NAME/FILE.d.ts`. */
 export function copyDeclarations(entry: string, outDir: string): void {
-  const targetOf = (path: string) =>
-    join(outDir, relative(join(ROOT, "packages"), path).replace("/dist/", "/"));
-  const declarationOf = (path: string) => path.replace(/\.js$/, ".d.ts");
+  const targetOf = (path: string) => join(outDir, relative(join(ROOT, "packages"), path).replace("/src/", "/"));
   rmSync(outDir, { recursive: true, force: true });
   const modules = new Set([entry]);
   for (const path of modules) {
     const directory = dirname(targetOf(path));
-    const text = readFileSync(declarationOf(path), "utf8").replace(OWN_IMPORT, (specifier) => {
-      const imported = createRequire(path).resolve(specifier.replace(/\.ts$/, ".js"));
+    const text = readDeclarations(path).replace(OWN_IMPORT, (specifier) => {
+      const imported = createRequire(path).resolve(specifier);
       modules.add(imported);
-      return relative(directory, targetOf(imported)).replace(/^(?!\.)/, "./");
+      return relative(directory, targetOf(imported)).replace(/^(?!\.)/, "./").replace(/ts$/, "js");
     });
     mkdirSync(directory, { recursive: true });
-    writeFileSync(declarationOf(targetOf(path)), text);
+    writeFileSync(targetOf(path).replace(/ts$/, "d.ts"), text);
   }
 }

@@ -6,9 +6,9 @@
  */
 
 import { readFileSync } from "node:fs";
-import { basename } from "node:path";
+import { basename, dirname } from "node:path";
 import type { Plugin } from "esbuild";
-import { logCallers } from "./log-callers.ts";
+import { blankComments, lineOf } from "../check/source-text.ts";
 
 const LAZY = [
   "child_process",
@@ -34,7 +34,7 @@ export async function bundlePlugins(transform = (code: string) => code) {
   const names = new Map<string, string[]>();
   for (const name of LAZY) names.set(name, Object.keys(await import(`node:${name}`)));
   for (const name of LAZY_PACKAGES) names.set(name, Object.keys(await import(name)));
-  return [lazyModules(names), ON_DEMAND, KOFFI, logCallers(transform)];
+  return [lazyModules(names), ON_DEMAND, KOFFI, ownModules(transform)];
 }
 
 function lazyModules(names: Map<string, string[]>): Plugin {
@@ -68,11 +68,11 @@ function lazyModules(names: Map<string, string[]>): Plugin {
 const ON_DEMAND: Plugin = {
   name: "on-demand",
   setup(build) {
-    build.onLoad({ filter: /-on-demand\.js$/ }, ({ path }) =>
-      basename(path) === basename(build.initialOptions.outfile ?? path)
+    build.onLoad({ filter: /-on-demand\.ts$/ }, ({ path }) =>
+      basename(path, ".ts") === basename(build.initialOptions.outfile!, ".js")
         ? undefined
         : {
-            contents: `import { createRequire } from "node:module"; export const { ${exportsOf(path)} } = createRequire(__filename)("./${basename(path)}");`,
+            contents: `import { createRequire } from "node:module"; export const { ${exportsOf(path)} } = createRequire(__filename)("./${basename(path, ".ts")}.js");`,
           },
     );
   },
@@ -89,7 +89,7 @@ function exportsOf(path: string): string[] {
 const KOFFI: Plugin = {
   name: "koffi",
   setup(build) {
-    build.onLoad({ filter: /\/real-koffi\.js$/ }, () => ({
+    build.onLoad({ filter: /\/real-koffi\.ts$/ }, () => ({
       contents: `
         import { join } from "node:path";
         export function loadKoffi() {
@@ -109,3 +109,32 @@ const KOFFI: Plugin = {
     }));
   },
 };
+
+/** esbuild lets only one plugin load a module, so this one makes all changes to the sources. */
+function ownModules(transform: (code: string) => string): Plugin {
+  const modules = new Map<string, string>();
+  const load = (path: string) =>
+    transform(withLogCallers(readFileSync(path, "utf8"), path)).replace(
+      /-worker\.ts(?=", import\.meta\.url)/g,
+      "-worker.js",
+    );
+  return {
+    name: "own-modules",
+    setup(build) {
+      build.onLoad({ filter: /\.ts$/ }, ({ path }) => {
+        if (!modules.has(path)) modules.set(path, load(path));
+        return { contents: modules.get(path)!, loader: "ts" };
+      });
+    },
+  };
+}
+
+/** Replaces each argument `HERE` of a log call by `"directory/file.ts:line"`. */
+export function withLogCallers(source: string, path: string): string {
+  if (!source.includes("HERE")) return source;
+  const code = blankComments(source);
+  const file = `${basename(dirname(path))}/${basename(path)}`;
+  return source.replace(/(?<=\(\s*|: )HERE\b/g, (text, index: number) =>
+    code.startsWith(text, index) ? `"${file}:${lineOf(code, index)}"` : text,
+  );
+}

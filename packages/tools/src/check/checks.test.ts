@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { withCallers } from "../build/log-callers.ts";
+import { withLogCallers } from "../build/plugins.ts";
 import { brokenSteps, upwardImports } from "./architecture.ts";
 import { violations as coreViolations, isCore } from "./core.ts";
 import { violations as dependencyViolations } from "./dependencies.ts";
@@ -136,14 +136,8 @@ test("a reference to the facts needs its page and its section", () => {
   assert.match(found(`${page("gone")} 1`)[0]!, /docs\/spec has no such page/);
 });
 
-test("log calls get their places from the source, wherever the compiler has put them", () => {
-  const source =
-    'import { HERE } from "b";\n// log.info(HERE, "no")\n\nlog.info(HERE, "a");\nlog.warn(\n  HERE,\n  "b");\n';
-  const compiled = 'import { HERE } from "b";\nlog.info(HERE, "a"); log.warn(HERE, "b");\n';
-  const placed = withCallers(compiled, source, "/x/host/run.ts");
-  assert.equal(
-    placed,
-    'import { HERE } from "b";\nlog.info("host/run.ts:4", "a"); log.warn("host/run.ts:6", "b");\n',
-  );
-  assert.throws(() => withCallers("", source, "/x/host/run.ts"), /run.ts: 0 places/);
+test("the bundler replaces HERE by the file and line of a log call, except in comments", () => {
+  const source = (first: string, second: string) =>
+    `import { HERE } from "b";\n// log.info(HERE, "no")\n\nlog.info(${first}, "a");\nlog.warn(\n  ${second},\n  "b");\n`;
+  assert.equal(withLogCallers(source("HERE", "HERE"), "/x/host/run.ts"), source('"host/run.ts:4"', '"host/run.ts:6"'));
 });

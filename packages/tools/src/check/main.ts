@@ -1,6 +1,7 @@
 /**
- * `npm run check -- [NAME...]`: checks types, and then runs all static checks or the named ones.
+ * `npm run check -- [NAME...]`: runs all static checks, or the named ones.
  *
+ *     types         TypeScript
  *     lint          Biome: format, lint rules, import cycles
  *     unused        knip: unused files, exports and dependencies; undeclared imports
  *     dependencies  the direction of dependencies between packages
@@ -27,6 +28,7 @@ const read = (path: string) => files.find((file) => file.path === path)?.text;
 
 /** Each check returns its violations. */
 const CHECKS: Record<string, () => string[]> = {
+  types: () => [".", "packages/console-page"].flatMap((project) => runTool("tsc", "-p", project)),
   lint: () => runTool("biome", "check", "--error-on-warnings", "."),
   unused: () => runTool("knip", "--no-config-hints"),
   dependencies() {

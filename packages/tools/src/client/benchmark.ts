@@ -1,5 +1,5 @@
 /**
- * `node scripts/run.mjs tools/client/benchmark`
+ * `scripts/run packages/tools/src/client/benchmark.ts`
  * compares the published client with npm's etcd3. Each round starts a fresh
  * member without fsync, so that the disk does not hide the client. Values have 256 bytes, and 128
  * requests are in flight. Live events go to 50 watches, and include the cost of their puts.
@@ -36,9 +36,9 @@ async function runRound(specifier: string): Promise<Figures> {
   });
   try {
     await member.start();
-    const script = join(import.meta.dirname, "benchmark-client.js");
+    const script = join(import.meta.dirname, "benchmark-client.ts");
     return JSON.parse(
-      await mustRun(process.execPath, [script, specifier, member.clientUrl, values.operations]),
+      await mustRun(process.execPath, [...process.execArgv, script, specifier, member.clientUrl, values.operations]),
     );
   } finally {
     await member.dispose();

@@ -1,5 +1,5 @@
 /**
- * `node scripts/run.mjs tools/client/pack`: builds the client's tarball in dist/, prints its path,
+ * `scripts/run packages/tools/src/client/pack.ts`: builds the client's tarball in dist/, prints its path,
  * and updates packages/client/API.md from the docstrings.
  *
  *   --check    fail if API.md is out of date, instead of updating it
@@ -17,7 +17,7 @@ const reference = readFileSync(join(PACKAGE_DIR, "API.md"), "utf8");
 const tracked = join(ROOT, "packages/client/API.md");
 if (!values.check) writeFileSync(tracked, reference);
 else if (readFileSync(tracked, "utf8") !== reference)
-  fail("packages/client/API.md is out of date: run `node scripts/run.mjs tools/client/pack`");
+  fail("packages/client/API.md is out of date: run `scripts/run packages/tools/src/client/pack.ts`");
 const name = execFileSync("npm", ["pack", "--silent", "--pack-destination=.."], {
   cwd: PACKAGE_DIR,
   encoding: "utf8",

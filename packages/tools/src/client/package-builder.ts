@@ -9,6 +9,7 @@ import { createRequire } from "node:module";
 import { join } from "node:path";
 import { ROOT } from "@etcd-ts/harness";
 import { build } from "esbuild";
+import { emitDeclarations, readDeclarations } from "../build/declarations.ts";
 
 /** They need TypeScript 5's compiler API, so they are installed apart from the workspace. */
 const TOOLS = [
@@ -26,14 +27,15 @@ export const PACKAGE_DIR = join(ROOT, "dist/client");
 
 export async function buildPackage(): Promise<void> {
   installTools();
+  emitDeclarations();
   rmSync(PACKAGE_DIR, { recursive: true, force: true });
   for (const platform of ["node", "browser"] as const) {
-    const types = await bundleDeclarations(join(SOURCE_DIR, `dist/${platform}.d.ts`));
+    const types = await bundleDeclarations(join(SOURCE_DIR, `src/${platform}.ts`));
     for (const [format, prefix] of [
       ["esm", ""],
       ["cjs", "c"],
     ] as const) {
-      const entryPoints = [join(SOURCE_DIR, `dist/${platform}.js`)];
+      const entryPoints = [join(SOURCE_DIR, `src/${platform}.ts`)];
       const outfile = join(PACKAGE_DIR, `${platform}.${prefix}js`);
       await build({
         absWorkingDir: ROOT,
@@ -100,12 +102,12 @@ async function bundleDeclarations(input: string): Promise<string> {
   const workspace = {
     name: "workspace",
     resolveId(specifier: string, importer: string | undefined) {
-      if (importer === undefined) return specifier;
+      if (importer === undefined) return specifier.replace(/ts$/, "d.ts");
       if (!/^(\.|@etcd-ts\/)/.test(specifier)) return false;
-      return createRequire(importer).resolve(specifier.replace(/\.ts$/, ".js")).replace(/\.js$/, ".d.ts");
+      return createRequire(importer).resolve(specifier).replace(/ts$/, "d.ts");
     },
     load: (path: string) =>
-      readFileSync(path, "utf8")
+      readDeclarations(path.replace(/d\.ts$/, "ts"))
         .replace(/^ *\/\*\* @internal \*\/\n.*\n/gm, "")
         .replace(/^declare global \{.*?^\}/gms, ""),
   };
@@ -156,5 +158,5 @@ function reference(): string {
     /^#+ (Type Parameters|Parameters|Returns|Inherited from)\n.*?(?=^#|^\*\*\*)/gms,
     "",
   );
-  return `<!-- Generated from the docstrings by \`node scripts/run.mjs tools/client/pack\`. -->\n\n${brief.replace("\n", `\n\n${INTRODUCTION}\n`)}`;
+  return `<!-- Generated from the docstrings by \`scripts/run packages/tools/src/client/pack.ts\`. -->\n\n${brief.replace("\n", `\n\n${INTRODUCTION}\n`)}`;
 }

@@ -1,5 +1,5 @@
 /**
- * `node scripts/run.mjs tools/clients/main [SUITE...]`: installs test suites that others wrote for
+ * `scripts/run packages/tools/src/clients/main.ts [SUITE...]`: installs test suites that others wrote for
  * upstream, and runs them against upstream and this server, each with an empty directory. Prints a
  * table and updates docs/CLIENTS.md. Exits with 1 if a test passes only with upstream.
  */
@@ -28,7 +28,7 @@ const words = process.argv.slice(2);
 const chosen = SUITES.filter(({ name }) => words.length === 0 || words.includes(name));
 if (chosen.length === 0 || chosen.length < words.length)
   fail(
-    `usage: node scripts/run.mjs tools/clients/main [SUITE...]\nsuites: ${SUITES.map(({ name }) => name).join(" ")}`,
+    `usage: scripts/run packages/tools/src/clients/main.ts [SUITE...]\nsuites: ${SUITES.map(({ name }) => name).join(" ")}`,
   );
 if (!existsSync(programs[0]!.program)) fail("upstream's etcd is not installed (npm run upstream)");
 

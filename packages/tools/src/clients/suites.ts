@@ -10,7 +10,7 @@ import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node
 import { join } from "node:path";
 import { ROOT } from "@etcd-ts/harness";
 
-const HERE = join(ROOT, "packages", "tools", "clients");
+const HERE = join(ROOT, "packages/tools/clients");
 
 const PYTHON_TOOLS = [
   "pytest==9.0.3",
@@ -185,7 +185,7 @@ export const SUITES: Suite[] = [
     // The suite starts both servers itself. Each run uses only the part about one of them.
     command: () => ({
       file: process.execPath,
-      args: ["--test-reporter=tap", join(ROOT, "e2e", "dist", "npm-client.test.js")],
+      args: [...process.execArgv, "--test-reporter=tap", join(ROOT, "e2e/npm-client.test.ts")],
     }),
     part: (text, whose) =>
       text.split(/^# Subtest: /m).find((part) => part.startsWith(`the npm client on ${whose}`)),

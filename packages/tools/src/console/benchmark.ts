@@ -3,7 +3,7 @@
  * prefix is open, and for a search of all values, with the latency of puts meanwhile. The browser
  * runs on the same machine as the member.
  *
- *     node scripts/run.mjs tools/console/benchmark [--keys 1000000] [--turns 5] [--data-dir PATH]
+ *     scripts/run packages/tools/src/console/benchmark.ts [--keys 1000000] [--turns 5] [--data-dir PATH]
  *
  * A data directory is kept, and filled only once.
  */

@@ -1,5 +1,5 @@
 /**
- * `node scripts/run.mjs tools/console/kubernetes-schema [--release v0.34.3]`: regenerates the field
+ * `scripts/run packages/tools/src/console/kubernetes-schema.ts [--release v0.34.3]`: regenerates the field
  * names with which the web console decodes Kubernetes objects. Needs Go, to download the modules.
  */
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";

@@ -28,7 +28,7 @@ function expand(code: string): string {
   );
   return expanded === code
     ? code
-    : `import * as failpoints from ${JSON.stringify(sibling("runtime.js"))}; ${expanded}`;
+    : `import * as failpoints from ${JSON.stringify(sibling("runtime.ts"))}; ${expanded}`;
 }
 
 function statementOf(name: string, keyword: string | undefined, operand: string | undefined): string {
@@ -43,7 +43,7 @@ function statementOf(name: string, keyword: string | undefined, operand: string 
 const names = sources(join(ROOT, "packages"), /(?<!\.d)\.ts$/).flatMap((path) =>
   [...readFileSync(path, "utf8").matchAll(COMMENT)].map(([, name]) => name),
 );
-const entries = [...entryPoints(), { path: sibling("gofail-worker.js"), out: "gofail-worker.js" }]
+const entries = [...entryPoints(), { path: sibling("gofail-worker.ts"), out: "gofail-worker.js" }]
   .filter(({ out }) => /(\/etcd|-worker)\.js$/.test(out))
   .map(({ path, out }) => ({ path, out: join(OUT_DIR, basename(out)) }));
 await bundle(entries, { transform: expand, define: { FAILPOINT_NAMES: JSON.stringify(names.sort()) } });

@@ -23,7 +23,7 @@ if (isMainThread) {
 /** Blocks until the endpoint listens: clients use it as soon as the member is ready. */
 function serve(address: string): void {
   const status = new Int32Array(new SharedArrayBuffer(4));
-  new Worker(new URL("./gofail-worker.js", import.meta.url), { workerData: { address, status } }).unref();
+  new Worker(new URL("./gofail-worker.ts", import.meta.url), { workerData: { address, status } }).unref();
   Atomics.wait(status, 0, 0, 60_000);
   if (status[0] !== 1) throw new Error(`failpoint: cannot listen on ${address}`);
 }

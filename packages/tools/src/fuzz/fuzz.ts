@@ -64,7 +64,7 @@ export async function fuzz(prepared: PreparedTarget, options: FuzzOptions) {
 async function searchOnThread(job: PreparedTarget & { heapMegabytes: number }, hangCpuMs: number) {
   const progress = new Int32Array(new SharedArrayBuffer(8));
   const current = new Uint8Array(new SharedArrayBuffer(INPUT_BYTES_MAX));
-  const worker = new Worker(new URL("./search-worker.js", import.meta.url), {
+  const worker = new Worker(new URL("./search-worker.ts", import.meta.url), {
     workerData: { ...job, progress, current },
     resourceLimits: { maxOldGenerationSizeMb: job.heapMegabytes },
   });

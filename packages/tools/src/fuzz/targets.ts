@@ -1,12 +1,11 @@
 /**
  * Finds the fuzz targets and prepares them. A target is bundled with all its imports into one file
- * that counts its branches (`count-branches.ts`). The bundle is made from the sources of the
- * packages, so nothing has to be compiled before.
+ * that counts its branches (`count-branches.ts`).
  */
 
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { fileURLToPath, pathToFileURL } from "node:url";
+import { pathToFileURL } from "node:url";
 import { ROOT } from "@etcd-ts/harness";
 import type { Plugin } from "esbuild";
 import { countBranches } from "./count-branches.ts";
@@ -55,7 +54,7 @@ export async function prepareTarget(name: string, source: string): Promise<Prepa
     banner: {
       js: 'import nodeModule from "node:module"; const require = nodeModule.createRequire(import.meta.url);',
     },
-    plugins: [sourcesOfPackages],
+    plugins: [sourceUrls],
   });
   const { code, branches, constants } = countBranches(outputFiles[0]!.text);
   mkdirSync(OUT_DIR, { recursive: true });
@@ -63,13 +62,10 @@ export async function prepareTarget(name: string, source: string): Promise<Prepa
   return { path, branches, constants };
 }
 
-/** Imports of a package lead to its sources. */
-const sourcesOfPackages: Plugin = {
-  name: "sources of packages",
+/** A bundled module still finds the files beside its source. */
+const sourceUrls: Plugin = {
+  name: "source-urls",
   setup(build) {
-    build.onResolve({ filter: /^@etcd-ts\// }, ({ path }) => ({
-      path: fileURLToPath(import.meta.resolve(path)).replace(/\/dist\/(.*)\.js$/, "/src/$1.ts"),
-    }));
     build.onLoad({ filter: /\.ts$/ }, ({ path }) => ({
       contents: readFileSync(path, "utf8").replaceAll(
         "import.meta.url",

@@ -10,7 +10,7 @@ import { CaseRun } from "./case-run.ts";
 import { readCaseFile } from "./cli/case-file.ts";
 import { Session } from "./cli/session.ts";
 
-export const GOLDEN_DIR = join(ROOT, "packages", "tools", "golden");
+export const GOLDEN_DIR = join(ROOT, "packages/tools/golden");
 
 /** Which programs are upstream's. Default: none. */
 export interface Programs {

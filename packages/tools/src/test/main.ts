@@ -1,29 +1,45 @@
 /**
- * `npm test -- [WORD...]` runs the tests of the packages, which need only Node.
- * `npm run e2e -- [WORD...]` runs the tests in e2e/, which start real processes.
+ * `npm test -- [WORD...]` runs the unit and integration tests, which need only Node.
+ * `npm run e2e -- [WORD...]` runs the end-to-end tests, which start real processes.
  * Words select the files whose path contains one of them.
  *
+ *     --name PATTERN         only the tests whose name matches the regular expression
+ *     --watch                run again whenever a source file is saved
  *     --long                 all seeds, crash images and planted bugs instead of a sample
  *     --coverage             line coverage per package, and an HTML report in coverage/
  *     --jobs N               files that run concurrently (default: the number of cores, at most 8)
  *     --timeout SECONDS      kill a file that reports nothing for this long (default: 600)
  *     --allow-skips PATTERN  fail on every skip whose reason does not match
+ *
+ * Other options, such as --inspect-brk or --cpu-prof, go to Node. The files then run one at a time,
+ * with Node's own report.
  */
-import { existsSync, readdirSync } from "node:fs";
+import { spawnSync } from "node:child_process";
+import { watch } from "node:fs";
 import { availableParallelism } from "node:os";
-import { join } from "node:path";
+import { dirname, join, relative } from "node:path";
 import { ROOT } from "@etcd-ts/harness";
-import { fail, readFlags } from "../command.ts";
+import { build, sources } from "../build/bundle.ts";
+import { fail, log, positiveNumber, readFlags } from "../command.ts";
 import { reportCoverage, startCoverage } from "./coverage.ts";
 import { chooseFiles, runFiles } from "./runner.ts";
 
 /** These files start first, so that no core is idle while one of them finishes. */
 const SLOW = /\/sim\/|fuzz|golden|guides|wear|chaos/;
+/** Editors write a file in several steps. */
+const DEBOUNCE_MS = 50;
 
+const args = process.argv.slice(2);
+const nodeOptions = args.filter(
+  (word) => /^--(?!watch$|help$)/.test(word) && process.allowedNodeEnvironmentFlags.has(word) || word.endsWith("-prof"),
+);
 const { values, positionals: words } = readFlags({
+  args: args.filter((word) => !nodeOptions.includes(word)),
   allowPositionals: true,
   options: {
     e2e: { type: "boolean" },
+    name: { type: "string" },
+    watch: { type: "boolean" },
     long: { type: "boolean" },
     coverage: { type: "boolean" },
     jobs: { type: "string", default: String(Math.min(availableParallelism(), 8)) },
@@ -31,35 +47,59 @@ const { values, positionals: words } = readFlags({
     "allow-skips": { type: "string", default: "" },
   },
 });
-const [jobs, timeoutSeconds] = [Number(values.jobs), Number(values.timeout)];
-if (!(jobs >= 1 && timeoutSeconds > 0)) fail("--jobs and --timeout take positive numbers");
+const options = {
+  jobs: positiveNumber("--jobs", values.jobs),
+  idleTimeoutMs: positiveNumber("--timeout", values.timeout) * 1000,
+  allowedSkips: new RegExp(values["allow-skips"]),
+  ...(values.name !== undefined && { namePattern: new RegExp(values.name) }),
+};
 if (values.coverage && values.e2e) fail("--coverage measures only the tests of `npm test`");
 if (values.long) process.env.ETCD_TS_LONG = "1";
 
-const all = values.e2e
-  ? compiledTests("e2e", "e2e/dist")
-  : readdirSync(join(ROOT, "packages")).flatMap((name) =>
-      compiledTests(`packages/${name}/src`, `packages/${name}/dist`),
-    );
-const unmatched = words.filter((word) => chooseFiles(all, [word]) === undefined);
-const files = (chooseFiles(all, words) ?? fail(`no test file matches: ${unmatched.join(" ")}`))
-  .toSorted((a, b) => Number(SLOW.test(b)) - Number(SLOW.test(a)))
-  .map((path) => join(ROOT, path));
+const paths = ["packages", "dev", "tests"].flatMap((name) => sources(join(ROOT, name), /\.tsx?$/));
+const tests = paths
+  .map((path) => relative(ROOT, path))
+  .filter((path) => path.endsWith(".test.ts") && path.startsWith("tests/e2e/") === (values.e2e ?? false));
+const unmatched = words.filter((word) => chooseFiles(tests, [word]) === undefined);
+const files = (chooseFiles(tests, words) ?? fail(`no test file matches: ${unmatched.join(" ")}`)).toSorted(
+  (a, b) => Number(SLOW.test(b)) - Number(SLOW.test(a)),
+);
 
-if (values.coverage) startCoverage();
-const passed = await runFiles(files, {
-  jobs,
-  idleTimeoutMs: timeoutSeconds * 1000,
-  allowedSkips: new RegExp(values["allow-skips"]),
-});
-if (values.coverage) reportCoverage();
+process.chdir(ROOT);
+if (values.watch) await runOnEachChange();
+const passed = await runOnce();
 process.stdout.write("", () => process.exit(passed ? 0 : 1));
 
-/** Lists the sources, because the compiler does not remove the output of a deleted test. */
-function compiledTests(sourceDir: string, outDir: string): string[] {
-  if (!existsSync(join(ROOT, sourceDir))) return [];
-  return readdirSync(join(ROOT, sourceDir), { recursive: true, encoding: "utf8" })
-    .filter((name) => name.endsWith(".test.ts"))
-    .sort()
-    .map((name) => join(outDir, name.replace(/\.ts$/, ".js")));
+async function runOnce(): Promise<boolean> {
+  // Unit tests run from source. Only those in tests/ use the programs and the library's bundle.
+  if (files.some((path) => path.startsWith("tests/"))) await build(log);
+  if (nodeOptions.length > 0) return files.every(runDirectly);
+  if (values.coverage) startCoverage();
+  const passed = await runFiles(
+    files.map((path) => join(ROOT, path)),
+    options,
+  );
+  if (values.coverage) reportCoverage();
+  return passed;
+}
+
+function runDirectly(file: string): boolean {
+  const filter = values.name === undefined ? [] : [`--test-name-pattern=${values.name}`];
+  const args = [...process.execArgv, ...nodeOptions, ...filter, file];
+  return spawnSync(process.execPath, args, { stdio: "inherit" }).status === 0;
+}
+
+/** Node's own watch mode cannot rebuild the bundles, and misses the sources of worker threads. */
+async function runOnEachChange(): Promise<never> {
+  let onChange = () => {};
+  for (const directory of new Set(paths.map((path) => dirname(path))))
+    watch(directory, (_, name) => name?.match(/\.tsx?$/) && setTimeout(onChange, DEBOUNCE_MS));
+  for (;;) {
+    const changed = new Promise<void>((resolve) => {
+      onChange = resolve;
+    });
+    await runOnce().catch((error: Error) => log(error.message));
+    log("waiting for changes");
+    await changed;
+  }
 }

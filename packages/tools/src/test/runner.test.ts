@@ -51,11 +51,11 @@ function run(source: string, options: Partial<RunOptions> = {}): string {
     writeFileSync(file, `import { describe, test } from "node:test"; ${source}`);
     writeFileSync(
       script,
-      `import { runFiles } from "${new URL("./runner.js", import.meta.url)}";
+      `import { runFiles } from "${new URL("./runner.ts", import.meta.url)}";
       await runFiles(${inspect([file])}, ${inspect({ jobs: 1, idleTimeoutMs: 600_000, ...options })});`,
     );
     const { NODE_TEST_CONTEXT: _, ...env } = process.env;
-    return spawnSync(process.execPath, [script], { env, encoding: "utf8" }).stdout;
+    return spawnSync(process.execPath, [...process.execArgv, script], { env, encoding: "utf8" }).stdout;
   } finally {
     rmSync(directory, { recursive: true });
   }

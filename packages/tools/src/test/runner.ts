@@ -8,6 +8,8 @@ import type { TestEvent } from "node:test/reporters";
 import { inspect } from "node:util";
 
 const SLOWEST_FILES_SHOWN = 10;
+/** Node 20 reports the tests that a name pattern excludes as skipped, with this reason. */
+const FILTERED_OUT = "test name does not match pattern";
 
 export interface RunOptions {
   /** The number of files that run concurrently. */
@@ -19,6 +21,8 @@ export interface RunOptions {
   readonly idleTimeoutMs: number;
   /** A skip whose reason does not match counts as a failure. Default: every skip is allowed. */
   readonly allowedSkips?: RegExp;
+  /** Runs only the tests whose name matches. The run fails if there is none. */
+  readonly namePattern?: RegExp;
 }
 
 type Result<Type> = Extract<TestEvent, { type: Type }>["data"];
@@ -32,7 +36,7 @@ export async function runFiles(files: readonly string[], options: RunOptions): P
   const work = async () => {
     for (const file of queue) {
       const startMs = performance.now();
-      for await (const event of eventsOf(file, options.idleTimeoutMs)) print(report.onEvent(event));
+      for await (const event of eventsOf(file, options)) print(report.onEvent(event));
       finished.push({ file, seconds: (performance.now() - startMs) / 1000 });
       if (process.stdout.isTTY) print(`${finished.length} done`);
     }
@@ -46,7 +50,9 @@ export async function runFiles(files: readonly string[], options: RunOptions): P
       print(`${seconds.toFixed(1).padStart(8)} s  ${relative(".", file)}\n`);
   }
   print(report.summary());
-  return report.failed === 0;
+  if (options.namePattern === undefined || report.passed + report.failed > 0) return report.failed === 0;
+  print(`no test that ran matches ${options.namePattern}\n`);
+  return false;
 }
 
 /** On a terminal, the text replaces the number of files that are done. */
@@ -54,7 +60,7 @@ function print(text: string) {
   if (text !== "") process.stdout.write(process.stdout.isTTY ? `\r\x1b[K${text}` : text);
 }
 
-async function* eventsOf(file: string, idleTimeoutMs: number): AsyncGenerator<TestEvent> {
+async function* eventsOf(file: string, { idleTimeoutMs, namePattern }: RunOptions): AsyncGenerator<TestEvent> {
   // In newer versions of Node, the runner's own time limit applies to each test, and leaves the
   // file's process running.
   const hang = new AbortController();
@@ -63,7 +69,7 @@ async function* eventsOf(file: string, idleTimeoutMs: number): AsyncGenerator<Te
     hang.abort();
   }, idleTimeoutMs);
   try {
-    for await (const event of run({ files: [file], signal: hang.signal })) {
+    for await (const event of run({ files: [file], signal: hang.signal, testNamePatterns: namePattern })) {
       silence.refresh();
       yield event;
     }
@@ -85,7 +91,7 @@ export function chooseFiles(paths: readonly string[], words: readonly string[]) 
 /** Counts tests. A suite counts only if it is skipped as a whole, or fails by itself. */
 class Report {
   failed = 0;
-  private passed = 0;
+  passed = 0;
   private readonly skipped: string[] = [];
   private readonly output = new Map<string | undefined, string>();
   private readonly allowedSkips: RegExp | undefined;
@@ -117,6 +123,7 @@ class Report {
 
   private onPass(data: Result<"test:pass">): string {
     const reason = data.skip ?? data.todo;
+    if (reason === FILTERED_OUT) return "";
     if (reason === undefined) {
       const isFile = data.nesting === 0 && data.file === data.name;
       if (data.details.type !== "suite" && !isFile) this.passed++;

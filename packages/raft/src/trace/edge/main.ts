@@ -1,5 +1,5 @@
 /**
- * `node scripts/run.mjs raft/trace/edge/main [--rewrite] [FILE or DIRECTORY ...]`: replays trace
+ * `scripts/run packages/raft/src/trace/edge/main.ts [--rewrite] [FILE or DIRECTORY ...]`: replays trace
  * files and compares them byte for byte. Without arguments it replays all reference traces. Exits
  * with 1 if anything differs. `--rewrite` writes the present outputs into the files.
  */

@@ -3,7 +3,7 @@
  * and syncs its bytes. It is written plainly, so it is no strict bound: it copies a large message
  * once more than it must, does not preallocate its log, and lets the database lag behind.
  *
- *     node scripts/run.mjs tools/bench/floor/main [--loads LOAD,...]
+ *     scripts/run packages/tools/src/bench/floor/main.ts [--loads LOAD,...]
  *
  * The loads are idle, light, kubernetes, put-64kb, put-1mb, three-put, range, start and container.
  * The last one needs the permission to create a control group.
@@ -22,7 +22,7 @@ import { cpuSecondsOf, memoryGroup, memoryOf } from "../server.ts";
 import { median } from "../statistics.ts";
 import { connect, frame, GET, HEAD_BYTES, PUT, RANGE, send, WATCH } from "./link.ts";
 
-const MEMBER = fileURLToPath(new URL("./member.js", import.meta.url));
+const MEMBER = fileURLToPath(new URL("./member.ts", import.meta.url));
 const VALUE_BYTES = 3000;
 const LOADS: Record<string, () => Promise<string>> = {
   idle: () => quietCluster(0, 0),
@@ -52,7 +52,7 @@ try {
 }
 
 async function start(transport: "tls" | "tcp", leaderPort = 0, wrapper: string[] = []) {
-  const [program, ...args] = [...wrapper, process.execPath, MEMBER, directory, transport, `${leaderPort}`];
+  const [program, ...args] = [...wrapper, process.execPath, ...process.execArgv, MEMBER, directory, transport, `${leaderPort}`];
   const child = spawn(program!, args, { stdio: ["ignore", "pipe", "inherit"] });
   children.push(child);
   const exited = once(child, "exit");
