@@ -8,7 +8,7 @@ import { ours, ROOT, runCommand } from "@etcd-ts/harness";
 import { withoutSandbox } from "./sandbox.ts";
 
 const skip = withoutSandbox();
-const CHAOS = [...process.execArgv, join(ROOT, "packages/chaos/src/main.ts"), "--minutes=0", "--seed=1"];
+const CHAOS = [...process.execArgv, join(ROOT, "dev/chaos/src/main.ts"), "--minutes=0", "--seed=1"];
 
 test("a cluster with mutual TLS, users and DNS names survives faults", { skip }, async () => {
   const faults = "--faults=kill-leader,partition,latency,slow-disk,address-change,member-removal";

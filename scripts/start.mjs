@@ -13,7 +13,7 @@ const ROOT = join(import.meta.dirname, "..");
 const LONG_START_MS = 5000;
 
 const say = (line) => process.stderr.write(`etcd-ts: ${line}\n`);
-const build = ["--no-build", join(ROOT, "packages/tools/src/build/main.ts")];
+const build = ["--no-build", join(ROOT, "dev/tools/src/build/main.ts")];
 if (spawnSync(join(ROOT, "scripts/run"), build, { stdio: ["ignore", 2, 2] }).status !== 0) process.exit(1);
 
 process.argv[1] = join(ROOT, "bin", "etcd");

@@ -25,13 +25,13 @@ jobs:
           node-version: "20.19"
       - uses: actions/setup-go@v6
         with:
-          go-version-file: packages/tools/upstream/3.7.1/go.mod
+          go-version-file: dev/tools/upstream/3.7.1/go.mod
           cache: false
       - uses: mamba-org/setup-micromamba@v2
       - uses: actions/cache@v4
         with:
           path: .upstream
-          key: upstream-${{ runner.arch }}-${{ hashFiles('packages/tools/upstream/*/go.*') }}
+          key: upstream-${{ runner.arch }}-${{ hashFiles('dev/tools/upstream/*/go.*') }}
       # Some tests mount file systems and create namespaces, which needs root.
       - run: |
           sudo git config --global --add safe.directory "$PWD"

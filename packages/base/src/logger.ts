@@ -31,7 +31,7 @@ export function madeFields(fields: LogFieldsOrMaker | undefined): LogFields | un
 
 /**
  * The place of the log call, as `directory/file.ts:line`. The build fills it in
- * (`packages/tools/src/build/plugins.ts`). It is empty in tests of single modules.
+ * (`dev/tools/src/build/plugins.ts`). It is empty in tests of single modules.
  */
 export const HERE: string = "";
 

@@ -1,6 +1,6 @@
 /**
  * Loads koffi's binary for this system. It calls the C library, and nothing has to be compiled at
- * installation. In the bundles, `packages/tools/src/build/plugins.ts` replaces this file, since the
+ * installation. In the bundles, `dev/tools/src/build/plugins.ts` replaces this file, since the
  * binaries lie beside them.
  */
 

@@ -116,8 +116,8 @@ export const FLAG_TESTS: Readonly<Record<string, readonly (FlagName | GateName)[
   "packages/peer/src/transport/peer-client.test.ts": ["SetMemberLocalAddr"],
   "packages/server/src/disk/persistence.test.ts": ["backend-batch-interval", "backend-batch-limit"],
   "packages/server/src/leader/auto-compaction.test.ts": ["auto-compaction-mode", "auto-compaction-retention"],
-  "packages/sim/src/cluster/known-bugs.test.ts": ["pre-vote"],
-  "packages/sim/src/cluster/lease-failover.test.ts": ["LeaseCheckpoint"],
+  "dev/sim/src/cluster/known-bugs.test.ts": ["pre-vote"],
+  "dev/sim/src/cluster/lease-failover.test.ts": ["LeaseCheckpoint"],
   "packages/storage/src/backend/defragmentation.test.ts": ["bootstrap-defrag-threshold-megabytes"],
   "packages/storage/src/wal/wal-writer.test.ts": ["unsafe-no-fsync"],
 };

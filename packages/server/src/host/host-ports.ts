@@ -1,6 +1,6 @@
 /**
  * The interfaces between a member's host and the rest of the world. `packages/etcd` implements them
- * with threads, files and timers, `packages/sim` with a virtual clock and a disk that loses
+ * with threads, files and timers, `dev/sim` with a virtual clock and a disk that loses
  * unsynced bytes.
  *
  * A port never calls back before the call to it has returned. It responds with an event ({@link
