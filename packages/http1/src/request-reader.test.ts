@@ -63,7 +63,7 @@ const BAD = ["400 Bad Request"];
 const A_AND_B = ["POST /a", '"abc"', "end", "GET /b", "end"];
 const CHUNKED = `${HEAD}Transfer-Encoding: chunked\r\n\r\n`;
 
-/** Upstream was given each of them too: see `e2e/http1-cases.ts`. */
+/** Upstream was given each of them too: see `tests/e2e/compat/http1-cases.ts`. */
 const CASES: Readonly<Record<string, readonly [string, readonly string[]]>> = {
   "lines end in a newline alone": ["GET /a HTTP/1.0\n\n", ["GET /a", "end"]],
   "folded fields": ["GET /a HTTP/1.1\r\nHost: h\r\nA: b\r\n\tc\r\n d\r\n\r\n", ["GET /a", "end"]],

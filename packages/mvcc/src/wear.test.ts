@@ -1,5 +1,5 @@
 /**
- * Overwrites keys for long, with compactions. `e2e/wear.test.ts` does the same a million times with
+ * Overwrites keys for long, with compactions. `tests/e2e/process/wear.test.ts` does the same a million times with
  * a whole server.
  */
 import assert from "node:assert/strict";

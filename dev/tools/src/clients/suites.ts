@@ -178,14 +178,14 @@ export const SUITES: Suite[] = [
   },
   {
     name: "etcd3",
-    language: "JavaScript, `e2e/npm-client.test.ts`",
+    language: "JavaScript, `tests/e2e/compat/npm-client.test.ts`",
     version: JSON.parse(readFileSync(join(ROOT, "node_modules", "etcd3", "package.json"), "utf8")).version,
     needs: [],
     async prepare() {},
     // The suite starts both servers itself. Each run uses only the part about one of them.
     command: () => ({
       file: process.execPath,
-      args: [...process.execArgv, "--test-reporter=tap", join(ROOT, "e2e/npm-client.test.ts")],
+      args: [...process.execArgv, "--test-reporter=tap", join(ROOT, "tests/e2e/compat/npm-client.test.ts")],
     }),
     part: (text, whose) =>
       text.split(/^# Subtest: /m).find((part) => part.startsWith(`the npm client on ${whose}`)),

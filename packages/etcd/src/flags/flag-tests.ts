@@ -5,25 +5,25 @@
 import type { FlagName, GateName } from "@etcd-ts/embed";
 
 export const FLAG_TESTS: Readonly<Record<string, readonly (FlagName | GateName)[]>> = {
-  "e2e/alert-metrics.test.ts": ["raft-read-timeout"],
-  "e2e/auto-defrag.test.ts": ["auto-defrag", "emergency-compaction-retention"],
-  "e2e/backup.test.ts": ["downgrade-check-time"],
-  "e2e/calls-at-stop.test.ts": ["heartbeat-interval"],
-  "e2e/corruption.test.ts": [
+  "tests/e2e/cluster/alert-metrics.test.ts": ["raft-read-timeout"],
+  "tests/e2e/features/auto-defrag.test.ts": ["auto-defrag", "emergency-compaction-retention"],
+  "tests/e2e/compat/backup.test.ts": ["downgrade-check-time"],
+  "tests/e2e/cluster/calls-at-stop.test.ts": ["heartbeat-interval"],
+  "tests/e2e/cluster/corruption.test.ts": [
     "corrupt-check-time",
     "compact-hash-check-time",
     "CompactHashCheck",
     "InitialCorruptCheck",
   ],
-  "e2e/continuous-backup.test.ts": [
+  "tests/e2e/features/continuous-backup.test.ts": [
     "backup-url",
     "backup-recipients",
     "backup-interval",
     "backup-snapshot-interval",
     "backup-retention",
   ],
-  "e2e/executables.test.ts": ["version"],
-  "e2e/flags.test.ts": [
+  "tests/e2e/packaging/executables.test.ts": ["version"],
+  "tests/e2e/process/flags.test.ts": [
     "max-txn-ops",
     "max-request-bytes",
     "max-learners",
@@ -38,13 +38,13 @@ export const FLAG_TESTS: Readonly<Record<string, readonly (FlagName | GateName)[
     "grpc-keepalive-timeout",
     "StopGRPCServiceOnDefrag",
   ],
-  "e2e/full-device.test.ts": ["wal-dir"],
-  "e2e/guides.test.ts": ["quota-backend-bytes"],
-  "e2e/h2spec.test.ts": ["max-concurrent-streams"],
-  "e2e/console.test.ts": ["console"],
-  "e2e/http-surface.test.ts": ["cors", "enable-pprof"],
-  "e2e/listeners.test.ts": ["auto-tls", "listen-client-http-urls", "listen-metrics-urls"],
-  "e2e/log-lines.test.ts": [
+  "tests/e2e/process/full-device.test.ts": ["wal-dir"],
+  "tests/e2e/packaging/guides.test.ts": ["quota-backend-bytes"],
+  "tests/e2e/compat/h2spec.test.ts": ["max-concurrent-streams"],
+  "tests/e2e/features/console.test.ts": ["console"],
+  "tests/e2e/features/http-surface.test.ts": ["cors", "enable-pprof"],
+  "tests/e2e/process/listeners.test.ts": ["auto-tls", "listen-client-http-urls", "listen-metrics-urls"],
+  "tests/e2e/process/log-lines.test.ts": [
     "enable-log-rotation",
     "log-format",
     "log-outputs",
@@ -52,22 +52,22 @@ export const FLAG_TESTS: Readonly<Record<string, readonly (FlagName | GateName)[
     "warning-apply-duration",
     "warning-unary-request-duration",
   ],
-  "e2e/metrics.test.ts": ["metrics", "snapshot-count", "watch-progress-notify-interval"],
-  "e2e/peer-port.test.ts": [
+  "tests/e2e/features/metrics.test.ts": ["metrics", "snapshot-count", "watch-progress-notify-interval"],
+  "tests/e2e/cluster/peer-port.test.ts": [
     "peer-cert-file",
     "peer-client-cert-auth",
     "peer-key-file",
     "peer-trusted-ca-file",
   ],
-  "e2e/permission-matrix.test.ts": ["auth-token-ttl"],
-  "e2e/secure-cluster.test.ts": [
+  "tests/e2e/security/permission-matrix.test.ts": ["auth-token-ttl"],
+  "tests/e2e/security/secure-cluster.test.ts": [
     "auth-token",
     "bcrypt-cost",
     "peer-client-cert-file",
     "peer-client-key-file",
   ],
-  "e2e/security.test.ts": ["cert-file", "client-cert-auth", "client-crl-file", "key-file", "trusted-ca-file"],
-  "e2e/bootstrap.test.ts": [
+  "tests/e2e/security/security.test.ts": ["cert-file", "client-cert-auth", "client-crl-file", "key-file", "trusted-ca-file"],
+  "tests/e2e/cluster/bootstrap.test.ts": [
     "discovery-srv",
     "discovery-srv-name",
     "discovery-token",
@@ -78,8 +78,8 @@ export const FLAG_TESTS: Readonly<Record<string, readonly (FlagName | GateName)[
     "discovery-user",
     "discovery-password",
   ],
-  "e2e/socket-options.test.ts": ["socket-reuse-port"],
-  "e2e/three-members.test.ts": [
+  "tests/e2e/process/socket-options.test.ts": ["socket-reuse-port"],
+  "tests/e2e/cluster/three-members.test.ts": [
     "advertise-client-urls",
     "data-dir",
     "election-timeout",
@@ -93,14 +93,14 @@ export const FLAG_TESTS: Readonly<Record<string, readonly (FlagName | GateName)[
     "peer-auto-tls",
     "snapshot-catchup-entries",
   ],
-  "e2e/tracing.test.ts": [
+  "tests/e2e/features/tracing.test.ts": [
     "distributed-tracing-address",
     "distributed-tracing-instance-id",
     "distributed-tracing-service-name",
     "enable-distributed-tracing",
   ],
-  "e2e/value-memory.test.ts": ["values-in-memory-megabytes"],
-  "e2e/wear.test.ts": ["max-wals"],
+  "tests/e2e/process/value-memory.test.ts": ["values-in-memory-megabytes"],
+  "tests/e2e/process/wear.test.ts": ["max-wals"],
   "packages/etcd/src/config/start-up.test.ts": ["config-file", "feature-gates"],
   "packages/embed/src/http/routes.test.ts": ["host-whitelist"],
   "packages/logging/src/log.test.ts": ["log-level", "logger"],

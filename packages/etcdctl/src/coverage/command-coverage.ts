@@ -11,19 +11,19 @@ const END = "<!-- etcdctl: end -->";
 
 /** The tests that exercise each command. A command counts for those below it. */
 const COMMAND_TESTS: Readonly<Record<string, readonly string[]>> = {
-  "e2e/coverage.test.ts": ["move-leader"],
-  "e2e/doctor.test.ts": ["doctor"],
-  "e2e/top.test.ts": ["top"],
-  "e2e/etcdctl-check.test.ts": ["check datascale"],
-  "e2e/console.test.ts": ["console"],
-  "e2e/member-replace.test.ts": ["member replace"],
-  "e2e/golden-cli.test.ts": [
+  "tests/e2e/compat/coverage.test.ts": ["move-leader"],
+  "tests/e2e/features/doctor.test.ts": ["doctor"],
+  "tests/e2e/features/top.test.ts": ["top"],
+  "tests/e2e/cli/etcdctl-check.test.ts": ["check datascale"],
+  "tests/e2e/features/console.test.ts": ["console"],
+  "tests/e2e/features/member-replace.test.ts": ["member replace"],
+  "tests/e2e/compat/golden-cli.test.ts": [
     ...["auth", "completion", "defrag", "options", "role", "user", "version"],
     ...["alarm", "downgrade", "endpoint", "member update", "snapshot save"],
     ...["compaction", "del", "get", "put", "txn", "watch"],
     ...["check perf", "elect", "lease", "lock", "make-mirror"],
   ],
-  "e2e/three-members.test.ts": ["member add", "member list", "member promote", "member remove"],
+  "tests/e2e/cluster/three-members.test.ts": ["member add", "member list", "member promote", "member remove"],
 };
 
 interface Row {
@@ -43,7 +43,7 @@ export function commandCoverage(): string {
     "",
     "| command | flags | state |",
     "|---|---|---|",
-    line("etcdctl", ROOT.flags, "works: `e2e/golden-cli.test.ts`; each flag also as `ETCDCTL_…`"),
+    line("etcdctl", ROOT.flags, "works: `tests/e2e/compat/golden-cli.test.ts`; each flag also as `ETCDCTL_…`"),
     ...rows.flatMap(commandLines),
   ].join("\n");
 }

@@ -1,0 +1,99 @@
+/** The metrics that alerts and dashboards use change under the faults that they report. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import { Cluster, type Member, ours } from "@etcd-ts/harness";
+import { SERVER_METRIC_FAMILIES } from "../fixtures/metric-families.ts";
+
+test("a lagging member, a lost quorum and an alarm show in the metrics", async (t) => {
+  const flags = ["--snapshot-count=5", "--snapshot-catchup-entries=1", "--warning-apply-duration=1ns"];
+  const cluster = await Cluster.create(3, { program: ours("etcd"), flags });
+  t.after(() => cluster.dispose());
+  const [one, two, three] = cluster.members as [Member, Member, Member];
+  const unseen = new Set(
+    SERVER_METRIC_FAMILIES.flatMap(({ family, needsFault }) => (needsFault ? family.split(" ", 1) : [])),
+  );
+  /** Repeats `provoke` until each metric has been above 0 on one of the members. */
+  const expectRise = async (members: Member[], names: string[], provoke = (): unknown => undefined) => {
+    await until(
+      () => `still 0: ${names}`,
+      async () => {
+        await provoke();
+        const text = (await Promise.all(members.map(scrape))).join();
+        names = names.filter((name) => !(isPositive(text, name) && unseen.delete(name)));
+        return names.length === 0;
+      },
+    );
+  };
+
+  await Promise.all([one.start(), two.start()]);
+  await expectRise(
+    [one, two],
+    ["etcd_server_slow_apply_total", "etcd_debugging_server_lease_expired_total"],
+    () => post(one, "lease/grant", { TTL: 1 }),
+  );
+  await expectRise([one, two], ["etcd_network_peer_sent_failures_total"]);
+  await until(
+    () => "the logs are not compacted",
+    async () => {
+      await post(one, "kv/put");
+      return [one, two].every(({ log }) => log.split("saved snapshot").length > 3);
+    },
+  );
+  await three.start();
+  await expectRise(
+    [one, two],
+    [...unseen].filter((name) => name.includes("snapshot_send")),
+  );
+  await expectRise(
+    [three],
+    [...unseen].filter((name) => /snapshot_receive|snap_db/.test(name)),
+  );
+
+  // Their connections stay open, so only the read timeout reveals the failure.
+  for (const { pid } of [two, three]) process.kill(pid, "SIGSTOP");
+  await expectRise(
+    [one],
+    [
+      "etcd_server_proposals_pending",
+      "etcd_server_proposals_failed_total",
+      "etcd_server_slow_read_indexes_total",
+      "etcd_server_read_indexes_failed_total",
+      "etcd_server_health_failures",
+      "etcd_network_disconnected_peers_total",
+    ],
+    () =>
+      void Promise.allSettled([post(one, "kv/put"), post(one, "kv/range"), fetch(`${one.clientUrl}/health`)]),
+  );
+  await until(
+    () => "no read timeout",
+    async () => /lost TCP streaming.*stream-reader-type.*i\/o timeout/.test(one.log),
+  );
+  for (const { pid } of [two, three]) process.kill(pid, "SIGCONT");
+  await until(
+    () => "proposals stay pending",
+    async () => !isPositive(await scrape(one), "etcd_server_proposals_pending"),
+  );
+
+  await expectRise([one], ["etcd_debugging_server_alarms"], () =>
+    post(one, "maintenance/alarm", { action: "ACTIVATE", memberID: 1, alarm: "NOSPACE" }),
+  );
+  assert.deepEqual([...unseen], []);
+});
+
+async function until(failure: () => string, condition: () => Promise<boolean>): Promise<void> {
+  for (const timeout = AbortSignal.timeout(120_000); !(await condition()); await sleep(200))
+    assert.ok(!timeout.aborted, failure());
+}
+
+async function post({ clientUrl }: Member, path: string, body: object = { key: "aw==" }): Promise<string> {
+  return (await fetch(`${clientUrl}/v3/${path}`, { method: "POST", body: JSON.stringify(body) })).text();
+}
+
+async function scrape({ clientUrl }: Member): Promise<string> {
+  return (await fetch(`${clientUrl}/metrics`)).text();
+}
+
+function isPositive(metrics: string, name: string): boolean {
+  return new RegExp(`^${name}(_count)?(\\{.*\\})? [1-9]`, "m").test(metrics);
+}

@@ -1,0 +1,76 @@
+/**
+ * Values of kilobytes to a megabyte take other paths than small ones: buffers are reused, and a
+ * thread computes HashKV from the file. An upstream member of the same cluster is the reference.
+ */
+import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
+import { test } from "node:test";
+import { SeededRandom } from "@etcd-ts/base";
+import { Cluster, type Member, ours, upstream, withoutUpstream } from "@etcd-ts/harness";
+import { decodeKeyValue, KVService, MaintenanceService } from "@etcd-ts/proto";
+import { ComparedServer } from "./differential-server.ts";
+import { requestOf } from "./mixed-apply-requests.ts";
+import { call, eventually, post } from "../fixtures/retrying-calls.ts";
+
+const SIZES = [100, 3000, 3000, 9000, 70_000, 70_000, 1_000_000];
+const KEYS = 40;
+
+/** A value begins with the seed of its other bytes, so that any reader can check it. */
+function seededValue(seed: number, bytes: number): Buffer {
+  const value = createHash("shake128", { outputLength: bytes }).update(String(seed)).digest();
+  value.writeUInt32BE(seed);
+  return value;
+}
+
+test("large values stay intact, and HashKV equals upstream's", {
+  skip: withoutUpstream("etcd"),
+}, async (t) => {
+  const cluster = await Cluster.create(2, { program: ours("etcd") });
+  t.after(() => cluster.dispose());
+  const [member, peer] = cluster.members as [Member, Member];
+  await Promise.all([member.start(), peer.start(upstream("etcd"))]);
+  const client = new ComparedServer(member.clientUrl);
+  t.after(() => client.close());
+  const random = new SeededRandom(1);
+  const { put, range, deleteRange } = KVService.methods;
+  const send = ({ path, bytes }: { path: string; bytes: Uint8Array }) =>
+    eventually(async () => {
+      const { status, message } = await client.send(path, bytes);
+      assert.equal(status, "0 ");
+      return message;
+    });
+  const writeAndRead = async () => {
+    const anyKey = () => Buffer.from(`key/${random.below(KEYS)}`);
+    for (let i = 0; i < 15; i++) {
+      const value = seededValue(random.below(2 ** 30), SIZES[random.below(SIZES.length)]!);
+      await send(requestOf(put, { key: anyKey(), value }));
+      if (i % 8 === 0) await send(requestOf(deleteRange, { key: anyKey() }));
+      for (const kv of range.response.decode(await send(requestOf(range, { key: anyKey() }))).kvs) {
+        const read = Buffer.from(decodeKeyValue(kv).value);
+        assert.ok(read.equals(seededValue(read.readUInt32BE(), read.length)), "a value is as it was written");
+      }
+    }
+  };
+
+  for (let round = 0; round < 3; round++) {
+    await Promise.all(Array.from({ length: 6 }, writeAndRead));
+    const revision = Number((await call(member, "kv/range", { key: btoa("k") })).header.revision);
+    await call(peer, "kv/range", { key: btoa("k") });
+    const { status } = MaintenanceService.methods;
+    assert.ok(status.response.decode(await send(requestOf(status, {}))).dbSizeInUse > 4 * 1024 * 1024);
+    for (const behind of [0, 7, 30]) {
+      const [actual, expected] = await Promise.all(
+        [member, peer].map(async (each) => {
+          const response = await call(each, "maintenance/hashkv", { revision: revision - behind });
+          return [response.hash, response.compact_revision];
+        }),
+      );
+      assert.deepEqual(actual, expected, `round ${round}, revision ${revision - behind}`);
+    }
+    // Much history remains, which later writes supersede.
+    await eventually(async () => {
+      const response = await post(member, "kv/compaction", { revision: revision - 40, physical: true });
+      assert.ok(response.ok || /has been compacted/.test(await response.text()));
+    });
+  }
+});

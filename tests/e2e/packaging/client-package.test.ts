@@ -1,0 +1,122 @@
+/** Installs the client's tarball in an empty project, and uses it from every supported runtime. */
+import assert from "node:assert/strict";
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test } from "node:test";
+import { runInNewContext } from "node:vm";
+import { gzipSync } from "node:zlib";
+import { mustRun, ours, ROOT } from "@etcd-ts/harness";
+import { build } from "esbuild";
+import { startMember } from "../client/client-fixtures.ts";
+
+const BUN = `@oven/bun-${process.platform}-${process.arch.replace("arm64", "aarch64")}`;
+const DENO = `@deno/${process.platform}-${process.arch}${process.platform === "linux" ? "-glibc" : ""}`;
+const TOOLS = [
+  "@arethetypeswrong/cli@0.18.5",
+  "publint@0.3.25",
+  "typescript@5.9.3",
+  "zod@4",
+  `${BUN}@1.5.0`,
+  `${DENO}@2.9.6`,
+];
+const BROWSER_GZIP_BYTES_MAX = 48 * 1024;
+
+const smokeTest = (endpoint: string) => `
+  connect({ endpoints: "${endpoint}", timeoutMs: 60000 }).then(async (etcd) => {
+    const watch = etcd.watch({ prefix: "clé" });
+    await watch.ready;
+    await etcd.withLock("lock", (lock) => etcd.txn().check(lock).put("clé", "✓").commit());
+    const { value } = await watch.next();
+    await etcd.close();
+    console.log(value.events[0].value);
+  });`;
+
+test("the client's tarball", async (t) => {
+  const directory = mkdtempSync(join(tmpdir(), "etcd-e2e-"));
+  t.after(() => rmSync(directory, { recursive: true }));
+  const project = join(directory, "project");
+  mkdirSync(project);
+  const env = { ...process.env, DENO_NO_UPDATE_CHECK: "1" };
+  const run = (program: string, ...args: string[]) => mustRun(program, args, { cwd: project, env });
+  const node = (...args: string[]) => run(process.execPath, ...args);
+  const tool = (path: string, ...args: string[]) => run(join(project, "node_modules", path), ...args);
+  const install = (...names: string[]) =>
+    run("npm", "install", "--prefer-offline", "--ignore-scripts", "--no-audit", ...names);
+  const write = (name: string, text: string) => writeFileSync(join(project, name), text);
+
+  const tarball = (await node(...process.execArgv, join(ROOT, "dev/tools/src/client/pack.ts"), "--check")).trim();
+  write("package.json", "{}");
+  await install(tarball);
+  assert.deepEqual(readdirSync(join(project, "node_modules")), [".package-lock.json", "@etcd-ts"]);
+  await install(...TOOLS);
+  const { clientUrl } = await startMember(t, { program: ours("etcd") });
+  write("main.mjs", `import { connect } from "@etcd-ts/client"; ${smokeTest(clientUrl)}`);
+  write("main.cjs", `const { connect } = require("@etcd-ts/client"); ${smokeTest(clientUrl)}`);
+  const bundle = { entryPoints: [join(project, "main.mjs")], bundle: true, minify: true };
+
+  await t.test("has no native code, and needs only portable built-ins", () => {
+    const code = readFileSync(join(project, "node_modules/@etcd-ts/client/node.js"), "utf8");
+    assert.equal(/koffi|createRequire|node:(worker_threads|child_process)/.exec(code)?.[0], undefined);
+  });
+
+  for (const [name, start] of Object.entries({
+    import: () => node("main.mjs"),
+    require: () => node("main.cjs"),
+    "require, as CommonJS": () => node("--no-experimental-require-module", "main.cjs"),
+    Bun: () => tool(`${BUN}/bin/bun`, "main.mjs"),
+    Deno: () => tool(`${DENO}/deno`, "run", "--allow-net", "--allow-env", "main.mjs"),
+  }))
+    await t.test(`works with ${name}`, async () => assert.equal(await start(), "✓\n"));
+
+  await t.test("works as a single file outside the project", async () => {
+    const outfile = join(directory, "bundle.mjs");
+    await build({ ...bundle, platform: "node", format: "esm", outfile });
+    assert.equal(await node(outfile), "✓\n");
+  });
+
+  await t.test("bundles small for browsers, and runs with web globals only", async (t) => {
+    const { text } = (await build({ ...bundle, platform: "browser", write: false })).outputFiles[0]!;
+    t.diagnostic(`${text.length} bytes, ${gzipSync(text).length} with gzip`);
+    assert.ok(gzipSync(text).length < BROWSER_GZIP_BYTES_MAX);
+    const web = {
+      fetch,
+      URL,
+      AbortController,
+      TextEncoder,
+      TextDecoder,
+      atob,
+      btoa,
+      crypto,
+      performance,
+      setTimeout,
+      clearTimeout,
+    };
+    assert.equal(await new Promise((log) => runInNewContext(text, { ...web, console: { log } })), "✓");
+  });
+
+  await t.test("the README compiles as strict TypeScript without @types/node, and runs", async () => {
+    const readme = readFileSync(join(ROOT, "packages/client/README.md"), "utf8");
+    const code = [...readme.matchAll(/^```ts\n(.*?)^```/gms)].map(([, block]) => block).join("");
+    write("readme.mts", code.replace("127.0.0.1:2379", clientUrl));
+    write(
+      "wrong.cts",
+      `import { createClient } from "@etcd-ts/client/browser";\n// @ts-expect-error\ncreateClient().put("a", 1);`,
+    );
+    const compilerOptions = {
+      strict: true,
+      exactOptionalPropertyTypes: true,
+      module: "nodenext",
+      target: "es2022",
+      types: [],
+    };
+    write("tsconfig.json", JSON.stringify({ compilerOptions }));
+    await tool(".bin/tsc");
+    assert.match(await node("readme.mjs"), /^hello\n/);
+  });
+
+  await t.test("publint and attw find no problem", async () => {
+    await tool(".bin/publint", "run", "--strict", tarball);
+    await tool(".bin/attw", tarball);
+  });
+});

@@ -1,0 +1,98 @@
+/**
+ * Runs the commands of the Dockerfile, the Compose file and the StatefulSet without a container
+ * engine. Each member is PID 1, has the image's user and its own volume, and listens on its own
+ * loopback address in place of 0.0.0.0.
+ */
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { LONG_TIMEOUTS, ROOT } from "@etcd-ts/harness";
+import { parse, parseAllDocuments } from "yaml";
+import { preparePackage, runInSandbox, withoutSandbox } from "../fixtures/sandbox.ts";
+
+const read = (name: string) => readFileSync(join(ROOT, "packaging", name), "utf8");
+/** The sandbox does not cover the root directory. */
+const DOCKERFILE = read("Dockerfile").replaceAll("\\\n", "").replaceAll("/etcd-data", "/var/lib/etcd-data");
+const instructions = (name: string) =>
+  [...DOCKERFILE.matchAll(new RegExp(`^${name} (.*)`, "gm"))].map(([, rest]) => rest!);
+const quote = (word: string) => `'${word.replaceAll("'", "'\\''")}'`;
+
+/** Builds the image, and defines `run NAME COMMAND...`, `retry COMMAND...` and `stop_all`. */
+function image(): string {
+  const [pack, install, warm] = instructions("RUN").map((line) => `sh -c ${quote(line)}`);
+  const [uid, gid] = instructions("USER")[0]!.split(":").map(Number);
+  const directory = instructions("WORKDIR").at(-1);
+  const entryPoint = [...instructions("ENV"), ...JSON.parse(instructions("ENTRYPOINT")[0]!)].join(" ");
+  return `export PATH=/usr/local/bin:$PATH
+    ${pack}; ${install}; cd ${directory}; ${warm} >&2
+    ls /usr/local/lib/node_modules/etcd-ts/dist/compile-cache/{etcd,etcdctl}-*
+    run() {
+      cp -a ${directory} /var/lib/volume-$1
+      unshare --pid --fork --mount-proc sh -c 'mount --bind /var/lib/volume-$0 ${directory} && cd ${directory} &&
+        exec setpriv --reuid=${uid} --regid=${gid} --clear-groups env ${entryPoint} "$@"' "$@" 2> "$SCRATCH/$1.log" &
+    }
+    retry() {
+      local deadline=$((SECONDS + 120))
+      until "$@"; do ((SECONDS < deadline)) || { tail "$SCRATCH"/*.log; exit 1; }; sleep 0.2; done
+    }
+    put() { retry etcdctl ${LONG_TIMEOUTS.join(" ")} "$@" put key value; }
+    stop_all() { for pid in $(jobs -p); do kill $(pgrep -P $pid); wait $pid; done; }`;
+}
+
+function compose(): string {
+  const { services } = parse(read("compose.yaml"), { merge: true });
+  const members = Object.keys(services).map((name, i) => {
+    const { environment, command, healthcheck } = services[name];
+    const address = `127.0.1.${i + 1}`;
+    const variables = Object.entries(environment).map((pair) => pair.join("="));
+    return [
+      `echo ${address} ${name} >> /etc/hosts`,
+      `run ${name} ${variables.join(" ").replaceAll("0.0.0.0", address)} ${command}`,
+      `retry ${healthcheck.test.slice(1).map(quote).join(" ").replace("127.0.0.1", address)}`,
+    ];
+  });
+  return `${[0, 1, 2].flatMap((phase) => members.map((lines) => lines[phase])).join("\n")}
+    put --endpoints=m3:2379`;
+}
+
+function statefulSet(): string {
+  const { metadata, spec } = parseAllDocuments(read("statefulset.yaml")).at(-1)!.toJS();
+  const [container] = spec.template.spec.containers;
+  const pods = Array.from({ length: spec.replicas }, (_, i) => {
+    const [pod, address] = [`${metadata.name}-${i}`, `127.0.2.${i + 1}`];
+    const values: Record<string, string> = { "metadata.name": pod, "metadata.namespace": "ns" };
+    const expand = (text: string) => text.replace(/\$\((\w+)\)/g, (_, name) => values[name]!);
+    for (const { name, value, valueFrom } of container.env)
+      values[name] = expand(value ?? values[valueFrom.fieldRef.fieldPath]);
+    const probe = (kind: string) => {
+      const { path, port } = container[`${kind}Probe`].httpGet;
+      const { containerPort } = container.ports.find(({ name }: { name: string }) => name === port);
+      return `retry node -e 'fetch("http://${address}:${containerPort}${path}").then((r) => process.exit(+!r.ok))'`;
+    };
+    const command = expand(container.command.join(" ")).replaceAll("0.0.0.0", address);
+    // The first pod must be live before the others exist.
+    const start = `echo ${address} ${pod}.${spec.serviceName}.ns.svc >> /etc/hosts
+      run ${pod} ${command}; ${probe("startup")}; ${probe("liveness")}`;
+    return { start, ready: probe("readiness") };
+  });
+  return [
+    ...pods.map(({ start }) => start),
+    ...pods.map(({ ready }) => ready),
+    "put --endpoints=127.0.2.3:2379",
+  ].join("\n");
+}
+
+test("the image runs its default command, upstream's, the Compose file and the StatefulSet", {
+  skip: withoutSandbox(),
+}, async () => {
+  preparePackage();
+  const { code, stdout, stderr } = await runInSandbox(`${image()}
+    run default ${JSON.parse(instructions("CMD")[0]!).join(" ")}; put; stop_all
+    run flags /usr/local/bin/etcd --name s1 --data-dir /var/lib/etcd-data; put; stop_all
+    run file etcd --config-file /usr/local/lib/node_modules/etcd-ts/packaging/etcd.yml; put; stop_all
+    ${compose()}
+    ${statefulSet()}`);
+  assert.equal(code, 0, stdout + stderr.slice(-5000));
+  assert.equal(stdout.match(/^OK$/gm)?.length, 5);
+});

@@ -1,0 +1,24 @@
+/** Every program in examples/ succeeds, and prints what its closing comment says. */
+import assert from "node:assert/strict";
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { mustRun, ours, ROOT } from "@etcd-ts/harness";
+import { startMember } from "../client/client-fixtures.ts";
+
+test("examples", async (t) => {
+  const { clientUrl } = await startMember(t, { program: ours("etcd") });
+  for (const name of readdirSync(join(ROOT, "examples")).filter((name) => name.endsWith(".js")))
+    await t.test(name, async () => {
+      const path = join(ROOT, "examples", name);
+      const output = await mustRun(process.execPath, [path], { env: { ETCD_ENDPOINTS: clientUrl } });
+      if (name.endsWith(".test.js")) assert.match(output, /pass 1/);
+      else
+        assert.equal(
+          output,
+          readFileSync(path, "utf8")
+            .split("// Output:\n")[1]
+            ?.replace(/^\/\/ /gm, ""),
+        );
+    });
+});
