@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { utf8Bytes } from "@etcd-ts/base";
 import { AuthService, ClusterService, KVService, MaintenanceService, PermissionType } from "@etcd-ts/proto";
-import { TestAuthority } from "@etcd-ts/tls/testing";
+import { TestAuthority } from "@etcd-ts/transport/testing";
 import { attempt } from "./connection.ts";
 import { Machine } from "./machine.ts";
 import type { Network } from "./network.ts";

@@ -30,5 +30,8 @@ test("folding agrees with the bitwise definition, in plain and shared memory", (
 test("the result is the same without WebAssembly", () => {
   const program = `delete globalThis.WebAssembly;
     import("${new URL("./crc32c.ts", import.meta.url)}").then((m) => console.log("" + m.crc32c(Buffer.alloc(5000, "etcd"))))`;
-  assert.equal(Number(execFileSync(process.execPath, [...process.execArgv, "-e", program])), crc32c(Buffer.alloc(5000, "etcd")));
+  assert.equal(
+    Number(execFileSync(process.execPath, [...process.execArgv, "-e", program])),
+    crc32c(Buffer.alloc(5000, "etcd")),
+  );
 });

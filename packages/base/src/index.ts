@@ -6,18 +6,45 @@ export * from "./bytes.ts";
 export * from "./clock.ts";
 export * from "./crc32c.ts";
 export * from "./deadline-heap.ts";
+export { HOUR, MILLISECOND, MINUTE, type Nanoseconds, parseDuration, SECOND } from "./duration.ts";
 export * from "./errors.ts";
 export * from "./fair-queue.ts";
 export * from "./first-index.ts";
+export { APPLY_SECONDS, DISK_SECONDS, exponentialBounds, Histogram } from "./histogram.ts";
 export * from "./human-text.ts";
 export * from "./input-buffer.ts";
 export * from "./limit.ts";
 export * from "./logger.ts";
+export {
+  counter,
+  type Family,
+  fact,
+  gauge,
+  type HistogramValue,
+  histogram,
+  histogramValue,
+  type Labels,
+  labelled,
+  type MetricType,
+  type Sample,
+  type SummaryValue,
+  sortedFamilies,
+} from "./metric-family.ts";
 export * from "./parse-result.ts";
 export * from "./random.ts";
 export { ClientIdMap } from "./real-client-id-map.ts";
+export { ensureDirectory } from "./real-directory.ts";
 export * from "./real-garbage.ts";
+export { notifyInitDaemon } from "./real-init-daemon.ts";
 export { loadKoffi } from "./real-koffi.ts";
+export {
+  affordsCheckpoints,
+  bufferBytesOf,
+  CLIENT_MEMORY,
+  clientBytesOf,
+  memoryOfProcess,
+  valueBytesOf,
+} from "./real-memory-limits.ts";
 export {
   closeNativeGate,
   createNativeGate,

@@ -23,7 +23,12 @@ if (!isMainThread) {
 } else {
   test("a process keeps its exit code while its threads load or call native code", () => {
     for (let round = 0; round < 3 * THREADS; round++) {
-      const words = [...process.execArgv, fileURLToPath(import.meta.url), "exit", String(1 + (round % THREADS))];
+      const words = [
+        ...process.execArgv,
+        fileURLToPath(import.meta.url),
+        "exit",
+        String(1 + (round % THREADS)),
+      ];
       const { status, stderr } = spawnSync(process.execPath, words, { encoding: "utf8" });
       assert.deepEqual({ status, stderr }, { status: EXIT_CODE, stderr: "" });
     }

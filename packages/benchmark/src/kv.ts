@@ -1,9 +1,8 @@
 /** The subcommands that repeat one request: puts, ranges, transactions and keep-alives. */
 
 import { randomBytes, randomInt } from "node:crypto";
-import { concatBytes, formatMilliseconds, humanBytes, utf8Bytes } from "@etcd-ts/base";
+import { concatBytes, formatMilliseconds, humanBytes, MILLISECOND, utf8Bytes } from "@etcd-ts/base";
 import { type Client, errorText, prefixEnd, ZERO } from "@etcd-ts/client";
-import { MILLISECOND } from "@etcd-ts/command-line";
 import {
   createPutRequest,
   createRangeRequest,

@@ -2,15 +2,9 @@
 
 import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
+import { MILLISECOND } from "@etcd-ts/base";
 import { Client, type Credentials, errorText, syncEndpoints } from "@etcd-ts/client";
-import {
-  type Command,
-  command,
-  type FlagTable,
-  MILLISECOND,
-  tableFlags,
-  type ValuesOf,
-} from "@etcd-ts/command-line";
+import { type Command, command, type FlagTable, tableFlags, type ValuesOf } from "@etcd-ts/command-line";
 import { askPassword } from "@etcd-ts/etcdctl";
 import { Code, EtcdError, encodeVarint, MaintenanceService } from "@etcd-ts/proto";
 

@@ -1,7 +1,7 @@
 /** Creates a client that speaks gRPC, on Node, Bun and Deno. */
 
 import { asBuffer } from "@etcd-ts/base";
-import { clientTlsOptions } from "@etcd-ts/tls/client";
+import { clientTlsOptions } from "@etcd-ts/transport";
 import { channelTo, splitEndpoint, type Transport } from "./endpoint.ts";
 import {
   COMMON_RULES,

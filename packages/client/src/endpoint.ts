@@ -1,9 +1,8 @@
 /** An endpoint as users write it, and the channel to it. */
 
 import type { ConnectionOptions } from "node:tls";
-import { proxyFor } from "@etcd-ts/dialer";
 import { type ChannelOptions, GrpcChannel } from "@etcd-ts/grpc";
-import { clientTlsOptions } from "@etcd-ts/tls/client";
+import { clientTlsOptions, proxyFor } from "@etcd-ts/transport";
 
 /** How endpoints are reached. */
 export interface Transport {

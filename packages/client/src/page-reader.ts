@@ -3,7 +3,7 @@
 import { get as getPlain, type IncomingMessage } from "node:http";
 import { get as getTls } from "node:https";
 import type { ConnectionOptions } from "node:tls";
-import { clientTlsOptions } from "@etcd-ts/tls/client";
+import { clientTlsOptions } from "@etcd-ts/transport";
 import { splitEndpoint, type Transport } from "./endpoint.ts";
 
 /** Rejects unless the status is 200. `date` is the header of that name. */

@@ -13,12 +13,12 @@ import { keepsTls } from "@etcd-ts/doctor";
 import {
   type Handler,
   Http1Exchange,
+  Http1Server,
   JSON_TYPE,
   Routes,
   respondWithError,
   serveRequest,
-} from "@etcd-ts/gateway";
-import { Http1Server } from "@etcd-ts/http1";
+} from "@etcd-ts/http";
 import { allServices, ClusterService, MaintenanceService, type Method } from "@etcd-ts/proto";
 import { type Metadata, relay } from "./relay.ts";
 import { ROOT_PATH, site } from "./site.ts";

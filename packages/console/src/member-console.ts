@@ -8,7 +8,7 @@ import { isIP } from "node:net";
 import { rootCertificates } from "node:tls";
 import type { ByteBudget } from "@etcd-ts/base";
 import { Client, pageReader, type Transport } from "@etcd-ts/client";
-import { type Exchange, type Handler, JSON_TYPE } from "@etcd-ts/gateway";
+import { type Exchange, type Handler, JSON_TYPE } from "@etcd-ts/http";
 import { ClusterService, MaintenanceService } from "@etcd-ts/proto";
 import { MEMBER_HEADER, PAGES, relay } from "./relay.ts";
 import { site } from "./site.ts";

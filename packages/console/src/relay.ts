@@ -6,15 +6,9 @@
 import { type ByteBudget, errorMessage } from "@etcd-ts/base";
 import type { CallOptions, PageReader, RpcClient } from "@etcd-ts/client";
 import { PROBE_PATH } from "@etcd-ts/doctor";
-import {
-  type Exchange,
-  Gateway,
-  type Handler,
-  NO_SNIFF,
-  PLAIN_TEXT,
-  respondWithError,
-} from "@etcd-ts/gateway";
 import { type Call, Router, type StreamCall } from "@etcd-ts/grpc";
+import { type Exchange, type Handler, NO_SNIFF, PLAIN_TEXT, respondWithError } from "@etcd-ts/http";
+import { Gateway } from "@etcd-ts/json-gateway";
 import { Code, ERRORS, EtcdError, type Method, statusOf } from "@etcd-ts/proto";
 
 /** Selects a member by one of its advertised client URLs. */

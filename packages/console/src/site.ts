@@ -6,7 +6,7 @@
 import { randomBytes } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { gunzipSync } from "node:zlib";
-import { type Exchange, type Handler, NO_SNIFF, onlyGet, respondWithError } from "@etcd-ts/gateway";
+import { type Exchange, type Handler, NO_SNIFF, onlyGet, respondWithError } from "@etcd-ts/http";
 
 export const ROOT_PATH = "/console/";
 const API_PATH = "/console/api";

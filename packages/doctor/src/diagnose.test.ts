@@ -1,4 +1,7 @@
-/** Boundaries of the rules. `tests/e2e/features/doctor.test.ts` provokes the findings on real clusters. */
+/**
+ * Boundaries of the rules. `tests/e2e/features/doctor.test.ts` provokes the findings on real
+ * clusters.
+ */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";

@@ -23,5 +23,4 @@ export {
   type Page,
   PROBE_PATH,
 } from "./observe.ts";
-export { PREFIX_LIMITS, PrefixTable } from "./prefix-table.ts";
 export { type Space, spaceByPrefix } from "./space-by-prefix.ts";

@@ -3,8 +3,15 @@
 import { concatBytes } from "@etcd-ts/base";
 import type { CallOptions, RawApi } from "@etcd-ts/client/browser";
 import { prefixEnd, ZERO } from "@etcd-ts/client/keyspace";
-import { Code, decodeKeyValue, EtcdError, type PrefixesRequest, type PrefixUsage } from "@etcd-ts/proto";
-import { DEFAULT_PREFIXES, PrefixTable } from "./prefix-table.ts";
+import {
+  Code,
+  DEFAULT_PREFIXES,
+  decodeKeyValue,
+  EtcdError,
+  type PrefixesRequest,
+  PrefixTable,
+  type PrefixUsage,
+} from "@etcd-ts/proto";
 
 export interface Space {
   /** Largest first. */

@@ -1,11 +1,11 @@
 /** A member on a real machine: its configuration, threads, listeners and HTTP endpoints. */
 
-export { ListenerError, TLS_OVERHEAD } from "@etcd-ts/tls";
 export { type Config, compactionRetention, effective, type IsSet } from "./config/config.ts";
 export { defaultHost, fillDefaults, fillInitialCluster } from "./config/defaults.ts";
 export { LoggedStartError } from "./config/start-checks.ts";
 export { UNSET_ADVERTISE_CLIENT_URLS, validate } from "./config/validate.ts";
 export { SERVER_VERSION, versionText } from "./config/version.ts";
+export { USAGE_LIMITS } from "./features/top/usage-service.ts";
 export { FeatureGates, GATE_NAMES, GATES, type Gate, type GateName } from "./flags/feature-gates.ts";
 export type { Flag } from "./flags/flag.ts";
 export { FlagSet, parseArguments, setFromVariable } from "./flags/flag-set.ts";
@@ -46,15 +46,7 @@ export {
   settingKey,
 } from "./flags/server-flags.ts";
 export { DESCRIPTORS_LEFT_BY_CLIENTS } from "./host/connection-limits.ts";
-export { notifyInitDaemon } from "./host/init-daemon.ts";
-export { CLIENT_MEMORY, clientBytesOf, memoryOfProcess } from "./host/memory-limits.ts";
-export { openSocket } from "./host/open-socket.ts";
 export { type RunningServer, runServer } from "./host/run-server.ts";
-export { httpService } from "./http/client-http.ts";
-export { addProfiles } from "./http/debug/pprof.ts";
-export { grpcFamilies } from "./http/metrics/grpc-families.ts";
-export { MetricsEndpoint } from "./http/metrics/metrics-endpoint.ts";
-export { GcObserver, ProcessFamilies } from "./http/metrics/process-families.ts";
 export { type EtcdCluster, startCluster } from "./library/cluster.ts";
 export { type EtcdServer, startEtcd } from "./library/server.ts";
 export { ETCD_LIMITS, REQUEST_LIMITS } from "./limits.ts";

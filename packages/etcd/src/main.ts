@@ -3,17 +3,12 @@
  * and ends the process.
  */
 
-import { HERE, type LogFields } from "@etcd-ts/base";
-import { ignoreSignals, isPersonReading } from "@etcd-ts/command-line";
+import { HERE, type LogFields, notifyInitDaemon } from "@etcd-ts/base";
+import { ignoreSignals } from "@etcd-ts/command-line";
 import type { Config } from "@etcd-ts/embed";
-import {
-  ListenerError,
-  LoggedStartError,
-  notifyInitDaemon,
-  type RunningServer,
-  runServer,
-} from "@etcd-ts/embed";
-import { drainOutputs } from "@etcd-ts/logging";
+import { LoggedStartError, type RunningServer, runServer } from "@etcd-ts/embed";
+import { drainOutputs, isPersonReading } from "@etcd-ts/logging";
+import { ListenerError } from "@etcd-ts/transport";
 import { startUp } from "./config/start-up.ts";
 import { tuneRuntime } from "./runtime.ts";
 import { summaryText } from "./terminal.ts";

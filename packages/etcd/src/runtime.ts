@@ -7,8 +7,13 @@
 import { readFileSync } from "node:fs";
 import { PerformanceObserver } from "node:perf_hooks";
 import { getHeapSpaceStatistics, setFlagsFromString } from "node:v8";
-import { collectGarbage, limitGarbageOfThreads, setAllocatorSlack, trimAllocator } from "@etcd-ts/base";
-import { memoryOfProcess } from "@etcd-ts/embed";
+import {
+  collectGarbage,
+  limitGarbageOfThreads,
+  memoryOfProcess,
+  setAllocatorSlack,
+  trimAllocator,
+} from "@etcd-ts/base";
 import { MemoryGovernor } from "./memory-governor.ts";
 
 /** The newest V8 that is known to have these flags. It prints an error for an unknown one. */

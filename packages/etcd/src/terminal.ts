@@ -2,9 +2,9 @@
 
 import { resolve } from "node:path";
 import type { Url } from "@etcd-ts/base";
-import { type LineFormat, plainLine } from "@etcd-ts/command-line";
 import type { Config } from "@etcd-ts/embed";
 import { SERVER_VERSION } from "@etcd-ts/embed";
+import { type LineFormat, plainLine } from "@etcd-ts/logging";
 
 /** Informational messages that the brief log keeps. */
 const NOTABLE =

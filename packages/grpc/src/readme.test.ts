@@ -27,7 +27,10 @@ test("the README's server responds to the README's client, in twenty lines each"
       .replace("8080", '"socket"');
     // On a busy machine, the server needs longer than a second to start.
     writeFileSync(path, onSocket.replace("timeoutMs: 1000", "timeoutMs: 300_000"));
-    const started = spawn(process.execPath, [...process.execArgv, path], { cwd: directory, stdio: ["ignore", "pipe", "inherit"] });
+    const started = spawn(process.execPath, [...process.execArgv, path], {
+      cwd: directory,
+      stdio: ["ignore", "pipe", "inherit"],
+    });
     processes.push(started);
     return started;
   };

@@ -3,7 +3,7 @@
  * them to its outputs at once.
  */
 import { type LogFieldsOrMaker, type Logger, type LogLevel, madeFields } from "@etcd-ts/base";
-import type { LineFormat } from "@etcd-ts/command-line";
+import type { LineFormat } from "./line-format.ts";
 import { nowMicros, Timestamps } from "./timestamp.ts";
 
 // The log levels in order, and their names in flags.

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { after, describe, test } from "node:test";
 import { gunzipSync } from "node:zlib";
 import type { LogLevel } from "@etcd-ts/base";
-import { consoleLine, jsonLine, type LineFormat } from "@etcd-ts/command-line";
+import { consoleLine, jsonLine, type LineFormat } from "./line-format.ts";
 import { LineLogger, Sampler } from "./line-logger.ts";
 import { openLog } from "./open-log.ts";
 import { RotatingFile } from "./rotating-file.ts";

@@ -3,8 +3,8 @@
  * messages for errors are upstream's.
  */
 import { bad, good, type LogLevel, type ParseResult, systemReason } from "@etcd-ts/base";
-import { consoleLine, isPersonReading, jsonLine, type LineFormat, plainLine } from "@etcd-ts/command-line";
 import { FdOutput, openForAppend } from "./fd-output.ts";
+import { consoleLine, isPersonReading, jsonLine, type LineFormat, plainLine } from "./line-format.ts";
 import { LineLogger, type LogOutput, parseLevel } from "./line-logger.ts";
 import { RotatingFile } from "./rotating-file.ts";
 import { parseRotationConfig, type RotationConfig } from "./rotation-config.ts";

@@ -17,7 +17,7 @@ import { readdir, rm, stat } from "node:fs/promises";
 import { basename, dirname, extname, join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { createGzip } from "node:zlib";
-import { ensureDirectory } from "@etcd-ts/storage";
+import { ensureDirectory } from "@etcd-ts/base";
 import { openForAppend, writeAll } from "./fd-output.ts";
 import type { LogOutput } from "./line-logger.ts";
 import type { RotationConfig } from "./rotation-config.ts";

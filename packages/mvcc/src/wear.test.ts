@@ -1,12 +1,12 @@
 /**
- * Overwrites keys for long, with compactions. `tests/e2e/process/wear.test.ts` does the same a million times with
- * a whole server.
+ * Overwrites keys for long, with compactions. `tests/e2e/process/wear.test.ts` does the same a
+ * million times with a whole server.
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SeededRandom, utf8Bytes } from "@etcd-ts/base";
 import { FaultyDisk } from "@etcd-ts/storage/testing";
-import { World } from "./checkpoint/checkpoint-world.ts";
+import { World } from "./testing/checkpoint-world.ts";
 
 const OVERWRITES = 60_000;
 const KEYS = 500;

@@ -23,3 +23,10 @@ export const PEER_LIMITS = [
   PEER_MESSAGE,
   PEER_CONNECTIONS,
 ];
+export {
+  advertisedUrlsError,
+  type InitialCluster,
+  parseInitialCluster,
+  showInitialCluster,
+  validateInitialCluster,
+} from "./bootstrap/initial-cluster.ts";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { concatBytes, keyBytes } from "@etcd-ts/base";
-import { FailoverUrls } from "@etcd-ts/dialer";
 import { createLeaseTimeToLiveResponse, encodeLeaseInternalResponse } from "@etcd-ts/proto";
+import { FailoverUrls } from "@etcd-ts/transport";
 import { sendPeerRequest } from "./peer-requests.ts";
 import type { PeerClient } from "./transport/peer-client.ts";
 

@@ -4,7 +4,6 @@
  */
 
 import { setImmediate as nextTurn } from "node:timers/promises";
-import type { FailoverUrls } from "@etcd-ts/dialer";
 import {
   decodeLeaseInternalResponse,
   decodeLeaseKeepAliveResponse,
@@ -15,6 +14,7 @@ import {
   type Status,
 } from "@etcd-ts/proto";
 import { decodeMemberList, type LeaseTimes, type PeerRequest, type PeerResponse } from "@etcd-ts/server";
+import type { FailoverUrls } from "@etcd-ts/transport";
 import type { HttpRequest, PeerClient } from "./transport/peer-client.ts";
 
 interface HttpCall extends Omit<HttpRequest, "timeoutMs"> {

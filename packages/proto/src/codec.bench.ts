@@ -1,6 +1,6 @@
 /**
- * `scripts/run packages/proto/src/codec.bench.ts`: nanoseconds per operation of the codecs used by a put
- * and a get. `write` measures sizing and writing into an existing buffer, as the server does.
+ * `scripts/run packages/proto/src/codec.bench.ts`: nanoseconds per operation of the codecs used by
+ * a put and a get. `write` measures sizing and writing into an existing buffer, as the server does.
  * `encode` also allocates, which takes more than half of the time.
  */
 

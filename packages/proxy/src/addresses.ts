@@ -1,10 +1,8 @@
 /** The addresses of a proxy: the one it listens on, and the endpoints that DNS provides. */
 
 import { errorMessage, HERE, type Logger, parseUrl } from "@etcd-ts/base";
-import { type DialOptions, dial, lookupClientSrv } from "@etcd-ts/dialer";
-import { openSocket } from "@etcd-ts/embed";
-import type { ListeningSocket } from "@etcd-ts/grpc";
-import { ClientIdentity } from "@etcd-ts/tls";
+import type { ListeningSocket } from "@etcd-ts/transport";
+import { ClientIdentity, type DialOptions, dial, lookupClientSrv, openSocket } from "@etcd-ts/transport";
 import { ANY_NAME } from "./certificates.ts";
 import type { CommonFlags } from "./flags.ts";
 

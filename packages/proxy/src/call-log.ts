@@ -4,8 +4,8 @@
  */
 
 import { concatBytes, errorMessage, HERE, type Logger } from "@etcd-ts/base";
-import { JsonPrinter, messagePlan } from "@etcd-ts/gateway";
 import type { Call, Router, StreamCall, UnaryCall } from "@etcd-ts/grpc";
+import { JsonPrinter, messagePlan } from "@etcd-ts/json-gateway";
 import { type Codec, type Method, services } from "@etcd-ts/proto";
 
 const SECRETS = { password: "", hashedPassword: "", token: "", blob: new Uint8Array() };

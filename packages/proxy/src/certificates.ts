@@ -12,7 +12,7 @@ import {
   ServerIdentity,
   TlsAcceptor,
   tlsSettings,
-} from "@etcd-ts/tls";
+} from "@etcd-ts/transport";
 import type { GrpcProxyFlags } from "./flags.ts";
 
 export const ANY_NAME = { allowedCommonNames: [], allowedHostnames: [] };

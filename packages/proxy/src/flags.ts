@@ -1,7 +1,7 @@
 /** The flags of both proxies, with upstream's names and defaults, and the rules between them. */
 
-import { TIMER_MS_MAX } from "@etcd-ts/base";
-import { HOUR, MILLISECOND, MINUTE, SECOND, type ValuesOf } from "@etcd-ts/command-line";
+import { HOUR, MILLISECOND, MINUTE, SECOND, TIMER_MS_MAX } from "@etcd-ts/base";
+import type { ValuesOf } from "@etcd-ts/command-line";
 
 const COMMON_FLAGS = {
   "listen-addr": ["string", "127.0.0.1:23790", "address on which clients connect"],

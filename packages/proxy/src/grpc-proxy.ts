@@ -1,27 +1,29 @@
 /** `etcd grpc-proxy`: connects the client of the cluster, the services and the listeners. */
 
-import { ByteBudget, errorStack, HERE, isTls, type Logger, parseUrl } from "@etcd-ts/base";
-import { Client, errorText, splitEndpoint, syncEndpoints, type Transport } from "@etcd-ts/client";
 import {
-  addProfiles,
+  ByteBudget,
   clientBytesOf,
-  httpService,
+  errorStack,
+  HERE,
+  isTls,
+  type Logger,
   memoryOfProcess,
   notifyInitDaemon,
-  openSocket,
-} from "@etcd-ts/embed";
-import { type Routes, serveRequest } from "@etcd-ts/gateway";
-import {
-  ConnectionCount,
-  DEFAULT_SERVER_OPTIONS,
-  GrpcServer,
-  type ListeningSocket,
-  type PortHandlers,
-  PortListener,
-} from "@etcd-ts/grpc";
+  parseUrl,
+} from "@etcd-ts/base";
+import { Client, errorText, splitEndpoint, syncEndpoints, type Transport } from "@etcd-ts/client";
+import { DEFAULT_SERVER_OPTIONS, GrpcServer } from "@etcd-ts/grpc";
+import { addProfiles, httpService, type Routes, serveRequest } from "@etcd-ts/http";
 import { defaultLog } from "@etcd-ts/logging";
 import { ClusterService, LeaseService, WatchService } from "@etcd-ts/proto";
-import type { TlsAcceptor } from "@etcd-ts/tls";
+import type { TlsAcceptor } from "@etcd-ts/transport";
+import {
+  ConnectionCount,
+  type ListeningSocket,
+  openSocket,
+  type PortHandlers,
+  PortListener,
+} from "@etcd-ts/transport";
 import { discoverEndpoints, openListenAddress } from "./addresses.ts";
 import { Balancer } from "./balancer.ts";
 import { logCalls } from "./call-log.ts";

@@ -3,15 +3,22 @@
 import { once } from "node:events";
 import { get } from "node:http";
 import { buffer } from "node:stream/consumers";
-import { splitHostPort, utf8Bytes } from "@etcd-ts/base";
+import { counter, gauge, splitHostPort, utf8Bytes } from "@etcd-ts/base";
 import { errorText, RequestError, RpcClient, splitEndpoint, type Transport } from "@etcd-ts/client";
-import { dial } from "@etcd-ts/dialer";
-import { GcObserver, grpcFamilies, MetricsEndpoint, ProcessFamilies } from "@etcd-ts/embed";
-import { type Handler, JSON_TYPE, onlyGet, Routes, respondWithError } from "@etcd-ts/gateway";
 import { LocalChannel, type Router } from "@etcd-ts/grpc";
+import {
+  GcObserver,
+  grpcFamilies,
+  type Handler,
+  JSON_TYPE,
+  MetricsEndpoint,
+  onlyGet,
+  ProcessFamilies,
+  Routes,
+  respondWithError,
+} from "@etcd-ts/http";
 import { KVService } from "@etcd-ts/proto";
-import { counter, gauge } from "@etcd-ts/server";
-import { clientTlsOptions } from "@etcd-ts/tls/client";
+import { clientTlsOptions, dial } from "@etcd-ts/transport";
 import { dialOptions } from "./addresses.ts";
 import type { RangeCache } from "./range-cache.ts";
 import type { WatchGroups } from "./watch-group.ts";

@@ -1,11 +1,17 @@
 /** `etcd gateway`: forwards each TCP connection to one member, without looking at its bytes. */
 
 import type { Socket } from "node:net";
-import { errorMessage, formatMilliseconds, HERE, type Logger, splitHostPort } from "@etcd-ts/base";
+import {
+  errorMessage,
+  formatMilliseconds,
+  HERE,
+  type Logger,
+  notifyInitDaemon,
+  splitHostPort,
+} from "@etcd-ts/base";
 import { splitEndpoint } from "@etcd-ts/client";
-import { dial, joinHostPort, lookupHost, type SrvRecord } from "@etcd-ts/dialer";
-import { notifyInitDaemon } from "@etcd-ts/embed";
 import { defaultLog } from "@etcd-ts/logging";
+import { dial, joinHostPort, lookupHost, type SrvRecord } from "@etcd-ts/transport";
 import { dialOptions, discoverEndpoints, openListenAddress } from "./addresses.ts";
 import { type GatewayFlags, timerMs } from "./flags.ts";
 

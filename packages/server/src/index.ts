@@ -43,19 +43,8 @@ export {
 export { confStateOf, Membership } from "./membership/membership.ts";
 export { isAbove as isVersionAbove } from "./membership/version-order.ts";
 export { serverFamilies } from "./metric-families/server-families.ts";
-export {
-  counter,
-  type Family,
-  gauge,
-  histogramValue,
-  labelled,
-  type Sample,
-  sortedFamilies,
-} from "./metrics/family.ts";
-export { exponentialBounds, Histogram } from "./metrics/histogram.ts";
-export { metricsProtobuf } from "./metrics/protobuf-format.ts";
+export { OperationTable } from "./metrics/operation-times.ts";
 export { PeerMetrics, ServerMetrics } from "./metrics/server-metrics.ts";
-export { metricsText } from "./metrics/text-format.ts";
 export { type Effects, type MemberEvent, newEffects, type SnapshotToSend } from "./node/events.ts";
 export { Member } from "./node/member.ts";
 export type { MemberOptions } from "./node/member-options.ts";

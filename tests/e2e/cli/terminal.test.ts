@@ -1,7 +1,7 @@
 /** What a person sees at a terminal, and that tools on a pseudo-terminal see upstream's output. */
 import { test } from "node:test";
-import { followGuide } from "../packaging/guide-runner.ts";
 import { withoutSandbox } from "../fixtures/sandbox.ts";
+import { followGuide } from "../packaging/guide-runner.ts";
 
 const skip = withoutSandbox();
 const follow = (session: string) => followGuide(`\`\`\`console${session}\`\`\``);

@@ -20,7 +20,7 @@ import {
   mustRun,
   ROOT,
 } from "@etcd-ts/harness";
-import { TestAuthority } from "@etcd-ts/tls/testing";
+import { TestAuthority } from "@etcd-ts/transport/testing";
 import {
   abortReason,
   clientOf,

@@ -10,7 +10,7 @@ import {
   upstream,
   withoutUpstream,
 } from "@etcd-ts/harness";
-import { TestAuthority } from "@etcd-ts/tls/testing";
+import { TestAuthority } from "@etcd-ts/transport/testing";
 import { NameServer } from "../fixtures/name-server.ts";
 import { withoutSandbox } from "../fixtures/sandbox.ts";
 

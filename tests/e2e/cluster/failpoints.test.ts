@@ -22,7 +22,9 @@ const NEEDS_SNAPSHOT = /^snapDB|(Save|Apply)Snap$|OpenSnapshot$/;
 const needsPeers = (name: string) => NEEDS_SNAPSHOT.test(name) || /Send$|Heartbeat$/.test(name);
 
 before(() =>
-  mustRun(process.execPath, [...process.execArgv, join(ROOT, "dev/tools/src/failpoints/main.ts")], { cwd: ROOT }),
+  mustRun(process.execPath, [...process.execArgv, join(ROOT, "dev/tools/src/failpoints/main.ts")], {
+    cwd: ROOT,
+  }),
 );
 
 /** Starts a cluster whose first member, `target`, has failpoints. The release ignores `env`. */

@@ -12,7 +12,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { Cluster, Member, ours } from "@etcd-ts/harness";
-import { TestAuthority } from "@etcd-ts/tls/testing";
+import { TestAuthority } from "@etcd-ts/transport/testing";
 import { KvClient } from "../fixtures/kv-client.ts";
 
 test("versions, membership, a hash, a lease and a downgrade are reported", async () => {

@@ -8,9 +8,9 @@ import { test } from "node:test";
 import { SeededRandom } from "@etcd-ts/base";
 import { Cluster, type Member, ours, upstream, withoutUpstream } from "@etcd-ts/harness";
 import { decodeKeyValue, KVService, MaintenanceService } from "@etcd-ts/proto";
+import { call, eventually, post } from "../fixtures/retrying-calls.ts";
 import { ComparedServer } from "./differential-server.ts";
 import { requestOf } from "./mixed-apply-requests.ts";
-import { call, eventually, post } from "../fixtures/retrying-calls.ts";
 
 const SIZES = [100, 3000, 3000, 9000, 70_000, 70_000, 1_000_000];
 const KEYS = 40;

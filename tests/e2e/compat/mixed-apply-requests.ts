@@ -15,8 +15,8 @@ import {
   SortTarget,
   type TxnRequest,
 } from "@etcd-ts/proto";
-import { latin1, type RequestSource, type UnaryRequest } from "./differential-requests.ts";
 import { VARINT, varint } from "../fixtures/plain-message.ts";
+import { latin1, type RequestSource, type UnaryRequest } from "./differential-requests.ts";
 
 /** The workload never changes the user `root`, which reads the state. */
 export const USERS = ["ann", "bob", "eve"];

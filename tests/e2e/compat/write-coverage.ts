@@ -1,5 +1,5 @@
 /**
- * Writes the tables of `surface.ts` into docs/COVERAGE.md. Run it with 
+ * Writes the tables of `surface.ts` into docs/COVERAGE.md. Run it with
  * `scripts/run tests/e2e/compat/write-coverage.ts`.
  */
 import { readFileSync, writeFileSync } from "node:fs";

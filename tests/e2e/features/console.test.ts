@@ -7,8 +7,8 @@ import { createHash } from "node:crypto";
 import { test } from "node:test";
 import { type Member, withoutUpstream } from "@etcd-ts/harness";
 import { AlarmAction, AlarmType } from "@etcd-ts/proto";
-import { ConsolePage, type Setup, startCluster, startLoopback, withoutChromium } from "./console-browser.ts";
 import { eventually } from "../fixtures/retrying-calls.ts";
+import { ConsolePage, type Setup, startCluster, startLoopback, withoutChromium } from "./console-browser.ts";
 
 type Scene = Awaited<ReturnType<typeof startCluster>> & Setup & { ui: ConsolePage };
 

@@ -27,7 +27,7 @@ import {
   upstreamOf,
   withoutUpstream,
 } from "@etcd-ts/harness";
-import { TestAuthority } from "@etcd-ts/tls/testing";
+import { TestAuthority } from "@etcd-ts/transport/testing";
 import { call, eventually, makeLeader, post, put } from "../fixtures/retrying-calls.ts";
 
 const IS_FULL = process.env.ETCD_TS_DOCTOR_FULL === "1";

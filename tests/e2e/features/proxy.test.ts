@@ -31,7 +31,7 @@ import {
   type WatchResponse,
   WatchService,
 } from "@etcd-ts/proto";
-import { TestAuthority } from "@etcd-ts/tls/testing";
+import { TestAuthority } from "@etcd-ts/transport/testing";
 import { NameServer } from "../fixtures/name-server.ts";
 import { withoutSandbox } from "../fixtures/sandbox.ts";
 

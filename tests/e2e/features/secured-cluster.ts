@@ -2,7 +2,7 @@
 import type { TestContext } from "node:test";
 import { connect } from "@etcd-ts/client";
 import { CertificateDirectory, Cluster, LONG_TIMEOUTS, type Member, mustRun, ours } from "@etcd-ts/harness";
-import { TestAuthority } from "@etcd-ts/tls/testing";
+import { TestAuthority } from "@etcd-ts/transport/testing";
 
 /** Starts one member for each program. All of it ends with the test. */
 export async function securedCluster(

@@ -4,8 +4,8 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { ROOT, upstream, withoutUpstream } from "@etcd-ts/harness";
-import { followGuide, stepsOf } from "./guide-runner.ts";
 import { preparePackage, withoutSandbox } from "../fixtures/sandbox.ts";
+import { followGuide, stepsOf } from "./guide-runner.ts";
 
 const GUIDES = readdirSync(join(ROOT, "docs/guides"));
 const PAGES = ["README.md", "README.zh.md", ...GUIDES.map((name) => `docs/guides/${name}`)];

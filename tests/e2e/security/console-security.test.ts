@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { createClient } from "@etcd-ts/client";
 import { CertificateDirectory, Cluster, Member, ours, ROOT } from "@etcd-ts/harness";
-import { TestAuthority } from "@etcd-ts/tls/testing";
+import { TestAuthority } from "@etcd-ts/transport/testing";
 import { ConsolePage, startCluster, startLoopback, withoutChromium } from "../features/console-browser.ts";
 import { eventually } from "../fixtures/retrying-calls.ts";
 

@@ -9,7 +9,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { Member, ours, ROOT, upstream, withoutUpstream } from "@etcd-ts/harness";
-import { TestAuthority } from "@etcd-ts/tls/testing";
+import { TestAuthority } from "@etcd-ts/transport/testing";
 import { MATRIX_FLAGS, PermissionMatrix } from "./permission-matrix.ts";
 
 const EXPECTED = new URL("./permission-matrix.txt", import.meta.url);

@@ -14,7 +14,7 @@ import {
   services,
   WatchService,
 } from "@etcd-ts/proto";
-import type { TestAuthority } from "@etcd-ts/tls/testing";
+import type { TestAuthority } from "@etcd-ts/transport/testing";
 import { encodePlain, gatewayJson, type PlainMessage } from "../fixtures/plain-message.ts";
 
 const TOKEN_TTL_SECONDS = 5;

@@ -18,7 +18,7 @@ import {
   upstream,
   withoutUpstream,
 } from "@etcd-ts/harness";
-import { TestAuthority, type TestCertificate } from "@etcd-ts/tls/testing";
+import { TestAuthority, type TestCertificate } from "@etcd-ts/transport/testing";
 
 const skip = withoutUpstream("etcdctl");
 const FIRST = new TestAuthority("the first");

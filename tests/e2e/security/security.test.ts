@@ -6,7 +6,7 @@ import { type RequestOptions, request } from "node:https";
 import { connect, type Socket } from "node:net";
 import { after, test } from "node:test";
 import { CertificateDirectory, freePort, Member, ours } from "@etcd-ts/harness";
-import { TestAuthority, type TestCertificate } from "@etcd-ts/tls/testing";
+import { TestAuthority, type TestCertificate } from "@etcd-ts/transport/testing";
 import { WebSocket } from "ws";
 
 const directory = new CertificateDirectory();

@@ -11,7 +11,7 @@ import { dirname } from "node:path";
 import { after, describe, type TestContext, test } from "node:test";
 import { createServer, type TlsOptions } from "node:tls";
 import { CertificateDirectory, Member, ours, runCommand, upstream, withoutUpstream } from "@etcd-ts/harness";
-import { TestAuthority } from "@etcd-ts/tls/testing";
+import { TestAuthority } from "@etcd-ts/transport/testing";
 
 const directory = new CertificateDirectory();
 after(() => directory.remove());

@@ -1,6 +1,6 @@
 /**
- * `scripts/run dev/sim/src/crash-images/main.ts`: records loads, and starts a member from every disk
- * that a power failure could leave.
+ * `scripts/run dev/sim/src/crash-images/main.ts`: records loads, and starts a member from every
+ * disk that a power failure could leave.
  *
  *     scripts/run dev/sim/src/crash-images/main.ts [--minutes M] [--seed N] [--load NAME]
  *         [--stride N] [--part I/N]

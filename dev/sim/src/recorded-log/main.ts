@@ -1,6 +1,6 @@
 /**
- * `scripts/run dev/sim/src/recorded-log/main.ts`: records a log for the present release. Run it once
- * a release, and commit the file: the tests of all later releases replay it.
+ * `scripts/run dev/sim/src/recorded-log/main.ts`: records a log for the present release. Run it
+ * once a release, and commit the file: the tests of all later releases replay it.
  */
 
 import { readFileSync, writeFileSync } from "node:fs";

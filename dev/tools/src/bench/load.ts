@@ -58,7 +58,8 @@ export interface GeneratorResult extends LoadResult {
 }
 
 export async function generate(server: Server, options: LoadOptions): Promise<GeneratorResult> {
-  const { stdout } = await run(process.execPath, [...process.execArgv, 
+  const { stdout } = await run(process.execPath, [
+    ...process.execArgv,
     GENERATOR,
     JSON.stringify({ ...DEFAULTS, url: server.url, ...options }),
   ]);
@@ -71,7 +72,9 @@ export async function generate(server: Server, options: LoadOptions): Promise<Ge
 /** Makes load during another measurement. Returns a function that ends it. */
 export function generateInBackground(server: Server, options: LoadOptions) {
   const all = { ...DEFAULTS, url: server.url, ...options, warmUpSeconds: 0, seconds: 3600 };
-  const child = spawn(process.execPath, [...process.execArgv, GENERATOR, JSON.stringify(all)], { stdio: "ignore" });
+  const child = spawn(process.execPath, [...process.execArgv, GENERATOR, JSON.stringify(all)], {
+    stdio: "ignore",
+  });
   return () => child.kill("SIGKILL");
 }
 

@@ -53,7 +53,11 @@ export async function build(log: (line: string) => void) {
   placeForThisSystem();
   const entries = entryPoints();
   const outputs = entries.map(({ out }) => out);
-  const inputs = [...productFiles(/\.(tsx?|css|html|svg)$/), ...sources(import.meta.dirname, /\.ts$/), join(ROOT, "package-lock.json")];
+  const inputs = [
+    ...productFiles(/\.(tsx?|css|html|svg)$/),
+    ...sources(import.meta.dirname, /\.ts$/),
+    join(ROOT, "package-lock.json"),
+  ];
   if ([LICENSES, ...outputs].every(existsSync) && newest(inputs) <= oldest(outputs)) return;
   log("building the executables");
   await bundle(entries);

@@ -12,9 +12,14 @@ import { fail } from "../command.ts";
 
 const OWN_IMPORT = /(?<=from "|import\("|import ")(?:\.\.?|@etcd-ts)\/[^"]+/g;
 
-/** Checks the types, and writes the declarations of all modules to dist/types. Exits on an error. */
+/**
+ * Checks the types, and writes the declarations of all modules to dist/types. Exits on an error.
+ */
 export function emitDeclarations(): void {
-  const { status } = spawnSync(join(ROOT, "node_modules", ".bin", "tsc"), { cwd: ROOT, stdio: ["ignore", 2, 2] });
+  const { status } = spawnSync(join(ROOT, "node_modules", ".bin", "tsc"), {
+    cwd: ROOT,
+    stdio: ["ignore", 2, 2],
+  });
   if (status !== 0) fail("tsc failed");
 }
 
@@ -25,7 +30,8 @@ export function readDeclarations(source: string): string {
 
 /** `packages/NAME/src/FILE.ts` becomes `outDir/NAME/FILE.d.ts`. */
 export function copyDeclarations(entry: string, outDir: string): void {
-  const targetOf = (path: string) => join(outDir, relative(join(ROOT, "packages"), path).replace("/src/", "/"));
+  const targetOf = (path: string) =>
+    join(outDir, relative(join(ROOT, "packages"), path).replace("/src/", "/"));
   rmSync(outDir, { recursive: true, force: true });
   const modules = new Set([entry]);
   for (const path of modules) {
@@ -33,7 +39,9 @@ export function copyDeclarations(entry: string, outDir: string): void {
     const text = readDeclarations(path).replace(OWN_IMPORT, (specifier) => {
       const imported = createRequire(path).resolve(specifier);
       modules.add(imported);
-      return relative(directory, targetOf(imported)).replace(/^(?!\.)/, "./").replace(/ts$/, "js");
+      return relative(directory, targetOf(imported))
+        .replace(/^(?!\.)/, "./")
+        .replace(/ts$/, "js");
     });
     mkdirSync(directory, { recursive: true });
     writeFileSync(targetOf(path).replace(/ts$/, "d.ts"), text);

@@ -139,5 +139,8 @@ test("a reference to the facts needs its page and its section", () => {
 test("the bundler replaces HERE by the file and line of a log call, except in comments", () => {
   const source = (first: string, second: string) =>
     `import { HERE } from "b";\n// log.info(HERE, "no")\n\nlog.info(${first}, "a");\nlog.warn(\n  ${second},\n  "b");\n`;
-  assert.equal(withLogCallers(source("HERE", "HERE"), "/x/host/run.ts"), source('"host/run.ts:4"', '"host/run.ts:6"'));
+  assert.equal(
+    withLogCallers(source("HERE", "HERE"), "/x/host/run.ts"),
+    source('"host/run.ts:4"', '"host/run.ts:6"'),
+  );
 });

@@ -13,9 +13,11 @@ const ALLOWED: Record<string, string[]> = {
   raft: ["base", "proto"],
   storage: ["base", "proto"],
   mvcc: ["base", "proto", "storage"],
-  grpc: ["base", "tls", "dialer"],
-  http1: ["base"],
-  server: ["base", "proto", "raft", "storage", "mvcc", "grpc", "tls", "dialer"],
+  logging: ["base"],
+  transport: ["base"],
+  grpc: ["base", "transport"],
+  http: ["base", "proto", "transport", "grpc"],
+  server: ["base", "proto", "raft", "storage", "mvcc", "grpc", "transport"],
 };
 
 /** `graph` has the direct dependencies of each package. Returns one line for each violation. */
@@ -32,6 +34,7 @@ export function violations(graph: ReadonlyMap<string, readonly string[]>): strin
 
 function mayDepend(name: string, target: string): boolean {
   if (DEVELOPMENT.includes(target)) return DEVELOPMENT.includes(name);
-  if (name === "client" || name === "etcdctl") return !["server", "raft", "storage", "mvcc"].includes(target);
+  if (["client", "etcdctl", "proxy"].includes(name))
+    return !["server", "raft", "storage", "mvcc"].includes(target);
   return ALLOWED[name]?.includes(target) ?? true;
 }

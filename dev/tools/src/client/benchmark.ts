@@ -38,7 +38,13 @@ async function runRound(specifier: string): Promise<Figures> {
     await member.start();
     const script = join(import.meta.dirname, "benchmark-client.ts");
     return JSON.parse(
-      await mustRun(process.execPath, [...process.execArgv, script, specifier, member.clientUrl, values.operations]),
+      await mustRun(process.execPath, [
+        ...process.execArgv,
+        script,
+        specifier,
+        member.clientUrl,
+        values.operations,
+      ]),
     );
   } finally {
     await member.dispose();

@@ -1,6 +1,6 @@
 /**
- * `scripts/run dev/tools/src/client/pack.ts`: builds the client's tarball in dist/, prints its path,
- * and updates packages/client/API.md from the docstrings.
+ * `scripts/run dev/tools/src/client/pack.ts`: builds the client's tarball in dist/, prints its
+ * path, and updates packages/client/API.md from the docstrings.
  *
  *   --check    fail if API.md is out of date, instead of updating it
  */

@@ -1,7 +1,7 @@
 /**
- * `scripts/run dev/tools/src/clients/main.ts [SUITE...]`: installs test suites that others wrote for
- * upstream, and runs them against upstream and this server, each with an empty directory. Prints a
- * table and updates docs/CLIENTS.md. Exits with 1 if a test passes only with upstream.
+ * `scripts/run dev/tools/src/clients/main.ts [SUITE...]`: installs test suites that others wrote
+ * for upstream, and runs them against upstream and this server, each with an empty directory.
+ * Prints a table and updates docs/CLIENTS.md. Exits with 1 if a test passes only with upstream.
  */
 
 import { spawn } from "node:child_process";

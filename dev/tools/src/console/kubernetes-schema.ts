@@ -1,6 +1,7 @@
 /**
- * `scripts/run dev/tools/src/console/kubernetes-schema.ts [--release v0.34.3]`: regenerates the field
- * names with which the web console decodes Kubernetes objects. Needs Go, to download the modules.
+ * `scripts/run dev/tools/src/console/kubernetes-schema.ts [--release v0.34.3]`: regenerates the
+ * field names with which the web console decodes Kubernetes objects. Needs Go, to download the
+ * modules.
  */
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";

@@ -7,7 +7,7 @@
  *     action   = "off" | "return" | "sleep" | "panic" | "print"
  */
 
-import { parseDuration } from "@etcd-ts/command-line";
+import { parseDuration } from "@etcd-ts/base";
 
 export interface Term {
   /** All must pass, in order. A count decreases each time it passes. */

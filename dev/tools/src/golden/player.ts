@@ -22,8 +22,7 @@ export interface Programs {
 }
 
 export function goldenCases(set: "cli" | "grpc" | "http"): string[] {
-  const directory =
-    set === "cli" ? join(GOLDEN_DIR, set) : join(ROOT, "dev/tools/src/golden", set, "cases");
+  const directory = set === "cli" ? join(GOLDEN_DIR, set) : join(ROOT, "dev/tools/src/golden", set, "cases");
   return readdirSync(directory)
     .flatMap((file) => /^(.*)\.(case|ts)$/.exec(file)?.[1] ?? [])
     .map((name) => `${set}/${name}`);

@@ -31,7 +31,9 @@ const DEBOUNCE_MS = 50;
 
 const args = process.argv.slice(2);
 const nodeOptions = args.filter(
-  (word) => /^--(?!watch$|help$)/.test(word) && process.allowedNodeEnvironmentFlags.has(word) || word.endsWith("-prof"),
+  (word) =>
+    (/^--(?!watch$|help$)/.test(word) && process.allowedNodeEnvironmentFlags.has(word)) ||
+    word.endsWith("-prof"),
 );
 const { values, positionals: words } = readFlags({
   args: args.filter((word) => !nodeOptions.includes(word)),

@@ -60,7 +60,10 @@ function print(text: string) {
   if (text !== "") process.stdout.write(process.stdout.isTTY ? `\r\x1b[K${text}` : text);
 }
 
-async function* eventsOf(file: string, { idleTimeoutMs, namePattern }: RunOptions): AsyncGenerator<TestEvent> {
+async function* eventsOf(
+  file: string,
+  { idleTimeoutMs, namePattern }: RunOptions,
+): AsyncGenerator<TestEvent> {
   // In newer versions of Node, the runner's own time limit applies to each test, and leaves the
   // file's process running.
   const hang = new AbortController();

@@ -5,8 +5,17 @@
 
 import { once } from "node:events";
 import type { Worker } from "node:worker_threads";
-import { errorMessage, errorStack, HERE, type Logger, startThread } from "@etcd-ts/base";
-import { counter, type Family, gauge, type Member } from "@etcd-ts/server";
+import {
+  counter,
+  errorMessage,
+  errorStack,
+  type Family,
+  gauge,
+  HERE,
+  type Logger,
+  startThread,
+} from "@etcd-ts/base";
+import type { Member } from "@etcd-ts/server";
 import type { AppliedBatch } from "../archive/batch.ts";
 import { MemberSource } from "./member-source.ts";
 import {

@@ -1,7 +1,6 @@
 /** Parses the value of a flag. The error texts are those of Go's flag library, which users know. */
 
-import { bad, good, type ParseResult } from "@etcd-ts/base";
-import { parseDuration } from "../values/duration.ts";
+import { bad, good, type ParseResult, parseDuration } from "@etcd-ts/base";
 import { parseBool, parseInteger } from "../values/number.ts";
 import type { FlagKind, FlagValue } from "./command.ts";
 

@@ -4,7 +4,7 @@
  */
 
 import { toError } from "@etcd-ts/base";
-import { isPersonReading } from "../output/line-format.ts";
+import { isPersonReading } from "@etcd-ts/logging";
 import { COMPLETION_COMMANDS, choicesFor, choicesText } from "./choices.ts";
 import { type Command, CommandError, EXIT_ERROR, type Invocation, type Program } from "./command.ts";
 import { helpText, suggestions, usageText } from "./help.ts";

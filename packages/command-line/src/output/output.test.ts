@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { plainLine, timeText } from "./line-format.ts";
+import { plainLine, timeText } from "@etcd-ts/logging";
 import { type Column, resultText, writeOutOf } from "./printer.ts";
 
 const COLUMNS: readonly Column[] = [

@@ -2,10 +2,9 @@
 
 import { closeSync, openSync } from "node:fs";
 import { dirname } from "node:path";
-import { HERE, type Logger, systemReason } from "@etcd-ts/base";
+import { ensureDirectory, HERE, type Logger, systemReason } from "@etcd-ts/base";
 import { parseRotationConfig, type RotationConfig, Timestamps } from "@etcd-ts/logging";
 import { AuditTrail } from "@etcd-ts/server";
-import { ensureDirectory } from "@etcd-ts/storage";
 import type { Config } from "../config/config.ts";
 import { LoggedStartError } from "../config/start-checks.ts";
 import { AuditFile } from "./audit-file.ts";

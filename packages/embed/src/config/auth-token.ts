@@ -5,8 +5,7 @@
  */
 
 import { readFileSync } from "node:fs";
-import { HERE, type Logger, systemReason } from "@etcd-ts/base";
-import { parseDuration } from "@etcd-ts/command-line";
+import { HERE, type Logger, parseDuration, systemReason } from "@etcd-ts/base";
 import { JwtTokens, type TokenKind } from "@etcd-ts/server";
 
 const INVALID_OPTIONS = "auth: invalid auth options";

@@ -4,8 +4,17 @@
  * (milliseconds) and `authTokenTtl` (seconds). Where 0 means a default of the storage or of
  * compaction, `effective` returns the real value.
  */
-import { bad, good, type ParseResult } from "@etcd-ts/base";
-import { HOUR, MILLISECOND, MINUTE, type Nanoseconds, parseDuration, SECOND } from "@etcd-ts/command-line";
+import {
+  bad,
+  good,
+  HOUR,
+  MILLISECOND,
+  MINUTE,
+  type Nanoseconds,
+  type ParseResult,
+  parseDuration,
+  SECOND,
+} from "@etcd-ts/base";
 import type { FlagName, Settings } from "../flags/server-flags.ts";
 
 export interface Config extends Readonly<Settings> {}

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { tlsSettings } from "@etcd-ts/tls";
+import { tlsSettings } from "@etcd-ts/transport";
 import { FlagSet, parseArguments } from "../flags/flag-set.ts";
 import { checkStart, reusePortReason, type StartFailure } from "./start-checks.ts";
 

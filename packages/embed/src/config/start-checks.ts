@@ -3,8 +3,8 @@
  * Each is reported at its stage, like upstream.
  */
 import { HERE, isTls, type Logger, type Url } from "@etcd-ts/base";
-import { parseInitialCluster, validateInitialCluster } from "@etcd-ts/command-line";
-import { tlsSettings } from "@etcd-ts/tls";
+import { parseInitialCluster, validateInitialCluster } from "@etcd-ts/peer";
+import { tlsSettings } from "@etcd-ts/transport";
 import { type Config, compactionRetention } from "./config.ts";
 
 export interface StartFailure {

@@ -4,8 +4,7 @@
  */
 
 import { join } from "node:path";
-import { HERE, isTls, type Logger, type Url } from "@etcd-ts/base";
-import { ensureDirectory } from "@etcd-ts/storage";
+import { ensureDirectory, HERE, isTls, type Logger, type Url } from "@etcd-ts/base";
 import {
   type CertificatePaths,
   ClientIdentity,
@@ -15,7 +14,7 @@ import {
   RevocationFile,
   ServerIdentity,
   tlsSettings,
-} from "@etcd-ts/tls";
+} from "@etcd-ts/transport";
 import type { Config } from "./config.ts";
 
 /**

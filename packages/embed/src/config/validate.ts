@@ -4,8 +4,17 @@
  * is checked at the start. Warnings go to the log.
  */
 import { isIPv4, isIPv6 } from "node:net";
-import { HERE, isUnix, type Logger, showUrls, splitHostPort, type Url } from "@etcd-ts/base";
-import { formatDuration, MILLISECOND, SECOND } from "@etcd-ts/command-line";
+import {
+  formatDuration,
+  HERE,
+  isUnix,
+  type Logger,
+  MILLISECOND,
+  SECOND,
+  showUrls,
+  splitHostPort,
+  type Url,
+} from "@etcd-ts/base";
 import { GATE_NAMES, GATES, type Gate } from "../flags/feature-gates.ts";
 import { NO_GATES } from "../flags/kind.ts";
 import { FLAG_NAMES, FLAGS, type FlagName, settingKey } from "../flags/server-flags.ts";

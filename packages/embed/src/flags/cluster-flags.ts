@@ -1,5 +1,5 @@
 /** Flags for finding and joining the cluster. */
-import { SECOND } from "@etcd-ts/command-line";
+import { SECOND } from "@etcd-ts/base";
 import { flag } from "./flag.ts";
 import { BOOL, choice, DURATION, type Kind, STRING, URLS } from "./kind.ts";
 import { DEFAULT_CLIENT_URLS, DEFAULT_NAME, DEFAULT_PEER_URLS } from "./member-flags.ts";

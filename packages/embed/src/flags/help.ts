@@ -1,6 +1,5 @@
 /** The text for `--help`, for `--version`, and for a mistake in a flag. */
-import { showUrls, type Url } from "@etcd-ts/base";
-import { formatDuration } from "@etcd-ts/command-line";
+import { formatDuration, showUrls, type Url } from "@etcd-ts/base";
 import { FeatureGates, GATE_NAMES, GATES } from "./feature-gates.ts";
 import { DURATION } from "./kind.ts";
 import { FLAG_GROUPS, FLAGS, type FlagName } from "./server-flags.ts";

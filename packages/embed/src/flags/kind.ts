@@ -2,14 +2,17 @@
  * The kinds of values of flags: how to read each kind from the command line, its JSON type in the
  * configuration file, and how to show it. A kind knows nothing about flags.
  */
-import { bad, good, type ParseResult, parseUrls, type Url, uniqueUrls } from "@etcd-ts/base";
 import {
+  bad,
+  good,
   type Nanoseconds,
-  parseBool,
-  parseDecimal,
+  type ParseResult,
   parseDuration,
-  parseInteger,
-} from "@etcd-ts/command-line";
+  parseUrls,
+  type Url,
+  uniqueUrls,
+} from "@etcd-ts/base";
+import { parseBool, parseDecimal, parseInteger } from "@etcd-ts/command-line";
 import { FeatureGates, parseFeatureGates } from "./feature-gates.ts";
 
 export interface Kind<T> {

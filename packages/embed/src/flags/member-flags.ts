@@ -1,6 +1,5 @@
 /** Flags of the member itself: name, directories, addresses, raft's timing, storage and limits. */
-import { parseUrls, type Url } from "@etcd-ts/base";
-import { HOUR, MILLISECOND, MINUTE, SECOND } from "@etcd-ts/command-line";
+import { HOUR, MILLISECOND, MINUTE, parseUrls, SECOND, type Url } from "@etcd-ts/base";
 import { flag } from "./flag.ts";
 import {
   BOOL,

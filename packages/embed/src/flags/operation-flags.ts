@@ -1,5 +1,5 @@
 /** Flags for operators: profiles, metrics, logs and traces. */
-import { HOUR, MILLISECOND, SECOND } from "@etcd-ts/command-line";
+import { HOUR, MILLISECOND, SECOND } from "@etcd-ts/base";
 import { flag } from "./flag.ts";
 import { BOOL, DURATION, INT, STRING, STRINGS, UINT, URLS } from "./kind.ts";
 

@@ -1,16 +1,17 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { type ParseResult, parseUrls, splitHostPort } from "@etcd-ts/base";
 import {
   formatDuration,
   HOUR,
   MILLISECOND,
   MINUTE,
-  parseBool,
+  type ParseResult,
   parseDuration,
-  parseInteger,
+  parseUrls,
   SECOND,
-} from "@etcd-ts/command-line";
+  splitHostPort,
+} from "@etcd-ts/base";
+import { parseBool, parseInteger } from "@etcd-ts/command-line";
 import fc from "fast-check";
 import { GATE_NAMES, GATES, parseFeatureGates } from "./feature-gates.ts";
 

@@ -1,12 +1,11 @@
 /** Creates the continuous backup from the flags (`--backup-url`). */
 
 import type { Backup } from "@etcd-ts/backup/member";
-import { errorMessage, HERE, type Logger } from "@etcd-ts/base";
+import { errorMessage, HERE, type Logger, memoryOfProcess } from "@etcd-ts/base";
 import { SERVER_VERSION } from "@etcd-ts/server";
 import type { Config } from "../config/config.ts";
 import { LoggedStartError } from "../config/start-checks.ts";
 import { BACKUP_BACKLOG } from "../limits.ts";
-import { memoryOfProcess } from "./memory-limits.ts";
 import { milliseconds } from "./server-config.ts";
 
 /** Returns undefined if backup is off. Throws if its URL or a key is invalid. */

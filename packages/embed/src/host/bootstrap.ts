@@ -4,8 +4,7 @@
  */
 
 import { HERE, type Logger } from "@etcd-ts/base";
-import { showInitialCluster, validateInitialCluster } from "@etcd-ts/command-line";
-import { findCluster, type JoinedCluster } from "@etcd-ts/peer";
+import { findCluster, type JoinedCluster, showInitialCluster, validateInitialCluster } from "@etcd-ts/peer";
 import { computeMemberId } from "@etcd-ts/server";
 import type { Config } from "../config/config.ts";
 import { LoggedStartError, logStartFailure, type StartFailure } from "../config/start-checks.ts";
@@ -18,7 +17,7 @@ export async function withInitialCluster(config: Config, log: Logger): Promise<C
     return { ...config, initialCluster, initialClusterToken: config.discoveryToken };
   }
   if (config.discoverySrv === "") return config;
-  const { clusterFromSrv } = await import("@etcd-ts/discovery");
+  const { clusterFromSrv } = await import("../discovery/srv.ts");
   const cluster = await clusterFromSrv(config, log);
   if (!cluster.ok)
     failStart({ stage: "start", reason: `error setting up initial cluster: ${cluster.reason}` }, log);
@@ -42,7 +41,7 @@ async function discover(config: Config, log: Logger): Promise<string> {
   if (config.initialClusterState === "existing")
     fail("discovery URL should not be set when joining existing initial cluster");
   log.info(HERE, "Bootstrapping cluster using v3 discovery.");
-  const { clusterFromService } = await import("@etcd-ts/discovery");
+  const { clusterFromService } = await import("../discovery/discovery-service.ts");
   const id = computeMemberId(
     config.initialAdvertisePeerUrls.map(({ text }) => text),
     config.discoveryToken,

@@ -6,7 +6,7 @@
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import type { LogFields, Url } from "@etcd-ts/base";
-import { formatDuration, MILLISECOND } from "@etcd-ts/command-line";
+import { formatDuration, MILLISECOND } from "@etcd-ts/base";
 import { type Config, compactionRetention, effective } from "../config/config.ts";
 import { BUILD_ID, goArchitecture, goPlatform, SERVER_VERSION } from "../config/version.ts";
 

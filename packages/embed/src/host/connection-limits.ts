@@ -7,7 +7,7 @@
  */
 
 import type { Limit } from "@etcd-ts/base";
-import { ConnectionCount } from "@etcd-ts/grpc";
+import { ConnectionCount } from "@etcd-ts/transport";
 
 export const DESCRIPTORS_LEFT_BY_CLIENTS: Limit = {
   name: "reserved file descriptors",

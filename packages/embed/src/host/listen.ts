@@ -8,19 +8,22 @@
  */
 
 import { HERE, isTls, isUnix, type Logger, type Url } from "@etcd-ts/base";
+import type { GrpcServer } from "@etcd-ts/grpc";
+import type { HttpService } from "@etcd-ts/http";
 import {
-  type GrpcServer,
+  boundUrl,
   type ListeningSocket,
+  openSocket,
   type PortHandlers,
   PortListener,
   type PortOptions,
-} from "@etcd-ts/grpc";
-import { type ServerIdentity, TlsAcceptor } from "@etcd-ts/tls";
+  type ServerIdentity,
+  TlsAcceptor,
+} from "@etcd-ts/transport";
 import type { Config } from "../config/config.ts";
 import { clientIdentity } from "../config/tls-identities.ts";
-import type { ClientHttp, HttpService } from "../http/client-http.ts";
+import type { ClientHttp } from "../http/client-http.ts";
 import type { ConnectionLimits } from "./connection-limits.ts";
-import { boundUrl, openSocket } from "./open-socket.ts";
 
 /** The URLs with the same address, and its socket. */
 interface OpenAddress {

@@ -4,14 +4,20 @@
  */
 
 import { errorMessage, HERE, isTls, type Logger, type Url } from "@etcd-ts/base";
-import { type ConnectionHandler, type ListeningSocket, PortListener } from "@etcd-ts/grpc";
-import type { Http1Server } from "@etcd-ts/http1";
-import { type ServerIdentity, TlsAcceptor } from "@etcd-ts/tls";
+import type { Http1Server } from "@etcd-ts/http";
+import {
+  boundUrl,
+  type ConnectionHandler,
+  type ListeningSocket,
+  openSocket,
+  PortListener,
+  type ServerIdentity,
+  TlsAcceptor,
+} from "@etcd-ts/transport";
 import type { Config } from "../config/config.ts";
 import { LoggedStartError } from "../config/start-checks.ts";
 import { peerIdentity } from "../config/tls-identities.ts";
 import type { ConnectionLimits } from "./connection-limits.ts";
-import { boundUrl, openSocket } from "./open-socket.ts";
 
 export class PeerListeners {
   private readonly config: Config;

@@ -7,21 +7,28 @@
  */
 
 import { join } from "node:path";
-import { ByteBudget, errorMessage, HERE, type Logger } from "@etcd-ts/base";
-import { MILLISECOND } from "@etcd-ts/command-line";
+import {
+  ByteBudget,
+  clientBytesOf,
+  errorMessage,
+  HERE,
+  type Logger,
+  MILLISECOND,
+  memoryOfProcess,
+} from "@etcd-ts/base";
 import { GrpcServer, type Router } from "@etcd-ts/grpc";
+import { fileDescriptorLimit } from "@etcd-ts/http";
 import { nowMicros } from "@etcd-ts/logging";
 import { CorruptionMonitor, peerHttp } from "@etcd-ts/peer";
 import { addMethods, isExactFor, type Member, methodTable, Passwords, SlowRequests } from "@etcd-ts/server";
-import { usageMethods } from "@etcd-ts/usage";
 import { auditOf } from "../audit/audit.ts";
 import { bcryptCostOf, loginsOf } from "../auth/logins.ts";
 import { PasswordPool } from "../auth/password-pool.ts";
 import { type Config, effective } from "../config/config.ts";
 import { checkPermission, type DirKind, identifyDataDir } from "../config/data-dir.ts";
 import { checkStart, LoggedStartError, reusePortReason } from "../config/start-checks.ts";
+import { usageMethods } from "../features/top/usage-service.ts";
 import { ClientHttp } from "../http/client-http.ts";
-import { fileDescriptorLimit } from "../http/debug-vars.ts";
 import { allOf, tracingOf } from "../tracing/tracing.ts";
 import { backupOf } from "./backup.ts";
 import { bootstrap, failStart, withInitialCluster } from "./bootstrap.ts";
@@ -29,7 +36,6 @@ import { TurnClock } from "./clock.ts";
 import { connectionLimits, DESCRIPTORS_LEFT_BY_CLIENTS } from "./connection-limits.ts";
 import { DatabaseEvents, HostedMember } from "./hosted-member.ts";
 import { ClientListeners, ClientSockets, type ListenerParts } from "./listen.ts";
-import { clientBytesOf, memoryOfProcess } from "./memory-limits.ts";
 import { type OpenedMember, openMember } from "./open-member.ts";
 import { peerDialOptions } from "./peer-dial-options.ts";
 import { PeerListeners } from "./peer-listener.ts";
@@ -200,7 +206,7 @@ async function checkCorruption(
 
 async function autoDefragOf(member: Member, config: Config, logger: Logger, expectTurnEnd: () => void) {
   if (!config.autoDefrag) return undefined;
-  const { AutoDefrag } = await import("@etcd-ts/auto-defrag");
+  const { AutoDefrag } = await import("../features/auto-defrag/auto-defrag.ts");
   const connecting = peerDialOptions(config, logger);
   const retentionMs = milliseconds(config.emergencyCompactionRetention);
   return new AutoDefrag({ member, connecting, retentionMs, logger, expectTurnEnd });

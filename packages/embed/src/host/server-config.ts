@@ -1,13 +1,22 @@
 /** Converts the validated flags to the settings of the server's parts. */
 
 import { randomInt } from "node:crypto";
-import { HERE, humanBytes, type Logger, SeededRandom } from "@etcd-ts/base";
-import { MILLISECOND, parseInitialCluster } from "@etcd-ts/command-line";
+import {
+  affordsCheckpoints,
+  bufferBytesOf,
+  HERE,
+  humanBytes,
+  type Logger,
+  MILLISECOND,
+  memoryOfProcess,
+  SeededRandom,
+  valueBytesOf,
+} from "@etcd-ts/base";
 import { CHECKPOINT_PACE } from "@etcd-ts/mvcc";
 import type { JoinedCluster } from "@etcd-ts/peer";
+import { parseInitialCluster } from "@etcd-ts/peer";
 import type { AutoCompactionMode } from "@etcd-ts/server";
 import { type Config, compactionRetention, effective } from "../config/config.ts";
-import { affordsCheckpoints, bufferBytesOf, memoryOfProcess, valueBytesOf } from "./memory-limits.ts";
 import type { MemberConfig } from "./open-member.ts";
 
 /**

@@ -4,8 +4,15 @@
  * only when it is true.
  */
 
-import { formatDuration, formatMilliseconds, HERE, humanBytes, isTls, type Logger } from "@etcd-ts/base";
-import { MILLISECOND } from "@etcd-ts/command-line";
+import {
+  formatDuration,
+  formatMilliseconds,
+  HERE,
+  humanBytes,
+  isTls,
+  type Logger,
+  MILLISECOND,
+} from "@etcd-ts/base";
 import {
   type DatabaseSizes,
   hex,

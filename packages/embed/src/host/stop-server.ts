@@ -4,7 +4,6 @@
  */
 
 import { setTimeout as wait } from "node:timers/promises";
-import type { AutoDefrag } from "@etcd-ts/auto-defrag";
 import type { Backup } from "@etcd-ts/backup/member";
 import type { Logger } from "@etcd-ts/base";
 import type { GrpcServer } from "@etcd-ts/grpc";
@@ -14,6 +13,7 @@ import { type Member, requestTimeoutMs } from "@etcd-ts/server";
 import type { Audit } from "../audit/audit.ts";
 import type { PasswordPool } from "../auth/password-pool.ts";
 import type { Config } from "../config/config.ts";
+import type { AutoDefrag } from "../features/auto-defrag/auto-defrag.ts";
 import type { ClientHttp } from "../http/client-http.ts";
 import type { Tracing } from "../tracing/tracing.ts";
 import type { HostedMember } from "./hosted-member.ts";

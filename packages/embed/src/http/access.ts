@@ -4,7 +4,7 @@
  * (`http-endpoints.md` 1).
  */
 
-import { type Exchange, type RequestUrl, respondWithError } from "@etcd-ts/gateway";
+import { type Exchange, type RequestUrl, respondWithError } from "@etcd-ts/http";
 
 const OLD_PREFIX = "/v3beta/";
 const GATEWAY_PREFIX = "/v3/";

@@ -4,7 +4,7 @@
  */
 
 import { HERE, type Logger } from "@etcd-ts/base";
-import type { Routes } from "@etcd-ts/gateway";
+import type { Routes } from "@etcd-ts/http";
 import {
   type Exchange,
   NO_SNIFF,
@@ -12,7 +12,7 @@ import {
   PLAIN_TEXT,
   type RequestUrl,
   respondWithError,
-} from "@etcd-ts/gateway";
+} from "@etcd-ts/http";
 import { type ProbedMember, probe } from "./health.ts";
 
 /** Calls `onEnd` once, with undefined or with the reason why the check failed. */

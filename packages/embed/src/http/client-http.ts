@@ -6,36 +6,29 @@
 import type { Backup } from "@etcd-ts/backup/member";
 import type { ByteBudget, Logger } from "@etcd-ts/base";
 import type { consoles } from "@etcd-ts/console";
+import type { GrpcServer } from "@etcd-ts/grpc";
 import {
+  addProfiles,
   type Exchange,
-  Gateway,
-  GatewaySockets,
-  Http1Exchange,
-  Http2Exchange,
+  type HttpService,
+  hasWord,
+  httpService,
+  MetricsEndpoint,
   onlyGet,
   Routes,
   respondWithError,
   serveRequest,
-} from "@etcd-ts/gateway";
-import type { GrpcServer, HttpRequestHandler } from "@etcd-ts/grpc";
-import { Http1Server, type Http1ServerOptions, hasWord } from "@etcd-ts/http1";
+} from "@etcd-ts/http";
+import { Gateway, GatewaySockets } from "@etcd-ts/json-gateway";
 import { versionEndpoint } from "@etcd-ts/peer";
 import type { Member } from "@etcd-ts/server";
 import type { Config } from "../config/config.ts";
 import { type AccessRules, corsFields, passAccess } from "./access.ts";
+import { familyCollector } from "./all-families.ts";
+import { callsPage, eventsPage } from "./call-pages.ts";
 import { CheckEndpoints } from "./checks.ts";
-import { callsPage, eventsPage } from "./debug/call-pages.ts";
-import { addProfiles } from "./debug/pprof.ts";
 import { debugVarsEndpoint } from "./debug-vars.ts";
 import { type HealthCounters, HealthEndpoint, type ProbedMember } from "./health.ts";
-import { familyCollector } from "./metrics/all-families.ts";
-import { MetricsEndpoint } from "./metrics/metrics-endpoint.ts";
-
-/** Receives the requests of the listeners. */
-export interface HttpService {
-  readonly http1: Http1Server;
-  readonly onHttpRequest: HttpRequestHandler;
-}
 
 export interface ClientHttpParts {
   readonly config: Config;
@@ -175,13 +168,6 @@ function addGateway(routes: Routes, gateway: Gateway): void {
     sockets.accept(exchange, url, taken);
     taken.socket.resume();
   });
-}
-
-export function httpService(options: Http1ServerOptions, serve: (exchange: Exchange) => void): HttpService {
-  return {
-    http1: new Http1Server(options, (request) => serve(new Http1Exchange(request))),
-    onHttpRequest: (request) => serve(new Http2Exchange(request)),
-  };
 }
 
 const VERSION = "13";

@@ -3,9 +3,9 @@
  * and raft's state.
  */
 
-import { readFileSync } from "node:fs";
 import { getHeapStatistics } from "node:v8";
-import type { Handler } from "@etcd-ts/gateway";
+import type { Handler } from "@etcd-ts/http";
+import { fileDescriptorLimit, processMemory } from "@etcd-ts/http";
 import type { RaftStatus } from "@etcd-ts/server";
 
 const TYPE: readonly [string, string] = ["Content-Type", "application/json; charset=utf-8"];
@@ -23,27 +23,6 @@ export function debugVarsEndpoint(raftStatus: () => RaftStatus): Handler {
     exchange.write(`{\n${lines.join(",\n")}\n}\n`);
     exchange.end();
   };
-}
-
-/** The soft limit of open files. 0 if the system does not report it. */
-export function fileDescriptorLimit(): number {
-  try {
-    const limits = readFileSync("/proc/self/limits", "utf8");
-    return Number(/^Max open files\s+(\d+)/m.exec(limits)?.[1] ?? 0);
-  } catch {
-    return 0;
-  }
-}
-
-export type ProcessMemory = Pick<NodeJS.MemoryUsage, "rss" | "external" | "arrayBuffers">;
-
-/** In bytes. All are 0 if the system does not report them, as in a chroot without /proc. */
-export function processMemory(): ProcessMemory {
-  try {
-    return process.memoryUsage();
-  } catch {
-    return { rss: 0, external: 0, arrayBuffers: 0 };
-  }
 }
 
 /** Uses upstream's names, as far as Node has similar values. */

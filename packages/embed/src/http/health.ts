@@ -4,7 +4,7 @@
  */
 
 import { HERE, type Logger } from "@etcd-ts/base";
-import { type Exchange, PLAIN_TEXT, type RequestUrl, respondWithError } from "@etcd-ts/gateway";
+import { type Exchange, PLAIN_TEXT, type RequestUrl, respondWithError } from "@etcd-ts/http";
 import type { Status } from "@etcd-ts/proto";
 import { ProbeRead, type ServedMember } from "@etcd-ts/server";
 

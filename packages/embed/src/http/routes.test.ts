@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { cleanPath, parseTarget, Routes, serveRequest } from "@etcd-ts/gateway";
-import { FakeExchange, type FakeRequest } from "@etcd-ts/gateway/testing";
+import { cleanPath, parseTarget, Routes, serveRequest } from "@etcd-ts/http";
+import { FakeExchange, type FakeRequest } from "@etcd-ts/http/testing";
 import { type AccessRules, passAccess } from "./access.ts";
 
 function serve(request: FakeRequest): FakeExchange {

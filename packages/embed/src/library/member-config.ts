@@ -4,8 +4,7 @@
  */
 
 import { type Logger, showUrls } from "@etcd-ts/base";
-import { jsonLine } from "@etcd-ts/command-line";
-import { LineLogger, openLog, parseLevel } from "@etcd-ts/logging";
+import { jsonLine, LineLogger, openLog, parseLevel } from "@etcd-ts/logging";
 import type { Config } from "../config/config.ts";
 import { validate } from "../config/validate.ts";
 import { FlagSet, parseArguments } from "../flags/flag-set.ts";

@@ -66,7 +66,13 @@ export const FLAG_TESTS: Readonly<Record<string, readonly (FlagName | GateName)[
     "peer-client-cert-file",
     "peer-client-key-file",
   ],
-  "tests/e2e/security/security.test.ts": ["cert-file", "client-cert-auth", "client-crl-file", "key-file", "trusted-ca-file"],
+  "tests/e2e/security/security.test.ts": [
+    "cert-file",
+    "client-cert-auth",
+    "client-crl-file",
+    "key-file",
+    "trusted-ca-file",
+  ],
   "tests/e2e/cluster/bootstrap.test.ts": [
     "discovery-srv",
     "discovery-srv-name",
@@ -104,7 +110,7 @@ export const FLAG_TESTS: Readonly<Record<string, readonly (FlagName | GateName)[
   "packages/etcd/src/config/start-up.test.ts": ["config-file", "feature-gates"],
   "packages/embed/src/http/routes.test.ts": ["host-whitelist"],
   "packages/logging/src/log.test.ts": ["log-level", "logger"],
-  "packages/tls/src/acceptor.test.ts": [
+  "packages/transport/src/tls/acceptor.test.ts": [
     "cipher-suites",
     "client-cert-allowed-hostname",
     "peer-cert-allowed-cn",
@@ -112,7 +118,7 @@ export const FLAG_TESTS: Readonly<Record<string, readonly (FlagName | GateName)[
     "tls-max-version",
     "tls-min-version",
   ],
-  "packages/tls/src/identity.test.ts": ["peer-crl-file", "self-signed-cert-validity"],
+  "packages/transport/src/tls/identity.test.ts": ["peer-crl-file", "self-signed-cert-validity"],
   "packages/peer/src/transport/peer-client.test.ts": ["SetMemberLocalAddr"],
   "packages/server/src/disk/persistence.test.ts": ["backend-batch-interval", "backend-batch-limit"],
   "packages/server/src/leader/auto-compaction.test.ts": ["auto-compaction-mode", "auto-compaction-retention"],

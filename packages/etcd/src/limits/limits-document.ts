@@ -1,20 +1,15 @@
 /** Generates docs/LIMITS.md from the limits in the code. A test checks that they are equal. */
 
 import type { Limit } from "@etcd-ts/base";
-import {
-  CLIENT_MEMORY,
-  DESCRIPTORS_LEFT_BY_CLIENTS,
-  ETCD_LIMITS,
-  REQUEST_LIMITS,
-  TLS_OVERHEAD,
-} from "@etcd-ts/embed";
-import { GATEWAY_LIMITS, TARGET_LENGTH } from "@etcd-ts/gateway";
-import { GRPC_LIMITS, PORT_LIMITS } from "@etcd-ts/grpc";
-import { HTTP1_LIMITS } from "@etcd-ts/http1";
+import { CLIENT_MEMORY } from "@etcd-ts/base";
+import { DESCRIPTORS_LEFT_BY_CLIENTS, ETCD_LIMITS, REQUEST_LIMITS, USAGE_LIMITS } from "@etcd-ts/embed";
+import { GRPC_LIMITS } from "@etcd-ts/grpc";
+import { HTTP1_LIMITS, TARGET_LENGTH } from "@etcd-ts/http";
+import { GATEWAY_LIMITS } from "@etcd-ts/json-gateway";
 import { PEER_LIMITS } from "@etcd-ts/peer";
 import { PROXY_LIMITS } from "@etcd-ts/proxy/limits";
 import { CORE_LIMITS } from "@etcd-ts/server";
-import { USAGE_LIMITS } from "@etcd-ts/usage";
+import { PORT_LIMITS, TLS_OVERHEAD } from "@etcd-ts/transport";
 
 interface Chapter {
   readonly title: string;

@@ -1,17 +1,15 @@
 /** `doctor`: examines a cluster without changing it. The rules are in `@etcd-ts/doctor`. */
 
-import { errorMessage, formatMilliseconds, humanBytes } from "@etcd-ts/base";
-import type { Client } from "@etcd-ts/client";
 import {
-  type Command,
-  CommandError,
-  command,
+  errorMessage,
+  formatMilliseconds,
+  humanBytes,
   MILLISECOND,
-  outputWidth,
   parseDuration,
   SECOND,
-  tableFlags,
-} from "@etcd-ts/command-line";
+} from "@etcd-ts/base";
+import type { Client } from "@etcd-ts/client";
+import { type Command, CommandError, command, outputWidth, tableFlags } from "@etcd-ts/command-line";
 import {
   DEFAULT_THRESHOLDS,
   diagnose,

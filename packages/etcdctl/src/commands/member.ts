@@ -1,14 +1,7 @@
 /** `member add|remove|update|promote|replace|list` */
 
-import { parseUrls } from "@etcd-ts/base";
-import {
-  type Command,
-  CommandError,
-  command,
-  EXIT_BAD_FEATURE,
-  EXIT_ERROR,
-  SECOND,
-} from "@etcd-ts/command-line";
+import { parseUrls, SECOND } from "@etcd-ts/base";
+import { type Command, CommandError, command, EXIT_BAD_FEATURE, EXIT_ERROR } from "@etcd-ts/command-line";
 import {
   ClusterService,
   type Codec,

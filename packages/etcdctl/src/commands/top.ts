@@ -1,7 +1,7 @@
 /** `top`: what uses the space of a cluster, and who causes its load. */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { errorMessage, humanBytes } from "@etcd-ts/base";
+import { errorMessage, humanBytes, MILLISECOND, SECOND } from "@etcd-ts/base";
 import { Code, RequestError } from "@etcd-ts/client";
 import {
   type Command,
@@ -9,8 +9,6 @@ import {
   command,
   EXIT_ERROR,
   type FlagTable,
-  MILLISECOND,
-  SECOND,
   tableFlags,
   type ValuesOf,
 } from "@etcd-ts/command-line";

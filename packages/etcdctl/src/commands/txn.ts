@@ -3,15 +3,8 @@
  * standard input. A blank line ends each part.
  */
 
-import {
-  type Command,
-  CommandError,
-  command,
-  isPersonReading,
-  type Program,
-  parse,
-  usageText,
-} from "@etcd-ts/command-line";
+import { type Command, CommandError, command, type Program, parse, usageText } from "@etcd-ts/command-line";
+import { isPersonReading } from "@etcd-ts/logging";
 import {
   type Compare,
   createRequestOp,

@@ -43,7 +43,11 @@ export function commandCoverage(): string {
     "",
     "| command | flags | state |",
     "|---|---|---|",
-    line("etcdctl", ROOT.flags, "works: `tests/e2e/compat/golden-cli.test.ts`; each flag also as `ETCDCTL_…`"),
+    line(
+      "etcdctl",
+      ROOT.flags,
+      "works: `tests/e2e/compat/golden-cli.test.ts`; each flag also as `ETCDCTL_…`",
+    ),
     ...rows.flatMap(commandLines),
   ].join("\n");
 }

@@ -8,9 +8,13 @@ test("the end of the input is noticed, also when it came before anybody asked", 
     const first = await nextLine();
     await new Promise((resolve) => process.stdin.once("end", resolve));
     console.log(JSON.stringify([first, await nextLine(), (await nextLine()) ?? "end"]));`;
-  const { stdout } = spawnSync(process.execPath, [...process.execArgv, "--input-type=module", "-e", program], {
-    input: "a\nb\n",
-    encoding: "utf8",
-  });
+  const { stdout } = spawnSync(
+    process.execPath,
+    [...process.execArgv, "--input-type=module", "-e", program],
+    {
+      input: "a\nb\n",
+      encoding: "utf8",
+    },
+  );
   assert.equal(stdout, '["a","b","end"]\n');
 });

@@ -21,7 +21,11 @@ test("stray bytes of the command line arrive", { skip: process.platform !== "lin
   const module = new URL("word-bytes.ts", import.meta.url).href;
   const program = `import { programWords, wordBytes } from "${module}";
     console.log(programWords().map((word) => Buffer.from(wordBytes(word)).toString("hex")).join());`;
-  const script = `exec "$0" --input-type=module -e "$1" -- x "$(printf 'a\\377b')" 键`;
-  const { stdout } = spawnSync("sh", ["-c", script, process.execPath, program], { encoding: "utf8" });
+  const script = `exec "$0" "$@" -- x "$(printf 'a\\377b')" 键`;
+  const { stdout } = spawnSync(
+    "sh",
+    ["-c", script, process.execPath, ...process.execArgv, "--input-type=module", "-e", program],
+    { encoding: "utf8" },
+  );
   assert.match(stdout, /(^|,)61ff62,e994ae\n$/);
 });

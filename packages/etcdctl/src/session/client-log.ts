@@ -2,7 +2,7 @@
 
 import type { LogFields, LogLevel } from "@etcd-ts/base";
 import type { ConnectionChange, FailedAttempt } from "@etcd-ts/client";
-import { isPersonReading, jsonLine, plainLine } from "@etcd-ts/command-line";
+import { isPersonReading, jsonLine, plainLine } from "@etcd-ts/logging";
 import { Code } from "@etcd-ts/proto";
 
 export function logLine(

@@ -8,7 +8,10 @@ function runPrompt(input: string, isTerminal: boolean) {
     process.stdin.isTTY = ${isTerminal};
     const passwords = [await askPassword("Password: "), await askPassword("Again: ")];
     console.log(JSON.stringify(passwords));`;
-  return spawnSync(process.execPath, [...process.execArgv, "--input-type=module", "-e", program], { input, encoding: "utf8" });
+  return spawnSync(process.execPath, [...process.execArgv, "--input-type=module", "-e", program], {
+    input,
+    encoding: "utf8",
+  });
 }
 
 test("passwords arrive as they were typed, or piped", () => {

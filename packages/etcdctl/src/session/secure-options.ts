@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 import { HERE } from "@etcd-ts/base";
 import { CommandError, EXIT_BAD_ARGUMENTS, type Invocation } from "@etcd-ts/command-line";
-import { checkKeyPair, parseCertificates } from "@etcd-ts/tls/client";
+import { checkKeyPair, parseCertificates } from "@etcd-ts/transport";
 import { logLine } from "./client-log.ts";
 
 /** The values of a command's flags. */

@@ -20,10 +20,10 @@ import {
   type Flag,
   type FlagValue,
   type Invocation,
-  isPersonReading,
 } from "@etcd-ts/command-line";
-import { lookupClientSrv } from "@etcd-ts/dialer";
+import { isPersonReading } from "@etcd-ts/logging";
 import { describeStatus, type Method } from "@etcd-ts/proto";
+import { lookupClientSrv } from "@etcd-ts/transport";
 import { FORMATS, type Format, type Printable, render } from "../output/printable.ts";
 import { ConnectionAdvice, logLine } from "./client-log.ts";
 import { type VariableRules, variableOf, withEnvironment } from "./environment.ts";

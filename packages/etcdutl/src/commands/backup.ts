@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { constants } from "node:os";
 import { basename } from "node:path";
 import type { Change, Target } from "@etcd-ts/backup";
-import { humanBytes, utf8Bytes, utf8String } from "@etcd-ts/base";
+import { humanBytes, MILLISECOND, parseDuration, utf8Bytes, utf8String } from "@etcd-ts/base";
 import {
   type Command,
   CommandError,
@@ -13,9 +13,7 @@ import {
   EXIT_BAD_FEATURE,
   type Flag,
   type Invocation,
-  MILLISECOND,
   Progress,
-  parseDuration,
   writeOutOf,
 } from "@etcd-ts/command-line";
 

@@ -1,14 +1,8 @@
 /** `defrag --data-dir DIR`: rewrites the database of a stopped member without free pages. */
 
 import { errorMessage, formatDuration, HERE, humanBytes } from "@etcd-ts/base";
-import {
-  CommandError,
-  command,
-  EXIT_ERROR,
-  type FlagValues,
-  type Invocation,
-  log,
-} from "@etcd-ts/command-line";
+import { CommandError, command, EXIT_ERROR, type FlagValues, type Invocation } from "@etcd-ts/command-line";
+import { log } from "@etcd-ts/logging";
 import { type Committer, type Database, dataDirectory, RealDisk } from "@etcd-ts/storage";
 import { mustExist } from "../file/database-file.ts";
 import { openForWriting } from "../file/locks.ts";

@@ -12,9 +12,9 @@ import {
   EXIT_ERROR,
   type FlagValues,
   type Invocation,
-  log,
   parseFlagValue,
 } from "@etcd-ts/command-line";
+import { log } from "@etcd-ts/logging";
 import { decodeInternalRaftRequest, EntryType, RaftRequestField } from "@etcd-ts/proto";
 import { SERVER_VERSION, storageVersionOf } from "@etcd-ts/server";
 import {

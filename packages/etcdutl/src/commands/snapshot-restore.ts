@@ -7,17 +7,15 @@
 import { createHash } from "node:crypto";
 import { bad, good, HERE, type ParseResult, parseUrls } from "@etcd-ts/base";
 import {
-  advertisedUrlsError,
   CommandError,
   command,
   EXIT_BAD_ARGUMENTS,
   EXIT_ERROR,
   type FlagValues,
   type Invocation,
-  log,
-  parseInitialCluster,
-  validateInitialCluster,
 } from "@etcd-ts/command-line";
+import { log } from "@etcd-ts/logging";
+import { advertisedUrlsError, parseInitialCluster, validateInitialCluster } from "@etcd-ts/peer";
 import type { InitialMember } from "@etcd-ts/server";
 import {
   type DataDirectory,

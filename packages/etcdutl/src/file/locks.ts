@@ -4,7 +4,8 @@
  */
 
 import { HERE } from "@etcd-ts/base";
-import { CommandError, EXIT_PANIC, type FlagValues, log } from "@etcd-ts/command-line";
+import { CommandError, EXIT_PANIC, type FlagValues } from "@etcd-ts/command-line";
+import { log } from "@etcd-ts/logging";
 import { Committer, RealDisk, retryFor } from "@etcd-ts/storage";
 
 const NANOSECONDS_PER_MS = 1e6;

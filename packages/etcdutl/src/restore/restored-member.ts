@@ -9,7 +9,7 @@
  */
 
 import { EMPTY_BYTES, HERE, utf8Bytes } from "@etcd-ts/base";
-import { log } from "@etcd-ts/command-line";
+import { log } from "@etcd-ts/logging";
 import { AlarmType, decodeAlarmMember } from "@etcd-ts/proto";
 import {
   bootstrapCluster,

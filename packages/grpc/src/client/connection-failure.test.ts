@@ -1,9 +1,8 @@
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
 import { test } from "node:test";
-import { DialError } from "@etcd-ts/dialer";
-import { clientTlsOptions } from "@etcd-ts/tls/client";
-import { TestAuthority } from "@etcd-ts/tls/testing";
+import { clientTlsOptions, DialError } from "@etcd-ts/transport";
+import { TestAuthority } from "@etcd-ts/transport/testing";
 import { failureText, lossText } from "./connection-failure.ts";
 
 test("what TLS objects to, on either side, has the words of other clients", () => {

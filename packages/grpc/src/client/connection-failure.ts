@@ -1,7 +1,6 @@
 /** Why a connection failed, in the words of other gRPC clients, which people search for. */
 
-import { type DialError, socketErrorText } from "@etcd-ts/dialer";
-import { tlsErrorText } from "@etcd-ts/tls/client";
+import { type DialError, socketErrorText, tlsErrorText } from "@etcd-ts/transport";
 
 export const DIALING = "transport: Error while dialing";
 

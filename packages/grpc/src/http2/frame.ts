@@ -13,8 +13,7 @@
 
 export const FRAME_HEADER_BYTES = 9;
 
-/** The first bytes that a client sends. */
-export const PREFACE: Buffer = Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", "latin1");
+export { PREFACE } from "@etcd-ts/transport";
 
 /**
  * The largest payload that either side sends. We leave SETTINGS_MAX_FRAME_SIZE at its initial

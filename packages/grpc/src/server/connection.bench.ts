@@ -5,7 +5,7 @@
  *     scripts/run packages/grpc/src/server/connection.bench.ts
  */
 
-import { message, requestFields, uint32, WireClient } from "./wire-client.ts";
+import { message, requestFields, uint32, WireClient } from "../testing/wire-client.ts";
 
 const CALLS_PER_CHUNK = 20;
 const CHUNKS_PER_BATCH = 500;

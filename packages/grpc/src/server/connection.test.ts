@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { Flag, FrameType, Setting } from "../http2/frame.ts";
-import { ECHO, echoClient, HEAD, STREAM, streamClient } from "./echo-client.ts";
+import { ECHO, echoClient, HEAD, STREAM, streamClient } from "../testing/echo-client.ts";
+import { frame, settings, WireClient } from "../testing/wire-client.ts";
 import type { UnaryCall } from "./types.ts";
-import { frame, settings, WireClient } from "./wire-client.ts";
 
 describe("opening", () => {
   it("settings, a larger connection window, and the acknowledgement", () => {

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
+import { protocolOf } from "@etcd-ts/transport";
 import { TokenBucket } from "../http2/flood-guard.ts";
 import { PREFACE } from "../http2/frame.ts";
 import { Keepalive } from "../http2/socket-link.ts";
 import { percentEncode, quoted } from "../message/error-text.ts";
-import { protocolOf } from "../port/port-listener.ts";
 
 describe("the first bytes", () => {
   const of = (text: string) => protocolOf(Buffer.from(text, "latin1"));

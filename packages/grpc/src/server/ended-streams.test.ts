@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { Flag, FrameType } from "../http2/frame.ts";
-import { frame, message, requestFields, uint32, WireClient } from "./wire-client.ts";
+import { frame, message, requestFields, uint32, WireClient } from "../testing/wire-client.ts";
 
 const ECHO = "/test.Echo/Unary";
 

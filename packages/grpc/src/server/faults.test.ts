@@ -7,9 +7,9 @@ import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { describe, it } from "node:test";
 import { FrameType, PREFACE, Setting } from "../http2/frame.ts";
+import { frame, message, requestFields, settings, uint32, WireClient } from "../testing/wire-client.ts";
 import { GrpcServer } from "./grpc-server.ts";
 import type { StreamCall, StreamListener } from "./types.ts";
-import { frame, message, requestFields, settings, uint32, WireClient } from "./wire-client.ts";
 
 const FAULTY = "/test.Faulty/Call";
 const SOUND = "/test.Sound/Call";

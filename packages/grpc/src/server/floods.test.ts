@@ -7,7 +7,7 @@ import { describe, it } from "node:test";
 import { gzipSync } from "node:zlib";
 import { Flag, FrameType, Setting } from "../http2/frame.ts";
 import { TURN_WORK } from "../limits.ts";
-import { frame, message, requestFields, settings, uint32, WireClient } from "./wire-client.ts";
+import { frame, message, requestFields, settings, uint32, WireClient } from "../testing/wire-client.ts";
 
 const ECHO = "/test.Echo/Unary";
 const STREAM = "/test.Echo/Stream";

@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { FrameType, Setting } from "../http2/frame.ts";
 import { TURN_WORK } from "../limits.ts";
-import { ECHO, echoClient, responseTo, STREAM, streamClient } from "./echo-client.ts";
+import { ECHO, echoClient, responseTo, STREAM, streamClient } from "../testing/echo-client.ts";
+import { frame, message, settings, uint32, WireClient } from "../testing/wire-client.ts";
 import { CancelReason, type UnaryCall } from "./types.ts";
-import { frame, message, settings, uint32, WireClient } from "./wire-client.ts";
 
 describe("flow control", () => {
   const bytesOf = (lines: string[]): number =>

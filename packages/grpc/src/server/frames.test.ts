@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import fc from "fast-check";
 import { Flag, FrameType, Setting } from "../http2/frame.ts";
-import { ECHO, echoClient, responseTo, STREAM, streamClient } from "./echo-client.ts";
+import { ECHO, echoClient, responseTo, STREAM, streamClient } from "../testing/echo-client.ts";
+import { frame, message, requestFields, settings, uint32, WireClient } from "../testing/wire-client.ts";
 import { CancelReason } from "./types.ts";
-import { frame, message, requestFields, settings, uint32, WireClient } from "./wire-client.ts";
 
 describe("frames", () => {
   const openTwo = (): WireClient => {

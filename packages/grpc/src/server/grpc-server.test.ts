@@ -6,7 +6,6 @@ import { describe, it } from "node:test";
 import { ByteBudget } from "@etcd-ts/base";
 import { PREFACE } from "../http2/frame.ts";
 import { FrameSplitter } from "../http2/frame-splitter.ts";
-import { GrpcServer } from "./grpc-server.ts";
 import {
   call,
   cert,
@@ -22,9 +21,10 @@ import {
   start,
   staysPaused,
   tlsListener,
-} from "./started-server.ts";
+} from "../testing/started-server.ts";
+import { frame, message, requestFields, settings, WireClient } from "../testing/wire-client.ts";
+import { GrpcServer } from "./grpc-server.ts";
 import type { HttpRequestHandler, UnaryCall } from "./types.ts";
-import { frame, message, requestFields, settings, WireClient } from "./wire-client.ts";
 
 describe("with another HTTP/2 client", () => {
   it("unary calls of every size", async () => {

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { FrameType } from "../http2/frame.ts";
+import { frame, uint32, WireClient } from "../testing/wire-client.ts";
 import type { GrpcServerOptions, HttpRequestHandler } from "./types.ts";
-import { frame, uint32, WireClient } from "./wire-client.ts";
 
 function httpClient(onHttpRequest: HttpRequestHandler, options: Partial<GrpcServerOptions> = {}): WireClient {
   return new WireClient(options, { onHttpRequest }).handshake();

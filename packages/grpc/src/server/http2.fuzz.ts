@@ -9,8 +9,8 @@
 import { assert, ByteBudget } from "@etcd-ts/base";
 import type { FuzzTarget } from "@etcd-ts/base/testing";
 import { FRAME_HEADER_BYTES, Setting } from "../http2/frame.ts";
+import { frame, message, requestFields, settings, WireClient } from "../testing/wire-client.ts";
 import type { AcceptOptions } from "./types.ts";
-import { frame, message, requestFields, settings, WireClient } from "./wire-client.ts";
 
 const UNARY = "/a/U";
 const STREAM = "/a/S";

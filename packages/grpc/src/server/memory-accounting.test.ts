@@ -5,8 +5,8 @@ import { gzipSync } from "node:zlib";
 import { ByteBudget } from "@etcd-ts/base";
 import fc from "fast-check";
 import { FrameType, Setting } from "../http2/frame.ts";
+import { frame, message, settings, uint32, WireClient } from "../testing/wire-client.ts";
 import type { StreamCall, UnaryCall } from "./types.ts";
-import { frame, message, settings, uint32, WireClient } from "./wire-client.ts";
 
 const LATER = "/test.Books/Later";
 const STREAM = "/test.Books/Stream";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { gzipSync } from "node:zlib";
-import { ECHO, echoClient, HEAD } from "./echo-client.ts";
-import { message, requestFields } from "./wire-client.ts";
+import { ECHO, echoClient, HEAD } from "../testing/echo-client.ts";
+import { message, requestFields } from "../testing/wire-client.ts";
 
 describe("what a request may have wrong", () => {
   const status = (http: number, code: number, text: string) => [

@@ -3,7 +3,6 @@ import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { describe, it } from "node:test";
 import { PREFACE } from "../http2/frame.ts";
-import { GrpcServer } from "./grpc-server.ts";
 import {
   call,
   ECHO,
@@ -15,9 +14,10 @@ import {
   session,
   someTurns,
   start,
-} from "./started-server.ts";
+} from "../testing/started-server.ts";
+import { frame, message, requestFields, settings, WireClient } from "../testing/wire-client.ts";
+import { GrpcServer } from "./grpc-server.ts";
 import type { UnaryCall } from "./types.ts";
-import { frame, message, requestFields, settings, WireClient } from "./wire-client.ts";
 
 describe("stopping", () => {
   it("open calls are finished, then the connections close", async () => {

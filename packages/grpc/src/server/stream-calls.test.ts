@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { Code } from "@etcd-ts/base";
 import { Flag, FrameType } from "../http2/frame.ts";
-import { HEAD, STREAM, streamClient } from "./echo-client.ts";
+import { HEAD, STREAM, streamClient } from "../testing/echo-client.ts";
+import { frame, message, uint32, WireClient } from "../testing/wire-client.ts";
 import { CancelReason, type StreamCall } from "./types.ts";
-import { frame, message, uint32, WireClient } from "./wire-client.ts";
 
 describe("streams", () => {
   it("messages both ways, half-close, an end with status", () => {

@@ -3,9 +3,9 @@ import { describe, it } from "node:test";
 import { Code } from "@etcd-ts/base";
 import fc from "fast-check";
 import { FrameType } from "../http2/frame.ts";
-import { ECHO, echoClient, HEAD } from "./echo-client.ts";
+import { ECHO, echoClient, HEAD } from "../testing/echo-client.ts";
+import { frame, message, requestFields, uint32, WireClient } from "../testing/wire-client.ts";
 import { CancelReason, type UnaryCall } from "./types.ts";
-import { frame, message, requestFields, uint32, WireClient } from "./wire-client.ts";
 
 describe("unary calls", () => {
   it("an ordinary response; from the second on its headers are indexes", () => {

@@ -5,9 +5,9 @@ import { IS_LONG } from "@etcd-ts/base/testing";
 import { DiskError } from "@etcd-ts/storage";
 import { FaultyDisk } from "@etcd-ts/storage/testing";
 import { contentsOf } from "../index/index-contents.ts";
+import { CHECKPOINT, readCheckpoint, World } from "../testing/checkpoint-world.ts";
 import { CheckpointDiscarded } from "./checkpoint-format.ts";
 import { CheckpointWriting, removeCheckpoint } from "./checkpoint-work.ts";
-import { CHECKPOINT, readCheckpoint, World } from "./checkpoint-world.ts";
 
 /**
  * A store with a history. It writes a checkpoint while writes go on, and `tail` more records

@@ -3,8 +3,8 @@ import { test } from "node:test";
 import { SeededRandom } from "@etcd-ts/base";
 import { FaultyDisk } from "@etcd-ts/storage/testing";
 import { contentsOf } from "../index/index-contents.ts";
+import { CHECKPOINT, DATABASE, IDENTITY, readCheckpoint, World } from "../testing/checkpoint-world.ts";
 import { CheckpointWriting } from "./checkpoint-work.ts";
-import { CHECKPOINT, DATABASE, IDENTITY, readCheckpoint, World } from "./checkpoint-world.ts";
 import { type CheckpointCommand, Checkpoints } from "./checkpoints.ts";
 
 const PACE = {

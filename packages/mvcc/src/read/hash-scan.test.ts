@@ -4,7 +4,7 @@ import { SeededRandom, utf8Bytes } from "@etcd-ts/base";
 import { createDeleteRangeRequest } from "@etcd-ts/proto";
 import { RecordHash, type RecordHashOptions } from "@etcd-ts/storage";
 import { FaultyDisk } from "@etcd-ts/storage/testing";
-import { World } from "../checkpoint/checkpoint-world.ts";
+import { World } from "../testing/checkpoint-world.ts";
 
 test("the hash of the file equals that of the loop, while writes and removals go on", () => {
   const random = new SeededRandom(1);

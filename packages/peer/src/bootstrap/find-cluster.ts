@@ -7,14 +7,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { HERE, type Logger, parseEachUrl, showUrls, type Url } from "@etcd-ts/base";
 import {
-  advertisedUrlsError,
-  type InitialCluster,
-  parseInitialCluster,
-  urlDifference,
-  validateInitialCluster,
-} from "@etcd-ts/command-line";
-import { Backoff, FailoverUrls } from "@etcd-ts/dialer";
-import {
   CLUSTER_VERSION,
   computeMemberId,
   decodeMemberList,
@@ -22,10 +14,18 @@ import {
   isVersionAbove,
   type MemberRecord,
 } from "@etcd-ts/server";
+import { Backoff, FailoverUrls } from "@etcd-ts/transport";
 import { sendPeerRequest } from "../peer-requests.ts";
 import { MIN_CLUSTER_VERSION, parseHexId } from "../transport/local-member.ts";
 import type { PeerDialOptions } from "../transport/peer-client.ts";
 import { PeerClient } from "../transport/peer-client.ts";
+import {
+  advertisedUrlsError,
+  type InitialCluster,
+  parseInitialCluster,
+  urlDifference,
+  validateInitialCluster,
+} from "./initial-cluster.ts";
 
 const NEW_TIMEOUT_MS = 1000;
 const JOIN_TIMEOUT_MS = 10_000;

@@ -3,9 +3,9 @@
  * promotion, and a hash.
  */
 
-import type { Routes } from "@etcd-ts/gateway";
-import { type Exchange, JSON_TYPE, only, onlyGet, respondWithError } from "@etcd-ts/gateway";
 import { LocalMetadata, withoutCertificate } from "@etcd-ts/grpc";
+import type { Routes } from "@etcd-ts/http";
+import { type Exchange, JSON_TYPE, only, onlyGet, respondWithError } from "@etcd-ts/http";
 import { ERRORS, type Status } from "@etcd-ts/proto";
 import {
   authorize,

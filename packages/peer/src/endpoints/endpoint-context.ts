@@ -1,7 +1,7 @@
 /** What the endpoints of the peer port share: the member, and the checks of a raft message. */
 
 import { HERE, type Limit, type Logger } from "@etcd-ts/base";
-import type { Handler } from "@etcd-ts/gateway";
+import type { Handler } from "@etcd-ts/http";
 import { decodeMessage, type Message } from "@etcd-ts/proto";
 import { hex, type ServedMember } from "@etcd-ts/server";
 import type { PeerNetwork } from "../peer-network.ts";

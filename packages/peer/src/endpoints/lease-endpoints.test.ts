@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Handler, Routes } from "@etcd-ts/gateway";
-import { FakeExchange } from "@etcd-ts/gateway/testing";
+import type { Handler, Routes } from "@etcd-ts/http";
+import { FakeExchange } from "@etcd-ts/http/testing";
 import { decodeLeaseInternalResponse } from "@etcd-ts/proto";
 import type { PeerHttpParts } from "./endpoint-context.ts";
 import { addLeaseEndpoints, LeaseKeysResponse } from "./lease-endpoints.ts";

@@ -5,8 +5,8 @@
  */
 
 import { concatBytes, keyBytes } from "@etcd-ts/base";
-import type { Routes } from "@etcd-ts/gateway";
-import { type Exchange, type Handler, respondWithError } from "@etcd-ts/gateway";
+import type { Routes } from "@etcd-ts/http";
+import { type Exchange, type Handler, respondWithError } from "@etcd-ts/http";
 import {
   createLeaseTimeToLiveResponse,
   decodeLeaseInternalRequest,

@@ -6,8 +6,8 @@
 
 import { assert } from "@etcd-ts/base";
 import type { FuzzTarget } from "@etcd-ts/base/testing";
-import { serveRequest } from "@etcd-ts/gateway";
-import { FakeExchange } from "@etcd-ts/gateway/testing";
+import { serveRequest } from "@etcd-ts/http";
+import { FakeExchange } from "@etcd-ts/http/testing";
 import {
   decodeMessage,
   EMPTY_CONF_STATE,

@@ -3,8 +3,14 @@
  * membership, hashes, leases, and raft's own paths.
  */
 
-import { Http1Exchange, onlyGet, Routes, serveRequest } from "@etcd-ts/gateway";
-import { Http1Server, type Http1ServerOptions } from "@etcd-ts/http1";
+import {
+  Http1Exchange,
+  Http1Server,
+  type Http1ServerOptions,
+  onlyGet,
+  Routes,
+  serveRequest,
+} from "@etcd-ts/http";
 import { addClusterEndpoints } from "./cluster-endpoints.ts";
 import type { PeerHttpParts } from "./endpoint-context.ts";
 import { addLeaseEndpoints } from "./lease-endpoints.ts";

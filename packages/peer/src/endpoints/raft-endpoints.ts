@@ -5,8 +5,8 @@
  */
 
 import { HERE } from "@etcd-ts/base";
-import type { Routes } from "@etcd-ts/gateway";
-import { type Exchange, type Handler, only, PLAIN_TEXT, respondWithError } from "@etcd-ts/gateway";
+import type { Routes } from "@etcd-ts/http";
+import { type Exchange, type Handler, only, PLAIN_TEXT, respondWithError } from "@etcd-ts/http";
 import { MessageType } from "@etcd-ts/proto";
 import { hex, SERVER_VERSION } from "@etcd-ts/server";
 import { MIN_CLUSTER_VERSION, parseHexId } from "../transport/local-member.ts";

@@ -5,7 +5,7 @@
  */
 
 import { formatMilliseconds, HERE, humanBytes, InputBuffer } from "@etcd-ts/base";
-import { type BodyListener, type Exchange, respondWithError } from "@etcd-ts/gateway";
+import { type BodyListener, type Exchange, respondWithError } from "@etcd-ts/http";
 import { type Message, MessageType } from "@etcd-ts/proto";
 import { hex } from "@etcd-ts/server";
 import type { PeerHttpParts } from "./endpoint-context.ts";

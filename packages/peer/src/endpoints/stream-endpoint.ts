@@ -4,7 +4,7 @@
  */
 
 import { HERE } from "@etcd-ts/base";
-import { type Exchange, respondWithError } from "@etcd-ts/gateway";
+import { type Exchange, respondWithError } from "@etcd-ts/http";
 import { hex } from "@etcd-ts/server";
 import { parseHexId } from "../transport/local-member.ts";
 import { APPENDS, MESSAGES } from "../transport/stream-kind.ts";

@@ -1,6 +1,6 @@
 /** `/version`: the versions of the server, the cluster and the storage. */
 
-import { type Handler, JSON_TYPE } from "@etcd-ts/gateway";
+import { type Handler, JSON_TYPE } from "@etcd-ts/http";
 import { SERVER_VERSION, type ServedMember } from "@etcd-ts/server";
 
 export function versionEndpoint(member: ServedMember): Handler {

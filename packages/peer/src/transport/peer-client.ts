@@ -20,8 +20,8 @@ import {
   proxyFor,
   proxyHeaders,
   socketErrorText,
-} from "@etcd-ts/dialer";
-import { tlsErrorText } from "@etcd-ts/tls/client";
+  tlsErrorText,
+} from "@etcd-ts/transport";
 
 export const PEER_CONNECTIONS: Limit = {
   name: "connections to one peer URL for forwarded requests",

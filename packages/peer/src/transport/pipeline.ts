@@ -4,8 +4,8 @@
  */
 
 import type { Limit } from "@etcd-ts/base";
-import type { FailoverUrls } from "@etcd-ts/dialer";
 import { encodeMessage, type Message } from "@etcd-ts/proto";
+import type { FailoverUrls } from "@etcd-ts/transport";
 import type { Activity } from "./activity.ts";
 import { hexId } from "./local-member.ts";
 import { type PeerClient, textOf } from "./peer-client.ts";

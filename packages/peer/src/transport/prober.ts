@@ -4,7 +4,7 @@
  */
 
 import { HERE, type Logger } from "@etcd-ts/base";
-import type { FailoverUrls } from "@etcd-ts/dialer";
+import type { FailoverUrls } from "@etcd-ts/transport";
 import { hexId } from "./local-member.ts";
 import type { PeerClient } from "./peer-client.ts";
 import type { PeerCounters } from "./peer-events.ts";

@@ -8,8 +8,8 @@
 
 import type { Readable } from "node:stream";
 import { HERE, humanBytes, type LogFields, type Logger } from "@etcd-ts/base";
-import { FailoverUrls } from "@etcd-ts/dialer";
 import { type Message, MessageType, sizeOfMessage } from "@etcd-ts/proto";
+import { FailoverUrls } from "@etcd-ts/transport";
 import { Activity } from "./activity.ts";
 import { hexId, type LocalMember } from "./local-member.ts";
 import type { PeerClient } from "./peer-client.ts";

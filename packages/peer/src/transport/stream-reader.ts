@@ -5,9 +5,9 @@
 
 import type { ClientRequest, IncomingMessage } from "node:http";
 import { errorMessage, HERE, type Logger } from "@etcd-ts/base";
-import type { FailoverUrls } from "@etcd-ts/dialer";
-import { Backoff } from "@etcd-ts/dialer";
 import type { Message } from "@etcd-ts/proto";
+import type { FailoverUrls } from "@etcd-ts/transport";
+import { Backoff } from "@etcd-ts/transport";
 import type { Activity } from "./activity.ts";
 import { hexId, type LocalMember } from "./local-member.ts";
 import { failureText, type PeerClient, readErrorText } from "./peer-client.ts";

@@ -5,8 +5,8 @@
 
 import type { Readable } from "node:stream";
 import { HERE } from "@etcd-ts/base";
-import type { FailoverUrls } from "@etcd-ts/dialer";
 import { type Message, MessageType } from "@etcd-ts/proto";
+import type { FailoverUrls } from "@etcd-ts/transport";
 import { hexId, identityHeaders, type LocalMember } from "./local-member.ts";
 import { PeerClient } from "./peer-client.ts";
 import type { PeerCounters, PeerEvents } from "./peer-events.ts";

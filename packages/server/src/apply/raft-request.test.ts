@@ -1,4 +1,7 @@
-/** Entries that only upstream members propose. `tests/e2e/compat/mixed-entries.test.ts` has real ones. */
+/**
+ * Entries that only upstream members propose. `tests/e2e/compat/mixed-entries.test.ts` has real
+ * ones.
+ */
 
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -1,6 +1,6 @@
 /** Metrics of the log, the database and snapshots. */
 
-import { type Family, gauge, histogram } from "../metrics/family.ts";
+import { type Family, gauge, histogram } from "@etcd-ts/base";
 import type { ServerMetrics } from "../metrics/server-metrics.ts";
 import type { MemberStatus } from "../node/served-member.ts";
 

@@ -1,6 +1,6 @@
 /** Metrics of the traffic between members. */
 
-import { counter, type Family, histogramValue, labelled, type Sample } from "../metrics/family.ts";
+import { counter, type Family, histogramValue, labelled, type Sample } from "@etcd-ts/base";
 import type { PeerMetrics, ServerMetrics, SnapshotCounts } from "../metrics/server-metrics.ts";
 
 export interface NetworkSource {

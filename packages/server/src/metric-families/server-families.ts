@@ -3,8 +3,7 @@
  * exist only in upstream.
  */
 
-import { RaftRequestField } from "@etcd-ts/proto";
-import { ALARM_CORRUPT, ALARM_NOSPACE, type AlarmStore } from "../alarm/alarm-store.ts";
+import type { Histogram } from "@etcd-ts/base";
 import {
   counter,
   type Family,
@@ -15,8 +14,9 @@ import {
   labelled,
   type MetricType,
   type Sample,
-} from "../metrics/family.ts";
-import type { Histogram } from "../metrics/histogram.ts";
+} from "@etcd-ts/base";
+import { RaftRequestField } from "@etcd-ts/proto";
+import { ALARM_CORRUPT, ALARM_NOSPACE, type AlarmStore } from "../alarm/alarm-store.ts";
 import type { OperationTimes } from "../metrics/operation-times.ts";
 import { READ_RANGE, READ_TXN, type ServerMetrics } from "../metrics/server-metrics.ts";
 import type { FollowerTimes } from "../metrics/write-times.ts";

@@ -1,8 +1,8 @@
 /** Metrics of keys, watchers, leases and compaction. */
 
+import { counter, type Family, gauge, histogram } from "@etcd-ts/base";
 import type { KeyValueStore, StoreCounters } from "@etcd-ts/mvcc";
 import type { Lessor } from "../lease/lessor.ts";
-import { counter, type Family, gauge, histogram } from "../metrics/family.ts";
 import type { ServerMetrics } from "../metrics/server-metrics.ts";
 import type { WatchHub } from "../watch/watch-hub.ts";
 

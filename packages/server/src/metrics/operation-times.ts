@@ -4,7 +4,7 @@
  * them. An operation therefore costs one addition, and the clock is read twice a turn.
  */
 
-import { Histogram } from "./histogram.ts";
+import { Histogram } from "@etcd-ts/base";
 
 export interface OperationTimes {
   readonly field: number;

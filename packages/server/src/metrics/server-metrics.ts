@@ -4,8 +4,14 @@
  * upstream.
  */
 
-import { type Clock, FROZEN_CLOCK } from "@etcd-ts/base";
-import { APPLY_SECONDS, DISK_SECONDS, exponentialBounds, Histogram } from "./histogram.ts";
+import {
+  APPLY_SECONDS,
+  type Clock,
+  DISK_SECONDS,
+  exponentialBounds,
+  FROZEN_CLOCK,
+  Histogram,
+} from "@etcd-ts/base";
 import { OperationTable } from "./operation-times.ts";
 import { WriteTimes } from "./write-times.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { Histogram } from "@etcd-ts/base";
 import { FROZEN_CLOCK } from "@etcd-ts/base";
-import type { Histogram } from "./histogram.ts";
 import { WriteTimes } from "./write-times.ts";
 
 const OWN = 1n;

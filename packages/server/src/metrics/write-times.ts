@@ -10,7 +10,7 @@
  */
 
 import type { Clock } from "@etcd-ts/base";
-import { APPLY_SECONDS, Histogram } from "./histogram.ts";
+import { APPLY_SECONDS, Histogram } from "@etcd-ts/base";
 
 export class WriteTimes {
   /** The steps in their order, by their names in the metrics. */

@@ -4,8 +4,7 @@
  * recorded with the time of the last one that was measured.
  */
 
-import type { Clock } from "@etcd-ts/base";
-import type { Histogram } from "../metrics/histogram.ts";
+import type { Clock, Histogram } from "@etcd-ts/base";
 
 /** One of this many changes is timed. */
 const TIMED_EVERY = 16;

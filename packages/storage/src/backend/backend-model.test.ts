@@ -15,7 +15,7 @@ import { IS_LONG } from "@etcd-ts/base/testing";
 import fc from "fast-check";
 import type { Database } from "../bbolt/index.ts";
 import { checkDatabase } from "../bbolt/page-check.ts";
-import { FaultyDisk } from "../disk/faulty-disk.ts";
+import { FaultyDisk } from "../testing/faulty-disk.ts";
 import {
   type BackendView,
   BUCKETS,

@@ -1,7 +1,7 @@
 /**
  * Cost of the backend in microseconds per operation: a put on the loop, its commit on the thread,
- * and reads. Run it alone: `scripts/run packages/storage/src/backend/backend.bench.ts [directory]`. It
- * creates its file in the directory, and removes it.
+ * and reads. Run it alone: `scripts/run packages/storage/src/backend/backend.bench.ts [directory]`.
+ * It creates its file in the directory, and removes it.
  */
 
 import { mkdtempSync, rmSync } from "node:fs";

@@ -7,7 +7,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SeededRandom, utf8Bytes } from "@etcd-ts/base";
 import { createDatabase, Database, DatabaseError, OperationPacker } from "../bbolt/index.ts";
-import { FaultyDisk } from "../disk/faulty-disk.ts";
+import { FaultyDisk } from "../testing/faulty-disk.ts";
 import { BUCKETS, MISS } from "./backend-types.ts";
 import { Committer } from "./committer.ts";
 import { InlineStorage } from "./inline-storage.ts";

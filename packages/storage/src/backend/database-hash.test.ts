@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { crc32cUpdate, SeededRandom, utf8Bytes } from "@etcd-ts/base";
-import { FaultyDisk } from "../disk/faulty-disk.ts";
+import { FaultyDisk } from "../testing/faulty-disk.ts";
 import { packRevision, RecordHash } from "./database-hash.ts";
 import { InlineStorage } from "./inline-storage.ts";
 import { PagedBackend } from "./paged-backend.ts";

@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { SeededRandom, utf8Bytes } from "@etcd-ts/base";
 import { checkDatabase } from "../bbolt/index.ts";
 import { DiskError } from "../disk/disk.ts";
-import { FaultyDisk } from "../disk/faulty-disk.ts";
+import { FaultyDisk } from "../testing/faulty-disk.ts";
 import { type BackendView, MISS } from "./backend-types.ts";
 import { Committer } from "./committer.ts";
 import { InlineStorage } from "./inline-storage.ts";

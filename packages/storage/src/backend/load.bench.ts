@@ -1,7 +1,7 @@
 /**
  * Loading at a start: a million records of 300 bytes go from the file to the loop, which visits
- * each. Run it alone: `scripts/run packages/storage/src/backend/load.bench.ts [directory]`. It creates
- * its file in the directory, and removes it.
+ * each. Run it alone: `scripts/run packages/storage/src/backend/load.bench.ts [directory]`. It
+ * creates its file in the directory, and removes it.
  */
 
 import { mkdtempSync, rmSync } from "node:fs";

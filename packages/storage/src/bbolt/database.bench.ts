@@ -1,7 +1,7 @@
 /**
  * What a put costs the commit thread: batches of 10,000 puts of 300-byte records with ascending
- * revisions, on the real disk. Run: scripts/run packages/storage/src/bbolt/database.bench.ts [batches]
- * [directory]
+ * revisions, on the real disk. Run: scripts/run packages/storage/src/bbolt/database.bench.ts
+ * [batches] [directory]
  */
 
 import { mkdtempSync, rmSync } from "node:fs";

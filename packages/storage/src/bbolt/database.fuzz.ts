@@ -6,7 +6,7 @@
 
 import { utf8Bytes } from "@etcd-ts/base";
 import type { FuzzTarget } from "@etcd-ts/base/testing";
-import { FaultyDisk } from "../disk/faulty-disk.ts";
+import { FaultyDisk } from "../testing/faulty-disk.ts";
 import { createDatabase } from "./create-database.ts";
 import { Database, type DatabaseOptions } from "./database.ts";
 import { fnv1a64, META_BYTES } from "./meta-page.ts";

@@ -4,7 +4,7 @@ import { SeededRandom } from "@etcd-ts/base";
 import { IS_LONG } from "@etcd-ts/base/testing";
 import fc from "fast-check";
 import type { Disk, DiskFile } from "../disk/disk.ts";
-import { type DiskOperation, FaultyDisk } from "../disk/faulty-disk.ts";
+import { type DiskOperation, FaultyDisk } from "../testing/faulty-disk.ts";
 import {
   type ContractOptions,
   ContractRun,

@@ -1,7 +1,7 @@
 import { strict as assert } from "node:assert";
 import { describe, it } from "node:test";
 import { EMPTY_BYTES, utf8Bytes, utf8String } from "@etcd-ts/base";
-import { FaultyDisk } from "../disk/faulty-disk.ts";
+import { FaultyDisk } from "../testing/faulty-disk.ts";
 import { createDatabase } from "./create-database.ts";
 import { Database } from "./database.ts";
 import { OperationPacker } from "./operation-batch.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SeededRandom, utf8Bytes } from "@etcd-ts/base";
 import { IS_LONG } from "@etcd-ts/base/testing";
-import { FaultyDisk } from "../disk/faulty-disk.ts";
+import { FaultyDisk } from "../testing/faulty-disk.ts";
 import { createDatabase } from "./create-database.ts";
 import { Database } from "./database.ts";
 import { DatabaseHash } from "./database-hash.ts";

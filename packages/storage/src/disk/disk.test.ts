@@ -3,8 +3,8 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import { after, describe, test } from "node:test";
 import { SeededRandom } from "@etcd-ts/base";
+import { type DiskOperation, FaultyDisk } from "../testing/faulty-disk.ts";
 import { type Disk, DiskError } from "./disk.ts";
-import { type DiskOperation, FaultyDisk } from "./faulty-disk.ts";
 import { RealDisk } from "./real-disk.ts";
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);

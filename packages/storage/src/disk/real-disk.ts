@@ -13,15 +13,15 @@
  */
 
 import * as fs from "node:fs";
-import { existsSync, mkdirSync, statSync } from "node:fs";
 import {
   closeSharedDescriptor,
+  ensureDirectory,
   errorMessage,
   shareDescriptor,
   tryFlock,
   tryOpenFileLock,
 } from "@etcd-ts/base";
-import { type Disk, DiskError, type DiskFile, type LockKind, type OpenMode, parentOf } from "./disk.ts";
+import { type Disk, DiskError, type DiskFile, type LockKind, type OpenMode } from "./disk.ts";
 
 const { O_CREAT, O_RDONLY, O_RDWR, O_TRUNC } = fs.constants;
 
@@ -197,23 +197,4 @@ function diskError(what: string, path: string, error: unknown): DiskError {
   const code = (error as NodeJS.ErrnoException).code ?? "EIO";
   const meaning = WHAT_CODES_MEAN[code] ?? errorMessage(error);
   return new DiskError(code, path, `${what} ${path}: ${meaning}`, { cause: error });
-}
-
-// Creates a directory and its missing parents. Node's own function never returns if a parent exists
-// and the directory cannot be created, for example below `/proc`.
-
-/** Throws the system's error if the directory cannot be created. */
-export function ensureDirectory(path: string, mode: number): void {
-  if (isDirectory(path)) return;
-  const parent = parentOf(path);
-  if (!existsSync(parent)) ensureDirectory(parent, mode);
-  try {
-    mkdirSync(path, { mode });
-  } catch (error) {
-    if (!isDirectory(path)) throw error; // otherwise another process has just created it
-  }
-}
-
-function isDirectory(path: string): boolean {
-  return statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
 }

@@ -3,8 +3,8 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import { after, describe, test } from "node:test";
 import { DiskError } from "../disk/disk.ts";
-import { FaultyDisk } from "../disk/faulty-disk.ts";
 import { RealDisk } from "../disk/real-disk.ts";
+import { FaultyDisk } from "../testing/faulty-disk.ts";
 import { dataDirectory, prepareDataDirectory } from "./data-directory.ts";
 
 const home = fs.mkdtempSync(`${os.tmpdir()}/data-directory-`);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { asBuffer, crc32c, SeededRandom, utf8String } from "@etcd-ts/base";
 import { EMPTY_CONF_STATE, encodeSnapshot, type Snapshot } from "@etcd-ts/proto";
-import { FaultyDisk } from "../disk/faulty-disk.ts";
+import { FaultyDisk } from "../testing/faulty-disk.ts";
 import { decodeSnapFile, encodeSnapFile, SnapError } from "./snap-file.ts";
 import { Snapshotter } from "./snapshotter.ts";
 import { decodeV2Store, encodeV2Store, type V2Membership } from "./v2-store.ts";

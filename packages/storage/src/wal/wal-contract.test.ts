@@ -9,7 +9,7 @@ import { describe, test } from "node:test";
 import { SeededRandom } from "@etcd-ts/base";
 import { EMPTY_CONF_STATE, Entry, EntryType } from "@etcd-ts/proto";
 import fc from "fast-check";
-import { type DiskOperation, FaultyDisk } from "../disk/faulty-disk.ts";
+import { type DiskOperation, FaultyDisk } from "../testing/faulty-disk.ts";
 import { openWal } from "./open-wal.ts";
 import { Wal } from "./wal.ts";
 import { WalBatch } from "./wal-batch.ts";

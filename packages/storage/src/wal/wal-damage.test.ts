@@ -7,7 +7,7 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { IS_LONG } from "@etcd-ts/base/testing";
 import { EMPTY_CONF_STATE, Entry, EntryType } from "@etcd-ts/proto";
-import { FaultyDisk } from "../disk/faulty-disk.ts";
+import { FaultyDisk } from "../testing/faulty-disk.ts";
 import { openWal } from "./open-wal.ts";
 import { WalError } from "./record.ts";
 import { Wal } from "./wal.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { EMPTY_CONF_STATE, Entry, EntryType } from "@etcd-ts/proto";
 import { DiskError } from "../disk/disk.ts";
-import { FaultyDisk } from "../disk/faulty-disk.ts";
+import { FaultyDisk } from "../testing/faulty-disk.ts";
 import { Wal } from "./wal.ts";
 import { LOG_START, readWal } from "./wal-reader.ts";
 import type { WalOptions } from "./wal-state.ts";

@@ -8,7 +8,7 @@
 
 import type { FuzzTarget } from "@etcd-ts/base/testing";
 import { EMPTY_CONF_STATE, Entry, EntryType } from "@etcd-ts/proto";
-import { FaultyDisk } from "../disk/faulty-disk.ts";
+import { FaultyDisk } from "../testing/faulty-disk.ts";
 import { openWal } from "./open-wal.ts";
 import { chainCrc, type RecordType, recordSizeMax, WalError, writeRecord } from "./record.ts";
 import { SegmentReader } from "./segment-reader.ts";

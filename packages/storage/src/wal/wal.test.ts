@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { EMPTY_CONF_STATE, Entry, EntryType, type HardState } from "@etcd-ts/proto";
-import { FaultyDisk } from "../disk/faulty-disk.ts";
+import { FaultyDisk } from "../testing/faulty-disk.ts";
 import { openWal } from "./open-wal.ts";
 import { RecordType, WalError } from "./record.ts";
 import { segmentName, segmentPositionAt, segmentsAmong } from "./segment-name.ts";

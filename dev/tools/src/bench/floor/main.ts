@@ -52,7 +52,15 @@ try {
 }
 
 async function start(transport: "tls" | "tcp", leaderPort = 0, wrapper: string[] = []) {
-  const [program, ...args] = [...wrapper, process.execPath, ...process.execArgv, MEMBER, directory, transport, `${leaderPort}`];
+  const [program, ...args] = [
+    ...wrapper,
+    process.execPath,
+    ...process.execArgv,
+    MEMBER,
+    directory,
+    transport,
+    `${leaderPort}`,
+  ];
   const child = spawn(program!, args, { stdio: ["ignore", "pipe", "inherit"] });
   children.push(child);
   const exited = once(child, "exit");

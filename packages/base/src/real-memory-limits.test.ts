@@ -1,0 +1,30 @@
+import assert from "node:assert/strict";
+import { totalmem } from "node:os";
+import { test } from "node:test";
+import { bufferBytesOf, clientBytesOf, memoryOfProcess, valueBytesOf } from "./real-memory-limits.ts";
+
+const MB = 1024 * 1024;
+
+test("values have what the flag says, or half of the memory that the rest of the server leaves, up to 2 GiB", () => {
+  assert.equal(valueBytesOf(100, 512 * MB), 100 * MB);
+  assert.equal(valueBytesOf(0, 512 * MB), 64 * MB);
+  assert.equal(valueBytesOf(0, 16_384 * MB), 2048 * MB);
+  assert.equal(valueBytesOf(8000, 16_384 * MB), 8000 * MB);
+  assert.equal(valueBytesOf(0, 128 * MB), 2 * MB);
+});
+
+test("buffers shrink with the memory limit", () => {
+  const megabytes = [64, 128, 512, 65_536].map((limit) => bufferBytesOf(limit * MB) / MB);
+  assert.deepEqual(megabytes, [2, 2, 50, 256]);
+});
+
+test("clients have what the flag says, or an eighth of the memory within bounds", () => {
+  assert.equal(clientBytesOf(2000, 512 * MB), 2000 * MB);
+  assert.equal(clientBytesOf(0, 256 * MB), 64 * MB);
+  assert.equal(clientBytesOf(0, 2048 * MB), 256 * MB);
+  assert.equal(clientBytesOf(0, 65_536 * MB), 1024 * MB);
+});
+
+test("no process has more memory than its machine", () => {
+  assert.ok(memoryOfProcess() > 0 && memoryOfProcess() <= totalmem());
+});

@@ -1,0 +1,74 @@
+/** Default limits of the memory for values and for clients, as shares of the available memory. */
+
+import { totalmem } from "node:os";
+import type { Limit } from "./limit.ts";
+
+const MEGABYTE = 1024 * 1024;
+/**
+ * For the program, database pages, data on its way to the disk, keys, and garbage that is not
+ * collected yet.
+ */
+const MEMORY_BESIDES_BYTES = 384 * MEGABYTE;
+const VALUE_BYTES_MIN = 32 * MEGABYTE;
+/**
+ * The default quota, so a database within it stays in memory. Beyond it, the kernel's cache of the
+ * file serves values without a second copy, and gives way to other processes.
+ */
+const VALUE_BYTES_MAX = 2048 * MEGABYTE;
+
+/**
+ * The limit in bytes for a value of `--values-in-memory-megabytes`, on a machine with this much
+ * memory.
+ */
+export function valueBytesOf(megabytes: number, memoryBytes: number): number {
+  if (megabytes > 0) return megabytes * MEGABYTE;
+  return Math.max(
+    Math.min(VALUE_BYTES_MIN, bufferBytesOf(memoryBytes)),
+    Math.min(Math.floor((memoryBytes - MEMORY_BESIDES_BYTES) / 2), VALUE_BYTES_MAX),
+  );
+}
+
+/** Node and its threads, before the member holds any data. */
+const RUNTIME_BYTES = 112 * MEGABYTE;
+
+/** The limit in bytes of each cache and write buffer: 2 MiB of 128 MiB, and 256 MiB at most. */
+export function bufferBytesOf(memoryBytes: number): number {
+  return Math.min(Math.max(Math.floor((memoryBytes - RUNTIME_BYTES) / 8), 2 * MEGABYTE), 256 * MEGABYTE);
+}
+
+/**
+ * Whether there is memory to read and write checkpoints of the index. Their thread takes 15 MB,
+ * and without them a start only takes longer.
+ */
+export function affordsCheckpoints(memoryBytes: number): boolean {
+  return memoryBytes >= 192 * MEGABYTE;
+}
+
+const CLIENT_SHARE = 1 / 8;
+const CLIENT_BYTES_MIN = 64 * MEGABYTE;
+
+export const CLIENT_MEMORY: Limit = {
+  name: "memory of all connections",
+  value: 1024 * MEGABYTE,
+  valueText: "an eighth of the memory, from 64 MiB to 1 GiB",
+  unit: "bytes",
+  reason:
+    "Incomplete requests, unread responses and open watches hold memory for as long as the client chooses.",
+  whenFull:
+    "the connection with the largest and oldest backlog is closed, over HTTP/2 with ENHANCE_YOUR_CALM",
+  flag: "--client-memory-megabytes",
+};
+
+/** The limit in bytes for a value of `--client-memory-megabytes`. */
+export function clientBytesOf(megabytes: number, memoryBytes: number): number {
+  if (megabytes > 0) return megabytes * MEGABYTE;
+  const share = Math.floor(memoryBytes * CLIENT_SHARE);
+  return Math.min(Math.max(share, CLIENT_BYTES_MIN), CLIENT_MEMORY.value);
+}
+
+/** The memory that this process can use: that of the machine, or the limit of its control group. */
+export function memoryOfProcess(): number {
+  // If there is no limit, this is 0 or an impossibly large number.
+  const limit = process.constrainedMemory();
+  return limit > 0 ? Math.min(limit, totalmem()) : totalmem();
+}

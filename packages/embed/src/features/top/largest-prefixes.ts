@@ -1,0 +1,74 @@
+/** Space by prefix, from a scan that takes turns with the member's other long reads. */
+
+import type { SpaceTask } from "@etcd-ts/mvcc";
+import {
+  EtcdError,
+  type PrefixesRequest,
+  type PrefixesResponse,
+  PrefixTable,
+  type Status,
+} from "@etcd-ts/proto";
+import type { Read, ReadProgress, ServedMember } from "@etcd-ts/server";
+
+const SLICE_RECORDS = 250;
+
+/**
+ * Scans the member's database. By default it returns the 20 largest prefixes of depth 2. Rejects
+ * with an `EtcdError` if the member stops.
+ */
+export function largestPrefixes(
+  host: { readonly member: ServedMember; expectTurnEnd(): void },
+  request: Partial<PrefixesRequest> = {},
+): Promise<PrefixesResponse> {
+  return new Promise((onResult, reject) => {
+    const onError = (status: Status) => reject(new EtcdError(status));
+    host.member.read(new PrefixesRead(host.member, request, onResult, onError));
+    host.expectTurnEnd();
+  });
+}
+
+export class PrefixesRead implements Read {
+  readonly linearizable = false;
+  readonly tookLong = true;
+  arrivedAtMs = 0;
+  gone = false;
+  private readonly member: ServedMember;
+  private readonly request: Partial<PrefixesRequest>;
+  private readonly onResult: (response: PrefixesResponse) => void;
+  private readonly onError: (status: Status) => void;
+  private scan: { readonly table: PrefixTable; readonly task: SpaceTask } | undefined;
+
+  constructor(
+    member: ServedMember,
+    request: Partial<PrefixesRequest>,
+    onResult: (response: PrefixesResponse) => void,
+    onError: (status: Status) => void,
+  ) {
+    this.member = member;
+    this.request = request;
+    this.onResult = onResult;
+    this.onError = onError;
+  }
+
+  run(turn: Parameters<Read["run"]>[0]): ReadProgress {
+    if (this.scan === undefined) {
+      const table = new PrefixTable(this.request);
+      this.scan = { table, task: this.member.store.scanSpace(table.add) };
+    }
+    const { table, task } = this.scan;
+    const progress = turn.time(() => task.run(SLICE_RECORDS));
+    if (progress === "done")
+      this.onResult({ header: this.member.headers.at(task.revision), ...table.result() });
+    return progress;
+  }
+
+  close(): void {
+    this.scan?.task.close();
+    this.scan = undefined;
+  }
+
+  fail(error: Status): void {
+    this.close();
+    this.onError(error);
+  }
+}

@@ -1,0 +1,106 @@
+/** Collects all metrics for `/metrics`. */
+
+import type { Backup } from "@etcd-ts/backup/member";
+import type { ByteBudget } from "@etcd-ts/base";
+import { counter, type Family, gauge, labelled, type Sample } from "@etcd-ts/base";
+import type { GrpcServer } from "@etcd-ts/grpc";
+import {
+  CallDurations,
+  GcObserver,
+  grpcFamilies,
+  healthFamilies,
+  ProcessFamilies,
+  trafficOf,
+} from "@etcd-ts/http";
+import { type Member, serverFamilies } from "@etcd-ts/server";
+import { type FeatureGates, GATE_NAMES, GATES } from "../flags/feature-gates.ts";
+import type { CheckCounters } from "./checks.ts";
+import type { HealthCounters } from "./health.ts";
+
+export interface MetricsSources {
+  readonly member: Member;
+  readonly backup?: Backup | undefined;
+  readonly server: GrpcServer;
+  readonly budget: ByteBudget;
+  readonly gates: FeatureGates;
+  /** `--metrics=extensive`. */
+  readonly extensive: boolean;
+  readonly health: HealthCounters;
+  readonly checks: readonly CheckCounters[];
+}
+
+export function familyCollector(sources: MetricsSources): () => Family[] {
+  const processes = new ProcessFamilies(new GcObserver());
+  const durations = sources.extensive ? new CallDurations(sources.server.counters()) : undefined;
+  return () => {
+    const counters = sources.server.counters();
+    const { receivedBytes, sentBytes } = trafficOf(counters);
+    return [
+      ...serverFamilies({
+        member: sources.member,
+        clientReceivedBytes: receivedBytes,
+        clientSentBytes: sentBytes,
+      }),
+      ...grpcFamilies(counters),
+      ...(durations === undefined ? [] : [durations.family(counters)]),
+      ...healthFamilies(sources.health.success, sources.health.failures),
+      ...checkFamilies(sources.checks),
+      ...programFamilies(sources.gates),
+      ...clientMemoryFamilies(sources.budget),
+      ...(sources.backup?.families() ?? []),
+      ...processes.families(),
+    ];
+  };
+}
+
+function checkFamilies(checks: readonly CheckCounters[]): Family[] {
+  const labelsOf = ({ kind, name }: CheckCounters): [string, string][] => [
+    ["type", kind],
+    ["name", name],
+  ];
+  const totals = checks.flatMap((check): Sample[] =>
+    (["success", "error"] as const)
+      .filter((status) => check[status] > 0)
+      .map((status) => ({ labels: [...labelsOf(check), ["status", status]], value: check[status] })),
+  );
+  const last = checks.map((check): Sample => ({ labels: labelsOf(check), value: Number(check.passes) }));
+  return [
+    labelled("etcd_server_healthcheck", "gauge", "Last results of the checks.", last),
+    labelled("etcd_server_healthchecks_total", "counter", "Results of the checks.", totals),
+  ];
+}
+
+function programFamilies(gates: FeatureGates): Family[] {
+  const samples = GATE_NAMES.map((name): Sample => gateSample(name, GATES[name].stage, gates.isOn(name)));
+  samples.push(gateSample("AllAlpha", "ALPHA", gates.isStageOn("AllAlpha")));
+  samples.push(gateSample("AllBeta", "BETA", gates.isStageOn("AllBeta")));
+  return [
+    labelled("etcd_server_feature_enabled", "gauge", "Feature gates.", samples),
+    labelled("etcd_server_go_version", "gauge", "Version of the runtime.", [
+      { labels: [["server_go_version", process.version]], value: 1 },
+    ]),
+  ];
+}
+
+function gateSample(name: string, stage: string, on: boolean): Sample {
+  return {
+    labels: [
+      ["name", name],
+      ["stage", stage],
+    ],
+    value: Number(on),
+  };
+}
+
+/** Metrics of the memory that clients use. Only this server has them. */
+function clientMemoryFamilies(budget: ByteBudget): Family[] {
+  return [
+    gauge("etcd_client_memory_bytes", "Memory held for client connections.", budget.heldBytes),
+    gauge("etcd_client_memory_max_bytes", "Limit of the memory for client connections.", budget.bytesMax),
+    counter(
+      "etcd_client_memory_cut_offs_total",
+      "Connections closed at the client memory limit.",
+      budget.cutOffs,
+    ),
+  ];
+}

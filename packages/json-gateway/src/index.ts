@@ -1,0 +1,7 @@
+/** The JSON gateway: the gRPC API as JSON over HTTP and WebSocket. */
+
+export { Gateway } from "./gateway.ts";
+export { GatewaySockets } from "./gateway-socket.ts";
+export { JsonPrinter } from "./json-printer.ts";
+export { GATEWAY_LIMITS } from "./limits.ts";
+export { messagePlan } from "./message-plan.ts";

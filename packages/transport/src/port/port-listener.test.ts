@@ -1,0 +1,292 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { type AddressInfo, connect, createServer, type Socket } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, describe, it } from "node:test";
+import { createSecureContext, TLSSocket, connect as tlsConnect } from "node:tls";
+import { PREFACE } from "./http2-preface.ts";
+import { ACCEPTED_AT_ONCE } from "./limits.ts";
+import { type ListenAddress, ListeningSocket } from "./listening-socket.ts";
+import {
+  ConnectionCount,
+  type PortHandlers,
+  PortListener,
+  type PortOptions,
+  type TlsHandshakes,
+} from "./port-listener.ts";
+
+const testdata = new URL("../../../grpc/testdata/", import.meta.url);
+const key = readFileSync(new URL("localhost-key.pem", testdata));
+const cert = readFileSync(new URL("localhost.pem", testdata));
+
+const closers: (() => void)[] = [];
+afterEach(() => {
+  for (const close of closers.splice(0)) close();
+});
+
+/**
+ * Responds to each connection with the protocol it was recognised as, and the bytes read from it.
+ */
+const REPORTING_HANDLERS: PortHandlers = {
+  onHttp2: (socket, bytes) => respond(socket, `http2 ${bytes?.length}`),
+  onHttp1: (socket, bytes) => respond(socket, `http1 ${bytes?.toString("latin1")}`),
+};
+
+function respond(socket: Socket, text: string): void {
+  socket.on("error", () => {});
+  socket.resume();
+  socket.end(text);
+}
+
+const handshakes: TlsHandshakes = {
+  begin(accepted, then) {
+    const secureContext = createSecureContext({ key, cert });
+    const socket = new TLSSocket(accepted, {
+      isServer: true,
+      secureContext,
+      ALPNProtocols: ["h2", "http/1.1"],
+    });
+    socket.once("secure", () => then(socket));
+    socket.on("error", () => {});
+  },
+  onPlainText: (socket) => void socket.write("TLS, please"),
+};
+
+function queueMax(): number {
+  const path = "/proc/sys/net/core/somaxconn";
+  return existsSync(path) ? Number(readFileSync(path, "utf8")) : 0;
+}
+
+async function freeAddress(host: string): Promise<ListenAddress & { kind: "tcp" }> {
+  const probe = createServer().listen(0, "127.0.0.1");
+  await once(probe, "listening");
+  const { port } = probe.address() as AddressInfo;
+  probe.close();
+  return { kind: "tcp", host, port, reusePort: false };
+}
+
+async function serve(options: Partial<PortOptions> = {}, host = "127.0.0.1") {
+  const address = await freeAddress(host);
+  const socket = await ListeningSocket.open(address);
+  const count = new ConnectionCount();
+  const begin = () => {
+    const listener = new PortListener(socket, {
+      plain: REPORTING_HANDLERS,
+      tls: undefined,
+      count,
+      connectionsMax: 100,
+      ...options,
+    });
+    closers.push(() => listener.close());
+    return listener;
+  };
+  return { port: address.port, count, begin };
+}
+
+function client(port: number, host = "127.0.0.1"): Socket {
+  const socket = connect(port, host);
+  socket.on("error", () => {});
+  closers.push(() => socket.destroy());
+  return socket;
+}
+
+async function received(socket: Socket): Promise<string> {
+  let text = "";
+  socket.on("data", (part) => {
+    text += part;
+  });
+  await once(socket, "close");
+  return text;
+}
+
+async function probe(port: number, ...parts: (string | Buffer)[]): Promise<string> {
+  const socket = client(port);
+  const responded = received(socket);
+  for (const part of parts) {
+    socket.write(part);
+    await new Promise(setImmediate);
+  }
+  return responded;
+}
+
+describe("a port finds out what a connection speaks", () => {
+  it("in plain text by its first bytes, however they come", async () => {
+    const { port, begin } = await serve();
+    begin();
+    assert.equal(await probe(port, PREFACE), "http2 24");
+    assert.equal(await probe(port, PREFACE.subarray(0, 5), PREFACE.subarray(5)), "http2 24");
+    assert.equal(await probe(port, "GET / HT", "TP/1.1\r\n"), "http1 GET / HTTP/1.1\r\n");
+    assert.equal(await probe(port, "\0\x01"), "");
+  });
+
+  it("over TLS by what was agreed on, or by the first bytes", async () => {
+    const { port, begin } = await serve({ plain: undefined, tls: { ...REPORTING_HANDLERS, handshakes } });
+    begin();
+    const secured = (protocols: string[], first: string) => {
+      const options = { ca: cert, servername: "localhost", port, host: "127.0.0.1" };
+      const socket = tlsConnect({ ...options, ALPNProtocols: protocols });
+      socket.write(first);
+      return received(socket);
+    };
+    assert.equal(await secured(["h2"], ""), "http2 undefined");
+    assert.equal(await secured(["http/1.1"], ""), "http1 undefined");
+    assert.equal(await secured([], "GET / HTTP/1.0\r\n"), "http1 GET / HTTP/1.0\r\n");
+    assert.equal(await probe(port, "GET / HTTP/1.0\r\n"), "TLS, please");
+  });
+
+  it("plain text and TLS stand side by side", async () => {
+    const { port, begin } = await serve({ tls: { ...REPORTING_HANDLERS, handshakes } });
+    begin();
+    assert.equal(await probe(port, "GET / HTTP/1.0\r\n"), "http1 GET / HTTP/1.0\r\n");
+    const socket = tlsConnect({ ca: cert, servername: "localhost", port, ALPNProtocols: ["h2"] });
+    assert.equal(await received(socket), "http2 undefined");
+  });
+
+  it("where there is one protocol, the server may speak first", async () => {
+    const { port, begin } = await serve({ plain: { onHttp2: REPORTING_HANDLERS.onHttp2! } });
+    begin();
+    assert.equal(await received(client(port)), "http2 undefined");
+  });
+});
+
+it("connections that come before the port serves wait, and lose nothing", async () => {
+  const { port, begin } = await serve();
+  const responses = ["first", "second"].map((path) => probe(port, `GET /${path} HTTP/1.1\r\n`));
+  await new Promise((resolve) => setTimeout(resolve, 20));
+  begin();
+  assert.deepEqual(await Promise.all(responses), [
+    "http1 GET /first HTTP/1.1\r\n",
+    "http1 GET /second HTTP/1.1\r\n",
+  ]);
+});
+
+it("as many wait as the system allows", { skip: queueMax() < 600 && "the system allows fewer" }, async () => {
+  const { port, begin } = await serve();
+  await Promise.all(Array.from({ length: 600 }, () => once(client(port), "connect")));
+  begin();
+});
+
+it("of many that come at once some are taken up in each turn", async () => {
+  let taken = 0;
+  const onHttp2 = (socket: Socket) => {
+    taken++;
+    respond(socket, "");
+  };
+  const { port, begin } = await serve({ plain: { onHttp2 } });
+  await Promise.all(Array.from({ length: 90 }, () => once(client(port), "connect")));
+  begin();
+  const perTurn: number[] = [];
+  for (let before = 0; taken < 90; before = taken) {
+    await new Promise(setImmediate);
+    perTurn.push(taken - before);
+  }
+  assert.ok(Math.max(...perTurn) <= ACCEPTED_AT_ONCE.value, String(perTurn));
+  assert.ok(perTurn.filter((count) => count > 0).length < 90 / 2, String(perTurn));
+});
+
+it("beyond its bound a port accepts nothing until a connection closes", async () => {
+  const held: Socket[] = [];
+  const onHttp2 = (socket: Socket) => {
+    socket.on("error", () => {});
+    held.push(socket);
+    socket.write("served");
+  };
+  const { port, count, begin } = await serve({ plain: { onHttp2 }, connectionsMax: 2 });
+  begin();
+  const first = client(port);
+  await once(first, "data");
+  await once(client(port), "data");
+  const third = client(port);
+  await once(third, "connect");
+  assert.equal(count.open, 2);
+  let isServed = false;
+  const served = once(third, "data").then(() => {
+    isServed = true;
+  });
+  await new Promise((resolve) => setTimeout(resolve, 20));
+  assert.equal(isServed, false);
+  first.destroy();
+  held[0]!.destroy();
+  await served;
+  assert.equal(count.open, 2);
+});
+
+it("a port with a higher bound is served when others are full", async () => {
+  const count = new ConnectionCount();
+  const onHttp2 = (socket: Socket) => void socket.on("error", () => {}).write("served");
+  const options = { plain: { onHttp2 }, count };
+  const clients = await serve({ ...options, connectionsMax: 1 });
+  const metrics = await serve({ ...options, connectionsMax: 2 });
+  clients.begin();
+  metrics.begin();
+  await once(client(clients.port), "data");
+  await once(client(metrics.port), "data");
+  assert.equal(count.open, 2);
+});
+
+it("the handshake timeout does not cover the checks after the handshake", async (t) => {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const slow: TlsHandshakes = {
+    ...handshakes,
+    begin(accepted, then, onHandshake) {
+      const check = (secured: TLSSocket) => {
+        onHandshake();
+        t.mock.timers.tick(60_000);
+        then(secured);
+      };
+      handshakes.begin(accepted, check, () => {});
+    },
+  };
+  const { port, begin } = await serve({ plain: undefined, tls: { ...REPORTING_HANDLERS, handshakes: slow } });
+  begin();
+  const socket = tlsConnect({ ca: cert, servername: "localhost", port, ALPNProtocols: ["h2"] });
+  assert.equal(await received(socket), "http2 undefined");
+});
+
+it("0.0.0.0 and :: stand for all addresses of both families", async () => {
+  for (const host of ["0.0.0.0", "::", "0:0:0:0:0:0:0:0", "::ffff:0.0.0.0"]) {
+    const { port, begin } = await serve({ plain: { onHttp2: REPORTING_HANDLERS.onHttp2! } }, host);
+    begin();
+    assert.equal(await received(client(port, "127.0.0.1")), "http2 undefined", host);
+    assert.equal(await received(client(port, "::1")), "http2 undefined", host);
+  }
+  const one = await serve({ plain: { onHttp2: REPORTING_HANDLERS.onHttp2! } }, "localhost");
+  one.begin();
+  assert.equal(await received(client(one.port, "127.0.0.1")), "http2 undefined");
+});
+
+describe("a socket file", () => {
+  it("is there as long as the port is open", async () => {
+    const directory = mkdtempSync(join(tmpdir(), "etcd-ts-port-"));
+    closers.push(() => rmSync(directory, { recursive: true }));
+    const path = join(directory, "s");
+    const socket = await ListeningSocket.open({ kind: "unix", path });
+    const listener = new PortListener(socket, {
+      plain: REPORTING_HANDLERS,
+      tls: undefined,
+      count: new ConnectionCount(),
+      connectionsMax: 10,
+    });
+    const socketToIt = connect(path);
+    socketToIt.write(PREFACE);
+    assert.equal(await received(socketToIt), "http2 24");
+    listener.close();
+    assert.equal(existsSync(path), false);
+  });
+
+  it("in a directory that is missing is reported", async () => {
+    const path = join(tmpdir(), "etcd-ts-missing", "s");
+    await assert.rejects(ListeningSocket.open({ kind: "unix", path }), { code: "ENOENT" });
+  });
+});
+
+it("an address in use fails, and a closed port refuses connections", async () => {
+  const { port, begin } = await serve();
+  const taken: ListenAddress = { kind: "tcp", host: "127.0.0.1", port, reusePort: false };
+  await assert.rejects(ListeningSocket.open(taken), { code: "EADDRINUSE" });
+  begin().close();
+  const [error] = await once(connect(port, "127.0.0.1"), "error");
+  assert.equal((error as NodeJS.ErrnoException).code, "ECONNREFUSED");
+});
