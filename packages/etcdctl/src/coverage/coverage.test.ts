@@ -17,7 +17,7 @@ test("docs/COVERAGE.md has the commands and flags of the program", () => {
 test("no flag is read and forgotten", () => {
   const directory = new URL("..", import.meta.url);
   const sources = readdirSync(directory, { recursive: true, encoding: "utf8" })
-    .filter((path) => /(commands|session|input)\/.*\.js$/.test(path) && !path.includes("test"))
+    .filter((path) => /(commands|session|input)\/.*\.ts$/.test(path) && !path.includes("test"))
     .map((path) => readFileSync(new URL(path, directory), "utf8"))
     .join("\n")
     // After this, each remaining occurrence is a use.
