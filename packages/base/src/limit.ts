@@ -1,6 +1,6 @@
 /**
- * A limit on what others can make the process do. `docs/LIMITS.md` is generated from these objects,
- * so each says why it exists and what happens when it is reached.
+ * A limit on what others can make the process do. `docs/reference/limits.md` is generated from
+ * these objects, so each says why it exists and what happens when it is reached.
  */
 export interface Limit {
   /** The name for operators, such as "bytes held for clients". */

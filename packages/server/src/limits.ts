@@ -1,7 +1,7 @@
 /**
  * The limits of the core, so that no client, slow disk or slow reader can make it hold or do too
- * much. `docs/LIMITS.md` is generated from them. Limits of single steps, which have no effect
- * outside, are next to their code.
+ * much. `docs/reference/limits.md` is generated from them. Limits of single steps, which have no
+ * effect outside, are next to their code.
  */
 
 import type { Limit } from "@etcd-ts/base";

@@ -1,5 +1,6 @@
 /**
- * docs/COVERAGE.md says that a part works only if a test sees it do its work. Here is most of it.
+ * docs/reference/compatibility.md says that a part works only if a test sees it do its work. Here
+ * is most of it.
  */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
@@ -12,8 +13,8 @@ import { OWN_METRIC_FAMILIES, SERVER_METRIC_FAMILIES } from "../fixtures/metric-
 import { ENDPOINTS, withSurface } from "./surface.ts";
 import { Tour } from "./tour.ts";
 
-test("docs/COVERAGE.md has the tables of the code", () => {
-  const document = readFileSync(join(ROOT, "docs", "COVERAGE.md"), "utf8");
+test("docs/reference/compatibility.md has the tables of the code", () => {
+  const document = readFileSync(join(ROOT, "docs/reference/compatibility.md"), "utf8");
   assert.equal(document, withSurface(document), "run scripts/run tests/e2e/compat/write-coverage.ts");
 });
 

@@ -15,7 +15,10 @@ const SEED = Number(process.env.ETCD_TS_SEED ?? 1);
 const BODIES = Number(process.env.ETCD_TS_BODIES ?? 1500);
 const SHOWN_MAX = 10;
 
-/** For an incomplete surrogate pair, upstream quotes the text after it; see docs/GATEWAY.md. */
+/**
+ * For an incomplete surrogate pair, upstream quotes the text after it; see
+ * docs/reference/json-gateway.md.
+ */
 const QUOTED_OTHERWISE = /invalid escape code|"proto: unexpected EOF"/;
 
 test(`random requests have upstream's responses (seed ${SEED})`, {

@@ -71,7 +71,8 @@ export function withInvalidName({ path }: Method): UnaryRequest {
 
 /**
  * A KV, lease or hash request, with only the sort targets that all releases define. Without
- * `readsHistory`, the top-level ranges of a txn name no revision (see docs/DIFFERENCES.md).
+ * `readsHistory`, the top-level ranges of a txn name no revision (see
+ * docs/reference/differences.md).
  */
 export function dataRequest(source: RequestSource, readsHistory: boolean): UnaryRequest {
   if (source.once(4)) return permissionProbe(source);

@@ -1,6 +1,6 @@
 /**
- * The parts of upstream's interfaces that a running member has, as tables for docs/COVERAGE.md.
- * `coverage.test.ts` makes a member show all of them.
+ * The parts of upstream's interfaces that a running member has, as tables for
+ * docs/reference/compatibility.md. `coverage.test.ts` makes a member show all of them.
  */
 import { METHODS } from "../fixtures/methods.ts";
 import { OWN_METRIC_FAMILIES, SERVER_METRIC_FAMILIES } from "../fixtures/metric-families.ts";

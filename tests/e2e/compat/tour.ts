@@ -1,6 +1,7 @@
 /**
  * A tour through all RPCs: each does its work once, and its response shows it. It can be made over
- * gRPC and through the gateway. docs/COVERAGE.md says "works" of what the tour has seen.
+ * gRPC and through the gateway. docs/reference/compatibility.md says "works" of what the tour has
+ * seen.
  */
 import assert from "node:assert/strict";
 import type { Cluster, Member } from "@etcd-ts/harness";

@@ -1,5 +1,5 @@
 /**
- * Writes the tables of `surface.ts` into docs/COVERAGE.md. Run it with
+ * Writes the tables of `surface.ts` into docs/reference/compatibility.md. Run it with
  * `scripts/run tests/e2e/compat/write-coverage.ts`.
  */
 import { readFileSync, writeFileSync } from "node:fs";
@@ -7,5 +7,5 @@ import { join } from "node:path";
 import { ROOT } from "@etcd-ts/harness";
 import { withSurface } from "./surface.ts";
 
-const path = join(ROOT, "docs", "COVERAGE.md");
+const path = join(ROOT, "docs/reference/compatibility.md");
 writeFileSync(path, withSurface(readFileSync(path, "utf8")));

@@ -1,6 +1,7 @@
 /**
  * `npm run bench:chart`: draws docs/images/benchmark.svg from the results that `npm run bench` has
- * recorded in docs/BENCHMARKS.md. It uses the first row with each title, and reports missing ones.
+ * recorded in docs/reference/benchmarks.md. It uses the first row with each title, and reports
+ * missing ones.
  */
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -27,7 +28,7 @@ const [WIDTH, TOP, ROW_HEIGHT, AXIS_X, BAR_WIDTH_MAX] = [860, 62, 28, 640, 150];
 const [OURS, UPSTREAM] = ["#1f6feb", "#bc4c00"];
 
 readFlags({});
-const page = readFileSync(join(ROOT, "docs/BENCHMARKS.md"), "utf8");
+const page = readFileSync(join(ROOT, "docs/reference/benchmarks.md"), "utf8");
 const table = page.split("\n").map((line) => line.split("|").map((cell) => cell.trim()));
 const conditions = [...new Set(page.match(/^Measured on .*/gm) ?? fail('no line begins with "Measured on"'))];
 const rows = ROWS.flatMap(([label, title, better]) => {

@@ -15,8 +15,8 @@
  * `--costs all`, or some of `light,start,burst,container`, prints the table of `costs.ts` instead.
  * `container` and `--memory-megabytes` need the permission to create a control group.
  *
- * A run of all rows or all costs replaces its table in docs/BENCHMARKS.md, except with `--quick`,
- * `--no-write` or other contenders.
+ * A run of all rows or all costs replaces its table in docs/reference/benchmarks.md, except with
+ * `--quick`, `--no-write` or other contenders.
  *
  * In the output, "target" is the ratio that the project aims for. "Of its rate alone" is the share
  * of its rate that a load keeps while another one runs beside it.
@@ -249,7 +249,7 @@ function memoryTable() {
 /** Replaces a marked section of the documentation, if the usual contenders were measured. */
 function record(section: string, tables: string) {
   if (values.contenders !== "upstream,ours" || values.quick) return;
-  const path = join(ROOT, "docs", "BENCHMARKS.md");
+  const path = join(ROOT, "docs/reference/benchmarks.md");
   const [begin, end] = [`<!-- ${section}: begin -->`, `<!-- ${section}: end -->`];
   const [before, rest] = readFileSync(path, "utf8").split(begin);
   const after = rest?.split(end)[1];

@@ -133,7 +133,7 @@ test("a reference to the facts needs its page and its section", () => {
   assert.deepEqual(found(`(${page("disk-formats")} 2.4, 2.5)`), [
     `a.ts: ${page("disk-formats")} 2.4, 2.5: the page has no section 2.5`,
   ]);
-  assert.match(found(`${page("gone")} 1`)[0]!, /docs\/spec has no such page/);
+  assert.match(found(`${page("gone")} 1`)[0]!, /docs\/internals\/spec has no such page/);
 });
 
 test("the bundler replaces HERE by the file and line of a log call, except in comments", () => {

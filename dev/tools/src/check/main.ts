@@ -7,7 +7,7 @@
  *     dependencies  the direction of dependencies between packages
  *     core          the deterministic core uses no clock, promise or I/O
  *     text          no machine paths or registry addresses; the width of comments
- *     references    sections of docs/spec that comments cite
+ *     references    sections of docs/internals/spec that comments cite
  *     architecture  the files and functions that ARCHITECTURE.md names
  */
 import { spawnSync } from "node:child_process";
@@ -41,7 +41,7 @@ const CHECKS: Record<string, () => string[]> = {
   core: () => files.filter(({ path }) => core.isCore(path)).flatMap(core.violations),
   text: () => files.flatMap(({ path, text }) => texts.violations(path, text, texts.patterns(ROOT))),
   references() {
-    const pages = matching(/^docs\/spec\/(?!README)/);
+    const pages = matching(/^docs\/internals\/spec\/(?!README)/);
     const sections = new Map(pages.map(({ path, text }) => [basename(path), references.sectionsOf(text)]));
     return [...pages, ...matching(/\.ts$|FORMAT\.md$/)].flatMap(({ path, text }) =>
       references.violations(path, text, sections),

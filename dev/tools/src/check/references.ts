@@ -12,7 +12,7 @@ export function violations(path: string, text: string, sections: ReadonlyMap<str
   const unwrapped = text.replace(/\s*\n\s*(?:\*|\/\/)?\s*/g, " ");
   return [...unwrapped.matchAll(REFERENCE)].flatMap(([reference, page, list]) => {
     const known = sections.get(page!);
-    if (known === undefined) return [`${path}: ${reference}: docs/spec has no such page`];
+    if (known === undefined) return [`${path}: ${reference}: docs/internals/spec has no such page`];
     const numbers = list!.match(new RegExp(NUMBER, "g")) ?? [];
     const missing = numbers.filter((number) => !known.has(number));
     return missing.map((number) => `${path}: ${reference}: the page has no section ${number}`);

@@ -5,8 +5,11 @@ import { FLAG_GROUPS, FLAG_NAMES } from "@etcd-ts/embed";
 import { withFlagCoverage } from "./coverage.ts";
 import { FLAG_TESTS } from "./flag-tests.ts";
 
-test("docs/COVERAGE.md has the flags of the code", () => {
-  const document = readFileSync(new URL("../../../../docs/COVERAGE.md", import.meta.url), "utf8");
+test("docs/reference/compatibility.md has the flags of the code", () => {
+  const document = readFileSync(
+    new URL("../../../../docs/reference/compatibility.md", import.meta.url),
+    "utf8",
+  );
   assert.equal(document, withFlagCoverage(document));
 });
 

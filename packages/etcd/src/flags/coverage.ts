@@ -1,6 +1,6 @@
 /**
- * Generates the table of flags in docs/COVERAGE.md from the table in the code. A test checks that
- * they are equal.
+ * Generates the table of flags in docs/reference/compatibility.md from the table in the code. A
+ * test checks that they are equal.
  */
 import {
   BECAME_GATE,

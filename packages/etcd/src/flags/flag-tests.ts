@@ -1,6 +1,6 @@
 /**
- * The tests that exercise each flag and feature gate, for docs/COVERAGE.md. A flag may take effect
- * in a part that has its own test.
+ * The tests that exercise each flag and feature gate, for docs/reference/compatibility.md. A flag
+ * may take effect in a part that has its own test.
  */
 import type { FlagName, GateName } from "@etcd-ts/embed";
 

@@ -1,9 +1,9 @@
 /**
- * Writes the table of flags into docs/COVERAGE.md. Run it with
+ * Writes the table of flags into docs/reference/compatibility.md. Run it with
  * `scripts/run packages/etcd/src/flags/generate-coverage.ts`.
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { withFlagCoverage } from "./coverage.ts";
 
-const path = new URL("../../../../docs/COVERAGE.md", import.meta.url);
+const path = new URL("../../../../docs/reference/compatibility.md", import.meta.url);
 writeFileSync(path, withFlagCoverage(readFileSync(path, "utf8")));

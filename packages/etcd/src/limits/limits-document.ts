@@ -1,4 +1,7 @@
-/** Generates docs/LIMITS.md from the limits in the code. A test checks that they are equal. */
+/**
+ * Generates docs/reference/limits.md from the limits in the code. A test checks that they are
+ * equal.
+ */
 
 import type { Limit } from "@etcd-ts/base";
 import { CLIENT_MEMORY } from "@etcd-ts/base";

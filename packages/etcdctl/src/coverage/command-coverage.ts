@@ -1,6 +1,6 @@
 /**
- * Generates the table of etcdctl's commands in docs/COVERAGE.md from the commands. A test checks
- * that they are equal.
+ * Generates the table of etcdctl's commands in docs/reference/compatibility.md from the commands. A
+ * test checks that they are equal.
  */
 
 import { type Command, type Flag, flagsOf } from "@etcd-ts/command-line";

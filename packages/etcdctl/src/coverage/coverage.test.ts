@@ -5,8 +5,11 @@ import type { Command } from "@etcd-ts/command-line";
 import { ROOT } from "../commands/root.ts";
 import { withCommandCoverage } from "./command-coverage.ts";
 
-test("docs/COVERAGE.md has the commands and flags of the program", () => {
-  const document = readFileSync(new URL("../../../../docs/COVERAGE.md", import.meta.url), "utf8");
+test("docs/reference/compatibility.md has the commands and flags of the program", () => {
+  const document = readFileSync(
+    new URL("../../../../docs/reference/compatibility.md", import.meta.url),
+    "utf8",
+  );
   assert.equal(
     document,
     withCommandCoverage(document),

@@ -10,7 +10,7 @@ import { ERRORS_DOCUMENT, errorsDocument } from "./generate-docs.ts";
 const rows = Object.values<ErrorRow>(ERRORS);
 const constants = rows.filter((error) => error.constant !== "");
 
-test("docs/ERRORS.md is what the table says", () => {
+test("docs/reference/errors.md is what the table says", () => {
   const committed = readFileSync(ERRORS_DOCUMENT, "utf8");
   assert.ok(committed === errorsDocument(), "stale: npm run generate:errors -w @etcd-ts/proto");
 });

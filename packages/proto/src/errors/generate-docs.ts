@@ -1,11 +1,11 @@
-/** `npm run generate:errors -w @etcd-ts/proto`: writes docs/ERRORS.md from the table. */
+/** `npm run generate:errors -w @etcd-ts/proto`: writes docs/reference/errors.md from the table. */
 
 import { writeFileSync } from "node:fs";
 import { pathToFileURL } from "node:url";
 import { type Code, codeName } from "@etcd-ts/base";
 import { ERRORS, type ErrorRow } from "./error-table.ts";
 
-export const ERRORS_DOCUMENT = new URL("../../../../docs/ERRORS.md", import.meta.url);
+export const ERRORS_DOCUMENT = new URL("../../../../docs/reference/errors.md", import.meta.url);
 
 export function errorsDocument(): string {
   const rows = Object.entries<ErrorRow>(ERRORS).map(([name, error]) => tableRow(name, error));
