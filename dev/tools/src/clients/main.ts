@@ -1,8 +1,8 @@
 /**
  * `scripts/run dev/tools/src/clients/main.ts [SUITE...]`: installs test suites that others wrote
  * for upstream, and runs them against upstream and this server, each with an empty directory.
- * Prints a table and updates docs/reference/clients.md. Exits with 1 if a test passes only with
- * upstream.
+ * Prints a table and updates docs/reference/compatibility.md. Exits with 1 if a test passes only
+ * with upstream.
  */
 
 import { spawn } from "node:child_process";
@@ -14,7 +14,7 @@ import { fail, log } from "../command.ts";
 import { compareResults, outcomesIn, tableOf, withRows } from "./results.ts";
 import { type Command, SUITES, type Suite } from "./suites.ts";
 
-const DOCUMENT = join(ROOT, "docs/reference/clients.md");
+const DOCUMENT = join(ROOT, "docs/reference/compatibility.md");
 const INSTALLED = join(ROOT, "dist", "clients");
 const INSTALL_MS_MAX = 900_000;
 /** Only a suite that hangs takes this long. Its output up to then counts. */

@@ -6,6 +6,7 @@
  * - TLS 1.3: as the first record under the server's traffic secret (RFC 8446, 5.2 and 7.3).
  *
  * The alert only informs the client. Closing the connection is what rejects it.
+ * `docs/internals/decisions/tls-alert.md` has the alternatives.
  */
 
 import { type CipherGCMTypes, createCipheriv, createHmac } from "node:crypto";

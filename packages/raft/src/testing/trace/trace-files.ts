@@ -7,7 +7,7 @@ import { readdirSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 
-/** The checkout's root, from packages/raft/dist/trace/edge/ or the same directory under src/. */
+/** The checkout's root. */
 const ROOT = resolve(fileURLToPath(new URL("../../../../../", import.meta.url)));
 
 /** Our own traces. */
