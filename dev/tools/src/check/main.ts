@@ -8,6 +8,7 @@
  *     core          the deterministic core uses no clock, promise or I/O
  *     text          no machine paths or registry addresses; the width of comments
  *     references    sections of docs/internals/spec that comments cite
+ *     documents     links, anchors and paths in Markdown; every page is in docs/README.md
  *     architecture  the files and functions that ARCHITECTURE.md names
  */
 import { spawnSync } from "node:child_process";
@@ -17,6 +18,7 @@ import { fail, readFlags } from "../command.ts";
 import { brokenSteps, upwardImports } from "./architecture.ts";
 import * as core from "./core.ts";
 import * as dependencies from "./dependencies.ts";
+import * as documents from "./documents.ts";
 import * as references from "./references.ts";
 import { checkoutFiles } from "./source-text.ts";
 import * as texts from "./text.ts";
@@ -41,12 +43,13 @@ const CHECKS: Record<string, () => string[]> = {
   core: () => files.filter(({ path }) => core.isCore(path)).flatMap(core.violations),
   text: () => files.flatMap(({ path, text }) => texts.violations(path, text, texts.patterns(ROOT))),
   references() {
-    const pages = matching(/^docs\/internals\/spec\/(?!README)/);
+    const pages = matching(/^docs\/internals\/spec\//);
     const sections = new Map(pages.map(({ path, text }) => [basename(path), references.sectionsOf(text)]));
     return [...pages, ...matching(/\.ts$|FORMAT\.md$/)].flatMap(({ path, text }) =>
       references.violations(path, text, sections),
     );
   },
+  documents: () => documents.violations(files),
   architecture() {
     const text = read("ARCHITECTURE.md")!;
     return [...brokenSteps(text, read), ...upwardImports(text, matching(/\.ts$/))];

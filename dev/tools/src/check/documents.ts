@@ -1,0 +1,72 @@
+/**
+ * Checks that the links and paths in the Markdown pages lead somewhere, and that the index is
+ * complete.
+ */
+import { dirname, join } from "node:path/posix";
+import { lineOf, type Source } from "./source-text.ts";
+
+const INDEX = "docs/README.md";
+const CODE_BLOCK = /^ *```[\s\S]*?^ *```/gm;
+const CODE_SPAN = /`[^`]+`/g;
+const RELATIVE_LINK = /\]\((?![a-z]+:)([^)#\s]*)(?:#([^)\s]*))?\)/g;
+/** A path from the root of the repository. It may be one word of a command. */
+const PATH =
+  /(?<=[`\s])(?:packages|dev|tests|scripts|docs|packaging|examples|bin|\.ci|\.github)\/[^\s`:#,]*/g;
+/** `tests/e2e/SUBJECT` and `packages/*` name no single file, but `bbolt/FORMAT.md` does. */
+const PLACEHOLDER = /[*{<…]|\b[A-Z]{2,}\b(?!\.md)/;
+
+/** `files` is the whole checkout. Returns one line for each violation. */
+export function violations(files: readonly Source[]): string[] {
+  const existing = new Set(files.flatMap(({ path }) => withParents(path)));
+  const pages = files
+    .filter(({ path }) => path.endsWith(".md"))
+    .map(({ path, text }) => ({ path, text: text.replace(CODE_BLOCK, blank) }));
+  const anchors = new Map(pages.map(({ path, text }) => [path, anchorsOf(text)]));
+  const indexed = new Set([INDEX]);
+  const found: string[] = [];
+  for (const { path, text } of pages) {
+    const report = (index: number, what: string) => found.push(`${path}:${lineOf(text, index)}: ${what}`);
+    for (const { 1: link, 2: anchor, index } of text.replace(CODE_SPAN, blank).matchAll(RELATIVE_LINK)) {
+      const target = link ? withoutSlash(join(dirname(path), link)) : path;
+      if (!existing.has(target)) report(index, `broken link to ${link}`);
+      else if (anchor && anchors.get(target)?.has(anchor) === false)
+        report(index, `${target} has no anchor #${anchor}`);
+      if (path === INDEX) indexed.add(target);
+    }
+    for (const { 0: span, index } of text.matchAll(CODE_SPAN))
+      for (const [named] of span.matchAll(PATH))
+        if (!PLACEHOLDER.test(named) && !existing.has(withoutSlash(named)))
+          report(index, `${named} does not exist`);
+  }
+  const unlisted = pages.filter(({ path }) => path.startsWith("docs/") && !indexed.has(path));
+  return [...found, ...unlisted.map(({ path }) => `${path}: not listed in ${INDEX}`)];
+}
+
+/** The anchors that GitHub gives to the headings, and the explicit ones. */
+function anchorsOf(page: string): Set<string> {
+  const anchors = new Set([...page.matchAll(/<a id="([^"]+)"/g)].map(([, id]) => id!));
+  const repeats = new Map<string, number>();
+  for (const [, heading] of page.matchAll(/^#+ (.*)/gm)) {
+    const slug = heading!
+      .toLowerCase()
+      .replace(/\]\([^)]*\)|[^\p{L}\p{N} _-]/gu, "")
+      .replaceAll(" ", "-");
+    const count = repeats.get(slug) ?? 0;
+    repeats.set(slug, count + 1);
+    anchors.add(count === 0 ? slug : `${slug}-${count}`);
+  }
+  return anchors;
+}
+
+function withParents(path: string): string[] {
+  return path === "." ? [path] : [path, ...withParents(dirname(path))];
+}
+
+function withoutSlash(path: string): string {
+  return path.replace(/\/$/, "");
+}
+
+/** Keeps the positions of what follows. */
+function blank(text: string): string {
+  return text.replace(/[^\n]/g, " ");
+}
