@@ -1,7 +1,7 @@
 /**
  * Micro-benchmark: entries a second that are proposed, replicated, committed and applied, by one
- * voter and by three in one process; and what a round of heartbeats allocates. Run `node
- * packages/raft/dist/raft.bench.js`.
+ * voter and by three in one process; and what a round of heartbeats allocates. Run `scripts/run
+ * packages/raft/src/raft.bench.ts`.
  */
 
 import { Session } from "node:inspector";
