@@ -2,7 +2,7 @@
  * Durations in Go's notation ("1h15m30.5s", "100ms"): decimal numbers with units. They are held as
  * nanoseconds in a `number`, exact up to 104 days.
  */
-import { bad, good, type ParseResult } from "./parse-result.ts";
+import { err, ok, type ParseResult } from "./parse-result.ts";
 
 export type Nanoseconds = number;
 
@@ -30,12 +30,12 @@ const WHOLE = /^[-+]?(?:(?:\d+\.?\d*|\.\d+)(?:ns|us|\u00b5s|\u03bcs|ms|s|m|h))+$
 const PART = /(\d+\.?\d*|\.\d+)(ns|us|\u00b5s|\u03bcs|ms|s|m|h)/g;
 
 export function parseDuration(text: string): ParseResult<Nanoseconds> {
-  if (/^[-+]?0$/.test(text)) return good(0);
-  if (!WHOLE.test(text)) return bad(reasonFor(text));
+  if (/^[-+]?0$/.test(text)) return ok(0);
+  if (!WHOLE.test(text)) return err(reasonFor(text));
   let total = 0;
   for (const [, count, unit] of text.matchAll(PART)) total += Math.round(Number(count) * UNITS[unit!]!);
-  if (total >= DURATION_MAX) return bad(`time: invalid duration ${JSON.stringify(text)}`);
-  return good(text.startsWith("-") ? -total : total);
+  if (total >= DURATION_MAX) return err(`time: invalid duration ${JSON.stringify(text)}`);
+  return ok(text.startsWith("-") ? -total : total);
 }
 
 function reasonFor(text: string): string {

@@ -18,11 +18,11 @@ export * from "./logger.ts";
 export {
   counter,
   type Family,
-  fact,
   gauge,
   type HistogramValue,
   histogram,
   histogramValue,
+  infoGauge,
   type Labels,
   labelled,
   type MetricType,
@@ -38,10 +38,10 @@ export * from "./real-garbage.ts";
 export { notifyInitDaemon } from "./real-init-daemon.ts";
 export { loadKoffi } from "./real-koffi.ts";
 export {
-  affordsCheckpoints,
   bufferBytesOf,
   CLIENT_MEMORY,
   clientBytesOf,
+  hasMemoryForCheckpoints,
   memoryOfProcess,
   valueBytesOf,
 } from "./real-memory-limits.ts";

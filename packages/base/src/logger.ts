@@ -23,9 +23,9 @@ export type LogValue =
 export type LogFields = Readonly<Record<string, LogValue>>;
 
 /** Pass expensive fields as a function. It is called only if the line is written. */
-export type LogFieldsOrMaker = LogFields | (() => LogFields);
+export type LazyLogFields = LogFields | (() => LogFields);
 
-export function madeFields(fields: LogFieldsOrMaker | undefined): LogFields | undefined {
+export function resolveFields(fields: LazyLogFields | undefined): LogFields | undefined {
   return typeof fields === "function" ? fields() : fields;
 }
 
@@ -36,14 +36,14 @@ export function madeFields(fields: LogFieldsOrMaker | undefined): LogFields | un
 export const HERE: string = "";
 
 export interface Logger {
-  debug(caller: string, message: string, fields?: LogFieldsOrMaker): void;
-  info(caller: string, message: string, fields?: LogFieldsOrMaker): void;
-  warn(caller: string, message: string, fields?: LogFieldsOrMaker): void;
-  error(caller: string, message: string, fields?: LogFieldsOrMaker): void;
+  debug(caller: string, message: string, fields?: LazyLogFields): void;
+  info(caller: string, message: string, fields?: LazyLogFields): void;
+  warn(caller: string, message: string, fields?: LazyLogFields): void;
+  error(caller: string, message: string, fields?: LazyLogFields): void;
   /** Logs the last line before a bug stops the process. The caller stops it. */
-  panic(caller: string, message: string, fields?: LogFieldsOrMaker): void;
+  panic(caller: string, message: string, fields?: LazyLogFields): void;
   /** Logs the last line before any other fatal error. The caller stops the process. */
-  fatal(caller: string, message: string, fields?: LogFieldsOrMaker): void;
+  fatal(caller: string, message: string, fields?: LazyLogFields): void;
   /** The same log with a `logger` field, such as "raft". */
   named(name: string): Logger;
 }

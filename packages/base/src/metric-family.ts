@@ -54,7 +54,7 @@ export function labelled(name: string, type: MetricType, help: string, samples: 
 }
 
 /** A gauge with value 1 whose label contains the information. */
-export function fact(name: string, help: string, label: string, text: string): Family {
+export function infoGauge(name: string, help: string, label: string, text: string): Family {
   return labelled(name, "gauge", help, [{ labels: [[label, text]], value: 1 }]);
 }
 

@@ -7,10 +7,10 @@ export type ParseResult<T> =
   | { readonly ok: true; readonly value: T }
   | { readonly ok: false; readonly reason: string };
 
-export function good<T>(value: T): ParseResult<T> {
+export function ok<T>(value: T): ParseResult<T> {
   return { ok: true, value };
 }
 
-export function bad(reason: string): { readonly ok: false; readonly reason: string } {
+export function err(reason: string): { readonly ok: false; readonly reason: string } {
   return { ok: false, reason };
 }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ClientIdMap, scattered } from "./real-client-id-map.ts";
+import { ClientIdMap, scrambleId } from "./real-client-id-map.ts";
 
 const COUNT = 200;
 /** A table of this size finds its entries by these bits of the hash. */
@@ -9,8 +9,8 @@ const TABLE_MASK = 0x3ff;
 test("numbers that share one hash of Node's are spread", () => {
   const small = numbersWithHash(hashOfSmall, (n) => 2 * n + 1);
   const large = numbersWithHash(hashOfLarge, (n) => BigInt(n) << 20n);
-  assert.ok(placesOf(small.map((id) => hashOfSmall(scattered(id) as number))) > COUNT / 2);
-  assert.ok(placesOf(large.map((id) => hashOfLarge(scattered(id) as bigint))) > COUNT / 2);
+  assert.ok(placesOf(small.map((id) => hashOfSmall(scrambleId(id) as number))) > COUNT / 2);
+  assert.ok(placesOf(large.map((id) => hashOfLarge(scrambleId(id) as bigint))) > COUNT / 2);
 });
 
 test("numbers of all sizes stay different", () => {

@@ -16,19 +16,19 @@ export class ClientIdMap<Value> {
   }
 
   has(id: number | bigint): boolean {
-    return this.entries.has(scattered(id));
+    return this.entries.has(scrambleId(id));
   }
 
   get(id: number | bigint): Value | undefined {
-    return this.entries.get(scattered(id));
+    return this.entries.get(scrambleId(id));
   }
 
   set(id: number | bigint, value: Value): void {
-    this.entries.set(scattered(id), value);
+    this.entries.set(scrambleId(id), value);
   }
 
   delete(id: number | bigint): void {
-    this.entries.delete(scattered(id));
+    this.entries.delete(scrambleId(id));
   }
 
   clear(): void {
@@ -48,7 +48,7 @@ function randomOdd(): number {
 }
 
 /** The key for this number. Numbers of 32 bits stay numbers, which is fast. */
-export function scattered(id: number | bigint): number | bigint {
+export function scrambleId(id: number | bigint): number | bigint {
   if (typeof id === "number" && (id | 0) === id) return Math.imul(id, SMALL_FACTOR);
   return BigInt.asUintN(64, BigInt(id) * LARGE_FACTOR);
 }

@@ -40,7 +40,7 @@ export function bufferBytesOf(memoryBytes: number): number {
  * Whether there is memory to read and write checkpoints of the index. Their thread takes 15 MB,
  * and without them a start only takes longer.
  */
-export function affordsCheckpoints(memoryBytes: number): boolean {
+export function hasMemoryForCheckpoints(memoryBytes: number): boolean {
   return memoryBytes >= 192 * MEGABYTE;
 }
 

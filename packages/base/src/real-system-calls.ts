@@ -89,7 +89,7 @@ export function tryOpenFileLock(descriptor: number): boolean {
 }
 
 /** Whether a write of up to 4,096 bytes returns at once, even if with an error. */
-export function takesBytes(descriptor: number): boolean {
+export function isWritable(descriptor: number): boolean {
   const entry = new Int16Array(4);
   new Int32Array(entry.buffer, 0, 1)[0] = descriptor;
   entry[2] = POLL_WRITABLE;

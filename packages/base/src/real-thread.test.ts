@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { isMainThread, parentPort } from "node:worker_threads";
-import { takesBytes } from "./real-system-calls.ts";
+import { isWritable } from "./real-system-calls.ts";
 import { startThread } from "./real-thread.ts";
 
 const EXIT_CODE = 3;
@@ -11,7 +11,7 @@ const THREADS = 4;
 
 if (!isMainThread) {
   parentPort!.postMessage("started");
-  for (;;) takesBytes(2);
+  for (;;) isWritable(2);
 } else if (process.argv[2] === "exit") {
   let started = 0;
   for (let i = 0; i < THREADS; i++)
@@ -19,7 +19,7 @@ if (!isMainThread) {
       if (++started === Number(process.argv[3])) process.exit(EXIT_CODE);
     });
   // The log is flushed like this.
-  process.on("exit", () => takesBytes(2));
+  process.on("exit", () => isWritable(2));
 } else {
   test("a process keeps its exit code while its threads load or call native code", () => {
     for (let round = 0; round < 3 * THREADS; round++) {

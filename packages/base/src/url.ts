@@ -4,7 +4,7 @@
  * are rejected, with upstream's error texts. Accepted texts keep their spelling, because member
  * ids are hashes of them.
  */
-import { bad, good, type ParseResult } from "./parse-result.ts";
+import { err, ok, type ParseResult } from "./parse-result.ts";
 
 export type Scheme = "http" | "https" | "unix" | "unixs";
 
@@ -29,7 +29,7 @@ export function parseEachUrl(texts: readonly string[]): ParseResult<readonly Url
     if (!url.ok) return url;
     urls.push(url.value);
   }
-  return good(sortUrls(urls));
+  return ok(sortUrls(urls));
 }
 
 export function sortUrls(urls: readonly Url[]): readonly Url[] {
@@ -42,20 +42,20 @@ export function uniqueUrls(urls: readonly Url[]): readonly Url[] {
 
 export function parseUrl(text: string): ParseResult<Url> {
   const parts = splitUrl(text);
-  if (!parts.ok) return bad(`parse ${JSON.stringify(text)}: ${parts.reason}`);
+  if (!parts.ok) return err(`parse ${JSON.stringify(text)}: ${parts.reason}`);
   const { scheme, host, path, rest } = parts.value;
   switch (scheme) {
     case "http":
     case "https":
       if (splitHostPort(host) === undefined)
-        return bad(`URL address does not have the form "host:port": ${text}`);
-      if (path !== "") return bad(`URL must not contain a path: ${text}`);
-      return good({ scheme, host, text: `${scheme}:${rest}` });
+        return err(`URL address does not have the form "host:port": ${text}`);
+      if (path !== "") return err(`URL must not contain a path: ${text}`);
+      return ok({ scheme, host, text: `${scheme}:${rest}` });
     case "unix":
     case "unixs":
-      return good({ scheme, host: host + path, text: `${scheme}:${rest}` });
+      return ok({ scheme, host: host + path, text: `${scheme}:${rest}` });
     default:
-      return bad(`URL scheme must be http, https, unix, or unixs: ${text}`);
+      return err(`URL scheme must be http, https, unix, or unixs: ${text}`);
   }
 }
 
@@ -69,21 +69,21 @@ interface UrlParts {
 
 function splitUrl(text: string): ParseResult<UrlParts> {
   // biome-ignore lint/suspicious/noControlCharactersInRegex: they are what is looked for
-  if (/[\x00-\x1f\x7f]/.test(text)) return bad("net/url: invalid control character in URL");
-  if (text.startsWith(":")) return bad("missing protocol scheme");
+  if (/[\x00-\x1f\x7f]/.test(text)) return err("net/url: invalid control character in URL");
+  if (text.startsWith(":")) return err("missing protocol scheme");
   const [, scheme = "", rest = ""] = /^(?:([A-Za-z][A-Za-z\d+.-]*):)?(.*)$/s.exec(text) ?? [];
   const hierarchy = rest.replace(/[?#].*$/s, "");
   if (scheme === "" && /^[^/]*:/.test(hierarchy))
-    return bad("first path segment in URL cannot contain colon");
+    return err("first path segment in URL cannot contain colon");
   if (!hierarchy.startsWith("//")) {
     // Without slashes the rest is opaque, with neither host nor path.
     const path = hierarchy.startsWith("/") || scheme === "" ? hierarchy : "";
-    return good({ scheme: scheme.toLowerCase(), host: "", path, rest });
+    return ok({ scheme: scheme.toLowerCase(), host: "", path, rest });
   }
   const [, authority = "", path = ""] = /^\/\/([^/]*)(.*)$/s.exec(hierarchy) ?? [];
   const host = authority.slice(authority.lastIndexOf("@") + 1);
   const reason = validateHost(host);
-  return reason === undefined ? good({ scheme: scheme.toLowerCase(), host, path, rest }) : bad(reason);
+  return reason === undefined ? ok({ scheme: scheme.toLowerCase(), host, path, rest }) : err(reason);
 }
 
 function validateHost(host: string): string | undefined {

@@ -117,7 +117,7 @@ export async function readRole(name: string) {
 }
 
 /** Reads `/metrics` or `/livez` of a member. */
-export async function readPage(endpoint: string, path: string, abort: AbortSignal) {
+export async function httpGet(endpoint: string, path: string, abort: AbortSignal) {
   const headers = sessionStorage.token ? { authorization: sessionStorage.token } : {};
   const response = await send(endpoint, API + path, { headers, signal: abort });
   const text = await response.text();

@@ -8,7 +8,7 @@ import { randomBytes, timingSafeEqual } from "node:crypto";
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { ByteBudget } from "@etcd-ts/base";
-import type { PageReader, RpcClient } from "@etcd-ts/client";
+import type { HttpGet, RpcClient } from "@etcd-ts/client";
 import { keepsTls } from "@etcd-ts/doctor";
 import {
   type Handler,
@@ -27,7 +27,7 @@ export interface LoopbackConsoleOptions {
   readonly client: RpcClient;
   /** The client's endpoints, with their schemes. */
   readonly endpoints: readonly string[];
-  readonly readPage: PageReader;
+  readonly httpGet: HttpGet;
   /** The user that the client's credentials name, or empty. */
   readonly user: string;
   /** 0 selects a free port. */

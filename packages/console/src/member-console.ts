@@ -7,7 +7,7 @@ import { readFileSync } from "node:fs";
 import { isIP } from "node:net";
 import { rootCertificates } from "node:tls";
 import type { ByteBudget } from "@etcd-ts/base";
-import { Client, pageReader, type Transport } from "@etcd-ts/client";
+import { Client, createHttpGet, type Transport } from "@etcd-ts/client";
 import { type Exchange, type Handler, JSON_TYPE } from "@etcd-ts/http";
 import { ClusterService, MaintenanceService } from "@etcd-ts/proto";
 import { MEMBER_HEADER, PAGES, relay } from "./relay.ts";
@@ -43,7 +43,7 @@ export function memberConsole(parts: MemberConsoleParts): { serve: Handler; clos
   const toOthers = relay({
     ...parts,
     client,
-    readPage: pageReader(transport),
+    httpGet: createHttpGet(transport),
     methods: [status, defragment, moveLeader, ClusterService.methods.memberList],
     resolve: async (url) => (scheme.test(url) && parts.clusterUrls().includes(url) ? url : undefined),
   });

@@ -4,7 +4,7 @@
  */
 
 import { type ByteBudget, errorMessage } from "@etcd-ts/base";
-import type { CallOptions, PageReader, RpcClient } from "@etcd-ts/client";
+import type { CallOptions, HttpGet, RpcClient } from "@etcd-ts/client";
 import { PROBE_PATH } from "@etcd-ts/doctor";
 import { type Call, Router, type StreamCall } from "@etcd-ts/grpc";
 import { type Exchange, type Handler, NO_SNIFF, PLAIN_TEXT, respondWithError } from "@etcd-ts/http";
@@ -25,7 +25,7 @@ export type Metadata = Record<string, string>;
 
 interface RelayOptions {
   readonly client: RpcClient;
-  readonly readPage: PageReader;
+  readonly httpGet: HttpGet;
   readonly methods: readonly Method[];
   readonly budget: ByteBudget;
   /** The endpoint for an advertised URL. Undefined if it must not be contacted. */
@@ -33,7 +33,7 @@ interface RelayOptions {
   onUnexpected(error: unknown): void;
 }
 
-export function relay({ client, readPage, methods, budget, resolve, onUnexpected }: RelayOptions): Handler {
+export function relay({ client, httpGet, methods, budget, resolve, onUnexpected }: RelayOptions): Handler {
   async function route(member: string | undefined, token: string | undefined) {
     if ((token?.length ?? 0) > TOKEN_BYTES_MAX) throw new EtcdError(ERRORS.invalidAuthToken);
     const metadata: Metadata = token === undefined ? {} : { token };
@@ -100,7 +100,7 @@ export function relay({ client, readPage, methods, budget, resolve, onUnexpected
         exchange.header(MEMBER_HEADER) ?? "",
         exchange.header("authorization"),
       );
-      const { text, date = "" } = await readPage(endpoint!, path, controller.signal);
+      const { text, date = "" } = await httpGet(endpoint!, path, controller.signal);
       exchange.respond(200, [PLAIN_TEXT, NO_SNIFF, ["Member-Date", date]], text);
     } catch (error) {
       respondWithError(exchange, 502, errorMessage(error));

@@ -16,11 +16,11 @@ export { Metrics } from "./metrics.ts";
 export {
   type Certificate,
   discover,
+  type HttpResponse,
   keepsTls,
   type Observation,
   type ObserveOptions,
   observe,
-  type Page,
   PROBE_PATH,
 } from "./observe.ts";
 export { type Space, spaceByPrefix } from "./space-by-prefix.ts";

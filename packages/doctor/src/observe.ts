@@ -23,12 +23,12 @@ export interface ObserveOptions {
   readonly timeoutMs?: number;
   readonly signal?: AbortSignal | undefined;
   /** Gets `/metrics` or `PROBE_PATH`, and rejects unless the status is 200. Default: `fetch`. */
-  readonly get?: (endpoint: string, path: string, signal: AbortSignal) => Promise<Page>;
+  readonly get?: (endpoint: string, path: string, signal: AbortSignal) => Promise<HttpResponse>;
   /** Reads the certificate of a URL, if it uses TLS. Without it, certificates are not checked. */
   readonly certificate?: (url: string, signal: AbortSignal) => Promise<Certificate | undefined>;
 }
 
-export interface Page {
+export interface HttpResponse {
   readonly text: string;
   /** The `Date` header. */
   readonly date?: string | undefined;
@@ -180,13 +180,13 @@ async function probe(options: ObserveOptions, endpoint: string): Promise<Probe[]
     const dueMs = Date.now() + pauseMs;
     await new Promise((resolve) => setTimeout(resolve, pauseMs));
     const sentMs = Date.now();
-    const onPage = ({ date = "" }: Page) => ({
+    const onResponse = ({ date = "" }: HttpResponse) => ({
       sentMs,
       receivedMs: Date.now(),
       dateMs: Date.parse(date),
       lateMs: sentMs - dueMs,
     });
-    probes.push(get(options, endpoint, PROBE_PATH).then(onPage, () => undefined));
+    probes.push(get(options, endpoint, PROBE_PATH).then(onResponse, () => undefined));
   }
   return await successes(probes);
 }
@@ -224,11 +224,11 @@ function callTo({ timeoutMs = TIMEOUT_MS, signal }: ObserveOptions, endpoint: st
   return { endpoint, timeoutMs: timeoutMs + extraMs, signal };
 }
 
-function get(options: ObserveOptions, endpoint: string, path: string): Promise<Page> {
-  return withTimeout(options, (signal) => (options.get ?? fetchPage)(endpoint, path, signal));
+function get(options: ObserveOptions, endpoint: string, path: string): Promise<HttpResponse> {
+  return withTimeout(options, (signal) => (options.get ?? fetchText)(endpoint, path, signal));
 }
 
-async function fetchPage(endpoint: string, path: string, signal: AbortSignal): Promise<Page> {
+async function fetchText(endpoint: string, path: string, signal: AbortSignal): Promise<HttpResponse> {
   // A browser would otherwise queue equal requests behind one cache entry.
   const init = { signal, cache: "no-store" } as const;
   const response = await fetch(endpoint.replace(/\/$/, "") + path, init);

@@ -25,7 +25,7 @@ export {
 } from "./flags/kind.ts";
 export {
   BECAME_GATE,
-  bothNames,
+  conflictingNamesError,
   flagAndGate,
   GONE,
   IGNORED,

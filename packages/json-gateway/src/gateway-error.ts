@@ -63,7 +63,7 @@ export type FaultListener = Pick<GrpcServerOptions, "onUnexpected">;
 const INTERNAL_ERROR: Status = { code: Code.Internal, message: "internal error" };
 
 /** Returns the status for the client. What was thrown is only logged. */
-export function statusOfFault({ onUnexpected }: FaultListener, error: unknown): Status {
+export function internalErrorStatus({ onUnexpected }: FaultListener, error: unknown): Status {
   if (onUnexpected === undefined) throw error;
   onUnexpected(error);
   return INTERNAL_ERROR;

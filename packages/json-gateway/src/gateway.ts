@@ -16,10 +16,10 @@ import { allServices, type MethodKind, type Status } from "@etcd-ts/proto";
 import {
   badRequest,
   type FaultListener,
+  internalErrorStatus,
   METHOD_NOT_ALLOWED,
   NOT_FOUND,
   respondWithStatus,
-  statusOfFault,
 } from "./gateway-error.ts";
 import {
   GatewayStream,
@@ -232,7 +232,7 @@ class UnaryExchange implements JsonTarget {
     try {
       this.print(result.message);
     } catch (error) {
-      respondWithStatus(this.exchange, statusOfFault(this.gateway.faults, error));
+      respondWithStatus(this.exchange, internalErrorStatus(this.gateway.faults, error));
     }
   }
 

@@ -6,7 +6,7 @@
 import { type ByteAccount, ByteReservation, type StepRunner } from "@etcd-ts/base";
 import { Code } from "@etcd-ts/grpc";
 import type { Status } from "@etcd-ts/proto";
-import { type FaultListener, statusOfFault } from "./gateway-error.ts";
+import { type FaultListener, internalErrorStatus } from "./gateway-error.ts";
 import type { JsonPrinter } from "./json-printer.ts";
 
 /** Receives the text. */
@@ -131,7 +131,7 @@ export class JsonWriter {
     try {
       this.print(printer);
     } catch (error) {
-      this.abort(statusOfFault(this.parts.faults, error));
+      this.abort(internalErrorStatus(this.parts.faults, error));
     }
     return this.hasMore && !this.awaitsClient;
   }

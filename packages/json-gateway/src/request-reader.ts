@@ -6,7 +6,7 @@
 
 import { Code } from "@etcd-ts/grpc";
 import type { Status } from "@etcd-ts/proto";
-import { badRequest, type FaultListener, statusOfFault } from "./gateway-error.ts";
+import { badRequest, type FaultListener, internalErrorStatus } from "./gateway-error.ts";
 import { JsonScanner } from "./json-scanner.ts";
 import { JsonToken } from "./json-token.ts";
 import { JSON_BYTES_FACTOR, TOKEN_BYTES_FACTOR } from "./limits.ts";
@@ -65,7 +65,7 @@ export class RequestReader {
     try {
       return this.scan(bytes, from);
     } catch (error) {
-      this.outcome = rejected(statusOfFault(this.faults, error));
+      this.outcome = rejected(internalErrorStatus(this.faults, error));
       return bytes.length;
     }
   }
@@ -87,7 +87,7 @@ export class RequestReader {
       this.scanner.end();
       if (this.scanner.isWhole) return this.whole();
     } catch (error) {
-      return rejected(statusOfFault(this.faults, error));
+      return rejected(internalErrorStatus(this.faults, error));
     }
     return this.scanner.isEmpty ? { kind: "nothing" } : rejected(badRequest("unexpected EOF"));
   }

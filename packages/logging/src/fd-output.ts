@@ -6,7 +6,7 @@
  */
 import { fstatSync, openSync, writeSync } from "node:fs";
 import type { Limit } from "@etcd-ts/base";
-import { takesBytes } from "@etcd-ts/base";
+import { isWritable } from "@etcd-ts/base";
 import type { LogOutput } from "./line-logger.ts";
 
 export const LOG_BACKLOG: Limit = {
@@ -73,7 +73,7 @@ export class FdOutput implements LogOutput {
   drain(): boolean {
     for (let [first] = this.waiting; first !== undefined; [first] = this.waiting) {
       const chunk = first.subarray(0, CHUNK_BYTES);
-      const written = takesBytes(this.fd) ? writeChunk(this.fd, chunk) : 0;
+      const written = isWritable(this.fd) ? writeChunk(this.fd, chunk) : 0;
       if (written === 0) return false;
       this.waitingBytes -= written;
       if (written === first.length) this.waiting.shift();

@@ -8,12 +8,12 @@
  */
 import { isatty } from "node:tty";
 import {
+  type LazyLogFields,
   type LogFields,
-  type LogFieldsOrMaker,
   type Logger,
   type LogLevel,
   type LogValue,
-  madeFields,
+  resolveFields,
 } from "@etcd-ts/base";
 
 export interface LogLine {
@@ -97,8 +97,15 @@ export const log: Pick<Logger, "info" | "warn" | "panic"> = {
   panic: (caller, message, fields) => write("panic", caller, message, fields),
 };
 
-function write(level: LogLevel, caller: string, message: string, fields: LogFieldsOrMaker | undefined): void {
-  const line = { level, time: timeText(new Date()), logger: "", caller, message, fields: madeFields(fields) };
+function write(level: LogLevel, caller: string, message: string, fields: LazyLogFields | undefined): void {
+  const line = {
+    level,
+    time: timeText(new Date()),
+    logger: "",
+    caller,
+    message,
+    fields: resolveFields(fields),
+  };
   if (!isPersonReading()) process.stderr.write(consoleLine(line));
   else process.stderr.write(level === "info" ? `${message}\n` : plainLine(line));
 }

@@ -2,7 +2,7 @@
  * The logger of the executable. It filters lines by level, samples and formats them, and writes
  * them to its outputs at once.
  */
-import { type LogFieldsOrMaker, type Logger, type LogLevel, madeFields } from "@etcd-ts/base";
+import { type LazyLogFields, type Logger, type LogLevel, resolveFields } from "@etcd-ts/base";
 import type { LineFormat } from "./line-format.ts";
 import { nowMicros, Timestamps } from "./timestamp.ts";
 
@@ -49,27 +49,27 @@ export class LineLogger implements Logger {
     return new LineLogger(this.core, this.name === "" ? name : `${this.name}.${name}`);
   }
 
-  debug(caller: string, message: string, fields?: LogFieldsOrMaker): void {
+  debug(caller: string, message: string, fields?: LazyLogFields): void {
     this.core.write("debug", this.name, caller, message, fields);
   }
 
-  info(caller: string, message: string, fields?: LogFieldsOrMaker): void {
+  info(caller: string, message: string, fields?: LazyLogFields): void {
     this.core.write("info", this.name, caller, message, fields);
   }
 
-  warn(caller: string, message: string, fields?: LogFieldsOrMaker): void {
+  warn(caller: string, message: string, fields?: LazyLogFields): void {
     this.core.write("warn", this.name, caller, message, fields);
   }
 
-  error(caller: string, message: string, fields?: LogFieldsOrMaker): void {
+  error(caller: string, message: string, fields?: LazyLogFields): void {
     this.core.write("error", this.name, caller, message, fields);
   }
 
-  panic(caller: string, message: string, fields?: LogFieldsOrMaker): void {
+  panic(caller: string, message: string, fields?: LazyLogFields): void {
     this.core.write("panic", this.name, caller, message, fields);
   }
 
-  fatal(caller: string, message: string, fields?: LogFieldsOrMaker): void {
+  fatal(caller: string, message: string, fields?: LazyLogFields): void {
     this.core.write("fatal", this.name, caller, message, fields);
   }
 }
@@ -95,14 +95,14 @@ class LogCore {
     logger: string,
     caller: string,
     message: string,
-    fields: LogFieldsOrMaker | undefined,
+    fields: LazyLogFields | undefined,
   ): void {
     const levelRank = rank(level);
     if (levelRank < this.least) return;
     const now = this.now();
     if (!this.sampler.admits(levelRank, message, now)) return;
     const time = this.timestamps.show(now);
-    const line = this.format({ level, time, logger, caller, message, fields: madeFields(fields) });
+    const line = this.format({ level, time, logger, caller, message, fields: resolveFields(fields) });
     if (line !== "") for (const output of this.outputs) output.write(line);
   }
 }

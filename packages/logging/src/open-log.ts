@@ -2,7 +2,7 @@
  * Creates the logger from the log's settings. They are checked before anything is opened. The
  * messages for errors are upstream's.
  */
-import { bad, good, type LogLevel, type ParseResult, systemReason } from "@etcd-ts/base";
+import { err, type LogLevel, ok, type ParseResult, systemReason } from "@etcd-ts/base";
 import { FdOutput, openForAppend } from "./fd-output.ts";
 import { consoleLine, isPersonReading, jsonLine, type LineFormat, plainLine } from "./line-format.ts";
 import { LineLogger, type LogOutput, parseLevel } from "./line-logger.ts";
@@ -50,10 +50,10 @@ export function openLog(
   formatOverride?: LineFormat,
 ): LogOutcome {
   const validationError = validateSettings(settings, underSystemd);
-  if (validationError !== undefined) return bad(validationError);
+  if (validationError !== undefined) return err(validationError);
   const rotation = settings.enableLogRotation
     ? parseRotationConfig(settings.logRotationConfigJson)
-    : good(undefined);
+    : ok(undefined);
   if (!rotation.ok) return rotation;
   const level = parseLevel(settings.logLevel);
   if (level === undefined)
@@ -81,9 +81,9 @@ function validateSettings(
 }
 
 function formatOf(name: string): ParseResult<LineFormat> {
-  if (name === "json" || name === "") return good(jsonLine);
-  if (name === "console") return good(consoleLine);
-  return bad(`unknown log format: ${name}, supported values json, console`);
+  if (name === "json" || name === "") return ok(jsonLine);
+  if (name === "console") return ok(consoleLine);
+  return err(`unknown log format: ${name}, supported values json, console`);
 }
 
 function open(
@@ -103,7 +103,7 @@ function open(
       outputs.push(file.value);
     }
   }
-  return good(new LineLogger({ level, format, outputs }));
+  return ok(new LineLogger({ level, format, outputs }));
 }
 
 /** The line about dropped lines has the same format as the others. */
@@ -122,8 +122,8 @@ function outputTo(fd: number, format: LineFormat): LogOutput {
 
 function openFile(path: string, format: LineFormat): ParseResult<LogOutput> {
   try {
-    return good(outputTo(openForAppend(path), format));
+    return ok(outputTo(openForAppend(path), format));
   } catch (error) {
-    return bad(`open sink ${JSON.stringify(path)}: open ${path}: ${systemReason(error)}`);
+    return err(`open sink ${JSON.stringify(path)}: open ${path}: ${systemReason(error)}`);
   }
 }

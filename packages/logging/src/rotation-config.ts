@@ -1,5 +1,5 @@
 /** Parses `--log-rotation-config-json` like upstream, with its messages for errors. */
-import { bad, good, type ParseResult } from "@etcd-ts/base";
+import { err, ok, type ParseResult } from "@etcd-ts/base";
 
 export interface RotationConfig {
   /** Size in megabytes at which a file is rotated. 0: 100. */
@@ -21,11 +21,11 @@ export function parseRotationConfig(text: string): ParseResult<RotationConfig> {
   try {
     json = JSON.parse(text);
   } catch {
-    return bad(`improperly formatted log rotation config: ${syntaxReason(text)}`);
+    return err(`improperly formatted log rotation config: ${syntaxReason(text)}`);
   }
-  if (json === null) return good(INITIAL);
+  if (json === null) return ok(INITIAL);
   if (typeof json !== "object" || Array.isArray(json)) {
-    return bad(`${INVALID} ${typeName(json)} into Go value of type embed.logRotationConfig`);
+    return err(`${INVALID} ${typeName(json)} into Go value of type embed.logRotationConfig`);
   }
   const config: Record<string, unknown> = { ...INITIAL };
   for (const [key, value] of Object.entries(json)) {
@@ -33,10 +33,10 @@ export function parseRotationConfig(text: string): ParseResult<RotationConfig> {
     if (name === undefined || value === null) continue;
     const wanted = typeof config[name];
     if (typeof value !== wanted || (wanted === "number" && !Number.isInteger(value)))
-      return bad(fieldReason(name, value, wanted));
+      return err(fieldReason(name, value, wanted));
     config[name] = value;
   }
-  return good(config as unknown as RotationConfig); // It has the fields of INITIAL, each with its type.
+  return ok(config as unknown as RotationConfig); // It has the fields of INITIAL, each with its type.
 }
 
 const INVALID = "invalid log rotation config: json: cannot unmarshal";

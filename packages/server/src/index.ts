@@ -51,7 +51,7 @@ export type { MemberOptions } from "./node/member-options.ts";
 export type { RaftStart, RaftStatus } from "./node/raft-driver.ts";
 export type { ServedMember } from "./node/served-member.ts";
 export { contentsOf, type RestoredState, StateMachine } from "./node/state-machine.ts";
-export { OwnProposal, type Proposal } from "./proposal/proposal.ts";
+export { InternalProposal, type Proposal } from "./proposal/proposal.ts";
 export { BarrierRead, type Read, type ReadProgress } from "./read/read.ts";
 export { addMethods, type MethodRow, unary } from "./rpc/admission.ts";
 export { authorize, type CalledBy, whenCancelled } from "./rpc/authorization.ts";

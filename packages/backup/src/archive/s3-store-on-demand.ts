@@ -8,7 +8,7 @@ import type { Chunks, ObjectStore, StoredObject } from "./object-store.ts";
 /** Uploads have at most 10,000 parts, so a compressed snapshot can have 160 GiB. */
 const PART_BYTES = 16 * 1024 * 1024;
 const PARALLEL_DELETES = 16;
-/** They limit silence, not the duration of a transfer. */
+/** Idle timeouts: they do not limit the duration of a transfer. */
 const TIMEOUTS_MS = { connectionTimeout: 5000, socketTimeout: 20_000 };
 
 export class S3Store implements ObjectStore {

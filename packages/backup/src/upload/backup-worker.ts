@@ -1,7 +1,7 @@
 /** The backup thread: runs the uploader, and forwards its calls and log lines to the member. */
 
 import { parentPort, workerData } from "node:worker_threads";
-import { type Logger, madeFields } from "@etcd-ts/base";
+import { type Logger, resolveFields } from "@etcd-ts/base";
 import { Archive } from "../archive/archive.ts";
 import type { BackupSettings, FromThread, Source, ToThread } from "./protocol.ts";
 import { Uploader } from "./uploader.ts";
@@ -65,5 +65,5 @@ function remote<T>(method: keyof Source): () => Promise<T> {
 
 function logAt(level: "info" | "warn"): Logger["info"] {
   return (caller, message, fields) =>
-    send({ kind: "log", level, line: [caller, message, madeFields(fields)] });
+    send({ kind: "log", level, line: [caller, message, resolveFields(fields)] });
 }

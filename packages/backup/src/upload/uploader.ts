@@ -151,6 +151,8 @@ export class Uploader {
     const { pendingSinceMs, pendingSegments } = this.backlog;
     // The clock may have been set back.
     const intervals = Math.abs(Date.now() - pendingSinceMs) / this.settings.intervalMs;
+    // Rank 0 waits one interval, rank 1 4/3, rank 2 3/2: members take over one after another, so
+    // that they do not upload the same entries, and all within two intervals.
     return intervals >= 2 - 1 / (1 + rank / 2) || pendingSegments >= (rank === 0 ? 1 : 3 + rank);
   }
 

@@ -1,6 +1,6 @@
 /** Parses the value of a flag. The error texts are those of Go's flag library, which users know. */
 
-import { bad, good, type ParseResult, parseDuration } from "@etcd-ts/base";
+import { err, ok, type ParseResult, parseDuration } from "@etcd-ts/base";
 import { parseBool, parseInteger } from "../values/number.ts";
 import type { FlagKind, FlagValue } from "./command.ts";
 
@@ -11,12 +11,12 @@ const UINT64_MAX = 2n ** 64n - 1n;
 export function parseFlagValue(kind: FlagKind, text: string): ParseResult<FlagValue> {
   switch (kind) {
     case "string":
-      return good(text);
+      return ok(text);
     case "strings":
       return parseList(text);
     case "bool": {
       const value = parseBool(text);
-      return value === undefined ? bad(`strconv.ParseBool: ${syntax(text)}`) : good(value);
+      return value === undefined ? err(`strconv.ParseBool: ${syntax(text)}`) : ok(value);
     }
     case "uint":
       return parseIntegerFlag("ParseUint", text, 0n, UINT64_MAX);
@@ -31,7 +31,7 @@ function parseIntegerFlag(name: string, text: string, lo: bigint, hi: bigint): P
   const value = parseInteger(text, lo, hi);
   if (value.ok) return value;
   const reason = value.reason === "parse error" ? "invalid syntax" : value.reason;
-  return bad(`strconv.${name}: parsing ${JSON.stringify(text)}: ${reason}`);
+  return err(`strconv.${name}: parsing ${JSON.stringify(text)}: ${reason}`);
 }
 
 function syntax(text: string): string {
@@ -47,15 +47,15 @@ const QUOTED = /"(?:[^"]|"")*"?/y;
  * `encoding/csv`.
  */
 export function parseList(text: string): ParseResult<readonly string[]> {
-  if (text === "") return good([]);
+  if (text === "") return ok([]);
   const items: string[] = [];
   for (let at = 0; at <= text.length; at = ITEM.lastIndex + 1) {
     ITEM.lastIndex = at;
     const found = ITEM.exec(text);
-    if (found === null) return bad(reasonFor(text, at));
+    if (found === null) return err(reasonFor(text, at));
     items.push(found[1]?.replaceAll('""', '"') ?? found[2]!);
   }
-  return good(items);
+  return ok(items);
 }
 
 /** Why the item that begins at `at` is invalid. */

@@ -2,7 +2,7 @@
  * Parses integers and booleans as Go's flag library does: a prefix can give the base, underscores
  * can separate digits, and the error texts are the same.
  */
-import { bad, good, type ParseResult } from "@etcd-ts/base";
+import { err, ok, type ParseResult } from "@etcd-ts/base";
 
 const TRUE = new Set(["1", "t", "T", "true", "TRUE", "True"]);
 const FALSE = new Set(["0", "f", "F", "false", "FALSE", "False"]);
@@ -23,19 +23,19 @@ export function parseInteger(text: string, lo: bigint, hi: bigint): ParseResult<
   const negative = text.startsWith("-");
   const digits = /^[-+]/.test(text) ? text.slice(1) : text;
   const unsigned = lo === 0n;
-  if (!INTEGER.test(digits) || (unsigned && digits !== text)) return bad("parse error");
+  if (!INTEGER.test(digits) || (unsigned && digits !== text)) return err("parse error");
   const size = BigInt(plain(digits));
   const value = negative ? -size : size;
-  if (value < lo || value > hi) return bad("value out of range");
-  return good(clampToSafe(value));
+  if (value < lo || value > hi) return err("value out of range");
+  return ok(clampToSafe(value));
 }
 
 /** Parses decimal digits only. The error texts are those of Go's `strconv`. */
 export function parseDecimal(text: string, hi: bigint): ParseResult<number> {
   const named = `strconv.ParseUint: parsing ${JSON.stringify(text)}:`;
-  if (!/^\d+$/.test(text)) return bad(`${named} invalid syntax`);
+  if (!/^\d+$/.test(text)) return err(`${named} invalid syntax`);
   const value = BigInt(text);
-  return value > hi ? bad(`${named} value out of range`) : good(clampToSafe(value));
+  return value > hi ? err(`${named} value out of range`) : ok(clampToSafe(value));
 }
 
 /** Without underscores, and with JavaScript's prefix for octal numbers. */

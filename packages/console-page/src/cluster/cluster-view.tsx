@@ -2,7 +2,7 @@
 
 import { diagnose, observe } from "@etcd-ts/doctor";
 import type { StatusResponse } from "@etcd-ts/proto";
-import { etcd, readPage } from "../session.ts";
+import { etcd, httpGet } from "../session.ts";
 import { Action } from "../ui/dialog.tsx";
 import { Await, Bar, Card, download, Fact, Field, Notice, Table } from "../ui/elements.tsx";
 import { number, size, t } from "../ui/locale.ts";
@@ -275,7 +275,7 @@ function Findings({ members }: MembersProps) {
   const report = useLoad(
     async (signal) =>
       diagnose(
-        await observe({ raw: etcd.raw, endpoints, get: readPage, discover: false, hashes: false, signal }),
+        await observe({ raw: etcd.raw, endpoints, get: httpGet, discover: false, hashes: false, signal }),
       ),
     [endpoints.join(), newestStatus(members)?.errors.join()],
     { refreshMs: 10_000 },

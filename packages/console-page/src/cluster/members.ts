@@ -3,7 +3,7 @@
 import { errorMessage } from "@etcd-ts/base";
 import { Metrics } from "@etcd-ts/doctor";
 import type { Member, StatusResponse } from "@etcd-ts/proto";
-import { etcd, readPage } from "../session.ts";
+import { etcd, httpGet } from "../session.ts";
 import { t } from "../ui/locale.ts";
 
 export interface MemberState extends Member {
@@ -32,10 +32,16 @@ async function readMember(member: Member, signal: AbortSignal): Promise<MemberSt
       const status = await etcd.maintenance.status({ endpoint, signal, timeoutMs: TIMEOUT_MS });
       if (status.header!.memberId !== member.id)
         throw new Error(t("Another member responds at its URL.", "其 URL 上响应的是另一个成员。"));
-      const page = await readPage(endpoint, "/metrics", AbortSignal.timeout(TIMEOUT_MS)).catch(
+      const response = await httpGet(endpoint, "/metrics", AbortSignal.timeout(TIMEOUT_MS)).catch(
         () => undefined,
       );
-      return { ...member, endpoint, status, metrics: page && Metrics.parse(page.text), atMs: Date.now() };
+      return {
+        ...member,
+        endpoint,
+        status,
+        metrics: response && Metrics.parse(response.text),
+        atMs: Date.now(),
+      };
     } catch (failure) {
       error = errorMessage(failure);
     }

@@ -5,12 +5,12 @@
  * compaction, `effective` returns the real value.
  */
 import {
-  bad,
-  good,
+  err,
   HOUR,
   MILLISECOND,
   MINUTE,
   type Nanoseconds,
+  ok,
   type ParseResult,
   parseDuration,
   SECOND,
@@ -64,11 +64,11 @@ export function compactionRetention({
   autoCompactionRetention,
 }: Config): ParseResult<number> {
   // Unfilled templates contain an empty value.
-  if (autoCompactionRetention === "") return good(0);
+  if (autoCompactionRetention === "") return ok(0);
   if (/^\+?\d+$/.test(autoCompactionRetention)) {
     const count = Number(autoCompactionRetention);
-    return good(autoCompactionMode === "revision" ? count : count * HOUR);
+    return ok(autoCompactionMode === "revision" ? count : count * HOUR);
   }
   const duration = parseDuration(autoCompactionRetention);
-  return duration.ok ? duration : bad(`error parsing CompactionRetention: ${duration.reason}`);
+  return duration.ok ? duration : err(`error parsing CompactionRetention: ${duration.reason}`);
 }

@@ -12,7 +12,7 @@ import { readFileSync } from "node:fs";
 import { posix } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import {
-  bad,
+  err,
   formatMilliseconds,
   HERE,
   type LogFields,
@@ -78,7 +78,7 @@ export async function clusterFromService(
   } catch (thrown) {
     const error = errorText(thrown);
     log.error(HERE, "discovery failed to join cluster", { ...fields, cluster, error });
-    return bad(error);
+    return err(error);
   } finally {
     client?.close();
   }

@@ -4,7 +4,7 @@
  * publish their own; member IDs depend only on URLs, so all members compute the same cluster.
  */
 
-import { bad, good, HERE, type Logger, type ParseResult, splitHostPort, type Url } from "@etcd-ts/base";
+import { err, HERE, type Logger, ok, type ParseResult, splitHostPort, type Url } from "@etcd-ts/base";
 import { lookupSrv, resolveAddress } from "@etcd-ts/transport";
 
 /** The server flags of the same names. */
@@ -51,10 +51,10 @@ export async function clusterFromSrv(config: SrvConfig, log: Logger): Promise<Pa
   }
   if (errors.length > 0)
     log.warn(HERE, "failed to resolve during SRV discovery", { error: errors.join("\n") });
-  if (entries.length === 0) return bad(errors.join("\n"));
+  if (entries.length === 0) return err(errors.join("\n"));
   for (const node of entries) log.info(HERE, "got bootstrap from DNS for etcd-server", { node });
-  if (entries.some((entry) => entry.startsWith(`${name}=`))) return good(entries.join(","));
-  return bad(`cannot find local etcd member ${JSON.stringify(name)} in SRV records`);
+  if (entries.some((entry) => entry.startsWith(`${name}=`))) return ok(entries.join(","));
+  return err(`cannot find local etcd member ${JSON.stringify(name)} in SRV records`);
 }
 
 /** Skips unusable records, as upstream members do. Rejects if none is left. */

@@ -3,7 +3,7 @@
  * `AllAlpha` and `AllBeta` switch all gates of their stage, except for those that are set
  * individually.
  */
-import { bad, good, type ParseResult } from "@etcd-ts/base";
+import { err, ok, type ParseResult } from "@etcd-ts/base";
 import { parseBool } from "@etcd-ts/command-line";
 
 export type GateStage = "ALPHA" | "BETA";
@@ -79,18 +79,18 @@ export function parseFeatureGates(text: string): ParseResult<FeatureGates> {
   for (const part of text.split(",").map((item) => item.trim())) {
     if (part === "") continue;
     const [name, value] = halves(part);
-    if (value === undefined) return bad(`missing bool value for ${name}`);
+    if (value === undefined) return err(`missing bool value for ${name}`);
     const on = parseBool(value);
     if (on === undefined) {
       const cause = `strconv.ParseBool: parsing ${JSON.stringify(value)}: invalid syntax`;
-      return bad(`invalid value of ${name}=${value}, err: ${cause}`);
+      return err(`invalid value of ${name}=${value}, err: ${cause}`);
     }
     requested.set(name, on);
   }
   const invalid = [...requested.keys()].find((name) => !(name in GATES) && !(name in STAGE_SWITCHES));
   return invalid === undefined
-    ? good(new FeatureGates(requested))
-    : bad(`unrecognized feature gate: ${invalid}`);
+    ? ok(new FeatureGates(requested))
+    : err(`unrecognized feature gate: ${invalid}`);
 }
 
 function halves(part: string): [string, string | undefined] {

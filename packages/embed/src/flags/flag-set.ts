@@ -4,7 +4,7 @@
  * not check values against each other.
  */
 
-import { good, type ParseResult } from "@etcd-ts/base";
+import { ok, type ParseResult } from "@etcd-ts/base";
 import { nearestName } from "@etcd-ts/command-line";
 import { BOOL } from "./kind.ts";
 import { BECAME_GATE, GONE, IGNORED, RENAMED } from "./old-flags.ts";
@@ -60,7 +60,7 @@ export class FlagSet {
    * this value.
    */
   set(name: string, text: string): ParseResult<undefined> | typeof UNKNOWN {
-    if (IGNORED.has(name)) return good(undefined);
+    if (IGNORED.has(name)) return ok(undefined);
     if (name in GONE) return this.setGone(name, text);
     if (name in BECAME_GATE) return this.setGate(name, text);
     const renamed = RENAMED[name];
@@ -74,21 +74,21 @@ export class FlagSet {
     if (!value.ok) return value;
     if (byItself) this.explicit.add(name);
     Object.assign(this.settings, { [key]: value.value });
-    return good(undefined);
+    return ok(undefined);
   }
 
   private setGate(name: string, text: string): ParseResult<undefined> {
     const on = BOOL.parse(text, false);
     if (!on.ok) return on;
     this.old.set(name, String(on.value));
-    return good(undefined);
+    return ok(undefined);
   }
 
   private setGone(name: string, text: string): ParseResult<undefined> | typeof UNKNOWN {
     const harmless = GONE[name]?.harmless;
     if (harmless !== undefined && !harmless.includes(text)) return UNKNOWN;
     this.old.set(name, text);
-    return good(undefined);
+    return ok(undefined);
   }
 }
 

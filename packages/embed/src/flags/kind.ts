@@ -3,9 +3,9 @@
  * configuration file, and how to show it. A kind knows nothing about flags.
  */
 import {
-  bad,
-  good,
+  err,
   type Nanoseconds,
+  ok,
   type ParseResult,
   parseDuration,
   parseUrls,
@@ -59,12 +59,12 @@ export const FILE_NUMBER_LIMITS: Readonly<Record<string, readonly [bigint, bigin
   uint32: [0n, UINT32_MAX],
 };
 
-export const STRING: Kind<string> = { parse: good, fileType: "string" };
+export const STRING: Kind<string> = { parse: ok, fileType: "string" };
 
 export const BOOL: Kind<boolean> = {
   parse(text) {
     const value = parseBool(text);
-    return value === undefined ? bad("parse error") : good(value);
+    return value === undefined ? err("parse error") : ok(value);
   },
   fileType: "bool",
   isBool: true,
@@ -82,14 +82,14 @@ export const INT64: Kind<number> = { ...INT, fileType: "int64" };
 export const DURATION: Kind<Nanoseconds> = {
   parse(text) {
     const duration = parseDuration(text);
-    return duration.ok ? duration : bad("parse error");
+    return duration.ok ? duration : err("parse error");
   },
   fileType: "time.Duration",
 };
 
 /** A comma-separated set. */
 export const STRINGS: Kind<readonly string[]> = {
-  parse: (text) => good([...new Set(text.split(","))].sort()),
+  parse: (text) => ok([...new Set(text.split(","))].sort()),
   fileType: "[]string",
 };
 
@@ -103,9 +103,9 @@ export const STRINGS_IN_ONE: Kind<readonly string[]> = {
 /** A set of addresses. An empty text keeps the previous value. */
 export const URLS: Kind<readonly Url[]> = {
   parse(text, current) {
-    if (text === "") return good(current);
+    if (text === "") return ok(current);
     const urls = parseUrls(text);
-    return urls.ok ? good(uniqueUrls(urls.value)) : urls;
+    return urls.ok ? ok(uniqueUrls(urls.value)) : urls;
   },
   fileType: "string",
   fromFile: (value) => URLS.parse(String(value), []),
@@ -114,12 +114,12 @@ export const URLS: Kind<readonly Url[]> = {
 /** Origins: `*`, or a set of addresses. */
 export const ORIGINS: Kind<readonly string[]> = {
   parse(text) {
-    if (text === "*") return good(["*"]);
+    if (text === "*") return ok(["*"]);
     const urls = parseUrls(text);
-    return urls.ok ? good(uniqueUrls(urls.value).map((url) => url.text)) : urls;
+    return urls.ok ? ok(uniqueUrls(urls.value).map((url) => url.text)) : urls;
   },
   fileType: "string",
-  fromFile: (value) => (value === "" ? good(["*"]) : ORIGINS.parse(String(value), [])),
+  fromFile: (value) => (value === "" ? ok(["*"]) : ORIGINS.parse(String(value), [])),
 };
 
 export const FEATURE_GATES: Kind<FeatureGates> = {
@@ -136,7 +136,7 @@ export function choice<const W extends string>(
   return {
     parse(text) {
       const word = words.find((candidate) => candidate === text);
-      return word === undefined ? bad(reason(text)) : good(word);
+      return word === undefined ? err(reason(text)) : ok(word);
     },
     fileType: "string",
   };

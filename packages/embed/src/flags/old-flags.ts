@@ -42,7 +42,7 @@ export const BECAME_GATE: Readonly<Record<string, GateName>> = {
 };
 
 /** The message if an old name and its new name are both given. */
-export function bothNames(old: string, renamed: FlagName): string {
+export function conflictingNamesError(old: string, renamed: FlagName): string {
   return `cannot set --${old} and --${renamed} at the same time, please use --${renamed} only`;
 }
 

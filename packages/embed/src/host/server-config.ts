@@ -2,9 +2,9 @@
 
 import { randomInt } from "node:crypto";
 import {
-  affordsCheckpoints,
   bufferBytesOf,
   HERE,
+  hasMemoryForCheckpoints,
   humanBytes,
   type Logger,
   MILLISECOND,
@@ -78,7 +78,7 @@ export function memberConfigOf(config: Config, log: Logger, joined: JoinedCluste
     autoCompaction: autoCompactionOf(config),
     logger: log,
     unsafeNoFsync: config.unsafeNoFsync,
-    checkpointPace: affordsCheckpoints(memoryOfProcess()) ? CHECKPOINT_PACE : undefined,
+    checkpointPace: hasMemoryForCheckpoints(memoryOfProcess()) ? CHECKPOINT_PACE : undefined,
     applySliceKeys: APPLY_SLICE_KEYS,
     watchProgressIntervalMs: milliseconds(watchProgressNotifyInterval),
     leaseCheckpointIntervalMs: config.featureGates.isOn("LeaseCheckpoint")

@@ -25,7 +25,11 @@ export interface AccessRules {
 }
 
 /** Returns undefined if a response was sent. */
-export function passAccess(rules: AccessRules, exchange: Exchange, url: RequestUrl): RequestUrl | undefined {
+export function enforceAccessRules(
+  rules: AccessRules,
+  exchange: Exchange,
+  url: RequestUrl,
+): RequestUrl | undefined {
   const routed = withNewPrefix(url);
   if (!isAllowedHost(rules, exchange)) {
     respondWithError(exchange, MISDIRECTED, unknownHostText(hostName(exchange.host)));

@@ -23,7 +23,7 @@ import { Gateway, GatewaySockets } from "@etcd-ts/json-gateway";
 import { versionEndpoint } from "@etcd-ts/peer";
 import type { Member } from "@etcd-ts/server";
 import type { Config } from "../config/config.ts";
-import { type AccessRules, corsFields, passAccess } from "./access.ts";
+import { type AccessRules, corsFields, enforceAccessRules } from "./access.ts";
 import { familyCollector } from "./all-families.ts";
 import { callsPage, eventsPage } from "./call-pages.ts";
 import { CheckEndpoints } from "./checks.ts";
@@ -112,7 +112,7 @@ export class ClientHttp {
     });
     if (this.console !== undefined) forClients.add("/console/", this.console.serve);
     this.clients = httpService(options, (exchange) =>
-      serveRequest(exchange, forClients, (url) => passAccess(access, exchange, url)),
+      serveRequest(exchange, forClients, (url) => enforceAccessRules(access, exchange, url)),
     );
     this.metrics = httpService(options, (exchange) => serveRequest(exchange, forMetrics));
   }

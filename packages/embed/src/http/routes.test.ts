@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { cleanPath, parseTarget, Routes, serveRequest } from "@etcd-ts/http";
 import { FakeExchange, type FakeRequest } from "@etcd-ts/http/testing";
-import { type AccessRules, passAccess } from "./access.ts";
+import { type AccessRules, enforceAccessRules } from "./access.ts";
 
 function serve(request: FakeRequest): FakeExchange {
   const routes = new Routes();
@@ -61,7 +61,7 @@ const OPEN = { origins: ["*"], hosts: ["*"] };
 function pass(rules: Omit<AccessRules, "certificatesAreUsers">, request: FakeRequest, areUsers = false) {
   const exchange = new FakeExchange(request);
   const all = { ...rules, certificatesAreUsers: () => areUsers };
-  const url = passAccess(all, exchange, parseTarget(exchange.target)!);
+  const url = enforceAccessRules(all, exchange, parseTarget(exchange.target)!);
   return { exchange, path: url?.path };
 }
 

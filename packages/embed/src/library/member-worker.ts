@@ -14,7 +14,7 @@ import {
   type RaftField,
   RaftRequestField,
 } from "@etcd-ts/proto";
-import { OwnProposal } from "@etcd-ts/server";
+import { InternalProposal } from "@etcd-ts/server";
 import type { Config } from "../config/config.ts";
 import { type RunningServer, runServer } from "../host/run-server.ts";
 import { addressesOf, configure, withAdvertisedUrls } from "./member-config.ts";
@@ -104,7 +104,7 @@ async function propose<F extends RaftField>(field: F, request: RaftBodies[F]): P
   const { member, expectTurnEnd } = await running;
   await new Promise<void>((resolve, reject) => {
     member.propose(
-      new OwnProposal(field, request, (error) =>
+      new InternalProposal(field, request, (error) =>
         error === undefined ? resolve() : reject(new Error(error.message)),
       ),
     );

@@ -5,12 +5,12 @@
  * flags had in earlier releases are still valid keys here, although 3.7 ignores them.
  */
 
-import { bad, good, type ParseResult } from "@etcd-ts/base";
+import { err, ok, type ParseResult } from "@etcd-ts/base";
 import { clampToSafe, nearestName } from "@etcd-ts/command-line";
 import {
   BECAME_GATE,
   BOOL,
-  bothNames,
+  conflictingNamesError,
   FILE_NUMBER_LIMITS,
   FILE_SETTINGS,
   type FileType,
@@ -118,11 +118,11 @@ const URL_KEYS: ReadonlyArray<readonly [FlagName, string]> = [
 
 export function readConfigFile(text: string): FileResult {
   const root = parseYaml(text);
-  if (!root.ok) return bad(`error converting YAML to JSON: ${root.reason}`);
+  if (!root.ok) return err(`error converting YAML to JSON: ${root.reason}`);
   const found: Found = { values: new Map(), unknownKeys: new Map() };
   const problem = root.value === null ? undefined : visitMap("", root.value, found);
   if (problem !== undefined)
-    return bad(`error unmarshaling JSON: while decoding JSON: json: cannot unmarshal ${problem}`);
+    return err(`error unmarshaling JSON: while decoding JSON: json: cannot unmarshal ${problem}`);
   return settingsFrom(found);
 }
 
@@ -211,15 +211,15 @@ function settingsFrom({ values: found, unknownKeys }: Found): FileResult {
     if (!outcome.ok) return { ok: false, printed: `unexpected error setting up ${shown}: ${outcome.reason}` };
   }
   for (const name of found.keys()) {
-    const outcome = name in BECAME_GATE ? good(undefined) : assign(settings, found, name);
+    const outcome = name in BECAME_GATE ? ok(undefined) : assign(settings, found, name);
     if (!outcome.ok) return outcome;
   }
   const problem = settleOldNames(settings, found, old);
-  if (problem !== undefined) return bad(problem);
+  if (problem !== undefined) return err(problem);
   settings.selfSignedCertValidity ||= 1;
   settings.initialClusterState ||= "new";
   const oldNames = new Map(old.map((name) => [name, String(found.get(name)?.value)]));
-  return good({ settings, isSet, oldNames, unknownKeys });
+  return ok({ settings, isSet, oldNames, unknownKeys });
 }
 
 /** An old name together with its new name is a mistake. Gates get the values of their old flags. */
@@ -230,7 +230,7 @@ function settleOldNames(
 ): string | undefined {
   for (const name of old) {
     const [renamed, gate] = [RENAMED[name], BECAME_GATE[name]];
-    if (renamed !== undefined && found.has(renamed)) return bothNames(name, renamed);
+    if (renamed !== undefined && found.has(renamed)) return conflictingNamesError(name, renamed);
     if (gate === undefined) continue;
     const value = found.get(name)?.value === true;
     const { featureGates } = settings;
@@ -246,12 +246,12 @@ function assign(settings: Settings, found: Found["values"], name: string): Parse
     given === undefined ||
     (given.value === "" && given.entry.kind.fromFile !== undefined && name !== "cors")
   )
-    return good(undefined);
+    return ok(undefined);
   const { kind, key } = given.entry;
-  const value = kind.fromFile === undefined ? good(given.value) : kind.fromFile(given.value);
+  const value = kind.fromFile === undefined ? ok(given.value) : kind.fromFile(given.value);
   if (!value.ok) return value;
   Object.assign(settings, { [key]: value.value });
-  return good(undefined);
+  return ok(undefined);
 }
 
 function typeName(value: unknown): string {
@@ -268,7 +268,7 @@ const DOCUMENT_END = /^(?:---|\.\.\.)\s/m;
  */
 function parseYaml(text: string): ParseResult<unknown> {
   // biome-ignore lint/suspicious/noControlCharactersInRegex: they are what is looked for
-  if (/[\x00-\x08\x0b\x0c\x0e-\x1f\x7f]/.test(text)) return bad("yaml: control characters are not allowed");
+  if (/[\x00-\x08\x0b\x0c\x0e-\x1f\x7f]/.test(text)) return err("yaml: control characters are not allowed");
   const lines = new LineCounter();
   const [document] = parseAllDocuments(text, {
     version: "1.1",
@@ -279,7 +279,7 @@ function parseYaml(text: string): ParseResult<unknown> {
     customTags: (tags) =>
       tags.filter((tag) => typeof tag === "string" || tag.tag !== "tag:yaml.org,2002:timestamp"),
   });
-  if (document === undefined) return good(null);
+  if (document === undefined) return ok(null);
   // The library also reports here what is wrong behind the end of the document.
   const end = document.range[1];
   const own = document.errors.filter(({ pos }) => !DOCUMENT_END.test(text.slice(end, pos[0])));
@@ -287,15 +287,15 @@ function parseYaml(text: string): ParseResult<unknown> {
   if (yamlError === undefined) return plainValue(document);
   const { line } = lines.linePos(yamlError.position);
   // In this message upstream counts lines from 0, and leaves out the number of the first line.
-  return bad(`yaml: ${line > 1 ? `line ${line}: ` : ""}${yamlReason(yamlError)}`);
+  return err(`yaml: ${line > 1 ? `line ${line}: ` : ""}${yamlReason(yamlError)}`);
 }
 
 /** The library rejects nested aliases, because they could expand to more than the memory. */
 function plainValue(document: Document): ParseResult<unknown> {
   try {
-    return good(document.toJS());
+    return ok(document.toJS());
   } catch (error) {
-    if (error instanceof ReferenceError) return bad("yaml: document contains excessive aliasing");
+    if (error instanceof ReferenceError) return err("yaml: document contains excessive aliasing");
     throw error;
   }
 }

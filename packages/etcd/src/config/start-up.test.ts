@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { type LogFields, type LogFieldsOrMaker, type Logger, type LogLevel, madeFields } from "@etcd-ts/base";
+import { type LazyLogFields, type LogFields, type Logger, type LogLevel, resolveFields } from "@etcd-ts/base";
 import { type Config, compactionRetention, effective } from "@etcd-ts/embed";
 import { type StartUp, startUp } from "./start-up.ts";
 
@@ -18,8 +18,8 @@ interface Logged {
 }
 
 function recorder(logged: Logged[]): Logger {
-  const at = (level: LogLevel) => (_caller: string, message: string, fields?: LogFieldsOrMaker) => {
-    if (level !== "info") logged.push({ level, message, fields: madeFields(fields) });
+  const at = (level: LogLevel) => (_caller: string, message: string, fields?: LazyLogFields) => {
+    if (level !== "info") logged.push({ level, message, fields: resolveFields(fields) });
   };
   const log: Logger = {
     debug: at("debug"),

@@ -9,7 +9,7 @@ import { HERE, type Logger, systemReason } from "@etcd-ts/base";
 import type { Config, IsSet } from "@etcd-ts/embed";
 import {
   BECAME_GATE,
-  bothNames,
+  conflictingNamesError,
   defaultHost,
   FLAG_NAMES,
   FLAGS,
@@ -149,7 +149,7 @@ function warnUnknownKey(log: Logger, key: string, meant: string | undefined): vo
 function settleOldNames(flags: FlagSet, log: Logger): string | undefined {
   for (const [name, text] of flags.oldNames) {
     const [renamed, gate] = [RENAMED[name], BECAME_GATE[name]];
-    if (renamed !== undefined && flags.isSet(renamed)) return bothNames(name, renamed);
+    if (renamed !== undefined && flags.isSet(renamed)) return conflictingNamesError(name, renamed);
     const { featureGates } = flags.settings;
     if (gate !== undefined && featureGates.isSet(gate))
       return flagAndGate(name, text, gate, featureGates.isOn(gate));

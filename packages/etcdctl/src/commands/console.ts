@@ -25,12 +25,12 @@ export const consoleCommand: Command = command({
     const client = await session.connect(await session.endpoints(), await session.credentials(), {
       isQuiet: true,
     });
-    const { endpoints, get: readPage } = await observerOf(session, client);
+    const { endpoints, get: httpGet } = await observerOf(session, client);
     const { consoles } = await import("@etcd-ts/console");
     const options = {
       client,
       endpoints,
-      readPage,
+      httpGet,
       port,
       user: await userOf(session),
       onUnexpected: console.error,

@@ -3,7 +3,7 @@
 import { once } from "node:events";
 import { isIP } from "node:net";
 import { type ConnectionOptions, connect } from "node:tls";
-import { type Client, pageReader, rawApi, splitEndpoint } from "@etcd-ts/client";
+import { type Client, createHttpGet, rawApi, splitEndpoint } from "@etcd-ts/client";
 import { CommandError, EXIT_ERROR } from "@etcd-ts/command-line";
 import { type Certificate, Metrics, type ObserveOptions } from "@etcd-ts/doctor";
 import { secureOptions, tlsOptions } from "./secure-options.ts";
@@ -17,14 +17,14 @@ export async function observerOf(session: Session, client: Client) {
     raw: rawApi(client),
     endpoints: endpoints.map((endpoint) => splitEndpoint(endpoint, secure.tlsByDefault).join("://")),
     timeoutMs: session.milliseconds("command-timeout"),
-    get: pageReaderOf(session),
+    get: httpGetOf(session),
     certificate: (url, signal) => certificateOf(url, tlsOptions(secure), signal),
   } satisfies ObserveOptions;
 }
 
 export async function metricsOf(session: Session, endpoint: string): Promise<Metrics> {
   const signal = AbortSignal.timeout(Math.ceil(session.milliseconds("command-timeout")));
-  return Metrics.parse((await pageReaderOf(session)(endpoint, "/metrics", signal)).text);
+  return Metrics.parse((await httpGetOf(session)(endpoint, "/metrics", signal)).text);
 }
 
 /** The memory that the member uses. */
@@ -34,9 +34,9 @@ export async function residentBytes(session: Session, endpoint: string): Promise
   throw new CommandError(EXIT_ERROR, `no process_resident_memory_bytes in the metrics of ${endpoint}`);
 }
 
-function pageReaderOf(session: Session) {
+function httpGetOf(session: Session) {
   const secure = secureOptions(session);
-  return pageReader({ tlsByDefault: secure.tlsByDefault, tls: tlsOptions(secure) });
+  return createHttpGet({ tlsByDefault: secure.tlsByDefault, tls: tlsOptions(secure) });
 }
 
 /** Does not verify the certificate, because it may have expired, and so sends no request. */

@@ -5,7 +5,7 @@
  */
 
 import { createHash } from "node:crypto";
-import { bad, good, HERE, type ParseResult, parseUrls } from "@etcd-ts/base";
+import { err, HERE, ok, type ParseResult, parseUrls } from "@etcd-ts/base";
 import {
   CommandError,
   command,
@@ -146,16 +146,16 @@ async function clusterOf(flags: FlagValues): Promise<ParseResult<RestoredCluster
   const advertised = parseUrls(String(flags["initial-advertise-peer-urls"]));
   if (!advertised.ok) return advertised;
   const cluster = parseInitialCluster(String(flags["initial-cluster"]));
-  if (!cluster.ok) return bad(cluster.reason.replace(/^error setting up initial cluster: /, ""));
+  if (!cluster.ok) return err(cluster.reason.replace(/^error setting up initial cluster: /, ""));
   const error =
     validateInitialCluster(cluster.value, name) ??
     (await advertisedUrlsError(name, cluster.value.get(name)!, advertised.value, log));
-  if (error !== undefined) return bad(error);
+  if (error !== undefined) return err(error);
   const members: InitialMember[] = [...cluster.value].map(([member, urls]) => ({
     name: member,
     peerUrls: urls.map(({ text }) => text),
   }));
-  return good({ name, members, token: String(flags["initial-cluster-token"]) });
+  return ok({ name, members, token: String(flags["initial-cluster-token"]) });
 }
 
 const DIGEST_BYTES = 32;

@@ -57,7 +57,7 @@ const BASE64 = /^[A-Za-z0-9+/]$/;
  * Offset of the first error in a base64 value; -1 if it is valid. Padding is required if the length
  * is a multiple of four, and forbidden otherwise.
  */
-export function base64BrokenAt(value: string): number {
+export function base64ErrorOffset(value: string): number {
   const padded = value.length % 4 === 0;
   for (let i = 0; i < value.length; i++) {
     const character = value[i]!;

@@ -242,11 +242,11 @@ export class Connection extends Http2Connection<RequestHead> {
   }
 
   protected override onPingAck({ bytes, start }: Frame): void {
-    if (GRACE_PING.compare(bytes, start, start + 8) === 0) this.nameLastServed();
+    if (GRACE_PING.compare(bytes, start, start + 8) === 0) this.sendFinalGoAway();
   }
 
   /** The second step. Later calls are not executed, and the client knows it. */
-  nameLastServed(): void {
+  sendFinalGoAway(): void {
     if (!this.draining || this.ended || this.lastServedId !== STREAM_ID_MAX) return;
     this.lastServedId = this.lastPeerStreamId;
     this.outgoing.writer.goAway(this.lastPeerStreamId, ErrorCode.NO_ERROR, "");

@@ -111,7 +111,7 @@ export class GrpcServer extends Router {
     this.drained = true;
     for (const link of this.links) link.connection.drain();
     this.pingTimer = setTimeout(() => {
-      for (const link of this.links) link.connection.nameLastServed();
+      for (const link of this.links) link.connection.sendFinalGoAway();
     }, GRACE_PING_MS);
   }
 

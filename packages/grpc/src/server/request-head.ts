@@ -11,7 +11,7 @@
 
 import { Code } from "@etcd-ts/base";
 import { ErrorCode } from "../http2/frame.ts";
-import { base64BrokenAt, quoted } from "../message/error-text.ts";
+import { base64ErrorOffset, quoted } from "../message/error-text.ts";
 import { parseTimeout } from "../message/timeout.ts";
 import type { Metadata } from "./types.ts";
 
@@ -257,7 +257,7 @@ export function areFields(list: readonly string[]): boolean {
 }
 
 function binaryFault(name: string, value: string): string | undefined {
-  const brokenAt = base64BrokenAt(value);
+  const brokenAt = base64ErrorOffset(value);
   if (brokenAt < 0) return undefined;
   return `malformed binary metadata ${quoted(value)} in header ${quoted(name)}: illegal base64 data at input byte ${brokenAt}`;
 }

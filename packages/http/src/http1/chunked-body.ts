@@ -9,7 +9,7 @@
  */
 
 import type { InputBuffer } from "@etcd-ts/base";
-import { HeaderFields, withoutBlanksBehind } from "./header-fields.ts";
+import { HeaderFields, trimTrailingBlanks } from "./header-fields.ts";
 import { CHUNK_LINE_BYTES, CHUNK_OVERHEAD_BYTES, TRAILER_BYTES } from "./limits.ts";
 
 export type BodyEvent =
@@ -69,7 +69,7 @@ export class ChunkedBody {
   private beginChunk(line: string): BodyEvent | "go on" {
     const extension = line.indexOf(";");
     // Blanks are allowed at the end of the line, but not before an extension.
-    const size = extension < 0 ? withoutBlanksBehind(line) : line.slice(0, extension);
+    const size = extension < 0 ? trimTrailingBlanks(line) : line.slice(0, extension);
     if (size === "") return broken("empty hex number for chunk length");
     if (!HEXADECIMAL.test(size)) return broken("invalid byte in chunk length");
     if (size.length > SIZE_DIGITS_MAX) return broken("http chunk length too large");
@@ -104,14 +104,14 @@ export class ChunkedBody {
     if (this.trailerBytes + (line === undefined ? input.length : 0) > TRAILER_BYTES.value)
       return broken("http: suspiciously long trailer after chunked body");
     if (line === undefined) return undefined;
-    const outcome = this.trailers.add(withoutReturn(line));
+    const outcome = this.trailers.add(trimCarriageReturn(line));
     if (outcome === "more") return "go on";
     return outcome === "end" ? END : broken("malformed MIME header line");
   }
 }
 
 /** Removes the carriage return from a line that ends in CRLF. */
-export function withoutReturn(line: string): string {
+export function trimCarriageReturn(line: string): string {
   return line.endsWith("\r") ? line.slice(0, -1) : line;
 }
 

@@ -89,10 +89,10 @@ function isContinuation(line: string): boolean {
 export function trimBlanks(text: string): string {
   let start = 0;
   while (isBlank(text.charCodeAt(start))) start++;
-  return withoutBlanksBehind(text.slice(start));
+  return trimTrailingBlanks(text.slice(start));
 }
 
-export function withoutBlanksBehind(text: string): string {
+export function trimTrailingBlanks(text: string): string {
   let end = text.length;
   while (isBlank(text.charCodeAt(end - 1))) end--;
   return text.slice(0, end);

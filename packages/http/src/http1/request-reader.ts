@@ -8,7 +8,7 @@
  */
 
 import { InputBuffer } from "@etcd-ts/base";
-import { type BodyEvent, CHUNK_BYTES, ChunkedBody, withoutReturn } from "./chunked-body.ts";
+import { type BodyEvent, CHUNK_BYTES, ChunkedBody, trimCarriageReturn } from "./chunked-body.ts";
 import { HEAD_BYTES } from "./limits.ts";
 import { BAD_REQUEST, HEAD_TOO_LARGE, type Rejection } from "./rejection.ts";
 import { HeadParser, isRejection, type RequestHead } from "./request-head.ts";
@@ -129,7 +129,7 @@ export class RequestReader {
       this.headBytesLeft -= line.length + 1;
       if (this.headBytesLeft < 0) return rejected(HEAD_TOO_LARGE);
       this.headHeldBytes += line.length + LINE_HELD_BYTES;
-      const outcome = parser.add(withoutReturn(line));
+      const outcome = parser.add(trimCarriageReturn(line));
       if (outcome !== undefined)
         return isRejection(outcome) ? rejected(outcome) : { kind: "head", head: outcome };
     }

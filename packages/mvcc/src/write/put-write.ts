@@ -29,7 +29,7 @@ export function applyPut(
   request: PutRequest,
 ): KeyValueList | undefined | typeof MISS {
   const { index } = state;
-  const slot = readsFirst(request) ? liveSlot(state, request.key) : -1;
+  const slot = needsPreviousKv(request) ? liveSlot(state, request.key) : -1;
   if (slot < 0) {
     writer.put(request.key, request.value, request.lease);
     return undefined;
@@ -53,7 +53,7 @@ export function applyPut(
 }
 
 /** Whether the put depends on the existing key-value. */
-export function readsFirst(request: PutRequest): boolean {
+export function needsPreviousKv(request: PutRequest): boolean {
   return request.prevKv || request.ignoreValue || request.ignoreLease;
 }
 

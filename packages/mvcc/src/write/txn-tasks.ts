@@ -30,7 +30,7 @@ import type {
   WriteTask,
 } from "../state/store-types.ts";
 import { RangeDeletion } from "./delete-write.ts";
-import { applyPut, readsFirst } from "./put-write.ts";
+import { applyPut, needsPreviousKv } from "./put-write.ts";
 import { opError, type TxnPlan, TxnPlanning } from "./txn-plan.ts";
 import type { Writer } from "./writer.ts";
 
@@ -98,7 +98,7 @@ function responseOf(header: Uint8Array, plan: TxnPlan, steps: readonly Step[]): 
 function operationsOf(steps: readonly Step[]): number {
   let count = steps.length;
   for (const { op } of steps) {
-    if (op.case === "requestPut" && readsFirst(op.value)) count++;
+    if (op.case === "requestPut" && needsPreviousKv(op.value)) count++;
     if (op.case === "requestDeleteRange" && op.value.prevKv) count++;
   }
   return count;
@@ -230,7 +230,7 @@ export class TxnTask implements WriteTask {
       case "requestPut": {
         const previous = applyPut(state, writer, op.value);
         if (previous === MISS) return "miss";
-        if (readsFirst(op.value)) state.counters.ranges++;
+        if (needsPreviousKv(op.value)) state.counters.ranges++;
         step.response = responseOp(OP_PUT, putResponse(revisionHeader(writer.revision), previous));
         return "done";
       }

@@ -10,7 +10,7 @@ import { deleteRangeResponse, putResponse } from "../read/responses.ts";
 import type { StoreState } from "../state/store-state.ts";
 import type { Progress, TaskResult, WriteTask } from "../state/store-types.ts";
 import { RangeDeletion } from "./delete-write.ts";
-import { applyPut, liveSlot, putError, readsFirst } from "./put-write.ts";
+import { applyPut, liveSlot, needsPreviousKv, putError } from "./put-write.ts";
 import type { Writer } from "./writer.ts";
 
 export class PutTask implements WriteTask {
@@ -37,7 +37,7 @@ export class PutTask implements WriteTask {
     const previous = applyPut(state, writer, this.request);
     this.revision = writer.end();
     if (previous === MISS) return "miss";
-    if (readsFirst(this.request)) {
+    if (needsPreviousKv(this.request)) {
       state.counters.ranges++;
       state.counters.txns++;
     }

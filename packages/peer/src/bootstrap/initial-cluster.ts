@@ -4,11 +4,11 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import {
-  bad,
-  good,
+  err,
   HERE,
   isUnix,
   type Logger,
+  ok,
   type ParseResult,
   parseUrls,
   showUrls,
@@ -35,10 +35,10 @@ export function parseInitialCluster(text: string): ParseResult<InitialCluster> {
   const cluster = new Map<string, readonly Url[]>();
   for (const [name, list] of texts) {
     const urls = parseUrls(list.join(","));
-    if (!urls.ok) return bad(`error setting up initial cluster: ${urls.reason}`);
+    if (!urls.ok) return err(`error setting up initial cluster: ${urls.reason}`);
     cluster.set(name, urls.value);
   }
-  return good(cluster);
+  return ok(cluster);
 }
 
 /** Every member with every address, sorted: "a=http://…,b=http://…". */
@@ -107,19 +107,19 @@ async function resolveUrl(
   log: Pick<Logger, "info" | "warn">,
 ): Promise<ParseResult<Url>> {
   const address = isUnix(url) ? undefined : splitHostPort(url.host);
-  if (address === undefined || address.host === "localhost") return good(url);
+  if (address === undefined || address.host === "localhost") return ok(url);
   const fields = { url: url.text, host: url.host };
   for (;;) {
     try {
       const host = await resolveAddress(address);
       log.info(HERE, "resolved URL Host", { ...fields, "resolved-addr": host });
-      return good({ ...url, host, text: `${url.scheme}://${host}` });
+      return ok({ ...url, host, text: `${url.scheme}://${host}` });
     } catch (error) {
       const failure = { ...fields, "retry-interval": "1s", error: (error as Error).message };
       log.warn(HERE, "failed to resolve URL Host", failure);
       if (performance.now() >= deadlineMs) {
         log.warn(HERE, "failed to resolve URL Host; returning", failure);
-        return bad(`failed to resolve ${JSON.stringify(url.text)} (${failure.error})`);
+        return err(`failed to resolve ${JSON.stringify(url.text)} (${failure.error})`);
       }
     }
     await sleep(RESOLVE_INTERVAL_MS);

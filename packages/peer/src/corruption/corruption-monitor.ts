@@ -4,7 +4,7 @@ import { setTimeout as delay, setImmediate as nextTurn } from "node:timers/promi
 import { errorMessage, formatMilliseconds, HERE, type Logger, TIMER_MS_MAX } from "@etcd-ts/base";
 import type { HashOutcome } from "@etcd-ts/mvcc";
 import { AlarmAction, AlarmType, createAlarmRequest, RaftRequestField } from "@etcd-ts/proto";
-import { BarrierRead, HashKvRead, hex, type Member, OwnProposal, type Read } from "@etcd-ts/server";
+import { BarrierRead, HashKvRead, hex, InternalProposal, type Member, type Read } from "@etcd-ts/server";
 import type { ReaderThread } from "@etcd-ts/storage";
 import { PeerClient, type PeerDialOptions } from "../transport/peer-client.ts";
 import { CorruptionChecker } from "./corruption-checker.ts";
@@ -147,7 +147,7 @@ export class CorruptionMonitor {
     // Requests that the stop has aborted could leave the check without its majority.
     this.stopping.signal.throwIfAborted();
     const request = createAlarmRequest({ action: AlarmAction.ACTIVATE, memberId, alarm: AlarmType.CORRUPT });
-    this.options.member.propose(new OwnProposal(RaftRequestField.alarm, request, () => {}));
+    this.options.member.propose(new InternalProposal(RaftRequestField.alarm, request, () => {}));
     this.options.expectTurnEnd();
   }
 }

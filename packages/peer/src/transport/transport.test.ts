@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Message, MessageType } from "@etcd-ts/proto";
-import { withoutOldAcceptances } from "./transport.ts";
+import { coalesceAppendResponses } from "./transport.ts";
 
 function response(term: number, index: number, reject = false): Message {
   const message = new Message(MessageType.AppResp, 2n);
@@ -11,11 +11,11 @@ function response(term: number, index: number, reject = false): Message {
 test("of one turn's responses to appends, the furthest acceptance and all rejections are sent", () => {
   const heartbeat = new Message(MessageType.HeartbeatResp, 2n);
   const [rejection, furthest, late] = [response(3, 14, true), response(3, 12), response(3, 9)];
-  const sent = withoutOldAcceptances([response(3, 11), rejection, furthest, heartbeat, late]);
+  const sent = coalesceAppendResponses([response(3, 11), rejection, furthest, heartbeat, late]);
   assert.deepEqual(sent, [rejection, furthest, heartbeat]);
 });
 
 test("an acceptance of an earlier term does not replace one of this term", () => {
   const current = response(4, 9);
-  assert.deepEqual(withoutOldAcceptances([response(3, 12), current]), [current]);
+  assert.deepEqual(coalesceAppendResponses([response(3, 12), current]), [current]);
 });

@@ -94,7 +94,8 @@ export class Transport {
    * expects.
    */
   send(messages: readonly Message[]): void {
-    for (const [id, ofPeer] of byReceiver(messages)) this.peers.get(id)?.send(withoutOldAcceptances(ofPeer));
+    for (const [id, ofPeer] of byReceiver(messages))
+      this.peers.get(id)?.send(coalesceAppendResponses(ofPeer));
   }
 
   /** `database` must be open, and its first bytes must come at once. */
@@ -134,7 +135,7 @@ function byReceiver(messages: readonly Message[]): ReadonlyMap<bigint, Message[]
  * Drops acceptances of appends to the same member that the furthest one includes. Rejections stay:
  * without one, the leader would notice the gap in this member's log only after its next heartbeat.
  */
-export function withoutOldAcceptances(messages: readonly Message[]): readonly Message[] {
+export function coalesceAppendResponses(messages: readonly Message[]): readonly Message[] {
   let furthest: Message | undefined;
   for (const message of messages) {
     if (isAcceptance(message) && (furthest === undefined || includes(message, furthest))) furthest = message;

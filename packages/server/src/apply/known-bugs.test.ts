@@ -13,7 +13,7 @@ import {
   type TxnRequest,
 } from "@etcd-ts/proto";
 import { ALARM_NOSPACE } from "../alarm/alarm-store.ts";
-import { OwnProposal } from "../proposal/proposal.ts";
+import { InternalProposal } from "../proposal/proposal.ts";
 import { LoneMember, type Proposed } from "../testing/lone-member.ts";
 
 const QUOTA_BYTES = 1_000_000;
@@ -44,7 +44,7 @@ test("22139: nested txns count against the quota at any depth", () => {
 test("a write for which there is no quota left raises the alarm, whether a client waits for it or not", () => {
   const lone = new LoneMember({ quotaBackendBytes: QUOTA_BYTES });
   const request = nested(0, QUOTA_BYTES);
-  const proposal = new OwnProposal(RaftRequestField.txn, request, () => {});
+  const proposal = new InternalProposal(RaftRequestField.txn, request, () => {});
   lone.member.propose(proposal);
   proposal.settled = true;
   lone.pass(1000);

@@ -32,7 +32,7 @@ import {
 import { type Backend, type BucketName, KEY_BYTES_MAX } from "@etcd-ts/storage";
 import { type KeyRange, KeyRangeSet, keyRange, type TieOrder } from "./key-range-set.ts";
 import { insertByKey } from "./permission-order.ts";
-import { placeOf, SortedNames } from "./sorted-names.ts";
+import { insertionIndex, SortedNames } from "./sorted-names.ts";
 
 /**
  * The name of the user who cannot be deleted while auth is on, and of the role that allows
@@ -268,7 +268,7 @@ export class AuthStore {
     if (user === undefined) return ERRORS.userNotFound;
     if (role !== ROOT && !this.roles.has(role)) return ERRORS.roleNotFound;
     if (hasRole(user, role)) return undefined;
-    this.putUser(name, { ...user, roles: user.roles.toSpliced(placeOf(user.roles, role), 0, role) });
+    this.putUser(name, { ...user, roles: user.roles.toSpliced(insertionIndex(user.roles, role), 0, role) });
     return undefined;
   }
 

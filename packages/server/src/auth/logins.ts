@@ -9,7 +9,7 @@ import type { Limit, Random } from "@etcd-ts/base";
 import type { AuthListener } from "./auth-store.ts";
 import type { JwtSession, JwtTokens } from "./jwt-tokens.ts";
 import type { Identity } from "./permission-check.ts";
-import { indexOfToken, newTokenLetters, SimpleTokens, tokenMadeAt } from "./simple-tokens.ts";
+import { indexOfToken, newTokenLetters, SimpleTokens, simpleTokenAt } from "./simple-tokens.ts";
 
 export type TokenKind =
   | { readonly kind: "simple"; readonly ttlSeconds: number }
@@ -110,7 +110,7 @@ export class Logins implements AuthListener {
    */
   add(user: string, letters: string, index: number, authRevision: number, nowMs: number): string | undefined {
     if (this.kind.kind === "jwt") return this.kind.tokens.issue(user, authRevision, this.ports.wallMs());
-    const token = tokenMadeAt(index, letters);
+    const token = simpleTokenAt(index, letters);
     this.simple.add(token, user, nowMs);
     return token;
   }

@@ -28,7 +28,7 @@ import { UnaryProposal } from "../rpc/unary.ts";
 import { callerWith, clientOf } from "../testing/caller.ts";
 import { LoneMember } from "../testing/lone-member.ts";
 import { type Identity, NOBODY } from "./permission-check.ts";
-import { tokenMadeAt } from "./simple-tokens.ts";
+import { simpleTokenAt } from "./simple-tokens.ts";
 
 const KEY = utf8Bytes("fruit/apple");
 const OTHER = utf8Bytes("secret");
@@ -69,7 +69,7 @@ const LETTERS = "abcdefghijklmnop";
 function logIn(name: string): string {
   const request = { name, password: "", simpleToken: LETTERS };
   done(RaftRequestField.authenticate, request);
-  return tokenMadeAt(lone.member.status.appliedIndex, LETTERS);
+  return simpleTokenAt(lone.member.status.appliedIndex, LETTERS);
 }
 
 /** Returns the outcome of a call: "done", or the text of the error. */
@@ -151,7 +151,7 @@ test("a token of an entry to come is waited for, as long as a request may take",
   const next = lone.member.status.appliedIndex + 1;
   const responses: string[] = [];
   const readWith = (index: number) => {
-    const client = clientOf(lone.member, { token: tokenMadeAt(index, LETTERS) });
+    const client = clientOf(lone.member, { token: simpleTokenAt(index, LETTERS) });
     client.range(createRangeRequest({ key: KEY }))((outcome) =>
       responses.push(outcome.ok ? "done" : outcome.error.message),
     );
@@ -171,7 +171,7 @@ test("a stream of renewals whose token comes late is completed in order before i
   for (const id of [8n, 9n]) lone.grant(id, 600);
   const received: unknown[] = [];
   const call = {
-    ...callerWith({ token: tokenMadeAt(lone.member.status.appliedIndex + 1, LETTERS) }),
+    ...callerWith({ token: simpleTokenAt(lone.member.status.appliedIndex + 1, LETTERS) }),
     pause() {},
     resume() {},
     end: () => received.push("end"),
@@ -211,7 +211,7 @@ test("a range that waited for a slow client is forgotten when it has ended", () 
 });
 
 test("a call that ended while it waited for its token is not made", () => {
-  const token = tokenMadeAt(lone.member.status.appliedIndex + 1, LETTERS);
+  const token = simpleTokenAt(lone.member.status.appliedIndex + 1, LETTERS);
   const call = { ...callerWith({ token }), finished: false };
   const made: string[] = [];
   const onRejected = ({ message }: Status) => made.push(message);

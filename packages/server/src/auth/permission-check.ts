@@ -39,7 +39,7 @@ export interface Identity {
 
 export const NOBODY: Identity = { user: "", authRevision: 0 };
 
-export function isSomebody({ authRevision }: Identity): boolean {
+export function isAuthenticated({ authRevision }: Identity): boolean {
   return authRevision !== 0;
 }
 
@@ -49,7 +49,7 @@ export type LeaseKeys = Pick<Lessor, "attachedTo">;
 export function rejectionOf(auth: AuthStore, identity: Identity, need: Need): Status | undefined {
   if (!auth.enabled || need === "nothing") return undefined;
   if (need === "admin") return auth.adminError(identity.user);
-  return isSomebody(identity) ? undefined : ERRORS.userEmpty;
+  return isAuthenticated(identity) ? undefined : ERRORS.userEmpty;
 }
 
 /** The error with which all members reject the request when they apply it, or undefined. */
@@ -151,7 +151,7 @@ export class PermissionCheck {
   }
 
   private anyUser(): Status | undefined {
-    return this.auth.enabled && !isSomebody(this.identity) ? ERRORS.userEmpty : undefined;
+    return this.auth.enabled && !isAuthenticated(this.identity) ? ERRORS.userEmpty : undefined;
   }
 
   /** A lease without keys needs no permission, not even a login. */

@@ -1,7 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SeededRandom } from "@etcd-ts/base";
-import { indexOfToken, newTokenLetters, SIMPLE_TOKENS, SimpleTokens, tokenMadeAt } from "./simple-tokens.ts";
+import {
+  indexOfToken,
+  newTokenLetters,
+  SIMPLE_TOKENS,
+  SimpleTokens,
+  simpleTokenAt,
+} from "./simple-tokens.ts";
 
 test("a token lives from its last use on", () => {
   const tokens = new SimpleTokens(300);
@@ -43,7 +49,7 @@ test("beyond the bound the token that was used longest ago ends", () => {
 test("a token names the entry that made it", () => {
   assert.match(newTokenLetters(new SeededRandom(1)), /^[a-zA-Z]{16}$/);
   // Members of 3.7.1 end the token that the entry 43 makes with 42.
-  assert.equal(tokenMadeAt(43, "AbCdEfGhIjKlMnOp"), "AbCdEfGhIjKlMnOp.42");
+  assert.equal(simpleTokenAt(43, "AbCdEfGhIjKlMnOp"), "AbCdEfGhIjKlMnOp.42");
   assert.equal(indexOfToken("AbCdEfGhIjKlMnOp.42"), 43);
   for (const text of ["", "abc", "abc.", "abc.x", "a.b.1", "abc.-1", `x.${"9".repeat(40)}`])
     assert.equal(indexOfToken(text), undefined, text);

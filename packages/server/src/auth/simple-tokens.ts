@@ -94,7 +94,7 @@ export function newTokenLetters(random: Random): string {
 }
 
 /** The token that the entry at `index` makes. */
-export function tokenMadeAt(index: number, letters: string): string {
+export function simpleTokenAt(index: number, letters: string): string {
   return `${letters}.${index - 1}`;
 }
 

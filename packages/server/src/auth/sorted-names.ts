@@ -19,12 +19,12 @@ export class SortedNames {
 
   /** The name must be new. */
   add(name: string): void {
-    this.own().splice(placeOf(this.names, name), 0, name);
+    this.own().splice(insertionIndex(this.names, name), 0, name);
   }
 
   /** The name must be in the list. */
   delete(name: string): void {
-    this.own().splice(placeOf(this.names, name), 1);
+    this.own().splice(insertionIndex(this.names, name), 1);
   }
 
   private own(): string[] {
@@ -35,7 +35,7 @@ export class SortedNames {
 }
 
 /** Position of the first name that is not before this one. */
-export function placeOf(names: readonly string[], name: string): number {
+export function insertionIndex(names: readonly string[], name: string): number {
   const bytes = losslessBytes(name);
   const isReached = (at: number) => compareBytes(losslessBytes(names[at]!), bytes) >= 0;
   // At a start, names are added in their order.

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SILENT_LOGGER } from "@etcd-ts/base";
 import { type CompactionRequest, ERRORS, type Status } from "@etcd-ts/proto";
-import type { OwnProposal } from "../proposal/proposal.ts";
+import type { InternalProposal } from "../proposal/proposal.ts";
 import { AutoCompaction, type AutoCompactionMode } from "./auto-compaction.ts";
 
 const MINUTE = 60_000;
@@ -29,7 +29,7 @@ class Clock {
       if (due === undefined) continue;
       const { revision } = due.request as CompactionRequest;
       this.compacted.push([this.nowMs / MINUTE, revision]);
-      if (this.outcome === undefined) (due as OwnProposal).succeed();
+      if (this.outcome === undefined) (due as InternalProposal).succeed();
       else due.fail(this.outcome);
     }
   }

@@ -13,7 +13,7 @@
 
 import { formatMilliseconds, HERE, type Logger } from "@etcd-ts/base";
 import { createCompactionRequest, ERRORS, RaftRequestField, type Status } from "@etcd-ts/proto";
-import { OwnProposal, type Proposal } from "../proposal/proposal.ts";
+import { InternalProposal, type Proposal } from "../proposal/proposal.ts";
 
 export type AutoCompactionMode =
   | { readonly kind: "off" }
@@ -65,7 +65,7 @@ export class AutoCompaction {
     this.inFlight = true;
     this.logger.info(HERE, `starting auto ${name} compaction`, { revision, ...fields });
     const request = createCompactionRequest({ revision });
-    return new OwnProposal(RaftRequestField.compaction, request, (error) => {
+    return new InternalProposal(RaftRequestField.compaction, request, (error) => {
       this.inFlight = false;
       this.onEnd(schedule, revision, startedAtMs, error);
     });

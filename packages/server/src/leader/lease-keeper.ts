@@ -6,7 +6,7 @@
 
 import { createLeaseCheckpointRequest, createLeaseRevokeRequest, RaftRequestField } from "@etcd-ts/proto";
 import type { Lessor } from "../lease/lessor.ts";
-import { OwnProposal, type Proposal } from "../proposal/proposal.ts";
+import { InternalProposal, type Proposal } from "../proposal/proposal.ts";
 import { RevocationPace } from "./revocation-pace.ts";
 
 /** How many leases one checkpoint entry may contain, and the pause before the next entry. */
@@ -54,7 +54,7 @@ export class LeaseKeeper {
     for (const id of expired) {
       const request = createLeaseRevokeRequest({ id });
       this.propose(
-        new OwnProposal(RaftRequestField.leaseRevoke, request, (error) => {
+        new InternalProposal(RaftRequestField.leaseRevoke, request, (error) => {
           if (error === undefined) this.onExpired();
         }),
       );
@@ -68,7 +68,7 @@ export class LeaseKeeper {
     const checkpoints = due.map(({ id, remainingTtlSeconds }) => ({ id, remainingTtl: remainingTtlSeconds }));
     const request = createLeaseCheckpointRequest({ checkpoints });
     const field = RaftRequestField.leaseCheckpoint;
-    this.propose(new OwnProposal(field, request, () => {}));
+    this.propose(new InternalProposal(field, request, () => {}));
   }
 
   private nextCheckpointMs(): number {

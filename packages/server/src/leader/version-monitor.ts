@@ -17,7 +17,7 @@ import {
 } from "@etcd-ts/proto";
 import type { DowngradeInfo } from "../membership/membership.ts";
 import { isBelow, majorMinor, minorBelow } from "../membership/version-order.ts";
-import { OwnProposal, type Proposal } from "../proposal/proposal.ts";
+import { InternalProposal, type Proposal } from "../proposal/proposal.ts";
 import { CLUSTER_VERSION } from "../version.ts";
 
 const SURVEY_PAUSE_MS = 4000;
@@ -136,7 +136,7 @@ export class VersionMonitor {
     onDone: () => void = ignore,
   ): Proposal {
     this.inFlight = true;
-    return new OwnProposal(field, request, (error) => {
+    return new InternalProposal(field, request, (error) => {
       this.inFlight = false;
       if (error === undefined) onDone();
     });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type LogFieldsOrMaker, type Logger, madeFields, utf8Bytes } from "@etcd-ts/base";
+import { type LazyLogFields, type Logger, resolveFields, utf8Bytes } from "@etcd-ts/base";
 import type { UnaryCall } from "@etcd-ts/grpc";
 import {
   createKeyValue,
@@ -19,10 +19,10 @@ import { SlowRequests } from "./slow-requests.ts";
 function world(applyMs: number, unaryMs: number) {
   const reported: Record<string, unknown>[] = [];
   const traces: Record<string, unknown>[] = [];
-  const warn = (_caller: string, message: string, fields?: LogFieldsOrMaker) =>
-    reported.push({ message, ...madeFields(fields) });
-  const info = (_caller: string, message: string, fields?: LogFieldsOrMaker) =>
-    traces.push({ message, ...madeFields(fields) });
+  const warn = (_caller: string, message: string, fields?: LazyLogFields) =>
+    reported.push({ message, ...resolveFields(fields) });
+  const info = (_caller: string, message: string, fields?: LazyLogFields) =>
+    traces.push({ message, ...resolveFields(fields) });
   const slow = new SlowRequests(
     { warn, info } as unknown as Logger,
     { applyMs, unaryMs },

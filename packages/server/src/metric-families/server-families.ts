@@ -7,10 +7,10 @@ import type { Histogram } from "@etcd-ts/base";
 import {
   counter,
   type Family,
-  fact,
   gauge,
   type HistogramValue,
   histogramValue,
+  infoGauge,
   labelled,
   type MetricType,
   type Sample,
@@ -197,8 +197,8 @@ function memberFamilies(member: Member): Family[] {
     }),
   );
   return [
-    fact("etcd_server_version", "Version of this server.", "server_version", SERVER_VERSION),
-    fact("etcd_server_id", "ID of this member.", "server_id", hex(member.id)),
+    infoGauge("etcd_server_version", "Version of this server.", "server_version", SERVER_VERSION),
+    infoGauge("etcd_server_id", "ID of this member.", "server_id", hex(member.id)),
     labelled("etcd_cluster_version", "gauge", "Version of the cluster.", versions),
     gauge("etcd_debugging_auth_revision", "Revision of the auth store.", metrics.authRevision()),
     gauge("etcd_server_quota_backend_bytes", "Quota of the database.", status.quotaBytes),

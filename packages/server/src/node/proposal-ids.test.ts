@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SeededRandom, utf8Bytes } from "@etcd-ts/base";
 import { createPutRequest, RaftRequestField } from "@etcd-ts/proto";
-import { OwnProposal } from "../proposal/proposal.ts";
+import { InternalProposal } from "../proposal/proposal.ts";
 import { ProposalQueue } from "../proposal/proposal-queue.ts";
 import { RequestIds } from "../proposal/request-ids.ts";
 import { LoneMember } from "../testing/lone-member.ts";
@@ -25,7 +25,7 @@ test("an entry that comes back as bytes completes its proposal", () => {
 test("a proposal is found by its id as long as it is in flight", () => {
   const queue = new ProposalQueue();
   const proposals = [3, 4, 9, 10].map((id) => {
-    const proposal = new OwnProposal(RaftRequestField.put, PUT, () => {});
+    const proposal = new InternalProposal(RaftRequestField.put, PUT, () => {});
     proposal.id = id;
     queue.add(proposal);
     return proposal;

@@ -8,7 +8,7 @@ import {
   createMembershipAttributes,
   RaftRequestField,
 } from "@etcd-ts/proto";
-import { OwnProposal, type Proposal } from "../proposal/proposal.ts";
+import { InternalProposal, type Proposal } from "../proposal/proposal.ts";
 
 export interface Published {
   readonly memberId: bigint;
@@ -39,7 +39,7 @@ export class Publication {
     const memberAttributes = createMembershipAttributes({ name, clientUrls: [...clientUrls] });
     const request = createClusterMemberAttrSetRequest({ memberId, memberAttributes });
     this.attributes = "proposed";
-    return new OwnProposal(RaftRequestField.clusterMemberAttrSet, request, (error) => {
+    return new InternalProposal(RaftRequestField.clusterMemberAttrSet, request, (error) => {
       this.attributes = error === undefined ? "applied" : "due";
     });
   }

@@ -37,7 +37,7 @@ import type { MemberLogger } from "../log/member-logger.ts";
 import type { WriteTimes } from "../metrics/write-times.ts";
 import type { Effects } from "./events.ts";
 import { LogAppends } from "./log-appends.ts";
-import { faultOf } from "./received-message.ts";
+import { messageError } from "./received-message.ts";
 
 /** How many applied entries stay in memory if there are no followers. */
 const CATCH_UP_ENTRIES_ALONE = 100;
@@ -247,7 +247,7 @@ export class RaftDriver {
 
   /** Passes a message on. Messages that no member would send are logged and ignored. */
   step(message: Message): void {
-    const fault = faultOf(message, this.memberId);
+    const fault = messageError(message, this.memberId);
     if (fault !== undefined)
       return this.sink.raftLogger.warn(`ignored a message from ${message.from.toString(16)}: ${fault}`);
     if (message.type === MessageType.Prop) return this.sink.onForwarded(message.entries);

@@ -4,7 +4,7 @@ import { utf8Bytes } from "@etcd-ts/base";
 import { createPutRequest, Entry, EntryType, Message, MessageType, RaftRequestField } from "@etcd-ts/proto";
 import { LOCAL_APPLY_THREAD } from "@etcd-ts/raft";
 import { LoneMember } from "../testing/lone-member.ts";
-import { faultOf } from "./received-message.ts";
+import { messageError } from "./received-message.ts";
 
 const GARBAGE = utf8Bytes("garbage");
 const UNKNOWN_PEER = 7n;
@@ -52,8 +52,8 @@ test("a read has a name of eight bytes, in request and response", () => {
   for (const type of [MessageType.ReadIndex, MessageType.ReadIndexResp]) {
     const message = new Message(type, 1n, UNKNOWN_PEER);
     message.entries = [new Entry(EntryType.Normal, 0, 0, new Uint8Array(8))];
-    assert.equal(faultOf(message, 1n), undefined);
+    assert.equal(messageError(message, 1n), undefined);
     message.entries = [entryAt(0, 0)];
-    assert.equal(faultOf(message, 1n), "it names no read");
+    assert.equal(messageError(message, 1n), "it names no read");
   }
 });

@@ -13,7 +13,7 @@ import { isConfChange } from "../membership/change-rules.ts";
 const READ_CONTEXT_BYTES = 8;
 
 /** Returns what is wrong with the message, or undefined if a member may have sent it. */
-export function faultOf(message: Message, receiver: bigint): string | undefined {
+export function messageError(message: Message, receiver: bigint): string | undefined {
   const { type, from, entries } = message;
   if (from === NONE || from === receiver || isLocalTarget(from))
     return "it names no other member as its sender";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { FROZEN_CLOCK, utf8Bytes } from "@etcd-ts/base";
 import { createPutRequest, RaftRequestField } from "@etcd-ts/proto";
-import { OwnProposal } from "../proposal/proposal.ts";
+import { InternalProposal } from "../proposal/proposal.ts";
 import { LoneMember } from "../testing/lone-member.ts";
 
 test("the time of a request begins when it arrives, not with the last event of the member before", () => {
@@ -10,7 +10,7 @@ test("the time of a request begins when it arrives, not with the last event of t
   const lone = new LoneMember({ clock: { ...FROZEN_CLOCK, turnMs: () => arrivesAtMs } });
   arrivesAtMs = lone.member.nowMs + 90;
   const request = createPutRequest({ key: utf8Bytes("k") });
-  const put = new OwnProposal(RaftRequestField.put, request, () => {});
+  const put = new InternalProposal(RaftRequestField.put, request, () => {});
   lone.member.propose(put);
   assert.equal(put.proposedAtMs, arrivesAtMs);
 });

@@ -5,7 +5,7 @@
 
 import { createAlarmRequest, RaftRequestField } from "@etcd-ts/proto";
 import { ALARM_NOSPACE } from "../alarm/alarm-store.ts";
-import { OwnProposal, type Proposal } from "../proposal/proposal.ts";
+import { InternalProposal, type Proposal } from "../proposal/proposal.ts";
 
 const ACTIVATE = 1;
 
@@ -28,7 +28,7 @@ export class SpaceAlarm {
     }
     this.waiters = [then];
     const request = createAlarmRequest({ action: ACTIVATE, memberId: this.memberId, alarm: ALARM_NOSPACE });
-    this.propose(new OwnProposal(RaftRequestField.alarm, request, () => this.onEnd()));
+    this.propose(new InternalProposal(RaftRequestField.alarm, request, () => this.onEnd()));
   }
 
   private onEnd(): void {

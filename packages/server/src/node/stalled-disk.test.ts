@@ -9,7 +9,7 @@ import {
   type Status,
 } from "@etcd-ts/proto";
 import { WRITE_BYTES_WAITING, WRITES_WAITING } from "../limits.ts";
-import { OwnProposal } from "../proposal/proposal.ts";
+import { InternalProposal } from "../proposal/proposal.ts";
 import { LoneMember } from "../testing/lone-member.ts";
 
 /**
@@ -25,7 +25,7 @@ function putWhileStalled(
   const outcomes: (Status | "put" | undefined)[] = new Array(count).fill(undefined);
   lone.isStalled = true;
   for (let i = 0; i < count; i++) {
-    const put = new OwnProposal(RaftRequestField.put, request, (error) => {
+    const put = new InternalProposal(RaftRequestField.put, request, (error) => {
       outcomes[i] = error ?? "put";
     });
     lone.member.propose(put);
@@ -80,7 +80,7 @@ test("a write is not made if its caller gives up before it is proposed", () => {
   const outcomes: (Status | undefined)[] = [];
   const put = (gone: boolean) => {
     const request = createPutRequest({ key: utf8Bytes("k") });
-    const proposal = new OwnProposal(RaftRequestField.put, request, (error) => outcomes.push(error));
+    const proposal = new InternalProposal(RaftRequestField.put, request, (error) => outcomes.push(error));
     lone.member.propose(Object.assign(proposal, { gone }));
   };
   const revision = lone.member.store.currentRevision;

@@ -27,7 +27,7 @@ import {
   type MembershipChange,
   MembershipChanges,
 } from "../proposal/membership-changes.ts";
-import { OwnProposal, type Proposal } from "../proposal/proposal.ts";
+import { InternalProposal, type Proposal } from "../proposal/proposal.ts";
 import { ProposalQueue } from "../proposal/proposal-queue.ts";
 import type { RequestIds } from "../proposal/request-ids.ts";
 import type { RaftDriver } from "./raft-driver.ts";
@@ -87,7 +87,8 @@ export class WritePath {
 
   add(proposal: Proposal): void {
     const { arrivalMs, state } = this.context;
-    if (state.auth.enabled && proposal instanceof OwnProposal) proposal.proposeAsRoot(state.auth.revision);
+    if (state.auth.enabled && proposal instanceof InternalProposal)
+      proposal.proposeAsRoot(state.auth.revision);
     const rejected = this.rejection(proposal);
     if (rejected !== undefined) return settleWithError(proposal, rejected);
     proposal.proposedAtMs = arrivalMs;

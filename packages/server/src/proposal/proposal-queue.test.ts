@@ -1,18 +1,18 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createPutRequest, RaftRequestField } from "@etcd-ts/proto";
-import { OwnProposal } from "./proposal.ts";
+import { InternalProposal } from "./proposal.ts";
 import { ProposalQueue } from "./proposal-queue.ts";
 
-function proposed(queue: ProposalQueue, term: number, ...ids: number[]): OwnProposal[] {
+function proposed(queue: ProposalQueue, term: number, ...ids: number[]): InternalProposal[] {
   const proposals = ids.map((id) => {
-    const proposal = new OwnProposal(RaftRequestField.put, createPutRequest(), () => {});
+    const proposal = new InternalProposal(RaftRequestField.put, createPutRequest(), () => {});
     proposal.id = id;
     queue.add(proposal);
     return proposal;
   });
   queue.takeQueued(term, Number.POSITIVE_INFINITY);
-  return proposals as unknown as OwnProposal[];
+  return proposals as unknown as InternalProposal[];
 }
 
 test("with the first entry of a term, what was proposed before it and has not come is lost", () => {
@@ -32,7 +32,7 @@ test("an append takes as many proposals as it has capacity for, and one at least
   const sizes = [10, 10, 50, 10];
   for (const size of sizes) {
     const request = createPutRequest({ value: new Uint8Array(size) });
-    queue.add(new OwnProposal(RaftRequestField.put, request, () => {}) as OwnProposal);
+    queue.add(new InternalProposal(RaftRequestField.put, request, () => {}) as InternalProposal);
   }
   const taken = sizes.map(() => queue.takeQueued(1, 30).length);
   assert.deepEqual(taken, [2, 1, 1, 0]);

@@ -63,7 +63,7 @@ export function bodyOf<F extends RaftField>(field: F, request: RaftBodies[F]): U
  * A request that the member itself proposes, not a client: its name and URLs, the cluster version,
  * alarms, compactions, and revocations of leases. While auth is on, it acts as root.
  */
-export class OwnProposal<F extends RaftField = RaftField> implements Proposal {
+export class InternalProposal<F extends RaftField = RaftField> implements Proposal {
   readonly field: F;
   readonly request: RaftBodies[F];
   readonly body: UnencodedBody;

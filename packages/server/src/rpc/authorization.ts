@@ -13,7 +13,7 @@ import { alarmError } from "../apply/request.ts";
 import {
   checkPermissions,
   type Identity,
-  isSomebody,
+  isAuthenticated,
   NOBODY,
   PermissionCheck,
   rejectionOf,
@@ -164,12 +164,12 @@ export function proposeFor(member: ServedMember, call: UnaryCall, command: RaftC
       }
     });
   // No member checks this permission at apply, and this one may not have seen its revocation yet.
-  if (need === "admin" && !isOpenToAll(member)) behindBarrier(member, call, () => attempt(true));
+  if (need === "admin" && !isOpenToAll(member)) afterReadBarrier(member, call, () => attempt(true));
   else attempt(false);
 }
 
 /** Continues when everything is applied that was committed at the call's arrival. */
-export function behindBarrier(member: Pick<ServedMember, "read">, call: Call, then: () => void): void {
+export function afterReadBarrier(member: Pick<ServedMember, "read">, call: Call, then: () => void): void {
   const onEnd = onceOrOnCancel(call, (error) => {
     if (error !== undefined) reject(call, error);
     else if (!call.finished) then();
@@ -266,7 +266,7 @@ class CheckedRead implements Read {
     if (!auth.enabled) return undefined;
     this.identity = identity;
     const rejection = this.needed(new PermissionCheck(auth, lessor, identity), identity);
-    if (rejection !== undefined || !isSomebody(identity)) return rejection;
+    if (rejection !== undefined || !isAuthenticated(identity)) return rejection;
     return identity.authRevision === auth.revision ? undefined : ERRORS.authOldRevision;
   }
 
@@ -307,7 +307,7 @@ export function authorize(
  */
 export function authorizeChange(member: AuthMember, call: Call, then: () => void): void {
   if (!member.auth.enabled) then();
-  else behindBarrier(member, call, () => authorize(member, call, "admin", then));
+  else afterReadBarrier(member, call, () => authorize(member, call, "admin", then));
 }
 
 /**

@@ -14,8 +14,8 @@ import {
 } from "@etcd-ts/proto";
 import { majorMinor, minorBelow } from "../membership/version-order.ts";
 import type { ServedMember } from "../node/served-member.ts";
-import { OwnProposal } from "../proposal/proposal.ts";
-import { behindBarrier } from "./authorization.ts";
+import { InternalProposal } from "../proposal/proposal.ts";
+import { afterReadBarrier } from "./authorization.ts";
 import { reject } from "./unary.ts";
 
 const VALIDATE = 0;
@@ -29,7 +29,7 @@ export function onDowngrade(member: ServedMember, call: UnaryCall, request: Down
     case ENABLE:
       return whenValid(member, call, request.version, (target) => enable(member, call, target));
     case CANCEL:
-      return behindBarrier(member, call, () => cancel(member, call));
+      return afterReadBarrier(member, call, () => cancel(member, call));
     default:
       return reject(call, ERRORS.unknownMethod);
   }
@@ -43,7 +43,7 @@ function whenValid(
 ): void {
   const target = majorMinor(version);
   if (target === undefined) return reject(call, ERRORS.wrongDowngradeVersionFormat);
-  behindBarrier(member, call, () => {
+  afterReadBarrier(member, call, () => {
     const rejection = validateTarget(member, target);
     if (rejection === undefined) then(`${target}.0`);
     else reject(call, rejection);
@@ -75,7 +75,7 @@ function setDowngrade(
   onEnd: (error: Status | undefined) => void,
 ): void {
   const request = createDowngradeInfoSetRequest(info);
-  member.propose(new OwnProposal(RaftRequestField.downgradeInfoSet, request, onEnd));
+  member.propose(new InternalProposal(RaftRequestField.downgradeInfoSet, request, onEnd));
 }
 
 function respondWithVersion({ headers, membership }: ServedMember, call: UnaryCall): void {

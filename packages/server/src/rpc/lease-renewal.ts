@@ -3,7 +3,7 @@
 import { createLeaseCheckpointRequest, ERRORS, RaftRequestField, type Status } from "@etcd-ts/proto";
 import type { RenewResult } from "../lease/lessor.ts";
 import type { ServedMember } from "../node/served-member.ts";
-import { OwnProposal } from "../proposal/proposal.ts";
+import { InternalProposal } from "../proposal/proposal.ts";
 import { BarrierRead } from "../read/read.ts";
 
 export type RenewalResult =
@@ -67,7 +67,7 @@ function clearCheckpoint(member: ServedMember, id: bigint, onEnd: (error: Status
   const request = createLeaseCheckpointRequest({ checkpoints: [{ id, remainingTtl: 0 }] });
   const onCleared = member.lessor.checkpoints.clearing(id);
   member.propose(
-    new OwnProposal(RaftRequestField.leaseCheckpoint, request, (error) => {
+    new InternalProposal(RaftRequestField.leaseCheckpoint, request, (error) => {
       if (error === undefined) onCleared();
       onEnd(error);
     }),

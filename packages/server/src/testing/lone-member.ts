@@ -15,7 +15,7 @@ import {
 import { dataDirectory, InlineStorage, LOG_START, prepareDataDirectory } from "@etcd-ts/storage";
 import { FaultyDisk } from "@etcd-ts/storage/testing";
 import type { Member } from "../node/member.ts";
-import { OwnProposal } from "../proposal/proposal.ts";
+import { InternalProposal } from "../proposal/proposal.ts";
 import { bootstrapCluster } from "../start/bootstrap.ts";
 import { startMember } from "../start/start-member.ts";
 import { type MemberSettings, StateRestore } from "../start/state-restore.ts";
@@ -90,7 +90,7 @@ export class LoneMember {
       proposed.ended = true;
       proposed.error = error;
     };
-    this.member.propose(new OwnProposal(field, request, onEnd));
+    this.member.propose(new InternalProposal(field, request, onEnd));
     return proposed;
   }
 

@@ -179,6 +179,6 @@ export class HistoryReader {
   }
 }
 
-export function wants(watcher: Watcher, revision: number, isDelete: boolean): boolean {
+export function wantsEvent(watcher: Watcher, revision: number, isDelete: boolean): boolean {
   return revision >= watcher.next && !watcher.has(isDelete ? WatchFlag.NO_DELETE : WatchFlag.NO_PUT);
 }

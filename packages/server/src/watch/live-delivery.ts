@@ -9,7 +9,7 @@ import type { ChangeListener, Changes } from "@etcd-ts/mvcc";
 import type { Delivery } from "./delivery.ts";
 import type { DeliveryTimes } from "./delivery-times.ts";
 import type { EventLog } from "./event-log.ts";
-import { type HistoryReader, wants } from "./history-reader.ts";
+import { type HistoryReader, wantsEvent } from "./history-reader.ts";
 import type { WatchLimits } from "./limits.ts";
 import { EventEncoder, type WatchEvent } from "./watch-event.ts";
 import { type Watcher, WatchFlag } from "./watcher.ts";
@@ -185,7 +185,7 @@ export class LiveDelivery implements ChangeListener {
     while (watcher !== undefined) {
       // A watcher leaves the set if its stream does not accept the event.
       const { following }: Watcher = watcher;
-      if (wants(watcher, revision, isDelete)) this.deliverOrLag(watcher, revision, events);
+      if (wantsEvent(watcher, revision, isDelete)) this.deliverOrLag(watcher, revision, events);
       watcher = following;
     }
   }
@@ -197,7 +197,7 @@ export class LiveDelivery implements ChangeListener {
     for (let i = 0; i < found.length; i++) {
       const event = events[foundChange[i]!]!;
       const watcher = found[i]!;
-      if (!wants(watcher, revision, event.isDelete)) continue;
+      if (!wantsEvent(watcher, revision, event.isDelete)) continue;
       const list = lists.get(watcher);
       if (list === undefined) lists.set(watcher, [event]);
       else list.push(event);

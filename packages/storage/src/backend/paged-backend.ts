@@ -27,7 +27,7 @@ import { Overlay } from "./overlay.ts";
 import { type OverlayLayer, RECORD_BUCKET } from "./overlay-part.ts";
 import { PageCache } from "./page-cache.ts";
 import { PageFetches, Readers } from "./page-fetches.ts";
-import { minorOf, recordKeyFault, recordMain, recordMinor } from "./record-key.ts";
+import { minorOf, recordKeyError, recordMain, recordMinor } from "./record-key.ts";
 import { bucketIndex, StoreView } from "./store-view.ts";
 
 export interface BackendOptions {
@@ -293,7 +293,7 @@ class CurrentView extends StoreView {
 }
 
 function mustBeRecordKey(key: Uint8Array): void {
-  assert(recordKeyFault(key, 0, key.length) === undefined, "a key of bucket key is no revision");
+  assert(recordKeyError(key, 0, key.length) === undefined, "a key of bucket key is no revision");
 }
 
 function encodeUint64(value: number): Uint8Array {

@@ -63,13 +63,13 @@ export function encodeRecordKey(main: number, sub: number, tombstone: boolean): 
 export function decodeRecordKey(
   key: Uint8Array,
 ): { readonly main: number; readonly sub: number; readonly tombstone: boolean } | undefined {
-  if (recordKeyFault(key, 0, key.length) !== undefined) return undefined;
+  if (recordKeyError(key, 0, key.length) !== undefined) return undefined;
   const minor = recordMinor(key, 0, key.length);
   return { main: recordMain(key, 0), sub: minor >>> 1, tombstone: (minor & 1) === 1 };
 }
 
 /** What is wrong with `bytes[start, end)` as a record's key. Undefined if it is valid. */
-export function recordKeyFault(bytes: Uint8Array, start: number, end: number): string | undefined {
+export function recordKeyError(bytes: Uint8Array, start: number, end: number): string | undefined {
   const length = end - start;
   if (length !== RECORD_KEY_BYTES && length !== TOMBSTONE_KEY_BYTES) return `${length} bytes`;
   if (bytes[start + 8] !== SEPARATOR) return "no separator";

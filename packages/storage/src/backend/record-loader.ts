@@ -9,7 +9,7 @@ import { pageId } from "../bbolt/page-layout.ts";
 import type { CommittedRoot } from "./backend-types.ts";
 import type { NodeFile } from "./node-file.ts";
 import type { RecordChunk } from "./record-chunk.ts";
-import { recordKeyFault, recordMain, recordMinor } from "./record-key.ts";
+import { recordKeyError, recordMain, recordMinor } from "./record-key.ts";
 import { TreeWalk } from "./tree-walk.ts";
 
 export class RecordLoader {
@@ -61,7 +61,7 @@ export class RecordLoader {
 
   private addRecord(chunk: RecordChunk): void {
     const { node, keyStart, keyEnd, valueEnd } = this.walk.cursor;
-    const fault = recordKeyFault(node, keyStart, keyEnd);
+    const fault = recordKeyError(node, keyStart, keyEnd);
     if (fault !== undefined) {
       const page = describePage(pageId(node), this.pageBytes);
       throw new DatabaseError(

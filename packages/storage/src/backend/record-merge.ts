@@ -19,7 +19,7 @@ import type { OverlayLayer, OverlayPart } from "./overlay-part.ts";
 import {
   type RecordBound,
   recordKeyBytes,
-  recordKeyFault,
+  recordKeyError,
   recordMain,
   recordMinor,
   writeRecordKey,
@@ -172,7 +172,7 @@ export class RecordMerge {
   private readTree(): void {
     if (this.outcome !== FOUND) return;
     const { node, keyStart, keyEnd } = this.cursor;
-    const fault = recordKeyFault(node, keyStart, keyEnd);
+    const fault = recordKeyError(node, keyStart, keyEnd);
     if (fault !== undefined)
       throw new DatabaseError(`bucket "key" holds a key that is no revision: ${fault}`);
     this.treeMain = recordMain(node, keyStart);

@@ -9,7 +9,7 @@ import {
   encodeRecordKey,
   minorOf,
   recordBound,
-  recordKeyFault,
+  recordKeyError,
   recordMain,
   recordMinor,
 } from "./record-key.ts";
@@ -44,8 +44,8 @@ test("keys decode to what they were made of, and bytes are ordered as main and m
 
 test("what is no record key has a fault", () => {
   const key = encodeRecordKey(7, 1, true);
-  assert.equal(recordKeyFault(key, 0, key.length), undefined);
-  assert.equal(recordKeyFault(key, 0, 16), "16 bytes");
+  assert.equal(recordKeyError(key, 0, key.length), undefined);
+  assert.equal(recordKeyError(key, 0, 16), "16 bytes");
   for (const [at, byte] of [
     [0, 1],
     [1, 0x20],
@@ -56,7 +56,7 @@ test("what is no record key has a fault", () => {
   ] as const) {
     const wrong = Uint8Array.from(key);
     wrong[at] = byte;
-    assert.notEqual(recordKeyFault(wrong, 0, wrong.length), undefined);
+    assert.notEqual(recordKeyError(wrong, 0, wrong.length), undefined);
     assert.equal(decodeRecordKey(wrong), undefined);
   }
 });

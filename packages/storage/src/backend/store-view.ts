@@ -23,7 +23,7 @@ import {
   RECORD_KEY_BYTES,
   type RecordBound,
   recordBound,
-  recordKeyFault,
+  recordKeyError,
   recordMain,
   recordMinor,
   TOMBSTONE_KEY_BYTES,
@@ -108,7 +108,7 @@ export class StoreView implements BackendView {
   }
 
   private getRecord(key: Uint8Array): Uint8Array | undefined | Miss {
-    if (recordKeyFault(key, 0, key.length) !== undefined) return undefined;
+    if (recordKeyError(key, 0, key.length) !== undefined) return undefined;
     return this.recordAt(recordMain(key, 0), recordMinor(key, 0, key.length));
   }
 

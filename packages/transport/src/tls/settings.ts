@@ -4,7 +4,7 @@
  */
 
 import type { TlsOptions } from "node:tls";
-import { bad, good, type ParseResult } from "@etcd-ts/base";
+import { err, ok, type ParseResult } from "@etcd-ts/base";
 
 const VERSIONS = { "TLS1.2": "TLSv1.2", "TLS1.3": "TLSv1.3" } as const;
 
@@ -74,8 +74,8 @@ export function tlsSettings({
   const unknown = cipherSuites.find(
     (name) => !Object.hasOwn(SUITES, name) && !OBSOLETE_SUITE.test(name) && !SUITES_OF_1_3.includes(name),
   );
-  if (unknown !== undefined) return bad(`unexpected TLS cipher suite ${JSON.stringify(unknown)}`);
-  return good({
+  if (unknown !== undefined) return err(`unexpected TLS cipher suite ${JSON.stringify(unknown)}`);
+  return ok({
     minVersion: tlsMinVersion === "TLS1.3" ? VERSIONS["TLS1.3"] : VERSIONS["TLS1.2"],
     maxVersion: tlsMaxVersion === "TLS1.2" ? VERSIONS["TLS1.2"] : VERSIONS["TLS1.3"],
     ciphers: [...SUITES_OF_1_3, ...suitesOf1_2(cipherSuites)].join(":"),

@@ -14,7 +14,7 @@ import {
   type RaftField,
   RaftRequestField,
 } from "@etcd-ts/proto";
-import { hex, type Member, type MemberRecord, OwnProposal, runDefragmentation } from "@etcd-ts/server";
+import { hex, InternalProposal, type Member, type MemberRecord, runDefragmentation } from "@etcd-ts/server";
 import { largestPrefixes } from "../top/largest-prefixes.ts";
 import { type SpaceMember, SpacePolicy, type SpaceReport, type SpaceState } from "./space-policy.ts";
 
@@ -143,7 +143,7 @@ export class AutoDefrag implements SpaceMember {
   private propose<F extends RaftField>(field: F, request: RaftBodies[F]): Promise<void> {
     return this.submit((onEnd) =>
       this.options.member.propose(
-        new OwnProposal(field, request, (error) =>
+        new InternalProposal(field, request, (error) =>
           onEnd(error === ERRORS.compacted ? undefined : error?.message),
         ),
       ),

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Logger, madeFields, SILENT_LOGGER } from "@etcd-ts/base";
+import { type Logger, resolveFields, SILENT_LOGGER } from "@etcd-ts/base";
 import { type SpaceMember, SpacePolicy, type SpaceReport, type SpaceState } from "./space-policy.ts";
 
 const MB = 1_000_000;
@@ -28,7 +28,7 @@ class FakeMember implements SpaceMember {
   constructor(state: Partial<SpaceState>, retentionMs = 0) {
     this.set(state);
     const warn: Logger["warn"] = (_, message, fields) => {
-      this.warnings += `${message} ${JSON.stringify(madeFields(fields))}\n`;
+      this.warnings += `${message} ${JSON.stringify(resolveFields(fields))}\n`;
     };
     this.policy = new SpacePolicy(this, retentionMs, { ...SILENT_LOGGER, warn });
   }

@@ -1,4 +1,4 @@
-/** The HTTP pages of a member, such as `/metrics`. */
+/** HTTP GET requests to a member, for example of `/metrics`. */
 
 import { get as getPlain, type IncomingMessage } from "node:http";
 import { get as getTls } from "node:https";
@@ -7,15 +7,15 @@ import { clientTlsOptions } from "@etcd-ts/transport";
 import { splitEndpoint, type Transport } from "./endpoint.ts";
 
 /** Rejects unless the status is 200. `date` is the header of that name. */
-export type PageReader = (
+export type HttpGet = (
   endpoint: string,
   path: string,
   signal: AbortSignal,
 ) => Promise<{ text: string; date: string | undefined }>;
 
-const PAGE_LENGTH_MAX = 32 * 1024 * 1024;
+const BODY_LENGTH_MAX = 32 * 1024 * 1024;
 
-export function pageReader({ tlsByDefault = false, tls: given = {} }: Transport): PageReader {
+export function createHttpGet({ tlsByDefault = false, tls: given = {} }: Transport): HttpGet {
   let tls: ConnectionOptions | undefined;
   return async (endpoint, path, signal) => {
     const [scheme, address] = splitEndpoint(endpoint, tlsByDefault);
@@ -33,7 +33,7 @@ export function pageReader({ tlsByDefault = false, tls: given = {} }: Transport)
     let text = "";
     for await (const part of response.setEncoding("utf8")) {
       text += part;
-      if (text.length > PAGE_LENGTH_MAX) throw new Error(`${endpoint}${path} is too large`);
+      if (text.length > BODY_LENGTH_MAX) throw new Error(`${endpoint}${path} is too large`);
     }
     if (response.statusCode !== 200) throw new Error(`${endpoint}${path}: HTTP ${response.statusCode}`);
     return { text, date: response.headers.date };
