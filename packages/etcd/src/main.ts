@@ -40,7 +40,7 @@ else void serve(start);
 
 async function serve({ config, log }: Extract<typeof start, { readonly kind: "run" }>): Promise<void> {
   const onFatal = (cause: unknown) => {
-    log.fatal(HERE, "the member cannot go on", errorFields(cause));
+    log.fatal(HERE, "fatal error", errorFields(cause));
     process.exit(1);
   };
   process.on("uncaughtException", onFatal);

@@ -109,7 +109,7 @@ for (const [title, programOfM1, program, skip] of LAYOUTS) {
       assert.equal((await m1.ended()).code, 1);
       assert.match(m1.log, /found different hash values from remote peer/);
       assert.match(m1.log, /"fatal".*"discovery failed","error":"\w+ found data inconsistency with peers"/);
-      assert.doesNotMatch(m1.log, /checkpoint is not used/);
+      assert.doesNotMatch(m1.log, /ignored the index checkpoint/);
       assert.deepEqual(await alarmsOf(m2), []);
     });
 

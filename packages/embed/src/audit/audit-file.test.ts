@@ -60,8 +60,8 @@ test("lines beyond what may wait are lost, and both logs report how many", async
   assert.ok(lost > 0);
   assert.equal(written.length + lost, 10_000);
   assert.deepEqual(logged, [
-    "lines of the audit log are lost the disk is too slow",
-    `the audit log is written again ${lost}`,
+    "dropped audit log lines the disk is too slow",
+    `resumed writing the audit log ${lost}`,
   ]);
 });
 
@@ -70,7 +70,7 @@ test("a disk that takes nothing costs lines and not the server", { skip: !hasFul
   const file = open();
   file.write("a line\n");
   await file.close();
-  assert.deepEqual(logged, ["lines of the audit log are lost it cannot be written"]);
+  assert.deepEqual(logged, ["dropped audit log lines it cannot be written"]);
 });
 
 function hasFullDevice(): boolean {

@@ -94,7 +94,7 @@ export class AuditFile {
 
   private lose(lines: number, reason: string): void {
     const { log, path } = this.options;
-    if (this.lost === 0) log.error(HERE, "lines of the audit log are lost", { path, reason });
+    if (this.lost === 0) log.error(HERE, "dropped audit log lines", { path, reason });
     this.lost += lines;
   }
 
@@ -102,7 +102,7 @@ export class AuditFile {
     const { log, path, lostLine } = this.options;
     const { lost } = this;
     this.lost = 0;
-    log.warn(HERE, "the audit log is written again", { path, "lost-lines": lost });
+    log.warn(HERE, "resumed writing the audit log", { path, "lost-lines": lost });
     this.write(lostLine(lost));
     this.sendBatch();
   }

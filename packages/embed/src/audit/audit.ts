@@ -22,7 +22,7 @@ export function auditOf(config: Config, log: Logger, onFailure: (error: Error) =
   const { auditLogFile: path } = config;
   if (path === "") return undefined;
   const reject = (error: string): never => {
-    log.fatal(HERE, "the audit log cannot be opened", { path, error });
+    log.fatal(HERE, "failed to open the audit log", { path, error });
     throw new LoggedStartError(error);
   };
   const rotation = parseRotationConfig(config.logRotationConfigJson);
@@ -33,7 +33,7 @@ export function auditOf(config: Config, log: Logger, onFailure: (error: Error) =
   } catch (error) {
     return reject(systemReason(error));
   }
-  log.info(HERE, "calls are written to the audit log", { path });
+  log.info(HERE, "enabled the audit log", { path });
   return openAudit(path, rotation.value, log, onFailure);
 }
 

@@ -77,15 +77,15 @@ export const CLUSTER_FLAGS = {
       file: `${CLIENT}.secure.insecure-skip-tls-verify`,
     },
   ),
-  "discovery-cert": flag(STRING, "", "Discovery: certificate of this client.", {
+  "discovery-cert": flag(STRING, "", "Discovery: TLS client certificate.", {
     since: "3.6",
     file: `${CLIENT}.secure.cert`,
   }),
-  "discovery-key": flag(STRING, "", "Discovery: key of this client.", {
+  "discovery-key": flag(STRING, "", "Discovery: TLS client key.", {
     since: "3.6",
     file: `${CLIENT}.secure.key`,
   }),
-  "discovery-cacert": flag(STRING, "", "Discovery: certificates to trust.", {
+  "discovery-cacert": flag(STRING, "", "Discovery: CA bundle for verifying the server.", {
     since: "3.6",
     file: `${CLIENT}.secure.cacert`,
   }),
@@ -101,20 +101,16 @@ export const CLUSTER_FLAGS = {
     file: null,
   }),
   "discovery-srv": flag(STRING, "", "Domain whose SRV records name the members."),
-  "discovery-srv-name": flag(STRING, "", "Suffix of the service's name in those records."),
+  "discovery-srv-name": flag(STRING, "", "Suffix of the service name in the SRV records."),
   "strict-reconfig-check": flag(BOOL, true, "Reject membership changes that would lose quorum."),
   "pre-vote": flag(BOOL, true, "Run Raft's pre-vote phase before an election."),
   "auto-compaction-retention": flag(
     STRING,
     "0",
-    "What automatic compaction keeps: a duration (a bare number: hours) or revisions.",
+    "Auto-compaction retention: a duration (a bare number: hours) or revisions.",
   ),
-  "auto-compaction-mode": flag(
-    STRING,
-    "periodic",
-    "What automatic compaction counts: periodic (time) or revision.",
-  ),
-  "v2-deprecation": flag(V2_DEPRECATION, "write-only", "Without effect. Deprecated since 3.7.", {
+  "auto-compaction-mode": flag(STRING, "periodic", "Auto-compaction mode: periodic or revision."),
+  "v2-deprecation": flag(V2_DEPRECATION, "write-only", "Has no effect. Deprecated since 3.7.", {
     warning:
       "--v2-deprecation is deprecated and scheduled for removal in v3.8. The default value is enforced, ignoring user input.",
   }),

@@ -34,10 +34,10 @@ export const MEMBER_FLAGS = {
   "data-dir": flag(STRING, "", "Directory of the member's data.", { shown: "NAME.etcd" }),
   "wal-dir": flag(STRING, "", "Directory of the write-ahead log, to keep it outside the data directory."),
   "snapshot-count": flag(UINT64, 10_000, "Applied entries after which a snapshot file is written."),
-  "heartbeat-interval": flag(UINT, 100, "Milliseconds between two heartbeats of the leader."),
-  "election-timeout": flag(UINT, 1000, "Milliseconds without a leader after which an election starts."),
+  "heartbeat-interval": flag(UINT, 100, "Heartbeat interval, in milliseconds."),
+  "election-timeout": flag(UINT, 1000, "Election timeout, in milliseconds."),
   "initial-election-tick-advance": flag(BOOL, true, "Shorten the first election timeout after a start."),
-  "listen-peer-urls": flag(URLS, DEFAULT_PEER_URLS, "URLs on which other members are served."),
+  "listen-peer-urls": flag(URLS, DEFAULT_PEER_URLS, "URLs to listen on for peer traffic."),
   "listen-client-urls": flag(
     URLS,
     DEFAULT_CLIENT_URLS,
@@ -57,13 +57,13 @@ export const MEMBER_FLAGS = {
   "backend-bbolt-freelist-type": flag(STRING, "map", "Type of the in-memory freelist: array or map.", {
     idle: FREE_LIST,
   }),
-  "backend-batch-interval": flag(DURATION, 0, "Longest time between two commits of the database (0: 100ms)."),
+  "backend-batch-interval": flag(DURATION, 0, "Maximum time between database commits (0: 100ms)."),
   "backend-batch-limit": flag(INT, 0, "Changes after which the database commits (0: 10000)."),
-  "max-txn-ops": flag(UINT, 128, "Operations that one transaction may hold."),
-  "max-request-bytes": flag(UINT, 1_572_864, "Size of the largest request that is accepted."),
-  "max-concurrent-streams": flag(UINT32, 2 ** 32 - 1, "Streams that one connection may have open at a time."),
-  "grpc-keepalive-min-time": flag(DURATION, 5 * SECOND, "Shortest time between two pings of a client."),
-  "grpc-keepalive-interval": flag(DURATION, 2 * HOUR, "Time between two pings to an idle client (0: none)."),
+  "max-txn-ops": flag(UINT, 128, "Maximum operations in a transaction."),
+  "max-request-bytes": flag(UINT, 1_572_864, "Maximum request size, in bytes."),
+  "max-concurrent-streams": flag(UINT32, 2 ** 32 - 1, "Maximum concurrent streams per connection."),
+  "grpc-keepalive-min-time": flag(DURATION, 5 * SECOND, "Minimum interval between a client's pings."),
+  "grpc-keepalive-interval": flag(DURATION, 2 * HOUR, "Interval of keepalive pings to clients (0: none)."),
   "grpc-keepalive-timeout": flag(
     DURATION,
     20 * SECOND,
@@ -90,10 +90,10 @@ export const MEMBER_FLAGS = {
 } as const;
 
 export const TUNING_FLAGS = {
-  "corrupt-check-time": flag(DURATION, 0, "Time between two comparisons of all members' data (0: none).", {
+  "corrupt-check-time": flag(DURATION, 0, "Interval of the periodic corruption check (0: none).", {
     since: "3.6",
   }),
-  "compact-hash-check-time": flag(DURATION, MINUTE, "Time between two comparisons of compaction hashes.", {
+  "compact-hash-check-time": flag(DURATION, MINUTE, "Interval of the compaction hash check.", {
     since: "3.6",
   }),
   "compaction-batch-limit": flag(INT, 0, "Revisions that one compaction batch examines (0: 1000).", {
@@ -133,8 +133,8 @@ export const TUNING_FLAGS = {
       since: "3.6",
     },
   ),
-  "max-learners": flag(INT, 1, "Learners that a cluster may have.", { since: "3.6" }),
-  "downgrade-check-time": flag(DURATION, 5 * SECOND, "Time between two checks of a downgrade (0: none).", {
+  "max-learners": flag(INT, 1, "Maximum number of learners.", { since: "3.6" }),
+  "downgrade-check-time": flag(DURATION, 5 * SECOND, "Interval of downgrade status checks (0: none).", {
     since: "3.6",
   }),
   "snapshot-catchup-entries": flag(UINT64, 5000, "Entries kept behind a snapshot for slow followers.", {

@@ -5,7 +5,7 @@ import { BOOL, DURATION, INT, STRING, STRINGS, UINT, URLS } from "./kind.ts";
 
 export const MONITORING_FLAGS = {
   "enable-pprof": flag(BOOL, false, "Serve profiles under /debug/pprof/."),
-  metrics: flag(STRING, "basic", "Detail of the metrics: basic or extensive."),
+  metrics: flag(STRING, "basic", "Level of metrics: basic or extensive."),
   "listen-metrics-urls": flag(URLS, [], "Additional URLs for metrics and health."),
 } as const;
 
@@ -36,7 +36,7 @@ export const LOG_FLAGS = {
 
 export const TRACING_FLAGS = {
   "enable-distributed-tracing": flag(BOOL, false, "Export traces (OTLP).", { since: "3.6" }),
-  "distributed-tracing-address": flag(STRING, "localhost:4317", "Address of the collector.", {
+  "distributed-tracing-address": flag(STRING, "localhost:4317", "Address of the OTLP collector.", {
     since: "3.6",
   }),
   "distributed-tracing-service-name": flag(STRING, "etcd", "Name of the service in traces.", {
@@ -52,7 +52,7 @@ export const GENERAL_FLAGS = {
   "config-file": flag(
     STRING,
     "",
-    "File with the configuration; all other flags and variables are then ignored.",
+    "Configuration file; all other flags and environment variables are then ignored.",
     {
       file: null,
     },

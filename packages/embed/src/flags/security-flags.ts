@@ -23,14 +23,9 @@ export const SECURITY_FLAGS = {
   "client-crl-file": flag(STRING, "", "Certificate revocation list for clients.", {
     file: null,
   }),
-  "client-cert-allowed-hostname": flag(
-    STRINGS,
-    NONE,
-    "Host names of clients' certificates that are accepted.",
-    {
-      file: `${CLIENT}.allowed-hostname`,
-    },
-  ),
+  "client-cert-allowed-hostname": flag(STRINGS, NONE, "Allowed host names in client certificates.", {
+    file: `${CLIENT}.allowed-hostname`,
+  }),
   "trusted-ca-file": flag(STRING, "", "CA bundle for verifying client certificates.", {
     file: `${CLIENT}.trusted-ca-file`,
   }),
@@ -51,10 +46,10 @@ export const SECURITY_FLAGS = {
   "peer-trusted-ca-file": flag(STRING, "", "CA bundle for verifying peer certificates.", {
     file: `${PEER}.trusted-ca-file`,
   }),
-  "peer-cert-allowed-cn": flag(STRINGS, NONE, "Common names of peers' certificates that are accepted.", {
+  "peer-cert-allowed-cn": flag(STRINGS, NONE, "Allowed common names in peer certificates.", {
     file: `${PEER}.allowed-cn`,
   }),
-  "peer-cert-allowed-hostname": flag(STRINGS, NONE, "Host names of peers' certificates that are accepted.", {
+  "peer-cert-allowed-hostname": flag(STRINGS, NONE, "Allowed host names in peer certificates.", {
     file: `${PEER}.allowed-hostname`,
   }),
   "peer-auto-tls": flag(BOOL, false, "Generate a self-signed certificate for peers.", {
@@ -65,8 +60,8 @@ export const SECURITY_FLAGS = {
   "cipher-suites": flag(STRINGS, NONE, "Cipher suites of TLS 1.2 to offer."),
   cors: flag(ORIGINS, ["*"], "Allowed CORS origins."),
   "host-whitelist": flag(STRINGS_IN_ONE, ["*"], "Allowed Host headers of HTTP requests without TLS."),
-  "tls-min-version": flag(STRING, "TLS1.2", "Lowest version of TLS: TLS1.2 or TLS1.3."),
-  "tls-max-version": flag(STRING, "", "Highest version of TLS: TLS1.2 or TLS1.3."),
+  "tls-min-version": flag(STRING, "TLS1.2", "Minimum TLS version: TLS1.2 or TLS1.3."),
+  "tls-max-version": flag(STRING, "", "Maximum TLS version: TLS1.2 or TLS1.3."),
 } as const;
 
 export const AUTH_FLAGS = {

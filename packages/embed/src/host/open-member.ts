@@ -187,7 +187,7 @@ async function openStorage(
 
 function logRepair(logger: Logger, { repair }: MemberLog): void {
   if (repair !== undefined)
-    logger.warn(HERE, "repaired WAL: its last record was torn, and has been cut off", {
+    logger.warn(HERE, "repaired WAL: truncated a torn last record", {
       path: repair.segment,
       offset: repair.offset,
       copy: repair.copy,

@@ -100,7 +100,7 @@ function valueBytes({ valuesInMemoryMegabytes }: Config, log: Logger): number {
   const memoryBytes = memoryOfProcess();
   const bytes = valueBytesOf(valuesInMemoryMegabytes, memoryBytes);
   if (bytes > memoryBytes)
-    log.warn(HERE, "--values-in-memory-megabytes is more than the server's memory", {
+    log.warn(HERE, "--values-in-memory-megabytes exceeds the available memory", {
       "memory-bytes": memoryBytes,
       "memory-size": humanBytes(memoryBytes),
     });

@@ -41,7 +41,7 @@ export class StartCheckpoint {
     }
     const { ready, reason } = await this.reader.complete(demand());
     if (ready === undefined)
-      this.log.info(HERE, "the index checkpoint is not used; the whole database is read", {
+      this.log.info(HERE, "ignored the index checkpoint; reading the whole database", {
         reason,
       });
     else

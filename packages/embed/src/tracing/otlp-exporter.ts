@@ -56,7 +56,7 @@ export class OtlpExporter {
     const { resource, log } = this.options;
     const failure = await this.send(encodeExport(resource, SCOPE, spans));
     if (failure !== undefined || dropped > 0)
-      log.warn(HERE, "traces were not exported", {
+      log.warn(HERE, "failed to export traces", {
         error: failure ?? "the queue was full",
         spans: failure === undefined ? dropped : dropped + spans.length,
       });

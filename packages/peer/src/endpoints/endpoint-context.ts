@@ -38,7 +38,7 @@ export function decodedMessage(bytes: Buffer): Message | undefined {
 /** Whether the message is for this member and comes from a member of the cluster. */
 export function isFromMember(message: Message, { log, member, network }: PeerHttpParts): boolean {
   if (message.to === member.id && network.knows(message.from)) return true;
-  log.warn(HERE, "ignored a raft message: its sender is no member of the cluster", {
+  log.warn(HERE, "ignored a raft message from an unknown member", {
     "remote-peer-id": hex(message.from),
     "message-type": message.type,
   });

@@ -54,6 +54,6 @@ test("a read has a name of eight bytes, in request and response", () => {
     message.entries = [new Entry(EntryType.Normal, 0, 0, new Uint8Array(8))];
     assert.equal(messageError(message, 1n), undefined);
     message.entries = [entryAt(0, 0)];
-    assert.equal(messageError(message, 1n), "it names no read");
+    assert.equal(messageError(message, 1n), "invalid read context");
   }
 });

@@ -15,22 +15,19 @@ const READ_CONTEXT_BYTES = 8;
 /** Returns what is wrong with the message, or undefined if a member may have sent it. */
 export function messageError(message: Message, receiver: bigint): string | undefined {
   const { type, from, entries } = message;
-  if (from === NONE || from === receiver || isLocalTarget(from))
-    return "it names no other member as its sender";
+  if (from === NONE || from === receiver || isLocalTarget(from)) return "invalid sender";
   switch (type) {
     case MessageType.Prop:
-      return entries.length > 0 && entries.every(isApplicable)
-        ? undefined
-        : "it proposes what cannot be applied";
+      return entries.length > 0 && entries.every(isApplicable) ? undefined : "invalid proposal";
     case MessageType.ReadIndex:
     case MessageType.ReadIndexResp:
       return entries.length === 1 && entries[0]!.data?.length === READ_CONTEXT_BYTES
         ? undefined
-        : "it names no read";
+        : "invalid read context";
     case MessageType.App:
-      return areInOrder(message) ? undefined : "its entries are out of order";
+      return areInOrder(message) ? undefined : "entries out of order";
     case MessageType.Snap:
-      return message.snapshot === undefined ? "it has no snapshot" : undefined;
+      return message.snapshot === undefined ? "missing snapshot" : undefined;
     default:
       return undefined;
   }
