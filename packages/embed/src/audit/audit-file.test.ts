@@ -32,7 +32,7 @@ function open(options: Partial<AuditFileOptions> = {}): AuditFile {
   });
 }
 
-test("lines are in the file in their order when it is closed, over as many files as they need", async () => {
+test("audit lines are written in order across rotated files, and flushed on close", async () => {
   const file = open();
   const expected = Array.from({ length: 30_000 }, (_, i) => `line ${i} ${"x".repeat(80)}\n`);
   for (const line of expected) file.write(line);
@@ -49,7 +49,7 @@ test("lines are in the file in their order when it is closed, over as many files
   assert.deepEqual(logged, []);
 });
 
-test("lines beyond what may wait are lost, and both logs report how many", async () => {
+test("audit lines beyond the queue limit are dropped, and both logs report how many", async () => {
   const file = open({ backlogMax: 300_000 });
   const line = `${"x".repeat(99)}\n`;
   // All in one turn, so that the thread cannot respond in between.
@@ -65,12 +65,14 @@ test("lines beyond what may wait are lost, and both logs report how many", async
   ]);
 });
 
-test("a disk that takes nothing costs lines and not the server", { skip: !hasFullDevice() }, async () => {
+test("a failing disk drops audit lines and does not stop the server", {
+  skip: !hasFullDevice(),
+}, async () => {
   symlinkSync("/dev/full", join(directory, "audit.log"));
   const file = open();
   file.write("a line\n");
   await file.close();
-  assert.deepEqual(logged, ["dropped audit log lines it cannot be written"]);
+  assert.deepEqual(logged, ["dropped audit log lines write failed"]);
 });
 
 function hasFullDevice(): boolean {

@@ -86,7 +86,7 @@ export class AuditFile {
   private onResponse(isWritten: boolean): void {
     const { characters, lines } = this.batches.shift()!;
     this.waitingCharacters -= characters;
-    if (!isWritten) this.lose(lines, "it cannot be written");
+    if (!isWritten) this.lose(lines, "write failed");
     if (this.batches.length > 0) return;
     if (isWritten && this.lost > 0) this.reportLost();
     else this.onIdle();

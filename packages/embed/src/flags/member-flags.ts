@@ -16,7 +16,7 @@ import {
 } from "./kind.ts";
 
 const MMAP = "the database is not memory-mapped";
-const FREE_LIST = "the free list has one form in memory";
+const FREE_LIST = "there is only one freelist implementation";
 
 export function urls(list: string): readonly Url[] {
   const parsed = parseUrls(list);
@@ -71,7 +71,7 @@ export const MEMBER_FLAGS = {
   ),
   "socket-reuse-port": flag(BOOL, false, "Listen with SO_REUSEPORT (Node 22.12 or newer).", {
     file: "socket-options.reuse-port",
-    partly: "only a warning on a Node older than 22.12, which cannot open sockets so",
+    partly: "ignored with a warning before Node 22.12",
   }),
   "socket-reuse-address": flag(BOOL, false, "Listen with SO_REUSEADDR.", {
     file: "socket-options.reuse-address",
