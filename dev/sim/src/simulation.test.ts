@@ -14,7 +14,7 @@ function repeatingLine(seed: number): string {
   return `scripts/run dev/sim/src/main.ts --seed ${seed} --crashes ${OPTIONS.crashes} --clients ${OPTIONS.clients}`;
 }
 
-test("a member that is crashed at any moment loses nothing that it acknowledged", () => {
+test("a member that crashes at any moment loses no acknowledged write", () => {
   let startsFromCheckpoint = 0;
   for (let seed = 1; seed <= SEEDS; seed++) {
     const result = runSimulation({ ...OPTIONS, seed });
@@ -25,7 +25,7 @@ test("a member that is crashed at any moment loses nothing that it acknowledged"
   assert.ok(startsFromCheckpoint >= (IS_LONG ? 4 : 1), "checkpoints were of use");
 });
 
-test("a run depends on its seed alone", () => {
+test("a simulation is deterministic for a seed", () => {
   const options = { seed: 77, crashes: 1, clients: 3 };
   assert.deepEqual(runSimulation(options), runSimulation(options));
 });

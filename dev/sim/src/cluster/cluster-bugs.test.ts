@@ -23,7 +23,7 @@ type Caught = keyof typeof CATCHES;
 const ALL = Object.keys(CATCHES) as Caught[];
 
 for (const bug of IS_LONG ? ALL : (["entry-skipped"] as const)) {
-  test(`the checkers of a cluster catch a planted ${bug}`, () => {
+  test(`the cluster checkers catch a planted ${bug}`, () => {
     const { words, seed: first } = CATCHES[bug];
     for (let seed = first; seed < first + SEEDS_TO_CATCH; seed++) {
       const { faults } = runCluster({ seed, bug, plan: { members: 3, users: 1 } });

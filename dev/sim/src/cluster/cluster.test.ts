@@ -8,7 +8,7 @@ import { type ClusterRunOptions, runCluster } from "./run-cluster.ts";
 const SHORT: Omit<ClusterRunOptions, "seed"> = { safetyMs: 3000, plan: { members: 3 } };
 const SEEDS = IS_LONG ? 12 : 2;
 
-test("a cluster is safe under random faults, and serves again when it is healed", async (t) => {
+test("a cluster is safe under random faults, and available again after they end", async (t) => {
   let acknowledged = 0;
   for (let seed = 1; seed <= SEEDS; seed++) {
     await t.test(`seed ${seed}`, () => {
@@ -22,7 +22,7 @@ test("a cluster is safe under random faults, and serves again when it is healed"
   assert.ok(acknowledged > 100 * (SEEDS - 1), "the runs did something");
 });
 
-test("a run of a cluster depends on its seed alone", () => {
+test("a cluster simulation is deterministic for a seed", () => {
   const options = { ...SHORT, seed: 77, safetyMs: 1000 };
   assert.deepEqual(runCluster(options), runCluster(options));
 });

@@ -6,7 +6,7 @@ import { ScriptedCluster } from "./scripted-cluster.ts";
 
 const ELECTION_MS = 1000;
 
-test("a write that reaches a member without a leader continues to the next leader", () => {
+test("a write forwarded to a member without a leader is retried at the next leader", () => {
   const settings = { heartbeatMs: 100, electionMs: ELECTION_MS };
   const script = new ScriptedCluster(1, { members: 3, settings });
   const { leader } = script;
@@ -19,7 +19,7 @@ test("a write that reaches a member without a leader continues to the next leade
   assert.deepEqual(script.end(), []);
 });
 
-test("a write that reaches a former leader continues to the next one, also if that is the sender", () => {
+test("a write forwarded to a former leader is retried at the next one, even if that is the sender", () => {
   const script = new ScriptedCluster(2, { members: 3 });
   const { leader, cluster } = script;
   const follower = cluster.members.find((member) => member !== leader)!;

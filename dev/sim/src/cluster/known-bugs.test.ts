@@ -39,7 +39,7 @@ function readAfterPause(bug?: ClusterBug): readonly string[] {
   return script.end();
 }
 
-test("20418: a leader that stalled does not serve a read with what was true before", () => {
+test("20418: a leader that stalled serves no stale read", () => {
   assert.deepEqual(readAfterPause(), []);
   const [fault] = readAfterPause("read-without-barrier");
   assert.match(fault ?? "", /a get invoked after revision \d+ was known responds at/);
@@ -118,7 +118,7 @@ test("members that store different roles are recognized as different", () => {
   assert.match(script.end()[0] ?? "", /users and permissions differ/);
 });
 
-test("what the leader's database has replaced does not stay in memory", async () => {
+test("state replaced by the leader's snapshot does not stay in memory", async () => {
   const script = new ScriptedCluster(4, LAGGING);
   const { network, members } = script.cluster;
   const follower = members.find((member) => member !== script.leader)!;
@@ -136,7 +136,7 @@ test("what the leader's database has replaced does not stay in memory", async ()
   assert.equal(oldStore.deref(), undefined);
 });
 
-test("18055: a second snapshot comes while the first one is being installed", () => {
+test("18055: a follower handles a second snapshot while it installs the first", () => {
   const script = new ScriptedCluster(4, LAGGING);
   const { network, members } = script.cluster;
   const follower = members.find((member) => member !== script.leader)!;
@@ -181,12 +181,12 @@ function splitVote(bug?: ClusterBug): readonly string[] {
   return observer.faults;
 }
 
-test("of two candidates of a term one leads at most", () => {
+test("at most one of two candidates becomes leader of a term", () => {
   assert.deepEqual(splitVote(), []);
   assert.match(splitVote("votes-twice")[0] ?? "", /term \d+ has two leaders/);
 });
 
-test("a follower that starts again names the term in its responses before it knows a leader", () => {
+test("a restarted follower reports the term in its responses before it knows a leader", () => {
   const script = new ScriptedCluster(5, { members: 3 });
   const { cluster, leader } = script;
   const follower = cluster.members.find((member) => member !== leader)!;

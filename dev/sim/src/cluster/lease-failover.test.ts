@@ -37,7 +37,7 @@ function transferLeadership({ cluster }: ScriptedCluster, leader: ClusterMember)
   leader.simulated.dispatch((member) => member.moveLeader(target.id, () => {}));
 }
 
-test("a leadership transfer gives a lease its whole TTL", () => {
+test("a leadership transfer gives a lease its full TTL", () => {
   const script = withUsedLease(undefined);
   const { leader } = script;
   transferLeadership(script, leader);

@@ -139,7 +139,7 @@ class Scene {
   }
 }
 
-test("a member serves reads and watches while its leader's database takes the place of its own", () => {
+test("a member serves reads and watches while it installs a snapshot", () => {
   const scene = new Scene(1);
   scene.play(undefined);
   assert.ok(scene.installed);
@@ -147,7 +147,7 @@ test("a member serves reads and watches while its leader's database takes the pl
   assert.ok(scene.responsesBefore.every((response) => response?.value !== undefined));
 });
 
-test("its power may fail between any two changes of its disk", () => {
+test("snapshot installation survives a power failure between any two disk operations", () => {
   const stride = IS_LONG ? 1 : 5;
   let cuts = 0;
   // The number of changes depends on the seed, so not every later power cut happens.

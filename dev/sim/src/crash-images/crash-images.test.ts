@@ -25,9 +25,9 @@ const SHOWN_LATE: readonly Shown[] = [
   ["snapshot-before-commit", "puts", /failed to find database snapshot file/],
 ];
 
-describe("a member starts from what a power failure may leave", () => {
+describe("crash images", () => {
   for (const load of LOADS) {
-    test(`under ${load.name}`, () => {
+    test(`a member starts from every crash image under ${load.name}`, () => {
       let points = 0;
       const continues = () => points++ < POINTS_A_LOAD;
       const result = runCrashImages({
@@ -44,9 +44,9 @@ describe("a member starts from what a power failure may leave", () => {
   }
 });
 
-describe("images show a planted", () => {
+describe("planted bugs", () => {
   for (const [bug, loadName, words] of IS_LONG ? [...SHOWN_SOON, ...SHOWN_LATE] : SHOWN_SOON) {
-    test(bug, () => {
+    test(`crash images catch a planted ${bug}`, () => {
       const texts = textsOf(bug, loadName);
       assert.ok(
         texts.some((text) => words.test(text)),

@@ -80,7 +80,7 @@ function pointsOfDatabase({ operations }: Recording, from = 0): number[] {
   });
 }
 
-test("13766: the database holds a change exactly when it holds the index of its entry", () => {
+test("13766: the database commits a change and its consistent index atomically", () => {
   const recording = recordCalls(puts(120));
   const points = pointsOfDatabase(recording);
   const distances = new Set<number>();
@@ -100,7 +100,7 @@ test("13766: the database holds a change exactly when it holds the index of its 
   assert.deepEqual(faultsAt(recording, points, ["forgotten"]), []);
 });
 
-test("14370: the power fails right after a response, and the write is there", () => {
+test("14370: an acknowledged write survives a power failure right after the response", () => {
   const recording = recordCalls(puts(40));
   const responses = (point: number) =>
     recording.historyAt(point).entries.filter(({ acknowledged }) => acknowledged !== undefined).length;
@@ -128,7 +128,7 @@ function recordDefragmentation(seed: number) {
   return { recording, points: [...before, ...behind], hasCommits };
 }
 
-test("14685: a defragmentation is cut off at any of its steps, and index and data are in step", () => {
+test("14685: index and data stay consistent when a defragmentation is interrupted at any step", () => {
   let recorded = recordDefragmentation(1);
   // The seed decides whether commits happen while the old file is being copied, and after that.
   for (let seed = 2; !recorded.hasCommits; seed++) {
@@ -139,7 +139,7 @@ test("14685: a defragmentation is cut off at any of its steps, and index and dat
   assert.deepEqual(faultsAt(recording, points, ["kept", "forgotten", "names-lost", "bytes-lost"]), []);
 });
 
-test("17780: the newest keys are deleted and compacted away, and the revision does not fall", () => {
+test("17780: the revision does not decrease when the newest keys are deleted and compacted", () => {
   const recording = recordCalls([...puts(6), FILL, EMPTY, { kind: "compact", revision: 9 }, ...WAIT]);
   const end = recording.operations.length;
   for (const { image } of imagesAt(recording, [end], ["kept"])) {
@@ -149,7 +149,7 @@ test("17780: the newest keys are deleted and compacted away, and the revision do
   assert.deepEqual(faultsAt(recording, [...pointsOfDatabase(recording, compacted), end]), []);
 });
 
-test("20271: the database's file grows, and is whole wherever that is cut off", () => {
+test("20271: the database stays intact after a crash at any point while its file grows", () => {
   const recording = recordCalls([...puts(30), ...puts(12, 1_400_000), ...WAIT]);
   const { operations } = recording;
   const ofDatabase = pointsOfDatabase(recording).filter((point) => "file" in operations[point]!);

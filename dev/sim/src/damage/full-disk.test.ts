@@ -13,7 +13,7 @@ import { History } from "../workload/history.ts";
 
 const ROOMS_BYTES = [0, 8192, 40_960, 131_072, 524_288] as const;
 
-test("a disk that fills up stops the member and loses nothing that was acknowledged", () => {
+test("a full disk stops the member and loses no acknowledged write", () => {
   for (const capacity of ROOMS_BYTES) {
     const random = new SeededRandom(capacity + 1);
     const disk = new FaultyDisk();

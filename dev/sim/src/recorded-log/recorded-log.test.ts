@@ -7,7 +7,7 @@ const DIRECTORY = new URL("../../testdata/", import.meta.url);
 
 for (const name of readdirSync(DIRECTORY)) {
   const recorded = JSON.parse(readFileSync(new URL(name, DIRECTORY), "utf8")) as RecordedLog;
-  test(`the log of release ${recorded.release} leads to the same keys, users, leases and members`, () => {
+  test(`replaying the WAL of release ${recorded.release} gives the same keys, users, leases and members`, () => {
     assert.deepEqual(replay(recorded), recorded.expected);
   });
 }
