@@ -10,7 +10,7 @@ import { patterns, violations as textViolations } from "./text.ts";
 
 const core = (text: string) => coreViolations({ path: "packages/raft/src/a.ts", text });
 
-test("every form of import is seen, and comments and strings are not", () => {
+test("the import scanner finds every form of import, and ignores comments and strings", () => {
   const text = [
     'import { a } from "./a.ts";',
     'import type { b }\n  from "b";',
@@ -29,7 +29,7 @@ test("every form of import is seen, and comments and strings are not", () => {
   ]);
 });
 
-test("blanking keeps positions and the code inside templates", () => {
+test("blanking comments and strings keeps positions and the code inside templates", () => {
   const inTemplate = ["$", "{Date}"].join("");
   const text = `a("Date", \`x ${inTemplate} y\`, /Date/); // Date\n/* Date\n */ b`;
   const blanked = blankCommentsAndStrings(text);
@@ -58,7 +58,7 @@ test("the core may not use clocks, timers or I/O", () => {
   }
 });
 
-test("words in comments, strings and members are no violation", () => {
+test("the determinism check ignores comments, strings and property names", () => {
   assert.deepEqual(
     core(
       '// await the Date\nconst s = "setTimeout(1)"; this.process(x); o.Date; const asyncStorage = 1; { async: true }',
@@ -68,7 +68,7 @@ test("words in comments, strings and members are no violation", () => {
   assert.deepEqual(core('import { createHash } from "node:crypto";'), []);
 });
 
-test("edge files, tests and the packages at the edge are not the core", () => {
+test("the determinism check exempts edge files, tests and edge packages", () => {
   assert.ok(isCore("packages/storage/src/wal/wal.ts"));
   for (const path of ["wal/wal-thread.ts", "wal/wal-worker.ts", "disk/real-disk.ts", "wal/wal.test.ts"]) {
     assert.ok(!isCore(`packages/storage/src/${path}`), path);
@@ -85,7 +85,7 @@ test("dependencies have no cycle, and the product does not depend on development
   assert.deepEqual(check({ a: ["b"], b: ["a"] }), ["a depends on itself", "b depends on itself"]);
 });
 
-test("machine places, registries, download addresses and wide comments do not get into files", () => {
+test("the text check rejects machine paths, registries, download URLs and wide comments", () => {
   const rules = patterns("/srv/build/checkout");
   const found = (text: string, path = "README.md") =>
     textViolations(path, text, rules).map((line) => line.replace(/^[^:]+:(\d+:)? /, ""));
@@ -102,7 +102,7 @@ test("machine places, registries, download addresses and wide comments do not ge
   assert.deepEqual(found(`${comment}x`, "a.ts"), ["a comment of more than 100 columns"]);
 });
 
-test("a step of the architecture that leads nowhere is reported", () => {
+test("a broken reference in an ARCHITECTURE.md walk is reported", () => {
   const text = "1. `packages/a/src/a.ts:Thing` 2. `packages/a/src/a.ts:lost` 3. `packages/b/src/gone.ts:x`";
   const read = (path: string) =>
     path === "packages/a/src/a.ts" ? "export class Thing {\n  found(): void {}\n}" : undefined;
@@ -125,7 +125,7 @@ test("a directory of the server imports only from those below it", () => {
   assert.deepEqual(found("new", "log"), ["the table of directories lacks new"]);
 });
 
-test("a reference to the facts needs its page and its section", () => {
+test("a reference to a specification must name an existing page and section", () => {
   const sections = new Map([["disk-formats.md", sectionsOf("# Title\n## 2. Log\n### 2.4 Frames\n")]]);
   const found = (text: string) => referenceViolations("a.ts", text, sections);
   const page = (name: string) => `\`${name}.md\``;

@@ -16,7 +16,7 @@ test("a cluster does not start on ports that are in use", async (t) => {
   assert.ok(message?.startsWith(`127.0.0.1:${port} is in use`), message);
 });
 
-test("a cluster does not start on the data of one with other addresses", async (t) => {
+test("a cluster does not start on the data of a cluster with other addresses", async (t) => {
   const directory = mkdtempSync(join(tmpdir(), "cluster-"));
   t.after(() => rmSync(directory, { recursive: true }));
   const first = async (count: number, port: number) =>

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parseTerms, selectTerm } from "./terms.ts";
 
-test("a chain moves to the next term when a count is used up", () => {
+test("a failpoint chain moves to the next term when a count is exhausted", () => {
   const terms = parseTerms('0.0%panic->2*sleep("1.5s")->1*sleep(20)->100.0%1*return("a->b")->1*panic()');
   const selected = Array.from({ length: 6 }, () => selectTerm(terms));
   assert.deepEqual(
@@ -11,7 +11,7 @@ test("a chain moves to the next term when a count is used up", () => {
   );
 });
 
-test("malformed terms are rejected", () => {
+test("malformed failpoint terms are rejected", () => {
   for (const text of ["", "break", "panic->", "off->x", "panicpanic", "1.5*off", "sleep", 'sleep("soon")'])
     assert.throws(() => parseTerms(text), /could not parse terms/, text);
 });

@@ -19,7 +19,7 @@ for (const [name, source] of findTargets()) {
   describe(`fuzz target ${name}`, async () => {
     const prepared = await prepareTarget(name, source);
 
-    test("survives what was found before, and some more inputs", async () => {
+    test("the fuzz target survives its corpus and some new inputs", async () => {
       const { findings } = await fuzz(prepared, { runs: RUNS, found: readCorpus(name) });
       assert.deepEqual(
         findings.map(({ text, input }) => `${text}\ninput: ${input.toString("base64")}`),
@@ -28,7 +28,7 @@ for (const [name, source] of findTargets()) {
     });
 
     if (!IS_LONG) return;
-    test("is searched deep enough to find a planted bug, which no seed shows", async () => {
+    test("the fuzzer finds a planted bug that no seed input triggers", async () => {
       const options = { planted: true, findingsMax: 1 };
       const ofSeeds = await fuzz(prepared, { ...options, runs: 0 });
       assert.equal(ofSeeds.findings.length, 0);
@@ -38,7 +38,7 @@ for (const [name, source] of findTargets()) {
   });
 }
 
-test("branches are counted, and the code does what it did", () => {
+test("coverage instrumentation counts branches and preserves behavior", () => {
   const text = `
     const pick = (n) => n > 2 ? "many" : n && "few" || "none";
     function walk(list) { let sum = 0; for (const n of list) if (n === 7) continue; else sum += n; if (sum) sum++; return sum }
@@ -52,7 +52,7 @@ test("branches are counted, and the code does what it did", () => {
   assert.equal(scope.branchCounts[0], 3, "the arrow function was called three times");
 });
 
-test("an input shrinks to what matters", () => {
+test("the fuzzer minimizes a failing input", () => {
   const input = Buffer.from(`${"a".repeat(50)}<${"b".repeat(70)}>${"c".repeat(9)}`);
   const small = minimize(input, (bytes) => /<.*>/.test(bytes.toString()));
   assert.equal(small.toString(), "<>");
@@ -64,7 +64,7 @@ function targetOf(read: string) {
   return { path: `data:text/javascript,${encodeURIComponent(code)}`, branches: 4, constants: [] };
 }
 
-test("an endless loop, a full heap and large buffers are findings", async () => {
+test("the fuzzer reports an infinite loop, heap exhaustion and large buffers", async () => {
   const kindsOf = async (read: string, limits?: FuzzOptions) => {
     const { findings } = await fuzz(targetOf(read), { runs: 50, findingsMax: 1, ...limits });
     return findings.map(({ kind }) => kind);
