@@ -25,11 +25,11 @@ test("retention covers all writers, and keeps the snapshot that the oldest point
   assert.deepEqual(expiredIndexes([100, 200, 300], 999), [10, 20, 10, 20]);
 });
 
-test("a snapshot from a clock that is behind expires nothing recent", () => {
+test("a snapshot with a timestamp from a slow clock expires nothing recent", () => {
   assert.deepEqual(expiredIndexes([100, 200, 1], 150), []);
 });
 
-test("a file of compressible and random chunks shrinks, and is read back", async (t) => {
+test("a file of compressible and random chunks is compressed and round-trips", async (t) => {
   const directory = mkdtempSync(join(tmpdir(), "etcd-backup-"));
   t.after(() => rmSync(directory, { recursive: true }));
   const archive = await Archive.open(directory);
