@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type ByteAccount, ByteBudget } from "./byte-budget.ts";
 
-test("a full budget cuts off the account that retains most, and others continue", () => {
+test("a full budget evicts the account that retains most, and others continue", () => {
   const budget = new ByteBudget(100);
   const gone: string[] = [];
   const small = budget.open(() => gone.push("small"));
@@ -17,7 +17,7 @@ test("a full budget cuts off the account that retains most, and others continue"
   assert.equal(budget.cutOffs, 1);
 });
 
-test("many that each hold a little forever do not cut off one that gets a lot and takes it", () => {
+test("many small stalled accounts do not evict a large one that drains", () => {
   const budget = new ByteBudget(1000);
   const heavyUsers = Array.from({ length: 95 }, () => budget.open(() => {}));
   for (const heavyUser of heavyUsers) heavyUser.hold(10);
@@ -29,7 +29,7 @@ test("many that each hold a little forever do not cut off one that gets a lot an
   assert.ok(heavyUsers.filter(({ closed }) => closed).length < 5);
 });
 
-test("an account that requests more than the budget is cut off itself", () => {
+test("an account that requests more than the budget is itself evicted", () => {
   const budget = new ByteBudget(100);
   const account: ByteAccount = budget.open(() => account.close());
   account.hold(101);
@@ -47,7 +47,7 @@ test("memory that is released after its account was closed is not counted twice"
   assert.equal(budget.heldBytes, 0);
 });
 
-test("to release more than was held is a bug", () => {
+test("releasing more than was held fails an assertion", () => {
   const account = new ByteBudget(100).open(() => {});
   account.hold(1);
   assert.throws(() => account.release(2), /more bytes released than held/);

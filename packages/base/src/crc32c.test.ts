@@ -5,11 +5,11 @@ import { test } from "node:test";
 import { crc32c, crc32cUpdate } from "./crc32c.ts";
 import { maybeCreateFold } from "./crc32c-fold.ts";
 
-test("the check value is that of CRC-32C", () => {
+test("crc32c gives the standard check value", () => {
   assert.equal(crc32c(Buffer.from("123456789")), 0xe3069283);
 });
 
-test("folding agrees with the bitwise definition, in plain and shared memory", () => {
+test("CRC folding agrees with the bitwise definition, in plain and shared memory", () => {
   assert.notEqual(maybeCreateFold(), null);
   const plain = createHash("shake128", { outputLength: 100_000 }).digest();
   const shared = new Uint8Array(new SharedArrayBuffer(plain.length));
@@ -27,7 +27,7 @@ test("folding agrees with the bitwise definition, in plain and shared memory", (
   }
 });
 
-test("the result is the same without WebAssembly", () => {
+test("crc32c gives the same result without WebAssembly", () => {
   const program = `delete globalThis.WebAssembly;
     import("${new URL("./crc32c.ts", import.meta.url)}").then((m) => console.log("" + m.crc32c(Buffer.alloc(5000, "etcd"))))`;
   assert.equal(

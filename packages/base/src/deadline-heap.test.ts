@@ -11,7 +11,7 @@ const steps = fc.array(
   ),
 );
 
-test("hands out what is left in order of time, whatever was put in and taken out", () => {
+test("the deadline heap pops in deadline order after any insertions and removals", () => {
   fc.assert(
     fc.property(steps, (sequence) => {
       const heap = new DeadlineHeap<number>();

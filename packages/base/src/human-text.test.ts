@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { formatDuration, formatMilliseconds, humanBytes } from "./human-text.ts";
 
-test("sizes have two digits and decimal units", () => {
+test("sizes are formatted with two digits and decimal units", () => {
   const sizes = [0, 7, 10, 999, 1000, 12_288, 20_480, 1_572_864, 20_000_000, 2 ** 31, 2 ** 33, 1e10];
   assert.deepEqual(sizes.map(humanBytes), [
     "0 B",
@@ -20,7 +20,7 @@ test("sizes have two digits and decimal units", () => {
   ]);
 });
 
-test("durations have the shortest form", () => {
+test("durations are formatted in the shortest form", () => {
   assert.deepEqual([0, 1, 69_974, 2_940_554, 9e8, 6e10, 5.4e12].map(formatDuration), [
     "0s",
     "1ns",

@@ -6,14 +6,14 @@ const COUNT = 200;
 /** A table of this size finds its entries by these bits of the hash. */
 const TABLE_MASK = 0x3ff;
 
-test("numbers that share one hash of Node's are spread", () => {
+test("ClientIdMap spreads IDs that collide in Node's hash", () => {
   const small = numbersWithHash(hashOfSmall, (n) => 2 * n + 1);
   const large = numbersWithHash(hashOfLarge, (n) => BigInt(n) << 20n);
   assert.ok(placesOf(small.map((id) => hashOfSmall(scrambleId(id) as number))) > COUNT / 2);
   assert.ok(placesOf(large.map((id) => hashOfLarge(scrambleId(id) as bigint))) > COUNT / 2);
 });
 
-test("numbers of all sizes stay different", () => {
+test("ClientIdMap keeps IDs of all sizes distinct", () => {
   const ids = [0, 1, -1, 2 ** 31, 2 ** 32 + 1, 2 ** 53 - 1, 2n ** 63n - 1n, -(2n ** 63n), 2n ** 62n];
   const map = new ClientIdMap<number | bigint>();
   for (const id of ids) map.set(id, id);

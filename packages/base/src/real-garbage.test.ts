@@ -10,7 +10,7 @@ async function collectedAfter(amounts: number[]): Promise<boolean[]> {
   return (await once(worker, "message"))[0];
 }
 
-test("a thread collects its garbage only if it has a limit, whenever that is reached", async () => {
+test("a thread collects garbage each time it reaches its limit, and never without one", async () => {
   assert.deepEqual(await collectedAfter([1e9]), [false]);
   limitGarbageOfThreads(1000);
   assert.deepEqual(await collectedAfter([600, 600, 600, 400]), [false, true, false, true]);

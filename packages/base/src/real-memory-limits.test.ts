@@ -5,7 +5,7 @@ import { bufferBytesOf, clientBytesOf, memoryOfProcess, valueBytesOf } from "./r
 
 const MB = 1024 * 1024;
 
-test("values have what the flag says, or half of the memory that the rest of the server leaves, up to 2 GiB", () => {
+test("the value cache size is the flag, or half of the remaining memory up to 2 GiB", () => {
   assert.equal(valueBytesOf(100, 512 * MB), 100 * MB);
   assert.equal(valueBytesOf(0, 512 * MB), 64 * MB);
   assert.equal(valueBytesOf(0, 16_384 * MB), 2048 * MB);
@@ -18,13 +18,13 @@ test("buffers shrink with the memory limit", () => {
   assert.deepEqual(megabytes, [2, 2, 50, 256]);
 });
 
-test("clients have what the flag says, or an eighth of the memory within bounds", () => {
+test("the client memory budget is the flag, or an eighth of the memory within bounds", () => {
   assert.equal(clientBytesOf(2000, 512 * MB), 2000 * MB);
   assert.equal(clientBytesOf(0, 256 * MB), 64 * MB);
   assert.equal(clientBytesOf(0, 2048 * MB), 256 * MB);
   assert.equal(clientBytesOf(0, 65_536 * MB), 1024 * MB);
 });
 
-test("no process has more memory than its machine", () => {
+test("the memory limit of a process never exceeds the machine's memory", () => {
   assert.ok(memoryOfProcess() > 0 && memoryOfProcess() <= totalmem());
 });

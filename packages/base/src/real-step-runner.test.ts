@@ -5,7 +5,7 @@ import { StepRunner } from "./real-step-runner.ts";
 const LITTLE = 100;
 const MUCH = 10_000;
 
-test("when the time of a turn is used up, large work waits, and small work a little later", () => {
+test("a turn over its time budget defers large work first, and small work later", () => {
   let nowMs = 0;
   const turns = new StepRunner({ clock: { nowMs: () => nowMs } });
   const work = (ms: number) =>

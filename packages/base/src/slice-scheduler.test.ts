@@ -14,7 +14,7 @@ function setUp() {
   return { state, scheduler: new SliceScheduler(slice, run, () => state.turnsRequested++) };
 }
 
-test("clients take turns until the budget is spent, and the rest gets another turn", () => {
+test("the slice scheduler serves clients round-robin within its budget, and defers the rest", () => {
   const { state, scheduler } = setUp();
   for (const task of ["a1", "a2", "a3", "b1"]) scheduler.addFor(task[0], task);
   scheduler.run();

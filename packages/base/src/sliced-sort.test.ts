@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { SeededRandom } from "./random.ts";
 import { SlicedSort } from "./sliced-sort.ts";
 
-test("items come in order, whatever the slices", () => {
+test("a sliced sort is correct for any slice size", () => {
   const random = new SeededRandom(1);
   for (let round = 0; round < 200; round++) {
     const items = Array.from({ length: random.below(40) }, () => random.below(30));

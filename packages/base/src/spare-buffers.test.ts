@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SpareBuffers } from "./spare-buffers.ts";
 
-test("a buffer is handed out once, by its size, and the oldest are dropped beyond the limit", () => {
+test("the buffer pool hands out a buffer once, by size, and evicts the oldest beyond its limit", () => {
   const spares = new SpareBuffers<ArrayBuffer>(50);
   const buffers = [10, 20, 30].map((bytes) => new ArrayBuffer(bytes));
   for (const buffer of buffers) spares.give(buffer);
