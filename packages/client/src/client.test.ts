@@ -102,7 +102,7 @@ function clientOf(endpoints: readonly string[], options: Partial<ClientOptions> 
 const put = (client: Client) => client.unary(KVService.methods.put, {}, { timeoutMs: 10_000 });
 const get = (client: Client) => client.unary(KVService.methods.range, {}, { timeoutMs: 10_000 });
 
-test("calls go to the next member when one cannot be reached, and stay there", async () => {
+test("calls fail over to the next member when one is unreachable, and stay there", async () => {
   const [[gone, here], endpoints] = await membersOf(2);
   await gone!.stop();
   const client = clientOf(endpoints);
@@ -112,7 +112,7 @@ test("calls go to the next member when one cannot be reached, and stay there", a
   assert.deepEqual(here!.calls, ["put -", "put -", "put -"]);
 });
 
-test("a call that no member took in its time has exceeded its deadline", async () => {
+test("a call that no member accepts in time fails with deadline exceeded", async () => {
   const [gone, endpoints] = await membersOf(2);
   for (const member of gone) await member.stop();
   const client = clientOf(endpoints);
@@ -123,7 +123,7 @@ test("a call that no member took in its time has exceeded its deadline", async (
     );
 });
 
-test("a read fails over to a member that has a leader; a write is not repeated", async () => {
+test("a read fails over to a member that has a leader; a write is not retried", async () => {
   const [[away, here], endpoints] = await membersOf(2);
   away!.respondToRange = (call) => reject(call, ERRORS.noLeader);
   away!.isAway = true;
@@ -136,7 +136,7 @@ test("a read fails over to a member that has a leader; a write is not repeated",
   assert.deepEqual([away!.calls, here!.calls], [["range -", "put -"], ["range -"]]);
 });
 
-test("a write whose member vanished in the midst fails: it may have been applied", async () => {
+test("a write fails if its member disconnects mid-call, since it may have been applied", async () => {
   const [[dying, here], endpoints] = await membersOf(2);
   dying!.respondToRange = () => void dying!.stop();
   await get(clientOf(endpoints));
@@ -148,7 +148,7 @@ test("a write whose member vanished in the midst fails: it may have been applied
   assert.deepEqual(idle!.calls, []);
 });
 
-test("a stream begins at the first member that takes it, and calls after it go there too", async () => {
+test("a stream opens at the first member that accepts it, and later calls go there too", async () => {
   const [[gone, here], endpoints] = await membersOf(2);
   await gone!.stop();
   here!.grpc.addStream(WatchService.methods.watch.path, (call) => ({
@@ -168,7 +168,7 @@ test("a stream begins at the first member that takes it, and calls after it go t
   assert.deepEqual(here!.calls, ["put -"]);
 });
 
-test("an endpoint that hangs holds up no call", async () => {
+test("a hanging endpoint blocks no call", async () => {
   const silent = createServer((socket) => void socket.on("error", () => {}));
   await once(silent.listen(0, "127.0.0.1"), "listening");
   const hanging = `127.0.0.1:${(silent.address() as AddressInfo).port}`;
@@ -179,7 +179,7 @@ test("an endpoint that hangs holds up no call", async () => {
   silent.close();
 });
 
-test("with one endpoint too, a read is repeated until there is a leader; a write is not", async () => {
+test("with a single endpoint, a read is retried until there is a leader; a write is not", async () => {
   const [[member], endpoints] = await membersOf(1);
   const { respondToRange } = member!;
   member!.respondToRange = (call) =>
@@ -191,7 +191,7 @@ test("with one endpoint too, a read is repeated until there is a leader; a write
   assert.equal(member!.calls.length, 6);
 });
 
-test("all members are asked in turn, and after 100 attempts the read fails", async () => {
+test("a read tries all members round-robin, and fails after 100 attempts", async () => {
   const [all, endpoints] = await membersOf(3);
   for (const member of all) member.respondToRange = (call) => reject(call, ERRORS.noLeader);
   await assert.rejects(get(clientOf(endpoints)), /etcdserver: no leader/);
@@ -201,7 +201,7 @@ test("all members are asked in turn, and after 100 attempts the read fails", asy
   );
 });
 
-test("a learner does not begin with a write, which another member can make", async () => {
+test("a write that a learner rejects is retried at another member", async () => {
   const [[learner, voter], endpoints] = await membersOf(2);
   learner!.grpc.addUnary(KVService.methods.deleteRange.path, (call) =>
     reject(call, ERRORS.notSupportedForLearner),
@@ -211,7 +211,7 @@ test("a learner does not begin with a write, which another member can make", asy
   await assert.rejects(clientOf(endpoints.slice(0, 1)).unary(KVService.methods.deleteRange, {}), /learner/);
 });
 
-test("a write that its only member refused to begin is made again", async () => {
+test("a write is retried after REFUSED_STREAM from the only member", async () => {
   let rejected = 0;
   const server = createHttp2Server().on("stream", (stream) => {
     stream.on("error", () => {});
@@ -228,7 +228,7 @@ test("a write that its only member refused to begin is made again", async () => 
   server.close();
 });
 
-test("calls whose token is stale share one login, which shows no token", async () => {
+test("calls with a stale token share one login, which sends no token", async () => {
   const [[member], endpoints] = await membersOf(1);
   const client = clientOf(endpoints, { credentials: { user: "ann", password: "secret" } });
   member!.token = "stale";
@@ -238,7 +238,7 @@ test("calls whose token is stale share one login, which shows no token", async (
   assert.deepEqual(member!.calls, ["login -", "put stale", "put stale", "login -", "put fresh", "put fresh"]);
 });
 
-test("a caller that gives up does not end the login for the others", async () => {
+test("a caller that cancels does not abort the shared login", async () => {
   const [[member], endpoints] = await membersOf(1);
   const client = clientOf(endpoints, { credentials: { user: "ann", password: "secret" } });
   const given = client.logIn({ signal: AbortSignal.abort() });
@@ -250,7 +250,7 @@ test("a caller that gives up does not end the login for the others", async () =>
   assert.deepEqual(member!.calls, ["login -"]);
 });
 
-test("a login that brings no good token is not tried forever", async () => {
+test("a login that yields an invalid token is not retried forever", async () => {
   const [[member], endpoints] = await membersOf(1);
   const client = clientOf(endpoints, { credentials: { user: "ann", password: "secret" } });
   member!.token = "stale";
@@ -259,7 +259,7 @@ test("a login that brings no good token is not tried forever", async () => {
   assert.deepEqual(member!.calls, ["login -", "put stale", "login -", "put stale"]);
 });
 
-test("who takes connections and does not speak HTTP/2 is no member: even writes go to the next", async () => {
+test("even writes fail over from an endpoint that accepts connections but does not speak HTTP/2", async () => {
   const responses = ["", "HTTP/1.1 400 Bad Request\r\n\r\n", "\xff".repeat(1000)];
   for (const response of responses) {
     const stranger = createServer((socket) => void socket.on("error", () => {}).write(response, "latin1"));
@@ -284,13 +284,13 @@ async function endOf(stream: AsyncIterable<unknown>): Promise<unknown> {
   }
 }
 
-test("a stream that nobody wants any more ends at once, also when it was opened after that", async () => {
+test("an aborted stream ends at once, even if it is opened after the abort", async () => {
   const [, endpoints] = await membersOf(1);
   const stream = clientOf(endpoints).stream(WatchService.methods.watch, { signal: AbortSignal.abort() });
   assert.equal(await endOf(stream), 1);
 });
 
-test("a stream that looks for another member ends when the client is closed", async () => {
+test("a stream that is failing over ends when the client is closed", async () => {
   const [gone, endpoints] = await membersOf(2);
   for (const member of gone) await member.stop();
   const client = clientOf(endpoints);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { channelTo, splitEndpoint } from "./endpoint.ts";
 
-test("an endpoint is an address, a URL of which only the address counts, or a socket file", () => {
+test("an endpoint is an address, a URL of which only the address is used, or a Unix socket", () => {
   const parts: Readonly<Record<string, string>> = {
     "10.0.0.1:2379": "http 10.0.0.1:2379",
     " 10.0.0.1:2379/": "http 10.0.0.1:2379",
@@ -14,7 +14,7 @@ test("an endpoint is an address, a URL of which only the address counts, or a so
     assert.equal(splitEndpoint(endpoint, false).join(" "), split);
 });
 
-test("an endpoint without a port is not guessed", async () => {
+test("an endpoint without a port gets no default port", async () => {
   const faults: Readonly<Record<string, RegExp>> = {
     "": /missing address/,
     localhost: /address localhost: missing port in address/,

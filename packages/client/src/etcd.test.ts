@@ -66,7 +66,7 @@ test("a watch resumes after its last complete event or progress, and never earli
   assert.deepEqual(starts, [1, 8, 8, 21, 21]);
 });
 
-test("a write is retried only after a certain rejection, and its error has the outcome", async (t) => {
+test("a write is retried only after a definite rejection, and its error has the outcome", async (t) => {
   const { server, etcd } = setUp(t);
   let statuses: Status[] = [];
   server.addUnary(KVService.methods.put.path, (call) => {
