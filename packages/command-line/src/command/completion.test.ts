@@ -21,7 +21,7 @@ const TOOL = command({
   ],
 });
 
-test("what can follow on a command line", () => {
+test("completion offers the words that can follow on a command line", () => {
   const lines: Readonly<Record<string, string>> = {
     "": "endpoint completion help :4",
     e: "endpoint :4",
@@ -47,7 +47,7 @@ test("what can follow on a command line", () => {
   assert.match(choicesText(choicesFor(TOOL, ["e"]), true), /^endpoint\tof endpoints$/m);
 });
 
-test("bash passes the line as it was typed", () => {
+test("bash completion passes the line as it was typed", () => {
   const typed = "tool --endpoints=http://a:1,b:2 endpoint ";
   const script = `tool() { echo "$#:$*"; echo :4; }
     ${SCRIPTS.bash("tool")}

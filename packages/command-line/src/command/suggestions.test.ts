@@ -21,7 +21,7 @@ const ROOT: Program = {
   ),
 };
 
-test("a typo finds the right name: beside it, by what others call it, or elsewhere", () => {
+test("suggestions find the intended command: a sibling, a synonym, or one in another group", () => {
   const meant: readonly (readonly [string, string, string | undefined])[] = [
     ["", "delete", "tool del"],
     ["", "endpiont", "tool endpoint"],
@@ -38,7 +38,7 @@ test("a typo finds the right name: beside it, by what others call it, or elsewhe
   }
 });
 
-test("empty words are passed over where a command is named", () => {
+test("empty arguments are skipped when looking for the command name", () => {
   const parsed = parse(ROOT, ["", "endpoint", "", "health", "x"]);
   assert.ok(parsed.kind === "run");
   assert.deepEqual([parsed.command.name, parsed.args], ["health", ["", "", "x"]]);
@@ -70,7 +70,7 @@ test("suggestions appear on a terminal, and scripts get upstream's output", asyn
   assert.doesNotMatch(await errorsOf(["delete"], false), /mean/);
 });
 
-test("a flag of a group belongs to its commands, wherever it stands", async () => {
+test("a group's flag applies to its subcommands, in any position", async () => {
   const given: boolean[] = [];
   const run = ({ flags }: { readonly flags: FlagValues }) => void given.push(flags.all === true);
   const all: Flag = { name: "all", kind: "bool", initial: false, text: "all of them" };
@@ -84,7 +84,7 @@ test("a flag of a group belongs to its commands, wherever it stands", async () =
     assert.match(helpText(program, [program, ...path]), /--all +all of them/);
 });
 
-test("the value of a flag before the command is not taken for it", async () => {
+test("the value of a flag before the command is not taken for the command", async () => {
   const name: Flag = { name: "name", kind: "string", initial: "", text: "a name" };
   const program: Program = { ...ROOT, flags: [name] };
   const said: string[] = [];

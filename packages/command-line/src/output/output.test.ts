@@ -10,7 +10,7 @@ const COLUMNS: readonly Column[] = [
   { header: "VERSION", cell: "3.6.0", field: "Version", jsonName: "version", value: "3.6.0" },
 ];
 
-test("one result in all its forms", () => {
+test("a result prints in every output format", () => {
   assert.equal(resultText("simple", COLUMNS), "cf1550fb, 3, 25 kB, 3.6.0\n");
   assert.equal(
     resultText("fields", COLUMNS),

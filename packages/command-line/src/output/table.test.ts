@@ -10,7 +10,7 @@ const ROWS = [
 
 const table = (width?: number) => `\n${tableText(HEADERS, ROWS, width)}`;
 
-test("a table that fits stands as it is", () => {
+test("a table that fits the terminal keeps its layout", () => {
   const whole = `
 ┌─────────────────┬─────────┐
 │    ENDPOINT     │ VERSION │
@@ -23,7 +23,7 @@ test("a table that fits stands as it is", () => {
   assert.equal(table(29), whole);
 });
 
-test("one that is too wide is turned", () => {
+test("a table that is too wide is transposed", () => {
   const headers = ["ENDPOINT", "A", "B", "C", "D", "E"];
   const text = tableText(headers, [["127.0.0.1:2379", "1", "2", "3", "4", "5"]], 30);
   assert.equal(
@@ -41,7 +41,7 @@ test("one that is too wide is turned", () => {
   );
 });
 
-test("on a very narrow terminal each row has a table of its own, and long cells continue below", () => {
+test("on a very narrow terminal each row has a table of its own, and long cells wrap", () => {
   assert.equal(
     table(24),
     `

@@ -4,7 +4,7 @@ import { nearestName } from "./nearest.ts";
 
 const NAMES = ["name", "data-dir", "config-file", "listen-client-urls", "listen-peer-urls", "cors"];
 
-test("a name with a typo finds the one that was meant", () => {
+test("nearestName finds the intended name for a typo", () => {
   const meant = {
     "listen-client-url": "listen-client-urls",
     datadir: "data-dir",
