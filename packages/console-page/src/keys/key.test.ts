@@ -6,7 +6,7 @@ import { contains, decodeSpan, encodeSpan, formatKey, parseKey, prefixSpan, unio
 
 const key = fc.string({ unit: fc.constantFrom("\0", "a", "b", "\xff"), minLength: 1, maxLength: 3 });
 
-test("the notation of a key has only visible characters, and gives the same bytes back", () => {
+test("key notation has only visible characters, and round-trips", () => {
   const unit = fc.oneof(
     fc.nat(255).map((byte) => String.fromCharCode(byte)),
     fc.nat(0x1ffff).map((point) => keyString(utf8Bytes(String.fromCodePoint(point)))),

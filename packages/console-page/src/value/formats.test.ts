@@ -12,7 +12,7 @@ test("JSON is indented without a change of its content", () => {
   assert.equal(indentJson("[9007199254740993,1.0]"), "[\n  9007199254740993,\n  1.0\n]");
 });
 
-test("hex gives the same bytes back, and rejects anything but pairs of digits", () => {
+test("the hex format round-trips, and rejects anything but pairs of digits", () => {
   fc.assert(
     fc.property(fc.uint8Array(), (value) => assert.deepEqual(parseHex(formatHex(value, false)), value)),
   );
