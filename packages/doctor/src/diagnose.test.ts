@@ -60,7 +60,7 @@ test("a disk is judged by its recent syncs, and not by one outlier", () => {
   assert.equal(findings({ before: syncs(0, 0, 50) }), "slow-disk");
 });
 
-test("starvation is not confused with the disk, with distance or with a busy observer", () => {
+test("CPU starvation is not confused with a slow disk, with network latency or with a busy observer", () => {
   assert.equal(findings({ responseMs: [1, 30, 60, 90], after: syncs(0, 0, 9) }), "cpu-starvation");
   assert.equal(findings({ responseMs: [300, 301, 305, 310] }), "");
   assert.equal(findings({ responseMs: [1, 1, 1, 1, 900] }), "");
