@@ -6,7 +6,7 @@ const COST = 4;
 /** The beginning of a hash with this cost. */
 const PREFIX = "$2a$04$";
 
-test("a thread hashes a password and knows it again", async () => {
+test("the password pool hashes and verifies a password", async () => {
   const thread = new PasswordPool({
     cost: COST,
     beforeResult: () => {},

@@ -5,7 +5,7 @@ import { readAuthToken } from "./auth-token.ts";
 
 const file = import.meta.filename;
 
-test("kinds of tokens and their options are validated like upstream's", () => {
+test("token types and their options are validated like upstream's", () => {
   const unsupported: readonly (readonly [string, string])[] = [
     ["nothing", "auth: invalid auth options"],
     ["jwt", "auth: invalid auth options"],

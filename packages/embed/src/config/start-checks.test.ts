@@ -12,7 +12,7 @@ function settings(...args: string[]) {
   return flags.settings;
 }
 
-test("a start that nothing stands against", () => {
+test("the default settings pass the start checks", () => {
   assert.equal(checkStart(settings(), true), undefined);
 });
 
@@ -55,11 +55,11 @@ test("each start failure is reported at its stage", () => {
     assert.deepEqual(checkStart(settings(arg), true), { stage, reason });
 });
 
-test("the first cluster counts for a new member only", () => {
+test("--initial-cluster is checked only for a new member", () => {
   assert.equal(checkStart(settings("--name=m2"), false), undefined);
 });
 
-test("versions and suites get their names in OpenSSL", () => {
+test("TLS versions and cipher suites are mapped to OpenSSL names", () => {
   const of1_3 = "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256";
   const chosen = [
     "TLS_AES_128_GCM_SHA256",
@@ -91,7 +91,7 @@ test("versions and suites get their names in OpenSSL", () => {
   }
 });
 
-test("a runtime that cannot share ports says so", () => {
+test("a runtime without SO_REUSEPORT is reported", () => {
   const wished = settings("--socket-reuse-port");
   for (const able of ["22.12.0", "22.20.1", "23.1.0", "24.0.0", "26.10.0"])
     assert.equal(reusePortReason(wished, able), undefined);

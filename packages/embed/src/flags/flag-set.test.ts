@@ -9,7 +9,7 @@ function parse(...args: string[]): { readonly flags: FlagSet; readonly outcome: 
   return { flags, outcome: parseArguments(flags, args) };
 }
 
-test("one dash or two, a value behind a sign or as the next word", () => {
+test("flags take one dash or two, and a value after = or as the next argument", () => {
   for (const args of [["-name=a"], ["--name=a"], ["-name", "a"], ["--name", "a"]]) {
     const { flags, outcome } = parse(...args);
     assert.deepEqual(outcome, { kind: "positional", words: [] });
@@ -18,7 +18,7 @@ test("one dash or two, a value behind a sign or as the next word", () => {
   }
 });
 
-test("a truth value never takes the next word", () => {
+test("a boolean flag never consumes the next argument", () => {
   const { flags, outcome } = parse("--pre-vote", "false");
   assert.deepEqual(outcome, { kind: "positional", words: ["false"] });
   assert.equal(flags.settings.preVote, true);
@@ -29,7 +29,7 @@ test("the last setting of a flag wins", () => {
   assert.equal(parse("--max-wals=1", "--max-wals=2").flags.settings.maxWals, 2);
 });
 
-test("flags end at two dashes and at the first word that is none", () => {
+test("flag parsing stops at -- and at the first positional argument", () => {
   assert.deepEqual(parse("--name=a", "--", "--name=b").outcome, { kind: "positional", words: ["--name=b"] });
   assert.deepEqual(parse("-", "--nothing").outcome, { kind: "positional", words: ["-", "--nothing"] });
 });
@@ -58,14 +58,14 @@ test("the help flag has two names", () => {
   for (const word of ["-h", "--help"]) assert.deepEqual(parse(word).outcome, { kind: "help" });
 });
 
-test("old names work, do nothing, or are swallowed", () => {
+test("deprecated flags are mapped, have no effect, or are ignored", () => {
   const { flags } = parse("--experimental-corrupt-check-time=5s", "--enable-v2=false", "--force=x", "--vv");
   assert.equal(flags.settings.corruptCheckTime, 5e9);
   assert.ok(!flags.isSet("corrupt-check-time"));
   assert.deepEqual([...flags.oldNames.keys()], ["experimental-corrupt-check-time", "enable-v2"]);
 });
 
-test("an empty address list leaves what was", () => {
+test("an empty URL list keeps the previous value", () => {
   const { flags } = parse("--listen-client-urls=http://127.0.0.1:1", "--listen-client-urls=");
   assert.deepEqual(
     flags.settings.listenClientUrls.map(({ text }) => text),

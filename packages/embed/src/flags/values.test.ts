@@ -26,7 +26,7 @@ function reasonOf(outcome: ParseResult<unknown>): string {
 }
 
 describe("durations", () => {
-  test("are sums of numbers with units", () => {
+  test("durations are sums of numbers with units", () => {
     const table: ReadonlyArray<readonly [string, number]> = [
       ["0", 0],
       ["5s", 5 * SECOND],
@@ -40,7 +40,7 @@ describe("durations", () => {
     for (const [text, expected] of table) assert.equal(valueIn(parseDuration(text)), expected, text);
   });
 
-  test("that are invalid are rejected with the reason", () => {
+  test("invalid durations are rejected with the reason", () => {
     assert.equal(reasonOf(parseDuration("x")), 'time: invalid duration "x"');
     assert.equal(reasonOf(parseDuration("")), 'time: invalid duration ""');
     assert.equal(reasonOf(parseDuration("5")), 'time: missing unit in duration "5"');
@@ -48,7 +48,7 @@ describe("durations", () => {
     assert.equal(reasonOf(parseDuration("99999999h")), 'time: invalid duration "99999999h"');
   });
 
-  test("are shown in the shortest form", () => {
+  test("durations are formatted in the shortest form", () => {
     const shown = [0, 7, 1500, 1_355_548, 100 * MILLISECOND, SECOND, 90 * SECOND, HOUR, -90 * MINUTE].map(
       formatDuration,
     );
@@ -65,21 +65,21 @@ describe("durations", () => {
     ]);
   });
 
-  test("read back as they were shown", () => {
+  test("formatted durations round-trip", () => {
     const nanoseconds = fc.integer({ min: -(2 ** 50), max: 2 ** 50 });
     fc.assert(fc.property(nanoseconds, (n) => valueIn(parseDuration(formatDuration(n))) === n));
   });
 });
 
-describe("numbers and truth values", () => {
+describe("numbers and booleans", () => {
   const uint64 = (text: string) => parseInteger(text, 0n, 2n ** 64n - 1n);
 
-  test("may have a base and underscores", () => {
+  test("integers may have a base prefix and underscores", () => {
     const table = { "12": 12, "0x10": 16, "0b11": 3, "0o17": 15, "017": 15, "1_000": 1000, "0x_f": 15 };
     for (const [text, expected] of Object.entries(table)) assert.equal(valueIn(uint64(text)), expected, text);
   });
 
-  test("that are invalid or too large are rejected", () => {
+  test("invalid or out-of-range integers are rejected", () => {
     for (const text of ["", "x", "-1", "+1", "1e3", "09", "1__0", "_1", " 1", "0x"]) {
       assert.equal(reasonOf(uint64(text)), "parse error", text);
     }
@@ -87,7 +87,7 @@ describe("numbers and truth values", () => {
     assert.equal(valueIn(uint64("18446744073709551615")), Number.MAX_SAFE_INTEGER);
   });
 
-  test("truth has twelve spellings", () => {
+  test("booleans have twelve spellings", () => {
     for (const text of ["1", "t", "T", "true", "TRUE", "True"]) assert.equal(parseBool(text), true);
     for (const text of ["0", "f", "F", "false", "FALSE", "False"]) assert.equal(parseBool(text), false);
     for (const text of ["", "yes", "tRUE", "on"]) assert.equal(parseBool(text), undefined);
@@ -97,13 +97,13 @@ describe("numbers and truth values", () => {
 describe("addresses", () => {
   const texts = (list: string) => valueIn(parseUrls(list)).map(({ text }) => text);
 
-  test("are sorted, trimmed, and keep their spelling", () => {
+  test("URLs are sorted and trimmed, and keep their spelling", () => {
     assert.deepEqual(texts("http://b:2, HTTP://a:1"), ["http://a:1", "http://b:2"]);
     assert.deepEqual(texts("unix://some/socket,unixs:x"), ["unix://some/socket", "unixs:x"]);
     assert.deepEqual(texts("http://[::1]:1,http://127.0.0.1:"), ["http://127.0.0.1:", "http://[::1]:1"]);
   });
 
-  test("that are invalid are rejected with the reason", () => {
+  test("invalid URLs are rejected with the reason", () => {
     const table = {
       nonsense: "URL scheme must be http, https, unix, or unixs: nonsense",
       "localhost:2379": "URL scheme must be http, https, unix, or unixs: localhost:2379",
@@ -122,7 +122,7 @@ describe("addresses", () => {
     for (const [text, reason] of Object.entries(table)) assert.equal(reasonOf(parseUrls(text)), reason);
   });
 
-  test("part into host and port", () => {
+  test("addresses split into host and port", () => {
     assert.deepEqual(splitHostPort("a:1"), { host: "a", port: "1" });
     assert.deepEqual(splitHostPort("[::1]:1"), { host: "::1", port: "1" });
     assert.deepEqual(splitHostPort(":1"), { host: "", port: "1" });
@@ -132,12 +132,12 @@ describe("addresses", () => {
 });
 
 describe("feature gates", () => {
-  test("are as they are by default", () => {
+  test("feature gates have their defaults", () => {
     const gates = valueIn(parseFeatureGates(""));
     for (const name of GATE_NAMES) assert.equal(gates.isOn(name), GATES[name].on);
   });
 
-  test("follow the switch of their stage unless they are named", () => {
+  test("feature gates follow AllAlpha and AllBeta unless set explicitly", () => {
     const gates = valueIn(parseFeatureGates("AllAlpha=true, CompactHashCheck=false,AllBeta=false"));
     assert.equal(gates.isOn("LeaseCheckpoint"), true);
     assert.equal(gates.isOn("CompactHashCheck"), false);
@@ -145,7 +145,7 @@ describe("feature gates", () => {
     assert.equal(String(gates), "AllAlpha=true,AllBeta=false,CompactHashCheck=false");
   });
 
-  test("that are invalid are rejected with the reason", () => {
+  test("invalid feature gates are rejected with the reason", () => {
     assert.equal(reasonOf(parseFeatureGates("A")), "missing bool value for A");
     assert.equal(reasonOf(parseFeatureGates("A=true")), "unrecognized feature gate: A");
     assert.equal(

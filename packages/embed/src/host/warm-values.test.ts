@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { pacerOf } from "./warm-values.ts";
 
-test("loading the value cache gives way to requests, but for five seconds at most", () => {
+test("warming the value cache yields to requests, for five seconds at most", () => {
   const reader = { fetches: 0 };
   const nextPauseMs = pacerOf(reader);
   const quietMs = nextPauseMs();

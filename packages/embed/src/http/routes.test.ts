@@ -14,7 +14,7 @@ function serve(request: FakeRequest): FakeExchange {
   return exchange;
 }
 
-test("an exact path is served, with a query or an escape, and nothing near it", () => {
+test("an exact route matches with a query or an escape, and matches no similar path", () => {
   assert.equal(serve({ target: "/version" }).body, "exact");
   assert.equal(serve({ target: "/version?x=1" }).body, "exact");
   assert.equal(serve({ target: "/v%65rsion" }).body, "exact");
@@ -23,14 +23,14 @@ test("an exact path is served, with a query or an escape, and nothing near it", 
     assert.equal(serve({ target }).status, 404);
 });
 
-test("a subtree is served at its root and below it, and redirected to where its slash is missing", () => {
+test("a subtree route matches its root and descendants, and redirects if the slash is missing", () => {
   assert.equal(serve({ target: "/v3/kv/range" }).body, "subtree /v3/kv/range");
   assert.equal(serve({ target: "/v3/" }).body, "subtree /v3/");
   const redirected = serve({ target: "/v3?a=b" });
   assert.deepEqual([redirected.status, redirected.headers.Location], [307, "/v3/?a=b"]);
 });
 
-test("a path that is not clean is redirected; only a GET gets a page", () => {
+test("a non-canonical path is redirected; only a GET gets a body", () => {
   const got = serve({ target: "//version" });
   assert.equal(got.status, 307);
   assert.equal(got.body, '<a href="/version">Temporary Redirect</a>.\n\n');
@@ -38,7 +38,7 @@ test("a path that is not clean is redirected; only a GET gets a page", () => {
   assert.deepEqual([posted.headers.Location, posted.body], ["/version", ""]);
 });
 
-test("paths are cleaned", () => {
+test("paths are canonicalized", () => {
   const cases = { "/": "/", "//a": "/a", "/a/./b": "/a/b", "/a/../../b/": "/b/", "/a//": "/a/" };
   for (const [path, clean] of Object.entries(cases)) assert.equal(cleanPath(path), clean);
 });
@@ -51,7 +51,7 @@ test("a path or query that is too long is rejected before it is decoded", () => 
   }
 });
 
-test("a broken escape is no target", () => {
+test("a request target with an invalid percent escape is rejected", () => {
   assert.equal(parseTarget("/a%zz"), undefined);
   assert.equal(parseTarget("/a%"), undefined);
 });
@@ -65,7 +65,7 @@ function pass(rules: Omit<AccessRules, "certificatesAreUsers">, request: FakeReq
   return { exchange, path: url?.path };
 }
 
-test("the old prefix is the new one", () => {
+test("/v3beta/ is rewritten to /v3/", () => {
   assert.equal(pass(OPEN, { target: "/v3beta/kv/put" }).path, "/v3/kv/put");
   assert.equal(pass(OPEN, { target: "/v3beta" }).path, "/v3beta");
 });
@@ -81,7 +81,7 @@ test("a host that is not listed is rejected in plain text, and not checked over 
   assert.deepEqual(exchange.extraHeaders, []);
 });
 
-test("no host at all is allowed by an empty list", () => {
+test("an empty host whitelist allows no host", () => {
   assert.equal(pass({ origins: ["*"], hosts: [] }, {}).exchange.status, 421);
 });
 
@@ -95,7 +95,7 @@ test("a certificate that names a user is rejected at the gateway, and only there
   assert.equal(status("/v3/kv/range", "root", false), 0);
 });
 
-test("origins: all, listed, or none; OPTIONS is served for every path", () => {
+test("CORS allows all, listed or no origins, and OPTIONS is served for every path", () => {
   const origin = (origins: string[], headers: Record<string, string>) =>
     pass({ origins, hosts: ["*"] }, { headers }).exchange.extraHeaders.at(-1)?.[1];
   assert.equal(origin(["*"], {}), "*");

@@ -22,7 +22,7 @@ after(() => rmSync(scratch, { recursive: true }));
 
 const portOf = ({ endpoints }: Library.EtcdServer) => Number(new URL(endpoints[0]!).port);
 
-test("three members serve a put and a watch in silence, and the process exits by itself", async () => {
+test("three members serve a put and a watch without output, and the process exits by itself", async () => {
   const script = `
     import { startCluster } from ${JSON.stringify(BUNDLE)};
     const cluster = await startCluster();
@@ -59,7 +59,7 @@ test("a data directory outlives a kill and a close, and child processes inherit 
   assert.equal((await second.client().get("k"))?.value, "v");
 });
 
-test("the controls work with auth enabled and with fake timers", async (t) => {
+test("the cluster controls work with auth enabled and with fake timers", async (t) => {
   t.mock.timers.enable();
   await using server = await startEtcd({ flags: { "bcrypt-cost": 4 } });
   const { auth } = server.client();

@@ -40,7 +40,7 @@ const SPAN: Span = {
   isError: true,
 };
 
-test("a trace parent is read, and nonsense is not followed", () => {
+test("a valid traceparent is parsed, and an invalid one ignored", () => {
   const sampled = parseTraceParent(`00-${TRACE}-${PARENT}-01`);
   assert.deepEqual(sampled, { traceId: TRACE, spanId: PARENT, isSampled: true });
   assert.equal(parseTraceParent(`00-${TRACE}-${PARENT}-00`)?.isSampled, false);
@@ -55,7 +55,7 @@ test("a trace parent is read, and nonsense is not followed", () => {
   }
 });
 
-test("a call that its client has marked is followed; without a mark the lot decides", () => {
+test("a call follows its client's sampled flag, and is otherwise sampled at random", () => {
   const none = tracer(0);
   assert.equal(none.tracer.begin(call()), undefined);
   assert.equal(none.tracer.begin(call(`00-${TRACE}-${PARENT}-00`)), undefined);
@@ -69,7 +69,7 @@ test("a call that its client has marked is followed; without a mark the lot deci
   assert.equal(all.spans[0]!.isError, false);
 });
 
-test("spans are laid out as the protocol has it", () => {
+test("spans are encoded as OTLP specifies", () => {
   const span = [
     `0a10${TRACE}`,
     "120800f067aa0ba902b7",
@@ -121,7 +121,7 @@ test("a collector gets the spans in one call", async () => {
   assert.deepEqual(body.subarray(5), encodeExport(resource, "etcd-ts", [SPAN, SPAN]));
 });
 
-test("a collector that is not there costs the spans and a line", async () => {
+test("an unreachable collector causes dropped spans and one log line", async () => {
   const logged: LogFields[] = [];
   const log = { warn: (_caller: string, _message: string, fields: LogFields) => logged.push(fields) };
   const options = { address: "127.0.0.1:1", resource: {}, log: log as unknown as Logger };

@@ -60,7 +60,7 @@ class FakeMember implements SpaceMember {
   }
 }
 
-test("acts only beyond its thresholds", async () => {
+test("auto-defrag acts only beyond its thresholds", async () => {
   for (const [state, actions] of [
     [sizes(200, 100), ["defragment"]],
     [sizes(400, 201), []],
@@ -77,7 +77,7 @@ test("acts only beyond its thresholds", async () => {
     assert.deepEqual(await new FakeMember(state, 1000).run(10), actions, JSON.stringify(state));
 });
 
-test("members take turns, with a pause", async () => {
+test("members defragment one at a time, with a pause", async () => {
   const [a, b] = [new FakeMember(sizes(500, 1)), new FakeMember(sizes(500, 1))];
   a.peers = () => [b.policy.report()];
   b.peers = () => [a.policy.report()];
@@ -111,13 +111,13 @@ test("history is kept unless emergency compaction is enabled", async () => {
   assert.deepEqual(await new FakeMember({ ...sizes(1000, 1000), ...ALARM }).run(100), []);
 });
 
-test("live data keeps the alarm, and is reported once", async () => {
+test("the NOSPACE alarm stays while live data fills the quota, which is reported once", async () => {
   const member = new FakeMember({ ...sizes(1000, 950), ...ALARM }, 1000);
   assert.deepEqual(await member.run(500), ["compact 100", "defragment"]);
   assert.equal(member.warnings.match(/live data fills the quota.*\/big\//g)?.length, 1);
 });
 
-test("the alarm stays while a peer is full", async () => {
+test("the NOSPACE alarm stays while a peer is full", async () => {
   const member = new FakeMember(ALARM);
   member.peers = () => [{ busy: false, full: true }];
   assert.deepEqual(await member.run(10), []);
@@ -125,7 +125,7 @@ test("the alarm stays while a peer is full", async () => {
   assert.deepEqual(await member.run(1), ["disarm"]);
 });
 
-test("repetitions are limited", async () => {
+test("auto-defrag limits how often it repeats", async () => {
   assert.equal((await new FakeMember({}).run(7200, () => ALARM)).length, 20);
   assert.equal((await new FakeMember({}).run(7200, () => sizes(500, 1))).length, 2);
 });
