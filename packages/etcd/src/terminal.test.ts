@@ -9,7 +9,7 @@ function settings(...args: string[]) {
   return flags.settings;
 }
 
-test("the summary names the addresses and the directory", () => {
+test("the startup summary names the addresses and the directory", () => {
   const text = summaryText(
     settings("--name=m1", "--data-dir=/d", "--listen-metrics-urls=http://127.0.0.1:1"),
   );
@@ -31,7 +31,7 @@ test("the summary names the addresses and the directory", () => {
   );
 });
 
-test("the command to try reaches the member", () => {
+test("the command suggested at startup reaches the member", () => {
   assert.equal(
     firstCommand(settings("--advertise-client-urls=https://a:1")),
     "etcdctl --endpoints=https://a:1 --cacert=FILE put greeting hello",

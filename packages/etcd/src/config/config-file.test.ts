@@ -9,7 +9,7 @@ function nameIn(text: string): string {
   return file.value.settings.name;
 }
 
-test("of several documents the first counts, whatever the others are", () => {
+test("only the first YAML document of a configuration file is used", () => {
   const texts = [
     "name: a\n---\n",
     "---\nname: a\n",
@@ -51,7 +51,7 @@ test("invalid YAML, such as an unexpanded template, is reported with its line", 
   }
 });
 
-test("a map takes over what another has", () => {
+test("YAML merge keys are supported", () => {
   for (const text of ["x: &x {name: a}\n<<: *x\n", "x: &x {name: a}\n<<: [*x, {name: b}]\n"])
     assert.equal(nameIn(text), "a", text);
 });
@@ -62,7 +62,7 @@ function aliasesOfAliases(lines: number): string {
   return Array.from({ length: lines }, (_, i) => line(i)).join("");
 }
 
-test("unknown keys are found, with what may have been meant", () => {
+test("unknown configuration keys are reported with a suggestion", () => {
   const file = readConfigFile(
     [
       "nmae: a",

@@ -72,7 +72,7 @@ for (const name of FLAG_NAMES) {
   const expected = flag.kind.parse(text, flag.initial);
   assert.ok(expected.ok, name);
 
-  test(`--${name} by command line`, () => {
+  test(`--${name} is set on the command line`, () => {
     const flags = new FlagSet();
     assert.deepEqual(parseArguments(flags, [`--${name}=${text}`]), { kind: "positional", words: [] });
     assert.deepEqual(plain(flags.settings[key]), plain(expected.value));
@@ -85,7 +85,7 @@ for (const name of FLAG_NAMES) {
     assert.match(usageError.text, flag.kind === BOOL ? /^invalid boolean value "/ : /^invalid value "/);
   });
 
-  test(`${variableOf(name)} by environment`, () => {
+  test(`${variableOf(name)} is read from the environment`, () => {
     if (name === "version") return; // Container images set this variable for their own use.
     const flags = new FlagSet();
     assert.deepEqual(readEnvironment(flags, { [variableOf(name)]: text }, SILENT_LOGGER), { kind: "used" });
@@ -104,7 +104,7 @@ for (const name of FLAG_NAMES) {
   });
 
   if (flag.file !== null)
-    test(`${name} by file`, () => {
+    test(`${name} is read from the configuration file`, () => {
       const path = flag.file ?? name;
       const yaml = (value: string): string =>
         path.split(".").reduceRight((inner, part) => `{${part}: ${inner}}`, value);
@@ -121,7 +121,7 @@ for (const name of FLAG_NAMES) {
     });
 }
 
-test("the kinds that behave differently are all in the table", () => {
+test("the flag table covers every value type with distinct behavior", () => {
   for (const kind of [BOOL, DURATION, INT, UINT32, URLS, ORIGINS, FEATURE_GATES]) {
     assert.ok(FLAG_NAMES.some((name) => FLAGS[name].kind === kind));
   }
@@ -197,7 +197,7 @@ test("removed flags are accepted only with values that enable nothing", () => {
   }
 });
 
-test("names of the first releases are swallowed", () => {
+test("flags of the earliest releases are ignored", () => {
   for (const name of IGNORED)
     assert.deepEqual(parseArguments(new FlagSet(), [`--${name}`]), { kind: "positional", words: [] }, name);
 });

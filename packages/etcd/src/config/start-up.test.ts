@@ -64,7 +64,7 @@ function problem(args: readonly string[]): unknown {
   return lines.map((line) => JSON.parse(line)).find(({ msg }) => msg === "failed to verify flags")?.error;
 }
 
-test("the version has four lines, the first as wrappers look for it", () => {
+test("--version prints four lines, the first in the form that wrappers parse", () => {
   const { outcome, printed } = start(["--version"]);
   assert.deepEqual(outcome, { kind: "exit", code: 0 });
   assert.match(printed, /^etcd Version: 3\.7\.1\nGit SHA: .+\nGo Version: .+\nGo OS\/Arch: \w+\/\w+\n$/);
@@ -77,7 +77,7 @@ test("help goes to standard output, the usage to standard error", () => {
   assert.match(errors, /^Usage:\n/);
 });
 
-test("a mistake in a flag shows the usage and exits with 2", () => {
+test("an invalid flag prints the usage and exits with 2", () => {
   const { outcome, errors, logged } = start(["--nothing"]);
   assert.deepEqual([outcome, logged], [{ kind: "exit", code: 2 }, []]);
   assert.match(errors, /^flag provided but not defined: -nothing\nUsage:\n/);
@@ -88,7 +88,7 @@ test("a misspelled flag gets a suggestion", () => {
   assert.match(errors, /^flag provided but not defined: -data-dri\nDid you mean --data-dir\?\nUsage:\n/);
 });
 
-test("an unknown key of the file is a warning where another was meant", () => {
+test("an unknown configuration key causes a warning only if it resembles a known one", () => {
   const path = join(dir, "typo.yml");
   writeFileSync(path, `nmae: a\nsomething-else: 1\nlog-outputs: [${logPath}]\n`);
   const { logged } = start(["--config-file", path]);
@@ -101,7 +101,7 @@ test("an unknown key of the file is a warning where another was meant", () => {
   ]);
 });
 
-test("a broken rule is logged and exits with 1", () => {
+test("a validation error is logged and exits with 1", () => {
   const table: ReadonlyArray<readonly [string, string]> = [
     ["nothing", '"nothing" is not a valid flag'],
     ["--pre-vote false", '"false" is not a valid flag'],
@@ -174,12 +174,12 @@ test("a broken rule is logged and exits with 1", () => {
   for (const [args, text] of table) assert.equal(problem(args.split(" ")), text);
 });
 
-test("a bad log level ends like a panic", () => {
+test("an invalid log level exits like a panic", () => {
   const { outcome, errors } = start(["--log-level=loud"]);
   assert.deepEqual([outcome, errors], [{ kind: "exit", code: 2 }, 'panic: unrecognized level: "loud"\n']);
 });
 
-test("a flag and its variable, even an empty one, are fatal together", () => {
+test("setting both a flag and its environment variable, even an empty one, is fatal", () => {
   for (const value of ["m1", ""]) {
     const { outcome, logged } = start(["--name=m1", ...QUIET], { ETCD_NAME: value });
     assert.deepEqual(outcome, { kind: "exit", code: 1 });
@@ -188,7 +188,7 @@ test("a flag and its variable, even an empty one, are fatal together", () => {
   }
 });
 
-test("variables are used, unrecognized ones logged, invalid ones rejected", () => {
+test("environment variables are used, unrecognized ones logged, invalid ones rejected", () => {
   const used = start(QUIET, {
     ETCD_MAX_TXN_OPS: "5",
     ETCD_NOTHING: "1",
@@ -216,7 +216,7 @@ test("variables are used, unrecognized ones logged, invalid ones rejected", () =
   });
 });
 
-test("a file puts flags and variables out of force", () => {
+test("a configuration file overrides all flags and environment variables", () => {
   const path = join(dir, "config.yml");
   writeFileSync(path, `Name: of-file\nlog-outputs: [${logPath}]\nlisten-client-urls: http://127.0.0.1:1\n`);
   for (const { outcome } of [
@@ -231,7 +231,7 @@ test("a file puts flags and variables out of force", () => {
   }
 });
 
-test("a bad address in a file is printed, not logged", () => {
+test("an invalid URL in the configuration file is printed, not logged", () => {
   const path = join(dir, "bad.yml");
   writeFileSync(path, "advertise-client-urls: nonsense\n");
   const { outcome, logged, errors } = start(["--config-file", path]);
@@ -240,7 +240,7 @@ test("a bad address in a file is printed, not logged", () => {
   assert.equal(errors, `unexpected error setting up advertise-peer-urls: ${reason}\n`);
 });
 
-test("the name gives the directory and the first cluster", () => {
+test("--name determines the default data directory and initial cluster", () => {
   const config = configOf(start(["--name=m1", ...QUIET]).outcome);
   assert.equal(config.dataDir, "m1.etcd");
   assert.equal(config.initialCluster, "m1=http://localhost:2380");
@@ -248,7 +248,7 @@ test("the name gives the directory and the first cluster", () => {
   assert.equal(configOf(start(["--name=m1", "--initial-cluster=", ...QUIET]).outcome).initialCluster, "");
 });
 
-test("old flags still work, with a warning", () => {
+test("deprecated flags still work, with a warning", () => {
   const { outcome, logged } = start([
     "--experimental-compaction-batch-limit=7",
     "--experimental-compact-hash-check-enabled",
@@ -268,7 +268,7 @@ test("old flags still work, with a warning", () => {
   );
 });
 
-test("zeros stand for defaults", () => {
+test("zero values select the defaults", () => {
   const config = configOf(start(QUIET).outcome);
   assert.equal(effective(config).quotaBytes, 2 * 1024 ** 3);
   assert.equal(effective(config).batchInterval, 100e6);
@@ -276,7 +276,7 @@ test("zeros stand for defaults", () => {
   assert.equal(effective({ ...config, watchProgressNotifyInterval: 1 }).watchProgressNotifyInterval, 100e6);
 });
 
-test("a retention is hours, a duration or revisions", () => {
+test("the auto-compaction retention is hours, a duration or revisions", () => {
   const config = configOf(start(QUIET).outcome);
   const retention = (autoCompactionMode: string, autoCompactionRetention: string) =>
     compactionRetention({ ...config, autoCompactionMode, autoCompactionRetention });
