@@ -25,7 +25,7 @@ test("the arguments of a moved command are passed unchanged, except for connecti
   ]);
 });
 
-test("a moved command takes no other's short form", () => {
+test("a moved command does not shadow another command's abbreviation", () => {
   const parsed = parse(ROOT, ["snapshot", "s", "b.db"]);
   assert.equal(parsed.kind === "run" && parsed.command.name, "save");
 });

@@ -17,7 +17,7 @@ function members(text: string): SurveyedMember[] {
 const LIVE: Replacement = { oldId: 1n, name: "m9", peerUrls: ["u9"], isDead: false, resumes: false };
 const DEAD = { ...LIVE, isDead: true };
 
-test("resumes after every step", () => {
+test("a replacement plan resumes after every step", () => {
   for (const [replacement, cluster, steps] of [
     [LIVE, "1", "add promote remove"],
     [LIVE, "1 2 3", "add promote remove"],
@@ -37,7 +37,7 @@ test("resumes after every step", () => {
   }
 });
 
-test("rejects mistakes before any change", () => {
+test("a replacement plan rejects invalid input before any change", () => {
   for (const [replacement, cluster, error] of [
     [DEAD, "2 3 4", /member 1 not found/],
     [LIVE, "1 2 9", /belong to member m9 .*--resume/],
@@ -52,7 +52,7 @@ test("rejects mistakes before any change", () => {
     assert.throws(() => planText(replacement, members(cluster)), error);
 });
 
-test("a member's name cannot command the terminal", () => {
+test("a member's name cannot inject terminal escape sequences", () => {
   assert.match(
     planText(LIVE, [{ ...members("1")[0]!, name: "\x1b[2J\n\u202e" }]),
     /remove \ufffd\[2J\ufffd{2} /,

@@ -17,7 +17,7 @@ test("docs/reference/compatibility.md has the commands and flags of the program"
   );
 });
 
-test("no flag is read and forgotten", () => {
+test("every declared etcdctl flag is used", () => {
   const directory = new URL("..", import.meta.url);
   const sources = readdirSync(directory, { recursive: true, encoding: "utf8" })
     .filter((path) => /(commands|session|input)\/.*\.ts$/.test(path) && !path.includes("test"))

@@ -13,7 +13,7 @@ test("a line is split as by a shell", () => {
   assert.deepEqual(splitWords("  "), []);
 });
 
-test("strings of Go are read with their escapes", () => {
+test("Go string literals are parsed with their escapes", () => {
   assert.equal(unquoted('"\\x61\\t\\u20ac\\101"'), "a\t€A");
   assert.equal(unquoted("`as \\n it is`"), "as \\n it is");
   for (const bad of ['"open', "plain", '"\\q"']) assert.equal(unquoted(bad), undefined, bad);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { test } from "node:test";
 
-test("the end of the input is noticed, also when it came before anybody asked", () => {
+test("EOF is noticed, even if it came before the first read", () => {
   const module = new URL("./lines.ts", import.meta.url).href;
   const program = `import { nextLine } from "${module}";
     const first = await nextLine();

@@ -17,13 +17,13 @@ test("bytes are quoted as Go quotes them", () => {
   for (const [value, text] of cases) assert.equal(quoted(Buffer.from(value)), text);
 });
 
-test("keys and values leave as they are, or each byte in hex", () => {
+test("keys and values are printed raw, or in hex", () => {
   const bytes = Uint8Array.of(0xff, 0x0a);
   assert.deepEqual([...textBytes(byteLine(bytes, false))], [0xff, 0x0a, 0x0a]);
   assert.equal(String(textBytes(byteLine(bytes, true))), "\\xff\\x0a\n");
 });
 
-test("a message becomes the JSON of Go's structure", () => {
+test("a message is printed as the JSON of Go's struct", () => {
   const keyValue = { key: Buffer.from("a<b"), value: Buffer.alloc(0), createRevision: 2, modRevision: 3 };
   const kv = encodeKeyValue({ ...keyValue, version: 2, lease: 2n ** 62n });
   const response = createRangeResponse({

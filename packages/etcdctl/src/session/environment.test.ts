@@ -12,7 +12,7 @@ const INVOCATION = {
 };
 const SECOND = 1e9;
 
-test("odd values of variables mean what they mean to upstream", () => {
+test("unusual values of environment variables are interpreted as by upstream", () => {
   const flagOf = (name: string, text: string, hasVariableTimeout = false) => {
     const variables = { [`ETCDCTL_${name.toUpperCase().replaceAll("-", "_")}`]: text };
     return withEnvironment(INVOCATION, variables, { hasVariableTimeout }).invocation.flags[name];
@@ -25,7 +25,7 @@ test("odd values of variables mean what they mean to upstream", () => {
   assert.deepEqual(flagOf("endpoints", '"a:1",b:2'), ["a:1", "b:2"]);
 });
 
-test("a list with a quote too many is rejected at its place", () => {
+test("a list with an unbalanced quote is rejected with its position", () => {
   const places = { '"a""b': 6, '"a"b': 3, 'xx,a"b': 5, 'éé,"a"b': 8, 'xx,"abc,': 9 };
   for (const [text, column] of Object.entries(places)) {
     const parsed = parseFlagValue("strings", text);

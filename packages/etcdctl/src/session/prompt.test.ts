@@ -14,11 +14,11 @@ function runPrompt(input: string, isTerminal: boolean) {
   });
 }
 
-test("passwords arrive as they were typed, or piped", () => {
+test("passwords are read unchanged from a terminal or a pipe", () => {
   assert.equal(runPrompt("a b\nc", false).stdout, 'Password: \nAgain: \n["a b","c"]\n');
   assert.equal(runPrompt("", false).stdout, 'Password: \nAgain: \n["",""]\n');
 });
 
-test("Ctrl-C instead of a password ends the program as upstream", () => {
+test("Ctrl-C at the password prompt exits as upstream does", () => {
   assert.equal(runPrompt("\x03", true).status, 255);
 });
