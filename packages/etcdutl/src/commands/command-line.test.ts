@@ -20,7 +20,7 @@ function running(line: string): { name: string; args: readonly string[]; flags: 
   return { name: result.command.name, args: result.args, flags: { ...result.flags } };
 }
 
-test("flags stand before, between and behind; in all their forms", () => {
+test("flags are accepted before, between and after arguments, in all forms", () => {
   for (const line of [
     "snapshot status f -w json",
     "snapshot status f -wjson",
@@ -40,7 +40,7 @@ test("flags stand before, between and behind; in all their forms", () => {
   assert.equal(running("version --timeout=1m30s").flags.timeout, 90e9);
 });
 
-test("a unique beginning names a command, an ambiguous or unknown word does not", () => {
+test("a unique prefix selects a command, and an ambiguous or unknown word does not", () => {
   assert.equal(running("sn st f").name, "status");
   assert.equal(running("ver").name, "version");
   assert.deepEqual(parsed("bogus"), { kind: "unknown-command", word: "bogus" });
@@ -71,7 +71,7 @@ test("invalid command lines are rejected with upstream's texts", () => {
   assert.equal(rejection("completion tcsh"), 'invalid argument "tcsh" for "etcdutl completion"');
 });
 
-test("help of every command names its flags; help of what is none says so", () => {
+test("a command's help lists its flags, and help for an unknown command is an error", () => {
   for (const words of ["", "help snapshot restore", "snapshot", "defrag -h", "hashkv --help"]) {
     assert.equal(parsed(words).kind, "help", words);
   }
@@ -82,7 +82,7 @@ test("help of every command names its flags; help of what is none says so", () =
   assert.deepEqual(parsed("help bogus"), { kind: "unknown-topic", topic: ["bogus"] });
 });
 
-test("errors of the command line are printed before and behind the usage", async () => {
+test("command-line errors are printed before and after the usage", async () => {
   let error = "";
   const terminal = {
     out: () => {},

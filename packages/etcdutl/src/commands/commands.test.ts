@@ -149,7 +149,7 @@ describe("commands on files", () => {
     assert.ok(bytes.equals(readFileSync(join(directory, "compacted.db"))));
   });
 
-  it("a restore makes a member of a new cluster; what fails leaves nothing", async () => {
+  it("a restore creates a member of a new cluster, and a failed one leaves no files", async () => {
     assert.match(
       (await run("snapshot", "restore", "s.db", "--data-dir", "r")).error,
       /snapshot missing hash/,
@@ -191,7 +191,7 @@ describe("commands on files", () => {
     committer.close();
   });
 
-  it("defrag keeps what is in the file; migrate goes step by step", async () => {
+  it("defrag preserves the data, and migrate changes one version at a time", async () => {
     const before = (await run("hashkv", "r/member/snap/db")).out;
     assert.equal((await run("defrag", "--data-dir", "r")).code, 0);
     assert.equal((await run("hashkv", "r/member/snap/db")).out, before);
@@ -209,8 +209,8 @@ describe("commands on files", () => {
   });
 });
 
-describe("beside upstream's tool", { skip: withoutUpstream("etcdutl") }, () => {
-  it("finds the same in our files: status, hashes at every revision", async () => {
+describe("compared with upstream's etcdutl", { skip: withoutUpstream("etcdutl") }, () => {
+  it("upstream's etcdutl reports the same status and hashes for our files", async () => {
     for (const name of ["s.db", "compacted.db"]) {
       assert.equal((await run("snapshot", "status", name)).out, upstreamOutput("snapshot", "status", name));
       for (const revision of [0, 4, 5]) {
@@ -222,7 +222,7 @@ describe("beside upstream's tool", { skip: withoutUpstream("etcdutl") }, () => {
     }
   });
 
-  it("finds the same in what either restores", async () => {
+  it("both etcdutl programs restore the same data", async () => {
     const words = [
       "snapshot",
       "restore",
