@@ -129,7 +129,7 @@ describe("grpc-js as the client", () => {
   }
 
   for (const [i, transport] of TRANSPORTS.entries())
-    test(`every kind of call over ${transport}`, async () => {
+    test(`a grpc-js client makes every kind of call over ${transport}`, async () => {
       const client = clients[i]!;
       for (const request of [Buffer.alloc(0), Buffer.from(GREETING), LARGE])
         assert.ok((await unary(client, "Echo", request)).equals(request), `${request.length} bytes`);
@@ -146,7 +146,7 @@ describe("grpc-js as the client", () => {
       await assert.rejects(unary(client, "Never", Buffer.alloc(0), 50), { code: Code.DeadlineExceeded });
     });
 
-  test("a stream of requests with one response", async () => {
+  test("a grpc-js client makes a client-streaming call", async () => {
     const response = await new Promise<Buffer>((resolve, reject) => {
       const call = clients[0]!.makeClientStreamRequest("/t.S/Sum", same, same, (error, value) =>
         error === null ? resolve(value!) : reject(error),
@@ -229,7 +229,7 @@ describe("grpc-js as the server", () => {
   }
 
   for (const [i, transport] of TRANSPORTS.entries())
-    test(`every kind of call over ${transport}`, async () => {
+    test(`a grpc-js server receives every kind of call over ${transport}`, async () => {
       const channel = channels[i]!;
       for (const request of [Buffer.alloc(0), Buffer.from(GREETING), LARGE])
         assert.ok((await channel.unary("/t.S/Echo", request)).equals(request), `${request.length} bytes`);

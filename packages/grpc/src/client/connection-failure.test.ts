@@ -5,7 +5,7 @@ import { clientTlsOptions, DialError } from "@etcd-ts/transport";
 import { TestAuthority } from "@etcd-ts/transport/testing";
 import { failureText, lossText } from "./connection-failure.ts";
 
-test("what TLS objects to, on either side, has the words of other clients", () => {
+test("TLS errors from either side have the texts of other clients", () => {
   assert.equal(
     lossText("ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED"),
     "remote error: tls: certificate required",

@@ -73,7 +73,7 @@ function collect(path: string, requests: readonly Uint8Array[], options?: CallOp
   });
 }
 
-test("a request comes back, however large it is", async () => {
+test("a request of any size is echoed", async () => {
   for (const size of [0, 1, 16_384, 1_000_000, 15_000_000]) {
     const request = Buffer.alloc(size, size % 251);
     assert.ok((await channel.unary("/t.S/Echo", request)).equals(request), `${size} bytes`);
@@ -97,7 +97,7 @@ test("with gzip, requests and responses are sent compressed", async () => {
   client.close();
 });
 
-test("many calls at once get their own responses", async () => {
+test("concurrent calls get their own responses", async () => {
   const responses = await Promise.all(
     Array.from({ length: 500 }, (_, i) => channel.unary("/t.S/Echo", Buffer.from(String(i)))),
   );
@@ -112,13 +112,13 @@ test("a status other than OK is an error with its text", async () => {
   assert.match(await failure(channel.unary("/t.S/Gone", Buffer.alloc(0))), /^12 unknown method Gone/);
 });
 
-test("streams in one and in both directions", async () => {
+test("a channel supports unidirectional and bidirectional streams", async () => {
   assert.equal(await collect("/t.S/Count", [Uint8Array.of(5)]), "0 1 2 3 4; 0 ");
   const numbers = [1, 2, 3].map((n) => Uint8Array.of(n));
   assert.equal(await collect("/t.S/Double", numbers), "2 4 6; 11 no more");
 });
 
-test("a call ends when its time is over, or when its caller wants", async () => {
+test("a call ends at its deadline, or when it is canceled", async () => {
   const late = channel.unary("/t.S/Never", Buffer.alloc(0), { timeoutMs: 30 });
   assert.equal(await failure(late), "4 context deadline exceeded");
   const stopping = new AbortController();
@@ -127,7 +127,7 @@ test("a call ends when its time is over, or when its caller wants", async () => 
   assert.equal(await failure(stopped), "1 context canceled");
 });
 
-test("a call that the server resets after its deadline was too late", async () => {
+test("a call that the server resets after its deadline fails with deadline exceeded", async () => {
   const resetting = createHttp2Server().on("stream", (stream) => {
     stream.on("error", () => {}).close(constants.NGHTTP2_CANCEL);
   });
@@ -140,7 +140,7 @@ test("a call that the server resets after its deadline was too late", async () =
   resetting.close();
 });
 
-test("a time limit can be longer than a timer's longest delay", async () => {
+test("a timeout can be longer than a timer's longest delay", async () => {
   const timeoutMs = 2 ** 40;
   const waiting = new GrpcChannel({ address, connectTimeoutMs: timeoutMs });
   assert.deepEqual(await waiting.unary("/t.S/Echo", Buffer.from("x"), { timeoutMs }), Buffer.from("x"));
@@ -154,7 +154,7 @@ test("without a server a call waits for one, and reports why there was none", as
   nowhere.close();
 });
 
-test("a proxy opens the connection, or reports why not", async () => {
+test("a channel connects through a proxy, or reports why it cannot", async () => {
   const proxy = createServer((client) => {
     client
       .on("error", () => {})
@@ -224,7 +224,7 @@ test("a program that was busy until the deadline still reports why there was no 
   nowhere.close();
 });
 
-test("a call has its whole time, though timers can fire early", async () => {
+test("a call never times out early, even if timers fire early", async () => {
   const nowhere = new GrpcChannel({ address: { host: "127.0.0.1", port: 1 } });
   for (let timeoutMs = 5; timeoutMs < 6; timeoutMs += 0.02) {
     const endsMs = performance.now() + timeoutMs;
@@ -234,7 +234,7 @@ test("a call has its whole time, though timers can fire early", async () => {
   nowhere.close();
 });
 
-test("after a lost connection the next call has a new one", async () => {
+test("a channel reconnects for the next call after losing its connection", async () => {
   const other = new GrpcServer();
   other.addUnary("/t.S/Echo", (call, request) => call.respond(request));
   other.addUnary("/t.S/Never", () => {});
@@ -254,7 +254,7 @@ test("after a lost connection the next call has a new one", async () => {
   await again.stop(0);
 });
 
-test("canceled calls do not pile up in front of a server that reads nothing", async (t) => {
+test("canceled calls do not accumulate while the server reads nothing", async (t) => {
   const emptySettings = Uint8Array.of(0, 0, 0, 4, 0, 0, 0, 0, 0);
   const listener = createServer({ pauseOnConnect: true }).listen(0, "127.0.0.1");
   listeners.push(listener);

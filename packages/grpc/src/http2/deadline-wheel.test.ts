@@ -20,7 +20,7 @@ class Entry implements WheelEntry {
   }
 }
 
-it("fires each entry once, not before its deadline and not a tick too late, unless it was removed", () => {
+it("the deadline wheel fires each entry once, within a tick after its deadline, unless removed", () => {
   const step = fc.oneof(
     fc.record({ add: fc.integer({ min: 0, max: 30_000 }) }),
     fc.record({ remove: fc.nat({ max: 30 }) }),
@@ -57,7 +57,7 @@ it("fires each entry once, not before its deadline and not a tick too late, unle
   );
 });
 
-it("entries may go while others fire", () => {
+it("deadline wheel entries can be removed while others fire", () => {
   const wheel = new DeadlineWheel(0);
   const fired: WheelEntry[] = [];
   const onDue = (due: Entry): void => {

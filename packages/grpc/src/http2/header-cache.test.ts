@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { HeaderCache } from "./header-cache.ts";
 
-test("a block is found by all of its bytes, at any offset, and by no other", () => {
+test("the header cache matches a block only by all of its bytes, at any offset", () => {
   for (let length = 1; length <= 9; length++) {
     const cache = new HeaderCache<string>();
     const source = Buffer.from("..ÿþýüûúùø÷ö..", "latin1");

@@ -115,7 +115,7 @@ describe("HPACK", () => {
     maxLength: 300,
   });
 
-  it("Huffman: every string comes back", () => {
+  it("Huffman coding round-trips every string", () => {
     fc.assert(
       fc.property(latin1, (text) => {
         const bytes = Buffer.alloc(huffmanLength(text));
@@ -136,7 +136,7 @@ describe("HPACK", () => {
     assert.equal(huffmanDecode(Buffer.from("1f", "hex"), 0, 1, target), 1);
   });
 
-  it("what the encoder writes, the decoder reads, whatever the table sizes do", () => {
+  it("HPACK round-trips across any changes of the table size", () => {
     const name = fc.constantFrom(":status", "content-type", "x", "grpc-status", "a-long-name-of-a-field");
     const step = fc.record({
       fields: fc.array(fc.tuple(name, fc.oneof(fc.constantFrom("200", "0", "application/grpc"), latin1)), {
@@ -164,7 +164,7 @@ describe("HPACK", () => {
     );
   });
 
-  it("the decoder survives any bytes", () => {
+  it("the HPACK decoder survives arbitrary bytes", () => {
     fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 80 }), { maxLength: 6 }), (blocks) => {
         const decoder = new HpackDecoder(4096, 2000);
@@ -177,7 +177,7 @@ describe("HPACK", () => {
     );
   });
 
-  it("names what breaks a block", () => {
+  it("the HPACK decoder reports why a block is invalid", () => {
     const of = (hex: string) => decode(new HpackDecoder(4096, 1000), hex);
     assert.equal(of("80"), "index 0");
     assert.equal(of("be"), "index beyond the table");
@@ -193,7 +193,7 @@ describe("HPACK", () => {
     assert.equal(of("203fe11f82"), undefined);
   });
 
-  it("a list beyond the limit is marked, and the table kept in step", () => {
+  it("an oversized header list is flagged, and the dynamic table stays in sync", () => {
     const decoder = new HpackDecoder(4096, 100);
     const encoder = new HpackEncoder();
     const first = encode(encoder, ["a", "x".repeat(60), "b", "y".repeat(60)], true);

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { TURN_INPUT_TIME, TURN_OUTPUT_TIME } from "../limits.ts";
 import { Turns } from "./turns.ts";
 
-test("connections with too much for a turn share the next ones, who has waited longest first", async () => {
+test("backlogged connections share the following turns, longest waiter first", async () => {
   let turns = 0;
   const seen: string[] = [];
   const shared = new Turns(() => turns++);
@@ -34,7 +34,7 @@ test("a connection that requests the next turn twice is resumed once", async () 
   assert.equal(resumed, 1);
 });
 
-test("large output waits for the next turn when there is no more time, small output does not", async () => {
+test("large output is deferred when the turn's budget is spent, and small output is not", async () => {
   const written: string[] = [];
   const shared = new Turns(() => shared.flush());
   const connection = (name: string, hasMuchOutput: boolean) => ({

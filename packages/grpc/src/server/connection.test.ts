@@ -5,8 +5,8 @@ import { ECHO, echoClient, HEAD, STREAM, streamClient } from "../testing/echo-cl
 import { frame, settings, WireClient } from "../testing/wire-client.ts";
 import type { UnaryCall } from "./types.ts";
 
-describe("opening", () => {
-  it("settings, a larger connection window, and the acknowledgement", () => {
+describe("connection setup", () => {
+  it("the server sends SETTINGS and a larger connection window, and acknowledges the client's", () => {
     const client = new WireClient({ connectionWindowBytes: 1_000_000 });
     assert.deepEqual(client.read(), ["SETTINGS 000500004000", "WINDOW_UPDATE 0 934465"]);
     assert.equal(client.ready, false);
@@ -15,7 +15,7 @@ describe("opening", () => {
     assert.equal(client.ready, true);
   });
 
-  it("announces limits that are not the protocol's own", () => {
+  it("the server announces non-default limits in SETTINGS", () => {
     const client = new WireClient({
       maxConcurrentStreams: 2,
       streamWindowBytes: 100_000,
@@ -24,7 +24,7 @@ describe("opening", () => {
     assert.deepEqual(client.read(), ["SETTINGS 00050000400000030000000200040001" + "86a0"]);
   });
 
-  it("the client's header table may shrink and grow; the next response says so", () => {
+  it("the next response signals a change of the client's header table size", () => {
     const client = echoClient();
     const response = (id: number) => [
       `HEADERS ${id} ${HEAD}`,
@@ -46,7 +46,7 @@ describe("opening", () => {
     assert.equal(client.readBytes().toString("hex").includes("2088"), true, "a size update leads the block");
   });
 
-  it("a client whose first frame is not SETTINGS is sent away", () => {
+  it("a client whose first frame is not SETTINGS gets GOAWAY", () => {
     const client = new WireClient({ connectionWindowBytes: 65_535 });
     client.read();
     client.send(frame(FrameType.PING, 0, 0, Buffer.alloc(8)));
@@ -55,11 +55,11 @@ describe("opening", () => {
   });
 });
 
-describe("pings and the end", () => {
+describe("pings and shutdown", () => {
   const ping = frame(FrameType.PING, 0, 0, Buffer.from("abcdefgh"));
   const response = "PING ACK 6162636465666768";
 
-  it("the third early ping is one too many", () => {
+  it("the third early ping exceeds the keepalive policy", () => {
     const client = echoClient();
     client.read();
     for (let i = 0; i < 3; i++) {
@@ -71,7 +71,7 @@ describe("pings and the end", () => {
     assert.deepEqual(client.read(), [response, "GOAWAY 0 ENHANCE_YOUR_CALM too_many_pings"]);
   });
 
-  it("with an open call pings may come as often as allowed", () => {
+  it("pings at the permitted rate are accepted while a call is open", () => {
     const { client } = streamClient();
     client.openStream(STREAM);
     for (let i = 0; i < 10; i++) {
@@ -83,7 +83,7 @@ describe("pings and the end", () => {
     assert.ok(client.read().at(-1)!.startsWith("GOAWAY"));
   });
 
-  it("responses in between reset the strikes", () => {
+  it("a response resets the ping strikes", () => {
     const client = echoClient();
     for (let i = 0; i < 10; i++) {
       client.call(ECHO, "a");
@@ -93,7 +93,7 @@ describe("pings and the end", () => {
     assert.ok(!client.read().some((line) => line.startsWith("GOAWAY")));
   });
 
-  it("the graceful end: open calls are finished, late ones served until the client knows", () => {
+  it("graceful shutdown finishes open calls, and serves new ones until the client has seen GOAWAY", () => {
     const client = new WireClient();
     const calls: UnaryCall[] = [];
     client.addUnary(ECHO, (call) => calls.push(call));

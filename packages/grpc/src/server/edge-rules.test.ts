@@ -6,23 +6,23 @@ import { PREFACE } from "../http2/frame.ts";
 import { Keepalive } from "../http2/socket-link.ts";
 import { percentEncode, quoted } from "../message/error-text.ts";
 
-describe("the first bytes", () => {
+describe("protocol detection", () => {
   const of = (text: string) => protocolOf(Buffer.from(text, "latin1"));
 
-  it("HTTP/2 by its preface, at the last byte of it", () => {
+  it("HTTP/2 is detected at the last byte of its preface", () => {
     for (let length = 1; length < PREFACE.length; length++) {
       assert.equal(protocolOf(PREFACE.subarray(0, length)), undefined);
     }
     assert.equal(protocolOf(Buffer.concat([PREFACE, Buffer.alloc(3)])), "http2");
   });
 
-  it("HTTP/1 by its request line", () => {
+  it("HTTP/1 is detected by its request line", () => {
     assert.equal(of("GET /version HTTP/1.1\r\nHost: x\r\n"), "http1");
     assert.equal(of("PRI /x HTTP/1.0\n"), "http1");
     assert.equal(of("GET /version HTTP"), undefined);
   });
 
-  it("neither", () => {
+  it("other first bytes are detected as neither HTTP/1 nor HTTP/2", () => {
     for (const text of [
       "GARBAGE\r\n",
       "GET /version\r\n",
@@ -36,8 +36,8 @@ describe("the first bytes", () => {
   });
 });
 
-describe("liveness of a silent client", () => {
-  it("is pinged after the interval and given up after the timeout", () => {
+describe("keepalive", () => {
+  it("an idle client is pinged after the interval and disconnected after the timeout", () => {
     const liveness = new Keepalive(1000, 200, 0);
     assert.deepEqual(liveness.check(600), { kind: "wait", checkInMs: 400 });
     assert.deepEqual(liveness.check(1000), { kind: "ping", checkInMs: 200 });
@@ -46,7 +46,7 @@ describe("liveness of a silent client", () => {
     assert.deepEqual(liveness.check(1201), { kind: "dead" });
   });
 
-  it("is not given up by a busy server that has not read its response yet", () => {
+  it("a busy server does not disconnect a client whose ping response it has not read yet", () => {
     const liveness = new Keepalive(1000, 200, 0);
     liveness.check(1000);
     assert.deepEqual(liveness.check(9000), { kind: "wait", checkInMs: 1 });
@@ -62,14 +62,14 @@ describe("liveness of a silent client", () => {
   });
 });
 
-it("tokens come back with time, up to their number", () => {
+it("a token bucket refills over time, up to its capacity", () => {
   const bucket = new TokenBucket(2, 1, 0);
   assert.deepEqual([bucket.take(0), bucket.take(0), bucket.take(0)], [true, true, false]);
   assert.deepEqual([bucket.take(900), bucket.take(1900), bucket.take(2000)], [false, true, false]);
   assert.deepEqual([bucket.take(60_000), bucket.take(60_000), bucket.take(60_000)], [true, true, false]);
 });
 
-it("texts are quoted and encoded as clients of upstream etcd know them", () => {
+it("status messages are quoted and encoded as by upstream", () => {
   assert.equal(quoted('a"b\\c\n\x01\x7f\xc3\xa4'), '"a\\"b\\\\c\\n\\x01\\x7fä"');
   assert.equal(percentEncode("plain ~ text"), "plain ~ text");
   assert.equal(percentEncode("50 % ä\n"), "50 %25 %C3%A4%0A");

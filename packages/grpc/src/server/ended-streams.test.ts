@@ -19,8 +19,8 @@ function respondedEarly(client: WireClient): number {
   return id;
 }
 
-describe("a call that gets its response before the client ended its side", () => {
-  it("waits for the client's end for half a second", () => {
+describe("a call that is responded to before the client half-closes", () => {
+  it("an early response waits half a second for the client's half-close", () => {
     const client = echoClient();
     respondedEarly(client);
     client.pass(400);
@@ -30,14 +30,14 @@ describe("a call that gets its response before the client ended its side", () =>
     assert.equal(client.connection.openStreams, 0);
   });
 
-  it("gives no more window meanwhile", () => {
+  it("a stream with an early response gets no more window", () => {
     const client = echoClient();
     const id = respondedEarly(client);
     client.send(client.data(id, Buffer.alloc(16_000)), client.data(id, Buffer.alloc(16_000)));
     assert.deepEqual(client.read(), []);
   });
 
-  it("makes space for the next where there is none", () => {
+  it("a stream with an early response is reset to admit a new one at the stream limit", () => {
     const client = echoClient({ maxConcurrentStreams: 1 });
     respondedEarly(client);
     client.call(ECHO, "b");
@@ -46,15 +46,15 @@ describe("a call that gets its response before the client ended its side", () =>
     assert.equal(lines[2], "DATA 3 000000000162");
   });
 
-  it("is one of a few hundred at most", () => {
+  it("streams that linger after an early response are limited to a few hundred", () => {
     const client = echoClient();
     for (let i = 0; i < 257; i++) respondedEarly(client);
     assert.equal(client.connection.openStreams, 0);
   });
 });
 
-describe("frames on a stream that is over", () => {
-  it("DATA and trailers that were on their way when we reset it are ignored", () => {
+describe("frames on a closed stream", () => {
+  it("DATA and trailers in flight when the server reset the stream are ignored", () => {
     const client = echoClient();
     const id = respondedEarly(client);
     client.pass(1000);
@@ -65,7 +65,7 @@ describe("frames on a stream that is over", () => {
     assert.deepEqual(client.read(), []);
   });
 
-  it("DATA on one that the client itself had ended is a stream error", () => {
+  it("DATA on a stream that the client has closed is a stream error", () => {
     const client = echoClient();
     const id = client.call(ECHO, "a");
     client.read();
@@ -76,7 +76,7 @@ describe("frames on a stream that is over", () => {
     assert.deepEqual(client.read(), ["RST_STREAM 3 STREAM_CLOSED"]);
   });
 
-  it("and so is a WINDOW_UPDATE of nothing", () => {
+  it("a zero WINDOW_UPDATE on a closed stream is a stream error", () => {
     const client = echoClient();
     const id = client.call(ECHO, "a");
     client.read();

@@ -65,7 +65,7 @@ describe("a service that throws", () => {
   };
 
   for (const [name, begin] of Object.entries(services)) {
-    it(`${name}: INTERNAL, and the connection continues`, () => {
+    it(`an exception ends only its call, with INTERNAL: ${name}`, () => {
       const { client, errors } = faultyClient();
       begin(client);
       assert.match(client.read().at(-1)!, /END_STREAM .*grpc-status=13 grpc-message=internal error/);
@@ -75,7 +75,7 @@ describe("a service that throws", () => {
     });
   }
 
-  it("when it learns that a call is over", () => {
+  it("the connection survives an exception in a service's end-of-call callback", () => {
     const { client, errors } = faultyClient();
     client.addUnary(FAULTY, () => {}, fail);
     client.addStream(FAULTY.toLowerCase(), () => ({ ...sound, onCancel: fail }));
@@ -87,14 +87,14 @@ describe("a service that throws", () => {
     assert.equal(client.connection.ended, false);
   });
 
-  it("at an HTTP request: the stream is reset", () => {
+  it("an exception in an HTTP handler resets the stream", () => {
     const { client, errors } = faultyClient();
     client.handshake().openStream("/", { "content-type": undefined });
     assert.deepEqual(client.read(), ["RST_STREAM 1 INTERNAL_ERROR"]);
     assert.deepEqual(errors, [FAULT]);
   });
 
-  it("is rethrown if there is no listener", () => {
+  it("a service's exception is rethrown if there is no listener", () => {
     const client = new WireClient();
     client.addUnary(FAULTY, fail);
     client.handshake();
@@ -102,7 +102,7 @@ describe("a service that throws", () => {
   });
 });
 
-it("what throws outside of a service ends the connection, and others live on", async () => {
+it("an exception outside a service closes only its connection", async () => {
   const errors: unknown[] = [];
   const server = new GrpcServer({ onUnexpected: (error) => errors.push(error), tracer: { begin: fail } });
   server.addUnary(SOUND, () => assert.fail("not served"));

@@ -29,7 +29,7 @@ function endOf(client: WireClient, flood: (n: number) => Uint8Array, framesMax =
   return [framesMax, "never"];
 }
 
-describe("frames that bring nothing forward", () => {
+describe("frames that make no progress", () => {
   const floods: Record<string, (client: WireClient, id: number) => (n: number) => Buffer> = {
     PING: () => () => frame(FrameType.PING, 0, 0, Buffer.alloc(8)),
     "PING responses": () => () => frame(FrameType.PING, Flag.ACK, 0, Buffer.alloc(8)),
@@ -49,7 +49,7 @@ describe("frames that bring nothing forward", () => {
   };
 
   for (const [name, flood] of Object.entries(floods)) {
-    it(`${name} without end`, () => {
+    it(`a flood of ${name} closes the connection`, () => {
       const client = echoClient();
       const id = client.openStream(STREAM);
       const [frames, end] = endOf(client, flood(client, id));
@@ -58,7 +58,7 @@ describe("frames that bring nothing forward", () => {
     });
   }
 
-  it("are earned by who receives much", () => {
+  it("a client that receives much data may send proportionally many control frames", () => {
     const client = echoClient();
     const updates = (id: number): Buffer[] => [
       frame(FrameType.PING, 0, 0, Buffer.alloc(8)),
@@ -99,7 +99,7 @@ describe("streams that are reset", () => {
   };
 
   for (const [name, provoke] of Object.entries(provoked)) {
-    it(`${name}: all count alike`, () => {
+    it(`the stream reset limit counts every cause: ${name}`, () => {
       const client = echoClient({ resetBurstMax: 100, resetsPerSecond: 1 });
       const [resets, end] = endOf(client, () => Buffer.concat(provoke(client)), 1000);
       assert.match(end, /ENHANCE_YOUR_CALM too_many_resets/);
@@ -109,7 +109,7 @@ describe("streams that are reset", () => {
 });
 
 describe("headers", () => {
-  it("a list that a few bytes make endless", () => {
+  it("an HPACK bomb is rejected", () => {
     const client = echoClient({ maxHeaderListBytes: 100_000 });
     const { id, frame: head } = client.headers(requestFields(ECHO, { filler: "x".repeat(3000) }));
     client.send(head, client.data(id, message("a"), true));
@@ -118,7 +118,7 @@ describe("headers", () => {
     assert.match(client.read().at(-1)!, /ENHANCE_YOUR_CALM header list without end/);
   });
 
-  it("long lists use a turn up sooner", () => {
+  it("long header lists exhaust a turn's budget sooner", () => {
     const client = new WireClient();
     let served = 0;
     client.addUnary(ECHO, () => void served++);
@@ -136,11 +136,11 @@ describe("headers", () => {
   });
 });
 
-describe("what inflates", () => {
+describe("decompression and expensive requests", () => {
   const bomb = message(gzipSync(Buffer.alloc(1_900_000)), 1);
   const gzip = { "grpc-encoding": "gzip" };
 
-  it("a turn inflates one large request", () => {
+  it("a turn decompresses one large request", () => {
     const client = new WireClient();
     let served = 0;
     client.addUnary(ECHO, () => void served++);
@@ -157,7 +157,7 @@ describe("what inflates", () => {
     assert.equal(served, 10);
   });
 
-  it("messages of a stream too, even within one frame", () => {
+  it("stream messages are decompressed over several turns, even within one frame", () => {
     const client = new WireClient();
     const events: string[] = [];
     client.addStream(STREAM, () => ({
@@ -208,7 +208,7 @@ it("a turn that has taken long handles little more of each connection", () => {
   assert.equal(served, 64);
 });
 
-it("what can be costly waits while a turn is long: long and compressed messages, long header lists", () => {
+it("long messages, compressed messages and long header lists are deferred during a long turn", () => {
   const client = new WireClient();
   const served: number[] = [];
   client.addUnary(ECHO, (call, request) => {

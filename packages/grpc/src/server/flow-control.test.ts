@@ -44,7 +44,7 @@ describe("flow control", () => {
     assert.equal(client.read().at(-1), "HEADERS 1 END_STREAM grpc-status=0");
   });
 
-  it("streams take turns", () => {
+  it("streams share the connection round-robin", () => {
     const client = new WireClient();
     const calls: UnaryCall[] = [];
     client.addUnary(ECHO, (call) => calls.push(call));
@@ -88,7 +88,7 @@ describe("flow control", () => {
     assert.equal(bytesOf(lines), 65_535);
   });
 
-  it("more than the window: the stream's, then the connection's", () => {
+  it("exceeding the stream's or the connection's window is a flow-control error", () => {
     const { client, calls } = streamClient({ connectionWindowBytes: 65_535 });
     const id = client.openStream(STREAM);
     calls[0]!.call.pause();
@@ -100,7 +100,7 @@ describe("flow control", () => {
     assert.deepEqual(calls[0]!.events, [`cancel ${CancelReason.REJECTED}`]);
   });
 
-  it("window updates of zero and overflows", () => {
+  it("zero and overflowing window updates are errors", () => {
     const zero = uint32(0);
     const most = uint32(2 ** 31 - 1);
     const update = (id: number, bytes: Buffer) => frame(FrameType.WINDOW_UPDATE, 0, id, bytes);
@@ -130,7 +130,7 @@ describe("flow control", () => {
     assert.deepEqual(events, ["drain"]);
   });
 
-  it("while too many responses wait, requests wait too", () => {
+  it("requests are paused while too many responses are queued", () => {
     const client = new WireClient({ connectionQueueBytesMax: 100_000 });
     let served = 0;
     client.addUnary(ECHO, (call) => {
@@ -147,7 +147,7 @@ describe("flow control", () => {
     assert.equal(served, 4, "the one that was cancelled meanwhile is not served");
   });
 
-  it("announced responses count like those that wait", () => {
+  it("announced responses count toward the queue limit", () => {
     const client = new WireClient({ connectionQueueBytesMax: 100_000 });
     const calls: UnaryCall[] = [];
     client.addUnary(ECHO, (call) => {
@@ -162,7 +162,7 @@ describe("flow control", () => {
     assert.equal(calls.length, 2);
   });
 
-  it("while the socket takes nothing and much is written, requests wait", () => {
+  it("requests are paused while the socket is blocked with much output", () => {
     const client = new WireClient();
     let served = 0;
     client.addUnary(ECHO, (call) => {
@@ -180,7 +180,7 @@ describe("flow control", () => {
     assert.equal(served, 3);
   });
 
-  it("what a turn has no capacity for is not served before the next", () => {
+  it("requests beyond a turn's capacity are deferred to the next turn", () => {
     const client = new WireClient();
     let served = 0;
     client.addUnary(ECHO, (call) => {
@@ -196,7 +196,7 @@ describe("flow control", () => {
     assert.equal(served, 6);
   });
 
-  it("windows that open by a byte make many small frames, of which a turn sends a part", () => {
+  it("small frames caused by one-byte window updates are limited per turn", () => {
     const client = new WireClient();
     client.addUnary(ECHO, (call) => call.respond(Buffer.alloc(10)));
     client.handshake([Setting.INITIAL_WINDOW_SIZE, 0]);
@@ -210,7 +210,7 @@ describe("flow control", () => {
     assert.deepEqual([sent(), sent()], [TURN_WORK.value, 100]);
   });
 
-  it("a large response in parts is the parts, one behind the other", () => {
+  it("a large response in parts is sent as their concatenation", () => {
     const client = new WireClient();
     const parts = [Buffer.alloc(400_000, 1), Buffer.alloc(0), Buffer.alloc(300_000, 2)];
     client.addUnary(ECHO, (call) => call.respondParts(parts));

@@ -24,7 +24,7 @@ describe("frames", () => {
     assert.equal(client.read()[1], "DATA 1 000000000161");
   });
 
-  it("a header block in many frames", () => {
+  it("a header block may span many frames", () => {
     const client = echoClient();
     const block = client.block(requestFields(ECHO, { filler: "x".repeat(300) }));
     client.send(frame(FrameType.HEADERS, 0, 1, block.subarray(0, 1)));
@@ -39,7 +39,7 @@ describe("frames", () => {
     assert.equal(client.read()[1], "DATA 1 000000000161");
   });
 
-  it("a header block without end", () => {
+  it("an endless header block is rejected", () => {
     const client = new WireClient({ maxHeaderListBytes: 1000 }).handshake();
     client.send(frame(FrameType.HEADERS, 0, 1, Buffer.alloc(600)));
     client.send(frame(FrameType.CONTINUATION, 0, 1, Buffer.alloc(600)));
@@ -50,7 +50,7 @@ describe("frames", () => {
     assert.deepEqual(small.read(), ["GOAWAY 1 ENHANCE_YOUR_CALM header block too long"]);
   });
 
-  it("a header list that is too large costs only its stream", () => {
+  it("an oversized header list fails only its stream", () => {
     const client = echoClient({ maxHeaderListBytes: 1000 });
     client.openStream(ECHO, { filler: "x".repeat(1000) });
     client.call(ECHO, "a");
@@ -59,7 +59,7 @@ describe("frames", () => {
     assert.equal(lines[2], "DATA 3 000000000161");
   });
 
-  it("more streams than allowed", () => {
+  it("streams beyond the concurrency limit are refused", () => {
     const client = new WireClient({ maxConcurrentStreams: 1 });
     client.addUnary(ECHO, () => {});
     client.handshake();
@@ -68,7 +68,7 @@ describe("frames", () => {
     assert.deepEqual(client.read(), ["RST_STREAM 3 REFUSED_STREAM"]);
   });
 
-  it("what is ignored: unknown frames, PRIORITY, GOAWAY, unknown settings, frames of ended streams", () => {
+  it("unknown frames and settings, PRIORITY, GOAWAY and frames of closed streams are ignored", () => {
     const client = echoClient();
     client.call(ECHO, "a");
     client.read();
@@ -85,7 +85,7 @@ describe("frames", () => {
     assert.deepEqual(client.read(), ["SETTINGS ACK"]);
   });
 
-  it("what ends the connection", () => {
+  it("invalid frames are connection errors", () => {
     const table: [number, number, number, Buffer, string][] = [
       [FrameType.DATA, 0, 0, Buffer.alloc(1), "PROTOCOL_ERROR DATA on a stream that was never opened"],
       [FrameType.DATA, 0, 7, Buffer.alloc(1), "PROTOCOL_ERROR DATA on a stream that was never opened"],
@@ -160,7 +160,7 @@ describe("frames", () => {
     ]);
   });
 
-  it("what else ends the connection, once streams are open", () => {
+  it("invalid frames on open streams are connection errors", () => {
     const cases: [(client: WireClient) => Buffer, string][] = [
       [
         (client) => frame(FrameType.DATA, Flag.PADDED, client.openStream(ECHO), Buffer.from([200, 1])),
@@ -193,14 +193,14 @@ describe("frames", () => {
     }
   });
 
-  it("data after the end resets the stream", () => {
+  it("DATA after END_STREAM resets the stream", () => {
     const client = openTwo();
     const id = client.call(ECHO, "a");
     client.send(client.data(id, message("b"), true));
     assert.deepEqual(client.read(), ["RST_STREAM 1 STREAM_CLOSED"]);
   });
 
-  it("nothing is handled after the end", () => {
+  it("no frame is handled after the connection has ended", () => {
     const client = echoClient();
     client.send(frame(FrameType.PING, 0, 1, Buffer.alloc(8)));
     client.read();
@@ -208,7 +208,7 @@ describe("frames", () => {
     assert.deepEqual(client.read(), []);
   });
 
-  it("frames of a turn are bounded; the rest waits for the next", () => {
+  it("frames per turn are bounded, and the rest is deferred", () => {
     const client = echoClient();
     const parts: Buffer[] = [];
     for (let i = 0; i < 1000; i++) {
@@ -225,7 +225,7 @@ describe("frames", () => {
     assert.equal(client.resumes, false);
   });
 
-  it("survives any bytes", () => {
+  it("the frame parser survives arbitrary bytes", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 400 }), (bytes) => {
         const client = echoClient();

@@ -27,7 +27,7 @@ import { GrpcServer } from "./grpc-server.ts";
 import type { HttpRequestHandler, UnaryCall } from "./types.ts";
 
 describe("with another HTTP/2 client", () => {
-  it("unary calls of every size", async () => {
+  it("the server handles unary calls of every size", async () => {
     const { port } = await start({ maxReceiveMessageBytes: 8_000_000 });
     const client = session(`http://127.0.0.1:${port}`);
     for (const size of [0, 1, 100, 16_379, 16_380, 70_000, 3_000_000]) {
@@ -38,7 +38,7 @@ describe("with another HTTP/2 client", () => {
     }
   });
 
-  it("many calls at once on several connections", async () => {
+  it("the server handles concurrent calls on several connections", async () => {
     const { server, port } = await start();
     const clients = [1, 2, 3].map(() => session(`http://127.0.0.1:${port}`));
     const responses = await Promise.all(
@@ -52,7 +52,7 @@ describe("with another HTTP/2 client", () => {
     assert.equal(server.connectionCount, 3);
   });
 
-  it("header values of every byte, compressed by the other side", async () => {
+  it("the server decodes header values of every byte from another HPACK encoder", async () => {
     const server = echoServer();
     let seen: string | undefined;
     server.addUnary("/test.Echo/Header", (unary) => {
@@ -66,7 +66,7 @@ describe("with another HTTP/2 client", () => {
     assert.equal(seen, value);
   });
 
-  it("a stream of 20 MB both ways, with back-pressure", async () => {
+  it("the server streams 20 MB both ways, with backpressure", async () => {
     const { port } = await start({ streamHighWaterBytes: 100_000, maxReceiveMessageBytes: 1_000_000 });
     const client = session(`http://127.0.0.1:${port}`);
     const stream = client.request({
@@ -90,7 +90,7 @@ describe("with another HTTP/2 client", () => {
     assert.equal(received, 100 * one.length);
   });
 
-  it("a deadline that passes", async () => {
+  it("the server ends a call at its deadline", async () => {
     const server = echoServer();
     let cancelled: UnaryCall | undefined;
     server.addUnary(
@@ -120,7 +120,7 @@ describe("with another HTTP/2 client", () => {
     assert.equal(await lost, 2);
   });
 
-  it("a large response to a connection that is gone ends with it", async () => {
+  it("a large response is abandoned when its connection is lost", async () => {
     const server = echoServer();
     let accepted: Socket | undefined;
     const listener = createServer((socket) => {
@@ -144,7 +144,7 @@ describe("with another HTTP/2 client", () => {
     assert.equal((await call(session(url), ECHO, message("after"))).status, "0");
   });
 
-  it("takes over a socket that was read up to the middle of the preface", async () => {
+  it("the server takes over a socket that was read up to the middle of the preface", async () => {
     const server = echoServer();
     const listener = createServer({ pauseOnConnect: true });
     closers.push(() => listener.close());
@@ -161,7 +161,7 @@ describe("with another HTTP/2 client", () => {
     assert.equal(server.connectionCount, 1);
   });
 
-  it("responses given from elsewhere leave with flush", async () => {
+  it("responses produced outside a turn are sent by flush", async () => {
     const server = echoServer();
     const calls: UnaryCall[] = [];
     let turns = 0;
@@ -188,7 +188,7 @@ describe("with another HTTP/2 client", () => {
 });
 
 describe("a connection", () => {
-  it("that is lost leads to the end of a turn, after its calls were canceled", async () => {
+  it("a lost connection cancels its calls and then ends the turn", async () => {
     let isCanceled = false;
     let endTurn = () => {};
     const ended = new Promise<void>((resolve) => {
@@ -208,14 +208,14 @@ describe("a connection", () => {
     await Promise.all([ended, lost]);
   });
 
-  it("that speaks HTTP/1.1 sees HTTP/2 and the end", async () => {
+  it("an HTTP/1.1 client gets an HTTP/2 error and is disconnected", async () => {
     const { port } = await start();
     const response = await raw(port, "GET /version HTTP/1.1\r\nHost: x\r\n\r\n");
     assert.equal(response[3], 4, "a SETTINGS frame");
     assert.ok(response.includes("not HTTP/2"));
   });
 
-  it("silence is not waited for without end", async () => {
+  it("a connection that does not complete its handshake times out", async () => {
     const { port } = await start({ handshakeTimeoutMs: 30 });
     for (const bytes of ["", "PRI * HT", PREFACE]) {
       assert.ok((await raw(port, bytes)).length > 0, "our SETTINGS, then the end");
@@ -228,7 +228,7 @@ describe("a connection", () => {
     assert.ok(response.includes("PING on a stream"));
   });
 
-  it("a client that sends requests and does not read is not read either, until it reads", async () => {
+  it("the server stops reading from a client that does not read its responses", async () => {
     const server = echoServer({ budget: new ByteBudget(100_000_000) });
     const listener = createServer();
     const port = await listen(listener);
@@ -270,7 +270,7 @@ describe("a connection", () => {
 });
 
 describe("TLS", () => {
-  it("calls, and HTTP requests to their handler", async () => {
+  it("a TLS port serves gRPC calls, and passes HTTP requests to their handler", async () => {
     const server = echoServer();
     const onHttpRequest: HttpRequestHandler = (request) => {
       request.respond(200, [["content-type", "text/plain"]]);
@@ -290,7 +290,7 @@ describe("TLS", () => {
     assert.equal(text, "over HTTP/2: /version true");
   });
 
-  it("knows a client by its certificate", async () => {
+  it("the server identifies a client by its certificate", async () => {
     const server = echoServer();
     const names: unknown[] = [];
     server.addUnary("/test.Echo/Who", (unary) => {
@@ -311,13 +311,13 @@ describe("TLS", () => {
   });
 });
 
-it("a silent client is pinged, and cut off when it does not respond", async () => {
+it("an idle client is pinged, and disconnected if it does not respond", async () => {
   const { port } = await start({ keepaliveIntervalMs: 20, keepaliveTimeoutMs: 20 });
   const response = await raw(port, PREFACE, settings());
   assert.ok(response.includes("alive?.."));
 });
 
-it("a silent client that responds is pinged again", async () => {
+it("an idle client that responds is pinged again", async () => {
   const { port } = await start({ keepaliveIntervalMs: 20, keepaliveTimeoutMs: 200 });
   const living = session(`http://127.0.0.1:${port}`);
   for (let pings = 0; pings < 3; pings++) await once(living, "ping");

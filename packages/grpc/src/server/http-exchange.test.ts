@@ -9,7 +9,7 @@ function httpClient(onHttpRequest: HttpRequestHandler, options: Partial<GrpcServ
 }
 
 describe("HTTP requests over HTTP/2", () => {
-  it("a request with a body and its response, without fields of HTTP/1", () => {
+  it("an HTTP request with a body gets a response without HTTP/1 connection headers", () => {
     const seen: string[] = [];
     const client = httpClient((request) => {
       seen.push(request.method, request.path, request.authority);
@@ -33,7 +33,7 @@ describe("HTTP requests over HTTP/2", () => {
     ]);
   });
 
-  it("gRPC stays gRPC, however badly it is spelled", () => {
+  it("a request with a malformed gRPC content type is not passed to the HTTP handler", () => {
     const client = httpClient(() => assert.fail("not HTTP"));
     client.openStream("/version", { "content-type": "application/grpcx" });
     assert.ok(client.read()[0]!.includes(":status=415"));
@@ -60,7 +60,7 @@ describe("HTTP requests over HTTP/2", () => {
     assert.equal(queued.at(-1), 0);
   });
 
-  it("back-pressure, cancellation", () => {
+  it("an HTTP exchange supports backpressure and cancellation", () => {
     const seen: string[] = [];
     const client = httpClient(
       (request) => {
@@ -103,7 +103,7 @@ describe("HTTP requests over HTTP/2", () => {
     assert.equal(response("GET", 200).length, 3);
   });
 
-  it("a body that is not as long as announced breaks its stream, with or without a response", () => {
+  it("a body that does not match Content-Length resets its stream, with or without a response", () => {
     for (const responses of [true, false]) {
       const send = (...sizes: number[]): string | undefined => {
         const client = httpClient((request) => {
@@ -123,7 +123,7 @@ describe("HTTP requests over HTTP/2", () => {
     }
   });
 
-  it("is held to the letter of HTTP/2", () => {
+  it("a malformed HTTP/2 request is rejected", () => {
     for (const changes of [
       { ":path": "" },
       { ":path": undefined },
@@ -139,7 +139,7 @@ describe("HTTP requests over HTTP/2", () => {
     }
   });
 
-  it("a port for HTTP alone gets gRPC requests too", () => {
+  it("an HTTP-only port passes gRPC requests to its handler too", () => {
     const paths: string[] = [];
     const client = new WireClient(
       {},

@@ -90,7 +90,7 @@ function reset(client: WireClient, number: number): void {
     client.send(frame(FrameType.RST_STREAM, 0, streamOf(client, number), uint32(8)));
 }
 
-it("whatever happens in whatever order, nothing is left when all calls are over", () => {
+it("no memory stays accounted after all calls end, in any order of events", () => {
   const step = fc.tuple(fc.constantFrom(...Object.keys(STEPS)), fc.integer({ min: 0, max: 16_000 }));
   fc.assert(
     fc.property(fc.array(step, { minLength: 5, maxLength: 80 }), (steps) => {
@@ -111,7 +111,7 @@ it("whatever happens in whatever order, nothing is left when all calls are over"
 });
 
 describe("a request", () => {
-  it("counts with the chunk that contains it, once for all requests in it", () => {
+  it("a chunk is accounted once for all requests in it", () => {
     const service = new Service();
     const { client, unary } = service;
     const before = service.heldBytes;
@@ -129,7 +129,7 @@ describe("a request", () => {
     assert.equal(service.heldBytes, before);
   });
 
-  it("that waits is given back when it is reset, whoever does it", () => {
+  it("a queued request's memory is released when either side resets it", () => {
     for (const frameOf of [
       (id: number) => frame(FrameType.RST_STREAM, 0, id, uint32(8)),
       (id: number) => frame(FrameType.WINDOW_UPDATE, 0, id, uint32(0)),
@@ -151,7 +151,7 @@ describe("a request", () => {
 });
 
 describe("the budget of the process", () => {
-  it("is drawn on by all connections, and the one that holds most is cut off", () => {
+  it("all connections share the memory budget, and the largest consumer is closed", () => {
     const budget = new ByteBudget(1_000_000);
     const modest = new Service({ budget });
     const greedy = new Service({ budget });
@@ -170,13 +170,13 @@ describe("the budget of the process", () => {
     assert.ok(budget.heldBytes < 100_000, String(budget.heldBytes));
   });
 
-  it("allows no response that is longer than a gRPC message may be", () => {
+  it("the response limit never exceeds the maximum gRPC message size", () => {
     const service = new Service({ budget: new ByteBudget(2 ** 40) });
     service.client.call(LATER, "");
     assert.equal(service.unary[0]!.responseBytesMax, 2 ** 32 - 1);
   });
 
-  it("counts what waits in header blocks and in frames that are not whole", () => {
+  it("the memory budget counts partial header blocks and frames", () => {
     const service = new Service({ budget: new ByteBudget(10_000_000) });
     const { client } = service;
     const { account } = client.connection.memory;

@@ -4,7 +4,7 @@ import { gzipSync } from "node:zlib";
 import { ECHO, echoClient, HEAD } from "../testing/echo-client.ts";
 import { message, requestFields } from "../testing/wire-client.ts";
 
-describe("what a request may have wrong", () => {
+describe("invalid requests", () => {
   const status = (http: number, code: number, text: string) => [
     `HEADERS 1 END_STREAM :status=${http} content-type=application/grpc grpc-status=${code} grpc-message=${text}`,
   ];
@@ -16,7 +16,7 @@ describe("what a request may have wrong", () => {
     return client.read().filter((line) => line !== "RST_STREAM 1 NO_ERROR");
   };
 
-  it("paths", () => {
+  it("invalid paths are rejected", () => {
     const of = (path: string) => unary({ ":path": path });
     assert.deepEqual(of("/test.Echo/unary"), status(200, 12, "unknown method unary for service test.Echo"));
     assert.deepEqual(of("/test.Echo/"), status(200, 12, "unknown method  for service test.Echo"));
@@ -28,7 +28,7 @@ describe("what a request may have wrong", () => {
     assert.deepEqual(of("test.Echo/Unary"), status(200, 12, 'malformed method name: "test.Echo/Unary"'));
   });
 
-  it("methods and content types", () => {
+  it("invalid methods and content types are rejected", () => {
     const post = (method: string) => `Received a HEADERS frame with :method "${method}" which should be POST`;
     assert.deepEqual(unary({ ":method": "GET" }), status(405, 13, post("GET")));
     assert.deepEqual(unary({ ":method": undefined }), status(405, 13, post("")));
@@ -57,7 +57,7 @@ describe("what a request may have wrong", () => {
     }
   });
 
-  it("timeouts", () => {
+  it("invalid timeouts are rejected", () => {
     const malformed = (reason: string) => status(400, 13, `malformed grpc-timeout: ${reason}`);
     const of = (value: string) => unary({ "grpc-timeout": value });
     assert.deepEqual(of("10"), malformed('transport: timeout unit is not recognized: "10"'));
@@ -72,7 +72,7 @@ describe("what a request may have wrong", () => {
     }
   });
 
-  it("binary metadata", () => {
+  it("invalid binary metadata is rejected", () => {
     const broken = (value: string, at: number) =>
       status(
         400,
@@ -114,7 +114,7 @@ describe("what a request may have wrong", () => {
     assert.deepEqual(twice.read(), reset);
   });
 
-  it("two hosts", () => {
+  it("a request with two hosts is rejected", () => {
     const client = echoClient();
     client.send(client.headers([...requestFields(ECHO), "host", "a", "host", "b"], true).frame);
     const text =
@@ -122,7 +122,7 @@ describe("what a request may have wrong", () => {
     assert.deepEqual(client.read(), status(400, 13, text));
   });
 
-  it("messages that are missing, broken off or too long", () => {
+  it("missing, truncated and oversized messages are rejected", () => {
     assert.deepEqual(unary({}, Buffer.alloc(0)), status(200, 2, "EOF"));
     assert.deepEqual(unary({}, Buffer.from("0000", "hex")), status(200, 2, "EOF"));
     assert.deepEqual(unary({}, Buffer.from("00000000030a", "hex")), status(200, 2, "unexpected EOF"));
@@ -133,7 +133,7 @@ describe("what a request may have wrong", () => {
     assert.deepEqual(headersOnly.read(), status(200, 2, "EOF"));
   });
 
-  it("a length prefix in chunks is validated as well", () => {
+  it("a length prefix split across chunks is validated too", () => {
     const client = echoClient({ maxReceiveMessageBytes: 10 });
     const id = client.openStream(ECHO);
     client.send(client.data(id, Buffer.from("0000", "hex")), client.data(id, Buffer.from("00000b", "hex")));
@@ -141,7 +141,7 @@ describe("what a request may have wrong", () => {
     assert.deepEqual(lines, [...status(200, 8, "grpc: received message larger than max (11 vs. 10)")]);
   });
 
-  it("compression", () => {
+  it("gzip is supported, and invalid or unknown compression is rejected", () => {
     const gzip = { "grpc-encoding": "gzip" };
     const whole = unary(gzip, message(gzipSync("hello"), 1));
     assert.equal(whole[0], `HEADERS 1 ${HEAD} grpc-encoding=gzip`);

@@ -20,7 +20,7 @@ import { GrpcServer } from "./grpc-server.ts";
 import type { UnaryCall } from "./types.ts";
 
 describe("stopping", () => {
-  it("open calls are finished, then the connections close", async () => {
+  it("a graceful stop finishes open calls, then closes the connections", async () => {
     const server = new GrpcServer();
     const seen = new Promise<UnaryCall>((resolve) => server.addUnary(ECHO, (unary) => resolve(unary)));
     const port = await serve(server);
@@ -34,7 +34,7 @@ describe("stopping", () => {
     assert.equal((await raw(port)).length, 0, "others are turned away");
   });
 
-  it("open-ended calls end when no other is left", async () => {
+  it("a graceful stop ends long-lived streams when no other call is left", async () => {
     const server = echoServer();
     server.markOpenEnded(STREAM);
     const seen = new Promise<UnaryCall>((resolve) => server.addUnary(ECHO, (unary) => resolve(unary)));
@@ -57,7 +57,7 @@ describe("stopping", () => {
     await stopped;
   });
 
-  it("a client that does not respond still learns which call was the last", async () => {
+  it("an unresponsive client still gets the final GOAWAY with the last stream ID", async () => {
     const { server, port } = await start();
     const response = raw(port, PREFACE, settings());
     while (server.connectionCount === 0) await new Promise(setImmediate);
@@ -66,7 +66,7 @@ describe("stopping", () => {
     assert.ok((await response).includes(LAST_SERVED_0));
   });
 
-  it("what does not end in time is cut off", async () => {
+  it("a graceful stop aborts calls that outlast its timeout", async () => {
     const server = new GrpcServer();
     const reasons: number[] = [];
     const seen = new Promise<void>((resolve) => {
@@ -86,7 +86,7 @@ describe("stopping", () => {
     assert.deepEqual(reasons, [4]);
   });
 
-  it("a slow client still gets the last response", async (test) => {
+  it("at a stop, a slow client still gets the last response", async (test) => {
     test.mock.timers.enable({ apis: ["setTimeout"] });
     const server = echoServer();
     const socket = new SlowSocket();

@@ -7,7 +7,7 @@ import { frame, message, uint32, WireClient } from "../testing/wire-client.ts";
 import { CancelReason, type StreamCall } from "./types.ts";
 
 describe("streams", () => {
-  it("messages both ways, half-close, an end with status", () => {
+  it("a stream carries messages both ways, half-closes, and ends with a status", () => {
     const { client, calls } = streamClient();
     const id = client.openStream(STREAM);
     client.send(client.data(id, Buffer.concat([message("a"), message("bc")])));
@@ -36,7 +36,7 @@ describe("streams", () => {
     ]);
   });
 
-  it("ends without a message", () => {
+  it("a stream can end without a message", () => {
     const { client, calls } = streamClient();
     client.openStream(STREAM, {}, true);
     calls[0]!.call.end();
@@ -52,7 +52,7 @@ describe("streams", () => {
     assert.deepEqual(calls[0]!.events, ["half-close"]);
   });
 
-  it("a broken message ends the stream and the service is notified of it", () => {
+  it("a malformed message ends the stream and notifies the service", () => {
     const { client, calls } = streamClient({ maxReceiveMessageBytes: 5 });
     const id = client.openStream(STREAM);
     client.send(client.data(id, Buffer.concat([message("ok"), message("too long")])));
@@ -125,7 +125,7 @@ describe("streams", () => {
     assert.deepEqual(client.read(), [`HEADERS 1 ${HEAD}`, "DATA 1 0000000002676f"]);
   });
 
-  it("server streams without a request, with half of one, with two", () => {
+  it("a server stream needs exactly one complete request", () => {
     const statusOf = (body: Buffer): string => {
       const client = new WireClient();
       client.addServerStream(STREAM, () => assert.fail("not served"));
@@ -143,7 +143,7 @@ describe("streams", () => {
     assert.equal(statusOf(two), `${violation} multiple request messages for non-client-streaming RPC`);
   });
 
-  it("a stream that ends within a message", () => {
+  it("a stream that ends within a message fails", () => {
     const { client, calls } = streamClient();
     const id = client.openStream(STREAM);
     client.send(client.data(id, message("abc").subarray(0, 6), true));

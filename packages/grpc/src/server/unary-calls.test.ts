@@ -8,7 +8,7 @@ import { frame, message, requestFields, uint32, WireClient } from "../testing/wi
 import { CancelReason, type UnaryCall } from "./types.ts";
 
 describe("unary calls", () => {
-  it("an ordinary response; from the second on its headers are indexes", () => {
+  it("unary response headers are HPACK-indexed from the second response on", () => {
     const client = echoClient();
     const response = [`HEADERS 1 ${HEAD}`, "DATA 1 00000000026869", "HEADERS 1 END_STREAM grpc-status=0"];
     client.call(ECHO, "hi");
@@ -22,7 +22,7 @@ describe("unary calls", () => {
     assert.equal(client.readBytes().length, 9 + 2 + 9 + 7 + 9 + 1);
   });
 
-  it("arrives byte by byte", () => {
+  it("a unary call can arrive byte by byte", () => {
     const client = echoClient();
     const { id, frame: head } = client.headers(requestFields(ECHO));
     const bytes = Buffer.concat([head, client.data(id, message("hello"), true)]);
@@ -34,7 +34,7 @@ describe("unary calls", () => {
     ]);
   });
 
-  it("any cut of several calls gives the same responses", () => {
+  it("responses do not depend on how the calls are split into chunks", () => {
     const whole = (client: WireClient): Buffer => {
       const parts: Buffer[] = [];
       for (const text of ["", "a", "x".repeat(20_000), "b"]) {
@@ -67,7 +67,7 @@ describe("unary calls", () => {
     );
   });
 
-  it("is served when its message is whole, before the client has half-closed", () => {
+  it("a unary call is served when its message is complete, before the client half-closes", () => {
     const client = echoClient();
     const id = client.openStream(ECHO);
     client.send(client.data(id, message("a")));
@@ -81,14 +81,14 @@ describe("unary calls", () => {
     assert.deepEqual(client.read(), []);
   });
 
-  it("only the first message counts", () => {
+  it("a unary call uses only its first message", () => {
     const client = echoClient();
     const id = client.openStream(ECHO);
     client.send(client.data(id, Buffer.concat([message("a"), message("b")]), true));
     assert.equal(client.read().length, 3);
   });
 
-  it("may complete in a later turn, in parts or in place", () => {
+  it("a unary call may complete in a later turn, in parts or in place", () => {
     const client = new WireClient();
     const calls: UnaryCall[] = [];
     client.addUnary(ECHO, (call) => calls.push(call));
@@ -106,7 +106,7 @@ describe("unary calls", () => {
     assert.deepEqual(client.read(), []);
   });
 
-  it("a failure is a response of headers alone, its text percent-encoded", () => {
+  it("a failure is a trailers-only response with a percent-encoded message", () => {
     const client = new WireClient();
     client.addUnary(ECHO, (call) => call.fail(Code.NotFound, "100 % weg: ä\n"));
     client.handshake();
@@ -116,7 +116,7 @@ describe("unary calls", () => {
     ]);
   });
 
-  it("metadata, path and peer", () => {
+  it("a call exposes its metadata, path and peer", () => {
     const client = new WireClient();
     const seen: unknown[] = [];
     client.addUnary(ECHO, (call) => {
@@ -161,7 +161,7 @@ describe("unary calls", () => {
     assert.ok(client.read()[0]!.includes("malformed grpc-timeout"));
   });
 
-  it("counts what a method did", () => {
+  it("per-method counters record calls and messages", () => {
     const client = new WireClient();
     const { counters } = client.addUnary(ECHO, (call, request) => {
       if (request.length === 0) call.fail(Code.Unavailable, "no");
@@ -189,7 +189,7 @@ describe("cancelling", () => {
     return { client: client.handshake(), calls, reasons };
   }
 
-  it("by RST_STREAM", () => {
+  it("RST_STREAM cancels a call", () => {
     const { client, calls, reasons } = pending();
     client.call(ECHO, "a");
     client.send(frame(FrameType.RST_STREAM, 0, 1, uint32(8)));
@@ -199,7 +199,7 @@ describe("cancelling", () => {
     assert.deepEqual(client.read(), []);
   });
 
-  it("by the deadline", () => {
+  it("an expired deadline cancels a call", () => {
     const { client, calls, reasons } = pending();
     client.call(ECHO, "a", { "grpc-timeout": "50m" });
     assert.equal(calls[0]!.deadline, 1050);
@@ -210,7 +210,7 @@ describe("cancelling", () => {
     ]);
   });
 
-  it("a response in time takes the deadline away", () => {
+  it("a timely response clears the deadline", () => {
     const { client, calls } = pending();
     client.call(ECHO, "a", { "grpc-timeout": "50m" });
     calls[0]!.respond(Buffer.alloc(0));
@@ -218,7 +218,7 @@ describe("cancelling", () => {
     assert.equal(calls[0]!.cancelled, false);
   });
 
-  it("by the loss of the connection", () => {
+  it("a lost connection cancels its calls", () => {
     const { client, calls, reasons } = pending();
     client.call(ECHO, "a");
     client.connection.close(CancelReason.CONNECTION_LOST);
