@@ -14,7 +14,7 @@ function collect(bytesMax: number) {
   return { budget, bodies, collector };
 }
 
-test("a body that comes byte by byte is whole, and holds little more than its length", () => {
+test("a body that arrives byte by byte is complete, and uses little more memory than its length", () => {
   const { budget, bodies, collector } = collect(100_000);
   for (let i = 0; i < 100_000; i++) collector.onData(Buffer.from("x"));
   assert.ok(budget.heldBytes >= 100_000 && budget.heldBytes < 300_000, `${budget.heldBytes} bytes`);
@@ -24,7 +24,7 @@ test("a body that comes byte by byte is whole, and holds little more than its le
   assert.equal(budget.heldBytes, 0);
 });
 
-test("a body that is too long is reported at once, and once", () => {
+test("an oversized body is reported immediately, and only once", () => {
   const { budget, bodies, collector } = collect(3);
   collector.onData(Buffer.from("abc"));
   collector.onData(Buffer.from("d"));

@@ -45,7 +45,7 @@ function turn(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }
 
-test("requests that come at once are served one after the other", async () => {
+test("pipelined requests are served in order", async () => {
   const waiting = new Waiting();
   using server = await TestServer.open(waiting.handler);
   const client = await server.connect();
@@ -61,7 +61,7 @@ test("requests that come at once are served one after the other", async () => {
   assert.match(text, /^HTTP\/1\.1 200 OK\r\nDate: .*\r\nContent-Length: 3\r\n\r\noneHTTP\/1\.1 200 OK\r\n/);
 });
 
-test("a client that takes no responses costs one response and a little of its requests", async () => {
+test("a client that reads no responses buffers only one response and few requests", async () => {
   let begun = 0;
   const response = Buffer.alloc(20_000_000);
   using server = await TestServer.open((request) => {
@@ -93,7 +93,7 @@ test("a stop does not wait for the rest of a body whose request has its response
   await drained;
 });
 
-test("a handler that throws costs its client the connection, and other clients nothing", async () => {
+test("an exception in a handler closes only that client's connection", async () => {
   const fail = (): never => {
     throw new Error("a fault of ours");
   };
@@ -135,7 +135,7 @@ test("a handler that throws costs its client the connection, and other clients n
   assert.equal(server.faults.length, Object.keys(handlers).length);
 });
 
-test("a client that has closed its sending side gets its response, and then the end", async () => {
+test("a client that half-closes gets its response before the connection closes", async () => {
   const waiting = new Waiting();
   using server = await TestServer.open(waiting.handler);
   const client = await server.connect();
@@ -147,7 +147,7 @@ test("a client that has closed its sending side gets its response, and then the 
   assert.match(await client.end(), /here$/);
 });
 
-test("a client that has closed its sending side and receives nothing for long is taken to be gone", async () => {
+test("a half-closed client that is sent nothing for long is treated as disconnected", async () => {
   const waiting = new Waiting();
   using server = await TestServer.open(waiting.handler);
   mock.timers.enable({ apis: ["setTimeout"] });
@@ -173,7 +173,7 @@ test("a client that has closed its sending side and receives nothing for long is
   }
 });
 
-test("each write is a chunk of its own, and whoever waits for the queue to shrink is notified", async () => {
+test("each write is one chunk, and the writer is notified of the drain", async () => {
   const waiting = new Waiting();
   using server = await TestServer.open(waiting.handler);
   const client = await server.connect();
@@ -224,7 +224,7 @@ test("a response waits for the end of the body, unless the client expects 100 Co
   assert.match(await waiting.received(/got two\r\n0\r\n\r\n$/), /^HTTP\/1\.1 200 OK\r\nDate.*\r\nTransfer/);
 });
 
-test("a body that nobody wants is read up to a bound; beyond it the connection ends behind the response", async () => {
+test("an unread body is discarded up to a limit, beyond which the connection closes after the response", async () => {
   using server = await TestServer.open((request) => request.respond(404, [], "no"));
   const small = await server.connect();
   small.send(`${POST}Content-Length: 262143\r\n\r\n`);
@@ -267,7 +267,7 @@ test("a paused body is not read", async () => {
   assert.equal(bytesRead, 30_000_000);
 });
 
-test("nothing behind a malformed request is served, and responses begun before it are whole", async () => {
+test("nothing after a malformed request is served, and earlier responses are completed", async () => {
   const targets: string[] = [];
   using server = await TestServer.open((request) => {
     targets.push(request.head.target);
@@ -282,7 +282,7 @@ test("nothing behind a malformed request is served, and responses begun before i
   assert.deepEqual(targets, ["/get"]);
 });
 
-test("a drain ends idle connections at once and busy ones behind their response", async () => {
+test("a drain ends idle connections at once and busy ones after their response", async () => {
   const waiting = new Waiting();
   using server = await TestServer.open(waiting.handler);
   const idle = await server.connect();
@@ -312,7 +312,7 @@ test("a drain ends idle connections at once and busy ones behind their response"
   assert.equal(waiting.requests.length, 0);
 });
 
-test("who makes the process hold most is cut off when the budget is full", async () => {
+test("the connection that holds most memory is closed when the budget is full", async () => {
   const waiting = new Waiting();
   using server = await TestServer.open(waiting.handler, 40_000_000);
   const large = await server.connect();
@@ -328,7 +328,7 @@ test("who makes the process hold most is cut off when the budget is full", async
   while (small.text.length < 20_000_000) await turn();
 });
 
-test("heads that never end are cut off after a while, connections that rest between requests are not", async () => {
+test("incomplete request headers time out, and idle keep-alive connections do not", async () => {
   using server = await TestServer.open(echo);
   mock.timers.enable({ apis: ["setTimeout"] });
   try {
@@ -367,7 +367,7 @@ test("a hijacked socket delivers the bytes after the request, buffered or not", 
   assert.equal(server.http.connectionCount, 0);
 });
 
-test("a client that leaves is missed once", async () => {
+test("a client's disconnect is reported once", async () => {
   const waiting = new Waiting();
   using server = await TestServer.open(waiting.handler);
   const client = await server.connect();
@@ -383,7 +383,7 @@ test("a client that leaves is missed once", async () => {
   while (server.http.connectionCount > 0) await turn();
 });
 
-test("a fault of ours that a client's bytes meet costs that client its connection, and affects no other client", async () => {
+test("an internal error on a client's input closes only that connection", async () => {
   using server = await TestServer.open(echo);
   const [unlucky, other] = [await server.connect(), await server.connect()];
   const fault = new Error("planted");

@@ -153,14 +153,14 @@ const CASES: Readonly<Record<string, readonly [string, readonly string[]]>> = {
 };
 
 for (const [name, [text, expected]] of Object.entries(CASES)) {
-  test(`read whole or in chunks: ${name}`, () => {
+  test(`a request parses the same whole or in chunks: ${name}`, () => {
     assert.deepEqual(read(text), expected);
     const chunks = text.length < LONG_BYTES ? byByte : byPage;
     assert.deepEqual(read(text, chunks), expected);
   });
 }
 
-test("what comes out does not depend on how the bytes were cut", () => {
+test("request parsing does not depend on chunk boundaries", () => {
   const parts = [
     "GET",
     " ",
@@ -206,7 +206,7 @@ test("what comes out does not depend on how the bytes were cut", () => {
   );
 });
 
-test("a head is counted until its request has been served, with what its fields take in memory", () => {
+test("request headers count toward memory until the request has been served", () => {
   const reader = new RequestReader();
   reader.add(Buffer.from(`${HEAD}${"a:\r\n".repeat(900)}`));
   assert.equal(reader.next(), undefined);

@@ -30,7 +30,7 @@ test("numbers are written as upstream's library writes them", () => {
   for (const [value, text] of cases) assert.equal(goNumber(value), text);
 });
 
-test("a number is written so that it reads as the same number", () => {
+test("a formatted metric value round-trips", () => {
   fc.assert(
     fc.property(fc.double({ noNaN: true }), (value) =>
       assert.equal(Number(goNumber(value).replace("Inf", "Infinity")), value + 0),
@@ -38,7 +38,7 @@ test("a number is written so that it reads as the same number", () => {
   );
 });
 
-test("a histogram puts each value into the first bucket that takes it", () => {
+test("a histogram counts each value in the first bucket that contains it", () => {
   const times = new Histogram(exponentialBounds(1, 2, 3));
   for (const value of [0, 1, 1.5, 4, 5]) times.observe(value);
   times.observeTimes(3, 2);
@@ -46,7 +46,7 @@ test("a histogram puts each value into the first bucket that takes it", () => {
   assert.deepEqual([times.count, times.sum], [7, 17.5]);
 });
 
-test("text: families with samples by name, labels by name, samples by values, buckets cumulative", () => {
+test("the text format sorts families, labels and samples, and has cumulative buckets", () => {
   const times = new Histogram(Float64Array.of(0.5));
   times.observe(0.25);
   times.observe(1);
@@ -80,7 +80,7 @@ b_seconds_count 2
   );
 });
 
-test("protobuf: a length, then the family", () => {
+test("the protobuf format is length-delimited", () => {
   const bytes = metricsProtobuf([counter("n", "h", 2)]);
   assert.equal(
     bytes.toString("hex"),
