@@ -76,7 +76,7 @@ for (const [what, opcode, text, response] of [
   });
 }
 
-test("a message that is not complete is on the connection's account, and goes when it is", async () => {
+test("a partial WebSocket message is accounted to its connection until it is complete", async () => {
   const { socket, exchange } = keepAliveSocket();
   const head = Buffer.from([TEXT, 0xfe, 0x03, 0x84, 0, 0, 0, 0]);
   socket.push(Buffer.concat([head, Buffer.alloc(800, " ")]));

@@ -72,7 +72,7 @@ class Bench {
   }
 }
 
-test("a unary call is made in the process and its response is one line", () => {
+test("a unary gateway call runs in process and responds with one line", () => {
   const bench = new Bench().withRange();
   const exchange = bench.send({ body: '{"key":"YWI="}' });
   assert.deepEqual([exchange.status, exchange.body], [200, '{"count":"2"}']);
@@ -82,7 +82,7 @@ test("a unary call is made in the process and its response is one line", () => {
   assert.deepEqual([counters?.started, counters?.handled[0], counters?.sent], [1, 1, 1]);
 });
 
-test("errors have the status of their code", () => {
+test("gRPC codes are mapped to HTTP statuses", () => {
   const bench = new Bench().withRange();
   const rejected = bench.send({ body: "" });
   assert.deepEqual(
@@ -99,7 +99,7 @@ test("errors have the status of their code", () => {
   );
 });
 
-test("a body has a limit, and so has a message", () => {
+test("request bodies and messages have size limits", () => {
   const bench = new Bench().withRange();
   assert.equal(bench.send({ body: " ".repeat(32 * 64 + 1) }).status, 429);
   const key = Buffer.alloc(100).toString("base64");
@@ -109,7 +109,7 @@ test("a body has a limit, and so has a message", () => {
   );
 });
 
-test("metadata: tokens, prefixed headers, where the request came from", () => {
+test("the gateway passes tokens, prefixed headers and the request's origin as metadata", () => {
   const bench = new Bench().withRange();
   bench.send({
     body: '{"key":"YQ=="}',
@@ -128,7 +128,7 @@ test("metadata: tokens, prefixed headers, where the request came from", () => {
   );
 });
 
-test("a client that leaves cancels its call", () => {
+test("a client that disconnects cancels its call", () => {
   const bench = new Bench().withRange();
   const exchange = bench.send({ body: '{"key":"d2FpdA=="}' });
   assert.equal(bench.lastUnary?.cancelled, false);
@@ -137,7 +137,7 @@ test("a client that leaves cancels its call", () => {
   assert.equal(bench.server.counters()[0]?.handled[Code.Canceled], 1);
 });
 
-test("a deadline that has passed is not tried", () => {
+test("a call with an expired deadline is not started", () => {
   const bench = new Bench().withRange();
   const late = bench.send({ body: '{"key":"YQ=="}', headers: { "Grpc-Timeout": "1n" } });
   assert.deepEqual([late.status, late.body], [504, '{"code":4,"message":"context deadline exceeded"}']);
@@ -159,7 +159,7 @@ test("a stream takes all requests of the body and responds line by line", () => 
   assert.deepEqual([exchange.status, exchange.body, exchange.ended], [200, line + line, true]);
 });
 
-test("a stream that fails says so: by its status before the first message, by a line behind it", () => {
+test("a stream error is the HTTP status before the first message, and an error line after it", () => {
   const response = encodeLeaseKeepAliveResponse({ header: undefined, id: 7n, ttl: 5 });
   const failing = new Bench().withKeepAlive((call) => call.end(Code.Unavailable, "a < b"));
   const first = failing.send({ target: "/v3/lease/keepalive", body: "{}" });
@@ -234,7 +234,7 @@ test("a long request is read over many turns", async () => {
   assert.deepEqual([requests, exchange.ended], [1, true]);
 });
 
-test("requests wait while the client does not take the responses", () => {
+test("requests are paused while the client does not read responses", () => {
   const response = encodeLeaseKeepAliveResponse({ header: undefined, id: 7n, ttl: 5 });
   let requests = 0;
   const bench = new Bench().withKeepAlive((call) => {
@@ -248,7 +248,7 @@ test("requests wait while the client does not take the responses", () => {
   assert.deepEqual([requests, exchange.ended], [2, true]);
 });
 
-test("streams without an end of their own get a last line when the server stops", () => {
+test("long-lived streams get a last line when the server stops", () => {
   const bench = new Bench().withKeepAlive(() => {});
   const exchange = bench.send({ target: "/v3/lease/keepalive", body: "{}", bodyStaysOpen: true });
   bench.gateway.endStreams();
@@ -256,7 +256,7 @@ test("streams without an end of their own get a last line when the server stops"
   assert.deepEqual([exchange.status, exchange.ended], [503, true]);
 });
 
-test("what is thrown on the way costs that call, and is reported once", () => {
+test("an exception fails only its call, and is reported once", () => {
   const fault = new Error("a fault of ours");
   const fail = (): never => {
     throw fault;
@@ -294,7 +294,7 @@ test("what is thrown on the way costs that call, and is reported once", () => {
   }
 });
 
-test("text mode by a query parameter or a header", () => {
+test("text mode is selected by a query parameter or a header", () => {
   const bench = new Bench().withRange();
   assert.equal(
     bench.send({ target: "/v3/kv/range?encoding=utf8", body: '{"key":"abc"}' }).body,

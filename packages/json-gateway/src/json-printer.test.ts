@@ -46,7 +46,7 @@ test("a long response comes in chunks of bounded length", () => {
   );
 });
 
-test("long text is not cut within a character", () => {
+test("long text is not split within a character", () => {
   const text = `a${"日本 \n😀".repeat(40_000)}`;
   const chunks = print([rangeOf([Buffer.from(text), Buffer.alloc(100_000, 0xff)])], true);
   assert.ok(chunks.length > 3);

@@ -30,7 +30,7 @@ function scan(text: string, chunkBytes = Number.POSITIVE_INFINITY) {
   return { state, end, events };
 }
 
-test("tokens are reported in order, with their places", () => {
+test("JSON tokens are reported in order, with their positions", () => {
   assert.deepEqual(scan(' {"a":[1,\n "ä", "b"],"c\\n":{"d":null}} garbage'), {
     state: "whole",
     end: 39,
@@ -41,7 +41,7 @@ test("tokens are reported in order, with their places", () => {
   });
 });
 
-test("every value of JSON is found whole, however it is cut into chunks", () => {
+test("every JSON value is scanned correctly across any chunk boundaries", () => {
   fc.assert(
     fc.property(fc.json(), fc.integer({ min: 1, max: 7 }), (text, chunkBytes) => {
       const whole = scan(text);
@@ -51,13 +51,13 @@ test("every value of JSON is found whole, however it is cut into chunks", () => 
   );
 });
 
-test("a value that is cut off anywhere is reported as such, unless it is one already", () => {
+test("a truncated JSON value is reported, unless the prefix is itself valid", () => {
   const text = '{"a":[1.5e3,true,null,"x\\u00e4"],"b":{}}';
   for (let end = 1; end < text.length; end++) assert.equal(scan(text.slice(0, end)).state, "cut off");
   assert.equal(scan(" \t\r\n").state, "empty");
 });
 
-test("errors are reported with upstream's texts", () => {
+test("JSON syntax errors are reported with upstream's texts", () => {
   const cases: Record<string, string> = {
     '{"a":1,}': "invalid character '}' looking for beginning of object key string",
     "{'a':1}": "invalid character '\\'' looking for beginning of object key string",
@@ -77,7 +77,7 @@ test("errors are reported with upstream's texts", () => {
   for (const [text, mistake] of Object.entries(cases)) assert.equal(scan(text).state, mistake);
 });
 
-test("nesting has a limit, and no recursion", () => {
+test("JSON nesting is limited, and scanned without recursion", () => {
   assert.equal(scan("[".repeat(10_000) + "]".repeat(10_000)).state, "whole");
   assert.equal(scan("[".repeat(10_001)).state, "invalid character '[' exceeded max depth");
   assert.equal(scan('{"a":'.repeat(10_001)).state, "invalid character '{' exceeded max depth");

@@ -48,7 +48,7 @@ function printerOf(message: Uint8Array): JsonPrinter {
 
 const nextTurn = () => new Promise((resolve) => setImmediate(resolve));
 
-test("a short response leaves at once, a long one over several turns", async () => {
+test("a short response is sent at once, a long one over several turns", async () => {
   const { client, writer, add } = bench(0);
   add(Buffer.from("a"));
   assert.deepEqual(client.chunks, ['{"value":"YQ=="}']);
@@ -61,7 +61,7 @@ test("a short response leaves at once, a long one over several turns", async () 
   assert.equal(JSON.parse(client.chunks.slice(1).join("")).value.length, Math.ceil(2_000_000 / 3) * 4);
 });
 
-test("a client that takes each chunk at once gets a long response over several turns, too", async () => {
+test("a client that reads each chunk at once gets a long response over several turns, too", async () => {
   const { client, writer, add } = bench(0);
   client.takes = false;
   client.onChunk = () => process.nextTick(() => writer.onDrain());
@@ -72,7 +72,7 @@ test("a client that takes each chunk at once gets a long response over several t
   assert.ok(turns >= 4);
 });
 
-test("responses wait in their own form while the client takes nothing", async () => {
+test("queued responses stay unconverted while the client does not read", async () => {
   const { client, writer, add } = bench(1e9);
   client.takes = false;
   add(Buffer.from("a"));
@@ -88,7 +88,7 @@ test("responses wait in their own form while the client takes nothing", async ()
   assert.equal(client.account.heldBytes, 0);
 });
 
-test("a response that cannot be printed ends the writing with an error, and nothing else", () => {
+test("an unprintable response fails only its writer", () => {
   const { client, writer } = bench(0);
   writer.add(printerOf(Buffer.from([0x0d, 1, 2, 3, 4])));
   assert.deepEqual([client.ended?.code, client.chunks], [13, []]);

@@ -32,7 +32,7 @@ function readEndless(type: string, start: string, more: string) {
   return { heldBytes, readBytes, rejected: rejection(reader.end()) };
 }
 
-test("a value as large as a message may be is taken in all forms of base64", () => {
+test("a value of the maximum message size is accepted in all forms of base64", () => {
   const value = Buffer.alloc(MESSAGE_BYTES_MAX - 6, 0xff);
   const base64 = value.toString("base64");
   for (const text of [
@@ -49,7 +49,7 @@ test("a value as large as a message may be is taken in all forms of base64", () 
   }
 });
 
-test("a larger message is rejected with its size, however large", () => {
+test("an oversized message is rejected with its size, however large", () => {
   for (const bytes of [MESSAGE_BYTES_MAX - 5, 29_000, 200_000]) {
     const value = Buffer.alloc(bytes, 0xff).toString("base64");
     const size = 3 + 1 + (bytes < 16_384 ? 2 : 3) + bytes;
@@ -61,7 +61,7 @@ test("a larger message is rejected with its size, however large", () => {
   }
 });
 
-test("JSON that never ends is cut off, and little of it is held", () => {
+test("endless JSON is rejected with little buffering", () => {
   const cases = {
     string: readEndless("WatchRequest", '{"create_request":{"key":"', "A".repeat(1000)),
     unknown: readEndless("PutRequest", '{"x":"', "A".repeat(1000)),
@@ -77,7 +77,7 @@ test("JSON that never ends is cut off, and little of it is held", () => {
   }
 });
 
-test("numbers longer than anybody writes them are rejected, and not worked out", () => {
+test("overlong numbers are rejected without being evaluated", () => {
   for (const limit of [`${"9".repeat(7e6)}`, `"${"9".repeat(7e6)}"`, `1${"0".repeat(5000)}e-5000`]) {
     const form = { ...formOf("RangeRequest"), messageBytesMax: 2 ** 21 };
     const text = rejection(readRequest(Buffer.from(`{"limit":${limit}}`), form));
@@ -86,7 +86,7 @@ test("numbers longer than anybody writes them are rejected, and not worked out",
   }
 });
 
-test("inner messages have the right lengths, at any depth", () => {
+test("nested messages have the right lengths, at any depth", () => {
   const nest = (depth: number) => `${'{"success":[{"request_txn":'.repeat(depth)}{}${"}]}".repeat(depth)}`;
   const form = formOf("TxnRequest");
   let expected: Buffer = Buffer.alloc(0);
@@ -127,7 +127,7 @@ const nearlyRequest = fc
   )
   .map((parts) => parts.join(""));
 
-test("the outcome does not depend on how the bytes are cut", () => {
+test("JSON request parsing does not depend on chunk boundaries", () => {
   const type = fc.constantFrom("RangeRequest", "PutRequest", "TxnRequest", "WatchRequest");
   const text = fc.oneof(
     nearlyRequest,

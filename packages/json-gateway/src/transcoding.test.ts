@@ -51,7 +51,7 @@ function range(json: string): RangeRequest {
   return decodeRangeRequest(wire("RangeRequest", json));
 }
 
-test("fields are known by both spellings, unknown ones overlooked, null is absent", () => {
+test("JSON fields match either spelling, unknown ones are ignored, and null is absent", () => {
   const expected = createRangeRequest({ key: Buffer.from("a"), rangeEnd: Buffer.from("z"), countOnly: true });
   for (const json of [
     '{"key":"YQ==","range_end":"eg==","count_only":true}',
@@ -82,7 +82,7 @@ test("an invalid number is reported as it was written", () => {
   assert.match(rejection("RangeRequest", '{"limit":[1]}'), /field limit: \[$/);
 });
 
-test("bytes: both alphabets, padding whole or none", () => {
+test("bytes fields accept both base64 alphabets, with full padding or none", () => {
   const keys = { '"_-8="': "ffef", '"/+8="': "ffef", '"YQ"': "61", '""': "", '"YQ==\\n\\n\\n\\n"': "61" };
   for (const [json, hex] of Object.entries(keys)) {
     assert.equal(Buffer.from(range(`{"key":${json}}`).key).toString("hex"), hex);
@@ -92,12 +92,12 @@ test("bytes: both alphabets, padding whole or none", () => {
   }
 });
 
-test("enums: by name or number; unknown names are overlooked", () => {
+test("enums are accepted by name or number, and unknown names are ignored", () => {
   const order = (json: string) => range(`{"sort_order":${json}}`).sortOrder;
   assert.deepEqual(['"DESCEND"', "2", '"descend"', '"2"', "7", "-1"].map(order), [2, 2, 0, 0, 7, -1]);
 });
 
-test("a field twice, or two members of a oneof, are rejected", () => {
+test("a duplicate field, or two members of a oneof, are rejected", () => {
   assert.equal(
     rejection("RangeRequest", '{"key":"YQ==","key":"Yg=="}'),
     'proto: (line 1:15): duplicate field "key"',
@@ -113,13 +113,13 @@ test("a member of a oneof that is zero is set", () => {
   assert.equal(decodeWatchRequest(wire("WatchRequest", '{"progress_request":{}}')).case, "progressRequest");
 });
 
-test("nesting", () => {
+test("nested messages are transcoded", () => {
   const json = '{"success":[{"request_txn":{"success":[{"request_put":{"key":"YQ==","value":"MQ=="}}]}}]}';
   const [op] = decodeTxnRequest(wire("TxnRequest", json)).success;
   assert.ok(op?.case === "requestTxn" && op.value.success[0]?.case === "requestPut");
 });
 
-test("tokens out of place", () => {
+test("unexpected JSON tokens are rejected", () => {
   const cases: Record<string, string> = {
     null: "(line 1:1): unexpected token null",
     "[]": "(line 1:1): unexpected token [",
@@ -136,7 +136,7 @@ test("tokens out of place", () => {
   );
 });
 
-test("responses: declared names and order, defaults left out, 64 bits as text", () => {
+test("responses use declared names and order, omit defaults, and quote 64-bit numbers", () => {
   const header = createResponseHeader({ clusterId: 2n ** 64n - 1n, revision: 3 });
   const pair = createKeyValue({
     key: Buffer.from("a"),
@@ -157,7 +157,7 @@ test("responses: declared names and order, defaults left out, 64 bits as text", 
   );
 });
 
-test("text mode: keys and values are text, others say that they are none", () => {
+test("text mode prints UTF-8 keys and values as text, and marks others as base64", () => {
   const put = decodePutRequest(wire("PutRequest", '{"key":"grün","value":{"base64":"/w=="}}', true));
   assert.deepEqual([Buffer.from(put.key).toString(), [...put.value]], ["grün", [0xff]]);
   const pair = encodeKeyValue(createKeyValue({ key: put.key, value: put.value }));
@@ -165,7 +165,7 @@ test("text mode: keys and values are text, others say that they are none", () =>
   assert.equal(json, '{"key":"grün","value":{"base64":"/w=="}}');
 });
 
-test("what is written is what is read", () => {
+test("JSON transcoding round-trips", () => {
   const plan = messagePlan("etcdserverpb.ResponseHeader");
   const id = fc.bigInt({ min: 0n, max: 2n ** 64n - 1n });
   const number = fc.maxSafeInteger();
@@ -192,6 +192,6 @@ test("any body gets a response and causes no exception", () => {
   );
 });
 
-test("streams are safe within HTML", () => {
+test("streamed JSON is HTML-escaped", () => {
   assert.equal(escapeForHtml('"<&>\u2028"'), '"\\u003c\\u0026\\u003e\\u2028"');
 });
