@@ -39,7 +39,7 @@ for (const [name, flags] of [
   ["says that it is full", constants.O_NONBLOCK],
 ] as const)
   describe(`a full pipe that ${name}`, () => {
-    test("holds up nobody; lines beyond the bound are dropped, counted and reported in their place", () => {
+    test("a full pipe does not block, and log lines beyond the limit are dropped, counted and reported", () => {
       const { fd, read } = pipe(name.replaceAll(" ", "-"), flags);
       const droppedLine = (count: number) => `dropped ${count}\n`;
       const output = new FdOutput(fd, { droppedLine, backlogBytesMax: BACKLOG_BYTES });

@@ -29,7 +29,7 @@ function memoryLog(format: LineFormat = jsonLine, level: LogLevel = "debug") {
 }
 
 describe("a line", () => {
-  test("is one JSON object in upstream's order", () => {
+  test("a log line is one JSON object in upstream's field order", () => {
     const { log, lines } = memoryLog();
     log.named("raft").info("a/b.ts:1", 'said "x"\n', {
       n: 1,
@@ -49,7 +49,7 @@ describe("a line", () => {
     assert.match(lines[1]!, /^\{"level":"warn","ts":"[^"]+","caller":"c\.ts:2","msg":"plain"\}\n$/);
   });
 
-  test("is columns with the fields behind them for the console", () => {
+  test("a console log line has columns followed by the fields", () => {
     const { log, lines } = memoryLog(consoleLine);
     log.error("a.ts:1", "text", { a: "b", list: [1, 2] });
     log.named("raft").info("a.ts:2", "text");
@@ -57,7 +57,7 @@ describe("a line", () => {
     assert.match(lines[1]!, /^\S+\tinfo\traft\ta\.ts:2\ttext\n$/);
   });
 
-  test("below the level is not written, and its fields are not made", () => {
+  test("a log line below the level is not written, and its fields are not evaluated", () => {
     const { log, lines } = memoryLog(jsonLine, "warn");
     log.info("a.ts:1", "x", () => assert.fail("nobody reads them"));
     log.fatal("a.ts:1", "y", () => ({ made: true }));
@@ -66,7 +66,7 @@ describe("a line", () => {
   });
 });
 
-test("times follow the system's clock when it is set, and grow within a millisecond", () => {
+test("timestamps follow changes of the system clock, and increase within a millisecond", () => {
   let [date, count] = [1_000_000, 50];
   const clock = new WallClock(
     () => Math.floor(date),
@@ -84,13 +84,13 @@ test("times follow the system's clock when it is set, and grow within a millisec
   assert.equal(after(0), 1e9 - 3.6e9 + 1999);
 });
 
-test("times have microseconds and the zone", () => {
+test("timestamps have microseconds and the time zone", () => {
   assert.equal(new Timestamps(() => 0).show(MICROS), "2026-01-02T03:04:05.123456Z");
   assert.equal(new Timestamps(() => 9 * 60).show(MICROS), "2026-01-02T12:04:05.123456+0900");
   assert.equal(new Timestamps(() => -330).show(MICROS + 1e6), "2026-01-01T21:34:06.123456-0530");
 });
 
-test("a flood passes by the hundred, and again in the next second", () => {
+test("log sampling passes the first 100 repeats each second, then every 100th", () => {
   const sampler = new Sampler();
   const passed = (n: number, at: number) =>
     Array.from({ length: n }, () => sampler.admits(1, "x", at)).filter(Boolean).length;
@@ -109,7 +109,7 @@ describe("opening", () => {
     logRotationConfigJson: "{}",
   };
 
-  test("appends to a file", () => {
+  test("the log appends to a file", () => {
     for (const message of ["one", "two"]) {
       const log = openLog(settings, false);
       assert.ok(log.ok);
@@ -118,7 +118,7 @@ describe("opening", () => {
     assert.equal(readFileSync(settings.logOutputs[0]!, "utf8").split("\n").length, 3);
   });
 
-  test("rejects invalid settings, with upstream's texts", () => {
+  test("opening the log rejects invalid settings, with upstream's texts", () => {
     const table: ReadonlyArray<readonly [Partial<typeof settings>, string]> = [
       [{ logOutputs: ["default", "stdout"] }, 'multi logoutput for "default" is not supported yet'],
       [
@@ -169,7 +169,7 @@ describe("rotation", () => {
     return readdirSync(join(dir, name)).sort();
   }
 
-  test("puts full files aside under their time and keeps the newest", async () => {
+  test("the log rotates a full file and keeps the newest backups", async () => {
     const names = await fill("kept", 5);
     assert.equal(names.length, 3);
     assert.equal(names[2], "etcd.log");
@@ -178,21 +178,21 @@ describe("rotation", () => {
     assert.equal(statSync(join(dir, "kept", "etcd.log")).mode & 0o777, 0o600);
   });
 
-  test("compresses old files when asked to", async () => {
+  test("log rotation compresses backups if configured", async () => {
     const names = await fill("packed", 3, { compress: true });
     const packed = names.filter((name) => name.endsWith(".log.gz"));
     assert.equal(packed.length, 2);
     assert.equal(gunzipSync(readFileSync(join(dir, "packed", packed[0]!))).toString(), line("line 0"));
   });
 
-  test("appends to an existing file", async () => {
+  test("a rotating log appends to an existing file", async () => {
     await fill("again", 1);
     await fill("again", 1);
     assert.equal(existsSync(join(dir, "again", "etcd.log")), true);
     assert.equal(readdirSync(join(dir, "again")).length, 2);
   });
 
-  test("knows its settings in any case, and passes over strange ones", () => {
+  test("rotation settings are case-insensitive, and unknown ones are ignored", () => {
     assert.deepEqual(parseRotationConfig('{"MaxSize": 5, "other": 1, "compress": true}'), {
       ok: true,
       value: { maxsize: 5, maxage: 0, maxbackups: 0, localtime: false, compress: true },
