@@ -24,7 +24,7 @@ import {
   runAll,
 } from "./testing/store-calls.ts";
 
-test("17780: the revision outlives its records, which older releases took to the last one", () => {
+test("17780: the revision survives a compaction by an older release that removed all its records", () => {
   const backend = new FakeBackend();
   const store = openStore(backend);
   for (const key of ["a", "b", "c"]) put(store, key, "1");
@@ -75,7 +75,7 @@ function apply(store: MvccStore, request: TxnRequest): string {
   return kvs(response.value).join();
 }
 
-test("18667: a txn reads an old revision alike however far a member's removal has come", () => {
+test("18667: a txn reads an old revision identically at any stage of a compaction", () => {
   const members = [0, 1, 4, 100].map(memberWith);
   assert.equal(members.at(-1)?.compaction, undefined);
   for (let revision = 1; revision <= NEWEST; revision++) {

@@ -77,7 +77,7 @@ test("a compaction keeps a tombstone exactly at its revision until the next", ()
   assert.deepEqual(kept(), ["5"]);
 });
 
-test("the revision never falls, whatever a compaction leaves", () => {
+test("the revision never decreases after a compaction", () => {
   const backend = new FakeBackend();
   const store = openStore(backend);
   for (let i = 0; i < 5; i++) put(store, `k${i}`, "v");
@@ -93,7 +93,7 @@ test("the revision never falls, whatever a compaction leaves", () => {
   assert.equal(put(restored(backend), "y", "1"), 10);
 });
 
-test("a compaction that was cut off is taken up again, and gives no hash", () => {
+test("an interrupted compaction resumes, and records no hash", () => {
   const backend = new FakeBackend();
   const store = openStore(backend);
   for (let i = 0; i < 50; i++) put(store, `k${i % 7}`, `v${i}`);
@@ -153,7 +153,7 @@ test("a put attaches the key to a lease that was granted again, even if the key-
   assert.equal(attached.size, 0);
 });
 
-test("leases learn of their keys at the start, of current key-values only", () => {
+test("at startup, only current key-values are attached to their leases", () => {
   const backend = new FakeBackend();
   const attached = new Map<string, bigint>();
   const leases: LeaseAttachments = {
@@ -179,7 +179,7 @@ test("leases learn of their keys at the start, of current key-values only", () =
   assert.deepEqual(attached, expected);
 });
 
-test("while many keys are deleted readers see them all", () => {
+test("readers see all keys until a large delete completes", () => {
   const store = openStore(new FakeBackend());
   for (let i = 0; i < 1000; i++) put(store, `k${i}`, "v");
   const before = store.currentRevision;
@@ -223,7 +223,7 @@ test("a range in slices shows one revision, and a compaction waits for it", () =
   store.invariants();
 });
 
-test("pages at a pinned revision count right while keys come and go", () => {
+test("paginated ranges at a pinned revision have the right count during writes", () => {
   const store = openStore(new FakeBackend());
   for (let i = 0; i < 300; i++) put(store, `k${String(i).padStart(3, "0")}`, "v");
   const revision = store.currentRevision;
@@ -241,7 +241,7 @@ test("pages at a pinned revision count right while keys come and go", () => {
   assert.equal(seen.length, 300);
 });
 
-test("a count inside a txn is not taken for one of the revision that it makes", () => {
+test("a count inside a txn is not cached as the count of the txn's revision", () => {
   const store = openStore(new FakeBackend());
   for (const key of ["a", "b", "c"]) put(store, key, "1");
   const page = createRangeRequest({ ...WHOLE, limit: 1 });
@@ -275,7 +275,7 @@ test("a key with very many revisions is read, put and compacted like any other",
   assert.equal(put(store, "k", "x"), 5002);
 });
 
-test("a stored record that is not a key-value ends the start with a clear error", () => {
+test("a stored record that is not a key-value fails startup with a clear error", () => {
   const backend = new FakeBackend();
   backend.putRecord(2, 0, false, utf8Bytes("junk"), 0, 4);
   assert.throws(() => restored(backend), /the record of revision 2\.0 .* no key-value pair/);
@@ -291,7 +291,7 @@ test("a slice of a range is bounded in bytes as well as in keys", () => {
   assert.deepEqual(Buffer.concat(response?.chunks?.() ?? []), Buffer.from(bytesOf(response)));
 });
 
-test("a slice of a sort compares few long values that begin alike", () => {
+test("a sort slice compares few long values with a common prefix", () => {
   const store = openStore(new FakeBackend());
   const ends = ["2", "", "1", "22", "12"];
   for (let i = 0; i < 40; i++) put(store, `k${i}`, "v".repeat(8192 * 50) + ends[i % 5]);
@@ -307,7 +307,7 @@ test("a slice of a sort compares few long values that begin alike", () => {
   );
 });
 
-test("a range that wants the first of many keys keeps no others", () => {
+test("a sorted range with limit 1 retains no other keys", () => {
   const store = openStore(new FakeBackend());
   for (const key of ["c", "a", "d", "b"]) put(store, key, "v");
   put(store, "a", "v");
@@ -327,7 +327,7 @@ test("a range that wants the first of many keys keeps no others", () => {
   }
 });
 
-test("a stream in another order than by key has each key once", () => {
+test("a range stream not sorted by key has each key once", () => {
   const store = openStore(new FakeBackend());
   for (let i = 1; i <= 12; i++) put(store, `k${10 + i}`, `v${10 + ((i * 7) % 13)}`);
   const task = store.rangeStream(createRangeRequest({ ...WHOLE, sortTarget: SortTarget.VALUE }), 1_000_000);

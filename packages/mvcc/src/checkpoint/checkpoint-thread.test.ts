@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { BlockKind } from "./checkpoint-format.ts";
 import { CheckpointWriter } from "./checkpoint-thread.ts";
 
-test("a block that goes to the thread stays whole here: a transfer would slow down the event loop", async () => {
+test("a checkpoint block is copied to the thread, since a transfer would slow the event loop", async () => {
   const directory = mkdtempSync(join(tmpdir(), "etcd-checkpoint-"));
   const payload = new Uint8Array(100);
   const failure = await new Promise<string | undefined>((resolve) => {

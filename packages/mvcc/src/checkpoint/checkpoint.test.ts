@@ -30,7 +30,7 @@ function worldOf(seed: number, tail: number): World {
   return world;
 }
 
-test("an index of a checkpoint and a tail is the one that a full read makes", () => {
+test("an index restored from a checkpoint and its tail equals one from a full read", () => {
   for (let seed = 0; seed < (IS_LONG ? 16 : 3); seed++) {
     const world = worldOf(seed, seed % 3 === 0 ? 0 : seed * 20);
     const live = contentsOf(world.index);
@@ -67,7 +67,7 @@ test("a store continues from a checkpoint as from a full read: writes, compactio
   }
 });
 
-test("values come back into memory from the database's records", () => {
+test("values are reloaded into memory from the database", () => {
   const world = worldOf(5, 100);
   world.close();
   const quick = new World(world.disk, readCheckpoint(world.disk));
@@ -78,7 +78,7 @@ test("values come back into memory from the database's records", () => {
   for (let slot = 0; slot < quick.index.slots.end; slot++) assert.ok(!quick.index.records.isCold(slot));
 });
 
-test("a file cut off anywhere, or with any bit flipped, is discarded", () => {
+test("a checkpoint that is truncated anywhere, or has any bit flipped, is discarded", () => {
   const world = worldOf(11, 20);
   world.close();
   const whole = bytesOf(world.disk);
@@ -111,7 +111,7 @@ test("a file cut off anywhere, or with any bit flipped, is discarded", () => {
   }
 });
 
-test("another member's, another compaction's, a later database's: discarded", () => {
+test("a checkpoint of another member, another compaction or a later database is discarded", () => {
   const world = worldOf(12, 0);
   world.close();
   for (const change of [
@@ -125,14 +125,14 @@ test("another member's, another compaction's, a later database's: discarded", ()
   readCheckpoint(world.disk);
 });
 
-test("a database that a compaction has been through since is read whole", () => {
+test("a database compacted since its checkpoint is read in full", () => {
   const world = worldOf(13, 100);
   world.compact(world.store.currentRevision - 50);
   world.close();
   assert.throws(() => readCheckpoint(world.disk), /compacted since/);
 });
 
-test("a database with another history, or an older one, is read whole", () => {
+test("a database with another history, or an older one, is read in full", () => {
   const [own, other] = [1, 2].map((seed) => {
     const random = new SeededRandom(seed);
     const world = new World(new FaultyDisk());
@@ -155,7 +155,7 @@ interface Written {
   readonly older: FaultyDisk;
 }
 
-test("a database received or put in place takes the checkpoint away", () => {
+test("receiving or replacing the database removes the checkpoint", () => {
   const world = worldOf(16, 0);
   world.close();
   removeCheckpoint(world.disk, CHECKPOINT);
@@ -164,7 +164,7 @@ test("a database received or put in place takes the checkpoint away", () => {
   removeCheckpoint(world.disk, CHECKPOINT);
 });
 
-test("a checkpoint in progress may be gone when it is abandoned", () => {
+test("abandoning a checkpoint succeeds even if its file was already removed", () => {
   const disk = new FaultyDisk();
   disk.makeDirectory("/member");
   const writing = new CheckpointWriting(disk, CHECKPOINT);
@@ -187,7 +187,7 @@ test("a full disk leaves the last checkpoint, and no space used", () => {
   readCheckpoint(world.disk);
 });
 
-test("whenever the power fails, what is read of a checkpoint is what a full read finds", () => {
+test("after any power failure, a restored checkpoint agrees with a full read", () => {
   let used = 0;
   for (let seed = 0; seed < 10; seed++) {
     const random = new SeededRandom(seed);

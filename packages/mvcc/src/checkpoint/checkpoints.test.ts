@@ -120,7 +120,7 @@ test("few changes wait for the interval, and no changes cause no checkpoint", ()
   assert.deepEqual(host.pass(3000), []);
 });
 
-test("a compaction ends the one in progress, and the next begins after the pause", () => {
+test("a compaction ends the checkpoint in progress, and the next begins after the pause", () => {
   const host = new Host();
   host.write(150);
   host.pass(200);
@@ -132,7 +132,7 @@ test("a compaction ends the one in progress, and the next begins after the pause
   readCheckpoint(host.world.disk);
 });
 
-test("at a clean stop only what is worth it is written", () => {
+test("a clean stop writes a checkpoint only if enough has changed", () => {
   const host = new Host();
   host.write(150);
   host.commit();
@@ -160,7 +160,7 @@ test("a member may stop while the end of a checkpoint is being written, and begi
   assert.deepEqual(host.pass(5000), []);
 });
 
-test("small stores have none", () => {
+test("small stores write no checkpoint", () => {
   const host = new Host();
   host.write(5);
   host.commit();

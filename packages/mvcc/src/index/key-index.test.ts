@@ -21,7 +21,7 @@ function addKey(slots: KeySlots, arena: Arena, key: Uint8Array): number {
   return slot;
 }
 
-test("the arena gives space of freed records to others, of any size", () => {
+test("the arena reuses the space of freed records for records of any size", () => {
   const arena = new Arena();
   const random = new SeededRandom(3);
   const live: number[] = [];
@@ -47,7 +47,7 @@ test("the arena gives space of freed records to others, of any size", () => {
   assert.equal(arena.usedBytes, 0);
 });
 
-test("long keys share slabs, whose numbers are few", () => {
+test("long keys share slabs, so that slab numbers do not run out", () => {
   const arena = new Arena();
   for (const length of [33_000, 100_000, 400_000]) for (let i = 0; i < 20; i++) arena.allocate(length, i);
   assert.ok(arena.slabs.length < 20);
@@ -85,7 +85,7 @@ test("sparse slabs are evacuated, and their memory serves others", () => {
   assert.equal(Buffer.from(index.records.key(index.find(utf8Bytes("key-20")))).toString(), "key-20");
 });
 
-test("values beyond the bound become cold, those just read last", () => {
+test("values beyond the memory limit are evicted, recently read ones last", () => {
   const index = new KeyIndex({ nodeEntriesMax: 8, valueBytesMax: 20_000, hashSeed: 1 });
   for (let i = 0; i < 200; i++) {
     index.put(utf8Bytes(`key-${i}`), Buffer.alloc(300, "v"), i % 2 === 0 ? 5n : 0n, i + 2, 0);
@@ -109,7 +109,7 @@ test("values beyond the bound become cold, those just read last", () => {
   );
 });
 
-test("one large value takes the place of many, though all of them were just read", () => {
+test("one large value evicts many, even if all were just read", () => {
   const index = new KeyIndex({ nodeEntriesMax: 8, valueBytesMax: 500_000, hashSeed: 1 });
   const keys = Array.from({ length: 1400 }, (_, i) => utf8Bytes(`key-${i}`));
   for (const [i, key] of keys.entries()) index.put(key, Buffer.alloc(300, "v"), 0n, i + 2, 0);
@@ -122,7 +122,7 @@ test("one large value takes the place of many, though all of them were just read
   index.invariants();
 });
 
-test("large values leave before the arena has no more numbers for them", () => {
+test("large values are evicted before the arena runs out of slab numbers", () => {
   const index = new KeyIndex({ nodeEntriesMax: 8, valueBytesMax: Number.POSITIVE_INFINITY, hashSeed: 1 });
   index.arena.reachBytesMax = 5 * SLAB_BYTES;
   const slots = Array.from({ length: 20 }, (_, i) => {
@@ -134,7 +134,7 @@ test("large values leave before the arena has no more numbers for them", () => {
   index.invariants();
 });
 
-test("a cold value that a client reads comes back, and values that are hardly longer than nothing stay", () => {
+test("an evicted value is cached again when read, and tiny values are never evicted", () => {
   const index = new KeyIndex({ nodeEntriesMax: 8, valueBytesMax: 1000, hashSeed: 1 });
   const [old, small] = [utf8Bytes("old"), utf8Bytes("small")];
   const slot = index.put(old, Buffer.alloc(300, "v"), 0n, 2, 0);
@@ -154,7 +154,7 @@ test("a cold value that a client reads comes back, and values that are hardly lo
   index.invariants();
 });
 
-test("a history of any length finds what a revision sees and forgets from the front", () => {
+test("a key history of any length finds the version at a revision, and compacts from the front", () => {
   const slots = new KeySlots();
   const history = new KeyHistory(slots);
   const random = new SeededRandom(5);
@@ -223,7 +223,7 @@ test("versions beyond 32 bits are kept", () => {
   assert.equal(index.slots.version(slot), 2 ** 33 + 1);
 });
 
-test("known keys are found, through splits, removals and floods of keys with one place", () => {
+test("keys are found after splits, removals and hash collisions", () => {
   const seed = 77;
   const flood: string[] = [];
   for (let i = 0; flood.length < 150; i++) {
@@ -307,7 +307,7 @@ test("a segment with clustered keys is split, and a key that overflows its half 
   hash.invariants(0);
 });
 
-test("slots are sorted by their keys, whatever these share", () => {
+test("slots are sorted by key, whatever prefixes the keys share", () => {
   const random = new SeededRandom(9);
   for (const count of [0, 1, 5, 600, 20_000]) {
     const slots = new KeySlots();

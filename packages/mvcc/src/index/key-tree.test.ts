@@ -131,7 +131,7 @@ for (const capacity of [4, 5, 8, 64]) {
   });
 }
 
-test("keys in ascending and in descending order", () => {
+test("the key tree handles inserts in ascending and descending order", () => {
   for (const descending of [false, true]) {
     const keys = new Keys(8);
     for (let i = 0; i < 3000; i++) {
@@ -142,7 +142,7 @@ test("keys in ascending and in descending order", () => {
   }
 });
 
-test("a queue: keys come at one end and go at the other", () => {
+test("the key tree handles a queue: inserts at one end and removals at the other", () => {
   const keys = new Keys(6);
   const name = (i: number) => Buffer.from(`q/${String(i).padStart(6, "0")}`);
   for (let i = 0; i < 3000; i++) {

@@ -6,7 +6,7 @@ import { RecordHash, type RecordHashOptions } from "@etcd-ts/storage";
 import { FaultyDisk } from "@etcd-ts/storage/testing";
 import { World } from "../testing/checkpoint-world.ts";
 
-test("the hash of the file equals that of the loop, while writes and removals go on", () => {
+test("the hash computed from the file equals the event loop's, during writes and removals", () => {
   const random = new SeededRandom(1);
   const world = new World(new FaultyDisk());
   const { store, backend, storage } = world;

@@ -5,7 +5,7 @@ import { KeyValueList } from "./key-value-list.ts";
 
 const TAG = 0x12;
 
-test("a list that always has gaps at a pause does not keep the pages that it has read", () => {
+test("a key-value list that always has gaps at a pause does not retain the pages it has read", () => {
   const list = new KeyValueList(new Arena(), TAG);
   const expected: Buffer[] = [];
   const pages: Buffer[] = [];

@@ -52,7 +52,7 @@ function written(ops: readonly RequestOp[], before: readonly string[]): string[]
   return found;
 }
 
-test("overlaps are found as by looking at all pairs of writes", () => {
+test("overlap detection agrees with comparing all pairs of writes", () => {
   const counts = [0, 0];
   for (let round = 0; round < 5000; round++) {
     const ops = randomOps(3);

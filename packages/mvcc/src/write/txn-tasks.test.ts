@@ -26,7 +26,7 @@ test("all comparisons of a txn share the budget of a slice", () => {
   }
 });
 
-test("a txn for whose response no client waits writes, and reads no ranges", () => {
+test("a txn without a waiting client applies its writes and skips its ranges", () => {
   const store = openStore(new FakeBackend());
   for (let i = 0; i < 100; i++) put(store, `k${i}`, "v");
   const value = createRangeRequest(WHOLE);
@@ -38,7 +38,7 @@ test("a txn for whose response no client waits writes, and reads no ranges", () 
   assert.deepEqual(kvs(range(store, { key: utf8Bytes("new") })), ["new=v"]);
 });
 
-test("a txn whose response grows too long reads no more, and writes all the same", () => {
+test("a txn with an oversized response stops reading, but applies its writes", () => {
   const store = openStore(new FakeBackend());
   for (let i = 0; i < 100; i++) put(store, `k${i}`, "v".repeat(1000));
   const ranges = Array(50).fill({ case: "requestRange", value: createRangeRequest(WHOLE) });

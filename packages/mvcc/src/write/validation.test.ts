@@ -38,7 +38,7 @@ function txn(success: RequestOp[], failure: RequestOp[] = []): TxnRequest {
 
 const key = utf8Bytes("k");
 
-test("a range needs a key and a known order", () => {
+test("a range needs a key and a valid sort order", () => {
   assert.equal(validateRange(createRangeRequest({ key })), undefined);
   assert.equal(validateRange(createRangeRequest({ rangeEnd: key })), ERRORS.emptyKey);
   assert.equal(validateRange(createRangeRequest({ key, sortOrder: 3 })), ERRORS.invalidSortOption);
@@ -52,7 +52,7 @@ test("a range needs a key and a known order", () => {
   assert.equal(validateRange(createRangeRequest({ key, sortOrder: 2, sortTarget: 4, limit: -1 })), undefined);
 });
 
-test("a put gives no value and no lease that it says to ignore", () => {
+test("a put with ignore_value or ignore_lease must not give a value or a lease", () => {
   assert.equal(validatePut(createPutRequest({ key })), undefined);
   assert.equal(validatePut(createPutRequest({ value: key })), ERRORS.emptyKey);
   assert.equal(validatePut(createPutRequest({ key, value: key, ignoreValue: true })), ERRORS.valueProvided);
@@ -67,7 +67,7 @@ test("a delete needs a key", () => {
   assert.equal(validateDeleteRange(createDeleteRangeRequest({ rangeEnd: key })), ERRORS.emptyKey);
 });
 
-test("the longest of the three lists of a txn counts", () => {
+test("the operation limit applies to the longest of a txn's three lists", () => {
   const compare = [createCompare({ key }), createCompare({ key })];
   assert.equal(validateTxn(createTxnRequest({ compare }), 2), undefined);
   assert.equal(validateTxn(createTxnRequest({ compare }), 1), ERRORS.tooManyOps);
@@ -75,7 +75,7 @@ test("the longest of the three lists of a txn counts", () => {
   assert.equal(validateTxn(txn([get("a")], [get("a"), get("b"), get("c")]), 2), ERRORS.tooManyOps);
 });
 
-test("a nested txn has what its parent leaves", () => {
+test("a nested txn is limited to the operations that its parent leaves", () => {
   const two = nested([get("a"), get("b")]);
   assert.equal(validateTxn(txn([two]), 3), undefined);
   assert.equal(validateTxn(txn([two]), 2), ERRORS.tooManyOps);
@@ -84,7 +84,7 @@ test("a nested txn has what its parent leaves", () => {
   assert.equal(validateTxn(txn([nested([nested([get("a")])])]), 2), ERRORS.tooManyOps);
 });
 
-test("comparisons are looked at before operations, success before failure", () => {
+test("txn validation checks comparisons first, then success, then failure", () => {
   const noKey: RequestOp = { case: "requestPut", value: createPutRequest() };
   const unset: RequestOp = { case: undefined, value: undefined };
   assert.equal(
@@ -96,7 +96,7 @@ test("comparisons are looked at before operations, success before failure", () =
   assert.equal(validateTxn(txn([nested([unset])]), 9), ERRORS.keyNotFound);
 });
 
-test("options of all levels come before duplicate keys of any", () => {
+test("txn validation checks options at all levels before duplicate keys", () => {
   const unknownOrder = createRangeRequest({ key, sortOrder: 9 });
   const twice = nested([put("a"), put("a")]);
   const badRange: RequestOp = { case: "requestRange", value: unknownOrder };
@@ -137,7 +137,7 @@ const overlaps: readonly (readonly [string, boolean, TxnRequest])[] = [
 ];
 
 for (const [name, isDuplicate, request] of overlaps) {
-  test(`duplicate keys: ${name}`, () => {
+  test(`txn validation detects duplicate keys correctly: ${name}`, () => {
     assert.equal(validateTxn(request, 128), isDuplicate ? ERRORS.duplicateKey : undefined);
   });
 }
