@@ -21,20 +21,20 @@ function urls(list: string): readonly Url[] {
   return parsed.value;
 }
 
-test("a name may repeat for several addresses", () => {
+test("a member name may repeat in --initial-cluster for several URLs", () => {
   assert.equal(
     showInitialCluster(cluster("b=http://b:1,a=http://a:2,a=http://a:1")),
     "a=http://a:1,a=http://a:2,b=http://b:1",
   );
 });
 
-test("an invalid address is rejected", () => {
+test("an invalid URL in --initial-cluster is rejected", () => {
   const reason = "error setting up initial cluster: URL scheme must be http, https, unix, or unixs: ";
   for (const text of ["m1=", "http://a:1"])
     assert.deepEqual(parseInitialCluster(text), { ok: false, reason });
 });
 
-test("a member must be in it with what it advertises", async () => {
+test("--initial-cluster must contain the member with its advertised URLs", async () => {
   const table: ReadonlyArray<readonly [string, string, string | undefined]> = [
     ["m1=http://10.0.0.1:1,m2=http://10.0.0.2:1", "http://10.0.0.1:1", undefined],
     [

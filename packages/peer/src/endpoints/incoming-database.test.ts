@@ -15,7 +15,7 @@ function receiving(t: TestContext) {
   return { directory, database, write };
 }
 
-test("chunks that arrive during a write follow it in order", async (t) => {
+test("snapshot chunks that arrive during a write are written in order", async (t) => {
   const { directory, database, write } = receiving(t);
   const chunks = Array.from({ length: 3000 }, (_, i) => randomBytes(i % 50));
   const writes = [];

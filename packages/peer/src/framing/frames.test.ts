@@ -32,7 +32,7 @@ function assertSame(actual: readonly Message[], expected: readonly Message[]): v
   assert.deepEqual(actual.map(hex), expected.map(hex));
 }
 
-test("an append that continues where the last one ended is sent as its entries alone", () => {
+test("an append that continues where the last one ended is encoded as its entries only", () => {
   const encoder = new AppendEncoder();
   const first = encoder.encode([append(2, 1, 5, [3])]);
   assert.equal(first[0], 2);
@@ -42,7 +42,7 @@ test("an append that continues where the last one ended is sent as its entries a
   assert.equal(second.toString("hex"), `01${"0".repeat(15)}1${"0".repeat(15)}9${entry}${"0".repeat(15)}6`);
 });
 
-test("a decoder follows an encoder through any appends, whatever the chunks", () => {
+test("appends round-trip across any chunk boundaries", () => {
   const someAppend = fc.record({
     term: fc.integer({ min: 1, max: 3 }),
     logTerm: fc.integer({ min: 1, max: 3 }),
@@ -64,7 +64,7 @@ test("a decoder follows an encoder through any appends, whatever the chunks", ()
   );
 });
 
-test("messages of any kind arrive whole, whatever the chunks; heartbeats of the link do not", () => {
+test("all message types round-trip across any chunk boundaries, and link heartbeats are dropped", () => {
   const vote = new Message(MessageType.Vote, FOLLOWER, LEADER);
   const messages = [
     vote,
@@ -76,7 +76,7 @@ test("messages of any kind arrive whole, whatever the chunks; heartbeats of the 
     assertSame(decodeInChunks(new MessageFrames(), bytes, chunk), messages);
 });
 
-test("what is no frame ends the stream", () => {
+test("an invalid frame ends the stream", () => {
   const tooLong = Buffer.from("0000000020000001", "hex");
   assert.throws(() => new MessageFrames().push(tooLong), /a message of 536870913 bytes/);
   assert.throws(() => new AppendDecoder(LEADER, FOLLOWER).push(Buffer.of(3)), /unknown type 3/);

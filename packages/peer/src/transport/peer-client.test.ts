@@ -5,7 +5,7 @@ import { type AddressInfo, Socket } from "node:net";
 import { type TestContext, test } from "node:test";
 import { PEER_CONNECTIONS, PeerClient } from "./peer-client.ts";
 
-test("a member whose address leads nowhere cannot be reached, and nothing else happens", async () => {
+test("a peer with an unusable address is reported as unreachable, without other effects", async () => {
   const client = new PeerClient({ tlsOptions: () => ({}), localAddress: undefined, dialTimeoutMs: 2000 });
   const urls = ["http://127.0.0.1:99999", "http://a%zz:1", "http://[1:2]:5", "http://a\x01b:1", "x", ""];
   for (const scheme of ["http", "https"]) urls.push(`${scheme}://:1`, `${scheme}://ü<\u{1f600}:65536`);

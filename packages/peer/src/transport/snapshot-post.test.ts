@@ -28,7 +28,7 @@ async function postTo(onRequest: RequestListener, database: Readable): Promise<P
   }
 }
 
-test("a snapshot fails if the member never responds, or takes no more of the database", async () => {
+test("a snapshot fails if the member never responds, or stops reading the database", async () => {
   const timeout = { kind: "failed", reason: "i/o timeout" };
   const small = Readable.from([Buffer.alloc(1000)]);
   assert.deepEqual(await postTo((request) => request.resume(), small), timeout);

@@ -8,7 +8,7 @@ function response(term: number, index: number, reject = false): Message {
   return Object.assign(message, { term, index, reject });
 }
 
-test("of one turn's responses to appends, the furthest acceptance and all rejections are sent", () => {
+test("append responses of a turn are coalesced to the highest acceptance and all rejections", () => {
   const heartbeat = new Message(MessageType.HeartbeatResp, 2n);
   const [rejection, furthest, late] = [response(3, 14, true), response(3, 12), response(3, 9)];
   const sent = coalesceAppendResponses([response(3, 11), rejection, furthest, heartbeat, late]);
