@@ -28,7 +28,7 @@ function decodeHostile(codec: Codec<unknown>, bytes: Uint8Array): unknown {
   }
 }
 
-test("every message is written as an independent encoder writes it, and read back as it was", () => {
+test("every message encodes as with an independent encoder, and round-trips", () => {
   forEachType((codec, message) => {
     const bytes = codec.encode(message);
     assert.equal(
@@ -39,7 +39,7 @@ test("every message is written as an independent encoder writes it, and read bac
   });
 });
 
-test("a message is read from the middle of a buffer and written into the middle of one", () => {
+test("a message is decoded and encoded at an offset within a buffer", () => {
   forEachType((codec, message) => {
     const size = codec.sizeOf(message);
     const buf = Buffer.alloc(size + 20, 0xff);
@@ -52,14 +52,14 @@ test("a message is read from the middle of a buffer and written into the middle 
   }, 10);
 });
 
-test("a message cut at any byte is an error or a shorter message, never more", () => {
+test("a message truncated at any byte gives an error or a shorter message", () => {
   forEachType((codec, message) => {
     const bytes = codec.encode(message);
     for (let length = 0; length < bytes.length; length++) decodeHostile(codec, bytes.subarray(0, length));
   }, 10);
 });
 
-test("a message with a flipped bit is an error or another message, never more", () => {
+test("a message with a flipped bit gives an error or another message", () => {
   forEachType((codec, message) => {
     const bytes = Uint8Array.from(codec.encode(message));
     for (let bit = 0; bit < bytes.length * 8; bit++) {
@@ -71,7 +71,7 @@ test("a message with a flipped bit is an error or another message, never more", 
   }, 5);
 });
 
-test("arbitrary bytes are an error or a message that can be written", () => {
+test("arbitrary bytes decode to an error or to a message that can be encoded", () => {
   for (const codec of messageCodecs.values()) {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {

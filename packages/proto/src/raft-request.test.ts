@@ -59,14 +59,14 @@ function independently(field: number, body: PlainMessage, header: PlainMessage):
   return encodeIndependently("etcdserverpb.InternalRaftRequest", { [name]: body, header, id: 0n });
 }
 
-test("a body in two parts is merged; of two bodies the lower number counts", () => {
+test("a body in two parts is merged, and of two bodies the lower field number wins", () => {
   const twice = raftRequest.decodeInternalRaftRequest(bytes("2203 0a016b 2203 120176"));
   assert.equal(hex(twice.body), hex(put));
   const both = raftRequest.decodeInternalRaftRequest(bytes("2a00 2203 0a016b 3200"));
   assert.equal(both.field, RaftRequestField.put);
 });
 
-test("an id outside the header, as very old members wrote it, is the request's", () => {
+test("an ID outside the header, as very old members wrote it, is used as the request ID", () => {
   const read = raftRequest.decodeInternalRaftRequest(bytes("0807 2200 a206020805"));
   assert.equal(raftRequest.requestId(read), 7n);
 });
@@ -82,7 +82,7 @@ test("requests of the v2 API are known by their field, with an envelope and with
   assert.equal(decodeV2Request(enveloped.body).val, "3.4.0");
 });
 
-test("an entry cut at any byte is an error or a shorter request", () => {
+test("an entry truncated at any byte gives an error or a shorter request", () => {
   const entry = raftRequest.encodeInternalRaftRequest(
     request(2n ** 63n, { username: "root", field: RaftRequestField.put, body: put }),
   );

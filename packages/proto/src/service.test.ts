@@ -6,7 +6,7 @@ import type { Method } from "./service.ts";
 
 const methods = services.flatMap((service): Method[] => Object.values(service.methods));
 
-test("every service and method of the API is there", () => {
+test("every service and method of the API is defined", () => {
   const counts = Object.fromEntries(
     services.map((service) => [service.name, Object.keys(service.methods).length]),
   );
@@ -23,7 +23,7 @@ test("every service and method of the API is there", () => {
   });
 });
 
-test("a method knows its path, its kind and its codecs", () => {
+test("a method has its path, kind and codecs", () => {
   const { put, rangeStream } = KVService.methods;
   assert.equal(put.path, "/etcdserverpb.KV/Put");
   assert.equal(put.request.decode, decodePutRequest);

@@ -13,7 +13,7 @@ test("src/gen is what the generator writes from the .proto files", () => {
   }
 });
 
-test("declared names become camel case, initials included", () => {
+test("declared names become camel case, initialisms included", () => {
   const names = {
     range_end: "rangeEnd",
     ID: "id",

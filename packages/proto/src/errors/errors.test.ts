@@ -15,7 +15,7 @@ test("docs/reference/errors.md is what the table says", () => {
   assert.ok(committed === errorsDocument(), "stale: npm run generate:errors -w @etcd-ts/proto");
 });
 
-test("the table holds the 63 constants of upstream etcd, by nominal code", () => {
+test("the error table holds the 63 constants of upstream etcd, by nominal code", () => {
   const counts: Record<string, number> = {};
   for (const error of constants) {
     const name = codeName(error.nominalCode);
@@ -36,12 +36,12 @@ test("the table holds the 63 constants of upstream etcd, by nominal code", () =>
   });
 });
 
-test("texts are distinct and begin as upstream's do", () => {
+test("error texts are distinct and have upstream's prefixes", () => {
   assert.equal(new Set(rows.map((error) => error.message)).size, rows.length);
   for (const error of constants) assert.match(error.message, /^etcdserver: /);
 });
 
-test("two constants lose their code on the way; three had another in 3.5", () => {
+test("two errors are sent with code Unknown, and three had another code in 3.5", () => {
   const lost = constants.filter((error) => error.code !== error.nominalCode);
   assert.deepEqual(lost, [ERRORS.tooManyRequests, ERRORS.memberNotEnoughStarted]);
   assert.ok(lost.every((error) => error.code === Code.Unknown));
@@ -59,7 +59,7 @@ test("an error is found by its text", () => {
   assert.equal(new EtcdError(withoutCode(ERRORS.leaseNotFound)).row, ERRORS.leaseNotFound);
 });
 
-test("whatever is thrown becomes a status, but a failed assertion is thrown on", () => {
+test("any exception becomes a status, but a failed assertion is rethrown", () => {
   const cause = new Error("disk on fire");
   assert.deepEqual(statusOf(new EtcdError(ERRORS.noSpace, cause)), {
     code: Code.ResourceExhausted,
@@ -71,7 +71,7 @@ test("whatever is thrown becomes a status, but a failed assertion is thrown on",
   assert.throws(() => statusOf(new AssertionError("bug")), AssertionError);
 });
 
-test("a status in words, as cancel reasons hold it", () => {
+test("a status is formatted as in cancel reasons", () => {
   assert.equal(
     describeStatus(ERRORS.permissionDenied),
     "rpc error: code = PermissionDenied desc = etcdserver: permission denied",

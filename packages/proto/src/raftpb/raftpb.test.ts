@@ -49,7 +49,7 @@ test("a member's first entry is written as a real member wrote it", () => {
   assert.deepEqual(decodeConfChange(back.data!), change);
 });
 
-test("golden bytes of small messages", () => {
+test("small raft messages match their golden bytes", () => {
   assert.equal(hex(encodeEntry(new Entry(EntryType.Normal, 2, 2, undefined))), "080010021802");
   assert.equal(hex(encodeEntry(new Entry(EntryType.Normal, 2, 2, new Uint8Array(0)))), "0800100218022200");
   assert.equal(
@@ -75,7 +75,7 @@ test("golden bytes of small messages", () => {
   assert.deepEqual(decodeConfChangeV2(encodeConfChangeV2(v2)), v2);
 });
 
-test("golden bytes of a message", () => {
+test("a raft message matches its golden bytes", () => {
   const message = new Message(MessageType.App, 2n, 1n);
   message.term = 5;
   message.logTerm = 4;
@@ -106,7 +106,7 @@ test("missing scalars read as zero, packed ids and unknown fields are accepted",
   });
 });
 
-test("malformed input is rejected", () => {
+test("malformed raft messages are rejected", () => {
   for (const text of [
     "08",
     "0a05",
@@ -182,7 +182,7 @@ test("an encoded message decodes to the same message", () => {
   );
 });
 
-test("a truncated or damaged message is rejected or decodes, never worse", () => {
+test("a truncated or corrupt raft message is rejected or decodes, and never crashes", () => {
   fc.assert(
     fc.property(anyMessage, fc.nat(), fc.nat({ max: 255 }), (message, where, value) => {
       const encoded = encodeMessage(message);

@@ -21,7 +21,7 @@ function assertInvalid(decode: () => unknown, message = INVALID_WIRE_FORMAT): vo
   assert.throws(decode, (error) => error instanceof ProtoError && error.message === message);
 }
 
-test("a put is written field by field in number order, defaults left out", () => {
+test("a put is encoded in field number order, without defaults", () => {
   const put = rpc.createPutRequest({
     key: Buffer.from("k"),
     value: Buffer.from("v"),
@@ -35,7 +35,7 @@ test("a put is written field by field in number order, defaults left out", () =>
   assert.equal(hex(rpc.encodePutRequest(rpc.createPutRequest())), "");
 });
 
-test("records of a real data directory are read and written to the byte", () => {
+test("records of a real data directory round-trip byte for byte", () => {
   const metadata = "08a1d1cbb4ada9b6c762109bb3eaddcf9efde6dd01";
   assert.deepEqual(decodeWalMetadata(bytes(metadata)), {
     nodeId: 0x628ed94ad692e8a1n,
@@ -46,7 +46,7 @@ test("records of a real data directory are read and written to the byte", () => 
   assert.equal(hex(lease), "08a3ccbfb59ec0e8d06810d804");
 });
 
-test("numbers: negative, large, and beyond what a number holds", () => {
+test("varints handle negative, large and unsafe integers", () => {
   const revisions = (revision: string) => decodeKeyValue(bytes(`10${revision}`)).createRevision;
   assert.equal(revisions("ffffffffffffffffff01"), -1);
   assert.equal(revisions("80808080808080808001"), Number.MIN_SAFE_INTEGER);
@@ -73,7 +73,7 @@ test("bytes are views of the input; an empty field is as an absent one", () => {
   assert.deepEqual(put, { ...rpc.createPutRequest(), key: put.key });
 });
 
-test("the last value of a field counts, submessages are merged, a oneof holds its last member", () => {
+test("the last value of a field wins, submessages are merged, a oneof holds its last member", () => {
   assert.equal(text(rpc.decodePutRequest(bytes("0a0161 0a0162")).key), "b");
   const response = rpc.decodePutResponse(bytes("0a020801 0a021002"));
   assert.deepEqual(response.header, { clusterId: 1n, memberId: 2n, revision: 0, raftTerm: 0 });
@@ -106,13 +106,13 @@ test("filters are written packed and read in both forms", () => {
   assertInvalid(() => filters("2a0180"));
 });
 
-test("unknown fields of every wire type, and known numbers with another wire type, are passed over", () => {
+test("unknown fields of every wire type, and known numbers with another wire type, are skipped", () => {
   const unknown = "f80105 f9010102030405060708 fa0102aabb fb01 0801 fc01 fd0101020304";
   assert.equal(text(rpc.decodePutRequest(bytes(`${unknown} 0a016b ${unknown}`)).key), "k");
   assert.deepEqual(rpc.decodePutRequest(bytes("0801")), rpc.createPutRequest());
 });
 
-test("groups nest, and must end as they began", () => {
+test("groups nest, and need matching end tags", () => {
   assert.deepEqual(rpc.decodePutRequest(bytes("fb01 8302 8402 fc01")), rpc.createPutRequest());
   assertInvalid(() => rpc.decodePutRequest(bytes("fb01 8402")));
   assertInvalid(() => rpc.decodePutRequest(bytes("fb01")));
@@ -132,7 +132,7 @@ test("a length that reaches beyond its message is an error, even where the buffe
   assertInvalid(() => rpc.decodePutRequest(bytes("0a026b 61"), 0, 3));
 });
 
-test("strings: plain, long, beyond ASCII, and not UTF-8 at all", () => {
+test("strings handle ASCII, long, non-ASCII and invalid UTF-8 input", () => {
   for (const password of ["", "root", "é", "\ufffd", "日本語", "x".repeat(300), `${"x".repeat(300)}😀`]) {
     const request = rpc.createAuthenticateRequest({ name: "n", password });
     assert.deepEqual(rpc.decodeAuthenticateRequest(rpc.encodeAuthenticateRequest(request)), request);
@@ -142,7 +142,7 @@ test("strings: plain, long, beyond ASCII, and not UTF-8 at all", () => {
   }
 });
 
-test("messages nest to a limit", () => {
+test("message nesting is limited", () => {
   const nested = (depth: number): Uint8Array => {
     let txn = rpc.createTxnRequest();
     for (let i = 0; i < depth; i++)
@@ -153,7 +153,7 @@ test("messages nest to a limit", () => {
   assertInvalid(() => rpc.decodeTxnRequest(nested(NESTING_DEPTH_MAX / 2 + 1)), NESTED_TOO_DEEPLY);
 });
 
-test("the v2 request is written whole, but for its two nullable fields", () => {
+test("a v2 request encodes all fields except its two nullable ones", () => {
   const request = createV2Request({ id: 1n, method: "PUT", path: "/0/version", val: "3.4.0" });
   const encoded = encodeV2Request(request);
   const expected =
