@@ -30,15 +30,15 @@ async function join(script: string): Promise<string> {
   return results.join(" ");
 }
 
-test("events that have arrived are joined under the latest header, and none waits for more", async () => {
+test("available events are batched under the latest header, without waiting for more", async () => {
   assert.equal(await join("eee e ee"), "3:3 4:1 6:2");
 });
 
-test("progress notifications and fragments keep their place", async () => {
+test("progress notifications and fragments keep their order", async () => {
   assert.equal(await join("eeppeeffe"), "2:2 3:0 4:0 6:2 7:1 8:1 9:1");
 });
 
-test("a joined response is bounded", async () => {
+test("a batched watch response is bounded", async () => {
   assert.equal(await join("LeLLe"), "2:2 3:1 5:2");
   assert.equal(await join("e".repeat(1001)), "1000:1000 1001:1");
 });

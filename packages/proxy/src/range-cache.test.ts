@@ -8,7 +8,7 @@ async function read(cache: RangeCache, key: string, stored: string, end = ""): P
   return utf8String(cache.get(request) ?? (await cache.load(request, range, Promise.resolve(bytes(stored)))));
 }
 
-test("an entry expires after a second", async () => {
+test("a range cache entry expires after a second", async () => {
   let nowMs = 0;
   const cache = new RangeCache(() => nowMs);
   await read(cache, "a", "old");
@@ -40,7 +40,7 @@ test("a put invalidates its key and the ranges that contain it", async () => {
   assert.deepEqual(await readAll("new"), ["old", "new", "old", "new"]);
 });
 
-test("entries and bytes are bounded", async () => {
+test("the range cache is bounded in entries and bytes", async () => {
   const cache = new RangeCache(() => 0);
   for (let i = 0; i < 3000; i++) await read(cache, `${i}`, "");
   assert.equal(cache.size, 2048);
