@@ -30,7 +30,7 @@ function trackerWith(changes: readonly ConfChangeSingle[]): ProgressTracker {
   return tracker;
 }
 
-test("changes one by one and changes through a joint configuration lead to the same", () => {
+test("simple and joint configuration changes give the same result", () => {
   fc.assert(
     fc.property(anyChanges, anyChanges, (before, changes) => {
       const simple = trackerWith(before);
@@ -68,7 +68,7 @@ test("a configuration is restored from its state, joint or not", () => {
   );
 });
 
-test("a rejected or a successful change leaves what it was given as it was", () => {
+test("a configuration change does not mutate its input, whether it succeeds or not", () => {
   fc.assert(
     fc.property(anyChanges, anyChanges, (before, changes) => {
       const tracker = trackerWith(before);
@@ -86,7 +86,7 @@ test("a rejected or a successful change leaves what it was given as it was", () 
   );
 });
 
-test("the kind of change follows from transition and number", () => {
+test("the transition and the number of changes select a simple or a joint change", () => {
   const tracker = trackerWith([]);
   const changer = new Changer(tracker, 10);
   const change = { type: AddNode, nodeId: 2n };

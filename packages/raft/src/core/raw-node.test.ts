@@ -69,7 +69,7 @@ function settle({ node, storage, applied, sent }: Fixture): void {
   }
 }
 
-test("a new cluster of one bootstraps, elects itself and keeps the decoded form with the entry", () => {
+test("a new single-node cluster bootstraps, elects itself and keeps the decoded form with the entry", () => {
   const it = fixture([]);
   it.node.bootstrap([{ id: 1n, context: data("me") }]);
   settle(it);
@@ -85,7 +85,7 @@ test("a new cluster of one bootstraps, elects itself and keeps the decoded form 
   assert.deepEqual(it.node.status().hardState, { term: 2, vote: 1n, commit: 3 });
 });
 
-test("many entries are one append", () => {
+test("many entries are batched into one append", () => {
   const it = fixture([1n]);
   it.node.campaign();
   settle(it);
@@ -124,7 +124,7 @@ test("proposals beyond the limit of uncommitted payload are dropped, all or none
   assert.equal(it.node.propose(new Uint8Array(0)), undefined);
 });
 
-test("an only voter serves reads after the first commit of its term, not before", () => {
+test("a sole voter serves reads after the first commit of its term, not before", () => {
   const it = fixture([1n]);
   it.node.campaign();
   while (it.node.raft.state !== "StateLeader") {
@@ -144,7 +144,7 @@ test("an only voter serves reads after the first commit of its term, not before"
   );
 });
 
-test("a leader that was removed asks the only voter before it serves a read: that one may lead by now", () => {
+test("a removed leader confirms a read with the sole voter, which may be leader by now", () => {
   const it = fixture([1n, 2n]);
   const respond = (type: MessageType, index: number): void => {
     const message = new Message(type, 1n, 2n);
@@ -173,7 +173,7 @@ test("local messages and responses of unknown peers are rejected", () => {
   assert.equal(it.node.propose(data("a")), PROPOSAL_DROPPED);
 });
 
-test("with asynchronous writes a candidate requests votes after its own is on the disk", () => {
+test("with asynchronous writes a candidate requests votes after its own is durable", () => {
   const it = fixture([1n, 2n]);
   it.node.campaign();
   const { messages } = it.node.ready();
@@ -199,7 +199,7 @@ test("a change of membership is proposed, applied and reported", () => {
   );
 });
 
-test("a configuration that makes no sense is rejected", () => {
+test("an invalid raft configuration is rejected", () => {
   const rejected = (options: Partial<RaftConfig>, why: RegExp): void => {
     assert.throws(() => fixture([1n], options), why);
   };

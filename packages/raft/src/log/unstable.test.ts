@@ -15,7 +15,7 @@ function unstableWith(...chunks: Entry[][]): Unstable {
   return unstable;
 }
 
-test("entries are handed out once", () => {
+test("unstable entries are handed out once", () => {
   const unstable = unstableWith(entries(1, 5, 8));
   assert.deepEqual(unstable.nextEntries(), entries(1, 5, 8));
   unstable.acceptInProgress();
@@ -36,7 +36,7 @@ test("entries that are replaced while they are being written are handed out agai
   unstable.invariants();
 });
 
-test("only a write of what is in the log makes it stable", () => {
+test("an entry becomes stable only by a write that matches the log", () => {
   const unstable = unstableWith(entries(1, 5, 8), entries(2, 6, 9));
   unstable.acceptInProgress();
   unstable.stableTo(1, 7);

@@ -37,7 +37,7 @@ function agreedByCounting(voters: ReadonlySet<bigint>, acked: ReadonlyMap<bigint
   return 0;
 }
 
-test("the committed index of every majority of up to five voters is what counting says", () => {
+test("the committed index of every majority of up to five voters agrees with counting", () => {
   for (const voters of subsets(VOTERS_MAX)) {
     if (voters.size === 0) continue;
     for (const acked of assignments(VOTERS_MAX, [0, 1, 2, 3])) {
@@ -63,7 +63,7 @@ test("every joint quorum of up to five voters commits what both halves commit, a
   }
 });
 
-test("two quorums of one configuration meet, also when it is joint", () => {
+test("any two quorums of a configuration intersect, even a joint one", () => {
   for (const incoming of subsets(VOTERS_MAX)) {
     for (const outgoing of subsets(VOTERS_MAX)) {
       if (incoming.size === 0) continue;
@@ -76,7 +76,7 @@ test("two quorums of one configuration meet, also when it is joint", () => {
   }
 });
 
-test("an index is committed exactly when the vote about it is won", () => {
+test("an index is committed exactly when the equivalent vote is won", () => {
   for (const incoming of subsets(4)) {
     for (const outgoing of subsets(4)) {
       if (incoming.size === 0) continue;

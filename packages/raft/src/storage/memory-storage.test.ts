@@ -20,12 +20,12 @@ function storage(): MemoryStorage {
   return made;
 }
 
-test("terms are known from the snapshot to the end", () => {
+test("MemoryStorage has the terms from the snapshot to the last entry", () => {
   const terms = [2, 3, 4, 5, 6, 7].map((index) => storage().term(index));
   assert.deepEqual(terms, [TERM_COMPACTED, 3, 4, 5, 6, TERM_UNAVAILABLE]);
 });
 
-test("entries come in pages of at least one", () => {
+test("MemoryStorage returns at least one entry under any size limit", () => {
   const made = storage();
   const size = 4; // term and index, a tag and a byte each
   assert.deepEqual(made.entries(3, 5, NO_LIMIT), undefined);
@@ -46,7 +46,7 @@ test("an append replaces what it overlaps and skips what is compacted", () => {
   assert.throws(() => made.append(entries(7, 7, 8)), /gap/);
 });
 
-test("compaction and snapshots only go forward", () => {
+test("compaction and snapshots only move forward", () => {
   const made = storage();
   assert.equal(made.compact(5), undefined);
   assert.equal(made.firstIndex(), 6);

@@ -19,7 +19,7 @@ function catchOf(bug: PlantedBug): Violation | undefined {
 }
 
 for (const bug of PLANTED_BUGS) {
-  test(`without "${bug.rule}"`, (context) => {
+  test(`the checkers catch a violation of "${bug.rule}"`, (context) => {
     const remove = bug.plant();
     let caught: Violation | undefined;
     try {

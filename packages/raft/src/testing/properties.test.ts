@@ -25,12 +25,12 @@ function checked(schedule: Schedule): ScheduleResult {
 
 const repeated = process.env.ETCD_TS_RAFT_SCHEDULE;
 if (repeated !== undefined) {
-  test("the schedule of the environment", () => {
+  test("the schedule given in the environment is replayed", () => {
     runSchedule(JSON.parse(repeated));
   });
 }
 
-test("safety in every storm, and agreement after it", (context) => {
+test("raft is safe under every fault schedule, and converges afterwards", (context) => {
   let events = 0;
   let committed = 0;
   const start = performance.now();
@@ -46,7 +46,7 @@ test("safety in every storm, and agreement after it", (context) => {
   context.diagnostic(`${SCHEDULES} schedules, ${events} events, ${committed} committed, ${rate} events/s`);
 });
 
-test("a schedule repeats from its seed", () => {
+test("a schedule is deterministic for a seed", () => {
   for (let seed = 0; seed < 20; seed++) {
     assert.deepEqual(runSchedule(scheduleOf(seed, EVENTS)), runSchedule(scheduleOf(seed, EVENTS)));
   }

@@ -11,7 +11,7 @@ test("a member that receives no messages does not depose the leader", () => {
   fc.assert(fc.property(anySeed, runDeafMember), { numRuns: 100 });
 });
 
-test('without "the lease of a leader is respected"', () => {
+test('the checkers catch a violation of "the lease of a leader is respected"', () => {
   const { leaseHolds } = Raft.prototype;
   Raft.prototype.leaseHolds = () => false;
   try {

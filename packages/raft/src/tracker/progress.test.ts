@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { Inflights } from "./inflights.ts";
 import { Progress } from "./progress.ts";
 
-test("a window is what a list with the same limits would be", () => {
+test("Inflights agrees with a list model with the same limits", () => {
   const anyStep = fc.tuple(fc.boolean(), fc.nat(20), fc.nat(30));
   fc.assert(
     fc.property(
@@ -39,7 +39,7 @@ function progressAt(match: number, next: number): Progress {
   return new Progress(2n, match, next, new Inflights(2, 0), false);
 }
 
-test("a probe sends one append and waits; a replica sends until its window is full", () => {
+test("the probe state sends one append and waits; the replicate state fills its window", () => {
   const progress = progressAt(3, 4);
   progress.sentEntries(2, 10);
   assert.equal(progress.describe(), "StateProbe match=3 next=4 paused inactive");
@@ -52,7 +52,7 @@ test("a probe sends one append and waits; a replica sends until its window is fu
   progress.invariants();
 });
 
-test("a rejection moves next back, but never below what matches, and old ones do nothing", () => {
+test("a rejection lowers next, never below match, and stale rejections are ignored", () => {
   const probe = progressAt(3, 10);
   assert.equal(probe.maybeDecreaseTo(5, 4), false);
   assert.ok(probe.maybeDecreaseTo(9, 6));
@@ -66,7 +66,7 @@ test("a rejection moves next back, but never below what matches, and old ones do
   assert.equal(replica.next, 4);
 });
 
-test("after a snapshot the search continues behind it, unless it failed", () => {
+test("probing resumes after a snapshot's index, unless the snapshot failed", () => {
   const progress = progressAt(1, 2);
   progress.becomeSnapshot(10);
   assert.equal(progress.describe(), "StateSnapshot match=1 next=11 paused pendingSnap=10 inactive");

@@ -25,7 +25,7 @@ describe("own traces", () => {
   for (const file of traceFilesAt(OWN_TRACES)) test(basename(file), () => replay(file));
 });
 
-test("a difference is found, shown, and can be rewritten", () => {
+test("a trace mismatch is found, shown, and can be rewritten", () => {
   const trace = [
     "simple",
     "v1",
@@ -46,7 +46,7 @@ test("a difference is found, shown, and can be rewritten", () => {
   assert.equal(replayTrace(rewritten).mismatches.length, 0);
 });
 
-test("every command reports its misuse as output", () => {
+test("every trace command reports its misuse as output", () => {
   const outputs: readonly (readonly [string, string])[] = [
     ["fly-away", "unknown command"],
     ["log-level loud", "log levels must be either of [DEBUG INFO WARN ERROR FATAL NONE]"],
