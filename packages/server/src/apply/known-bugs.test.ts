@@ -41,7 +41,7 @@ test("22139: nested txns count against the quota at any depth", () => {
   }
 });
 
-test("a write for which there is no quota left raises the alarm, whether a client waits for it or not", () => {
+test("a write over the quota raises NOSPACE, whether or not a client waits for it", () => {
   const lone = new LoneMember({ quotaBackendBytes: QUOTA_BYTES });
   const request = nested(0, QUOTA_BYTES);
   const proposal = new InternalProposal(RaftRequestField.txn, request, () => {});

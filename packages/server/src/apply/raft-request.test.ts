@@ -45,7 +45,7 @@ test("a txn nested 100,000 deep is decoded, checked, applied and logged", () => 
   assert.match(entryText(data), /request_txn:.*\.\.\./);
 });
 
-test("a damaged entry is still rejected", () => {
+test("a corrupt entry is still rejected", () => {
   for (const hex of ["0a056b", "0000", "7b", "7c", "7e", "78ff"]) {
     const data = entryOf(RaftRequestField.put, Buffer.from(hex, "hex"));
     assert.throws(() => decodeRaftRequest(data, 1), MalformedEntryError, hex);

@@ -58,7 +58,7 @@ const { put, range, txn } = KVService.methods;
 const key = utf8Bytes("fruit");
 const value = utf8Bytes(SECRET);
 
-test("a line has the user, the address, the call, its keys and the outcome", () => {
+test("an audit line has the user, the address, the call, its keys and the outcome", () => {
   assert.deepEqual(lineOf(put, createPutRequest({ key, value })), {
     time: "now",
     user: "ann",
@@ -78,7 +78,7 @@ test("a line has the user, the address, the call, its keys and the outcome", () 
   );
 });
 
-test("the line of a txn has the keys of both branches, of compares, and of nested txns", () => {
+test("the audit line of a txn has the keys of both branches, of compares, and of nested txns", () => {
   const of = (letter: string) => utf8Bytes(letter);
   const inner = createTxnRequest({
     success: [{ case: "requestDeleteRange", value: { key: of("c"), rangeEnd: of("d"), prevKv: false } }],
@@ -96,7 +96,7 @@ test("the line of a txn has the keys of both branches, of compares, and of neste
   assert.deepEqual(writes, [{ key: "b" }, { key: "c", range_end: "d" }]);
 });
 
-test("keys that are no text are in base64; long ones and many are cut, and the line says so", () => {
+test("the audit log has binary keys in base64, and marks truncated keys and key lists", () => {
   const line = (bytes: Uint8Array) => lineOf(put, createPutRequest({ key: bytes, value })).writes;
   assert.deepEqual(line(Uint8Array.of(0xff, 0)), [{ key_base64: "/wA=" }]);
   assert.deepEqual(line(utf8Bytes("a".repeat(5000))), [{ key: "a".repeat(1024), key_bytes: 5000 }]);
@@ -111,7 +111,7 @@ test("keys that are no text are in base64; long ones and many are cut, and the l
   assert.deepEqual([(many.writes as unknown[]).length, many.keys_not_shown], [100, 30]);
 });
 
-test("other requests are shown without passwords and values", () => {
+test("the audit log shows other requests without passwords and values", () => {
   const { userAdd, authenticate } = AuthService.methods;
   const added = lineOf(
     userAdd,
@@ -130,13 +130,13 @@ test("other requests are shown without passwords and values", () => {
   assert.ok((large.request_bytes as number) > 10_000);
 });
 
-test("a request that cannot be read is a call all the same", () => {
+test("an undecodable request still gets an audit line", () => {
   const { trail, lines } = newTrail();
   trail.begin({ ...callerWith(), path: put.path }).end(Code.Internal);
   assert.equal(JSON.parse(lines[0]!).code, "Internal");
 });
 
-test("each watch has a line when it is decided", () => {
+test("each watch gets an audit line when it is accepted or rejected", () => {
   const { trail, lines } = newTrail();
   const call = { ...callerWith(), path: WatchService.methods.watch.path, caller: "ann" };
   trail.onWatch(call, createWatchCreateRequest({ key }), Code.PermissionDenied);

@@ -42,7 +42,7 @@ function range(key: string, end = "") {
   return keyRange(utf8Bytes(key), utf8Bytes(end));
 }
 
-test("auth needs a user root with the role root before it can be on", () => {
+test("enabling auth requires a root user with the root role", () => {
   const { store } = newStore();
   assert.equal(store.enable(), ERRORS.rootUserNotExist);
   store.addUser("root", PASSWORD, false);
@@ -52,7 +52,7 @@ test("auth needs a user root with the role root before it can be on", () => {
   assert.equal(store.enabled, true);
 });
 
-test("the revision counts changes of permissions, and nothing else", () => {
+test("the auth revision counts changes of permissions, and nothing else", () => {
   const { store } = newStore();
   const seen = [store.revision];
   const after = (change: unknown) => {
@@ -84,7 +84,7 @@ test("a user may do what one of the roles allows", () => {
   assert.equal(store.readError("bob", now, range("a")), ERRORS.permissionDenied);
 });
 
-test("whoever was identified before a change retries", () => {
+test("a request with an outdated auth revision must retry", () => {
   const { store } = newStoreWithUsers();
   const before = store.revision;
   store.revokePermission("reader", utf8Bytes("a"), utf8Bytes("c"));
@@ -102,7 +102,7 @@ test("an administrator holds the role root", () => {
   assert.equal(store.adminError(""), undefined);
 });
 
-test("while auth is on, root stays root", () => {
+test("the root user and role cannot be removed while auth is enabled", () => {
   const { store } = newStoreWithUsers();
   store.addRole("root");
   assert.equal(store.deleteUser("root"), ERRORS.invalidAuthMgmt);
@@ -112,14 +112,14 @@ test("while auth is on, root stays root", () => {
   assert.equal(store.deleteUser("root"), undefined);
 });
 
-test("a deleted role is taken from those who held it, and they stay logged in", () => {
+test("a deleted role is revoked from its users, who stay logged in", () => {
   const { store, received } = newStoreWithUsers();
   assert.equal(store.deleteRole("reader"), undefined);
   assert.deepEqual(store.user("ann")?.roles, []);
   assert.deepEqual(received, []);
 });
 
-test("a new password, a deletion and the end of auth end tokens", () => {
+test("a password change, a user deletion and disabling auth invalidate tokens", () => {
   const { store, received } = newStoreWithUsers();
   store.changePassword("ann", PASSWORD);
   store.deleteUser("ann");
@@ -127,14 +127,14 @@ test("a new password, a deletion and the end of auth end tokens", () => {
   assert.deepEqual(received, ["ann", "ann", "(off)"]);
 });
 
-test("a user without a password gets none by a change", () => {
+test("a password change does not give a password to a no-password user", () => {
   const { store } = newStore();
   store.addUser("cert", EMPTY_BYTES, true);
   store.changePassword("cert", PASSWORD);
   assert.equal(store.user("cert")?.password.length, 0);
 });
 
-test("a permission needs a key, and an end behind it", () => {
+test("a permission needs a key, and a range end after it", () => {
   const { store } = newStore();
   store.addRole("a");
   assert.equal(store.grantPermission("a", undefined), ERRORS.permissionNotGiven);
@@ -145,7 +145,7 @@ test("a permission needs a key, and an end behind it", () => {
   assert.equal(store.grantPermission("none", permission(0, "b", "c")), ERRORS.roleNotFound);
 });
 
-test("a second permission for a range takes the place of the first", () => {
+test("a second permission for a range replaces the first", () => {
   const { store } = newStore();
   store.addRole("a");
   store.grantPermission("a", permission(PermissionType.READ, "k", ""));
@@ -178,7 +178,7 @@ test("only a role's first permission at a key is replaced, as in 3.7.1", () => {
   assert.deepEqual(held(), [[READ, "m"]]);
 });
 
-test("a store restores what another one has written", () => {
+test("an auth store restores what another one has persisted", () => {
   const { backend, store } = newStoreWithUsers();
   const { store: restored } = newStore();
   for (const [path, value] of backend.small) {

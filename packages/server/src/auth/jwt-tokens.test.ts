@@ -26,7 +26,7 @@ function tokens(signMethod: string, keys = keysFor(signMethod)): JwtTokens {
 }
 
 for (const method of ["HS256", "HS512", "RS256", "PS384", "ES256", "ES384", "ES512", "EdDSA"]) {
-  test(`${method}: a token is good for who has the key, and for nobody else`, () => {
+  test(`${method}: a JWT verifies only with the matching key`, () => {
     const keys = keysFor(method);
     const token = tokens(method, keys).issue("ann", 7, NOW_MS)!;
     const verifier = method.startsWith("HS") ? keys : { ...keys, privateKey: undefined };
@@ -42,7 +42,7 @@ for (const method of ["HS256", "HS512", "RS256", "PS384", "ES256", "ES384", "ES5
   });
 }
 
-test("a token has one spelling, so nobody can make many of one", () => {
+test("a JWT has one canonical encoding, so it is not malleable", () => {
   const signer = tokens("HS256");
   const token = signer.issue("ann", 1, NOW_MS)!;
   for (const extra of ["=", "!", " ", "%%%%", ".x"])
@@ -64,7 +64,7 @@ test("a token of another algorithm is rejected, even if the key fits", () => {
   assert.equal(tokens("RS256", { publicKey, privateKey }).read(`${none}.${claims}.`), undefined);
 });
 
-test("keys must belong together", () => {
+test("mismatched or missing JWT keys are rejected", () => {
   const { privateKey } = keysFor("ES256");
   assert.throws(
     () => tokens("ES256", { publicKey: keysFor("ES256").publicKey, privateKey }),
@@ -73,7 +73,7 @@ test("keys must belong together", () => {
   assert.throws(() => tokens("RS256", { publicKey: undefined, privateKey: undefined }), /missing key data/);
 });
 
-test("claims of the wrong shape are no token", () => {
+test("a JWT with malformed claims is rejected", () => {
   const ours = tokens("HS256");
   const header = Buffer.from('{"alg":"HS256","typ":"JWT"}').toString("base64url");
   const read = (claims: string) => {

@@ -17,7 +17,7 @@ test("ranges that touch or overlap cover a request together", () => {
   assert.equal(set.covers(range("x", "y")), false);
 });
 
-test("a request without end needs a range without end", () => {
+test("an open-ended request needs an open-ended permission", () => {
   assert.equal(new KeyRangeSet([range("a", "\xff")]).covers(range("b", "\0")), false);
   assert.equal(new KeyRangeSet([range("a", "\0")]).covers(range("b", "\0")), true);
   assert.equal(new KeyRangeSet([range("b", "\0")]).covers(range("a", "\0")), false);

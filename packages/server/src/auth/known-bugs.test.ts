@@ -59,12 +59,12 @@ test("GHSA-xg4h-6gfc-h4m8: the permission to read one key does not allow a user 
   assert.equal(permissions.watch({ key: keyString(utf8Bytes("a")), end: NO_END }), ERRORS.permissionDenied);
 });
 
-test("3.5.28: a compaction is an administrator's", () => {
+test("3.5.28: compaction requires an administrator", () => {
   const need = requiredPermissions(RaftRequestField.compaction).beforeProposing;
   assert.equal(rejectionOf(auth, ann, need), ERRORS.permissionDenied);
 });
 
-test("older: a lease's keys are shown to those who may read them, and end by those who may write them", () => {
+test("older: listing a lease's keys needs read permission on them, and revoking it write permission", () => {
   const permissions = new PermissionCheck(auth, leases, ann);
   assert.equal(permissions.timeToLive({ id: LEASE, keys: true }), ERRORS.permissionDenied);
   assert.equal(permissions.timeToLive({ id: LEASE, keys: false }), undefined);
@@ -74,7 +74,7 @@ test("older: a lease's keys are shown to those who may read them, and end by tho
   assert.equal(apply(RaftRequestField.leaseRevoke, { id: LEASE }), ERRORS.permissionDenied);
 });
 
-test("older: a token from before auth was off is nobody's when it is on again", () => {
+test("older: a token is invalid after auth is disabled and enabled again", () => {
   const token = logins.add("ann", "abcdefghijklmnop", 5, auth.revision, 0)!;
   const find = () => logins.find(token, 5, auth.revision, 0);
   assert.deepEqual(find(), ann);
@@ -83,7 +83,7 @@ test("older: a token from before auth was off is nobody's when it is on again", 
   assert.equal(find(), undefined);
 });
 
-test("older: no line of a log shows a password or its hash", () => {
+test("older: no log line shows a password or its hash", () => {
   const request = createAuthUserAddRequest({ name: "bob", password: "secret", hashedPassword: "secret" });
   const bytes = AuthUserAddRequestCodec.encode(request);
   assert.equal(requestText(AuthUserAddRequestCodec.typeName, bytes), 'name:"bob"');

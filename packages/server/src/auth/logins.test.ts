@@ -4,7 +4,7 @@ import { SeededRandom } from "@etcd-ts/base";
 import { JwtTokens } from "./jwt-tokens.ts";
 import { defaultLogins, Logins, TOKEN_BYTES, TOKENS_AWAITED } from "./logins.ts";
 
-test("made-up tokens cannot take the place of clients that have just logged in", () => {
+test("forged tokens cannot evict clients that have just logged in", () => {
   const logins = defaultLogins(new SeededRandom(1));
   const ended: number[] = [];
   const wait = (index: number) => logins.wait(index, 7000, () => ended.push(index));

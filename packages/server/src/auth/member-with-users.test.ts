@@ -141,13 +141,13 @@ test("no member rejects at apply what members of 3.7.1 check only before proposi
   assert.equal(proposeAs(NOBODY, RaftRequestField.leaseRevoke, { id: 8n }), "done");
 });
 
-test("an administrator's request ends a lease, though auth has changed since it was proposed", () => {
+test("an administrator's request revokes a lease, even if auth has changed since it was proposed", () => {
   const root = { user: "root", authRevision: lone.member.auth.revision - 1 };
   const request = { id: LEASE };
   assert.equal(proposeAs(root, RaftRequestField.leaseRevoke, request), "done");
 });
 
-test("a token of an entry to come is waited for, as long as a request may take", () => {
+test("a token from an unapplied entry is awaited, up to the request timeout", () => {
   const next = lone.member.status.appliedIndex + 1;
   const responses: string[] = [];
   const readWith = (index: number) => {
@@ -167,7 +167,7 @@ test("a token of an entry to come is waited for, as long as a request may take",
   assert.deepEqual(responses, ["done", ERRORS.invalidAuthToken.message]);
 });
 
-test("a stream of renewals whose token comes late is completed in order before it ends", () => {
+test("a keep-alive stream that waits for its token is completed in order before it ends", () => {
   for (const id of [8n, 9n]) lone.grant(id, 600);
   const received: unknown[] = [];
   const call = {
@@ -191,7 +191,7 @@ test("a stream of renewals whose token comes late is completed in order before i
   assert.deepEqual(received, [8n, 9n, "end"]);
 });
 
-test("a range that waited for a slow client is forgotten when it has ended", () => {
+test("a range that waited for a slow client is released when it has ended", () => {
   const received: string[] = [];
   const call = {
     ...callerWith({ token: logIn("root") }),
@@ -210,7 +210,7 @@ test("a range that waited for a slow client is forgotten when it has ended", () 
   assert.deepEqual(received, ["chunk", "chunk", "end"]);
 });
 
-test("a call that ended while it waited for its token is not made", () => {
+test("a call that ended while it waited for its token is not executed", () => {
   const token = simpleTokenAt(lone.member.status.appliedIndex + 1, LETTERS);
   const call = { ...callerWith({ token }), finished: false };
   const made: string[] = [];
@@ -227,7 +227,7 @@ test("the member itself can revoke leases, even if no user may write their keys"
   assert.equal(lone.member.lessor.exists(LEASE), false);
 });
 
-test("names are as long as a key of the database may be, and no longer", () => {
+test("user and role names are limited to the database's maximum key length", () => {
   const longest = "é".repeat(16_384);
   for (const name of [longest, `${longest}a`]) {
     const expected = { ended: true, error: name === longest ? undefined : ERRORS.requestTooLarge };
@@ -241,7 +241,7 @@ test("names are as long as a key of the database may be, and no longer", () => {
   }
 });
 
-test("a watch continues after its user's permission has ended, and no other one begins", () => {
+test("a watch continues after its permission is revoked, but new ones are rejected", () => {
   const client = clientOf(lone.member, { token: logIn("ann") });
   const watch = () => client.watch({ key: KEY });
   const open = watch();
@@ -258,7 +258,7 @@ test("a watch continues after its user's permission has ended, and no other one 
   assert.deepEqual(received, ["an event", ERRORS.permissionDenied.message]);
 });
 
-test("a hashed password that is no base64 is rejected, and the old one stays", () => {
+test("a hashed password that is not base64 is rejected, and the old one stays", () => {
   const change = (hashedPassword: string) =>
     proposeAs(
       { user: "root", authRevision: lone.member.auth.revision },

@@ -116,7 +116,7 @@ test("clients that log in with the same credential at the same time share one ch
   assert.deepEqual(responses, ["first true", "second true", "third false"]);
 });
 
-test("a password is not looked at when its client is gone", () => {
+test("a password is not checked after its client has disconnected", () => {
   const { work, passwords } = newPasswords();
   const gone = new Set<number>();
   const hashed: (string | undefined)[] = [];
@@ -135,7 +135,7 @@ test("a password is not looked at when its client is gone", () => {
   assert.equal(work.responses.length, 0);
 });
 
-test("beyond the bound a login is rejected, and taken again when others are done or gone", () => {
+test("logins beyond the queue limit are rejected until others finish or disconnect", () => {
   const { work, passwords } = newPasswords();
   const gone = new Set<number>();
   const login = (i: number) =>
@@ -158,7 +158,7 @@ test("beyond the bound a login is rejected, and taken again when others are done
   assert.equal(login(-2), true);
 });
 
-test("while somebody guesses a user's password, others log in", () => {
+test("other users can log in during a brute-force attack on one password", () => {
   const { work, passwords } = newPasswords();
   const responses: (string | undefined)[] = [];
   const login = (user: string, password: string) =>
@@ -175,7 +175,7 @@ test("while somebody guesses a user's password, others log in", () => {
   assert.deepEqual(responses, ["root false", "root false", "ann true"]);
 });
 
-test("while the system has no thread, each caller is notified, and later ones are served", () => {
+test("password checks fail while no thread can be started, and succeed afterwards", () => {
   const { work, passwords } = newPasswords();
   const responses: (boolean | undefined)[] = [];
   const login = () =>

@@ -9,7 +9,7 @@ import {
   simpleTokenAt,
 } from "./simple-tokens.ts";
 
-test("a token lives from its last use on", () => {
+test("a simple token's TTL restarts at each use", () => {
   const tokens = new SimpleTokens(300);
   tokens.add("x.1", "ann", 0);
   assert.equal(tokens.userOf("x.1", 299_999), "ann");
@@ -27,7 +27,7 @@ test("expired tokens are removed, whichever tokens were used since", () => {
   assert.equal(tokens.userOf("x.1", 1000), "ann");
 });
 
-test("the tokens of one user end, those of others stay", () => {
+test("invalidating one user's tokens keeps those of others", () => {
   const tokens = new SimpleTokens(300);
   tokens.add("x.1", "ann", 0);
   tokens.add("x.2", "bob", 0);
@@ -36,7 +36,7 @@ test("the tokens of one user end, those of others stay", () => {
   assert.equal(tokens.userOf("x.2", 1), "bob");
 });
 
-test("beyond the bound the token that was used longest ago ends", () => {
+test("the least recently used token is evicted at the limit", () => {
   const tokens = new SimpleTokens(300);
   for (let i = 0; i < SIMPLE_TOKENS.value; i++) tokens.add(`x.${i}`, "ann", 0);
   tokens.userOf("x.0", 5000);
@@ -46,7 +46,7 @@ test("beyond the bound the token that was used longest ago ends", () => {
   assert.equal(tokens.userOf("x.1", 5000), undefined);
 });
 
-test("a token names the entry that made it", () => {
+test("a simple token contains the index of the entry that created it", () => {
   assert.match(newTokenLetters(new SeededRandom(1)), /^[a-zA-Z]{16}$/);
   // Members of 3.7.1 end the token that the entry 43 makes with 42.
   assert.equal(simpleTokenAt(43, "AbCdEfGhIjKlMnOp"), "AbCdEfGhIjKlMnOp.42");

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { compareBytes, SeededRandom, utf8Bytes } from "@etcd-ts/base";
 import { SortedNames } from "./sorted-names.ts";
 
-test("names stay in the order of their bytes, and a list that was handed out stays as it was", () => {
+test("names are sorted bytewise, and a returned list is never mutated", () => {
   const random = new SeededRandom(5);
   const names = new SortedNames();
   const expected = new Set<string>();

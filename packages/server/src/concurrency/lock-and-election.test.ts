@@ -77,7 +77,7 @@ function keysUnder(prefix: string): string[] {
 }
 
 describe("a lock", () => {
-  test("goes from one to the next in the order of their coming", () => {
+  test("a lock is granted in FIFO order", () => {
     const calls = [FIRST, SECOND, THIRD].map((lease) => begin(lockWith(lease)));
     const held = () => calls.map(({ outcome }) => outcome?.ok);
     assert.deepEqual(held(), [true, undefined, undefined]);
@@ -88,12 +88,12 @@ describe("a lock", () => {
     assert.deepEqual(keysUnder("l/"), ["l/c"]);
   });
 
-  test("is reentrant for the same lease", () => {
+  test("a lock is reentrant for the same lease", () => {
     const first = ended(lockWith(FIRST));
     assert.deepEqual(ended(lockWith(FIRST)).key, first.key);
   });
 
-  test("drops a cancelled waiter, and the next one keeps waiting", () => {
+  test("a lock drops a cancelled waiter, and the next one keeps waiting", () => {
     ended(lockWith(FIRST));
     const second = begin(lockWith(SECOND));
     const third = begin(lockWith(THIRD));
@@ -106,14 +106,14 @@ describe("a lock", () => {
     assert.ok(second.isWaiting);
   });
 
-  test("leaves no key if the call is cancelled before it has joined", () => {
+  test("a lock call that is cancelled before it has joined the queue leaves no key", () => {
     const call = new Call(lockWith(FIRST));
     call.running.cancel();
     lone.settle();
     assert.deepEqual(keysUnder("l/"), []);
   });
 
-  test("stays with its holder when a second call with his lease is given up at once", () => {
+  test("a lock stays with its holder when a second call with the same lease is cancelled at once", () => {
     ended(lockWith(FIRST));
     const again = new Call(lockWith(FIRST));
     again.running.cancel();
@@ -121,7 +121,7 @@ describe("a lock", () => {
     assert.deepEqual(keysUnder("l/"), ["l/a"]);
   });
 
-  test("is not acquired by a waiter whose key was deleted", () => {
+  test("a lock is not acquired by a waiter whose key was deleted", () => {
     ended(lockWith(FIRST));
     const second = begin(lockWith(SECOND));
     ended(unlockKey("l/b"));
@@ -130,7 +130,7 @@ describe("a lock", () => {
     assert.equal(second.error, ERRORS.sessionExpired.message);
   });
 
-  test("is not acquired through a key that was deleted and created again behind another waiter", () => {
+  test("a lock is not acquired through a key that was deleted and created again behind another waiter", () => {
     ended(lockWith(FIRST));
     const [second, third] = [begin(lockWith(SECOND)), begin(lockWith(THIRD))];
     ended(unlockKey("l/b"));
@@ -142,7 +142,7 @@ describe("a lock", () => {
     );
   });
 
-  test("falls to the next when the lease of its holder ends", () => {
+  test("a lock passes to the next waiter when its holder's lease ends", () => {
     lone.grant(1n, 5);
     ended(lockWith(1n));
     const second = begin(lockWith(SECOND));
@@ -152,7 +152,7 @@ describe("a lock", () => {
     assert.equal(second.outcome?.ok, true);
   });
 
-  test("gets a lease of one minute if the request names none", () => {
+  test("a lock gets a lease of one minute if the request names none", () => {
     const { key } = ended(lockWith(0n));
     lone.pass(59_900);
     assert.deepEqual(keysUnder("l/"), [keyString(key)]);
@@ -160,7 +160,7 @@ describe("a lock", () => {
     assert.deepEqual(keysUnder("l/"), []);
   });
 
-  test("is rejected with the text of what rejected it", () => {
+  test("a failed lock call reports the underlying error", () => {
     assert.equal(begin(lockWith(99n)).error, ERRORS.leaseNotFound.message);
     assert.equal(begin(unlockKey("")).error, ERRORS.emptyKey.message);
   });
@@ -171,7 +171,7 @@ describe("an election", () => {
   const candidate = (lease: bigint, value: string) =>
     campaign(client, createCampaignRequest({ name, lease, value: utf8Bytes(value) }));
 
-  test("is won by the first, then by who waited longest", () => {
+  test("an election is won by the first candidate, then in FIFO order", () => {
     const first = ended(candidate(FIRST, "one"));
     const second = begin(candidate(SECOND, "two"));
     const third = begin(candidate(THIRD, "three"));
@@ -183,7 +183,7 @@ describe("an election", () => {
     assert.equal(utf8String(decodeKeyValue(kv!).value), "two");
   });
 
-  test("is not won by a candidate whose lease ended while it waited", () => {
+  test("an election is not won by a candidate whose lease ended while it waited", () => {
     const { leader } = ended(candidate(FIRST, "one"));
     lone.grant(1n, 5);
     const expired = begin(candidate(1n, "two"));
@@ -193,7 +193,7 @@ describe("an election", () => {
     assert.deepEqual([expired.error, third.outcome?.ok], [ERRORS.electionNotLeader.message, true]);
   });
 
-  test("lets only the leader proclaim", () => {
+  test("an election lets only the leader proclaim", () => {
     const { leader } = ended(candidate(FIRST, "one"));
     ended(proclaim(client, createProclaimRequest({ leader, value: utf8Bytes("more") })));
     ended(resign(client, createResignRequest({ leader })));
@@ -202,7 +202,7 @@ describe("an election", () => {
     assert.equal(begin(proclaim(client, createProclaimRequest())).error, ERRORS.leaderFieldMissing.message);
   });
 
-  test("is left by a candidate that gives up", () => {
+  test("a candidate that cancels leaves the election", () => {
     ended(candidate(FIRST, "one"));
     const second = begin(candidate(SECOND, "two"));
     second.running.cancel();
@@ -210,7 +210,7 @@ describe("an election", () => {
     assert.deepEqual(keysUnder("e/"), ["e/a"]);
   });
 
-  test("is reported to observers: each leader and each proclamation, once, however slow they are", () => {
+  test("election observers see each leader and proclamation once, however slow they are", () => {
     const sent: string[] = [];
     let takeMore: (() => void) | undefined;
     const send = function* ({ kv }: LeaderResponse): Procedure<void> {
@@ -240,13 +240,13 @@ describe("an election", () => {
     assert.equal(lone.member.watches.watcherCount, 0);
   });
 
-  test("has no leader while nobody stands", () => {
+  test("an election without candidates has no leader", () => {
     const requested = begin(currentLeader(client, createLeaderRequest({ name })));
     assert.equal(requested.error, ERRORS.electionNoLeader.message);
   });
 });
 
-test("a compaction does not disturb those who wait for a lock", () => {
+test("a compaction does not disturb lock waiters", () => {
   ended(lockWith(FIRST));
   const second = begin(lockWith(SECOND));
   lone.member.store.compact(lone.member.store.currentRevision);

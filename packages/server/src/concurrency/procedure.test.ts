@@ -28,7 +28,7 @@ class PendingOperation {
   };
 }
 
-test("a procedure continues with what it waited for, in a turn of its own", () => {
+test("a procedure resumes with the awaited result, in its own turn", () => {
   const turns = new ManualTurns();
   const query = new PendingOperation();
   const ends: Outcome<number>[] = [];
@@ -66,7 +66,7 @@ test("a rejection is thrown where it was waited for, and ends a procedure that d
   ]);
 });
 
-test("a cancelled procedure runs its final blocks, and takes no responses any more", () => {
+test("a cancelled procedure runs its finally blocks, and ignores later responses", () => {
   for (const settlesFirst of [true, false]) {
     const turns = new ManualTurns();
     const query = new PendingOperation();

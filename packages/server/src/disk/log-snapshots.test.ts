@@ -5,7 +5,7 @@ import type { SnapshotCommand } from "./log-records.ts";
 import { LogSnapshots } from "./log-snapshots.ts";
 import type { Persistence } from "./persistence.ts";
 
-test("a member alone makes a snapshot after many bytes, too, and one with others only after many entries", () => {
+test("a single member also snapshots by log size, and a cluster member only by entry count", () => {
   const persistence = { whenCommitted: (_index: number, then: () => void) => then() } as Persistence;
   const snapshots = new LogSnapshots(persistence, 1000, 0, 0);
   const entries = Array.from({ length: 16 }, (_, i) => new Entry(0, 1, i + 1, new Uint8Array(1024 * 1024)));

@@ -31,7 +31,7 @@ class Fixture {
   }
 }
 
-test("batches go every 100 ms or 10,000 operations, or at once when somebody waits", () => {
+test("a batch commits every 100 ms or 10,000 operations, or at once for a waiter", () => {
   const fixture = new Fixture();
   assert.equal(fixture.turn(), undefined);
   fixture.pendingOperations = 1;
@@ -55,7 +55,7 @@ test("batches go every 100 ms or 10,000 operations, or at once when somebody wai
   assert.equal(received.join(), "durable,already");
 });
 
-test("waits for everything that was written: the batch in flight, and what was written outside of entries", () => {
+test("whenAllCommitted waits for the batch in flight and for writes outside of entries", () => {
   const fixture = new Fixture();
   const received: string[] = [];
   fixture.persistence.whenAllCommitted(() => received.push("nothing"));

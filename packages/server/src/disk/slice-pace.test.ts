@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SlicePace } from "./slice-pace.ts";
 
-test("slices grow while they are quick and full, and shrink by what they took too long", () => {
+test("slices grow while they are fast and full, and shrink in proportion to their overrun", () => {
   const pace = new SlicePace(100, 1000);
   pace.learn(1, false);
   assert.equal(pace.size, 100);

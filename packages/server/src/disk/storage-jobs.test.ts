@@ -66,7 +66,7 @@ class Consumer {
 
 const CHUNK: SnapshotChunk = { bytes: new Uint8Array(8), digest: undefined };
 
-test("a hash waits for the commit, pins the root while it is computed, and lets it go", () => {
+test("a hash waits for the commit, pins the root while it is computed, and releases it", () => {
   const fixture = new Fixture();
   const hashes: number[] = [];
   fixture.jobs.hash((hash) => hashes.push(hash));

@@ -21,7 +21,7 @@ class Fixture {
   }
 }
 
-test("upwards at once, also from where there was no mark", () => {
+test("the storage version is raised at once, even if none was recorded", () => {
   for (const from of ["", "3.5.0", "3.6.0"]) {
     const fixture = new Fixture(from);
     fixture.layout.follow("3.7.0", 5);
@@ -36,7 +36,7 @@ test("upwards at once, also from where there was no mark", () => {
   assert.deepEqual(same.marks, []);
 });
 
-test("downwards only behind a snapshot that is durable in the log", () => {
+test("the storage version is lowered only after a snapshot is durable in the WAL", () => {
   const fixture = new Fixture("3.7.0");
   fixture.layout.follow("3.6.0", 20);
   assert.equal(fixture.forced, 1);
@@ -56,7 +56,7 @@ test("downwards only behind a snapshot that is durable in the log", () => {
   assert.equal(fixture.layout.version, "3.5.0");
 });
 
-test("a downgrade that is taken back before leaves everything as it was", () => {
+test("a downgrade that is cancelled in time leaves the storage version unchanged", () => {
   const fixture = new Fixture("3.7.0");
   fixture.layout.follow("3.6.0", 20);
   fixture.layout.follow("3.7.0", 21);

@@ -7,7 +7,7 @@ function message(type: MessageType, from: bigint, index: number): Message {
   return Object.assign(new Message(type, 9n, from), { index });
 }
 
-test("appends that arrive in reverse are passed on in order, and all else keeps its place", () => {
+test("appends that arrive in reverse are reordered, and other messages keep their position", () => {
   const { App, Heartbeat } = MessageType;
   const arrived = [
     message(App, 1n, 30),

@@ -109,7 +109,7 @@ test("an append without records is durable when all appends before it are", () =
   assert.deepEqual(fixture.reported, [2]);
 });
 
-test("a stop during a commit also commits what was written meanwhile, and ends then", () => {
+test("a stop during a commit also commits what was written meanwhile, before it ends", () => {
   const fixture = new Fixture();
   const [first, second] = [{}, {}] as CommitBatch[]; // nobody looks into them
   fixture.batches = [first!, second!];

@@ -35,7 +35,7 @@ class Clock {
   }
 }
 
-test("periodic, an hour: nothing in the first hour, then hourly to what was current an hour and a step ago", () => {
+test("periodic compaction with a 1h retention starts after an hour, then runs hourly", () => {
   const clock = new Clock({ kind: "periodic", retentionMs: HOUR });
   clock.run(4 * HOUR);
   assert.deepEqual(clock.compacted, [
@@ -46,7 +46,7 @@ test("periodic, an hour: nothing in the first hour, then hourly to what was curr
   ]);
 });
 
-test("periodic, two hours: hourly after the second, always two hours and a step back", () => {
+test("periodic compaction with a 2h retention starts after two hours, then runs hourly", () => {
   const clock = new Clock({ kind: "periodic", retentionMs: 2 * HOUR });
   clock.run(4 * HOUR);
   assert.deepEqual(clock.compacted, [
@@ -56,7 +56,7 @@ test("periodic, two hours: hourly after the second, always two hours and a step 
   ]);
 });
 
-test("periodic, five minutes: every five minutes", () => {
+test("periodic compaction with a 5m retention runs every five minutes", () => {
   const clock = new Clock({ kind: "periodic", retentionMs: 5 * MINUTE });
   clock.run(16 * MINUTE);
   assert.deepEqual(clock.compacted, [
@@ -66,13 +66,13 @@ test("periodic, five minutes: every five minutes", () => {
   ]);
 });
 
-test("periodic: an unchanged revision is not compacted twice", () => {
+test("periodic compaction does not compact an unchanged revision twice", () => {
   const clock = new Clock({ kind: "periodic", retentionMs: 5 * MINUTE });
   clock.run(30 * MINUTE, () => 100);
   assert.deepEqual(clock.compacted, [[5, 100]]);
 });
 
-test("periodic: a failure is tried again a tenth later, what was compacted before counts as done", () => {
+test("periodic compaction retries after a tenth of the period; already compacted counts as success", () => {
   const clock = new Clock({ kind: "periodic", retentionMs: 10 * MINUTE });
   clock.outcome = ERRORS.timeout;
   clock.run(11 * MINUTE);
@@ -88,7 +88,7 @@ test("periodic: a failure is tried again a tenth later, what was compacted befor
   ]);
 });
 
-test("periodic: only a leader compacts; a new one knows what was a retention ago", () => {
+test("periodic compaction runs only on the leader, and a new leader knows the earlier revisions", () => {
   const clock = new Clock({ kind: "periodic", retentionMs: 5 * MINUTE });
   clock.isLeader = false;
   clock.run(20 * MINUTE);
@@ -98,7 +98,7 @@ test("periodic: only a leader compacts; a new one knows what was a retention ago
   assert.deepEqual(clock.compacted, [[20.5, 115]]);
 });
 
-test("revision: every five minutes so many revisions back, when there are as many", () => {
+test("revision compaction runs every five minutes and keeps the configured number of revisions", () => {
   const clock = new Clock({ kind: "revision", retention: 110 });
   clock.run(20 * MINUTE);
   assert.deepEqual(clock.compacted, [
@@ -110,7 +110,7 @@ test("revision: every five minutes so many revisions back, when there are as man
   assert.deepEqual(idle.compacted, [[5, 90]]);
 });
 
-test("off: nothing", () => {
+test("disabled auto-compaction proposes nothing", () => {
   const clock = new Clock({ kind: "off" });
   clock.run(5 * HOUR);
   assert.deepEqual(clock.compacted, []);

@@ -64,13 +64,13 @@ function leading(): Fixture {
   return fixture;
 }
 
-test("a leader does the work itself", () => {
+test("a leader runs a leader-only task locally", () => {
   const fixture = leading();
   fixture.forwarder.send(fixture.task());
   assert.deepEqual(fixture.outcomes, ["here"]);
 });
 
-test("a leader that has stalled does nothing before a majority has confirmed it", () => {
+test("a leader that has stalled runs no task before a quorum has confirmed it", () => {
   const fixture = leading();
   fixture.nowMs = 5000;
   assert.equal(fixture.leadership.isCertain, false, "before the tick that is late");
@@ -83,7 +83,7 @@ test("a leader that has stalled does nothing before a majority has confirmed it"
   assert.deepEqual(fixture.outcomes, ["here"]);
 });
 
-test("one that was replaced meanwhile asks the new leader", () => {
+test("a deposed leader forwards the task to the new leader", () => {
   const fixture = leading();
   fixture.tickAt(5000);
   fixture.forwarder.send(fixture.task());
@@ -95,14 +95,14 @@ test("one that was replaced meanwhile asks the new leader", () => {
   assert.deepEqual(fixture.outcomes, ["lease-renewed"]);
 });
 
-test("the only voter need not ask anybody", () => {
+test("a sole voter runs a task without confirmation", () => {
   const fixture = leading();
   fixture.isOnlyVoter = true;
   fixture.nowMs = 5000;
   assert.equal(fixture.leadership.isCertain, true);
 });
 
-test("a leader that does not respond is retried after a pause, until the time is over", () => {
+test("a leader that does not respond is retried after a pause, until the deadline", () => {
   const fixture = leading();
   fixture.leader = OTHER;
   fixture.forwarder.send(fixture.task());

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { RevocationPace } from "./revocation-pace.ts";
 
-test("a hundred thousand go within five seconds, however often it is asked", () => {
+test("the revocation rate limit allows 100,000 leases in five seconds, at any polling interval", () => {
   for (const turnMs of [0.5, 4, 9]) {
     const pace = new RevocationPace();
     let left = 100_000;
@@ -17,7 +17,7 @@ test("a hundred thousand go within five seconds, however often it is asked", () 
   }
 });
 
-test("it says when it allows the next ones", () => {
+test("the revocation rate limit reports when the next ones are allowed", () => {
   const pace = new RevocationPace();
   pace.use(pace.limit(10));
   assert.equal(pace.limit(11), 0);

@@ -16,7 +16,7 @@ function only(proposals: readonly Proposal[]): { readonly field: number; readonl
   return proposals[0]!;
 }
 
-test("a cluster without a version gets ours, an older one is raised, ours is left alone", () => {
+test("the cluster version is set if missing, raised if older, and otherwise unchanged", () => {
   for (const version of [undefined, "3.0.0", "3.5.0", "3.6.0"]) {
     const due = only(new VersionMonitor(5000, ALONE).takeDue(0, cluster(version)));
     assert.equal(due.field, RaftRequestField.clusterVersionSet);
@@ -37,7 +37,7 @@ test("a downgrade lowers the cluster version after a while, and nothing raises i
   assert.deepEqual(only(monitor.takeDue(20_100, cluster("3.6.0"))).request, { ver: "3.7.0" }, "taken back");
 });
 
-test("a downgrade that is taken back in time changes nothing", () => {
+test("a downgrade that is cancelled in time changes nothing", () => {
   const monitor = new VersionMonitor(5000, ALONE);
   assert.deepEqual(monitor.takeDue(0, cluster("3.7.0", "3.6.0")), []);
   assert.deepEqual(monitor.takeDue(3000, cluster("3.7.0")), []);
@@ -45,14 +45,14 @@ test("a downgrade that is taken back in time changes nothing", () => {
   assert.deepEqual(monitor.takeDue(7900, cluster("3.7.0", "3.6.0")), [], "the wait begins anew");
 });
 
-test("a downgrade that has reached the version that runs is ended, unless that is switched off", () => {
+test("a downgrade ends when the members run its target version, unless the check is disabled", () => {
   const due = only(new VersionMonitor(5000, ALONE).takeDue(0, cluster("3.7.0", "3.7.0")));
   assert.equal(due.field, RaftRequestField.downgradeInfoSet);
   assert.deepEqual(due.request, { enabled: false, ver: "" });
   assert.deepEqual(new VersionMonitor(0, ALONE).takeDue(0, cluster("3.7.0", "3.7.0")), []);
 });
 
-test("the cluster's version is what its oldest member serves, and the oldest of all while one is silent", () => {
+test("the cluster version is the oldest member's, and the minimum while a member is unreachable", () => {
   const mixed: Survey = (then) => then(["3.7.1", "3.6.14", "3.7.0"]);
   const silent: Survey = (then) => then(["3.7.1", undefined, "3.7.0"]);
   assert.deepEqual(only(new VersionMonitor(5000, mixed).takeDue(0, cluster(undefined))).request, {
@@ -68,7 +68,7 @@ test("the cluster's version is what its oldest member serves, and the oldest of 
   assert.deepEqual(new VersionMonitor(5000, silent).takeDue(0, cluster("3.0.0")), []);
 });
 
-test("a leader polls every few seconds, and after each election", () => {
+test("a leader polls member versions every few seconds, and after each election", () => {
   const surveys: Parameters<Survey>[0][] = [];
   const monitor = new VersionMonitor(5000, (then) => surveys.push(then));
   assert.deepEqual(monitor.takeDue(0, cluster("3.6.0")), []);

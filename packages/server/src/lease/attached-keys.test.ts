@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { SeededRandom } from "@etcd-ts/base";
 import { AttachedKeys } from "./attached-keys.ts";
 
-test("whether the keys of a lease are within a scope equals a scan, after any changes", () => {
+test("the scope check of a lease's keys agrees with a scan, after any changes", () => {
   const random = new SeededRandom(1);
   const scopes = [1, 2, 3].map((from) => ({ has: (key: string) => Number(key) >= from }));
   const keys = new AttachedKeys();
@@ -18,7 +18,7 @@ test("whether the keys of a lease are within a scope equals a scan, after any ch
   }
 });
 
-test("alternating changes and checks of a lease cost a constant amount each, permitted or not", () => {
+test("alternating changes and checks of a lease take constant time each, permitted or not", () => {
   let lookups = 0;
   const scope = {
     has(key: string) {

@@ -34,7 +34,7 @@ test("a TTL below the minimum is raised to it, one above the maximum rejected", 
   assert.deepEqual(lessor.grant(1n, 5, 0), { ok: false, error: ERRORS.leaseExist });
 });
 
-test("only the primary lets leases expire, and never before their TTL", () => {
+test("only the primary lessor expires leases, and never before their TTL", () => {
   const { lessor } = lessorWith();
   lessor.grant(1n, 10, 0);
   assert.deepEqual(lessor.takeExpired(1e9, 10), []);
@@ -43,7 +43,7 @@ test("only the primary lets leases expire, and never before their TTL", () => {
   assert.deepEqual(lessor.takeExpired(12_000, 10), [1n]);
 });
 
-test("a renewed lease expires a whole TTL after its renewal", () => {
+test("a renewed lease expires a full TTL after its renewal", () => {
   const { lessor } = lessorWith();
   lessor.promote(0, 0);
   lessor.grant(1n, 10, 0);
@@ -65,7 +65,7 @@ test("an expired lease that is not revoked is due again after the retry time, un
   assert.equal(lessor.remove(1n), false);
 });
 
-test("a new primary starts from the checkpointed remainder plus the election time-out", () => {
+test("a new primary starts from the checkpointed remaining TTL plus the election timeout", () => {
   const { lessor } = lessorWith();
   lessor.restore({ id: 7n, ttlSeconds: 600, remainingTtlSeconds: 30 });
   lessor.promote(0, 1000);
@@ -76,7 +76,7 @@ test("a new primary starts from the checkpointed remainder plus the election tim
   assert.deepEqual(lessor.renew(7n, 5000), 600);
 });
 
-test("checkpoints are due for what lives longer than the interval", () => {
+test("leases that outlive the checkpoint interval are checkpointed", () => {
   const { lessor, stored } = lessorWith({ checkpointIntervalMs: 300_000 });
   lessor.promote(0, 0);
   lessor.grant(1n, 600, 0);
@@ -91,7 +91,7 @@ test("checkpoints are due for what lives longer than the interval", () => {
   lessor.invariants();
 });
 
-test("a lease that is kept alive is not checkpointed, one whose checkpoint was lost is again", () => {
+test("a renewed lease is not checkpointed, and a lost checkpoint is retried", () => {
   const { lessor } = lessorWith({ checkpointIntervalMs: 300_000 });
   lessor.promote(0, 0);
   lessor.grant(1n, 900, 0);
@@ -105,7 +105,7 @@ test("a lease that is kept alive is not checkpointed, one whose checkpoint was l
   assert.deepEqual(lessor.checkpoints.takeDue(1e9, 10), []);
 });
 
-test("a renewal comes behind a checkpoint that is still on its way, or a new leader would cut it short", () => {
+test("a renewal is ordered after an in-flight checkpoint, so that a new leader cannot shorten it", () => {
   const { lessor } = lessorWith({ checkpointIntervalMs: 100_000 });
   lessor.promote(0, 0);
   lessor.grant(1n, 600, 0);
@@ -121,7 +121,7 @@ test("a renewal comes behind a checkpoint that is still on its way, or a new lea
   assert.equal(lessor.renew(1n, 100_003), 600);
 });
 
-test("checkpoints are kept in the database only where the cluster knows a place for them", () => {
+test("lease checkpoints are persisted only if the cluster supports them", () => {
   const { lessor, stored } = lessorWith({ persistsCheckpoints: () => false });
   lessor.grant(1n, 900, 0);
   lessor.checkpoint(1n, 10);
@@ -148,7 +148,7 @@ test("a lessor that is not primary renews no lease, and ends all waits for remov
   lessor.invariants();
 });
 
-test("a renewal counts from itself, whatever a new primary had given on top", () => {
+test("a renewal resets the expiry to the TTL, dropping a new primary's extension", () => {
   const { lessor } = lessorWith();
   lessor.grant(1n, 10, 0);
   lessor.promote(0, 5000);
@@ -157,7 +157,7 @@ test("a renewal counts from itself, whatever a new primary had given on top", ()
   lessor.invariants();
 });
 
-test("leases that are granted and revoked leave nothing behind", () => {
+test("leases that are granted and revoked leak no state", () => {
   const { lessor } = lessorWith({ checkpointIntervalMs: 1000 });
   lessor.promote(0, 0);
   for (let id = 1n; id <= 100n; id++) {
@@ -169,7 +169,7 @@ test("leases that are granted and revoked leave nothing behind", () => {
   lessor.invariants();
 });
 
-test("the remaining time is in whole seconds, also after the deadline", () => {
+test("the remaining TTL is in whole seconds, also after the deadline", () => {
   const { lessor } = lessorWith();
   lessor.promote(0, 0);
   lessor.grant(1n, 2, 0);
@@ -200,7 +200,7 @@ test("many requests for the keys of a lease share one list, until the keys chang
   assert.deepEqual([list, lessor.keysOf(1n)], [["a"], ["b"]]);
 });
 
-test("a key hangs on one lease; what is detached is no longer listed", () => {
+test("a key is attached to one lease, and a detached key is no longer listed", () => {
   const { lessor } = lessorWith();
   lessor.grant(1n, 10, 0);
   lessor.grant(2n, 10, 0);
@@ -212,7 +212,7 @@ test("a key hangs on one lease; what is detached is no longer listed", () => {
   lessor.invariants();
 });
 
-test("the keys of a lease that ends are taken from it once", () => {
+test("the keys of an ending lease are detached once", () => {
   const { lessor } = lessorWith();
   lessor.grant(1n, 10, 0);
   assert.deepEqual(lessor.takeKeys(1n), []);

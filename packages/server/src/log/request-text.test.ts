@@ -16,7 +16,7 @@ import { requestText } from "./request-text.ts";
 
 const key = Uint8Array.of(0x61, 0xe4, 0x00, 0x22, 0x0a);
 
-test("a put shows its key and the size of its value", () => {
+test("a logged put shows its key and the size of its value", () => {
   const put = createPutRequest({ key, value: utf8Bytes("secret"), lease: 77n, prevKv: true });
   assert.equal(
     requestText("etcdserverpb.PutRequest", encodePutRequest(put)),
@@ -24,7 +24,7 @@ test("a put shows its key and the size of its value", () => {
   );
 });
 
-test("a range shows what is not its default", () => {
+test("a logged range shows only non-default fields", () => {
   const range = createRangeRequest({
     key: utf8Bytes("a"),
     limit: 5,
@@ -38,7 +38,7 @@ test("a range shows what is not its default", () => {
   );
 });
 
-test("passwords are left out", () => {
+test("logged requests omit passwords", () => {
   const request = encodeAuthUserAddRequest({
     name: "root",
     password: "p",
@@ -48,7 +48,7 @@ test("passwords are left out", () => {
   assert.equal(requestText("etcdserverpb.AuthUserAddRequest", request), 'name:"root"');
 });
 
-test("of a txn with very many operations only the first are shown", () => {
+test("a logged txn with very many operations is truncated", () => {
   const put: RequestOp = { case: "requestPut", value: createPutRequest({ key: utf8Bytes("a") }) };
   const inner: RequestOp = { case: "requestTxn", value: createTxnRequest({ success: Array(100).fill(put) }) };
   const txn = encodeTxnRequest(createTxnRequest({ success: Array(100).fill(inner) }));
@@ -57,7 +57,7 @@ test("of a txn with very many operations only the first are shown", () => {
   assert.match(text, /\.\.\./);
 });
 
-test("of long keys only the beginning is shown", () => {
+test("long keys are truncated in logged requests", () => {
   const longKey = new Uint8Array(1_000_000);
   const put = encodePutRequest(createPutRequest({ key: longKey }));
   const compare = createCompare({ key: longKey });

@@ -68,7 +68,7 @@ test("a slow range is logged twice: as a read, and with its statistics", () => {
   assert.equal(slow.slowApplies, 1);
 });
 
-test("a rejected one is logged with its error, and between the two limits only one line is written", () => {
+test("a slow rejected request is logged with its error, and one between the thresholds only once", () => {
   const { reported, slow } = world(100, 300);
   slow.onSlow(callOf("/etcdserverpb.KV/Range"), RANGE, 200, undefined, "etcdserver: timed out");
   assert.equal(reported.length, 1);
@@ -76,7 +76,7 @@ test("a rejected one is logged with its error, and between the two limits only o
   assert.equal(reported[0]!.response, "");
 });
 
-test("a txn that writes is no read; the branch not taken is not counted", () => {
+test("a slow txn that writes is not logged as a read, and the branch not taken is not counted", () => {
   const { reported, slow } = world(100, 300);
   const requestPut = createPutRequest({ key: utf8Bytes("a"), value: utf8Bytes("1") });
   const txn = createTxnRequest({ success: [{ case: "requestPut", value: requestPut }] });
@@ -89,7 +89,7 @@ test("a txn that writes is no read; the branch not taken is not counted", () => 
   );
 });
 
-test("other methods are logged without counts", () => {
+test("slow calls of other methods are logged without counts", () => {
   const { reported, slow } = world(100, 300);
   slow.onSlow(callOf("/etcdserverpb.Lease/LeaseGrant"), Buffer.from([8, 1]), 301, new Uint8Array(4), "");
   const { "request count": count, "request size": size, "request content": content } = reported[0]!;
@@ -105,7 +105,7 @@ test("an entry that took long to apply is logged as it is in the log", () => {
   assert.equal(reported[0]!.response, "size:28");
 });
 
-test("calls over 100 ms leave a trace, whatever the limits", () => {
+test("calls over 100 ms log a trace, whatever the thresholds", () => {
   const { reported, traces, slow } = world(500, 500);
   slow.onSlow(callOf("/etcdserverpb.KV/Range"), RANGE, 99, RESPONSE, "");
   slow.onSlow(callOf("/etcdserverpb.KV/Range"), RANGE, 120, RESPONSE, "");

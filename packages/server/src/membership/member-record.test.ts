@@ -23,12 +23,12 @@ test("a member is written with upstream's keys, in its order", () => {
   );
 });
 
-test("fields that are not set are left out, but peer URLs never are", () => {
+test("a member record omits unset fields, except peer URLs", () => {
   const record: MemberRecord = { id: 1n, peerUrls: [], isLearner: true, name: "", clientUrls: [] };
   assert.equal(encodeMemberRecord(record), '{"id":1,"peerURLs":[],"isLearner":true}');
 });
 
-test("a record comes back as it was written, its id exact", () => {
+test("a member record round-trips with its exact ID", () => {
   assert.deepEqual(decodeMemberRecord(encodeMemberRecord(published)), published);
 });
 
@@ -38,14 +38,14 @@ test("angle brackets, ampersands and line separators are escaped as upstream esc
   assert.equal(decodeMemberRecord(json)?.name, "<a&b>\u2028");
 });
 
-test("long digits inside a string stay text", () => {
+test("a long digit sequence inside a JSON string stays a string", () => {
   assert.deepEqual(parseGoJson('{"name":"12345678901234567890","id":12345678901234567890}'), {
     name: "12345678901234567890",
     id: 12345678901234567890n,
   });
 });
 
-test("a promotion says so and has no peer URLs", () => {
+test("a promotion record is marked as such and has no peer URLs", () => {
   const context = decodeMemberContext('{"id":5,"peerURLs":null,"isPromote":true}');
   assert.equal(context?.isPromote, true);
   assert.deepEqual(context?.member.peerUrls, []);

@@ -28,7 +28,7 @@ function cluster(letters: string): ReconfiguredCluster {
 
 const { memberNotEnoughStarted, unhealthy } = ERRORS;
 
-test("a voter is added when the quorum of tomorrow is there today; a lone member may always grow", () => {
+test("adding a voter requires the new quorum to be available, except in a single-member cluster", () => {
   for (const [letters, expected] of [
     ["c", undefined],
     ["cn", memberNotEnoughStarted],
@@ -42,12 +42,12 @@ test("a voter is added when the quorum of tomorrow is there today; a lone member
     assert.equal(additionError(cluster(letters), false), expected, letters);
 });
 
-test("a learner counts for no quorum, but a shaky cluster takes none", () => {
+test("a learner does not count toward the quorum, but an unhealthy cluster rejects adding one", () => {
   assert.equal(additionError(cluster("ccn"), true), unhealthy);
   assert.equal(additionError(cluster("cl"), true), undefined);
 });
 
-test("a voter goes when the others can do without it; a dead one always, a learner too", () => {
+test("removing a live voter requires a remaining quorum; dead voters and learners are always removable", () => {
   for (const [letters, id, expected] of [
     ["c", 1n, memberNotEnoughStarted],
     ["cn", 2n, undefined],
@@ -65,7 +65,7 @@ test("a voter goes when the others can do without it; a dead one always, a learn
     assert.equal(removalError(cluster(letters), id), expected, `${letters} without ${id}`);
 });
 
-test("a learner is promoted when started voters and it are a quorum", () => {
+test("promoting a learner requires that it and the started voters form a quorum", () => {
   assert.equal(promotionError(cluster("cl")), undefined);
   assert.equal(promotionError(cluster("cnnl")), memberNotEnoughStarted);
 });

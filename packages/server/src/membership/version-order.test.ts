@@ -10,7 +10,7 @@ test("a version is two or three numbers; the third and what follows are dropped"
     assert.equal(majorMinor(text), undefined, text);
 });
 
-test("order is by major and minor", () => {
+test("versions are ordered by major and minor", () => {
   assert.ok(isBelow("3.6.9", "3.7.0"));
   assert.ok(isAbove("3.10.0", "3.9.0"));
   assert.ok(!isBelow("3.7.1", "3.7.0"));

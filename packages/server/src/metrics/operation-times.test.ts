@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { exponentialBounds } from "@etcd-ts/base";
 import { OperationTable } from "./operation-times.ts";
 
-test("operations of a turn share its time, and each is counted where it belongs", () => {
+test("operations share the duration of their turn, each counted under its own type", () => {
   const table = new OperationTable(exponentialBounds(1, 2, 4));
   table.add(4, true);
   table.add(4, true);

@@ -65,7 +65,7 @@ test("a leader measures each step of a write, and how long each follower takes",
   );
 });
 
-test("an append that is lost with its leader is not followed any more", () => {
+test("an append that is lost with its leader is no longer timed", () => {
   const { times, at } = measured();
   times.onAppended(7);
   times.restart();

@@ -20,7 +20,7 @@ function read({ member }: LoneMember): () => string | undefined {
   return () => value;
 }
 
-test("a value that has left memory is read from what is not committed yet, and then from its page", () => {
+test("an evicted value is read from the uncommitted batch, and later from its page", () => {
   const lone = new LoneMember({ valueBytesMax: 0 });
   const { backend } = lone.member;
   const value = "v".repeat(1000);

@@ -70,7 +70,7 @@ test("a client that requested a physical compaction waits for it, however long i
   assert.deepEqual(compaction, { ended: true, error: undefined });
 });
 
-test("a defragmentation behind a compaction copies nothing of what that removes", () => {
+test("a defragmentation after a compaction copies no compacted records", () => {
   const { member } = lone;
   putKeys(DEFAULT_COMPACTION_PACE.sliceRecords);
   const request = createDeleteRangeRequest({ key: FIRST, rangeEnd: BEHIND });
@@ -85,7 +85,7 @@ test("a defragmentation behind a compaction copies nothing of what that removes"
   assert.equal(member.store.compaction, undefined);
 });
 
-test("of many entries that take long, each turn applies some", () => {
+test("slow entries are applied over several turns", () => {
   let nowMs = 0;
   const clock = { ...FROZEN_CLOCK, nowMs: () => nowMs++ };
   lone = new LoneMember({ clock });
@@ -115,7 +115,7 @@ test("a txn that requests one large value repeatedly does not return all of them
   assert.equal(responseTo(70).error?.code, Code.ResourceExhausted);
 });
 
-test("a response that is longer than can be sent is given up while it is read", () => {
+test("an oversized response is abandoned while it is being read", () => {
   const rejections: number[] = [];
   const call = {
     responseBytesMax: 100,
@@ -127,7 +127,7 @@ test("a response that is longer than can be sent is given up while it is read", 
   assert.deepEqual(rejections, [Code.ResourceExhausted]);
 });
 
-test("memory that a long read has collected is on its client's account until the response", () => {
+test("a long read's memory is accounted to its client until the response", () => {
   putKeys(5000);
   const held: number[] = [0];
   const call = {

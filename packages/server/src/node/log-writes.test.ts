@@ -17,7 +17,7 @@ function writesOfPut(lone: LoneMember): string[][] {
   return writes;
 }
 
-test("the commit index has no write of its own: it goes with the next entry, or at the next tick", () => {
+test("the commit index is written with the next entry or at the next tick, never on its own", () => {
   const lone = new LoneMember();
   lone.pass(1000);
   const { effects } = lone.member;

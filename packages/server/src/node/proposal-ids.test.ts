@@ -9,7 +9,7 @@ import { LoneMember } from "../testing/lone-member.ts";
 
 const PUT = createPutRequest({ key: utf8Bytes("k"), value: utf8Bytes("v") });
 
-test("an entry that comes back as bytes completes its proposal", () => {
+test("an entry that returns in encoded form completes its proposal", () => {
   const lone = new LoneMember();
   const completed = [1, 2, 3].map(() => lone.propose(RaftRequestField.put, PUT));
   lone.member.step({ kind: "turn-end" }, 0);
@@ -40,7 +40,7 @@ test("a proposal is found by its id as long as it is in flight", () => {
   assert.equal(queue.find(4), proposals[1]);
 });
 
-test("a member recognizes its own ids", () => {
+test("a member recognizes its own request IDs", () => {
   const random = new SeededRandom(1);
   const ids = new RequestIds(0xf00dcafebabebeefn, random);
   const other = new RequestIds(0xf00dcafebabebeeen, random);
@@ -49,7 +49,7 @@ test("a member recognizes its own ids", () => {
   assert.equal(other.ownLow(ids.lowWord(id), ids.highWord(id)), undefined);
 });
 
-test("a member that starts again does not repeat ids, whatever its clock says", (context) => {
+test("a restarted member does not reuse request IDs, whatever its clock says", (context) => {
   context.mock.timers.enable({ apis: ["Date"], now: 0 });
   const random = new SeededRandom(1);
   const starts = Array.from({ length: 100 }, () => new RequestIds(1n, random).next());

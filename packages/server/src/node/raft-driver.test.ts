@@ -58,7 +58,7 @@ function restarted(
   return new RaftDriver(start, sink);
 }
 
-test("a member stands for election while it applies a long log in slices, and trims that log meanwhile", () => {
+test("a member campaigns while it applies a long log in slices, and trims that log meanwhile", () => {
   const driver = restarted();
   driver.pump();
   const applied = ENTRIES / 2;
@@ -68,7 +68,7 @@ test("a member stands for election while it applies a long log in slices, and tr
   assert.equal(driver.isFollower, false);
 });
 
-test("large applied entries leave memory early, but only without followers", (t) => {
+test("large applied entries are released early, but only without followers", (t) => {
   const trimmedTo = (bytes: number, isAlone: boolean) => {
     const logger = new MemberLogger(NO_LOG, 1n, 1n);
     const { mock } = t.mock.method(logger, "logTrimmed");
@@ -86,7 +86,7 @@ test("large applied entries leave memory early, but only without followers", (t)
   assert.equal(trimmedTo(50_000, false), ENTRIES + 1 - 10);
 });
 
-test("a snapshot of this member that comes late is not recorded behind a newer one of the leader", () => {
+test("a late local snapshot is not recorded after a newer one from the leader", () => {
   const effects = noEffects();
   const driver = restarted(effects);
   driver.pump();
@@ -101,7 +101,7 @@ test("a snapshot of this member that comes late is not recorded behind a newer o
   assert.deepEqual(recorded, [{ kind: "snapshot", snapshot: { index: 500, term: 2, confState: VOTERS } }]);
 });
 
-test("a vote leaves when it is durable, also if a snapshot is recorded before it", () => {
+test("a vote is sent once it is durable, even if a snapshot is recorded before it", () => {
   const effects = noEffects();
   const driver = restarted(effects);
   driver.pump();

@@ -34,7 +34,7 @@ function entryAt(index: number, term: number): Entry {
 }
 
 for (const [what, fields] of Object.entries(MALFORMED)) {
-  test(`a message from the network changes nothing: ${what}`, () => {
+  test(`an invalid raft message changes nothing: ${what}`, () => {
     const lone = new LoneMember();
     const message = Object.assign(new Message(MessageType.App, lone.member.id, UNKNOWN_PEER), fields);
     const { term } = lone.member.status;
@@ -48,7 +48,7 @@ for (const [what, fields] of Object.entries(MALFORMED)) {
   });
 }
 
-test("a read has a name of eight bytes, in request and response", () => {
+test("a ReadIndex request or response needs an eight-byte context", () => {
   for (const type of [MessageType.ReadIndex, MessageType.ReadIndexResp]) {
     const message = new Message(type, 1n, UNKNOWN_PEER);
     message.entries = [new Entry(EntryType.Normal, 0, 0, new Uint8Array(8))];

@@ -5,7 +5,7 @@ import { createPutRequest, RaftRequestField } from "@etcd-ts/proto";
 import { InternalProposal } from "../proposal/proposal.ts";
 import { LoneMember } from "../testing/lone-member.ts";
 
-test("the time of a request begins when it arrives, not with the last event of the member before", () => {
+test("a request is timed from its arrival, not from the member's previous event", () => {
   let arrivesAtMs = 0;
   const lone = new LoneMember({ clock: { ...FROZEN_CLOCK, turnMs: () => arrivesAtMs } });
   arrivesAtMs = lone.member.nowMs + 90;

@@ -62,7 +62,7 @@ class Fixture {
   }
 }
 
-test("a snapshot is the committed database, which is pinned while it travels", () => {
+test("a snapshot is the committed database, which is pinned during the transfer", () => {
   const fixture = new Fixture();
   fixture.invoke(2n, 150);
   assert.equal(fixture.sent.length, 0);
@@ -74,7 +74,7 @@ test("a snapshot is the committed database, which is pinned while it travels", (
   assert.equal(fixture.pinned, 0);
 });
 
-test("the log keeps what follows it, and for a while after", () => {
+test("the log keeps the entries after a snapshot during its transfer, and for 30 seconds more", () => {
   const fixture = new Fixture();
   assert.equal(fixture.transfers.neededIndex, Number.POSITIVE_INFINITY);
   fixture.invoke(2n, 50);
@@ -87,7 +87,7 @@ test("the log keeps what follows it, and for a while after", () => {
   assert.equal(fixture.transfers.neededIndex, Number.POSITIVE_INFINITY);
 });
 
-test("only one travels to a member at a time", () => {
+test("only one snapshot is sent to a member at a time", () => {
   const fixture = new Fixture();
   fixture.invoke(2n, 50);
   fixture.invoke(2n, 90);

@@ -35,7 +35,7 @@ function putWhileStalled(
   return outcomes;
 }
 
-test("while the disk stalls, writes are taken up to a bound in number, and then rejected", () => {
+test("during a disk stall, writes are queued up to a count limit, then rejected", () => {
   const lone = new LoneMember();
   const outcomes = putWhileStalled(lone, 1, WRITES_WAITING.value + 100);
   const rejected = outcomes.indexOf(ERRORS.tooManyRequests);
@@ -46,7 +46,7 @@ test("while the disk stalls, writes are taken up to a bound in number, and then 
   assert.ok(outcomes.slice(rejected).every((outcome) => outcome === ERRORS.tooManyRequests));
 });
 
-test("large ones up to a bound in bytes", () => {
+test("during a disk stall, large writes are queued up to a byte limit", () => {
   const valueBytes = 1024 * 1024;
   const most = WRITE_BYTES_WAITING.value / valueBytes;
   const outcomes = putWhileStalled(new LoneMember(), valueBytes, most + 20);
@@ -54,7 +54,7 @@ test("large ones up to a bound in bytes", () => {
   assert.ok(rejected >= most && rejected < most + 5);
 });
 
-test("an entry that writes more than the limit of uncommitted bytes is applied to its end", () => {
+test("an entry that writes more than the limit of uncommitted bytes is applied completely", () => {
   const lone = new LoneMember({ uncommittedBytesMax: 1000 });
   for (let i = 0; i < 5000; i++)
     lone.propose(RaftRequestField.put, createPutRequest({ key: utf8Bytes(`k${i}`) }));
@@ -64,7 +64,7 @@ test("an entry that writes more than the limit of uncommitted bytes is applied t
   assert.deepEqual(deletion, { ended: true, error: undefined });
 });
 
-test("no lease is ended while the log takes nothing: another member may lead before it does, and have renewed it", () => {
+test("no lease is revoked during a WAL stall, since another leader may have renewed it", () => {
   const lone = new LoneMember();
   lone.grant(7n, 2);
   putWhileStalled(lone, 1, 5);
@@ -75,7 +75,7 @@ test("no lease is ended while the log takes nothing: another member may lead bef
   assert.equal(lone.member.lessor.exists(7n), false);
 });
 
-test("a write is not made if its caller gives up before it is proposed", () => {
+test("a write is dropped if its caller cancels before it is proposed", () => {
   const lone = new LoneMember();
   const outcomes: (Status | undefined)[] = [];
   const put = (gone: boolean) => {

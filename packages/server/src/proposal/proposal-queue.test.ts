@@ -15,7 +15,7 @@ function proposed(queue: ProposalQueue, term: number, ...ids: number[]): Interna
   return proposals as unknown as InternalProposal[];
 }
 
-test("with the first entry of a term, what was proposed before it and has not come is lost", () => {
+test("the first entry of a new term marks earlier outstanding proposals as lost", () => {
   const queue = new ProposalQueue();
   const [arrived, lost] = proposed(queue, 2, 10, 11);
   const [alsoLost] = proposed(queue, 2, 12);

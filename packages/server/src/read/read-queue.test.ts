@@ -36,7 +36,7 @@ class PagedRead implements Read {
   }
 }
 
-test("while the disk stalls, reads that lack pages are taken up to a bound, and then rejected", () => {
+test("during a disk stall, reads that miss the page cache are queued up to a limit, then rejected", () => {
   const queue = new ReadQueue(() => assert.fail("no read goes on in the next turn"));
   let rejection = 0;
   const memory = new Set<number>();
@@ -53,7 +53,7 @@ test("while the disk stalls, reads that lack pages are taken up to a bound, and 
   assert.equal(rejection, 10, "one was served");
 });
 
-test("a read is repeated when its fetch is served, and not with the fetches of others", () => {
+test("a read is retried when its own fetch completes, not when others do", () => {
   const queue = new ReadQueue(() => assert.fail("no read goes on in the next turn"));
   const memory = new Set<number>();
   const reads = Array.from({ length: 100 }, (_, page) => new PagedRead([page], memory));
@@ -89,7 +89,7 @@ test("a read whose page is already being fetched continues when it arrives", () 
   assert.equal(queue.waitsForPages, false);
 });
 
-test("of many long reads that arrive at once, some begin in each turn, and short ones at once", () => {
+test("a burst of long reads starts over several turns, and short reads start at once", () => {
   let turns = 0;
   const queue = new ReadQueue(() => turns++);
   let begun = 0;
@@ -136,7 +136,7 @@ test("reads whose slices take long share the time of a turn, and one continues i
   }
 });
 
-test("clients take turns with their long reads, however many one of them has", () => {
+test("long reads are scheduled fairly among clients, however many one client has", () => {
   const queue = new ReadQueue(() => {}, { ...FROZEN_CLOCK, nowMs: () => 0 });
   const read = (client: object, slices: number): Read & { slices: number } => ({
     linearizable: false,

@@ -39,7 +39,7 @@ test("a chunk has few long items", () => {
   assert.ok([...keysResponse({}, keys, undefined)].length >= 10);
 });
 
-test("of many responses that take long, some are made in each turn", () => {
+test("slow responses are built over several turns", () => {
   let nowMs = 0;
   let handled = 0;
   const queue = new ReadQueue(() => {}, { ...FROZEN_CLOCK, nowMs: () => nowMs });
@@ -55,7 +55,7 @@ test("of many responses that take long, some are made in each turn", () => {
   assert.equal(handled, 30);
 });
 
-test("of many hashes that are requested at once, each turn computes a part", () => {
+test("a burst of hash requests is computed over several turns", () => {
   let nowMs = 0;
   let slices = 0;
   const queue = new ReadQueue(() => {}, { ...FROZEN_CLOCK, nowMs: () => nowMs });
@@ -70,7 +70,7 @@ test("of many hashes that are requested at once, each turn computes a part", () 
   assert.equal(slices, 2);
 });
 
-test("a list of leases begins with a few, and counts on its client's account until it is served", () => {
+test("a lease list starts with a small chunk, and is accounted to its client until it is served", () => {
   const lone = new LoneMember();
   for (let id = 1n; id <= 5000n; id++) lone.member.lessor.grant(id, 60, 0);
   const handlers = new Map<string, UnaryHandler>();

@@ -103,7 +103,7 @@ class Fixture {
   }
 }
 
-test("each request has its response, in order, at the end of the turn", () => {
+test("each keep-alive request gets its response, in order, at the end of the turn", () => {
   const fixture = new Fixture();
   fixture.outcomes.set(7n, 30).set(8n, 60).set(9n, 90);
   fixture.invoke(7n, 9n, 8n);
@@ -112,7 +112,7 @@ test("each request has its response, in order, at the end of the turn", () => {
   assert.deepEqual(fixture.responses, ["7 30", "9 90", "8 60"]);
 });
 
-test("an unknown lease is looked for again when the member has caught up: its grant may be on the way", () => {
+test("an unknown lease is looked up again after the member catches up, since its grant may be pending", () => {
   const fixture = new Fixture();
   fixture.invoke(7n, 8n);
   fixture.turn();
@@ -123,7 +123,7 @@ test("an unknown lease is looked for again when the member has caught up: its gr
   assert.deepEqual(fixture.responses, ["7 30", "8 0"]);
 });
 
-test("one that has expired is served when it is gone, and those behind it wait", () => {
+test("a keep-alive of an expired lease waits for its revocation, and later requests wait too", () => {
   const fixture = new Fixture();
   fixture.outcomes.set(7n, "expired").set(8n, 60);
   fixture.invoke(7n, 8n);
@@ -135,7 +135,7 @@ test("one that has expired is served when it is gone, and those behind it wait",
   assert.deepEqual(fixture.responses, ["7 0", "8 60"]);
 });
 
-test("while another member leads, it is asked, and responses keep their order", () => {
+test("a follower forwards keep-alives to the leader, and responses keep their order", () => {
   const fixture = new Fixture();
   fixture.leadership.isCertain = false;
   fixture.invoke(7n, 8n, 9n);
@@ -152,7 +152,7 @@ test("while another member leads, it is asked, and responses keep their order", 
   assert.equal(fixture.ended, ERRORS.noLeader.code);
 });
 
-test("a leader that is replaced while a request waits for a revocation asks the next one", () => {
+test("a leader deposed while a keep-alive waits for a revocation forwards it to the new leader", () => {
   const fixture = new Fixture();
   fixture.outcomes.set(7n, "expired");
   fixture.invoke(7n);
@@ -163,7 +163,7 @@ test("a leader that is replaced while a request waits for a revocation asks the 
   assert.deepEqual(fixture.tasks[0]!.request, { kind: "renew-lease", lease: 7n });
 });
 
-test("a half-close ends it behind the last response", () => {
+test("a half-close ends a keep-alive stream after the last response", () => {
   const fixture = new Fixture();
   fixture.outcomes.set(7n, 30);
   fixture.invoke(7n);
@@ -173,7 +173,7 @@ test("a half-close ends it behind the last response", () => {
   assert.deepEqual([fixture.responses, fixture.ended], [["7 30"], 0]);
 });
 
-test("a client that does not read its responses is not read", () => {
+test("a keep-alive stream is paused while its client does not read responses", () => {
   const fixture = new Fixture();
   fixture.outcomes.set(7n, 30);
   fixture.takes = false;

@@ -64,7 +64,7 @@ class Fixture {
 
 const DIGEST = new Uint8Array(32).fill(9);
 
-test("blobs of 32 KiB with what is left behind each, then the digest", () => {
+test("a snapshot is streamed in 32 KiB blobs with the remaining bytes, then the digest", () => {
   const fixture = new Fixture();
   const total = 2 * BLOB_BYTES + 4096;
   fixture.consumer.onOpen(fixture.job, total);
@@ -84,7 +84,7 @@ test("blobs of 32 KiB with what is left behind each, then the digest", () => {
   assert.ok(fixture.jobEnded);
 });
 
-test("nothing more is read while the client does not take what was sent", () => {
+test("a snapshot stream pauses while its client does not read", () => {
   const fixture = new Fixture();
   fixture.consumer.onOpen(fixture.job, 4 * BLOB_BYTES);
   fixture.takes = false;
@@ -95,7 +95,7 @@ test("nothing more is read while the client does not take what was sent", () => 
   assert.equal(fixture.requested, 2);
 });
 
-test("a client that leaves ends the job, and one over its memory budget starts none", () => {
+test("a disconnect ends the snapshot job, and a client over its memory budget starts none", () => {
   const left = new Fixture();
   left.consumer.onOpen(left.job, BLOB_BYTES);
   left.stream.onCancel();

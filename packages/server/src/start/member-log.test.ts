@@ -28,7 +28,7 @@ function begin(): { disk: FaultyDisk; storage: InlineStorage } {
   return { disk, storage: InlineStorage.open(disk, DIRECTORY.database, { sync: true })! };
 }
 
-test("a new log has the cluster's first entries, and is found again", () => {
+test("a new WAL has the cluster's bootstrap entries, and can be reopened", () => {
   const { disk, storage } = begin();
   const made = openMemberLog(disk, DIRECTORY, settings("t"), storage.opened);
   made.wal.close();
@@ -38,7 +38,7 @@ test("a new log has the cluster's first entries, and is found again", () => {
   assert.equal(found.entries.length, 1);
 });
 
-test("a log of head records only is recreated for the same member, and protected from another", () => {
+test("a WAL with only header records is recreated for the same member, and protected from another", () => {
   const { disk, storage } = begin();
   const { metadata, wal } = openMemberLog(disk, DIRECTORY, settings("t"), storage.opened);
   wal.close();
@@ -54,7 +54,7 @@ test("a log of head records only is recreated for the same member, and protected
   assert.deepEqual([anew.metadata, anew.entries.length, anew.hardState.commit], [metadata, 1, 1]);
 });
 
-test("a log may end behind any record of the append that brings a leader's snapshot", () => {
+test("a WAL may end after any record of the append that contains a leader's snapshot", () => {
   const message = new Message(MessageType.StorageAppend, 0n, 1n);
   const confState = { voters: [1n], learners: [], votersOutgoing: [], learnersNext: [], autoLeave: false };
   message.snapshot = { data: undefined, metadata: { index: 50, term: 2, confState } };

@@ -8,7 +8,7 @@ import { methodTable } from "./method-table.ts";
 
 const STATE = ["store", "lessor", "alarms", "auth", "logins", "membership", "headers", "backend"];
 
-test("no service keeps a part of the state: it is replaced when a leader's database arrives", () => {
+test("no service caches state that a snapshot installation replaces", () => {
   const kept: string[] = [];
   const member = new Proxy(new LoneMember().member, {
     get(target, name) {

@@ -109,7 +109,7 @@ function rejection(found: FoundLog, opened: OpenedDatabase): string {
 }
 
 describe("taking over a directory", () => {
-  test("of a current release needs no migration", () => {
+  test("a data directory of a current release needs no migration", () => {
     const taken = inspect(log(START), database(2, 2, members(OWN)), noStore);
     assert.deepEqual(taken, { membership: undefined, snapshotIndex: 0 });
   });
@@ -147,7 +147,7 @@ describe("taking over a directory", () => {
     });
   });
 
-  test("or from the v2 store of the snapshot that the log begins with", () => {
+  test("a database without a term has its members from the v2 store of the WAL's first snapshot", () => {
     const store = { members: [OWN], removed: [8n], version: "3.4.0" };
     const found = log([leaderEntry(11)], { index: 10, term: 2 });
     assert.deepEqual(inspect(found, database(11, 0, []), () => store).membership, store);
@@ -159,27 +159,27 @@ describe("taking over a directory", () => {
     assert.equal(inspect(found, database(0, 0, []), () => NO_MEMBERS).membership, undefined);
   });
 
-  test("of several members is accepted", () => {
+  test("a data directory of a multi-member cluster is accepted", () => {
     assert.equal(rejection(log(START), database(2, 2, members(OWN, OTHER))), "accepted");
   });
 
-  test("of a new member that has not yet applied its own addition is accepted", () => {
+  test("a data directory of a new member that has not yet applied its own addition is accepted", () => {
     const found = log([addition(1, OTHER), leaderEntry(2)]);
     assert.equal(rejection(found, database(2, 2, members(OTHER))), "accepted");
   });
 
-  test("of a removed member is rejected", () => {
+  test("a data directory of a removed member is rejected", () => {
     const removed: Records = [...members(OTHER), ["members_removed", "7", "removed"]];
     assert.match(rejection(log(START), database(2, 2, removed)), /permanently removed/);
   });
 
-  test("with an entry to come that nobody can apply is rejected", () => {
+  test("a data directory with a pending entry that cannot be applied is rejected", () => {
     const found = log([...START, request(3, UNKNOWN_FIELD)]);
     assert.match(rejection(found, database(2, 2, members(OWN))), /entry at index 3 .* kind 0/);
     assert.equal(rejection(found, database(3, 2, members(OWN))), "accepted");
   });
 
-  test("of a later release is rejected", () => {
+  test("a data directory of a later release is rejected", () => {
     const layout: Records = [...members(OWN), ["meta", "storageVersion", "3.8.0"]];
     assert.equal(rejection(log(START), database(2, 2, layout)), 'version "3.8.0" is not supported');
     const cluster: Records = [...members(OWN), ["cluster", "clusterVersion", "3.8.0"]];
@@ -190,7 +190,7 @@ describe("taking over a directory", () => {
     );
   });
 
-  test("whose database and log do not belong together is rejected", () => {
+  test("a data directory whose database and WAL do not match is rejected", () => {
     assert.match(rejection(log(START), database(3, 2, members(OWN))), /at index 3, but the log ends at 2/);
     assert.match(
       rejection(log(START), database(2, 3, members(OWN))),
@@ -201,7 +201,7 @@ describe("taking over a directory", () => {
     assert.match(rejection(compacted, database(10, 1, members(OWN))), /index 10 of term 1/);
   });
 
-  test("with a v2 request that no release applies is rejected", () => {
+  test("a data directory with a v2 request that no release applies is rejected", () => {
     const found = log([...START, v2Put(3, "/1/users-key", "x")]);
     assert.match(rejection(found, database(2, 2, members(OWN))), /PUT \/1\/users-key/);
   });
@@ -226,18 +226,18 @@ describe("forcing a new cluster", () => {
     return membershipAt(NO_MEMBERS, entries, entries.length, 2).members;
   }
 
-  test("removes every learner that is not applied yet", () => {
+  test("--force-new-cluster removes every learner that is not applied yet", () => {
     const learners = [3, 4].map((i) =>
       addition(i, { ...OTHER, id: BigInt(i), peerUrls: [`http://l${i}:2380`], isLearner: true }),
     );
     assert.deepEqual(membersAfter(learners, 4), [OWN]);
   });
 
-  test("discards an uncommitted removal of the survivor", () => {
+  test("--force-new-cluster discards an uncommitted removal of the survivor", () => {
     assert.deepEqual(membersAfter(ownRemoval, 3), [OWN]);
   });
 
-  test("fails if that removal is committed", () => {
+  test("--force-new-cluster fails if the survivor's removal is committed", () => {
     assert.throws(() => membersAfter(ownRemoval, 4), /permanently removed/);
   });
 });

@@ -24,7 +24,7 @@ test("15220: progress does not run ahead of events while a watch catches up", ()
   client.assertComplete();
 });
 
-test("15220: nor when the stream was full a moment ago", () => {
+test("15220: progress does not run ahead of events after the stream was full", () => {
   const world = new WatchWorld();
   const client = world.client(0);
   client.watch("a", ONE_KEY, { id: 1, flags: WatchFlag.PROGRESS });
@@ -39,7 +39,7 @@ test("15220: nor when the stream was full a moment ago", () => {
   assert.deepEqual([client.texts(1), client.watches.get(1)!.bookmarks > 0], [["2 put a="], true]);
 });
 
-test("15271: a store that takes another's place sends nothing again and leaves nothing out", () => {
+test("15271: a watch neither repeats nor skips events when a snapshot replaces the store", () => {
   const world = new WatchWorld({ limits: { liveChangesMax: 2 } });
   const client = world.client();
   const slow = world.client(0);
@@ -59,7 +59,7 @@ test("15271: a store that takes another's place sends nothing again and leaves n
   slow.assertComplete();
 });
 
-test("15271: it may have been compacted past what a watch needs, and then says so", () => {
+test("15271: a watch reports a compaction if the replacing store is compacted past its revision", () => {
   const world = new WatchWorld();
   const client = world.client();
   client.watch("a", ONE_KEY, { id: 1 });
@@ -145,7 +145,7 @@ test("19179: a watch that begins at the compacted revision sees the delete made 
   assert.deepEqual(client.texts(1), ["3 delete a"]);
 });
 
-test("20221: a watch of the future gets neither what is before nor progress, also when its stream was full", () => {
+test("20221: a future-revision watch gets no earlier events or progress, even after a full stream", () => {
   const world = new WatchWorld({ progressIntervalMs: 100 });
   const client = world.client(0);
   client.watch("a", ONE_KEY, { id: 1, start: 6, flags: WatchFlag.PROGRESS });
@@ -170,7 +170,7 @@ test("GHSA-xg4h-6gfc-h4m8: the permissions of a watch are checked for the same r
   assert.deepEqual(range("", "z"), { key: "\0", end: "z" });
 });
 
-test("a compaction right after a large delete takes nothing from live watches", () => {
+test("a compaction right after a large delete drops no events of live watches", () => {
   const world = new WatchWorld({ limits: { liveChangesMax: 2 } });
   const client = world.client();
   client.watch("a", NO_END, { id: 1 });

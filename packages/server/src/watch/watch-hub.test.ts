@@ -23,7 +23,7 @@ function shape(response: ReturnType<WatchWorld["client"]>["read"][number]): obje
 
 // Requests.
 
-test("created comes first, then one response a revision, with that revision in its header", () => {
+test("a watch gets its created response first, then one response per revision with that header", () => {
   const world = new WatchWorld();
   const client = world.client();
   client.watch("a", ONE_KEY, { id: 7 });
@@ -39,7 +39,7 @@ test("created comes first, then one response a revision, with that revision in i
   assert.deepEqual(client.texts(7), ["2 put a=1", "4 delete a"]);
 });
 
-test("ids are given in turn, past those that clients chose", () => {
+test("watch IDs are assigned sequentially, skipping those that clients chose", () => {
   const world = new WatchWorld();
   const client = world.client();
   const spec = { key: "a", end: ONE_KEY, startRevision: 0, flags: 0 };
@@ -53,7 +53,7 @@ test("ids are given in turn, past those that clients chose", () => {
   assert.deepEqual(ids, [1n, 0n, 2n, 3n, 0n, 4n, -5n, 2n ** 62n]);
 });
 
-test("a start before all, an empty range and an id in use are rejected, and make no watch", () => {
+test("a watch with a negative revision, an empty range or a duplicate ID is rejected", () => {
   const world = new WatchWorld();
   const client = world.client();
   const spec = { key: "b", end: ONE_KEY, startRevision: 0, id: 0, flags: 0 };
@@ -107,7 +107,7 @@ test("filters drop puts or deletes, and a response that they empty is not sent",
   assert.deepEqual(client.texts(nothing), []);
 });
 
-test("a history comes a thousand revisions at a time, each response with the revision of now", () => {
+test("a catching-up watch gets 1,000 revisions per response, each with the current revision", () => {
   const world = new WatchWorld();
   for (let n = 0; n < 1101; n++) world.put("h", `${n}`);
   const client = world.client();
@@ -122,7 +122,7 @@ test("a history comes a thousand revisions at a time, each response with the rev
   client.assertComplete();
 });
 
-test("fragments are as large as may be and all but the last say so", () => {
+test("watch fragments have the maximum size, and all but the last are flagged", () => {
   const world = new WatchWorld({ requestBytesMax: -512 * 1024 + 250 });
   const client = world.client();
   client.watch("k", NO_END, { id: 1, flags: WatchFlag.FRAGMENT });
@@ -145,7 +145,7 @@ test("fragments are as large as may be and all but the last say so", () => {
 
 // Progress.
 
-test("quiet watches get a progress notification once a period, and one period after events", () => {
+test("idle watches get a progress notification once a period, and one period after events", () => {
   const world = new WatchWorld({ progressIntervalMs: 1000 });
   const client = world.client();
   const { progressPeriodMs } = client.stream;
@@ -173,7 +173,7 @@ test("quiet watches get a progress notification once a period, and one period af
   assert.equal(client.readSome(), 0);
 });
 
-test("periods below 100 ms are raised, and a stream without such watches has no timer", () => {
+test("progress intervals below 100 ms are raised, and a stream without progress watches has no timer", () => {
   const world = new WatchWorld({ progressIntervalMs: 1 });
   const client = world.client();
   assert.ok(client.stream.progressPeriodMs >= 100);
@@ -184,7 +184,7 @@ test("periods below 100 ms are raised, and a stream without such watches has no 
   assert.equal(world.hub.nextWakeMs(), Number.POSITIVE_INFINITY);
 });
 
-test("manual progress: for all watches of the stream or not at all", () => {
+test("a progress request is served for all watches of the stream or not at all", () => {
   const world = new WatchWorld();
   const client = world.client();
   client.requestProgress();
@@ -215,7 +215,7 @@ test("requested progress comes directly after the first event of a watch that wa
   }
 });
 
-test("a request for progress does not look at each watch of the stream", (t) => {
+test("a progress request does not scan the watches of the stream", (t) => {
   const world = new WatchWorld();
   const client = world.client();
   for (let id = 1; id <= 40; id++) client.watch("a", ONE_KEY, { id, start: id % 2 === 0 ? 2 ** 50 : 0 });
@@ -290,7 +290,7 @@ test("a record without a value, which a restore leaves to raise the revision, is
 
 // Clients that do not read.
 
-test("a full stream costs one event list: its watchers become positions and nothing is sent", () => {
+test("a full stream queues no more events, and its watchers keep only their positions", () => {
   const world = new WatchWorld();
   const slow = world.client(0);
   slow.watch("a", ONE_KEY, { id: 1 });
@@ -327,7 +327,7 @@ function readAll(world: WatchWorld, client: WatchClient): void {
 
 const bytesOf = ({ events }: WatchResponse): number => events.reduce((sum, event) => sum + event.length, 0);
 
-test("a history comes in responses that every client takes; what was before counts, too", () => {
+test("catch-up responses are bounded in size, including previous values", () => {
   const world = new WatchWorld();
   for (let n = 0; n < 20; n++) world.put(`k${n}`, "x".repeat(300_000));
   for (let n = 0; n < 20; n++) world.delete(`k${n}`);
@@ -340,7 +340,7 @@ test("a history comes in responses that every client takes; what was before coun
 });
 
 for (const flags of [0, WatchFlag.FRAGMENT]) {
-  test(`what a slow reader missed trickles in, with flags ${flags}`, () => {
+  test(`a slow reader catches up in small responses, with flags ${flags}`, () => {
     const world = new WatchWorld();
     const slow = world.client(0);
     slow.watch("a", ONE_KEY, { id: 1, flags });
@@ -351,7 +351,7 @@ for (const flags of [0, WatchFlag.FRAGMENT]) {
   });
 }
 
-test("a reader with capacity gets a history in fragments of the size of a request", () => {
+test("a fast reader gets catch-up events in fragments of the maximum request size", () => {
   const world = new WatchWorld();
   for (let n = 0; n < 6; n++) world.put("a", "x".repeat(700_000));
   const client = world.client();
@@ -365,7 +365,7 @@ test("a reader with capacity gets a history in fragments of the size of a reques
   ]);
 });
 
-test("when much waits for clients that do not read, histories are not sent in many fragments at once", () => {
+test("catch-up fragments are throttled while much is queued for clients that do not read", () => {
   const world = new WatchWorld({ limits: { heldBytesHigh: 1000 } });
   const full = world.client(0);
   full.watch("z", ONE_KEY, { id: 1 });
@@ -381,7 +381,7 @@ test("when much waits for clients that do not read, histories are not sent in ma
   client.assertComplete();
 });
 
-test("watches count on their client's account, with their keys, until they are cancelled", () => {
+test("watches and their keys are accounted to their client until they are cancelled", () => {
   const client = new WatchWorld().client();
   const id = client.watch("k".repeat(10_000));
   assert.ok(client.heldBytes > 10_000);
@@ -389,7 +389,7 @@ test("watches count on their client's account, with their keys, until they are c
   assert.equal(client.heldBytes, 0);
 });
 
-test("a stream that ends leaves nothing behind", () => {
+test("a closed watch stream leaks no state", () => {
   const world = new WatchWorld();
   const client = world.client(0);
   for (let n = 0; n < 10; n++) client.watch("a", n % 2 === 0 ? ONE_KEY : NO_END, { id: n + 1 });
@@ -401,7 +401,7 @@ test("a stream that ends leaves nothing behind", () => {
   world.hub.invariants();
 });
 
-test("a huge delete is delivered in slices, whole, and writes behind it come after it", () => {
+test("a huge delete is delivered completely in slices, before later writes", () => {
   const world = new WatchWorld({ limits: { liveChangesMax: 10, turnBudgetRecords: 20 } });
   for (let n = 0; n < 100; n++) world.put(`k${n}`);
   const client = world.client();
@@ -420,7 +420,7 @@ test("a huge delete is delivered in slices, whole, and writes behind it come aft
   client.assertComplete();
 });
 
-test("what many watched ranges contain is read a few events in a turn", () => {
+test("events of many watched ranges are read a few per turn", () => {
   const world = new WatchWorld({ limits: { liveDeliveriesMax: 1, turnBudgetRecords: 1000 } });
   const client = world.client();
   const ranges = 10_000;
@@ -436,7 +436,7 @@ test("what many watched ranges contain is read a few events in a turn", () => {
   client.assertComplete();
 });
 
-test("a change that nobody watches costs a look-up and is not encoded", () => {
+test("an unwatched change costs one lookup and is not encoded", () => {
   const world = new WatchWorld();
   world.client().watch("a", ONE_KEY, { id: 1 });
   const unread = (): never => {

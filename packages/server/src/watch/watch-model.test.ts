@@ -180,11 +180,11 @@ function play(seed: number, steps: number, limits: WatchLimits | undefined, sabo
   }
 }
 
-test("whatever happens, watches get all that they want, once, in order and whole", () => {
+test("watches get all matching events once, in order and complete, under any schedule", () => {
   for (let seed = 1; seed <= (IS_LONG ? 150 : 25); seed++) play(seed, 300, TINY);
 });
 
-test("the same with the limits of production", () => {
+test("watches get all matching events once, in order and complete, with production limits", () => {
   for (let seed = 1001; seed <= (IS_LONG ? 1080 : 1025); seed++) play(seed, 300, undefined);
 });
 
@@ -273,7 +273,7 @@ const PLANTED: Readonly<Record<string, readonly [RegExp, Sabotage]>> = {
 };
 
 for (const [name, [seenAs, sabotage]] of Object.entries(PLANTED)) {
-  test(`planted: ${name}`, () => {
+  test(`the watch model catches a planted bug: ${name}`, () => {
     assert.throws(() => {
       for (let seed = 1; seed <= 60; seed++) play(seed, 300, TINY, sabotage);
     }, seenAs);
