@@ -444,23 +444,23 @@ function caught(plant: Plant, scenario = churn): number {
   return failures;
 }
 
-test("the churn that the planted bugs run in passes without them", () => {
+test("the workload of the planted bugs passes without them", () => {
   assert.equal(caught({}), 0);
   assert.equal(caught({}, lateResponses), 0);
 });
 
-test("planted: pages that a view still reads are written again", () => {
+test("the model catches the reuse of pages that a view still reads", () => {
   assert.ok(caught({ batch: (batch) => ({ ...batch, oldestReader: Infinity }) }) > SEEDS / 4);
 });
 
-test("planted: the overlay part is dropped before the root moves", () => {
+test("the model catches dropping an overlay part before the root moves", () => {
   assert.ok(caught({ report: (report, before) => ({ ...report, root: before }) }) > SEEDS / 4);
 });
 
-test("planted: pages are written again while a fetch is on its way", () => {
+test("the model catches the reuse of pages during a fetch", () => {
   assert.ok(caught({ forgetsFetches: true }, lateResponses) > SEEDS / 4);
 });
 
-test("planted: a batch is cut inside an entry", () => {
+test("the model catches a batch that is split inside an entry", () => {
   assert.ok(caught({ cutsEntries: true }) > SEEDS / 4);
 });

@@ -71,7 +71,7 @@ function allRecords(storage: InlineStorage, backend: PagedBackend): string[] {
   return records;
 }
 
-test("a new database has the ten buckets and nothing in them", () => {
+test("a new database has the ten buckets, all empty", () => {
   const committer = Committer.open(freshDisk(), PATH, { sync: true })!;
   const { created, small, missingBuckets, consistentIndex, term } = committer.opened;
   assert.deepEqual(
@@ -94,7 +94,7 @@ test("a database that another process holds is not opened", () => {
   assert.notEqual(Committer.open(disk, PATH, { sync: true }), undefined);
 });
 
-test("buckets that an old file lacks are named, and a deletion in one makes it", () => {
+test("buckets missing from an old file are reported, and a delete creates them", () => {
   const disk = freshDisk();
   createDatabase(disk, PATH, ["key", "meta"]);
   const storage = InlineStorage.open(disk, PATH, { sync: true })!;
@@ -109,7 +109,7 @@ test("buckets that an old file lacks are named, and a deletion in one makes it",
   assert.deepEqual(Committer.open(disk, PATH, { sync: true })!.opened.missingBuckets, []);
 });
 
-test("index and term come back, small buckets come whole and in order", () => {
+test("reopening restores the index, the term and the small buckets in order", () => {
   const { disk, storage, backend } = filled(10);
   backend.beginEntry();
   for (let i = 0; i < 300; i++) backend.put("lease", utf8Bytes(`l${i}`), utf8Bytes(`${i}`));
@@ -156,7 +156,7 @@ test("a consistent index of a wrong length is rejected", () => {
   assert.notEqual(Database.open(disk, PATH, { buckets }), undefined, "the lock is let go");
 });
 
-test("nodes come whole and equal, whether they are read singly or together", () => {
+test("nodes are identical whether read singly or in a batch", () => {
   const { storage, backend } = filled(800);
   const file = storage.reader;
   const root = backend.pinCommitted();
@@ -175,7 +175,7 @@ test("nodes come whole and equal, whether they are read singly or together", () 
   }
 });
 
-test("a walk with reading ahead, the loop's scan and the load see the same records", () => {
+test("a walk with read-ahead, the event loop's scan and the initial load see the same records", () => {
   for (const count of [1, 40, 3000]) {
     const { storage, backend } = filled(count, count);
     const expected = allRecords(storage, backend);
@@ -190,7 +190,7 @@ test("a walk with reading ahead, the loop's scan and the load see the same recor
   }
 });
 
-test("a damaged page is named with file, page and offset, and nothing is handed out", () => {
+test("a corrupt page is reported with file, page and offset, and no data is returned", () => {
   const { disk, storage, backend } = filled(500);
   const root = backend.pinCommitted();
   const file = disk.open(PATH, "write");
@@ -208,7 +208,7 @@ test("a damaged page is named with file, page and offset, and nothing is handed 
   );
 });
 
-test("overwriting with compaction leaves the file as large as it was", () => {
+test("overwrites with compaction keep the file size steady", () => {
   const storage = InlineStorage.open(freshDisk(), PATH, { sync: true })!;
   const backend = new PagedBackend(storage.opened, { cacheBytesMax: 64 * 1024 });
   const value = new Uint8Array(200).fill(3);
@@ -224,7 +224,7 @@ test("overwriting with compaction leaves the file as large as it was", () => {
   assert.equal(backend.size, early);
 });
 
-test("a snapshot in chunks of any size is a database of its own, though commits continue", () => {
+test("a snapshot read in chunks of any size is a valid database, while commits continue", () => {
   const { disk, storage, backend } = filled(600);
   const expected = allRecords(storage, backend);
   const pin = backend.pinCommitted();

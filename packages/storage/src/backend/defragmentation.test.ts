@@ -118,7 +118,7 @@ class Bench {
   }
 }
 
-test("the new file is packed, holds everything, and commits continue in it", () => {
+test("a defragmented file is packed and complete, and accepts further commits", () => {
   const bench = new Bench(1);
   bench.fill();
   const { size } = bench.backend;
@@ -134,7 +134,7 @@ test("the new file is packed, holds everything, and commits continue in it", () 
   bench.storage.close();
 });
 
-test("what is committed meanwhile is in the new file, index and all", () => {
+test("commits during a defragmentation reach the new file, including the index", () => {
   for (let seed = 2; seed < 6; seed++) {
     const bench = new Bench(seed);
     bench.fill();
@@ -156,7 +156,7 @@ test("what is committed meanwhile is in the new file, index and all", () => {
   }
 });
 
-test("writers that never pause do not keep it from ending", () => {
+test("continuous writes do not keep a defragmentation from finishing", () => {
   const bench = new Bench(20);
   bench.fill();
   bench.defragment(() => {
@@ -170,7 +170,7 @@ test("writers that never pause do not keep it from ending", () => {
   bench.storage.close();
 });
 
-test("views and pinned roots continue with the old file; it is closed when they end", () => {
+test("views and pinned roots keep the old file open after a defragmentation until they end", () => {
   const bench = new Bench(30);
   bench.fill();
   const view = bench.backend.view();
@@ -197,7 +197,7 @@ test("views and pinned roots continue with the old file; it is closed when they 
   bench.storage.close();
 });
 
-test("a batch that was closed before the move frees nothing of the new file; late pages of the old one are taken", () => {
+test("a batch sealed before the file switch frees no new pages, and late fetches are accepted", () => {
   const bench = new Bench(40);
   bench.fill();
   const view = bench.backend.view();
@@ -218,7 +218,7 @@ test("a batch that was closed before the move frees nothing of the new file; lat
   bench.storage.close();
 });
 
-test("little in use takes little space", () => {
+test("a defragmentation needs disk space only for the data in use", () => {
   const bench = new Bench(70);
   bench.fill();
   bench.disk.capacityBytes = bench.disk.usedBytes() + 25 * 1024 * 1024;
@@ -227,7 +227,7 @@ test("little in use takes little space", () => {
   bench.storage.close();
 });
 
-test("a disk without space: rejected before, or given up on the way, and commits continue", () => {
+test("a defragmentation on a full disk is rejected or abandoned, and commits continue", () => {
   const bench = new Bench(50);
   bench.fill();
   bench.disk.capacityBytes = bench.disk.usedBytes() + 1024 * 1024;
@@ -274,7 +274,7 @@ test("in a directory that cannot be written, a defragmentation fails, and commit
   bench.storage.close();
 });
 
-test("a power failure at any change leaves the last commit that was reported, or one that was in progress", () => {
+test("a power failure during a defragmentation leaves the last reported commit, or one in progress", () => {
   const operations = crashAt(Infinity).operations;
   assert.ok(operations > 40, `${operations} changes`);
   for (let at = 0; at < operations; at++) crashAt(at);
@@ -326,7 +326,7 @@ function crashAt(at: number): { readonly operations: number } {
   return { operations };
 }
 
-test("at the start it is done before anything else, if there is enough to gain", () => {
+test("a startup defragmentation runs first, if it frees enough space", () => {
   const bench = new Bench(70);
   bench.fill();
   const { size } = bench.backend;

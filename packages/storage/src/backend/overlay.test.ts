@@ -61,7 +61,7 @@ test("a batch holds its operations in order, each whole in one chunk", () => {
   assert.deepEqual(Buffer.from(read(part, 2)!), Buffer.from(value(1, 300)));
 });
 
-test("many small operations fill a chunk exactly and go on in the next", () => {
+test("many small operations fill a chunk exactly and continue in the next", () => {
   const writer = new BatchWriter();
   const count = 100_000;
   for (let i = 0; i < count; i++) {
@@ -73,7 +73,7 @@ test("many small operations fill a chunk exactly and go on in the next", () => {
   for (const chunk of chunks) assert.ok(chunk.length <= CHUNK_BYTES);
 });
 
-test("a report drops the part in flight and nothing that came later", () => {
+test("a commit report drops the overlay part in flight and nothing later", () => {
   const overlay = new Overlay();
   put(overlay.open, 2, value(1, 10));
   const inFlight = overlay.seal();
@@ -90,7 +90,7 @@ test("a report drops the part in flight and nothing that came later", () => {
   overlay.invariants();
 });
 
-test("the contents of a view do not change, and their memory is not used again before it ends", () => {
+test("the contents of a view do not change, and their memory is not reused before it ends", () => {
   const overlay = new Overlay();
   put(overlay.open, 5, value(1, 10));
   overlay.open.setSmall(META, utf8Bytes("a"), utf8Bytes("old"));
@@ -119,7 +119,7 @@ test("the contents of a view do not change, and their memory is not used again b
   assert.throws(() => overlay.release(layers), /released once too often/);
 });
 
-test("operations count and bytes follow what is written", () => {
+test("the overlay's operation and byte counts track its writes", () => {
   const overlay = new Overlay();
   assert.equal(overlay.bytes, 0);
   put(overlay.open, 2, value(1, 1000));

@@ -21,7 +21,7 @@ function nodes(pages: readonly number[]): { id: number; bytes: Uint8Array }[] {
   return pages.map((id) => ({ id, bytes: new Uint8Array(NODE).fill(id) }));
 }
 
-test("the cache keeps its bound and prefers what was read again", () => {
+test("the page cache stays within its limit and prefers pages that were read again", () => {
   const { cache } = setUp(10);
   for (const { id, bytes } of nodes([0, 1, 2, 3, 4, 5, 6, 7, 8, 9])) cache.insert(id, bytes);
   cache.trim();
@@ -36,7 +36,7 @@ test("the cache keeps its bound and prefers what was read again", () => {
   assert.ok(cache.has(3));
 });
 
-test("a larger node counts with all its pages", () => {
+test("the page cache counts all pages of a multi-page node", () => {
   const { cache } = setUp(10);
   cache.insert(1, new Uint8Array(20 * NODE));
   cache.trim();
@@ -82,7 +82,7 @@ function attempt(pages: readonly number[], cache: PageCache, fetches: PageFetche
   return true;
 }
 
-test("reads that together exceed the cache by far all come to an end, whatever the order of responses", () => {
+test("reads that together far exceed the page cache all finish, in any order of responses", () => {
   const random = new SeededRandom(7);
   const { cache, fetches } = setUp(2);
   const reads = Array.from({ length: 8 }, (_, i) => Array.from({ length: 6 }, (_, j) => 100 * i + j));

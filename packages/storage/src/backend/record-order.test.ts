@@ -24,7 +24,7 @@ function encode(r: Revision): Uint8Array {
   return encodeRecordKey(r.main, r.sub, r.tombstone);
 }
 
-test("a record key has the bytes that the format says", () => {
+test("a record key is encoded as the format specifies", () => {
   assert.equal(hexString(encodeRecordKey(2, 0, false)), "00000000000000025f0000000000000000");
   assert.equal(
     hexString(encodeRecordKey(0x1f_ffff_ffff_ffff, 0x7fff_ffff, true)),
@@ -32,7 +32,7 @@ test("a record key has the bytes that the format says", () => {
   );
 });
 
-test("keys decode to what they were made of, and bytes are ordered as main and minor are", () => {
+test("record keys round-trip, and their bytes sort by main and minor revision", () => {
   fc.assert(
     fc.property(revision, revision, (a, b) => {
       assert.deepEqual(decodeRecordKey(encode(a)), a);
@@ -42,7 +42,7 @@ test("keys decode to what they were made of, and bytes are ordered as main and m
   );
 });
 
-test("what is no record key has a fault", () => {
+test("an invalid record key is reported with the reason", () => {
   const key = encodeRecordKey(7, 1, true);
   assert.equal(recordKeyError(key, 0, key.length), undefined);
   assert.equal(recordKeyError(key, 0, 16), "16 bytes");
@@ -101,7 +101,7 @@ test("a run holds the last operation of each record, whatever their order", () =
   );
 });
 
-test("main and minor are read in place", () => {
+test("main and minor revisions are read in place", () => {
   const key = encodeRecordKey(2 ** 40 + 5, 9, true);
   const page = new Uint8Array(40);
   page.set(key, 11);

@@ -114,7 +114,7 @@ function fill(backend: Backend, from: number, to: number): void {
   }
 }
 
-test("what is committed by the thread is read by page, loaded whole, hashed and streamed", async () => {
+test("data committed by the thread can be read by page, loaded, hashed and streamed", async () => {
   const path = join(directory, "db");
   const host = await Host.open(path);
   assert.equal(host.commits.opened.created, true);
@@ -189,7 +189,7 @@ test("what is committed by the thread is read by page, loaded whole, hashed and 
   await copied.close();
 });
 
-test("a received database can have pages of another size than the one before", async () => {
+test("a received database can have a different page size", async () => {
   const path = join(directory, "sizes");
   const host = await Host.open(path);
   fill(host.backend, 2, 3000);
@@ -243,7 +243,7 @@ test("a second opener is notified that it waits, and continues when the first ha
   assert.equal((await second!).commits.opened.consistentIndex, 399);
 });
 
-test("a damaged file is rejected with its name", async () => {
+test("a corrupt database file is rejected with its name", async () => {
   const path = join(directory, "damaged");
   writeFileSync(path, Buffer.alloc(64 * 1024, 1));
   await assert.rejects(Host.open(path), (error: Error) => {
@@ -258,13 +258,13 @@ test("a damaged file is rejected with its name", async () => {
   await assert.rejects(Host.open(cut), /cut is cut off: 20000 bytes/);
 });
 
-test("a failure of the disk keeps its code on the way to the loop", async () => {
+test("a disk error keeps its code on the way to the event loop", async () => {
   await assert.rejects(Host.open(join(directory, "missing", "db")), (error: Error) => {
     return error instanceof DiskError && error.code === "ENOENT" && error.message.includes("missing");
   });
 });
 
-test("a damaged page that a fetch reads ends the reader with page and offset", async () => {
+test("a corrupt page that a fetch reads ends the reader with page and offset", async () => {
   const path = join(directory, "damaged-page");
   const host = await Host.open(path);
   const failure = new Promise<Error>((resolve) => {
@@ -278,7 +278,7 @@ test("a damaged page that a fetch reads ends the reader with page and offset", a
   await host.close();
 });
 
-test("the threads defragment while batches come and a snapshot is read", async () => {
+test("the storage threads defragment during commits and a snapshot read", async () => {
   const path = join(directory, "defragmented");
   const host = await Host.open(path);
   const { backend, reader } = host;

@@ -64,7 +64,7 @@ function caught(count: number, scenario: (seed: number) => void): number {
 }
 
 describe("database against the reference model", () => {
-  it("keeps content, readers and pages through any scenario", () => {
+  it("the database keeps its content, readers and pages consistent in any scenario", () => {
     const run: fc.Arbitrary<RunOfKeys> = fc.record({
       bucket: fc.nat(2),
       from: fc.nat(60),
@@ -89,14 +89,14 @@ describe("database against the reference model", () => {
     );
   });
 
-  it("keeps them through long random scenarios with crashes at any change of the disk", () => {
+  it("the database stays consistent in long random scenarios with crashes at any disk operation", () => {
     for (let seed = 1; seed <= (IS_LONG ? 12 : 3); seed++) {
       const pageBytes = seed % 3 === 0 ? 4096 : 1024;
       play(crashingDisk(seed), randomScenario(new SeededRandom(seed), 60, true), { pageBytes });
     }
   });
 
-  it("keeps them with a cache that holds almost nothing", () => {
+  it("the database stays consistent with a tiny cache", () => {
     for (let seed = 100; seed < 103; seed++) {
       play(crashingDisk(seed), randomScenario(new SeededRandom(seed), 50, true), {
         database: { cacheBytes: 1 },
@@ -109,7 +109,7 @@ describe("planted bugs are caught", () => {
   const SCENARIOS = 6;
   const scenario = (seed: number, crashes: boolean) => randomScenario(new SeededRandom(seed), 40, crashes);
 
-  it("sync skipped", () => {
+  it("the model catches a skipped sync", () => {
     const host = (seed: number) => {
       let syncs = 0;
       return crashingDisk(seed, (operation) =>
@@ -119,7 +119,7 @@ describe("planted bugs are caught", () => {
     assert.ok(caught(SCENARIOS, (seed) => play(host(seed), scenario(seed, true))) > 0);
   });
 
-  it("only the sync before the meta page skipped", () => {
+  it("the model catches a skipped sync before the meta page", () => {
     const host = (seed: number) => {
       let syncs = 0;
       return crashingDisk(seed, (operation) =>
@@ -131,17 +131,17 @@ describe("planted bugs are caught", () => {
     assert.ok(caught(SCENARIOS, (seed) => play(host(seed), scenario(seed, true))) > 0);
   });
 
-  it("meta page before data", () => {
+  it("the model catches a meta page written before its data", () => {
     const host = (seed: number) => crashingDisk(seed, undefined, (disk) => new MetaFirstDisk(disk));
     assert.ok(caught(SCENARIOS, (seed) => play(host(seed), scenario(seed, true))) > 0);
   });
 
-  it("early page reuse: readers forgotten", () => {
+  it("the model catches page reuse that ignores readers", () => {
     const options = { forgetsReaders: true };
     assert.ok(caught(SCENARIOS, (seed) => play(crashingDisk(seed), scenario(seed, false), options)) > 0);
   });
 
-  it("early page reuse: before the meta page is durable", () => {
+  it("the model catches page reuse before the meta page is durable", () => {
     const { freed } = FreeList.prototype;
     FreeList.prototype.freed = function (this: FreeList, _transaction, page, pages) {
       this.giveBack(page, pages);
@@ -153,7 +153,7 @@ describe("planted bugs are caught", () => {
     }
   });
 
-  it("none of them is seen without a bug", () => {
+  it("the model reports nothing without a planted bug", () => {
     assert.equal(
       caught(SCENARIOS, (seed) => play(crashingDisk(seed), scenario(seed, seed % 2 === 0))),
       0,

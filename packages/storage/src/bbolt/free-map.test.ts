@@ -5,7 +5,7 @@ import { FreeList } from "./free-list.ts";
 import { FreeMap } from "./free-map.ts";
 
 describe("free map", () => {
-  it("finds the lowest run of any length, as a plain search does", () => {
+  it("the free map finds the lowest run of any length, as a linear search does", () => {
     const random = new SeededRandom(1);
     for (let round = 0; round < 20; round++) {
       const map = new FreeMap(64);
@@ -36,7 +36,7 @@ describe("free map", () => {
     }
   });
 
-  it("rejects a double free and the allocation of a used page", () => {
+  it("the free map rejects a double free and the allocation of a used page", () => {
     const map = new FreeMap();
     map.add(10, 5);
     assert.throws(() => map.add(14, 2), /freed twice/);
@@ -55,7 +55,7 @@ function lowestRun(pages: Set<number>, length: number, bound: number): number | 
 }
 
 describe("free list", () => {
-  it("keeps what transaction T freed until every root in use is of T or later", () => {
+  it("the free list keeps pages freed by transaction T until every root in use is T or later", () => {
     const list = new FreeList();
     list.becomeReady(() => undefined);
     list.freed(5, 100, 3);
@@ -70,7 +70,7 @@ describe("free list", () => {
     assert.equal(list.take(1), 200);
   });
 
-  it("hands out and releases nothing while the file's free pages are not known", () => {
+  it("the free list allocates and releases nothing until the file's free pages are known", () => {
     const list = new FreeList();
     list.freed(5, 100, 1);
     list.releaseTo(5);

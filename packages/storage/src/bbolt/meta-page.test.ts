@@ -19,7 +19,7 @@ function page(meta: Meta, number: 0 | 1): Uint8Array {
 }
 
 describe("meta page", () => {
-  it("has the checksum FNV-1a 64", () => {
+  it("the meta page has an FNV-1a 64 checksum", () => {
     const sums = ["", "a", "foobar"].map((text) => {
       const sum = new Uint8Array(8);
       fnv1a64(sum, 0, utf8Bytes(text), 0, text.length);
@@ -28,7 +28,7 @@ describe("meta page", () => {
     assert.deepEqual(sums, ["cbf29ce484222325", "af63dc4c8601ec8c", "85944171f73967e8"]);
   });
 
-  it("comes back as it was written, with and without a stored free list, with numbers beyond 32 bits", () => {
+  it("the meta page round-trips, with and without a stored free list, and beyond 32 bits", () => {
     const large = {
       ...META,
       freeList: 2,
@@ -40,7 +40,7 @@ describe("meta page", () => {
     assert.deepEqual(decodeMeta(page(large, 0), 0), large);
   });
 
-  it("is rejected when any of its bits is wrong", () => {
+  it("a meta page with any bit flipped is rejected", () => {
     const good = page(META, 1);
     for (let bit = 16 * 8; bit < META_BYTES * 8; bit++) {
       const bad = good.slice();
@@ -52,7 +52,7 @@ describe("meta page", () => {
     }
   });
 
-  it("is found at any page size, the later one of two, and the other one when that is torn", () => {
+  it("the later meta page is found at any page size, or the other one if it is torn", () => {
     for (const pageBytes of [1024, 4096, 65_536]) {
       const file = new Uint8Array(2 * pageBytes);
       file.set(page({ ...META, pageBytes, transaction: 8 }, 0));

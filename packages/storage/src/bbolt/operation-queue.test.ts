@@ -9,7 +9,7 @@ const key = fc.uint8Array({ minLength: 1, maxLength: 3 }).map((bytes) => bytes.m
 const operation = fc.record({ key, value: fc.option(fc.uint8Array({ maxLength: 60 })) });
 
 describe("operations", () => {
-  it("come out of a batch as they went in, whatever their lengths", () => {
+  it("operations of any length round-trip through a batch", () => {
     const packer = new OperationPacker(4, 1);
     const long = new Uint8Array(32_768).fill(7);
     packer.put(3, long, new Uint8Array(0));
@@ -30,7 +30,7 @@ describe("operations", () => {
     assert.equal(packer.count, 0);
   });
 
-  it("are sorted by key, the last one on each key counts", () => {
+  it("operations are sorted by key, and the last one on each key wins", () => {
     fc.assert(
       fc.property(fc.array(fc.array(operation), { maxLength: 4 }), (batches) => {
         const queue = new OperationQueue();

@@ -38,7 +38,7 @@ function threeLevels() {
 const keyHere = (cursor: TreeCursor) => utf8String(cursor.keyCopy());
 
 describe("tree cursor", () => {
-  it("gets, seeks, walks and finds the last one", () => {
+  it("a tree cursor gets, seeks, iterates and finds the last key", () => {
     const { complete: cursor, large, root } = threeLevels();
     assert.equal(cursor.get(large, name(17)), FOUND);
     assert.deepEqual(cursor.valueCopy(), new Uint8Array(100).fill(17));
@@ -61,7 +61,7 @@ describe("tree cursor", () => {
     assert.equal(utf8String(cursor.valueCopy()), "1");
   });
 
-  it("names the page that it lacks, and continues where it was when the page has come", () => {
+  it("a tree cursor reports a missing page, and resumes when it is loaded", () => {
     const { cursor, fetch, large, nodes } = threeLevels();
     let misses = 0;
     const retryOnMiss = (step: () => number): number => {
@@ -94,7 +94,7 @@ describe("tree cursor", () => {
     );
   });
 
-  it("reports all pages that a walk is going to lack, level by level", () => {
+  it("a tree cursor reports all pages that a walk will miss, level by level", () => {
     const { cursor, fetch, large, nodes } = threeLevels();
     const rounds: number[] = [];
     for (;;) {
@@ -117,7 +117,7 @@ describe("tree cursor", () => {
     assert.equal(limited.length, 2);
   });
 
-  it("rejects a tree that has a cycle", () => {
+  it("a tree cursor rejects a tree that has a cycle", () => {
     const { nodes, large } = threeLevels();
     const branch = new Uint8Array(1024);
     branch.set([5, 0, 0, 0, 0, 0, 0, 0, 1, 0, 1]);

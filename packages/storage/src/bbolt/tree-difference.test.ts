@@ -98,7 +98,7 @@ function contentOf(bench: Bench, root: number): (packer: OperationPacker) => voi
   };
 }
 
-test("what did not change is not read: one changed record costs a path or two", () => {
+test("a tree diff skips unchanged subtrees: one changed record costs a path or two", () => {
   const bench = new Bench();
   const first = bench.commit((packer) => {
     for (let i = 0; i < 20_000; i++) packer.put(1, key(i), new Uint8Array(20));

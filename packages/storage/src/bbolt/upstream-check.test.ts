@@ -49,7 +49,7 @@ describe("our files pass upstream's check", { skip }, () => {
   const directory = mkdtempSync(join(tmpdir(), "bbolt-check-"));
   after(() => rmSync(directory, { recursive: true }));
 
-  it("a history of puts, overwrites, deletions and large values; then upstream's rewriting of it", () => {
+  it("upstream's check accepts a file after puts, overwrites, deletes and large values, and its rewrite", () => {
     const path = newDatabase(disk, directory, "history");
     const database = open(disk, path);
     writeHistory(database);
@@ -67,7 +67,7 @@ describe("our files pass upstream's check", { skip }, () => {
     rewritten.close();
   });
 
-  it("a compacted copy and a hot copy", () => {
+  it("upstream's check accepts a compacted copy and a hot copy", () => {
     const path = newDatabase(disk, directory, "copies");
     const database = open(disk, path);
     writeHistory(database);

@@ -60,7 +60,7 @@ function content(disk: FaultyDisk, path: string, meta: Meta) {
 }
 
 describe("a compacted copy", () => {
-  it("has the same content in fewer pages, whatever the page sizes and the sizes of records", () => {
+  it("a compacted copy has the same content in fewer pages, for any page and record size", () => {
     for (const [count, bytes, pageBytes] of [
       [0, 0, 1024],
       [3, 20, 1024],
@@ -86,7 +86,7 @@ describe("a compacted copy", () => {
     }
   });
 
-  it("opens as a database and takes commits", () => {
+  it("a compacted copy opens as a database and accepts commits", () => {
     const { disk, database } = newDatabase();
     change(database, 0, 200, 100);
     const target = disk.open("/copy", "create");
@@ -111,7 +111,7 @@ function hashOf(disk: FaultyDisk, path: string, meta: Meta, slice: number): numb
 }
 
 describe("a file with a stored free list", () => {
-  it("is opened, its list's pages are freed by the next commit, and no list is stored again", () => {
+  it("a stored free list is loaded, freed by the next commit, and not stored again", () => {
     const { disk, database } = newDatabase();
     change(database, 0, 100, 200);
     change(database, 0, 50, undefined);
@@ -128,7 +128,7 @@ describe("a file with a stored free list", () => {
     assert.deepEqual(checkDatabase(disk, PATH, opened).problems, []);
   });
 
-  it("is rejected when the list is damaged", () => {
+  it("a file with a corrupt free list is rejected", () => {
     const { disk, database } = newDatabase();
     database.close();
     const stored = storeFreeList(disk, database);
@@ -163,7 +163,7 @@ function storeFreeList(disk: FaultyDisk, database: Database): Meta {
 }
 
 describe("a damaged file", () => {
-  it("is rejected with a clear error, or read; never anything else, and the page check does not crash", () => {
+  it("a corrupt file is either read or rejected with a clear error, and the page check does not crash", () => {
     const { disk, database } = newDatabase();
     change(database, 0, 150, 90);
     change(database, 20, 40, undefined);
@@ -187,7 +187,7 @@ describe("a damaged file", () => {
     assert.ok(rejected > 100 && rejected < 400, `${rejected} rejected`);
   });
 
-  it("is seen by the page check when keys are out of order or pages are used twice", () => {
+  it("the page check detects keys out of order and pages used twice", () => {
     const { disk, database } = newDatabase();
     change(database, 0, 150, 90);
     const file = disk.open(PATH, "write");
@@ -278,7 +278,7 @@ describe("wear", () => {
     assert.deepEqual(checkDatabase(disk, PATH, database).problems, []);
   });
 
-  it("a reader that stays makes the file grow, and its end makes the pages usable", () => {
+  it("a long-lived reader makes the file grow, and its pages are reused after it ends", () => {
     const { database } = newDatabase();
     for (let i = 0; i < 5; i++) change(database, 0, 60, 200);
     const before = database.size;
@@ -299,7 +299,7 @@ function changeBeside(database: Database, oldestReader: number): void {
 }
 
 describe("a failed commit", () => {
-  it("leaves the durable tree, and the object rejects everything after it", () => {
+  it("a failed commit keeps the durable tree, and the database rejects further use", () => {
     const { disk, database } = newDatabase();
     change(database, 0, 50, 100);
     const before = content(disk, PATH, metaOf(database));
@@ -313,7 +313,7 @@ describe("a failed commit", () => {
     assert.deepEqual(content(disk, PATH, metaOf(reopened)), before);
   });
 
-  it("a commit of nothing writes nothing", () => {
+  it("an empty commit writes nothing", () => {
     const { disk, database } = newDatabase();
     const { operationCount } = disk;
     const commit = database.commit({ oldestReader: 1 });
@@ -321,7 +321,7 @@ describe("a failed commit", () => {
     assert.equal(commit.transaction, 1);
   });
 
-  it("any operation on a bucket that the file lacks makes it, a deletion too", () => {
+  it("any operation on a missing bucket creates it, even a delete", () => {
     const disk = new FaultyDisk();
     createDatabase(disk, PATH, ["first"], PAGE);
     const database = open(disk);
@@ -340,8 +340,8 @@ describe("a failed commit", () => {
   });
 });
 
-describe("making a database", () => {
-  it("is whole or absent after a crash at any change, and restarts when it was cut off", () => {
+describe("creating a database", () => {
+  it("database creation is atomic across crashes, and can be retried", () => {
     for (let at = 0; at < 12; at++) {
       for (let seed = 0; seed < 4; seed++) {
         const disk = new FaultyDisk();

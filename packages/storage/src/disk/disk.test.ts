@@ -33,7 +33,7 @@ for (const [name, make] of [
   ["faulty", () => ({ disk: new FaultyDisk() as Disk, base: "/d" })],
 ] as const) {
   describe(`any disk: ${name}`, () => {
-    test("files are written, read, cut and extended with zeros", () => {
+    test("files are written, read, truncated and extended with zeros", () => {
       const { disk, base } = make();
       disk.makeDirectory(`${base}/a/b`);
       const path = `${base}/a/b/f`;
@@ -54,7 +54,7 @@ for (const [name, make] of [
       assert.equal(readAll(disk, path), "");
     });
 
-    test("names are listed in order, renamed over others and removed", () => {
+    test("files are listed in order, renamed over others and removed", () => {
       const { disk, base } = make();
       disk.makeDirectory(base);
       for (const name of ["b", "a", "c"]) writeSynced(disk, `${base}/${name}`, name);
@@ -73,7 +73,7 @@ for (const [name, make] of [
       assert.ok(disk.exists(`${base}/b`) && !disk.exists(`${base}/c`));
     });
 
-    test("failures carry the system's code and the path", () => {
+    test("disk errors carry the system's code and the path", () => {
       const { disk, base } = make();
       assert.throws(() => disk.open(`${base}/none/f`, "create"), isCode("ENOENT"));
       disk.makeDirectory(base);
@@ -92,14 +92,14 @@ for (const [name, make] of [
       assert.throws(() => file.size(), isCode("EBADF"));
     });
 
-    test("a directory that cannot be made is rejected, at any depth", () => {
+    test("a directory that cannot be created is an error, at any depth", () => {
       const { disk, base } = make();
       disk.makeDirectory(base);
       writeSynced(disk, `${base}/file`, "");
       assert.throws(() => disk.makeDirectory(`${base}/file/a/b`), isCode("ENOTDIR"));
     });
 
-    test("a lock keeps out other handles and goes with its own", () => {
+    test("a file lock excludes other handles, and is released with its own", () => {
       const { disk, base } = make();
       disk.makeDirectory(base);
       for (const kind of ["ofd-write", "flock-exclusive"] as const) {
@@ -118,7 +118,7 @@ for (const [name, make] of [
   });
 }
 
-test("a directory below one that takes none is rejected", {
+test("makeDirectory fails if a parent cannot be created", {
   skip: !fs.existsSync("/proc/self") && "no /proc",
 }, () => {
   assert.throws(() => new RealDisk().makeDirectory("/proc/x/member/snap"), {
@@ -126,7 +126,7 @@ test("a directory below one that takes none is rejected", {
   });
 });
 
-test("a lock on a file that has lost its name does not count", () => {
+test("locking a file that has been replaced by a rename fails", () => {
   const disk = new RealDisk();
   const path = `${home}/renamed`;
   const first = disk.open(path, "create");
@@ -137,7 +137,7 @@ test("a lock on a file that has lost its name does not count", () => {
 });
 
 describe("a faulty disk", () => {
-  test("forgets bytes and names that were not synced", () => {
+  test("a simulated power failure loses unsynced data and directory entries", () => {
     const disk = new FaultyDisk();
     disk.makeDirectory("/d");
     disk.syncDirectory("/");
@@ -154,7 +154,7 @@ describe("a faulty disk", () => {
     assert.throws(() => file.sync(), isCode("EBADF"));
   });
 
-  test("keeps all when the process alone dies", () => {
+  test("a simulated process crash keeps all writes", () => {
     const disk = new FaultyDisk();
     const file = disk.open("/f", "create");
     assert.ok(file.tryLock("ofd-write"));
@@ -165,7 +165,7 @@ describe("a faulty disk", () => {
     assert.ok(disk.open("/f", "write").tryLock("ofd-write"));
   });
 
-  test("keeps any subset of unsynced writes, torn at sectors", () => {
+  test("a simulated power failure keeps any subset of unsynced writes, torn at sectors", () => {
     const seen = new Set<string>();
     for (let seed = 0; seed < 400; seed++) {
       const disk = new FaultyDisk();
@@ -185,7 +185,7 @@ describe("a faulty disk", () => {
     );
   });
 
-  test("is full when it is full", () => {
+  test("a faulty disk fails writes beyond its capacity", () => {
     const disk = new FaultyDisk({ capacityBytes: 8192 });
     const file = disk.open("/f", "create");
     file.truncate(1_000_000);
@@ -196,7 +196,7 @@ describe("a faulty disk", () => {
     writeSynced(disk, "/g", "x");
   });
 
-  test("lets a test skip, fail or end at a change, and repeats what it recorded", () => {
+  test("a faulty disk can skip, fail or crash at an operation, and replays its recording", () => {
     const disk = new FaultyDisk({ record: true });
     const seen: string[] = [];
     disk.intercept = (operation: DiskOperation, index) => {

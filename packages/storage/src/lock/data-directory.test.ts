@@ -11,7 +11,7 @@ const home = fs.mkdtempSync(`${os.tmpdir()}/data-directory-`);
 after(() => fs.rmSync(home, { recursive: true, force: true }));
 
 describe("a data directory", () => {
-  test("has upstream's layout, and a checkpoint of ours", () => {
+  test("a data directory has upstream's layout, plus the index checkpoint", () => {
     assert.deepEqual(dataDirectory("/d/"), {
       root: "/d",
       member: "/d/member",
@@ -23,7 +23,7 @@ describe("a data directory", () => {
     assert.equal(dataDirectory("d", "/log").wal, "/log");
   });
 
-  test("is made for its owner alone and proved writable", () => {
+  test("a data directory is created owner-only and checked to be writable", () => {
     const directory = dataDirectory(`${home}/made`);
     prepareDataDirectory(new RealDisk(), directory);
     assert.equal(fs.statSync(directory.snap).mode & 0o777, 0o700);
@@ -31,7 +31,7 @@ describe("a data directory", () => {
     assert.deepEqual(fs.readdirSync(directory.snap), []);
   });
 
-  test("that cannot be written is reported", () => {
+  test("an unwritable data directory is reported", () => {
     const disk = new FaultyDisk();
     disk.intercept = (operation) => {
       if (operation.kind !== "create") return undefined;

@@ -37,7 +37,7 @@ function newDirectory(): { disk: FaultyDisk; directory: Snapshotter } {
 }
 
 describe("the data of a snapshot", () => {
-  test("is the membership as a tree", () => {
+  test("snapshot data is the membership as a v2 store tree", () => {
     const { Root } = JSON.parse(utf8String(encodeV2Store(MEMBERSHIP)));
     const { members, removed_members, version } = Root.Children["0"].Children;
     const first = members.Children["628ed94ad692e8a1"];
@@ -59,13 +59,13 @@ describe("the data of a snapshot", () => {
     assert.deepEqual(Root.Children["1"].Children, {});
   });
 
-  test("is read as it was written", () => {
+  test("snapshot data round-trips", () => {
     assert.deepEqual(decodeV2Store(encodeV2Store(MEMBERSHIP)), MEMBERSHIP);
     const none = { members: [], removed: [], version: undefined };
     assert.deepEqual(decodeV2Store(encodeV2Store(none)), none);
   });
 
-  test("is rejected with keys of users, or malformed", () => {
+  test("snapshot data that is malformed or has user keys is rejected", () => {
     const withKeys =
       '{"Root":{"Path":"/","Children":{"1":{"Path":"/1","Children":{"k":{"Value":"v","Children":null}}}}}}';
     assert.throws(() => decodeV2Store(Buffer.from(withKeys)), /keys of users/);
@@ -74,7 +74,7 @@ describe("the data of a snapshot", () => {
 });
 
 describe("a snapshot file", () => {
-  test("has a checksum before its data", () => {
+  test("a snapshot file has a checksum before its data", () => {
     const data = encodeSnapshot(snapshotAt(7));
     const bytes = asBuffer(encodeSnapFile(snapshotAt(7)));
     assert.equal(bytes[0], 0x08);
@@ -84,7 +84,7 @@ describe("a snapshot file", () => {
     assert.ok(bytes.subarray(-data.length).equals(data));
   });
 
-  test("yields what was written or a clear error, whatever is changed or cut", () => {
+  test("a corrupt or truncated snapshot file gives the original data or a clear error", () => {
     const whole = encodeSnapFile(snapshotAt(7));
     const wanted = decodeSnapFile("f", whole);
     const random = new SeededRandom(1);
@@ -102,7 +102,7 @@ describe("a snapshot file", () => {
 });
 
 describe("the snapshot directory", () => {
-  test("finds the newest snapshot that is wanted and sets broken ones aside", () => {
+  test("the snapshot directory finds the newest matching snapshot and renames corrupt ones", () => {
     const { disk, directory } = newDirectory();
     for (const index of [5, 9, 12]) directory.save(snapshotAt(index));
     assert.deepEqual(
@@ -130,7 +130,7 @@ describe("the snapshot directory", () => {
     );
   });
 
-  test("holds a whole snapshot after a crash at any operation, or none", () => {
+  test("saving a snapshot is atomic across a crash at any operation", () => {
     for (let operations = 0; operations < 6; operations++) {
       for (let seed = 0; seed < 20; seed++) {
         const { disk, directory } = newDirectory();
@@ -159,7 +159,7 @@ describe("the snapshot directory", () => {
     }
   });
 
-  test("betrays a rename without a sync of the directory", () => {
+  test("the crash model catches a rename without a directory sync", () => {
     const { disk, directory } = newDirectory();
     disk.intercept = (operation) => (operation.kind === "sync-directory" ? "skip" : undefined);
     directory.save(snapshotAt(9));
@@ -167,7 +167,7 @@ describe("the snapshot directory", () => {
     assert.equal(directory.list().length, 0);
   });
 
-  test("keeps the newest files of each kind and removes what was left over", () => {
+  test("the snapshot directory keeps the newest files of each kind and removes leftovers", () => {
     const { disk, directory } = newDirectory();
     for (const index of [1, 2, 3, 4]) {
       directory.save(snapshotAt(index));

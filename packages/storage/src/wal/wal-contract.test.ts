@@ -314,8 +314,8 @@ function addTo(batch: WalBatch, record: ModelRecord): void {
   }
 }
 
-describe("any history of a log, crashed anywhere", () => {
-  test("leaves what was synced, and a prefix of what was not", () => {
+describe("a WAL after a crash at any point", () => {
+  test("a crashed WAL keeps what was synced, and a prefix of what was not", () => {
     fc.assert(
       fc.property(history, ({ seed, commands }) => new Run(seed).execute(commands)),
       { numRuns: 150 },
@@ -335,13 +335,13 @@ describe("any history of a log, crashed anywhere", () => {
       (operation: DiskOperation) => isDirectorySync(operation, DIRECTORY),
     ],
   ] as const) {
-    test(`betrays ${bug}`, () => {
+    test(`the WAL model catches ${bug}`, () => {
       const property = fc.property(history, ({ seed, commands }) => new Run(seed, skips).execute(commands));
       assert.equal(fc.check(property, { numRuns: 1500, endOnFailure: true }).failed, true);
     });
   }
 
-  test("never has a segment without its name: no position of a crash loses a synced entry", () => {
+  test("no crash during a segment rotation loses a synced entry", () => {
     for (let operations = 0; operations < 60; operations++) {
       const run = new Run(operations);
       const commands: Command[] = [{ kind: "crash-after", operations }];
@@ -353,7 +353,7 @@ describe("any history of a log, crashed anywhere", () => {
   });
 });
 
-test("a log whose last batch lost its hard state to a crash opens after its next cut too", () => {
+test("a WAL whose last batch lost its hard state to a crash opens after its next cut too", () => {
   const disk = new FaultyDisk();
   disk.makeDirectory("/member");
   const first = Wal.create(disk, DIRECTORY, METADATA, OPTIONS);
@@ -371,7 +371,7 @@ test("a log whose last batch lost its hard state to a crash opens after its next
   assert.deepEqual(contents.hardState, { term: 2, vote: 0n, commit: 1 });
 });
 
-test("an empty directory is not taken for a log", () => {
+test("an empty directory is not taken for a WAL", () => {
   const disk = new FaultyDisk();
   disk.makeDirectory(DIRECTORY);
   assert.equal(walExists(disk, DIRECTORY), false);

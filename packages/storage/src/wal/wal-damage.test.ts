@@ -99,12 +99,12 @@ function count(outcomes: readonly RecoveryResult[]): Record<RecoveryResult, numb
   return counts;
 }
 
-describe("a damaged log", () => {
+describe("a corrupt WAL", () => {
   const base = writeLog(2);
   const whole = open(base);
   const [first, last] = base.list(DIRECTORY).map((name) => `${DIRECTORY}/${name}`) as [string, string];
 
-  test("cut anywhere in its last segment, it loses its end or is rejected", () => {
+  test("a WAL truncated anywhere in its last segment loses its tail or is rejected", () => {
     const bytes = base.readFile(last);
     const outcomes: RecoveryResult[] = [];
     for (let length = 0; length < bytes.length; length++) {
@@ -115,14 +115,14 @@ describe("a damaged log", () => {
     assert.ok(counts.cut > 1000 && counts.whole > 100);
   });
 
-  test("cut anywhere in an earlier segment, it is rejected", () => {
+  test("a WAL truncated anywhere in an earlier segment is rejected", () => {
     const bytes = base.readFile(first);
     for (let length = 0; length < bytes.length; length++) {
       assert.equal(outcomeOf(withFile(base, first, bytes.slice(0, length)), whole), "rejected");
     }
   });
 
-  test("changed in any bit, it is read as it was, or cut, or rejected", () => {
+  test("a WAL with any bit flipped is read unchanged, truncated or rejected", () => {
     for (const path of [first, last]) {
       const bytes = base.readFile(path);
       const outcomes: RecoveryResult[] = [];
@@ -139,14 +139,14 @@ describe("a damaged log", () => {
     }
   });
 
-  test("with a wiped sector, it loses its end or is rejected", () => {
+  test("a WAL with a zeroed sector loses its tail or is rejected", () => {
     const bytes = base.readFile(last);
     for (let start = 0; start < 1536; start += 512) {
       outcomeOf(withFile(base, last, bytes.slice().fill(0, start, start + 512)), whole);
     }
   });
 
-  test("its torn end is kept beside it before it is cut off", () => {
+  test("a torn WAL tail is backed up before it is truncated", () => {
     const bytes = base.readFile(last);
     const disk = withFile(base, last, bytes.slice(0, 700));
     const { wal, repair } = openWal(disk, DIRECTORY, LOG_START, OPTIONS);
@@ -157,7 +157,7 @@ describe("a damaged log", () => {
     assert.equal(openWal(disk, DIRECTORY, LOG_START, OPTIONS).repair, undefined);
   });
 
-  test("without one of its segments, it is rejected", () => {
+  test("a WAL with a missing segment is rejected", () => {
     const three = writeLog(3);
     const middle = three.list(DIRECTORY)[1]!;
     three.remove(`${DIRECTORY}/${middle}`);

@@ -54,8 +54,8 @@ class Log {
   }
 }
 
-describe("the log's thread", () => {
-  test("reports batches in order and leaves them on disk", async () => {
+describe("the WAL thread", () => {
+  test("the WAL thread persists and reports batches in order", async () => {
     const log = new Log({ segmentSizeBytes: 1_000_000, fillChunkBytes: 65_536 });
     for (let round = 0; round < 20; round++) {
       let number = 0;
@@ -75,7 +75,7 @@ describe("the log's thread", () => {
     assert.deepEqual(log.failures, []);
   });
 
-  test("joins what is appended while the disk is busy", async () => {
+  test("the WAL thread groups appends while the disk is busy", async () => {
     const log = new Log({ segmentSizeBytes: 1_000_000 });
     for (let i = 0; i < 500; i++) log.put(100);
     await log.until(() => log.thread.synced === 500);
@@ -83,7 +83,7 @@ describe("the log's thread", () => {
     await log.close();
   });
 
-  test("takes batches of any size", async () => {
+  test("the WAL thread accepts batches of any size", async () => {
     const log = new Log({ segmentSizeBytes: 1_000_000 });
     for (const size of [10, 6_000_000, 20, 9_000_000, 100_000]) log.put(size);
     await log.close();
@@ -95,7 +95,7 @@ describe("the log's thread", () => {
     );
   });
 
-  test("appends to a log that was opened, and holds its locks until it is closed", async () => {
+  test("the WAL thread appends to an existing WAL, and holds its locks until it is closed", async () => {
     const disk = new RealDisk();
     const options = { segmentSizeBytes: 1_000_000 };
     const log = new Log(options, (directory) => {
@@ -111,7 +111,7 @@ describe("the log's thread", () => {
     wal.close();
   });
 
-  test("reports a failing disk once, and nothing after it", async () => {
+  test("the WAL thread reports a failing disk once, and nothing after it", async () => {
     const log = new Log({ segmentSizeBytes: 1_000_000, fillChunkBytes: 0 }, (directory) => {
       const wal = Wal.create(new RealDisk(), directory, METADATA, {});
       const state = { ...wal.detach().state, filledEnd: 0 };

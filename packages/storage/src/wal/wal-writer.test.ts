@@ -28,8 +28,8 @@ function setUp(options: WalOptions = OPTIONS) {
   return { disk, writer, events, put };
 }
 
-describe("the log in the caller's thread", () => {
-  test("reports what waits together, after one sync", () => {
+describe("the WAL writer", () => {
+  test("the WAL writer reports queued batches together, after one sync", () => {
     const { disk, writer, events, put } = setUp();
     let syncs = 0;
     disk.intercept = (operation) => {
@@ -47,7 +47,7 @@ describe("the log in the caller's thread", () => {
     assert.equal(readWal(disk, DIRECTORY, LOG_START).entries.length, 4);
   });
 
-  test("syncs nothing if the operator does not want it", () => {
+  test("the WAL writer does not sync if fsync is disabled", () => {
     const { disk, writer, put } = setUp({ ...OPTIONS, syncs: false });
     disk.intercept = ({ kind }) => (kind.startsWith("sync") ? assert.fail(kind) : undefined);
     for (let index = 1; index <= 40; index++) put(index);
@@ -55,7 +55,7 @@ describe("the log in the caller's thread", () => {
     assert.equal(writer.synced, 40);
   });
 
-  test("releases segments after the batches that came before", () => {
+  test("the WAL writer releases segments only after earlier batches", () => {
     const { disk, writer, put } = setUp();
     for (let index = 1; index <= 40; index++) {
       put(index, 300);
@@ -73,7 +73,7 @@ describe("the log in the caller's thread", () => {
     assert.equal(entries.length, 10);
   });
 
-  test("reports a failure once and then nothing", () => {
+  test("the WAL writer reports a failure once and then nothing", () => {
     const { disk, writer, events, put } = setUp();
     disk.intercept = (operation) => {
       if (operation.kind === "sync") throw new DiskError("EIO", DIRECTORY, "sync: input/output error");

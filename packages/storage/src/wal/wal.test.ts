@@ -52,8 +52,8 @@ function textsOf(entries: readonly Entry[]): string[] {
 
 const isCode = (code: string) => (error: unknown) => error instanceof WalError && error.code === code;
 
-describe("the log's bytes", () => {
-  test("are those of upstream for the start of a member's log", () => {
+describe("the WAL format", () => {
+  test("the start of a member's WAL matches upstream's bytes", () => {
     const bootstrap = '{"id":7101852577860610209,"peerURLs":["http://127.0.0.1:23800"],"name":"n1"}';
     const confChange = Buffer.concat([
       Buffer.from("0800100018a1d1cbb4ada9b6c762224c", "hex"),
@@ -83,7 +83,7 @@ describe("the log's bytes", () => {
     assert.ok(file.subarray(wal.end).every((byte) => byte === 0));
   });
 
-  test("begin a later segment with crc, metadata and state", () => {
+  test("a later WAL segment begins with CRC, metadata and hard state", () => {
     const disk = newDisk();
     const wal = newWal(disk, { segmentSizeBytes: 4096, fillChunkBytes: 512 });
     save(wal, (batch) => {
@@ -104,7 +104,7 @@ describe("the log's bytes", () => {
 });
 
 describe("segment names", () => {
-  test("sort by sequence and are found by index", () => {
+  test("WAL segment names sort by sequence and are found by index", () => {
     const names = [
       segmentName(1, 100).name,
       "0.tmp",
@@ -125,8 +125,8 @@ describe("segment names", () => {
   });
 });
 
-describe("a log opened again", () => {
-  test("holds what was saved, a later entry replacing all from its index on", () => {
+describe("a reopened WAL", () => {
+  test("a reopened WAL has what was saved, and a later entry overwrites all from its index on", () => {
     const disk = newDisk();
     const wal = newWal(disk);
     save(wal, (batch) => {
@@ -153,7 +153,7 @@ describe("a log opened again", () => {
     assert.deepEqual(disk.list(DIRECTORY), [segmentName(0, 0).name]);
   });
 
-  test("reads from a snapshot on, over several segments, and keeps as many as configured", () => {
+  test("a WAL is read from a snapshot on, across segments, and keeps the configured number of them", () => {
     const disk = newDisk();
     const options = { segmentSizeBytes: 2048, fillChunkBytes: 512, segmentsMax: 2 };
     const wal = newWal(disk, options);
@@ -186,7 +186,7 @@ describe("a log opened again", () => {
     assert.throws(() => readWal(disk, DIRECTORY, { index: 41, term: 1 }), isCode("missing"));
   });
 
-  test("cannot be opened twice at a time", () => {
+  test("a WAL cannot be opened twice at a time", () => {
     const disk = newDisk();
     const wal = newWal(disk);
     assert.throws(() => openWal(disk, DIRECTORY, LOG_START), {
@@ -197,7 +197,7 @@ describe("a log opened again", () => {
     openWal(disk, DIRECTORY, LOG_START).wal.close();
   });
 
-  test("is not there before it is whole", () => {
+  test("WAL creation is atomic", () => {
     const disk = newDisk();
     const first = new WalBatch();
     first.addEntry(normal(1, 1));
@@ -218,7 +218,7 @@ describe("a log opened again", () => {
 });
 
 describe("saving", () => {
-  test("syncs for entries, term, vote and snapshots, not for a commit index alone", () => {
+  test("the WAL syncs for entries, term, vote and snapshots, not for a commit index alone", () => {
     const disk = newDisk();
     const wal = newWal(disk, { segmentSizeBytes: 100_000, fillChunkBytes: 0 });
     const syncsOf = (fill: (batch: WalBatch) => void): number => {
@@ -252,7 +252,7 @@ describe("saving", () => {
     );
   });
 
-  test("rejects a snapshot record above the commit", () => {
+  test("the WAL rejects a snapshot record above the commit", () => {
     const disk = newDisk();
     const wal = newWal(disk);
     save(wal, (batch) => batch.addEntry(normal(1, 1)));
@@ -260,7 +260,7 @@ describe("saving", () => {
     assert.throws(() => save(wal, (batch) => batch.addSnapshot(snapshot)), /above the commit/);
   });
 
-  test("stops for good at a failing device", () => {
+  test("the WAL fails permanently after a device error", () => {
     for (const kind of ["write", "sync"]) {
       const disk = newDisk();
       const wal = newWal(disk);
@@ -275,7 +275,7 @@ describe("saving", () => {
     }
   });
 
-  test("writes records larger than its buffer", () => {
+  test("the WAL writes records larger than its buffer", () => {
     const disk = newDisk();
     const wal = newWal(disk);
     const large = new Entry(EntryType.Normal, 1, 1, Buffer.alloc(3_000_000, 7));
@@ -286,7 +286,7 @@ describe("saving", () => {
     assert.equal(entries.length, 2);
   });
 
-  test("fills the segment and its successor with zeros ahead", () => {
+  test("the WAL preallocates the current and next segment with zeros", () => {
     const disk = newDisk();
     const wal = newWal(disk, { segmentSizeBytes: 65_536, fillChunkBytes: 4096 });
     save(wal, (batch) => batch.addEntry(normal(1, 1, "x".repeat(40_000))));
@@ -298,7 +298,7 @@ describe("saving", () => {
     wal.close();
   });
 
-  test("writes no zeros while batches are large, and then never over a record", () => {
+  test("the WAL does not preallocate while batches are large, and never zeroes a record", () => {
     const disk = newDisk();
     const wal = newWal(disk, { segmentSizeBytes: 1_000_000, fillChunkBytes: 4096 });
     const entries: Entry[] = [];
