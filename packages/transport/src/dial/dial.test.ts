@@ -44,7 +44,7 @@ test("a silent TLS server or proxy times out", async (t) => {
     await assert.rejects(dial(address, { ...OPTIONS, ...options, handshakeTimeoutMs: 20 }), /i\/o timeout/);
 });
 
-test("an abort ends the attempt", async (t) => {
+test("an abort ends a connection attempt", async (t) => {
   const controller = new AbortController();
   const address = await listen(t, () => controller.abort());
   await assert.rejects(dial(address, { ...OPTIONS, tls: () => ({}), signal: controller.signal }), /canceled/);

@@ -34,7 +34,7 @@ test("a hanging lookup is not repeated, and the last known address is used meanw
   assert.equal(dns.lookups.length, 2);
 });
 
-test("an address outlives a failure of the name server, but not the deletion of its name", async () => {
+test("a cached address survives a DNS server failure, but not the deletion of its name", async () => {
   const dns = new Fixture();
   await dns.refresh(["10.0.0.1"]);
   assert.deepEqual(await dns.refresh("EAI_AGAIN"), ["10.0.0.1"]);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { proxyFor } from "./proxy.ts";
 
-test("the environment names a proxy, and servers that need none", () => {
+test("the environment selects a proxy, and the hosts that bypass it", () => {
   const HTTPS_PROXY = "http://me:p%40ss@proxy:3128";
   assert.deepEqual(proxyFor("a.org", 2379, { HTTPS_PROXY }), {
     host: "proxy",

@@ -111,8 +111,8 @@ async function probe(port: number, ...parts: (string | Buffer)[]): Promise<strin
   return responded;
 }
 
-describe("a port finds out what a connection speaks", () => {
-  it("in plain text by its first bytes, however they come", async () => {
+describe("protocol detection on a port", () => {
+  it("a port detects a plaintext protocol by its first bytes, however they are split", async () => {
     const { port, begin } = await serve();
     begin();
     assert.equal(await probe(port, PREFACE), "http2 24");
@@ -121,7 +121,7 @@ describe("a port finds out what a connection speaks", () => {
     assert.equal(await probe(port, "\0\x01"), "");
   });
 
-  it("over TLS by what was agreed on, or by the first bytes", async () => {
+  it("a port detects the protocol over TLS by ALPN, or by the first bytes", async () => {
     const { port, begin } = await serve({ plain: undefined, tls: { ...REPORTING_HANDLERS, handshakes } });
     begin();
     const secured = (protocols: string[], first: string) => {
@@ -136,7 +136,7 @@ describe("a port finds out what a connection speaks", () => {
     assert.equal(await probe(port, "GET / HTTP/1.0\r\n"), "TLS, please");
   });
 
-  it("plain text and TLS stand side by side", async () => {
+  it("a port serves both plaintext and TLS", async () => {
     const { port, begin } = await serve({ tls: { ...REPORTING_HANDLERS, handshakes } });
     begin();
     assert.equal(await probe(port, "GET / HTTP/1.0\r\n"), "http1 GET / HTTP/1.0\r\n");
@@ -144,14 +144,14 @@ describe("a port finds out what a connection speaks", () => {
     assert.equal(await received(socket), "http2 undefined");
   });
 
-  it("where there is one protocol, the server may speak first", async () => {
+  it("on a single-protocol port, the server may speak first", async () => {
     const { port, begin } = await serve({ plain: { onHttp2: REPORTING_HANDLERS.onHttp2! } });
     begin();
     assert.equal(await received(client(port)), "http2 undefined");
   });
 });
 
-it("connections that come before the port serves wait, and lose nothing", async () => {
+it("connections that arrive before the port is served wait, and lose no data", async () => {
   const { port, begin } = await serve();
   const responses = ["first", "second"].map((path) => probe(port, `GET /${path} HTTP/1.1\r\n`));
   await new Promise((resolve) => setTimeout(resolve, 20));
@@ -162,13 +162,15 @@ it("connections that come before the port serves wait, and lose nothing", async 
   ]);
 });
 
-it("as many wait as the system allows", { skip: queueMax() < 600 && "the system allows fewer" }, async () => {
+it("a port queues as many early connections as the system allows", {
+  skip: queueMax() < 600 && "the system allows fewer",
+}, async () => {
   const { port, begin } = await serve();
   await Promise.all(Array.from({ length: 600 }, () => once(client(port), "connect")));
   begin();
 });
 
-it("of many that come at once some are taken up in each turn", async () => {
+it("a burst of connections is accepted over several turns", async () => {
   let taken = 0;
   const onHttp2 = (socket: Socket) => {
     taken++;
@@ -186,7 +188,7 @@ it("of many that come at once some are taken up in each turn", async () => {
   assert.ok(perTurn.filter((count) => count > 0).length < 90 / 2, String(perTurn));
 });
 
-it("beyond its bound a port accepts nothing until a connection closes", async () => {
+it("a port at its connection limit accepts nothing until a connection closes", async () => {
   const held: Socket[] = [];
   const onHttp2 = (socket: Socket) => {
     socket.on("error", () => {});
@@ -213,7 +215,7 @@ it("beyond its bound a port accepts nothing until a connection closes", async ()
   assert.equal(count.open, 2);
 });
 
-it("a port with a higher bound is served when others are full", async () => {
+it("a port with a higher connection limit is served when others are full", async () => {
   const count = new ConnectionCount();
   const onHttp2 = (socket: Socket) => void socket.on("error", () => {}).write("served");
   const options = { plain: { onHttp2 }, count };
@@ -258,7 +260,7 @@ it("0.0.0.0 and :: stand for all addresses of both families", async () => {
 });
 
 describe("a socket file", () => {
-  it("is there as long as the port is open", async () => {
+  it("a Unix socket file exists as long as its port is open", async () => {
     const directory = mkdtempSync(join(tmpdir(), "etcd-ts-port-"));
     closers.push(() => rmSync(directory, { recursive: true }));
     const path = join(directory, "s");
@@ -276,7 +278,7 @@ describe("a socket file", () => {
     assert.equal(existsSync(path), false);
   });
 
-  it("in a directory that is missing is reported", async () => {
+  it("a Unix socket in a missing directory is reported", async () => {
     const path = join(tmpdir(), "etcd-ts-missing", "s");
     await assert.rejects(ListeningSocket.open({ kind: "unix", path }), { code: "ENOENT" });
   });

@@ -117,7 +117,7 @@ describe("a rejected client receives an alert, and the reason is logged", () => 
     return [...seen, rejected[0]];
   };
 
-  it("without a certificate", async () => {
+  it("a client without a certificate gets a TLS alert", async () => {
     assert.deepEqual(await outcomes({}), [
       "ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED",
       "ERR_SSL_SSLV3_ALERT_HANDSHAKE_FAILURE",
@@ -125,7 +125,7 @@ describe("a rejected client receives an alert, and the reason is logged", () => 
     ]);
   });
 
-  it("with one of another authority, an old one, or one for other uses", async () => {
+  it("a client certificate that is untrusted, expired or for another usage gets a TLS alert", async () => {
     const unverified = "tls: failed to verify certificate: x509: certificate";
     const both = (alert: string, reason: string) => [alert, alert, `${unverified} ${reason}`];
     assert.deepEqual(
@@ -142,7 +142,7 @@ describe("a rejected client receives an alert, and the reason is logged", () => 
     );
   });
 
-  it("in every cipher suite of TLS 1.3", async () => {
+  it("a rejected client gets its alert in every TLS 1.3 cipher suite", async () => {
     const { port } = await serve({ allowedCommonNames: ["alice"] });
     for (const ciphers of [
       "TLS_AES_128_GCM_SHA256",
@@ -152,7 +152,7 @@ describe("a rejected client receives an alert, and the reason is logged", () => 
       assert.equal(await greeting(port, { ...authority.issue({}), ciphers }), BAD_CERTIFICATE);
   });
 
-  it("with a name that is not allowed", async () => {
+  it("a client certificate with a disallowed name gets a TLS alert", async () => {
     const rejected = [BAD_CERTIFICATE, BAD_CERTIFICATE, "client certificate authentication failed"];
     const allowed = { allowedHostnames: ["api.example.com"] };
     const onlyCommonName = authority.issue({ commonNames: ["api.example.com"] });
@@ -218,7 +218,7 @@ it("a corrupt record closes the connection", async () => {
   await once(wire, "close");
 });
 
-it("renegotiation fails", async () => {
+it("TLS renegotiation fails", async () => {
   const socket = dial((await serve()).port, { ...authority.issue({}), maxVersion: "TLSv1.2" });
   await once(socket, "data");
   const result = await new Promise((resolve) => socket.on("error", resolve).renegotiate({}, resolve));
@@ -284,7 +284,7 @@ it("a lone certificate is sent with its issuer if that is in the trusted file", 
   }
 });
 
-it("versions of TLS are those between the lowest and the highest that flags name", async () => {
+it("TLS versions are limited to the configured minimum and maximum", async () => {
   const client = authority.issue({});
   const agreed = async (flags: Parameters<typeof serve>[1]) => {
     const { port } = await serve({}, flags);
@@ -309,7 +309,7 @@ describe("cipher suites", () => {
     });
   };
 
-  it("of TLS 1.2 are those with forward secrecy, AES-128 first, ChaCha20 for who prefers it", async () => {
+  it("TLS 1.2 suites have forward secrecy: AES-128 first, or ChaCha20 if the client prefers it", async () => {
     const { port } = await serve({ required: false });
     const with1_2 = (ciphers: string) => agreed(port, { maxVersion: "TLSv1.2", ciphers });
     assert.equal(await with1_2("ECDHE+AES256:ECDHE+AESGCM"), "ECDHE-ECDSA-AES128-GCM-SHA256");
@@ -318,21 +318,21 @@ describe("cipher suites", () => {
     assert.equal(await with1_2("AES128-GCM-SHA256:ECDHE-ECDSA-AES128-SHA256"), "none");
   });
 
-  it("of TLS 1.3 begin with AES-128, also where a flag chooses those of 1.2", async () => {
+  it("TLS 1.3 suites begin with AES-128, even if a flag selects the TLS 1.2 suites", async () => {
     for (const cipherSuites of [[], ["TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256"]]) {
       const { port } = await serve({ required: false }, { cipherSuites });
       assert.equal(await agreed(port, {}), "TLS_AES_128_GCM_SHA256");
     }
   });
 
-  it("that a flag does not name are never used for TLS 1.2", async () => {
+  it("TLS 1.2 never uses a suite that --cipher-suites omits", async () => {
     const cipherSuites = ["TLS_AES_128_GCM_SHA256", "TLS_RSA_WITH_3DES_EDE_CBC_SHA"];
     const { port } = await serve({ required: false }, { cipherSuites });
     assert.equal(await agreed(port, { maxVersion: "TLSv1.2" }), "none");
     assert.equal(await agreed(port, {}), "TLS_AES_128_GCM_SHA256");
   });
 
-  it("that a flag names are in the server's order", async () => {
+  it("the suites of --cipher-suites are chosen in the server's order", async () => {
     const named = ["TLS_ECDHE_ECDSA_WITH_AES_256_CBC_SHA", "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256"];
     const { port } = await serve({ required: false }, { cipherSuites: named });
     const with1_2 = (ciphers: string) => agreed(port, { maxVersion: "TLSv1.2", ciphers });
@@ -341,7 +341,7 @@ describe("cipher suites", () => {
   });
 });
 
-it("a repeated rejection is a warning once per interval", (t) => {
+it("a repeated TLS rejection is logged as a warning once per interval", (t) => {
   const now = t.mock.method(performance, "now", () => 0);
   const warn = t.mock.fn();
   const checks = { revoked: undefined, allowedCommonNames: [], allowedHostnames: [], verifyAddress: false };

@@ -39,7 +39,7 @@ function identity(
   return new ServerIdentity({ trustedCaFile: "", ...files, clientCertAuth: false }, {}, CHECKS, logger);
 }
 
-test("a certificate of one's own: for its hosts, signed by itself, with its key", () => {
+test("a self-signed certificate covers its hosts and matches its key", () => {
   const { certFile, keyFile } = make("own", [
     "127.0.0.1:1",
     "[2001:db8::1]:2",
@@ -59,7 +59,7 @@ test("a certificate of one's own: for its hosts, signed by itself, with its key"
   assert.equal(statSync(keyFile).mode & 0o777, 0o600);
 });
 
-test("hosts need no port, and an empty host is omitted", () => {
+test("hosts of a self-signed certificate need no port, and an empty host is omitted", () => {
   const namesOf = (...hosts: string[]) =>
     new X509Certificate(readFileSync(make(`hosts-${hosts.length}`, hosts).certFile)).subjectAltName;
   assert.equal(namesOf(":1"), undefined);
@@ -69,7 +69,7 @@ test("hosts need no port, and an empty host is omitted", () => {
   );
 });
 
-test("it is kept; peers are clients too", () => {
+test("a self-signed certificate is reused, and a peer's allows client auth", () => {
   const first = make("kept");
   const bytes = readFileSync(first.certFile);
   assert.deepEqual(readFileSync(make("kept").certFile), bytes);
@@ -77,7 +77,7 @@ test("it is kept; peers are clients too", () => {
   assert.deepEqual(peer.keyUsage, ["1.3.6.1.5.5.7.3.2", "1.3.6.1.5.5.7.3.1"]);
 });
 
-test("changed files are reloaded; invalid ones are logged and ignored", () => {
+test("changed TLS files are reloaded; invalid ones are logged and ignored", () => {
   const files = { ...make("changing"), trustedCaFile: join(directory, "trust") };
   const other = make("other");
   writeFileSync(files.trustedCaFile, readFileSync(other.certFile));
@@ -109,7 +109,7 @@ test("changed files are reloaded; invalid ones are logged and ignored", () => {
   ]);
 });
 
-test("a list of revoked certificates is read again when it has changed; without one all clients are rejected", () => {
+test("a CRL is reloaded when it changes, and all clients are rejected while it is missing", () => {
   const path = join(directory, "crl");
   const revoked = new RevocationFile(path);
   assert.match(revoked.checkSerial("0B")!, /^transport: ENOENT/);
@@ -121,7 +121,7 @@ test("a list of revoked certificates is read again when it has changed; without 
   assert.match(revoked.checkSerial("0C")!, /^transport: /);
 });
 
-test("invalid files have upstream's error texts", () => {
+test("invalid TLS files have upstream's error texts", () => {
   const { certFile, keyFile } = make("whole");
   const nonsense = join(directory, "nonsense");
   writeFileSync(nonsense, "no PEM");
@@ -157,7 +157,7 @@ function revocationList(serials: readonly string[]): Buffer {
   return sequence(content, sequence(), element(Tag.BIT_STRING, Buffer.of(0)));
 }
 
-test("revoked serials, from DER and PEM", () => {
+test("revoked serial numbers are parsed from DER and PEM", () => {
   const list = revocationList(["0a", "ff00112233445566778899"]);
   const expected = new Set(["a", "ff00112233445566778899"]);
   assert.deepEqual(revokedSerials(list), expected);
@@ -166,13 +166,13 @@ test("revoked serials, from DER and PEM", () => {
   assert.equal(serialText("00FF0A"), "ff0a");
 });
 
-test("a list that is none, or cut off anywhere, is an error and no crash", () => {
+test("an invalid or truncated CRL is an error, not a crash", () => {
   const list = revocationList(["0a"]);
   for (let end = 0; end < list.length; end++) assert.throws(() => revokedSerials(list.subarray(0, end)));
   assert.throws(() => revokedSerials(Buffer.from("nonsense")));
 });
 
-test("failed handshakes in the words that alerts match", () => {
+test("handshake errors have the upstream texts that alerting rules match", () => {
   const text = (code: string) => tlsErrorText(Object.assign(new Error("raw"), { code }));
   assert.equal(text("ERR_SSL_SSLV3_ALERT_BAD_CERTIFICATE"), "remote error: tls: bad certificate");
   assert.equal(text("ERR_SSL_SSL/TLS_ALERT_BAD_CERTIFICATE"), "remote error: tls: bad certificate");

@@ -51,14 +51,14 @@ const HOSTS = [
   "BÜCHER.example",
 ];
 
-test("names are compared by whole labels", () => {
+test("DNS names are compared by whole labels", () => {
   for (const [name, matching] of Object.entries(MATCHING)) {
     const found = HOSTS.filter((host) => matchesHost({ names: [name], addresses: [] }, host));
     assert.deepEqual(found, matching, name);
   }
 });
 
-test("an address is compared with addresses alone, however it is written", () => {
+test("an IP address matches only IP SANs, in any notation", () => {
   const certificate = { names: ["10.0.0.1"], addresses: ["127.0.0.1", "::1"] };
   for (const host of ["127.0.0.1", "[127.0.0.1]", "::ffff:127.0.0.1", "::1", "[::1]", "0:0:0:0:0:0:0:1"])
     assert.ok(matchesHost(certificate, host), host);

@@ -17,7 +17,7 @@ function check(addresses: readonly string[], names: readonly string[], remote = 
   return checkPeerAddress({ addresses, names }, remote, NAMES);
 }
 
-test("an address, a name that resolves to it, and no name at all match", async () => {
+test("a peer's address matches an IP SAN, a name that resolves to it, or a certificate without SANs", async () => {
   for (const matching of [
     [["192.0.2.1"], []],
     [["192.0.2.9"], ["m1.example"]],
@@ -35,7 +35,7 @@ test("a wildcard matches the name that the address resolves to, at any depth", a
   assert.match((await check([], ["*.cluster.example"], "192.0.2.2")) ?? "", /does not match/);
 });
 
-test("a mismatch has upstream's error text", async () => {
+test("a peer address mismatch has upstream's error text", async () => {
   assert.equal(
     await check(["192.0.2.9", "192.0.2.8"], []),
     "x509: certificate is valid for 192.0.2.9, 192.0.2.8, not 192.0.2.1",

@@ -9,7 +9,7 @@ const key = generateKeyPairSync("ec", { namedCurve: "P-256" }).privateKey.export
 });
 const broken = "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n";
 
-test("files that are no certificates are rejected in upstream's words", () => {
+test("files that are not certificates are rejected with upstream's error texts", () => {
   assert.equal(parseCertificates(Buffer.from("no PEM")).length, 0);
   assert.throws(() => parseCertificates(Buffer.from(broken)), /^Error: x509: malformed certificate$/);
   assert.throws(() => parseCertificates(Buffer.from(key)), /^Error: x509: malformed tbs certificate$/);

@@ -7,7 +7,7 @@ import { RecordOverhead, TLS_OVERHEAD } from "./record-overhead.ts";
 
 const PERIOD_MS = 100;
 
-test("a connection whose records bring no data is ended, others are not", () => {
+test("only a connection whose TLS records carry no data is closed", () => {
   let nowMs = 0;
   mock.timers.enable({ apis: ["setTimeout"] });
   mock.method(performance, "now", () => nowMs);
