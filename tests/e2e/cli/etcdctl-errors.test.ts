@@ -33,7 +33,9 @@ async function mustFailAlike(words: string): Promise<void> {
   assert.notEqual(response!.code, 0, words);
 }
 
-test("what upstream rejects, with the same words", { skip: withoutUpstream("etcdctl") }, async () => {
+test("etcdctl rejects what upstream rejects, with the same messages", {
+  skip: withoutUpstream("etcdctl"),
+}, async () => {
   const member = await Member.create({ program: ours("etcd") });
   try {
     await member.start();
@@ -47,7 +49,7 @@ test("what upstream rejects, with the same words", { skip: withoutUpstream("etcd
   }
 });
 
-test("a watch that the server rejects", { skip: withoutUpstream("etcdctl") }, async () => {
+test("etcdctl reports a rejected watch as upstream does", { skip: withoutUpstream("etcdctl") }, async () => {
   const status = {
     "content-type": "application/grpc",
     "grpc-status": "9",
@@ -59,7 +61,9 @@ test("a watch that the server rejects", { skip: withoutUpstream("etcdctl") }, as
   server.close();
 });
 
-test("a snapshot that breaks off", { skip: withoutUpstream("etcdctl") }, async () => {
+test("etcdctl reports an interrupted snapshot as upstream does", {
+  skip: withoutUpstream("etcdctl"),
+}, async () => {
   const firstPart = Buffer.from("00000000031a0178", "hex"); // blob: "x"
   const server = createServer().on("stream", (stream) => {
     stream.respond({ "content-type": "application/grpc" }, { waitForTrailers: true });
@@ -72,7 +76,7 @@ test("a snapshot that breaks off", { skip: withoutUpstream("etcdctl") }, async (
   server.close();
 });
 
-test("a lock and an election that no server responds end with Ctrl-C", { timeout: 60_000 }, async () => {
+test("Ctrl-C ends etcdctl lock and elect while no server responds", { timeout: 60_000 }, async () => {
   for (const words of ["lock name", "elect name value", "elect -l name"]) {
     const child = spawn(ours("etcdctl"), ["--debug", "--endpoints=127.0.0.1:1", ...words.split(" ")]);
     await once(child.stderr, "data"); // printed when the command begins

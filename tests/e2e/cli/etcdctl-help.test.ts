@@ -25,7 +25,7 @@ function commandsIn(help: string): readonly string[] {
   return [...list.matchAll(/^ {2}([a-z-]+) /gm)].map(([, name]) => name!).sort();
 }
 
-test("commands and flags are upstream's", { skip: withoutUpstream("etcdctl") }, () => {
+test("etcdctl has upstream's commands and flags", { skip: withoutUpstream("etcdctl") }, () => {
   let count = 0;
   const compare = (path: readonly Command[]): void => {
     const names = path.slice(1).map(({ name }) => name);

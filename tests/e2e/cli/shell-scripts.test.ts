@@ -35,7 +35,7 @@ test("a program in the background keeps to its own pipes and to the signals of i
   assert.match(lines, /^flags:\t01\n0\nSigIgn:\t0+1\n$/);
 });
 
-test("the server has its own name, not that of Node", () => {
+test("the server has its own process name, not Node's", () => {
   assert.equal(readFileSync(`/proc/${member.pid}/comm`, "utf8"), "etcd\n");
   assert.match(readFileSync(`/proc/${member.pid}/cmdline`, "utf8"), /^etcd --name=m1 /);
 });

@@ -251,14 +251,17 @@ async function callScenarios(t: TestContext, program: string): Promise<void> {
     );
   });
 
-  await t.test("16: an idle connection dies silently, and the endpoint leads elsewhere", async (t) => {
-    const { etcd, proxy } = await proxied(t, member, { keepaliveIntervalMs: 3_600_000 });
-    await etcd.put("16", "old address");
-    proxy.blackhole();
-    proxy.target = (await startMember(t, { program })).clientUrl;
-    await assert.rejects(etcd.get("16", { timeoutMs: 600 }), /deadline exceeded/);
-    assert.equal(await etcd.get("16"), undefined);
-  });
+  await t.test(
+    "16: an idle connection dies silently, and the endpoint moves to another server",
+    async (t) => {
+      const { etcd, proxy } = await proxied(t, member, { keepaliveIntervalMs: 3_600_000 });
+      await etcd.put("16", "old address");
+      proxy.blackhole();
+      proxy.target = (await startMember(t, { program })).clientUrl;
+      await assert.rejects(etcd.get("16", { timeoutMs: 600 }), /deadline exceeded/);
+      assert.equal(await etcd.get("16"), undefined);
+    },
+  );
 
   await t.test("17: a session outlives the timeout and signal of its grant", async (t) => {
     const etcd = await clientOf(t, member.clientUrl);
@@ -429,14 +432,14 @@ for (const { name, program, skip } of SERVERS)
 // The watch scenarios load the event loop, so they do not run beside those with short leases.
 describe("watches", { concurrency: true }, () => {
   for (const { name, program, skip } of SERVERS)
-    test(`on ${name}`, { skip }, (t) => watchScenarios(t, program));
+    test(`watches survive faults on ${name}`, { skip }, (t) => watchScenarios(t, program));
 });
 
 describe("locks, calls and clusters", { concurrency: true }, () => {
   for (const { name, program, etcdctl, skip } of SERVERS) {
-    test(`locks on ${name}`, { skip }, (t) => lockScenarios(t, program, etcdctl));
-    test(`calls on ${name}`, { skip }, (t) => callScenarios(t, program));
+    test(`locks survive faults on ${name}`, { skip }, (t) => lockScenarios(t, program, etcdctl));
+    test(`calls survive faults on ${name}`, { skip }, (t) => callScenarios(t, program));
     test(`5: a watch leaves a partitioned member of ${name}`, { skip }, (t) => partitionScenario(t, program));
-    test(`a cluster of ${name}`, { skip }, (t) => clusterScenarios(t, program));
+    test(`the client survives faults in a cluster of ${name}`, { skip }, (t) => clusterScenarios(t, program));
   }
 });

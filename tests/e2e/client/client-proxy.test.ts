@@ -60,5 +60,5 @@ async function assertSessionsLast({ leases }: Etcd, clients: readonly Etcd[]): P
 
 describe("leases through the gRPC proxy", { concurrency: true }, () => {
   for (const { name, program, skip } of SERVERS)
-    test(`of ${name}`, { skip }, (t) => leaseScenarios(t, program));
+    test(`leases work through the gRPC proxy of ${name}`, { skip }, (t) => leaseScenarios(t, program));
 });

@@ -103,5 +103,6 @@ async function soak(t: TestContext, program: string): Promise<void> {
 }
 
 describe("the client behind a faulty proxy", { concurrency: true }, () => {
-  for (const { name, program, skip } of SERVERS) test(`on ${name}`, { skip }, (t) => soak(t, program));
+  for (const { name, program, skip } of SERVERS)
+    test(`the client survives a faulty proxy on ${name}`, { skip }, (t) => soak(t, program));
 });

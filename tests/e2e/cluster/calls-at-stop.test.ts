@@ -33,7 +33,7 @@ const ACKNOWLEDGED_MIN = 500;
 const LONG_TIMEOUTS = ["--election-timeout=50000", "--heartbeat-interval=100"];
 
 for (const clientScheme of ["http", "https"] as const) {
-  test(`${clientScheme}: a put without a response is not stored`, async () => {
+  test(`${clientScheme}: at a stop, a put without a response is not stored`, async () => {
     await withMember(clientScheme, async (member) => {
       const { acknowledged, unacknowledged } = await writeUntilStopped(member);
       await member.start();
@@ -50,7 +50,7 @@ for (const clientScheme of ["http", "https"] as const) {
     });
   });
 
-  test(`${clientScheme}: a large range that has begun arrives complete, and a watch does not hold the stop up`, async () => {
+  test(`${clientScheme}: at a stop, a large range in progress completes, and a watch causes no delay`, async () => {
     await withMember(clientScheme, async (member) => {
       const client = new KvClient(member.clientUrl);
       for (let i = 0; i < 40; i++)
@@ -201,7 +201,7 @@ async function textOf(response: IncomingMessage): Promise<string | undefined> {
 }
 
 for (const clientScheme of ["http", "https"] as const) {
-  test(`${clientScheme}: a put over JSON without a response is not stored, and a large range comes whole`, async () => {
+  test(`${clientScheme}: at a stop, a JSON put without a response is not stored, and a large range completes`, async () => {
     await withMember(clientScheme, async (member) => {
       const client = new KvClient(member.clientUrl);
       for (let i = 0; i < 20; i++)
@@ -243,7 +243,7 @@ for (const clientScheme of ["http", "https"] as const) {
   });
 }
 
-test("a watch over JSON gets its last line, and a lock waiter gets an error", async () => {
+test("at a stop, a watch over JSON gets its last line, and a lock waiter gets an error", async () => {
   await withMember("http", async (member) => {
     const [watcher, holder, waiter] = [1, 2, 3].map(() => new JsonClient(member.clientUrl));
     const watch = await watcher!.begin("/v3/watch", { create_request: { key: "k" } });
@@ -268,7 +268,7 @@ test("a watch over JSON gets its last line, and a lock waiter gets an error", as
   });
 });
 
-test("idle connections over HTTP/1.1 end at once, however long other calls take", async () => {
+test("at a stop, idle connections over HTTP/1.1 end at once, however long other calls take", async () => {
   await withMember("http", async (member) => {
     const { hostname, port } = new URL(member.clientUrl);
     const idle = connect(Number(port), hostname);

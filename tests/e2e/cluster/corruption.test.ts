@@ -97,7 +97,7 @@ for (const [title, programOfM1, program, skip] of LAYOUTS) {
       await assertConsistent(cluster, m1);
     });
 
-    test("the initial check stops a changed member", async () => {
+    test("the initial corruption check stops a corrupt member", async () => {
       // With this many keys we restart from an index checkpoint, which must not hide the change.
       await fill(m1, 10_000);
       await catchUp(cluster.members);
@@ -115,7 +115,7 @@ for (const [title, programOfM1, program, skip] of LAYOUTS) {
 
     for (const role of ["leader", "follower"]) {
       for (const [check, flags] of Object.entries({ periodic: PERIODIC, compaction: COMPACTION })) {
-        test(`the ${check} check finds a changed ${role}`, async () => {
+        test(`the ${check} check finds a corrupt ${role}`, async () => {
           const leader = role === "leader" ? m1 : m2;
           if (leader !== m1 && !m1.isRunning) await restart(m1, []);
           await restart(leader, flags);
@@ -155,7 +155,7 @@ for (const [title, programOfM1, program, skip] of LAYOUTS) {
       }
     }
 
-    test("replacing the member repairs the cluster", async () => {
+    test("replacing a corrupt member repairs the cluster", async () => {
       const id = BigInt(await idOf(m1)).toString(16);
       await m1.stop();
       await eventually(() => etcdctl(m2, "member", "remove", id));

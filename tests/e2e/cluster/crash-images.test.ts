@@ -31,9 +31,9 @@ const MIGRATION = LOADS.find(({ name }) => name === "migration")!;
 const UPSTREAM_PUTS = 100;
 const SIMULATED_ROOT = "/sim.etcd";
 
-describe("images of a power failure", { skip: withoutUpstream("etcd", "etcdctl", "etcdutl") }, () => {
+describe("crash images", { skip: withoutUpstream("etcd", "etcdctl", "etcdutl") }, () => {
   for (const load of LOADS) {
-    test(`under ${load.name} start under upstream and under ours`, async () => {
+    test(`crash images under ${load.name} start with upstream and with this server`, async () => {
       const recording = record(load, 1);
       const builder = new ImageBuilder(recording);
       for (let i = 0; i < IMAGES_A_LOAD; i++) {
@@ -49,11 +49,11 @@ describe("images of a power failure", { skip: withoutUpstream("etcd", "etcdctl",
  * The power fails while this server takes over the directory of a killed server of upstream etcd.
  * This server's own check examines the result.
  */
-describe("images of a power failure at a migration", { skip: withoutUpstream("etcd") }, () => {
+describe("crash images of a migration", { skip: withoutUpstream("etcd") }, () => {
   for (const release of RELEASES) {
     const program = upstreamOf(release);
     const skip = existsSync(program) ? false : `upstream ${release} is not here (${program})`;
-    test(`from ${release}`, { skip }, async (context) => {
+    test(`a member starts from crash images of a migration from ${release}`, { skip }, async (context) => {
       const before = await killedUpstream(program);
       const recording = record(MIGRATION, 1, undefined, before);
       const result: CrashImageResult = { images: 0, points: 0, faults: [] };

@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { Member, mustRun, ours } from "@etcd-ts/harness";
 import { EMPTY_CONF_STATE, encodeMessage, Message, MessageType } from "@etcd-ts/proto";
 
-test("a damaged snapshot is rejected, and the member keeps its data", async (t) => {
+test("a corrupt snapshot is rejected, and the member keeps its data", async (t) => {
   const member = await Member.create({ program: ours("etcd") });
   t.after(() => member.dispose());
   const etcdctl = (...args: string[]) =>

@@ -151,7 +151,7 @@ for (const names of GROUPS) {
   });
 }
 
-test("the gofail protocol", async (t) => {
+test("failpoints follow the gofail protocol", async (t) => {
   const { target, gofail, launchWith } = await setUp(t, 1);
   assert.equal(await gofail("GET", ""), `200 ${NAMES.toSorted().join("=\n")}=`);
   assert.equal(await gofail("PUT", "unknown", "panic"), "400 failpoint: failpoint does not exist");

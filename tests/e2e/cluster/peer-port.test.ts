@@ -15,7 +15,7 @@ import { Cluster, Member, ours } from "@etcd-ts/harness";
 import { TestAuthority } from "@etcd-ts/transport/testing";
 import { KvClient } from "../fixtures/kv-client.ts";
 
-test("versions, membership, a hash, a lease and a downgrade are reported", async () => {
+test("the peer port reports versions, membership, a hash, a lease and a downgrade", async () => {
   const member = await Member.create({ program: ours("etcd") });
   try {
     await member.start();
@@ -114,7 +114,7 @@ function hasOpenssl(): boolean {
   }
 }
 
-test("peers must show a certificate that is trusted and names where they come from", {
+test("peers must present a trusted certificate that matches their address", {
   skip: !hasOpenssl() && "there is no openssl",
 }, async () => {
   const dir = mkdtempSync(join(tmpdir(), "etcd-e2e-"));

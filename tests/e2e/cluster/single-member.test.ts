@@ -13,26 +13,26 @@ describe("one member", { skip: withoutUpstream("etcd", "etcdctl") }, () => {
   });
   after(() => member.dispose());
 
-  test("serves upstream's etcdctl", async () => {
+  test("a single member serves upstream's etcdctl", async () => {
     assert.equal(await etcdctl("put", "greeting", "hello"), "OK\n");
     assert.equal(await etcdctl("get", "greeting"), "greeting\nhello\n");
     assert.equal(await etcdctl("del", "greeting"), "1\n");
     assert.equal(await etcdctl("get", "greeting"), "");
   });
 
-  test("keeps what it acknowledged over SIGKILL", async () => {
+  test("a single member keeps acknowledged writes across SIGKILL", async () => {
     await etcdctl("put", "kept", "1");
     await member.stop("SIGKILL");
     await member.start();
     assert.equal(await etcdctl("get", "kept"), "kept\n1\n");
   });
 
-  test("ends by the signal that it was sent", async () => {
+  test("a single member exits by the signal that it was sent", async () => {
     assert.deepEqual(await member.stop("SIGTERM"), { code: null, signal: "SIGTERM" });
     await member.start();
   });
 
-  test("leaves a directory on which upstream starts", async () => {
+  test("upstream starts on a single member's data directory", async () => {
     await etcdctl("put", "migrated", "yes");
     await member.stop();
     await member.start(upstream("etcd"));

@@ -41,7 +41,7 @@ async function waiterForLock(members: readonly Member[]): Promise<{ readonly out
   return { output };
 }
 
-test("three members replicate, survive the death of their leader, and take it back", async () => {
+test("three members replicate, survive the death of their leader, and let it rejoin", async () => {
   const cluster = await Cluster.create(3, { program: ours("etcd") });
   try {
     await cluster.start();
@@ -79,7 +79,7 @@ function hasTrimmedBehind(member: Member, index: number): boolean {
   return Array.from(trims, ([, trimmed]) => Number(trimmed)).some((trimmed) => trimmed > index);
 }
 
-test("a member that lags behind the log gets the database, also while it is read, and after a kill", async () => {
+test("a member behind the compacted log gets a snapshot, also during reads and after a kill", async () => {
   const flags = ["--snapshot-count=200", "--snapshot-catchup-entries=100", "--log-level=debug"];
   const cluster = await Cluster.create(3, { program: ours("etcd"), flags });
   try {
@@ -120,7 +120,7 @@ async function secondsLeft(member: Member, lease: string): Promise<number> {
   return Number(/remaining\((\d+)s\)/.exec(reported)![1]);
 }
 
-test("leases are kept alive, reported by every member, and get their whole TTL from the next leader", async () => {
+test("leases are kept alive, reported by every member, and get their full TTL from the next leader", async () => {
   // The members make their own certificates.
   const options = { program: ours("etcd"), peerScheme: "https", flags: ["--peer-auto-tls"] } as const;
   const cluster = await Cluster.create(3, options);
@@ -208,7 +208,7 @@ class UnknownPeer implements AsyncDisposable {
   }
 }
 
-test("a member does not believe an unknown peer at the address of a new member that it was removed", async () => {
+test("a member ignores a removal report from an unknown peer at a new member's address", async () => {
   const cluster = await Cluster.create(1, { program: ours("etcd") });
   const first = cluster.members[0]!;
   await using unknownPeer = new UnknownPeer();
@@ -223,7 +223,7 @@ test("a member does not believe an unknown peer at the address of a new member t
   }
 });
 
-test("a member joins as a learner, becomes a voter, and ends when it is removed", async () => {
+test("a member joins as a learner, becomes a voter, and exits when it is removed", async () => {
   const cluster = await Cluster.create(1, { program: ours("etcd") });
   const first = cluster.members[0]!;
   try {
@@ -278,7 +278,7 @@ async function retried(act: () => Promise<unknown>): Promise<void> {
   }
 }
 
-test("a leader that stops transfers leadership: others write on without an election timeout", async () => {
+test("a stopping leader transfers leadership, so that writes continue without an election timeout", async () => {
   const cluster = await Cluster.create(3, { program: ours("etcd"), flags: ["--election-timeout=20000"] });
   try {
     await cluster.start();

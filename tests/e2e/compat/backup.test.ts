@@ -29,7 +29,7 @@ function puts(member: Member, total: number): Promise<string> {
 
 describe("a snapshot under load", { skip }, () => {
   for (const [source, program] of Object.entries(SERVERS)) {
-    test(`of ${source === "ours" ? "ours" : "upstream"} is restored and served by both`, async () => {
+    test(`a snapshot of ${source === "ours" ? "ours" : "upstream"} is restored and served by both`, async () => {
       const member = await Member.create({ program });
       try {
         await member.start();
@@ -61,7 +61,7 @@ describe("a snapshot under load", { skip }, () => {
     });
   }
 
-  test("with a raised revision it is hashed alike by both", async () => {
+  test("a snapshot restored with --bump-revision has the same hash in both implementations", async () => {
     const member = await Member.create({ program: SERVERS.ours });
     try {
       await member.start();
@@ -106,7 +106,7 @@ const older = upstreamOf("3.6");
 const skipOlder = skip || (existsSync(older) ? false : `no ${older}`);
 
 describe("a downgrade", { skip: skipOlder }, () => {
-  test("lowers the storage, and the older release takes over", async () => {
+  test("a downgrade lowers the storage version, and the older release takes over", async () => {
     const member = await Member.create({ program: SERVERS.ours, flags: ["--downgrade-check-time=1s"] });
     try {
       await member.start();

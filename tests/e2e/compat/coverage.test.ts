@@ -18,7 +18,7 @@ test("docs/reference/compatibility.md has the tables of the code", () => {
   assert.equal(document, withSurface(document), "run scripts/run tests/e2e/compat/write-coverage.ts");
 });
 
-test("every RPC, gateway path, endpoint and metric does its work", async () => {
+test("every RPC, gateway path, endpoint and metric works", async () => {
   const flags = [
     "--metrics=extensive",
     "--enable-pprof",

@@ -38,9 +38,9 @@ async function withMember(options: MemberOptions, body: (member: Member) => Prom
   }
 }
 
-describe("the log of upstream etcd", { skip }, () => {
+describe("upstream's WAL", { skip }, () => {
   for (const signal of ["SIGTERM", "SIGKILL"] as const) {
-    test(`is read after ${signal}`, async () => {
+    test(`upstream's WAL is read after ${signal}`, async () => {
       await withMember({ program: upstream("etcd") }, async (member) => {
         await member.start();
         for (let i = 1; i <= 5; i++) await etcdctl(member, "put", `key-${i}`, `value-${i}`);
@@ -66,7 +66,7 @@ describe("the log of upstream etcd", { skip }, () => {
     });
   }
 
-  test("is continued by us, over a cut, and then by upstream again", async () => {
+  test("upstream's WAL is continued by this server across a segment cut, and then by upstream again", async () => {
     await withMember({ program: upstream("etcd") }, async (member) => {
       await member.start();
       await etcdctl(member, "put", "before", "1");
@@ -101,7 +101,7 @@ describe("snapshots", { skip }, () => {
   for (const version of ["3.7.1", "3.6.14", "3.5.33"]) {
     const program = upstream("etcd", version);
     const missing = !existsSync(program) && `upstream ${version} is not here`;
-    test(`of ${version} are read, and ours are read by it`, { skip: missing }, async () => {
+    test(`snapshots of ${version} are read, and it reads ours`, { skip: missing }, async () => {
       await withMember({ program, flags: ["--snapshot-count=10"] }, async (member) => {
         await member.start();
         for (let i = 1; i <= 40; i++) await etcdctl(member, "put", `key-${i}`, "x");

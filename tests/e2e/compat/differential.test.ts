@@ -167,11 +167,11 @@ async function addUsers({ clientUrl }: Member): Promise<readonly [root: string, 
 
 describe("random requests", { skip: withoutUpstream("etcd") }, () => {
   for (let seed = FIRST; seed <= LAST; seed++) {
-    test(`get the same responses from both, seed ${seed}`, () =>
+    test(`random requests get the same responses from both, seed ${seed}`, () =>
       withBoth((servers) => new Comparison(seed, servers).run(STEPS)));
   }
 
-  test(`of a user with few permissions get the same responses from both, seed ${FIRST}`, () =>
+  test(`random requests of a user with few permissions get the same responses from both, seed ${FIRST}`, () =>
     withBoth(async (servers, members) => {
       const tokens = await Promise.all(members.map(addUsers));
       const comparison = new Comparison(FIRST, servers, false);

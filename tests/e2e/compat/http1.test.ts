@@ -38,7 +38,7 @@ test("requests over HTTP/1.x get the same responses as from upstream", {
   }
 });
 
-test("a watch brings every event, whatever its size, and each in a chunk of its own", async () => {
+test("a watch over HTTP/1 delivers every event, of any size, in its own chunk", async () => {
   const member = await Member.create({ program: ours("etcd") });
   try {
     await member.start();

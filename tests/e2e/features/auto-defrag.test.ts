@@ -26,7 +26,7 @@ async function until(result: "ok" | "noSpace", write: () => Promise<unknown>): P
 }
 
 describe("--auto-defrag", { concurrency: true }, () => {
-  test("a cluster that history has filled accepts writes again", async (t) => {
+  test("--auto-defrag makes a cluster that history has filled writable again", async (t) => {
     const { cluster, client } = await securedCluster(t, [ETCD, ETCD, ETCD], ENV);
     const etcd = await client(cluster.members);
     await until("ok", () => etcd.put("kept", "1"));
@@ -50,7 +50,7 @@ describe("--auto-defrag", { concurrency: true }, () => {
     assert.deepEqual(runs, runs.toSorted(), "one member at a time");
   });
 
-  test("live data keeps the alarm until it is deleted", async (t) => {
+  test("--auto-defrag keeps the alarm until live data is deleted", async (t) => {
     const { cluster, client, ctl } = await securedCluster(t, [ETCD], ENV);
     const [member, etcd] = [cluster.members[0]!, await client(cluster.members)];
     await etcd.put("/app/config/a", "1");
@@ -65,7 +65,7 @@ describe("--auto-defrag", { concurrency: true }, () => {
     await until("ok", () => etcd.put("after", "2"));
   });
 
-  test("recovers beside an upstream member, and leaves its file and its alarm alone", {
+  test("--auto-defrag recovers beside an upstream member, and leaves its file and its alarm alone", {
     skip: withoutUpstream("etcd"),
   }, async (t) => {
     const { ETCD_QUOTA_BACKEND_BYTES: quota, ...env } = ENV;
@@ -87,7 +87,7 @@ describe("--auto-defrag", { concurrency: true }, () => {
     await assert.rejects(etcd.put("k", "v"), /database space exceeded/);
   });
 
-  test("rejects a retention that is too short or has no effect", async () => {
+  test("--auto-defrag rejects a retention that is too short or has no effect", async () => {
     for (const [retention, message] of [
       ["1h", /requires --auto-defrag/],
       ["300ns", /at least 1s/],

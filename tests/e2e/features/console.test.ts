@@ -314,7 +314,9 @@ const SCENARIOS: Record<string, (scene: Scene) => Promise<void>> = {
 for (const setup of SETUPS) {
   const { server, size, hasAuth } = setup;
   const skip = withoutChromium || (server === "upstream" && withoutUpstream("etcd"));
-  test(`${server}, ${size} members, auth ${hasAuth ? "on" : "off"}`, { skip }, async (t) => {
+  test(`the console works with ${server}, ${size} members, auth ${hasAuth ? "on" : "off"}`, {
+    skip,
+  }, async (t) => {
     const started = await startCluster(t, setup);
     const { clientUrl } = started.member;
     const url =

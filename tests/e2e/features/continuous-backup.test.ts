@@ -150,7 +150,7 @@ test("a restart continues the timeline; a restored or forced cluster starts its 
   await member.logged("started a backup timeline");
 });
 
-test("damage leaves no result, and the member notices a gap by itself", async (t) => {
+test("a corrupt backup restores nothing, and the member detects a gap by itself", async (t) => {
   const [url, outputs] = [scratch(), scratch()];
   const member = await memberOf(t, url);
   for (const key of "abc") await archived(member, await put(member, key));

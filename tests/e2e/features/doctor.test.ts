@@ -128,7 +128,7 @@ const PROGRAMS = [
 describe("doctor", { concurrency: 4 }, () => {
   for (const [name, program, skip] of PROGRAMS) {
     if (IS_FULL)
-      test(`${name}: no findings with the default thresholds`, { skip }, async (t) => {
+      test(`${name}: doctor has no findings with the default thresholds`, { skip }, async (t) => {
         const cluster = await Cluster.create(3, { program });
         t.after(() => cluster.dispose());
         await cluster.start();
@@ -139,7 +139,9 @@ describe("doctor", { concurrency: 4 }, () => {
         }
       });
 
-    test(`${name}: a healthy cluster, then lost links, members and quorum`, { skip }, async (t) => {
+    test(`${name}: doctor diagnoses a healthy cluster, then lost links, members and quorum`, {
+      skip,
+    }, async (t) => {
       const { proxies, lead, m1, m2, m3 } = await startCluster(t, program);
       await eventually(async () => {
         const { members, failuresTolerated, skipped } = await during(writing(m1), () =>
@@ -187,7 +189,9 @@ describe("doctor", { concurrency: 4 }, () => {
       assert.deepEqual((await expectFindings(m1, ["endpoint-unreachable"])).passed, []);
     });
 
-    test(`${name}: CPU starvation, a slow disk and a slow network are told apart`, { skip }, async (t) => {
+    test(`${name}: doctor tells CPU starvation, a slow disk and a slow network apart`, {
+      skip,
+    }, async (t) => {
       const { proxies, lead, m1, m3 } = await startCluster(t, program);
       await lead(m1);
       const flags = [
@@ -214,7 +218,7 @@ describe("doctor", { concurrency: 4 }, () => {
       });
     });
 
-    test(`${name}: a flipped bit, and the alarm that it raises`, { skip }, async (t) => {
+    test(`${name}: doctor reports a flipped bit, and the alarm that it raises`, { skip }, async (t) => {
       const { lead, m1, m2, m3 } = await startCluster(t, program);
       await put(m3, "victim", "the-value-as-written");
       await m3.stop();
@@ -232,7 +236,7 @@ describe("doctor", { concurrency: 4 }, () => {
       await expectFindings(m1, ["corrupt-alarm", "hash-mismatch m3"], AFTER_FAULTS);
     });
 
-    test(`${name}: history fills the quota, and the recommended commands free it`, { skip }, async (t) => {
+    test(`${name}: doctor reports a quota full of history, and its commands free it`, { skip }, async (t) => {
       const member = await startMember(t, { program, flags: ["--quota-backend-bytes=8000000"] });
       const write = async () =>
         (await post(member, "kv/put", { key: btoa("k"), value: btoa("v".repeat(40_000)) })).text();
@@ -264,7 +268,9 @@ describe("doctor", { concurrency: 4 }, () => {
       await expectFindings(member, []);
     });
 
-    test(`${name}: rapid growth, a watcher that does not read, and a hung disk`, { skip }, async (t) => {
+    test(`${name}: doctor reports rapid growth, a watcher that does not read, and a hung disk`, {
+      skip,
+    }, async (t) => {
       const member = await startMember(t, { program, flags: ["--quota-backend-bytes=300000000"] });
       const etcd = createClient({ endpoints: member.clientUrl, timeoutMs: 120_000 });
       t.after(() => etcd.close());
@@ -284,7 +290,9 @@ describe("doctor", { concurrency: 4 }, () => {
       ).finally(restoreDisk);
     });
 
-    test(`${name}: a learner, two voters, and no login without a quorum`, { skip }, async (t) => {
+    test(`${name}: doctor reports a learner, two voters, and no login without a quorum`, {
+      skip,
+    }, async (t) => {
       const cluster = await Cluster.create(1, {
         program,
         flags: ["--bcrypt-cost=4", "--election-timeout=3000"],
@@ -312,7 +320,7 @@ describe("doctor", { concurrency: 4 }, () => {
       await expectFindings(m1, ["no-leader", `member-down ${id}`], "--user=root:secret", AFTER_FAULTS);
     });
 
-    test(`${name}: client and peer certificates that have expired`, { skip }, async (t) => {
+    test(`${name}: doctor reports expired client and peer certificates`, { skip }, async (t) => {
       const [authority, files] = [new TestAuthority("ca"), new CertificateDirectory()];
       t.after(() => files.remove());
       const issue = (file: string, expired = false) => {
@@ -339,7 +347,9 @@ describe("doctor", { concurrency: 4 }, () => {
     });
   }
 
-  test("old versions, a wrong clock and a stray endpoint", { skip: withoutUpstream("etcd") }, async (t) => {
+  test("doctor reports old versions, a wrong clock and a stray endpoint", {
+    skip: withoutUpstream("etcd"),
+  }, async (t) => {
     const files = new CertificateDirectory();
     t.after(() => files.remove());
     // Linux has no namespace for the wall clock.
@@ -356,7 +366,7 @@ describe("doctor", { concurrency: 4 }, () => {
     await expectFindings(m1, ["cluster-mismatch"], `--endpoints=${stray.clientUrl}`);
   });
 
-  test("bad flags are rejected", async () => {
+  test("doctor rejects invalid flags", async () => {
     for (const flag of ["--skip=nothing", "--thresholds=cpu", "--thresholds=gpu=1s", "--interval=0s"])
       assert.equal((await runCommand(ours("etcdctl"), ["doctor", flag])).code, 128, flag);
   });

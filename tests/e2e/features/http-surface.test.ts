@@ -23,7 +23,7 @@ async function withMember(
   }
 }
 
-test("profiles: V8's formats without memory contents, and none unless asked for", async () => {
+test("profiles use V8's formats, omit memory contents, and need --enable-pprof", async () => {
   await withMember(["--enable-pprof"], async ({ clientUrl }) => {
     const get = (path: string) => fetch(`${clientUrl}/debug/pprof/${path}`);
     const index = await (await get("")).text();
@@ -47,7 +47,7 @@ test("profiles: V8's formats without memory contents, and none unless asked for"
   });
 });
 
-test("origins: any by default, only those that are listed otherwise", async () => {
+test("CORS allows any origin by default, and otherwise only the listed ones", async () => {
   const send = async ({ clientUrl }: Member, origin: string) => {
     const response = await fetch(`${clientUrl}/version`, { headers: { Origin: origin } });
     return response.headers.get("access-control-allow-origin");
@@ -64,7 +64,7 @@ test("origins: any by default, only those that are listed otherwise", async () =
   });
 });
 
-test("keys and values as text, from put to watch", async () => {
+test("the gateway's text mode works from put to watch", async () => {
   await withMember([], async ({ clientUrl }) => {
     const post = async (path: string, body: object, init: RequestInit = {}) =>
       (await fetch(clientUrl + path, { method: "POST", body: JSON.stringify(body), ...init })).json();
@@ -88,7 +88,7 @@ test("keys and values as text, from put to watch", async () => {
   });
 });
 
-test("every path of the gateway takes a WebSocket", async () => {
+test("every gateway path accepts a WebSocket", async () => {
   await withMember([], async ({ clientUrl }) => {
     const paths = services.flatMap(({ methods }) =>
       Object.values(methods).flatMap(({ gatewayPaths }) => [...gatewayPaths]),
@@ -103,7 +103,7 @@ test("every path of the gateway takes a WebSocket", async () => {
 });
 
 for (const signal of ["SIGTERM", "SIGINT"] as const)
-  test(`${signal} under load: what was acknowledged is there, open streams do not hold it up`, async () => {
+  test(`${signal} under load keeps acknowledged writes, and open streams do not delay the stop`, async () => {
     await withMember([], async (member) => {
       const { clientUrl } = member;
       const watch = new WebSocket(`${clientUrl.replace("http", "ws")}/v3/watch`);

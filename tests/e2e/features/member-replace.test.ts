@@ -100,9 +100,11 @@ async function replaceLeader(t: TestContext, programs: string[], newProgram: str
 
 describe("member replace", { concurrency: true, skip: withoutUpstream("etcd") }, () => {
   const [our, their] = [ours("etcd"), upstream("etcd")];
-  test("a dead leader, with an upstream member", (t) => replaceLeader(t, [our, our, our], their, true));
-  test("a live leader of upstream members", (t) => replaceLeader(t, [their, their, their], our, false));
-  test("the only member", (t) => replaceLeader(t, [our], our, false));
+  test("member replace replaces a dead leader, beside an upstream member", (t) =>
+    replaceLeader(t, [our, our, our], their, true));
+  test("member replace replaces a live leader of upstream members", (t) =>
+    replaceLeader(t, [their, their, their], our, false));
+  test("member replace replaces the only member", (t) => replaceLeader(t, [our], our, false));
 
   test("a new member that forms its own cluster is not mistaken for success", async (t) => {
     const [member, stray] = [await Member.create({ program: our }), await Member.create({ program: our })];

@@ -57,7 +57,7 @@ function countsOf(text: string): ReadonlyMap<string, number> {
   return counts;
 }
 
-test("every histogram of a member alone has observations", async () => {
+test("every histogram of a single member has observations", async () => {
   const flags = ["--metrics=extensive", "--snapshot-count=10", "--watch-progress-notify-interval=100ms"];
   const member = await Member.create({ program: ours("etcd"), flags });
   try {

@@ -179,7 +179,7 @@ test("the watchers of a blocked stream share its backlog, and resume as one watc
   assert.ok((await started()) - before < 20);
 });
 
-test("watches and stalled streams take nothing from other calls", async (t) => {
+test("watches and stalled streams do not starve other calls", async (t) => {
   const front = await startProxy(t, await start(t, { flags: ["--max-concurrent-streams=2"] }));
   const client = connect(t, front);
   const watch = watchStream(client);
@@ -513,7 +513,7 @@ test("auto-TLS, profiles and pings in both directions follow their flags", async
   await front.logged('"state":"lost"');
 });
 
-test("the gateway follows the priorities and weights of SRV records", {
+test("the TCP gateway follows the priorities and weights of SRV records", {
   skip: withoutSandbox(),
 }, async (t) => {
   const [dns, files] = [new NameServer(), new CertificateDirectory()];
@@ -540,7 +540,7 @@ test("the gateway follows the priorities and weights of SRV records", {
   assert.equal(links[2]!.connectionCount, 1);
 });
 
-test("the gateway skips a failed endpoint, and uses it again when it is back", async (t) => {
+test("the TCP gateway skips a failed endpoint, and uses it again when it is back", async (t) => {
   const late = await Member.create({ program });
   t.after(() => late.dispose());
   const gateway = await start(t, {
@@ -556,7 +556,7 @@ test("the gateway skips a failed endpoint, and uses it again when it is back", a
   assert.deepEqual(await gateway.stop(), { code: null, signal: "SIGTERM" });
 });
 
-test("invalid flags exit with 1", async () => {
+test("invalid proxy flags exit with 1", async () => {
   for (const [line, expected] of [
     ["grpc-proxy start --resolver-prefix=p", /^invalid resolver-ttl 0\n$/],
     [`grpc-proxy start --listen-addr=${new URL(member.clientUrl).host}`, /address already in use/],

@@ -36,7 +36,7 @@ const rows = async (member: Member, ...words: string[]) =>
   ]);
 const WATCH = { case: "createRequest", value: { key: Buffer.from("k") } } as const;
 
-test("live and history bytes are exact, from memory and from disk", async (t) => {
+test("top reports exact live and history bytes, from memory and from disk", async (t) => {
   const { member, etcd } = await start(t, ours("etcd"));
   // A record has 10 bytes besides its key and value, and a tombstone 2 besides its key.
   for (const key of ["/a/x/1", "/a/x/1", "/a/x/1", "/a/x/2", "/a/y/1", "\x1b[2J/1"])
@@ -67,7 +67,7 @@ test("live and history bytes are exact, from memory and from disk", async (t) =>
   assert.deepEqual(await rows(member, "/a/"), [["/a/x/", 2, 200, 0, 0]]);
 });
 
-test("only root may look, and sees each user's load", async (t) => {
+test("top requires root, and shows each user's load", async (t) => {
   const { member, etcd } = await start(t, ours("etcd"));
   await etcd.put("k", "v".repeat(10_000));
   for (const line of [
@@ -109,7 +109,7 @@ test("only root may look, and sees each user's load", async (t) => {
   );
 });
 
-test("measurements are bounded, and a cancelled one frees its place", async (t) => {
+test("concurrent top measurements are bounded, and a cancelled one frees its slot", async (t) => {
   const { usage } = (await start(t, ours("etcd"))).etcd.raw;
   await assert.rejects(usage.clients({ durationMs: 60_001 }), /duration_ms must be between/);
   await assert.rejects(usage.prefixes({ limit: 1001 }), /limit must be between/);
@@ -125,7 +125,7 @@ test("measurements are bounded, and a cancelled one frees its place", async (t) 
   await usage.prefixes({ limit: 1 }, { timeoutMs: 30_000 });
 });
 
-test("clients are summed over the members, and a missing member is named", async (t) => {
+test("top sums clients over the members, and names a missing member", async (t) => {
   const { cluster, member } = await start(t, ours("etcd"), 3);
   for (const each of cluster.members) clientOf(t, each).raw.watch.watch().send(WATCH);
   const expect = (watchers: number[], endpoints: string[], ...flags: string[]) =>
@@ -147,7 +147,7 @@ test("clients are summed over the members, and a missing member is named", async
   await expect([2], [cluster.members[2]!.clientUrl], "--command-timeout=2s");
 });
 
-test("on upstream, keys are read and load is shown by member", {
+test("top on upstream reads the keys and shows load by member", {
   skip: withoutUpstream("etcd"),
 }, async (t) => {
   const { member, etcd } = await start(t, upstream("etcd"));

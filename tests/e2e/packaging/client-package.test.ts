@@ -57,7 +57,7 @@ test("the client's tarball", async (t) => {
   write("main.cjs", `const { connect } = require("@etcd-ts/client"); ${smokeTest(clientUrl)}`);
   const bundle = { entryPoints: [join(project, "main.mjs")], bundle: true, minify: true };
 
-  await t.test("has no native code, and needs only portable built-ins", () => {
+  await t.test("the client package has no native code, and needs only portable built-ins", () => {
     const code = readFileSync(join(project, "node_modules/@etcd-ts/client/node.js"), "utf8");
     assert.equal(/koffi|createRequire|node:(worker_threads|child_process)/.exec(code)?.[0], undefined);
   });
@@ -69,15 +69,15 @@ test("the client's tarball", async (t) => {
     Bun: () => tool(`${BUN}/bin/bun`, "main.mjs"),
     Deno: () => tool(`${DENO}/deno`, "run", "--allow-net", "--allow-env", "main.mjs"),
   }))
-    await t.test(`works with ${name}`, async () => assert.equal(await start(), "✓\n"));
+    await t.test(`the client package works with ${name}`, async () => assert.equal(await start(), "✓\n"));
 
-  await t.test("works as a single file outside the project", async () => {
+  await t.test("the client package works as a single file outside the project", async () => {
     const outfile = join(directory, "bundle.mjs");
     await build({ ...bundle, platform: "node", format: "esm", outfile });
     assert.equal(await node(outfile), "✓\n");
   });
 
-  await t.test("bundles small for browsers, and runs with web globals only", async (t) => {
+  await t.test("the client package bundles small for browsers, and runs with web globals only", async (t) => {
     const { text } = (await build({ ...bundle, platform: "browser", write: false })).outputFiles[0]!;
     t.diagnostic(`${text.length} bytes, ${gzipSync(text).length} with gzip`);
     assert.ok(gzipSync(text).length < BROWSER_GZIP_BYTES_MAX);

@@ -49,7 +49,7 @@ before(async () => {
 });
 after(() => rmSync(project, { recursive: true }));
 
-test("Jest, by require, with fake timers", async () => {
+test("the package works in Jest, by require, with fake timers", async () => {
   write(
     "jest.test.js",
     `const { startEtcd } = require("etcd-ts"); jest.useFakeTimers(); test("etcd", ${SCENARIO});`,
@@ -57,7 +57,7 @@ test("Jest, by require, with fake timers", async () => {
   await tool("jest", "--transform={}", "jest.test.js");
 });
 
-test("Vitest, by import, with fake timers, in processes and in threads", async () => {
+test("the package works in Vitest, by import, with fake timers, in processes and in threads", async () => {
   write(
     "vitest.test.js",
     `import { startEtcd } from "etcd-ts"; vi.useFakeTimers(); test("etcd", ${SCENARIO});`,

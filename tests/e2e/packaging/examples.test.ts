@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { mustRun, ours, ROOT } from "@etcd-ts/harness";
 import { startMember } from "../client/client-fixtures.ts";
 
-test("examples", async (t) => {
+test("the examples run", async (t) => {
   const { clientUrl } = await startMember(t, { program: ours("etcd") });
   for (const name of readdirSync(join(ROOT, "examples")).filter((name) => name.endsWith(".js")))
     await t.test(name, async () => {

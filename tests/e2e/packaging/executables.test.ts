@@ -19,7 +19,7 @@ test("executables run from any directory, also through a link", async () => {
   }
 });
 
-test("an executable that was copied alone says so", async () => {
+test("an executable that was copied without its installation reports it", async () => {
   const dir = mkdtempSync(join(tmpdir(), "etcd-e2e-"));
   try {
     copyFileSync(ours("etcdctl"), join(dir, "etcdctl"));
@@ -31,7 +31,7 @@ test("an executable that was copied alone says so", async () => {
   }
 });
 
-test("the executables begin with the same lines, which a link to one cannot find elsewhere", () => {
+test("the launcher scripts are identical except for the program's name and Node's options", () => {
   const linesOf = (program: "etcd" | "etcdctl" | "etcdutl") =>
     readFileSync(ours(program), "utf8")
       .replaceAll(program, "NAME")

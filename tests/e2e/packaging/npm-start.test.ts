@@ -88,7 +88,7 @@ test("npm start says that it waits for a data directory in use", async () => {
   }
 });
 
-test("npm start names no address that somebody else has", async () => {
+test("npm start does not announce an address that is already in use", async () => {
   const { url, flags } = await flagsAt("taken");
   const other = createServer().listen(Number(new URL(url).port), "127.0.0.1");
   await once(other, "listening");

@@ -71,7 +71,7 @@ describe("a release, made in a fresh clone", () => {
     tarball = join(release, readdirSync(release).find((name) => /^etcd-ts-\d.*tgz$/.test(name))!);
   });
 
-  test("has checksums, and an SBOM of what is bundled", () => {
+  test("a release has checksums, and an SBOM of what is bundled", () => {
     const verified = execFileSync("sha256sum", ["--check", "SHA256SUMS"], { cwd: release, encoding: "utf8" });
     assert.equal(verified.match(/: OK$/gm)?.length, 6);
     const sbom = readFileSync(tarball.replace(/tgz$/, "cdx.json"), "utf8");
@@ -94,7 +94,7 @@ describe("a release, made in a fresh clone", () => {
   });
 
   for (const node of NODES)
-    test(`installs and serves without a network, a compiler and scripts (${node})`, async () => {
+    test(`a release installs and serves without a network, a compiler and scripts (${node})`, async () => {
       const target = mkdtempSync(join(dir, "installed-"));
       const words = ["install", "--offline", "--ignore-scripts", "--no-audit", `--prefix=${target}`];
       await mustRun("npm", [...words, tarball], target, node);
@@ -108,7 +108,7 @@ describe("a release, made in a fresh clone", () => {
       process.stdout.write(`installed and served on Node ${version}\n`);
     });
 
-  test("has the licences of what it holds of others, and no link that leads nowhere", () => {
+  test("a release has the licenses of bundled code, and no broken links", () => {
     execFileSync("tar", ["-xzf", tarball, "-C", dir]);
     const root = join(dir, "package");
     const licenses = readFileSync(join(root, "dist", "LICENSES.txt"), "utf8");

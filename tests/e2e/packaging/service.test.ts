@@ -71,7 +71,7 @@ function mayUnshare(): string | false {
   }
 }
 
-test("as the first process of a container it ends with 0 on SIGTERM", { skip: mayUnshare() }, async () => {
+test("as PID 1 of a container, a member exits with 0 on SIGTERM", { skip: mayUnshare() }, async () => {
   const dir = mkdtempSync(join(tmpdir(), "etcd-e2e-"));
   const program = join(dir, "contained");
   writeFileSync(program, `#!/bin/sh\nexec unshare --pid --fork --mount-proc ${ours("etcd")} "$@"\n`, {

@@ -50,7 +50,7 @@ test("users log in and write while a newer release replaces the program", async 
   }
 });
 
-test("signals that mean nothing to a member neither end it nor open a debugger", async () => {
+test("unused signals neither stop a member nor open a debugger", async () => {
   const member = await Member.create({ program: ours("etcd") });
   try {
     await member.start();

@@ -9,7 +9,7 @@ import { after, before, describe, test } from "node:test";
 import { Member, mustRun, ours, upstream, withoutUpstream } from "@etcd-ts/harness";
 import { contentOf } from "./directory-content.ts";
 
-describe("a directory that cannot be served", { skip: withoutUpstream("etcd", "etcdctl") }, () => {
+describe("an unusable data directory", { skip: withoutUpstream("etcd", "etcdctl") }, () => {
   let member: Member;
   let kept: string;
 
@@ -45,31 +45,31 @@ describe("a directory that cannot be served", { skip: withoutUpstream("etcd", "e
   const file = (...names: string[]) => join(member.dataDir, "member", ...names);
   const segment = () => file("wal", readdirSync(file("wal")).filter((name) => name.endsWith(".wal"))[0]!);
 
-  test("without its database", () =>
+  test("a data directory without its database is rejected", () =>
     assertRejected(() => rmSync(file("snap", "db")), /failed to find database snapshot file/));
 
-  test("without its log", () =>
+  test("a data directory without its WAL is rejected", () =>
     assertRejected(() => rmSync(file("wal"), { recursive: true }), /there is no log in/));
 
-  test("with a database that is cut off", () =>
+  test("a truncated database is rejected at startup", () =>
     assertRejected(() => truncateSync(file("snap", "db"), 20_000), /snap\/db is cut off: 20000 bytes/));
 
-  test("with a database that is none", () =>
+  test("a file that is not a database is rejected at startup", () =>
     assertRejected(
       () => writeFileSync(file("snap", "db"), "x".repeat(50_000)),
       /snap\/db is not a database/,
     ));
 
-  test("with an empty database", () =>
+  test("an empty database file is rejected at startup", () =>
     assertRejected(() => truncateSync(file("snap", "db"), 0), /snap\/db is not a database/));
 
-  test("with a flipped byte in the log", () =>
+  test("a WAL with a flipped byte is rejected at startup", () =>
     assertRejected(() => flip(segment(), 90), /\.wal, offset 80: /));
 
-  test("with an empty segment of the log", () =>
+  test("an empty WAL segment is rejected at startup", () =>
     assertRejected(() => truncateSync(segment(), 0), /member\/wal: no metadata record/));
 
-  test("with the database of another cluster", async () => {
+  test("the database of another cluster is rejected at startup", async () => {
     const other = await Member.create({ program: upstream("etcd") });
     try {
       await other.start();
@@ -87,7 +87,7 @@ describe("a directory that cannot be served", { skip: withoutUpstream("etcd", "e
   });
 });
 
-test("a directory that cannot be made ends the start", {
+test("startup fails if the data directory cannot be created", {
   skip: !existsSync("/proc/self") && "there is no /proc",
 }, async () => {
   const member = await Member.create({ program: ours("etcd"), flags: ["--data-dir=/proc/x"] });

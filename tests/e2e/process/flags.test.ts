@@ -15,7 +15,7 @@ import type { PlainMessage } from "../fixtures/plain-message.ts";
 const PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 const EMPTY_SETTINGS = Buffer.from([0, 0, 0, 4, 0, 0, 0, 0, 0]);
 
-test("flags do what they say", async () => {
+test("server flags take effect", async () => {
   const member = await Member.create({ program: ours("etcd") });
   const auditLog = join(member.dataDir, "..", "audit.log");
   member.flags.push(

@@ -20,10 +20,11 @@ const VALUE = "v".repeat(20_000);
 const skip = !canMount() && "no device can be mounted here";
 
 describe("a full device", { skip }, () => {
-  test("below the data directory", () => filled((member) => member.dataDir));
+  test("a full data device stops the member and loses no acknowledged write", () =>
+    filled((member) => member.dataDir));
 
   // The next segment of the log is created in advance.
-  test("below the log, whose spare segment finds no space", () =>
+  test("a WAL device without space for the spare segment stops the member and loses no acknowledged write", () =>
     filled((member) => join(member.dataDir, "..", "log")));
 });
 

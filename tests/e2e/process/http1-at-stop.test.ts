@@ -15,7 +15,7 @@ const LARGE_VALUES = 30;
  */
 const LONG_TIMEOUTS = ["--election-timeout=50000", "--heartbeat-interval=100"];
 
-test("a put through the gateway without a response is not stored", async () => {
+test("at a stop, a put through the gateway without a response is not stored", async () => {
   await withMember(async (member) => {
     const { acknowledged, unacknowledged } = await writeUntilStopped(member);
     await member.start();
@@ -27,7 +27,7 @@ test("a put through the gateway without a response is not stored", async () => {
   });
 });
 
-test("an idle connection ends at once, a large range arrives complete, and a watch gets its last line", async () => {
+test("at a stop, an idle connection ends at once, a large range arrives complete, and a watch gets its last line", async () => {
   await withMember(async (member) => {
     const value = Buffer.alloc(1_000_000).toString("base64");
     for (let i = 0; i < LARGE_VALUES; i++) {

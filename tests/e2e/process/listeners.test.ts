@@ -33,7 +33,7 @@ async function withMember(
   }
 }
 
-test("a quiet connection is probed every 30 seconds", {
+test("an idle connection gets TCP keepalive probes every 30 seconds", {
   skip: process.platform !== "linux" && "only Linux reports socket timers",
 }, async () => {
   const [metrics, http] = [await freePort(), await freePort()];
@@ -105,7 +105,7 @@ test("0.0.0.0 is served on both families, on every listener", async () => {
   });
 });
 
-test("idle connections take no descriptor that the log needs", async () => {
+test("idle connections cannot exhaust the file descriptors that the WAL needs", async () => {
   const directory = mkdtempSync(join(tmpdir(), "etcd-e2e-"));
   const program = join(directory, "etcd");
   writeFileSync(program, `#!/bin/sh\nulimit -n 200\nexec '${ours("etcd")}' "$@"\n`);
@@ -137,7 +137,7 @@ test("idle connections take no descriptor that the log needs", async () => {
   }
 });
 
-test("a start with too few descriptors says so", async () => {
+test("startup reports too low a file descriptor limit", async () => {
   const directory = mkdtempSync(join(tmpdir(), "etcd-e2e-"));
   const program = join(directory, "etcd");
   writeFileSync(program, `#!/bin/sh\nulimit -n 150\nexec '${ours("etcd")}' "$@"\n`);
@@ -151,7 +151,7 @@ test("a start with too few descriptors says so", async () => {
   rmSync(directory, { recursive: true });
 });
 
-test("a socket file in a directory that is missing ends the start before anything is made", async () => {
+test("a Unix socket in a missing directory fails startup before any file is created", async () => {
   const missing = join(tmpdir(), "etcd-e2e-missing", "socket");
   await withMember({ flags: [`--listen-client-urls=unix://${missing}`] }, async (member) => {
     member.launch();
@@ -161,7 +161,7 @@ test("a socket file in a directory that is missing ends the start before anythin
   });
 });
 
-test("clients are served on socket files, plain and with TLS", async () => {
+test("clients are served on Unix sockets, plain and with TLS", async () => {
   const directory = mkdtempSync(join(tmpdir(), "etcd-e2e-"));
   const [plain, secure] = [`unix://${directory}/plain`, `unixs://${directory}/secure`];
   const flags = ["--auto-tls", `--listen-client-urls=${plain},${secure}`];

@@ -36,7 +36,7 @@ async function put(member: Member, key: string, value: string): Promise<void> {
   assert.equal(response.status, 200);
 }
 
-test("every line of a run is a JSON object; nothing is an error before the stop; a signal ends the process", async () => {
+test("every log line is JSON, none is an error before the stop, and a signal ends the process", async () => {
   await withMember({}, async (member) => {
     await member.start();
     await put(member, "a", "1");
@@ -138,7 +138,7 @@ test("a log in a file is rotated, and the terminal stays silent", async () => {
   rmSync(dir, { recursive: true });
 });
 
-test("the console form has neither colours nor lines of its own on standard output", async () => {
+test("the console log format has no colours and writes nothing to standard output", async () => {
   await withMember({ flags: ["--log-format=console"] }, async (member) => {
     await member.start();
     await member.stop();
@@ -147,7 +147,7 @@ test("the console form has neither colours nor lines of its own on standard outp
   });
 });
 
-test("at a terminal, and only there, the console form comes with a summary for people", {
+test("the console log format has a startup summary only on a terminal", {
   skip: !existsSync("/usr/bin/script") && "there is no script program",
 }, async () => {
   const dir = mkdtempSync(join(tmpdir(), "etcd-e2e-"));

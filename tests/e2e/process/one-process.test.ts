@@ -49,7 +49,7 @@ for (const { first, second, waits, skip } of COMBINATIONS)
     }
   });
 
-test("without any other program a member starts, and nobody defragments its files meanwhile", async () => {
+test("a member starts without external programs, and its files are locked against defragmentation", async () => {
   const bin = mkdtempSync(join(tmpdir(), "etcd-e2e-bin-"));
   for (const name of ["node", "env", "sh"])
     symlinkSync(

@@ -12,7 +12,7 @@ import { contentOf } from "./directory-content.ts";
 const NOBODY = 65_534;
 const uid = process.getuid?.() === 0 ? NOBODY : undefined;
 
-describe("a directory of which may only be read", () => {
+describe("a read-only data directory", () => {
   let member: Member;
 
   before(async () => {
@@ -24,7 +24,7 @@ describe("a directory of which may only be read", () => {
   after(() => member.dispose());
 
   for (const part of ["", "member", "member/snap", "member/wal", "member/snap/db", "member/wal/*.wal"]) {
-    test(part === "" ? "all" : part, async () => {
+    test(`startup fails if ${part || "the data directory"} is read-only`, async () => {
       const path = part.endsWith("*.wal") ? segmentOf(member.dataDir) : join(member.dataDir, part);
       const { mode } = statSync(path);
       chmodSync(path, mode & 0o555);
@@ -42,7 +42,7 @@ describe("a directory of which may only be read", () => {
     });
   }
 
-  test("nothing: it starts", async () => {
+  test("a member starts when nothing is read-only", async () => {
     await member.start();
     await member.stop();
   });

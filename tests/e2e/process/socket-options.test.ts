@@ -11,7 +11,7 @@ import { Member, ours } from "@etcd-ts/harness";
 const [major = 0, minor = 0] = process.versions.node.split(".").map(Number);
 const isAble = major > 23 || (major === 23 && minor >= 1) || (major === 22 && minor >= 12);
 
-test("--socket-reuse-port", async () => {
+test("--socket-reuse-port shares the port, or warns on an older Node", async () => {
   const member = await Member.create({ program: ours("etcd"), flags: ["--socket-reuse-port"] });
   try {
     member.launch();

@@ -20,7 +20,7 @@ const CLIENTS = 8;
  */
 const MEMORY_MB_MAX = BOUND_MB + 400;
 
-test("values that memory may not hold are read from the database", async (context) => {
+test("values beyond the memory limit are read from the database", async (context) => {
   const flags = [`--values-in-memory-megabytes=${BOUND_MB}`];
   const member = await Member.create({ program: ours("etcd"), flags });
   try {

@@ -351,7 +351,7 @@ test("a member without --console neither serves nor loads it", async (t) => {
   }
 });
 
-test("the page has less than 300 kB", () => {
+test("the console page is smaller than 300 kB", () => {
   const directory = join(ROOT, "dist", "bin", "console");
   const total = readdirSync(directory).reduce(
     (sum, name) => sum + readFileSync(join(directory, name)).length,

@@ -42,13 +42,13 @@ describe("the gateway's limits", () => {
     assert.match(await post("kv/txn", '{"success":['.repeat(9000)), /^400 .*exceeded max depth/);
   });
 
-  test("older: a body has a bound: a value that is too large is rejected with its size", async () => {
+  test("older: an oversized value in a gateway request is rejected with its size", async () => {
     assert.match(await put("a", Buffer.alloc(5_500_000)), /^429 .*larger than max \(5500008 vs. 2097152\)/);
     assert.match(await put("a", Buffer.alloc(20_000_000)), /^429 .*larger than max \(20000008 vs. 2097152\)/);
     assert.match(await put("a", Buffer.alloc(1_500_000)), /^200 /);
   });
 
-  test("a number of millions of digits is rejected, and not given back", async () => {
+  test("a number of millions of digits is rejected, and not echoed", async () => {
     const body = `{"key":"YQ==","limit":${"9".repeat(7_900_000)}}`;
     const response = await fetch(`${member.clientUrl}/v3/kv/range`, { method: "POST", body });
     const text = await response.text();
@@ -91,7 +91,7 @@ describe("the gateway's limits", () => {
     await once(response, "end");
   });
 
-  test("a name and a password get a response while authentication is off", async () => {
+  test("authenticating through the gateway returns an error while auth is disabled", async () => {
     const response = await post("auth/authenticate", '{"name":"root","password":"p"}');
     assert.equal(response, '400 {"code":9,"message":"etcdserver: authentication is not enabled"}');
   });

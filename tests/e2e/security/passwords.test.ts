@@ -10,7 +10,7 @@ async function post(member: Member, path: string, body: object): Promise<number>
   return (await fetch(`${member.clientUrl}/v3/auth/${path}`, options)).status;
 }
 
-test("a new password can be given as its hash, and no new password lets nobody in", async () => {
+test("a new password can be given as its hash, and an empty change lets nobody in", async () => {
   const member = await Member.create({ program: ours("etcd"), flags: ["--bcrypt-cost=4"] });
   try {
     await member.start();

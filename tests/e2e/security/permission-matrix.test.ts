@@ -78,7 +78,7 @@ test("the matrix has every RPC and every path of the gateway", () => {
   assert.deepEqual([...new Set(queried)].sort(), declaredRequests().sort());
 });
 
-test("older: the list of members is for users, and snapshots are for administrators", () => {
+test("older: MemberList requires a user, and Snapshot an administrator", () => {
   const matrix = readFileSync(EXPECTED, "utf8");
   const allowed = (request: string) =>
     new RegExp(`^${request} .*\\n(?: .*\\n)*? +(.*): 200$`, "m").exec(matrix)?.[1];
@@ -86,12 +86,12 @@ test("older: the list of members is for users, and snapshots are for administrat
   assert.equal(allowed("/v3/maintenance/snapshot"), "root");
 });
 
-test("upstream's callers get what the matrix says", { skip: withoutUpstream("etcd") }, async () => {
+test("upstream's permissions match the matrix", { skip: withoutUpstream("etcd") }, async () => {
   const matrix = await matrixOf(upstream("etcd"));
   if (process.env.ETCD_TS_WRITE) writeFileSync(EXPECTED, matrix);
   assert.deepEqual(differences(matrix), []);
 });
 
-test("this server's callers get the same", async () => {
+test("this server's permissions match the matrix", async () => {
   assert.deepEqual(differences(await matrixOf(ours("etcd"))), []);
 });

@@ -134,7 +134,7 @@ async function mustServeTokens({ members }: Cluster, client: Client): Promise<vo
   }
 }
 
-test("users and roles on three members, while certificates and authorities change under load", {
+test("users and roles work on three members, while certificates and CAs rotate under load", {
   skip,
 }, async () => {
   await withSecureCluster(
@@ -172,7 +172,7 @@ test("users and roles on three members, while certificates and authorities chang
   );
 });
 
-test("signed tokens are good at members that did not issue them", { skip }, async () => {
+test("JWTs are valid at members that did not issue them", { skip }, async () => {
   const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
   const pem = privateKey.export({ type: "pkcs8", format: "pem" }) as string;
   await withSecureCluster(

@@ -82,7 +82,7 @@ test("GHSA-3wh4-j44w-pg92: a revoked certificate is rejected by every listener f
   });
 });
 
-test("each listener for clients uses renewed certificates and authorities, and keeps them if the next ones are bad", async () => {
+test("each client listener reloads certificates and CAs, and keeps them if the next ones are invalid", async () => {
   const [first, second] = [new TestAuthority("the first"), new TestAuthority("the second")];
   const metrics = `https://127.0.0.1:${await freePort()}`;
   await withMember([...identityFlags(first), `--listen-metrics-urls=${metrics}`], async (member) => {
@@ -100,7 +100,7 @@ test("each listener for clients uses renewed certificates and authorities, and k
   });
 });
 
-test("GHSA-6vch-q96h-7gc3: handshakes that never end hold up nobody, and are cut off", async () => {
+test("GHSA-6vch-q96h-7gc3: stalled handshakes block no other client, and time out", async () => {
   const authority = new TestAuthority("the authority");
   await withMember(identityFlags(authority), async (member) => {
     const port = Number(new URL(member.clientUrl).port);
@@ -112,7 +112,7 @@ test("GHSA-6vch-q96h-7gc3: handshakes that never end hold up nobody, and are cut
   });
 });
 
-test("PR 21929: a WebSocket is whoever its bearer token says, and nobody by a wrong one", async () => {
+test("PR 21929: a WebSocket is authenticated by its bearer token, and not by an invalid one", async () => {
   const member = await Member.create({ program: ours("etcd") });
   try {
     await member.start();
@@ -143,7 +143,7 @@ test("PR 21929: a WebSocket is whoever its bearer token says, and nobody by a wr
   }
 });
 
-test("PR 22147: members read no more of a request for a lease than it may have", async () => {
+test("PR 22147: the size of a peer's lease request is limited", async () => {
   const member = await Member.create({ program: ours("etcd") });
   try {
     await member.start();

@@ -88,7 +88,7 @@ for (const [name, program, skip] of [
       const expected = (shapes: readonly Shape[], direction: string) =>
         shapes.filter((shape) => row.except === direction || !row.rejects.includes(shape));
 
-      test(`listeners with ${title}`, async (t) => {
+      test(`listeners enforce the TLS policy with ${title}`, async (t) => {
         const member = await createMember(t, program("etcd"), row);
         await member.start();
         assert.deepEqual(
@@ -98,7 +98,7 @@ for (const [name, program, skip] of [
         assert.deepEqual(await accepted((shape) => isServed(member.peerUrl, shape)), expected(PEERS, "peer"));
       });
 
-      test(`dialing peers with ${title}`, async (t) => {
+      test(`peer dialing enforces the TLS policy with ${title}`, async (t) => {
         const member = await createMember(t, program("etcd"), row);
         const peers = await Promise.all(ALL.map((shape) => listen(t, SHAPES[shape])));
         member.initialCluster += peers.map(({ url }, i) => `,${ALL[i]}=${url}`).join("");
@@ -171,7 +171,7 @@ for (const [name, program, skip] of [
       ["an intermediate CA", [`--cacert=${intermediateFile}`], {}, ["chained"]],
       ["SSL_CERT_FILE", [], { SSL_CERT_FILE: rootFile }, SERVERS],
     ] as const) {
-      test(`etcdctl with ${title}`, async (t) => {
+      test(`etcdctl enforces the TLS policy with ${title}`, async (t) => {
         const trusted = await accepted(async (shape) => {
           const { url, isTrusted } = await listen(t, { ...SHAPES[shape], ALPNProtocols: ["h2"] });
           const args = [
@@ -194,7 +194,7 @@ for (const [name, program, skip] of [
   });
 }
 
-test("auto TLS does not cancel a trusted CA, in either direction", async (t) => {
+test("auto TLS does not override a trusted CA, in either direction", async (t) => {
   const flags = ["--peer-auto-tls", "--peer-cert-file=", "--peer-key-file="];
   const member = await createMember(t, ours("etcd"), { flags });
   const { url, isTrusted } = await listen(t, SHAPES.untrusted);
