@@ -14,6 +14,7 @@ const BLOB_BYTES = 32 * 1024;
 class Fixture {
   readonly messages: SnapshotResponse[] = [];
   takes = true;
+  onSend = () => {};
   ended: { code: number | undefined } | undefined;
   consumer!: SnapshotConsumer;
   requested = 0;
@@ -39,6 +40,7 @@ class Fixture {
         const bytes = Buffer.alloc(size);
         assert.equal(encode(message, bytes, 0), size);
         this.messages.push(decodeSnapshotResponse(bytes));
+        this.onSend();
         return this.takes;
       },
       end: (code?: number) => {
@@ -93,6 +95,15 @@ test("a snapshot stream pauses while its client does not read", () => {
   fixture.stream.onDrain();
   fixture.stream.onDrain();
   assert.equal(fixture.requested, 2);
+});
+
+test("a snapshot call that is canceled while a chunk is sent reads no further chunk", () => {
+  const fixture = new Fixture();
+  fixture.consumer.onOpen(fixture.job, 4 * BLOB_BYTES);
+  fixture.onSend = () => fixture.stream.onCancel();
+  fixture.consumer.onChunk({ bytes: new Uint8Array(BLOB_BYTES), digest: undefined });
+  assert.ok(fixture.jobEnded);
+  assert.equal(fixture.requested, 1);
 });
 
 test("a disconnect ends the snapshot job, and a client over its memory budget starts none", () => {

@@ -72,8 +72,10 @@ export class SnapshotStream implements SnapshotConsumer, ServerStreamListener {
     this.readNextChunk();
   }
 
+  /** Can be called within `send`, after which nothing more may be read. */
   onCancel(): void {
     this.job?.end();
+    this.job = undefined;
   }
 
   private finish(digest: Uint8Array): void {
