@@ -10,6 +10,7 @@
  */
 
 import { createHash } from "node:crypto";
+import { assert } from "@etcd-ts/base";
 import { decodeEntry, type Entry, EntryType } from "@etcd-ts/proto";
 
 const FORMAT = 1;
@@ -85,7 +86,11 @@ export function linkBatch(batch: AppliedBatch, before: Batch | undefined): Batch
 /** The part of a batch after `index`, which must be below its end. */
 export function batchAfter(batch: Batch, index: number): Batch {
   if (index < batch.first) return batch;
-  const data = batch.data.subarray(offsetsOf(batch.data)[index + 1 - batch.first]);
+  assert(index < batch.last, "the rest of a batch has entries");
+  const offsets = offsetsOf(batch.data);
+  // Entries are found by their position, so the cut would be at another index.
+  assert(offsets.length - 1 === batch.last - batch.first + 1, "a batch has one entry for each index");
+  const data = batch.data.subarray(offsets[index + 1 - batch.first]);
   return { ...batch, first: index + 1, previous: fingerprintAt([batch], index), data };
 }
 

@@ -13,6 +13,7 @@
  */
 
 import { randomBytes } from "node:crypto";
+import { assert } from "@etcd-ts/base";
 import type { StoredObject } from "./object-store.ts";
 
 /** The state of the cluster after one entry. */
@@ -134,6 +135,12 @@ export function expiredPaths({ snapshots, segments, verifications }: Catalog, si
   const recent = snapshots.findIndex(({ timeMs }) => timeMs > sinceMs);
   const keptIndex = snapshots[(recent < 0 ? snapshots.length : recent) - 1]?.last ?? 0;
   const files = [...snapshots, ...segments.slice(0, -1)].filter(({ last }) => last < keptIndex);
+  // Whatever the times in the names are, the newest snapshot and the log after it must stay.
+  const newestIndex = snapshots.at(-1)?.last ?? 0;
+  for (const file of files) {
+    assert(file.last < newestIndex, "retention keeps the last restorable chain");
+    assert(file !== segments.at(-1), "retention keeps the segment that identifies the timeline");
+  }
   return [...files, ...verifications.slice(0, -1)].map(({ path }) => path);
 }
 

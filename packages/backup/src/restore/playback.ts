@@ -7,7 +7,7 @@ import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { stat, truncate, writeFile } from "node:fs/promises";
 import { buffer } from "node:stream/consumers";
-import { errorMessage, firstIndex, toError } from "@etcd-ts/base";
+import { assert, errorMessage, firstIndex, toError } from "@etcd-ts/base";
 import type { Entry } from "@etcd-ts/proto";
 import type { Archive } from "../archive/archive.ts";
 import {
@@ -137,16 +137,26 @@ export class Playback {
     this.timeMs = batch.timeMs;
     for (const entry of entriesOf(batch).slice(replica.index + 1 - batch.first)) {
       if (this.hasReached(replica)) return true;
+      if (entry.index !== replica.index + 1)
+        throw new Error(`expected entry ${replica.index + 1}, found entry ${entry.index}`);
       this.entry = entry;
       replica.apply(entry);
+      // The next entry may be the very write that the restore is meant to undo.
+      assert(this.distanceToTarget(replica) > -1, "a replay does not pass its target");
     }
     if (batch.revision > 0) mustMatch(replica.summary, batch);
     return this.hasReached(replica);
   }
 
-  private hasReached({ index, store }: Replica): boolean {
+  private hasReached(replica: Replica): boolean {
+    return this.distanceToTarget(replica) <= 0;
+  }
+
+  /** In entries or revisions. Infinity if the target is a time, which only batches have. */
+  private distanceToTarget({ index, store }: Replica): number {
     const { by, value } = this.target;
-    return by !== "timeMs" && (by === "last" ? index : store.currentRevision) >= value;
+    if (by === "timeMs") return Number.POSITIVE_INFINITY;
+    return value - (by === "last" ? index : store.currentRevision);
   }
 
   /** Compares a segment with every file that ends within it or directly before it. */

@@ -4,7 +4,7 @@
  */
 
 import { createHash } from "node:crypto";
-import { EMPTY_BYTES, FROZEN_CLOCK, SeededRandom, SILENT_LOGGER, utf8Bytes } from "@etcd-ts/base";
+import { assert, EMPTY_BYTES, FROZEN_CLOCK, SeededRandom, SILENT_LOGGER, utf8Bytes } from "@etcd-ts/base";
 import { CHECKPOINT_PACE, type KeyValueStore, type Task } from "@etcd-ts/mvcc";
 import { AlarmType, decodeLeaseRecord, type Entry, encodeLeaseRecord } from "@etcd-ts/proto";
 import {
@@ -77,6 +77,7 @@ export class Replica {
     const { state } = this;
     state.push([entry]);
     while (state.apply() !== "idle") this.serveBackend();
+    assert(state.backend.consistentIndex === entry.index, "a replayed entry is applied completely");
     state.store.reclaim();
     while (state.store.compaction !== undefined) this.run(state.store.compaction);
     if (state.backend.overlayBytes > COMMIT_BYTES) this.commit();
@@ -112,6 +113,10 @@ export class Replica {
       backend.put("meta", utf8Bytes("scheduledCompactRev"), encodeRecordKey(revision, 0, false));
     }
     this.commit();
+    assert(
+      backend.pendingOperations === 0 && backend.committedIndex === this.index,
+      "a restored database contains everything that was replayed",
+    );
     return backend.size;
   }
 

@@ -1,5 +1,6 @@
 /** The batches that a member keeps until they are archived. Above a limit, the oldest are lost. */
 
+import { assert } from "@etcd-ts/base";
 import { type AppliedBatch, type Batch, batchAfter, fingerprintAt, linkBatch } from "../archive/batch.ts";
 
 const SEGMENT_BYTES = 8 * 1024 * 1024;
@@ -30,6 +31,9 @@ export class Backlog {
   }
 
   add(batch: AppliedBatch): void {
+    // A gap is possible: after a snapshot from the leader, or if the member has dropped a batch.
+    assert(batch.first > this.lastIndex, "batches arrive in the order of the log");
+    assert(batch.last >= batch.first, "a batch has entries");
     this.batches.push(linkBatch(batch, this.batches.at(-1)));
     this.bytes += batch.data.length + OVERHEAD_BYTES;
     this.pendingBytes += batch.data.length;

@@ -1,6 +1,6 @@
 /** All that backup does on the member's thread: it copies applied entries, and opens snapshots. */
 
-import { EMPTY_BYTES } from "@etcd-ts/base";
+import { assert, EMPTY_BYTES } from "@etcd-ts/base";
 import {
   AlarmType,
   decodeInternalRaftRequest,
@@ -55,6 +55,7 @@ export class MemberSource implements Source {
 
   private add(entry: Entry): void {
     const { batch, member } = this;
+    assert(entry.index > batch.last, "an entry is archived once, in the order of the log");
     const size = sizeOfEntry(entry);
     if (entry.index !== batch.last + 1 || this.length + 4 + size > BATCH_BYTES) this.flush();
     if (4 + size > this.buffer.length) this.buffer = Buffer.allocUnsafeSlow(4 + size);

@@ -9,9 +9,9 @@
  * earlier snapshot it still gives the right data.
  */
 
-import { errorMessage, HERE, type Logger } from "@etcd-ts/base";
+import { assert, errorMessage, HERE, type Logger } from "@etcd-ts/base";
 import type { Archive } from "../archive/archive.ts";
-import { type AppliedBatch, contradicts, encodeSegment, UNKNOWN } from "../archive/batch.ts";
+import { type AppliedBatch, type Batch, contradicts, encodeSegment, UNKNOWN } from "../archive/batch.ts";
 import {
   type ArchiveFile,
   type Catalog,
@@ -135,6 +135,8 @@ export class Uploader {
         this.uploadAfter = new Deadline(settings.intervalMs / 2);
         if (!this.deferral.hasPassed) return;
       }
+      assert((this.current?.timeline ?? timeline) === timeline, "a segment goes to the member's timeline");
+      mustBeSegment(batches);
       await this.write(timeline, head, [encodeSegment({ origin: settings.origin, batches })]);
       if (this.current === undefined) this.log.info(HERE, "started a backup timeline", { timeline });
       if (!continues) this.unrestorableSinceMs ||= backlog.pendingSinceMs;
@@ -145,6 +147,12 @@ export class Uploader {
     this.deferral = undefined;
   }
 
+  /**
+   * The leader (rank 0) uploads after one interval, and followers after 4/3, 3/2, 8/5 … intervals.
+   * With equal delays, all members would upload the same entries. With a fixed step for each rank,
+   * the loss after a failure would grow with the cluster; these delays stay below two intervals.
+   * Under heavy load the turn comes by size, in the same order, before the backlog overflows.
+   */
   private isTurnOf(rank: number): boolean {
     if (!this.uploadAfter.hasPassed) return false;
     if (rank === 0 && this.current === undefined) return true;
@@ -331,6 +339,20 @@ export class Uploader {
     if (!this.warnAfter.hasPassed) return;
     this.warnAfter = new Deadline(WARNING_INTERVAL_MS);
     this.log.warn(HERE, "backup failed", { error: errorMessage(error) });
+  }
+}
+
+/**
+ * Chains and retention go by the names of files. A segment that lacked what its name states would
+ * count as restorable until someone needs it.
+ */
+function mustBeSegment(batches: readonly Batch[]): void {
+  assert(batches[0]!.first > 0, "a segment is not named like a snapshot");
+  assert(batches.at(-1)!.revision > 0, "a segment ends at a known revision");
+  for (let i = 1; i < batches.length; i++) {
+    const [before, batch] = [batches[i - 1]!, batches[i]!];
+    assert(batch.first === before.last + 1, "a segment has no gap");
+    assert(batch.previous === before.fingerprint, "the batches of a segment are of one history");
   }
 }
 
