@@ -2,8 +2,9 @@
  * The key-value store: every change of every key, by revision. The newest are in memory, and all
  * are in the database. `store-types.ts` says what callers must respect. The parts are
  *
- *     key-index ── key-tree (order, counts) · key-slots (newest changes) · key-history · generation
- *     log reads     ── range-scan, count-scan, compare-scan, hash-scan
+ *     key-index ── key-tree (order, counts), key-slots (newest changes), key-history,
+ *                  generation-log
+ *     reads     ── range-scan, count-scan, compare-scan, hash-scan
  *     writes    ── writer, used by put-write, delete-write, txn-tasks
  *     upkeep    ── compaction, restoration
  */
@@ -26,7 +27,7 @@ import { RangeTask, StreamTask } from "./read/read-tasks.ts";
 import { KVS_TAG } from "./read/responses.ts";
 import { SpaceScan } from "./read/space-scan.ts";
 import { revisionKey } from "./records/key-value.ts";
-import { RecordCheck } from "./records/record-check.ts";
+import { damaged, RecordCheck } from "./records/record-check.ts";
 import { type CompactionMarks, Restoration } from "./restore/restoration.ts";
 import { ResponseHeaders } from "./state/response-header.ts";
 import { StoreState } from "./state/store-state.ts";
@@ -215,7 +216,7 @@ export class MvccStore implements KeyValueStore {
     if (change.isNewest && !index.records.isCold(slot)) return index.arena.view(index.slots.record(slot));
     const kv = view.record(change.main, change.sub, false);
     if (kv === MISS) return "miss";
-    assert(kv !== undefined, "the database holds every revision that the index knows");
+    if (kv === undefined) throw damaged(change.main, change.sub, "it is not there");
     return kv;
   }
 

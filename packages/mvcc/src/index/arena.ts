@@ -340,7 +340,7 @@ export class Arena {
 
   private newSlab(byteLength: number): Slab {
     const id = this.freeIds.pop() ?? this.slabs.length;
-    assert(id < 1 << (32 - SLAB_SHIFT), "the arena is within the reach of its references");
+    if (id >= 1 << (32 - SLAB_SHIFT)) throw new RangeError("the keys exceed the capacity of the index");
     const unused = { slotBytes: 0, sizeClass: -1, shelf: -1, bump: 0, live: 0, freeHead: -1 };
     // Clearing the memory would make all of it resident. The buffer is not pooled, and not shared.
     const memory = Buffer.allocUnsafeSlow(byteLength).buffer as ArrayBuffer;

@@ -10,7 +10,7 @@
  */
 
 import { assert } from "@etcd-ts/base";
-import type { RecordChunk, VisitRecord } from "@etcd-ts/storage";
+import { DatabaseError, type RecordChunk, type VisitRecord } from "@etcd-ts/storage";
 import type { IndexParts } from "../index/key-index.ts";
 import { LEASED, LIVE } from "../index/key-slots.ts";
 import { mainOf } from "../records/key-value.ts";
@@ -96,7 +96,8 @@ export class Restoration {
     state.finishedMark = finished;
     state.scheduledMark = scheduled;
     state.currentRevision = Math.max(1, lastMain, finished, scheduled);
-    assert(Number.isSafeInteger(state.currentRevision), "revisions are safe integers");
+    if (!Number.isSafeInteger(state.currentRevision))
+      throw new DatabaseError(`the revision of the database is too large: ${state.currentRevision}`);
     this.attachLeases();
     if (scheduled > finished && scheduled > 0) this.resume(scheduled);
   }

@@ -8,9 +8,9 @@
  * record.
  */
 
-import { asBuffer, assert, keyBytes } from "@etcd-ts/base";
+import { asBuffer, keyBytes } from "@etcd-ts/base";
 import { type KeyValueStore, keyLengthAt, keyStartAt, parsed, parseKeyValue } from "@etcd-ts/mvcc";
-import { type Backend, MISS } from "@etcd-ts/storage";
+import { type Backend, DatabaseError, MISS } from "@etcd-ts/storage";
 import type { EventLog } from "./event-log.ts";
 import { EventEncoder, type WatchEvent } from "./watch-event.ts";
 import { type Watcher, WatchFlag } from "./watcher.ts";
@@ -153,8 +153,8 @@ export class HistoryReader {
     if (tombstone) {
       return this.addToBatch(group, this.encoder.encodeTombstone(revision, key, bytes, start, end));
     }
-    const isKeyValue = parseKeyValue(bytes, start, end);
-    assert(isKeyValue, "a record of the database is a KeyValue");
+    if (!parseKeyValue(bytes, start, end))
+      throw new DatabaseError(`a record of revision ${revision} in bucket "key" is no key-value pair`);
     const isCreate = parsed.create === revision;
     return this.addToBatch(group, this.encoder.encode(revision, key, false, isCreate, bytes, start, end));
   }
