@@ -44,5 +44,5 @@ export function exponentialBounds(start: number, factor: number, count: number):
 
 /** From 1 ms to 8 s, for operations that wait for the disk. */
 export const DISK_SECONDS = exponentialBounds(0.001, 2, 14);
-/** From 0.1 ms to 52 s, for the apply chain and ranges. */
+/** From 0.1 ms to 52 s, for applying entries and for ranges. */
 export const APPLY_SECONDS = exponentialBounds(0.0001, 2, 20);

@@ -42,6 +42,7 @@ export class Writer {
   }
 
   put(key: Uint8Array, value: Uint8Array, lease: bigint): void {
+    assert(this.state.isWriting, "a key is put within a write");
     const { index, backend, leases, counters } = this.state;
     counters.puts++;
     counters.putBytes += key.length + value.length;
@@ -60,6 +61,7 @@ export class Writer {
 
   /** The key must be live. */
   delete(key: Uint8Array): void {
+    assert(this.state.isWriting, "a key is deleted within a write");
     const { index, backend, leases } = this.state;
     const main = this.state.currentRevision + 1;
     const sub = this.changed++;
@@ -73,6 +75,8 @@ export class Writer {
 
   /** Makes the changes visible. Returns their revision, or 0 if there were none. */
   end(): number {
+    // Ending twice would make a revision without records, which a start rejects as damage.
+    assert(this.state.isWriting, "a write ends once");
     this.state.isWriting = false;
     if (this.changed === 0) return 0;
     const revision = ++this.state.currentRevision;

@@ -5,7 +5,7 @@
 
 import { once } from "node:events";
 import { type FileHandle, open, unlink } from "node:fs/promises";
-import { startThread } from "@etcd-ts/base";
+import { assert, startThread } from "@etcd-ts/base";
 import { RealDisk, Snapshotter } from "@etcd-ts/storage";
 
 const WORKER_URL = new URL("./database-check-worker.ts", import.meta.url);
@@ -29,6 +29,8 @@ export class IncomingDatabase {
   private readonly chunks: Uint8Array[] = [];
   private syncing: Promise<void> = Promise.resolve();
   private unsyncedBytes = 0;
+  /** Whether `keep` or `drop` was called. */
+  private isEnded = false;
 
   constructor(directory: string) {
     this.directory = directory;
@@ -41,6 +43,7 @@ export class IncomingDatabase {
    * failure.
    */
   write(bytes: Uint8Array, then: () => void): void {
+    assert(!this.isEnded, "a received database does not change after its check has begun");
     this.waitingBytes += bytes.length;
     if (this.chunks.push(bytes) === 1)
       this.work = this.work.then(
@@ -81,7 +84,11 @@ export class IncomingDatabase {
    * raft has accepted the snapshot, the member's own database is lost.
    */
   async keep(index: number): Promise<KeptDatabase> {
+    assert(!this.isEnded, "a received database is kept once, and not after it was dropped");
+    this.isEnded = true;
     await this.work;
+    // Later bytes would miss the sync, and raft would accept a database that a crash can cut short.
+    assert(this.waitingBytes === 0, "a received database is written completely before its last sync");
     await this.syncing;
     const file = await this.file;
     const begunAtMs = performance.now();
@@ -97,6 +104,7 @@ export class IncomingDatabase {
 
   /** Deletes the file. */
   async drop(): Promise<void> {
+    this.isEnded = true;
     await this.work.catch(() => {});
     const file = await this.file.catch(() => undefined);
     await file?.close().catch(() => {});

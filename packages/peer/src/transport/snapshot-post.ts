@@ -9,6 +9,7 @@
 
 import { pipeline, type Readable } from "node:stream";
 import type { Limit } from "@etcd-ts/base";
+import { assert } from "@etcd-ts/base";
 import { type Message, sizeOfMessage, writeMessage } from "@etcd-ts/proto";
 import { writeLength } from "../framing/link.ts";
 import { failureText, type PeerClient, readErrorText } from "./peer-client.ts";
@@ -57,6 +58,8 @@ export function postSnapshot(
 function headOf(message: Message): Buffer {
   const size = sizeOfMessage(message);
   const head = Buffer.allocUnsafe(LENGTH_BYTES + size);
-  writeMessage(message, head, writeLength(size, head, 0));
+  const end = writeMessage(message, head, writeLength(size, head, 0));
+  // The receiver takes everything after the stated length as the database.
+  assert(end === head.length, "a snapshot's message has its stated length");
   return head;
 }

@@ -4,7 +4,7 @@
  */
 
 import type { Readable } from "node:stream";
-import { HERE } from "@etcd-ts/base";
+import { assert, HERE } from "@etcd-ts/base";
 import { type Message, MessageType } from "@etcd-ts/proto";
 import type { FailoverUrls } from "@etcd-ts/transport";
 import { hexId, identityHeaders, type LocalMember } from "./local-member.ts";
@@ -124,6 +124,8 @@ export class Transport {
 function byReceiver(messages: readonly Message[]): ReadonlyMap<bigint, Message[]> {
   const groups = new Map<bigint, Message[]>();
   for (const message of messages) {
+    // An upstream member would accept it, discard its log, and then fail to find the database.
+    assert(message.type !== MessageType.Snap, "a snapshot is sent only with its database");
     const group = groups.get(message.to);
     if (group === undefined) groups.set(message.to, [message]);
     else group.push(message);

@@ -1064,7 +1064,10 @@ export class Raft {
     const logTerm = log.term(previous);
     if (logTerm < 0) return this.maybeSendSnapshot(progress);
     let entries: readonly Entry[] | undefined = NO_ENTRIES;
-    // An empty append may go even if the window is full: the follower may need the commit index.
+    // With a full window, the append goes without entries. Only responses free the window, so if
+    // all appends in flight were lost, nothing would be sent again and the follower would stall
+    // although it responds to heartbeats. It accepts or rejects the empty append, and either frees
+    // the window.
     if (progress.state !== "StateReplicate" || !progress.inflights.full()) {
       entries = log.entriesFrom(progress.next, this.config.messageBytesMax);
     }

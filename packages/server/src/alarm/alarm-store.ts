@@ -3,7 +3,7 @@
  * identified by type and member. Alarms are kept in memory and in bucket `alarm`, where the key is
  * the encoded `AlarmMember` and the value is empty (`disk-formats.md` 5.4). Permanent.
  *
- * Only the apply chain changes them, so that all members have the same alarms.
+ * Only the applier changes them, so that all members have the same alarms.
  */
 
 import { EMPTY_BYTES } from "@etcd-ts/base";

@@ -1,5 +1,5 @@
 /**
- * The apply chain takes committed entries, in order, into the state machine.
+ * Applies committed entries, in order, to the state machine.
  *
  *     entry -> already applied? -> corrupt -> capability -> auth -> quota -> state -> response
  *
@@ -28,7 +28,13 @@ import type { SlowRequests } from "../log/slow-requests.ts";
 import type { Proposal } from "../proposal/proposal.ts";
 import { applyConfChange, type ConfChangeContext, logReplayedChange } from "./conf-change.ts";
 import { decodeRaftRequest, type RaftRequest } from "./raft-request.ts";
-import { applyRequest, finishWrite, type OpenWrite, type RequestContext } from "./request.ts";
+import {
+  applyRequest,
+  finishWrite,
+  type OpenWrite,
+  type RequestContext,
+  UnsupportedEntryError,
+} from "./request.ts";
 
 /** Puts of more bytes are not quick. */
 const QUICK_PUT_BYTES = 32 * 1024;
@@ -72,6 +78,8 @@ export class Applier {
   private isTimed = false;
   /** How many more keys the entry at `head` may visit in this slice. */
   private keysLeft = 0;
+  /** The store's revision before the entry at `head`. */
+  private revisionBefore = 0;
   private readonly context: ApplierContext;
 
   constructor(context: ApplierContext, appliedIndex: number, appliedTerm: number) {
@@ -127,17 +135,31 @@ export class Applier {
   private applyEntry(entry: Entry): "done" | "miss" | "more" {
     assert(entry.index === this.appliedIndex + 1, "entries are applied one by one, in order");
     // A replayed entry: the database already contains its effects, and the bucket of members its
-    // configuration.
+    // configuration. Applying it again would give this member revisions that no other has.
     if (entry.index <= this.context.backend.consistentIndex) {
       this.logReplayed(entry);
       return "done";
     }
-    if (this.open === undefined) this.context.backend.beginEntry();
+    if (this.open === undefined) this.beginEntry();
     const progress = this.applyOnce(entry);
     // failpoint: beforeWritebackBuf if progress === "done"
-    if (progress === "done") this.context.backend.endEntry(entry.index, entry.term);
+    if (progress === "done") this.endEntry(entry);
     // failpoint: afterWritebackBuf if progress === "done"
     return progress;
+  }
+
+  private beginEntry(): void {
+    this.context.backend.beginEntry();
+    this.revisionBefore = this.context.store.currentRevision;
+  }
+
+  private endEntry({ index, term }: Entry): void {
+    // A batch may close after this. It would record the entry as applied with half of its writes.
+    assert(this.open === undefined, "an entry ends after its write");
+    // Revisions are not in the log: members agree on them only because all count in the same way.
+    const revisions = this.context.store.currentRevision - this.revisionBefore;
+    assert(revisions === 0 || revisions === 1, "an entry makes at most one revision");
+    this.context.backend.endEntry(index, term);
   }
 
   private logReplayed({ type, data }: Entry): void {
@@ -153,10 +175,10 @@ export class Applier {
   private applyOnce(entry: Entry): "done" | "miss" | "more" {
     // failpoint: beforeApplyOneEntryNormal if entry.type === EntryType.Normal && !this.open
     if (entry.type === EntryType.Normal) return this.applyNormal(entry);
-    assert(
-      entry.type === EntryType.ConfChange,
-      "a configuration change of the second kind is never proposed",
-    );
+    if (entry.type !== EntryType.ConfChange)
+      throw new UnsupportedEntryError(
+        `the log holds an entry of type ${entry.type}, which this version cannot apply`,
+      );
     // failpoint: beforeApplyOneConfChange
     applyConfChange(this.context, decodeConfChange(entry.data ?? new Uint8Array(0)));
     return "done";
@@ -200,6 +222,10 @@ export class Applier {
     const progress = open.task.run(this.keysLeft);
     if (progress !== "done") return progress;
     this.open = undefined;
+    assert(
+      open.task.outcome?.error === undefined || this.context.store.currentRevision === this.revisionBefore,
+      "a write that fails makes no revision",
+    );
     finishWrite(this.context, open);
     this.count(open.proposal);
     this.logSlow(entry.data!, open.proposal);

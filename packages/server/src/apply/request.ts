@@ -1,12 +1,12 @@
 /**
- * Applies one request of the log. This file contains those links of the chain that look at the
+ * Applies one request of the log. This file makes the checks that look at the
  * request (corrupt, auth, quota), and passes it to the part of the state machine that owns it.
  *
  * All requests are completed here, except for writes that can take several slices. Those are
  * returned as an {@link OpenWrite}, which the applier finishes.
  */
 
-import { AssertionError, keyBytes } from "@etcd-ts/base";
+import { AssertionError, assert, keyBytes } from "@etcd-ts/base";
 import type { KeyValueStore, WriteTask } from "@etcd-ts/mvcc";
 import {
   type AlarmRequest,
@@ -236,7 +236,8 @@ function finishRevocation(
   id: bigint,
   proposal: Proposal | undefined,
 ): void {
-  context.lessor.remove(id);
+  const isRemoved = context.lessor.remove(id);
+  assert(isRemoved, "a lease exists until its keys are deleted");
   context.metrics.leasesRevoked++;
   settleWithHeader(context, proposal);
 }
@@ -404,7 +405,8 @@ function applyDowngrade(
 /** Called when the task of the write is done. */
 export function finishWrite(context: RequestContext, write: OpenWrite): void {
   const { proposal, task, request } = write;
-  const outcome = task.outcome!;
+  const { outcome } = task;
+  assert(outcome !== undefined, "a write that is done has an outcome");
   context.metrics.applies.add(request.field, outcome.error === undefined);
   if (request.field === RaftRequestField.leaseRevoke)
     return finishRevocation(context, request.request.id, proposal);

@@ -3,7 +3,7 @@
  * to the buckets `auth`, `authUsers` and `authRoles` (`disk-formats.md` 5.4, `api-semantics.md`
  * 17).
  *
- * Only the apply chain changes them, in the order of the log, so all members have the same. Each
+ * Only the applier changes them, in the order of the log, so all members have the same. Each
  * change that affects permissions raises the auth revision by one. A request that was checked at an
  * older revision is rejected, and its client logs in again.
  *

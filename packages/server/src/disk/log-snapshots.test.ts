@@ -14,7 +14,7 @@ test("a single member also snapshots by log size, and a cluster member only by e
   snapshots.countEntries(entries.slice(0, 1));
   assert.equal(snapshots.isDue(16, false), false);
   assert.equal(snapshots.isDue(16, true), true);
-  snapshots.begin(0, () => ({ index: 16 }) as SnapshotCommand);
+  snapshots.begin(16, () => ({ index: 16 }) as SnapshotCommand);
   assert.equal(snapshots.end(16)?.index, 16);
   assert.equal(snapshots.isDue(17, true), false);
 });

@@ -6,6 +6,7 @@
  * Not responsible for: snapshots that the leader sends.
  */
 
+import { assert } from "@etcd-ts/base";
 import type { Entry } from "@etcd-ts/proto";
 import type { SnapshotCommand, SnapshotRecord } from "./log-records.ts";
 import type { Persistence } from "./persistence.ts";
@@ -67,6 +68,8 @@ export class LogSnapshots {
    * the order. Only one snapshot may run at a time.
    */
   begin(index: number, save: () => SnapshotCommand): void {
+    assert(!this.isInFlight, "one snapshot of the log is made at a time");
+    assert(index > this.index, "a snapshot of the log is newer than the last one");
     this.isInFlight = true;
     this.isForced = false;
     this.bytes = 0;

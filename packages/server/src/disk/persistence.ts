@@ -5,6 +5,7 @@
  * Not responsible for: the content of a batch (the backend), and files (the host).
  */
 
+import { assert } from "@etcd-ts/base";
 import type { Backend, CommitBatch } from "@etcd-ts/storage";
 import { BYTES_UNCOMMITTED } from "../limits.ts";
 
@@ -81,6 +82,7 @@ export class Persistence {
   }
 
   onCommitted(): void {
+    assert(this.batchesCommitted + 1 === this.batchesTaken, "a commit is that of the one batch in flight");
     this.batchesCommitted++;
     const due = this.waiters.filter((waiter) => this.isOver(waiter));
     if (due.length === 0) return;

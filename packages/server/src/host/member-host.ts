@@ -308,6 +308,8 @@ class AppendQueue {
    * number whose sync makes the append durable.
    */
   add(sequence: number, number: number | undefined, snapshotIndex: number): number {
+    // With an earlier number, an earlier sync would acknowledge entries that are not durable.
+    assert(number === undefined || number > this.lastNumber, "the numbers of the WAL's writes ascend");
     if (number !== undefined) this.lastNumber = number;
     this.queue.push({ sequence, number: this.lastNumber, snapshotIndex });
     return this.lastNumber;

@@ -6,7 +6,7 @@
  * This class says which checkpoints are due. Only the primary has any.
  */
 
-import { type ClientIdMap, DeadlineHeap } from "@etcd-ts/base";
+import { assert, type ClientIdMap, DeadlineHeap } from "@etcd-ts/base";
 import { type Lease, type LeaseRecord, remainingSecondsOf } from "./lease.ts";
 
 export class LeaseCheckpoints {
@@ -81,6 +81,9 @@ export class LeaseCheckpoints {
    */
   private take(lease: Lease, nowMs: number): LeaseRecord {
     const { id, ttlSeconds, expiresAtMs } = lease;
+    // The checkpoint would set the TTL of a lease that was granted again, or that another leader
+    // renews.
+    assert(lease.expiry !== undefined, "only a lease with a deadline gets a checkpoint");
     lease.lastCheckpoint = this.taken;
     // At least a second: 0 would mean the whole TTL.
     return { id, ttlSeconds, remainingTtlSeconds: Math.max(1, Math.ceil((expiresAtMs - nowMs) / 1000)) };

@@ -3,8 +3,8 @@
  * revocation (`api-semantics.md` 10).
  *
  * There are two halves. The replicated half (grant, revoke, checkpoint, attach, detach) changes
- * only in the apply chain, and is the same on every member. The clock half (expiry, renewal) exists
- * only on the leader, which is called the primary here. When a member becomes the leader, it
+ * only when an entry is applied, and is the same on every member. The clock half (expiry, renewal)
+ * exists only on the leader, which is called the primary here. When a member becomes the leader, it
  * computes all deadlines anew: the remaining TTL plus the election timeout, or later.
  *
  * Invariants: a key is attached to at most one lease. On the primary, every lease has exactly one
@@ -12,7 +12,7 @@
  * reported as expired before its deadline.
  *
  * Not responsible for: which lease a key belongs to (its stored record says so), deleting keys (the
- * apply chain does, with {@link Lessor.takeKeys}), and proposing.
+ * applier does, with {@link Lessor.takeKeys}), and proposing.
  */
 
 import { assert, ClientIdMap, DeadlineHeap, keyString, SlicedSort } from "@etcd-ts/base";
@@ -99,6 +99,7 @@ export class Lessor {
 
   /** Loads a lease from the database at start. Its keys follow with {@link attach}. */
   restore(record: LeaseRecord): void {
+    assert(!this.primary, "leases are restored before they get deadlines");
     const ttlSeconds = Math.max(record.ttlSeconds, this.options.ttlSecondsMin);
     this.leases.set(record.id, newLease(record.id, ttlSeconds, record.remainingTtlSeconds));
   }
@@ -245,7 +246,8 @@ export class Lessor {
     if (lease.expiresAtMs <= nowMs || lease.revoking) return "expired";
     if (lease.remainingTtlSeconds > 0 || lease.lastCheckpoint > 0) return "checkpointed";
     lease.expiresAtMs = nowMs + lease.ttlSeconds * 1000;
-    if (lease.expiry!.atMs > lease.expiresAtMs) this.moveEarlier(lease);
+    assert(lease.expiry !== undefined, "every lease of the primary has a deadline");
+    if (lease.expiry.atMs > lease.expiresAtMs) this.moveEarlier(lease);
     if (lease.checkpointing === undefined) this.checkpoints.schedule(lease);
     return lease.ttlSeconds;
   }
@@ -272,6 +274,9 @@ export class Lessor {
         lease.expiry = this.expiries.push(lease.expiresAtMs, lease);
         continue;
       }
+      // A client can grant the ID again. The old deadline would delete the keys of the new lease.
+      assert(this.leases.get(lease.id) === lease, "a revoked lease has no deadline");
+      assert(this.primary, "only the primary expires leases");
       lease.revoking = true;
       lease.expiry = this.expiries.push(nowMs + this.options.revokeRetryMs, lease);
       expired.push(lease.id);
@@ -313,6 +318,8 @@ export class Lessor {
   }
 
   private schedule(lease: Lease, expiresAtMs: number): void {
+    // A second place in the heap would outlive the lease.
+    assert(lease.expiry === undefined, "a lease has one deadline");
     lease.expiresAtMs = expiresAtMs;
     lease.expiry = this.expiries.push(expiresAtMs, lease);
     this.checkpoints.schedule(lease);

@@ -3,7 +3,7 @@
  * `--warning-unary-request-duration`): entries when they are applied, and unary calls when they are
  * completed. Reads are reported as applied requests too, as upstream does.
  *
- * Not responsible for: measuring (the apply chain and the gRPC engine do it). {@link isExactFor}
+ * Not responsible for: measuring (the applier and the gRPC engine do it). {@link isExactFor}
  * says how precisely.
  */
 

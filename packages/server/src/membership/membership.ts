@@ -4,7 +4,7 @@
  * `cluster`.
  *
  * Invariants: an id is never both present and removed. A removed id never comes back. No two
- * members share a peer URL. Only the apply chain makes changes, in the order of the log, so that
+ * members share a peer URL. Only the applier makes changes, in the order of the log, so that
  * all members have the same.
  *
  * Not responsible for: raft's configuration (it follows the same entries) and connections to peers.

@@ -83,7 +83,7 @@ export class ServerMetrics {
   /** Measures durations. */
   readonly clock: Clock;
 
-  /** Time in the apply chain, by field of InternalRaftRequest. */
+  /** Time to apply a request, by field of InternalRaftRequest. */
   readonly applies = new OperationTable(APPLY_SECONDS);
   /** From the proposal of a request, or the arrival of a read, to its end. */
   readonly requests = new OperationTable(DISK_SECONDS);

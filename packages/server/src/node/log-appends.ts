@@ -5,8 +5,8 @@
  */
 
 import { assert } from "@etcd-ts/base";
-import type { HardState, Message } from "@etcd-ts/proto";
-import type { RawNode } from "@etcd-ts/raft";
+import type { Entry, HardState, Message } from "@etcd-ts/proto";
+import { NONE, type RawNode } from "@etcd-ts/raft";
 import type { LogAppend, LogRecord, SnapshotRecord } from "../disk/log-records.ts";
 import type { WriteTimes } from "../metrics/write-times.ts";
 import type { Effects } from "./events.ts";
@@ -35,6 +35,8 @@ export class LogAppends {
   /** The last hard state that was passed to the log, and one after it that was not. */
   private loggedState: HardState;
   private lateCommit: HardState | undefined;
+  /** The index at which the log ends, with everything that was passed to it. */
+  private loggedIndex: number;
   /** Appends that have not been passed on yet. */
   private readonly held: Message[] = [];
   /**
@@ -53,6 +55,7 @@ export class LogAppends {
   ) {
     this.raft = raft;
     this.loggedState = loggedState;
+    this.loggedIndex = raft.log.lastIndex();
     this.sink = sink;
     this.onDurable = onDurable;
   }
@@ -75,6 +78,7 @@ export class LogAppends {
   }
 
   onSynced(sequence: number): void {
+    assert(sequence > this.durable && sequence <= this.last, "appends become durable in order");
     this.durable = sequence;
     this.ticksWithoutProgress = 0;
     while (this.appending.length > 0 && this.appending[0]!.sequence <= sequence)
@@ -98,6 +102,7 @@ export class LogAppends {
   addSnapshot({ index, term, confState }: SnapshotRecord): void {
     // One from the leader is newer, or will follow. The last one in the log must be the newest.
     if (this.held.length > 0 || index < this.savedIndex) return;
+    assert(index <= this.raft.log.committed, "a snapshot contains only committed entries");
     const snapshot = { index, term, confState };
     this.append(
       [
@@ -146,7 +151,11 @@ export class LogAppends {
     // Without anything to write, the message is done when everything before it is durable.
     if (records.length === 0 && message !== undefined && this.appending.length === 0)
       return this.onDurable(message);
-    for (const record of records) if (record.kind === "hard-state") this.onLogged(record.hardState);
+    for (const record of records) {
+      if (record.kind === "hard-state") this.onHardStateLogged(record.hardState);
+      else if (record.kind === "entries") this.onEntriesLogged(record.entries);
+      else if (message !== undefined) this.onLeaderSnapshotLogged(record.snapshot.index);
+    }
     const append: LogAppend = { sequence: ++this.last, records };
     this.sink.effects.appends.push(append);
     if (message === undefined) return;
@@ -155,7 +164,29 @@ export class LogAppends {
     if (last !== undefined) this.sink.metrics.writes.onAppended(last.index);
   }
 
-  private onLogged(hardState: HardState): void {
+  private onEntriesLogged(entries: readonly Entry[]): void {
+    const first = entries[0]!.index;
+    assert(first <= this.loggedIndex + 1, "the WAL has no gap");
+    // When the WAL is read, an entry replaces all earlier ones at and after its index.
+    assert(first > this.loggedState.commit, "a committed entry is never overwritten");
+    this.loggedIndex = first + entries.length - 1;
+  }
+
+  private onLeaderSnapshotLogged(index: number): void {
+    // A start ignores the record without the file, and would find a gap before the next entries.
+    assert(index === this.savedIndex, "a snapshot's file is durable before its record is written");
+    this.loggedIndex = index;
+  }
+
+  /** A start uses the last hard state, so an older one after a newer one would undo that. */
+  private onHardStateLogged(hardState: HardState): void {
+    const { term, vote, commit } = this.loggedState;
+    assert(hardState.term >= term, "the term in the WAL never decreases");
+    // A member that forgot its vote could elect a second leader in the same term.
+    assert(hardState.term > term || vote === NONE || hardState.vote === vote, "a vote lasts for its term");
+    assert(hardState.commit >= commit, "the commit index in the WAL never decreases");
+    // A crash can cut the WAL after any record, and raft cannot start without a committed entry.
+    assert(hardState.commit <= this.loggedIndex, "an entry is written before its commit index");
     this.loggedState = hardState;
     this.lateCommit = undefined;
   }

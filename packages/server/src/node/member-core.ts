@@ -3,7 +3,7 @@
  * what services and the host see of them.
  */
 
-import { type Clock, FROZEN_CLOCK, type Random, SILENT_LOGGER } from "@etcd-ts/base";
+import { assert, type Clock, FROZEN_CLOCK, type Random, SILENT_LOGGER } from "@etcd-ts/base";
 import type { KeyValueStore } from "@etcd-ts/mvcc";
 import { type ConfChange, type ConfState, type Entry, ERRORS, type Message } from "@etcd-ts/proto";
 import type { Logger as RaftLogger, ReadState } from "@etcd-ts/raft";
@@ -240,6 +240,8 @@ export class MemberCore implements RaftSink, StateContext {
   onSnapshotStored(snapshot: SnapshotRecord): void {
     const { index } = snapshot;
     const { snapshots, appliedIndex } = this.state;
+    // Raft ignores a snapshot at or below its commit index, which would undo acknowledged writes.
+    assert(index > appliedIndex, "an installed snapshot is ahead of the state machine");
     this.memberLogger.applyingSnapshot(snapshot, snapshots.index, appliedIndex);
     this.metrics.snapshotAppliesInFlight = 1;
     this.snapshotInstall.begin(index, this.random.uint32());
@@ -252,6 +254,11 @@ export class MemberCore implements RaftSink, StateContext {
     const { state: old } = this;
     const { index } = received;
     const restored = this.restore(received, old.backend.fetchIds);
+    const [revision, ownRevision] = [restored.store.currentRevision, old.store.currentRevision];
+    if (revision < ownRevision)
+      throw new Error(
+        `the leader's database is at revision ${revision}, but this member had reached ${ownRevision}: their histories differ`,
+      );
     const start = { index, term: received.opened.term, snapshotIndexMin: 0 };
     this.state = new StateMachine(this.options, restored, start, this);
     const waiters = old.retire();
@@ -265,7 +272,7 @@ export class MemberCore implements RaftSink, StateContext {
     this.memberLogger.appliedSnapshot(start);
   }
 
-  // ---- what the apply chain needs ---------------------------------------------------------------
+  // ---- what the applier needs -------------------------------------------------------------------
 
   proposalOf(idLo: number, idHi: number): Proposal | undefined {
     return this.writes.proposalOf(idLo, idHi);

@@ -6,7 +6,7 @@
  * The parts of a member are connected in `member-core.ts`, and its turns are in `turn-loop.ts`.
  *
  * Not responsible for: sockets, files, threads and clocks (the host), and the meaning of requests
- * (services and apply chain).
+ * (services and applier).
  */
 
 import type { Clock } from "@etcd-ts/base";

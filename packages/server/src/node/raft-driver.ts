@@ -309,6 +309,7 @@ export class RaftDriver {
 
   /** Called when all entries up to `index` are applied. */
   onApplied(index: number): void {
+    assert(index <= this.committedIndex, "only committed entries are applied");
     while (this.applying.length > 0 && this.applying[0]!.index <= index) {
       for (const response of this.applying.shift()!.message.responses) this.deliver(response);
     }
@@ -389,9 +390,7 @@ export class RaftDriver {
       case MessageType.StorageAppend:
         return this.appends.add(message);
       case MessageType.StorageApply:
-        for (const { data } of message.entries) this.bytesSinceTrim += data?.length ?? 0;
-        this.applying.push({ index: message.entries.at(-1)!.index, message });
-        return this.sink.onCommittedEntries(message.entries);
+        return this.onCommitted(message);
       case MessageType.Snap:
         return this.sink.onSnapshotWanted(message);
       case MessageType.Heartbeat:
@@ -405,6 +404,16 @@ export class RaftDriver {
       default:
         this.send(message);
     }
+  }
+
+  private onCommitted(message: Message): void {
+    const { entries } = message;
+    const { index } = entries.at(-1)!;
+    // Otherwise a crash could leave a database that is ahead of its WAL, which no start accepts.
+    assert(index <= this.storage.lastIndex(), "an entry is durable in the WAL before it is applied");
+    for (const { data } of entries) this.bytesSinceTrim += data?.length ?? 0;
+    this.applying.push({ index, message });
+    this.sink.onCommittedEntries(entries);
   }
 
   private deliver(response: Message): void {

@@ -1,9 +1,21 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { utf8Bytes } from "@etcd-ts/base";
-import { createPutRequest, Entry, EntryType, Message, MessageType, RaftRequestField } from "@etcd-ts/proto";
+import {
+  createPutRequest,
+  EMPTY_CONF_STATE,
+  Entry,
+  EntryType,
+  Message,
+  MessageType,
+  RaftRequestField,
+} from "@etcd-ts/proto";
 import { LOCAL_APPLY_THREAD } from "@etcd-ts/raft";
+import { InlineStorage } from "@etcd-ts/storage";
+import { FaultyDisk } from "@etcd-ts/storage/testing";
+import { UnsupportedEntryError } from "../apply/request.ts";
 import { LoneMember } from "../testing/lone-member.ts";
+import type { ReceivedDatabase } from "./events.ts";
 import { messageError } from "./received-message.ts";
 
 const GARBAGE = utf8Bytes("garbage");
@@ -47,6 +59,40 @@ for (const [what, fields] of Object.entries(MALFORMED)) {
     assert.deepEqual(proposed, { ended: true, error: undefined });
   });
 }
+
+test("a committed entry of an unsupported type is an error, not a failed assertion", () => {
+  const lone = new LoneMember();
+  const { term, appliedIndex: index } = lone.member.status;
+  const message = Object.assign(new Message(MessageType.App, lone.member.id, UNKNOWN_PEER), {
+    term: term + 1,
+    logTerm: term,
+    index,
+    commit: index + 1,
+    entries: [new Entry(EntryType.ConfChangeV2, term + 1, index + 1, undefined)],
+  });
+  lone.member.step({ kind: "message", message }, 0);
+  assert.throws(() => lone.settle(), UnsupportedEntryError);
+});
+
+test("a leader's database at an older revision is an error, not a failed assertion", () => {
+  const lone = new LoneMember();
+  const { member } = lone;
+  lone.propose(RaftRequestField.put, createPutRequest({ key: utf8Bytes("a") }));
+  lone.pass(1000);
+  const [index, term] = [1000, 9];
+  const confState = { ...EMPTY_CONF_STATE, voters: [member.id, UNKNOWN_PEER] };
+  const message = Object.assign(new Message(MessageType.Snap, member.id, UNKNOWN_PEER), {
+    term,
+    snapshot: { data: undefined, metadata: { index, term, confState } },
+  });
+  member.step({ kind: "message", message }, 0);
+  lone.settle();
+  member.step({ kind: "snapshot-saved", index }, 0);
+  lone.settle();
+  const { opened } = InlineStorage.open(new FaultyDisk(), "/db", { sync: true })!;
+  const received = { index, opened } as ReceivedDatabase;
+  assert.throws(() => member.step({ kind: "database-received", received }, 0), /histories differ/);
+});
 
 test("a ReadIndex request or response needs an eight-byte context", () => {
   for (const type of [MessageType.ReadIndex, MessageType.ReadIndexResp]) {

@@ -5,6 +5,7 @@
  * one.
  */
 
+import { assert } from "@etcd-ts/base";
 import type { Entry } from "@etcd-ts/proto";
 import type { Backend, PageNode } from "@etcd-ts/storage";
 import type { StorageCommand } from "../disk/storage-jobs.ts";
@@ -26,6 +27,9 @@ export class SnapshotInstall {
 
   /** Called when the snapshot at `index` is in the log. */
   begin(index: number, hashSeed: number): void {
+    // The entries that were kept so far are dropped, so the new database must contain them.
+    const keptIndex = this.awaited === undefined ? 0 : this.awaited.index + this.awaited.entries.length;
+    assert(index > keptIndex, "a snapshot supersedes the one that is being installed");
     this.awaited = { index, entries: [] };
     this.commands.push({ kind: "receive-database", index, hashSeed });
   }
@@ -46,7 +50,9 @@ export class SnapshotInstall {
    */
   end({ index, opened }: ReceivedDatabase): readonly Entry[] | undefined {
     const { awaited } = this;
-    if (awaited?.index === index) {
+    // Otherwise the file of an older snapshot has replaced that of a newer one.
+    assert(awaited !== undefined && index <= awaited.index, "databases are installed in order");
+    if (awaited.index === index) {
       this.awaited = undefined;
       return awaited.entries;
     }

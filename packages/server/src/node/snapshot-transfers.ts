@@ -4,6 +4,7 @@
  * while longer, because otherwise the member would need another snapshot at once.
  */
 
+import { assert } from "@etcd-ts/base";
 import type { Message } from "@etcd-ts/proto";
 import type { SnapshotToSend } from "./events.ts";
 import { type PinnedState, type StateMachine, snapshotOf } from "./state-machine.ts";
@@ -66,6 +67,8 @@ export class SnapshotTransfers {
   }
 
   private send(message: Message, transfer: Transfer): void {
+    // Only `onEnd` releases the root. If it missed this one, no page would ever be reused.
+    assert(this.byMember.get(message.to) === transfer, "a member gets one snapshot at a time");
     const pinned = this.context.state.pinCommitted();
     const { index, term, confState, data } = snapshotOf(pinned.contents);
     const { file, transaction, root, highWaterMark } = pinned.root;

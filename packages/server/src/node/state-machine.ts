@@ -11,7 +11,7 @@
  * and waiting callers.
  */
 
-import { utf8Bytes } from "@etcd-ts/base";
+import { assert, utf8Bytes } from "@etcd-ts/base";
 import { Checkpoints, type KeyValueStore } from "@etcd-ts/mvcc";
 import type { ConfChange, ConfState, Entry } from "@etcd-ts/proto";
 import {
@@ -126,6 +126,7 @@ export class StateMachine implements ApplierContext {
   private readonly applyPace = new SlicePace(APPLY_SLICE_MIN, APPLY_SLICE_MAX);
   private readonly compactions: Compactions;
   private applyWaitsForPages = false;
+  private isRetired = false;
   /** Contents of the committed root, and of the root after the batch that is being written. */
   private committed: StateContents;
   private committing: StateContents;
@@ -212,6 +213,7 @@ export class StateMachine implements ApplierContext {
    * turn or when pages have arrived.
    */
   apply(): "idle" | "later" {
+    assert(!this.isRetired, "a replaced state machine applies no entries");
     if (this.applier.pending === 0) return "idle";
     if (this.applyWaitsForPages || this.persistence.isFull) return "later";
     this.metrics.beginApplies();
@@ -282,6 +284,8 @@ export class StateMachine implements ApplierContext {
   onCommitted(report: CommitReport): void {
     this.backend.onCommitted(report);
     this.committed = this.committing;
+    // A follower that got this root under another index would skip entries, or never get them.
+    assert(this.committed.index === this.backend.committedIndex, "the committed root has its recorded index");
     this.persistence.onCommitted();
   }
 
@@ -305,12 +309,15 @@ export class StateMachine implements ApplierContext {
   persist(): void {
     const { effects } = this.context;
     const { persistence, snapshots, appliedIndex } = this;
+    assert(!this.isRetired, "a replaced database is not written");
     // After a crash, the database may contain entries that raft does not know to be committed yet.
     // No snapshot may be made of it before raft knows.
     const isCaughtUp = appliedIndex >= this.backend.consistentIndex;
     if (isCaughtUp && snapshots.isDue(appliedIndex, this.membership.cluster.isAlone)) {
       const command = snapshotOf(contentsOf(this));
       snapshots.begin(appliedIndex, () => {
+        // The snapshot releases the WAL before it, so a crash would lose what the database lacks.
+        assert(command.index <= this.backend.committedIndex, "a snapshot follows the database's commit");
         effects.snapshots.push(command);
         return command;
       });
@@ -337,6 +344,7 @@ export class StateMachine implements ApplierContext {
    * contains everything that this one had, and is durable.
    */
   retire(): readonly (() => void)[] {
+    this.isRetired = true;
     this.checkpoints.retire();
     this.lessor.demote();
     this.backend.retire();

@@ -172,7 +172,7 @@ export class TurnLoop {
     this.pumpAndApply();
   }
 
-  // ---- raft and the apply chain -----------------------------------------------------------------
+  // ---- raft and the applier ---------------------------------------------------------------------
 
   /**
    * Applies the first entries of a new cluster's log, which are committed, before the member stands
@@ -183,7 +183,7 @@ export class TurnLoop {
     this.apply();
   }
 
-  /** Does everything that raft, the apply chain and the database can do now. */
+  /** Does everything that raft, the applier and the database can do now. */
   private pumpAndApply(): void {
     const { core } = this;
     const { snapshotInstall, watches } = core;

@@ -1,6 +1,6 @@
 /**
  * The service `etcdserverpb.Auth` (`api-semantics.md` 17). Changes go through the log, and the
- * apply chain checks the caller's permissions. Queries are served from memory after the read
+ * applier checks the caller's permissions. Queries are served from memory after the read
  * barrier.
  */
 

@@ -3,7 +3,7 @@
  * auth is off, all calls are allowed.
  *
  * Requests take one of two ways. `proposeFor` puts them into the log with the caller's name, and
- * the apply chain checks most permissions, with the same result on every member. `readFor` checks
+ * the applier checks most permissions, with the same result on every member. `readFor` checks
  * them when the read barrier is passed. Calls that do neither use `authorize`.
  */
 

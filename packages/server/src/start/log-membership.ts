@@ -40,7 +40,7 @@ export function membershipAt(
   return { members: [...members.values()], removed: [...removed], version };
 }
 
-/** Changes that the apply chain rejected are rejected here too. */
+/** Changes that the applier rejected are rejected here too. */
 function change(
   present: Map<bigint, MemberRecord>,
   removed: Set<bigint>,
