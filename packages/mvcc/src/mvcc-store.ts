@@ -196,9 +196,9 @@ export class MvccStore implements KeyValueStore {
     return new RangeTask(this.state, request);
   }
 
-  rangeStream(request: RangeRequest, requestBytesMax: number): RangeStreamTask {
+  rangeStream(request: RangeRequest, maxRequestBytes: number): RangeStreamTask {
     this.state.counters.ranges++;
-    return new StreamTask(this.state, request, requestBytesMax);
+    return new StreamTask(this.state, request, maxRequestBytes);
   }
 
   readTxn(request: TxnRequest): ReadTask {

@@ -80,7 +80,7 @@ export class ComparedServer {
 
 /** Id of the first watch on each stream. A stream without watches gets no progress responses. */
 const FIRST_WATCH_ID = 99n;
-const LOOK_AGAIN_MS = 10;
+const POLL_INTERVAL_MS = 10;
 /** Only a server that hangs takes this long. */
 const TIMEOUT_MS = 120_000;
 
@@ -170,7 +170,7 @@ async function until(otherwise: string, isDone: () => boolean): Promise<void> {
   const limit = performance.now() + TIMEOUT_MS;
   while (!isDone()) {
     if (performance.now() > limit) throw new Error(otherwise);
-    await passed(LOOK_AGAIN_MS);
+    await passed(POLL_INTERVAL_MS);
   }
 }
 

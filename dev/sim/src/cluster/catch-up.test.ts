@@ -6,7 +6,7 @@ import { MessageType } from "@etcd-ts/proto";
 import { ScriptedCluster } from "./scripted-cluster.ts";
 
 function withStoppedFollower() {
-  const script = new ScriptedCluster(1, { members: 3, settings: { catchUpEntries: 1000 } });
+  const script = new ScriptedCluster(1, { members: 3, settings: { snapshotCatchupEntries: 1000 } });
   const { leader } = script;
   const follower = script.cluster.members.find((member) => member !== leader)!;
   script.pass(1000);

@@ -43,10 +43,10 @@ export function drawPlan(random: Random): ClusterPlan {
       heartbeatMs,
       electionMs: heartbeatMs * 10,
       preVote: random.below(4) > 0,
-      checksReconfigurations: random.below(2) === 0,
-      snapshotEntries: 30 + random.below(300),
+      strictReconfigCheck: random.below(2) === 0,
+      snapshotCount: 30 + random.below(300),
       // With a long log, a new member catches up from the entries instead of a snapshot.
-      catchUpEntries: random.below(4) === 0 ? 100_000 : 10 + random.below(200),
+      snapshotCatchupEntries: random.below(4) === 0 ? 100_000 : 10 + random.below(200),
       appendBytesMax: oneOf(APPEND_BYTES_MAX, random),
       applySliceKeys: 2 + random.below(30),
     },
@@ -77,8 +77,8 @@ export function describePlan({
 }: ClusterPlan): string {
   const { delayMsSpread, losses, duplicates, strays } = conditions;
   const network = `delay ${delayMsSpread} ms, ${losses}/${duplicates}/${strays} ‰ lost/doubled/stray`;
-  const { heartbeatMs, preVote, snapshotEntries } = settings;
-  const options = `heartbeat ${heartbeatMs} ms, pre-vote ${preVote}, snapshots every ${snapshotEntries}`;
+  const { heartbeatMs, preVote, snapshotCount } = settings;
+  const options = `heartbeat ${heartbeatMs} ms, pre-vote ${preVote}, snapshots every ${snapshotCount}`;
   return `${members} members, ${clients} clients, ${users} users, ${network}, ${options}, ${valueBytesMax} value bytes`;
 }
 

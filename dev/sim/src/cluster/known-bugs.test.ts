@@ -45,7 +45,10 @@ test("20418: a leader that stalled serves no stale read", () => {
   assert.match(fault ?? "", /a get invoked after revision \d+ was known responds at/);
 });
 
-const LAGGING: Partial<ClusterPlan> = { members: 3, settings: { snapshotEntries: 40, catchUpEntries: 10 } };
+const LAGGING: Partial<ClusterPlan> = {
+  members: 3,
+  settings: { snapshotCount: 40, snapshotCatchupEntries: 10 },
+};
 /** For so long a leader keeps the entries for a member that was active or has got a snapshot. */
 const ABSENCE_MS = 31_000;
 

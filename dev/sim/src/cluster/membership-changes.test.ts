@@ -16,8 +16,8 @@ import { ScriptedCluster } from "./scripted-cluster.ts";
 import type { ClusterMember } from "./simulated-cluster.ts";
 
 /** A cluster whose members have been connected long enough for the strict checks. */
-function stableCluster(members: number, checksReconfigurations = true) {
-  const script = new ScriptedCluster(1, { members, settings: { checksReconfigurations } });
+function stableCluster(members: number, strictReconfigCheck = true) {
+  const script = new ScriptedCluster(1, { members, settings: { strictReconfigCheck } });
   script.pass(6000);
   const results: (Status | "applied")[] = [];
   const waiter = {
@@ -104,7 +104,7 @@ test("a lost change times out and is not proposed again", () => {
 });
 
 test("a new member that is killed before it has applied its own addition starts again", () => {
-  const settings = { appendBytesMax: 1, catchUpEntries: 1000, checksReconfigurations: false };
+  const settings = { appendBytesMax: 1, snapshotCatchupEntries: 1000, strictReconfigCheck: false };
   const script = new ScriptedCluster(1, { members: 2, settings });
   const { leader, cluster } = script;
   const waiter = { gone: false, onApplied() {}, onRejected() {} };

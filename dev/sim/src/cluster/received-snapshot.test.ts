@@ -28,7 +28,7 @@ const PLAN: ClusterPlan = {
   clients: 0,
   users: 0,
   conditions: CALM,
-  settings: { snapshotEntries: 40, catchUpEntries: 10 },
+  settings: { snapshotCount: 40, snapshotCatchupEntries: 10 },
   valueBytesMax: Number.POSITIVE_INFINITY,
   clockDrift: 0,
   clockJumpMs: 0,

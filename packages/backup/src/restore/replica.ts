@@ -29,8 +29,13 @@ export class Replica {
 
   /** `origin` is needed only to apply entries. */
   constructor(path: string, origin: Origin | undefined) {
-    const { heartbeatMs, electionMs, learnersMax } = origin ?? SETTINGS;
-    const settings = { ...SETTINGS, heartbeatMs, electionMs, learnersMax };
+    const { heartbeatMs, electionMs } = origin ?? SETTINGS;
+    const settings = {
+      ...SETTINGS,
+      heartbeatMs,
+      electionMs,
+      maxLearners: origin?.learnersMax ?? SETTINGS.maxLearners,
+    };
     this.storage = InlineStorage.open(new RealDisk(), path, { sync: false })!;
     const { opened } = this.storage;
     const restore = new StateRestore(settings, OWNER, opened, undefined);
@@ -159,18 +164,18 @@ const SETTINGS: MemberSettings = {
   clientUrls: [],
   heartbeatMs: 100,
   electionMs: 1000,
-  learnersMax: 1,
+  maxLearners: 1,
   preVote: true,
-  requestBytesMax: 0,
-  txnOpsMax: 0,
+  maxRequestBytes: 0,
+  maxTxnOps: 0,
   quotaBackendBytes: -1,
-  snapshotEntries: 0,
-  catchUpEntries: 0,
+  snapshotCount: 0,
+  snapshotCatchupEntries: 0,
   checkpointPace: CHECKPOINT_PACE,
   applySliceKeys: SLICE,
   watchProgressIntervalMs: 0,
   leaseCheckpointIntervalMs: undefined,
-  leaseCheckpointsPersist: false,
+  leaseCheckpointPersist: false,
   downgradeCheckMs: 0,
   random: new SeededRandom(1),
   pageCacheBytesMax: CACHE_BYTES,

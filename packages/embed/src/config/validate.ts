@@ -224,12 +224,12 @@ function warn(config: Config, isSet: IsSet, log: Logger): void {
     );
   }
   for (const flag of FLAG_NAMES.filter((candidate) => isSet(candidate) && !isInitial(config, candidate))) {
-    const { idle } = FLAGS[flag];
-    if (idle !== undefined) log.info(HERE, `--${flag} has no effect: ${idle}`);
+    const { noEffect } = FLAGS[flag];
+    if (noEffect !== undefined) log.info(HERE, `--${flag} has no effect: ${noEffect}`);
   }
   for (const gate of GATE_NAMES.filter((candidate) => featureGates.isOn(candidate) !== GATES[candidate].on)) {
-    const { idle }: Gate = GATES[gate];
-    if (idle !== undefined) log.info(HERE, `feature gate ${gate} has no effect: ${idle}`);
+    const { noEffect }: Gate = GATES[gate];
+    if (noEffect !== undefined) log.info(HERE, `feature gate ${gate} has no effect: ${noEffect}`);
   }
   if (name !== FLAGS.name.initial) return;
   log.warn(

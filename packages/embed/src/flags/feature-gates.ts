@@ -12,12 +12,12 @@ export interface Gate {
   readonly stage: GateStage;
   readonly on: boolean;
   /** The reason if the gate has no effect. */
-  readonly idle?: string;
+  readonly noEffect?: string;
 }
 
 export const GATES = {
   CompactHashCheck: { stage: "ALPHA", on: false },
-  FastLeaseKeepAlive: { stage: "BETA", on: true, idle: "keep-alives never wait for the log" },
+  FastLeaseKeepAlive: { stage: "BETA", on: true, noEffect: "keep-alives never wait for the log" },
   InitialCorruptCheck: { stage: "ALPHA", on: false },
   LeaseCheckpoint: { stage: "ALPHA", on: false },
   LeaseCheckpointPersist: { stage: "ALPHA", on: false },
@@ -27,7 +27,7 @@ export const GATES = {
   TxnModeWriteWithSharedBuffer: {
     stage: "BETA",
     on: true,
-    idle: "a txn reads the store without a copy",
+    noEffect: "a txn reads the store without a copy",
   },
 } as const satisfies Readonly<Record<string, Gate>>;
 

@@ -27,7 +27,7 @@ export interface Flag<T> {
    * Why any value is accepted without effect, if the flag adjusts a part of upstream that this
    * server does not have.
    */
-  readonly idle?: string;
+  readonly noEffect?: string;
 }
 
 type Details<T> = Omit<Flag<T>, "kind" | "initial" | "help">;

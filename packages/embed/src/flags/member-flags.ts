@@ -48,14 +48,14 @@ export const MEMBER_FLAGS = {
     warning: "--max-snapshots is deprecated in 3.6 and will be decommissioned in 3.8.",
   }),
   "max-wals": flag(UINT, 5, "Files of the write-ahead log to keep (0: all)."),
-  "memory-mlock": flag(BOOL, false, "Keep the database's pages in memory.", { since: "3.6", idle: MMAP }),
+  "memory-mlock": flag(BOOL, false, "Keep the database's pages in memory.", { since: "3.6", noEffect: MMAP }),
   "quota-backend-bytes": flag(
     INT64,
     0,
     "Database size that raises the NOSPACE alarm (0: 2 GiB; negative: none).",
   ),
   "backend-bbolt-freelist-type": flag(STRING, "map", "Type of the in-memory freelist: array or map.", {
-    idle: FREE_LIST,
+    noEffect: FREE_LIST,
   }),
   "backend-batch-interval": flag(DURATION, 0, "Maximum time between database commits (0: 100ms)."),
   "backend-batch-limit": flag(INT, 0, "Changes after which the database commits (0: 10000)."),
@@ -75,7 +75,7 @@ export const MEMBER_FLAGS = {
   }),
   "socket-reuse-address": flag(BOOL, false, "Listen with SO_REUSEADDR.", {
     file: "socket-options.reuse-address",
-    idle: "every socket is opened with it",
+    noEffect: "every socket is opened with it",
   }),
   "enable-grpc-gateway": flag(BOOL, true, "Serve the JSON gateway."),
   "raft-read-timeout": flag(DURATION, 5 * SECOND, "Read timeout of peer connections (at least 5s).", {

@@ -14,11 +14,11 @@ export const SECURITY_FLAGS = {
   }),
   "client-cert-file": flag(STRING, "", "Certificate for this member's own requests to its gateway.", {
     file: `${CLIENT}.client-cert-file`,
-    idle: "the gateway calls the server without a connection",
+    noEffect: "the gateway calls the server without a connection",
   }),
   "client-key-file": flag(STRING, "", "Private key of --client-cert-file.", {
     file: `${CLIENT}.client-key-file`,
-    idle: "the gateway calls the server without a connection",
+    noEffect: "the gateway calls the server without a connection",
   }),
   "client-crl-file": flag(STRING, "", "Certificate revocation list for clients.", {
     file: null,

@@ -27,7 +27,7 @@ import { warmValues } from "./warm-values.ts";
 export interface HostedMemberOptions {
   readonly heartbeatMs: number;
   /** `--max-snapshots`. 0 keeps all. */
-  readonly snapshotsMax: number;
+  readonly maxSnapshots: number;
   readonly clock: TurnClock;
   /** Leads to a call of `endTurn`, when everything that has already arrived is handled. */
   readonly expectTurnEnd: () => void;
@@ -180,9 +180,9 @@ function portsOf(
 function snapshotPort(
   { member, directory }: OpenedMember,
   host: MemberHost,
-  { snapshotsMax, log }: HostedMemberOptions,
+  { maxSnapshots, log }: HostedMemberOptions,
 ): SnapshotPort {
-  const files = new SnapshotFiles(directory.snap, snapshotsMax, member.metrics);
+  const files = new SnapshotFiles(directory.snap, maxSnapshots, member.metrics);
   const onSaved = (index: number) => {
     log.info(HERE, "saved snapshot to disk", { "snapshot-index": index });
     host.emit({ kind: "snapshot-saved", index });

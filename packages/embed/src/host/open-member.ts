@@ -43,12 +43,12 @@ export interface MemberConfig extends MemberSettings, Omit<LogSettings, "wal"> {
   readonly dataDir: string;
   /** Empty: `member/wal` in the data directory. */
   readonly walDir: string;
-  readonly walsMax: number;
-  readonly snapshotsMax: number;
+  readonly maxWals: number;
+  readonly maxSnapshots: number;
   readonly unsafeNoFsync: boolean;
   readonly defragmentBytesMin: number;
   /** `--force-new-cluster` */
-  readonly forcesNewCluster: boolean;
+  readonly forceNewCluster: boolean;
   /** The advertised URLs. */
   readonly peerUrls: readonly string[];
   readonly onDirectoryLocked?: (() => void) | undefined;
@@ -95,7 +95,7 @@ export async function openMember(
   const storage = await openStorage(disk, directory, config, listener, startLogger, hold);
   const { isNew, recovery, database, isReceived, walThread } = storage;
   const log =
-    config.forcesNewCluster && !isNew
+    config.forceNewCluster && !isNew
       ? forceNewCluster(storage.log, database.opened, recovery, config)
       : storage.log;
   if (hold.hasWaited) {
@@ -161,7 +161,7 @@ async function openStorage(
       startLogger.defragmentationSkipped({ bytes: size, bytesInUse: sizeInUse }, defragmentBytesMin);
     return database;
   };
-  const settings = { ...config, wal: { segmentsMax: config.walsMax, syncs: !config.unsafeNoFsync } };
+  const settings = { ...config, wal: { segmentsMax: config.maxWals, syncs: !config.unsafeNoFsync } };
   const hasDatabase = !walExists(disk, directory.wal) || disk.exists(directory.database);
   const found = hasDatabase ? await open() : undefined;
   const isNew = !walExists(disk, directory.wal);

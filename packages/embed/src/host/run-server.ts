@@ -114,7 +114,7 @@ export async function runServer(requested: Config, log: Logger, hooks: ServerHoo
   backup?.attach(member, expectTurnEnd, () => corruption!.differsFromPeers());
   const host = new HostedMember(opened, events, {
     heartbeatMs: memberConfig.heartbeatMs,
-    snapshotsMax: config.maxSnapshots,
+    maxSnapshots: config.maxSnapshots,
     clock,
     expectTurnEnd,
     log,
@@ -132,7 +132,7 @@ export async function runServer(requested: Config, log: Logger, hooks: ServerHoo
     member,
     audit: audit?.trail,
     passwords: new Passwords(passwordPool),
-    stopsToDefragment: config.featureGates.isOn("StopGRPCServiceOnDefrag"),
+    stopGrpcServiceOnDefrag: config.featureGates.isOn("StopGRPCServiceOnDefrag"),
   };
   addMethods(server, [...methodTable(services), ...usageMethods(server)], services);
   const http = new ClientHttp({ backup, openConsole, config, log, member, server, budget, expectTurnEnd });
@@ -232,7 +232,7 @@ async function openListeners(config: Config, log: Logger) {
  * has failed.
  */
 function logFailure(log: Logger, error: unknown): void {
-  log.error(HERE, "a client's request met a fault of this server", {
+  log.error(HERE, "internal error while handling a request", {
     error: errorMessage(error),
     stacktrace: error instanceof Error ? error.stack : undefined,
   });

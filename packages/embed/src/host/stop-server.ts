@@ -21,7 +21,7 @@ import type { ClientListeners } from "./listen.ts";
 import type { PeerListeners } from "./peer-listener.ts";
 import { StopLogger } from "./stop-logger.ts";
 
-const LOOK_AGAIN_MS = 5;
+const POLL_INTERVAL_MS = 5;
 /** Time for the work that ended calls leave behind, even if the calls have used all of theirs. */
 const LAST_PROPOSALS_MS = 1000;
 
@@ -100,7 +100,7 @@ function lastProposals({ server, member }: ServerParts, leftMs: number): Promise
 }
 
 /** Checks the condition repeatedly, for at most `leftMs`. */
-async function until(isSo: () => boolean, leftMs: number): Promise<void> {
+async function until(condition: () => boolean, leftMs: number): Promise<void> {
   const endsAtMs = performance.now() + leftMs;
-  while (!isSo() && performance.now() < endsAtMs) await wait(LOOK_AGAIN_MS);
+  while (!condition() && performance.now() < endsAtMs) await wait(POLL_INTERVAL_MS);
 }

@@ -42,8 +42,8 @@ function gateLines(): readonly string[] {
   return [`${rows.length} feature gates.`, "", "| gate | state |", "|---|---|", ...rows];
 }
 
-function gateState(name: GateName, { idle }: Gate): string {
-  return idle === undefined ? workOf(name) : `no effect: ${idle}`;
+function gateState(name: GateName, { noEffect }: Gate): string {
+  return noEffect === undefined ? workOf(name) : `no effect: ${noEffect}`;
 }
 
 /** Names the test that checks the effect of the flag. */
@@ -59,11 +59,11 @@ export function withFlagCoverage(document: string): string {
 }
 
 function stateOf(name: FlagName): string {
-  const { unsupported, partly, idle, warning } = FLAGS[name];
+  const { unsupported, partly, noEffect, warning } = FLAGS[name];
   if (name in OWN_FLAGS) return `${workOf(name)}; upstream does not have it`;
   if (unsupported !== undefined) return `rejected: ${unsupported}`;
   if (partly !== undefined) return `${workOf(name)}, except: ${partly}`;
-  if (idle !== undefined) return `no effect: ${idle}`;
+  if (noEffect !== undefined) return `no effect: ${noEffect}`;
   return warning === undefined ? workOf(name) : "deprecated, accepted with upstream's warning";
 }
 

@@ -81,7 +81,7 @@ export class StreamTask implements RangeStreamTask, PinnedReader {
   revision: number;
   private readonly state: StoreState;
   private readonly request: RangeRequest;
-  private readonly requestBytesMax: number;
+  private readonly maxRequestBytes: number;
   private currentRevision = 0;
   private reading: RangeScan | undefined;
   private low: Uint8Array;
@@ -91,10 +91,10 @@ export class StreamTask implements RangeStreamTask, PinnedReader {
   /** Number of keys in the whole range. Known with the first chunk. */
   private total = -1;
 
-  constructor(state: StoreState, request: RangeRequest, requestBytesMax: number) {
+  constructor(state: StoreState, request: RangeRequest, maxRequestBytes: number) {
     this.state = state;
     this.request = request;
-    this.requestBytesMax = requestBytesMax;
+    this.maxRequestBytes = maxRequestBytes;
     this.revision = request.revision;
     this.low = request.key;
     this.keysLeft = request.limit > 0 ? request.limit : Number.POSITIVE_INFINITY;
@@ -164,8 +164,8 @@ export class StreamTask implements RangeStreamTask, PinnedReader {
       ? rangeResponse(this.state.headers.encode(this.currentRevision), chunk.kvs, chunk.more, this.total)
       : rangeResponse(NO_HEADER, chunk.kvs, false, 0);
     this.outcome = { error: undefined, response: rangeStreamResponse(response) };
-    if (response.size < this.requestBytesMax / 2) this.chunkKeys *= 2;
-    else if (response.size > this.requestBytesMax * 2)
+    if (response.size < this.maxRequestBytes / 2) this.chunkKeys *= 2;
+    else if (response.size > this.maxRequestBytes * 2)
       this.chunkKeys = Math.max(1, Math.floor(this.chunkKeys / 2));
   }
 }

@@ -222,7 +222,7 @@ export interface KeyValueStore {
   // ---- reads; requests must be validated --------------------------------------------------------
 
   range(request: RangeRequest): ReadTask;
-  rangeStream(request: RangeRequest, requestBytesMax: number): RangeStreamTask;
+  rangeStream(request: RangeRequest, maxRequestBytes: number): RangeStreamTask;
   /** Runs a txn that has only ranges. */
   readTxn(request: TxnRequest): ReadTask;
 

@@ -13,7 +13,7 @@ import type { ChangeWaiter } from "../proposal/membership-changes.ts";
 export interface ConfChangeContext {
   readonly membership: Membership;
   readonly memberLogger: MemberLogger;
-  readonly learnersMax: number;
+  readonly maxLearners: number;
   /** Passes the change to raft, and stores the new configuration with the next batch. */
   applyToRaft(change: ConfChange): void;
   /** Returns the caller on this member that waits for the change with this id, and forgets it. */
@@ -22,7 +22,7 @@ export interface ConfChangeContext {
 
 export function applyConfChange(context: ConfChangeContext, change: ConfChange): void {
   const waiter = context.takeChange(change.id);
-  const error = context.membership.rejectionOf(change, context.learnersMax);
+  const error = context.membership.rejectionOf(change, context.maxLearners);
   if (error !== undefined) {
     context.applyToRaft({ ...change, nodeId: 0n });
     waiter?.onRejected(STATUSES[error]);

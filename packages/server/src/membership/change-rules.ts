@@ -24,7 +24,7 @@ export interface KnownMembers {
 export function rejectionOf(
   known: KnownMembers,
   change: ConfChange,
-  learnersMax: number,
+  maxLearners: number,
 ): MembershipError | undefined {
   const { present, removed } = known;
   const { nodeId, type } = change;
@@ -43,7 +43,7 @@ export function rejectionOf(
   if (member !== undefined) return "ID exists";
   if (isTaken(present, context.member)) return "peerURL exists";
   const learners = Array.from(present.values()).filter(({ isLearner }) => isLearner);
-  const isOneTooMany = context.member.isLearner && learners.length >= learnersMax;
+  const isOneTooMany = context.member.isLearner && learners.length >= maxLearners;
   return isOneTooMany ? "too many learner members in cluster" : undefined;
 }
 

@@ -102,8 +102,8 @@ export class Membership {
   }
 
   /** The reason why the change is rejected, or undefined. */
-  rejectionOf(change: ConfChange, learnersMax: number): MembershipError | undefined {
-    return rejectionOf({ present: this.present, removed: this.removedIds }, change, learnersMax);
+  rejectionOf(change: ConfChange, maxLearners: number): MembershipError | undefined {
+    return rejectionOf({ present: this.present, removed: this.removedIds }, change, maxLearners);
   }
 
   add(member: MemberRecord): void {

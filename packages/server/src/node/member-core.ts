@@ -55,10 +55,10 @@ export interface MemberParts {
 export class MemberCore implements RaftSink, StateContext {
   readonly id: bigint;
   readonly options: MemberOptions;
-  readonly requestBytesMax: number;
+  readonly maxRequestBytes: number;
   readonly appendBytesMax: number;
-  readonly ranksRevocations: boolean;
-  readonly checksReconfigurations: boolean;
+  readonly priorityRequest: boolean;
+  readonly strictReconfigCheck: boolean;
   readonly electionMs: number;
   /** The longest time that a request may take. */
   readonly requestTimeoutMs: number;
@@ -104,10 +104,10 @@ export class MemberCore implements RaftSink, StateContext {
     // Nothing else of `parts` may be kept: it would hold the first state and the log's entries.
     this.random = random;
     this.restore = parts.restore;
-    this.requestBytesMax = options.requestBytesMax;
+    this.maxRequestBytes = options.maxRequestBytes;
     this.appendBytesMax = options.appendBytesMax ?? APPEND_BYTES_MAX;
-    this.ranksRevocations = options.ranksRevocations ?? false;
-    this.checksReconfigurations = options.checksReconfigurations ?? true;
+    this.priorityRequest = options.priorityRequest ?? false;
+    this.strictReconfigCheck = options.strictReconfigCheck ?? true;
     this.electionMs = electionTicks * heartbeatMs;
     this.requestTimeoutMs = requestTimeoutMs(this.electionMs);
     this.clock = clock;
@@ -144,7 +144,7 @@ export class MemberCore implements RaftSink, StateContext {
       state: this,
       random,
       progressIntervalMs: options.watchProgressIntervalMs,
-      requestBytesMax: options.requestBytesMax,
+      maxRequestBytes: options.maxRequestBytes,
       histograms: this.metrics,
       wake: () => this.wake(),
     });

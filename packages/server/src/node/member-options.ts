@@ -13,17 +13,17 @@ export interface MemberOptions {
   readonly name: string;
   readonly clientUrls: readonly string[];
   readonly heartbeatMs: number;
-  readonly requestBytesMax: number;
-  readonly txnOpsMax: number;
+  readonly maxRequestBytes: number;
+  readonly maxTxnOps: number;
   readonly quotaBackendBytes: number;
-  readonly snapshotEntries: number;
+  readonly snapshotCount: number;
   /** `--snapshot-catchup-entries`. */
-  readonly catchUpEntries: number;
-  readonly learnersMax: number;
+  readonly snapshotCatchupEntries: number;
+  readonly maxLearners: number;
   /** `--initial-election-tick-advance`. Default: true. */
   readonly initialElectionTickAdvance?: boolean;
   /** `--strict-reconfig-check`. Default: true. */
-  readonly checksReconfigurations?: boolean;
+  readonly strictReconfigCheck?: boolean;
   /** How often checkpoints of the index are written. Undefined: none is written or read. */
   readonly checkpointPace: CheckpointPace | undefined;
   /** How many keys a slice of a large write visits before other work gets a turn. */
@@ -55,5 +55,5 @@ export interface MemberOptions {
   /**
    * Feature gate `PriorityRequest`: leases can still be revoked while other writes are rejected.
    */
-  readonly ranksRevocations?: boolean;
+  readonly priorityRequest?: boolean;
 }

@@ -43,11 +43,11 @@ export class Member implements ServedMember {
   readonly core: MemberCore;
   private readonly loop: TurnLoop;
   readonly id: bigint;
-  readonly requestBytesMax: number;
-  readonly txnOpsMax: number;
+  readonly maxRequestBytes: number;
+  readonly maxTxnOps: number;
   readonly requestTimeoutMs: number;
   /** `--strict-reconfig-check` */
-  readonly checksReconfigurations: boolean;
+  readonly strictReconfigCheck: boolean;
   readonly effects: Effects;
   readonly clock: Clock;
   readonly metrics: ServerMetrics;
@@ -64,10 +64,10 @@ export class Member implements ServedMember {
     this.core = core;
     this.loop = new TurnLoop(core);
     this.id = core.id;
-    this.requestBytesMax = core.requestBytesMax;
-    this.txnOpsMax = options.txnOpsMax;
+    this.maxRequestBytes = core.maxRequestBytes;
+    this.maxTxnOps = options.maxTxnOps;
     this.requestTimeoutMs = core.requestTimeoutMs;
-    this.checksReconfigurations = core.checksReconfigurations;
+    this.strictReconfigCheck = core.strictReconfigCheck;
     this.effects = core.effects;
     this.clock = core.clock;
     this.metrics = core.metrics;

@@ -50,7 +50,7 @@ function restarted(
     random: new SeededRandom(1),
     electionTicks: 10,
     preVote: true,
-    catchUpEntries: 10,
+    snapshotCatchupEntries: 10,
     hardState: { term: 1, vote: 0n, commit: ENTRIES + 1 },
     snapshot: { index: 1, term: 1, confState: VOTERS },
     entries,

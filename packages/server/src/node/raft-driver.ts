@@ -54,7 +54,7 @@ export interface RaftStart {
   readonly electionTicks: number;
   readonly preVote: boolean;
   /** `--snapshot-catchup-entries`: how many applied entries stay in memory for slow followers. */
-  readonly catchUpEntries: number;
+  readonly snapshotCatchupEntries: number;
   readonly hardState: HardState;
   /**
    * Index and term before the first entry; index 0 if nothing precedes it. The configuration is
@@ -92,7 +92,7 @@ export class RaftDriver {
   private readonly storage: MemoryStorage;
   private readonly node: RawNode;
   private readonly memberId: bigint;
-  private readonly catchUpEntries: number;
+  private readonly snapshotCatchupEntries: number;
   private readonly sink: RaftSink;
   private readonly appends: LogAppends;
   /** Entries that were passed on to be applied, in order. `index` is the last one of each group. */
@@ -108,7 +108,7 @@ export class RaftDriver {
 
   constructor(start: RaftStart, sink: RaftSink) {
     this.memberId = start.memberId;
-    this.catchUpEntries = start.catchUpEntries;
+    this.snapshotCatchupEntries = start.snapshotCatchupEntries;
     this.sink = sink;
     this.storage = storageOf(start);
     this.node = new RawNode({
@@ -350,7 +350,7 @@ export class RaftDriver {
    */
   trimLog(appliedIndex: number, neededIndex: number, isAlone: boolean, confState: () => ConfState): void {
     const isLarge = isAlone && this.bytesSinceTrim >= CATCH_UP_BYTES_ALONE;
-    const kept = isLarge ? 1 : isAlone ? CATCH_UP_ENTRIES_ALONE : this.catchUpEntries;
+    const kept = isLarge ? 1 : isAlone ? CATCH_UP_ENTRIES_ALONE : this.snapshotCatchupEntries;
     const step = Math.min(kept, TRIM_ENTRIES_MAX);
     // Raft still reads committed entries until it knows that all of them are applied.
     const most = Math.min(appliedIndex - kept, neededIndex, this.node.raft.log.applied);

@@ -27,8 +27,8 @@ export interface ServedMember extends GuardedMember, AuthMember {
   readonly membership: Membership;
   readonly alarms: AlarmStore;
   readonly headers: Headers;
-  readonly requestBytesMax: number;
-  readonly txnOpsMax: number;
+  readonly maxRequestBytes: number;
+  readonly maxTxnOps: number;
   readonly status: MemberStatus;
   readonly lessor: Lessor;
   readonly watches: WatchHub;
@@ -57,7 +57,7 @@ export interface ServedMember extends GuardedMember, AuthMember {
   /** For how long this member could reach the other one. Undefined if it cannot. */
   reachableForMs(member: bigint): number | undefined;
   /** `--strict-reconfig-check` */
-  readonly checksReconfigurations: boolean;
+  readonly strictReconfigCheck: boolean;
   /**
    * The share of the leader's log that a member has, from 0 to 1. Undefined if raft does not know
    * the member, or if this member does not lead.

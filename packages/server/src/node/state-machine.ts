@@ -114,7 +114,7 @@ export class StateMachine implements ApplierContext {
   readonly metrics: ServerMetrics;
   readonly memberLogger: MemberLogger;
   readonly slow: SlowRequests | undefined;
-  readonly learnersMax: number;
+  readonly maxLearners: number;
   readonly applySliceKeys: number;
   readonly checkpoints: Checkpoints;
   readonly persistence: Persistence;
@@ -143,7 +143,7 @@ export class StateMachine implements ApplierContext {
     this.metrics = context.metrics;
     this.memberLogger = context.memberLogger;
     this.slow = context.slow;
-    this.learnersMax = options.learnersMax;
+    this.maxLearners = options.maxLearners;
     this.applySliceKeys = options.applySliceKeys;
     this.quotaBytes = effectiveQuota(options.quotaBackendBytes);
     this.headers = new Headers(options.clusterId, context.id, this.store);
@@ -151,7 +151,7 @@ export class StateMachine implements ApplierContext {
     this.applier = new Applier(this, start.index, start.term);
     this.persistence = new Persistence(this.backend, options.batchPace, options.uncommittedBytesMax);
     const { index, snapshotIndexMin } = start;
-    this.snapshots = new LogSnapshots(this.persistence, options.snapshotEntries, index, snapshotIndexMin);
+    this.snapshots = new LogSnapshots(this.persistence, options.snapshotCount, index, snapshotIndexMin);
     this.layout = new StorageLayout(restored.storageVersion, this.backend, this.snapshots, this.memberLogger);
     this.compactions = new Compactions(
       this.store,

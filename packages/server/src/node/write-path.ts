@@ -49,15 +49,15 @@ export interface WriteContext {
   readonly raft: RaftDriver;
   readonly ids: RequestIds;
   readonly metrics: ServerMetrics;
-  readonly requestBytesMax: number;
+  readonly maxRequestBytes: number;
   readonly appendBytesMax: number;
   readonly requestTimeoutMs: number;
   /**
    * Feature gate `PriorityRequest`: leases can still be revoked while other writes are rejected.
    */
-  readonly ranksRevocations: boolean;
+  readonly priorityRequest: boolean;
   /** `--strict-reconfig-check` */
-  readonly checksReconfigurations: boolean;
+  readonly strictReconfigCheck: boolean;
   readonly raftLogger: RaftLogger;
 }
 
@@ -96,11 +96,11 @@ export class WritePath {
   }
 
   private rejection(proposal: Proposal): Status | undefined {
-    const { raft, state, ids, ranksRevocations, requestBytesMax } = this.context;
+    const { raft, state, ids, priorityRequest, maxRequestBytes } = this.context;
     const lag = raft.committedIndex - state.appliedIndex;
-    if (lag > ENTRIES_BEHIND.value && !(ranksRevocations && mayRunBehind(proposal, lag)))
+    if (lag > ENTRIES_BEHIND.value && !(priorityRequest && mayRunBehind(proposal, lag)))
       return ERRORS.tooManyRequests;
-    if (proposalBytes(proposal, ids) > requestBytesMax) return ERRORS.requestTooLarge;
+    if (proposalBytes(proposal, ids) > maxRequestBytes) return ERRORS.requestTooLarge;
     return this.hasCapacity ? undefined : ERRORS.tooManyRequests;
   }
 
@@ -153,11 +153,11 @@ export class WritePath {
   }
 
   private checkForwarded(change: ConfChange): Status | undefined {
-    const { id, state, reachable, checksReconfigurations } = this.context;
+    const { id, state, reachable, strictReconfigCheck } = this.context;
     const { membership } = state;
     if (change.type === ConfChangeType.RemoveNode && change.nodeId === membership.cluster.onlyVoter)
       return ERRORS.memberNotEnoughStarted;
-    if (!checksReconfigurations) return undefined;
+    if (!strictReconfigCheck) return undefined;
     // The sender has checked the age of its connections. Those of a restarted leader are all new.
     const isReachable = (member: bigint) => member === id || reachable.has(member);
     return checkVoterChange({ members: membership.list(), isReachable, isConnected: isReachable }, change);

@@ -150,7 +150,7 @@ export function proposeFor(member: ServedMember, call: UnaryCall, command: RaftC
     authorize(member, call, need, (identity) => {
       const denied = checkPermissions(member.auth, member.lessor, identity, command);
       if (denied === undefined) member.propose(new UnaryProposal(call, command, identity));
-      else if (raftRequestBodyCodecs.get(command.field)!.sizeOf(command.request) > member.requestBytesMax)
+      else if (raftRequestBodyCodecs.get(command.field)!.sizeOf(command.request) > member.maxRequestBytes)
         reject(call, ERRORS.requestTooLarge);
       else if (isCurrent) reject(call, alarmError(member.alarms, command) ?? denied);
       // This member may lag behind the grant that permits the request.

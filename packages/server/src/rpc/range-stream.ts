@@ -48,7 +48,7 @@ export class RangeStreamRead implements Read, ServerStreamListener {
   }
 
   run(turn: ReadTurn): ReadProgress {
-    this.task ??= this.member.store.rangeStream(this.request, this.member.requestBytesMax);
+    this.task ??= this.member.store.rangeStream(this.request, this.member.maxRequestBytes);
     const progress = turn.run(this.task);
     this.memory.set(progress === "done" ? 0 : this.task.heldBytes);
     this.tookLong = progress === "more";

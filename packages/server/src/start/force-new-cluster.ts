@@ -14,7 +14,7 @@ import { type FoundLog, membershipAtEnd, mustNotBeRemoved, type Recovery } from 
 export interface SoleMemberSettings {
   /** The URLs of this member, which are used if the cluster does not know it. */
   readonly peerUrls: readonly string[];
-  readonly learnersMax: number;
+  readonly maxLearners: number;
 }
 
 /** Writes {@link forcedEntries} to the WAL, and commits the whole log. */
@@ -40,7 +40,7 @@ export function forcedEntries(
   log: FoundLog,
   opened: OpenedDatabase,
   recovery: Recovery,
-  { peerUrls, learnersMax }: SoleMemberSettings,
+  { peerUrls, maxLearners }: SoleMemberSettings,
 ): Entry[] {
   const { nodeId: id } = log.metadata;
   const { term, commit } = log.hardState;
@@ -50,7 +50,7 @@ export function forcedEntries(
       ? new Entry(EntryType.Normal, entry.term, entry.index, undefined)
       : entry,
   );
-  const membership = membershipAtEnd({ ...log, entries }, opened, recovery, learnersMax);
+  const membership = membershipAtEnd({ ...log, entries }, opened, recovery, maxLearners);
   mustNotBeRemoved(log, membership);
   const { members } = membership;
   const own = members.find((member) => member.id === id);

@@ -27,14 +27,14 @@ export function membershipAt(
   snapshot: MembershipSnapshot,
   entries: readonly Entry[],
   index: number,
-  learnersMax = LEGACY_LEARNERS_MAX,
+  maxLearners = LEGACY_LEARNERS_MAX,
 ): MembershipSnapshot {
   const members = new Map(snapshot.members.map((member) => [member.id, member]));
   const removed = new Set(snapshot.removed);
   let version = snapshot.version;
   for (const entry of entries) {
     if (entry.index > index) break;
-    if (entry.type === EntryType.ConfChange) change(members, removed, entry, learnersMax);
+    if (entry.type === EntryType.ConfChange) change(members, removed, entry, maxLearners);
     else version = applyRequest(members, entry) ?? version;
   }
   return { members: [...members.values()], removed: [...removed], version };
@@ -45,10 +45,10 @@ function change(
   present: Map<bigint, MemberRecord>,
   removed: Set<bigint>,
   entry: Entry,
-  learnersMax: number,
+  maxLearners: number,
 ): void {
   const change = decodeConfChange(entry.data ?? EMPTY_BYTES);
-  if (!isConfChange(change) || rejectionOf({ present, removed }, change, learnersMax) !== undefined) return;
+  if (!isConfChange(change) || rejectionOf({ present, removed }, change, maxLearners) !== undefined) return;
   const { nodeId, type } = change;
   if (type === ConfChangeType.RemoveNode) {
     present.delete(nodeId);

@@ -14,7 +14,7 @@ import { watchMethods } from "../rpc/watch-service.ts";
 interface ServiceContext extends AdmissionContext {
   readonly passwords: Passwords;
   /** The feature gate StopGRPCServiceOnDefrag. */
-  readonly stopsToDefragment?: boolean;
+  readonly stopGrpcServiceOnDefrag?: boolean;
 }
 
 export function methodTable(context: ServiceContext): MethodRow[] {
@@ -24,7 +24,7 @@ export function methodTable(context: ServiceContext): MethodRow[] {
     ...CLUSTER_METHODS,
     ...authMethods(context.passwords),
     ...healthMethods(health),
-    ...maintenanceMethods(context.stopsToDefragment ? health : undefined),
+    ...maintenanceMethods(context.stopGrpcServiceOnDefrag ? health : undefined),
     ...LEASE_METHODS,
     ...watchMethods(context.audit),
     ...concurrencyMethods(context),

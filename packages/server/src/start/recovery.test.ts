@@ -221,7 +221,7 @@ describe("forcing a new cluster", () => {
     const opened = database(2, 2, members(OWN));
     const entries = forcedEntries(found, opened, inspect(found, opened, noStore), {
       peerUrls: [],
-      learnersMax: 2,
+      maxLearners: 2,
     });
     return membershipAt(NO_MEMBERS, entries, entries.length, 2).members;
   }

@@ -81,14 +81,14 @@ export function membershipAtEnd(
   log: FoundLog,
   opened: OpenedDatabase,
   recovery: Recovery,
-  learnersMax: number,
+  maxLearners: number,
 ): MembershipSnapshot {
   const toCome = log.entries.slice(Math.max(0, opened.consistentIndex - log.snapshot.index));
   return membershipAt(
     recovery.membership ?? storedMembership(opened),
     toCome,
     Number.POSITIVE_INFINITY,
-    learnersMax,
+    maxLearners,
   );
 }
 

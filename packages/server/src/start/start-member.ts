@@ -21,7 +21,7 @@ export function startMember(
         random: settings.random,
         electionTicks: electionTicksOf(settings),
         preVote: settings.preVote,
-        catchUpEntries: settings.catchUpEntries,
+        snapshotCatchupEntries: settings.snapshotCatchupEntries,
         hardState,
         snapshot: { ...snapshot, confState: confStateOf(state.membership.list()) },
         entries,

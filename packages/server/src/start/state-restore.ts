@@ -48,7 +48,7 @@ export interface MemberSettings extends Omit<MemberOptions, "clusterId"> {
    */
   readonly leaseCheckpointIntervalMs: number | undefined;
   /** Whether checkpoints are stored in the database at any cluster version. */
-  readonly leaseCheckpointsPersist: boolean;
+  readonly leaseCheckpointPersist: boolean;
   /** Limit of the event loop's cache of database pages. */
   readonly pageCacheBytesMax: number;
   /** Limit of the current values that are kept in memory. Default: no limit. */
@@ -158,7 +158,7 @@ export class StateRestore {
       ttlSecondsMin: Math.ceil((Math.floor((3 * this.electionTicks) / 2) * heartbeatMs) / 1000),
       revokeRetryMs: requestTimeoutMs(electionMs),
       checkpointIntervalMs: this.settings.leaseCheckpointIntervalMs,
-      persistsCheckpoints: () => this.settings.leaseCheckpointsPersist || this.clusterKeepsCheckpoints(),
+      persistsCheckpoints: () => this.settings.leaseCheckpointPersist || this.clusterKeepsCheckpoints(),
     };
   }
 

@@ -53,7 +53,7 @@ export interface WorldOptions {
   readonly valueBytesMax?: number;
   readonly limits?: Partial<WatchLimits>;
   readonly progressIntervalMs?: number;
-  readonly requestBytesMax?: number;
+  readonly maxRequestBytes?: number;
 }
 
 export class WatchWorld {
@@ -82,7 +82,7 @@ export class WatchWorld {
       state: this,
       random: this.random,
       progressIntervalMs: options.progressIntervalMs ?? 600_000,
-      requestBytesMax: options.requestBytesMax ?? 1_572_864,
+      maxRequestBytes: options.maxRequestBytes ?? 1_572_864,
       histograms: new ServerMetrics(),
       wake: () => {
         this.wakes++;

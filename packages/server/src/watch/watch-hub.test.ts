@@ -123,7 +123,7 @@ test("a catching-up watch gets 1,000 revisions per response, each with the curre
 });
 
 test("watch fragments have the maximum size, and all but the last are flagged", () => {
-  const world = new WatchWorld({ requestBytesMax: -512 * 1024 + 250 });
+  const world = new WatchWorld({ maxRequestBytes: -512 * 1024 + 250 });
   const client = world.client();
   client.watch("k", NO_END, { id: 1, flags: WatchFlag.FRAGMENT });
   client.watch("k", NO_END, { id: 2 });

@@ -59,7 +59,7 @@ export interface WatchHubOptions {
   /** `--watch-progress-notify-interval`. */
   readonly progressIntervalMs: number;
   /** `--max-request-bytes`. A fragment is smaller than this plus half a MiB. */
-  readonly requestBytesMax: number;
+  readonly maxRequestBytes: number;
   /** Receive the times that sending takes. */
   readonly histograms: DeliveryHistograms;
   /** Called when there is work outside of a turn. `onTurn` must be called soon. */
@@ -110,7 +110,7 @@ export class WatchHub {
     this.limits = limits;
     this.eventLog = new EventLog(currentRevision + 1, limits.logBytesMax);
     this.reader = new HistoryReader(this.eventLog, state);
-    this.delivery = new Delivery(headersOf(state), options.requestBytesMax + FRAGMENT_EXTRA_BYTES, limits);
+    this.delivery = new Delivery(headersOf(state), options.maxRequestBytes + FRAGMENT_EXTRA_BYTES, limits);
     this.times = new DeliveryTimes(options.histograms);
     this.groups = new WatcherGroups(currentRevision, this.reader, this.delivery, state, limits);
     const { groups, eventLog, reader, delivery, times } = this;

@@ -50,7 +50,7 @@ class Play {
       missing: seed % 2 === 0,
       valueBytesMax: VALUE_BYTES_MAX[seed % 3]!,
       progressIntervalMs: 100,
-      requestBytesMax: -512 * 1024 + 80,
+      maxRequestBytes: -512 * 1024 + 80,
       ...(limits === undefined ? {} : { limits }),
     });
   }

@@ -119,7 +119,7 @@ class World {
       state: { store, backend: new FakeBackend() },
       random: new SeededRandom(1),
       progressIntervalMs: 600_000,
-      requestBytesMax: 1.5 * MIB,
+      maxRequestBytes: 1.5 * MIB,
       histograms: new ServerMetrics(),
       wake: () => {},
     });
