@@ -3,7 +3,7 @@
 import { HERE, type Logger } from "@etcd-ts/base";
 import type { CallSpan, CallTracer } from "@etcd-ts/grpc";
 import { nowMicros } from "@etcd-ts/logging";
-import type { Config } from "../config/config.ts";
+import type { Config } from "../../config/config.ts";
 import { OtlpExporter } from "./otlp-exporter.ts";
 import { RequestTracer } from "./request-tracer.ts";
 

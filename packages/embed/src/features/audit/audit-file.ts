@@ -7,7 +7,7 @@
 import type { Worker } from "node:worker_threads";
 import { HERE, type Logger, startThread } from "@etcd-ts/base";
 import type { RotationConfig } from "@etcd-ts/logging";
-import { AUDIT_BACKLOG } from "../limits.ts";
+import { AUDIT_BACKLOG } from "../../limits.ts";
 
 export interface AuditWorkerData {
   readonly path: string;

@@ -6,7 +6,7 @@ import { SERVER_VERSION } from "@etcd-ts/server";
 import type { Config } from "../config/config.ts";
 import { LoggedStartError } from "../config/start-checks.ts";
 import { BACKUP_BACKLOG } from "../limits.ts";
-import { milliseconds } from "./server-config.ts";
+import { milliseconds } from "../host/server-config.ts";
 
 /** Returns undefined if backup is off. Throws if its URL or a key is invalid. */
 export async function backupOf(config: Config, log: Logger): Promise<Backup | undefined> {

@@ -5,8 +5,8 @@ import { dirname } from "node:path";
 import { ensureDirectory, HERE, type Logger, systemReason } from "@etcd-ts/base";
 import { parseRotationConfig, type RotationConfig, Timestamps } from "@etcd-ts/logging";
 import { AuditTrail } from "@etcd-ts/server";
-import type { Config } from "../config/config.ts";
-import { LoggedStartError } from "../config/start-checks.ts";
+import type { Config } from "../../config/config.ts";
+import { LoggedStartError } from "../../config/start-checks.ts";
 import { AuditFile } from "./audit-file.ts";
 
 export interface Audit {
