@@ -306,6 +306,7 @@ function settingsOf(random: Random, valueBytesMax: number): MemberSettings {
     preVote: true,
     maxRequestBytes: 1_572_864,
     maxTxnOps: 128,
+    strictReconfigCheck: true,
     quotaBackendBytes: 0,
     snapshotCount: 50,
     snapshotCatchupEntries: 20,

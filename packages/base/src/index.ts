@@ -51,6 +51,7 @@ export {
   selectNativeGate,
   throughNativeGate,
 } from "./real-native-gate.ts";
+export * from "./real-pending-calls.ts";
 export * from "./real-shared-descriptors.ts";
 export { type Step, StepRunner } from "./real-step-runner.ts";
 export * from "./real-system-calls.ts";

@@ -1,7 +1,7 @@
 /**
  * The peer protocol: everything that members send each other over HTTP/1.1. Start at `PeerNetwork`.
  * `transport` sends raft's messages, `endpoints` serves the peer port, and `bootstrap` finds the
- * cluster of a member without data. `corruption` compares the data of the members.
+ * cluster of a member without data.
  */
 
 import { PEER_MESSAGE } from "./endpoints/endpoint-context.ts";
@@ -11,11 +11,10 @@ import { PEER_SNAPSHOT_IDLE } from "./transport/snapshot-post.ts";
 import { PEER_STREAM_QUEUE } from "./transport/stream-writer.ts";
 
 export { findCluster, type JoinedCluster } from "./bootstrap/find-cluster.ts";
-export { CorruptionMonitor } from "./corruption/corruption-monitor.ts";
 export { peerHttp } from "./endpoints/peer-http.ts";
 export { versionEndpoint } from "./endpoints/version.ts";
 export { PeerNetwork } from "./peer-network.ts";
-export { PeerClient, type PeerDialOptions } from "./transport/peer-client.ts";
+export { type HttpResult, PeerClient, type PeerDialOptions } from "./transport/peer-client.ts";
 export const PEER_LIMITS = [
   PEER_STREAM_QUEUE,
   PEER_PIPELINE_QUEUE,

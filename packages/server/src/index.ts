@@ -26,6 +26,7 @@ export type {
   WhenCommitted,
 } from "./host/host-ports.ts";
 export { MemberHost, type MemberHostOptions } from "./host/member-host.ts";
+export { MemberHandle, type MemberView } from "./host/real-member-handle.ts";
 export type { AutoCompactionMode } from "./leader/auto-compaction.ts";
 export type { LeaseTimes, PeerCall, PeerRequest, PeerResponse } from "./leader/peer-calls.ts";
 export type { LeaseRecord } from "./lease/lease.ts";

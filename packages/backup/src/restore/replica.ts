@@ -168,6 +168,7 @@ const SETTINGS: MemberSettings = {
   preVote: true,
   maxRequestBytes: 0,
   maxTxnOps: 0,
+  strictReconfigCheck: true,
   quotaBackendBytes: -1,
   snapshotCount: 0,
   snapshotCatchupEntries: 0,

@@ -15,7 +15,7 @@ import {
   type Logger,
   startThread,
 } from "@etcd-ts/base";
-import type { Member } from "@etcd-ts/server";
+import type { MemberHandle } from "@etcd-ts/server";
 import type { AppliedBatch } from "../archive/batch.ts";
 import { MemberSource } from "./member-source.ts";
 import {
@@ -56,8 +56,8 @@ export class Backup {
   }
 
   /** Must be called before the member applies its log. */
-  attach(member: Member, expectTurnEnd: () => void, differsFromPeers: Source["differsFromPeers"]): void {
-    this.source = new MemberSource(member, expectTurnEnd, differsFromPeers, (batch) => this.onBatch(batch));
+  attach(handle: MemberHandle, differsFromPeers: Source["differsFromPeers"]): void {
+    this.source = new MemberSource(handle, differsFromPeers, (batch) => this.onBatch(batch));
   }
 
   /** Must be called when the member is published. Its log then has a request from this run. */
@@ -183,9 +183,9 @@ export class Backup {
     const { worker } = this;
     const result = await this.source![method]().then(
       (value) => ({ value }),
-      (error) => ({ error: errorMessage(error) }),
+      (error) => ({ error: new Error(errorMessage(error)) }),
     );
-    if (worker === this.worker) this.send({ kind: "result", id, ...result });
+    if (worker === this.worker) this.send({ kind: "reply", id, ...result });
     else if (method === "openSnapshot") await this.source!.closeSnapshot();
   }
 }

@@ -1,15 +1,14 @@
 /** The backup thread: runs the uploader, and forwards its calls and log lines to the member. */
 
 import { parentPort, workerData } from "node:worker_threads";
-import { type Logger, resolveFields } from "@etcd-ts/base";
+import { type Logger, resolveFields, PendingCalls } from "@etcd-ts/base";
 import { Archive } from "../archive/archive.ts";
 import type { BackupSettings, FromThread, Source, ToThread } from "./protocol.ts";
 import { Uploader } from "./uploader.ts";
 
 const settings: BackupSettings = workerData;
 const TICK_MS = Math.min(250, settings.intervalMs / 4);
-const calls = new Map<number, (result: Extract<ToThread, { kind: "result" }>) => void>();
-let lastCall = 0;
+const calls = new PendingCalls();
 
 void Archive.open(settings.url, settings).then((archive) => {
   const source: Source = {
@@ -35,8 +34,8 @@ void Archive.open(settings.url, settings).then((archive) => {
         uploader.add(message.batch);
         reported = ""; // The member now assumes that there is lag.
         return send({ kind: "received", bytes: message.batch.data.length });
-      case "result":
-        return calls.get(message.id)!(message);
+      case "reply":
+        return calls.settle(message);
       case "start":
         setInterval(tick, TICK_MS);
         return tick();
@@ -52,15 +51,7 @@ function send(message: FromThread): void {
 }
 
 function remote<T>(method: keyof Source): () => Promise<T> {
-  return () =>
-    new Promise((resolve, reject) => {
-      calls.set(++lastCall, ({ id, value, error }) => {
-        calls.delete(id);
-        if (error === undefined) resolve(value as T);
-        else reject(new Error(error));
-      });
-      send({ kind: "call", id: lastCall, method });
-    });
+  return () => calls.call((id) => send({ kind: "call", id, method }));
 }
 
 function logAt(level: "info" | "warn"): Logger["info"] {

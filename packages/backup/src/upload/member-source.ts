@@ -11,7 +11,7 @@ import {
   sizeOfEntry,
   writeEntry,
 } from "@etcd-ts/proto";
-import { BarrierRead, type Member } from "@etcd-ts/server";
+import type { MemberHandle, MemberView, ServedMember } from "@etcd-ts/server";
 import type { AppliedBatch } from "../archive/batch.ts";
 import type { Source } from "./protocol.ts";
 
@@ -22,7 +22,7 @@ const CHUNK_BYTES = 1024 * 1024;
 const ABANDONED = "the snapshot was abandoned, because the database was growing toward its quota";
 
 interface OpenSnapshot {
-  readonly job: ReturnType<Member["jobs"]["openSnapshot"]>;
+  readonly job: ReturnType<ServedMember["jobs"]["openSnapshot"]>;
   /** The size of the database at which the snapshot is abandoned. */
   readonly databaseBytesMax: number;
   isComplete: boolean;
@@ -31,8 +31,8 @@ interface OpenSnapshot {
 
 export class MemberSource implements Source {
   readonly differsFromPeers: Source["differsFromPeers"];
-  private readonly member: Member;
-  private readonly expectTurnEnd: () => void;
+  private readonly handle: MemberHandle;
+  private readonly member: MemberView;
   private readonly onBatch: (batch: AppliedBatch) => void;
   private buffer = Buffer.allocUnsafeSlow(BATCH_BYTES);
   private length = 0;
@@ -41,16 +41,15 @@ export class MemberSource implements Source {
   private snapshot: OpenSnapshot | undefined;
 
   constructor(
-    member: Member,
-    expectTurnEnd: () => void,
+    handle: MemberHandle,
     differsFromPeers: Source["differsFromPeers"],
     onBatch: (batch: AppliedBatch) => void,
   ) {
     this.differsFromPeers = differsFromPeers;
-    this.member = member;
-    this.expectTurnEnd = expectTurnEnd;
+    this.handle = handle;
+    this.member = handle.view;
     this.onBatch = onBatch;
-    member.observeApplied((entry) => this.add(withoutToken(entry)));
+    this.member.observeApplied((entry) => this.add(withoutToken(entry)));
   }
 
   private add(entry: Entry): void {
@@ -84,16 +83,9 @@ export class MemberSource implements Source {
     return isLeader ? 0 : 1 + membership.list().filter((other) => other.id < id).length;
   }
 
-  catchUp(): Promise<number> {
-    const { member } = this;
-    return new Promise((resolve, reject) => {
-      member.read(
-        new BarrierRead((error) =>
-          error ? reject(new Error(error.message)) : resolve(member.backend.consistentIndex),
-        ),
-      );
-      this.expectTurnEnd();
-    });
+  async catchUp(): Promise<number> {
+    await this.handle.readBarrier();
+    return this.member.backend.consistentIndex;
   }
 
   async hasCorruptAlarm(): Promise<boolean> {
@@ -101,16 +93,14 @@ export class MemberSource implements Source {
   }
 
   openSnapshot(): ReturnType<Source["openSnapshot"]> {
-    const { member } = this;
-    return new Promise((resolve) => {
+    return this.handle.request((member, resolve) => {
       member.jobs.openSnapshot({
         onOpen: (job, bytes) => {
           const databaseBytesMax = growthLimit(bytes, member.status.quotaBytes);
           this.snapshot = { job, databaseBytesMax, isComplete: false };
           // The member may have applied more by now, so this must come from the committed root.
-          const { root, contents } = member.core.state.pinCommitted();
-          root.release();
-          resolve({ last: contents.index, revision: contents.revision });
+          const { index, revision } = this.member.committed;
+          resolve({ last: index, revision });
         },
         onChunk: ({ bytes, digest }) => {
           if (this.snapshot === undefined) return;
@@ -120,7 +110,6 @@ export class MemberSource implements Source {
           this.snapshot.isComplete = true;
         },
       });
-      this.expectTurnEnd();
     });
   }
 
@@ -130,17 +119,16 @@ export class MemberSource implements Source {
       if (snapshot === undefined) return reject(new Error(ABANDONED));
       if (snapshot.isComplete) return resolve(undefined);
       snapshot.read = { resolve, reject };
-      snapshot.job.next(CHUNK_BYTES);
-      this.expectTurnEnd();
+      this.handle.submit(() => snapshot.job.next(CHUNK_BYTES));
     });
   }
 
   async closeSnapshot(): Promise<void> {
-    if (this.snapshot === undefined) return;
-    this.snapshot.job.end();
-    this.snapshot.read?.reject(new Error(ABANDONED));
+    const { snapshot } = this;
+    if (snapshot === undefined) return;
+    this.handle.submit(() => snapshot.job.end());
+    snapshot.read?.reject(new Error(ABANDONED));
     this.snapshot = undefined;
-    this.expectTurnEnd();
   }
 }
 

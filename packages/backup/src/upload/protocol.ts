@@ -1,6 +1,6 @@
 /** What a member and its backup thread exchange. */
 
-import type { LogFields } from "@etcd-ts/base";
+import type { CallReply, LogFields } from "@etcd-ts/base";
 import type { AppliedBatch, Origin } from "../archive/batch.ts";
 
 export interface BackupSettings {
@@ -50,7 +50,7 @@ export class BackupStatus {
 
 export type ToThread =
   | { readonly kind: "batch"; readonly batch: AppliedBatch }
-  | { readonly kind: "result"; readonly id: number; readonly value?: unknown; readonly error?: string }
+  | ({ readonly kind: "reply" } & CallReply)
   | { readonly kind: "start" | "stop" };
 
 export type FromThread =

@@ -6,7 +6,7 @@ import { Readable } from "node:stream";
 import { type TestContext, test } from "node:test";
 import { SILENT_LOGGER } from "@etcd-ts/base";
 import { decodeEntry, type Entry, sizeOfEntry, writeEntry } from "@etcd-ts/proto";
-import type { Member } from "@etcd-ts/server";
+import { type Member, MemberHandle } from "@etcd-ts/server";
 import { generateIdentity, identityToRecipient } from "age-encryption";
 import { Archive } from "../archive/archive.ts";
 import { chainsOf } from "../archive/catalog.ts";
@@ -224,11 +224,7 @@ test("the last write of an idle member is archived after a crash of the thread",
       for (const index of [1, 2]) observe(entryAt(index));
     },
   };
-  backup.attach(
-    member as unknown as Member,
-    () => {},
-    async () => false,
-  );
+  backup.attach(new MemberHandle(member as unknown as Member, () => {}), async () => false);
   t.mock.timers.tick(1000);
   Reflect.get(backup, "worker").emit("error", new Error("out of memory"));
   t.mock.timers.tick(10_000);

@@ -1,16 +1,15 @@
 /** Creates the continuous backup from the flags (`--backup-url`). */
 
-import type { Backup } from "@etcd-ts/backup/member";
-import { errorMessage, HERE, type Logger, memoryOfProcess } from "@etcd-ts/base";
+import { Backup } from "@etcd-ts/backup/member";
+import { errorMessage, HERE, memoryOfProcess } from "@etcd-ts/base";
 import { SERVER_VERSION } from "@etcd-ts/server";
-import type { Config } from "../config/config.ts";
 import { LoggedStartError } from "../config/start-checks.ts";
-import { BACKUP_BACKLOG } from "../limits.ts";
 import { milliseconds } from "../host/server-config.ts";
+import { BACKUP_BACKLOG } from "../limits.ts";
+import type { Attach, LoadContext } from "./feature.ts";
 
-/** Returns undefined if backup is off. Throws if its URL or a key is invalid. */
-export async function backupOf(config: Config, log: Logger): Promise<Backup | undefined> {
-  if (config.backupUrl === "") return undefined;
+/** Rejects if the URL or a key is invalid. */
+export async function loadBackup({ config, log }: LoadContext): Promise<Attach> {
   const settings = {
     url: config.backupUrl,
     recipients: config.backupRecipients,
@@ -26,11 +25,17 @@ export async function backupOf(config: Config, log: Logger): Promise<Backup | un
       learnersMax: config.maxLearners,
     },
   };
-  try {
-    return await (await import("@etcd-ts/backup/member")).Backup.create(settings, log);
-  } catch (reason) {
+  const backup = await Backup.create(settings, log).catch((reason) => {
     const error = errorMessage(reason);
     log.fatal(HERE, "invalid --backup-url or --backup-recipients", { error });
     throw new LoggedStartError(error);
-  }
+  });
+  return ({ handle, attached }) => {
+    backup.attach(handle, attached.find((feature) => feature.differsFromPeers)!.differsFromPeers!);
+    return {
+      start: () => backup.start(),
+      stop: { "before-storage": () => backup.stop() },
+      metrics: () => backup.families(),
+    };
+  };
 }

@@ -25,9 +25,6 @@ import { SnapshotFiles } from "./snapshot-files.ts";
 import { warmValues } from "./warm-values.ts";
 
 export interface HostedMemberOptions {
-  readonly heartbeatMs: number;
-  /** `--max-snapshots`. 0 keeps all. */
-  readonly maxSnapshots: number;
   readonly clock: TurnClock;
   /** Leads to a call of `endTurn`, when everything that has already arrived is handled. */
   readonly expectTurnEnd: () => void;
@@ -74,10 +71,7 @@ export class HostedMember {
       onPublished = resolve;
     });
     this.opened = opened;
-    this.host = new MemberHost(opened.member, {
-      heartbeatMs: options.heartbeatMs,
-      onPublished,
-    });
+    this.host = new MemberHost(opened.member, { heartbeatMs: options.config.heartbeatInterval, onPublished });
     events.host = this.host;
     this.network = networkOf(opened, this.host, options);
     this.host.start(portsOf(opened, this.host, this.network, options, () => this.warmValues()));
@@ -180,9 +174,9 @@ function portsOf(
 function snapshotPort(
   { member, directory }: OpenedMember,
   host: MemberHost,
-  { maxSnapshots, log }: HostedMemberOptions,
+  { config, log }: HostedMemberOptions,
 ): SnapshotPort {
-  const files = new SnapshotFiles(directory.snap, maxSnapshots, member.metrics);
+  const files = new SnapshotFiles(directory.snap, config.maxSnapshots, member.metrics);
   const onSaved = (index: number) => {
     log.info(HERE, "saved snapshot to disk", { "snapshot-index": index });
     host.emit({ kind: "snapshot-saved", index });

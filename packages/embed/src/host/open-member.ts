@@ -44,10 +44,8 @@ export interface MemberConfig extends MemberSettings, Omit<LogSettings, "wal"> {
   /** Empty: `member/wal` in the data directory. */
   readonly walDir: string;
   readonly maxWals: number;
-  readonly maxSnapshots: number;
   readonly unsafeNoFsync: boolean;
   readonly defragmentBytesMin: number;
-  /** `--force-new-cluster` */
   readonly forceNewCluster: boolean;
   /** The advertised URLs. */
   readonly peerUrls: readonly string[];

@@ -19,25 +19,22 @@ import {
 import { GrpcServer, type Router } from "@etcd-ts/grpc";
 import { fileDescriptorLimit } from "@etcd-ts/http";
 import { nowMicros } from "@etcd-ts/logging";
-import { CorruptionMonitor, peerHttp } from "@etcd-ts/peer";
-import { addMethods, isExactFor, type Member, methodTable, Passwords, SlowRequests } from "@etcd-ts/server";
-import { auditOf } from "../features/audit/audit.ts";
+import { peerHttp } from "@etcd-ts/peer";
+import { addMethods, isExactFor, MemberHandle, methodTable, Passwords, SlowRequests } from "@etcd-ts/server";
 import { bcryptCostOf, loginsOf } from "../auth/logins.ts";
 import { PasswordPool } from "../auth/password-pool.ts";
 import { type Config, effective } from "../config/config.ts";
 import { checkPermission, type DirKind, identifyDataDir } from "../config/data-dir.ts";
 import { checkStart, LoggedStartError, reusePortReason } from "../config/start-checks.ts";
-import { usageMethods } from "../features/top/usage-service.ts";
+import { tracerOf } from "../features/feature.ts";
+import { loadFeatures } from "../features/features.ts";
 import { ClientHttp } from "../http/client-http.ts";
-import { allOf, tracingOf } from "../features/tracing/tracing.ts";
-import { backupOf } from "../features/backup.ts";
 import { bootstrap, failStart, withInitialCluster } from "./bootstrap.ts";
 import { TurnClock } from "./clock.ts";
 import { connectionLimits, DESCRIPTORS_LEFT_BY_CLIENTS } from "./connection-limits.ts";
 import { DatabaseEvents, HostedMember } from "./hosted-member.ts";
 import { ClientListeners, ClientSockets, type ListenerParts } from "./listen.ts";
-import { type OpenedMember, openMember } from "./open-member.ts";
-import { peerDialOptions } from "./peer-dial-options.ts";
+import { openMember } from "./open-member.ts";
 import { PeerListeners } from "./peer-listener.ts";
 import { memberConfigOf, milliseconds } from "./server-config.ts";
 import { StartLogger } from "./start-logger.ts";
@@ -49,11 +46,9 @@ const REQUEST_OVERHEAD_BYTES = 512 * 1024;
 export interface RunningServer {
   /** The configuration in effect, with real ports in place of port 0. */
   readonly config: Config;
-  readonly member: Member;
+  readonly handle: MemberHandle;
   /** The client services, for in-process calls. */
   readonly router: Router;
-  /** Must be called after work is given to `member` from outside a request. */
-  expectTurnEnd(): void;
   /** Finishes running calls, and then writes everything to the disk. */
   stop(): Promise<void>;
 }
@@ -83,9 +78,7 @@ export async function runServer(requested: Config, log: Logger, hooks: ServerHoo
   startLogger.starting(kind);
   const { config, found } =
     kind === "empty" ? await bootstrap(listed, log) : { config: listed, found: undefined };
-  const openConsole = config.console ? (await import("@etcd-ts/console")).consoles.member : undefined;
-  const audit = auditOf(config, log, onFatal);
-  const backup = await backupOf(config, log);
+  const attachFeatures = await loadFeatures({ config, log, onFatal });
   const logins = loginsOf(config, log);
   const bcryptCost = bcryptCostOf(config, log);
   const clock = new TurnClock();
@@ -93,12 +86,12 @@ export async function runServer(requested: Config, log: Logger, hooks: ServerHoo
   const memberConfig = { ...memberConfigOf(config, log, found), slow, logins, clock, onDirectoryLocked };
   const events = new DatabaseEvents(onFatal);
   const opened = await openMember(memberConfig, events, log, startLogger);
-  const { member } = opened;
-  const corruption = await checkCorruption(opened, config, log, () => expectTurnEnd());
-  const autoDefrag = await autoDefragOf(member, config, log, () => expectTurnEnd());
-  const tracing = tracingOf(config, log);
+  const { member, clusterId, isNew } = opened;
+  const expectTurnEnd = () => server.expectTurnEnd();
+  const handle = new MemberHandle(member, expectTurnEnd);
+  const features = await attachFeatures({ handle, clusterId, isNew, reader: opened.database.reader });
   const budget = new ByteBudget(clientBytesOf(config.clientMemoryMegabytes, memoryOfProcess()));
-  const server = new GrpcServer({
+  const server: GrpcServer = new GrpcServer({
     budget,
     maxReceiveMessageBytes: config.maxRequestBytes + REQUEST_OVERHEAD_BYTES,
     maxConcurrentStreams: config.maxConcurrentStreams,
@@ -106,15 +99,11 @@ export async function runServer(requested: Config, log: Logger, hooks: ServerHoo
     keepaliveIntervalMs: milliseconds(config.grpcKeepaliveInterval),
     keepaliveTimeoutMs: milliseconds(config.grpcKeepaliveTimeout),
     slowCallMonitor: slow,
-    tracer: allOf([tracing?.tracer, audit?.trail]),
+    tracer: tracerOf(features),
     onTurnEnd: () => host.endTurn(),
     onUnexpected: (error) => logFailure(log, error),
   });
-  const expectTurnEnd = () => server.expectTurnEnd();
-  backup?.attach(member, expectTurnEnd, () => corruption!.differsFromPeers());
   const host = new HostedMember(opened, events, {
-    heartbeatMs: memberConfig.heartbeatMs,
-    maxSnapshots: config.maxSnapshots,
     clock,
     expectTurnEnd,
     log,
@@ -130,17 +119,17 @@ export async function runServer(requested: Config, log: Logger, hooks: ServerHoo
   });
   const services = {
     member,
-    audit: audit?.trail,
+    audit: features.find(({ auditTrail }) => auditTrail)?.auditTrail,
     passwords: new Passwords(passwordPool),
     stopGrpcServiceOnDefrag: config.featureGates.isOn("StopGRPCServiceOnDefrag"),
   };
-  addMethods(server, [...methodTable(services), ...usageMethods(server)], services);
-  const http = new ClientHttp({ backup, openConsole, config, log, member, server, budget, expectTurnEnd });
+  const featureMethods = features.flatMap((feature) => feature.methods?.(server) ?? []);
+  addMethods(server, [...methodTable(services), ...featureMethods], services);
+  const http = new ClientHttp({ config, log, member, handle, features, server });
   const listeners = clientListeners({ config, log, sockets, limits, server, http });
-  const { clusterId } = opened;
   const snapDirectory = opened.directory.snap;
-  const endpoints = { ...autoDefrag?.endpoints };
-  const forPeers = { endpoints, member, clusterId, network: host.network, snapDirectory, log, expectTurnEnd };
+  const endpoints = Object.fromEntries(features.flatMap(({ peerRoutes = {} }) => Object.entries(peerRoutes)));
+  const forPeers = { endpoints, handle, clusterId, network: host.network, snapDirectory, log };
   // A peer's connection has traffic in one direction only: requests are read, and streams are
   // written.
   const { raftReadTimeout, raftWriteTimeout } = effective(config);
@@ -155,61 +144,11 @@ export async function runServer(requested: Config, log: Logger, hooks: ServerHoo
   startLogger.ready();
   hooks.onReady?.();
   startLogger.serving();
-  backup?.start();
-  void autoDefrag?.run();
-  corruption?.start();
+  for (const feature of features) feature.start?.();
   if (opened.isCold) host.warmValues();
   if (member.auth.enabled) passwordPool.begin();
-  const parts = {
-    config,
-    log,
-    server,
-    listeners,
-    http,
-    host,
-    member,
-    peers,
-    passwordPool,
-    autoDefrag,
-    tracing,
-    audit,
-    backup,
-    corruption,
-  };
-  return { config, member, router: server, expectTurnEnd, stop: () => stopServer(parts) };
-}
-
-/** Runs the initial check if it is enabled. Returns undefined if nothing compares hashes. */
-async function checkCorruption(
-  { member, clusterId, database, isNew }: OpenedMember,
-  config: Config,
-  logger: Logger,
-  expectTurnEnd: () => void,
-): Promise<CorruptionMonitor | undefined> {
-  const { featureGates, corruptCheckTime, compactHashCheckTime } = config;
-  const checksNow = featureGates.isOn("InitialCorruptCheck") && !isNew;
-  const checksCompactions = featureGates.isOn("CompactHashCheck");
-  if (!checksNow && !checksCompactions && corruptCheckTime === 0 && config.backupUrl === "") return undefined;
-  const monitor = new CorruptionMonitor({
-    member,
-    clusterId,
-    reader: database.reader,
-    connecting: peerDialOptions(config, logger),
-    logger,
-    periodicIntervalMs: milliseconds(corruptCheckTime),
-    compactionIntervalMs: checksCompactions ? milliseconds(compactHashCheckTime) : 0,
-    expectTurnEnd,
-  });
-  if (checksNow) await monitor.checkInitial();
-  return monitor;
-}
-
-async function autoDefragOf(member: Member, config: Config, logger: Logger, expectTurnEnd: () => void) {
-  if (!config.autoDefrag) return undefined;
-  const { AutoDefrag } = await import("../features/auto-defrag/auto-defrag.ts");
-  const connecting = peerDialOptions(config, logger);
-  const retentionMs = milliseconds(config.emergencyCompactionRetention);
-  return new AutoDefrag({ member, connecting, retentionMs, logger, expectTurnEnd });
+  const parts = { config, log, server, listeners, http, host, handle, peers, passwordPool, features };
+  return { config, handle, router: server, stop: () => stopServer(parts) };
 }
 
 /** Checks the configuration and binds all addresses, before the member's data is opened. */

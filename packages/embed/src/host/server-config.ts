@@ -65,7 +65,6 @@ export function memberConfigOf(config: Config, log: Logger, joined: JoinedCluste
     quotaBackendBytes: config.quotaBackendBytes,
     snapshotCount: config.snapshotCount,
     snapshotCatchupEntries: config.snapshotCatchupEntries,
-    maxSnapshots: config.maxSnapshots,
     maxWals: config.maxWals,
     maxLearners: config.maxLearners,
     strictReconfigCheck: config.strictReconfigCheck,

@@ -4,18 +4,14 @@
  */
 
 import { setTimeout as wait } from "node:timers/promises";
-import type { Backup } from "@etcd-ts/backup/member";
 import type { Logger } from "@etcd-ts/base";
 import type { GrpcServer } from "@etcd-ts/grpc";
-import type { CorruptionMonitor } from "@etcd-ts/peer";
 import type { Status } from "@etcd-ts/proto";
-import { type Member, requestTimeoutMs } from "@etcd-ts/server";
-import type { Audit } from "../features/audit/audit.ts";
+import { type MemberHandle, requestTimeoutMs } from "@etcd-ts/server";
 import type { PasswordPool } from "../auth/password-pool.ts";
 import type { Config } from "../config/config.ts";
-import type { AutoDefrag } from "../features/auto-defrag/auto-defrag.ts";
+import { type Feature, stopFeatures } from "../features/feature.ts";
 import type { ClientHttp } from "../http/client-http.ts";
-import type { Tracing } from "../features/tracing/tracing.ts";
 import type { HostedMember } from "./hosted-member.ts";
 import type { ClientListeners } from "./listen.ts";
 import type { PeerListeners } from "./peer-listener.ts";
@@ -32,40 +28,34 @@ export interface ServerParts {
   readonly listeners: ClientListeners;
   readonly http: ClientHttp;
   readonly host: HostedMember;
-  readonly member: Member;
-  readonly backup?: Backup | undefined;
+  readonly handle: MemberHandle;
   readonly peers: PeerListeners;
   readonly passwordPool: PasswordPool;
-  readonly autoDefrag: AutoDefrag | undefined;
-  readonly tracing: Tracing | undefined;
-  readonly corruption: CorruptionMonitor | undefined;
-  readonly audit: Audit | undefined;
+  readonly features: readonly Feature[];
 }
 
 export async function stopServer(parts: ServerParts): Promise<void> {
-  const { config, log, server, listeners, http, host, peers, passwordPool, tracing, audit } = parts;
+  const { config, log, server, listeners, http, host, peers, passwordPool, features } = parts;
   const stopLogger = new StopLogger(log, config);
   const endsAtMs = performance.now() + requestTimeoutMs(config.electionTimeout);
   const leftMs = () => endsAtMs - performance.now();
   stopLogger.closing();
-  parts.autoDefrag?.stop();
-  parts.corruption?.stop();
+  await stopFeatures(features, "before-drain");
   listeners.close();
   server.drain();
   http.drain();
   await until(() => !server.awaitsCalls && !http.awaitsResponses, leftMs());
   // Only watches and similar streams are left. They have received the last events by now.
-  await Promise.all([http.stop(leftMs()), server.stop(leftMs())]);
+  await Promise.all([http.stop(leftMs()), stopFeatures(features, "with-streams"), server.stop(leftMs())]);
   await lastProposals(parts, Math.max(leftMs(), LAST_PROPOSALS_MS));
   await transferLeadership(parts, stopLogger);
   stopLogger.listenersClosed();
-  await parts.backup?.stop();
+  await stopFeatures(features, "before-storage");
   await passwordPool.stop();
   await host.stop();
   peers.close();
   stopLogger.peersClosed();
-  await tracing?.exporter.close();
-  await audit?.file.close();
+  await stopFeatures(features, "last");
   stopLogger.closed();
 }
 
@@ -73,17 +63,17 @@ export async function stopServer(parts: ServerParts): Promise<void> {
  * If this member leads, transfers the leadership to another voter, so that clients need not wait
  * for an election.
  */
-async function transferLeadership({ server, member }: ServerParts, stopLogger: StopLogger): Promise<void> {
+async function transferLeadership({ handle }: ServerParts, stopLogger: StopLogger): Promise<void> {
+  const member = handle.view;
   const { leader } = member.status;
   const successor = leader === member.id ? member.successor() : undefined;
   const voters = member.membership.voters().length;
   if (successor === undefined) return stopLogger.transferSkipped(member.id, leader, voters);
   stopLogger.transferStarting(member.id, successor);
   const begunAtMs = performance.now();
-  const error = await new Promise<Status | undefined>((resolve) => {
-    member.moveLeader(successor, resolve);
-    server.expectTurnEnd();
-  });
+  const error = await handle.request<Status | undefined>((leading, resolve) =>
+    leading.moveLeader(successor, resolve),
+  );
   if (error === undefined) stopLogger.transferFinished(member.id, successor, performance.now() - begunAtMs);
   else stopLogger.transferFailed(member.id, error.message);
 }
@@ -92,10 +82,10 @@ async function transferLeadership({ server, member }: ServerParts, stopLogger: S
  * Waits for the proposals of ended calls. For example, a cancelled lock call must still remove its
  * key from the line.
  */
-function lastProposals({ server, member }: ServerParts, leftMs: number): Promise<void> {
+function lastProposals({ server, handle }: ServerParts, leftMs: number): Promise<void> {
   return until(() => {
     server.expectTurnEnd();
-    return member.pendingProposals === 0;
+    return handle.view.pendingProposals === 0;
   }, leftMs);
 }
 

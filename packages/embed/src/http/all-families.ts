@@ -1,6 +1,5 @@
 /** Collects all metrics for `/metrics`. */
 
-import type { Backup } from "@etcd-ts/backup/member";
 import type { ByteBudget } from "@etcd-ts/base";
 import { counter, type Family, gauge, labelled, type Sample } from "@etcd-ts/base";
 import type { GrpcServer } from "@etcd-ts/grpc";
@@ -13,25 +12,25 @@ import {
   trafficOf,
 } from "@etcd-ts/http";
 import { type Member, serverFamilies } from "@etcd-ts/server";
+import type { Config } from "../config/config.ts";
+import type { Feature } from "../features/feature.ts";
 import { type FeatureGates, GATE_NAMES, GATES } from "../flags/feature-gates.ts";
 import type { CheckCounters } from "./checks.ts";
 import type { HealthCounters } from "./health.ts";
 
 export interface MetricsSources {
   readonly member: Member;
-  readonly backup?: Backup | undefined;
+  readonly features: readonly Feature[];
   readonly server: GrpcServer;
-  readonly budget: ByteBudget;
-  readonly gates: FeatureGates;
-  /** `--metrics=extensive`. */
-  readonly extensive: boolean;
+  readonly config: Config;
   readonly health: HealthCounters;
   readonly checks: readonly CheckCounters[];
 }
 
 export function familyCollector(sources: MetricsSources): () => Family[] {
   const processes = new ProcessFamilies(new GcObserver());
-  const durations = sources.extensive ? new CallDurations(sources.server.counters()) : undefined;
+  const durations =
+    sources.config.metrics === "extensive" ? new CallDurations(sources.server.counters()) : undefined;
   return () => {
     const counters = sources.server.counters();
     const { receivedBytes, sentBytes } = trafficOf(counters);
@@ -45,9 +44,9 @@ export function familyCollector(sources: MetricsSources): () => Family[] {
       ...(durations === undefined ? [] : [durations.family(counters)]),
       ...healthFamilies(sources.health.success, sources.health.failures),
       ...checkFamilies(sources.checks),
-      ...programFamilies(sources.gates),
-      ...clientMemoryFamilies(sources.budget),
-      ...(sources.backup?.families() ?? []),
+      ...programFamilies(sources.config.featureGates),
+      ...clientMemoryFamilies(sources.server.options.budget),
+      ...sources.features.flatMap((feature) => feature.metrics?.() ?? []),
       ...processes.families(),
     ];
   };

@@ -13,7 +13,8 @@ import {
   type RequestUrl,
   respondWithError,
 } from "@etcd-ts/http";
-import { type ProbedMember, probe } from "./health.ts";
+import type { MemberHandle } from "@etcd-ts/server";
+import { probe } from "./health.ts";
 
 /** Calls `onEnd` once, with undefined or with the reason why the check failed. */
 type Check = (onEnd: (failure: string | undefined) => void) => void;
@@ -38,17 +39,17 @@ export class CheckEndpoints {
   private readonly log: Logger;
   private readonly kinds: ReadonlyMap<CheckKind, Checks>;
 
-  constructor(probed: ProbedMember, log: Logger) {
+  constructor(handle: MemberHandle, log: Logger) {
     this.log = log;
     this.kinds = new Map([
-      ["livez", new Map([["serializable_read", readCheck(probed, false)]])],
+      ["livez", new Map([["serializable_read", readCheck(handle, false)]])],
       [
         "readyz",
         new Map([
-          ["data_corruption", corruptionCheck(probed)],
-          ["linearizable_read", readCheck(probed, true)],
-          ["non_learner", learnerCheck(probed)],
-          ["serializable_read", readCheck(probed, false)],
+          ["data_corruption", corruptionCheck(handle)],
+          ["linearizable_read", readCheck(handle, true)],
+          ["non_learner", learnerCheck(handle)],
+          ["serializable_read", readCheck(handle, false)],
         ]),
       ],
     ]);
@@ -120,14 +121,14 @@ export class CheckEndpoints {
   }
 }
 
-function readCheck(probed: ProbedMember, linearizable: boolean): Check {
-  return (onEnd) => probe(probed, linearizable, (error) => onEnd(error?.message));
+function readCheck(handle: MemberHandle, linearizable: boolean): Check {
+  return (onEnd) => probe(handle, linearizable, (error) => onEnd(error?.message));
 }
 
-function corruptionCheck({ member }: ProbedMember): Check {
-  return (onEnd) => onEnd(member.alarms.isActive(ALARM_CORRUPT) ? "alarm activated: CORRUPT" : undefined);
+function corruptionCheck({ view }: MemberHandle): Check {
+  return (onEnd) => onEnd(view.alarms.isActive(ALARM_CORRUPT) ? "alarm activated: CORRUPT" : undefined);
 }
 
-function learnerCheck({ member }: ProbedMember): Check {
-  return (onEnd) => onEnd(member.isLearner ? "not supported for learner" : undefined);
+function learnerCheck({ view }: MemberHandle): Check {
+  return (onEnd) => onEnd(view.isLearner ? "not supported for learner" : undefined);
 }

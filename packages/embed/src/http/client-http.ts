@@ -3,9 +3,7 @@
  * metrics (`http-endpoints.md` 1).
  */
 
-import type { Backup } from "@etcd-ts/backup/member";
-import type { ByteBudget, Logger } from "@etcd-ts/base";
-import type { consoles } from "@etcd-ts/console";
+import type { Logger } from "@etcd-ts/base";
 import type { GrpcServer } from "@etcd-ts/grpc";
 import {
   addProfiles,
@@ -21,26 +19,24 @@ import {
 } from "@etcd-ts/http";
 import { Gateway, GatewaySockets } from "@etcd-ts/json-gateway";
 import { versionEndpoint } from "@etcd-ts/peer";
-import type { Member } from "@etcd-ts/server";
+import type { Member, MemberHandle } from "@etcd-ts/server";
 import type { Config } from "../config/config.ts";
+import type { Feature } from "../features/feature.ts";
 import { type AccessRules, corsFields, enforceAccessRules } from "./access.ts";
 import { familyCollector } from "./all-families.ts";
 import { callsPage, eventsPage } from "./call-pages.ts";
 import { CheckEndpoints } from "./checks.ts";
 import { debugVarsEndpoint } from "./debug-vars.ts";
-import { type HealthCounters, HealthEndpoint, type ProbedMember } from "./health.ts";
+import { HealthEndpoint } from "./health.ts";
 
 export interface ClientHttpParts {
   readonly config: Config;
   readonly log: Logger;
   readonly member: Member;
-  readonly backup?: Backup | undefined;
+  readonly handle: MemberHandle;
+  readonly features: readonly Feature[];
   /** The gRPC server with the services that the gateway calls. */
   readonly server: GrpcServer;
-  /** The memory budget of the whole process. */
-  readonly budget: ByteBudget;
-  readonly openConsole?: typeof consoles.member | undefined;
-  expectTurnEnd(): void;
 }
 
 const GATEWAY_ROOT = "/v3/";
@@ -51,30 +47,18 @@ export class ClientHttp {
   readonly clients: HttpService;
   /** For ports that serve only metrics and health. */
   readonly metrics: HttpService;
-  readonly health: HealthCounters = { success: 0, failures: 0 };
-  readonly checks: CheckEndpoints;
-  private readonly gateway: Gateway | undefined;
-  private readonly console: ReturnType<typeof consoles.member> | undefined;
+  /** Created at its first use. */
+  private gateway: Gateway | undefined;
   private drained: Promise<unknown> = Promise.resolve();
 
   constructor(parts: ClientHttpParts) {
-    const { config, log, member } = parts;
-    const probed: ProbedMember = { member, expectTurnEnd: parts.expectTurnEnd };
-    const health = new HealthEndpoint(probed, this.health, log);
-    this.checks = new CheckEndpoints(probed, log);
+    const { config, log, member, handle, features } = parts;
+    const health = new HealthEndpoint(handle, log);
+    const checks = new CheckEndpoints(handle, log);
     const forMetrics = new Routes();
     const forClients = new Routes();
     const metrics = new MetricsEndpoint(
-      familyCollector({
-        member,
-        server: parts.server,
-        budget: parts.budget,
-        backup: parts.backup,
-        gates: config.featureGates,
-        extensive: config.metrics === "extensive",
-        health: this.health,
-        checks: this.checks.counters,
-      }),
+      familyCollector({ ...parts, health: health.counters, checks: checks.counters }),
     );
     for (const routes of [forMetrics, forClients]) {
       routes.add("/metrics", (exchange) => metrics.serve(exchange));
@@ -82,7 +66,7 @@ export class ClientHttp {
         "/health",
         onlyGet((exchange, url) => health.serve(exchange, url)),
       );
-      this.checks.addTo(routes);
+      checks.addTo(routes);
     }
     forClients.add("/version", onlyGet(versionEndpoint(member)));
     forClients.add("/debug/vars", onlyGet(debugVarsEndpoint(() => member.raftStatus())));
@@ -97,20 +81,13 @@ export class ClientHttp {
       hosts: config.hostWhitelist,
       certificatesAreUsers: () => config.clientCertAuth && config.enableGrpcGateway && member.auth.enabled,
     };
-    this.gateway = config.enableGrpcGateway || config.console ? gatewayOf(parts) : undefined;
-    if (config.enableGrpcGateway) addGateway(forClients, this.gateway!);
-    const options = { budget: parts.budget, onUnexpected: parts.server.options.onUnexpected };
-    this.console = parts.openConsole?.({
-      budget: parts.budget,
-      gateway: (exchange, url) => this.gateway!.serve(exchange, url),
-      pages: (exchange, url) => forMetrics.serve(exchange, url),
-      ownUrls: config.advertiseClientUrls.map(({ text }) => text),
-      clusterUrls: () => member.membership.list().flatMap(({ clientUrls }) => clientUrls),
-      hosts: config.hostWhitelist,
-      caFiles: [config.trustedCaFile, config.peerTrustedCaFile].filter((path) => path !== ""),
-      onUnexpected: (error) => options.onUnexpected?.(error),
-    });
-    if (this.console !== undefined) forClients.add("/console/", this.console.serve);
+    const gateway = () => (this.gateway ??= gatewayOf(parts));
+    if (config.enableGrpcGateway) addGateway(forClients, gateway());
+    for (const feature of features) {
+      const routes = feature.clientRoutes?.(parts.server, gateway, forMetrics) ?? {};
+      for (const [path, handler] of Object.entries(routes)) forClients.add(path, handler);
+    }
+    const options = { budget: parts.server.options.budget, onUnexpected: parts.server.options.onUnexpected };
     this.clients = httpService(options, (exchange) =>
       serveRequest(exchange, forClients, (url) => enforceAccessRules(access, exchange, url)),
     );
@@ -136,7 +113,6 @@ export class ClientHttp {
    */
   async stop(graceMs: number): Promise<void> {
     this.gateway?.endStreams();
-    this.console?.close();
     let timer: NodeJS.Timeout | undefined;
     const passed = new Promise<void>((resolve) => {
       timer = setTimeout(resolve, graceMs);

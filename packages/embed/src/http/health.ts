@@ -6,7 +6,7 @@
 import { HERE, type Logger } from "@etcd-ts/base";
 import { type Exchange, PLAIN_TEXT, type RequestUrl, respondWithError } from "@etcd-ts/http";
 import type { Status } from "@etcd-ts/proto";
-import { ProbeRead, type ServedMember } from "@etcd-ts/server";
+import { type MemberHandle, type MemberView, ProbeRead } from "@etcd-ts/server";
 
 /** Number of responses since the start. */
 export interface HealthCounters {
@@ -14,28 +14,21 @@ export interface HealthCounters {
   failures: number;
 }
 
-export interface ProbedMember {
-  readonly member: ServedMember;
-  /** Called when a read begins outside of the gRPC engine's turn. */
-  expectTurnEnd(): void;
-}
-
 const ALARM_NONE = 0;
 const ALARM_NAMES: Readonly<Record<number, string>> = { 1: "NOSPACE", 2: "CORRUPT" };
 
 export class HealthEndpoint {
-  private readonly probed: ProbedMember;
-  private readonly counters: HealthCounters;
+  readonly counters: HealthCounters = { success: 0, failures: 0 };
+  private readonly handle: MemberHandle;
   private readonly log: Logger;
 
-  constructor(probed: ProbedMember, counters: HealthCounters, log: Logger) {
-    this.probed = probed;
-    this.counters = counters;
+  constructor(handle: MemberHandle, log: Logger) {
+    this.handle = handle;
     this.log = log;
   }
 
   serve(exchange: Exchange, { query }: RequestUrl): void {
-    const { member } = this.probed;
+    const member = this.handle.view;
     const serializable = query.get("serializable") === "true";
     const alarm = activeAlarm(member, query.getAll("exclude"));
     if (alarm !== undefined) {
@@ -47,7 +40,7 @@ export class HealthEndpoint {
       this.log.warn(HERE, "serving /health false; no leader");
       return this.fail(exchange, "RAFT NO LEADER");
     }
-    probe(this.probed, !serializable, (error) => {
+    probe(this.handle, !serializable, (error) => {
       if (error === undefined) this.succeed(exchange);
       else {
         this.log.warn(HERE, "serving /health false; Range fails", { error: error.message });
@@ -71,12 +64,11 @@ export class HealthEndpoint {
 }
 
 export function probe(
-  probed: ProbedMember,
+  handle: MemberHandle,
   linearizable: boolean,
   onEnd: (error: Status | undefined) => void,
 ): void {
-  probed.member.read(new ProbeRead(probed.member, linearizable, onEnd));
-  probed.expectTurnEnd();
+  handle.submit((member) => member.read(new ProbeRead(member, linearizable, onEnd)));
 }
 
 interface ActiveAlarm {
@@ -84,7 +76,7 @@ interface ActiveAlarm {
   readonly name: string;
 }
 
-function activeAlarm(member: ServedMember, excluded: readonly string[]): ActiveAlarm | undefined {
+function activeAlarm(member: MemberView, excluded: readonly string[]): ActiveAlarm | undefined {
   for (const { memberId, alarm } of member.alarms.list(ALARM_NONE)) {
     const name = ALARM_NAMES[alarm] ?? "UNKNOWN";
     if (!excluded.includes(name)) return { memberId, name };

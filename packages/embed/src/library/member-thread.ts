@@ -10,6 +10,7 @@ import {
   closeNativeGate,
   createDescriptorTable,
   createNativeGate,
+  PendingCalls,
 } from "@etcd-ts/base";
 import type {
   FlagTexts,
@@ -39,10 +40,9 @@ export class MemberThread {
   readonly calls = new ThreadCalls((requests) => this.worker.postMessage(requests));
   private readonly worker: Worker;
   private readonly listener: MemberThreadListener;
-  private readonly pending = new Map<number, { resolve(value: unknown): void; reject(error: Error): void }>();
+  private readonly pending = new PendingCalls();
   private readonly exited: Promise<void>;
   private readonly nativeGate = createNativeGate();
-  private lastId = 0;
   private isTerminated = false;
   /** Set when the thread begins to end. */
   private endReason: Error | undefined;
@@ -73,7 +73,7 @@ export class MemberThread {
       if (openGates.size === 0) process.off("exit", closeGates);
       this.onFailure(new Error("the member's thread has exited"));
       this.calls.onThreadExit();
-      for (const { reject } of this.pending.values()) reject(this.endReason!);
+      this.pending.rejectAll(this.endReason!);
       closeDescriptorTable(descriptors);
     });
   }
@@ -84,12 +84,8 @@ export class MemberThread {
     ...args: Parameters<MemberCommands[Name]>
   ): ReturnType<MemberCommands[Name]>;
   call(command: keyof MemberCommands, ...args: unknown[]): Promise<unknown> {
-    return new Promise((resolve, reject) => {
-      if (this.endReason !== undefined) throw this.endReason;
-      const id = ++this.lastId;
-      this.worker.postMessage({ id, command, args } satisfies MemberRequest);
-      this.pending.set(id, { resolve, reject });
-    });
+    if (this.endReason !== undefined) return Promise.reject(this.endReason);
+    return this.pending.call((id) => this.worker.postMessage({ id, command, args } satisfies MemberRequest));
   }
 
   /** Stops the member gracefully, and ends the thread. `terminate` can cut that short. */
@@ -124,12 +120,7 @@ export class MemberThread {
     else if (message.kind === "calls")
       for (const response of message.responses) this.calls.onResponse(response);
     else if (message.kind === "removed") this.listener.onRemoved();
-    else {
-      const { resolve, reject } = this.pending.get(message.id)!;
-      this.pending.delete(message.id);
-      if (message.kind === "result") resolve(message.value);
-      else reject(localError(message.error));
-    }
+    else this.pending.settle({ ...message, error: message.error && localError(message.error) });
   }
 }
 

@@ -7,14 +7,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { parentPort, workerData } from "node:worker_threads";
 import { closeNativeGate, selectDescriptorTable, selectNativeGate, splitHostPort } from "@etcd-ts/base";
 import { drainOutputs } from "@etcd-ts/logging";
-import {
-  createCompactionRequest,
-  createLeaseRevokeRequest,
-  type RaftBodies,
-  type RaftField,
-  RaftRequestField,
-} from "@etcd-ts/proto";
-import { InternalProposal } from "@etcd-ts/server";
+import { createCompactionRequest, createLeaseRevokeRequest, RaftRequestField } from "@etcd-ts/proto";
 import type { Config } from "../config/config.ts";
 import { type RunningServer, runServer } from "../host/run-server.ts";
 import { addressesOf, configure, withAdvertisedUrls } from "./member-config.ts";
@@ -63,9 +56,9 @@ const commands: MemberCommands = {
 
   async serve(initialCluster) {
     resumeStart(initialCluster);
-    const { member, router } = await running;
+    const { handle, router } = await running;
     calls = new ServedCalls(router, (responses) => send({ kind: "calls", responses }));
-    return member.id;
+    return handle.view.id;
   },
 
   async stop() {
@@ -76,7 +69,7 @@ const commands: MemberCommands = {
 
   async progress(delayMs) {
     await delay(delayMs);
-    const { status, membership } = (await running).member;
+    const { status, membership } = (await running).handle.view;
     return { ...status, voters: membership.voters().length };
   },
 
@@ -84,11 +77,13 @@ const commands: MemberCommands = {
 
   dropConnections: async () => faults.dropClientConnections(),
 
-  expireLease: (id) => propose(RaftRequestField.leaseRevoke, createLeaseRevokeRequest({ id })),
+  expireLease: async (id) =>
+    (await running).handle.propose(RaftRequestField.leaseRevoke, createLeaseRevokeRequest({ id })),
 
   async compact(requested) {
-    const revision = requested ?? (await running).member.store.currentRevision;
-    await propose(RaftRequestField.compaction, createCompactionRequest({ revision }));
+    const { handle } = await running;
+    const revision = requested ?? handle.view.store.currentRevision;
+    await handle.propose(RaftRequestField.compaction, createCompactionRequest({ revision }));
     return revision;
   },
 };
@@ -96,19 +91,6 @@ const commands: MemberCommands = {
 function waitForCluster(config: Config): Promise<Config> {
   return new Promise((resolve) => {
     resumeStart = (initialCluster = config.initialCluster) => resolve({ ...config, initialCluster });
-  });
-}
-
-/** Proposes as the member itself, so that no credentials are needed while auth is enabled. */
-async function propose<F extends RaftField>(field: F, request: RaftBodies[F]): Promise<void> {
-  const { member, expectTurnEnd } = await running;
-  await new Promise<void>((resolve, reject) => {
-    member.propose(
-      new InternalProposal(field, request, (error) =>
-        error === undefined ? resolve() : reject(new Error(error.message)),
-      ),
-    );
-    expectTurnEnd();
   });
 }
 
@@ -134,7 +116,7 @@ parentPort!.on("message", (message: MemberRequest | CallRequest[]) => {
   }
   const { id, command, args } = message;
   Reflect.apply(commands[command], undefined, args).then(
-    (value: unknown) => send({ kind: "result", id, value }),
-    (error: Error) => send({ kind: "error", id, error }),
+    (value: unknown) => send({ kind: "reply", id, value }),
+    (error: Error) => send({ kind: "reply", id, error }),
   );
 });

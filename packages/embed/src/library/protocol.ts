@@ -1,5 +1,6 @@
 /** The messages between an application and the worker thread of an embedded member. */
 
+import type { CallReply } from "@etcd-ts/base";
 import type { ChannelCallOptions } from "@etcd-ts/client/node";
 import type { Status } from "@etcd-ts/proto";
 
@@ -51,8 +52,7 @@ export interface MemberRequest {
 }
 
 export type MemberMessage =
-  | { readonly kind: "result"; readonly id: number; readonly value: unknown }
-  | { readonly kind: "error"; readonly id: number; readonly error: Error }
+  | ({ readonly kind: "reply" } & CallReply)
   | { readonly kind: "log"; readonly line: string }
   | { readonly kind: "calls"; readonly responses: readonly CallResponse[] }
   | { readonly kind: "removed" };

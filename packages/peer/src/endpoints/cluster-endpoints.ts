@@ -9,12 +9,12 @@ import { type Exchange, JSON_TYPE, only, onlyGet, respondWithError } from "@etcd
 import { ERRORS, type Status } from "@etcd-ts/proto";
 import {
   authorize,
-  BarrierRead,
   encodeMemberRecord,
   HashKvRead,
   hex,
   type MemberRecord,
   promoteMember,
+  type ServedMember,
 } from "@etcd-ts/server";
 import type { PeerHttpParts } from "./endpoint-context.ts";
 
@@ -27,7 +27,7 @@ export function addClusterEndpoints(routes: Routes, parts: PeerHttpParts): void 
     "/members",
     onlyGet((exchange) => {
       setClusterIdHeader(exchange, parts);
-      exchange.respond(200, [JSON_TYPE], encodeMembers(parts.member.membership.list()));
+      exchange.respond(200, [JSON_TYPE], encodeMembers(parts.handle.view.membership.list()));
     }),
   );
   routes.add(
@@ -60,7 +60,7 @@ function encodeMembers(members: readonly MemberRecord[]): string {
 }
 
 /** Another member requests this for its client, and sends the client's token. */
-function promote(exchange: Exchange, { member, expectTurnEnd }: PeerHttpParts, text: string): void {
+function promote(exchange: Exchange, { handle }: PeerHttpParts, text: string): void {
   if (!/^\d{1,20}$/.test(text)) return respondWithError(exchange, 404, `member ${text} not found in cluster`);
   const onRejected = (error: Pick<Status, "message">) => {
     const [status, reason] = PROMOTION_ERRORS.get(error.message) ?? [];
@@ -76,16 +76,17 @@ function promote(exchange: Exchange, { member, expectTurnEnd }: PeerHttpParts, t
     finished: false,
     fail: (_code: number, message: string) => onRejected({ message }),
   };
-  authorize(member, caller, "admin", () =>
-    promoteMember(member, BigInt(text), {
-      get gone() {
-        return exchange.gone;
-      },
-      onApplied: (members) => exchange.respond(200, [JSON_TYPE], encodeMembers(members)),
-      onRejected,
-    }),
+  handle.submit((member) =>
+    authorize(member, caller, "admin", () =>
+      promoteMember(member, BigInt(text), {
+        get gone() {
+          return exchange.gone;
+        },
+        onApplied: (members) => exchange.respond(200, [JSON_TYPE], encodeMembers(members)),
+        onRejected,
+      }),
+    ),
   );
-  expectTurnEnd();
 }
 
 /** By the text for clients: the status, and the text for members if it differs. */
@@ -95,15 +96,16 @@ const PROMOTION_ERRORS = new Map<string, readonly [number, string?]>([
   [ERRORS.learnerNotReady.message, [412]],
 ]);
 
-function serveDowngrade(exchange: Exchange, { member, expectTurnEnd }: PeerHttpParts): void {
-  member.read(
-    new BarrierRead((error) => {
-      if (error !== undefined)
-        return respondWithError(exchange, 500, `failed linearized read: ${error.message}`);
-      exchange.respond(200, [["Content-Type", "text/plain"]], String(member.membership.downgrade.enabled));
-    }),
+function serveDowngrade(exchange: Exchange, { handle }: PeerHttpParts): void {
+  handle.readBarrier().then(
+    () =>
+      exchange.respond(
+        200,
+        [["Content-Type", "text/plain"]],
+        String(handle.view.membership.downgrade.enabled),
+      ),
+    (error: Error) => respondWithError(exchange, 500, `failed linearized read: ${error.message}`),
   );
-  expectTurnEnd();
 }
 
 function serveHash(exchange: Exchange, parts: PeerHttpParts): void {
@@ -113,7 +115,7 @@ function serveHash(exchange: Exchange, parts: PeerHttpParts): void {
   exchange.readBody(BODY_BYTES_MAX, (body) => {
     const revision = body === undefined ? undefined : revisionOf(body.toString());
     if (revision === undefined) return respondWithError(exchange, 400, "error unmarshalling request");
-    hashAt(exchange, parts, revision);
+    parts.handle.submit((member) => hashAt(exchange, parts, member, revision));
   });
 }
 
@@ -128,9 +130,9 @@ function revisionOf(json: string): number | undefined {
   }
 }
 
-function hashAt(exchange: Exchange, parts: PeerHttpParts, revision: number): void {
-  parts.member.read(
-    new HashKvRead(parts.member, revision, {
+function hashAt(exchange: Exchange, parts: PeerHttpParts, member: ServedMember, revision: number): void {
+  member.read(
+    new HashKvRead(member, revision, {
       isGone: () => exchange.gone,
       onEnd: (outcome) => {
         if (outcome.error !== undefined)
@@ -147,7 +149,6 @@ function hashAt(exchange: Exchange, parts: PeerHttpParts, revision: number): voi
       },
     }),
   );
-  parts.expectTurnEnd();
 }
 
 /** Between members, errors of the store have another prefix. */

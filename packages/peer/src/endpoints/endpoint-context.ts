@@ -3,7 +3,7 @@
 import { HERE, type Limit, type Logger } from "@etcd-ts/base";
 import type { Handler } from "@etcd-ts/http";
 import { decodeMessage, type Message } from "@etcd-ts/proto";
-import { hex, type ServedMember } from "@etcd-ts/server";
+import { hex, type MemberHandle } from "@etcd-ts/server";
 import type { PeerNetwork } from "../peer-network.ts";
 
 export const PEER_MESSAGE: Limit = {
@@ -15,7 +15,7 @@ export const PEER_MESSAGE: Limit = {
 };
 
 export interface PeerHttpParts {
-  readonly member: ServedMember;
+  readonly handle: MemberHandle;
   readonly clusterId: bigint;
   readonly network: PeerNetwork;
   /** The directory for databases from the leader. */
@@ -23,8 +23,6 @@ export interface PeerHttpParts {
   readonly log: Logger;
   /** The endpoints of optional features, by path. */
   readonly endpoints?: Readonly<Record<string, Handler>>;
-  /** Called when work begins outside of the gRPC engine's turn. */
-  expectTurnEnd(): void;
 }
 
 export function decodedMessage(bytes: Buffer): Message | undefined {
@@ -36,8 +34,8 @@ export function decodedMessage(bytes: Buffer): Message | undefined {
 }
 
 /** Whether the message is for this member and comes from a member of the cluster. */
-export function isFromMember(message: Message, { log, member, network }: PeerHttpParts): boolean {
-  if (message.to === member.id && network.knows(message.from)) return true;
+export function isFromMember(message: Message, { log, handle, network }: PeerHttpParts): boolean {
+  if (message.to === handle.view.id && network.knows(message.from)) return true;
   log.warn(HERE, "ignored a raft message from an unknown member", {
     "remote-peer-id": hex(message.from),
     "message-type": message.type,

@@ -3,6 +3,7 @@ import { test } from "node:test";
 import type { Handler, Routes } from "@etcd-ts/http";
 import { FakeExchange } from "@etcd-ts/http/testing";
 import { decodeLeaseInternalResponse } from "@etcd-ts/proto";
+import { type Member, MemberHandle } from "@etcd-ts/server";
 import type { PeerHttpParts } from "./endpoint-context.ts";
 import { addLeaseEndpoints, LeaseKeysResponse } from "./lease-endpoints.ts";
 
@@ -41,7 +42,8 @@ function firstStep({ isCertain = true, appliedIndex = 9, exists = true }): strin
     add: (path: string, handler: Handler) =>
       path === "/leases" && Reflect.apply(handler, undefined, [exchange]),
   };
-  addLeaseEndpoints(routes as unknown as Routes, { member, expectTurnEnd() {} } as unknown as PeerHttpParts);
+  const handle = new MemberHandle(member as unknown as Member, () => {});
+  addLeaseEndpoints(routes as unknown as Routes, { handle } as PeerHttpParts);
   return steps[0];
 }
 

@@ -43,11 +43,11 @@ export function addLeaseEndpoints(routes: Routes, parts: PeerHttpParts): void {
   );
 }
 
-type Responder<R> = (exchange: Exchange, member: ServedMember, request: R, expectTurnEnd: () => void) => void;
+type Responder<R> = (exchange: Exchange, member: ServedMember, request: R) => void;
 
 /** When these endpoints reject a method, they do not list the allowed ones. */
 function leaseHandler<R>(
-  parts: PeerHttpParts,
+  { handle }: PeerHttpParts,
   decode: (bytes: Uint8Array) => R,
   leaseOf: (request: R) => bigint,
   respond: Responder<R>,
@@ -58,17 +58,17 @@ function leaseHandler<R>(
       if (body === undefined) return respondWithError(exchange, 413, "request body too large");
       const request = decoded(decode, body);
       if (request === undefined) return respondWithError(exchange, 400, "error unmarshalling request");
-      const { member, expectTurnEnd } = parts;
       const onApplied = (error: Status | undefined) => {
         if (error !== undefined) respondWithError(exchange, 408, NOT_CAUGHT_UP);
-        else respond(exchange, member, request, expectTurnEnd);
+        else handle.submit((member) => respond(exchange, member, request));
       };
       // The member's time, on which its certainty depends, is exact only at the end of a turn.
-      member.atTurnEnd(() => {
-        if (isCurrent(member, leaseOf(request))) onApplied(undefined);
-        else member.read(new BarrierRead(onApplied));
-      });
-      expectTurnEnd();
+      handle.submit((member) =>
+        member.atTurnEnd(() => {
+          if (isCurrent(member, leaseOf(request))) onApplied(undefined);
+          else member.read(new BarrierRead(onApplied));
+        }),
+      );
     });
   };
 }
@@ -91,12 +91,7 @@ function decoded<R>(decode: (bytes: Uint8Array) => R, body: Uint8Array): R | und
   }
 }
 
-function renew(
-  exchange: Exchange,
-  member: ServedMember,
-  { id }: { id: bigint },
-  expectTurnEnd: () => void,
-): void {
+function renew(exchange: Exchange, member: ServedMember, { id }: { id: bigint }): void {
   renewLease(member, id, (outcome) => {
     if (outcome.error === undefined)
       exchange.respond(
@@ -107,14 +102,12 @@ function renew(
     else if (outcome.error === ERRORS.leaseNotFound) respondWithError(exchange, 404, "lease not found");
     else respondWithError(exchange, 400, "not a primary lessor");
   });
-  expectTurnEnd();
 }
 
 function serveTimeToLive(
   exchange: Exchange,
   member: ServedMember,
   { leaseTimeToLiveRequest: request }: { leaseTimeToLiveRequest: LeaseTimeToLiveRequest | undefined },
-  expectTurnEnd: () => void,
 ): void {
   // If the request is empty, upstream never responds (known bugs).
   if (request === undefined) return respondWithError(exchange, 400, "error unmarshalling request");
@@ -129,7 +122,6 @@ function serveTimeToLive(
     grantedTtl: status.ttlSeconds,
   };
   member.read(new LeaseKeysResponse(exchange, times, request.keys ? lessor.keysOf(request.id) : []));
-  expectTurnEnd();
 }
 
 /** Responds with a lease and its keys. There can be millions, so every turn encodes only some. */

@@ -19,7 +19,7 @@ import {
   Message,
   MessageType,
 } from "@etcd-ts/proto";
-import { hex } from "@etcd-ts/server";
+import { hex, type Member, MemberHandle } from "@etcd-ts/server";
 import type { PeerHttpParts } from "./endpoint-context.ts";
 import { peerRoutes } from "./peer-http.ts";
 
@@ -88,7 +88,8 @@ function partsFor(path: string, passed: Passed): PeerHttpParts {
     },
   };
   const log = { warn() {}, info() {} };
-  const parts = { member, clusterId: CLUSTER, network, snapDirectory: "", log, expectTurnEnd() {} };
+  const handle = new MemberHandle(member as unknown as Member, () => {});
+  const parts = { handle, clusterId: CLUSTER, network, snapDirectory: "", log };
   // The handlers use nothing else of them.
   return parts as unknown as PeerHttpParts;
 }

@@ -24,7 +24,7 @@ export function peerHttp(parts: PeerHttpParts, options: Http1ServerOptions): Htt
 
 export function peerRoutes(parts: PeerHttpParts): Routes {
   const routes = new Routes();
-  routes.add("/version", onlyGet(versionEndpoint(parts.member)));
+  routes.add("/version", onlyGet(versionEndpoint(parts.handle.view)));
   addClusterEndpoints(routes, parts);
   addLeaseEndpoints(routes, parts);
   addRaftEndpoints(routes, parts);

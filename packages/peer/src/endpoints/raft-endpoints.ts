@@ -73,11 +73,11 @@ function checkSender(exchange: Exchange, clusterId: string): Rejection | undefin
 
 function logRejection(
   exchange: Exchange,
-  { log, member, clusterId }: PeerHttpParts,
+  { log, handle, clusterId }: PeerHttpParts,
   { line }: Rejection,
 ): void {
   log.warn(HERE, line, {
-    "local-member-id": hex(member.id),
+    "local-member-id": hex(handle.view.id),
     "local-member-cluster-id": hex(clusterId),
     "local-member-server-version": SERVER_VERSION,
     "local-member-server-minimum-cluster-version": MIN_CLUSTER_VERSION,

@@ -81,7 +81,7 @@ class SnapshotReceipt implements BodyListener {
     if (!isFromMember(message, this.parts))
       return this.reject(500, "failed to process raft message (no such peer)");
     this.message = message;
-    this.parts.member.metrics.peer(message.from).receivedSnapshots.begin();
+    this.parts.handle.view.metrics.peer(message.from).receivedSnapshots.begin();
     this.parts.log.info(HERE, "receiving database snapshot", {
       ...this.fields,
       "incoming-snapshot-message-size-bytes": this.messageBytes,
@@ -102,9 +102,9 @@ class SnapshotReceipt implements BodyListener {
   }
 
   private deliver(message: Message, { path, syncMs }: KeptDatabase): void {
-    const { log, member, network } = this.parts;
+    const { log, handle, network } = this.parts;
     const tookMs = performance.now() - this.begunAtMs;
-    const { metrics } = member;
+    const { metrics } = handle.view;
     metrics.peer(message.from).receivedSnapshots.end(true, tookMs);
     metrics.receivedSnapFsync.observe(syncMs / 1000);
     metrics.receivedSnapSave.observe(tookMs / 1000);
@@ -123,8 +123,8 @@ class SnapshotReceipt implements BodyListener {
   private fail(reason: string): void {
     const { database, message } = this;
     if (database === undefined) return;
-    const { log, member } = this.parts;
-    member.metrics.peer(message!.from).receivedSnapshots.end(false, 0);
+    const { log, handle } = this.parts;
+    handle.view.metrics.peer(message!.from).receivedSnapshots.end(false, 0);
     void database.drop();
     log.warn(HERE, "failed to save incoming database snapshot", {
       ...this.fields,
@@ -139,10 +139,10 @@ class SnapshotReceipt implements BodyListener {
   }
 
   private get fields() {
-    const { member } = this.parts;
+    const { handle } = this.parts;
     const { from, snapshot } = this.message!;
     return {
-      "local-member-id": hex(member.id),
+      "local-member-id": hex(handle.view.id),
       "remote-snapshot-sender-id": hex(from),
       "incoming-snapshot-index": snapshot!.metadata.index,
     };

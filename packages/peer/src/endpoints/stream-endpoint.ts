@@ -16,18 +16,18 @@ export const STREAM_ROOT = "/raft/stream/";
 export function openStream(
   exchange: Exchange,
   path: string,
-  { log, member, clusterId, network }: PeerHttpParts,
+  { log, handle, clusterId, network }: PeerHttpParts,
 ): void {
   const [type, fromText, ...more] = path.slice(STREAM_ROOT.length).split("/");
   const kind = [APPENDS, MESSAGES].find((it) => it.path === type);
   if (kind === undefined || more.length > 0) return respondWithError(exchange, 404, "invalid path");
   const from = parseHexId(fromText);
   if (from === undefined) return respondWithError(exchange, 404, "invalid from");
-  if (member.membership.isRemoved(from)) return respondWithError(exchange, 410, "removed member");
+  if (handle.view.membership.isRemoved(from)) return respondWithError(exchange, 410, "removed member");
   const ids = {
-    "local-member-id": hex(member.id),
+    "local-member-id": hex(handle.view.id),
     "remote-peer-id-from": hex(from),
-    "remote-peer-id-stream-handler": hex(member.id),
+    "remote-peer-id-stream-handler": hex(handle.view.id),
     "cluster-id": hex(clusterId),
   };
   if (!network.knows(from)) {
@@ -35,7 +35,7 @@ export function openStream(
     return respondWithError(exchange, 404, "error sender not found");
   }
   const to = exchange.header("x-raft-to") ?? "";
-  if (to !== hex(member.id)) {
+  if (to !== hex(handle.view.id)) {
     log.warn(HERE, "ignored streaming request; ID mismatch", {
       ...ids,
       "remote-peer-id-header": to,

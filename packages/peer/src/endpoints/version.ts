@@ -1,9 +1,9 @@
 /** `/version`: the versions of the server, the cluster and the storage. */
 
 import { type Handler, JSON_TYPE } from "@etcd-ts/http";
-import { SERVER_VERSION, type ServedMember } from "@etcd-ts/server";
+import { type MemberView, SERVER_VERSION } from "@etcd-ts/server";
 
-export function versionEndpoint(member: ServedMember): Handler {
+export function versionEndpoint(member: MemberView): Handler {
   return (exchange) => {
     const versions = {
       etcdserver: SERVER_VERSION,

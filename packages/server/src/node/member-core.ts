@@ -57,8 +57,6 @@ export class MemberCore implements RaftSink, StateContext {
   readonly options: MemberOptions;
   readonly maxRequestBytes: number;
   readonly appendBytesMax: number;
-  readonly priorityRequest: boolean;
-  readonly strictReconfigCheck: boolean;
   readonly electionMs: number;
   /** The longest time that a request may take. */
   readonly requestTimeoutMs: number;
@@ -106,8 +104,6 @@ export class MemberCore implements RaftSink, StateContext {
     this.restore = parts.restore;
     this.maxRequestBytes = options.maxRequestBytes;
     this.appendBytesMax = options.appendBytesMax ?? APPEND_BYTES_MAX;
-    this.priorityRequest = options.priorityRequest ?? false;
-    this.strictReconfigCheck = options.strictReconfigCheck ?? true;
     this.electionMs = electionTicks * heartbeatMs;
     this.requestTimeoutMs = requestTimeoutMs(this.electionMs);
     this.clock = clock;

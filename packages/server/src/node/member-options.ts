@@ -1,4 +1,4 @@
-/** The settings of a member. */
+/** The settings of a member. One that comes from a flag unchanged has the name of the flag. */
 
 import type { Clock, Logger } from "@etcd-ts/base";
 import type { CheckpointPace } from "@etcd-ts/mvcc";
@@ -17,13 +17,11 @@ export interface MemberOptions {
   readonly maxTxnOps: number;
   readonly quotaBackendBytes: number;
   readonly snapshotCount: number;
-  /** `--snapshot-catchup-entries`. */
   readonly snapshotCatchupEntries: number;
   readonly maxLearners: number;
-  /** `--initial-election-tick-advance`. Default: true. */
+  /** Default: true. */
   readonly initialElectionTickAdvance?: boolean;
-  /** `--strict-reconfig-check`. Default: true. */
-  readonly strictReconfigCheck?: boolean;
+  readonly strictReconfigCheck: boolean;
   /** How often checkpoints of the index are written. Undefined: none is written or read. */
   readonly checkpointPace: CheckpointPace | undefined;
   /** How many keys a slice of a large write visits before other work gets a turn. */

@@ -36,6 +36,7 @@ import { MemberCore, type MemberParts } from "./member-core.ts";
 import type { MemberOptions } from "./member-options.ts";
 import type { RaftStatus } from "./raft-driver.ts";
 import type { MemberStatus, ServedMember } from "./served-member.ts";
+import type { StateContents } from "./state-machine.ts";
 import { TurnLoop } from "./turn-loop.ts";
 
 export class Member implements ServedMember {
@@ -44,10 +45,8 @@ export class Member implements ServedMember {
   private readonly loop: TurnLoop;
   readonly id: bigint;
   readonly maxRequestBytes: number;
-  readonly maxTxnOps: number;
+  readonly options: MemberOptions;
   readonly requestTimeoutMs: number;
-  /** `--strict-reconfig-check` */
-  readonly strictReconfigCheck: boolean;
   readonly effects: Effects;
   readonly clock: Clock;
   readonly metrics: ServerMetrics;
@@ -65,9 +64,8 @@ export class Member implements ServedMember {
     this.loop = new TurnLoop(core);
     this.id = core.id;
     this.maxRequestBytes = core.maxRequestBytes;
-    this.maxTxnOps = options.maxTxnOps;
+    this.options = options;
     this.requestTimeoutMs = core.requestTimeoutMs;
-    this.strictReconfigCheck = core.strictReconfigCheck;
     this.effects = core.effects;
     this.clock = core.clock;
     this.metrics = core.metrics;
@@ -187,6 +185,11 @@ export class Member implements ServedMember {
 
   get headers(): Headers {
     return this.core.state.headers;
+  }
+
+  /** What the database file contains. The member may have applied more. */
+  get committed(): StateContents {
+    return this.core.state.committed;
   }
 
   hasQuotaFor(cost: number): boolean {

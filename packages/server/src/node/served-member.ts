@@ -20,6 +20,7 @@ import type { MembershipChange } from "../proposal/membership-changes.ts";
 import type { Proposal } from "../proposal/proposal.ts";
 import type { Read } from "../read/read.ts";
 import type { WatchHub } from "../watch/watch-hub.ts";
+import type { MemberOptions } from "./member-options.ts";
 
 export interface ServedMember extends GuardedMember, AuthMember {
   readonly id: bigint;
@@ -28,7 +29,7 @@ export interface ServedMember extends GuardedMember, AuthMember {
   readonly alarms: AlarmStore;
   readonly headers: Headers;
   readonly maxRequestBytes: number;
-  readonly maxTxnOps: number;
+  readonly options: MemberOptions;
   readonly status: MemberStatus;
   readonly lessor: Lessor;
   readonly watches: WatchHub;
@@ -56,8 +57,6 @@ export interface ServedMember extends GuardedMember, AuthMember {
   changeMembership(change: MembershipChange): void;
   /** For how long this member could reach the other one. Undefined if it cannot. */
   reachableForMs(member: bigint): number | undefined;
-  /** `--strict-reconfig-check` */
-  readonly strictReconfigCheck: boolean;
   /**
    * The share of the leader's log that a member has, from 0 to 1. Undefined if raft does not know
    * the member, or if this member does not lead.

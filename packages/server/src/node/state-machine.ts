@@ -128,7 +128,7 @@ export class StateMachine implements ApplierContext {
   private applyWaitsForPages = false;
   private isRetired = false;
   /** Contents of the committed root, and of the root after the batch that is being written. */
-  private committed: StateContents;
+  committed: StateContents;
   private committing: StateContents;
 
   constructor(options: MemberOptions, restored: RestoredState, start: StateStart, context: StateContext) {

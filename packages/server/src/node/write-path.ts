@@ -30,6 +30,7 @@ import {
 import { InternalProposal, type Proposal } from "../proposal/proposal.ts";
 import { ProposalQueue } from "../proposal/proposal-queue.ts";
 import type { RequestIds } from "../proposal/request-ids.ts";
+import type { MemberOptions } from "./member-options.ts";
 import type { RaftDriver } from "./raft-driver.ts";
 import type { ReachableMembers } from "./reachable-members.ts";
 import type { StateMachine } from "./state-machine.ts";
@@ -52,12 +53,7 @@ export interface WriteContext {
   readonly maxRequestBytes: number;
   readonly appendBytesMax: number;
   readonly requestTimeoutMs: number;
-  /**
-   * Feature gate `PriorityRequest`: leases can still be revoked while other writes are rejected.
-   */
-  readonly priorityRequest: boolean;
-  /** `--strict-reconfig-check` */
-  readonly strictReconfigCheck: boolean;
+  readonly options: MemberOptions;
   readonly raftLogger: RaftLogger;
 }
 
@@ -96,9 +92,9 @@ export class WritePath {
   }
 
   private rejection(proposal: Proposal): Status | undefined {
-    const { raft, state, ids, priorityRequest, maxRequestBytes } = this.context;
+    const { raft, state, ids, options, maxRequestBytes } = this.context;
     const lag = raft.committedIndex - state.appliedIndex;
-    if (lag > ENTRIES_BEHIND.value && !(priorityRequest && mayRunBehind(proposal, lag)))
+    if (lag > ENTRIES_BEHIND.value && !(options.priorityRequest && mayRunBehind(proposal, lag)))
       return ERRORS.tooManyRequests;
     if (proposalBytes(proposal, ids) > maxRequestBytes) return ERRORS.requestTooLarge;
     return this.hasCapacity ? undefined : ERRORS.tooManyRequests;
@@ -153,11 +149,11 @@ export class WritePath {
   }
 
   private checkForwarded(change: ConfChange): Status | undefined {
-    const { id, state, reachable, strictReconfigCheck } = this.context;
+    const { id, state, reachable, options } = this.context;
     const { membership } = state;
     if (change.type === ConfChangeType.RemoveNode && change.nodeId === membership.cluster.onlyVoter)
       return ERRORS.memberNotEnoughStarted;
-    if (!strictReconfigCheck) return undefined;
+    if (!options.strictReconfigCheck) return undefined;
     // The sender has checked the age of its connections. Those of a restarted leader are all new.
     const isReachable = (member: bigint) => member === id || reachable.has(member);
     return checkVoterChange({ members: membership.list(), isReachable, isConnected: isReachable }, change);

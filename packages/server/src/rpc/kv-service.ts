@@ -40,7 +40,7 @@ export const KV_METHODS: readonly MethodRow[] = [
     access: "per-request",
     screen: screenTxn,
     cost: costOfTxn,
-    validate: (request, member) => validateTxn(request, member.maxTxnOps),
+    validate: (request, member) => validateTxn(request, member.options.maxTxnOps),
     handle: onTxn,
   }),
   replicated(compact, RaftRequestField.compaction),
@@ -86,7 +86,7 @@ const DECODED_OP_BYTES = 300;
  * others get their errors in upstream's order.
  */
 function screenTxn(bytes: Uint8Array, member: ServedMember, call: Call): Status | undefined {
-  const largeOps = LARGE_TXN_FACTOR * member.maxTxnOps;
+  const largeOps = LARGE_TXN_FACTOR * member.options.maxTxnOps;
   const opsMax = Math.max(TXN_OPS_IN_TOTAL.value, largeOps);
   const ops = countTxnOps(bytes, opsMax);
   if (ops > opsMax) return ERRORS.tooManyOps;

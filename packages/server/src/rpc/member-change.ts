@@ -27,7 +27,8 @@ export function addMember(
   isLearner: boolean,
   waiter: ChangeWaiter,
 ): MemberRecord {
-  const check = () => (member.strictReconfigCheck ? additionError(viewOf(member), isLearner) : undefined);
+  const check = () =>
+    member.options.strictReconfigCheck ? additionError(viewOf(member), isLearner) : undefined;
   const id = computeMemberId(peerUrls, "", Math.floor(member.clock.unixSeconds()));
   const added = { id, peerUrls, isLearner, name: "", clientUrls: [] };
   const type = isLearner ? ConfChangeType.AddLearnerNode : ConfChangeType.AddNode;
@@ -37,7 +38,7 @@ export function addMember(
 
 export function removeMember(member: ServedMember, id: bigint, waiter: ChangeWaiter): void {
   const check = () => {
-    if (member.strictReconfigCheck) return removalError(viewOf(member), id);
+    if (member.options.strictReconfigCheck) return removalError(viewOf(member), id);
     // No member could apply the removal of the last voter, or start with it in its log.
     return member.membership.cluster.onlyVoter === id ? ERRORS.memberNotEnoughStarted : undefined;
   };
@@ -68,7 +69,7 @@ export function promoteMember(member: ServedMember, id: bigint, caller: ChangeWa
   const share = member.shareOfLog(id);
   if (share === undefined) return waiter.onRejected(ERRORS.memberNotFound);
   if (share < LEARNER_IS_READY_FROM) return waiter.onRejected(ERRORS.learnerNotReady);
-  const check = () => (member.strictReconfigCheck ? promotionError(viewOf(member)) : undefined);
+  const check = () => (member.options.strictReconfigCheck ? promotionError(viewOf(member)) : undefined);
   member.changeMembership({
     type: ConfChangeType.AddNode,
     nodeId: id,

@@ -132,6 +132,7 @@ function settingsOf({
     preVote: true,
     maxRequestBytes: 1_572_864,
     maxTxnOps: 128,
+    strictReconfigCheck: true,
     quotaBackendBytes,
     snapshotCount: 10_000,
     snapshotCatchupEntries: 5000,

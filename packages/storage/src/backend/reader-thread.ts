@@ -5,7 +5,7 @@
  */
 
 import type { Worker } from "node:worker_threads";
-import { startThread } from "@etcd-ts/base";
+import { PendingCalls, startThread } from "@etcd-ts/base";
 import type { CommittedRoot, PageFetch, PageNode } from "./backend-types.ts";
 import type { RecordHashOptions } from "./database-hash.ts";
 import type { ReaderReply, ReaderRequest } from "./reader-work.ts";
@@ -55,11 +55,6 @@ export interface SnapshotReading {
   end(): void;
 }
 
-interface Waiter {
-  readonly resolve: (reply: ReaderReply) => void;
-  readonly reject: (error: Error) => void;
-}
-
 /** Number of the file that the thread opens by itself. */
 const FIRST_FILE = 1;
 
@@ -71,8 +66,7 @@ export class ReaderThread {
   /** By file: a received database can have another page size than the one before. */
   private readonly pageBytes: Map<number, number>;
   private readonly listener: ReaderThreadListener;
-  private readonly waiters = new Map<number, Waiter>();
-  private nextJob = 1;
+  private readonly jobs = new PendingCalls();
   private onChunk: VisitChunk | undefined;
   private onLoaded: (() => void) | undefined;
   private closing: (() => void) | undefined;
@@ -130,12 +124,12 @@ export class ReaderThread {
   }
 
   snapshot(root: CommittedRoot, { omitsDigest = false } = {}): SnapshotReading {
-    const job = this.nextJob++;
+    const job = this.jobs.nextId();
     this.post({ kind: "snapshot", job, root: plain(root), omitsDigest });
     return {
       bytes: root.highWaterMark * this.pageBytes.get(root.file)!,
       next: async (bytesMax) =>
-        chunkOf(await this.sendFor(job, { kind: "next-snapshot-chunk", job, bytesMax })),
+        chunkOf(await this.send(() => ({ kind: "next-snapshot-chunk", job, bytesMax }), job)),
       end: () => this.post({ kind: "end-snapshot", job }),
     };
   }
@@ -167,19 +161,9 @@ export class ReaderThread {
     this.worker?.postMessage(request);
   }
 
-  private send(request: (job: number) => ReaderRequest): Promise<ReaderReply> {
-    const job = this.nextJob++;
-    return this.sendFor(job, request(job));
-  }
-
-  private sendFor(job: number, request: ReaderRequest): Promise<ReaderReply> {
-    return new Promise((resolve, reject) => {
-      if (this.ended !== undefined) reject(this.ended);
-      else {
-        this.waiters.set(job, { resolve, reject });
-        this.post(request);
-      }
-    });
+  private send(request: (job: number) => ReaderRequest, job?: number): Promise<ReaderReply> {
+    if (this.ended !== undefined) return Promise.reject(this.ended);
+    return this.jobs.call((id) => this.post(request(id)), job);
   }
 
   private onReply(reply: ReaderThreadReply): void {
@@ -199,7 +183,7 @@ export class ReaderThread {
       case "hashed":
       case "file-opened":
       case "snapshot-chunk":
-        this.complete(reply.job, reply);
+        this.jobs.settle({ id: reply.job, value: reply });
         return;
       case "closed":
         this.ended = new Error("the reader thread is closed");
@@ -227,16 +211,10 @@ export class ReaderThread {
     this.post({ kind: "end-load" });
   }
 
-  private complete(job: number, reply: ReaderReply): void {
-    this.waiters.get(job)?.resolve(reply);
-    this.waiters.delete(job);
-  }
-
   private fail(error: Error): void {
     if (this.ended !== undefined) return;
     this.ended = error;
-    for (const waiter of this.waiters.values()) waiter.reject(error);
-    this.waiters.clear();
+    this.jobs.rejectAll(error);
     this.onOpened?.();
     this.listener.onFailure(error);
     this.closing?.();

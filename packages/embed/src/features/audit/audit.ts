@@ -2,25 +2,18 @@
 
 import { closeSync, openSync } from "node:fs";
 import { dirname } from "node:path";
-import { ensureDirectory, HERE, type Logger, systemReason } from "@etcd-ts/base";
-import { parseRotationConfig, type RotationConfig, Timestamps } from "@etcd-ts/logging";
+import { ensureDirectory, HERE, systemReason } from "@etcd-ts/base";
+import { parseRotationConfig, Timestamps } from "@etcd-ts/logging";
 import { AuditTrail } from "@etcd-ts/server";
-import type { Config } from "../../config/config.ts";
 import { LoggedStartError } from "../../config/start-checks.ts";
+import type { Attach, LoadContext } from "../feature.ts";
 import { AuditFile } from "./audit-file.ts";
 
-export interface Audit {
-  readonly trail: AuditTrail;
-  readonly file: AuditFile;
-}
-
 /**
- * Returns undefined if the audit log is off. Throws if the file cannot be opened: an operator who
- * needs an audit does not want a server without one.
+ * Throws if the file cannot be opened: an operator who needs an audit wants no server without one.
  */
-export function auditOf(config: Config, log: Logger, onFailure: (error: Error) => void): Audit | undefined {
+export function loadAudit({ config, log, onFatal }: LoadContext): Attach {
   const { auditLogFile: path } = config;
-  if (path === "") return undefined;
   const reject = (error: string): never => {
     log.fatal(HERE, "failed to open the audit log", { path, error });
     throw new LoggedStartError(error);
@@ -34,19 +27,11 @@ export function auditOf(config: Config, log: Logger, onFailure: (error: Error) =
     return reject(systemReason(error));
   }
   log.info(HERE, "enabled the audit log", { path });
-  return openAudit(path, rotation.value, log, onFailure);
-}
-
-function openAudit(
-  path: string,
-  rotation: RotationConfig,
-  log: Logger,
-  onFailure: (error: Error) => void,
-): Audit {
   const timeText = millisecondClock();
   const lostLine = (count: number) => `{"time":"${timeText()}","lost_lines":${count}}\n`;
-  const file = new AuditFile({ path, rotation, log, lostLine, onFailure });
-  return { file, trail: new AuditTrail(file.write, timeText) };
+  const file = new AuditFile({ path, rotation: rotation.value, log, lostLine, onFailure: onFatal });
+  const trail = new AuditTrail(file.write, timeText);
+  return () => ({ tracer: trail, auditTrail: trail, stop: { last: () => file.close() } });
 }
 
 /** Formats the time once per millisecond, since many lines share one. */

@@ -1,56 +1,64 @@
 /** `--auto-defrag`: connects the `SpacePolicy` to a running member, its peers and a timer. */
 
 import { setTimeout as delay } from "node:timers/promises";
-import { errorMessage, HERE, humanBytes, type Logger } from "@etcd-ts/base";
-import { type Handler, JSON_TYPE, onlyGet } from "@etcd-ts/http";
-import { PeerClient, type PeerDialOptions } from "@etcd-ts/peer";
+import { errorMessage, HERE, humanBytes } from "@etcd-ts/base";
+import { JSON_TYPE, onlyGet } from "@etcd-ts/http";
+import { PeerClient } from "@etcd-ts/peer";
 import {
   AlarmAction,
   AlarmType,
   createAlarmRequest,
   createCompactionRequest,
   ERRORS,
-  type RaftBodies,
-  type RaftField,
+  type PrefixesResponse,
   RaftRequestField,
 } from "@etcd-ts/proto";
-import { hex, InternalProposal, type Member, type MemberRecord, runDefragmentation } from "@etcd-ts/server";
-import { largestPrefixes } from "../top/largest-prefixes.ts";
+import {
+  hex,
+  type MemberHandle,
+  type MemberRecord,
+  type MemberView,
+  runDefragmentation,
+} from "@etcd-ts/server";
+import { peerDialOptions } from "../../host/peer-dial-options.ts";
+import { milliseconds } from "../../host/server-config.ts";
+import type { Attach, AttachContext, Feature } from "../feature.ts";
+import { PrefixesRead } from "../top/largest-prefixes.ts";
 import { type SpaceMember, SpacePolicy, type SpaceReport, type SpaceState } from "./space-policy.ts";
-
-export interface AutoDefragOptions {
-  readonly member: Member;
-  readonly connecting: PeerDialOptions;
-  /** The history that an emergency compaction keeps. 0 disables it. */
-  readonly retentionMs: number;
-  readonly logger: Logger;
-  /** Called after work is given to the running member. */
-  expectTurnEnd(): void;
-}
 
 const PATH = "/members/space";
 const CHECK_INTERVAL_MS = 1000;
 const PREFIX_BYTES_MAX = 200;
 const UNINVOLVED: SpaceReport = { busy: false, full: false };
 
-export class AutoDefrag implements SpaceMember {
-  /** For the peer port. */
-  readonly endpoints: Readonly<Record<string, Handler>> = {
+export const attachAutoDefrag: Attach = (context) => new AutoDefrag(context);
+
+class AutoDefrag implements Feature, SpaceMember {
+  readonly peerRoutes = {
     [PATH]: onlyGet((exchange) => exchange.respond(200, [JSON_TYPE], JSON.stringify(this.policy.report()))),
   };
-  private readonly options: AutoDefragOptions;
+  readonly stop = {
+    "before-drain": () => {
+      this.stopping.abort();
+      this.client.close();
+    },
+  };
+  private readonly context: AttachContext;
+  private readonly member: MemberView;
   private readonly policy: SpacePolicy;
   private readonly client: PeerClient;
   private readonly stopping = new AbortController();
 
-  constructor(options: AutoDefragOptions) {
-    this.options = options;
-    this.policy = new SpacePolicy(this, options.retentionMs, options.logger);
-    this.client = new PeerClient(options.connecting);
+  constructor(context: AttachContext) {
+    const { config, log, handle } = context;
+    this.context = context;
+    this.member = handle.view;
+    this.policy = new SpacePolicy(this, milliseconds(config.emergencyCompactionRetention), log);
+    this.client = new PeerClient(peerDialOptions(config, log));
   }
 
-  /** Runs until `stop` is called. Never rejects. */
-  async run(): Promise<void> {
+  /** Runs until the stop. Never rejects. */
+  async start(): Promise<void> {
     const { signal } = this.stopping;
     while (!signal.aborted) {
       try {
@@ -59,14 +67,9 @@ export class AutoDefrag implements SpaceMember {
         await this.policy.check();
       } catch (error) {
         if (!signal.aborted)
-          this.options.logger.warn(HERE, "failed to recover space", { error: errorMessage(error) });
+          this.context.log.warn(HERE, "failed to recover space", { error: errorMessage(error) });
       }
     }
-  }
-
-  stop(): void {
-    this.stopping.abort();
-    this.client.close();
   }
 
   nowMs(): number {
@@ -74,7 +77,7 @@ export class AutoDefrag implements SpaceMember {
   }
 
   state(): SpaceState {
-    const { member } = this.options;
+    const { member } = this;
     const { alarms, store, status } = member;
     return {
       ...member.databaseSizes(),
@@ -89,7 +92,7 @@ export class AutoDefrag implements SpaceMember {
   }
 
   async peerReports(): Promise<(SpaceReport | undefined)[]> {
-    const { member } = this.options;
+    const { member } = this;
     const peers = member.membership.list().filter(({ id }) => id !== member.id);
     const reports = await Promise.all(peers.map((peer) => this.peerReport(peer)));
     this.stopping.signal.throwIfAborted();
@@ -97,7 +100,7 @@ export class AutoDefrag implements SpaceMember {
   }
 
   private async peerReport({ peerUrls, isLearner }: MemberRecord): Promise<SpaceReport | undefined> {
-    const timeoutMs = this.options.member.requestTimeoutMs;
+    const timeoutMs = this.member.requestTimeoutMs;
     for (const url of peerUrls) {
       const response = await this.client.request(url, { path: PATH, timeoutMs });
       if (!response.ok) continue;
@@ -113,48 +116,45 @@ export class AutoDefrag implements SpaceMember {
     return isLearner ? UNINVOLVED : undefined;
   }
 
-  compact(revision: number): Promise<void> {
-    return this.propose(RaftRequestField.compaction, createCompactionRequest({ revision, physical: true }));
+  async compact(revision: number): Promise<void> {
+    const request = createCompactionRequest({ revision, physical: true });
+    try {
+      await this.handleUnlessStopped().propose(RaftRequestField.compaction, request);
+    } catch (error) {
+      // It is no failure if another member has compacted first.
+      if (errorMessage(error) !== ERRORS.compacted.message) throw error;
+    }
   }
 
   /** The backend checks for disk space, before and during the copy. */
-  defragment(): Promise<void> {
-    return this.submit((onEnd) => runDefragmentation(this.options.member, undefined, onEnd));
+  async defragment(): Promise<void> {
+    const failure = await this.handleUnlessStopped().request<string | undefined>((member, resolve) =>
+      runDefragmentation(member, undefined, resolve),
+    );
+    if (failure !== undefined) throw new Error(failure);
   }
 
-  disarm(): Promise<void> {
+  async disarm(): Promise<void> {
     const request = {
       action: AlarmAction.DEACTIVATE,
-      memberId: this.options.member.id,
+      memberId: this.member.id,
       alarm: AlarmType.NOSPACE,
     };
-    return this.propose(RaftRequestField.alarm, createAlarmRequest(request));
+    await this.handleUnlessStopped().propose(RaftRequestField.alarm, createAlarmRequest(request));
   }
 
   async largestPrefixes(): Promise<string[]> {
-    const { prefixes } = await largestPrefixes(this.options, { depth: 2, limit: 5 });
+    const { prefixes } = await this.context.handle.request<PrefixesResponse>((member, resolve, fail) =>
+      member.read(new PrefixesRead(member, { depth: 2, limit: 5 }, resolve, fail)),
+    );
     return prefixes.map(({ prefix, keys, liveBytes, historyBytes }) => {
       const name = Buffer.from(prefix).toString("utf8", 0, PREFIX_BYTES_MAX);
       return `${name}: ${keys} keys, ${humanBytes(liveBytes)} live, ${humanBytes(historyBytes)} of history`;
     });
   }
 
-  /** It is no failure if another member has compacted first. */
-  private propose<F extends RaftField>(field: F, request: RaftBodies[F]): Promise<void> {
-    return this.submit((onEnd) =>
-      this.options.member.propose(
-        new InternalProposal(field, request, (error) =>
-          onEnd(error === ERRORS.compacted ? undefined : error?.message),
-        ),
-      ),
-    );
-  }
-
-  private submit(begin: (onEnd: (failure: string | undefined) => void) => void): Promise<void> {
-    return new Promise((resolve, reject) => {
-      this.stopping.signal.throwIfAborted();
-      begin((failure) => (failure === undefined ? resolve() : reject(new Error(failure))));
-      this.options.expectTurnEnd();
-    });
+  private handleUnlessStopped(): MemberHandle {
+    this.stopping.signal.throwIfAborted();
+    return this.context.handle;
   }
 }

@@ -1,31 +1,10 @@
 /** Space by prefix, from a scan that takes turns with the member's other long reads. */
 
 import type { SpaceTask } from "@etcd-ts/mvcc";
-import {
-  EtcdError,
-  type PrefixesRequest,
-  type PrefixesResponse,
-  PrefixTable,
-  type Status,
-} from "@etcd-ts/proto";
+import { type PrefixesRequest, type PrefixesResponse, PrefixTable, type Status } from "@etcd-ts/proto";
 import type { Read, ReadProgress, ServedMember } from "@etcd-ts/server";
 
 const SLICE_RECORDS = 250;
-
-/**
- * Scans the member's database. By default it returns the 20 largest prefixes of depth 2. Rejects
- * with an `EtcdError` if the member stops.
- */
-export function largestPrefixes(
-  host: { readonly member: ServedMember; expectTurnEnd(): void },
-  request: Partial<PrefixesRequest> = {},
-): Promise<PrefixesResponse> {
-  return new Promise((onResult, reject) => {
-    const onError = (status: Status) => reject(new EtcdError(status));
-    host.member.read(new PrefixesRead(host.member, request, onResult, onError));
-    host.expectTurnEnd();
-  });
-}
 
 export class PrefixesRead implements Read {
   readonly linearizable = false;

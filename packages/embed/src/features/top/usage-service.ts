@@ -15,6 +15,7 @@ import {
   UsageService,
 } from "@etcd-ts/proto";
 import { type MethodRow, type ServedMember, unary, whenCancelled } from "@etcd-ts/server";
+import type { Attach } from "../feature.ts";
 import { CLIENTS_MAX, ClientTable } from "./client-table.ts";
 import { PrefixesRead } from "./largest-prefixes.ts";
 
@@ -57,8 +58,10 @@ export const USAGE_LIMITS: readonly Limit[] = [
 
 const { prefixes, clients } = UsageService.methods;
 
+export const attachTop: Attach = () => ({ methods: usageMethods });
+
 /** The rows of the service, which measures the calls of `router`. */
-export function usageMethods(router: Router): MethodRow[] {
+function usageMethods(router: Router): MethodRow[] {
   const meter = new ClientMeter(router);
   const calls = new Set<UnaryCall>();
   const hasRoomFor = (call: UnaryCall) => {

@@ -2,9 +2,9 @@
 
 import { HERE, type Logger } from "@etcd-ts/base";
 import type { HashOutcome } from "@etcd-ts/mvcc";
+import type { HttpResult, PeerClient } from "@etcd-ts/peer";
 import { ERRORS } from "@etcd-ts/proto";
-import { hex, type Member, type MemberRecord } from "@etcd-ts/server";
-import type { HttpResult, PeerClient } from "../transport/peer-client.ts";
+import { hex, type MemberRecord, type MemberView } from "@etcd-ts/server";
 
 const PATH = "/members/hashkv";
 
@@ -28,7 +28,7 @@ const KNOWN_ERRORS = new Map([
  */
 export function fetchPeerHashes(
   client: PeerClient,
-  member: Member,
+  member: MemberView,
   revision: number,
   logger: Logger,
 ): Promise<PeerHash[]> {
