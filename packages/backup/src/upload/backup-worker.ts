@@ -1,7 +1,7 @@
 /** The backup thread: runs the uploader, and forwards its calls and log lines to the member. */
 
 import { parentPort, workerData } from "node:worker_threads";
-import { type Logger, resolveFields, PendingCalls } from "@etcd-ts/base";
+import { type Logger, PendingCalls, resolveFields } from "@etcd-ts/base";
 import { Archive } from "../archive/archive.ts";
 import type { BackupSettings, FromThread, Source, ToThread } from "./protocol.ts";
 import { Uploader } from "./uploader.ts";

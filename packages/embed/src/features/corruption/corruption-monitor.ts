@@ -5,7 +5,7 @@ import { errorMessage, formatMilliseconds, HERE, TIMER_MS_MAX } from "@etcd-ts/b
 import type { HashOutcome } from "@etcd-ts/mvcc";
 import { PeerClient } from "@etcd-ts/peer";
 import { AlarmAction, AlarmType, createAlarmRequest, RaftRequestField } from "@etcd-ts/proto";
-import { HashKvRead, hex, type MemberHandle, InternalProposal } from "@etcd-ts/server";
+import { HashKvRead, hex, InternalProposal, type MemberHandle } from "@etcd-ts/server";
 import { peerDialOptions } from "../../host/peer-dial-options.ts";
 import { milliseconds } from "../../host/server-config.ts";
 import type { Attach, AttachContext, Feature } from "../feature.ts";
