@@ -1,13 +1,6 @@
 /** The executable `benchmark`: a load generator with upstream's subcommands, flags and report. */
 
-import {
-  command,
-  endWithOutput,
-  PROCESS_TERMINAL,
-  type Program,
-  runProgram,
-  tableFlags,
-} from "@etcd-ts/command-line";
+import { command, endWithOutput, PROCESS_TERMINAL, type Program, runProgram } from "@etcd-ts/command-line";
 import { KV_COMMANDS } from "./kv.ts";
 import { MVCC_COMMAND } from "./mvcc.ts";
 import { GLOBAL_FLAGS } from "./run.ts";
@@ -18,7 +11,7 @@ const ROOT: Program = {
   ...command({
     name: "benchmark",
     text: "A load generator for etcd",
-    flags: tableFlags(GLOBAL_FLAGS),
+    flags: GLOBAL_FLAGS,
     commands: [...KV_COMMANDS, MVCC_COMMAND, STM_COMMAND, ...WATCH_COMMANDS],
   }),
   repeatsUsageErrors: false,

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { MILLISECOND } from "@etcd-ts/base";
 import { Client, type Credentials, errorText, syncEndpoints } from "@etcd-ts/client";
-import { type Command, command, type FlagTable, tableFlags, type ValuesOf } from "@etcd-ts/command-line";
+import { type Command, command, type FlagTable, type ValuesOf } from "@etcd-ts/command-line";
 import { askPassword } from "@etcd-ts/etcdctl";
 import { Code, EtcdError, encodeVarint, MaintenanceService } from "@etcd-ts/proto";
 
@@ -54,13 +54,13 @@ export function subcommand<T extends FlagTable>(
     name: use.split(" ")[0]!,
     use: `${use} [flags]`,
     text,
-    flags: tableFlags(table),
+    flags: table,
+    inherits: GLOBAL_FLAGS,
     async run({ flags, args }) {
       for (const name of POSITIVE_FLAGS)
         if (flags[name] === 0) throw new Error(`expected positive --${name}, got (0)`);
-      const values = flags as Flags<T>; // The parser has used the same tables.
-      const connections = new Connections(values, await credentialsOf(values));
-      process.stdout.write(await run(values, connections, args).finally(() => connections.close()));
+      const connections = new Connections(flags, await credentialsOf(flags));
+      process.stdout.write(await run(flags, connections, args).finally(() => connections.close()));
     },
   });
 }

@@ -13,7 +13,6 @@ import {
   PROCESS_TERMINAL,
   type Program,
   runProgram,
-  tableFlags,
   type ValuesOf,
 } from "@etcd-ts/command-line";
 import { drainOutputs } from "@etcd-ts/logging";
@@ -48,9 +47,9 @@ function proxyCommand<T extends FlagTable>(
   const startCommand = command({
     name: "start",
     text,
-    flags: tableFlags(table),
+    flags: table,
     run: ({ flags }) =>
-      start(flags as ValuesOf<T>).catch((error) => {
+      start(flags).catch((error) => {
         process.stderr.write(`${errorMessage(error)}\n`);
         process.exit(EXIT_ERROR);
       }),

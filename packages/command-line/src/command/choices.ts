@@ -8,7 +8,8 @@
  *     :4
  */
 
-import type { Command, Flag } from "./command.ts";
+import type { Command } from "./command.ts";
+import type { Flag } from "./flag-table.ts";
 import { findCommand, flagsOf, HELP_COMMAND, valueFlag } from "./parse.ts";
 
 /** The second one leaves out the texts. */

@@ -3,33 +3,13 @@
  * in `commands/` are the only source for parsing, help and completion.
  */
 
-export type FlagValue = string | number | boolean | readonly string[];
-export type FlagValues = Readonly<Record<string, FlagValue>>;
+import { type Flag, type FlagTable, type FlagValues, tableFlags, type ValuesOf } from "./flag-table.ts";
 
-/** `strings` is a list separated by commas. If it is given several times, the lists are joined. */
-export type FlagKind = "string" | "strings" | "bool" | "uint" | "int" | "duration";
-
-export interface Flag {
-  readonly name: string;
-  readonly short?: string;
-  readonly kind: FlagKind;
-  readonly text: string;
-  /** The default value. Durations are in nanoseconds. */
-  readonly initial: FlagValue;
-  /** The default as help shows it. Undefined: not shown. */
-  readonly shown?: string;
-  readonly required?: boolean;
-  /** Values that shells offer. Undefined: files. */
-  readonly choices?: readonly string[];
-  /** A flag of an earlier release: it works, but help does not show it. */
-  readonly isHidden?: boolean;
-}
-
-export interface Invocation {
+export interface Invocation<Values = FlagValues> {
   readonly args: readonly string[];
-  readonly flags: FlagValues;
+  readonly flags: Values;
   /** Flags that were given. All others have their defaults. */
-  readonly given: ReadonlySet<string>;
+  readonly given: { readonly has: (name: keyof Values & string) => boolean };
   /** The arguments after `--`, which `args` also contains. Undefined if there was no `--`. */
   readonly behindDashes: readonly string[] | undefined;
 }
@@ -45,7 +25,7 @@ export interface Command {
   readonly commands: readonly Command[];
   /** Returns why these arguments are invalid. Called before anything else. */
   readonly validateArgs?: (args: readonly string[]) => string | undefined;
-  readonly run?: (invocation: Invocation) => void | Promise<void>;
+  readonly run?: ((invocation: Invocation) => void | Promise<void>) | undefined;
   /** The title under which the program's help lists the command. */
   readonly group?: string;
   /** Other names that people may try. The error suggests the right one. */
@@ -68,8 +48,30 @@ export interface Program extends Command {
   readonly hasOptionsCommand: boolean;
 }
 
-export function command(parts: Pick<Command, "name" | "text"> & Partial<Command>): Command {
-  return { use: `${parts.name} [flags]`, flags: [], commands: [], ...parts };
+interface CommandParts<Own extends FlagTable, Inherited extends FlagTable>
+  extends Partial<Omit<Command, "flags" | "run">> {
+  readonly name: string;
+  readonly text: string;
+  readonly flags?: Own;
+  /** The table of a parent, if `run` reads its flags. It only determines their types. */
+  readonly inherits?: Inherited;
+  readonly run?: (
+    invocation: Invocation<NoInfer<ValuesOf<Own> & InheritedValues<Inherited>>>,
+  ) => void | Promise<void>;
+}
+
+/**
+ * While it infers, the compiler has `never` for a missing table, which would erase the other one.
+ */
+type InheritedValues<T extends FlagTable> = [T] extends [never] ? unknown : ValuesOf<T>;
+
+export function command<
+  const Own extends FlagTable = Record<never, never>,
+  Inherited extends FlagTable = never,
+>(parts: CommandParts<Own, Inherited>): Command {
+  const flags = tableFlags(parts.flags ?? {});
+  const run = parts.run as Command["run"]; // the parser fills in the values from the same tables
+  return { use: `${parts.name} [flags]`, commands: [], ...parts, flags, run };
 }
 
 /** Ends a command with an error text and an exit code. */

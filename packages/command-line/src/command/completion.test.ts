@@ -5,15 +5,15 @@ import { choicesFor, choicesText } from "./choices.ts";
 import { type Command, command } from "./command.ts";
 import { SCRIPTS } from "./completion.ts";
 
-const leaf = (parts: Partial<Command> & { readonly name: string }): Command =>
+const leaf = (parts: Partial<Omit<Command, "flags" | "run">> & { readonly name: string }): Command =>
   command({ text: "", run: () => {}, ...parts });
 const TOOL = command({
   name: "tool",
   text: "",
-  flags: [
-    { name: "form", short: "f", kind: "string", initial: "", text: "a form", choices: ["json", "table"] },
-    { name: "file", kind: "string", initial: "", text: "a file" },
-  ],
+  flags: {
+    form: ["string", "", "a form", { short: "f", choices: ["json", "table"] }],
+    file: ["string", "", "a file"],
+  },
   commands: [
     command({ name: "endpoint", text: "of endpoints", commands: [leaf({ name: "health" })] }),
     leaf({ name: "old", isHidden: true }),

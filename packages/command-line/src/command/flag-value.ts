@@ -2,7 +2,7 @@
 
 import { err, ok, type ParseResult, parseDuration } from "@etcd-ts/base";
 import { parseBool, parseInteger } from "../values/number.ts";
-import type { FlagKind, FlagValue } from "./command.ts";
+import type { FlagKind, FlagValue } from "./flag-table.ts";
 
 const INT64_MIN = -(2n ** 63n);
 const INT64_MAX = 2n ** 63n - 1n;

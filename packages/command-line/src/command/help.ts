@@ -1,7 +1,9 @@
 /** The help of a command, in upstream's layout, and suggestions for mistyped commands. */
 
+import { formatDuration } from "@etcd-ts/base";
 import { letterDistance } from "../values/nearest.ts";
-import type { Command, Flag, Program } from "./command.ts";
+import type { Command, Program } from "./command.ts";
+import type { Flag } from "./flag-table.ts";
 import { flagsOf, HELP_COMMAND } from "./parse.ts";
 
 const NAME_WIDTH_MIN = 11;
@@ -81,8 +83,11 @@ function flagHead({ name, short, kind }: Flag): string {
   return kind === "bool" ? head : `${head} ${kind}`;
 }
 
-function flagText({ text, shown }: Flag): string {
-  return shown === undefined ? text : `${text} (default ${shown})`;
+/** Like upstream, omits a default that is zero, false or empty. */
+function flagText({ text, kind, initial }: Flag): string {
+  if (!initial || `${initial}` === "") return text;
+  if (kind === "duration") return `${text} (default ${formatDuration(Number(initial))})`;
+  return `${text} (default ${kind === "strings" ? `[${initial}]` : JSON.stringify(initial)})`;
 }
 
 /** Commands whose names begin with `word`, or differ from it in at most two letters. */

@@ -4,14 +4,8 @@
  * anywhere, and `--` ends the flags.
  */
 
-import {
-  type Command,
-  command,
-  type Flag,
-  type FlagValue,
-  type FlagValues,
-  type Invocation,
-} from "./command.ts";
+import { type Command, command, type Invocation } from "./command.ts";
+import type { Flag, FlagValue, FlagValues } from "./flag-table.ts";
 import { parseFlagValue } from "./flag-value.ts";
 
 export type Parsed =

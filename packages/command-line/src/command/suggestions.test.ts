@@ -1,12 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Command, command, type Flag, type FlagValues, type Program } from "./command.ts";
+import { type Command, command, type Program } from "./command.ts";
+import { tableFlags } from "./flag-table.ts";
 import { helpText } from "./help.ts";
 import { parse } from "./parse.ts";
 import { runProgram } from "./program.ts";
 import { meantCommand } from "./suggestions.ts";
 
-const leaf = (name: string, more: Partial<Command> = {}): Command =>
+const leaf = (name: string, more: Partial<Omit<Command, "flags" | "run">> = {}): Command =>
   command({ name, text: name, run: () => {}, ...more });
 const group = (name: string, ...commands: Command[]): Command => command({ name, text: name, commands });
 
@@ -72,9 +73,14 @@ test("suggestions appear on a terminal, and scripts get upstream's output", asyn
 
 test("a group's flag applies to its subcommands, in any position", async () => {
   const given: boolean[] = [];
-  const run = ({ flags }: { readonly flags: FlagValues }) => void given.push(flags.all === true);
-  const all: Flag = { name: "all", kind: "bool", initial: false, text: "all of them" };
-  const endpoint: Command = { ...group("endpoint", leaf("health", { run })), flags: [all] };
+  const flags = { all: ["bool", false, "all of them"] } as const;
+  const health = command({
+    name: "health",
+    text: "",
+    inherits: flags,
+    run: (it) => void given.push(it.flags.all),
+  });
+  const endpoint = command({ name: "endpoint", text: "", flags, commands: [health] });
   const program: Program = { ...ROOT, commands: [endpoint] };
   const terminal = { out: () => {}, error: () => {}, isPerson: false };
   for (const words of ["endpoint --all health", "endpoint health --all", "endpoint health"])
@@ -85,8 +91,7 @@ test("a group's flag applies to its subcommands, in any position", async () => {
 });
 
 test("the value of a flag before the command is not taken for the command", async () => {
-  const name: Flag = { name: "name", kind: "string", initial: "", text: "a name" };
-  const program: Program = { ...ROOT, flags: [name] };
+  const program: Program = { ...ROOT, flags: tableFlags({ name: ["string", "", "a name"] }) };
   const said: string[] = [];
   const say = (text: string) => void said.push(text);
   const run = (line: string) =>

@@ -32,7 +32,7 @@ test("a result prints in every output format", () => {
     ].join("\n"),
   );
   assert.throws(() => resultText("protobuf", COLUMNS), /protobuf not supported as output format/);
-  assert.throws(() => writeOutOf({ "write-out": "bogus" }), /unsupported output format/);
+  assert.throws(() => writeOutOf("bogus"), /unsupported output format/);
 });
 
 test("the log's time is printed to the second, with the zone", () => {

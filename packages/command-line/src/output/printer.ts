@@ -3,7 +3,7 @@
  * is rejected only after the work is done.
  */
 
-import { CommandError, EXIT_BAD_FEATURE, type FlagValues } from "../command/command.ts";
+import { CommandError, EXIT_BAD_FEATURE } from "../command/command.ts";
 import { outputWidth, tableText } from "./table.ts";
 
 /** One value of a result, with its name in each form. */
@@ -19,8 +19,7 @@ export interface Column {
 
 export type WriteOut = "simple" | "fields" | "json" | "table" | "protobuf";
 
-export function writeOutOf(flags: FlagValues): WriteOut {
-  const requested = String(flags["write-out"]);
+export function writeOutOf(requested: string): WriteOut {
   switch (requested) {
     case "simple":
     case "fields":

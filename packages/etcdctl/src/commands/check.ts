@@ -10,6 +10,7 @@ import {
   EXIT_BAD_FEATURE,
   EXIT_ERROR,
   Progress,
+  type ValuesOf,
 } from "@etcd-ts/command-line";
 import { decodeKeyValue, KVService, MaintenanceService } from "@etcd-ts/proto";
 import { EXIT_BAD_INPUT, EXIT_INTERRUPTED } from "../exit-codes.ts";
@@ -48,38 +49,22 @@ const DEVIATION_SECONDS_MAX = 0.1;
 const THROUGHPUT_SHARE_MIN = 0.9;
 
 const flagsOf = (prefix: string) =>
-  [
-    {
-      name: "load",
-      kind: "string",
-      initial: "s",
-      shown: '"s"',
-      text: "The check's workload model. Accepted workloads: s(small), m(medium), l(large), xl(xLarge)",
-      choices: ["s", "m", "l", "xl"],
-    },
-    {
-      name: "prefix",
-      kind: "string",
-      initial: prefix,
-      shown: JSON.stringify(prefix),
-      text: "The prefix for writing the check's keys.",
-    },
-    {
-      name: "auto-compact",
-      kind: "bool",
-      initial: false,
-      text: "Compact storage with last revision after test is finished.",
-    },
-    {
-      name: "auto-defrag",
-      kind: "bool",
-      initial: false,
-      text: "Defragment storage after test is finished.",
-    },
-  ] as const;
+  ({
+    load: [
+      "string",
+      "s",
+      "The check's workload model. Accepted workloads: s(small), m(medium), l(large), xl(xLarge)",
+      { choices: ["s", "m", "l", "xl"] },
+    ],
+    prefix: ["string", prefix, "The prefix for writing the check's keys."],
+    "auto-compact": ["bool", false, "Compact storage with last revision after test is finished."],
+    "auto-defrag": ["bool", false, "Defragment storage after test is finished."],
+  }) as const;
 
-function loadOf(session: Session, loads: readonly Load[]): Load {
-  const requested = session.text("load");
+type CheckSession = Session<ValuesOf<ReturnType<typeof flagsOf>>>;
+
+function loadOf(session: CheckSession, loads: readonly Load[]): Load {
+  const requested = session.flags.load;
   const load = loads.find(({ names }) => names.includes(requested));
   if (load === undefined) throw new CommandError(EXIT_BAD_FEATURE, `unknown load option ${requested}`);
   return load;
@@ -100,7 +85,11 @@ async function rejectExistingKeys(session: Session, prefix: string, quote: strin
 }
 
 /** Removes the keys that `work` writes, also if a signal ends it early. */
-async function withCleanUp<T>(session: Session, prefix: string, work: (signal: AbortSignal) => Promise<T>) {
+async function withCleanUp<T>(
+  session: CheckSession,
+  prefix: string,
+  work: (signal: AbortSignal) => Promise<T>,
+) {
   const { signal } = new Interruption();
   const result = await work(signal);
   await cleanUp(session, prefix);
@@ -109,14 +98,14 @@ async function withCleanUp<T>(session: Session, prefix: string, work: (signal: A
 }
 
 /** Deletes the keys. Depending on the flags, it also compacts their history and defragments. */
-async function cleanUp(session: Session, prefix: string): Promise<void> {
+async function cleanUp(session: CheckSession, prefix: string): Promise<void> {
   const revision = await deleteKeys(session, prefix);
-  if (session.isSet("auto-compact")) {
+  if (session.flags["auto-compact"]) {
     process.stdout.write(`Compacting with revision ${revision}\n`);
     await session.unary(KVService.methods.compact, { revision, physical: true }, { unlimited: true });
     process.stdout.write(`Compacted with revision ${revision}\n`);
   }
-  if (session.isSet("auto-defrag"))
+  if (session.flags["auto-defrag"])
     for (const endpoint of await session.endpoints()) await defragment(session, endpoint);
 }
 
@@ -158,7 +147,7 @@ const perfCommand = command({
   flags: flagsOf("/etcdctl-check-perf/"),
   run: action(async (session) => {
     const load = loadOf(session, PERF_LOADS);
-    const prefix = session.text("prefix");
+    const prefix = session.flags.prefix;
     await rejectExistingKeys(session, prefix, "'");
     const measured = await withCleanUp(session, prefix, (signal) => write(session, load, prefix, signal));
     const lines = evaluate(measured, load);
@@ -242,7 +231,7 @@ const dataScaleCommand = command({
   flags: flagsOf("/etcdctl-check-datascale/"),
   run: action(async (session) => {
     const load = loadOf(session, DATA_LOADS);
-    const prefix = session.text("prefix");
+    const prefix = session.flags.prefix;
     await rejectExistingKeys(session, prefix, "");
     const [endpoint = ""] = await session.endpoints();
     const before = await residentBytes(session, endpoint);

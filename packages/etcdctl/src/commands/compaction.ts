@@ -10,19 +10,14 @@ export const compactionCommand: Command = command({
   use: "compaction [options] <revision> [flags]",
   text: "Compacts the event history in etcd",
   group: "Key-value commands",
-  flags: [
-    {
-      name: "physical",
-      kind: "bool",
-      initial: false,
-      text: "'true' to wait for compaction to physically remove all old revisions",
-    },
-  ],
+  flags: {
+    physical: ["bool", false, "'true' to wait for compaction to physically remove all old revisions"],
+  },
   run: timedAction(async (session, args) => {
     if (args.length !== 1) throw badArguments("compaction command needs 1 argument");
     const revision = parseFlagValue("int", args[0]!);
     if (!revision.ok) throw new CommandError(EXIT_ERROR, revision.reason);
-    const physical = session.isSet("physical");
+    const physical = session.flags.physical;
     await session.unary(KVService.methods.compact, { revision: Number(revision.value), physical });
     process.stdout.write(`compacted revision ${revision.value}\n`);
   }),

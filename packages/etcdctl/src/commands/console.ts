@@ -15,12 +15,12 @@ export const consoleCommand: Command = command({
   text: "Serves a web console for the cluster on the loopback address",
   group: "Utility commands",
   isOwn: true,
-  flags: [
-    { name: "port", kind: "int", initial: 0, shown: "0", text: "port to listen on (0: any free port)" },
-  ],
+  flags: {
+    port: ["int", 0, "port to listen on (0: any free port)"],
+  },
   run: action(async (session, args) => {
     if (args.length > 0) throw badArguments("console command takes no arguments");
-    const port = session.number("port");
+    const port = session.flags.port;
     if (port < 0 || port > 65_535) throw badArguments("--port must be between 0 and 65535");
     const client = await session.connect(await session.endpoints(), await session.credentials(), {
       isQuiet: true,
@@ -48,7 +48,7 @@ export const consoleCommand: Command = command({
 
 /** The page needs the name to look up the user's key ranges. The API has no call that tells it. */
 async function userOf(session: Session): Promise<string> {
-  const claims = session.text("auth-jwt-token").split(".")[1];
+  const claims = session.flags["auth-jwt-token"].split(".")[1];
   if (claims !== undefined) {
     try {
       return String(JSON.parse(Buffer.from(claims, "base64url").toString()).username ?? "");

@@ -5,30 +5,19 @@ import { errorText } from "@etcd-ts/client";
 import { type Command, CommandError, command, EXIT_ERROR, Progress } from "@etcd-ts/command-line";
 import { MaintenanceService } from "@etcd-ts/proto";
 import { type Session, timedAction } from "../session/session.ts";
-import { endpointsOf } from "./endpoint.ts";
+import { CLUSTER_FLAGS, endpointsOf } from "./endpoint.ts";
 import { runEtcdutl } from "./moved-to-etcdutl.ts";
 
 export const defragCommand: Command = command({
   name: "defrag",
   text: "Defragments the storage of the etcd members with given endpoints",
   group: "Cluster maintenance commands",
-  flags: [
-    {
-      name: "cluster",
-      kind: "bool",
-      initial: false,
-      text: "use all endpoints from the cluster member list",
-    },
-    {
-      name: "data-dir",
-      kind: "string",
-      initial: "",
-      text: "Moved to `etcdutl defrag --data-dir`",
-      isHidden: true,
-    },
-  ],
+  flags: {
+    ...CLUSTER_FLAGS,
+    "data-dir": ["string", "", "Moved to `etcdutl defrag --data-dir`", { isHidden: true }],
+  },
   run: timedAction(async (session) => {
-    const dataDir = session.text("data-dir");
+    const dataDir = session.flags["data-dir"];
     if (dataDir !== "") return runEtcdutl(["defrag"], ["--data-dir", dataDir]);
     let failures = 0;
     for (const endpoint of await endpointsOf(session)) if (!(await defragment(session, endpoint))) failures++;
@@ -43,7 +32,7 @@ async function defragment(session: Session, endpoint: string): Promise<boolean> 
   const client = await session.connect([endpoint], await session.credentials());
   const progress = new Progress(`defrag ${endpoint}`);
   try {
-    const timeoutMs = session.milliseconds("command-timeout");
+    const timeoutMs = session.timeoutMs;
     progress.beginWait();
     await client.unary(MaintenanceService.methods.defragment, {}, { timeoutMs }).finally(() => {
       progress.end();

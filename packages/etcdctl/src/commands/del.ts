@@ -1,7 +1,7 @@
 /** `del KEY [RANGE_END]` */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Command, command, type FlagValues } from "@etcd-ts/command-line";
+import { type Command, command, type ValuesOf } from "@etcd-ts/command-line";
 import {
   type DeleteRangeRequest,
   type DeleteRangeResponse,
@@ -17,26 +17,29 @@ import { keyValueLines } from "./get.ts";
 /** Time to cancel before a range is deleted without `--range`. */
 const SECOND_THOUGHT_MS = 2000;
 
+const FLAGS = {
+  prefix: ["bool", false, "delete keys with matching prefix"],
+  "prev-kv": ["bool", false, "return deleted key-value pairs"],
+  "from-key": [
+    "bool",
+    false,
+    "delete keys that are greater than or equal to the given key using byte compare",
+  ],
+  range: ["bool", false, "delete range of keys"],
+} as const;
+
+export type DelFlags = ValuesOf<typeof FLAGS>;
+
 export const delCommand: Command = command({
   name: "del",
   alsoCalled: ["delete", "remove", "rm"],
   use: "del [options] <key> [range_end] [flags]",
   text: "Removes the specified key or range of keys [key, range_end)",
   group: "Key-value commands",
-  flags: [
-    { name: "prefix", kind: "bool", initial: false, text: "delete keys with matching prefix" },
-    { name: "prev-kv", kind: "bool", initial: false, text: "return deleted key-value pairs" },
-    {
-      name: "from-key",
-      kind: "bool",
-      initial: false,
-      text: "delete keys that are greater than or equal to the given key using byte compare",
-    },
-    { name: "range", kind: "bool", initial: false, text: "delete range of keys" },
-  ],
+  flags: FLAGS,
   run: action(async (session, args) => {
-    const request = deleteRequest(args, session.invocation.flags);
-    if (args.length === 2 && !session.isSet("range")) {
+    const request = deleteRequest(args, session.flags);
+    if (args.length === 2 && !session.flags.range) {
       process.stderr.write(
         `Warning: Keys between ${JSON.stringify(args[0])} and ${JSON.stringify(args[1])} will be deleted. ` +
           "Please interrupt the command within next 2 seconds to cancel. " +
@@ -48,12 +51,12 @@ export const delCommand: Command = command({
   }),
 });
 
-export function deleteRequest(args: readonly string[], flags: FlagValues): Partial<DeleteRangeRequest> {
+export function deleteRequest(args: readonly string[], flags: DelFlags): Partial<DeleteRangeRequest> {
   if (args.length === 0 || args.length > 2)
     throw badArguments("del command needs one argument as key and an optional argument as range_end");
-  const rangeFlags = { prefix: flags.prefix === true, fromKey: flags["from-key"] === true };
+  const rangeFlags = { prefix: flags.prefix, fromKey: flags["from-key"] };
   checkRangeArguments(args, rangeFlags);
-  return { ...keyRange(args, rangeFlags), prevKv: flags["prev-kv"] === true };
+  return { ...keyRange(args, rangeFlags), prevKv: flags["prev-kv"] };
 }
 
 export function deleteOutput(response: DeleteRangeResponse, hex: boolean): Printable {

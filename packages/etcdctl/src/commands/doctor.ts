@@ -9,7 +9,7 @@ import {
   SECOND,
 } from "@etcd-ts/base";
 import type { Client } from "@etcd-ts/client";
-import { type Command, CommandError, command, outputWidth, tableFlags } from "@etcd-ts/command-line";
+import { type Command, CommandError, command, outputWidth } from "@etcd-ts/command-line";
 import {
   DEFAULT_THRESHOLDS,
   diagnose,
@@ -39,18 +39,18 @@ export const doctorCommand: Command = command({
   more: `It changes nothing and needs no quorum.\nThe exit code is 0 without findings, ${EXIT_WARNINGS} with warnings, and ${EXIT_CRITICAL} with a critical finding.`,
   group: "Cluster maintenance commands",
   isOwn: true,
-  flags: tableFlags({
+  flags: {
     cluster: ["bool", true, "also contact the other members at their advertised URLs"],
     interval: ["duration", 5 * SECOND, "how long to measure"],
     skip: ["strings", [], "IDs of checks to skip, such as hash-mismatch"],
     thresholds: ["strings", THRESHOLDS, "latencies above which a finding is reported"],
-  }),
+  },
   run: action(async (session, args) => {
     const isJson = isJsonReport(session.format);
-    const { flags } = session.invocation;
-    const intervalMs = session.milliseconds("interval");
-    const thresholds = Object.fromEntries((flags.thresholds as string[]).map(parseThreshold));
-    const skip = flags.skip as string[];
+    const { flags } = session;
+    const intervalMs = flags.interval / MILLISECOND;
+    const thresholds = Object.fromEntries(flags.thresholds.map(parseThreshold));
+    const skip = flags.skip;
     const unknown = skip.find((id) => !FINDING_IDS.some((known) => known === id));
     if (args.length > 0) throw badArguments("doctor takes no arguments");
     if (intervalMs < 1000 || intervalMs > 3_600_000)
@@ -64,7 +64,7 @@ export const doctorCommand: Command = command({
       ...observer,
       ...(!skip.includes("certificate-expiry") && { certificate }),
       intervalMs,
-      discover: session.isSet("cluster"),
+      discover: flags.cluster,
       hashes: !skip.includes("hash-mismatch"),
     });
     const diagnosis = diagnose(observation, { thresholds, skip });

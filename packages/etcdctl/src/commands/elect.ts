@@ -18,12 +18,12 @@ export const electCommand: Command = command({
   use: "elect <election-name> [proposal] [flags]",
   text: "Observes and participates in leader election",
   group: "Concurrency commands",
-  flags: [{ name: "listen", short: "l", kind: "bool", initial: false, text: "observation mode" }],
+  flags: { listen: ["bool", false, "observation mode", { short: "l" }] },
   run: action(async (session, args) => {
     const [name, proposal] = args;
     if (name === undefined || args.length > 2)
       throw badArguments("elect takes one election name argument and an optional proposal argument");
-    if (session.isSet("listen")) {
+    if (session.flags.listen) {
       if (proposal !== undefined) throw badArguments("proposal given but -l is set");
       return observe(session, name);
     }

@@ -21,16 +21,15 @@ import { quoted } from "../output/text.ts";
 import { type Session, timedAction } from "../session/session.ts";
 import { alarmName } from "./alarm.ts";
 
-const CLUSTER = {
-  name: "cluster",
-  kind: "bool",
-  initial: false,
-  text: "use all endpoints from the cluster member list",
+export const CLUSTER_FLAGS = {
+  cluster: ["bool", false, "use all endpoints from the cluster member list"],
 } as const;
 
+type ClusterSession = Session<{ readonly cluster: boolean }>;
+
 /** The given endpoints, or with `--cluster` those that the members advertise. */
-export async function endpointsOf(session: Session): Promise<readonly string[]> {
-  if (!session.isSet("cluster")) return session.endpoints();
+export async function endpointsOf(session: ClusterSession): Promise<readonly string[]> {
+  if (!session.flags.cluster) return session.endpoints();
   await session.client().catch((error: Error) => {
     throw new CommandError(EXIT_ERROR, error.message);
   });
@@ -51,7 +50,7 @@ async function queryOnce<T>(
   query: (client: Client, timeoutMs: number) => Promise<T>,
 ): Promise<T | Error> {
   try {
-    return await query(client, session.milliseconds("command-timeout"));
+    return await query(client, session.timeoutMs);
   } catch (error) {
     return new Error(errorText(error), { cause: error });
   } finally {
@@ -72,7 +71,8 @@ const healthCommand = command({
   name: "health",
   alsoCalled: ["cluster-health"],
   text: "Checks the healthiness of endpoints specified in `--endpoints` flag",
-  run: timedAction(async (session) => {
+  inherits: CLUSTER_FLAGS,
+  run: timedAction(async (session: ClusterSession) => {
     const healths: Health[] = [];
     const endpoints = await endpointsOf(session);
     await Promise.all(
@@ -158,7 +158,7 @@ interface EndpointResponse<T> {
 
 /** Queries the endpoints one after the other, and reports those that do not respond. */
 async function queryEach<T>(
-  session: Session,
+  session: ClusterSession,
   what: string,
   query: (client: Client, timeoutMs: number) => Promise<T>,
 ): Promise<{ readonly responses: readonly EndpointResponse<T>[]; readonly failure: string | undefined }> {
@@ -179,7 +179,8 @@ const statusCommand = command({
   name: "status",
   text: "Prints out the status of endpoints specified in `--endpoints` flag",
   more: "The simple form has the columns of --write-out=table, without their names.",
-  run: timedAction(async (session) => {
+  inherits: CLUSTER_FLAGS,
+  run: timedAction(async (session: ClusterSession) => {
     const { responses, failure } = await queryEach(session, "status", (client, timeoutMs) =>
       client.unary(MaintenanceService.methods.status, {}, { timeoutMs }),
     );
@@ -275,12 +276,13 @@ function statusFields({ endpoint, response }: EndpointResponse<StatusResponse>, 
 const hashKvCommand = command({
   name: "hashkv",
   text: "Prints the KV history hash for each endpoint in --endpoints",
-  flags: [
-    { name: "rev", kind: "int", initial: 0, text: "maximum revision to hash (default: latest revision)" },
-  ],
+  flags: {
+    rev: ["int", 0, "maximum revision to hash (default: latest revision)"],
+  },
+  inherits: CLUSTER_FLAGS,
   run: timedAction(async (session) => {
     const { responses, failure } = await queryEach(session, "hash", (client, timeoutMs) =>
-      client.unary(MaintenanceService.methods.hashKv, { revision: session.number("rev") }, { timeoutMs }),
+      client.unary(MaintenanceService.methods.hashKv, { revision: session.flags.rev }, { timeoutMs }),
     );
     session.print(hashOutput(responses, session.hex));
     if (failure !== undefined) throw new CommandError(EXIT_ERROR, failure);
@@ -324,6 +326,6 @@ export const endpointCommand: Command = command({
   name: "endpoint",
   text: "Endpoint related commands",
   group: "Cluster maintenance commands",
-  flags: [CLUSTER],
+  flags: CLUSTER_FLAGS,
   commands: [hashKvCommand, healthCommand, statusCommand],
 });

@@ -1,12 +1,6 @@
 /** `get KEY [RANGE_END]` */
 
-import {
-  type Command,
-  CommandError,
-  command,
-  EXIT_BAD_FEATURE,
-  type FlagValues,
-} from "@etcd-ts/command-line";
+import { type Command, CommandError, command, EXIT_BAD_FEATURE, type ValuesOf } from "@etcd-ts/command-line";
 import {
   decodeKeyValue,
   KVService,
@@ -30,8 +24,35 @@ const TARGETS: Readonly<Record<string, number>> = {
   VALUE: 4,
 };
 
-const number = (name: string, text: string) => ({ name, kind: "int" as const, initial: 0, text });
-const bool = (name: string, text: string) => ({ name, kind: "bool" as const, initial: false, text });
+const FLAGS = {
+  consistency: ["string", "l", "Linearizable(l) or Serializable(s)", { choices: ["l", "s"] }],
+  order: [
+    "string",
+    "",
+    "Order of results; ASCEND or DESCEND (ASCEND by default)",
+    { choices: ["ASCEND", "DESCEND"] },
+  ],
+  "sort-by": [
+    "string",
+    "",
+    "Sort target; CREATE, KEY, MODIFY, VALUE, or VERSION",
+    { choices: ["CREATE", "KEY", "MODIFY", "VALUE", "VERSION"] },
+  ],
+  limit: ["int", 0, "Maximum number of results"],
+  prefix: ["bool", false, "Get keys with matching prefix"],
+  "from-key": ["bool", false, "Get keys that are greater than or equal to the given key using byte compare"],
+  rev: ["int", 0, "Specify the kv revision"],
+  "keys-only": ["bool", false, "Get only the keys"],
+  "count-only": ["bool", false, "Get only the count"],
+  "print-value-only": ["bool", false, 'Only write values when using the "simple" output format'],
+  stream: ["bool", false, "Use the RangeStream RPC"],
+  "min-create-rev": ["int", 0, "Minimum create revision"],
+  "max-create-rev": ["int", 0, "Maximum create revision"],
+  "min-mod-rev": ["int", 0, "Minimum modification revision"],
+  "max-mod-rev": ["int", 0, "Maximum modification revision"],
+} as const;
+
+export type GetFlags = ValuesOf<typeof FLAGS>;
 
 export const getCommand: Command = command({
   name: "get",
@@ -39,72 +60,37 @@ export const getCommand: Command = command({
   use: "get [options] <key> [range_end] [flags]",
   text: "Gets the key or a range of keys",
   group: "Key-value commands",
-  flags: [
-    {
-      name: "consistency",
-      kind: "string",
-      initial: "l",
-      shown: '"l"',
-      text: "Linearizable(l) or Serializable(s)",
-      choices: ["l", "s"],
-    },
-    {
-      name: "order",
-      kind: "string",
-      initial: "",
-      text: "Order of results; ASCEND or DESCEND (ASCEND by default)",
-      choices: ["ASCEND", "DESCEND"],
-    },
-    {
-      name: "sort-by",
-      kind: "string",
-      initial: "",
-      text: "Sort target; CREATE, KEY, MODIFY, VALUE, or VERSION",
-      choices: ["CREATE", "KEY", "MODIFY", "VALUE", "VERSION"],
-    },
-    number("limit", "Maximum number of results"),
-    bool("prefix", "Get keys with matching prefix"),
-    bool("from-key", "Get keys that are greater than or equal to the given key using byte compare"),
-    number("rev", "Specify the kv revision"),
-    bool("keys-only", "Get only the keys"),
-    bool("count-only", "Get only the count"),
-    bool("print-value-only", 'Only write values when using the "simple" output format'),
-    bool("stream", "Use the RangeStream RPC"),
-    number("min-create-rev", "Minimum create revision"),
-    number("max-create-rev", "Maximum create revision"),
-    number("min-mod-rev", "Minimum modification revision"),
-    number("max-mod-rev", "Maximum modification revision"),
-  ],
+  flags: FLAGS,
   run: action(async (session, args) => {
-    const request = rangeRequest(args, session.invocation.flags);
-    const response = session.isSet("stream")
+    const request = rangeRequest(args, session.flags);
+    const response = session.flags.stream
       ? await streamed(session, request)
       : await session.unary(KVService.methods.range, request);
-    if (session.isSet("count-only") && session.format !== "fields")
+    if (session.flags["count-only"] && session.format !== "fields")
       throw badArguments("--count-only is only for `--write-out=fields`");
-    if (session.isSet("print-value-only") && session.format !== "simple")
+    if (session.flags["print-value-only"] && session.format !== "simple")
       throw badArguments("print-value-only is only for `--write-out=simple`");
-    session.print(rangeOutput(response, session.hex, session.isSet("print-value-only")));
+    session.print(rangeOutput(response, session.hex, session.flags["print-value-only"]));
   }),
 });
 
 /** Throws if arguments or flags are invalid. Also used for the `get` lines of a txn. */
-export function rangeRequest(args: readonly string[], flags: FlagValues): Partial<RangeRequest> {
+export function rangeRequest(args: readonly string[], flags: GetFlags): Partial<RangeRequest> {
   if (args.length === 0)
     throw badArguments("get command needs one argument as key and an optional argument as range_end");
-  const rangeFlags = { prefix: flags.prefix === true, fromKey: flags["from-key"] === true };
+  const rangeFlags = { prefix: flags.prefix, fromKey: flags["from-key"] };
   if (rangeFlags.prefix && rangeFlags.fromKey) checkRangeArguments(args, rangeFlags);
-  const [keysOnly, countOnly] = [flags["keys-only"] === true, flags["count-only"] === true];
+  const [keysOnly, countOnly] = [flags["keys-only"], flags["count-only"]];
   if (keysOnly && countOnly)
     throw badArguments("`--keys-only` and `--count-only` cannot be set at the same time, choose one");
   checkRangeArguments(args, rangeFlags);
   return {
-    serializable: isSerializable(String(flags.consistency)),
+    serializable: isSerializable(flags.consistency),
     ...keyRange(args, rangeFlags),
-    limit: Number(flags.limit),
-    revision: Math.max(Number(flags.rev), 0),
-    sortOrder: choice(ORDERS, String(flags.order), "bad sort order"),
-    sortTarget: choice(TARGETS, String(flags["sort-by"]), "bad sort target"),
+    limit: flags.limit,
+    revision: Math.max(flags.rev, 0),
+    sortOrder: choice(ORDERS, flags.order, "bad sort order"),
+    sortTarget: choice(TARGETS, flags["sort-by"], "bad sort target"),
     keysOnly,
     countOnly,
     ...revisionBounds(flags),
@@ -123,14 +109,14 @@ function choice(choices: Readonly<Record<string, number>>, text: string, what: s
   return value;
 }
 
-function revisionBounds(flags: FlagValues) {
+function revisionBounds(flags: GetFlags) {
   const [minCreateRevision, maxCreateRevision] = bounds(flags, "create", "Create");
   const [minModRevision, maxModRevision] = bounds(flags, "mod", "Mod");
   return { minCreateRevision, maxCreateRevision, minModRevision, maxModRevision };
 }
 
-function bounds(flags: FlagValues, flag: string, name: string): readonly [number, number] {
-  const [min, max] = [Number(flags[`min-${flag}-rev`]), Number(flags[`max-${flag}-rev`])];
+function bounds(flags: GetFlags, flag: "create" | "mod", name: string): readonly [number, number] {
+  const [min, max] = [flags[`min-${flag}-rev`], flags[`max-${flag}-rev`]];
   if (max > 0 && min > max)
     throw new CommandError(EXIT_BAD_FEATURE, `getMin${name}Rev(=${min}) > getMax${name}Rev(=${max})`);
   return [min, max];

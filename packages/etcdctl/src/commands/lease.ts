@@ -1,6 +1,7 @@
 /** `lease grant|revoke|timetolive|list|keep-alive` */
 
 import { once } from "node:events";
+import { MILLISECOND } from "@etcd-ts/base";
 import { type Client, errorText, KeepAlive } from "@etcd-ts/client";
 import {
   type Command,
@@ -101,10 +102,10 @@ const timeToLiveCommand = command({
   alsoCalled: ["ttl"],
   use: "timetolive <leaseID> [options] [flags]",
   text: "Get lease information",
-  flags: [{ name: "keys", kind: "bool", initial: false, text: "Get keys attached to this lease" }],
+  flags: { keys: ["bool", false, "Get keys attached to this lease"] },
   run: action(async (session, args) => {
     if (args.length !== 1) throw badArguments("lease timetolive command needs lease ID as argument");
-    const request = { id: leaseId(args[0]!), keys: session.isSet("keys") };
+    const request = { id: leaseId(args[0]!), keys: session.flags.keys };
     const { leaseTimeToLive } = LeaseService.methods;
     const response = await session.unary(leaseTimeToLive, request, { makeError: badConnection });
     const { header, id, ttl, grantedTtl, keys } = response;
@@ -160,21 +161,16 @@ const keepAliveCommand = command({
   name: "keep-alive",
   use: "keep-alive [options] <leaseID> [flags]",
   text: "Keeps leases alive (renew)",
-  flags: [
-    {
-      name: "once",
-      kind: "bool",
-      initial: false,
-      text: "Resets the keep-alive time to its original value, once, and exits",
-    },
-  ],
+  flags: {
+    once: ["bool", false, "Resets the keep-alive time to its original value, once, and exits"],
+  },
   run: action(async (session, args) => {
     if (args.length !== 1) throw badArguments("lease keep-alive command needs lease ID as argument");
     const id = leaseId(args[0]!);
     const client = await session.client();
-    if (session.isSet("once")) return keepAliveOnce(session, client, id);
+    if (session.flags.once) return keepAliveOnce(session, client, id);
     const { signal } = new KeepAlive(client, id, {
-      remainingMs: Math.max(session.milliseconds("dial-timeout"), 0) + 1000,
+      remainingMs: Math.max(session.flags["dial-timeout"] / MILLISECOND, 0) + 1000,
       renewAtOnce: true,
       skipsProbes: true, // it guards nothing, and prints every renewal as upstream's does
       onRenewal: (renewal) => printRenewal(session, renewal),

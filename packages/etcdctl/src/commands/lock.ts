@@ -6,7 +6,7 @@ import { decodeKeyValue } from "@etcd-ts/proto";
 import { wordBytes } from "../input/word-bytes.ts";
 import { logLine } from "../session/client-log.ts";
 import { whileOwning } from "../session/ownership.ts";
-import { action, type Session } from "../session/session.ts";
+import { action } from "../session/session.ts";
 import { badArguments } from "./arguments.ts";
 import { rangeOutput } from "./get.ts";
 import { runUserProgram } from "./run-program.ts";
@@ -19,7 +19,7 @@ export const lockCommand: Command = command({
   use: "lock <lockname> [exec-command arg1 arg2 ...] [flags]",
   text: "Acquires a named lock",
   group: "Concurrency commands",
-  flags: [{ name: "ttl", kind: "int", initial: 10, shown: "10", text: "timeout for session" }],
+  flags: { ttl: ["int", 10, "timeout for session"] },
   run: action(async (session, args) => {
     const [name, ...words] = args;
     if (name === undefined)
@@ -28,7 +28,7 @@ export const lockCommand: Command = command({
     const claim = {
       name: wordBytes(name),
       value: NO_VALUE,
-      ttlSeconds: secondsOf(session),
+      ttlSeconds: secondsOf(session.flags.ttl),
       expiredText: "session expired",
     };
     await whileOwning(client, claim, (own, ended, lost) => {
@@ -40,8 +40,7 @@ export const lockCommand: Command = command({
   }),
 });
 
-function secondsOf(session: Session): number {
-  const seconds = session.number("ttl");
+function secondsOf(seconds: number): number {
   if (seconds > 0) return seconds;
   logLine(HERE, "warn", "etcd-client", "WithTTL(): TTL should be > 0, preserving current TTL", {
     "current-session-ttl": SESSION_SECONDS,

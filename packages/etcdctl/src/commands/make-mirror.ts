@@ -5,7 +5,14 @@
 
 import { setInterval as every } from "node:timers";
 import { type Client, errorText, ResumableWatch } from "@etcd-ts/client";
-import { type Command, CommandError, command, EXIT_ERROR, Progress } from "@etcd-ts/command-line";
+import {
+  type Command,
+  CommandError,
+  command,
+  EXIT_ERROR,
+  Progress,
+  type ValuesOf,
+} from "@etcd-ts/command-line";
 import {
   createDeleteRangeRequest,
   createPutRequest,
@@ -18,78 +25,65 @@ import {
   type RequestOp,
 } from "@etcd-ts/proto";
 import { wordBytes } from "../input/word-bytes.ts";
-import { action, type Session } from "../session/session.ts";
+import { action, Session } from "../session/session.ts";
 import { badArguments, keyRange } from "./arguments.ts";
 
 const PAGE_KEYS = 1000;
 const REPORT_MS = 30_000;
+
+export const MIRROR_FLAGS = {
+  prefix: ["string", "", "Key-value prefix to mirror"],
+  rev: ["int", 0, "Specify the kv revision to start to mirror"],
+  "max-txn-ops": [
+    "uint",
+    128,
+    "Maximum number of operations permitted in a transaction during syncing updates",
+  ],
+  "dest-prefix": [
+    "string",
+    "",
+    "destination prefix to mirror a prefix to a different prefix in the destination cluster",
+  ],
+  "no-dest-prefix": ["bool", false, "mirror key-values to the root of the destination cluster"],
+  "dest-cert": [
+    "string",
+    "",
+    "Identify secure client using this TLS certificate file for the destination cluster",
+  ],
+  "dest-key": ["string", "", "Identify secure client using this TLS key file"],
+  "dest-cacert": ["string", "", "Verify certificates of TLS enabled secure servers using this CA bundle"],
+  "dest-insecure-transport": ["bool", true, "Disable transport security for client connections"],
+  "dest-user": [
+    "string",
+    "",
+    "Destination username[:password] for authentication (prompt if password is not supplied)",
+  ],
+  "dest-password": [
+    "string",
+    "",
+    "Destination password for authentication (if this option is used, --dest-user must not have one)",
+  ],
+} as const;
+
+type MirrorSession = Session<ValuesOf<typeof MIRROR_FLAGS>>;
 
 export const makeMirrorCommand: Command = command({
   name: "make-mirror",
   use: "make-mirror [options] <destination> [flags]",
   text: "Makes a mirror at the destination etcd cluster",
   group: "Utility commands",
-  flags: [
-    { name: "prefix", kind: "string", initial: "", text: "Key-value prefix to mirror" },
-    { name: "rev", kind: "int", initial: 0, text: "Specify the kv revision to start to mirror" },
-    {
-      name: "max-txn-ops",
-      kind: "uint",
-      initial: 128,
-      shown: "128",
-      text: "Maximum number of operations permitted in a transaction during syncing updates",
-    },
-    {
-      name: "dest-prefix",
-      kind: "string",
-      initial: "",
-      text: "destination prefix to mirror a prefix to a different prefix in the destination cluster",
-    },
-    {
-      name: "no-dest-prefix",
-      kind: "bool",
-      initial: false,
-      text: "mirror key-values to the root of the destination cluster",
-    },
-    {
-      name: "dest-cert",
-      kind: "string",
-      initial: "",
-      text: "Identify secure client using this TLS certificate file for the destination cluster",
-    },
-    { name: "dest-key", kind: "string", initial: "", text: "Identify secure client using this TLS key file" },
-    {
-      name: "dest-cacert",
-      kind: "string",
-      initial: "",
-      text: "Verify certificates of TLS enabled secure servers using this CA bundle",
-    },
-    {
-      name: "dest-insecure-transport",
-      kind: "bool",
-      initial: true,
-      shown: "true",
-      text: "Disable transport security for client connections",
-    },
-    {
-      name: "dest-user",
-      kind: "string",
-      initial: "",
-      text: "Destination username[:password] for authentication (prompt if password is not supplied)",
-    },
-    {
-      name: "dest-password",
-      kind: "string",
-      initial: "",
-      text: "Destination password for authentication (if this option is used, --dest-user must not have one)",
-    },
-  ],
+  flags: MIRROR_FLAGS,
   run: action(async (session, args) => {
     if (args.length !== 1) throw badArguments("make-mirror takes one destination argument");
-    if (session.text("dest-prefix") !== "" && session.isSet("no-dest-prefix"))
+    if (session.flags["dest-prefix"] !== "" && session.flags["no-dest-prefix"])
       throw badArguments("`--dest-prefix` and `--no-dest-prefix` cannot be set at the same time, choose one");
-    const target = await session.destination(args[0]!);
-    const mirror = new Mirror(session, await session.client(), target);
+    const destination = destinationOf(session);
+    const target = await destination.connect(args, await destination.credentials("Destination Password: "));
+    const source = await session.client().catch((error) => {
+      target.close();
+      throw error;
+    });
+    const mirror = new Mirror(session, source, target);
     const report = every(() => process.stdout.write(`${mirror.copied}\n`), REPORT_MS);
     try {
       await mirror.run();
@@ -102,6 +96,27 @@ export const makeMirrorCommand: Command = command({
   }),
 });
 
+/** The `--dest-…` flags take the place of the global ones, and SRV discovery does not apply. */
+export function destinationOf({ invocation, flags }: MirrorSession): Session {
+  return new Session<unknown>({
+    ...invocation,
+    flags: {
+      ...flags,
+      cert: flags["dest-cert"],
+      key: flags["dest-key"],
+      cacert: flags["dest-cacert"],
+      "insecure-transport": flags["dest-insecure-transport"],
+      user: flags["dest-user"],
+      password: flags["dest-password"],
+      "discovery-srv": "",
+    },
+    given: {
+      has: (name) =>
+        (name === "cert" || name === "key" || name === "cacert") && invocation.given.has(`dest-${name}`),
+    },
+  });
+}
+
 class Mirror {
   copied = 0;
   private readonly progress = new Progress("mirror");
@@ -112,11 +127,11 @@ class Mirror {
   private readonly source: Client;
   private readonly target: Client;
 
-  constructor(session: Session, source: Client, target: Client) {
-    this.prefix = session.text("prefix");
-    this.targetPrefix = session.isSet("no-dest-prefix") ? "" : session.text("dest-prefix") || this.prefix;
-    this.startRevision = session.number("rev");
-    this.opsMax = Math.max(1, session.number("max-txn-ops"));
+  constructor(session: MirrorSession, source: Client, target: Client) {
+    this.prefix = session.flags.prefix;
+    this.targetPrefix = session.flags["no-dest-prefix"] ? "" : session.flags["dest-prefix"] || this.prefix;
+    this.startRevision = session.flags.rev;
+    this.opsMax = Math.max(1, session.flags["max-txn-ops"]);
     this.source = source;
     this.target = target;
   }

@@ -7,6 +7,7 @@
  */
 
 import { setTimeout as delay } from "node:timers/promises";
+import { MILLISECOND } from "@etcd-ts/base";
 import { type Client, errorText, isTransient, RequestError, splitEndpoint } from "@etcd-ts/client";
 import { CommandError, EXIT_ERROR } from "@etcd-ts/command-line";
 import { keepsTls } from "@etcd-ts/doctor";
@@ -31,6 +32,8 @@ import {
   remainingSteps,
   type SurveyedMember,
 } from "./replacement-plan.ts";
+
+type ReplaceSession = Session<{ readonly "dry-run": boolean; readonly "stable-time": number }>;
 
 interface ProbedMember extends SurveyedMember {
   /** Where the member responded. */
@@ -74,7 +77,7 @@ const RETRIED: readonly RequestError["reason"][] = [
   "authOldRevision",
 ];
 
-export async function replaceMember(session: Session, replacement: Replacement): Promise<void> {
+export async function replaceMember(session: ReplaceSession, replacement: Replacement): Promise<void> {
   const endpoints = await session.endpoints();
   const client = await session.connect(endpoints, await session.credentials(), {
     isQuiet: true,
@@ -88,7 +91,7 @@ export async function replaceMember(session: Session, replacement: Replacement):
 }
 
 class Replacer {
-  private readonly session: Session;
+  private readonly session: ReplaceSession;
   private readonly client: Client;
   private readonly replacement: Replacement;
   private readonly givenEndpoints: readonly string[];
@@ -99,7 +102,7 @@ class Replacer {
   private hasSeenNewMember = false;
   private hasComparedNewMember = false;
 
-  constructor(session: Session, client: Client, replacement: Replacement) {
+  constructor(session: ReplaceSession, client: Client, replacement: Replacement) {
     this.session = session;
     this.client = client;
     this.replacement = replacement;
@@ -113,7 +116,7 @@ class Replacer {
     const { members } = await this.retry(() => this.survey(), FIRST_SURVEY_ATTEMPTS);
     this.say(planText(this.replacement, members));
     this.hasPlan = true;
-    const isDryRun = this.session.isSet("dry-run");
+    const isDryRun = this.session.flags["dry-run"];
     await this.retry(
       async () => this.compareHashes(await this.survey()),
       isDryRun ? FIRST_SURVEY_ATTEMPTS : undefined,
@@ -160,7 +163,7 @@ class Replacer {
     mustBeHealthy(learner);
     this.say(`Checking that ${name} keeps up with the leader.`);
     // The server accepts a learner with 90% of the log, which can be minutes behind.
-    const endMs = performance.now() + this.session.milliseconds("stable-time");
+    const endMs = performance.now() + this.session.flags["stable-time"] / MILLISECOND;
     do {
       const { raftIndex } = await this.call(status, {}, leader);
       await delay(LAG_MS_MAX);
@@ -224,7 +227,7 @@ class Replacer {
 
   /** Hashes that cover the same revisions, in the order of `members`. */
   private async hashesOf(members: readonly ProbedMember[]) {
-    const timeoutMs = this.session.milliseconds("command-timeout") + HASH_MS;
+    const timeoutMs = this.session.timeoutMs + HASH_MS;
     const hashesAt = (revision: number) =>
       Promise.all(
         members.map(({ endpoint }) => this.client.unary(hashKv, { revision }, { endpoint, timeoutMs })),
@@ -277,7 +280,7 @@ class Replacer {
   private async probe(member: Member): Promise<ProbedMember> {
     const isDead = this.replacement.isDead && member.id === this.replacement.oldId;
     if (member.name === "" || (isDead && this.hasPlan)) return { ...member, isHealthy: false };
-    const timeoutMs = isDead ? DEAD_PROBE_MS : this.session.milliseconds("command-timeout");
+    const timeoutMs = isDead ? DEAD_PROBE_MS : this.session.timeoutMs;
     const done = new AbortController();
     const advertised = member.clientUrls.filter((url) => keepsTls(url, this.givenUrls));
     const attempts = [...new Set([...advertised, ...this.givenEndpoints])].map(async (endpoint) => {
@@ -305,7 +308,7 @@ class Replacer {
     request: Partial<Request>,
     to?: ProbedMember,
   ) {
-    const timeoutMs = this.session.milliseconds("command-timeout");
+    const timeoutMs = this.session.timeoutMs;
     return this.client.unary(method, request, { endpoint: to?.endpoint, timeoutMs });
   }
 

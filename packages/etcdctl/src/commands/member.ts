@@ -72,15 +72,9 @@ function hexMember({ id, name, peerUrls, clientUrls, isLearner }: Member) {
   };
 }
 
-const PEER_URLS = {
-  name: "peer-urls",
-  kind: "string",
-  initial: "",
-  text: "comma separated peer URLs for the new member.",
-} as const;
+const PEER_URLS = ["string", "", "comma separated peer URLs for the new member."] as const;
 
-function peerUrlsOf(session: Session): readonly string[] {
-  const text = session.text("peer-urls");
+function peerUrlsOf(text: string): readonly string[] {
   if (text === "") throw badArguments("member peer urls not provided");
   return text.split(",");
 }
@@ -101,10 +95,10 @@ const addCommand = command({
   name: "add",
   use: "add <memberName> [options] [flags]",
   text: "Adds a member into the cluster",
-  flags: [
-    PEER_URLS,
-    { name: "learner", kind: "bool", initial: false, text: "indicates if the new member is raft learner" },
-  ],
+  flags: {
+    "peer-urls": PEER_URLS,
+    learner: ["bool", false, "indicates if the new member is raft learner"],
+  },
   run: action(async (session, args) => {
     const [name, ...surplus] = args;
     if (name === undefined) throw badArguments("member name not provided");
@@ -113,9 +107,9 @@ const addCommand = command({
       const hint = hints.map((url) => `, did you mean --peer-urls=${url}`).join("");
       throw badArguments(`too many arguments${hint}`);
     }
-    const peerUrls = peerUrlsOf(session);
+    const peerUrls = peerUrlsOf(session.flags["peer-urls"]);
     checkUrls(peerUrls);
-    const isLearner = session.isSet("learner");
+    const isLearner = session.flags.learner;
     const response = await session.unary(ClusterService.methods.memberAdd, {
       peerUrls: [...peerUrls],
       isLearner,
@@ -149,10 +143,10 @@ const updateCommand = command({
   name: "update",
   use: "update <memberID> [options] [flags]",
   text: "Updates a member in the cluster",
-  flags: [{ ...PEER_URLS, text: "comma separated peer URLs for the updated member." }],
+  flags: { "peer-urls": ["string", "", "comma separated peer URLs for the updated member."] },
   run: action(async (session, args) => {
     const id = onlyId(args);
-    const peerUrls = [...peerUrlsOf(session)];
+    const peerUrls = [...peerUrlsOf(session.flags["peer-urls"])];
     checkUrls(peerUrls);
     const response = await session.unary(ClusterService.methods.memberUpdate, { id, peerUrls });
     session.print(changeOutput(session, MemberUpdateResponseCodec, response, id, "updated in"));
@@ -176,33 +170,31 @@ const replaceCommand = command({
   text: "Replaces a member with a new one, which joins as a learner",
   more: "Prints the plan and the settings for the new member, and waits until you start it.",
   isOwn: true,
-  flags: [
-    PEER_URLS,
-    { name: "dead", kind: "bool", initial: false, text: "the old member is lost: remove it first" },
-    { name: "dry-run", kind: "bool", initial: false, text: "print the plan and change nothing" },
-    { name: "resume", kind: "bool", initial: false, text: "continue an interrupted replacement" },
-    {
-      name: "stable-time",
-      kind: "duration",
-      initial: 10 * SECOND,
-      shown: "10s",
-      text: "how long the learner must keep up with the leader before it is promoted",
-    },
-  ],
+  flags: {
+    "peer-urls": PEER_URLS,
+    dead: ["bool", false, "the old member is lost: remove it first"],
+    "dry-run": ["bool", false, "print the plan and change nothing"],
+    resume: ["bool", false, "continue an interrupted replacement"],
+    "stable-time": [
+      "duration",
+      10 * SECOND,
+      "how long the learner must keep up with the leader before it is promoted",
+    ],
+  },
   run: action(async (session, args) => {
     const [id, name] = args;
     if (!id || !name || args.length > 2)
       throw badArguments("member replace needs a member ID and a new member name");
     if (/[,=]/.test(name)) throw badArguments('a member name cannot contain "," or "="');
-    if (session.number("stable-time") < 0) throw badArguments("--stable-time cannot be negative");
+    if (session.flags["stable-time"] < 0) throw badArguments("--stable-time cannot be negative");
     if (session.format !== "simple")
       throw new CommandError(EXIT_BAD_FEATURE, `${session.format} not supported as output format`);
     await replaceMember(session, {
       oldId: memberId(id),
       name,
-      peerUrls: checkUrls(peerUrlsOf(session)),
-      isDead: session.isSet("dead"),
-      resumes: session.isSet("resume"),
+      peerUrls: checkUrls(peerUrlsOf(session.flags["peer-urls"])),
+      isDead: session.flags.dead,
+      resumes: session.flags.resume,
     });
   }),
 });
@@ -212,18 +204,11 @@ const listCommand = command({
   alsoCalled: ["ls"],
   text: "Lists all members in the cluster",
   more: "The simple form has the columns of --write-out=table, without their names.",
-  flags: [
-    {
-      name: "consistency",
-      kind: "string",
-      initial: "l",
-      shown: '"l"',
-      text: "Linearizable(l) or Serializable(s)",
-      choices: ["l", "s"],
-    },
-  ],
+  flags: {
+    consistency: ["string", "l", "Linearizable(l) or Serializable(s)", { choices: ["l", "s"] }],
+  },
   run: action(async (session) => {
-    const consistency = session.text("consistency");
+    const consistency = session.flags.consistency;
     // The message always names the default value, like upstream's.
     if (!/^[ls]$/.test(consistency)) throw new CommandError(EXIT_BAD_FEATURE, 'unknown consistency flag "l"');
     const linearizable = consistency === "l";

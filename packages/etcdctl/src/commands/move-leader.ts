@@ -16,7 +16,7 @@ export const moveLeaderCommand: Command = command({
     if (args.length !== 1) throw badArguments("move-leader command needs 1 argument");
     const targetId = parseHex(args[0]!, "ParseUint");
     if (typeof targetId === "string") throw badArguments(targetId);
-    const timeoutMs = session.milliseconds("command-timeout");
+    const timeoutMs = session.timeoutMs;
     const endpoints = await session.endpoints();
     // Only the leader can transfer the leadership.
     for (const endpoint of endpoints) {

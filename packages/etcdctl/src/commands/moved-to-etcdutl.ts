@@ -6,7 +6,7 @@
 import { existsSync, realpathSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { type Command, CommandError, command } from "@etcd-ts/command-line";
-import { GLOBAL_FLAGS } from "../session/global-flags.ts";
+import { GLOBAL_FLAG_LIST } from "../session/global-flags.ts";
 import { runUserProgram } from "./run-program.ts";
 
 /** A command that passes all of its arguments to the same command of `etcdutl`. */
@@ -38,7 +38,7 @@ export function withoutConnection(words: readonly string[]): readonly string[] {
   const kept: string[] = [];
   for (let i = 0; i < words.length; i++) {
     const [name] = words[i]!.split("=");
-    const flag = GLOBAL_FLAGS.find((known) => known.name !== "write-out" && `--${known.name}` === name);
+    const flag = GLOBAL_FLAG_LIST.find((known) => known.name !== "write-out" && `--${known.name}` === name);
     if (flag === undefined) kept.push(words[i]!);
     else if (flag.kind !== "bool" && !words[i]!.includes("=")) i++;
   }

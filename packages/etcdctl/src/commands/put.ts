@@ -2,7 +2,7 @@
 
 import { readFileSync } from "node:fs";
 import { EMPTY_BYTES } from "@etcd-ts/base";
-import { type Command, command, type FlagValues } from "@etcd-ts/command-line";
+import { type Command, command, type ValuesOf } from "@etcd-ts/command-line";
 import { KVService, type PutRequest, type PutResponse, PutResponseCodec } from "@etcd-ts/proto";
 import { wordBytes } from "../input/word-bytes.ts";
 import { headerFields, keyValueFields } from "../output/fields.ts";
@@ -10,6 +10,15 @@ import { messageFormats, type Printable } from "../output/printable.ts";
 import { action } from "../session/session.ts";
 import { badArguments, parseHexId } from "./arguments.ts";
 import { keyValueLines } from "./get.ts";
+
+const FLAGS = {
+  lease: ["string", "0", "lease ID (in hexadecimal) to attach to the key"],
+  "prev-kv": ["bool", false, "return the previous key-value pair before modification"],
+  "ignore-value": ["bool", false, "updates the key using its current value"],
+  "ignore-lease": ["bool", false, "updates the key using its current lease"],
+} as const;
+
+export type PutFlags = ValuesOf<typeof FLAGS>;
 
 export const putCommand: Command = command({
   name: "put",
@@ -24,33 +33,17 @@ What begins with "-" is a flag, unless "--" stands before it:
 
   etcdctl put -- key -5`,
   group: "Key-value commands",
-  flags: [
-    {
-      name: "lease",
-      kind: "string",
-      initial: "0",
-      shown: '"0"',
-      text: "lease ID (in hexadecimal) to attach to the key",
-    },
-    {
-      name: "prev-kv",
-      kind: "bool",
-      initial: false,
-      text: "return the previous key-value pair before modification",
-    },
-    { name: "ignore-value", kind: "bool", initial: false, text: "updates the key using its current value" },
-    { name: "ignore-lease", kind: "bool", initial: false, text: "updates the key using its current lease" },
-  ],
+  flags: FLAGS,
   run: action(async (session, args) => {
-    const request = putRequest(args, session.invocation.flags);
+    const request = putRequest(args, session.flags);
     session.print(putOutput(await session.unary(KVService.methods.put, request), session.hex));
   }),
 });
 
-export function putRequest(args: readonly string[], flags: FlagValues): Partial<PutRequest> {
+export function putRequest(args: readonly string[], flags: PutFlags): Partial<PutRequest> {
   const needs = () => badArguments("put command needs 1 argument and input from stdin or 2 arguments");
   if (args.length === 0) throw needs();
-  const ignoreValue = flags["ignore-value"] === true;
+  const ignoreValue = flags["ignore-value"];
   if (ignoreValue && args.length > 1)
     throw badArguments("put command needs only 1 argument when 'ignore-value' is set");
   const value = ignoreValue ? EMPTY_BYTES : args.length > 1 ? wordBytes(args[1]!) : standardInput();
@@ -58,10 +51,10 @@ export function putRequest(args: readonly string[], flags: FlagValues): Partial<
   return {
     key: wordBytes(args[0]!),
     value,
-    lease: parseHexId(String(flags.lease), "ParseInt", "bad lease ID"),
-    prevKv: flags["prev-kv"] === true,
+    lease: parseHexId(flags.lease, "ParseInt", "bad lease ID"),
+    prevKv: flags["prev-kv"],
     ignoreValue,
-    ignoreLease: flags["ignore-lease"] === true,
+    ignoreLease: flags["ignore-lease"],
   };
 }
 

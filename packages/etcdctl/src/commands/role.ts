@@ -2,7 +2,7 @@
 
 import { EMPTY_BYTES, equalBytes } from "@etcd-ts/base";
 import { prefixEnd, ZERO } from "@etcd-ts/client";
-import { type Command, command } from "@etcd-ts/command-line";
+import { type Command, command, type ValuesOf } from "@etcd-ts/command-line";
 import {
   AuthRoleAddResponseCodec,
   AuthRoleDeleteResponseCodec,
@@ -118,19 +118,21 @@ const listCommand = command({
 });
 
 const rangeFlags = (what: string) =>
-  [
-    { name: "prefix", kind: "bool", initial: false, text: `${what} a prefix permission` },
-    {
-      name: "from-key",
-      kind: "bool",
-      initial: false,
-      text: `${what} a permission of keys that are greater than or equal to the given key using byte compare`,
-    },
-  ] as const;
+  ({
+    prefix: ["bool", false, `${what} a prefix permission`],
+    "from-key": [
+      "bool",
+      false,
+      `${what} a permission of keys that are greater than or equal to the given key using byte compare`,
+    ],
+  }) as const;
 
 /** The range given by KEY and END. An empty key with one of the flags means all keys. */
-function permittedRange(session: Session, [key = "", end]: readonly string[]): KeyRange {
-  const [prefix, fromKey] = [session.isSet("prefix"), session.isSet("from-key")];
+function permittedRange(
+  session: Session<ValuesOf<ReturnType<typeof rangeFlags>>>,
+  [key = "", end]: readonly string[],
+): KeyRange {
+  const [prefix, fromKey] = [session.flags.prefix, session.flags["from-key"]];
   if (prefix && fromKey) throw badArguments("--from-key and --prefix flags are mutually exclusive");
   if (prefix && end !== undefined) throw badArguments("unexpected endkey argument with --prefix flag");
   if (fromKey && end !== undefined) throw badArguments("unexpected endkey argument with --from-key flag");

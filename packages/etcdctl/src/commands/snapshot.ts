@@ -101,7 +101,7 @@ function reasonOf(error: unknown): string {
 
 async function receive(session: Session, client: Client, endpoint: string, file: number, part: string) {
   const timeoutMs = session.invocation.given.has("command-timeout")
-    ? session.milliseconds("command-timeout")
+    ? session.timeoutMs
     : Number.POSITIVE_INFINITY;
   const progress = new Progress("snapshot", humanBytes);
   let bytes = 0;

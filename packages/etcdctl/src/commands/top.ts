@@ -7,9 +7,8 @@ import {
   type Command,
   CommandError,
   command,
+  defaultsOf,
   EXIT_ERROR,
-  type FlagTable,
-  tableFlags,
   type ValuesOf,
 } from "@etcd-ts/command-line";
 import { discover, type ObserveOptions, spaceByPrefix } from "@etcd-ts/doctor";
@@ -34,7 +33,7 @@ const PREFIX_FLAGS = {
   depth: ["uint", 2, "group keys by this many path segments after the prefix; 0 shows single keys"],
   limit: ["uint", 20, "the number of rows, at most 1000"],
   "max-keys": ["uint", 100_000, "how many key-values to download from an upstream member"],
-} satisfies FlagTable;
+} as const;
 
 const CLIENT_FLAGS = {
   "by-connection": ["bool", false, "show each connection instead of each host"],
@@ -43,7 +42,7 @@ const CLIENT_FLAGS = {
   limit: PREFIX_FLAGS.limit,
   sort: ["string", "requests", `one of ${Object.keys(ORDERS).join(", ")}`],
   watch: ["bool", false, "repeat until interrupted"],
-} satisfies FlagTable;
+} as const;
 
 type Flags = ValuesOf<typeof PREFIX_FLAGS & typeof CLIENT_FLAGS>;
 type Load = ReturnType<typeof loadOf>;
@@ -71,7 +70,7 @@ export const topCommand: Command = command({
       name: "clients",
       text: "Shows requests, traffic and watchers by client, summed over all members",
       isOwn: true,
-      flags: tableFlags(CLIENT_FLAGS),
+      flags: CLIENT_FLAGS,
       run: show([clientSection], 0),
     }),
     command({
@@ -79,7 +78,7 @@ export const topCommand: Command = command({
       use: "prefixes [prefix] [flags]",
       text: "Shows keys, live bytes and history bytes by prefix",
       isOwn: true,
-      flags: tableFlags(PREFIX_FLAGS),
+      flags: PREFIX_FLAGS,
       run: show([spaceSection], 1),
     }),
   ],
@@ -112,9 +111,8 @@ function show(parts: readonly ((context: Context) => Promise<Section>)[], argume
   });
 }
 
-function checkedFlags({ invocation }: Session): Flags {
-  const defaults = Object.entries({ ...PREFIX_FLAGS, ...CLIENT_FLAGS }).map(([name, row]) => [name, row[1]]);
-  const flags: Flags = { ...Object.fromEntries(defaults), ...invocation.flags };
+function checkedFlags(session: Session): Flags {
+  const flags = { ...defaultsOf({ ...PREFIX_FLAGS, ...CLIENT_FLAGS }), ...session.flags };
   if (flags.limit < 1 || flags.limit > 1000) throw badArguments("--limit must be between 1 and 1000");
   if (flags.depth > 100) throw badArguments("--depth must be at most 100");
   if (flags["max-keys"] < 1) throw badArguments("--max-keys must be positive");
@@ -208,7 +206,7 @@ async function measure(
   request: ClientsRequest,
 ): Promise<Load[]> {
   try {
-    const timeoutMs = request.durationMs + session.milliseconds("command-timeout");
+    const timeoutMs = request.durationMs + session.timeoutMs;
     const { clients, durationMs } = await observer.raw.usage.clients(request, { endpoint, timeoutMs });
     return clients.map((usage) => loadOf(usage, durationMs));
   } catch (error) {

@@ -24,9 +24,9 @@ import { messageFormats, type Printable } from "../output/printable.ts";
 import type { Text } from "../output/text.ts";
 import { action } from "../session/session.ts";
 import { badArguments } from "./arguments.ts";
-import { delCommand, deleteOutput, deleteRequest } from "./del.ts";
-import { getCommand, rangeOutput, rangeRequest } from "./get.ts";
-import { putCommand, putOutput, putRequest } from "./put.ts";
+import { type DelFlags, delCommand, deleteOutput, deleteRequest } from "./del.ts";
+import { type GetFlags, getCommand, rangeOutput, rangeRequest } from "./get.ts";
+import { type PutFlags, putCommand, putOutput, putRequest } from "./put.ts";
 
 export const txnCommand: Command = command({
   name: "txn",
@@ -39,19 +39,13 @@ for when one does not. With -i each part is prompted for.
 
 Keys are compared by value, create, mod or ver, with =, !=, < or >. Requests are get, put and del, with their flags.`,
   group: "Key-value commands",
-  flags: [
-    {
-      name: "interactive",
-      short: "i",
-      kind: "bool",
-      initial: false,
-      text: "Input transaction in interactive mode",
-    },
-  ],
+  flags: {
+    interactive: ["bool", false, "Input transaction in interactive mode", { short: "i" }],
+  },
   run: action(async (session, args) => {
     if (args.length !== 0) throw badArguments("txn command does not accept argument");
     await session.client(); // a user without access is not prompted
-    const isInteractive = session.isSet("interactive");
+    const isInteractive = session.flags.interactive;
     // Skipping a line of a script would run the requests without one of their conditions.
     const isTyped = isInteractive && process.stdin.isTTY && isPersonReading();
     let hasSkippedLine = false;
@@ -106,17 +100,17 @@ function operationOf(line: string): RequestOp {
     case getCommand:
       return createRequestOp({
         case: "requestRange",
-        value: withDefaults("requestRange", rangeRequest(args, flags)),
+        value: withDefaults("requestRange", rangeRequest(args, flags as GetFlags)),
       });
     case putCommand:
       return createRequestOp({
         case: "requestPut",
-        value: withDefaults("requestPut", putRequest(args, flags)),
+        value: withDefaults("requestPut", putRequest(args, flags as PutFlags)),
       });
     default:
       return createRequestOp({
         case: "requestDeleteRange",
-        value: withDefaults("requestDeleteRange", deleteRequest(args, flags)),
+        value: withDefaults("requestDeleteRange", deleteRequest(args, flags as DelFlags)),
       });
   }
 }

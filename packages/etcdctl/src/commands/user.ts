@@ -1,6 +1,6 @@
 /** `user add|delete|get|list|passwd|grant-role|revoke-role` */
 
-import { type Command, command } from "@etcd-ts/command-line";
+import { type Command, command, type ValuesOf } from "@etcd-ts/command-line";
 import {
   AuthService,
   AuthUserAddResponseCodec,
@@ -18,61 +18,50 @@ import { action, type Session } from "../session/session.ts";
 import { badArguments } from "./arguments.ts";
 import { printRole } from "./role.ts";
 
-const INTERACTIVE = {
-  name: "interactive",
-  kind: "bool",
-  initial: true,
-  shown: "true",
-  text: "Read password from stdin instead of interactive terminal",
-} as const;
+const INTERACTIVE = ["bool", true, "Read password from stdin instead of interactive terminal"] as const;
 
 function onlyName(subcommand: string, args: readonly string[]): string {
   if (args.length !== 1) throw badArguments(`user ${subcommand} command requires user name as its argument`);
   return args[0]!;
 }
 
+const ADD_FLAGS = {
+  interactive: INTERACTIVE,
+  "new-user-password": ["string", "", "Supply password from the command line flag"],
+  "no-password": ["bool", false, "Create a user without password (CN based auth only)"],
+} as const;
+
 const addCommand = command({
   name: "add",
   alsoCalled: ["create"],
   use: "add <user name or user:password> [options] [flags]",
   text: "Adds a new user",
-  flags: [
-    INTERACTIVE,
-    {
-      name: "new-user-password",
-      kind: "string",
-      initial: "",
-      text: "Supply password from the command line flag",
-    },
-    {
-      name: "no-password",
-      kind: "bool",
-      initial: false,
-      text: "Create a user without password (CN based auth only)",
-    },
-  ],
+  flags: ADD_FLAGS,
   run: action(async (session, args) => {
     const { name, password } = await newUser(session, onlyName("add", args));
-    const options = { noPassword: session.isSet("no-password") };
+    const options = { noPassword: session.flags["no-password"] };
     const response = await session.unary(AuthService.methods.userAdd, { name, password, options });
     session.print(headerOutput(AuthUserAddResponseCodec, response, session.hex, `User ${name} created\n`));
   }),
 });
 
 /** The password comes from the argument, from a flag, from standard input, or from a prompt. */
-async function newUser(session: Session, argument: string): Promise<{ name: string; password: string }> {
-  const given = session.text("new-user-password");
+async function newUser(
+  { flags }: Session<ValuesOf<typeof ADD_FLAGS>>,
+  argument: string,
+): Promise<{ name: string; password: string }> {
+  const given = flags["new-user-password"];
   const colon = argument.indexOf(":");
-  const inline = given === "" && !session.isSet("no-password") && colon >= 0;
+  const inline = given === "" && !flags["no-password"] && colon >= 0;
   const name = inline ? argument.slice(0, colon) : argument;
-  if (session.isSet("no-password")) return { name, password: "" };
+  if (flags["no-password"]) return { name, password: "" };
   if (name === "") throw badArguments("empty user name is not allowed");
   if (inline) return { name, password: argument.slice(colon + 1) };
-  return { name, password: given === "" ? await readPassword(session, name) : given };
+  return { name, password: given === "" ? await readPassword(flags.interactive, name) : given };
 }
 
-async function readPassword(session: Session, name: string): Promise<string> {
-  if (!session.isSet("interactive")) return firstWord();
+async function readPassword(isInteractive: boolean, name: string): Promise<string> {
+  if (!isInteractive) return firstWord();
   const password = await askPassword(`Password of ${name}: `);
   if (password === "") throw badArguments("empty password");
   const again = await askPassword(`Type password of ${name} again for confirmation: `);
@@ -100,13 +89,13 @@ const getCommand = command({
   name: "get",
   use: "get <user name> [options] [flags]",
   text: "Gets detailed information of a user",
-  flags: [
-    { name: "detail", kind: "bool", initial: false, text: "Show permissions of roles granted to the user" },
-  ],
+  flags: {
+    detail: ["bool", false, "Show permissions of roles granted to the user"],
+  },
   run: action(async (session, args) => {
     const name = onlyName("get", args);
     const response = await session.unary(AuthService.methods.userGet, { name });
-    if (session.isSet("detail")) return printDetails(session, name, response.roles);
+    if (session.flags.detail) return printDetails(session, name, response.roles);
     session.print({
       ...messageFormats(AuthUserGetResponseCodec, response),
       simple: () => [`User: ${name}\nRoles:${response.roles.map((role) => ` ${role}`).join("")}\n`],
@@ -140,10 +129,10 @@ const passwdCommand = command({
   name: "passwd",
   use: "passwd <user name> [options] [flags]",
   text: "Changes password of user",
-  flags: [INTERACTIVE],
+  flags: { interactive: INTERACTIVE },
   run: action(async (session, args) => {
     const name = onlyName("passwd", args);
-    const password = await readPassword(session, name);
+    const password = await readPassword(session.flags.interactive, name);
     const response = await session.unary(AuthService.methods.userChangePassword, { name, password });
     session.print(
       headerOutput(AuthUserChangePasswordResponseCodec, response, session.hex, "Password updated\n"),

@@ -9,9 +9,9 @@ import {
   CommandError,
   command,
   EXIT_ERROR,
-  type FlagValues,
   type Program,
   parse,
+  type ValuesOf,
 } from "@etcd-ts/command-line";
 import {
   createWatchResponse,
@@ -39,32 +39,26 @@ const KEY_VARIABLE = "ETCDCTL_WATCH_KEY";
 const END_VARIABLE = "ETCDCTL_WATCH_RANGE_END";
 const END_AND_PREFIX = "`range_end` and `--prefix` are mutually exclusive";
 
+const FLAGS = {
+  interactive: ["bool", false, "Interactive mode", { short: "i" }],
+  prefix: ["bool", false, "Watch on a prefix if prefix is set"],
+  rev: ["int", 0, "Revision to start watching"],
+  "prev-kv": ["bool", false, "get the previous key-value pair before the event happens"],
+  "progress-notify": ["bool", false, "get periodic watch progress notification from server"],
+} as const;
+
+type WatchFlags = ValuesOf<typeof FLAGS>;
+
 export const watchCommand: Command = command({
   name: "watch",
   use: "watch [options] [key or prefix] [range_end] [--] [exec-command arg1 arg2 ...] [flags]",
   text: "Watches events stream on keys or prefixes",
   group: "Key-value commands",
-  flags: [
-    { name: "interactive", short: "i", kind: "bool", initial: false, text: "Interactive mode" },
-    { name: "prefix", kind: "bool", initial: false, text: "Watch on a prefix if prefix is set" },
-    { name: "rev", kind: "int", initial: 0, text: "Revision to start watching" },
-    {
-      name: "prev-kv",
-      kind: "bool",
-      initial: false,
-      text: "get the previous key-value pair before the event happens",
-    },
-    {
-      name: "progress-notify",
-      kind: "bool",
-      initial: false,
-      text: "get periodic watch progress notification from server",
-    },
-  ],
+  flags: FLAGS,
   run: action(
     async (session, args) => {
-      if (session.isSet("interactive")) return watchLines(session);
-      const plan = planOf(args, session.invocation.flags, session.invocation.behindDashes);
+      if (session.flags.interactive) return watchLines(session);
+      const plan = planOf(args, session.flags, session.invocation.behindDashes);
       await follow(session, await watchingOf(session, plan), plan.program);
       throw new CommandError(EXIT_INTERRUPTED, "watch is canceled by the server");
     },
@@ -81,20 +75,20 @@ interface WatchPlan {
 /** `program`: the words after `--`. Undefined if there is no `--`. */
 function planOf(
   args: readonly string[],
-  flags: FlagValues,
+  flags: WatchFlags,
   program: readonly string[] | undefined,
 ): WatchPlan {
   const range = program === undefined ? args : args.slice(0, args.length - program.length);
   if (program?.length === 0)
     throw badArguments("bad number of arguments (found separator --, but no commands)");
-  const prefix = flags.prefix === true;
+  const prefix = flags.prefix;
   const [key, end] = keysFrom(range.length > 2 ? range.slice(0, 1) : range);
   if (end !== undefined && prefix) throw badArguments(END_AND_PREFIX);
   const request = {
     ...keyRange(end === undefined ? [key] : [key, end], { prefix, fromKey: false }),
-    startRevision: Number(flags.rev),
-    prevKv: flags["prev-kv"] === true,
-    progressNotify: flags["progress-notify"] === true,
+    startRevision: flags.rev,
+    prevKv: flags["prev-kv"],
+    progressNotify: flags["progress-notify"],
   };
   return { request, program: program ?? [] };
 }
@@ -229,7 +223,7 @@ function planOfLine(words: readonly string[], line: string): WatchPlan | undefin
   const parsed = parse({ ...LINE_COMMANDS, commands: [watchCommand] }, words);
   if (parsed.kind !== "run") throw badArguments(parsed.kind === "rejected" ? parsed.reason : line);
   try {
-    return planOf(parsed.args, parsed.flags, parsed.behindDashes);
+    return planOf(parsed.args, parsed.flags as WatchFlags, parsed.behindDashes);
   } catch (error) {
     if (!(error instanceof CommandError) || error.message !== END_AND_PREFIX) throw error;
     printError(`Invalid command ${line} (${error.message})`);

@@ -22,16 +22,14 @@ test("every declared etcdctl flag is used", () => {
   const sources = readdirSync(directory, { recursive: true, encoding: "utf8" })
     .filter((path) => /(commands|session|input)\/.*\.ts$/.test(path) && !path.includes("test"))
     .map((path) => readFileSync(new URL(path, directory), "utf8"))
-    .join("\n")
-    // After this, each remaining occurrence is a use.
-    .replace(/\bname: "[^"]+"/g, "");
+    .join("\n");
   const flagsBelow = (command: Command): readonly string[] => [
     ...command.flags.map(({ name }) => name),
     ...command.commands.flatMap(flagsBelow),
   ];
-  // Flags of connections are also read with a prefix, and those of revisions within a longer name.
+  // The bounds of revisions are read by a computed name.
   const isUsed = (name: string) =>
-    [name, name.replace(/^dest-/, "")].some((text) => new RegExp(`["'\`.}]${text}\\b`).test(sources)) ||
+    new RegExp(`flags(\\.|\\[")${name}\\b|\\b${name}\\b.*\\} = flags`).test(sources) ||
     /^(min|max)-(create|mod)-rev$/.test(name);
   assert.deepEqual(
     flagsBelow(ROOT).filter((name) => !isUsed(name)),

@@ -1,19 +1,19 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { parseFlagValue } from "@etcd-ts/command-line";
+import { defaultsOf, parseFlagValue } from "@etcd-ts/command-line";
 import { withEnvironment } from "./environment.ts";
 import { GLOBAL_FLAGS } from "./global-flags.ts";
 
 const INVOCATION = {
   args: [],
-  flags: Object.fromEntries(GLOBAL_FLAGS.map(({ name, initial }) => [name, initial])),
+  flags: defaultsOf(GLOBAL_FLAGS),
   given: new Set<string>(),
   behindDashes: undefined,
 };
 const SECOND = 1e9;
 
 test("unusual values of environment variables are interpreted as by upstream", () => {
-  const flagOf = (name: string, text: string, hasVariableTimeout = false) => {
+  const flagOf = (name: keyof typeof GLOBAL_FLAGS, text: string, hasVariableTimeout = false) => {
     const variables = { [`ETCDCTL_${name.toUpperCase().replaceAll("-", "_")}`]: text };
     return withEnvironment(INVOCATION, variables, { hasVariableTimeout }).invocation.flags[name];
   };

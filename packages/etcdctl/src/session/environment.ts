@@ -5,12 +5,12 @@
  */
 
 import { type FlagValue, type Invocation, parseFlagValue } from "@etcd-ts/command-line";
-import { GLOBAL_FLAGS } from "./global-flags.ts";
+import { GLOBAL_FLAG_LIST, type GlobalFlags } from "./global-flags.ts";
 
 const PREFIX = "ETCDCTL_";
 
-export interface Environment {
-  readonly invocation: Invocation;
+export interface Environment<Values> {
+  readonly invocation: Invocation<Values & GlobalFlags>;
   /** Variables without a flag, as `NAME=value`. */
   readonly unknown: readonly string[];
   /** The variable whose flag is also set. Undefined if there is none. */
@@ -28,31 +28,35 @@ export interface VariableRules {
   readonly hasVariableTimeout?: boolean;
 }
 
-export function withEnvironment(
-  invocation: Invocation,
+export function withEnvironment<Values>(
+  invocation: Invocation<Values & GlobalFlags>,
   variables: Readonly<Record<string, string | undefined>>,
   { variables: alsoKnown = [], hasVariableTimeout = false }: VariableRules,
-): Environment {
-  const flags: Record<string, FlagValue> = { ...invocation.flags };
-  const given = new Set(invocation.given);
+): Environment<Values> {
+  const flags: Record<string, FlagValue> = {};
   const known = new Set(alsoKnown);
-  for (const flag of GLOBAL_FLAGS) {
+  for (const flag of GLOBAL_FLAG_LIST) {
     const name = variableOf(flag.name);
     const text = variables[name] ?? "";
     if (text === "") continue;
     known.add(name);
-    if (invocation.given.has(flag.name)) return { invocation, unknown: [], conflict: name };
+    if (invocation.given.has(flag.name as keyof GlobalFlags))
+      return { invocation, unknown: [], conflict: name };
     const parsed = parseFlagValue(flag.kind, text);
     if (!parsed.ok && flag.kind !== "bool") continue;
     const value = parsed.ok ? parsed.value : false;
     const isMinimum = flag.name === "command-timeout" && !hasVariableTimeout;
     flags[flag.name] = isMinimum ? Math.max(Number(value), Number(flag.initial)) : value;
-    given.add(flag.name);
   }
   const unknown = Object.entries(variables).flatMap(([name, text = ""]) =>
     name.startsWith(PREFIX) && !known.has(name) ? [`${name}=${text}`] : [],
   );
-  return { invocation: { ...invocation, flags, given }, unknown, conflict: undefined };
+  const given: typeof invocation.given = { has: (name) => name in flags || invocation.given.has(name) };
+  return {
+    invocation: { ...invocation, flags: { ...invocation.flags, ...flags }, given },
+    unknown,
+    conflict: undefined,
+  };
 }
 
 export function variableOf(flag: string): string {

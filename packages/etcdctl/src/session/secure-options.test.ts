@@ -1,19 +1,19 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { FlagValues } from "./secure-options.ts";
-import { type FlagPrefix, secureOptions, tlsOptions } from "./secure-options.ts";
-
-function serverName(insecureDiscovery: boolean, prefix: FlagPrefix): string | undefined {
-  const session = {
-    invocation: { given: new Set() },
-    text: (flag: string) => (flag === "discovery-srv" ? "example.com" : ""),
-    isSet: (flag: string) => flag === "insecure-discovery" && insecureDiscovery,
-  };
-  return tlsOptions(secureOptions(session as unknown as FlagValues, prefix)).servername;
-}
+import { defaultsOf } from "@etcd-ts/command-line";
+import { destinationOf, MIRROR_FLAGS } from "../commands/make-mirror.ts";
+import { GLOBAL_FLAGS } from "./global-flags.ts";
+import { secureOptions, tlsOptions } from "./secure-options.ts";
+import { Session } from "./session.ts";
 
 test("with secure discovery, the discovered servers need a certificate for the domain", () => {
-  assert.equal(serverName(false, ""), "example.com");
-  assert.equal(serverName(true, ""), undefined);
-  assert.equal(serverName(false, "dest-"), undefined);
+  const defaults = { ...defaultsOf({ ...GLOBAL_FLAGS, ...MIRROR_FLAGS }), "discovery-srv": "example.com" };
+  const sessionOf = (insecure: boolean) => {
+    const flags = { ...defaults, "insecure-discovery": insecure };
+    return new Session<typeof defaults>({ args: [], flags, given: new Set(), behindDashes: undefined });
+  };
+  const serverName = (session: Session) => tlsOptions(secureOptions(session)).servername;
+  assert.equal(serverName(sessionOf(false)), "example.com");
+  assert.equal(serverName(sessionOf(true)), undefined);
+  assert.equal(serverName(destinationOf(sessionOf(false))), undefined);
 });

@@ -5,13 +5,7 @@ import { HERE } from "@etcd-ts/base";
 import { CommandError, EXIT_BAD_ARGUMENTS, type Invocation } from "@etcd-ts/command-line";
 import { checkKeyPair, parseCertificates } from "@etcd-ts/transport";
 import { logLine } from "./client-log.ts";
-
-/** The values of a command's flags. */
-export interface FlagValues {
-  readonly invocation: Invocation;
-  isSet(flag: string): boolean;
-  text(flag: string): string;
-}
+import type { GlobalFlags } from "./global-flags.ts";
 
 export interface SecureOptions {
   /** Whether endpoints without a scheme use TLS. */
@@ -24,30 +18,30 @@ export interface SecureOptions {
   readonly serverName: string;
 }
 
-/** Flags with the prefix `dest-` are for the destination of a mirror. */
-export type FlagPrefix = "" | "dest-";
-
-export function secureOptions(flags: FlagValues, prefix: FlagPrefix = ""): SecureOptions {
-  for (const flag of ["cert", "key", "cacert"]) {
-    if (flags.invocation.given.has(`${prefix}${flag}`) && flags.text(`${prefix}${flag}`) === "")
+export function secureOptions({
+  invocation: { flags, given },
+}: {
+  readonly invocation: Invocation<GlobalFlags>;
+}): SecureOptions {
+  for (const flag of ["cert", "key", "cacert"] as const) {
+    if (given.has(flag) && flags[flag] === "")
       throw new CommandError(EXIT_BAD_ARGUMENTS, `empty string is passed to --${flag} option`);
   }
-  const [certFile, keyFile, caFile] = ["cert", "key", "cacert"].map((flag) => flags.text(`${prefix}${flag}`));
+  const { cert: certFile, key: keyFile, cacert: caFile } = flags;
   if ((certFile === "") !== (keyFile === "")) {
     const files = `[key: ${keyFile}, cert: ${certFile}]`;
     throw new CommandError(EXIT_BAD_ARGUMENTS, `KeyFile and CertFile must both be present${files}`);
   }
-  const skipsVerification = flags.isSet("insecure-skip-tls-verify");
+  const skipsVerification = flags["insecure-skip-tls-verify"];
   // SRV records are not authenticated, so their targets must have a certificate for the domain.
-  const serverName = prefix !== "" || flags.isSet("insecure-discovery") ? "" : flags.text("discovery-srv");
-  const isSecure =
-    !flags.isSet(`${prefix}insecure-transport`) || caFile !== "" || certFile !== "" || serverName !== "";
-  const [cert, key, ca] = [certFile, keyFile, caFile].map((path) => read(path!));
+  const serverName = flags["insecure-discovery"] ? "" : flags["discovery-srv"];
+  const isSecure = !flags["insecure-transport"] || caFile !== "" || certFile !== "" || serverName !== "";
+  const [cert, key, ca] = [certFile, keyFile, caFile].map(read);
   try {
     if (cert !== undefined && key !== undefined) checkKeyPair(cert, key);
     if (ca !== undefined && parseCertificates(ca).length === 0)
       logLine(HERE, "warn", "", "no server is trusted, since the file has no certificate", {
-        cacert: caFile!,
+        cacert: caFile,
       });
   } catch (error) {
     throw new CommandError(EXIT_BAD_ARGUMENTS, (error as Error).message);

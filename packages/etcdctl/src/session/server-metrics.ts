@@ -16,14 +16,14 @@ export async function observerOf(session: Session, client: Client) {
   return {
     raw: rawApi(client),
     endpoints: endpoints.map((endpoint) => splitEndpoint(endpoint, secure.tlsByDefault).join("://")),
-    timeoutMs: session.milliseconds("command-timeout"),
+    timeoutMs: session.timeoutMs,
     get: httpGetOf(session),
     certificate: (url, signal) => certificateOf(url, tlsOptions(secure), signal),
   } satisfies ObserveOptions;
 }
 
 export async function metricsOf(session: Session, endpoint: string): Promise<Metrics> {
-  const signal = AbortSignal.timeout(Math.ceil(session.milliseconds("command-timeout")));
+  const signal = AbortSignal.timeout(Math.ceil(session.timeoutMs));
   return Metrics.parse((await httpGetOf(session)(endpoint, "/metrics", signal)).text);
 }
 

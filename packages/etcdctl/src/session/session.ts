@@ -3,7 +3,7 @@
  * first call. If a user is given, the login comes first.
  */
 
-import { formatDuration, HERE } from "@etcd-ts/base";
+import { formatDuration, HERE, MILLISECOND } from "@etcd-ts/base";
 import {
   type CallOptions,
   Client,
@@ -13,26 +13,18 @@ import {
   errorText,
   type FailedAttempt,
 } from "@etcd-ts/client";
-import {
-  CommandError,
-  EXIT_BAD_FEATURE,
-  EXIT_ERROR,
-  type Flag,
-  type FlagValue,
-  type Invocation,
-} from "@etcd-ts/command-line";
+import { CommandError, EXIT_BAD_FEATURE, EXIT_ERROR, type Invocation } from "@etcd-ts/command-line";
 import { isPersonReading } from "@etcd-ts/logging";
 import { describeStatus, type Method } from "@etcd-ts/proto";
 import { lookupClientSrv } from "@etcd-ts/transport";
 import { FORMATS, type Format, type Printable, render } from "../output/printable.ts";
 import { ConnectionAdvice, logLine } from "./client-log.ts";
 import { type VariableRules, variableOf, withEnvironment } from "./environment.ts";
-import { GLOBAL_FLAGS } from "./global-flags.ts";
+import { GLOBAL_FLAG_LIST, type GlobalFlags } from "./global-flags.ts";
 import { askPassword } from "./prompt.ts";
-import { type FlagPrefix, secureOptions, tlsOptions } from "./secure-options.ts";
+import { secureOptions, tlsOptions } from "./secure-options.ts";
 
 export const EXIT_BAD_CONNECTION = 2;
-const MILLISECOND = 1e6;
 /** Like other gRPC clients: servers end connections that are pinged more often. */
 const KEEPALIVE_MS_MIN = 10_000;
 const REQUEST_BYTES_MAX = 2 * 1024 * 1024;
@@ -46,8 +38,6 @@ export interface SessionCallOptions extends CallOptions {
 }
 
 interface ConnectOptions {
-  /** Which flags say how to connect. */
-  readonly prefix?: FlagPrefix;
   /** Names the client in its log. */
   readonly loggerName?: string | undefined;
   /** Failed attempts are not logged, because the command expects and reports them. */
@@ -56,51 +46,34 @@ interface ConnectOptions {
   readonly defersLogin?: boolean;
 }
 
-export class Session {
+/** `Values`: the flags of the command, in addition to the global ones. */
+export class Session<Values = unknown> {
   readonly format: Format;
   readonly hex: boolean;
-  readonly invocation: Invocation;
+  readonly flags: Values & GlobalFlags;
+  /** `--command-timeout` */
+  readonly timeoutMs: number;
+  readonly invocation: Invocation<Values & GlobalFlags>;
   private clientMade: Client | undefined;
   private readonly opened: Client[] = [];
-  private readonly credentialsMade = new Map<FlagPrefix, Promise<Credentials | undefined>>();
+  private credentialsMade: Promise<Credentials | undefined> | undefined;
 
-  constructor(invocation: Invocation) {
+  constructor(invocation: Invocation<Values & GlobalFlags>) {
+    this.flags = invocation.flags;
+    this.timeoutMs = this.flags["command-timeout"] / MILLISECOND;
     this.invocation = invocation;
-    this.hex = this.isSet("hex");
-    const format = FORMATS.find((known) => known === this.text("write-out"));
+    this.hex = this.flags.hex;
+    const format = FORMATS.find((known) => known === this.flags["write-out"]);
     if (format === undefined) throw new CommandError(EXIT_BAD_FEATURE, "unsupported output format");
     this.format = format;
-  }
-
-  // ---- flags ------------------------------------------------------------------------------------
-
-  isSet(flag: string): boolean {
-    return this.invocation.flags[flag] === true;
-  }
-
-  text(flag: string): string {
-    return String(this.invocation.flags[flag] ?? "");
-  }
-
-  number(flag: string): number {
-    return Number(this.invocation.flags[flag] ?? 0);
-  }
-
-  milliseconds(flag: string): number {
-    return this.number(flag) / MILLISECOND;
-  }
-
-  private bytes(flag: string, byDefault: number): number {
-    return this.number(flag) > 0 ? this.number(flag) : byDefault;
   }
 
   // ---- calls ------------------------------------------------------------------------------------
 
   /** Prompts for a missing password once, however many connections use it. */
-  credentials(prefix: FlagPrefix = ""): Promise<Credentials | undefined> {
-    const known = this.credentialsMade.get(prefix) ?? credentialsOf(this, prefix);
-    this.credentialsMade.set(prefix, known);
-    return known;
+  credentials(prompt = "Password: "): Promise<Credentials | undefined> {
+    this.credentialsMade ??= credentialsOf(this.flags, prompt);
+    return this.credentialsMade;
   }
 
   async client(): Promise<Client> {
@@ -120,43 +93,37 @@ export class Session {
 
   async endpoints(): Promise<readonly string[]> {
     const found = await discoveredEndpoints(this);
-    return found ?? (this.invocation.flags.endpoints as readonly string[]);
-  }
-
-  /** A client for the cluster that receives the mirrored keys. */
-  async destination(endpoint: string): Promise<Client> {
-    return this.connect([endpoint], await this.credentials("dest-"), { prefix: "dest-" });
+    return found ?? this.flags.endpoints;
   }
 
   /** A client for only these endpoints. */
   async connect(
     endpoints: readonly string[],
     credentials?: Credentials,
-    { prefix = "", loggerName = "etcd-client", isQuiet, defersLogin }: ConnectOptions = {},
+    { loggerName = "etcd-client", isQuiet, defersLogin }: ConnectOptions = {},
   ): Promise<Client> {
     if (endpoints.length === 0)
       throw new CommandError(EXIT_BAD_CONNECTION, "etcdclient: no available endpoints");
-    const token = this.text("auth-jwt-token");
-    const secure = secureOptions(this, prefix);
+    const token = this.flags["auth-jwt-token"];
+    const secure = secureOptions(this);
     const advice =
-      !isQuiet && isPersonReading() && !this.isSet("debug") ? new ConnectionAdvice(endpoints) : undefined;
+      !isQuiet && isPersonReading() && !this.flags.debug ? new ConnectionAdvice(endpoints) : undefined;
     const client = new Client({
       endpoints,
       transport: {
         tlsByDefault: secure.tlsByDefault,
         tls: tlsOptions(secure),
         channel: {
-          keepaliveIntervalMs: Math.max(this.milliseconds("keepalive-time"), KEEPALIVE_MS_MIN),
-          keepaliveTimeoutMs: this.milliseconds("keepalive-timeout"),
-          maxReceiveMessageBytes: this.bytes("max-recv-bytes", RECEIVE_BYTES_MAX),
-          ...(this.invocation.flags.debug === true ? { onState: logConnection(loggerName) } : {}),
+          keepaliveIntervalMs: Math.max(this.flags["keepalive-time"] / MILLISECOND, KEEPALIVE_MS_MIN),
+          keepaliveTimeoutMs: this.flags["keepalive-timeout"] / MILLISECOND,
+          maxReceiveMessageBytes: positiveOr(this.flags["max-recv-bytes"], RECEIVE_BYTES_MAX),
+          ...(this.flags.debug ? { onState: logConnection(loggerName) } : {}),
           ...(advice && { onState: advice.onState }),
         },
       },
-      maxRequestBytes: this.bytes("max-request-bytes", REQUEST_BYTES_MAX),
+      maxRequestBytes: positiveOr(this.flags["max-request-bytes"], REQUEST_BYTES_MAX),
       // As upstream, the flag no longer limits the connection itself. 0 or less: no limit.
-      loginTimeoutMs:
-        this.milliseconds("dial-timeout") > 0 ? this.milliseconds("dial-timeout") : Number.POSITIVE_INFINITY,
+      loginTimeoutMs: positiveOr(this.flags["dial-timeout"] / MILLISECOND, Number.POSITIVE_INFINITY),
       ...(credentials === undefined ? {} : { credentials }),
       ...(token === "" ? {} : { token }),
       onFailedAttempt: isQuiet
@@ -184,7 +151,7 @@ export class Session {
     options: SessionCallOptions = {},
   ): Promise<Response> {
     const client = await this.client();
-    const timeoutMs = options.unlimited ? Number.POSITIVE_INFINITY : this.milliseconds("command-timeout");
+    const timeoutMs = options.unlimited ? Number.POSITIVE_INFINITY : this.timeoutMs;
     try {
       return await client.unary(method, request, { timeoutMs, ...options });
     } catch (error) {
@@ -197,7 +164,7 @@ export class Session {
     method: Method<Request, Response>,
     request: Partial<Request>,
   ): Promise<readonly Response[]> {
-    const stream = await this.stream(method, { timeoutMs: this.milliseconds("command-timeout") });
+    const stream = await this.stream(method, { timeoutMs: this.timeoutMs });
     stream.send(request);
     stream.end();
     const messages: Response[] = [];
@@ -227,6 +194,10 @@ export class Session {
   }
 }
 
+function positiveOr(value: number, byDefault: number): number {
+  return value > 0 ? value : byDefault;
+}
+
 function beginningAt(first: number, endpoints: readonly string[]): readonly string[] {
   return [...endpoints.slice(first), ...endpoints.slice(0, first)];
 }
@@ -254,18 +225,21 @@ function defaultError(text: string): CommandError {
   return new CommandError(EXIT_ERROR, text);
 }
 
+type Action<Values> = (session: Session<Values>, args: readonly string[]) => void | Promise<void>;
+
 /** Makes the `run` function of a command that uses a session. */
-export function action(
-  run: (session: Session, args: readonly string[]) => void | Promise<void>,
+export function action<Values>(
+  run: Action<Values>,
   rules: VariableRules = {},
-): (invocation: Invocation) => Promise<void> {
+): (invocation: Invocation<Values>) => Promise<void> {
   return async (given) => {
-    const { invocation, unknown, conflict } = withEnvironment(given, process.env, rules);
+    const inheriting = given as Invocation<Values & GlobalFlags>; // every command is below the root
+    const { invocation, unknown, conflict } = withEnvironment<Values>(inheriting, process.env, rules);
     if (conflict !== undefined) throw conflictError(conflict);
     for (const variable of unknown)
       logLine(HERE, "warn", "", "unrecognized environment variable", { "environment-variable": variable });
-    if (invocation.flags.debug === true) logFlags(invocation);
-    const session = new Session(invocation);
+    if (invocation.flags.debug) logFlags(invocation.flags);
+    const session = new Session<Values>(invocation);
     try {
       await run(session, invocation.args);
     } finally {
@@ -275,7 +249,7 @@ export function action(
 }
 
 /** For a command whose time `ETCDCTL_COMMAND_TIMEOUT` can shorten. */
-export function timedAction(run: Parameters<typeof action>[0]): ReturnType<typeof action> {
+export function timedAction<Values>(run: Action<Values>): (invocation: Invocation<Values>) => Promise<void> {
   return action(run, { hasVariableTimeout: true });
 }
 
@@ -292,26 +266,21 @@ function conflictError(variable: string): CommandError {
   return new CommandError(EXIT_ERROR, "");
 }
 
-function logFlags({ flags }: Invocation): void {
-  for (const { name } of GLOBAL_FLAGS.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
-    const value = flags[name];
-    const text = flagText(GLOBAL_FLAGS.find((flag) => flag.name === name)!, value!);
-    process.stderr.write(`${variableOf(name)}=${text}\n`);
+function logFlags(flags: GlobalFlags): void {
+  for (const { name, kind } of GLOBAL_FLAG_LIST.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
+    const given = flags[name as keyof GlobalFlags];
+    const value = kind === "duration" ? formatDuration(Number(given)) : given;
+    process.stderr.write(`${variableOf(name)}=${kind === "strings" ? `[${value}]` : value}\n`);
   }
 }
 
-function flagText({ kind }: Flag, value: FlagValue): string {
-  if (Array.isArray(value)) return `[${value.join(",")}]`;
-  return kind === "duration" ? formatDuration(Number(value)) : String(value);
-}
-
 /** Returns undefined if the flag is not set. */
-export async function discoveredEndpoints(session: Session): Promise<readonly string[] | undefined> {
-  const domain = session.text("discovery-srv");
+async function discoveredEndpoints(session: Session): Promise<readonly string[] | undefined> {
+  const domain = session.flags["discovery-srv"];
   if (domain === "") return undefined;
-  const name = session.text("discovery-srv-name");
+  const name = session.flags["discovery-srv-name"];
   const found = (await lookupClientSrv(domain, name)).map(({ url }) => url);
-  return session.isSet("insecure-discovery") ? found : found.filter(isSecure);
+  return session.flags["insecure-discovery"] ? found : found.filter(isSecure);
 }
 
 function isSecure(endpoint: string): boolean {
@@ -321,17 +290,12 @@ function isSecure(endpoint: string): boolean {
 }
 
 /** Returns undefined if no login is needed. This includes an empty name or password. */
-export async function credentialsOf(
-  session: Session,
-  prefix: FlagPrefix = "",
-): Promise<Credentials | undefined> {
-  const user = session.text(`${prefix}user`);
-  if (user === "" || session.text("auth-jwt-token") !== "") return undefined;
-  const password = session.text(`${prefix}password`);
+async function credentialsOf(flags: GlobalFlags, prompt: string): Promise<Credentials | undefined> {
+  const { user, password } = flags;
+  if (user === "" || flags["auth-jwt-token"] !== "") return undefined;
   if (password !== "") return { user, password };
   const colon = user.indexOf(":");
   const [name, inline] = colon < 0 ? [user, undefined] : [user.slice(0, colon), user.slice(colon + 1)];
-  const prompt = prefix === "" ? "Password: " : "Destination Password: ";
   const typed = inline ?? (await askPassword(prompt));
   return name === "" || typed === "" ? undefined : { user: name, password: typed };
 }

@@ -9,93 +9,93 @@ import {
   type Command,
   CommandError,
   command,
+  defaultsOf,
   EXIT_BAD_ARGUMENTS,
   EXIT_BAD_FEATURE,
-  type Flag,
+  type FlagTable,
   type Invocation,
   Progress,
+  type ValuesOf,
   writeOutOf,
 } from "@etcd-ts/command-line";
+import { GLOBAL_FLAGS, type GlobalFlags } from "./global-flags.ts";
 
 const TIME_FORMS = "a time such as 2030-01-31T12:00:00Z, or an age such as 10m";
 const BUMP = 1_000_000_000;
 
-const READ_FLAGS: Flag[] = [
-  {
-    name: "timeline",
-    kind: "string",
-    initial: "",
-    text: 'Timeline to read, or "latest" (required if several fit)',
-  },
-  {
-    name: "identity-file",
-    kind: "string",
-    initial: "",
-    text: "File with the age private keys of an encrypted backup",
-  },
-];
+const READ_FLAGS = {
+  timeline: ["string", "", 'Timeline to read, or "latest" (required if several fit)'],
+  "identity-file": ["string", "", "File with the age private keys of an encrypted backup"],
+} as const;
+
+const CHANGES_FLAGS = {
+  ...READ_FLAGS,
+  prefix: ["string", "", "Only keys with this prefix"],
+  deletes: ["bool", false, "Only revisions that deleted keys"],
+  since: ["string", "", `Only changes after ${TIME_FORMS}`],
+  limit: ["uint", 50, "Number of most recent revisions to show"],
+} as const;
+
+const RESTORE_FLAGS = {
+  ...READ_FLAGS,
+  revision: ["uint", 0, "Restore the state at this revision"],
+  time: ["string", "", `Restore the state at ${TIME_FORMS}`],
+  "from-snapshot": ["string", "", 'Replay from this snapshot file of "backup list" instead of the newest'],
+  "bump-revision": [
+    "uint",
+    BUMP,
+    "Continue this far above the highest archived revision, and compact (0: keep revision and history)",
+  ],
+} as const;
+
+const VERIFY_FLAGS = {
+  ...READ_FLAGS,
+  record: [
+    "bool",
+    false,
+    "Record the outcome in the backup, for the members' metrics; a failure suspends retention",
+  ],
+} as const;
 
 export const backupCommand = command({
   name: "backup",
   text: "Reads a continuous backup (etcd --backup-url)",
   isOwn: true,
   commands: [
-    subcommand("changes <url>", "Lists changes to keys, for example to find an accidental delete", changes, [
-      ...READ_FLAGS,
-      { name: "prefix", kind: "string", initial: "", text: "Only keys with this prefix" },
-      { name: "deletes", kind: "bool", initial: false, text: "Only revisions that deleted keys" },
-      { name: "since", kind: "string", initial: "", text: `Only changes after ${TIME_FORMS}` },
-      {
-        name: "limit",
-        kind: "uint",
-        initial: 50,
-        shown: "50",
-        text: "Number of most recent revisions to show",
-      },
-    ]),
-    subcommand("list <url>", "Lists the revisions and times that can be restored", list, []),
-    subcommand("restore <url> <filename>", "Writes a snapshot of the latest or an earlier state", restore, [
-      ...READ_FLAGS,
-      { name: "revision", kind: "uint", initial: 0, text: "Restore the state at this revision" },
-      { name: "time", kind: "string", initial: "", text: `Restore the state at ${TIME_FORMS}` },
-      {
-        name: "from-snapshot",
-        kind: "string",
-        initial: "",
-        text: 'Replay from this snapshot file of "backup list" instead of the newest',
-      },
-      {
-        name: "bump-revision",
-        kind: "uint",
-        initial: BUMP,
-        shown: String(BUMP),
-        text: "Continue this far above the highest archived revision, and compact (0: keep revision and history)",
-      },
-    ]),
-    subcommand("verify <url>", "Replays a backup and compares it with the recorded state", verify, [
-      ...READ_FLAGS,
-      {
-        name: "record",
-        kind: "bool",
-        initial: false,
-        text: "Record the outcome in the backup, for the members' metrics; a failure suspends retention",
-      },
-    ]),
+    subcommand(
+      "changes <url>",
+      "Lists changes to keys, for example to find an accidental delete",
+      changes,
+      CHANGES_FLAGS,
+    ),
+    subcommand("list <url>", "Lists the revisions and times that can be restored", list, {}),
+    subcommand(
+      "restore <url> <filename>",
+      "Writes a snapshot of the latest or an earlier state",
+      restore,
+      RESTORE_FLAGS,
+    ),
+    subcommand(
+      "verify <url>",
+      "Replays a backup and compares it with the recorded state",
+      verify,
+      VERIFY_FLAGS,
+    ),
   ],
 });
 
-type Context = Awaited<ReturnType<typeof openContext>>;
+type Context<T extends FlagTable> = Invocation<ValuesOf<T>> & Awaited<ReturnType<typeof openArchive>>;
 
 interface Output {
   readonly json: unknown;
   readonly text: string;
 }
 
-function subcommand(
+function subcommand<T extends FlagTable>(
   use: string,
   text: string,
-  run: (context: Context) => Promise<Output>,
-  flags: Flag[],
+  run: (context: Context<T>) => Promise<Output>,
+  flags: T,
 ): Command {
   const [name, ...parameters] = use.split(" ");
   return command({
@@ -103,11 +103,12 @@ function subcommand(
     use: `${use} [flags]`,
     text,
     flags,
+    inherits: GLOBAL_FLAGS,
     isOwn: true,
     validateArgs: ({ length }) =>
       length === parameters.length ? undefined : `accepts ${parameters.length} arg(s), received ${length}`,
     async run(invocation) {
-      const form = writeOutOf(invocation.flags);
+      const form = writeOutOf(invocation.flags["write-out"]);
       if (form !== "simple" && form !== "json")
         throw new CommandError(EXIT_BAD_FEATURE, `${form} not supported as output format`);
       // Unlike the default action, an exit removes the temporary database.
@@ -115,38 +116,31 @@ function subcommand(
         if (process.listenerCount(signal) === 0)
           process.once(signal, () => process.exit(128 + constants.signals[signal]));
       const progress = new Progress("Replaying", humanBytes);
-      const output = await run(await openContext(invocation, progress)).finally(() => progress.end());
+      const opened = await openArchive(invocation.args[0]!, invocation.flags, progress);
+      const output = await run({ ...invocation, ...opened }).finally(() => progress.end());
       process.stdout.write(form === "json" ? `${JSON.stringify(output.json)}\n` : output.text);
     },
   });
 }
 
-async function openContext(invocation: Invocation, progress: Progress) {
-  const { args, flags } = invocation;
+async function openArchive(url: string, given: GlobalFlags, progress: Progress) {
+  const flags = { ...defaultsOf(READ_FLAGS), ...given }; // `list` does not have them
   const backup = await import("@etcd-ts/backup");
-  const lines = flags["identity-file"]
-    ? readFileSync(String(flags["identity-file"]), "utf8").split("\n")
-    : [];
+  const lines = flags["identity-file"] ? readFileSync(flags["identity-file"], "utf8").split("\n") : [];
   const identities = lines.map((line) => line.trim()).filter((line) => /^[^#]/.test(line));
   const warn = (message: string) => {
     progress.end();
     process.stderr.write(`Warning: ${message}\n`);
   };
   const options = {
-    timeline: String(flags.timeline),
+    timeline: flags.timeline,
     onProgress: progress.show.bind(progress),
     onDamage: warn,
   };
-  return {
-    ...invocation,
-    backup,
-    archive: await backup.Archive.open(args[0]!, { identities }),
-    options,
-    warn,
-  };
+  return { backup, archive: await backup.Archive.open(url, { identities }), options, warn };
 }
 
-async function list({ backup, archive }: Context): Promise<Output> {
+async function list({ backup, archive }: Context<Record<never, never>>): Promise<Output> {
   const pointOf = (file: { revision: number; timeMs: number }) => ({
     revision: file.revision,
     time: timeText(file.timeMs),
@@ -171,21 +165,28 @@ async function list({ backup, archive }: Context): Promise<Output> {
   return { json, text: `${lines.join("\n")}\n` };
 }
 
-async function verify({ backup, archive, options, flags }: Context): Promise<Output> {
-  const json = await backup.verify(archive, { ...options, records: Boolean(flags.record) });
+async function verify({ backup, archive, options, flags }: Context<typeof VERIFY_FLAGS>): Promise<Output> {
+  const json = await backup.verify(archive, { ...options, records: flags.record });
   const ranges = json.ranges.map(({ from, to }) => `${from} to ${to}`).join(", and after a gap ");
   return { json, text: `Verified timeline ${json.timeline}: revisions ${ranges}\n` };
 }
 
-async function changes({ backup, archive, options, flags, given, warn }: Context): Promise<Output> {
-  const limit = Number(flags.limit);
+async function changes({
+  backup,
+  archive,
+  options,
+  flags,
+  given,
+  warn,
+}: Context<typeof CHANGES_FLAGS>): Promise<Output> {
+  const limit = flags.limit;
   if (limit === 0) throw new CommandError(EXIT_BAD_ARGUMENTS, "--limit must be positive");
   const recent: Change[] = [];
   let count = 0;
   await backup.findChanges(archive, {
     ...options,
-    prefix: utf8Bytes(String(flags.prefix)),
-    sinceMs: given.has("since") ? parseTime("since", String(flags.since)) : 0,
+    prefix: utf8Bytes(flags.prefix),
+    sinceMs: given.has("since") ? parseTime("since", flags.since) : 0,
     onChange(change) {
       if (change.deletes > 0 || !flags.deletes) recent[count++ % limit] = change;
     },
@@ -206,17 +207,25 @@ async function changes({ backup, archive, options, flags, given, warn }: Context
   return { json, text: lines.join("") };
 }
 
-async function restore({ backup, archive, options, args, flags, given, warn }: Context): Promise<Output> {
+async function restore({
+  backup,
+  archive,
+  options,
+  args,
+  flags,
+  given,
+  warn,
+}: Context<typeof RESTORE_FLAGS>): Promise<Output> {
   if (given.has("revision") && given.has("time"))
     throw new CommandError(EXIT_BAD_ARGUMENTS, "--revision and --time exclude each other");
   let target: Target | undefined;
-  if (given.has("revision")) target = { by: "revision", value: Number(flags.revision) };
-  if (given.has("time")) target = { by: "timeMs", value: parseTime("time", String(flags.time)) };
+  if (given.has("revision")) target = { by: "revision", value: flags.revision };
+  if (given.has("time")) target = { by: "timeMs", value: parseTime("time", flags.time) };
   const { timeMs, ...result } = await backup.restore(archive, args[1]!, {
     ...options,
     target,
-    fromSnapshot: given.has("from-snapshot") ? String(flags["from-snapshot"]) : undefined,
-    bump: Number(flags["bump-revision"]),
+    fromSnapshot: given.has("from-snapshot") ? flags["from-snapshot"] : undefined,
+    bump: flags["bump-revision"],
   });
   const json = { ...result, time: timeText(timeMs) };
   if (json.authRevision > 1) warn("passwords and permissions are restored too; repeat later changes");

@@ -1,30 +1,31 @@
 /** `defrag --data-dir DIR`: rewrites the database of a stopped member without free pages. */
 
 import { errorMessage, formatDuration, HERE, humanBytes } from "@etcd-ts/base";
-import { CommandError, command, EXIT_ERROR, type FlagValues, type Invocation } from "@etcd-ts/command-line";
+import { CommandError, command, EXIT_ERROR } from "@etcd-ts/command-line";
 import { log } from "@etcd-ts/logging";
 import { type Committer, type Database, dataDirectory, RealDisk } from "@etcd-ts/storage";
 import { mustExist } from "../file/database-file.ts";
 import { openForWriting } from "../file/locks.ts";
+import { GLOBAL_FLAGS } from "./global-flags.ts";
 
 const NANOSECONDS_PER_MS = 1e6;
 
 export const defragCommand = command({
   name: "defrag",
   text: "Defragments the storage of the etcd",
-  flags: [
-    {
-      name: "data-dir",
-      kind: "string",
-      initial: "",
-      required: true,
-      text: "Required. Defragments a data directory not in use by etcd.",
-    },
-  ],
-  run: ({ flags }: Invocation) => {
-    const directory = String(flags["data-dir"]);
+  flags: {
+    "data-dir": [
+      "string",
+      "",
+      "Required. Defragments a data directory not in use by etcd.",
+      { required: true },
+    ],
+  },
+  inherits: GLOBAL_FLAGS,
+  run: ({ flags }) => {
+    const directory = flags["data-dir"];
     try {
-      defragment(dataDirectory(directory).database, flags);
+      defragment(dataDirectory(directory).database, flags.timeout);
     } catch (error) {
       if (error instanceof CommandError) throw error;
       const reason = errorMessage(error);
@@ -33,9 +34,9 @@ export const defragCommand = command({
   },
 });
 
-function defragment(path: string, flags: FlagValues): void {
+function defragment(path: string, timeout: number): void {
   mustExist(new RealDisk(), path);
-  const committer = openForWriting(path, flags);
+  const committer = openForWriting(path, timeout);
   while (committer.work());
   const before = sizes(committer.database);
   log.info(HERE, "defragmenting", { path, ...sizeFields(before) });

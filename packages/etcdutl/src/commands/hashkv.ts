@@ -22,22 +22,24 @@ import {
   NO_REVISIONS,
 } from "../file/key-revisions.ts";
 import { databaseIsLocked } from "../file/locks.ts";
+import { GLOBAL_FLAGS, type GlobalFlags } from "./global-flags.ts";
 
 export const hashKvCommand = command({
   name: "hashkv",
   use: "hashkv <filename> [flags]",
   text: "Prints the KV history hash of a given file",
-  flags: [
-    { name: "rev", kind: "int", initial: 0, text: "maximum revision to hash (default: latest revision)" },
-  ],
+  flags: {
+    rev: ["int", 0, "maximum revision to hash (default: latest revision)"],
+  },
   validateArgs: (args) => (args.length === 1 ? undefined : `accepts 1 arg(s), received ${args.length}`),
+  inherits: GLOBAL_FLAGS,
   run: printHash,
 });
 
-function printHash({ args, flags }: Invocation): void {
-  const form = writeOutOf(flags);
-  const database = DatabaseFile.open(args[0]!, flags, databaseIsLocked);
-  const options = hashOptions(database, Number(flags.rev));
+function printHash({ args, flags }: Invocation<GlobalFlags & { readonly rev: number }>): void {
+  const form = writeOutOf(flags["write-out"]);
+  const database = DatabaseFile.open(args[0]!, flags.timeout, databaseIsLocked);
+  const options = hashOptions(database, flags.rev);
   const hash = hashOf(database, options);
   database.close();
   process.stdout.write(resultText(form, hashColumns(hash, options)));

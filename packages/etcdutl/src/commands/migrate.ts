@@ -10,9 +10,8 @@ import {
   command,
   EXIT_BAD_ARGUMENTS,
   EXIT_ERROR,
-  type FlagValues,
-  type Invocation,
   parseFlagValue,
+  type ValuesOf,
 } from "@etcd-ts/command-line";
 import { log } from "@etcd-ts/logging";
 import { decodeInternalRaftRequest, EntryType, RaftRequestField } from "@etcd-ts/proto";
@@ -30,6 +29,7 @@ import {
 } from "@etcd-ts/storage";
 import { mustExist } from "../file/database-file.ts";
 import { openForWriting } from "../file/locks.ts";
+import { GLOBAL_FLAGS, type GlobalFlags } from "./global-flags.ts";
 
 const META = BUCKETS.indexOf("meta");
 const STORAGE_VERSION = utf8Bytes("storageVersion");
@@ -42,37 +42,38 @@ interface Version {
   readonly minor: number;
 }
 
+const FLAGS = {
+  "data-dir": ["string", "", "Path to the etcd data dir", { required: true }],
+  "target-version": [
+    "string",
+    "",
+    'Target etcd version to migrate contents of data dir. Minimal value 3.5. Format "X.Y" for example 3.6.',
+    { required: true },
+  ],
+  force: [
+    "bool",
+    false,
+    "Ignore migration failure and forcefully override storage version. Not recommended.",
+  ],
+} as const;
+
 export const migrateCommand = command({
   name: "migrate",
   text: "Migrates schema of etcd data dir files to make them compatible with different etcd version",
-  flags: [
-    { name: "data-dir", kind: "string", initial: "", required: true, text: "Path to the etcd data dir" },
-    {
-      name: "target-version",
-      kind: "string",
-      initial: "",
-      required: true,
-      text: 'Target etcd version to migrate contents of data dir. Minimal value 3.5. Format "X.Y" for example 3.6.',
-    },
-    {
-      name: "force",
-      kind: "bool",
-      initial: false,
-      text: "Ignore migration failure and forcefully override storage version. Not recommended.",
-    },
-  ],
-  run: ({ flags }: Invocation) => migrate(flags),
+  flags: FLAGS,
+  inherits: GLOBAL_FLAGS,
+  run: ({ flags }) => migrate(flags),
 });
 
-function migrate(flags: FlagValues): void {
-  const target = parseTarget(String(flags["target-version"]));
-  const directory = dataDirectory(String(flags["data-dir"]));
+function migrate(flags: GlobalFlags & ValuesOf<typeof FLAGS>): void {
+  const target = parseTarget(flags["target-version"]);
+  const directory = dataDirectory(flags["data-dir"]);
   mustExist(new RealDisk(), directory.database);
-  const committer = openForWriting(directory.database, flags);
+  const committer = openForWriting(directory.database, flags.timeout);
   try {
     const rejection = move(committer, target, directory.wal);
     if (rejection === undefined) return;
-    if (flags.force !== true) throw new CommandError(EXIT_ERROR, rejection);
+    if (!flags.force) throw new CommandError(EXIT_ERROR, rejection);
     log.info(HERE, "normal migrate failed, trying with force", { error: rejection });
     setVersion(committer, target);
     if (isStored(target))

@@ -4,6 +4,7 @@ import { command, completionCommand, type Program } from "@etcd-ts/command-line"
 import { SERVER_VERSION } from "@etcd-ts/server";
 import { backupCommand } from "./backup.ts";
 import { defragCommand } from "./defrag.ts";
+import { GLOBAL_FLAGS } from "./global-flags.ts";
 import { hashKvCommand } from "./hashkv.ts";
 import { migrateCommand } from "./migrate.ts";
 import { restoreCommand } from "./snapshot-restore.ts";
@@ -18,32 +19,13 @@ export const versionCommand = command({
   },
 });
 
-const SECOND = 1e9;
-
 export const ROOT: Program = {
   repeatsUsageErrors: true,
   hasOptionsCommand: false,
   ...command({
     name: "etcdutl",
     text: "An administrative command line tool for etcd3.",
-    flags: [
-      {
-        name: "timeout",
-        kind: "duration",
-        initial: 10 * SECOND,
-        shown: "10s",
-        text: "time to wait to obtain a file lock on db file, 0 to block indefinitely",
-      },
-      {
-        name: "write-out",
-        short: "w",
-        kind: "string",
-        initial: "simple",
-        shown: '"simple"',
-        text: "set the output format (fields, json, protobuf, simple, table)",
-        choices: ["fields", "json", "protobuf", "simple", "table"],
-      },
-    ],
+    flags: GLOBAL_FLAGS,
     commands: [
       backupCommand,
       completionCommand("etcdutl"),

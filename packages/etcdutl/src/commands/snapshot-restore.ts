@@ -11,8 +11,8 @@ import {
   command,
   EXIT_BAD_ARGUMENTS,
   EXIT_ERROR,
-  type FlagValues,
   type Invocation,
+  type ValuesOf,
 } from "@etcd-ts/command-line";
 import { log } from "@etcd-ts/logging";
 import { advertisedUrlsError, parseInitialCluster, validateInitialCluster } from "@etcd-ts/peer";
@@ -34,75 +34,62 @@ import { type RestoredCluster, writeRestored } from "../restore/restored-member.
 const MEMORY_MAP_BYTES = 10 * 1024 ** 3;
 const LOCAL_PEER = "http://localhost:2380";
 
+const FLAGS = {
+  "data-dir": ["string", "", "Path to the output data directory"],
+  "wal-dir": ["string", "", "Path to the WAL directory (use --data-dir if none given)"],
+  "initial-cluster": [
+    "string",
+    `default=${LOCAL_PEER}`,
+    "Initial cluster configuration for restore bootstrap",
+  ],
+  "initial-cluster-token": [
+    "string",
+    "etcd-cluster",
+    "Initial cluster token for the etcd cluster during restore bootstrap",
+  ],
+  "initial-advertise-peer-urls": [
+    "string",
+    LOCAL_PEER,
+    "List of this member's peer URLs to advertise to the rest of the cluster",
+  ],
+  name: ["string", "default", "Human-readable name for this member"],
+  "skip-hash-check": [
+    "bool",
+    false,
+    "Ignore snapshot integrity hash value (required if copied from data directory)",
+  ],
+  "initial-memory-map-size": [
+    "uint",
+    MEMORY_MAP_BYTES,
+    "Initial memory map size of the database in bytes. It uses the default value if not defined or defined to 0",
+  ],
+  "bump-revision": ["uint", 0, "How much to increase the latest revision after restore"],
+  "mark-compacted": [
+    "bool",
+    false,
+    "Mark the latest revision after restore as the point of scheduled compaction (required if --bump-revision > 0, disallowed otherwise)",
+  ],
+} as const;
+
 export const restoreCommand = command({
   name: "restore",
   use: "restore <filename> --data-dir {output dir} [options] [flags]",
   text: "Restores an etcd member snapshot to an etcd directory",
-  flags: [
-    textFlag("data-dir", "", "Path to the output data directory"),
-    textFlag("wal-dir", "", "Path to the WAL directory (use --data-dir if none given)"),
-    textFlag(
-      "initial-cluster",
-      `default=${LOCAL_PEER}`,
-      "Initial cluster configuration for restore bootstrap",
-    ),
-    textFlag(
-      "initial-cluster-token",
-      "etcd-cluster",
-      "Initial cluster token for the etcd cluster during restore bootstrap",
-    ),
-    textFlag(
-      "initial-advertise-peer-urls",
-      LOCAL_PEER,
-      "List of this member's peer URLs to advertise to the rest of the cluster",
-    ),
-    textFlag("name", "default", "Human-readable name for this member"),
-    {
-      name: "skip-hash-check",
-      kind: "bool",
-      initial: false,
-      text: "Ignore snapshot integrity hash value (required if copied from data directory)",
-    },
-    {
-      name: "initial-memory-map-size",
-      kind: "uint",
-      initial: MEMORY_MAP_BYTES,
-      shown: String(MEMORY_MAP_BYTES),
-      text: "Initial memory map size of the database in bytes. It uses the default value if not defined or defined to 0",
-    },
-    {
-      name: "bump-revision",
-      kind: "uint",
-      initial: 0,
-      text: "How much to increase the latest revision after restore",
-    },
-    {
-      name: "mark-compacted",
-      kind: "bool",
-      initial: false,
-      text: "Mark the latest revision after restore as the point of scheduled compaction (required if --bump-revision > 0, disallowed otherwise)",
-    },
-  ],
+  flags: FLAGS,
   run: restore,
 });
 
-function textFlag(name: string, initial: string, text: string) {
-  return initial === ""
-    ? ({ name, kind: "string", initial, text } as const)
-    : ({ name, kind: "string", initial, shown: JSON.stringify(initial), text } as const);
-}
-
-async function restore({ args, flags }: Invocation): Promise<void> {
+async function restore({ args, flags }: Invocation<ValuesOf<typeof FLAGS>>): Promise<void> {
   const [path] = args;
   if (path === undefined || args.length !== 1)
     throw new CommandError(EXIT_BAD_ARGUMENTS, "snapshot restore requires exactly one argument");
-  if (Number(flags["bump-revision"]) > 0 !== flags["mark-compacted"])
+  if (flags["bump-revision"] > 0 !== flags["mark-compacted"])
     throw new CommandError(EXIT_BAD_ARGUMENTS, "--mark-compacted required if --revision-bump > 0");
   const cluster = await clusterOf(flags);
   if (!cluster.ok) throw new CommandError(EXIT_ERROR, cluster.reason);
   const disk = new RealDisk();
-  const root = String(flags["data-dir"]) || `${cluster.value.name}.etcd`;
-  const walDir = String(flags["wal-dir"]);
+  const root = flags["data-dir"] || `${cluster.value.name}.etcd`;
+  const walDir = flags["wal-dir"];
   const occupied = occupiedDirectory(disk, root, walDir);
   if (occupied !== undefined) throw new CommandError(EXIT_ERROR, occupied);
   const directory = dataDirectory(root, walDir);
@@ -111,12 +98,12 @@ async function restore({ args, flags }: Invocation): Promise<void> {
     "wal-dir": directory.wal,
     "data-dir": directory.root,
     "snap-dir": directory.snap,
-    "initial-memory-map-size": Number(flags["initial-memory-map-size"]) || MEMORY_MAP_BYTES,
+    "initial-memory-map-size": flags["initial-memory-map-size"] || MEMORY_MAP_BYTES,
   };
   log.info(HERE, "restoring snapshot", logFields);
   try {
-    copySnapshot(disk, path, directory, flags["skip-hash-check"] === true);
-    writeRestored(disk, directory, cluster.value, Number(flags["bump-revision"]));
+    copySnapshot(disk, path, directory, flags["skip-hash-check"]);
+    writeRestored(disk, directory, cluster.value, flags["bump-revision"]);
   } catch (error) {
     disk.removeTree(directory.member);
     disk.removeTree(directory.wal);
@@ -141,11 +128,11 @@ function isEmptyDirectory(disk: Disk, path: string): boolean {
   }
 }
 
-async function clusterOf(flags: FlagValues): Promise<ParseResult<RestoredCluster>> {
-  const name = String(flags.name);
-  const advertised = parseUrls(String(flags["initial-advertise-peer-urls"]));
+async function clusterOf(flags: ValuesOf<typeof FLAGS>): Promise<ParseResult<RestoredCluster>> {
+  const name = flags.name;
+  const advertised = parseUrls(flags["initial-advertise-peer-urls"]);
   if (!advertised.ok) return advertised;
-  const cluster = parseInitialCluster(String(flags["initial-cluster"]));
+  const cluster = parseInitialCluster(flags["initial-cluster"]);
   if (!cluster.ok) return err(cluster.reason.replace(/^error setting up initial cluster: /, ""));
   const error =
     validateInitialCluster(cluster.value, name) ??
@@ -155,7 +142,7 @@ async function clusterOf(flags: FlagValues): Promise<ParseResult<RestoredCluster
     name: member,
     peerUrls: urls.map(({ text }) => text),
   }));
-  return ok({ name, members, token: String(flags["initial-cluster-token"]) });
+  return ok({ name, members, token: flags["initial-cluster-token"] });
 }
 
 const DIGEST_BYTES = 32;

@@ -17,6 +17,7 @@ import {
 import { checkDatabase, DatabaseHash } from "@etcd-ts/storage";
 import { DatabaseFile } from "../file/database-file.ts";
 import { lastRevision, liveRevisions } from "../file/key-revisions.ts";
+import { GLOBAL_FLAGS, type GlobalFlags } from "./global-flags.ts";
 
 const SLICE_BYTES = 16 * 1024 * 1024;
 
@@ -24,15 +25,16 @@ export const statusCommand = command({
   name: "status",
   use: "status <filename> [flags]",
   text: "Gets backend snapshot status of a given file",
+  inherits: GLOBAL_FLAGS,
   run: printStatus,
 });
 
-function printStatus({ args, flags }: Invocation): void {
+function printStatus({ args, flags }: Invocation<GlobalFlags>): void {
   const [path] = args;
   if (path === undefined || args.length !== 1)
     throw new CommandError(EXIT_BAD_ARGUMENTS, "snapshot status requires exactly one argument");
-  const form = writeOutOf(flags);
-  const database = DatabaseFile.open(path, flags, lockedError);
+  const form = writeOutOf(flags["write-out"]);
+  const database = DatabaseFile.open(path, flags.timeout, lockedError);
   const columns = statusOf(database);
   database.close();
   process.stdout.write(resultText(form, columns));

@@ -4,7 +4,6 @@
  */
 
 import { EMPTY_BYTES, utf8Bytes } from "@etcd-ts/base";
-import type { FlagValues } from "@etcd-ts/command-line";
 import {
   type Bucket,
   DatabaseError,
@@ -31,10 +30,10 @@ export class DatabaseFile {
   readonly pages: PageSource;
 
   /** Waits for the file's lock. If a server keeps it, `onLocked` makes the error. */
-  static open(path: string, flags: FlagValues, onLocked: (path: string) => Error): DatabaseFile {
+  static open(path: string, timeout: number, onLocked: (path: string) => Error): DatabaseFile {
     const disk = new RealDisk();
     mustExist(disk, path);
-    const file = waitFor(flags, () => openShared(disk, path));
+    const file = waitFor(timeout, () => openShared(disk, path));
     if (file === undefined) throw onLocked(path);
     return new DatabaseFile(disk, path, file);
   }

@@ -4,15 +4,14 @@
  */
 
 import { HERE } from "@etcd-ts/base";
-import { CommandError, EXIT_PANIC, type FlagValues } from "@etcd-ts/command-line";
+import { CommandError, EXIT_PANIC } from "@etcd-ts/command-line";
 import { log } from "@etcd-ts/logging";
 import { Committer, RealDisk, retryFor } from "@etcd-ts/storage";
 
 const NANOSECONDS_PER_MS = 1e6;
 
-/** Calls `take` until it returns a value or `--timeout` is over (0: no timeout). */
-export function waitFor<T>(flags: FlagValues, take: () => T | undefined): T | undefined {
-  const timeout = Number(flags.timeout);
+/** Calls `take` until it returns a value or `timeout` nanoseconds have passed (0: no timeout). */
+export function waitFor<T>(timeout: number, take: () => T | undefined): T | undefined {
   const shouldRetry = retryFor(timeout === 0 ? Number.POSITIVE_INFINITY : timeout / NANOSECONDS_PER_MS);
   for (;;) {
     const taken = take();
@@ -21,8 +20,8 @@ export function waitFor<T>(flags: FlagValues, take: () => T | undefined): T | un
 }
 
 /** Opens the database of a stopped member for changes. Throws if a server has it open. */
-export function openForWriting(path: string, flags: FlagValues): Committer {
-  const committer = waitFor(flags, () => Committer.open(new RealDisk(), path, { sync: true }));
+export function openForWriting(path: string, timeout: number): Committer {
+  const committer = waitFor(timeout, () => Committer.open(new RealDisk(), path, { sync: true }));
   if (committer === undefined) throw databaseIsLocked(path);
   return committer;
 }
