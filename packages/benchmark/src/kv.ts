@@ -23,8 +23,8 @@ const LEASE_TTL_SECONDS = 100;
 
 const WRITE_FLAGS = {
   ...PACE_FLAGS,
-  "key-size": ["uint", 8, "bytes in a key"],
-  "val-size": ["uint", 8, "bytes in a value"],
+  "key-size": ["uint", 8, "key size in bytes"],
+  "val-size": ["uint", 8, "value size in bytes"],
   "key-space-size": ["uint", 1, "number of distinct keys"],
 } as const;
 
@@ -39,20 +39,20 @@ const PUT_FLAGS = {
 const RANGE_FLAGS = {
   ...PACE_FLAGS,
   consistency: ["string", "l", "l (linearizable) or s (serializable)"],
-  limit: ["uint", 0, "keys in a response (0: unlimited)"],
+  limit: ["uint", 0, "maximum keys per response (0: unlimited)"],
   "count-only": ["bool", false, "read only the number of keys"],
-  "keys-only": ["bool", false, "read no values"],
+  "keys-only": ["bool", false, "read only keys"],
   stream: ["bool", false, "use RangeStream"],
   paginate: ["bool", false, "read in pages of 10,000 keys"],
   prefix: ["bool", false, "read all keys that begin with the key"],
 } as const;
 
-const TXN_PUT_FLAGS = { ...WRITE_FLAGS, "txn-ops": ["uint", 1, "puts in a transaction"] } as const;
+const TXN_PUT_FLAGS = { ...WRITE_FLAGS, "txn-ops": ["uint", 1, "puts per transaction"] } as const;
 
 const TXN_MIXED_FLAGS = {
   ...WRITE_FLAGS,
   consistency: RANGE_FLAGS.consistency,
-  limit: ["uint", 1000, "keys in a response"],
+  limit: ["uint", 1000, "maximum keys per response"],
   "end-key": ["string", "", "end of the range that is read (default: all keys)"],
   "rw-ratio": ["string", "1", "reads per write"],
 } as const;

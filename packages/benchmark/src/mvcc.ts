@@ -15,10 +15,10 @@ const FLAGS = {
   "batch-interval": ["uint", 100, "milliseconds between commits"],
   "batch-limit": ["uint", 10_000, "operations that force a commit"],
   total: ["uint", 100, "number of requests"],
-  "key-size": ["uint", 64, "bytes in a key"],
-  "value-size": ["uint", 64, "bytes in a value"],
+  "key-size": ["uint", 64, "key size in bytes"],
+  "value-size": ["uint", 64, "value size in bytes"],
   txn: ["bool", false, "put in transactions"],
-  "txn-ops": ["uint", 1, "puts in a transaction"],
+  "txn-ops": ["uint", 1, "puts per transaction"],
   cpuprofile: ["string", "", "file for a CPU profile in V8's format"],
   memprofile: ["string", "", "file for a sampled heap profile in V8's format"],
 } as const;

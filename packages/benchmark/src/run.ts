@@ -19,8 +19,8 @@ export const GLOBAL_FLAGS = {
   cacert: ["string", "", "CA bundle that verifies members"],
   "insecure-skip-tls-verify": ["bool", false, "do not verify members"],
   user: ["string", "", "name[:password]; prompts for a missing password"],
-  "dial-timeout": ["duration", 0, "timeout for connecting"],
-  "auto-sync-interval": ["duration", 0, "interval at which the member list replaces the endpoints"],
+  "dial-timeout": ["duration", 0, "connection timeout"],
+  "auto-sync-interval": ["duration", 0, "interval for syncing endpoints with the member list"],
   "report-perfdash": ["bool", false, "write percentiles as JSON to $ARTIFACTS or ./_artifacts"],
 } as const;
 

@@ -31,7 +31,7 @@ const FLAGS = {
   "keys-per-txn": ["uint", 1, "keys that a transaction reads"],
   "txn-wr-percent": ["uint", 50, "percentage of those keys that it writes"],
   "stm-locker": ["string", "stm", "lock around each transaction: stm (none), lock-client or lock-rpc"],
-  "val-size": ["uint", 8, "bytes in a value"],
+  "val-size": ["uint", 8, "value size in bytes"],
 } as const;
 
 /** Resolves with the function that unlocks. */

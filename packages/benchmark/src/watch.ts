@@ -18,12 +18,12 @@ const kv = KVService.methods;
 const COMMON_FLAGS = {
   streams: ["uint", 10, "number of watch streams"],
   "put-total": ["uint", 1000, "number of puts"],
-  "key-size": ["uint", 32, "bytes in a key"],
+  "key-size": ["uint", 32, "key size in bytes"],
 } as const;
 
 const WATCH_FLAGS = {
   ...COMMON_FLAGS,
-  "watch-per-stream": ["uint", 100, "watchers on each stream"],
+  "watch-per-stream": ["uint", 100, "watchers per stream"],
   "watched-key-total": ["uint", 1, "number of watched keys"],
   "put-rate": ["uint", 0, "puts per second (0: unlimited)"],
   "key-space-size": ["uint", 1, "number of keys from which the watched ones are drawn"],
@@ -32,10 +32,10 @@ const WATCH_FLAGS = {
 
 const LATENCY_FLAGS = {
   ...COMMON_FLAGS,
-  "watchers-per-stream": ["uint", 10, "watchers on each stream"],
+  "watchers-per-stream": ["uint", 10, "watchers per stream"],
   prevkv: ["bool", false, "request previous values"],
   "put-rate": ["uint", 100, "puts per second (0: unlimited)"],
-  "val-size": ["uint", 32, "bytes in a value"],
+  "val-size": ["uint", 32, "value size in bytes"],
 } as const;
 
 const GET_FLAGS = {

@@ -13,14 +13,14 @@ export function completionCommand(program: string): Command {
     name: "completion",
     use: `completion [${SHELLS.join("|")}]`,
     text: "Generate completion script",
-    more: `To load it in each new shell:
+    more: `To load it in every new shell:
 
   ${program} completion bash > /etc/bash_completion.d/${program}
   ${program} completion zsh > "\${fpath[1]}/_${program}"
   ${program} completion fish > ~/.config/fish/completions/${program}.fish
   ${program} completion powershell >> $PROFILE
 
-To try it in this one:
+To load it in the current shell:
 
   source <(${program} completion bash)`,
     choices: SHELLS,

@@ -16,7 +16,7 @@ export const consoleCommand: Command = command({
   group: "Utility commands",
   isOwn: true,
   flags: {
-    port: ["int", 0, "port to listen on (0: any free port)"],
+    port: ["int", 0, "port to listen on (default: any free port)"],
   },
   run: action(async (session, args) => {
     if (args.length > 0) throw badArguments("console command takes no arguments");

@@ -36,7 +36,7 @@ const WRITE_STEPS = ["queued", "fsync", "replicated", "quorum", "applied", "answ
 export const doctorCommand: Command = command({
   name: "doctor",
   text: "Diagnoses a cluster, and shows how to fix its problems",
-  more: `It changes nothing and needs no quorum.\nThe exit code is 0 without findings, ${EXIT_WARNINGS} with warnings, and ${EXIT_CRITICAL} with a critical finding.`,
+  more: `It is read-only and needs no quorum.\nThe exit code is 0 without findings, ${EXIT_WARNINGS} with warnings, and ${EXIT_CRITICAL} with a critical finding.`,
   group: "Cluster maintenance commands",
   isOwn: true,
   flags: {

@@ -178,7 +178,7 @@ async function queryEach<T>(
 const statusCommand = command({
   name: "status",
   text: "Prints out the status of endpoints specified in `--endpoints` flag",
-  more: "The simple form has the columns of --write-out=table, without their names.",
+  more: "The simple format has the columns of --write-out=table, without headers.",
   inherits: CLUSTER_FLAGS,
   run: timedAction(async (session: ClusterSession) => {
     const { responses, failure } = await queryEach(session, "status", (client, timeoutMs) =>

@@ -162,7 +162,7 @@ const keepAliveCommand = command({
   use: "keep-alive [options] <leaseID> [flags]",
   text: "Keeps leases alive (renew)",
   flags: {
-    once: ["bool", false, "Resets the keep-alive time to its original value, once, and exits"],
+    once: ["bool", false, "Renews the lease once and exits"],
   },
   run: action(async (session, args) => {
     if (args.length !== 1) throw badArguments("lease keep-alive command needs lease ID as argument");

@@ -61,7 +61,7 @@ export const MIRROR_FLAGS = {
   "dest-password": [
     "string",
     "",
-    "Destination password for authentication (if this option is used, --dest-user must not have one)",
+    "Destination password for authentication (if this option is used, --dest-user must not include a password)",
   ],
 } as const;
 

@@ -203,7 +203,7 @@ const listCommand = command({
   name: "list",
   alsoCalled: ["ls"],
   text: "Lists all members in the cluster",
-  more: "The simple form has the columns of --write-out=table, without their names.",
+  more: "The simple format has the columns of --write-out=table, without headers.",
   flags: {
     consistency: ["string", "l", "Linearizable(l) or Serializable(s)", { choices: ["l", "s"] }],
   },

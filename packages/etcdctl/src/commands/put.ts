@@ -25,11 +25,11 @@ export const putCommand: Command = command({
   alsoCalled: ["set", "update", "mk"],
   use: "put [options] <key> <value> (<value> can also be given from stdin) [flags]",
   text: "Puts the given key into the store",
-  more: `Without a value on the command line it is read from standard input:
+  more: `If the value is omitted, it is read from standard input:
 
   cat file | etcdctl put key
 
-What begins with "-" is a flag, unless "--" stands before it:
+An argument that begins with "-" is a flag unless it follows "--":
 
   etcdctl put -- key -5`,
   group: "Key-value commands",

@@ -27,17 +27,17 @@ const saveCommand = command({
   alsoCalled: ["backup", "create"],
   use: "save <filename> [flags]",
   text: "Stores an etcd node backend snapshot to a given file",
-  more: `The file is a copy of the member's database, with a checksum. One endpoint must be given:
+  more: `The file is a copy of the member's database, with a checksum. Specify exactly one endpoint:
 
   etcdctl --endpoints 10.0.0.1:2379 snapshot save backup.db
 
-With certificates, and as a user with the role root:
+With TLS, and with password authentication (requires the root role):
 
   etcdctl --endpoints https://10.0.0.1:2379 --cacert ca.crt --cert client.crt --key client.key \\
     snapshot save backup.db
   etcdctl --endpoints 10.0.0.1:2379 --user root --password secret snapshot save backup.db
 
-A new member starts from it after "etcdutl snapshot restore backup.db".`,
+To restore it, run "etcdutl snapshot restore backup.db".`,
   run: timedAction(async (session, args) => {
     if (args.length !== 1) throw badArguments("snapshot save expects one argument <filename>");
     const path = args[0]!;

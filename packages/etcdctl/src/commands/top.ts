@@ -31,8 +31,8 @@ const ORDERS = {
 
 const PREFIX_FLAGS = {
   depth: ["uint", 2, "group keys by this many path segments after the prefix; 0 shows single keys"],
-  limit: ["uint", 20, "the number of rows, at most 1000"],
-  "max-keys": ["uint", 100_000, "how many key-values to download from an upstream member"],
+  limit: ["uint", 20, "maximum number of rows, at most 1000"],
+  "max-keys": ["uint", 100_000, "maximum number of keys to read from an upstream member"],
 } as const;
 
 const CLIENT_FLAGS = {

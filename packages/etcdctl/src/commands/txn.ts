@@ -32,8 +32,8 @@ export const txnCommand: Command = command({
   name: "txn",
   use: "txn [options] [flags]",
   text: "Txn processes all the requests in one transaction",
-  more: `Standard input has three parts, and an empty line ends each: comparisons, requests for when all of them hold, and requests
-for when one does not. With -i each part is prompted for.
+  more: `Standard input has three parts, each ended by an empty line: comparisons, success requests and failure requests.
+With -i, etcdctl prompts for each part.
 
   etcdctl txn <<<$'value("greeting") = "hello"\\n\\nput greeting "hello again"\\n\\nget greeting\\n'
 

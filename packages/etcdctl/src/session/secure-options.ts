@@ -40,7 +40,7 @@ export function secureOptions({
   try {
     if (cert !== undefined && key !== undefined) checkKeyPair(cert, key);
     if (ca !== undefined && parseCertificates(ca).length === 0)
-      logLine(HERE, "warn", "", "no server is trusted, since the file has no certificate", {
+      logLine(HERE, "warn", "", "the CA file contains no certificate, so no server is trusted", {
         cacert: caFile,
       });
   } catch (error) {

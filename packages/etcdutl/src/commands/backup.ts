@@ -24,7 +24,7 @@ const TIME_FORMS = "a time such as 2030-01-31T12:00:00Z, or an age such as 10m";
 const BUMP = 1_000_000_000;
 
 const READ_FLAGS = {
-  timeline: ["string", "", 'Timeline to read, or "latest" (required if several fit)'],
+  timeline: ["string", "", 'Timeline to read, or "latest" (required if several match)'],
   "identity-file": ["string", "", "File with the age private keys of an encrypted backup"],
 } as const;
 
@@ -44,7 +44,7 @@ const RESTORE_FLAGS = {
   "bump-revision": [
     "uint",
     BUMP,
-    "Continue this far above the highest archived revision, and compact (0: keep revision and history)",
+    "Amount to add to the highest archived revision before compacting (0: keep revision and history)",
   ],
 } as const;
 
@@ -217,7 +217,7 @@ async function restore({
   warn,
 }: Context<typeof RESTORE_FLAGS>): Promise<Output> {
   if (given.has("revision") && given.has("time"))
-    throw new CommandError(EXIT_BAD_ARGUMENTS, "--revision and --time exclude each other");
+    throw new CommandError(EXIT_BAD_ARGUMENTS, "--revision and --time are mutually exclusive");
   let target: Target | undefined;
   if (given.has("revision")) target = { by: "revision", value: flags.revision };
   if (given.has("time")) target = { by: "timeMs", value: parseTime("time", flags.time) };

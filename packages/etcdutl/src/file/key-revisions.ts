@@ -54,6 +54,6 @@ function revisionOf(
   key: Uint8Array,
 ): NonNullable<ReturnType<typeof decodeRecordKey>> {
   const revision = decodeRecordKey(key);
-  if (revision === undefined) throw new DatabaseError(`${path}: ${key.length} bytes are no revision`);
+  if (revision === undefined) throw new DatabaseError(`${path}: invalid revision key of ${key.length} bytes`);
   return revision;
 }
