@@ -16,13 +16,15 @@ import {
   OWN_FLAGS,
   RENAMED,
 } from "@etcd-ts/embed";
-import { FLAG_TESTS } from "./flag-tests.ts";
+import { testOf } from "./flag-tests.ts";
 
 export const COVERAGE_BEGIN = "<!-- flags: begin (made by packages/etcd/src/flags/generate-coverage.ts) -->";
 export const COVERAGE_END = "<!-- flags: end -->";
 
-export function flagCoverage(): string {
-  const rows = FLAG_GROUPS.flatMap(({ names }) => names.map((name) => [name, stateOf(name)] as const));
+function flagCoverage(document: string): string {
+  const rows = FLAG_GROUPS.flatMap(({ names }) =>
+    names.map((name) => [name, stateOf(name, document)] as const),
+  );
   const old = [...Object.keys(RENAMED), ...Object.keys(BECAME_GATE)].map(
     (name) => [name, oldState(name)] as const,
   );
@@ -34,37 +36,40 @@ export function flagCoverage(): string {
   );
   const lines = all.map(([name, state]) => `| \`--${name}\` | ${state} |`);
   const head = [`${all.length} flags: ${counts.join(", ")}.`, "", "| flag | state |", "|---|---|"];
-  return [...head, ...lines, "", ...gateLines()].join("\n");
+  return [...head, ...lines, "", ...gateLines(document)].join("\n");
 }
 
-function gateLines(): readonly string[] {
-  const rows = GATE_NAMES.map((name) => `| \`${name}\` | ${gateState(name, GATES[name])} |`);
+function gateLines(document: string): readonly string[] {
+  const rows = GATE_NAMES.map((name) => `| \`${name}\` | ${gateState(name, document, GATES[name])} |`);
   return [`${rows.length} feature gates.`, "", "| gate | state |", "|---|---|", ...rows];
 }
 
-function gateState(name: GateName, { noEffect }: Gate): string {
-  return noEffect === undefined ? workOf(name) : `no effect: ${noEffect}`;
+function gateState(name: GateName, document: string, { noEffect }: Gate): string {
+  return noEffect === undefined ? workOf(name, document) : `no effect: ${noEffect}`;
 }
 
-/** Names the test that checks the effect of the flag. */
-function workOf(name: FlagName | GateName): string {
-  const test = Object.keys(FLAG_TESTS).find((file) => FLAG_TESTS[file]!.includes(name));
+/** Keeps the test that the document names, as long as that test sets the flag. */
+function workOf(name: FlagName | GateName, document: string): string {
+  const test = testOf(
+    name,
+    new RegExp(`^\\| \`(?:--)?${name}\` \\| works: \`(.+?)\``, "m").exec(document)?.[1],
+  );
   return test === undefined ? "untested: implemented, but no test checks its effect" : `works: \`${test}\``;
 }
 
 /** Returns the document with the new table. */
 export function withFlagCoverage(document: string): string {
   const [lo, hi] = [document.indexOf(COVERAGE_BEGIN), document.indexOf(COVERAGE_END)];
-  return `${document.slice(0, lo + COVERAGE_BEGIN.length)}\n\n${flagCoverage()}\n\n${document.slice(hi)}`;
+  return `${document.slice(0, lo + COVERAGE_BEGIN.length)}\n\n${flagCoverage(document)}\n\n${document.slice(hi)}`;
 }
 
-function stateOf(name: FlagName): string {
+function stateOf(name: FlagName, document: string): string {
   const { unsupported, partly, noEffect, warning } = FLAGS[name];
-  if (name in OWN_FLAGS) return `${workOf(name)}; upstream does not have it`;
+  if (name in OWN_FLAGS) return `${workOf(name, document)}; upstream does not have it`;
   if (unsupported !== undefined) return `rejected: ${unsupported}`;
-  if (partly !== undefined) return `${workOf(name)}, except: ${partly}`;
+  if (partly !== undefined) return `${workOf(name, document)}, except: ${partly}`;
   if (noEffect !== undefined) return `no effect: ${noEffect}`;
-  return warning === undefined ? workOf(name) : "deprecated, accepted with upstream's warning";
+  return warning === undefined ? workOf(name, document) : "deprecated, accepted with upstream's warning";
 }
 
 function oldState(name: string): string {

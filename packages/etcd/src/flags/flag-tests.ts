@@ -1,129 +1,52 @@
 /**
- * The tests that exercise each flag and feature gate, for docs/reference/compatibility.md. A flag
- * may take effect in a part that has its own test.
+ * Finds the tests that set a flag or feature gate of the server, for
+ * docs/reference/compatibility.md.
  */
-import type { FlagName, GateName } from "@etcd-ts/embed";
 
-export const FLAG_TESTS: Readonly<Record<string, readonly (FlagName | GateName)[]>> = {
-  "tests/e2e/cluster/alert-metrics.test.ts": ["raft-read-timeout"],
-  "tests/e2e/features/auto-defrag.test.ts": ["auto-defrag", "emergency-compaction-retention"],
-  "tests/e2e/compat/backup.test.ts": ["downgrade-check-time"],
-  "tests/e2e/cluster/calls-at-stop.test.ts": ["heartbeat-interval"],
-  "tests/e2e/cluster/corruption.test.ts": [
-    "corrupt-check-time",
-    "compact-hash-check-time",
-    "CompactHashCheck",
-    "InitialCorruptCheck",
-  ],
-  "tests/e2e/features/continuous-backup.test.ts": [
-    "backup-url",
-    "backup-recipients",
-    "backup-interval",
-    "backup-snapshot-interval",
-    "backup-retention",
-  ],
-  "tests/e2e/packaging/executables.test.ts": ["version"],
-  "tests/e2e/process/flags.test.ts": [
-    "max-txn-ops",
-    "max-request-bytes",
-    "max-learners",
-    "strict-reconfig-check",
-    "enable-grpc-gateway",
-    "client-memory-megabytes",
-    "compaction-batch-limit",
-    "compaction-sleep-interval",
-    "audit-log-file",
-    "grpc-keepalive-min-time",
-    "grpc-keepalive-interval",
-    "grpc-keepalive-timeout",
-    "StopGRPCServiceOnDefrag",
-  ],
-  "tests/e2e/process/full-device.test.ts": ["wal-dir"],
-  "tests/e2e/packaging/guides.test.ts": ["quota-backend-bytes"],
-  "tests/e2e/compat/h2spec.test.ts": ["max-concurrent-streams"],
-  "tests/e2e/features/console.test.ts": ["console"],
-  "tests/e2e/features/http-surface.test.ts": ["cors", "enable-pprof"],
-  "tests/e2e/process/listeners.test.ts": ["auto-tls", "listen-client-http-urls", "listen-metrics-urls"],
-  "tests/e2e/process/log-lines.test.ts": [
-    "enable-log-rotation",
-    "log-format",
-    "log-outputs",
-    "log-rotation-config-json",
-    "warning-apply-duration",
-    "warning-unary-request-duration",
-  ],
-  "tests/e2e/features/metrics.test.ts": ["metrics", "snapshot-count", "watch-progress-notify-interval"],
-  "tests/e2e/cluster/peer-port.test.ts": [
-    "peer-cert-file",
-    "peer-client-cert-auth",
-    "peer-key-file",
-    "peer-trusted-ca-file",
-  ],
-  "tests/e2e/security/permission-matrix.test.ts": ["auth-token-ttl"],
-  "tests/e2e/security/secure-cluster.test.ts": [
-    "auth-token",
-    "bcrypt-cost",
-    "peer-client-cert-file",
-    "peer-client-key-file",
-  ],
-  "tests/e2e/security/security.test.ts": [
-    "cert-file",
-    "client-cert-auth",
-    "client-crl-file",
-    "key-file",
-    "trusted-ca-file",
-  ],
-  "tests/e2e/cluster/bootstrap.test.ts": [
-    "discovery-srv",
-    "discovery-srv-name",
-    "discovery-token",
-    "discovery-endpoints",
-    "discovery-cert",
-    "discovery-key",
-    "discovery-cacert",
-    "discovery-user",
-    "discovery-password",
-  ],
-  "tests/e2e/process/socket-options.test.ts": ["socket-reuse-port"],
-  "tests/e2e/cluster/three-members.test.ts": [
-    "advertise-client-urls",
-    "data-dir",
-    "election-timeout",
-    "force-new-cluster",
-    "initial-advertise-peer-urls",
-    "initial-cluster",
-    "initial-cluster-state",
-    "listen-client-urls",
-    "listen-peer-urls",
-    "name",
-    "peer-auto-tls",
-    "snapshot-catchup-entries",
-  ],
-  "tests/e2e/features/tracing.test.ts": [
-    "distributed-tracing-address",
-    "distributed-tracing-instance-id",
-    "distributed-tracing-service-name",
-    "enable-distributed-tracing",
-  ],
-  "tests/e2e/process/value-memory.test.ts": ["values-in-memory-megabytes"],
-  "tests/e2e/process/wear.test.ts": ["max-wals"],
-  "packages/etcd/src/config/start-up.test.ts": ["config-file", "feature-gates"],
-  "packages/embed/src/http/routes.test.ts": ["host-whitelist"],
-  "packages/logging/src/log.test.ts": ["log-level", "logger"],
-  "packages/transport/src/tls/acceptor.test.ts": [
-    "cipher-suites",
-    "client-cert-allowed-hostname",
-    "peer-cert-allowed-cn",
-    "peer-cert-allowed-hostname",
-    "tls-max-version",
-    "tls-min-version",
-  ],
-  "packages/transport/src/tls/identity.test.ts": ["peer-crl-file", "self-signed-cert-validity"],
-  "packages/peer/src/transport/peer-client.test.ts": ["SetMemberLocalAddr"],
-  "packages/server/src/disk/persistence.test.ts": ["backend-batch-interval", "backend-batch-limit"],
-  "packages/server/src/leader/auto-compaction.test.ts": ["auto-compaction-mode", "auto-compaction-retention"],
-  "dev/sim/src/cluster/known-bugs.test.ts": ["pre-vote"],
-  "dev/sim/src/cluster/lease-failover.test.ts": ["LeaseCheckpoint"],
-  "packages/storage/src/backend/defragmentation.test.ts": ["bootstrap-defrag-threshold-megabytes"],
-  "packages/storage/src/wal/wal-writer.test.ts": ["unsafe-no-fsync"],
-};
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { fileURLToPath } from "node:url";
+
+const ROOT = fileURLToPath(new URL("../../../..", import.meta.url));
+/** It passes the name, directory and addresses to every member. */
+const LAUNCHER = "dev/harness/src/member.ts";
+/** It sets flags only to compare the error messages. */
+const MESSAGES_TEST = "flag-messages.test.ts";
+
+/**
+ * Returns a test file that sets the flag or gate, itself or in a fixture that it imports. That is
+ * `preferred` if it does, and otherwise the first one in `tests/`, where real servers run.
+ */
+export function testOf(name: string, preferred: string | undefined): string | undefined {
+  const withFixtures = (file: string) => sets([file, ...fixturesOf(file)].map(read).join("\n"), name);
+  if (preferred !== undefined && withFixtures(preferred)) return preferred;
+  const files = readdirSync(join(ROOT, "tests"), { recursive: true, encoding: "utf8" })
+    .filter(
+      (file) => file.endsWith(".test.ts") && !file.endsWith(MESSAGES_TEST) && !file.includes("node_modules"),
+    )
+    .map((file) => `tests/${file}`)
+    .sort();
+  return files.find((file) => sets(read(file), name)) ?? files.find(withFixtures);
+}
+
+function sets(source: string, name: string): boolean {
+  if (/^[A-Z]/.test(name)) return new RegExp(`\\b${name}=`).test(source);
+  if (new RegExp(`--${name}(?![\\w-])`).test(source)) return true;
+  // A helper can add a prefix, as in `clientTls("--discovery-")`.
+  const [, prefix, rest] = /^(\w+-)(.*)/.exec(name) ?? [];
+  return source.includes(`("--${prefix}")`) && source.includes(`\`${rest}=`);
+}
+
+/** A unit test imports the product by relative paths, so it has no fixtures. */
+function fixturesOf(file: string): readonly string[] {
+  if (!file.startsWith("tests/")) return [];
+  const source = read(file);
+  const relative = [...source.matchAll(/from "(\.[^"]+)"/g)].map(([, path]) => join(dirname(file), path!));
+  return source.includes('"@etcd-ts/harness"') ? [...relative, LAUNCHER] : relative;
+}
+
+/** Without comments. Empty if the file does not exist. */
+function read(file: string): string {
+  const path = join(ROOT, file);
+  return existsSync(path) ? readFileSync(path, "utf8").replace(/^\s*(\/\/|\/?\*).*$/gm, "") : "";
+}
