@@ -42,7 +42,8 @@ exports.run = (program) => {
   // This thread's heap has its size. While the flag is set, it would override the limits of other
   // threads, and make V8 reject Node's precompiled modules.
   if (name === "etcd") require("node:v8").setFlagsFromString("--max-semi-space-size=0");
-  const cache = cachePath(name, source);
+  // Cached code has no counters for its branches.
+  const cache = process.env.NODE_V8_COVERAGE ? undefined : cachePath(name, source);
   const cachedData = cache && readCache(cache);
   const script = new vm.Script(`(function (module, require, __filename, __dirname) {${source}})`, {
     filename: path,

@@ -2,10 +2,11 @@
  * The cluster under test, set up as in production (mutual TLS, users, DNS names), and what its
  * operator does after a fault: restart members, and replace those that were removed.
  */
+
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { utf8Bytes } from "@etcd-ts/base";
+import { eventually as retry } from "@etcd-ts/harness";
 import { AuthService, ClusterService, KVService, MaintenanceService, PermissionType } from "@etcd-ts/proto";
 import { TestAuthority } from "@etcd-ts/transport/testing";
 import { attempt } from "./connection.ts";
@@ -148,19 +149,9 @@ export class ChaosCluster {
  * Repeats `step` until it returns something other than false.
  * @throws If that takes longer than the liveness bound.
  */
-export async function eventually<T>(goal: string, step: () => Promise<T | false> | T | false): Promise<T> {
-  const deadlineMs = performance.now() + RECOVERY_TIMEOUT_MS;
-  let cause: unknown;
-  while (performance.now() < deadlineMs) {
-    try {
-      const result = await step();
-      if (result !== false) return result;
-    } catch (error) {
-      cause = error;
-    }
-    await sleep(200);
-  }
-  throw new Error(`liveness: could not ${goal} within ${RECOVERY_TIMEOUT_MS / 1000} s`, { cause });
+export function eventually<T>(goal: string, step: () => Promise<T | false> | T | false): Promise<T> {
+  const failure = `liveness: could not ${goal} within ${RECOVERY_TIMEOUT_MS / 1000} s`;
+  return retry(step, { failure, timeoutMs: RECOVERY_TIMEOUT_MS, intervalMs: 200 });
 }
 
 function initialCluster(machines: readonly Machine[]): string {

@@ -2,18 +2,19 @@
  * A server process, ours or upstream's: the one launcher of all tests and tools. By default it has
  * free loopback ports and a temporary data directory. It is stopped by its process ID.
  */
+
 import { spawn } from "node:child_process";
 import { createSocket } from "node:dgram";
 import { mkdtempSync, rmSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout as pause } from "node:timers/promises";
+import { metricAt, scrape } from "./metrics.ts";
+import { until } from "./polling.ts";
 import { type Exit, type ProcessOptions, ServerProcess } from "./server-process.ts";
 
 const READY_LINE = "ready to serve client requests";
 const PROXY_READY_LINES = { gateway: "ready to proxy client requests", "grpc-proxy": "started gRPC proxy" };
-const POLL_INTERVAL_MS = 50;
 
 export interface MemberOptions extends ProcessOptions {
   readonly program: string;
@@ -43,7 +44,7 @@ export interface MemberOptions extends ProcessOptions {
 
 export class Member {
   readonly dataDir: string;
-  readonly clientUrl: string;
+  clientUrl: string;
   readonly peerUrl: string;
   readonly name: string;
   /** The value of `--initial-cluster`. Default: only this member. Empty omits the flag. */
@@ -53,7 +54,7 @@ export class Member {
   private readonly options: MemberOptions;
   private latest: ServerProcess | undefined;
 
-  private constructor(options: MemberOptions, ports: readonly [number, number]) {
+  protected constructor(options: MemberOptions, ports: readonly [number, number]) {
     this.options = options;
     this.name = options.name ?? "m1";
     this.flags = [...(options.flags ?? [])];
@@ -68,7 +69,8 @@ export class Member {
     return new Member(options, options.ports ?? [await freePort(), await freePort()]);
   }
 
-  private get process(): ServerProcess {
+  /** The latest process. */
+  get process(): ServerProcess {
     if (this.latest === undefined) throw new Error("the member was never started");
     return this.latest;
   }
@@ -92,9 +94,10 @@ export class Member {
    * Starts the process and waits until it serves clients. Throws with its log if it does not.
    * `program` can be another program than before.
    */
-  async start(program = this.options.program): Promise<void> {
+  async start(program = this.options.program): Promise<this> {
     this.launch(program);
     await this.logged(this.options.proxy ? PROXY_READY_LINES[this.options.proxy] : READY_LINE);
+    return this;
   }
 
   /** Starts the process without waiting. */
@@ -110,15 +113,26 @@ export class Member {
 
   /** Resolves when the member serves clients. For members whose log goes elsewhere. */
   async served(): Promise<void> {
-    const end = this.ended().then(() => {
+    const isServing = async () => {
+      const response = fetch(`${this.clientUrl}/health`).then(
+        ({ ok }) => ok,
+        () => false,
+      );
+      const outcome = await Promise.race([response, this.ended()]);
+      if (typeof outcome === "boolean") return outcome;
       throw new Error(`the process ended without serving clients:\n${this.log}`);
-    });
-    end.catch(() => {}); // it may end later
-    for (;;) {
-      const response = fetch(`${this.clientUrl}/health`).catch(() => undefined);
-      if ((await Promise.race([response, end]))?.ok) return;
-      await Promise.race([pause(POLL_INTERVAL_MS), end]);
-    }
+    };
+    await until(isServing, { timeoutMs: Infinity });
+  }
+
+  /** The text of `/metrics`. */
+  metrics(): Promise<string> {
+    return scrape(this.clientUrl);
+  }
+
+  /** The sum of a metric over its labels. Throws if it has no sample. */
+  metric(name: string): Promise<number> {
+    return metricAt(this.clientUrl, name);
   }
 
   /**

@@ -18,11 +18,6 @@ function benchmark(line: string): Promise<string> {
   );
 }
 
-async function appliedPuts(): Promise<number> {
-  const metrics = await (await fetch(`${member.clientUrl}/metrics`)).text();
-  return Number(/^etcd_mvcc_put_total (.*)/m.exec(metrics)![1]);
-}
-
 /** The sum of all histograms. */
 function reportedCount(text: string): number {
   return [...text.matchAll(/\[(\d+)\]\t\|/g)].reduce((sum, [, count]) => sum + Number(count), 0);
@@ -43,9 +38,9 @@ for (const [line, reported, puts] of [
   ["mvcc put --total=30 --txn --txn-ops=3 --batch-limit=20 --cpuprofile=cpu --memprofile=heap", 30, 0],
 ] as const)
   test(line, async () => {
-    const initial = await appliedPuts();
+    const initial = await member.metric("etcd_mvcc_put_total");
     assert.equal(reportedCount(await benchmark(line)), reported);
-    assert.equal((await appliedPuts()) - initial, puts);
+    assert.equal((await member.metric("etcd_mvcc_put_total")) - initial, puts);
   });
 
 test("watch-get reports reads, also for perfdash", async () => {

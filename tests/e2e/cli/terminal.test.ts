@@ -1,6 +1,7 @@
 /** What a person sees at a terminal, and that tools on a pseudo-terminal see upstream's output. */
+
 import { test } from "node:test";
-import { withoutSandbox } from "../fixtures/sandbox.ts";
+import { withoutSandbox } from "@etcd-ts/harness";
 import { followGuide } from "../packaging/guide-runner.ts";
 
 const skip = withoutSandbox();

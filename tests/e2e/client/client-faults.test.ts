@@ -19,6 +19,7 @@ import {
   type Member,
   mustRun,
   ROOT,
+  until,
 } from "@etcd-ts/harness";
 import { TestAuthority } from "@etcd-ts/transport/testing";
 import {
@@ -29,16 +30,11 @@ import {
   proxied,
   SERVERS,
   startMember,
-  until,
-} from "./client-fixtures.ts";
+} from "../../fixtures/client-fixtures.ts";
 
 const OUTAGE_MS = Number(process.env.CLIENT_OUTAGE_SECONDS ?? 5) * 1000;
+const WATCHERS = "etcd_debugging_mvcc_watcher_total";
 const FAST_PINGS = { keepaliveIntervalMs: 1000, keepaliveTimeoutMs: 3000 };
-
-async function watcherCount({ clientUrl }: Member): Promise<number> {
-  const metrics = await (await fetch(`${clientUrl}/metrics`)).text();
-  return Number(/^etcd_debugging_mvcc_watcher_total (.*)$/m.exec(metrics)![1]);
-}
 
 const queued = (etcd: Etcd, name: string, count: number) =>
   until(async () => (await etcd.count({ prefix: `${name}/` })) === count);
@@ -72,7 +68,7 @@ async function watchScenarios(t: TestContext, program: string): Promise<void> {
     for (const value of ["a", "b", "c"]) {
       const change = next(watch);
       await direct.put("elsewhere", "");
-      await until(async () => (await watcherCount(member)) === 1);
+      await until(async () => (await member.metric(WATCHERS)) === 1);
       await whileDisconnected(() => direct.put("2", value));
       assert.equal((await change).events[0]?.value, value);
     }
@@ -117,7 +113,7 @@ async function watchScenarios(t: TestContext, program: string): Promise<void> {
       for (let i = 0; i < (IS_LONG ? 20 : 2); i++)
         for await (const _ of etcd.watch({ key: "8", fromRevision: revision })) break;
     });
-    await until(async () => (await watcherCount(member)) === 0);
+    await until(async () => (await member.metric(WATCHERS)) === 0);
   });
 
   await t.test("4, 6: a watch outlasts a graceful restart, and reports a rollback", async (t) => {
@@ -313,7 +309,7 @@ async function clusterScenarios(t: TestContext, program: string): Promise<void> 
     const change = next(watch);
     let index = -1;
     await until(async () => {
-      index = (await Promise.all(members.map(watcherCount))).indexOf(1);
+      index = (await Promise.all(members.map((member) => member.metric(WATCHERS)))).indexOf(1);
       return index >= 0;
     });
     process.kill(members[index]!.pid, "SIGSTOP");
@@ -381,7 +377,7 @@ async function partitionScenario(t: TestContext, program: string): Promise<void>
   const change = next(etcd.watch({ key: "5", fromRevision: 1 }));
   let index = -1;
   await until(async () => {
-    index = (await Promise.all(members.map(watcherCount))).indexOf(1);
+    index = (await Promise.all(members.map((member) => member.metric(WATCHERS)))).indexOf(1);
     return index >= 0;
   });
   const { header } = await etcd.maintenance.status({ endpoint: members[index]!.clientUrl });

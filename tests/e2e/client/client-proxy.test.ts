@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { describe, type TestContext, test } from "node:test";
 import type { Etcd } from "@etcd-ts/client";
-import { LONG_TIMEOUTS, mustRun, ours, runCommand } from "@etcd-ts/harness";
-import { clientOf, SERVERS, startMember, until } from "./client-fixtures.ts";
+import { LONG_TIMEOUTS, mustRun, ours, runCommand, until } from "@etcd-ts/harness";
+import { clientOf, SERVERS, startMember } from "../../fixtures/client-fixtures.ts";
 
 async function leaseScenarios(t: TestContext, program: string): Promise<void> {
   const member = await startMember(t, { program });

@@ -7,8 +7,8 @@ import { describe, type TestContext, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { collectGarbage } from "@etcd-ts/base";
 import { RequestError } from "@etcd-ts/client";
-import type { FaultyProxy } from "@etcd-ts/harness";
-import { proxied, SERVERS, startMember, until } from "./client-fixtures.ts";
+import { type FaultyProxy, until } from "@etcd-ts/harness";
+import { proxied, SERVERS, startMember } from "../../fixtures/client-fixtures.ts";
 
 const DURATION_MS = Number(process.env.CLIENT_SOAK_SECONDS ?? 6) * 1000;
 const HEAP_GROWTH_BYTES_MAX = 4 * 2 ** 20;

@@ -1,9 +1,8 @@
 /** The metrics that alerts and dashboards use change under the faults that they report. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { setTimeout as sleep } from "node:timers/promises";
-import { Cluster, type Member, ours } from "@etcd-ts/harness";
-import { SERVER_METRIC_FAMILIES } from "../fixtures/metric-families.ts";
+import { Cluster, type Member, ours, until } from "@etcd-ts/harness";
+import { SERVER_METRIC_FAMILIES } from "../../fixtures/metric-families.ts";
 
 test("a lagging member, a lost quorum and an alarm show in the metrics", async (t) => {
   const flags = ["--snapshot-count=5", "--snapshot-catchup-entries=1", "--warning-apply-duration=1ns"];
@@ -16,13 +15,13 @@ test("a lagging member, a lost quorum and an alarm show in the metrics", async (
   /** Repeats `provoke` until each metric has been above 0 on one of the members. */
   const expectRise = async (members: Member[], names: string[], provoke = (): unknown => undefined) => {
     await until(
-      () => `still 0: ${names}`,
       async () => {
         await provoke();
-        const text = (await Promise.all(members.map(scrape))).join();
+        const text = (await Promise.all(members.map((member) => member.metrics()))).join();
         names = names.filter((name) => !(isPositive(text, name) && unseen.delete(name)));
         return names.length === 0;
       },
+      { failure: `not all rose: ${names}`, intervalMs: 200 },
     );
   };
 
@@ -34,11 +33,11 @@ test("a lagging member, a lost quorum and an alarm show in the metrics", async (
   );
   await expectRise([one, two], ["etcd_network_peer_sent_failures_total"]);
   await until(
-    () => "the logs are not compacted",
     async () => {
       await post(one, "kv/put");
       return [one, two].every(({ log }) => log.split("saved snapshot").length > 3);
     },
+    { failure: "the logs are not compacted", intervalMs: 200 },
   );
   await three.start();
   await expectRise(
@@ -65,15 +64,15 @@ test("a lagging member, a lost quorum and an alarm show in the metrics", async (
     () =>
       void Promise.allSettled([post(one, "kv/put"), post(one, "kv/range"), fetch(`${one.clientUrl}/health`)]),
   );
-  await until(
-    () => "no read timeout",
-    async () => /lost TCP streaming.*stream-reader-type.*i\/o timeout/.test(one.log),
-  );
+  await until(async () => /lost TCP streaming.*stream-reader-type.*i\/o timeout/.test(one.log), {
+    failure: "no read timeout",
+    intervalMs: 200,
+  });
   for (const { pid } of [two, three]) process.kill(pid, "SIGCONT");
-  await until(
-    () => "proposals stay pending",
-    async () => !isPositive(await scrape(one), "etcd_server_proposals_pending"),
-  );
+  await until(async () => !isPositive(await one.metrics(), "etcd_server_proposals_pending"), {
+    failure: "proposals stay pending",
+    intervalMs: 200,
+  });
 
   await expectRise([one], ["etcd_debugging_server_alarms"], () =>
     post(one, "maintenance/alarm", { action: "ACTIVATE", memberID: 1, alarm: "NOSPACE" }),
@@ -81,17 +80,8 @@ test("a lagging member, a lost quorum and an alarm show in the metrics", async (
   assert.deepEqual([...unseen], []);
 });
 
-async function until(failure: () => string, condition: () => Promise<boolean>): Promise<void> {
-  for (const timeout = AbortSignal.timeout(120_000); !(await condition()); await sleep(200))
-    assert.ok(!timeout.aborted, failure());
-}
-
 async function post({ clientUrl }: Member, path: string, body: object = { key: "aw==" }): Promise<string> {
   return (await fetch(`${clientUrl}/v3/${path}`, { method: "POST", body: JSON.stringify(body) })).text();
-}
-
-async function scrape({ clientUrl }: Member): Promise<string> {
-  return (await fetch(`${clientUrl}/metrics`)).text();
 }
 
 function isPositive(metrics: string, name: string): boolean {

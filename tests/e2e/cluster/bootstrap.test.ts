@@ -6,13 +6,13 @@ import {
   Member,
   type MemberOptions,
   mustRun,
+  NameServer,
   ours,
   upstream,
+  withoutSandbox,
   withoutUpstream,
 } from "@etcd-ts/harness";
 import { TestAuthority } from "@etcd-ts/transport/testing";
-import { NameServer } from "../fixtures/name-server.ts";
-import { withoutSandbox } from "../fixtures/sandbox.ts";
 
 const PROGRAMS = [ours("etcd"), upstream("etcd")];
 const READY = "ready to serve client requests";

@@ -21,7 +21,7 @@ import {
   encodeLockRequest,
   encodeTxnRequest,
 } from "@etcd-ts/proto";
-import { KvClient } from "../fixtures/kv-client.ts";
+import { KvClient } from "../../fixtures/kv-client.ts";
 
 const WRITERS = 20;
 /** Number of acknowledged puts before the stop. */

@@ -4,8 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { ours, ROOT, runCommand } from "@etcd-ts/harness";
-import { withoutSandbox } from "../fixtures/sandbox.ts";
+import { ours, ROOT, runCommand, withoutSandbox } from "@etcd-ts/harness";
 
 const skip = withoutSandbox();
 const CHAOS = [...process.execArgv, join(ROOT, "dev/chaos/src/main.ts"), "--minutes=0", "--seed=1"];

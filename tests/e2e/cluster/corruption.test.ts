@@ -6,8 +6,8 @@ import assert from "node:assert/strict";
 import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
-import { Cluster, etcdctl, type Member, ours, upstream, withoutUpstream } from "@etcd-ts/harness";
-import { call, compact, eventually, makeLeader, post, put } from "../fixtures/retrying-calls.ts";
+import { Cluster, etcdctl, eventually, type Member, ours, upstream, withoutUpstream } from "@etcd-ts/harness";
+import { call, compact, makeLeader, post, put } from "../../fixtures/retrying-calls.ts";
 
 const INITIAL = ["--feature-gates=InitialCorruptCheck=true"];
 const PERIODIC = ["--corrupt-check-time=300ms"];

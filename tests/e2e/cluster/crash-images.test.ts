@@ -21,7 +21,7 @@ import {
   record,
 } from "@etcd-ts/sim";
 import { FaultyDisk } from "@etcd-ts/storage/testing";
-import { KvClient } from "../fixtures/kv-client.ts";
+import { KvClient } from "../../fixtures/kv-client.ts";
 
 const IMAGES = IS_LONG ? 200 : 8;
 const IMAGES_A_LOAD = Math.ceil(IMAGES / LOADS.length);

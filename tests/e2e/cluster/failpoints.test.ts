@@ -8,8 +8,8 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { before, type TestContext, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
-import { Cluster, freePort, type Member, mustRun, ours, ROOT } from "@etcd-ts/harness";
-import { call, compact, eventually, makeLeader, post, put } from "../fixtures/retrying-calls.ts";
+import { Cluster, eventually, freePort, type Member, mustRun, ours, ROOT } from "@etcd-ts/harness";
+import { call, compact, makeLeader, post, put } from "../../fixtures/retrying-calls.ts";
 
 const PROGRAM = join(ROOT, "dist", "failpoints", "etcd");
 const FLAGS = ["--snapshot-count=20", "--snapshot-catchup-entries=5", "--compaction-batch-limit=20"];

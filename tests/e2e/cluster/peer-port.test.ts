@@ -13,7 +13,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { Cluster, Member, ours } from "@etcd-ts/harness";
 import { TestAuthority } from "@etcd-ts/transport/testing";
-import { KvClient } from "../fixtures/kv-client.ts";
+import { KvClient } from "../../fixtures/kv-client.ts";
 
 test("the peer port reports versions, membership, a hash, a lease and a downgrade", async () => {
   const member = await Member.create({ program: ours("etcd") });

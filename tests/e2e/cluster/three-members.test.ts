@@ -5,7 +5,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { test } from "node:test";
 import { Cluster, etcdctl, type Member, mustRun, ours } from "@etcd-ts/harness";
-import { KvClient } from "../fixtures/kv-client.ts";
+import { KvClient } from "../../fixtures/kv-client.ts";
 
 /** Repeats the put until it is acknowledged. It may be stored several times. */
 async function mustPut(member: Member, key: string, value: string): Promise<void> {
@@ -99,7 +99,7 @@ test("a member behind the compacted log gets a snapshot, also during reads and a
     while (!others.every((member) => hasTrimmedBehind(member, index))) await putMany();
     await follower.start();
     await follower.logged("applied snapshot");
-    const metrics = others.map(async ({ clientUrl }) => (await fetch(`${clientUrl}/metrics`)).text());
+    const metrics = others.map((member) => member.metrics());
     const sent = /^etcd_network_snapshot_send_success\{To="\w+"\} 1$/m;
     assert.match((await Promise.all(metrics)).join("\n"), sent);
     assert.equal(await etcdctl(follower, "get", `k${written}`, "--print-value-only"), `${"v".repeat(500)}\n`);

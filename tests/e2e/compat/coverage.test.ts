@@ -7,9 +7,9 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { Cluster, etcdctl, type Member, ours, ROOT } from "@etcd-ts/harness";
-import { GatewayCaller, GrpcCaller } from "../fixtures/callers.ts";
-import { METHODS } from "../fixtures/methods.ts";
-import { OWN_METRIC_FAMILIES, SERVER_METRIC_FAMILIES } from "../fixtures/metric-families.ts";
+import { GatewayCaller, GrpcCaller } from "../../fixtures/callers.ts";
+import { METHODS } from "../../fixtures/methods.ts";
+import { OWN_METRIC_FAMILIES, SERVER_METRIC_FAMILIES } from "../../fixtures/metric-families.ts";
 import { ENDPOINTS, withSurface } from "./surface.ts";
 import { Tour } from "./tour.ts";
 
@@ -67,7 +67,7 @@ async function checkMetrics(members: readonly Member[]): Promise<void> {
   const watch = await post("/v3/watch", { create_request: { key: "YQ==" } });
   await post("/v3/kv/put", { key: "YQ==" });
   let text = "";
-  for (const { clientUrl } of members) text += await (await fetch(`${clientUrl}/metrics`)).text();
+  for (const member of members) text += await member.metrics();
   await watch.body?.cancel();
   const known = [...SERVER_METRIC_FAMILIES.map(({ family }) => family), ...OWN_METRIC_FAMILIES];
   const shown = new Set([...text.matchAll(/^# TYPE (\S+ \S+)$/gm)].map(([, family = ""]) => family));

@@ -26,7 +26,7 @@ import {
   encodeTxnRequest,
 } from "@etcd-ts/proto";
 import { checkDatabase, dataDirectory, InlineStorage, RealDisk } from "@etcd-ts/storage";
-import { KvClient } from "../fixtures/kv-client.ts";
+import { KvClient } from "../../fixtures/kv-client.ts";
 import { storeFreeList } from "./stored-free-list.ts";
 
 const RELEASES = ["3.4", "3.5", "3.6", "3.7"] as const;

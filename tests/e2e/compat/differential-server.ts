@@ -3,8 +3,9 @@
  * the revision is compared; everything after it is compared byte by byte. For watches only the
  * events of each watch are compared, not how they are split into responses.
  */
-import { type ClientHttp2Session, type ClientHttp2Stream, connect } from "node:http2";
-import { setTimeout as passed } from "node:timers/promises";
+
+import type { ClientHttp2Stream } from "node:http2";
+import { GrpcSession, grpcFrame, until } from "@etcd-ts/harness";
 import {
   createWatchCancelRequest,
   createWatchCreateRequest,
@@ -27,11 +28,10 @@ export interface CallResult {
 export class ComparedServer {
   /** Sent with each call, if it is not empty. */
   token = "";
-  private readonly session: ClientHttp2Session;
+  private readonly session: GrpcSession;
 
   constructor(url: string) {
-    // A connection error also fails each call.
-    this.session = connect(url).on("error", () => {});
+    this.session = new GrpcSession(url);
   }
 
   async call({ path, bytes }: UnaryRequest): Promise<CallResult> {
@@ -40,49 +40,23 @@ export class ComparedServer {
   }
 
   /** `status` is the gRPC code and message, separated by a space. Rejects if the server hangs. */
-  send(path: string, bytes: Uint8Array): Promise<{ status: string; message: Buffer }> {
-    const stream = this.open(path);
-    stream.setTimeout(TIMEOUT_MS, () => stream.destroy(new Error(`no response to ${path}`)));
-    stream.end(framed(bytes));
-    return new Promise((resolve, reject) => {
-      const chunks: Buffer[] = [];
-      let status = "";
-      const onHeaders = (headers: Record<string, unknown>) => {
-        if (headers["grpc-status"] !== undefined)
-          status = `${headers["grpc-status"]} ${headers["grpc-message"] ?? ""}`;
-      };
-      stream.on("data", (chunk: Buffer) => chunks.push(chunk));
-      stream.on("response", onHeaders);
-      stream.on("trailers", onHeaders);
-      stream.on("error", reject);
-      stream.on("close", () => resolve({ status, message: Buffer.concat(chunks).subarray(5) }));
-    });
+  async send(path: string, bytes: Uint8Array): Promise<{ status: string; message: Buffer }> {
+    const { code, text, messages } = await this.session.call(path, bytes, { token: this.token });
+    if (code === undefined) throw new Error(`no response to ${path}`);
+    return { status: `${code} ${text}`, message: Buffer.concat(messages) };
   }
 
   watch(): WatchCall {
-    return new WatchCall(this.open("/etcdserverpb.Watch/Watch"));
+    return new WatchCall(this.session, this.token);
   }
 
   close(): void {
-    this.session.destroy();
-  }
-
-  private open(path: string): ClientHttp2Stream {
-    return this.session.request({
-      ":method": "POST",
-      ":path": path,
-      "content-type": "application/grpc",
-      te: "trailers",
-      ...(this.token !== "" && { token: this.token }),
-    });
+    this.session.close();
   }
 }
 
 /** Id of the first watch on each stream. A stream without watches gets no progress responses. */
 const FIRST_WATCH_ID = 99n;
-const POLL_INTERVAL_MS = 10;
-/** Only a server that hangs takes this long. */
-const TIMEOUT_MS = 120_000;
 
 /** A Watch stream. For each watch id it records the events in order. */
 export class WatchCall {
@@ -97,20 +71,16 @@ export class WatchCall {
    */
   private readonly compacted = new Set<bigint>();
   private readonly stream: ClientHttp2Stream;
-  private rest: Buffer = Buffer.alloc(0);
 
-  constructor(stream: ClientHttp2Stream) {
-    this.stream = stream;
-    stream.on("data", (chunk: Buffer) => this.onData(chunk));
-    // The session may end at any time.
-    stream.on("error", () => {});
+  constructor(session: GrpcSession, token: string) {
+    this.stream = session.open("/etcdserverpb.Watch/Watch", token, (bytes) => this.onResponse(bytes));
     const value = createWatchCreateRequest({ key: Buffer.from("nobody's"), watchId: FIRST_WATCH_ID });
     this.send({ case: "createRequest", value });
   }
 
   /** Resolves when the server has responded to every request for a watch. */
   async created(): Promise<void> {
-    await until("watches were not created", () => this.creations === 0);
+    await until(() => this.creations === 0, { failure: "watches were not created", intervalMs: 10 });
   }
 
   /**
@@ -119,26 +89,18 @@ export class WatchCall {
    */
   async waitForEvents(revision: number): Promise<void> {
     this.notifiedRevision = 0;
-    await until(`watches were not notified of revision ${revision}`, () => {
+    const isNotified = () => {
       if (this.notifiedRevision >= revision) return true;
       // The server does not respond to this while a watch is behind.
       this.send({ case: "progressRequest", value: createWatchProgressRequest() });
       return false;
-    });
+    };
+    await until(isNotified, { failure: `watches were not notified of revision ${revision}`, intervalMs: 10 });
   }
 
   send(request: WatchRequest): void {
     if (request.case === "createRequest") this.creations++;
-    this.stream.write(framed(encodeWatchRequest(request)));
-  }
-
-  private onData(chunk: Buffer): void {
-    this.rest = Buffer.concat([this.rest, chunk]);
-    while (this.rest.length >= 5 && this.rest.length >= 5 + this.rest.readUInt32BE(1)) {
-      const end = 5 + this.rest.readUInt32BE(1);
-      this.onResponse(this.rest.subarray(5, end));
-      this.rest = this.rest.subarray(end);
-    }
+    this.stream.write(grpcFrame(encodeWatchRequest(request)));
   }
 
   private onResponse(bytes: Buffer): void {
@@ -166,14 +128,6 @@ export class WatchCall {
   }
 }
 
-async function until(otherwise: string, isDone: () => boolean): Promise<void> {
-  const limit = performance.now() + TIMEOUT_MS;
-  while (!isDone()) {
-    if (performance.now() > limit) throw new Error(otherwise);
-    await passed(POLL_INTERVAL_MS);
-  }
-}
-
 function responseOf(status: string, message: Buffer): CallResult {
   if (message.length === 0) return { revision: 0, text: status };
   // Field 1, the header, comes first.
@@ -195,11 +149,4 @@ function inOrder(message: Buffer): Buffer {
 
 function textOf(bytes: Uint8Array | undefined): string {
   return JSON.stringify(Buffer.from(bytes ?? []).toString("latin1"));
-}
-
-function framed(message: Uint8Array): Buffer {
-  const frame = Buffer.alloc(5 + message.length);
-  frame.writeUInt32BE(message.length, 1);
-  frame.set(message, 5);
-  return frame;
 }

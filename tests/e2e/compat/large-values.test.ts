@@ -6,9 +6,9 @@ import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { test } from "node:test";
 import { SeededRandom } from "@etcd-ts/base";
-import { Cluster, type Member, ours, upstream, withoutUpstream } from "@etcd-ts/harness";
+import { Cluster, eventually, type Member, ours, upstream, withoutUpstream } from "@etcd-ts/harness";
 import { decodeKeyValue, KVService, MaintenanceService } from "@etcd-ts/proto";
-import { call, eventually, post } from "../fixtures/retrying-calls.ts";
+import { call, post } from "../../fixtures/retrying-calls.ts";
 import { ComparedServer } from "./differential-server.ts";
 import { requestOf } from "./mixed-apply-requests.ts";
 

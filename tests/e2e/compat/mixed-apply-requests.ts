@@ -2,6 +2,7 @@
  * The workload of the mixed-cluster fuzzer: random KV, lease, auth and alarm requests, and valid
  * protobuf encodings of them that no standard encoder produces.
  */
+import { protobuf } from "@etcd-ts/harness";
 import {
   AuthService,
   BYTES,
@@ -15,7 +16,6 @@ import {
   SortTarget,
   type TxnRequest,
 } from "@etcd-ts/proto";
-import { VARINT, varint } from "../fixtures/plain-message.ts";
 import { latin1, type RequestSource, type UnaryRequest } from "./differential-requests.ts";
 
 /** The workload never changes the user `root`, which reads the state. */
@@ -27,6 +27,7 @@ const auth = AuthService.methods;
 const METHODS = [AuthService, KVService, LeaseService, MaintenanceService].flatMap((service) =>
   Object.values<Method>(service.methods),
 );
+const VARINT = 0;
 const UNKNOWN_FIELD = 900;
 
 export function requestOf<Request>(method: Method<Request>, fields: Partial<Request>): UnaryRequest {
@@ -119,7 +120,7 @@ function reencode(source: RequestSource, typeName: string, bytes: Uint8Array): B
   const { fields } = messageDescriptors.get(typeName)!;
   const parts: Uint8Array[] = [];
   const pushVarint = (value: number): void => {
-    const shortest = varint(value);
+    const shortest = protobuf.varint(BigInt(value));
     parts.push(source.once(10) ? Uint8Array.of(...shortest.map((byte) => byte | 0x80), 0) : shortest);
   };
   // A zero byte is both the number 0 and the length of an empty value.

@@ -2,8 +2,8 @@
  * The parts of upstream's interfaces that a running member has, as tables for
  * docs/reference/compatibility.md. `coverage.test.ts` makes a member show all of them.
  */
-import { METHODS } from "../fixtures/methods.ts";
-import { OWN_METRIC_FAMILIES, SERVER_METRIC_FAMILIES } from "../fixtures/metric-families.ts";
+import { METHODS } from "../../fixtures/methods.ts";
+import { OWN_METRIC_FAMILIES, SERVER_METRIC_FAMILIES } from "../../fixtures/metric-families.ts";
 
 const BEGIN = "<!-- surface: begin (made by tests/e2e/compat/write-coverage.ts) -->";
 const END = "<!-- surface: end -->";

@@ -4,10 +4,9 @@
  * seen.
  */
 import assert from "node:assert/strict";
-import type { Cluster, Member } from "@etcd-ts/harness";
-import type { Caller } from "../fixtures/callers.ts";
-import { methodOf } from "../fixtures/methods.ts";
-import type { PlainMessage } from "../fixtures/plain-message.ts";
+import type { Cluster, Member, protobuf } from "@etcd-ts/harness";
+import type { Caller } from "../../fixtures/callers.ts";
+import { methodOf } from "../../fixtures/methods.ts";
 
 /** A response without content. An error has a code. */
 const DONE = /^\{("header":.*)?\}$/;
@@ -158,7 +157,7 @@ export class Tour {
 
   private async call(
     name: string,
-    request: PlainMessage,
+    request: protobuf.Message,
     expected: RegExp,
     member = this.first,
   ): Promise<RegExpExecArray> {

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
 import { RequestError } from "@etcd-ts/client";
-import { ours, runCommand, upstream, withoutUpstream } from "@etcd-ts/harness";
+import { ours, runCommand, until, upstream, withoutUpstream } from "@etcd-ts/harness";
 import { AlarmAction, AlarmType } from "@etcd-ts/proto";
 import { securedCluster } from "./secured-cluster.ts";
 
@@ -17,22 +17,24 @@ const ENV = {
 };
 
 /** Repeats a write until it has this result. */
-async function until(result: "ok" | "noSpace", write: () => Promise<unknown>): Promise<void> {
+async function writeUntil(result: "ok" | "noSpace", write: () => Promise<unknown>): Promise<void> {
   const reasonOf = (error: unknown) => (error instanceof RequestError ? error.reason : Promise.reject(error));
-  for (let i = 0; (await write().then(() => "ok", reasonOf)) !== result; i++) {
-    assert.ok(i < 10_000, `no write had the result ${result}`);
-    await pause(15);
-  }
+  const failure = `no write had the result ${result}`;
+  await until(async () => (await write().then(() => "ok", reasonOf)) === result, {
+    failure,
+    intervalMs: 15,
+    timeoutMs: 300_000,
+  });
 }
 
 describe("--auto-defrag", { concurrency: true }, () => {
   test("--auto-defrag makes a cluster that history has filled writable again", async (t) => {
     const { cluster, client } = await securedCluster(t, [ETCD, ETCD, ETCD], ENV);
     const etcd = await client(cluster.members);
-    await until("ok", () => etcd.put("kept", "1"));
-    await until("noSpace", () => etcd.put("hot", VALUE));
+    await writeUntil("ok", () => etcd.put("kept", "1"));
+    await writeUntil("noSpace", () => etcd.put("hot", VALUE));
     const fullAtMs = performance.now();
-    await until("ok", () => etcd.put("after", "2"));
+    await writeUntil("ok", () => etcd.put("after", "2"));
     t.diagnostic(`writes were rejected for ${Math.round(performance.now() - fullAtMs)} ms`);
     assert.deepEqual([(await etcd.get("kept"))?.value, (await etcd.get("hot"))?.value], ["1", VALUE]);
 
@@ -57,12 +59,12 @@ describe("--auto-defrag", { concurrency: true }, () => {
     // A defragmentation may first make room for a few more keys.
     for (let keys = 0; !member.log.includes("live data fills the quota"); await pause(100)) {
       assert.ok(keys < 2000, member.log);
-      await until("noSpace", () => etcd.put(`/app/events/${keys++}`, VALUE));
+      await writeUntil("noSpace", () => etcd.put(`/app/events/${keys++}`, VALUE));
     }
     assert.match(await ctl(member, "alarm list"), /NOSPACE/);
     assert.match(member.log, /live data fills the quota.*"largest-prefixes":\[[^,]*\/app\/events\//);
     await etcd.deleteRange({ prefix: "/app/events/" });
-    await until("ok", () => etcd.put("after", "2"));
+    await writeUntil("ok", () => etcd.put("after", "2"));
   });
 
   test("--auto-defrag recovers beside an upstream member, and leaves its file and its alarm alone", {
@@ -76,8 +78,8 @@ describe("--auto-defrag", { concurrency: true }, () => {
     our.flags.push(`--quota-backend-bytes=${quota}`);
     await our.start();
     const etcd = await client([their]);
-    await until("noSpace", () => etcd.put("hot", VALUE));
-    await until("ok", () => etcd.put("after", "2"));
+    await writeUntil("noSpace", () => etcd.put("hot", VALUE));
+    await writeUntil("ok", () => etcd.put("after", "2"));
     await their.logged("finished scheduled compaction");
     assert.doesNotMatch(their.log, /"defragmenting"/);
 

@@ -3,10 +3,17 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { after, type TestContext } from "node:test";
 import { createClient } from "@etcd-ts/client";
-import { Cluster, chromiumOptions, LONG_TIMEOUTS, ours, ServerProcess, upstream } from "@etcd-ts/harness";
+import {
+  Cluster,
+  chromiumOptions,
+  eventually,
+  LONG_TIMEOUTS,
+  ours,
+  ServerProcess,
+  upstream,
+} from "@etcd-ts/harness";
 import axe from "axe-core";
 import { type Browser, type BrowserContextOptions, chromium, type Locator, type Page } from "playwright-core";
-import { eventually } from "../fixtures/retrying-calls.ts";
 
 export interface Setup {
   readonly server: "ours" | "upstream";

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { AlarmAction, AlarmType } from "@etcd-ts/proto";
-import { put } from "../fixtures/retrying-calls.ts";
+import { put } from "../../fixtures/retrying-calls.ts";
 import { ConsolePage, startCluster, withoutChromium } from "./console-browser.ts";
 
 const skip = withoutChromium;

@@ -5,9 +5,8 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { test } from "node:test";
-import { type Member, withoutUpstream } from "@etcd-ts/harness";
+import { eventually, withoutUpstream } from "@etcd-ts/harness";
 import { AlarmAction, AlarmType } from "@etcd-ts/proto";
-import { eventually } from "../fixtures/retrying-calls.ts";
 import { ConsolePage, type Setup, startCluster, startLoopback, withoutChromium } from "./console-browser.ts";
 
 type Scene = Awaited<ReturnType<typeof startCluster>> & Setup & { ui: ConsolePage };
@@ -26,8 +25,6 @@ const SETUPS: Setup[] = process.env.ETCD_TS_LONG
 const CONFIG_MAP = Buffer.from(
   "k8s\0\n\x0f\n\x02v1\x12\tConfigMap\x12\x1a\n\n\n\x08settings\x12\x0c\n\x04mode\x12\x04fast",
 );
-
-const metricsOf = async ({ clientUrl }: Member) => await (await fetch(`${clientUrl}/metrics`)).text();
 
 const SCENARIOS: Record<string, (scene: Scene) => Promise<void>> = {
   async "the tree has counts and pages, and follows the URL and what is typed"({ ui, etcd }) {
@@ -283,7 +280,7 @@ const SCENARIOS: Record<string, (scene: Scene) => Promise<void>> = {
     await ui.confirm("Defragment");
     for (const member of cluster.members) {
       const count = `backend_defrag_duration_seconds_count ${Number(member === last)}\n`;
-      await eventually(async () => assert.ok((await metricsOf(member)).includes(count), member.name));
+      await eventually(async () => assert.ok((await member.metrics()).includes(count), member.name));
     }
 
     await ui.button("Download snapshot").click();
@@ -306,7 +303,7 @@ const SCENARIOS: Record<string, (scene: Scene) => Promise<void>> = {
 
   async "values that were left are no longer watched"({ member }) {
     await eventually(async () =>
-      assert.match(await metricsOf(member), /^etcd_debugging_mvcc_watcher_total 0$/m),
+      assert.match(await member.metrics(), /^etcd_debugging_mvcc_watcher_total 0$/m),
     );
   },
 };

@@ -1,8 +1,8 @@
 /** `--backup-url` and `etcdutl backup`, with real members and a real S3 server. */
+
 import assert from "node:assert/strict";
 import { randomBytes, randomInt } from "node:crypto";
-import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
@@ -17,20 +17,14 @@ import {
   ours,
   runCommand,
   S3_ENV,
+  scratch,
   startS3,
+  until,
   upstream,
   withoutS3,
   withoutUpstream,
 } from "@etcd-ts/harness";
-
-const etcdutl = (...words: string[]) => mustRun(ours("etcdutl"), words, { env: S3_ENV });
-const backup = async (...words: string[]) => JSON.parse(await etcdutl("backup", ...words, "-w=json"));
-
-function scratch(): string {
-  const directory = mkdtempSync(join(tmpdir(), "etcd-e2e-"));
-  process.once("exit", () => rmSync(directory, { recursive: true }));
-  return directory;
-}
+import { archived, backup, call, filesOf, put } from "../../fixtures/backup-calls.ts";
 
 async function memberOf(t: TestContext, url: string, ...more: string[]): Promise<Member> {
   const flags = [`--backup-url=${url}`, "--backup-interval=100ms", "--bcrypt-cost=4", ...more];
@@ -39,47 +33,6 @@ async function memberOf(t: TestContext, url: string, ...more: string[]): Promise
   await member.start();
   await member.logged("archived a snapshot");
   return member;
-}
-
-async function until(condition: () => Promise<boolean> | boolean): Promise<void> {
-  for (const signal = AbortSignal.timeout(120_000); !(await condition()); await pause(50))
-    assert(!signal.aborted, `${condition}`);
-}
-
-async function metric(member: Member, name: string): Promise<number> {
-  const text = await (await fetch(`${member.clientUrl}/metrics`)).text();
-  return Number(new RegExp(`^etcd_backup_${name} (.*)`, "m").exec(text)![1]);
-}
-
-async function call(member: Member, path: string, request: object = {}) {
-  const response = await fetch(`${member.clientUrl}/v3/${path}`, {
-    method: "POST",
-    body: JSON.stringify(request),
-  });
-  const text = await response.text();
-  assert(response.ok, text);
-  return JSON.parse(text);
-}
-
-async function put(member: Member, key: string, value = Buffer.from("v")): Promise<number> {
-  const { header } = await call(member, "kv/put", { key: btoa(key), value: value.toString("base64") });
-  return Number(header.revision);
-}
-
-async function archived(member: Member, revision: number): Promise<void> {
-  await until(
-    async () =>
-      (await metric(member, "archived_revision")) >= revision && (await metric(member, "lag_seconds")) === 0,
-  );
-}
-
-function filesOf(directory: string, pattern = /\.gz/): string[] {
-  return readdirSync(directory)
-    .flatMap((timeline) =>
-      readdirSync(join(directory, timeline)).map((name) => join(directory, timeline, name)),
-    )
-    .filter((path) => pattern.test(path))
-    .sort();
 }
 
 /** Keeps the name and the URLs, and therefore the cluster ID. */
@@ -150,76 +103,6 @@ test("a restart continues the timeline; a restored or forced cluster starts its 
   await member.logged("started a backup timeline");
 });
 
-test("a corrupt backup restores nothing, and the member detects a gap by itself", async (t) => {
-  const [url, outputs] = [scratch(), scratch()];
-  const member = await memberOf(t, url);
-  for (const key of "abc") await archived(member, await put(member, key));
-  const [path] = filesOf(url, /\d{16}-\d+-3-/);
-  const restore = (...flags: string[]) => backup("restore", url, join(outputs, "out.db"), ...flags);
-  writeFileSync(path!, readFileSync(path!).fill(0, 40, 48));
-  await assert.rejects(restore(), /cannot read .*last restorable point is revision 2 /);
-  await assert.rejects(backup("verify", url), /cannot read/);
-  assert.deepEqual(readdirSync(outputs), []);
-  assert.equal((await restore("--revision=2")).keys, 1);
-  rmSync(path!);
-  await member.stop();
-  await member.start();
-  await until(() => filesOf(url, /db\.gz/).length === 2);
-  assert.match(await etcdutl("backup", "verify", url), /1 to 2, and after a gap 4 to 4/);
-});
-
-test("expired leases and alarms are replayed, and NOSPACE is cleared at the end", async (t) => {
-  const [url, output] = [scratch(), join(scratch(), "out.db")];
-  const member = await memberOf(t, url);
-  await until(async () => {
-    const { ID: lease } = await call(member, "lease/grant", { TTL: 1 });
-    return await call(member, "kv/put", { key: btoa("leased"), lease }).catch(() => false);
-  });
-  await archived(member, 3);
-  for (const key of "ab") await put(member, key);
-  await call(member, "maintenance/alarm", { action: "ACTIVATE", memberID: 1, alarm: "NOSPACE" });
-  await assert.rejects(put(member, "rejected"), /space exceeded/);
-  await call(member, "kv/deleterange", { key: btoa("a") });
-  await archived(member, 6);
-  assert.equal((await backup("restore", url, `${output}1`, "--revision=2")).keys, 1);
-  const { stderr } = await runCommand(ours("etcdutl"), ["backup", "restore", url, output, "--time=0s"]);
-  assert.match(stderr, /Warning: the timeline ends at revision 6 /);
-  await restoreInto(member, output);
-  await member.start();
-  await put(member, "c");
-  assert.equal(await etcdctl(member, "get", "", "--prefix"), "b\nv\nc\nv\n");
-});
-
-test("identical overlaps are accepted; conflicts and a mislabeled snapshot are rejected", async (t) => {
-  const [url, copies, fork] = [scratch(), scratch(), scratch()];
-  const copy = (from: string, to: string) => cpSync(from, to, { recursive: true });
-  const restore = (from: string) => backup("restore", from, join(scratch(), "out.db"));
-  const member = await memberOf(t, url);
-  await archived(member, await put(member, "a"));
-  await member.stop();
-  copy(member.dataDir, copies);
-  copy(url, fork);
-  await member.start();
-  await archived(member, await put(member, "b"));
-  await member.stop();
-  for (const path of filesOf(url)) copy(path, path.replace(/\w+(\.\w+\.gz)$/, "other$1"));
-  assert.equal((await restore(url)).keys, 2);
-
-  rmSync(member.dataDir, { recursive: true });
-  copy(copies, member.dataDir);
-  member.flags.push(`--backup-url=${fork}`);
-  await member.start();
-  await archived(member, await put(member, "c"));
-  await member.stop();
-  copy(fork, url);
-  await assert.rejects(restore(url), /conflicts with .*last restorable point is revision 2 /);
-
-  const [snapshot] = filesOf(fork, /db\.gz/);
-  copy(snapshot!, snapshot!.replace(/\d{16}-0-/, "0000000000000001-0-"));
-  rmSync(snapshot!);
-  await assert.rejects(restore(fork), /but 1 was recorded/);
-});
-
 test("random revisions are restored after crashes, S3 outages and an upstream leader", {
   skip: withoutS3() || withoutUpstream("etcd", "etcdutl"),
 }, async (t) => {
@@ -266,12 +149,12 @@ test("random revisions are restored after crashes, S3 outages and an upstream le
     const first = latest() + 1;
     const [victim, survivor] = [own[round % 2]!, own[1 - (round % 2)]!];
     await lead(round % 2 ? witness : victim);
-    const failures = await metric(survivor, "failures_total");
+    const failures = await survivor.metric("etcd_backup_failures_total");
     proxy.mode = "reject";
     proxy.cut();
     await progress();
     await victim.end();
-    await until(async () => (await metric(survivor, "failures_total")) > failures);
+    await until(async () => (await survivor.metric("etcd_backup_failures_total")) > failures);
     proxy.mode = "forward";
     await Promise.all([victim.start(), progress()]);
     const last = latest();
@@ -279,7 +162,7 @@ test("random revisions are restored after crashes, S3 outages and an upstream le
       const revision = randomInt(first, last);
       hashes.set(revision, (await call(witness, "maintenance/hashkv", { revision })).hash);
     }
-    await until(async () => (await metric(survivor, "archived_revision")) >= last);
+    await until(async () => (await survivor.metric("etcd_backup_archived_revision")) >= last);
     await until(() =>
       call(witness, "kv/compaction", { revision: last }).catch((error) => /compacted/.test(error.message)),
     );
@@ -342,5 +225,5 @@ test("an encrypted backup in S3 survives an outage, which does not block writes"
   await member.start();
   await member.logged("removed expired backup files");
   await until(async () => (await backup("list", url))[0].from?.revision === 19);
-  assert((await metric(member, "last_verification_timestamp_seconds")) > 0);
+  assert((await member.metric("etcd_backup_last_verification_timestamp_seconds")) > 0);
 });

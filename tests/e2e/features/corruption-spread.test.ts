@@ -1,20 +1,21 @@
 /** A value has changed on a disk, and no check is enabled. It must not be copied. */
 import assert from "node:assert/strict";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import {
   Cluster,
   etcdctl,
+  eventually,
   type Member,
   ours,
   runCommand,
   ServerProcess,
+  scratch,
   upstream,
   withoutUpstream,
 } from "@etcd-ts/harness";
-import { call, eventually, makeLeader, put } from "../fixtures/retrying-calls.ts";
+import { call, makeLeader, put } from "../../fixtures/retrying-calls.ts";
 
 const [GOOD, CHANGED] = ["the-value-as-written", "The-value-as-written"];
 
@@ -106,12 +107,6 @@ for (const [title, program, isLearner, skip] of [
     assert.deepEqual(lines.map((line) => line.endsWith("true")).sort(), [false, isLearner]);
   });
 
-function scratch(): string {
-  const directory = mkdtempSync(join(tmpdir(), "etcd-e2e-"));
-  process.once("exit", () => rmSync(directory, { recursive: true }));
-  return directory;
-}
-
 const backupFlags = (url: string) => [
   `--backup-url=${url}`,
   "--backup-interval=100ms",
@@ -121,7 +116,7 @@ const backupFlags = (url: string) => [
 function metricIsSet(member: Member, name: string): Promise<void> {
   return eventually(async () => {
     await put(member, "other");
-    assert.match(await (await fetch(`${member.clientUrl}/metrics`)).text(), new RegExp(`^${name} 1$`, "m"));
+    assert.match(await member.metrics(), new RegExp(`^${name} 1$`, "m"));
   });
 }
 

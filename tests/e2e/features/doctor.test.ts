@@ -17,6 +17,7 @@ import {
   CertificateDirectory,
   Cluster,
   etcdctl,
+  eventually,
   FaultyProxy,
   Member,
   type MemberOptions,
@@ -28,7 +29,7 @@ import {
   withoutUpstream,
 } from "@etcd-ts/harness";
 import { TestAuthority } from "@etcd-ts/transport/testing";
-import { call, eventually, makeLeader, post, put } from "../fixtures/retrying-calls.ts";
+import { call, makeLeader, post, put } from "../../fixtures/retrying-calls.ts";
 
 const IS_FULL = process.env.ETCD_TS_DOCTOR_FULL === "1";
 const PATIENT = [

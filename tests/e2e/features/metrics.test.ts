@@ -4,9 +4,9 @@
  */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Member, ours } from "@etcd-ts/harness";
+import { Member, ours, until } from "@etcd-ts/harness";
 import { WebSocket } from "ws";
-import { SERVER_METRIC_FAMILIES } from "../fixtures/metric-families.ts";
+import { SERVER_METRIC_FAMILIES } from "../../fixtures/metric-families.ts";
 
 /** Histograms of work that needs several members. */
 const OF_CLUSTERS = [
@@ -29,24 +29,15 @@ async function post(member: Member, path: string, body: object = {}): Promise<st
 async function watchOnce(member: Member): Promise<void> {
   const socket = new WebSocket(`${member.clientUrl.replace("http", "ws")}/v3/watch?encoding=utf8`);
   const lines: string[] = [];
-  let wake = () => {};
-  socket.addEventListener("message", ({ data }) => {
-    lines.push(String(data));
-    wake();
-  });
-  const until = async (part: string): Promise<void> => {
-    while (!lines.some((line) => line.includes(part)))
-      await new Promise<void>((resolve) => {
-        wake = resolve;
-      });
-  };
+  socket.addEventListener("message", ({ data }) => lines.push(String(data)));
+  const received = (part: string) => until(() => lines.some((line) => line.includes(part)));
   await new Promise((resolve) => socket.addEventListener("open", resolve, { once: true }));
   socket.send('{"create_request":{"key":"k"}}');
-  await until('"created":true');
+  await received('"created":true');
   await post(member, "/v3/kv/put", { key: "k", value: "watched" });
-  await until('"events"');
+  await received('"events"');
   socket.send('{"progress_request":{}}');
-  await until('"watch_id":"-1"');
+  await received('"watch_id":"-1"');
   socket.close();
 }
 
@@ -72,7 +63,7 @@ test("every histogram of a single member has observations", async () => {
     await post(member, "/v3/maintenance/snapshot");
     await post(member, "/v3/maintenance/defragment");
     await member.logged("saved snapshot to disk");
-    const text = await (await fetch(`${member.clientUrl}/metrics`)).text();
+    const text = await member.metrics();
     const counts = countsOf(text);
     const histograms = SERVER_METRIC_FAMILIES.flatMap(({ family }) => {
       const [name = "", type] = family.split(" ");

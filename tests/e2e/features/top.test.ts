@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { createClient, gateway } from "@etcd-ts/client";
 import { spaceByPrefix } from "@etcd-ts/doctor";
-import { Cluster, etcdctl, type Member, ours, upstream, withoutUpstream } from "@etcd-ts/harness";
-import { eventually, post } from "../fixtures/retrying-calls.ts";
+import { Cluster, etcdctl, eventually, type Member, ours, upstream, withoutUpstream } from "@etcd-ts/harness";
+import { post } from "../../fixtures/retrying-calls.ts";
 
 function clientOf(t: TestContext, member: Member, options: Parameters<typeof createClient>[0] = {}) {
   const etcd = createClient({ endpoints: member.clientUrl, timeoutMs: 120_000, ...options });

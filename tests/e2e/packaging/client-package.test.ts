@@ -8,7 +8,7 @@ import { runInNewContext } from "node:vm";
 import { gzipSync } from "node:zlib";
 import { mustRun, ours, ROOT } from "@etcd-ts/harness";
 import { build } from "esbuild";
-import { startMember } from "../client/client-fixtures.ts";
+import { startMember } from "../../fixtures/client-fixtures.ts";
 
 const BUN = `@oven/bun-${process.platform}-${process.arch.replace("arm64", "aarch64")}`;
 const DENO = `@deno/${process.platform}-${process.arch}${process.platform === "linux" ? "-glibc" : ""}`;

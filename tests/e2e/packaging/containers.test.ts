@@ -7,9 +7,8 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { LONG_TIMEOUTS, ROOT } from "@etcd-ts/harness";
+import { LONG_TIMEOUTS, preparePackage, ROOT, runInSandbox, withoutSandbox } from "@etcd-ts/harness";
 import { parse, parseAllDocuments } from "yaml";
-import { preparePackage, runInSandbox, withoutSandbox } from "../fixtures/sandbox.ts";
 
 const read = (name: string) => readFileSync(join(ROOT, "packaging", name), "utf8");
 /** The sandbox does not cover the root directory. */

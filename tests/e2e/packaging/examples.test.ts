@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { mustRun, ours, ROOT } from "@etcd-ts/harness";
-import { startMember } from "../client/client-fixtures.ts";
+import { startMember } from "../../fixtures/client-fixtures.ts";
 
 test("the examples run", async (t) => {
   const { clientUrl } = await startMember(t, { program: ours("etcd") });

@@ -22,8 +22,7 @@ import { dirname, join } from "node:path";
 import type { Writable } from "node:stream";
 import { setTimeout } from "node:timers/promises";
 import { stripVTControlCharacters } from "node:util";
-import { ROOT, upstream } from "@etcd-ts/harness";
-import { withSandbox } from "../fixtures/sandbox.ts";
+import { ROOT, upstream, withSandbox } from "@etcd-ts/harness";
 
 interface Step {
   readonly script: string;

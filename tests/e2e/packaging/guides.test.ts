@@ -3,8 +3,7 @@ import assert from "node:assert/strict";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { ROOT, upstream, withoutUpstream } from "@etcd-ts/harness";
-import { preparePackage, withoutSandbox } from "../fixtures/sandbox.ts";
+import { preparePackage, ROOT, upstream, withoutSandbox, withoutUpstream } from "@etcd-ts/harness";
 import { followGuide, stepsOf } from "./guide-runner.ts";
 
 const GUIDES = readdirSync(join(ROOT, "docs/guides"));

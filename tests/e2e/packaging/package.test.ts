@@ -17,7 +17,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import { type CommandResult, Member, ROOT, runCommand } from "@etcd-ts/harness";
-import { KvClient } from "../fixtures/kv-client.ts";
+import { KvClient } from "../../fixtures/kv-client.ts";
 
 /**
  * The versions of Node to test: the one that runs the tests, and those in ETCD_E2E_NODES, which are

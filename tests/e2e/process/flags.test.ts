@@ -7,10 +7,9 @@ import { connect } from "node:net";
 import { join } from "node:path";
 import { test } from "node:test";
 import { promisify } from "node:util";
-import { Member, ours } from "@etcd-ts/harness";
-import { GrpcCaller } from "../fixtures/callers.ts";
-import { methodOf } from "../fixtures/methods.ts";
-import type { PlainMessage } from "../fixtures/plain-message.ts";
+import { Member, ours, type protobuf } from "@etcd-ts/harness";
+import { GrpcCaller } from "../../fixtures/callers.ts";
+import { methodOf } from "../../fixtures/methods.ts";
 
 const PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 const EMPTY_SETTINGS = Buffer.from([0, 0, 0, 4, 0, 0, 0, 0, 0]);
@@ -35,7 +34,7 @@ test("server flags take effect", async () => {
     "--grpc-keepalive-timeout=1s",
   );
   const caller = new GrpcCaller();
-  const call = async (name: string, request: PlainMessage, response: RegExp) =>
+  const call = async (name: string, request: protobuf.Message, response: RegExp) =>
     assert.match(await caller.send(member.clientUrl, methodOf(name), request, response), response, name);
   try {
     await member.start();
@@ -57,7 +56,7 @@ test("server flags take effect", async () => {
     await call("KV/Compact", { revision: 5, physical: true }, /"revision"/);
     await call("Maintenance/Defragment", {}, /^\{/);
     await member.logged('"status":"NOT_SERVING"');
-    const metrics = await (await fetch(`${member.clientUrl}/metrics`)).text();
+    const metrics = await member.metrics();
     assert.match(metrics, /^etcd_client_memory_max_bytes 7\.340032e\+07$/m);
     assert.match(metrics, /^etcd_debugging_mvcc_db_compaction_pause_duration_milliseconds_count [3-9]$/m);
     await silenced;

@@ -15,7 +15,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { Member, ours } from "@etcd-ts/harness";
-import { KvClient } from "../fixtures/kv-client.ts";
+import { KvClient } from "../../fixtures/kv-client.ts";
 
 test("a member whose log nobody reads starts, serves and stops", async () => {
   const dir = mkdtempSync(join(tmpdir(), "etcd-e2e-"));

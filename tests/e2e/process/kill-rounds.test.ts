@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Member, ours } from "@etcd-ts/harness";
-import { KvClient } from "../fixtures/kv-client.ts";
+import { KvClient } from "../../fixtures/kv-client.ts";
 
 /** `ETCD_TS_KILL_ROUNDS` sets the number of rounds. */
 const ROUNDS = Number(process.env.ETCD_TS_KILL_ROUNDS ?? 50);

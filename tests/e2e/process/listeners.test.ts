@@ -16,7 +16,7 @@ import {
   upstream,
   withoutUpstream,
 } from "@etcd-ts/harness";
-import { KvClient } from "../fixtures/kv-client.ts";
+import { KvClient } from "../../fixtures/kv-client.ts";
 
 /** `/proc/net/tcp` counts in hundredths of a second. */
 const TICKS_A_SECOND = 100;

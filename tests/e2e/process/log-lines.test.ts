@@ -100,10 +100,7 @@ async function isDeletionSlow(member: Member, txns: number): Promise<boolean> {
     assert.equal(response.status, 200);
     return await response.text();
   };
-  const slowApplies = async (): Promise<number> => {
-    const metrics = await (await fetch(`${member.clientUrl}/metrics`)).text();
-    return Number(/^etcd_server_slow_apply_total (\d+)$/m.exec(metrics)![1]);
-  };
+  const slowApplies = () => member.metric("etcd_server_slow_apply_total");
   for (let txn = 0; txn < txns; txn++) {
     const success = Array.from({ length: 5000 }, (_, i) => ({ requestPut: { key: `k/${txn}/${i}` } }));
     await post("txn", { success });

@@ -9,7 +9,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import { Member, ours, runCommand, upstream, withoutUpstream } from "@etcd-ts/harness";
-import { KvClient } from "../fixtures/kv-client.ts";
+import { KvClient } from "../../fixtures/kv-client.ts";
 
 const WAITS = {
   ours: "waiting for another process that uses this data directory",

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { Member, ours } from "@etcd-ts/harness";
-import { KvClient } from "../fixtures/kv-client.ts";
+import { KvClient } from "../../fixtures/kv-client.ts";
 
 /** Enough for a checkpoint of the index. */
 const KEYS = 12_000;

@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { Member, ours } from "@etcd-ts/harness";
 import { createPutRequest, createTxnRequest, encodeTxnRequest } from "@etcd-ts/proto";
 import { dataDirectory } from "@etcd-ts/storage";
-import { KvClient } from "../fixtures/kv-client.ts";
+import { KvClient } from "../../fixtures/kv-client.ts";
 
 /** Enough keys that an index checkpoint is due and takes some tenths of a second. */
 const KEYS = 100_000;

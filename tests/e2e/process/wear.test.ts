@@ -16,7 +16,7 @@ import {
   encodeTxnRequest,
 } from "@etcd-ts/proto";
 import { checkDatabase, dataDirectory, RealDisk } from "@etcd-ts/storage";
-import { KvClient } from "../fixtures/kv-client.ts";
+import { KvClient } from "../../fixtures/kv-client.ts";
 
 const OVERWRITES = Number(process.env.ETCD_TS_WEAR ?? 200_000);
 const LOOKS = 10;

@@ -1,40 +1,18 @@
 /** The web console against hostile data, restricted users, foreign pages and forged requests. */
+
 import assert from "node:assert/strict";
-import { once } from "node:events";
-import { readdirSync, readFileSync } from "node:fs";
-import { createServer, type IncomingMessage, request, type ServerResponse } from "node:http";
-import type { AddressInfo } from "node:net";
-import { join } from "node:path";
-import { type TestContext, test } from "node:test";
+import { readFileSync } from "node:fs";
+import { test } from "node:test";
 import { createClient } from "@etcd-ts/client";
-import { CertificateDirectory, Cluster, Member, ours, ROOT } from "@etcd-ts/harness";
+import { CertificateDirectory, Cluster, eventually, Member, ours } from "@etcd-ts/harness";
 import { TestAuthority } from "@etcd-ts/transport/testing";
+import { listen, PUT, send } from "../../fixtures/console-requests.ts";
 import { ConsolePage, startCluster, startLoopback, withoutChromium } from "../features/console-browser.ts";
-import { eventually } from "../fixtures/retrying-calls.ts";
 
 const skip = withoutChromium;
 const SINGLE = { server: "ours", size: 1, hasAuth: false } as const;
 const MARKUP = `<img src=x onerror=alert(1)><script>alert(2)</script>"'&amp;`;
 const bytes = (text: string) => Buffer.from(text, "latin1");
-const PUT = JSON.stringify({ key: btoa("forged") });
-
-/** Unlike `fetch`, this sends any `Host` and any path. With a body, it is a POST. */
-async function send(origin: string, path: string, headers: Record<string, string> = {}, body?: string) {
-  const sent = request(origin, { path, headers, method: body === undefined ? "GET" : "POST", agent: false });
-  const [response] = (await once(sent.end(body), "response")) as [IncomingMessage];
-  return {
-    status: response.statusCode,
-    headers: response.headers,
-    text: (await response.toArray()).join(""),
-  };
-}
-
-async function listen(t: TestContext, serve: (request: IncomingMessage, response: ServerResponse) => void) {
-  const server = createServer(serve).listen(0, "127.0.0.1");
-  t.after(() => server.close().closeAllConnections());
-  await once(server, "listening");
-  return { server, port: (server.address() as AddressInfo).port };
-}
 
 test("hostile keys and values are shown, never run, and saved byte for byte", { skip }, async (t) => {
   const { etcd, member } = await startCluster(t, SINGLE);
@@ -271,70 +249,6 @@ test("members serve the console over TLS, and reach each other with the peers' C
   await ui.assertNoFaults();
 });
 
-test("a member checks Host and Origin, and serves only the console's files", async (t) => {
-  const { etcd, member } = await startCluster(t, SINGLE);
-  const url = member.clientUrl;
-  const put = (headers: Record<string, string>) => send(url, "/console/api/v3/kv/put", headers, PUT);
-  for (const [headers, status] of [
-    [{ host: "rebound.test" }, 421],
-    [{ host: "127.0.0.1.rebound.test:2379", origin: "http://127.0.0.1.rebound.test:2379" }, 421],
-    [{ origin: "http://evil.test" }, 403],
-    [{ origin: "http://127.0.0.1:1" }, 403],
-    [{ "sec-fetch-site": "same-site" }, 403],
-  ] as const)
-    assert.equal((await put(headers)).status, status, JSON.stringify(headers));
-  assert.equal(await etcd.count(), 0);
-  const accepted = await put({ origin: url });
-  assert.deepEqual([accepted.status, accepted.headers["access-control-allow-origin"]], [200, undefined]);
-
-  const policy = String((await send(url, "/console/")).headers["content-security-policy"]);
-  assert.match(policy, /^default-src 'none'; script-src 'self';/);
-  assert.doesNotMatch(policy, /unsafe/);
-  for (const path of ["..%2fetcd.js", "%2e%2e/etcd.js", "index.html", "x.constructor", "api/debug/vars"])
-    assert.notEqual((await send(url, `/console/${path}`)).status, 200, path);
-});
-
-test("a member relays only a few requests, only to members, and only so many at a time", async (t) => {
-  let reached = 0;
-  const [outsider, stalled] = [await listen(t, () => {}), await listen(t, () => {})];
-  outsider.server.on("connection", () => reached++);
-  const { cluster, member, etcd } = await startCluster(t, { ...SINGLE, size: 2, hasAuth: true });
-  const other = cluster.members[1]!;
-  const relay = (target: string, path: string, body?: string) =>
-    send(member.clientUrl, `/console/api${path}`, { "grpc-metadata-member": target }, body);
-  const outside = `127.0.0.1:${outsider.port}`;
-  for (const target of [
-    `http://${outside}`,
-    `${other.clientUrl}@${outside}`,
-    other.peerUrl,
-    "unix:///run/x",
-  ]) {
-    assert.match((await relay(target, "/metrics")).text, /does not relay/);
-    assert.match((await relay(target, "/v3/maintenance/status", "{}")).text, /does not relay/);
-  }
-  assert.equal(reached, 0);
-  const huge = { "grpc-metadata-member": `http://${outside}`, authorization: "t".repeat(20_000) };
-  assert.match((await send(member.clientUrl, "/console/api/metrics", huge)).text, /invalid auth token/);
-  await eventually(async () =>
-    assert.match((await relay(other.clientUrl, "/metrics")).text, /etcd_server_id/),
-  );
-  assert.equal((await relay(other.clientUrl, "/debug/vars")).status, 404);
-  assert.equal((await relay(other.clientUrl, "/v3/kv/put", PUT)).status, 501);
-  assert.match((await relay(other.clientUrl, "/v3/maintenance/defragment", "{}")).text, /user name is empty/);
-
-  const stalledUrl = `http://127.0.0.1:${stalled.port}`;
-  await other.end();
-  other.flags.push(`--advertise-client-urls=${stalledUrl}`);
-  await other.start();
-  await eventually(async () =>
-    assert.ok((await etcd.members.list()).some(({ clientUrls }) => clientUrls[0] === stalledUrl)),
-  );
-  const flood = Array.from({ length: 40 }, () => relay(stalledUrl, "/metrics"));
-  await Promise.any(flood.map(async (response) => assert.equal((await response).status, 429)));
-  stalled.server.close().closeAllConnections();
-  await Promise.all(flood);
-});
-
 test("a member without --console neither serves nor loads it", async (t) => {
   const directory = new CertificateDirectory();
   t.after(() => directory.remove());
@@ -349,13 +263,4 @@ test("a member without --console neither serves nor loads it", async (t) => {
     await member.stop();
     assert.equal(readFileSync(trace, "utf8").includes("dist/bin/console"), flags.length > 0);
   }
-});
-
-test("the console page is smaller than 300 kB", () => {
-  const directory = join(ROOT, "dist", "bin", "console");
-  const total = readdirSync(directory).reduce(
-    (sum, name) => sum + readFileSync(join(directory, name)).length,
-    0,
-  );
-  assert.ok(total < 300_000, String(total));
 });

@@ -3,9 +3,10 @@
  * as text. The server uses TLS with client certificates, so that a certificate can also identify a
  * user.
  */
-import { type ClientHttp2Session, connect, constants } from "node:http2";
+
 import { Agent, request as httpsRequest } from "node:https";
 import { setTimeout as wait } from "node:timers/promises";
+import { GrpcSession, protobuf } from "@etcd-ts/harness";
 import {
   codeName,
   decodeAuthenticateResponse,
@@ -15,7 +16,7 @@ import {
   WatchService,
 } from "@etcd-ts/proto";
 import type { TestAuthority } from "@etcd-ts/transport/testing";
-import { encodePlain, gatewayJson, type PlainMessage } from "../fixtures/plain-message.ts";
+import { methodOf } from "../../fixtures/methods.ts";
 
 const TOKEN_TTL_SECONDS = 5;
 /** Every call has a response, but a busy machine can be slow. */
@@ -26,7 +27,7 @@ const PASSWORD = "p";
 export const MATRIX_FLAGS = [`--auth-token-ttl=${TOKEN_TTL_SECONDS}`, "--bcrypt-cost=4"];
 
 /** Requests by RPC. Those without a key change nothing, or have the same effect on every server. */
-const REQUESTS: Readonly<Record<string, readonly PlainMessage[]>> = {
+const REQUESTS: Readonly<Record<string, readonly protobuf.Message[]>> = {
   "KV/Range": [{ key: "a" }, { key: "a", range_end: "c" }],
   "KV/RangeStream": [{ key: "a", range_end: "c" }],
   "KV/Put": [
@@ -72,7 +73,7 @@ const REQUESTS: Readonly<Record<string, readonly PlainMessage[]>> = {
   "Election/Resign": [{ leader: { name: "b", key: "b/none", rev: 1, lease: 1 } }],
 };
 
-const ROLES: Readonly<Record<string, PlainMessage>> = {
+const ROLES: Readonly<Record<string, protobuf.Message>> = {
   reader: { permType: "READ", key: "a", range_end: "c" },
   writer: { permType: "WRITE", key: "a", range_end: "c" },
   ranged: { permType: "READWRITE", key: "a", range_end: "b" },
@@ -91,7 +92,7 @@ export class PermissionMatrix {
   private readonly url: string;
   private readonly authority: TestAuthority;
   /** One session for each client certificate. The certificate of `nobody` contains no name. */
-  private readonly sessions: Readonly<Record<"nobody" | "certificate", ClientHttp2Session>>;
+  private readonly sessions: Readonly<Record<"nobody" | "certificate", GrpcSession>>;
   private readonly agents: Readonly<Record<"nobody" | "certificate", Agent>>;
   private expired = "";
 
@@ -100,7 +101,7 @@ export class PermissionMatrix {
     this.url = url;
     this.authority = authority;
     const [nobody, certificate] = [this.tlsOptions([]), this.tlsOptions(["reader"])];
-    this.sessions = { nobody: connect(url, nobody), certificate: connect(url, certificate) };
+    this.sessions = { nobody: new GrpcSession(url, nobody), certificate: new GrpcSession(url, certificate) };
     this.agents = {
       nobody: new Agent({ ...nobody, keepAlive: true }),
       certificate: new Agent({ ...certificate, keepAlive: true }),
@@ -108,7 +109,7 @@ export class PermissionMatrix {
   }
 
   close(): void {
-    for (const session of Object.values(this.sessions)) session.destroy();
+    for (const session of Object.values(this.sessions)) session.close();
     for (const agent of Object.values(this.agents)) agent.destroy();
   }
 
@@ -125,7 +126,7 @@ export class PermissionMatrix {
         const name = path.split(".").at(-1)!;
         for (const message of REQUESTS[name] ?? [{}]) {
           const shown = JSON.stringify(message);
-          const bytes = encodePlain(request.typeName, message);
+          const bytes = protobuf.encode(request.typeName, message);
           lines.push(`${name} ${shown}`, ...(await this.callAll((caller) => this.call(caller, path, bytes))));
           const json = gatewayJson(request.typeName, message);
           for (const gatewayPath of gatewayPaths)
@@ -140,9 +141,9 @@ export class PermissionMatrix {
   }
 
   private async prepare(): Promise<void> {
-    const set = async (name: string, message: PlainMessage) => {
+    const set = async (name: string, message: protobuf.Message) => {
       const { path, request } = methodOf(name);
-      const outcome = await this.call("nobody", path, encodePlain(request.typeName, message));
+      const outcome = await this.call("nobody", path, protobuf.encode(request.typeName, message));
       if (outcome !== "OK") throw new Error(`${name} ${JSON.stringify(message)}: ${outcome}`);
     };
     for (const [name, perm] of Object.entries(ROLES)) {
@@ -193,7 +194,7 @@ export class PermissionMatrix {
 
   private async logIn(name: string): Promise<string> {
     const { path, request } = methodOf("Auth/Authenticate");
-    const bytes = encodePlain(request.typeName, { name, password: PASSWORD });
+    const bytes = protobuf.encode(request.typeName, { name, password: PASSWORD });
     const { message = Buffer.alloc(0) } = await exchange(this.sessions.nobody, path, bytes, undefined);
     return decodeAuthenticateResponse(message).token;
   }
@@ -252,55 +253,17 @@ function reasonIn(text: string): string {
   return text.startsWith("{") || text === "" ? "" : ` ${text.trim()}`;
 }
 
-function methodOf(name: string) {
-  const all = (services as readonly Service[]).flatMap(({ methods }) => Object.values(methods));
-  return all.find(({ path }) => path.endsWith(`.${name}`))!;
-}
-
-interface Exchanged {
-  readonly status?: number;
-  readonly text?: string;
-  /** The first message of the response. */
-  readonly message?: Buffer;
-}
-
 /** Makes one request. Resolves with the first message or with the end, whichever comes first. */
-function exchange(
-  session: ClientHttp2Session,
-  path: string,
-  request: Buffer,
-  token: string | undefined,
-): Promise<Exchanged> {
-  return new Promise((resolve) => {
-    const stream = session.request({
-      [constants.HTTP2_HEADER_METHOD]: "POST",
-      [constants.HTTP2_HEADER_PATH]: path,
-      "content-type": "application/grpc",
-      te: "trailers",
-      ...(token !== undefined && { token }),
-    });
-    const end = (outcome: Exchanged) => {
-      clearTimeout(timer);
-      resolve(outcome);
-      stream.close(constants.NGHTTP2_CANCEL);
-    };
-    const timer = setTimeout(() => end({}), RESPONSE_TIMEOUT_MS);
-    const onFields = (fields: Record<string, unknown>) => {
-      if (fields["grpc-status"] === undefined) return;
-      end({
-        status: Number(fields["grpc-status"]),
-        text: decodeURIComponent(String(fields["grpc-message"] ?? "")),
-      });
-    };
-    let bytes = Buffer.alloc(0);
-    stream.on("response", onFields).on("trailers", onFields);
-    stream.on("error", () => undefined);
-    stream.on("data", (chunk: Buffer) => {
-      bytes = Buffer.concat([bytes, chunk]);
-      if (bytes.length >= 5 && bytes.length >= 5 + bytes.readUInt32BE(1)) end({ message: bytes.subarray(5) });
-    });
-    const prefix = Buffer.alloc(5);
-    prefix.writeUInt32BE(request.length, 1);
-    stream.end(Buffer.concat([prefix, request]));
-  });
+async function exchange(session: GrpcSession, path: string, request: Buffer, token: string | undefined) {
+  const options = { token, idleTimeoutMs: RESPONSE_TIMEOUT_MS, isLast: () => true };
+  const { code, text, messages } = await session.call(path, request, options);
+  return {
+    status: messages.length > 0 ? undefined : code,
+    text: decodeURIComponent(text),
+    message: messages[0],
+  };
+}
+
+function gatewayJson(type: string, message: protobuf.Message): string {
+  return JSON.stringify(protobuf.decode(type, protobuf.encode(type, message)));
 }

@@ -3,6 +3,8 @@
  * in order of appearance, so that two runs can be compared as text. One Mask serves one case: equal
  * values get equal names.
  */
+import type { protobuf } from "@etcd-ts/harness";
+
 const LONG_NUMBER = /^-?\d{15,20}$/;
 const HEX_ID = /\b[0-9a-f]{14,16}\b/g;
 const SIMPLE_TOKEN = /^[A-Za-z]{16}\.\d+$/;
@@ -28,9 +30,7 @@ const CONSTANT_BY_FIELD: Record<string, string> = {
   dbSizeInUse: "<size>",
 };
 
-/** A decoded response. Its shape is what the cases test, so no type describes it. */
-// biome-ignore lint/suspicious/noExplicitAny: see above
-export type Json = any;
+export type Json = protobuf.Json;
 
 /** Fields to hide in addition to the usual ones. */
 export interface MaskOptions {

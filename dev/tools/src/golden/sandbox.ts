@@ -1,7 +1,4 @@
-/**
- * The servers of one gRPC or HTTP case. Unlike a member of the harness, these take arbitrary and
- * invalid command lines.
- */
+/** The servers of one gRPC or HTTP case. */
 
 import { createHash } from "node:crypto";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -10,10 +7,9 @@ import https from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { freePort, ServerProcess } from "@etcd-ts/harness";
+import { freePort, Member, ServerProcess, until } from "@etcd-ts/harness";
 import type { Mask } from "./mask.ts";
 
-const READY_TIMEOUT_MS = 120_000;
 const CLUSTER_TOKEN = "golden";
 
 /** Flags by name. `true` is a flag without a value, and `undefined` omits a flag. */
@@ -29,89 +25,62 @@ function memberId(peerUrl: string) {
     .readBigUInt64BE(0);
 }
 
-/** A member: its addresses, its flags, and the process when it runs. */
-export class Member {
-  readonly name: string;
+/** A member whose command line is exactly `settings`, so that a case can omit any flag. */
+export class CaseMember extends Member {
   readonly clientPort: number;
   readonly peerPort: number;
   /** Set if HTTP has a port of its own. */
   httpPort: number | undefined;
   /** Set if gRPC calls go through a proxy. */
   proxyUrl: string | undefined;
-  scheme = "http";
-  flags: Flags = {};
-  process!: ServerProcess;
+  readonly settings: Flags;
   private readonly sandbox: Sandbox;
 
-  constructor(sandbox: Sandbox, name: string, clientPort: number, peerPort: number) {
+  constructor(sandbox: Sandbox, name: string, ports: [client: number, peer: number], flags: Flags) {
+    super(
+      { program: sandbox.binary("etcd"), name, dataDir: join(sandbox.dir, name), cwd: sandbox.dir },
+      ports,
+    );
     this.sandbox = sandbox;
-    this.name = name;
-    this.clientPort = clientPort;
-    this.peerPort = peerPort;
+    [this.clientPort, this.peerPort] = ports;
+    const usual = Object.fromEntries(super.args.map((flag) => /^--(.*?)=(.*)/.exec(flag)!.slice(1)));
+    this.settings = { ...usual, "initial-cluster-token": CLUSTER_TOKEN, ...flags };
   }
 
-  get clientUrl() {
-    return `${this.scheme}://127.0.0.1:${this.clientPort}`;
-  }
-  get peerUrl() {
-    return `http://127.0.0.1:${this.peerPort}`;
-  }
-  get dataDir() {
-    return join(this.sandbox.dir, this.name);
+  get scheme() {
+    return new URL(this.clientUrl).protocol.slice(0, -1);
   }
 
-  args() {
-    return Object.entries(this.flags)
+  set scheme(scheme: string) {
+    this.clientUrl = `${scheme}://127.0.0.1:${this.clientPort}`;
+  }
+
+  override get args() {
+    return Object.entries(this.settings)
       .filter(([, value]) => value !== undefined)
       .map(([flag, value]) => (value === true ? `--${flag}` : `--${flag}=${value}`));
   }
 
-  spawn(env?: Env) {
-    this.process = new ServerProcess(this.sandbox.binary("etcd"), this.args(), {
-      env,
-      cwd: this.sandbox.dir,
-    });
-    this.sandbox.processes.add(this.process);
-    return this.process;
-  }
-
-  /** Starts the process and waits until it serves clients and the cluster version is settled. */
-  async start({ env, readyPort = this.httpPort ?? this.clientPort }: { env?: Env; readyPort?: number } = {}) {
-    this.spawn(env);
-    await this.ready(readyPort);
+  override async start() {
+    this.launch();
+    await this.ready();
     return this;
   }
 
-  async ready(port = this.httpPort ?? this.clientPort) {
-    const giveUpAt = Date.now() + READY_TIMEOUT_MS;
+  /** Waits until the member serves clients and the cluster version is settled. */
+  async ready() {
     const settleUntil = Date.now() + 30_000;
-    for (;;) {
+    await until(async () => {
       if (this.process.exit) throw new Error(`server did not start: exit ${this.process.exit.code}`);
-      const version = await getVersion(this.scheme, port);
-      if (version && (isSettled(version) || Date.now() > settleUntil)) break;
-      if (Date.now() > giveUpAt) throw new Error("server did not become ready");
-      await sleep(25);
-    }
+      const version = await getVersion(this.scheme, this.httpPort ?? this.clientPort);
+      return version !== undefined && (isSettled(version) || Date.now() > settleUntil);
+    });
     this.proxyUrl ??= await this.sandbox.maybeStartProxy(this);
   }
 
-  /**
-   * Waits only until some HTTP response comes from the client port: for a member that rejects
-   * /version.
-   */
-  async responds() {
-    for (const until = Date.now() + READY_TIMEOUT_MS; Date.now() < until; await sleep(50)) {
-      const responded = await fetch(this.clientUrl).then(
-        () => true,
-        () => false,
-      );
-      if (responded) return;
-    }
-    throw new Error("server did not become ready");
-  }
-
-  stop(signal?: NodeJS.Signals) {
-    return this.process.stop(signal);
+  /** Waits only for some HTTP response from the client port: for a member that rejects /version. */
+  responds() {
+    return until(() => fetch(this.clientUrl).then(Boolean, () => false));
   }
 }
 
@@ -150,9 +119,9 @@ function getVersion(scheme: string, port: number): Promise<Record<string, string
  */
 export class Sandbox {
   readonly dir: string;
-  readonly processes = new Set<ServerProcess>();
   /** The `etcd` whose gRPC proxy is started in front of each member. Default: none. */
   proxyProgram: string | undefined;
+  private readonly created: Member[] = [];
   private readonly binDir: string;
   private readonly mask: Mask;
 
@@ -170,35 +139,24 @@ export class Sandbox {
   /** Resolves to the proxy's URL. It passes on the member list, and requests of any size. */
   async maybeStartProxy({ clientUrl }: Member): Promise<string | undefined> {
     if (this.proxyProgram === undefined) return undefined;
-    const address = `127.0.0.1:${await freePort()}`;
-    const flags = [
-      `--listen-addr=${address}`,
-      `--endpoints=${clientUrl}`,
-      "--advertise-client-url=",
-      "--max-send-bytes=16777216",
-    ];
-    const proxy = new ServerProcess(this.proxyProgram, ["grpc-proxy", "start", ...flags], { cwd: this.dir });
-    this.processes.add(proxy);
-    await proxy.logged("started gRPC proxy");
-    return `http://${address}`;
+    const flags = [`--endpoints=${clientUrl}`, "--advertise-client-url=", "--max-send-bytes=16777216"];
+    const proxy = await Member.create({
+      program: this.proxyProgram,
+      proxy: "grpc-proxy",
+      flags,
+      cwd: this.dir,
+      dataDir: this.dir,
+    });
+    this.created.push(proxy);
+    return (await proxy.start()).clientUrl;
   }
 
   /** A member with the usual flags; `flags` adds to them or (undefined) takes one away. */
-  async member(flags: Flags = {}, name = "m1") {
-    const member = new Member(this, name, await freePort(), await freePort());
+  async member(flags: Flags = {}, name = "m1", peerPort?: number) {
+    const member = new CaseMember(this, name, [await freePort(), peerPort ?? (await freePort())], flags);
     this.mask.literal(`127.0.0.1:${member.clientPort}`, `<${name}-client>`);
     this.mask.literal(`127.0.0.1:${member.peerPort}`, `<${name}-peer>`);
-    member.flags = {
-      name,
-      "data-dir": member.dataDir,
-      "listen-client-urls": member.clientUrl,
-      "advertise-client-urls": member.clientUrl,
-      "listen-peer-urls": member.peerUrl,
-      "initial-advertise-peer-urls": member.peerUrl,
-      "initial-cluster": `${name}=${member.peerUrl}`,
-      "initial-cluster-token": CLUSTER_TOKEN,
-      ...flags,
-    };
+    this.created.push(member);
     return member;
   }
 
@@ -209,27 +167,12 @@ export class Sandbox {
   async members(count: number, flags: Flags = {}, prefix = "m") {
     const ports = await Promise.all(Array.from({ length: count }, () => freePort()));
     ports.sort((a, b) => (memberId(`http://127.0.0.1:${a}`) < memberId(`http://127.0.0.1:${b}`) ? -1 : 1));
+    const initialCluster = ports.map((port, i) => `${prefix}${i + 1}=http://127.0.0.1:${port}`).join();
     const members = [];
-    for (const [i, peerPort] of ports.entries()) {
-      const member = new Member(this, `${prefix}${i + 1}`, await freePort(), peerPort);
-      this.mask.literal(`127.0.0.1:${member.clientPort}`, `<${member.name}-client>`);
-      this.mask.literal(`127.0.0.1:${member.peerPort}`, `<${member.name}-peer>`);
-      members.push(member);
-    }
-    const initialCluster = members.map((m) => `${m.name}=${m.peerUrl}`).join(",");
-    for (const m of members) {
-      m.flags = {
-        name: m.name,
-        "data-dir": m.dataDir,
-        "listen-client-urls": m.clientUrl,
-        "advertise-client-urls": m.clientUrl,
-        "listen-peer-urls": m.peerUrl,
-        "initial-advertise-peer-urls": m.peerUrl,
-        "initial-cluster": initialCluster,
-        "initial-cluster-token": CLUSTER_TOKEN,
-        ...flags,
-      };
-    }
+    for (const [i, port] of ports.entries())
+      members.push(
+        await this.member({ "initial-cluster": initialCluster, ...flags }, `${prefix}${i + 1}`, port),
+      );
     return members;
   }
 
@@ -239,19 +182,21 @@ export class Sandbox {
    */
   async attempt(name: string, args: string[], { env, port }: { env?: Env; port: number }) {
     const process = new ServerProcess(this.binary(name), args, { env, cwd: this.dir });
-    this.processes.add(process);
     let serves = false;
-    for (const until = Date.now() + READY_TIMEOUT_MS; !process.exit && !serves && Date.now() < until; ) {
-      await Promise.race([process.ended, sleep(40)]);
-      if (!process.exit) serves = (await getVersion("http", port)) !== undefined;
+    try {
+      await until(async () => {
+        serves = !process.exit && (await getVersion("http", port)) !== undefined;
+        return serves || process.exit !== undefined;
+      });
+      if (serves) await sleep(100);
+    } finally {
+      await process.stop("SIGKILL");
     }
-    if (serves) await sleep(100);
-    await process.stop("SIGKILL");
     return { process, serves };
   }
 
   async dispose() {
-    await Promise.all([...this.processes].map((process) => process.stop("SIGKILL")));
+    await Promise.all(this.created.map((member) => member.end()));
     rmSync(this.dir, { recursive: true, force: true });
   }
 }

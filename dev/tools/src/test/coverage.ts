@@ -1,8 +1,10 @@
-/** Line coverage per package. V8 counts, and c8 maps the counts to the sources (`.c8rc.json`). */
+/** Line coverage per package. V8 counts, and c8 writes the report (`.c8rc.json`). */
+
 import { execFileSync } from "node:child_process";
-import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { readFileSync, rmSync } from "node:fs";
 import { join, relative } from "node:path";
 import { ROOT } from "@etcd-ts/harness";
+import { mergeCounts } from "./executed-lines.ts";
 
 const DIRECTORY = join(ROOT, "coverage");
 
@@ -20,7 +22,7 @@ export function startCoverage(): void {
 /** Writes the HTML report and prints a Markdown table. */
 export function reportCoverage(): void {
   delete process.env.NODE_V8_COVERAGE;
-  discardBundles();
+  mergeCounts(join(DIRECTORY, "tmp"));
   execFileSync(join(ROOT, "node_modules", ".bin", "c8"), ["report"], { cwd: ROOT, stdio: "inherit" });
   rmSync(join(DIRECTORY, "tmp"), { recursive: true });
   const summary: Record<string, { lines: Lines }> = JSON.parse(
@@ -35,20 +37,4 @@ export function reportCoverage(): void {
   console.log("| package | lines | covered |\n|---|---|---|");
   for (const [name, { total, covered }] of packages)
     console.log(`| ${name} | ${total} | ${((100 * covered) / total).toFixed(1)} % |`);
-}
-
-/** A bundle's source map makes code count as covered that was dropped from it, or never loaded. */
-function discardBundles(): void {
-  const isModule = (url: string) => /\/packages\/[^/]+\/dist\//.test(url);
-  for (const name of readdirSync(join(DIRECTORY, "tmp"))) {
-    const path = join(DIRECTORY, "tmp", name);
-    const text = readFileSync(path, "utf8");
-    // A killed process can leave an incomplete file.
-    if (!text.trimEnd().endsWith("}")) continue;
-    const counts: { result: { url: string }[] } = JSON.parse(text);
-    writeFileSync(
-      path,
-      JSON.stringify({ ...counts, result: counts.result.filter(({ url }) => isModule(url)) }),
-    );
-  }
 }

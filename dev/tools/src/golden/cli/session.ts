@@ -21,7 +21,7 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Member } from "@etcd-ts/harness";
+import { type Member, until } from "@etcd-ts/harness";
 import { type Action, type Case, type Command, splitWords } from "./case-file.ts";
 import { Cluster } from "./cluster.ts";
 import { Masker, visible } from "./mask.ts";
@@ -149,7 +149,9 @@ export class Session {
       !pattern
         ? Buffer.concat(stdout).toString().split("\n").length - 1 >= Number(what)
         : pattern.test(Buffer.concat([...stdout, ...stderr]).toString());
-    if (!(await waitFor(reached, UNTIL_TIMEOUT_MS))) this.blocks.push(() => `(timed out: ${text})\n`);
+    await until(reached, { timeoutMs: UNTIL_TIMEOUT_MS, intervalMs: 20 }).catch(() =>
+      this.blocks.push(() => `(timed out: ${text})\n`),
+    );
   }
 
   // "capture BACKGROUND NAME /regex/" learns an id while the command still runs.
@@ -355,15 +357,6 @@ function killGroup(child: ChildProcessWithoutNullStreams): void {
   } catch {
     // It has already exited.
   }
-}
-
-async function waitFor(condition: () => boolean, timeoutMs: number) {
-  const deadline = Date.now() + timeoutMs;
-  while (!condition()) {
-    if (Date.now() > deadline) return false;
-    await sleep(20);
-  }
-  return true;
 }
 
 // Usage texts are not part of a transcript: "Usage:" up to the error line.

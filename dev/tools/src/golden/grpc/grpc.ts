@@ -13,10 +13,10 @@
 import http2 from "node:http2";
 import { setTimeout as sleep } from "node:timers/promises";
 import { gunzipSync, gzipSync } from "node:zlib";
+import { protobuf } from "@etcd-ts/harness";
 import type { CaseRun, Transcript } from "../case-run.ts";
 import type { Json, Mask, MaskOptions } from "../mask.ts";
-import type { Member } from "../sandbox.ts";
-import { decode, encode, schema } from "./protobuf.ts";
+import type { CaseMember } from "../sandbox.ts";
 
 const CALL_TIMEOUT_MS = 60_000;
 const STATUS_NAMES = [
@@ -77,7 +77,7 @@ export class Grpc {
   show: Show = {};
   private current: http2.ClientHttp2Session | undefined;
 
-  constructor(t: CaseRun, member: Member, { file }: { file?: string | undefined } = {}) {
+  constructor(t: CaseRun, member: CaseMember, { file }: { file?: string | undefined } = {}) {
     this.mask = t.mask;
     this.out = t.file(file);
     this.url = member.proxyUrl ?? member.clientUrl;
@@ -164,7 +164,7 @@ export class Stream {
     this.out = out;
     this.show = { ...grpc.show, ...show };
     const path = method.startsWith("/") ? method : `/${method}`;
-    [, this.requestType, this.responseType] = schema.methods[path] ?? ["unary", "", ""];
+    [, this.requestType, this.responseType] = protobuf.schema.methods[path] ?? ["unary", "", ""];
     this.write(`call ${path}`);
     const sentMetadata = {
       ...grpc.metadata,
@@ -234,7 +234,7 @@ export class Stream {
       this.buffer = this.buffer.subarray(5 + payload.length);
       if (compressed) this.oddities.push("the message is compressed");
       this.messages.push(
-        decode(this.responseType, compressed ? gunzipSync(payload) : payload, this.oddities),
+        protobuf.decode(this.responseType, compressed ? gunzipSync(payload) : payload, this.oddities),
       );
       this.lastSize = payload.length;
     }
@@ -270,7 +270,7 @@ export class Stream {
    * Sends a message: an object, or the bytes of one, or with `raw` bytes that are not even framed.
    */
   send(request: object, { gzip = false, raw = false } = {}) {
-    const bytes = Buffer.isBuffer(request) ? request : encode(this.requestType, request);
+    const bytes = Buffer.isBuffer(request) ? request : protobuf.encode(this.requestType, request);
     this.write(`send ${this.requestText(request, bytes)}`);
     if (!this.closed) this.http.write(raw ? bytes : frame(bytes, gzip));
   }
@@ -278,7 +278,7 @@ export class Stream {
   private requestText(request: object, bytes: Buffer) {
     if (Buffer.isBuffer(request))
       return bytes.length > 100 ? `${bytes.length} bytes` : `bytes ${bytes.toString("hex")}`;
-    const text = JSON.stringify(this.mask.json(decode(this.requestType, bytes)));
+    const text = JSON.stringify(this.mask.json(protobuf.decode(this.requestType, bytes)));
     return text.length > 3000 ? `${text.slice(0, 200)}... (${bytes.length} bytes)` : text;
   }
 

@@ -8,7 +8,7 @@ import https from "node:https";
 import net from "node:net";
 import type { CaseRun, Transcript } from "../case-run.ts";
 import type { Mask, MaskOptions } from "../mask.ts";
-import type { Member } from "../sandbox.ts";
+import type { CaseMember } from "../sandbox.ts";
 
 const REQUEST_TIMEOUT_MS = 60_000;
 const CORS_OPEN = {
@@ -258,7 +258,7 @@ export class Web {
     this.headers = {};
   }
 
-  static of(t: CaseRun, member: Member, options: { port?: number; file?: string } = {}) {
+  static of(t: CaseRun, member: CaseMember, options: { port?: number; file?: string } = {}) {
     return new Web(t, { port: member.httpPort ?? member.clientPort, scheme: member.scheme, ...options });
   }
 

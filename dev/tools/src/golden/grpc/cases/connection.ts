@@ -4,10 +4,10 @@
 
 import http2 from "node:http2";
 import { setTimeout as sleep } from "node:timers/promises";
+import { protobuf } from "@etcd-ts/harness";
 import type { CaseRun, Transcript } from "../../case-run.ts";
-import type { Member } from "../../sandbox.ts";
+import type { CaseMember } from "../../sandbox.ts";
 import { frame, Grpc } from "../grpc.ts";
-import { encode } from "../protobuf.ts";
 
 const WATCH = "/etcdserverpb.Watch/Watch";
 
@@ -38,7 +38,7 @@ export default async function run(t: CaseRun) {
     te: "trailers",
   });
   watch.on("error", () => {});
-  watch.write(frame(encode("etcdserverpb.WatchRequest", { create_request: { key: "a" } })));
+  watch.write(frame(protobuf.encode("etcdserverpb.WatchRequest", { create_request: { key: "a" } })));
   await sleep(300);
   await pingAway(out, busy);
   const lenient = await (await t.sandbox.member({ "grpc-keepalive-min-time": "1ms" }, "lenient")).start();
@@ -51,14 +51,14 @@ export default async function run(t: CaseRun) {
     te: "trailers",
   });
   stream.on("error", () => {});
-  stream.write(frame(encode("etcdserverpb.WatchRequest", { create_request: { key: "a" } })));
+  stream.write(frame(protobuf.encode("etcdserverpb.WatchRequest", { create_request: { key: "a" } })));
   await sleep(300);
   await pingAway(out, session, 20);
 
   await stopping(t);
 }
 
-function connect(member: Member): Promise<http2.ClientHttp2Session> {
+function connect(member: CaseMember): Promise<http2.ClientHttp2Session> {
   return new Promise((resolve) => {
     const session = http2.connect(member.proxyUrl ?? member.clientUrl);
     session.on("error", () => {});

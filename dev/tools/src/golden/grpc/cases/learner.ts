@@ -41,8 +41,8 @@ export default async function run(t: CaseRun) {
     peerURLs: [learner.peerUrl],
     isLearner: true,
   });
-  learner.flags["initial-cluster"] = `m1=${voter.peerUrl},m2=${learner.peerUrl}`;
-  learner.flags["initial-cluster-state"] = "existing";
+  learner.settings["initial-cluster"] = `m1=${voter.peerUrl},m2=${learner.peerUrl}`;
+  learner.settings["initial-cluster-state"] = "existing";
   await learner.start();
   const two = new Grpc(t, learner);
   await sleep(500);

@@ -8,7 +8,7 @@ import { Grpc } from "../grpc.ts";
 
 export default async function run(t: CaseRun) {
   const members = await t.sandbox.members(3);
-  for (const member of members) member.spawn();
+  for (const member of members) member.launch();
   for (const member of members) await member.ready();
   const [one, two, three] = members.map((member) => new Grpc(t, member));
   const ids = [];

@@ -115,7 +115,7 @@ export default async function run(t: CaseRun) {
   });
 
   const noHosts = await t.sandbox.member({ "host-whitelist": "" }, "no-hosts");
-  noHosts.spawn();
+  noHosts.launch();
   await noHosts.responds();
   const nobody = Web.of(t, noHosts, { file: "hosts" });
   for (const host of ["127.0.0.1", "bad.example"])
@@ -130,8 +130,8 @@ export default async function run(t: CaseRun) {
   // TLS with a certificate of its own making.
   const tls = await t.sandbox.member({ "auto-tls": true, "host-whitelist": "good.example" }, "tls");
   tls.scheme = "https";
-  tls.flags["listen-client-urls"] = tls.clientUrl;
-  tls.flags["advertise-client-urls"] = tls.clientUrl;
+  tls.settings["listen-client-urls"] = tls.clientUrl;
+  tls.settings["advertise-client-urls"] = tls.clientUrl;
   await tls.start();
   const secure = Web.of(t, tls, { file: "tls" });
   await secure.get("tls: version", "/version");

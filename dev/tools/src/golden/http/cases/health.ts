@@ -57,7 +57,7 @@ export default async function run(t: CaseRun) {
 
   // A learner.
   const learner = await t.sandbox.member({ "initial-cluster-state": "existing" }, "m2");
-  learner.flags["initial-cluster"] = `m1=${member.peerUrl},m2=${learner.peerUrl}`;
+  learner.settings["initial-cluster"] = `m1=${member.peerUrl},m2=${learner.peerUrl}`;
   await exchange({
     port: member.clientPort,
     method: "POST",
@@ -74,7 +74,7 @@ export default async function run(t: CaseRun) {
 
   // No quorum.
   const members = await t.sandbox.members(3, {}, "n");
-  for (const m of members) m.spawn();
+  for (const m of members) m.launch();
   for (const m of members) await m.ready();
   await Promise.all([members[1]!.stop("SIGKILL"), members[2]!.stop("SIGKILL")]);
   await sleep(4000);

@@ -30,7 +30,7 @@ export default async function run(t: CaseRun) {
   // One port.
   const one = await (await t.sandbox.member({ "listen-metrics-urls": await metricsUrl(t) }, "m1")).start();
   await paths(Web.of(t, one), "client port");
-  await paths(new Web(t, { port: portOf(String(one.flags["listen-metrics-urls"])) }), "metrics port");
+  await paths(new Web(t, { port: portOf(String(one.settings["listen-metrics-urls"])) }), "metrics port");
   for (const [title, headers] of [
     ["plain GET", {}],
     ["with application/grpc", { "content-type": "application/grpc" }],
@@ -46,7 +46,7 @@ export default async function run(t: CaseRun) {
     });
   }
   await overHttp2(t, one.peerPort, "HTTP/2 on the peer port", { ":path": "/version" });
-  await overHttp2(t, portOf(String(one.flags["listen-metrics-urls"])), "HTTP/2 on the metrics port", {
+  await overHttp2(t, portOf(String(one.settings["listen-metrics-urls"])), "HTTP/2 on the metrics port", {
     ":path": "/health",
   });
   const web = Web.of(t, one);
@@ -66,7 +66,7 @@ export default async function run(t: CaseRun) {
   const two = await t.sandbox.member({}, "m2");
   two.httpPort = await freePort();
   t.mask.literal(`127.0.0.1:${two.httpPort}`, "<m2-http>");
-  two.flags["listen-client-http-urls"] = `http://127.0.0.1:${two.httpPort}`;
+  two.settings["listen-client-http-urls"] = `http://127.0.0.1:${two.httpPort}`;
   await two.start();
   await paths(Web.of(t, two, { file: "split" }), "http port");
   const split = new Web(t, { port: two.clientPort, file: "split" });

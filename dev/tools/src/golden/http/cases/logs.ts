@@ -5,7 +5,7 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import type { CaseRun } from "../../case-run.ts";
-import type { Member } from "../../sandbox.ts";
+import type { CaseMember } from "../../sandbox.ts";
 import type { Body } from "../http.ts";
 import { base64, exchange } from "../http.ts";
 import { describeLine, orderLines, parseLog } from "../logs.ts";
@@ -83,16 +83,16 @@ export default async function run(t: CaseRun) {
 
   // A cluster and the loss of its leader.
   const members = await t.sandbox.members(3, {}, "c");
-  for (const m of members) m.spawn();
+  for (const m of members) m.launch();
   for (const m of members) await m.ready();
-  const status = async (m: Member) =>
+  const status = async (m: CaseMember) =>
     JSON.parse(String((await post(m.clientPort, "maintenance/status", {})).body));
   const leaderId = (await status(members[0]!)).leader;
   const ids = await Promise.all(members.map(async (m) => (await status(m)).header.member_id));
   const leader = members[ids.indexOf(leaderId)]!;
   const [one, other] = members.filter((m) => m !== leader);
   await sleep(1000);
-  const whole = (m: Member) => m.process.stderr.lastIndexOf("\n") + 1;
+  const whole = (m: CaseMember) => m.process.stderr.lastIndexOf("\n") + 1;
   const [oneFrom, otherFrom] = [whole(one!), whole(other!)];
   await leader.stop();
   for (let i = 0; i < 100 && [leaderId, undefined].includes((await status(one!)).leader); i++)
@@ -123,9 +123,9 @@ const RARE = /^trace$|slow fdatasync|leader failed to send|cannot campaign|has s
 const BUSY = new RegExp(`request stats|took too long|${RARE.source}`);
 
 /** Records, phase by phase, the lines that a member has logged since the last phase. */
-function phases(t: CaseRun, member: Member, part: string, noise = BUSY) {
+function phases(t: CaseRun, member: CaseMember, part: string, noise = BUSY) {
   const out = t.file(part);
-  const seen: { process?: Member["process"]; at: number } = { at: 0 };
+  const seen: { process?: CaseMember["process"]; at: number } = { at: 0 };
   return async (title: string) => {
     await sleep(200); // the last lines come after the response
     if (seen.process !== member.process) {

@@ -6,7 +6,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { CaseRun } from "../../case-run.ts";
 import type { Mask } from "../../mask.ts";
-import type { Member } from "../../sandbox.ts";
+import type { CaseMember } from "../../sandbox.ts";
 import type { Body, Headers } from "../http.ts";
 import { base64, exchange } from "../http.ts";
 import type { Family, Sample } from "../metrics.ts";
@@ -92,7 +92,7 @@ export default async function run(t: CaseRun) {
   }
 
   const members = await t.sandbox.members(3, {}, "c");
-  for (const member of members) member.spawn();
+  for (const member of members) member.launch();
   for (const member of members) await member.ready();
   const leader = await leaderOf(members);
   await workload(leader.clientPort);
@@ -140,7 +140,7 @@ export default async function run(t: CaseRun) {
   }
 }
 
-async function leaderOf(members: Member[]) {
+async function leaderOf(members: CaseMember[]) {
   for (const member of members) {
     const status = JSON.parse(
       (

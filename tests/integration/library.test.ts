@@ -1,20 +1,19 @@
 /** Tests the bundle that is published, which also starts much faster than the separate modules. */
+
 import assert from "node:assert/strict";
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
-import { createRequire } from "node:module";
 import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { IS_LONG } from "@etcd-ts/base/testing";
-import type * as Library from "./index.ts";
+import type * as Library from "@etcd-ts/embed/library";
+import { BUNDLE, library } from "../fixtures/embedded.ts";
 
-const BUNDLE = fileURLToPath(new URL("../../../../dist/bin/library.js", import.meta.url));
-const { startCluster, startEtcd }: typeof Library = createRequire(import.meta.url)(BUNDLE);
+const { startCluster, startEtcd } = library;
 
 const scratch = mkdtempSync(join(tmpdir(), "etcd-library-"));
 process.env.TMPDIR = scratch;

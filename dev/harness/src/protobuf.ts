@@ -1,6 +1,6 @@
 /**
  * A protobuf codec driven by the tables of schema.json, and the proto3 JSON form of a decoded
- * message.
+ * message. It shares nothing with the product's codec, which it checks.
  *
  *   message = *( tag value )      tag = varint(field number << 3 | wire type)
  *   value   = varint | 8 bytes | varint length, bytes | 4 bytes        (wire types 0, 1, 2, 5)
@@ -12,7 +12,13 @@
  */
 
 import { readFileSync } from "node:fs";
-import type { Json } from "../mask.ts";
+
+/** A decoded response. Its shape is what the cases test, so no type describes it. */
+// biome-ignore lint/suspicious/noExplicitAny: see above
+export type Json = any;
+
+/** Has the field names of the .proto files. */
+export type Message = Readonly<Record<string, unknown>>;
 
 type Field = [number: number, name: string, type: string, repeated?: string];
 
@@ -22,9 +28,7 @@ interface Schema {
   readonly methods: Record<string, [kind: string, request: string, response: string]>;
 }
 
-export const schema: Schema = JSON.parse(
-  readFileSync(new URL("../../../golden/grpc/schema.json", import.meta.url), "utf8"),
-);
+export const schema: Schema = JSON.parse(readFileSync(new URL("../schema.json", import.meta.url), "utf8"));
 
 const VARINT = new Set(["int64", "uint64", "int32", "uint32", "bool"]);
 const isEnum = (type: string) => Object.hasOwn(schema.enums, type);
@@ -69,8 +73,16 @@ export function varint(value: bigint) {
 
 // ---- decoding
 
-/** Decodes `bytes`; what is odd about the encoding is pushed onto `oddities`. */
-export function decode(type: string, bytes: Buffer, oddities: string[] = []): Json {
+/**
+ * Decodes `bytes`; what is odd about the encoding is pushed onto `oddities`. Bytes become text in
+ * `encoding`.
+ */
+export function decode(
+  type: string,
+  bytes: Buffer,
+  oddities: string[] = [],
+  encoding: BufferEncoding = "base64",
+): Json {
   const values = new Map();
   let lastNumber = 0;
   for (const { number, wire, value } of readFields(bytes)) {
@@ -81,7 +93,7 @@ export function decode(type: string, bytes: Buffer, oddities: string[] = []): Js
     }
     if (number < lastNumber) oddities.push(`${type}.${field[1]} stands after field ${lastNumber}`);
     lastNumber = number;
-    readInto(values, type, field, wire, value, oddities);
+    readInto(values, type, field, wire, value, oddities, encoding);
   }
   return Object.fromEntries(
     schema.messages[type]!.filter((f) => values.has(f[1])).map((f) => [f[1], values.get(f[1])]),
@@ -95,9 +107,10 @@ function readInto(
   wire: number,
   value: Json,
   oddities: string[],
+  encoding: BufferEncoding,
 ) {
   const items = repeated && isVarint(fieldType) && wire === 2 ? [...readVarints(value)] : [value];
-  const decoded = items.map((item) => decodeValue(fieldType, item, oddities));
+  const decoded = items.map((item) => decodeValue(fieldType, item, oddities, encoding));
   if (repeated) {
     values.set(name, [...(values.get(name) ?? []), ...decoded]);
     return;
@@ -108,9 +121,9 @@ function readInto(
   values.set(name, decoded[0]);
 }
 
-function decodeValue(type: string, value: Json, oddities: string[]) {
-  if (schema.messages[type]) return decode(type, value, oddities);
-  if (type === "bytes") return value.toString("base64");
+function decodeValue(type: string, value: Json, oddities: string[], encoding: BufferEncoding) {
+  if (schema.messages[type]) return decode(type, value, oddities, encoding);
+  if (type === "bytes") return value.toString(encoding);
   if (type === "string") return value.toString("utf8");
   if (type === "bool") return value !== 0n;
   if (isEnum(type)) return enumName(type, Number(BigInt.asIntN(32, value)));
