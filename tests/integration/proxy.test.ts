@@ -4,9 +4,9 @@ import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { utf8Bytes as bytes, utf8String } from "@etcd-ts/base";
 import type { Client } from "@etcd-ts/client";
-import { Member, metricAt, ours, until } from "@etcd-ts/harness";
+import { Member, metricAt, ours, type Scope, until } from "@etcd-ts/harness";
 import { ClusterService, decodeEvent, decodeKeyValue, MaintenanceService } from "@etcd-ts/proto";
-import { type Embedded, type Scope, startEmbedded } from "../fixtures/embedded.ts";
+import { type Embedded, startEmbedded } from "../fixtures/embedded.ts";
 import { ALL, auth, connect, get, kv, lease, pair, put, watchStream } from "../fixtures/proxy-calls.ts";
 
 const WATCHERS = "etcd_debugging_mvcc_watcher_total";

@@ -1,6 +1,6 @@
 /** Several members of a test that form a cluster, and what `etcdctl` reports about them. */
 import { mustRun } from "./command.ts";
-import { Member, type MemberOptions } from "./member.ts";
+import { Member, type MemberOptions, type Scope } from "./member.ts";
 import { ours } from "./programs.ts";
 
 /** With these flags, a command of etcdctl waits for an election, also on a busy machine. */
@@ -22,6 +22,19 @@ export class Cluster {
     const names = members.map(({ initialCluster }) => initialCluster).join();
     for (const member of members) member.initialCluster = names;
     return new Cluster(members, options);
+  }
+
+  /** Creates a cluster that is disposed of when the test ends. */
+  static async createIn(t: Scope, count: number, options: MemberOptions): Promise<Cluster> {
+    const cluster = await Cluster.create(count, options);
+    t.after(() => cluster.dispose());
+    return cluster;
+  }
+
+  static async startIn(t: Scope, count: number, options: MemberOptions): Promise<Cluster> {
+    const cluster = await Cluster.createIn(t, count, options);
+    await cluster.start();
+    return cluster;
   }
 
   /** Waits until all members serve clients. */

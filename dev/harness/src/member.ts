@@ -42,6 +42,11 @@ export interface MemberOptions extends ProcessOptions {
   readonly wrapper?: readonly string[];
 }
 
+/** A test, or `{ after }` for the whole file. */
+export interface Scope {
+  after(cleanUp: () => unknown): void;
+}
+
 export class Member {
   readonly dataDir: string;
   clientUrl: string;
@@ -67,6 +72,17 @@ export class Member {
 
   static async create(options: MemberOptions): Promise<Member> {
     return new Member(options, options.ports ?? [await freePort(), await freePort()]);
+  }
+
+  /** Creates a member that is disposed of when the test ends. */
+  static async createIn(t: Scope, options: MemberOptions): Promise<Member> {
+    const member = await Member.create(options);
+    t.after(() => member.dispose());
+    return member;
+  }
+
+  static async startIn(t: Scope, options: MemberOptions): Promise<Member> {
+    return (await Member.createIn(t, options)).start();
   }
 
   /** The latest process. */

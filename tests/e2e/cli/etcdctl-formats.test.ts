@@ -64,9 +64,7 @@ const COMMANDS = [
 ];
 
 test("etcdctl's output formats", { skip: withoutUpstream("etcdctl") }, async (t) => {
-  const member = await Member.create({ program: ours("etcd") });
-  t.after(() => member.dispose());
-  await member.start();
+  const member = await Member.startIn(t, { program: ours("etcd") });
   const proxy = await startProxy(member.clientUrl);
   t.after(proxy.close);
   for (const key of ["a", "b"]) await etcdctl(member, "put", key, "<é>");

@@ -4,9 +4,9 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { test } from "node:test";
 import { connect, gateway, LeaseLostError } from "@etcd-ts/client";
-import { Cluster, eventually, until, upstreamOf } from "@etcd-ts/harness";
+import { Cluster, eventually, Member, until, upstreamOf } from "@etcd-ts/harness";
 import { runClientCases } from "../../fixtures/client-cases.ts";
-import { clientOf, SERVERS, startMember } from "../../fixtures/client-fixtures.ts";
+import { clientOf, SERVERS } from "../../fixtures/client-fixtures.ts";
 
 const OLDER_SERVERS = (["3.5", "3.6"] as const).map((minor) => ({
   name: `upstream ${minor}`,
@@ -17,7 +17,7 @@ const OLDER_SERVERS = (["3.5", "3.6"] as const).map((minor) => ({
 for (const { name, program, skip } of [SERVERS[1]!, ...OLDER_SERVERS])
   for (const [transport, options] of Object.entries({ gRPC: {}, gateway: { channel: gateway() } }))
     test(`the client over ${transport}, on ${name}`, { skip }, async (t) => {
-      const { clientUrl } = await startMember(t, { program, flags: ["--bcrypt-cost=4"] });
+      const { clientUrl } = await Member.startIn(t, { program, flags: ["--bcrypt-cost=4"] });
       await runClientCases(t, (more) => connect({ endpoints: clientUrl, ...options, ...more }), {
         LeaseLostError,
       });
@@ -25,9 +25,7 @@ for (const { name, program, skip } of [SERVERS[1]!, ...OLDER_SERVERS])
 
 for (const { name, program, skip } of SERVERS)
   test(`promotion, leadership transfer and downgrade, on ${name}`, { skip }, async (t) => {
-    const cluster = await Cluster.create(1, { program, flags: ["--strict-reconfig-check=false"] });
-    t.after(() => cluster.dispose());
-    await cluster.start();
+    const cluster = await Cluster.startIn(t, 1, { program, flags: ["--strict-reconfig-check=false"] });
     const learner = await cluster.extend();
     const { members, maintenance } = await clientOf(
       t,

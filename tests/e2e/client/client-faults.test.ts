@@ -16,7 +16,7 @@ import {
   FaultyProxy,
   freePort,
   LONG_TIMEOUTS,
-  type Member,
+  Member,
   mustRun,
   ROOT,
   until,
@@ -29,7 +29,6 @@ import {
   next,
   proxied,
   SERVERS,
-  startMember,
 } from "../../fixtures/client-fixtures.ts";
 
 const OUTAGE_MS = Number(process.env.CLIENT_OUTAGE_SECONDS ?? 5) * 1000;
@@ -47,7 +46,7 @@ function runProgram({ clientUrl }: Member, body: string): Promise<string> {
 }
 
 async function watchScenarios(t: TestContext, program: string): Promise<void> {
-  const member = await startMember(t, { program });
+  const member = await Member.startIn(t, { program });
 
   await t.test("1: cuts while catching up lose no event", async (t) => {
     const { etcd, direct, proxy } = await proxied(t, member);
@@ -137,7 +136,7 @@ async function watchScenarios(t: TestContext, program: string): Promise<void> {
 }
 
 async function lockScenarios(t: TestContext, program: string, etcdctl: string): Promise<void> {
-  const member = await startMember(t, { program });
+  const member = await Member.startIn(t, { program });
 
   await t.test("12: an acquisition that is canceled at any step leaves no key", async (t) => {
     const { etcd, direct, proxy, whileDisconnected } = await proxied(t, member);
@@ -206,7 +205,7 @@ async function lockScenarios(t: TestContext, program: string, etcdctl: string): 
 }
 
 async function callScenarios(t: TestContext, program: string): Promise<void> {
-  const member = await startMember(t, { program });
+  const member = await Member.startIn(t, { program });
 
   await t.test("14: a write whose response is lost is sent once, with an unknown outcome", async (t) => {
     const { etcd, direct, proxy, whileDisconnected } = await proxied(t, member);
@@ -230,7 +229,7 @@ async function callScenarios(t: TestContext, program: string): Promise<void> {
       `--cert-file=${directory.write("cert", cert)}`,
       `--key-file=${directory.write("key", key)}`,
     ];
-    const { clientUrl } = await startMember(t, { program, flags, clientScheme: "https" });
+    const { clientUrl } = await Member.startIn(t, { program, flags, clientScheme: "https" });
     const tls = { ca: authority.cert };
     const endpoints = [
       `127.0.0.1:${await freePort()}`,
@@ -253,7 +252,7 @@ async function callScenarios(t: TestContext, program: string): Promise<void> {
       const { etcd, proxy } = await proxied(t, member, { keepaliveIntervalMs: 3_600_000 });
       await etcd.put("16", "old address");
       proxy.blackhole();
-      proxy.target = (await startMember(t, { program })).clientUrl;
+      proxy.target = (await Member.startIn(t, { program })).clientUrl;
       await assert.rejects(etcd.get("16", { timeoutMs: 600 }), /deadline exceeded/);
       assert.equal(await etcd.get("16"), undefined);
     },
@@ -288,9 +287,7 @@ async function callScenarios(t: TestContext, program: string): Promise<void> {
 }
 
 async function clusterScenarios(t: TestContext, program: string): Promise<void> {
-  const cluster = await Cluster.create(3, { program, flags: ["--grpc-keepalive-min-time=100ms"] });
-  t.after(() => cluster.dispose());
-  await cluster.start();
+  const cluster = await Cluster.startIn(t, 3, { program, flags: ["--grpc-keepalive-min-time=100ms"] });
   const { members } = cluster;
   const urls = members.map(({ clientUrl }) => clientUrl);
 
@@ -361,8 +358,7 @@ async function clusterScenarios(t: TestContext, program: string): Promise<void> 
 }
 
 async function partitionScenario(t: TestContext, program: string): Promise<void> {
-  const cluster = await Cluster.create(3, { program });
-  t.after(() => cluster.dispose());
+  const cluster = await Cluster.createIn(t, 3, { program });
   const { members } = cluster;
   const proxies = await Promise.all(members.map(({ peerUrl }) => FaultyProxy.start(peerUrl)));
   for (const [i, member] of members.entries()) {
@@ -401,7 +397,7 @@ async function addressScenario(t: TestContext, program: string): Promise<void> {
     lookup.mock.restore();
     syncBuiltinESMExports();
   });
-  const member = await startMember(t, { program });
+  const member = await Member.startIn(t, { program });
   const { port } = new URL(member.clientUrl);
   await using etcd = await connect({ endpoints: `localhost:${port}`, timeoutMs: 60_000 });
   const session = await etcd.session({ ttlSeconds: 600 });

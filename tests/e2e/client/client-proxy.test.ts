@@ -2,12 +2,12 @@
 import assert from "node:assert/strict";
 import { describe, type TestContext, test } from "node:test";
 import type { Etcd } from "@etcd-ts/client";
-import { LONG_TIMEOUTS, mustRun, ours, runCommand, until } from "@etcd-ts/harness";
-import { clientOf, SERVERS, startMember } from "../../fixtures/client-fixtures.ts";
+import { LONG_TIMEOUTS, Member, mustRun, ours, runCommand, until } from "@etcd-ts/harness";
+import { clientOf, SERVERS } from "../../fixtures/client-fixtures.ts";
 
 async function leaseScenarios(t: TestContext, program: string): Promise<void> {
-  const member = await startMember(t, { program });
-  const proxy = await startMember(t, {
+  const member = await Member.startIn(t, { program });
+  const proxy = await Member.startIn(t, {
     program,
     proxy: "grpc-proxy",
     flags: [`--endpoints=${member.clientUrl}`],

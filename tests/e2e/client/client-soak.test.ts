@@ -7,8 +7,8 @@ import { describe, type TestContext, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { collectGarbage } from "@etcd-ts/base";
 import { RequestError } from "@etcd-ts/client";
-import { type FaultyProxy, until } from "@etcd-ts/harness";
-import { proxied, SERVERS, startMember } from "../../fixtures/client-fixtures.ts";
+import { type FaultyProxy, Member, until } from "@etcd-ts/harness";
+import { proxied, SERVERS } from "../../fixtures/client-fixtures.ts";
 
 const DURATION_MS = Number(process.env.CLIENT_SOAK_SECONDS ?? 6) * 1000;
 const HEAP_GROWTH_BYTES_MAX = 4 * 2 ** 20;
@@ -27,7 +27,7 @@ async function injectFault(proxy: FaultyProxy, index: number): Promise<void> {
 }
 
 async function soak(t: TestContext, program: string): Promise<void> {
-  const member = await startMember(t, { program, flags: ["--grpc-keepalive-min-time=100ms"] });
+  const member = await Member.startIn(t, { program, flags: ["--grpc-keepalive-min-time=100ms"] });
   const { etcd, direct, proxy } = await proxied(t, member, {
     keepaliveIntervalMs: 1000,
     keepaliveTimeoutMs: 3000,

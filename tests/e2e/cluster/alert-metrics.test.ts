@@ -6,8 +6,7 @@ import { SERVER_METRIC_FAMILIES } from "../../fixtures/metric-families.ts";
 
 test("a lagging member, a lost quorum and an alarm show in the metrics", async (t) => {
   const flags = ["--snapshot-count=5", "--snapshot-catchup-entries=1", "--warning-apply-duration=1ns"];
-  const cluster = await Cluster.create(3, { program: ours("etcd"), flags });
-  t.after(() => cluster.dispose());
+  const cluster = await Cluster.createIn(t, 3, { program: ours("etcd"), flags });
   const [one, two, three] = cluster.members as [Member, Member, Member];
   const unseen = new Set(
     SERVER_METRIC_FAMILIES.flatMap(({ family, needsFault }) => (needsFault ? family.split(" ", 1) : [])),

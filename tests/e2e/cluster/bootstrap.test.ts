@@ -33,8 +33,7 @@ const clientTls = (prefix: string) =>
 const byName = (url: string) => url.replace("127.0.0.1", "node.etcd.test");
 
 async function create(t: TestContext, options: MemberOptions): Promise<Member> {
-  const member = await Member.create(options);
-  t.after(() => member.dispose());
+  const member = await Member.createIn(t, options);
   member.initialCluster = "";
   return member;
 }

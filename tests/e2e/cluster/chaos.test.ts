@@ -1,10 +1,9 @@
 /** The short form of `npm run chaos`, and a planted bug that proves its checks. */
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { ours, ROOT, runCommand, withoutSandbox } from "@etcd-ts/harness";
+import { ours, ROOT, runCommand, withoutSandbox, scratch } from "@etcd-ts/harness";
 
 const skip = withoutSandbox();
 const CHAOS = [...process.execArgv, join(ROOT, "dev/chaos/src/main.ts"), "--minutes=0", "--seed=1"];
@@ -16,9 +15,8 @@ test("a cluster with mutual TLS, users and DNS names survives faults", { skip },
   assert.match(stdout, /^6 faults in 6 rounds$/m);
 });
 
-test("a chaos run notices members that lose acknowledged writes", { skip }, async (t) => {
-  const directory = mkdtempSync(join(tmpdir(), "etcd-e2e-"));
-  t.after(() => rmSync(directory, { recursive: true }));
+test("a chaos run notices members that lose acknowledged writes", { skip }, async () => {
+  const directory = scratch();
   const forgetful = join(directory, "etcd");
   const script = `#!/bin/sh
 for flag; do case $flag in --data-dir=*) rm -rf "\${flag#*=}";; esac; done

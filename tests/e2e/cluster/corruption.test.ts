@@ -172,8 +172,7 @@ for (const [title, programOfM1, program, skip] of LAYOUTS) {
 
 test("a received snapshot and a restart of all members raise no alarm", async (t) => {
   const flags = [...ALL, "--snapshot-count=5", "--snapshot-catchup-entries=5"];
-  const cluster = await Cluster.create(3, { program: ours("etcd"), flags });
-  t.after(() => cluster.dispose());
+  const cluster = await Cluster.createIn(t, 3, { program: ours("etcd"), flags });
   const [m1, m2] = cluster.members as [Member, Member];
   await cluster.start();
   await put(m1, "k");

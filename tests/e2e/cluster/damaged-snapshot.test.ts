@@ -6,8 +6,7 @@ import { Member, mustRun, ours } from "@etcd-ts/harness";
 import { EMPTY_CONF_STATE, encodeMessage, Message, MessageType } from "@etcd-ts/proto";
 
 test("a corrupt snapshot is rejected, and the member keeps its data", async (t) => {
-  const member = await Member.create({ program: ours("etcd") });
-  t.after(() => member.dispose());
+  const member = await Member.createIn(t, { program: ours("etcd") });
   const etcdctl = (...args: string[]) =>
     mustRun(ours("etcdctl"), [`--endpoints=${member.clientUrl}`, "--command-timeout=60s", ...args]);
   await member.start();

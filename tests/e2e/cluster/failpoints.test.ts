@@ -30,8 +30,7 @@ before(() =>
 /** Starts a cluster whose first member, `target`, has failpoints. The release ignores `env`. */
 async function setUp(t: TestContext, size: number) {
   const env = { GOFAIL_HTTP: `127.0.0.1:${await freePort()}`, GOFAIL_FAILPOINTS: "" };
-  const cluster = await Cluster.create(size, { program: ours("etcd"), flags: FLAGS, env });
-  t.after(() => cluster.dispose());
+  const cluster = await Cluster.createIn(t, size, { program: ours("etcd"), flags: FLAGS, env });
   const target = cluster.members[0]!;
   await Promise.all(cluster.members.map((member) => member.start(member === target ? PROGRAM : undefined)));
   async function gofail(method: string, path: string, body: string | null = null): Promise<string> {

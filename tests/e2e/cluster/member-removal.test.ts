@@ -21,8 +21,7 @@ async function post(member: Member, path: string, body: object = {}) {
 test("a live voter cannot be removed until the connections are five seconds old", {
   timeout: 120_000,
 }, async (t) => {
-  const cluster = await Cluster.create(3, { program: ours("etcd") });
-  t.after(() => cluster.dispose());
+  const cluster = await Cluster.createIn(t, 3, { program: ours("etcd") });
   const startedAtMs = performance.now();
   await cluster.start();
   // A follower serves clients only after it has heard from the leader, so these two are connected.
@@ -42,8 +41,7 @@ test("a live voter cannot be removed until the connections are five seconds old"
 test("a member exits on a removal report from a peer whose start it missed", {
   timeout: 120_000,
 }, async (t) => {
-  const cluster = await Cluster.create(1, { program: ours("etcd") });
-  t.after(() => cluster.dispose());
+  const cluster = await Cluster.createIn(t, 1, { program: ours("etcd") });
   let status = 503;
   const peer = createServer(({ headers }, response) =>
     response.writeHead(status, { "X-Etcd-Cluster-ID": headers["x-etcd-cluster-id"] ?? "" }).end(),

@@ -154,8 +154,7 @@ test("peers must present a trusted certificate that matches their address", {
 });
 
 test("a member logs upstream's error when it dials a peer with a wrong IP SAN", async (t) => {
-  const cluster = await Cluster.create(2, { program: ours("etcd"), peerScheme: "https" });
-  t.after(() => cluster.dispose());
+  const cluster = await Cluster.createIn(t, 2, { program: ours("etcd"), peerScheme: "https" });
   const authority = new TestAuthority("ca");
   const { cert, key } = authority.issue({ commonNames: ["peer"], names: ["192.0.2.1"], usage: "both" });
   for (const member of cluster.members) {

@@ -4,7 +4,7 @@ import { rmSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { test } from "node:test";
-import { Cluster, etcdctl, type Member, mustRun, ours } from "@etcd-ts/harness";
+import { Cluster, etcdctl, type Member, mustRun, ours, until } from "@etcd-ts/harness";
 import { KvClient } from "../../fixtures/kv-client.ts";
 
 /** Repeats the put until it is acknowledged. It may be stored several times. */
@@ -266,16 +266,9 @@ test("a member joins as a learner, becomes a voter, and exits when it is removed
  * A voter counts as connected only after five seconds. Before that, a removal could cost the quorum
  * and is rejected.
  */
-async function retried(act: () => Promise<unknown>): Promise<void> {
-  const untilMs = performance.now() + 20_000;
-  for (;;) {
-    try {
-      await act();
-      return;
-    } catch (error) {
-      if (performance.now() > untilMs || !/unhealthy cluster/.test(String(error))) throw error;
-    }
-  }
+function retried(act: () => Promise<unknown>): Promise<void> {
+  const ifEarly = (error: unknown) => (/unhealthy cluster/.test(`${error}`) ? false : Promise.reject(error));
+  return until(() => act().then(() => true, ifEarly), { timeoutMs: 20_000 });
 }
 
 test("a stopping leader transfers leadership, so that writes continue without an election timeout", async () => {

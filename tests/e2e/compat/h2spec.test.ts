@@ -5,18 +5,15 @@
  */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { after, test } from "node:test";
-import { Member, ours } from "@etcd-ts/harness";
+import { test } from "node:test";
+import { Member, ours, scratch } from "@etcd-ts/harness";
 
 const MODULE = "github.com/summerwind/h2spec/cmd/h2spec@v2.2.1+incompatible";
 /** How long a case waits for a response. Only a failing case waits that long. */
 const TIMEOUT_SECONDS = "10";
 
-const directory = mkdtempSync(join(tmpdir(), "h2spec-"));
-after(() => rmSync(directory, { recursive: true }));
+const directory = scratch();
 
 const program = process.env.H2SPEC || built();
 

@@ -25,8 +25,7 @@ function seededValue(seed: number, bytes: number): Buffer {
 test("large values stay intact, and HashKV equals upstream's", {
   skip: withoutUpstream("etcd"),
 }, async (t) => {
-  const cluster = await Cluster.create(2, { program: ours("etcd") });
-  t.after(() => cluster.dispose());
+  const cluster = await Cluster.createIn(t, 2, { program: ours("etcd") });
   const [member, peer] = cluster.members as [Member, Member];
   await Promise.all([member.start(), peer.start(upstream("etcd"))]);
   const client = new ComparedServer(member.clientUrl);

@@ -187,8 +187,7 @@ for (const program of PROGRAMS) {
   const minor = Number(version.split(".")[1]);
   const skip = !existsSync(program) && `upstream's etcd ${version} is not installed (npm run upstream)`;
   test(`random requests leave the same state as on a ${version} peer`, { skip }, async (t) => {
-    const cluster = await Cluster.create(2, { program: ours("etcd"), flags: ["--bcrypt-cost=4"] });
-    t.after(() => cluster.dispose());
+    const cluster = await Cluster.createIn(t, 2, { program: ours("etcd"), flags: ["--bcrypt-cost=4"] });
     const [member, peer] = cluster.members;
     await Promise.all([member!.start(), peer!.start(program)]);
     const servers = [new ComparedServer(member!.clientUrl), new ComparedServer(peer!.clientUrl)] as const;

@@ -65,8 +65,7 @@ for (const minor of ["3.5", "3.6", "3.7"] as const) {
   const skip = !existsSync(program) && `upstream's etcd ${minor} is not installed (npm run upstream)`;
   test(`entries that only a ${minor} peer proposes are applied and replayed`, { skip }, async (t) => {
     const flags = ["--bcrypt-cost=4", `--max-txn-ops=${2 * DEPTH}`];
-    const cluster = await Cluster.create(2, { program: ours("etcd"), flags });
-    t.after(() => cluster.dispose());
+    const cluster = await Cluster.createIn(t, 2, { program: ours("etcd"), flags });
     const [member, peer] = [cluster.members[0]!, cluster.members[1]!];
     await Promise.all([member.start(), peer.start(program)]);
     await member.stop();

@@ -38,7 +38,7 @@ async function newPage(t: TestContext, options: BrowserContextOptions = {}): Pro
 
 /** Elections are slow, so that a busy machine causes none. `etcd` has all permissions. */
 export async function startCluster(t: TestContext, { server, size, hasAuth }: Setup, flags: string[] = []) {
-  const cluster = await Cluster.create(size, {
+  const cluster = await Cluster.startIn(t, size, {
     program: server === "ours" ? ours("etcd") : upstream("etcd"),
     flags: [
       "--bcrypt-cost=4",
@@ -47,8 +47,6 @@ export async function startCluster(t: TestContext, { server, size, hasAuth }: Se
       ...flags,
     ],
   });
-  t.after(() => cluster.dispose());
-  await cluster.start();
   const member = cluster.members[0]!;
   const client = (credentials?: typeof ROOT_USER) => {
     const etcd = createClient({ endpoints: member.clientUrl, credentials, timeoutMs: TIMEOUT_MS });

@@ -28,9 +28,7 @@ import { archived, backup, call, filesOf, put } from "../../fixtures/backup-call
 
 async function memberOf(t: TestContext, url: string, ...more: string[]): Promise<Member> {
   const flags = [`--backup-url=${url}`, "--backup-interval=100ms", "--bcrypt-cost=4", ...more];
-  const member = await Member.create({ program: ours("etcd"), flags, env: S3_ENV });
-  t.after(() => member.dispose());
-  await member.start();
+  const member = await Member.startIn(t, { program: ours("etcd"), flags, env: S3_ENV });
   await member.logged("archived a snapshot");
   return member;
 }
@@ -113,8 +111,7 @@ test("random revisions are restored after crashes, S3 outages and an upstream le
   t.after(() => proxy.close());
   const url = `s3://backup?endpoint=${proxy.url}`;
   const flags = [`--backup-url=${url}`, `--backup-interval=${interval}`, "--backup-snapshot-interval=5s"];
-  const cluster = await Cluster.create(3, { program: ours("etcd"), flags, env: S3_ENV });
-  t.after(() => cluster.dispose());
+  const cluster = await Cluster.createIn(t, 3, { program: ours("etcd"), flags, env: S3_ENV });
   const { members } = cluster;
   const [witness, own] = [members[2]!, members.slice(0, 2)];
   witness.flags.length = 0;

@@ -20,8 +20,7 @@ import { call, makeLeader, put } from "../../fixtures/retrying-calls.ts";
 const [GOOD, CHANGED] = ["the-value-as-written", "The-value-as-written"];
 
 async function clusterOf(t: TestContext, size: number, ...flags: string[]): Promise<Cluster> {
-  const cluster = await Cluster.create(size, { program: ours("etcd"), flags });
-  t.after(() => cluster.dispose());
+  const cluster = await Cluster.createIn(t, size, { program: ours("etcd"), flags });
   await Promise.all(cluster.members.map((member) => member.start()));
   await put(cluster.members[0]!, "victim", GOOD);
   return cluster;

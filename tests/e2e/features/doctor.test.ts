@@ -60,10 +60,7 @@ function expectFindings(member: Member, expected: string[], ...flags: string[]):
 }
 
 async function startMember(t: TestContext, options: MemberOptions): Promise<Member> {
-  const member = await Member.create(options);
-  t.after(() => member.dispose());
-  await member.start();
-  return member;
+  return await Member.startIn(t, options);
 }
 
 /** Peers reach each member through a proxy. */
@@ -130,9 +127,7 @@ describe("doctor", { concurrency: 4 }, () => {
   for (const [name, program, skip] of PROGRAMS) {
     if (IS_FULL)
       test(`${name}: doctor has no findings with the default thresholds`, { skip }, async (t) => {
-        const cluster = await Cluster.create(3, { program });
-        t.after(() => cluster.dispose());
-        await cluster.start();
+        const cluster = await Cluster.startIn(t, 3, { program });
         const m1 = cluster.members[0]!;
         for (let i = 0; i < 10; i++) {
           const { code, stdout } = await (i % 2 ? doctor(m1) : during(writing(m1), () => doctor(m1)));
@@ -294,12 +289,10 @@ describe("doctor", { concurrency: 4 }, () => {
     test(`${name}: doctor reports a learner, two voters, and no login without a quorum`, {
       skip,
     }, async (t) => {
-      const cluster = await Cluster.create(1, {
+      const cluster = await Cluster.startIn(t, 1, {
         program,
         flags: ["--bcrypt-cost=4", "--election-timeout=3000"],
       });
-      t.after(() => cluster.dispose());
-      await cluster.start();
       const [m1, m2] = [cluster.members[0]!, await cluster.extend()];
       await etcdctl(m1, "member", "add", "m2", "--learner", `--peer-urls=${m2.peerUrl}`);
       m2.flags.push("--quota-backend-bytes=1000000000");
@@ -357,8 +350,7 @@ describe("doctor", { concurrency: 4 }, () => {
     const clock =
       "const { now } = Date; Date = class extends Date { static now = () => now() + 6e4; constructor(...a) { super(...(a.length ? a : [Date.now()])); } };";
     const env = { NODE_OPTIONS: `--require=${files.write("clock.cjs", clock)}` };
-    const cluster = await Cluster.create(3, { program: upstreamOf("3.6"), env });
-    t.after(() => cluster.dispose());
+    const cluster = await Cluster.createIn(t, 3, { program: upstreamOf("3.6"), env });
     const [m1, m2, m3] = cluster.members as [Member, Member, Member];
     await Promise.all([m1.start(), m2.start(), m3.start(ours("etcd"))]);
     await expectFindings(m1, ["version-mismatch", "clock-skew"], AFTER_FAULTS);

@@ -38,9 +38,7 @@ before(() => Promise.all([member.start(), proxy.start()]));
 after(() => Promise.all([member.dispose(), proxy.dispose()]));
 
 async function start(t: TestContext, options: Partial<MemberOptions>): Promise<Member> {
-  const started = await Member.create({ program, ...options });
-  t.after(() => started.dispose());
-  return await started.start();
+  return await Member.startIn(t, { program, ...options });
 }
 
 function startProxy(t: TestContext, { clientUrl }: Member, ...flags: string[]): Promise<Member> {
@@ -92,9 +90,7 @@ test("TLS works on both sides, and no certificate makes a client a user", async 
 });
 
 test("a watch continues at a synchronized endpoint, and health follows the quorum", async (t) => {
-  const cluster = await Cluster.create(3, { program });
-  t.after(() => cluster.dispose());
-  await cluster.start();
+  const cluster = await Cluster.startIn(t, 3, { program });
   const front = await startProxy(t, cluster.members[0]!, "--endpoints-auto-sync-interval=200ms", "--debug");
   for (const { clientUrl } of cluster.members) await front.logged(clientUrl);
   const client = connect(t, front);
@@ -245,8 +241,7 @@ test("the TCP gateway follows the priorities and weights of SRV records", {
 });
 
 test("the TCP gateway skips a failed endpoint, and uses it again when it is back", async (t) => {
-  const late = await Member.create({ program });
-  t.after(() => late.dispose());
+  const late = await Member.createIn(t, { program });
   const gateway = await start(t, {
     proxy: "gateway",
     flags: [`--endpoints=${late.clientUrl},${member.clientUrl}`, "--retry-delay=200ms"],

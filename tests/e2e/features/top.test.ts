@@ -14,15 +14,13 @@ function clientOf(t: TestContext, member: Member, options: Parameters<typeof cre
 
 async function start(t: TestContext, program: string, size = 1) {
   // The timeout of requests grows with that of elections, which a single member does not wait for.
-  const cluster = await Cluster.create(size, {
+  const cluster = await Cluster.startIn(t, size, {
     program,
     flags: [
       "--bcrypt-cost=4",
       ...(size === 1 && program === ours("etcd") ? ["--election-timeout=30000"] : []),
     ],
   });
-  t.after(() => cluster.dispose());
-  await cluster.start();
   const member = cluster.members[0]!;
   return { cluster, member, etcd: clientOf(t, member) };
 }

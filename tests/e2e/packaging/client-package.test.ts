@@ -1,14 +1,12 @@
 /** Installs the client's tarball in an empty project, and uses it from every supported runtime. */
 import assert from "node:assert/strict";
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { runInNewContext } from "node:vm";
 import { gzipSync } from "node:zlib";
-import { mustRun, ours, ROOT } from "@etcd-ts/harness";
+import { Member, mustRun, ours, ROOT, scratch } from "@etcd-ts/harness";
 import { build } from "esbuild";
-import { startMember } from "../../fixtures/client-fixtures.ts";
 
 const BUN = `@oven/bun-${process.platform}-${process.arch.replace("arm64", "aarch64")}`;
 const DENO = `@deno/${process.platform}-${process.arch}${process.platform === "linux" ? "-glibc" : ""}`;
@@ -33,8 +31,7 @@ const smokeTest = (endpoint: string) => `
   });`;
 
 test("the client's tarball", async (t) => {
-  const directory = mkdtempSync(join(tmpdir(), "etcd-e2e-"));
-  t.after(() => rmSync(directory, { recursive: true }));
+  const directory = scratch();
   const project = join(directory, "project");
   mkdirSync(project);
   const env = { ...process.env, DENO_NO_UPDATE_CHECK: "1" };
@@ -52,7 +49,7 @@ test("the client's tarball", async (t) => {
   await install(tarball);
   assert.deepEqual(readdirSync(join(project, "node_modules")), [".package-lock.json", "@etcd-ts"]);
   await install(...TOOLS);
-  const { clientUrl } = await startMember(t, { program: ours("etcd") });
+  const { clientUrl } = await Member.startIn(t, { program: ours("etcd") });
   write("main.mjs", `import { connect } from "@etcd-ts/client"; ${smokeTest(clientUrl)}`);
   write("main.cjs", `const { connect } = require("@etcd-ts/client"); ${smokeTest(clientUrl)}`);
   const bundle = { entryPoints: [join(project, "main.mjs")], bundle: true, minify: true };

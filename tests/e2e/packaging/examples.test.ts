@@ -3,11 +3,10 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { mustRun, ours, ROOT } from "@etcd-ts/harness";
-import { startMember } from "../../fixtures/client-fixtures.ts";
+import { Member, mustRun, ours, ROOT } from "@etcd-ts/harness";
 
 test("the examples run", async (t) => {
-  const { clientUrl } = await startMember(t, { program: ours("etcd") });
+  const { clientUrl } = await Member.startIn(t, { program: ours("etcd") });
   for (const name of readdirSync(join(ROOT, "examples")).filter((name) => name.endsWith(".js")))
     await t.test(name, async () => {
       const path = join(ROOT, "examples", name);

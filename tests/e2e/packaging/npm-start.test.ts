@@ -5,17 +5,15 @@
 import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { createServer } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { after, test } from "node:test";
-import { freePort, ROOT } from "@etcd-ts/harness";
+import { test } from "node:test";
+import { freePort, ROOT, scratch } from "@etcd-ts/harness";
 
 const TIMEOUT_MS = 100_000;
 
-const dir = mkdtempSync(join(tmpdir(), "etcd-e2e-"));
-after(() => rmSync(dir, { recursive: true }));
+const dir = scratch();
 
 class NpmStart {
   log = "";

@@ -1,8 +1,7 @@
 /** How the server's process starts, crashes and stops, and what the offline tools report. */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { cpSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import {
@@ -16,20 +15,13 @@ import {
   ServerProcess,
   upstream,
   withoutUpstream,
+  scratch,
 } from "@etcd-ts/harness";
 
 const AS_PID_1 = ["--pid", "--fork", "--kill-child"];
 
 async function createMember(t: TestContext, options: Partial<MemberOptions> = {}): Promise<Member> {
-  const member = await Member.create({ program: ours("etcd"), ...options });
-  t.after(() => member.dispose());
-  return member;
-}
-
-function temporaryDirectory(t: TestContext): string {
-  const directory = mkdtempSync(join(tmpdir(), "etcd-e2e-"));
-  t.after(() => rmSync(directory, { recursive: true }));
-  return directory;
+  return await Member.createIn(t, { program: ours("etcd"), ...options });
 }
 
 test("the log has the real port for port 0, and reports a skipped defragmentation", async (t) => {
@@ -44,7 +36,7 @@ test("the log has the real port for port 0, and reports a skipped defragmentatio
 });
 
 test("a crash logs its stack", async (t) => {
-  const preload = join(temporaryDirectory(t), "crash.cjs");
+  const preload = join(scratch(), "crash.cjs");
   writeFileSync(preload, 'process.on("SIGUSR2", function plantedBug() { throw new Error("planted"); });');
   const member = await createMember(t, { env: { NODE_OPTIONS: `--require=${preload}` } });
   await member.start();
@@ -96,8 +88,8 @@ test("an unsupported system or runtime gets one line, and etcdctl runs there", a
   }
 });
 
-test("an inaccessible compile cache is ignored", async (t) => {
-  const root = temporaryDirectory(t);
+test("an inaccessible compile cache is ignored", async () => {
+  const root = scratch();
   for (const part of ["bin", "dist/bin/etcdctl.js"])
     cpSync(join(ROOT, part), join(root, part), { recursive: true });
   // Unlike missing permissions, a loop of links also stops root.
@@ -107,7 +99,7 @@ test("an inaccessible compile cache is ignored", async (t) => {
 });
 
 test("a restore warns of an alarm in the snapshot", async (t) => {
-  const cwd = temporaryDirectory(t);
+  const cwd = scratch();
   const member = await createMember(t);
   await member.start();
   const body = JSON.stringify({ action: "ACTIVATE", memberID: 171, alarm: "NOSPACE" });

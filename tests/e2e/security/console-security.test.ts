@@ -256,9 +256,7 @@ test("a member without --console neither serves nor loads it", async (t) => {
     const trace = directory.pathOf("trace");
     // With -D, the member stays the child of this process.
     const wrapper = ["strace", "-D", "-f", "--seccomp-bpf", "-e", "trace=openat", "-o", trace];
-    const member = await Member.create({ program: ours("etcd"), flags, wrapper });
-    t.after(() => member.dispose());
-    await member.start();
+    const member = await Member.startIn(t, { program: ours("etcd"), flags, wrapper });
     assert.equal((await send(member.clientUrl, "/console/")).status, flags.length > 0 ? 200 : 404);
     await member.stop();
     assert.equal(readFileSync(trace, "utf8").includes("dist/bin/console"), flags.length > 0);

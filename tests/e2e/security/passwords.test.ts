@@ -32,9 +32,7 @@ test("a new password can be given as its hash, and an empty change lets nobody i
 
 test("the log holds no token, and only the beginning of a long user name", async (t) => {
   const flags = ["--bcrypt-cost=4", "--log-level=debug", "--warning-apply-duration=1ns"];
-  const member = await Member.create({ program: ours("etcd"), flags });
-  t.after(() => member.dispose());
-  await member.start();
+  const member = await Member.startIn(t, { program: ours("etcd"), flags });
   await post(member, "user/add", { name: "root", password: PASSWORD });
   await post(member, "user/grant", { user: "root", role: "root" });
   await post(member, "enable", {});

@@ -4,18 +4,16 @@
  * file from upstream's responses.
  */
 import assert from "node:assert/strict";
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { after, test } from "node:test";
-import { Member, ours, ROOT, upstream, withoutUpstream } from "@etcd-ts/harness";
+import { test } from "node:test";
+import { Member, ours, ROOT, upstream, withoutUpstream, scratch } from "@etcd-ts/harness";
 import { TestAuthority } from "@etcd-ts/transport/testing";
 import { MATRIX_FLAGS, PermissionMatrix } from "./permission-matrix.ts";
 
 const EXPECTED = new URL("./permission-matrix.txt", import.meta.url);
 
-const directory = mkdtempSync(join(tmpdir(), "etcd-e2e-"));
-after(() => rmSync(directory, { recursive: true }));
+const directory = scratch();
 
 async function matrixOf(program: string): Promise<string> {
   const authority = new TestAuthority("the authority");

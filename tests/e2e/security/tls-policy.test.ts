@@ -212,15 +212,13 @@ async function createMember(
   { flags = [], caFile = rootFile }: Partial<Row>,
 ) {
   const files = [`cert-file=${certFile}`, `key-file=${keyFile}`, `trusted-ca-file=${caFile}`];
-  const member = await Member.create({
+  return await Member.createIn(t, {
     program,
     cwd: dirname(rootFile),
     clientScheme: "https",
     peerScheme: "https",
     flags: [...files.flatMap((flag) => [`--${flag}`, `--peer-${flag}`]), ...flags],
   });
-  t.after(() => member.dispose());
-  return member;
 }
 
 async function accepted(probe: (shape: Shape, index: number) => Promise<boolean>): Promise<Shape[]> {

@@ -3,6 +3,7 @@
  * out, frames in.
  */
 
+import { until } from "@etcd-ts/harness";
 import { createHash, randomBytes } from "node:crypto";
 import net from "node:net";
 import type { Headers } from "./http.ts";
@@ -85,11 +86,8 @@ export class WebSocket {
 
   /** Waits until `count` frames are there, or the end. */
   async frameCount(count: number, timeoutMs = 3000) {
-    for (
-      const until = Date.now() + timeoutMs;
-      Date.now() < until && this.frames.length < count && !this.closed;
-    )
-      await new Promise((resolve) => setTimeout(resolve, 10));
+    const isDone = () => this.frames.length >= count || this.closed;
+    await until(isDone, { timeoutMs, intervalMs: 10 }).catch(() => false);
   }
 
   end() {
