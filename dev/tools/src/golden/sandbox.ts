@@ -1,6 +1,7 @@
 /** The servers of one gRPC or HTTP case. */
 
 import { createHash } from "node:crypto";
+import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import http from "node:http";
 import https from "node:https";
@@ -89,29 +90,18 @@ function isSettled({ etcdcluster, storage }: Record<string, string>) {
   return storage === undefined || storage === etcdcluster;
 }
 
-function getVersion(scheme: string, port: number): Promise<Record<string, string> | undefined> {
+async function getVersion(scheme: string, port: number): Promise<Record<string, string> | undefined> {
   const { get } = scheme === "https" ? https : http;
-  return new Promise((resolve) => {
-    const request = get(
-      { host: "127.0.0.1", port, path: "/version", agent: false, timeout: 2000, rejectUnauthorized: false },
-      (response) => {
-        let body = "";
-        response.on("data", (data) => {
-          body += data;
-        });
-        response.on("end", () => {
-          try {
-            resolve(response.statusCode === 200 ? JSON.parse(body) : undefined);
-          } catch {
-            resolve(undefined);
-          }
-        });
-        response.on("error", () => resolve(undefined));
-      },
-    );
-    request.on("timeout", () => request.destroy());
-    request.on("error", () => resolve(undefined));
-  });
+  const options = { agent: false, rejectUnauthorized: false, signal: AbortSignal.timeout(2000) };
+  try {
+    // A failure after the header also rejects the reading of the body.
+    const request = get(`${scheme}://127.0.0.1:${port}/version`, options).on("error", () => {});
+    const [response] = await once(request, "response");
+    const body = (await response.toArray()).join("");
+    return response.statusCode === 200 ? JSON.parse(body) : undefined;
+  } catch {
+    return undefined;
+  }
 }
 
 /**
