@@ -19,11 +19,6 @@ export function readFlags<const T extends ParseArgsConfig>(config: T): ReturnTyp
   }
 }
 
-/** The arguments of a command that has no flag but `--help`. */
-export function readArguments(): string[] {
-  return readFlags({ allowPositionals: true }).positionals;
-}
-
 /** Exits with a message that names `what`, unless `text` is a positive number. */
 export function positiveNumber(what: string, text: string | number): number {
   const value = Number(text);

@@ -42,10 +42,10 @@ export function requestHead(path: string, authority: string, scheme: string, tok
   return frame(HEADERS, END_HEADERS, 0, block);
 }
 
-/** A literal header field. It enters the dynamic table only if `isKept` is true. */
-export function literal(name: string, value: string, isKept = false) {
+/** A literal header field, which does not enter the dynamic table. */
+export function literal(name: string, value: string) {
   return Buffer.concat([
-    Buffer.from([isKept ? 0x40 : 0, name.length]),
+    Buffer.from([0, name.length]),
     Buffer.from(name),
     Buffer.from([value.length]),
     Buffer.from(value),

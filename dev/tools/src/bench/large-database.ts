@@ -6,7 +6,6 @@
 
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
-import { connect } from "node:http2";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { upstream } from "@etcd-ts/harness";
@@ -14,7 +13,7 @@ import { log } from "../command.ts";
 import { Cluster } from "./cluster.ts";
 import { generate } from "./load.ts";
 import { pacedCallsDuring } from "./paced-calls.ts";
-import { framed, keyOf, putMessage, rangeMessage } from "./requests.ts";
+import { keyOf, putMessage, rangeMessage } from "./requests.ts";
 import { memoryGroup, programOf, Server } from "./server.ts";
 import { type Cell, markdown } from "./table.ts";
 
@@ -42,15 +41,15 @@ export const LARGE_DATABASE_STEPS: Record<string, (server: Server, keys: number)
     await server.member.stop("SIGKILL");
     await server.start();
   },
-  range: (server) => discard(server, "KV/Range", rangeMessage(0, { limit: 100_000 })),
-  hashkv: (server) => discard(server, "Maintenance/HashKV"),
+  range: (server) => server.discard("KV/Range", rangeMessage(0, { limit: 100_000 })),
+  hashkv: (server) => server.discard("Maintenance/HashKV"),
   compaction: async (server) => {
     const revision = await server.metric("etcd_debugging_mvcc_current_revision");
     await etcdctl(server, "compact", "--physical", String(revision));
   },
-  snapshot: (server) => discard(server, "Maintenance/Snapshot"),
+  snapshot: (server) => server.discard("Maintenance/Snapshot"),
   learner: catchUp,
-  defragmentation: (server) => discard(server, "Maintenance/Defragment"),
+  defragmentation: (server) => server.discard("Maintenance/Defragment"),
 };
 
 /** Returns a Markdown table. */
@@ -164,22 +163,4 @@ async function catchUp(server: Server, keys: number) {
 async function etcdctl(server: Server, ...args: string[]) {
   const flags = [`--endpoints=${server.url}`, "--command-timeout=1h"];
   return (await promisify(execFile)(upstream("etcdctl"), [...flags, ...args])).stdout;
-}
-
-/** Makes a call and drops its responses, so that the client needs little CPU and no disk. */
-function discard(server: Server, method: string, message = Buffer.alloc(0)) {
-  const initialWindowSize = 4 * 1024 * 1024;
-  const session = connect(server.url, { settings: { initialWindowSize } }, () =>
-    session.setLocalWindowSize(initialWindowSize),
-  );
-  return new Promise((resolve, reject) => {
-    session
-      .on("error", reject)
-      .request({ ":method": "POST", ":path": `/etcdserverpb.${method}`, "content-type": "application/grpc" })
-      .on("trailers", (trailers) => trailers["grpc-status"] === "0" && resolve(undefined))
-      .on("error", reject)
-      .on("close", () => reject(new Error(`${method} failed:\n${server.member.log.slice(-2000)}`)))
-      .resume()
-      .end(framed(message));
-  }).finally(() => session.destroy());
 }

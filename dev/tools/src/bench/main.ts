@@ -9,6 +9,9 @@
  *
  * The second form prints the table of `large-database.ts` instead.
  *
+ * `--rows` also takes the scenarios of `scenarios/index.ts`, such as `restarts` or `lease-expiry`.
+ * They run only when named, scale with `--keys` and `--seconds`, and print a table each.
+ *
  * A contender is `upstream`, `ours`, or the path of an etcd. `npm run upstream` installs
  * upstream's programs. h2load comes from Debian's package nghttp2-client.
  *
@@ -33,6 +36,7 @@ import { COST_STEPS, measureCosts } from "./costs.ts";
 import { LARGE_DATABASE_STEPS, measureLargeDatabase } from "./large-database.ts";
 import { generate } from "./load.ts";
 import { type Context, ROWS, type Row, STORES } from "./rows.ts";
+import { measureScenario, SCENARIOS } from "./scenarios/index.ts";
 import { programOf, Server } from "./server.ts";
 import { markdown, type RowResult, type Run, shortTableOf, tableOf } from "./table.ts";
 
@@ -80,7 +84,11 @@ for (const store of new Set(chosen.map((row) => row.store))) {
     chosen.filter((row) => row.store === store),
   );
 }
-finish();
+if (results.length > 0) finish();
+for (const name of ids?.filter((id) => id in SCENARIOS) ?? []) {
+  const sizes = { keys: settings.keys, seconds: settings.time.seconds };
+  process.stdout.write(`\n${await measureScenario(name, contenders, settings.alternations, sizes)}\n`);
+}
 
 async function runLargeDatabase() {
   const [gigabytes, members] = [Number(values.gigabytes), Number(values.members)];
@@ -96,7 +104,7 @@ async function runLargeDatabase() {
 
 function check() {
   if (contenders.length !== 2) fail("--contenders takes two names");
-  const known = ROWS.map(({ id }) => id);
+  const known = [...ROWS.map(({ id }) => id), ...Object.keys(SCENARIOS)];
   const unknown = ids?.find((id) => !known.includes(id));
   if (unknown !== undefined) fail(`there is no row "${unknown}"; the rows are ${known.join(", ")}`);
   for (const path of [...contenders.map(programOf), upstream("benchmark")])

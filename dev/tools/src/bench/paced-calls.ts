@@ -19,7 +19,6 @@ export async function pacedCallsDuring(
   {
     everyMs = 1,
     inFlight = 1,
-    tlsOptions,
     method = "Range",
     message = getMessage(0),
     onFailure,
@@ -29,7 +28,6 @@ export async function pacedCallsDuring(
     onFailure?: () => void;
     everyMs?: number;
     inFlight?: number;
-    tlsOptions?: object;
   } = {},
 ) {
   const latencies: number[] = [];
@@ -51,7 +49,6 @@ export async function pacedCallsDuring(
     lost: (reason) => {
       throw new Error(`the client beside was cut off: ${reason}`);
     },
-    tlsOptions,
   });
   await connection.start(inFlight);
   const pace = setInterval(() => {

@@ -1,8 +1,10 @@
 /** A measured server: its process, its address, and the resources that the kernel reports. */
 import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
+import { connect } from "node:http2";
 import { dirname } from "node:path";
 import { Member, type MemberOptions, ours, upstream } from "@etcd-ts/harness";
+import { framed } from "./requests.ts";
 
 const TICKS_PER_SECOND = Number(execFileSync("getconf", ["CLK_TCK"], { encoding: "utf8" }));
 
@@ -85,6 +87,28 @@ export class Server {
     const response = await fetch(`${this.url}/v3/kv/${method}`, { method: "POST", body });
     if (!response.ok) throw new Error(`${method} on ${this.label}: ${await response.text()}`);
     return (await response.json()) as Response;
+  }
+
+  /** Makes a call and drops its responses, so that the client needs little CPU and no disk. */
+  discard(method: string, message: Buffer = Buffer.alloc(0)) {
+    const initialWindowSize = 4 * 1024 * 1024;
+    const session = connect(this.url, { settings: { initialWindowSize } }, () =>
+      session.setLocalWindowSize(initialWindowSize),
+    );
+    return new Promise((resolve, reject) => {
+      session
+        .on("error", reject)
+        .request({
+          ":method": "POST",
+          ":path": `/etcdserverpb.${method}`,
+          "content-type": "application/grpc",
+        })
+        .on("trailers", (trailers) => trailers["grpc-status"] === "0" && resolve(undefined))
+        .on("error", reject)
+        .on("close", () => reject(new Error(`${method} failed:\n${this.member.log.slice(-2000)}`)))
+        .resume()
+        .end(framed(message));
+    }).finally(() => session.destroy());
   }
 
   /** The sum of a metric over all labels. */

@@ -17,7 +17,10 @@ if (isMainThread) {
   }).observe({ entryTypes: ["gc"] });
   process.on("SIGUSR2", () => {
     const turnMs = Math.max(0, delays.max / 1e6 - RESOLUTION_MS);
-    writeFileSync(process.env.LOOP_PROBE_FILE!, JSON.stringify({ turnMs, collectionMs: longestCollection }));
+    writeFileSync(
+      process.env.LOOP_PROBE_FILE!,
+      JSON.stringify({ "longest turn, ms": turnMs, "longest collection, ms": longestCollection }),
+    );
     longestCollection = 0;
     delays.reset();
   });

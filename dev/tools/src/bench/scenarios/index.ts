@@ -1,0 +1,59 @@
+/** The scenarios by the names that `--rows` takes, and their table. */
+import { log } from "../../command.ts";
+import { programOf, Server } from "../server.ts";
+import { median } from "../statistics.ts";
+import { fixed, markdown } from "../table.ts";
+import { backupTo } from "./backup.ts";
+import { defragmentation } from "./defragmentation.ts";
+import { leaseExpiry } from "./lease-expiry.ts";
+import { idleWatchers, slowWatchers, snapshotMemory, valueCache } from "./memory.ts";
+import type { Figures, Scenario, Setup } from "./scenario.ts";
+import { commandStarts, manyRevisions, restarts } from "./starts.ts";
+import { users } from "./users.ts";
+import { waits } from "./waits.ts";
+
+export const SCENARIOS: Record<string, Scenario> = {
+  waits,
+  restarts,
+  "many-revisions": manyRevisions,
+  "etcdctl-start": commandStarts,
+  "values-cached": valueCache(4096),
+  "values-uncached": valueCache(512),
+  defragmentation,
+  "idle-watchers": idleWatchers,
+  "slow-watchers": slowWatchers,
+  "snapshot-memory": snapshotMemory,
+  "lease-expiry": leaseExpiry,
+  users,
+  "backup-none": backupTo("none"),
+  "backup-directory": backupTo("directory"),
+  "backup-s3": backupTo("s3"),
+  "backup-encrypted": backupTo("encrypted"),
+};
+
+/** The contenders take turns, each time with a new server. Returns a Markdown table of medians. */
+export async function measureScenario(
+  name: string,
+  contenders: string[],
+  turns: number,
+  sizes: Pick<Setup, "keys" | "seconds">,
+) {
+  const runs = contenders.map((): Figures[] => []);
+  for (let turn = 0; turn < turns; turn++) {
+    for (const [i, contender] of contenders.entries()) {
+      log(`measuring ${name} on ${contender}`);
+      const env = {};
+      const server = await Server.create(contender, programOf(contender), { env });
+      try {
+        runs[i]!.push(await SCENARIOS[name]!(server, { ...sizes, env, isOurs: contender !== "upstream" }));
+      } finally {
+        await server.member.dispose();
+      }
+    }
+  }
+  const lines = [...new Set(runs.flat().flatMap(Object.keys))].map((title) => {
+    const medians = runs.map((all) => median(all.flatMap((figures) => figures[title] ?? [])));
+    return [title, ...[...medians, medians[1]! / medians[0]!].map(fixed)];
+  });
+  return markdown([name, ...contenders, "ratio"], lines);
+}
