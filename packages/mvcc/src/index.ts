@@ -25,7 +25,6 @@ export {
   type LastCheckpoint,
 } from "./checkpoint/checkpoints.ts";
 export { contentsOf } from "./index/index-contents.ts";
-export { PREFETCH_MAX } from "./index/key-hash.ts";
 export { INDEX_SHAPE, MvccStore } from "./mvcc-store.ts";
 export { keyLengthAt, keyStartAt, parsed, parseKeyValue } from "./records/key-value.ts";
 export { type RecordSource, visitChecked } from "./records/record-check.ts";

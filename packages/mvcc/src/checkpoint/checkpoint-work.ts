@@ -15,7 +15,6 @@ import {
   RecordLoader,
   type VisitRecord,
 } from "@etcd-ts/storage";
-import { PREFETCH_MAX } from "../index/key-hash.ts";
 import { KeyIndex, type KeyIndexOptions } from "../index/key-index.ts";
 import { IndexRestore } from "../restore/index-restore.ts";
 import { generationsFromOf, type MarkedRevisions, type ReadyIndex } from "../restore/restoration.ts";
@@ -141,7 +140,7 @@ export function indexOfDatabase(disk: Disk, { database, marks, shape }: IndexReq
   const index = new KeyIndex({ ...shape, valueBytesMax: 0 });
   index.generationsFrom = generationsFromOf(marks);
   const records = new IndexRestore(index, { staysCold: true });
-  visitRecords(disk, database, 0, records.add, (chunk, lo, hi) => records.prefetch(chunk, lo, hi));
+  visitRecords(disk, database, 0, records.add);
   records.end();
   return { parts: index.detach(), lastMain: records.lastMain };
 }
@@ -201,9 +200,7 @@ export class CheckpointReading {
   private addRecordsBehind(disk: Disk, database: CommittedDatabase): IndexRestore {
     const { index, head } = this;
     const records = new IndexRestore(index, { after: head.revision, staysCold: true });
-    visitRecords(disk, database, head.revision + 1, records.add, (chunk, lo, hi) =>
-      records.prefetch(chunk, lo, hi),
-    );
+    visitRecords(disk, database, head.revision + 1, records.add);
     return records;
   }
 
@@ -261,16 +258,12 @@ class TailCheck {
   }
 }
 
-/**
- * Visits the records from a main revision on, until `visit` returns false. `expect` is called
- * before, with the records that come next.
- */
+/** Visits the records from a main revision on, until `visit` returns false. */
 function visitRecords(
   disk: Disk,
   { path, pageBytes, root }: CommittedDatabase,
   main: number,
   visit: VisitRecord,
-  expect: (chunk: RecordChunk, lo: number, hi: number) => void = () => {},
 ): void {
   const file = new NodeFile(disk.open(path, "read"), pageBytes);
   try {
@@ -285,11 +278,7 @@ function visitRecords(
       if (loader.nodeBytes > chunk.data.length)
         chunk = new RecordChunk(RecordChunk.memoryFor(loader.nodeBytes));
       loader.fill(chunk);
-      for (let lo = 0; isWanted && lo < chunk.count; lo += PREFETCH_MAX) {
-        const hi = Math.min(lo + PREFETCH_MAX, chunk.count);
-        expect(chunk, lo, hi);
-        chunk.visit(asLongAsWanted, lo, hi);
-      }
+      chunk.visit(asLongAsWanted);
     }
   } finally {
     file.close();

@@ -26,10 +26,6 @@ const FILL_BUILT = SEGMENT_ENTRIES >> 1;
 const FILL_WORTH_SPLITTING = SEGMENT_ENTRIES >> 3;
 const PROBES_MAX = 64;
 const DEPTH_MAX = 20;
-const TAG_KEY = 0x0a;
-export const PREFETCH_MAX = 256;
-/** The typical position in a record where its key ends. */
-export const KEY_END_WORDS = 10;
 
 export interface Segment {
   readonly words: Int32Array<ArrayBuffer>;
@@ -55,9 +51,6 @@ export class KeyHash {
   private overflow = new Map<string, number>();
   private readonly slots: KeySlots;
   private readonly arena: Arena;
-  private readonly found = new Int32Array(PREFETCH_MAX);
-  /** Uses the result of {@link prefetch}, or the compiler could drop its loops. */
-  protected prefetched = 0;
   /** Secret to clients. An adopted index brings its own. */
   seed: number;
 
@@ -80,38 +73,6 @@ export class KeyHash {
       at = (at + 2) & (2 * SEGMENT_ENTRIES - 1);
     }
     return segment.overflows ? (this.overflow.get(keyString(key)) ?? -1) : -1;
-  }
-
-  /**
-   * Reads in advance the memory that the next look-ups need, for the keys `lo` to `hi` of some
-   * records. The processor then waits for all of it together and not key by key. At most {@link
-   * PREFETCH_MAX} keys; entries without a record are skipped.
-   */
-  prefetch(bytes: Uint8Array, starts: Uint32Array, ends: Uint32Array, lo: number, hi: number): void {
-    const { found, slots, arena } = this;
-    let count = 0;
-    for (let i = lo; i < hi; i++) {
-      const start = starts[i] as number;
-      if (bytes[start] !== TAG_KEY) continue;
-      const from = keyStartAt(bytes, start);
-      const to = from + keyLengthAt(bytes, start);
-      if (to <= (ends[i] as number)) found[count++] = hashBytes(bytes, from, to, this.seed);
-    }
-    let known = 0;
-    for (let i = 0; i < count; i++) {
-      const hash = found[i] as number;
-      const slot = (this.segmentOf(hash).words[2 * (hash & SEGMENT_MASK) + 1] as number) - 1;
-      if (slot >= 0) found[known++] = slot;
-    }
-    for (let i = 0; i < known; i++) found[i] = slots.record(found[i] as number);
-    let touched = 0;
-    for (let i = 0; i < known; i++) {
-      const reference = (found[i] as number) >>> 0;
-      const { words } = arena.slabs[reference >>> SLAB_SHIFT] as Slab;
-      const word = (reference & UNIT_MASK) << 2;
-      touched ^= (words[word + 1] as number) ^ (words[word + KEY_END_WORDS] as number);
-    }
-    this.prefetched = touched;
   }
 
   /** Adds a new key. The slot's record must hold it. */

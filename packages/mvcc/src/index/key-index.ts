@@ -14,7 +14,7 @@ import { assert } from "@etcd-ts/base";
 import { keyIn, parsed, parseKeyValue } from "../records/key-value.ts";
 import { Arena, type ArenaParts } from "./arena.ts";
 import { GenerationLog, type GenerationParts } from "./generation-log.ts";
-import { type HashParts, KEY_END_WORDS, KeyHash } from "./key-hash.ts";
+import { type HashParts, KeyHash } from "./key-hash.ts";
 import { type HistoryParts, KeyHistory } from "./key-history.ts";
 import { KeyRecords } from "./key-records.ts";
 import { COLD, KeySlots, LEASED, LIVE, RECENTLY_READ, type SlotsParts } from "./key-slots.ts";
@@ -23,6 +23,9 @@ import { recordKey } from "./record-keys.ts";
 import { SLAB_SHIFT, type Slab, UNIT_MASK } from "./slab.ts";
 import { TreeCursor } from "./tree-cursor.ts";
 import { NODE_ENTRIES_LIMIT, slotOf } from "./tree-nodes.ts";
+
+/** The typical position in a record where its key ends. */
+const KEY_END_WORDS = 10;
 
 const LOWEST_KEY = new Uint8Array(0);
 

@@ -3,7 +3,7 @@
  * index, whose keys are sorted at the end, or only those that follow what the index already holds.
  */
 
-import type { RecordChunk, VisitRecord } from "@etcd-ts/storage";
+import type { VisitRecord } from "@etcd-ts/storage";
 import type { KeyIndex } from "../index/key-index.ts";
 import { COLD, LEASED, LIVE, RECENTLY_READ } from "../index/key-slots.ts";
 import { KeySort } from "../index/key-sort.ts";
@@ -41,11 +41,6 @@ export class IndexRestore {
   /** Main revision of the last record. */
   get lastMain(): number {
     return this.check.lastMain;
-  }
-
-  /** Prepares for the records `lo` to `hi`, at most 256, which must come next. */
-  prefetch({ data, starts, ends }: RecordChunk, lo: number, hi: number): void {
-    this.index.hash.prefetch(data, starts, ends, lo, hi);
   }
 
   /** Adds the next record. It can be empty, if a restored snapshot raised the revision. */

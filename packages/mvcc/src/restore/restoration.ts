@@ -10,7 +10,7 @@
  */
 
 import { assert } from "@etcd-ts/base";
-import { DatabaseError, type RecordChunk, type VisitRecord } from "@etcd-ts/storage";
+import { DatabaseError, type VisitRecord } from "@etcd-ts/storage";
 import type { IndexParts } from "../index/key-index.ts";
 import { LEASED, LIVE } from "../index/key-slots.ts";
 import { mainOf } from "../records/key-value.ts";
@@ -61,11 +61,6 @@ export class Restoration {
     this.marks = markedRevisions(marks);
     this.records = new IndexRestore(state.index);
     state.index.generationsFrom = generationsFromOf(this.marks);
-  }
-
-  /** Prepares for these records, at most 256, which must come next. */
-  expect(chunk: RecordChunk, lo: number, hi: number): void {
-    this.records.prefetch(chunk, lo, hi);
   }
 
   /** Adds the next record. Can be passed to a scan as it is. */

@@ -12,7 +12,6 @@ import {
   type IndexRequirements,
   MvccStore,
   markedRevisions,
-  PREFETCH_MAX,
   type ReadCheckpoint,
   type ReadyIndex,
   type Restoration,
@@ -112,11 +111,7 @@ export class StateRestore {
 
   /** Adds a chunk of bucket `key`. Chunks must come in order. */
   addRecords(chunk: RecordChunk): void {
-    for (let lo = 0; lo < chunk.count; lo += PREFETCH_MAX) {
-      const hi = Math.min(lo + PREFETCH_MAX, chunk.count);
-      this.restoration.expect(chunk, lo, hi);
-      visitChecked(chunk, this.restoration.add, this.opened, lo, hi);
-    }
+    visitChecked(chunk, this.restoration.add, this.opened);
   }
 
   /** The conditions for a checkpoint that can replace reading the records. */
