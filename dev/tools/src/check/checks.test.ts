@@ -1,14 +1,16 @@
 import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { test } from "node:test";
+import { ROOT } from "@etcd-ts/harness";
 import { withLogCallers } from "../build/plugins.ts";
 import { brokenSteps, upwardImports } from "./architecture.ts";
-import { violations as coreViolations, isCore } from "./core.ts";
 import { violations as dependencyViolations } from "./dependencies.ts";
 import { violations as referenceViolations, sectionsOf } from "./references.ts";
-import { blankCommentsAndStrings, importsOf } from "./source-text.ts";
+import { importsOf } from "./source-text.ts";
 import { patterns, violations as textViolations } from "./text.ts";
-
-const core = (text: string) => coreViolations({ path: "packages/raft/src/a.ts", text });
 
 test("the import scanner finds every form of import, and ignores comments and strings", () => {
   const text = [
@@ -29,51 +31,35 @@ test("the import scanner finds every form of import, and ignores comments and st
   ]);
 });
 
-test("blanking comments and strings keeps positions and the code inside templates", () => {
-  const inTemplate = ["$", "{Date}"].join("");
-  const text = `a("Date", \`x ${inTemplate} y\`, /Date/); // Date\n/* Date\n */ b`;
-  const blanked = blankCommentsAndStrings(text);
-  assert.equal(blanked.length, text.length);
-  assert.equal(blanked.split("\n").length, 3);
-  assert.deepEqual(
-    [...blanked.matchAll(/Date/g)].map((match) => match.index),
-    [text.indexOf(inTemplate) + 2],
-  );
-});
-
-test("the core may not use clocks, timers or I/O", () => {
-  for (const [line, what] of [
-    ["const t = Date.now();", "Date"],
-    ["setTimeout(f, 1);", "setTimeout("],
-    ["queueMicrotask(f);", "queueMicrotask("],
-    ["function f(): Promise<void> {}", "Promise"],
-    ["const f = async () => 1;", "async"],
-    ["await f();", "await"],
-    ["const r = Math.random();", "Math.random"],
-    ["process.exit(1);", "process"],
-    ['import { readSync } from "node:fs";', "node:fs"],
-    ['import { Worker } from "node:worker_threads";', "node:worker_threads"],
-  ]) {
-    assert.deepEqual(core(line!), [`packages/raft/src/a.ts:1: ${what} below the edge`]);
+test("the linter rejects clocks, promises, randomness and I/O in the core, and only there", (t) => {
+  const lines = [
+    "Date.now();",
+    "setTimeout(String, 1);",
+    "export type Later = Promise<void>;",
+    "export const later = async () => 1;",
+    "await later();",
+    "Math.random();",
+    "process.exit(1);",
+    'import "node:fs/promises";',
+    'export { Worker } from "node:worker_threads";',
+    'export { randomBytes } from "node:crypto";',
+  ];
+  const core = ["base", "mvcc", "proto", "raft", "server", "storage"].map((name) => `${name}/src/a.ts`);
+  const others = ["grpc/src/a.ts", "storage/src/real-a.ts", "storage/src/a-worker.ts", "raft/src/a.test.ts"];
+  const root = mkdtempSync(join(tmpdir(), "lint-"));
+  t.after(() => rmSync(root, { recursive: true }));
+  for (const path of ["biome.json", "dev/tools/src/check/synchronous.grit"])
+    cpSync(join(ROOT, path), join(root, path));
+  for (const path of [...core, ...others]) {
+    mkdirSync(join(root, "packages", path, ".."), { recursive: true });
+    writeFileSync(join(root, "packages", path), lines.join("\n"));
   }
-});
-
-test("the determinism check ignores comments, strings and property names", () => {
-  assert.deepEqual(
-    core(
-      '// await the Date\nconst s = "setTimeout(1)"; this.process(x); o.Date; const asyncStorage = 1; { async: true }',
-    ),
-    [],
+  const args = ["lint", "--reporter=github", "--max-diagnostics=none", "packages"];
+  const { stdout } = spawnSync(join(ROOT, "node_modules/.bin/biome"), args, { cwd: root, encoding: "utf8" });
+  const found = [...stdout.matchAll(/file=\S*?packages\/(\S+?),line=(\d+)/g)].map(
+    ([, path, line]) => `${path}:${line}`,
   );
-  assert.deepEqual(core('import { createHash } from "node:crypto";'), []);
-});
-
-test("the determinism check exempts edge files, tests and edge packages", () => {
-  assert.ok(isCore("packages/storage/src/wal/wal.ts"));
-  for (const path of ["wal/wal-thread.ts", "wal/wal-worker.ts", "disk/real-disk.ts", "wal/wal.test.ts"]) {
-    assert.ok(!isCore(`packages/storage/src/${path}`), path);
-  }
-  assert.ok(!isCore("packages/grpc/src/server/server.ts"));
+  assert.deepEqual(new Set(found), new Set(core.flatMap((path) => lines.map((_, i) => `${path}:${i + 1}`))));
 });
 
 test("dependencies have no cycle, and the product does not depend on development packages", () => {

@@ -2,10 +2,9 @@
  * `npm run check -- [NAME...]`: runs all static checks, or the named ones.
  *
  *     types         TypeScript
- *     lint          Biome: format, lint rules, import cycles
+ *     lint          Biome: format, lint rules, import cycles; no clock, promise or I/O in the core
  *     unused        knip: unused files, exports and dependencies; undeclared imports
  *     dependencies  the direction of dependencies between packages
- *     core          the deterministic core uses no clock, promise or I/O
  *     text          no machine paths or registry addresses; the width of comments
  *     references    sections of docs/internals/spec that comments cite
  *     documents     links, anchors and paths in Markdown; every page is in docs/README.md
@@ -16,7 +15,6 @@ import { basename, join } from "node:path";
 import { ROOT } from "@etcd-ts/harness";
 import { fail, readFlags } from "../command.ts";
 import { brokenSteps, upwardImports } from "./architecture.ts";
-import * as core from "./core.ts";
 import * as dependencies from "./dependencies.ts";
 import * as documents from "./documents.ts";
 import * as references from "./references.ts";
@@ -40,7 +38,6 @@ const CHECKS: Record<string, () => string[]> = {
     });
     return dependencies.violations(new Map(graph));
   },
-  core: () => files.filter(({ path }) => core.isCore(path)).flatMap(core.violations),
   text: () => files.flatMap(({ path, text }) => texts.violations(path, text, texts.patterns(ROOT))),
   references() {
     const pages = matching(/^docs\/internals\/spec\//);

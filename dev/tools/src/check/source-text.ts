@@ -1,6 +1,5 @@
 /**
- * The sources of the packages for the checks: paths, imports, and code without comments and
- * strings.
+ * The sources of the packages for the checks: paths, imports, and code without comments.
  */
 import { execFileSync } from "node:child_process";
 import { readFileSync, statSync } from "node:fs";
@@ -52,28 +51,10 @@ export function lineOf(text: string, index: number) {
   return line;
 }
 
-/** Replaces comments by blanks, so that positions do not change. */
-export function blankComments(text: string) {
-  return blank(text, (kind) => kind === "comment");
-}
-
-/** Replaces comments and the contents of strings by blanks. Code inside template strings stays. */
-export function blankCommentsAndStrings(text: string) {
-  return blank(text, () => true);
-}
-
 const TOKEN =
   /\/\/[^\n]*|\/\*[\s\S]*?\*\/|"(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*'|`(?:[^`\\]|\\[\s\S])*`|(?<=[=(,:;!&|?[{}]\s*|return\s+)\/(?![*/])(?:[^/\\\n[]|\\.|\[(?:[^\]\\\n]|\\.)*\])+\/[a-z]*/g;
 
-function blank(text: string, shouldBlank: (kind: "comment" | "string") => boolean) {
-  return text.replace(TOKEN, (token) => {
-    const kind = token.startsWith("//") || token.startsWith("/*") ? "comment" : "string";
-    if (!shouldBlank(kind)) return token;
-    if (!token.startsWith("`")) return spaces(token);
-    return token.replace(/\$\{[^}]*\}|[^$]+|\$/g, (part) => (part.startsWith("${") ? part : spaces(part)));
-  });
-}
-
-function spaces(token: string) {
-  return token.replace(/[^\n]/g, " ");
+/** Replaces comments by blanks, so that positions do not change. */
+export function blankComments(text: string) {
+  return text.replace(TOKEN, (token) => (/^\/[/*]/.test(token) ? token.replace(/[^\n]/g, " ") : token));
 }
