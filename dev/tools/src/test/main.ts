@@ -7,7 +7,7 @@
  *     --watch                run again whenever a source file is saved
  *     --long                 all seeds, crash images and planted bugs instead of a sample
  *     --coverage             line coverage per package, and an HTML report in coverage/
- *     --jobs N               files that run concurrently (default: the number of cores, at most 8)
+ *     --jobs N               concurrent processes (default: the number of cores, at most 8)
  *     --timeout SECONDS      kill a file that reports nothing for this long (default: 600)
  *     --allow-skips PATTERN  fail on every skip whose reason does not match
  *

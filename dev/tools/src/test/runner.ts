@@ -1,18 +1,25 @@
 /**
- * Runs test files with `node:test`, each in its own process, and reports the results: failures in
- * full, every skipped test or suite by name, the slowest files, and `N passed, N failed`.
+ * Runs test files with `node:test`, in child processes (see `batches.ts`), and reports the results:
+ * failures in full, every skipped test or suite by name, the slowest files, and `N passed, N
+ * failed`.
  */
-import { relative } from "node:path";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join, relative } from "node:path";
 import { run } from "node:test";
 import type { TestEvent } from "node:test/reporters";
+import { pathToFileURL } from "node:url";
 import { inspect } from "node:util";
+import { batchesOf } from "./batches.ts";
 
-const SLOWEST_FILES_SHOWN = 10;
+const SLOWEST_SHOWN = 10;
+/** The name of the last test of a batch. It passes only if the process got that far. */
+const END_OF_BATCH = "end of the batch";
 /** Node 20 reports the tests that a name pattern excludes as skipped, with this reason. */
 const FILTERED_OUT = "test name does not match pattern";
 
 export interface RunOptions {
-  /** The number of files that run concurrently. */
+  /** The number of processes that run concurrently. */
   readonly jobs: number;
   /**
    * A file that reports nothing for this long is killed and fails. Its total time is not limited,
@@ -31,23 +38,25 @@ type Result<Type> = Extract<TestEvent, { type: Type }>["data"];
 export async function runFiles(files: readonly string[], options: RunOptions): Promise<boolean> {
   print(`running ${files.length} test files\n`);
   const report = new Report(options.allowedSkips);
-  const queue = files.values();
-  const finished: { file: string; seconds: number }[] = [];
+  const queue = batchesOf(files);
+  const finished: { name: string; seconds: number }[] = [];
   const work = async () => {
-    for (const file of queue) {
+    for (let batch = queue.shift(); batch !== undefined; batch = queue.shift()) {
       const startMs = performance.now();
-      for await (const event of eventsOf(file, options)) print(report.onEvent(event));
-      finished.push({ file, seconds: (performance.now() - startMs) / 1000 });
-      if (process.stdout.isTTY) print(`${finished.length} done`);
+      const [file, ...others] = batch as [string, ...string[]];
+      if (others.length === 0)
+        for await (const event of eventsOf(file, options)) print(report.onEvent(event, file));
+      else if (!(await runBatch(batch, report, options))) queue.push(...batch.map((file) => [file]));
+      const name = `${relative(".", file)}${others.length > 0 ? ` and ${others.length} more` : ""}`;
+      finished.push({ name, seconds: (performance.now() - startMs) / 1000 });
+      if (process.stdout.isTTY) print(`${queue.length} processes to go`);
     }
   };
   await Promise.all(Array.from({ length: options.jobs }, work));
-  if (files.length > SLOWEST_FILES_SHOWN) {
+  if (finished.length > SLOWEST_SHOWN) {
     print("slowest files:\n");
-    for (const { file, seconds } of finished
-      .sort((a, b) => b.seconds - a.seconds)
-      .slice(0, SLOWEST_FILES_SHOWN))
-      print(`${seconds.toFixed(1).padStart(8)} s  ${relative(".", file)}\n`);
+    for (const { name, seconds } of finished.sort((a, b) => b.seconds - a.seconds).slice(0, SLOWEST_SHOWN))
+      print(`${seconds.toFixed(1).padStart(8)} s  ${name}\n`);
   }
   print(report.summary());
   if (options.namePattern === undefined || report.passed + report.failed > 0) return report.failed === 0;
@@ -55,7 +64,48 @@ export async function runFiles(files: readonly string[], options: RunOptions): P
   return false;
 }
 
-/** On a terminal, the text replaces the number of files that are done. */
+/**
+ * Runs files in one process. Returns false if it failed outside of a test, exited or hung. That
+ * counts as one failure, and the caller must run the files separately to get their results.
+ */
+async function runBatch(files: readonly string[], report: Report, options: RunOptions): Promise<boolean> {
+  const directory = mkdtempSync(join(tmpdir(), "test-batch-"));
+  const entry = join(directory, "batch.mjs");
+  const lines = [
+    'import { beforeEach, test } from "node:test";',
+    'import { setImmediate } from "node:timers/promises";',
+    ...files.map((file) => `import ${JSON.stringify(pathToFileURL(file))};`),
+    // Synchronous tests would otherwise report nothing until the last one is done.
+    "beforeEach(() => setImmediate());",
+    `test("${END_OF_BATCH}", () => {});`,
+  ];
+  writeFileSync(entry, lines.join("\n"));
+  const events: TestEvent[] = [];
+  try {
+    for await (const event of eventsOf(entry, options)) events.push(event);
+  } finally {
+    rmSync(directory, { recursive: true });
+  }
+  const isEnd = ({ type, data }: TestEvent) => type === "test:pass" && data.name === END_OF_BATCH;
+  if (events.some(isEnd) && !events.some(({ type, data }) => type === "test:fail" && data.name === entry)) {
+    for (const event of events) if (!isEnd(event)) print(report.onEvent(event, entry));
+    return true;
+  }
+  report.failed++;
+  const messages = events.flatMap(({ type, data }) => {
+    if (type === "test:fail") return `${data.name}: ${describe(data.details.error)}`;
+    return type === "test:stderr" || (type === "test:diagnostic" && /^Error/.test(data.message))
+      ? data.message.trimEnd()
+      : [];
+  });
+  const details = indented([...files, ...messages].join("\n"));
+  print(
+    `FAILED a process with several test files did not end normally; each will run again alone\n${details}\n\n`,
+  );
+  return false;
+}
+
+/** On a terminal, the text replaces the progress message. */
 function print(text: string) {
   if (text !== "") process.stdout.write(process.stdout.isTTY ? `\r\x1b[K${text}` : text);
 }
@@ -72,7 +122,8 @@ async function* eventsOf(
     hang.abort();
   }, idleTimeoutMs);
   try {
-    for await (const event of run({ files: [file], signal: hang.signal, testNamePatterns: namePattern })) {
+    const testNamePatterns = namePattern && [namePattern, new RegExp(`^${END_OF_BATCH}$`)];
+    for await (const event of run({ files: [file], signal: hang.signal, testNamePatterns })) {
       silence.refresh();
       yield event;
     }
@@ -96,23 +147,23 @@ class Report {
   failed = 0;
   passed = 0;
   private readonly skipped: string[] = [];
-  private readonly output = new Map<string | undefined, string>();
+  private readonly output = new Map<string, string>();
   private readonly allowedSkips: RegExp | undefined;
 
   constructor(allowedSkips: RegExp | undefined) {
     this.allowedSkips = allowedSkips;
   }
 
-  /** Returns the text to print. */
-  onEvent({ type, data }: TestEvent) {
+  /** Returns the text to print. `entry` is the main file of the process. */
+  onEvent({ type, data }: TestEvent, entry: string) {
     switch (type) {
       case "test:pass":
         return this.onPass(data);
       case "test:fail":
-        return this.onFail(data);
+        return this.onFail(data, entry);
       case "test:stdout":
       case "test:stderr":
-        this.output.set(data.file, `${this.output.get(data.file) ?? ""}${data.message}`);
+        this.output.set(entry, `${this.output.get(entry) ?? ""}${data.message}`);
         return "";
       default:
         return "";
@@ -141,14 +192,14 @@ class Report {
     return "";
   }
 
-  private onFail(data: Result<"test:fail">) {
+  private onFail(data: Result<"test:fail">, entry: string) {
     const { error } = data.details;
     if ("failureType" in error && error.failureType === "subtestsFailed") return "";
     this.failed++;
-    const output = this.output.get(data.file);
-    this.output.delete(data.file);
-    const place = `${data.file}${data.line ? `:${data.line}` : ""}`;
-    const parts = [`FAILED ${data.name}`, `  in ${place}`, indented(describe(error))];
+    const output = this.output.get(entry);
+    this.output.delete(entry);
+    // `data.line` is a line of the transpiled file. The stack has the lines of the source.
+    const parts = [`FAILED ${data.name}`, `  in ${data.file}`, indented(describe(error))];
     if (output !== undefined) parts.push("  output:", indented(output));
     return `${parts.join("\n")}\n\n`;
   }
