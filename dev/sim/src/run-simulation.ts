@@ -3,7 +3,7 @@
  * At the end it is stopped, and the checkers examine everything. A run depends only on its seed.
  */
 
-import { errorMessage, SeededRandom, setVerifying } from "@etcd-ts/base";
+import { errorMessage, SeededRandom } from "@etcd-ts/base";
 import { NO_END, ONE_KEY } from "@etcd-ts/server";
 import { checkDatabase } from "@etcd-ts/storage";
 import { type DiskOperation, FaultyDisk, type Intercept } from "@etcd-ts/storage/testing";
@@ -58,7 +58,6 @@ const STOPS_AMONG_ENDS = 4;
 const QUIET_MS = 8000;
 
 export function runSimulation(options: SimulationOptions): SimulationResult {
-  setVerifying(true);
   const random = new SeededRandom(options.seed);
   const scheduler = new Scheduler();
   const disk = new FaultyDisk();

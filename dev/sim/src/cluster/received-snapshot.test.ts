@@ -5,7 +5,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom, setVerifying } from "@etcd-ts/base";
+import { SeededRandom } from "@etcd-ts/base";
 import { IS_LONG } from "@etcd-ts/base/testing";
 import { type Member, NO_END } from "@etcd-ts/server";
 import { checkDatabase } from "@etcd-ts/storage";
@@ -50,7 +50,6 @@ class Scene {
   private puts = 0;
 
   constructor(seed: number) {
-    setVerifying(true);
     this.random = new SeededRandom(seed);
     const { scheduler, random, counts, observer } = this;
     this.cluster = new SimulatedCluster({ scheduler, random, plan: PLAN, counts, observer, bug: undefined });

@@ -5,7 +5,7 @@
  */
 
 import { createHash } from "node:crypto";
-import { errorStack, type Random, SeededRandom, setVerifying } from "@etcd-ts/base";
+import { errorStack, type Random, SeededRandom } from "@etcd-ts/base";
 import type { Router } from "@etcd-ts/grpc";
 import { type Member, NO_END, ONE_KEY } from "@etcd-ts/server";
 import { checkDatabase, newestWalSnapshot, readWal } from "@etcd-ts/storage";
@@ -100,7 +100,6 @@ class ClusterRun {
   private readonly faults: string[] = [];
 
   constructor(options: ClusterRunOptions) {
-    setVerifying(true);
     this.options = options;
     this.observer = options.observer ?? new ClusterObserver();
     const random = new SeededRandom(options.seed);

@@ -1,6 +1,6 @@
 /** A cluster on a network without faults that follows a test's script. The checkers observe it. */
 
-import { SeededRandom, setVerifying } from "@etcd-ts/base";
+import { SeededRandom } from "@etcd-ts/base";
 import { checkDurability } from "../checkers/durability.ts";
 import { checkLinearizability } from "../checkers/linearizability.ts";
 import { checkSameUsers, readUsers } from "../checkers/permissions.ts";
@@ -26,7 +26,6 @@ export class ScriptedCluster {
   readonly cluster: SimulatedCluster;
 
   constructor(seed: number, plan: Partial<ClusterPlan>, bug?: PlantedBug) {
-    setVerifying(true);
     const random = new SeededRandom(seed);
     const { scheduler, observer } = this;
     this.cluster = new SimulatedCluster({

@@ -10,7 +10,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { keyString, SeededRandom, setVerifying, utf8Bytes } from "@etcd-ts/base";
+import { keyString, SeededRandom, utf8Bytes } from "@etcd-ts/base";
 import { IS_LONG } from "@etcd-ts/base/testing";
 import fc from "fast-check";
 import type { Database } from "../bbolt/index.ts";
@@ -29,8 +29,6 @@ import {
 import { InlineStorage } from "./inline-storage.ts";
 import { PagedBackend } from "./paged-backend.ts";
 import { encodeRecordKey } from "./record-key.ts";
-
-setVerifying(true);
 
 const PATH = "/data/db";
 const SMALL: readonly BucketName[] = ["lease", "meta", "members"];
