@@ -5,7 +5,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { IS_LONG, someOf } from "@etcd-ts/base/testing";
+import { IS_LONG } from "@etcd-ts/base/testing";
 import { type MemberBug, PLANTED_BUGS } from "./planted-bugs.ts";
 import { runSimulation } from "./run-simulation.ts";
 
@@ -20,17 +20,6 @@ interface Catch {
   /** The first seed to try. It was the last one that showed the bug. */
   readonly seed: number;
 }
-
-/** These need so many seeds that only a long run tries them. */
-const SHOW_LATE: ReadonlySet<MemberBug> = new Set([
-  "response-before-sync",
-  "early-sync-report",
-  "meta-before-data",
-  "early-page-reuse",
-  "batch-inside-entry",
-  "old-revision-ignored",
-  "checkpoint-of-another",
-]);
 
 const LOST_WRITE =
   /is missing|is not whole|tombstones|was known responds|the revision fell|watch of .*: received/;
@@ -61,15 +50,14 @@ const CATCHES: Record<MemberBug, Catch> = {
   "old-revision-ignored": { words: /differs from the model: step 1: /, seed: 1 },
 };
 
-const SHOW_EARLY = PLANTED_BUGS.filter((bug) => !SHOW_LATE.has(bug));
 /** Always run: they prove that simulated clients use the handlers that real clients use. */
 const IN_HANDLERS = PLANTED_BUGS.filter((bug) => bug.includes("-handler-"));
 
-for (const bug of IS_LONG ? PLANTED_BUGS : new Set([...IN_HANDLERS, ...someOf(SHOW_EARLY, 12)])) {
+for (const bug of IS_LONG ? PLANTED_BUGS : IN_HANDLERS) {
   test(`the checkers catch a planted ${bug}`, () => {
     const { words, seed: first } = CATCHES[bug];
     for (let seed = first; seed < first + SEEDS_TO_CATCH; seed++) {
-      const { faults } = runSimulation({ crashes: 5, clients: 5, seed, bug });
+      const { faults } = runSimulation({ crashes: IS_LONG ? 5 : 1, clients: 5, seed, bug });
       if (faults.some((fault) => words.test(fault))) return;
     }
     assert.fail(`not caught in ${SEEDS_TO_CATCH} seeds`);

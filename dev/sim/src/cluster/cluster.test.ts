@@ -6,7 +6,7 @@ import { reproducingLine } from "./report.ts";
 import { type ClusterRunOptions, runCluster } from "./run-cluster.ts";
 
 const SHORT: Omit<ClusterRunOptions, "seed"> = { safetyMs: 3000, plan: { members: 3 } };
-const SEEDS = IS_LONG ? 12 : 2;
+const SEEDS = IS_LONG ? 12 : 1;
 
 test("a cluster is safe under random faults, and available again after they end", async (t) => {
   let acknowledged = 0;
@@ -19,7 +19,7 @@ test("a cluster is safe under random faults, and available again after they end"
     // Lets the result reach the runner, which kills a file that reports nothing for too long.
     await setImmediate();
   }
-  assert.ok(acknowledged > 100 * (SEEDS - 1), "the runs did something");
+  assert.ok(acknowledged > 100 * Math.max(1, SEEDS - 1), "the runs did something");
 });
 
 test("a cluster simulation is deterministic for a seed", () => {

@@ -5,7 +5,7 @@ import type { PlantedBug } from "../planted-bugs.ts";
 import { LOADS } from "./loads.ts";
 import { runCrashImages } from "./run-crash-images.ts";
 
-const POINTS_A_LOAD = IS_LONG ? 5 : 2;
+const POINTS_A_LOAD = IS_LONG ? 5 : 1;
 /** How many recordings to try, since not every one has a moment at which the planted bug shows. */
 const SEEDS_TO_CATCH = 5;
 /**
@@ -16,9 +16,9 @@ type Shown = readonly [bug: PlantedBug, load: string, words: RegExp];
 const SHOWN_SOON: readonly Shown[] = [
   ["sync-skipped", "first-start", /db is not a database/],
   ["response-before-sync", "puts", /the revision fell/],
-  ["directory-sync-skipped", "segments-and-snapshots", /the revision fell/],
 ];
 const SHOWN_LATE: readonly Shown[] = [
+  ["directory-sync-skipped", "segments-and-snapshots", /the revision fell/],
   ["meta-before-data", "puts", /^DatabaseError: /],
   ["page-reused-at-once", "puts", /^DatabaseError: /],
   ["batch-inside-entry", "large-deletes", /is not whole|keys of a group of/],

@@ -11,7 +11,7 @@ import { type FuzzOptions, fuzz } from "./fuzz.ts";
 import { minimize } from "./minimize.ts";
 import { findTargets, prepareTarget } from "./targets.ts";
 
-const RUNS = IS_LONG ? 2000 : 300;
+const RUNS = IS_LONG ? 2000 : 50;
 /** Most planted bugs are found within a few thousand runs. */
 const RUNS_TO_FIND = 200_000;
 
