@@ -112,7 +112,8 @@ function run(sources: string | string[], options: Partial<RunOptions> = {}, exte
       console.log("result: " + await runFiles(${inspect(files)}, options));`,
     );
     const { NODE_TEST_CONTEXT: _, ...env } = process.env;
-    return spawnSync(process.execPath, [...process.execArgv, script], { env, encoding: "utf8" }).stdout;
+    const flags = process.execArgv.filter((flag) => !flag.startsWith("--test-name-pattern"));
+    return spawnSync(process.execPath, [...flags, script], { env, encoding: "utf8" }).stdout;
   } finally {
     rmSync(root, { recursive: true });
   }
