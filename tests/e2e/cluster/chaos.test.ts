@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { ours, ROOT, runCommand, withoutSandbox, scratch } from "@etcd-ts/harness";
+import { ours, ROOT, runCommand, scratch, withoutSandbox } from "@etcd-ts/harness";
 
 const skip = withoutSandbox();
 const CHAOS = [...process.execArgv, join(ROOT, "dev/chaos/src/main.ts"), "--minutes=0", "--seed=1"];

@@ -13,9 +13,9 @@ import {
   ROOT,
   runCommand,
   ServerProcess,
+  scratch,
   upstream,
   withoutUpstream,
-  scratch,
 } from "@etcd-ts/harness";
 
 const AS_PID_1 = ["--pid", "--fork", "--kill-child"];

@@ -7,7 +7,7 @@ import assert from "node:assert/strict";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { Member, ours, ROOT, upstream, withoutUpstream, scratch } from "@etcd-ts/harness";
+import { Member, ours, ROOT, scratch, upstream, withoutUpstream } from "@etcd-ts/harness";
 import { TestAuthority } from "@etcd-ts/transport/testing";
 import { MATRIX_FLAGS, PermissionMatrix } from "./permission-matrix.ts";
 

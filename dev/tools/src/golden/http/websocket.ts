@@ -3,9 +3,9 @@
  * out, frames in.
  */
 
-import { until } from "@etcd-ts/harness";
 import { createHash, randomBytes } from "node:crypto";
 import net from "node:net";
+import { until } from "@etcd-ts/harness";
 import type { Headers } from "./http.ts";
 
 const TEXT = 1;
