@@ -11,13 +11,15 @@ import {
   selectDescriptorTable,
   shareDescriptor,
 } from "./real-shared-descriptors.ts";
+import { standalone } from "./testing/standalone.ts";
 
 if (isMainThread) {
   test("a thread that is terminated amid system calls neither aborts nor leaks", async () => {
+    const program = await standalone(import.meta.url);
     const counts = new Set<number>();
     for (let round = 0; round < 20; round++) {
       const [gate, table] = [createNativeGate(), createDescriptorTable()];
-      const worker = new Worker(new URL(import.meta.url), { workerData: { gate, table, round } });
+      const worker = new Worker(program, { execArgv: [], workerData: { gate, table, round } });
       await once(worker, "message");
       closeNativeGate(gate);
       await worker.terminate();

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { test } from "node:test";
-import { fileURLToPath } from "node:url";
 import { isMainThread, parentPort } from "node:worker_threads";
 import { isWritable } from "./real-system-calls.ts";
 import { startThread } from "./real-thread.ts";
+import { standalone } from "./testing/standalone.ts";
 
 const EXIT_CODE = 3;
 const THREADS = 4;
@@ -21,14 +21,10 @@ if (!isMainThread) {
   // The log is flushed like this.
   process.on("exit", () => isWritable(2));
 } else {
-  test("a process keeps its exit code while its threads load or call native code", () => {
+  test("a process keeps its exit code while its threads load or call native code", async () => {
+    const program = await standalone(import.meta.url);
     for (let round = 0; round < 3 * THREADS; round++) {
-      const words = [
-        ...process.execArgv,
-        fileURLToPath(import.meta.url),
-        "exit",
-        String(1 + (round % THREADS)),
-      ];
+      const words = [program, "exit", String(1 + (round % THREADS))];
       const { status, stderr } = spawnSync(process.execPath, words, { encoding: "utf8" });
       assert.deepEqual({ status, stderr }, { status: EXIT_CODE, stderr: "" });
     }

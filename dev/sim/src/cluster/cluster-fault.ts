@@ -3,7 +3,7 @@
  * others.
  */
 
-import { Entry, type Message, MessageType } from "@etcd-ts/proto";
+import { Entry, type HardState, type Message, MessageType } from "@etcd-ts/proto";
 import type { Member } from "@etcd-ts/server";
 import type { PlantedBug } from "../planted-bugs.ts";
 
@@ -12,6 +12,7 @@ const SKIPPED_EVERY = 40;
 /** Private parts of a member's raft driver that a planted bug changes. */
 interface DriverParts {
   readonly node: { readonly raft: RaftParts };
+  readonly appends: { loggedState: HardState; onHardStateLogged(state: HardState): void };
 }
 
 interface RaftParts {
@@ -24,7 +25,7 @@ interface RaftParts {
 
 export function plantInClusterMember(bug: PlantedBug | undefined, name: string, member: Member): void {
   const { core } = member;
-  const { node } = core.raft as unknown as DriverParts;
+  const { node, appends } = core.raft as unknown as DriverParts;
   const { raft } = node;
   switch (bug) {
     case "votes-twice": {
@@ -35,6 +36,12 @@ export function plantInClusterMember(bug: PlantedBug | undefined, name: string, 
           raft.lead = 0n;
         }
         return step.call(raft, message);
+      };
+      // Otherwise an assertion would stop the member before the checker can be tested.
+      const { onHardStateLogged } = appends;
+      appends.onHardStateLogged = (state) => {
+        appends.loggedState = { ...appends.loggedState, vote: 0n };
+        onHardStateLogged.call(appends, state);
       };
       return;
     }

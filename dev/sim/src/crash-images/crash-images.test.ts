@@ -5,7 +5,7 @@ import type { PlantedBug } from "../planted-bugs.ts";
 import { LOADS } from "./loads.ts";
 import { runCrashImages } from "./run-crash-images.ts";
 
-const POINTS_A_LOAD = IS_LONG ? 5 : 1;
+const POINTS_A_LOAD = IS_LONG ? 5 : 2;
 /** How many recordings to try, since not every one has a moment at which the planted bug shows. */
 const SEEDS_TO_CATCH = 5;
 /**
