@@ -6,7 +6,7 @@
 import { type ByteBudget, errorMessage } from "@etcd-ts/base";
 import type { CallOptions, HttpGet, RpcClient } from "@etcd-ts/client";
 import { PROBE_PATH } from "@etcd-ts/doctor";
-import { type Call, Router, type StreamCall } from "@etcd-ts/grpc";
+import { type Call, ResponsePipe, Router, type StreamCall } from "@etcd-ts/grpc";
 import { type Exchange, type Handler, NO_SNIFF, PLAIN_TEXT, respondWithError } from "@etcd-ts/http";
 import { Gateway } from "@etcd-ts/json-gateway";
 import { Code, ERRORS, EtcdError, type Method, statusOf } from "@etcd-ts/proto";
@@ -43,7 +43,7 @@ export function relay({ client, httpGet, methods, budget, resolve, onUnexpected 
     throw new EtcdError({ code: Code.FailedPrecondition, message: "the console does not relay to this URL" });
   }
 
-  function forward(call: Call, { signal }: AbortController, send: (options: CallOptions) => Promise<void>) {
+  function forward(call: Call, signal: AbortSignal, send: (options: CallOptions) => Promise<void>) {
     route(call.metadata.get("member"), call.metadata.get("authorization"))
       .then((options) => {
         if (call.metadata.has("hasleader")) options.metadata.hasleader = "true";
@@ -58,12 +58,8 @@ export function relay({ client, httpGet, methods, budget, resolve, onUnexpected 
 
   /** The page sends one request on each stream. */
   function forwardStream(method: Method<object>, call: StreamCall) {
-    const controller = new AbortController();
-    let wake = () => {};
-    const onCancel = () => {
-      controller.abort();
-      wake();
-    };
+    const pipe = new ResponsePipe(call);
+    const { onCancel, onDrain } = pipe;
     // Pausing the call instead would hide the end of its request, and that of its connection.
     let hasRequest = false;
     const onMessage = (request: Uint8Array) => {
@@ -72,20 +68,16 @@ export function relay({ client, httpGet, methods, budget, resolve, onUnexpected 
         return call.fail(Code.InvalidArgument, "the console relays one request on each stream");
       }
       hasRequest = true;
-      forward(call, controller, async (options) => {
+      forward(call, pipe.signal, async (options) => {
         const stream = client.stream(method, options);
         stream.send(method.request.decode(request));
         if (method.name !== "Watch") stream.end();
-        for await (const response of stream) {
-          if (call.send(method.response.encode(response))) continue;
-          await new Promise<void>((resume) => {
-            wake = resume;
-          });
-        }
-        call.end();
+        await pipe
+          .send(stream, (response) => method.response.encode(response))
+          .finally(() => stream.cancel());
       });
     };
-    return { onMessage, onCancel, onDrain: () => wake(), onHalfClose() {} };
+    return { onMessage, onCancel, onDrain, onHalfClose() {} };
   }
 
   let pagesInFlight = 0;
@@ -118,7 +110,7 @@ export function relay({ client, httpGet, methods, budget, resolve, onUnexpected 
         (call, bytes) => {
           const controller = new AbortController();
           call.data = controller;
-          forward(call, controller, async (options) =>
+          forward(call, controller.signal, async (options) =>
             call.respond(
               method.response.encode(await client.invoke(method, method.request.decode(bytes), options)),
             ),

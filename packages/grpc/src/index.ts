@@ -17,5 +17,6 @@ export { GRPC_LIMITS } from "./limits.ts";
 export { timeoutToMs } from "./message/timeout.ts";
 export { DEFAULT_SERVER_OPTIONS, GrpcServer, SocketPeer } from "./server/grpc-server.ts";
 export * from "./server/local-call.ts";
+export { ResponsePipe } from "./server/response-pipe.ts";
 export { Router, type RouterOptions, type UnaryCancelHandler } from "./server/router.ts";
 export * from "./server/types.ts";

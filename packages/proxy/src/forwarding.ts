@@ -6,7 +6,7 @@
 
 import { EMPTY_BYTES } from "@etcd-ts/base";
 import type { RpcClient } from "@etcd-ts/client";
-import type { Router, StreamCall, UnaryCall } from "@etcd-ts/grpc";
+import { ResponsePipe, type Router, type StreamCall, type UnaryCall } from "@etcd-ts/grpc";
 import { Code, type Codec, ERRORS, EtcdError, KVService, type Method, services } from "@etcd-ts/proto";
 import { BalancedCall, type Balancer } from "./balancer.ts";
 import { callerOf, type Forward, failCall } from "./caller.ts";
@@ -18,8 +18,6 @@ const { range, rangeStream } = KVService.methods;
 
 /** These methods can change the result of a read, but their requests do not say of which. */
 const CLEARS_CACHE = /^(Compact|LeaseRevoke|AuthEnable|Lock|Unlock|Campaign|Proclaim|Resign)$/;
-/** Counted against a client's memory budget: what the client library buffers for a stream. */
-const STREAM_BUFFER_BYTES = 2 * 1024 * 1024;
 
 const BYTES: Codec<Uint8Array> = {
   typeName: "bytes",
@@ -60,22 +58,9 @@ export class Forwarder {
         );
       if (method.kind !== "serverStream") continue;
       router.addServerStream(method.path, (call, request) => {
-        const controller = new AbortController();
-        let wake = () => {};
-        const drained = () =>
-          new Promise<void>((resolve) => {
-            wake = resolve;
-          });
-        this.forwardStream(method, call, request, controller.signal, drained).catch((error) =>
-          failCall(call, error),
-        );
-        return {
-          onDrain: () => wake(),
-          onCancel() {
-            controller.abort();
-            wake();
-          },
-        };
+        const pipe = new ResponsePipe(call);
+        this.forwardStream(method, call, request, pipe).catch((error) => failCall(call, error));
+        return pipe;
       });
     }
   }
@@ -116,8 +101,7 @@ export class Forwarder {
     method: Method,
     call: StreamCall,
     bytes: Uint8Array,
-    signal: AbortSignal,
-    drained: () => Promise<void>,
+    pipe: ResponsePipe,
   ): Promise<void> {
     const { client, namespace, ordering } = this.parts;
     const read = method === rangeStream && (namespace || ordering) && range.request.decode(bytes);
@@ -127,19 +111,12 @@ export class Forwarder {
     const request = read || method.request.decode(bytes);
     const stream = client.stream(
       { ...method, response: BYTES },
-      { metadata: callerOf(call).metadata, signal },
+      { metadata: callerOf(call).metadata, signal: pipe.signal },
     );
     try {
       stream.send(request as object); // Every decoded message is an object.
       stream.end();
-      for await (const response of stream) {
-        if (call.send(read ? this.rewriteChunk(response) : response)) continue;
-        call.hold(STREAM_BUFFER_BYTES);
-        if (call.finished) return;
-        await drained();
-        call.hold(-STREAM_BUFFER_BYTES);
-      }
-      call.end();
+      await pipe.send(stream, (response) => (read ? this.rewriteChunk(response) : response));
     } finally {
       stream.cancel();
     }
