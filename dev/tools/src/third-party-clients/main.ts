@@ -1,8 +1,8 @@
 /**
- * `scripts/run dev/tools/src/clients/main.ts [SUITE...]`: installs test suites that others wrote
- * for upstream, and runs them against upstream and this server, each with an empty directory.
- * Prints a table and updates docs/reference/compatibility.md. Exits with 1 if a test passes only
- * with upstream.
+ * `scripts/run dev/tools/src/third-party-clients/main.ts [SUITE...]`: installs test suites that
+ * others wrote for upstream, and runs them against upstream and this server, each with an empty
+ * directory. Prints a table and updates docs/reference/compatibility.md. Exits with 1 if a test
+ * passes only with upstream.
  */
 
 import { spawn } from "node:child_process";
@@ -29,7 +29,7 @@ const words = process.argv.slice(2);
 const chosen = SUITES.filter(({ name }) => words.length === 0 || words.includes(name));
 if (chosen.length === 0 || chosen.length < words.length)
   fail(
-    `usage: scripts/run dev/tools/src/clients/main.ts [SUITE...]\nsuites: ${SUITES.map(({ name }) => name).join(" ")}`,
+    `usage: scripts/run dev/tools/src/third-party-clients/main.ts [SUITE...]\nsuites: ${SUITES.map(({ name }) => name).join(" ")}`,
   );
 if (!existsSync(programs[0]!.program)) fail("upstream's etcd is not installed (npm run upstream)");
 

@@ -10,7 +10,7 @@ import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node
 import { join } from "node:path";
 import { ROOT } from "@etcd-ts/harness";
 
-const HERE = join(ROOT, "dev/tools/clients");
+const HERE = join(ROOT, "dev/tools/third-party-clients");
 
 const PYTHON_TOOLS = [
   "pytest==9.0.3",
