@@ -2,18 +2,11 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { get } from "node:http";
-import { type TestContext, test } from "node:test";
+import { test } from "node:test";
 import { connect } from "node:tls";
-import { Member, type MemberOptions, ours } from "@etcd-ts/harness";
+import { Member, ours, until } from "@etcd-ts/harness";
 
 const YEAR_MS = 365.25 * 24 * 3600 * 1000;
-
-async function start(t: TestContext, options: Partial<MemberOptions>): Promise<Member> {
-  const member = await Member.create({ program: ours("etcd"), ...options });
-  t.after(() => member.dispose());
-  await member.start();
-  return member;
-}
 
 async function call({ clientUrl }: Member, method: "put" | "range", fields = {}): Promise<string> {
   const body = JSON.stringify({ key: "aw==", ...fields });
@@ -23,11 +16,8 @@ async function call({ clientUrl }: Member, method: "put" | "range", fields = {})
 test("--backend-batch-limit commits the backend before the batch interval ends", async (t) => {
   // Not a literal flag, because this test does not show the effect of the interval.
   const env = { ETCD_BACKEND_BATCH_INTERVAL: "1h" };
-  const member = await start(t, { env, flags: ["--backend-batch-limit=5"] });
-  const commits = async () => {
-    const metrics = await (await fetch(`${member.clientUrl}/metrics`)).text();
-    return Number(/^etcd_disk_backend_commit_duration_seconds_count (\d+)$/m.exec(metrics)![1]);
-  };
+  const member = await Member.startIn(t, { program: ours("etcd"), env, flags: ["--backend-batch-limit=5"] });
+  const commits = () => member.metric("etcd_disk_backend_commit_duration_seconds_count");
   const before = await commits();
   for (let puts = 0; (await commits()) < before + 3; puts++) {
     assert.ok(puts < 2000, "the backend did not commit");
@@ -44,7 +34,7 @@ test("flags of certificates, ciphers, hosts, elections and compaction take effec
     "--pre-vote=false",
     "--auto-compaction-retention=100ms",
   ];
-  const member = await start(t, { peerScheme: "https", flags });
+  const member = await Member.startIn(t, { program: ours("etcd"), peerScheme: "https", flags });
   const port = Number(new URL(member.peerUrl).port);
   const socket = connect({ host: "127.0.0.1", port, maxVersion: "TLSv1.2", rejectUnauthorized: false });
   await once(socket, "secureConnect");
@@ -62,6 +52,8 @@ test("flags of certificates, ciphers, hosts, elections and compaction take effec
   assert.match(member.log, /became candidate/);
   assert.doesNotMatch(member.log, /became pre-candidate/);
 
-  do await call(member, "put");
-  while (!(await call(member, "range", { revision: 2 })).includes("has been compacted"));
+  await until(async () => {
+    await call(member, "put");
+    return (await call(member, "range", { revision: 2 })).includes("has been compacted");
+  });
 });

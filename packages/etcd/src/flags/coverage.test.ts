@@ -26,4 +26,6 @@ test("a test counts for a flag only if it sets the flag", () => {
   assert.equal(testOf("SetMemberLocalAddr", file), file);
   assert.match(testOf("max-txn-ops", file)!, /^tests\//);
   assert.equal(testOf("initial-advertise", file), undefined);
+  const namesItInAMessage = "tests/integration/library.test.ts";
+  assert.notEqual(testOf("max-wals", namesItInAMessage), namesItInAMessage);
 });

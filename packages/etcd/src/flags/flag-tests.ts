@@ -31,7 +31,8 @@ export function testOf(name: string, preferred: string | undefined): string | un
 
 function sets(source: string, name: string): boolean {
   if (/^[A-Z]/.test(name)) return new RegExp(`\\b${name}=`).test(source);
-  if (new RegExp(`--${name}(?![\\w-])`).test(source)) return true;
+  // The quote makes it an argument, not a part of an expected message or of a shell script.
+  if (new RegExp(`['"\`]--${name}["\`=]`).test(source)) return true;
   // A helper can add a prefix, as in `clientTls("--discovery-")`.
   const [, prefix, rest] = /^(\w+-)(.*)/.exec(name) ?? [];
   return source.includes(`("--${prefix}")`) && source.includes(`\`${rest}=`);
