@@ -43,7 +43,11 @@ function runInNamespaces(): number {
   const directory = mkdtempSync(join(tmpdir(), "etcd-chaos-"));
   const namespaces = ["--net", "--mount", "--pid", "--mount-proc", "--kill-child"];
   const env = { ...process.env, ETCD_CHAOS_DIRECTORY: directory };
-  const { status } = spawnSync("unshare", [...namespaces, ...process.argv], { stdio: "inherit", env });
+  const { status } = spawnSync(
+    "unshare",
+    [...namespaces, process.execPath, ...process.execArgv, ...process.argv.slice(1)],
+    { stdio: "inherit", env },
+  );
   if (status === 0) rmSync(directory, { recursive: true });
   else print(`The members' logs are in ${directory}`);
   return status ?? 1;
