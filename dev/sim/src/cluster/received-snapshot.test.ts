@@ -147,7 +147,7 @@ test("a member serves reads and watches while it installs a snapshot", () => {
 });
 
 test("snapshot installation survives a power failure between any two disk operations", () => {
-  const stride = IS_LONG ? 1 : 20;
+  const stride = IS_LONG ? 1 : 5;
   let cuts = 0;
   // The number of changes depends on the seed, so not every later power cut happens.
   for (let changes = 0; changes < 40; changes += stride) {

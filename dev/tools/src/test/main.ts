@@ -12,7 +12,7 @@
  *     --allow-skips PATTERN  fail on every skip whose reason does not match
  *
  * Other options, such as --inspect-brk or --cpu-prof, go to Node. The files then run one at a time,
- * with Node's own report.
+ * with Node's own report, which also passes if --name matches no test.
  */
 import { spawnSync } from "node:child_process";
 import { watch } from "node:fs";
@@ -56,6 +56,8 @@ const options = {
   ...(values.name !== undefined && { namePattern: new RegExp(values.name) }),
 };
 if (values.coverage && values.e2e) fail("--coverage measures only the tests of `npm test`");
+const needsRunner = args.find((word) => /^--(coverage|jobs|timeout|allow-skips)\b/.test(word));
+if (needsRunner && nodeOptions.length > 0) fail(`${needsRunner} cannot be combined with ${nodeOptions[0]}`);
 if (values.long) process.env.ETCD_TS_LONG = "1";
 
 const paths = ["packages", "dev", "tests"].flatMap((name) => sources(join(ROOT, name), /\.tsx?$/));

@@ -1,4 +1,4 @@
-/** The optional features of a server. The code of each is imported only if it is enabled. */
+/** The optional features of a server. One that has a flag is imported only if it is set. */
 
 import type { Config } from "../config/config.ts";
 import type { Attach, AttachContext, Feature, LoadContext } from "./feature.ts";
