@@ -7,7 +7,7 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { concatBytes, keyBytes, keyString } from "@etcd-ts/base";
-import { Cluster, type Member, ours, upstreamOf } from "@etcd-ts/harness";
+import { Cluster, type Member, ours, until, upstreamOf } from "@etcd-ts/harness";
 import { AuthService, bytesField, decodeKeyValue, KVService, type Method, varintField } from "@etcd-ts/proto";
 import { ComparedServer } from "./differential-server.ts";
 
@@ -68,6 +68,10 @@ for (const minor of ["3.5", "3.6", "3.7"] as const) {
     const cluster = await Cluster.createIn(t, 2, { program: ours("etcd"), flags });
     const [member, peer] = [cluster.members[0]!, cluster.members[1]!];
     await Promise.all([member.start(), peer.start(program)]);
+    // Lowering the storage version makes a raft snapshot, which an older database cannot precede.
+    await until(async () =>
+      (await (await fetch(`${member.clientUrl}/version`)).text()).includes(`"storage":"${minor}.0"`),
+    );
     await member.stop();
     const databasePath = join(member.dataDir, "member", "snap", "db");
     const emptyDatabase = readFileSync(databasePath);
