@@ -32,6 +32,7 @@ export {
 } from "./metric-family.ts";
 export * from "./parse-result.ts";
 export * from "./random.ts";
+export * from "./real-activity.ts";
 export { ClientIdMap } from "./real-client-id-map.ts";
 export { ensureDirectory } from "./real-directory.ts";
 export * from "./real-garbage.ts";

@@ -21,6 +21,8 @@ const FILE_LOCK_BYTES = 32;
 /** `F_DUPFD_CLOEXEC`. */
 const DUPLICATE_ON_LINUX = 1030;
 const DUPLICATE_ON_MACOS = 67;
+/** `CLOCK_THREAD_CPUTIME_ID`. */
+const THREAD_CLOCK = process.platform === "linux" ? 3 : 16;
 const POLL_WRITABLE = 4;
 const UNIX_SOCKETS = 1;
 const DATAGRAMS = 2;
@@ -58,6 +60,7 @@ interface Calls {
   ) => number;
   readonly mallocTrim: ((padBytes: number) => number) | undefined;
   readonly mallopt: ((option: number, value: number) => number) | undefined;
+  readonly clockGettime: (clock: number, time: BigInt64Array) => number;
   readonly close: (descriptor: number) => number;
   readonly setsockopt: (
     descriptor: number,
@@ -69,6 +72,7 @@ interface Calls {
 }
 
 let loaded: Calls | undefined;
+const timespec = new BigInt64Array(2);
 
 /** `flock(2)`. Returns false if another open file has the lock. */
 export function tryFlock(descriptor: number, kind: "exclusive" | "shared"): boolean {
@@ -128,6 +132,14 @@ export function setSocketOption(descriptor: number, level: number, name: number,
   mustSucceed("setsockopt", calls().setsockopt(descriptor, level, name, bytes, bytes.length));
 }
 
+/**
+ * The CPU time of the calling thread, in milliseconds. Node 20 reports only that of the process.
+ */
+export function threadCpuMs(): number {
+  mustSucceed("clock_gettime", calls().clockGettime(THREAD_CLOCK, timespec));
+  return Number(timespec[0]) * 1000 + Number(timespec[1]) / 1e6;
+}
+
 /** Returns the free pages of glibc's allocator to the system. Does nothing without glibc. */
 export function trimAllocator(): void {
   calls().mallocTrim?.(0);
@@ -177,6 +189,7 @@ function load(): Calls {
     sendto: declare(
       "long sendto(int descriptor, void *message, size_t bytes, int flags, void *address, int size)",
     ),
+    clockGettime: declare("int clock_gettime(int clock, void *time)"),
     close: declare("int close(int descriptor)"),
     setsockopt: declare("int setsockopt(int descriptor, int level, int name, void *value, int bytes)"),
   };

@@ -3,7 +3,7 @@
  * it reaches other members. The relay forwards the caller's token, and the members authorize.
  */
 
-import { type ByteBudget, errorMessage } from "@etcd-ts/base";
+import { type ByteBudget, errorMessage, withActivity } from "@etcd-ts/base";
 import type { CallOptions, HttpGet, RpcClient } from "@etcd-ts/client";
 import { PROBE_PATH } from "@etcd-ts/doctor";
 import { type Call, ResponsePipe, Router, type StreamCall } from "@etcd-ts/grpc";
@@ -47,7 +47,7 @@ export function relay({ client, httpGet, methods, budget, resolve, onUnexpected 
     route(call.metadata.get("member"), call.metadata.get("authorization"))
       .then((options) => {
         if (call.metadata.has("hasleader")) options.metadata.hasleader = "true";
-        return send({ ...options, signal });
+        return withActivity(call, () => send({ ...options, signal }));
       })
       .catch((error) => {
         // A client from another bundle has its own error classes.
@@ -73,7 +73,7 @@ export function relay({ client, httpGet, methods, budget, resolve, onUnexpected 
         stream.send(method.request.decode(request));
         if (method.name !== "Watch") stream.end();
         await pipe
-          .send(stream, (response) => method.response.encode(response))
+          .send(stream, (response) => withActivity(call, () => method.response.encode(response)))
           .finally(() => stream.cancel());
       });
     };
@@ -110,11 +110,10 @@ export function relay({ client, httpGet, methods, budget, resolve, onUnexpected 
         (call, bytes) => {
           const controller = new AbortController();
           call.data = controller;
-          forward(call, controller.signal, async (options) =>
-            call.respond(
-              method.response.encode(await client.invoke(method, method.request.decode(bytes), options)),
-            ),
-          );
+          forward(call, controller.signal, async (options) => {
+            const response = await client.invoke(method, method.request.decode(bytes), options);
+            withActivity(call, () => call.respond(method.response.encode(response)));
+          });
         },
         ({ data }) => data instanceof AbortController && data.abort(),
       );

@@ -133,7 +133,7 @@ export const AVAILABILITY_RULES = {
         evidence: `${name} has seen ${isAcute ? latest : total} changes in ${duration(isAcute ? intervalMs : now.uptimeMs)}.`,
         consequence: "Requests stall or fail during each election.",
         fix: [
-          "# Resolve disk, CPU and network findings first. Otherwise raise, on all members:",
+          "# Resolve stall, disk, CPU and network findings first. Otherwise raise, on all members:",
           "etcd --heartbeat-interval=MILLISECONDS --election-timeout=MILLISECONDS",
         ],
       };

@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { diagnose, FINDING_IDS, Metrics, type Observation } from "./index.ts";
-import { FSYNC } from "./latency-rules.ts";
+import { FSYNC, ROUND_TRIP } from "./latency-rules.ts";
 
 const DAY_MS = 86_400_000;
 const NOW_MS = 1000 * DAY_MS;
@@ -19,7 +19,9 @@ interface Scene extends Partial<Observation> {
 }
 
 /** The findings for one member with these metrics. */
-function examine({ before = "", after = before, responseMs = [1], lateMs = 0, ...rest }: Scene) {
+const examine = (scene: Scene) => reportOf(scene).findings;
+
+function reportOf({ before = "", after = before, responseMs = [1], lateMs = 0, ...rest }: Scene) {
   const sample = (text: string, atMs: number) => ({
     id: "1",
     atMs,
@@ -29,8 +31,7 @@ function examine({ before = "", after = before, responseMs = [1], lateMs = 0, ..
   const endpoints = [
     { endpoint: "e", before: sample(before, NOW_MS - 5000), after: sample(after, NOW_MS), probes },
   ];
-  return diagnose({ atMs: NOW_MS, members: [], endpoints, hashes: "none", certificates: [], ...rest })
-    .findings;
+  return diagnose({ atMs: NOW_MS, members: [], endpoints, hashes: "none", certificates: [], ...rest });
 }
 
 const findings = (scene: Scene) =>
@@ -65,6 +66,63 @@ test("CPU starvation is not confused with a slow disk, with network latency or w
   assert.equal(findings({ responseMs: [300, 301, 305, 310] }), "");
   assert.equal(findings({ responseMs: [1, 1, 1, 1, 900] }), "");
   assert.equal(findings({ responseMs: [1, 30, 60, 90], lateMs: 40 }), "");
+});
+
+function stalls(cause: string, seconds: number, cpuSeconds: number): string {
+  return Object.entries({ stalls: 2, stall_seconds: seconds, stall_cpu_seconds: cpuSeconds })
+    .map(([name, value]) => `etcd_server_${name}_total{cause="${cause}"} ${value}\n`)
+    .join("");
+}
+
+test("a stall of the event loop is told from CPU starvation and from a slow disk", () => {
+  const late = [1, 300, 600, 900];
+  const commits = syncs(0, 0, 9).replaceAll(FSYNC, "etcd_disk_backend_commit_duration_seconds");
+  const stalled = reportOf({ responseMs: late, after: stalls("request", 2, 1.9) + commits });
+  assert.deepEqual(
+    stalled.findings.map(({ id }) => id),
+    ["event-loop-stall"],
+  );
+  assert.match(stalled.findings[0]!.evidence, /2s and used 1.9s of CPU time, mostly for requests of its/);
+  assert.ok(!stalled.passed.includes("slow-disk") && !stalled.passed.includes("cpu-starvation"));
+  assert.equal(findings({ after: commits }), "slow-disk");
+  assert.equal(findings({ after: stalls("request", 2, 1.9) + syncs(0, 0, 9) }), "event-loop-stall,slow-disk");
+  assert.equal(findings({ responseMs: late, after: stalls("not-running", 4, 0.1) }), "cpu-starvation");
+  assert.equal(
+    findings({ responseMs: late, after: stalls("request", 4, 0.6) }),
+    "event-loop-stall,cpu-starvation",
+  );
+});
+
+test("a stall of the event loop is not reported as a slow network", () => {
+  const endpoint = (id: string, to: string, more: string) => {
+    const trips = `${ROUND_TRIP}_count{To="${to}"} 1\n${ROUND_TRIP}_sum{To="${to}"} 1\n`;
+    const sample = (text: string) => ({
+      id,
+      atMs: NOW_MS,
+      metrics: Metrics.parse(`etcd_server_has_leader 1\n${peers("active", to)}${text}`),
+    });
+    return { endpoint: id, before: sample(""), after: sample(trips + more), probes: [] };
+  };
+  const withStalls = (text: string) =>
+    findings({ endpoints: [endpoint("1", "2", text), endpoint("2", "1", "")] });
+  assert.equal(withStalls(""), "slow-network");
+  assert.equal(withStalls(stalls("unknown", 1, 1)), "event-loop-stall");
+});
+
+test("earlier stalls are counted relative to the uptime", () => {
+  const after = (uptimeMs: number) =>
+    findings({
+      before: `${stalls("request", 3, 3)}process_start_time_seconds ${(NOW_MS - uptimeMs) / 1000}`,
+    });
+  assert.deepEqual([after(60_000), after(DAY_MS)], ["event-loop-stall", ""]);
+});
+
+test("the check for stalls passes only for a member that reports them", () => {
+  assert.ok(reportOf({ before: stalls("request", 0, 0) }).passed.includes("event-loop-stall"));
+  assert.deepEqual(
+    reportOf({}).skipped.find(({ id }) => id === "event-loop-stall"),
+    { id: "event-loop-stall", reason: "1: it does not report stalls" },
+  );
 });
 
 test("elections are counted relative to the uptime", () => {

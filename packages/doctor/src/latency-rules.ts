@@ -1,6 +1,8 @@
 /**
  * Rules about delays. A process that waits for a CPU also measures long syncs and long round trips,
- * so CPU starvation is established first, from outside, and invalidates the other measurements.
+ * so CPU starvation is established first, from outside, and invalidates the other measurements. A
+ * stall of the event loop looks the same from outside, but the member reports the CPU time that it
+ * used. It prolongs commits and round trips, but not syncs, which another thread measures.
  */
 
 import {
@@ -17,6 +19,21 @@ export const FSYNC = "etcd_disk_wal_fsync_duration_seconds";
 export const ROUND_TRIP = "etcd_network_peer_round_trip_time_seconds";
 const COMMIT = "etcd_disk_backend_commit_duration_seconds";
 const DISTORTED = "CPU starvation distorts the measurement";
+const STALLS_DISTORT = "stalls of the event loop distort the measurement";
+const STALLS = "etcd_server_stalls_total";
+const STALL_SECONDS = "etcd_server_stall_seconds_total";
+const STALL_CPU_SECONDS = "etcd_server_stall_cpu_seconds_total";
+/** The causes of stalls in which the event loop was working, by their label. */
+const STALL_CAUSES = {
+  request: "requests of its clients",
+  "replicated-entry": "requests that other members received",
+  background: "its background work",
+  "garbage-collection": "garbage collection",
+  unknown: "work that it could not attribute",
+};
+/** Earlier stalls count if they add up to this many times the threshold in each period. */
+const EARLIER_STALLS_FACTOR = 20;
+const EARLIER_STALLS_PERIOD_MS = 15 * 60_000;
 
 export const LATENCY_RULES = {
   "writes-stalled": eachMember(({ name, before, now, intervalMs }) => {
@@ -52,10 +69,35 @@ export const LATENCY_RULES = {
     );
   }),
 
+  "event-loop-stall": eachMember((member, { thresholds }) => {
+    if (!member.now.metrics) return NO_METRICS;
+    if (member.now.metrics.get(STALLS) === undefined) return "it does not report stalls";
+    const metrics = significantStalls(member, thresholds);
+    if (metrics === undefined) return false;
+    const [, culprit] = Object.entries(STALL_CAUSES).reduce((a, b) =>
+      stallTotal(metrics, STALL_CPU_SECONDS, [b[0]]) > stallTotal(metrics, STALL_CPU_SECONDS, [a[0]]) ? b : a,
+    );
+    const period = metrics === member.recent ? "during the measurement" : "since it started";
+    const [took, cpu] = [STALL_SECONDS, STALL_CPU_SECONDS].map((name) =>
+      duration(1000 * stallTotal(metrics, name)),
+    );
+    return {
+      severity: "warning",
+      title: `The event loop of ${member.name} stalls`,
+      evidence: `Turns longer than a heartbeat interval ${period}: ${stallTotal(metrics, STALLS)}. They took ${took} and used ${cpu} of CPU time, mostly for ${culprit}.`,
+      consequence: "All its requests and heartbeats wait meanwhile, which can cause elections.",
+      fix: [
+        "# A faster disk or network does not help. Its log names the method and the client, if known:",
+        "journalctl -u etcd --grep='event loop stalled'",
+      ],
+    };
+  }),
+
   "cpu-starvation": eachMember((member, { thresholds }) => {
     const { name, probes, recent, intervalMs } = member;
     if (probes.length === 0) return "/livez is not available";
     if (isObserverLate(member, thresholds)) return "the examining host is itself short of CPU";
+    if (isLate(member, thresholds) && stallsExplainDelay(member)) return STALLS_DISTORT;
     const cores = ((recent?.get("process_cpu_seconds_total") ?? 0) * 1000) / intervalMs;
     return (
       isStarved(member, thresholds) && {
@@ -77,10 +119,10 @@ export const LATENCY_RULES = {
   "slow-disk": eachMember((member, { thresholds }) => {
     if (!member.now.metrics) return NO_METRICS;
     if (isStarved(member, thresholds)) return DISTORTED;
-    const evidence = [
-      ...slowOperations(member, "WAL syncs", FSYNC, thresholds.fsync),
-      ...slowOperations(member, "database commits", COMMIT, thresholds.commit),
-    ];
+    const syncs = slowOperations(member, "WAL syncs", FSYNC, thresholds.fsync);
+    const commits = slowOperations(member, "database commits", COMMIT, thresholds.commit);
+    const evidence = [...syncs, ...(significantStalls(member, thresholds) ? [] : commits)];
+    if (evidence.length === 0 && commits.length > 0) return STALLS_DISTORT;
     return (
       evidence.length > 0 && {
         severity: "warning",
@@ -107,8 +149,11 @@ export const LATENCY_RULES = {
         );
         if (means.length === 0) return `${pair}: no round trip has been measured`;
         // Members probe each other rarely. One late probe must not count, so both ends must agree.
+        const isSlow = Math.min(...means) > cluster.thresholds.network;
+        if (isSlow && ends.some((end) => significantStalls(end, cluster.thresholds)))
+          return `${pair}: ${STALLS_DISTORT}`;
         return (
-          Math.min(...means) > cluster.thresholds.network && {
+          isSlow && {
             severity: "warning",
             title: `The network between ${pair} is slow`,
             evidence: `A round trip, which involves no disk, takes ${duration(Math.min(...means))}.`,
@@ -153,7 +198,29 @@ export function meanMs(
   return seconds === undefined ? undefined : seconds * 1000;
 }
 
+/** The metrics of the period in which the event loop stalled, if it did. */
+function significantStalls({ recent, now }: LiveMember, { cpu }: Thresholds): Metrics | undefined {
+  if (recent && 1000 * stallTotal(recent, STALL_CPU_SECONDS) > cpu) return recent;
+  const limitMs = EARLIER_STALLS_FACTOR * cpu * Math.max(1, now.uptimeMs / EARLIER_STALLS_PERIOD_MS);
+  return now.metrics && 1000 * stallTotal(now.metrics, STALL_CPU_SECONDS) > limitMs ? now.metrics : undefined;
+}
+
+function stallTotal(metrics: Metrics, name: string, causes = Object.keys(STALL_CAUSES)): number {
+  return causes.reduce((sum, cause) => sum + (metrics.get(name, { cause }) ?? 0), 0);
+}
+
+/** Whether stalls filled enough of the interval to delay the probes, and had the CPU meanwhile. */
+function stallsExplainDelay({ recent, intervalMs }: LiveMember): boolean {
+  if (recent === undefined) return false;
+  const seconds = stallTotal(recent, STALL_CPU_SECONDS);
+  return 1000 * seconds >= intervalMs / 10 && seconds >= (recent.get(STALL_SECONDS) ?? 0) / 2;
+}
+
 function isStarved(member: LiveMember, thresholds: Thresholds): boolean {
+  return isLate(member, thresholds) && !stallsExplainDelay(member);
+}
+
+function isLate(member: LiveMember, thresholds: Thresholds): boolean {
   return (cpuDelayMs(member) ?? 0) > thresholds.cpu && !isObserverLate(member, thresholds);
 }
 

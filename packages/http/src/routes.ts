@@ -4,7 +4,7 @@
  * without its slash.
  */
 
-import type { Limit } from "@etcd-ts/base";
+import { type Limit, withActivity } from "@etcd-ts/base";
 import { type Exchange, type Handler, type RequestUrl, respondWithError } from "./exchange.ts";
 
 export const TARGET_LENGTH: Limit = {
@@ -19,28 +19,27 @@ const REDIRECT = 307;
 const HTML: readonly [string, string] = ["Content-Type", "text/html; charset=utf-8"];
 
 export class Routes {
-  private readonly exact = new Map<string, Handler>();
+  private readonly handlers = new Map<string, Handler>();
   /** Roots end with a slash. The longest one comes first. */
-  private readonly subtrees: { readonly root: string; readonly handler: Handler }[] = [];
+  private readonly roots: string[] = [];
 
   /** A path that ends with a slash includes everything below it. */
   add(path: string, handler: Handler): void {
-    if (!path.endsWith("/")) {
-      this.exact.set(path, handler);
-      return;
-    }
-    this.subtrees.push({ root: path, handler });
-    this.subtrees.sort((a, b) => b.root.length - a.root.length);
+    this.handlers.set(path, handler);
+    if (!path.endsWith("/")) return;
+    this.roots.push(path);
+    this.roots.sort((a, b) => b.length - a.length);
   }
 
   serve(exchange: Exchange, url: RequestUrl): void {
     if (url.path === "*") return rejectStar(exchange);
     const clean = exchange.method === "CONNECT" ? url.path : cleanPath(url.path);
     if (clean !== url.path) return redirect(exchange, clean);
-    const handler =
-      this.exact.get(clean) ?? this.subtrees.find(({ root }) => clean.startsWith(root))?.handler;
-    if (handler !== undefined) return handler(exchange, url);
-    if (this.subtrees.some(({ root }) => root === `${clean}/`)) return redirect(exchange, `${clean}/`);
+    // The client chooses what follows a root, so only the root may name the activity.
+    const path = this.handlers.has(clean) ? clean : this.roots.find((root) => clean.startsWith(root));
+    if (path !== undefined)
+      return withActivity({ path, peer: exchange.peer }, () => this.handlers.get(path)!(exchange, url));
+    if (this.roots.includes(`${clean}/`)) return redirect(exchange, `${clean}/`);
     notFound(exchange);
   }
 }

@@ -7,7 +7,7 @@
 
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
-import { type ByteAccount, ByteReservation } from "@etcd-ts/base";
+import { type ByteAccount, ByteReservation, currentActivity, withActivity } from "@etcd-ts/base";
 import { Code, LocalMetadata, type Peer } from "@etcd-ts/grpc";
 import type { Exchange, RequestUrl } from "@etcd-ts/http";
 import type { Status } from "@etcd-ts/proto";
@@ -56,9 +56,11 @@ export class GatewaySockets {
     this.sockets.handleUpgrade(handshakeOf(exchange), socket, firstBytes, (ws) => {
       const transport = new WebSocketTransport(ws, socket, exchange);
       const call = this.gatewayCall(exchange, url);
-      if ("code" in call) transport.reject(call);
-      else if (call.route.kind === "bidi") this.stream(transport, call);
-      else this.awaitEnd(transport, call);
+      if ("code" in call) return transport.reject(call);
+      withActivity({ path: call.route.path, peer: exchange.peer }, () => {
+        if (call.route.kind === "bidi") this.stream(transport, call);
+        else this.awaitEnd(transport, call);
+      });
     });
   }
 
@@ -84,9 +86,10 @@ export class GatewaySockets {
    */
   private awaitEnd(transport: WebSocketTransport, call: GatewayCall): void {
     const reader = new RequestReader(this.gateway.requestForm(call));
+    const activity = currentActivity();
     transport.onMessage = (bytes) => {
       if (reader.isDone) return;
-      reader.read(bytes, 0);
+      withActivity(activity, () => reader.read(bytes, 0));
       if (reader.outcome?.kind === "rejected") transport.reject(reader.outcome.status);
     };
   }

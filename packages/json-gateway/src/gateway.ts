@@ -3,7 +3,7 @@
  * (`http-endpoints.md` 8). Streaming calls are in `gateway-stream.ts`.
  */
 
-import { type ByteAccount, ByteReservation, StepRunner } from "@etcd-ts/base";
+import { type ByteAccount, ByteReservation, currentActivity, StepRunner, withActivity } from "@etcd-ts/base";
 import { Code, LocalUnaryCall, type Router, type UnaryResult } from "@etcd-ts/grpc";
 import {
   type BodyListener,
@@ -83,6 +83,11 @@ export class Gateway {
     const outcome = callContext(exchange, url);
     if (!outcome.ok) return respondWithStatus(exchange, outcome.rejected);
     const call: GatewayCall = { route, context: outcome.context, textMode: outcome.textMode };
+    withActivity({ path: route.path, peer: exchange.peer }, () => this.begin(exchange, call));
+  }
+
+  private begin(exchange: Exchange, call: GatewayCall): void {
+    const { route } = call;
     if (route.kind === "bidi") return this.streamBothWays(exchange, call);
     const onRequest = (request: Buffer): void => {
       if (route.kind === "unary") new UnaryExchange(this, exchange, call).begin(request);
@@ -289,6 +294,7 @@ export class SingleRequestReader implements BodyListener {
   private readonly onRequest: (message: Buffer) => void;
   private readonly reader: RequestReader;
   private readonly reservation: ByteReservation;
+  private readonly activity = currentActivity();
   private hasResponse = false;
 
   constructor(exchange: Exchange, form: RequestForm, onRequest: (message: Buffer) => void) {
@@ -300,14 +306,14 @@ export class SingleRequestReader implements BodyListener {
 
   onData(bytes: Buffer): void {
     if (this.hasResponse || this.reader.isDone) return;
-    this.reader.read(bytes, 0);
+    withActivity(this.activity, () => this.reader.read(bytes, 0));
     const { outcome } = this.reader;
     if (outcome?.kind === "rejected") this.reject(outcome.status);
     else this.reservation.set(this.reader.heldBytes);
   }
 
   onEnd(): void {
-    if (!this.hasResponse) this.finish(this.reader.end());
+    if (!this.hasResponse) withActivity(this.activity, () => this.finish(this.reader.end()));
   }
 
   /** If the request was complete before the body broke, it is served. */

@@ -3,7 +3,13 @@
  * protobuf form. It is converted chunk by chunk, each one when the last has been sent.
  */
 
-import { type ByteAccount, ByteReservation, type StepRunner } from "@etcd-ts/base";
+import {
+  type ByteAccount,
+  ByteReservation,
+  currentActivity,
+  type StepRunner,
+  withActivity,
+} from "@etcd-ts/base";
 import { Code } from "@etcd-ts/grpc";
 import type { Status } from "@etcd-ts/proto";
 import { type FaultListener, internalErrorStatus } from "./gateway-error.ts";
@@ -35,6 +41,7 @@ export class JsonWriter {
   private readonly parts: WriterParts;
   private readonly chunkCharacters: number;
   private readonly reservation: ByteReservation;
+  private readonly activity = currentActivity();
   private readonly waiting: JsonPrinter[] = [];
   private waitingBytes = 0;
   /** The text that was printed of the first response and not written yet. */
@@ -129,7 +136,7 @@ export class JsonWriter {
       return false;
     }
     try {
-      this.print(printer);
+      withActivity(this.activity, () => this.print(printer));
     } catch (error) {
       this.abort(internalErrorStatus(this.parts.faults, error));
     }

@@ -4,7 +4,13 @@
  * body can contain thousands.
  */
 
-import { type ByteAccount, ByteReservation, type StepRunner } from "@etcd-ts/base";
+import {
+  type ByteAccount,
+  ByteReservation,
+  currentActivity,
+  type StepRunner,
+  switchActivity,
+} from "@etcd-ts/base";
 import type { Status } from "@etcd-ts/proto";
 import { READ_BYTES_PER_STEP, REQUESTS_PER_STEP } from "./limits.ts";
 import { type RequestForm, type RequestOutcome, RequestReader } from "./request-reader.ts";
@@ -26,6 +32,7 @@ export class RequestSequence {
   private readonly form: RequestForm;
   private readonly scheduler: StepRunner;
   private readonly reservation: ByteReservation;
+  private readonly activity = currentActivity();
   private reader: RequestReader;
   /** Chunks that have not been read. The first one is read up to `at`. */
   private readonly chunks: Buffer[] = [];
@@ -83,7 +90,9 @@ export class RequestSequence {
   /** Reads some requests. Returns whether more can be read at once. */
   private step(): boolean {
     let bytesLeft = READ_BYTES_PER_STEP;
+    const outer = switchActivity(this.activity);
     for (let i = 0; i < REQUESTS_PER_STEP && bytesLeft > 0 && this.canRead(); i++) bytesLeft -= this.read();
+    switchActivity(outer);
     if (this.isOver) return false;
     this.reservation.set(this.waitingBytes + this.reader.heldBytes);
     this.reportBacklog();

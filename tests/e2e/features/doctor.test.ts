@@ -146,7 +146,11 @@ describe("doctor", { concurrency: 4 }, () => {
         assert.deepEqual(members.map(({ state }) => state).sort(), ["follower", "follower", "leader"]);
         assert.deepEqual(
           skipped.map(({ id }) => id),
-          ["certificate-expiry", "backup-lag"],
+          [
+            "certificate-expiry",
+            "backup-lag",
+            ...Array(program === ours("etcd") ? 0 : 3).fill("event-loop-stall"),
+          ],
         );
         assert.equal(failuresTolerated, 1);
         assert.equal("fsync" in members[0]!.writeStepsMs, program === ours("etcd"));

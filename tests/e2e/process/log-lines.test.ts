@@ -4,7 +4,8 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSy
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { Member, type MemberOptions, ours } from "@etcd-ts/harness";
+import { setTimeout as delay } from "node:timers/promises";
+import { eventually, Member, type MemberOptions, metricAt, ours } from "@etcd-ts/harness";
 
 interface Line {
   readonly level: string;
@@ -71,6 +72,25 @@ test("slow requests are reported", async () => {
     assert.equal(stats?.["response type"], "/etcdserverpb.KV/Put");
     assert.equal(stats?.["request content"], 'key:"key" value_size:5 ');
     assert.equal(stats?.["request size"], 12);
+  });
+});
+
+test("a paused process reports a stall without blaming the client that it was serving", async () => {
+  await withMember({}, async (member) => {
+    await member.start();
+    await put(member, "key", "value");
+    const pauses = () => linesOf(member.log).filter(({ msg }) => msg === "event loop stalled");
+    const metric = (name: string) => metricAt(member.clientUrl, `etcd_server_${name}{cause="not-running"}`);
+    const before = await metric("stall_seconds_total");
+    process.kill(member.pid, "SIGSTOP");
+    const waiting = put(member, "key", "value");
+    await delay(1000);
+    process.kill(member.pid, "SIGCONT");
+    await waiting;
+    await eventually(async () => assert.ok((await metric("stall_seconds_total")) > before + 0.5));
+    await member.logged('"cause":"not-running"');
+    const line = pauses().find(({ cause }) => cause === "not-running")!;
+    assert.deepEqual([line.method, line.remote, typeof line["cpu-time"]], [undefined, undefined, "string"]);
   });
 });
 

@@ -2,6 +2,7 @@
 
 import type { Config } from "../config/config.ts";
 import type { Attach, AttachContext, Feature, LoadContext } from "./feature.ts";
+import { attachStallMonitor } from "./stalls/stall-monitor.ts";
 import { attachTop } from "./top/usage-service.ts";
 
 /** Features are loaded and attached in this order, and started and stopped in the reverse order. */
@@ -14,6 +15,7 @@ const FEATURES: readonly ((config: Config, context: LoadContext) => Promise<Atta
   async (config) => config.enableDistributedTracing && (await import("./tracing/tracing.ts")).attachTracing,
   async (config, context) => config.backupUrl !== "" && (await import("./backup.ts")).loadBackup(context),
   async () => attachTop,
+  async () => attachStallMonitor,
   async (config) => config.console && (await import("./web-console.ts")).attachConsole,
 ];
 

@@ -9,7 +9,7 @@
  */
 
 import type { Socket } from "node:net";
-import { TIMER_MS_MAX } from "@etcd-ts/base";
+import { type Activity, switchActivity, TIMER_MS_MAX, withActivity } from "@etcd-ts/base";
 import { UNREAD_OUTPUT } from "../limits.ts";
 import type { ConnectionHost, Http2Connection } from "./connection.ts";
 import type { WheelEntry } from "./deadline-wheel.ts";
@@ -37,6 +37,8 @@ export interface LinkOptions {
   readonly keepalive: KeepaliveOptions;
   /** Time limit for the peer's first SETTINGS. */
   readonly handshakeMs: number;
+  /** What the work on this connection is attributed to, unless a call claims it. */
+  readonly activity?: Activity;
   readonly onClosed: () => void;
 }
 
@@ -103,6 +105,7 @@ export class SocketLink<C extends Http2Connection> implements ConnectionHost, Tu
 
   /** Runs `work`. An exception ends this connection and nothing else. */
   private guard(work: () => void): void {
+    const outer = switchActivity(this.options.activity);
     try {
       work();
     } catch (error) {
@@ -110,6 +113,7 @@ export class SocketLink<C extends Http2Connection> implements ConnectionHost, Tu
       if (this.connection.ended) this.destroy();
       this.connection.fault(ErrorCode.INTERNAL_ERROR, "internal error");
     }
+    switchActivity(outer);
   }
 
   private endTurn(): void {
@@ -254,7 +258,7 @@ export class SocketLink<C extends Http2Connection> implements ConnectionHost, Tu
   /** What the calls leave to do, such as giving up a lock, is done in this turn. */
   private endCalls(): void {
     if (this.connection.ended) return;
-    this.connection.close(CancelReason.CONNECTION_LOST);
+    withActivity(this.options.activity, () => this.connection.close(CancelReason.CONNECTION_LOST));
     this.turns.expectEnd();
   }
 

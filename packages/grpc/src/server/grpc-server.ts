@@ -76,6 +76,7 @@ export class GrpcServer extends Router {
     const linkOptions = {
       keepalive: (accepted.enforcesKeepalive ?? true) ? options : NO_KEEPALIVE,
       handshakeMs: options.handshakeTimeoutMs,
+      activity: { peer },
       onClosed: () => this.onClosed(link),
     };
     const link: Link = new SocketLink(this.turns, socket, linkOptions, (host) => {

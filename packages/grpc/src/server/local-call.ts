@@ -6,7 +6,7 @@
  * `LocalChannel` lifts that restriction for application code.
  */
 
-import { assert, Code, TIMER_MS_MAX } from "@etcd-ts/base";
+import { assert, Code, TIMER_MS_MAX, withActivity } from "@etcd-ts/base";
 import type { Method, Router } from "./router.ts";
 import {
   type CallSpan,
@@ -122,7 +122,7 @@ abstract class LocalCall {
   /** If a service throws, only its client's call fails. */
   protected enter(service: () => void): void {
     try {
-      service();
+      withActivity(this, service);
     } catch (error) {
       const { onUnexpected } = this.router.options;
       if (onUnexpected === undefined) throw error;

@@ -10,7 +10,7 @@
  * A service that throws costs its client this call, and no other client anything.
  */
 
-import { Code } from "@etcd-ts/base";
+import { Code, switchActivity, withActivity } from "@etcd-ts/base";
 import type { ErrorCode } from "../http2/frame.ts";
 import type { Pin } from "../http2/memory-accounting.ts";
 import { TURN_BYTES_MAX } from "../http2/outgoing.ts";
@@ -227,6 +227,7 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
     }
     const { method } = this;
     if (method.kind !== "bidi_stream" && method.kind !== "client_stream") return;
+    switchActivity(this);
     this.countStart(undefined);
     this.windowAhead = this.connection.options.streamWindowBytes;
     try {
@@ -234,6 +235,12 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
     } catch (error) {
       this.onServiceError(error);
     }
+  }
+
+  override receive(bytes: Buffer, start: number, end: number): void {
+    // The socket's link restores the activity, so that a series of equal calls reads no clock.
+    switchActivity(this);
+    super.receive(bytes, start, end);
   }
 
   onRemoteEnd(): void {
@@ -248,8 +255,10 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
 
   override onUnblocked(): void {
     const { request } = this;
+    const outer = switchActivity(this);
     if (request !== undefined && !this.served) this.serve(request);
     else super.onUnblocked();
+    switchActivity(outer);
   }
 
   cancel(reason: CancelReason, _code: ErrorCode): void {
@@ -354,9 +363,10 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
   }
 
   private notify(what: (listener: StreamListener) => void): void {
-    if (this.listener === undefined) return;
+    const { listener } = this;
+    if (listener === undefined) return;
     try {
-      what(this.listener);
+      withActivity(this, () => what(listener));
     } catch (error) {
       this.onServiceError(error);
     }
@@ -367,7 +377,7 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
     if (this.listener !== undefined) this.notify((listener) => listener.onCancel(reason));
     else if (method.kind === "unary" && this.served) {
       try {
-        method.onCancel?.(this, reason);
+        withActivity(this, () => method.onCancel?.(this, reason));
       } catch (error) {
         this.onServiceError(error);
       }

@@ -1,7 +1,16 @@
 /** `/metrics`: all metrics, in the format that the scraper requests (`http-endpoints.md` 7). */
 
 import { gzip } from "node:zlib";
-import { counter, type Family, gauge, labelled, type Sample, sortedFamilies } from "@etcd-ts/base";
+import {
+  counter,
+  currentActivity,
+  type Family,
+  gauge,
+  labelled,
+  type Sample,
+  sortedFamilies,
+  withActivity,
+} from "@etcd-ts/base";
 import type { Exchange } from "../exchange.ts";
 import { metricsProtobuf } from "./protobuf-format.ts";
 import { metricsText } from "./text-format.ts";
@@ -29,7 +38,9 @@ export class MetricsEndpoint {
    */
   serve(exchange: Exchange): void {
     this.inFlight++;
-    if (this.waiting.push(exchange) === 1) setImmediate(() => this.respondToAll());
+    if (this.waiting.push(exchange) > 1) return;
+    const activity = currentActivity();
+    setImmediate(() => withActivity(activity, () => this.respondToAll()));
   }
 
   private respondToAll(): void {

@@ -4,7 +4,7 @@
  * arrival is applied.
  */
 
-import { concatBytes, keyBytes } from "@etcd-ts/base";
+import { concatBytes, currentActivity, keyBytes } from "@etcd-ts/base";
 import type { Routes } from "@etcd-ts/http";
 import { type Exchange, type Handler, respondWithError } from "@etcd-ts/http";
 import {
@@ -126,6 +126,7 @@ function serveTimeToLive(
 
 /** Responds with a lease and its keys. There can be millions, so every turn encodes only some. */
 export class LeaseKeysResponse implements Read {
+  readonly call = currentActivity();
   readonly linearizable = false;
   arrivedAtMs = 0;
   private readonly exchange: Exchange;

@@ -14,7 +14,7 @@
  * member does that).
  */
 
-import { assert } from "@etcd-ts/base";
+import { type Activity, assert, REPLICATED_PEER, switchActivity } from "@etcd-ts/base";
 import {
   decodeClusterVersionSetRequest,
   decodeConfChange,
@@ -41,6 +41,10 @@ const QUICK_PUT_BYTES = 32 * 1024;
 
 /** Longer entries cannot set the cluster version, so they are not decoded for it. */
 const VERSION_ENTRY_BYTES_MAX = 64;
+
+/** By the field of the request: entries without a client on this member. */
+const REPLICATED_ENTRIES = entryActivities(REPLICATED_PEER);
+const OWN_ENTRIES = entryActivities(undefined);
 
 export type ApplyProgress = "idle" | "miss" | "more";
 
@@ -69,6 +73,8 @@ export class Applier {
   pendingBytes = 0;
   /** The unfinished write of the entry at `head`. */
   private open: OpenWrite | undefined;
+  /** What its time is attributed to. */
+  private openActivity: Activity | undefined;
   /** Index of the last entry that was applied, or skipped because it was applied before. */
   appliedIndex: number;
   /** The term of that entry. */
@@ -111,6 +117,13 @@ export class Applier {
    * pages have arrived, and `more` if it must run again at once.
    */
   run(budget: number, budgetMs: number): ApplyProgress {
+    const outer = switchActivity(this.openActivity);
+    const progress = this.applyEntries(budget, budgetMs);
+    switchActivity(outer);
+    return progress;
+  }
+
+  private applyEntries(budget: number, budgetMs: number): ApplyProgress {
     const { backend, metrics } = this.context;
     const end = budget + backend.pendingOperations;
     const untilMs = metrics.clock.nowMs() + budgetMs;
@@ -179,6 +192,7 @@ export class Applier {
       throw new UnsupportedEntryError(
         `the log holds an entry of type ${entry.type}, which this version cannot apply`,
       );
+    switchActivity(undefined);
     // failpoint: beforeApplyOneConfChange
     applyConfChange(this.context, decodeConfChange(entry.data ?? new Uint8Array(0)));
     return "done";
@@ -193,6 +207,7 @@ export class Applier {
     // A leader begins its term with an empty entry. Raft also puts one in place of a change of the
     // members that it ignores.
     if (data === undefined || data.length === 0) {
+      switchActivity(undefined);
       if (entry.term !== this.appliedTerm) this.context.onNewTerm(entry.term);
       return "done";
     }
@@ -205,6 +220,8 @@ export class Applier {
       request = logged;
       proposal = this.context.proposalOf(logged.idLo, logged.idHi);
     }
+    const activity = proposal?.call ?? (proposal ? OWN_ENTRIES : REPLICATED_ENTRIES).get(request.field);
+    switchActivity(activity);
     this.startTiming(request.field, data.length);
     const begun = applyRequest(this.context, request, proposal);
     if (begun === undefined) {
@@ -213,6 +230,7 @@ export class Applier {
       return "done";
     }
     this.open = begun;
+    this.openActivity = activity;
     return this.proceed(entry);
   }
 
@@ -222,6 +240,7 @@ export class Applier {
     const progress = open.task.run(this.keysLeft);
     if (progress !== "done") return progress;
     this.open = undefined;
+    this.openActivity = undefined;
     assert(
       open.task.outcome?.error === undefined || this.context.store.currentRevision === this.revisionBefore,
       "a write that fails makes no revision",
@@ -255,4 +274,8 @@ export class Applier {
   private count(proposal: Proposal | undefined): void {
     if (proposal !== undefined) this.context.metrics.countRequest(proposal.field, proposal.proposedAtMs);
   }
+}
+
+function entryActivities(peer: Activity["peer"]): ReadonlyMap<number, Activity> {
+  return new Map(Object.entries(RaftRequestField).map(([path, field]) => [field, { path, peer }]));
 }

@@ -11,7 +11,7 @@
  * and waiting callers.
  */
 
-import { assert, utf8Bytes } from "@etcd-ts/base";
+import { assert, switchActivity, utf8Bytes } from "@etcd-ts/base";
 import { Checkpoints, type KeyValueStore } from "@etcd-ts/mvcc";
 import type { ConfChange, ConfState, Entry } from "@etcd-ts/proto";
 import {
@@ -51,6 +51,8 @@ import type { MemberOptions } from "./member-options.ts";
  */
 const APPLY_SLICE_MIN = 64;
 const APPLY_SLICE_MAX = 4096;
+
+const MAINTENANCE = { path: "compaction or index checkpoint" };
 
 const META_CONF_STATE = utf8Bytes("confState");
 
@@ -301,8 +303,10 @@ export class StateMachine implements ApplierContext {
 
   /** Runs slices of the background work. */
   work(): void {
+    const outer = switchActivity(MAINTENANCE);
     this.compactions.run(this.nowMs);
     this.checkpoints.run(this.nowMs);
+    switchActivity(outer);
   }
 
   /** Requests a snapshot of the log and a batch for the database, if they are due. */

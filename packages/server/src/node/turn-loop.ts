@@ -12,7 +12,7 @@
  * between entries, and contains the index of the last one.
  */
 
-import { unreachable } from "@etcd-ts/base";
+import { currentActivity, unreachable, withActivity } from "@etcd-ts/base";
 import type { LastCheckpoint } from "@etcd-ts/mvcc";
 import { ERRORS } from "@etcd-ts/proto";
 import type { PageNode } from "@etcd-ts/storage";
@@ -83,7 +83,8 @@ export class TurnLoop {
 
   /** Runs `then` at the end of this turn, or of the next turn if this one is ending. */
   atTurnEnd(then: () => void): void {
-    this.turnTasks.push(then);
+    const activity = currentActivity();
+    this.turnTasks.push(() => withActivity(activity, then));
   }
 
   private onTurnEnd(): void {

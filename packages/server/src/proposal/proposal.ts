@@ -5,6 +5,7 @@
  * ({@link ProposalQueue.find}), never by index, because a new leader can overwrite an index.
  */
 
+import type { Activity } from "@etcd-ts/base";
 import type { EncodedMessage } from "@etcd-ts/mvcc";
 import {
   type RaftBodies,
@@ -41,6 +42,8 @@ export interface Proposal {
    * that takes.
    */
   awaitsRemoval: boolean;
+  /** The call that a stall in this request is attributed to. Missing for the member's own. */
+  readonly call?: Activity;
   /** The caller has given up. What is not proposed by then need not be. */
   readonly gone?: boolean;
   /** Size of the response, and the error, for log lines about slow requests. */

@@ -7,7 +7,7 @@
  * pages were already requested, it is repeated after the next response.
  */
 
-import { type Clock, FairQueue, SliceScheduler } from "@etcd-ts/base";
+import { type Clock, FairQueue, SliceScheduler, switchActivity } from "@etcd-ts/base";
 import { ERRORS, type Status } from "@etcd-ts/proto";
 import { READS_WAITING } from "../limits.ts";
 import { type Read, ReadTurn } from "./read.ts";
@@ -66,7 +66,10 @@ export class ReadQueue {
 
   run(read: Read): void {
     if (read.gone) return read.close();
-    switch (read.run(this.turn)) {
+    const outer = switchActivity(read.call);
+    const progress = read.run(this.turn);
+    switchActivity(outer);
+    switch (progress) {
       case "miss":
         if (this.waitingCount + this.missed.length < READS_WAITING.value) this.missed.push(read);
         else read.fail(ERRORS.tooManyRequests);

@@ -4,7 +4,7 @@
  * when pages arrive, and may take several turns.
  */
 
-import { type Clock, FROZEN_CLOCK, TimeSlice } from "@etcd-ts/base";
+import { type Activity, type Clock, currentActivity, FROZEN_CLOCK, TimeSlice } from "@etcd-ts/base";
 import type { ReadTask } from "@etcd-ts/mvcc";
 import type { Status } from "@etcd-ts/proto";
 import { READ_BYTES_PER_TURN, READ_TIME_PER_TURN } from "../limits.ts";
@@ -20,6 +20,8 @@ export interface Read {
   readonly linearizable: boolean;
   /** Clock of the turn in which it arrived. */
   arrivedAtMs: number;
+  /** The call that a stall in this read is attributed to. */
+  readonly call?: Activity | undefined;
   /** Runs one slice of the work. */
   run(turn: ReadTurn): ReadProgress;
   fail(error: Status): void;
@@ -49,6 +51,7 @@ export class BarrierRead implements Read {
   readonly linearizable = true;
   arrivedAtMs = 0;
   readonly gone = false;
+  readonly call = currentActivity();
   private readonly onEnd: (error: Status | undefined) => void;
 
   constructor(onEnd: (error: Status | undefined) => void) {

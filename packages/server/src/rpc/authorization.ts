@@ -205,7 +205,7 @@ export function readFor(member: AuthMember, call: CalledBy, read: Read, needed: 
 class CheckedRead implements Read {
   readonly linearizable: boolean;
   private readonly member: AuthMember;
-  private readonly call: CalledBy;
+  readonly call: CalledBy;
   private readonly read: Read;
   private readonly needed: PermissionRule;
   private identity: Identity | undefined;

@@ -20,7 +20,7 @@ export class ChunkedRead implements Read {
   arrivedAtMs = 0;
   tookLong = false;
   readonly linearizable: boolean;
-  private readonly call: UnaryCall;
+  readonly call: UnaryCall;
   private readonly memory: CallMemory;
   private readonly begin: () => Uint8Array | Status | ChunkedResponse;
   private rest: ChunkedResponse | undefined;

@@ -1,5 +1,6 @@
 /** Computes the hash of all keys at a revision, for clients and for other members. */
 
+import { currentActivity } from "@etcd-ts/base";
 import type { HashOutcome, HashTask } from "@etcd-ts/mvcc";
 import type { Status } from "@etcd-ts/proto";
 import { statusOfStoreError } from "../apply/settle.ts";
@@ -21,6 +22,7 @@ export interface HashKvCaller {
 }
 
 export class HashKvRead implements Read {
+  readonly call = currentActivity();
   readonly linearizable = false;
   arrivedAtMs = 0;
   readonly tookLong = true;

@@ -73,7 +73,7 @@ class TimeToLiveRead implements Read, LeaderTask {
   arrivedAtMs = 0;
   readonly request: PeerRequest;
   private readonly member: ServedMember;
-  private readonly call: UnaryCall;
+  readonly call: UnaryCall;
   private readonly lease: bigint;
   private readonly withKeys: boolean;
 

@@ -45,7 +45,7 @@ class GetRead implements Read {
   private slow: TaskRead | undefined;
   /** Whether it has waited for a turn with more time. */
   private hasWaited = false;
-  private readonly call: UnaryCall;
+  readonly call: UnaryCall;
   private readonly member: ServedMember;
   private readonly request: RangeRequest;
 

@@ -22,7 +22,7 @@ export class RangeStreamRead implements Read, ServerStreamListener {
   /** What the member runs, and resumes when the client has read more. */
   private checked: Read = this;
   isPartlySent = false;
-  private readonly call: StreamCall;
+  readonly call: StreamCall;
   private readonly memory: CallMemory;
   private readonly member: ServedMember;
   private readonly request: RangeRequest;

@@ -52,7 +52,7 @@ export class UnaryProposal implements Proposal {
   rejection = "";
   readonly username: string;
   readonly authRevision: number;
-  protected readonly call: UnaryCall;
+  readonly call: UnaryCall;
 
   constructor(call: UnaryCall, { field, request }: RaftCommand, { user, authRevision }: Identity = NOBODY) {
     this.username = user;
@@ -88,7 +88,7 @@ export class TaskRead implements Read {
   arrivedAtMs = 0;
   private task: ReadTask | undefined;
   private readonly memory: CallMemory;
-  private readonly call: UnaryCall;
+  readonly call: UnaryCall;
   private readonly member: ServedMember;
   /** Its type in the metrics: READ_RANGE or READ_TXN. */
   private readonly kind: number;

@@ -4,11 +4,19 @@
  * messages, and on a slow connection a large one takes long, so that the client seems dead.
  */
 
+import { switchActivity } from "@etcd-ts/base";
 import type { WatchLimits } from "./limits.ts";
 import { COPIED_BYTES_MAX, SharedResponse, writeSharedResponse } from "./shared-response.ts";
 import type { WatchEvent } from "./watch-event.ts";
 import { type HeaderSource, WatchResponse, writeWatchResponse } from "./watch-response.ts";
 import { type Watcher, WatchFlag, type WatchId, type WatchStream } from "./watcher.ts";
+
+/**
+ * Reading the clock would add a tenth to the cost of a small response, so only one in this many
+ * names its stream as the activity. It stands for those that follow.
+ */
+const RESPONSES_PER_SAMPLE = 16;
+const SAMPLED_BYTES_MAX = 4096;
 
 export class Delivery {
   /** Number of events sent since the start. */
@@ -63,7 +71,7 @@ export class Delivery {
 
   /**
    * Sends `events[lo, hi)`. They are split if the client requested fragments and they are too large
-   * for one response.
+   * for one response. The caller must restore the activity.
    */
   events(watcher: Watcher, events: readonly WatchEvent[], lo: number, hi: number, revision: number): void {
     this.eventsSent += hi - lo;
@@ -72,6 +80,8 @@ export class Delivery {
     const { stream } = watcher;
     const withPrevious = watcher.has(WatchFlag.PREV_KV);
     const size = this.shared.prepare(revision, watcher.id, events, lo, hi, withPrevious);
+    if (size > SAMPLED_BYTES_MAX || this.responsesSent % RESPONSES_PER_SAMPLE === 0)
+      switchActivity(stream.sink);
     if (size >= this.fragmentBytes && hi - lo > 1 && watcher.has(WatchFlag.FRAGMENT)) {
       this.fragments(watcher, events, lo, hi, revision);
     } else if (!this.sendShared(stream, size) && !stream.closed) this.onFull(stream);

@@ -4,7 +4,7 @@
  * get it later, in slices.
  */
 
-import { assert, keyString } from "@etcd-ts/base";
+import { assert, currentActivity, keyString, switchActivity } from "@etcd-ts/base";
 import type { ChangeListener, Changes } from "@etcd-ts/mvcc";
 import type { Delivery } from "./delivery.ts";
 import type { DeliveryTimes } from "./delivery-times.ts";
@@ -68,8 +68,10 @@ export class LiveDelivery implements ChangeListener {
       this.logUnseen(revision, changes);
       return;
     }
+    const writer = currentActivity();
     if (changes.length === 1) this.onOneChange(revision, changes);
     else this.onManyChanges(revision, changes);
+    switchActivity(writer);
   }
 
   private onOneChange(revision: number, changes: Changes): void {

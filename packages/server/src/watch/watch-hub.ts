@@ -18,7 +18,7 @@
  * when a turn happens (the member decides).
  */
 
-import { assert, DeadlineHeap, type Random } from "@etcd-ts/base";
+import { assert, DeadlineHeap, type Random, switchActivity } from "@etcd-ts/base";
 import type { KeyValueStore } from "@etcd-ts/mvcc";
 import { Delivery } from "./delivery.ts";
 import { type DeliveryHistograms, DeliveryTimes } from "./delivery-times.ts";
@@ -37,7 +37,7 @@ import {
   WatchState,
   WatchStream,
 } from "./watcher.ts";
-import { WatcherGroups } from "./watcher-groups.ts";
+import { WATCH_DELIVERY, WatcherGroups } from "./watcher-groups.ts";
 
 const PROGRESS_INTERVAL_MS_MIN = 100;
 
@@ -243,6 +243,7 @@ export class WatchHub {
   /** Runs a slice of the waiting work. Returns whether more can be done now. */
   onTurn(nowMs: number): boolean {
     this.nowMs = nowMs;
+    const outer = switchActivity(this.watchers > 0 ? WATCH_DELIVERY : undefined);
     this.live.onTurn();
     this.settleTimes();
     this.delivery.onTurn();
@@ -252,6 +253,7 @@ export class WatchHub {
     const more = this.groups.run(left);
     if (isTimed) this.times.end(this.delivery);
     if (!this.groups.needsLog) this.eventLog.restart(this.groups.revision + 1);
+    switchActivity(outer);
     return more || this.closing.length > 0;
   }
 

@@ -8,7 +8,7 @@
  * too many watchers, to be delivered while it is applied. It then catches up like the others.
  */
 
-import { assert } from "@etcd-ts/base";
+import { assert, switchActivity } from "@etcd-ts/base";
 import type { Delivery } from "./delivery.ts";
 import type { HistoryReader, HistoryState } from "./history-reader.ts";
 import type { WatchLimits } from "./limits.ts";
@@ -19,6 +19,8 @@ import type { WatcherSet } from "./watcher-set.ts";
 
 /** Sending this many bytes costs as much of the budget as one record. */
 const BYTES_PER_RECORD = 4096;
+
+export const WATCH_DELIVERY = { path: "watch delivery" };
 
 export class WatcherGroups {
   readonly synced: WatcherGroup;
@@ -204,6 +206,7 @@ export class WatcherGroups {
    */
   private advance(group: WatcherGroup, budget: number): number {
     while (budget > 0 && !group.waitsForPages) {
+      switchActivity(WATCH_DELIVERY);
       if (group.isSending) budget = this.send(group, budget);
       else if (this.mustSend(group)) group.isSending = true;
       else if (group.isClear && this.isThrough(group)) return this.conclude(group, budget);

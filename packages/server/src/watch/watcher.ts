@@ -118,7 +118,7 @@ export const STREAM_HIGH_WATER_BYTES = 4 * 1024;
 const FUTURE_EXTRA = 16;
 
 /** Receives the responses. A stream call of the gRPC engine. */
-export interface WatchSink extends Partial<Pick<Call, "caller" | "peer">> {
+export interface WatchSink extends Partial<Pick<Call, "caller" | "path" | "peer">> {
   /** Returns false if the stream is full; wait for the drain then. */
   sendInto<T>(size: number, encode: EncodeInto<T>, message: T): boolean;
   /** The same for a large response, which is not copied. */

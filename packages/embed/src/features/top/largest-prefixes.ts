@@ -1,5 +1,6 @@
 /** Space by prefix, from a scan that takes turns with the member's other long reads. */
 
+import { currentActivity } from "@etcd-ts/base";
 import type { SpaceTask } from "@etcd-ts/mvcc";
 import { type PrefixesRequest, type PrefixesResponse, PrefixTable, type Status } from "@etcd-ts/proto";
 import type { Read, ReadProgress, ServedMember } from "@etcd-ts/server";
@@ -7,6 +8,7 @@ import type { Read, ReadProgress, ServedMember } from "@etcd-ts/server";
 const SLICE_RECORDS = 250;
 
 export class PrefixesRead implements Read {
+  readonly call = currentActivity();
   readonly linearizable = false;
   readonly tookLong = true;
   arrivedAtMs = 0;

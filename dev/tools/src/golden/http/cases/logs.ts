@@ -119,7 +119,7 @@ const isSteady = (line: string) =>
   );
 
 // What a loaded machine adds.
-const RARE = /^trace$|slow fdatasync|leader failed to send|cannot campaign|has stalled/;
+const RARE = /^trace$|slow fdatasync|leader failed to send|cannot campaign|stalled/;
 const BUSY = new RegExp(`request stats|took too long|${RARE.source}`);
 
 /** Records, phase by phase, the lines that a member has logged since the last phase. */

@@ -396,7 +396,7 @@ const TRACE = /^(goroutine|\t|\s*$|created by|main\.|runtime|go\.etcd|\[signal|e
 
 // Lines that come with every server, or by chance.
 const NOISE =
-  /closing client listener|publish local member|stopped publish|detect schema version|update storage version|single port|simple token|request stats|apply request|took too long|setting up serving from embedded|insecure grpc server|slow fdatasync|has stalled|failed to find remote|leader/i;
+  /closing client listener|publish local member|stopped publish|detect schema version|update storage version|single port|simple token|request stats|apply request|took too long|setting up serving from embedded|insecure grpc server|slow fdatasync|stalled|failed to find remote|leader/i;
 
 function describe({ level, msg, ts, caller, stacktrace, ...fields }: Json, mask: Mask) {
   const shown = Object.entries(fields).map(

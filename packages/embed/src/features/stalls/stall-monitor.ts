@@ -1,0 +1,133 @@
+/** Counts and logs the turns of the event loop that take longer than a heartbeat interval. */
+
+import { type PerformanceEntry, PerformanceObserver } from "node:perf_hooks";
+import {
+  type Family,
+  formatMilliseconds,
+  HERE,
+  type Logger,
+  labelled,
+  setActivityListener,
+  switchActivity,
+  threadCpuMs,
+} from "@etcd-ts/base";
+import type { Attach, Feature } from "../feature.ts";
+import { type LongTurn, STALL_CAUSES, type StallCause, StallDetector } from "./stall-detector.ts";
+
+/** Each cause has its own limit, so that one cannot hide another. */
+const LINES_PER_PERIOD = 10;
+const LOG_PERIOD_MS = 60_000;
+/** Node reports a garbage collection within this many turns. */
+const COLLECTION_DELAY_TURNS = 2;
+const COLLECTIONS_KEPT_MAX = 512;
+
+export const attachStallMonitor: Attach = ({ config, log }) =>
+  new StallMonitor(config.heartbeatInterval, log);
+
+class Tally {
+  count = 0;
+  seconds = 0;
+  cpuSeconds = 0;
+  countWhenLogged = 0;
+  periodEndMs = 0;
+  linesLeft = 0;
+}
+
+class StallMonitor implements Feature {
+  // The ticks end with the member, and a longer wait would look like a pause.
+  readonly stop = { "before-storage": () => this.end() };
+  private readonly limitMs: number;
+  private readonly log: Logger;
+  private readonly tallies = new Map(STALL_CAUSES.map((cause): [StallCause, Tally] => [cause, new Tally()]));
+  private readonly collections: PerformanceEntry[] = [];
+  private readonly observer = new PerformanceObserver((list) => this.onCollections(list.getEntries()));
+  private next: NodeJS.Immediate | undefined;
+
+  constructor(limitMs: number, log: Logger) {
+    this.limitMs = limitMs;
+    this.log = log;
+  }
+
+  start(): void {
+    const detector = new StallDetector(this.limitMs, {
+      nowMs: () => performance.now(),
+      idleMs: () => performance.nodeTiming.idleTime,
+      cpuMs: threadCpuMs,
+    });
+    const endTurn = () => {
+      // An exception may have left an activity behind.
+      switchActivity(undefined);
+      const turn = detector.endTurn();
+      if (turn !== undefined) afterTurns(COLLECTION_DELAY_TURNS, () => this.report(detector, turn));
+      // Without a reference, it runs in the next iteration but does not cause one.
+      this.next = setImmediate(endTurn).unref();
+    };
+    this.next = setImmediate(endTurn).unref();
+    setActivityListener((ended) => detector.onSwitch(ended));
+    this.observer.observe({ entryTypes: ["gc"] });
+  }
+
+  metrics(): Family[] {
+    const family = (name: string, help: string, field: "count" | "seconds" | "cpuSeconds") =>
+      labelled(
+        name,
+        "counter",
+        help,
+        [...this.tallies].map(([cause, tally]) => ({ labels: [["cause", cause]], value: tally[field] })),
+      );
+    return [
+      family(
+        "etcd_server_stalls_total",
+        "Turns of the event loop longer than a heartbeat interval.",
+        "count",
+      ),
+      family("etcd_server_stall_seconds_total", "Duration of the stalls.", "seconds"),
+      family("etcd_server_stall_cpu_seconds_total", "CPU time of the event loop in stalls.", "cpuSeconds"),
+    ];
+  }
+
+  private end(): void {
+    clearImmediate(this.next);
+    setActivityListener(undefined);
+    this.observer.disconnect();
+  }
+
+  private onCollections(entries: readonly PerformanceEntry[]): void {
+    const { collections } = this;
+    for (const entry of entries) collections.push(entry);
+    if (collections.length > COLLECTIONS_KEPT_MAX) collections.splice(0, COLLECTIONS_KEPT_MAX / 2);
+  }
+
+  private report(detector: StallDetector, turn: LongTurn): void {
+    this.onCollections(this.observer.takeRecords());
+    const collectionMs = this.collections
+      .filter(({ startTime }) => startTime >= turn.startMs && startTime < turn.endMs)
+      .reduce((sum, { duration }) => sum + duration, 0);
+    const { cause, method, remote } = detector.attribute(turn, collectionMs);
+    const tally = this.tallies.get(cause)!;
+    tally.count++;
+    tally.seconds += turn.tookMs / 1000;
+    tally.cpuSeconds += turn.cpuMs / 1000;
+    if (turn.endMs >= tally.periodEndMs) {
+      tally.periodEndMs = turn.endMs + LOG_PERIOD_MS;
+      tally.linesLeft = LINES_PER_PERIOD;
+    }
+    if (tally.linesLeft-- <= 0) return;
+    this.log.warn(HERE, "event loop stalled", {
+      cause,
+      method,
+      remote,
+      took: formatMilliseconds(turn.tookMs),
+      "cpu-time": formatMilliseconds(turn.cpuMs),
+      "gc-time": formatMilliseconds(collectionMs),
+      "heartbeat-interval": formatMilliseconds(this.limitMs),
+      suppressed: tally.count - tally.countWhenLogged - 1,
+    });
+    tally.countWhenLogged = tally.count;
+  }
+}
+
+function afterTurns(count: number, run: () => void): void {
+  if (count === 0) run();
+  else setImmediate(afterTurns, count - 1, run);
+}
