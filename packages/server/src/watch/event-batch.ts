@@ -40,6 +40,7 @@ export class EventBatch {
     if (events === undefined) {
       watcherSet.events = [event];
       watcherSet.revisions = 1;
+      watcherSet.unsent = undefined;
       this.watcherSets.push(watcherSet);
     } else {
       if (events[events.length - 1]!.revision !== event.revision) watcherSet.revisions++;

@@ -16,6 +16,9 @@ import { type Watcher, WatchFlag } from "./watcher.ts";
 import type { WatcherGroups } from "./watcher-groups.ts";
 import type { WatcherSet } from "./watcher-set.ts";
 
+/** Copying this many bytes counts as another delivery. */
+const BYTES_PER_DELIVERY = 32 * 1024;
+
 export interface LiveDeliveryParts {
   readonly groups: WatcherGroups;
   readonly eventLog: EventLog;
@@ -115,7 +118,7 @@ export class LiveDelivery implements ChangeListener {
     }
     groups.revision = revision;
     const events = this.encode(revision, changes);
-    this.deliveriesOfTurn += deliveries;
+    this.deliveriesOfTurn += deliveries * deliveryCost(events);
     if (this.deliveriesOfTurn <= this.limits.liveDeliveriesMax) {
       groups.synced.main = revision + 1;
       return events;
@@ -162,7 +165,7 @@ export class LiveDelivery implements ChangeListener {
     for (let i = 0; i < changes.length && found.length <= liveDeliveriesMax; i++) {
       watcherSets.length = 0;
       index.find(keyString(changes.key(i)), watcherSets, liveDeliveriesMax + 1);
-      for (const watcherSet of watcherSets) watcherSet.appendTo(found);
+      for (const watcherSet of watcherSets) watcherSet.appendTo(found, liveDeliveriesMax + 1);
       for (let k = foundChange.length; k < found.length; k++) foundChange.push(i);
     }
   }
@@ -224,4 +227,11 @@ export class LiveDelivery implements ChangeListener {
     for (const event of events) known = this.parts.reader.lookUp(event) && known;
     return known;
   }
+}
+
+/** How many deliveries of a small event cost as much as one of the largest of these. */
+function deliveryCost(events: readonly WatchEvent[]): number {
+  let bytes = 0;
+  for (const { plain, withPrevious = plain } of events) bytes = Math.max(bytes, withPrevious.length);
+  return 1 + Math.floor(bytes / BYTES_PER_DELIVERY);
 }

@@ -19,6 +19,8 @@ import type { WatcherSet } from "./watcher-set.ts";
 
 /** Sending this many bytes costs as much of the budget as one record. */
 const BYTES_PER_RECORD = 4096;
+/** So does filtering this many events. */
+const FILTERED_PER_RECORD = 64;
 
 export const WATCH_DELIVERY = { path: "watch delivery" };
 
@@ -273,8 +275,9 @@ export class WatcherGroups {
     const { batch } = group;
     for (let watcherSet = batch.last(); watcherSet !== undefined; watcherSet = batch.last()) {
       budget = this.sendToSet(group, watcherSet, budget);
-      if (budget <= 0) return budget;
+      if (watcherSet.unsent !== undefined) return budget;
       batch.dropLast();
+      if (budget <= 0 && !batch.isEmpty) return budget;
     }
     group.isSending = false;
     return budget;
@@ -283,12 +286,13 @@ export class WatcherGroups {
   /** A watcher whose `next` has reached the group's position already has its events. */
   private sendToSet(group: WatcherGroup, watcherSet: WatcherSet, budget: number): number {
     const events = watcherSet.events!;
-    let watcher = watcherSet.head;
+    let watcher = watcherSet.unsent ?? watcherSet.head;
     while (watcher !== undefined && budget > 0) {
       const { following }: Watcher = watcher;
       if (watcher.next < group.main) budget -= this.sendTo(group, watcher, events);
       watcher = following;
     }
+    watcherSet.unsent = watcher;
     return budget;
   }
 
@@ -312,10 +316,11 @@ export class WatcherGroups {
       }
       const hi = this.delivery.endOfResponse(watcher, events, lo);
       this.delivery.events(watcher, events, lo, hi, this.revision);
-      for (; lo < hi; lo++) bytes += events[lo]!.plain.length;
+      for (; lo < hi; lo++) bytes += events[lo]!.bytes(watcher.has(WatchFlag.PREV_KV)).length;
       watcher.next = hi < events.length ? events[hi]!.revision : group.main;
     }
-    return 1 + Math.floor(bytes / BYTES_PER_RECORD);
+    const filterCost = events === found ? 0 : found.length / FILTERED_PER_RECORD;
+    return 1 + Math.floor(bytes / BYTES_PER_RECORD + filterCost);
   }
 
   /** Compaction has overtaken the group. Cancels the watchers that need removed revisions. */

@@ -17,6 +17,8 @@ export class WatcherSet {
   events: WatchEvent[] | undefined = undefined;
   /** Number of different revisions in `events`. */
   revisions = 0;
+  /** Where the sending of `events` continues in the next slice. Undefined: at the head. */
+  unsent: Watcher | undefined = undefined;
 
   get isEmpty(): boolean {
     return this.head === undefined;
@@ -32,6 +34,7 @@ export class WatcherSet {
 
   unlink(watcher: Watcher): void {
     const { following, previous } = watcher;
+    if (this.unsent === watcher) this.unsent = following;
     if (following !== undefined) following.previous = previous;
     if (previous !== undefined) previous.following = following;
     else this.head = following;
@@ -41,7 +44,13 @@ export class WatcherSet {
     if (watcher.has(WatchFlag.PREV_KV)) this.prevKvCount--;
   }
 
-  appendTo(found: Watcher[]): void {
-    for (let watcher = this.head; watcher !== undefined; watcher = watcher.following) found.push(watcher);
+  /** Appends the watchers, until `found` has `countMax`. */
+  appendTo(found: Watcher[], countMax = Number.POSITIVE_INFINITY): void {
+    for (
+      let watcher = this.head;
+      watcher !== undefined && found.length < countMax;
+      watcher = watcher.following
+    )
+      found.push(watcher);
   }
 }

@@ -1,0 +1,80 @@
+/** The work of one turn does not grow with the number of watchers. */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { WatchWorld } from "../testing/watch-world.ts";
+import { NO_END, ONE_KEY, WatchFlag } from "./watcher.ts";
+
+/** Counts how often a property of the objects is read. */
+function countReads(objects: Iterable<object>, name: string): { count: number } {
+  const reads = { count: 0 };
+  for (const object of objects) {
+    let value = Reflect.get(object, name);
+    const get = () => {
+      reads.count++;
+      return value;
+    };
+    Object.defineProperty(object, name, { get, set: (next) => (value = next) });
+  }
+  return reads;
+}
+
+/** The largest increase of a count during the write, or in one of the turns that follow it. */
+function largestStep(world: WatchWorld, count: () => number, write: () => void): number {
+  let before = count();
+  write();
+  let largest = count() - before;
+  for (let more = true; more; ) {
+    before = count();
+    more = world.turn();
+    largest = Math.max(largest, count() - before);
+  }
+  return largest;
+}
+
+test("a turn visits only a slice of the watchers of one key", () => {
+  const world = new WatchWorld({ limits: { turnBudgetRecords: 20, liveDeliveriesMax: 10 } });
+  const client = world.client();
+  for (let i = 0; i < 1000; i++) client.watch("a");
+  const visits = countReads(client.stream.watchers.values(), "following");
+  const puts = ["a", "b"].map((key) => ({ kind: "put" as const, key, value: "" }));
+  assert.ok(
+    largestStep(
+      world,
+      () => visits.count,
+      () => world.apply(puts),
+    ) <= 20,
+  );
+  client.readSome();
+  client.assertComplete();
+});
+
+test("a sliced delivery continues after the watcher at which it paused is canceled", () => {
+  const world = new WatchWorld({ limits: { turnBudgetRecords: 3, liveDeliveriesMax: 1 } });
+  const client = world.client();
+  for (let i = 0; i < 10; i++) client.watch("a");
+  world.put("a");
+  for (let id = 8; world.turn(); id -= 4) client.cancel(id);
+  client.readSome();
+  for (const id of [1, 2, 3, 5, 6, 7, 9, 10]) assert.deepEqual(client.texts(id), ["2 put a="]);
+});
+
+test("events that filters discard count toward the work of a turn", () => {
+  const world = new WatchWorld({ limits: { turnBudgetRecords: 100 } });
+  world.apply(Array.from({ length: 640 }, (_, i) => ({ kind: "put", key: `a${i}`, value: "" })));
+  const client = world.client();
+  for (let i = 0; i < 100; i++) client.watch("a", NO_END, { flags: WatchFlag.NO_DELETE });
+  const watchers = [...client.stream.watchers.values()];
+  const served = () => watchers.filter(({ next }) => next > 3).length;
+  assert.ok(largestStep(world, served, () => world.delete("a", NO_END)) <= 10);
+  assert.equal(served(), 100);
+});
+
+test("a large value or previous value goes to only a few watchers in a turn", () => {
+  const world = new WatchWorld();
+  const client = world.client();
+  for (let i = 0; i < 64; i++) client.watch("a", ONE_KEY, { flags: WatchFlag.PREV_KV });
+  for (const write of [() => world.put("a", "x".repeat(400_000)), () => world.delete("a")])
+    assert.ok(largestStep(world, () => world.hub.eventsSent, write) <= 21);
+  assert.equal(world.hub.eventsSent, 128);
+});
