@@ -191,3 +191,16 @@ test("an auth store restores what another one has persisted", () => {
   assert.deepEqual(encodeAuthUser(restored.user("ann")!), encodeAuthUser(store.user("ann")!));
   assert.equal(restored.readError("ann", restored.revision, range("a", "c")), undefined);
 });
+
+test("users with the same roles share their permitted keys until one of these roles changes", () => {
+  const { store } = newStoreWithUsers();
+  const keysOf = (name: string) => store.permittedKeys(name, store.revision, "read");
+  const keys = keysOf("ann");
+  store.addUser("bob", PASSWORD, false);
+  store.grantRole("bob", "reader");
+  store.addRole("other");
+  assert.ok(keysOf("ann") === keys && keysOf("bob") === keys);
+  store.revokePermission("reader", utf8Bytes("a"), utf8Bytes("c"));
+  for (const name of ["ann", "bob"])
+    assert.equal(store.readError(name, store.revision, range("a")), ERRORS.permissionDenied);
+});

@@ -67,6 +67,8 @@ export interface AuthListener {
 
 /** The keys that a user may read and write, from all of the user's roles. */
 interface RangePermissions {
+  /** The records from which the sets were made. A change of a role replaces its record. */
+  readonly roles: readonly (AuthRole | undefined)[];
   readonly read: KeyRangeSet;
   readonly write: KeyRangeSet;
 }
@@ -78,6 +80,11 @@ export class AuthStore {
   private readonly sortedRoles = new SortedNames();
   /** By user. Cleared by any change. */
   private readonly rangePermissions = new Map<string, RangePermissions>();
+  /**
+   * By the list of role names. Merging a large role takes milliseconds, so its users share the
+   * result, and it outlasts changes to other roles and users.
+   */
+  private readonly merged = new Map<string, RangePermissions>();
   private isOn = false;
   private revisionNow = 0;
   private readonly backend: Backend;
@@ -169,7 +176,7 @@ export class AuthStore {
     name: string,
     checkedAt: number,
     range: KeyRange,
-    kind: keyof RangePermissions,
+    kind: "read" | "write",
   ): Status | undefined {
     const permitted = this.permittedKeys(name, checkedAt, kind);
     if (!(permitted instanceof KeyRangeSet)) return permitted;
@@ -178,7 +185,7 @@ export class AuthStore {
 
   /**
    * The keys that the user may read or write: undefined if all, or the error that every key gets.
-   * The set is the same object until the auth revision changes.
+   * The set is the same object at least until the auth revision changes.
    *
    * `checkedAt`: the auth revision at which the caller was authenticated; 0 if the caller was not.
    */
@@ -195,13 +202,26 @@ export class AuthStore {
   private rangePermissionsOf(name: string, user: AuthUser): RangePermissions {
     const known = this.rangePermissions.get(name);
     if (known !== undefined) return known;
-    const permissions = user.roles.flatMap((role) => this.roles.get(role)?.keyPermission ?? []);
-    const rangePermissions = {
+    const rangePermissions = this.mergeRoles(user.roles);
+    this.rangePermissions.set(name, rangePermissions);
+    return rangePermissions;
+  }
+
+  private mergeRoles(names: readonly string[]): RangePermissions {
+    const id = JSON.stringify(names);
+    const roles = names.map((name) => this.roles.get(name));
+    const known = this.merged.get(id);
+    if (known?.roles.every((role, i) => role === roles[i])) return known;
+    const permissions = roles.flatMap((role) => role?.keyPermission ?? []);
+    const made = {
+      roles,
       read: rangesOf(permissions, PermissionType.READ, this.tieOrder),
       write: rangesOf(permissions, PermissionType.WRITE, this.tieOrder),
     };
-    this.rangePermissions.set(name, rangePermissions);
-    return rangePermissions;
+    // At least half of the lists then belong to no user.
+    if (this.merged.size >= 2 * this.users.size) this.merged.clear();
+    this.merged.set(id, made);
+    return made;
   }
 
   // ---- on and off -------------------------------------------------------------------------------
