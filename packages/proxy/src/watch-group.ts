@@ -199,24 +199,15 @@ export class WatchGroup {
   private onEvents(header: ResponseHeader, fragments: readonly WatchResponse[]): void {
     const first = revisionOf(fragments[0]!.events[0]!);
     const last = revisionOf(fragments.at(-1)!.events.at(-1)!);
-    const all = this.encodeEvents(fragments, 0);
+    const suffixes = new EventSuffixes(fragments, this.groups.namespace);
     this.nextRevision = last + 1;
     this.groups.coalescedEvents += this.watchers.size - 1;
     for (const watcher of this.watchers) {
       const from = watcher.nextRevision;
       if (from > last) continue;
       watcher.nextRevision = last + 1;
-      watcher.onEvents(header, from <= first ? all : this.encodeEvents(fragments, from));
+      watcher.onEvents(header, suffixes.from(from <= first ? 0 : from));
     }
-  }
-
-  private encodeEvents(fragments: readonly WatchResponse[], fromRevision: number): SharedResponse[] {
-    const { namespace } = this.groups;
-    return fragments.flatMap(({ header, fragment, events: all }): SharedResponse[] => {
-      const needed = fromRevision === 0 ? all : all.filter((event) => revisionOf(event) >= fromRevision);
-      const events = namespace ? needed.map((event) => namespace.stripEvent(event)) : needed;
-      return events.length === 0 ? [] : [[encodeFields({ header }), encodeFields({ fragment, events })]];
-    });
   }
 
   /** A group on another member is no target, because that member may be partitioned. */
@@ -231,6 +222,37 @@ export class WatchGroup {
       }
       if (this.progressRequestedMs !== undefined) target.requestProgress();
     }
+  }
+}
+
+/**
+ * The events of one response from a revision on. Thousands of watchers can be ahead of their group,
+ * so those at the same revision share the result, and no event is decoded twice.
+ */
+export class EventSuffixes {
+  private readonly fragments: readonly WatchResponse[];
+  private readonly known = new Map<number, readonly SharedResponse[]>();
+  private revisions: readonly number[][] | undefined;
+
+  constructor(fragments: readonly WatchResponse[], namespace: Namespace | undefined) {
+    this.fragments = namespace
+      ? fragments.map((it) => ({ ...it, events: it.events.map((event) => namespace.stripEvent(event)) }))
+      : fragments;
+  }
+
+  /** 0: all events. */
+  from(revision: number): readonly SharedResponse[] {
+    const suffix = this.known.get(revision) ?? this.encode(revision);
+    this.known.set(revision, suffix);
+    return suffix;
+  }
+
+  private encode(revision: number): SharedResponse[] {
+    if (revision > 0) this.revisions ??= this.fragments.map(({ events }) => events.map(revisionOf));
+    return this.fragments.flatMap(({ header, fragment, events: all }, i): SharedResponse[] => {
+      const events = revision === 0 ? all : all.filter((_, at) => this.revisions![i]![at]! >= revision);
+      return events.length === 0 ? [] : [[encodeFields({ header }), encodeFields({ fragment, events })]];
+    });
   }
 }
 
