@@ -137,6 +137,14 @@ export const CUT_STREAMS: Limit = {
   whenFull: "the oldest are forgotten, and a late frame of theirs causes RST_STREAM",
 };
 
+export const TURN_GZIP: Limit = {
+  name: "responses that are compressed in a turn, each counted as at least 2 KiB",
+  value: 524_288,
+  unit: "bytes",
+  reason: "One write can cause responses to thousands of watchers.",
+  whenFull: "further responses are sent uncompressed",
+};
+
 export const GZIP_MESSAGE: Limit = {
   name: "size of a message that is compressed",
   value: 262_144,
@@ -163,4 +171,5 @@ export const GRPC_LIMITS: readonly Limit[] = [
   LINGERING_STREAMS,
   CUT_STREAMS,
   GZIP_MESSAGE,
+  TURN_GZIP,
 ];

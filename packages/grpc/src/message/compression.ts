@@ -6,15 +6,34 @@
 
 import { gunzipSync, gzipSync } from "node:zlib";
 import { Code } from "@etcd-ts/base";
-import { GZIP_MESSAGE } from "../limits.ts";
+import { GZIP_MESSAGE, TURN_GZIP } from "../limits.ts";
 
 const GZIP_HEADER_BYTES = 10;
 /** Two fixed bytes, and the method deflate. */
 const GZIP_MAGIC = Buffer.from([0x1f, 0x8b, 8]);
 
+/** Setting up zlib costs as much as compressing this many bytes. */
+const SETUP_BYTES = 2048;
+
 export interface Rejection {
   readonly code: Code;
   readonly text: string;
+}
+
+/** Limits the compression for all connections of a server together. */
+export class CompressionBudget {
+  private turn = -1;
+  private bytesLeft = 0;
+
+  /** Whether a message of `size` bytes may be compressed in this turn. If so, it is counted. */
+  take(turn: number, size: number): boolean {
+    if (turn !== this.turn) this.bytesLeft = TURN_GZIP.value;
+    this.turn = turn;
+    const bytes = Math.max(size, SETUP_BYTES);
+    if (size > GZIP_MESSAGE.value || bytes > this.bytesLeft) return false;
+    this.bytesLeft -= bytes;
+    return true;
+  }
 }
 
 export function compress(message: Uint8Array): Buffer | undefined {

@@ -212,6 +212,10 @@ export class Connection extends Http2Connection<RequestHead> {
 
   // ---- for calls --------------------------------------------------------------------------------
 
+  mayCompress(size: number): boolean {
+    return this.methods.compression.take(this.host.turn, size);
+  }
+
   forgetDeadline(stream: Stream): void {
     this.host.removeDeadline(stream);
   }

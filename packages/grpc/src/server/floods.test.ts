@@ -7,6 +7,7 @@ import { describe, it } from "node:test";
 import { gzipSync } from "node:zlib";
 import { Flag, FrameType, Setting } from "../http2/frame.ts";
 import { TURN_WORK } from "../limits.ts";
+import { streamClient } from "../testing/echo-client.ts";
 import { frame, message, requestFields, settings, uint32, WireClient } from "../testing/wire-client.ts";
 
 const ECHO = "/test.Echo/Unary";
@@ -269,5 +270,15 @@ it("requests that waited for the client's window are served over many turns", ()
   for (let before = served; served < 5000; before = served) {
     client.readBytes();
     assert.ok(served > before && served - before <= 1024, `${served - before} in a turn`);
+  }
+});
+
+it("only a limited number of responses is compressed in a turn", () => {
+  const { client, calls } = streamClient();
+  client.openStream(STREAM, { "grpc-encoding": "gzip" });
+  for (let turn = 0; turn < 2; turn++) {
+    client.read();
+    for (let i = 0; i < 300; i++) calls[0]!.call.send(Buffer.from("plain text"));
+    assert.equal(client.readBytes().toString("latin1").split("plain text").length - 1, 300 - 256);
   }
 });

@@ -4,6 +4,7 @@
  */
 
 import { ByteBudget, CODE_COUNT } from "@etcd-ts/base";
+import { CompressionBudget } from "../message/compression.ts";
 import { quoted, textOf } from "../message/error-text.ts";
 import type {
   CancelReason,
@@ -67,6 +68,7 @@ export const DEFAULT_ROUTER_OPTIONS: RouterOptions = {
 
 export class Router {
   readonly options: RouterOptions;
+  readonly compression = new CompressionBudget();
   private readonly methods = new Map<string, Method>();
   private readonly services = new Set<string>();
   private readonly openEnded = new Set<string>();

@@ -45,6 +45,7 @@ export interface CallConnection extends StreamConnection {
   readonly responses: ResponseWriter;
   readonly mustBlock: boolean;
   announcedBytes: number;
+  mayCompress(size: number): boolean;
   forgetDeadline(stream: Stream): void;
 }
 
@@ -153,7 +154,7 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
       this.connection.onStreamEnded(this);
     } else {
       this.writeHead();
-      sendMessage(outgoing, this, this.gzip, size, encode, message);
+      sendMessage(outgoing, this, this.gzip && this.connection.mayCompress(size), size, encode, message);
       this.connection.spend(Math.floor(size / HELD_BYTES_A_FRAME));
       outgoing.end(this);
     }
@@ -178,7 +179,14 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
 
   sendInto<T>(size: number, encode: EncodeInto<T>, message: T): boolean {
     if (!this.beginMessage(size)) return false;
-    sendMessage(this.connection.outgoing, this, this.gzip, size, encode, message);
+    sendMessage(
+      this.connection.outgoing,
+      this,
+      this.gzip && this.connection.mayCompress(size),
+      size,
+      encode,
+      message,
+    );
     return this.endMessage();
   }
 
