@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { keyBytes } from "@etcd-ts/base";
+import { DeadlineHeap, keyBytes } from "@etcd-ts/base";
 import { ERRORS } from "@etcd-ts/proto";
 import type { LeaseRecord } from "./lease.ts";
 import { Lessor, type LessorOptions } from "./lessor.ts";
@@ -222,4 +222,22 @@ test("the keys of an ending lease are detached once", () => {
   lessor.detach(1n, keyBytes("a"));
   assert.deepEqual(lessor.keysOf(1n), []);
   assert.equal(lessor.takeKeys(2n), undefined);
+});
+
+test("a demotion drops all deadlines without removing them one by one", (t) => {
+  const lessor = new Lessor(
+    { putLease() {}, deleteLease() {} },
+    {
+      ttlSecondsMin: 2,
+      revokeRetryMs: 1000,
+      checkpointIntervalMs: undefined,
+      persistsCheckpoints: () => false,
+    },
+  );
+  lessor.promote(0, 0);
+  for (let id = 1n; id <= 100n; id++) lessor.grant(id, 60, 0);
+  const remove = t.mock.method(DeadlineHeap.prototype, "remove");
+  lessor.demote();
+  lessor.invariants();
+  assert.deepEqual([remove.mock.callCount(), lessor.nextExpiryMs()], [0, Number.POSITIVE_INFINITY]);
 });

@@ -81,7 +81,7 @@ export type RemovalWaiter = (gone: boolean) => void;
 
 export class Lessor {
   private readonly leases = new ClientIdMap<Lease>();
-  private readonly expiries = new DeadlineHeap<Lease>();
+  private expiries = new DeadlineHeap<Lease>();
   /** Checkpoints that the leader must write. */
   readonly checkpoints: LeaseCheckpoints;
   private primary = false;
@@ -233,7 +233,12 @@ export class Lessor {
   demote(): void {
     if (!this.primary) return;
     this.primary = false;
-    for (const lease of this.leases.values()) this.unschedule(lease);
+    // Removing each deadline would reorder the heap as many times, in one turn.
+    this.expiries = new DeadlineHeap();
+    for (const lease of this.leases.values()) {
+      lease.expiry = undefined;
+      this.unschedule(lease);
+    }
     const waiting = [...this.removalWaiters.values()].flat();
     this.removalWaiters.clear();
     for (const then of waiting) then(false);
