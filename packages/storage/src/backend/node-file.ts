@@ -35,13 +35,19 @@ export class NodeFile {
 
   /**
    * Reads the nodes into `target`, which must have space for `targetBytes(pages)`. Nodes with
-   * overflow pages that do not fit get memory of their own.
+   * overflow pages that do not fit get memory of their own, or are left out unless `isWorthMore`.
    */
-  readInto(target: Uint8Array, pages: readonly number[], highWaterMark: number, visit: VisitNode): void {
+  readInto(
+    target: Uint8Array,
+    pages: readonly number[],
+    highWaterMark: number,
+    visit: VisitNode,
+    isWorthMore: (page: number) => boolean,
+  ): void {
     let used = 0;
     this.forEachRun(pages, (run) => {
       const bytes = this.runBytes(run);
-      this.readAt(target.subarray(used, used + bytes), run, highWaterMark, visit);
+      this.readAt(target.subarray(used, used + bytes), run, highWaterMark, visit, isWorthMore);
       used += bytes;
     });
   }
@@ -88,7 +94,13 @@ export class NodeFile {
     this.readAt(this.scratch.subarray(0, bytes), run, highWaterMark, visit);
   }
 
-  private readAt(target: Uint8Array, run: readonly number[], highWaterMark: number, visit: VisitNode): void {
+  private readAt(
+    target: Uint8Array,
+    run: readonly number[],
+    highWaterMark: number,
+    visit: VisitNode,
+    isWorthMore?: (page: number) => boolean,
+  ): void {
     const first = run[0]!;
     const read = this.file.read(target, 0, target.length, first * this.pageBytes);
     for (const page of run) {
@@ -96,7 +108,8 @@ export class NodeFile {
       const overflow = at + PAGE_HEADER_BYTES <= read ? pageOverflow(target.subarray(at)) : Infinity;
       const end = at + (1 + overflow) * this.pageBytes;
       if (end > read || page + overflow >= highWaterMark) {
-        visit(page, readNode(this.file, page, this.pageBytes, highWaterMark));
+        if (isWorthMore?.(page) ?? true)
+          visit(page, readNode(this.file, page, this.pageBytes, highWaterMark));
         continue;
       }
       const node = target.subarray(at, end);

@@ -17,9 +17,14 @@ import {
 } from "../bbolt/index.ts";
 import { ELEMENT_BUCKET, isLeaf } from "../bbolt/page-layout.ts";
 import type { CommittedRoot } from "./backend-types.ts";
-import type { NodeFile } from "./node-file.ts";
+import type { NodeFile, VisitNode } from "./node-file.ts";
 
 const WINDOW_BYTES = 1024 * 1024;
+/**
+ * The number of leaves in a window follows from the size of earlier ones. Where large values begin,
+ * it is far too high, so reading ahead ends at this size.
+ */
+const WINDOW_BYTES_MAX = 4 * WINDOW_BYTES;
 /** How many branches are kept. Others are read again. */
 const BRANCHES_MAX = 4096;
 
@@ -45,20 +50,26 @@ class Window implements PageSource {
     return this.leaves.get(page) ?? this.branches.get(page);
   }
 
-  /** Moves the window to these pages. `standing`, the node at the cursor, is not overwritten. */
-  read(pages: readonly number[], standing: Uint8Array): void {
+  /**
+   * Moves the window to the page `needed`, and to as many of those `ahead` as fit. `standing`, the
+   * node at the cursor, is not overwritten.
+   */
+  read(needed: number, ahead: readonly number[], standing: Uint8Array): void {
+    const pages = ahead.includes(needed) ? ahead : [needed, ...ahead];
     const free = this.buffers[0].buffer === standing.buffer ? 1 : 0;
     const bytes = this.file.targetBytes(pages);
     if (this.buffers[free].length < bytes) this.buffers[free] = new Uint8Array(Math.max(bytes, WINDOW_BYTES));
     this.leaves = new Map();
     if (this.branches.size > BRANCHES_MAX) this.branches.clear();
     let leavesBytes = 0;
-    this.file.readInto(this.buffers[free], pages, this.highWaterMark, (page, node) => {
+    const visit: VisitNode = (page, node) => {
       if (isLeaf(node)) {
         this.leaves.set(page, node);
         leavesBytes += node.length;
       } else this.branches.set(page, node.slice());
-    });
+    };
+    const isWorthMore = (page: number) => page === needed || leavesBytes < WINDOW_BYTES_MAX;
+    this.file.readInto(this.buffers[free], pages, this.highWaterMark, visit, isWorthMore);
     if (leavesBytes > 0) this.leafBytes = leavesBytes / this.leaves.size;
   }
 }
@@ -98,7 +109,7 @@ export class TreeWalk {
     const buckets = rootBucket(this.root.root);
     let outcome = this.cursor.get(buckets, name);
     while (outcome === MISSED) {
-      this.window.read([this.cursor.missing], EMPTY_BYTES);
+      this.window.read(this.cursor.missing, [], EMPTY_BYTES);
       outcome = this.cursor.get(buckets, name);
     }
     this.begun = false;
@@ -142,7 +153,7 @@ export class TreeWalk {
     const count = Math.max(4, Math.floor(WINDOW_BYTES / this.window.leafBytes));
     this.cursor.collectMissing(this.bucket, from, undefined, count, pages);
     const { missing, node } = this.cursor;
-    this.window.read(pages.includes(missing) ? pages : [missing, ...pages], node);
+    this.window.read(missing, pages, node);
     this.windowsRead++;
   }
 }
