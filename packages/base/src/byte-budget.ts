@@ -3,24 +3,37 @@
  *
  * Each connection has an account, which counts everything that it makes the process hold:
  * incomplete requests, responses that wait to leave, bodies, inflated messages. When the budget is
- * full, the account with the highest score is cut off: its owner ends the connection and closes
- * the account. The score is the memory held, multiplied by its age. So a client that retains
- * memory loses its own connection, and one that gets a large response and takes it is served, even
- * beside many that each hold a little forever.
+ * full, the account with the highest score must give memory back: its owner fails its heaviest
+ * calls, or ends the connection if no call is to blame. The score is the memory held, multiplied by
+ * its age. So a client that retains memory loses its own calls, and one that gets a large response
+ * and takes it is served, even beside many that each hold a little forever.
  *
  * There is no clock: the age of memory is the number of bytes that all accounts have taken since.
  *
- * Invariant: `heldBytes` is the sum over all open accounts.
+ * Invariant: `heldBytes` and `unreadBytes` are the sums over all open accounts.
  */
 
 import { assert } from "./assert.ts";
 
+/**
+ * Fails calls of a connection, the heaviest first, and releases about `bytes` from its account.
+ * `unread`: only calls whose responses wait for the client. Returns the number of failed calls.
+ */
+export type ShedCalls = (bytes: number, which: "any" | "unread") => number;
+
+/** An account with less unread output is not worth dropping. */
+const UNREAD_BYTES_MIN = 65_536;
+/** The share of the budget that is freed beyond the need, since choosing calls takes time. */
+const SHED_SHARE = 1 / 64;
+
 export class ByteBudget {
   readonly bytesMax: number;
   heldBytes = 0;
+  /** The part of `heldBytes` that is released when clients read their responses. */
+  unreadBytes = 0;
   /** All bytes that were ever taken. */
   takenBytes = 0;
-  /** Number of accounts that were cut off; for metrics. */
+  /** Number of calls that were failed and of accounts that were cut off; for metrics. */
   cutOffs = 0;
   private readonly accounts = new Set<ByteAccount>();
 
@@ -28,22 +41,41 @@ export class ByteBudget {
     this.bytesMax = bytesMax;
   }
 
-  /** `onCutOff` must end the connection and close its account before it returns. */
-  open(onCutOff: () => void): ByteAccount {
-    const account = new ByteAccount(this, onCutOff);
+  /**
+   * `onCutOff` must end the connection before it returns. Without `shed`, the connection has one
+   * call at a time.
+   */
+  open(onCutOff: () => void, shed?: ShedCalls): ByteAccount {
+    const account = new ByteAccount(this, onCutOff, shed);
     this.accounts.add(account);
     return account;
   }
 
   /** Called by accounts when the budget is full. */
-  cutOffOne(): void {
+  relieve(): void {
+    const chosen = this.highestScoring(0);
+    if (chosen === undefined) return;
+    const bytes = this.heldBytes - this.bytesMax + SHED_SHARE * this.bytesMax;
+    const failed = chosen.shed?.(bytes, "any") ?? 0;
+    this.cutOffs += Math.max(failed, 1);
+    if (failed === 0) chosen.cutOff();
+  }
+
+  /** Drops about `bytes` of the responses that one client has left unread for longest. */
+  dropUnread(bytes: number): void {
+    const chosen = this.highestScoring(UNREAD_BYTES_MIN);
+    if (chosen === undefined) return;
+    this.cutOffs += chosen.shed?.(bytes, "unread") ?? 1;
+    if (chosen.shed === undefined) chosen.cutOff();
+  }
+
+  private highestScoring(unreadBytesMin: number): ByteAccount | undefined {
     let chosen: ByteAccount | undefined;
     for (const account of this.accounts) {
+      if (account.unreadBytes < unreadBytesMin) continue;
       if (chosen === undefined || account.score > chosen.score) chosen = account;
     }
-    if (chosen === undefined) return;
-    this.cutOffs++;
-    chosen.cutOff();
+    return chosen;
   }
 
   /** Called by accounts. */
@@ -55,6 +87,8 @@ export class ByteBudget {
 /** Counts what one connection makes the process hold. */
 export class ByteAccount {
   heldBytes = 0;
+  unreadBytes = 0;
+  readonly shed: ShedCalls | undefined;
   /** A closed account counts nothing, so late releases are harmless. */
   closed = false;
   /** The budget's `takenBytes` when this account took its bytes, on average. */
@@ -62,12 +96,15 @@ export class ByteAccount {
   private readonly budget: ByteBudget;
   private readonly onCutOff: () => void;
 
-  constructor(budget: ByteBudget, onCutOff: () => void) {
+  constructor(budget: ByteBudget, onCutOff: () => void, shed: ShedCalls | undefined) {
     this.budget = budget;
+    this.shed = shed;
     this.onCutOff = onCutOff;
   }
 
-  /** Counts `bytes`. This can cut off any connection, even this one: check `closed` afterwards. */
+  /**
+   * Counts `bytes`. This can end any call or connection, even this one: check `closed` afterwards.
+   */
   hold(bytes: number): void {
     if (this.closed || bytes === 0) return;
     const { budget } = this;
@@ -75,7 +112,14 @@ export class ByteAccount {
     this.takenAt += ((budget.takenBytes - this.takenAt) * bytes) / this.heldBytes;
     budget.takenBytes += bytes;
     budget.heldBytes += bytes;
-    while (budget.heldBytes > budget.bytesMax) budget.cutOffOne();
+    while (budget.heldBytes > budget.bytesMax) budget.relieve();
+  }
+
+  /** Says how much of the held memory is responses that wait for the client. */
+  setUnread(bytes: number): void {
+    if (this.closed) return;
+    this.budget.unreadBytes += bytes - this.unreadBytes;
+    this.unreadBytes = bytes;
   }
 
   /**
@@ -96,6 +140,7 @@ export class ByteAccount {
   /** Releases everything that is left. */
   close(): void {
     if (this.closed) return;
+    this.setUnread(0);
     this.closed = true;
     this.budget.heldBytes -= this.heldBytes;
     this.heldBytes = 0;

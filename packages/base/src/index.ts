@@ -43,6 +43,7 @@ export {
   CLIENT_MEMORY,
   clientBytesOf,
   hasMemoryForCheckpoints,
+  logBytesOf,
   memoryOfProcess,
   valueBytesOf,
 } from "./real-memory-limits.ts";

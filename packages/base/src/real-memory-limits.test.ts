@@ -1,7 +1,13 @@
 import assert from "node:assert/strict";
 import { totalmem } from "node:os";
 import { test } from "node:test";
-import { bufferBytesOf, clientBytesOf, memoryOfProcess, valueBytesOf } from "./real-memory-limits.ts";
+import {
+  bufferBytesOf,
+  clientBytesOf,
+  logBytesOf,
+  memoryOfProcess,
+  valueBytesOf,
+} from "./real-memory-limits.ts";
 
 const MB = 1024 * 1024;
 
@@ -20,9 +26,15 @@ test("buffers shrink with the memory limit", () => {
 
 test("the client memory budget is the flag, or an eighth of the memory within bounds", () => {
   assert.equal(clientBytesOf(2000, 512 * MB), 2000 * MB);
+  assert.equal(clientBytesOf(0, 128 * MB), 16 * MB);
   assert.equal(clientBytesOf(0, 256 * MB), 64 * MB);
   assert.equal(clientBytesOf(0, 2048 * MB), 256 * MB);
   assert.equal(clientBytesOf(0, 65_536 * MB), 1024 * MB);
+});
+
+test("the retained log follows the memory without an upper bound", () => {
+  const megabytes = [128, 512, 2048, 9216].map((memory) => logBytesOf(memory * MB) / MB);
+  assert.deepEqual(megabytes, [2, 50, 256, 2048]);
 });
 
 test("the memory limit of a process never exceeds the machine's memory", () => {

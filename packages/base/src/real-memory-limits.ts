@@ -37,6 +37,14 @@ export function bufferBytesOf(memoryBytes: number): number {
 }
 
 /**
+ * The limit in bytes of the applied entries that stay in memory. It has no upper bound: with enough
+ * memory, `--snapshot-catchup-entries` alone decides, as upstream.
+ */
+export function logBytesOf(memoryBytes: number): number {
+  return Math.max(bufferBytesOf(memoryBytes), Math.floor((memoryBytes - 1024 * MEGABYTE) / 4));
+}
+
+/**
  * Whether there is memory to read and write checkpoints of the index. Their thread takes 15 MB,
  * and without them a start only takes longer.
  */
@@ -50,12 +58,12 @@ const CLIENT_BYTES_MIN = 64 * MEGABYTE;
 export const CLIENT_MEMORY: Limit = {
   name: "memory of all connections",
   value: 1024 * MEGABYTE,
-  valueText: "an eighth of the memory, from 64 MiB to 1 GiB",
+  valueText: "an eighth of the memory, from 64 MiB to 1 GiB; less with under 240 MiB of memory",
   unit: "bytes",
   reason:
     "Incomplete requests, unread responses and open watches hold memory for as long as the client chooses.",
   whenFull:
-    "the connection with the largest and oldest backlog is closed, over HTTP/2 with ENHANCE_YOUR_CALM",
+    "the heaviest calls of the connection with the largest and oldest backlog fail with Unavailable. If no call is to blame, the connection is closed",
   flag: "--client-memory-megabytes",
 };
 
@@ -63,7 +71,8 @@ export const CLIENT_MEMORY: Limit = {
 export function clientBytesOf(megabytes: number, memoryBytes: number): number {
   if (megabytes > 0) return megabytes * MEGABYTE;
   const share = Math.floor(memoryBytes * CLIENT_SHARE);
-  return Math.min(Math.max(share, CLIENT_BYTES_MIN), CLIENT_MEMORY.value);
+  const bytesMin = Math.min(CLIENT_BYTES_MIN, 4 * bufferBytesOf(memoryBytes));
+  return Math.min(Math.max(share, bytesMin), CLIENT_MEMORY.value);
 }
 
 /** The memory that this process can use: that of the machine, or the limit of its control group. */

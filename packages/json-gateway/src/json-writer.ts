@@ -72,7 +72,7 @@ export class JsonWriter {
     this.waiting.push(printer);
     this.waitingBytes += printer.heldBytes;
     this.proceed();
-    this.reservation.set(this.heldBytes);
+    this.account();
   }
 
   /** Ends after all waiting responses. */
@@ -94,7 +94,7 @@ export class JsonWriter {
     this.waiting.length = 0;
     this.waitingBytes = 0;
     this.chunk = "";
-    this.reservation.set(0);
+    this.account();
   }
 
   /**
@@ -104,6 +104,11 @@ export class JsonWriter {
   onDrain(): void {
     this.awaitsClient = false;
     if (!this.awaitsTurn && this.hasMore) this.waitForTurn();
+  }
+
+  private account(): void {
+    this.target.account.setUnread(this.heldBytes);
+    this.reservation.set(this.heldBytes);
   }
 
   private proceed(): void {
@@ -123,7 +128,7 @@ export class JsonWriter {
 
   private readonly stepInTurn = (): boolean => {
     this.awaitsTurn = this.step();
-    this.reservation.set(this.heldBytes);
+    this.account();
     this.target.onCapacity();
     return this.awaitsTurn;
   };

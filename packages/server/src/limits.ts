@@ -25,15 +25,25 @@ export const WRITES_WAITING: Limit = {
   value: 50_000,
   unit: "requests",
   reason: "While the disk stalls, clients keep sending.",
-  whenFull: "Rejected: too many requests.",
+  whenFull: "The newest writes of the connection with the most are rejected: too many requests.",
 };
 
 export const WRITE_BYTES_WAITING: Limit = {
   name: "bytes of writes that wait for the log or to be applied",
   value: 256 * MIB,
+  valueText: "256 MiB, and for the log at most three quarters of the memory of all connections",
   unit: "bytes",
   reason: "The same, with large values.",
-  whenFull: "Rejected: too many requests.",
+  whenFull: "As above.",
+};
+
+export const WRITE_BYTES_IN_FLIGHT: Limit = {
+  name: "writes that a member has proposed and not applied, each counted with 1 KiB more",
+  value: 4 * MIB,
+  unit: "bytes",
+  reason: "No other client's write can overtake them.",
+  whenFull:
+    "Connections take turns, weighted by bytes. Each may have 32 KiB in flight beyond the limit. Writes stop counting after an election timeout.",
 };
 
 export const FORWARDED_BYTES_WAITING: Limit = {
@@ -111,6 +121,23 @@ export const READ_TIME_PER_TURN: Limit = {
   whenFull: "One of them continues in each turn, and the others wait for their turn.",
 };
 
+export const READ_BYTES_NEVER_WAITING: Limit = {
+  name: "data that a range or a read-only txn collects without waiting for memory",
+  value: 256 * KIB,
+  valueText: "a quarter of the free memory of all connections, and at least 256 KiB",
+  unit: "bytes",
+  reason: "Many large responses at once would not fit.",
+  whenFull: "One such read continues. The others wait, and then begin again; connections take turns.",
+};
+
+export const READ_PAUSE: Limit = {
+  name: "time that a large read waits for other clients to read their responses",
+  value: 3000,
+  unit: "ms",
+  reason: "A client that does not read would block all large reads.",
+  whenFull: "The calls with the largest and oldest unread responses fail with Unavailable.",
+};
+
 export const ENTRIES_BEHIND: Limit = {
   name: "entries committed and not applied",
   value: 5000,
@@ -126,6 +153,16 @@ export const LOG_BYTES_FOLLOWED: Limit = {
   reason: "A member that cannot keep up would hold the whole log in the leader's memory.",
   whenFull: "Only the last entries are kept, and the member gets the database instead.",
   flag: "--snapshot-catchup-entries",
+};
+
+export const LOG_BYTES_RETAINED: Limit = {
+  name: "applied entries in memory, and entries that a start replays",
+  value: Number.POSITIVE_INFINITY,
+  valueText: "50 MiB with 512 MiB of memory, 256 MiB with 2 GiB, and a quarter of any further memory",
+  unit: "bytes",
+  reason: "Limits on the number of entries do not bound the memory for large values.",
+  whenFull:
+    "The member takes a snapshot and drops older entries. It keeps up to twice as much for a follower that is catching up.",
 };
 
 export const BYTES_UNCOMMITTED: Limit = {
@@ -164,6 +201,7 @@ const WATCH_LIMITS: readonly Limit[] = [
 export const CORE_LIMITS: readonly Limit[] = [
   WRITES_WAITING,
   WRITE_BYTES_WAITING,
+  WRITE_BYTES_IN_FLIGHT,
   FORWARDED_BYTES_WAITING,
   TXN_RESPONSE_BYTES,
   REQUEST_TEXT,
@@ -173,8 +211,11 @@ export const CORE_LIMITS: readonly Limit[] = [
   READS_WAITING,
   READ_BYTES_PER_TURN,
   READ_TIME_PER_TURN,
+  READ_BYTES_NEVER_WAITING,
+  READ_PAUSE,
   ENTRIES_BEHIND,
   LOG_BYTES_FOLLOWED,
+  LOG_BYTES_RETAINED,
   BYTES_UNCOMMITTED,
   ...WATCH_LIMITS,
   PASSWORDS_WAITING,

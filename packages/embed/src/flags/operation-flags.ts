@@ -75,7 +75,7 @@ export const OWN_FLAGS = {
   "client-memory-megabytes": flag(
     UINT,
     0,
-    "Megabytes of requests and unsent responses held for clients; above it, the connection with the largest and oldest backlog is closed (0: an eighth of the memory, from 64 to 1024).",
+    "Megabytes of requests and unsent responses held for clients; large reads wait for it, and above it the heaviest calls fail (0: an eighth of the memory, at most 1024).",
   ),
   "auto-defrag": flag(
     BOOL,

@@ -83,14 +83,21 @@ export async function runServer(requested: Config, log: Logger, hooks: ServerHoo
   const bcryptCost = bcryptCostOf(config, log);
   const clock = new TurnClock();
   const slow = slowRequestsOf(config, log, clock);
-  const memberConfig = { ...memberConfigOf(config, log, found), slow, logins, clock, onDirectoryLocked };
+  const budget = new ByteBudget(clientBytesOf(config.clientMemoryMegabytes, memoryOfProcess()));
+  const memberConfig = {
+    ...memberConfigOf(config, log, found),
+    slow,
+    logins,
+    clock,
+    clientMemory: budget,
+    onDirectoryLocked,
+  };
   const events = new DatabaseEvents(onFatal);
   const opened = await openMember(memberConfig, events, log, startLogger);
   const { member, clusterId, isNew } = opened;
   const expectTurnEnd = () => server.expectTurnEnd();
   const handle = new MemberHandle(member, expectTurnEnd);
   const features = await attachFeatures({ handle, clusterId, isNew, reader: opened.database.reader });
-  const budget = new ByteBudget(clientBytesOf(config.clientMemoryMegabytes, memoryOfProcess()));
   const server: GrpcServer = new GrpcServer({
     budget,
     maxReceiveMessageBytes: config.maxRequestBytes + REQUEST_OVERHEAD_BYTES,

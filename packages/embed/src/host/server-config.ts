@@ -7,6 +7,7 @@ import {
   hasMemoryForCheckpoints,
   humanBytes,
   type Logger,
+  logBytesOf,
   MILLISECOND,
   memoryOfProcess,
   SeededRandom,
@@ -89,6 +90,7 @@ export function memberConfigOf(config: Config, log: Logger, joined: JoinedCluste
     priorityRequest: config.featureGates.isOn("PriorityRequest"),
     pageCacheBytesMax: Math.min(PAGE_CACHE_BYTES_MAX, bufferBytes),
     uncommittedBytesMax: bufferBytes,
+    logBytesMax: logBytesOf(memoryOfProcess()),
     valueBytesMax: valueBytes(config, log),
     // Not from the clock, which may have been set back. Request ids begin with these numbers.
     random: new SeededRandom(randomInt(SEED_MAX)),

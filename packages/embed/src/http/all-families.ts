@@ -98,7 +98,7 @@ function clientMemoryFamilies(budget: ByteBudget): Family[] {
     gauge("etcd_client_memory_max_bytes", "Limit of the memory for client connections.", budget.bytesMax),
     counter(
       "etcd_client_memory_cut_offs_total",
-      "Connections closed at the client memory limit.",
+      "Calls failed and connections closed at the client memory limit.",
       budget.cutOffs,
     ),
   ];

@@ -113,7 +113,12 @@ export abstract class Http2Connection<Head extends object = object> implements F
   constructor(options: Http2Options, host: ConnectionHost, validate: ValidateFields<Head>) {
     this.options = options;
     this.host = host;
-    this.memory = new MemoryAccounting(options.budget.open(() => this.onBudgetFull()));
+    this.memory = new MemoryAccounting(
+      options.budget.open(
+        () => this.onBudgetFull(),
+        (bytes, which) => this.shedCalls(bytes, which),
+      ),
+    );
     this.outgoing = new Outgoing(this.memory, () => host.writeEarly());
     this.streams = new StreamTable(host, this.outgoing, this.memory);
     this.headers = new HeaderBlocks(options.maxHeaderListBytes, validate);
@@ -193,6 +198,7 @@ export abstract class Http2Connection<Head extends object = object> implements F
   /** Reports to the process's budget how much is held. `besides`: bytes held by the socket. */
   settle(besides: number): void {
     const { heldBytes } = this.splitter;
+    this.memory.account.setUnread(this.outgoing.queuedBytes);
     this.memory.settle(besides + heldBytes + this.headers.heldBytes + this.outgoing.writer.out.bytes.length);
   }
 
@@ -227,6 +233,27 @@ export abstract class Http2Connection<Head extends object = object> implements F
   sendLivenessPing(): void {
     this.outgoing.writer.ping(KEEPALIVE_PING, 0, false);
     this.touch();
+  }
+
+  /** See `ShedCalls`. Among calls of equal size, the newest has had the least work. */
+  private shedCalls(bytes: number, which: "any" | "unread"): number {
+    const { memory, outgoing } = this;
+    const candidates = [...this.streams.values()]
+      .filter((stream) => stream.sheddableBytes > 0)
+      .map((stream) => ({ stream, size: which === "any" ? stream.sheddableBytes : stream.queuedBytes }))
+      .filter(({ size }) => size > 0)
+      .sort((a, b) => b.size - a.size || b.stream.id - a.stream.id);
+    // What the connection has taken since it last reported must go too.
+    const targetBytes = memory.reportedBytes - bytes;
+    let count = 0;
+    for (const { stream } of candidates) {
+      if (this.ended || (count > 0 && memory.bytes <= targetBytes)) break;
+      stream.shed();
+      count++;
+    }
+    memory.account.setUnread(outgoing.queuedBytes);
+    memory.settleReleases();
+    return count;
   }
 
   private onBudgetFull(): void {

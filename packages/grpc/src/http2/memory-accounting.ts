@@ -1,7 +1,8 @@
 /**
  * Counts every byte that the peer of one connection makes this process hold. Each part reports here
  * when it takes or releases memory, which costs one addition. Once a turn `settle` reports the sum
- * to the process's budget, which may then cut off the connection that has held most for longest.
+ * to the process's budget, which may then fail calls of the connection that has held most for
+ * longest.
  *
  * A request is usually a view of the chunk in which it arrived, and keeps the whole chunk alive. So
  * chunks are pinned: each counts once, from the first request that needs it to the last.
@@ -33,6 +34,8 @@ export class MemoryAccounting {
   bytes = CONNECTION_BYTES;
   /** The total last reported to the account. */
   private settledBytes = 0;
+  /** The part of it that was not counted individually. */
+  private besides = 0;
   private pinned: Buffer | undefined = undefined;
   private lastPin = new Pin(0);
 
@@ -75,12 +78,23 @@ export class MemoryAccounting {
    * Reports the total to the budget. `besides`: bytes held now that are not counted individually.
    */
   settle(besides: number): void {
+    this.besides = besides;
     this.pinned = undefined; // do not keep the buffer alive
     const bytes = this.bytes + besides;
     const more = bytes - this.settledBytes;
     this.settledBytes = bytes;
     if (more > 0) this.account.hold(more);
     else if (more < 0) this.account.release(-more);
+  }
+
+  /** What `bytes` was when it was last reported. */
+  get reportedBytes(): number {
+    return this.settledBytes - this.besides;
+  }
+
+  /** Reports at once if less is held. Unlike `settle`, this never makes the budget act. */
+  settleReleases(): void {
+    if (this.bytes < this.reportedBytes) this.settle(this.besides);
   }
 
   invariants(streams: Iterable<AccountedStream>): void {

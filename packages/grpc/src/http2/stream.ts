@@ -7,7 +7,7 @@
  */
 
 import type { WheelEntry } from "./deadline-wheel.ts";
-import type { ErrorCode } from "./frame.ts";
+import { ErrorCode } from "./frame.ts";
 import type { MemoryAccounting } from "./memory-accounting.ts";
 import type { Outgoing, SendingStream, SendQueue } from "./outgoing.ts";
 
@@ -26,6 +26,9 @@ export const CancelReason = {
 } as const;
 
 export type CancelReason = (typeof CancelReason)[keyof typeof CancelReason];
+
+/** A stream that lasts until its client ends it, such as a watch, is shed only from this size. */
+export const OPEN_ENDED_SHED_BYTES = 65_536;
 
 /** What a stream needs from its `Http2Connection`, which documents the members. */
 export interface StreamConnection {
@@ -79,6 +82,16 @@ export abstract class Http2Stream implements SendingStream, WheelEntry {
   /** Bytes that were sent and have not left this process. */
   get queuedBytes(): number {
     return this.queue === undefined ? 0 : this.queue.length;
+  }
+
+  /** Memory that `shed` would release. 0 if the stream is not to blame for a full budget. */
+  get sheddableBytes(): number {
+    return 0;
+  }
+
+  /** Ends the stream because the memory budget is full. The connection stays open. */
+  shed(): void {
+    this.connection.resetStream(this, ErrorCode.ENHANCE_YOUR_CALM);
   }
 
   /** Receives DATA without its padding. */

@@ -220,6 +220,10 @@ export class Connection extends Http2Connection<RequestHead> {
     this.host.removeDeadline(stream);
   }
 
+  isOpenEnded(path: string): boolean {
+    return this.methods.isOpenEnded(path);
+  }
+
   /** Requests wait while too many responses wait for the client. */
   get mustBlock(): boolean {
     return this.hasBlocked || this.mustWait;

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
+import { ByteBudget } from "@etcd-ts/base";
 import { FrameType } from "../http2/frame.ts";
 import { frame, uint32, WireClient } from "../testing/wire-client.ts";
 import type { GrpcServerOptions, HttpRequestHandler } from "./types.ts";
@@ -150,12 +151,14 @@ describe("HTTP requests over HTTP/2", () => {
     assert.deepEqual(paths, ["/test.Echo/Unary"]);
   });
 
-  it("what a handler holds for its client is counted on the connection's account", () => {
-    const client = httpClient((request) => request.account.hold(1000));
-    const { account } = client.connection.memory;
-    const before = account.heldBytes;
-    client.openStream("/x", { "content-type": undefined }, true);
-    assert.equal(account.heldBytes, before + 1000);
+  it("what a handler holds for its client counts toward the budget until the exchange ends", () => {
+    const budget = new ByteBudget(1_000_000);
+    const client = httpClient((request) => request.account.hold(1000), { budget });
+    const before = budget.heldBytes;
+    const id = client.openStream("/x", { "content-type": undefined }, true);
+    assert.equal(budget.heldBytes, before + 1000);
+    client.send(frame(FrameType.RST_STREAM, 0, id, uint32(8)));
+    assert.equal(budget.heldBytes, before);
   });
 });
 

@@ -5,7 +5,7 @@
 
 import { assert, type ByteAccount } from "@etcd-ts/base";
 import { ErrorCode } from "../http2/frame.ts";
-import { Http2Stream } from "../http2/stream.ts";
+import { Http2Stream, OPEN_ENDED_SHED_BYTES } from "../http2/stream.ts";
 import type { RequestHead } from "./request-head.ts";
 import type { CallConnection } from "./stream.ts";
 import type { HttpRequest, HttpRequestHandler, Metadata, Peer } from "./types.ts";
@@ -29,6 +29,7 @@ export class HttpExchange extends Http2Stream implements HttpRequest {
   private writing = false;
   /** How much of the announced body has not arrived yet. */
   private missingBytes: number;
+  private ownAccount: ByteAccount | undefined = undefined;
 
   constructor(connection: CallConnection, id: number, head: RequestHead) {
     super(connection, id);
@@ -57,8 +58,16 @@ export class HttpExchange extends Http2Stream implements HttpRequest {
     return this.connection.peer;
   }
 
+  /** Not that of the connection, so that a full budget ends only this exchange. */
   get account(): ByteAccount {
-    return this.connection.memory.account;
+    this.ownAccount ??= this.connection.options.budget.open(() => this.shed());
+    if (this.finished) this.ownAccount.close();
+    return this.ownAccount;
+  }
+
+  override get sheddableBytes(): number {
+    if (this.finished && this.queue === undefined) return 0;
+    return this.openEnded && this.heldBytes < OPEN_ENDED_SHED_BYTES ? 0 : this.heldBytes;
   }
 
   respond(status: number, headers: readonly (readonly [string, string])[]): void {
@@ -176,6 +185,7 @@ export class HttpExchange extends Http2Stream implements HttpRequest {
 
   private finish(): void {
     this.finished = true;
+    this.ownAccount?.close();
     for (const bytes of this.held) this.connection.memory.release(this, bytes.length);
     this.held = [];
   }

@@ -410,9 +410,17 @@ export class LocalStreamCall extends LocalCall implements StreamCall {
  * For gRPC, a certificate can identify the client. For JSON requests, only a token can
  * (CVE-2018-16886).
  */
-export function withoutCertificate({ address, tls }: Peer): Peer {
-  return { address, tls, certificate: () => undefined, memo: undefined };
+export function withoutCertificate(peer: Peer): Peer {
+  let stripped = strippedPeers.get(peer);
+  if (stripped === undefined) {
+    stripped = { address: peer.address, tls: peer.tls, certificate: () => undefined, memo: undefined };
+    strippedPeers.set(peer, stripped);
+  }
+  return stripped;
 }
+
+/** Services tell connections apart by their peers. */
+const strippedPeers = new WeakMap<Peer, Peer>();
 
 /** The peer of a client in this process. It has no certificate, so only a token identifies it. */
 export function localPeer(): Peer {

@@ -151,7 +151,7 @@ describe("a request", () => {
 });
 
 describe("the budget of the process", () => {
-  it("all connections share the memory budget, and the largest consumer is closed", () => {
+  it("all connections share the memory budget, and the heaviest call fails", () => {
     const budget = new ByteBudget(1_000_000);
     const modest = new Service({ budget });
     const greedy = new Service({ budget });
@@ -163,11 +163,48 @@ describe("the budget of the process", () => {
       return client.read().join(); // memory is reported after the turn's output has left
     };
     sendPart(modest, 10_000);
-    assert.match(sendPart(greedy, 950_000), /GOAWAY 1 ENHANCE_YOUR_CALM .*memory/);
-    assert.equal(greedy.client.connection.ended, true);
+    assert.match(sendPart(greedy, 950_000), /grpc-status.14.*memory/);
+    assert.equal(greedy.client.connection.ended, false);
     modest.client.call(LATER, "b");
     assert.equal(modest.unary.length, 1);
     assert.ok(budget.heldBytes < 100_000, String(budget.heldBytes));
+  });
+
+  it("an unread response fails with Unavailable, and the connection's other calls continue", () => {
+    const budget = new ByteBudget(1_000_000);
+    const { client, unary, streams } = new Service({ budget });
+    client.openStream(STREAM);
+    for (let i = 0; i < 3; i++) client.call(LATER, "");
+    unary[0]!.respond(Buffer.alloc(700_000));
+    unary[1]!.hold(400_000);
+    const frames = [...client.read(), ...client.read()].filter((text) => /grpc-status|GOAWAY/.test(text));
+    assert.equal(frames.length, 1);
+    assert.match(frames[0]!, /^HEADERS 3 .*grpc-status.14/);
+    assert.deepEqual([streams[0]!.finished, unary[1]!.finished, unary[2]!.finished], [false, false, false]);
+    client.connection.invariants();
+  });
+
+  it("a call that fails at the limit counts as canceled, so that its work is dropped", () => {
+    const { client, unary } = new Service({ budget: new ByteBudget(1_000_000) });
+    client.call(LATER, "");
+    unary[0]!.hold(2_000_000);
+    client.read();
+    assert.equal(unary[0]!.cancelled, true);
+  });
+
+  it("a connection is closed if none of its calls is to blame", () => {
+    const { client, streams } = new Service({ budget: new ByteBudget(1_000_000) });
+    client.methods.markOpenEnded(STREAM);
+    for (let i = 0; i < 30; i++) client.openStream(STREAM);
+    for (const stream of streams) stream.hold(50_000);
+    assert.match([...client.read(), ...client.read()].join(), /GOAWAY .*ENHANCE_YOUR_CALM .*memory/);
+  });
+
+  it("an HTTP request that holds too much is reset, and its connection stays open", () => {
+    const budget = new ByteBudget(1_000_000);
+    const client = new WireClient({ budget }, { onHttpRequest: ({ account }) => account.hold(2_000_000) });
+    client.handshake().openStream("/v3/kv/range", { "content-type": "application/json" });
+    assert.deepEqual(client.read(), ["RST_STREAM 1 ENHANCE_YOUR_CALM"]);
   });
 
   it("the response limit never exceeds the maximum gRPC message size", () => {

@@ -14,7 +14,7 @@ import { Code, switchActivity, withActivity } from "@etcd-ts/base";
 import type { ErrorCode } from "../http2/frame.ts";
 import type { Pin } from "../http2/memory-accounting.ts";
 import { TURN_BYTES_MAX } from "../http2/outgoing.ts";
-import type { StreamConnection } from "../http2/stream.ts";
+import { OPEN_ENDED_SHED_BYTES, type StreamConnection } from "../http2/stream.ts";
 import { quoted } from "../message/error-text.ts";
 import { MESSAGE_BYTES_MAX, MESSAGE_PREFIX_BYTES } from "../message/message-assembly.ts";
 import { sendMessage, sendParts } from "../message/message-frames.ts";
@@ -38,6 +38,9 @@ import {
 /** What a service holds for a call was work: this many bytes count as much as one frame. */
 const HELD_BYTES_A_FRAME = 2048;
 
+/** Unavailable promises nothing about the outcome, so it is also true of a write in progress. */
+const SHED_TEXT = "the server's memory for clients is full, and this call held the most";
+
 /** What a call needs from the server's `Connection`, which documents the members. */
 export interface CallConnection extends StreamConnection {
   readonly options: GrpcServerOptions;
@@ -47,6 +50,7 @@ export interface CallConnection extends StreamConnection {
   announcedBytes: number;
   mayCompress(size: number): boolean;
   forgetDeadline(stream: Stream): void;
+  isOpenEnded(path: string): boolean;
 }
 
 export class Stream extends MessageStream implements UnaryCall, StreamCall {
@@ -280,6 +284,28 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
     if (this.finished) return;
     this.cancelled = true;
     this.endWith(Code.DeadlineExceeded, "context deadline exceeded", CancelReason.DEADLINE);
+  }
+
+  override get sheddableBytes(): number {
+    if (this.finished && this.queue === undefined) return 0;
+    const bytes = this.heldBytes + (this.request?.length ?? 0);
+    return bytes < OPEN_ENDED_SHED_BYTES && this.connection.isOpenEnded(this.path) ? 0 : bytes;
+  }
+
+  override shed(): void {
+    const { connection } = this;
+    if (!this.finished) {
+      this.cancelled = true;
+      this.endWith(Code.Unavailable, SHED_TEXT, CancelReason.REJECTED);
+    } else if (this.queue !== undefined) {
+      connection.outgoing.drop(this);
+      this.endCode = Code.Unavailable;
+      this.endText = SHED_TEXT;
+      this.writeEnd();
+      connection.touch();
+    }
+    // The stream lingers if its client is still sending.
+    connection.memory.releaseAll(this);
   }
 
   writeEnd(): void {

@@ -81,8 +81,7 @@ export interface Call {
 /** A call with one request and one response. */
 export interface UnaryCall extends Call {
   /**
-   * A longer response cannot be sent, because its client would exceed its memory limit and be cut
-   * off.
+   * A longer response cannot be sent, because it would exceed the memory budget.
    */
   readonly responseBytesMax: number;
   /**
@@ -200,8 +199,8 @@ export interface HttpRequest {
   readonly metadata: Metadata;
   readonly peer: Peer;
   /**
-   * The account of the connection. The handler counts there the memory that it holds for the
-   * client.
+   * The handler counts here the memory that it holds for the client. It is closed when the exchange
+   * ends.
    */
   readonly account: ByteAccount;
   /** How much of the written data has not left this process. */

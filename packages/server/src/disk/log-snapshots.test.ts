@@ -5,9 +5,9 @@ import type { SnapshotCommand } from "./log-records.ts";
 import { LogSnapshots } from "./log-snapshots.ts";
 import type { Persistence } from "./persistence.ts";
 
-test("a single member also snapshots by log size, and a cluster member only by entry count", () => {
+test("a snapshot is due by log size, and earlier for a single member", () => {
   const persistence = { whenCommitted: (_index: number, then: () => void) => then() } as Persistence;
-  const snapshots = new LogSnapshots(persistence, 1000, 0, 0);
+  const snapshots = new LogSnapshots(persistence, 1000, 0, 0, 20 * 1024 * 1024);
   const entries = Array.from({ length: 16 }, (_, i) => new Entry(0, 1, i + 1, new Uint8Array(1024 * 1024)));
   snapshots.countEntries(entries.slice(1));
   assert.equal(snapshots.isDue(15, true), false);
@@ -17,6 +17,8 @@ test("a single member also snapshots by log size, and a cluster member only by e
   snapshots.begin(16, () => ({ index: 16 }) as SnapshotCommand);
   assert.equal(snapshots.end(16)?.index, 16);
   assert.equal(snapshots.isDue(17, true), false);
+  snapshots.countEntries([...entries, ...entries.slice(0, 4)]);
+  assert.equal(snapshots.isDue(36, false), true);
 });
 
 test("a snapshot is due when --snapshot-count is exceeded, not when it is reached", () => {

@@ -8,13 +8,14 @@
 
 import { assert } from "@etcd-ts/base";
 import type { Entry } from "@etcd-ts/proto";
+import { LOG_BYTES_RETAINED } from "../limits.ts";
 import type { SnapshotCommand, SnapshotRecord } from "./log-records.ts";
 import type { Persistence } from "./persistence.ts";
 
 /**
  * A member without others makes a snapshot after this many bytes of entries, because a start must
  * read and check all entries after the last snapshot, and entries can be large. A member with
- * others does not: it would lose the entries that it keeps for slow followers.
+ * others waits for `bytesMax`: after a restart, it has no earlier entries for slow followers.
  */
 const BYTES_MAX_ALONE = 16 * 1024 * 1024;
 
@@ -23,6 +24,7 @@ export class LogSnapshots {
   index: number;
   private readonly persistence: Persistence;
   private readonly entriesMax: number;
+  private readonly bytesMax: number;
   /** A snapshot at or after this index is due as soon as possible, since others wait for it. */
   private readonly indexMin: number;
   private isInFlight = false;
@@ -32,8 +34,15 @@ export class LogSnapshots {
   /** Bytes of committed entries since the last snapshot began. */
   private bytes = 0;
 
-  /** `entriesMax`: `--snapshot-count`. */
-  constructor(persistence: Persistence, entriesMax: number, index: number, indexMin: number) {
+  /** `entriesMax`: `--snapshot-count`. `bytesMax`: the most that a start should have to read. */
+  constructor(
+    persistence: Persistence,
+    entriesMax: number,
+    index: number,
+    indexMin: number,
+    bytesMax = LOG_BYTES_RETAINED.value,
+  ) {
+    this.bytesMax = bytesMax;
     this.persistence = persistence;
     this.entriesMax = entriesMax;
     this.index = index;
@@ -55,7 +64,7 @@ export class LogSnapshots {
     const entries = appliedIndex - this.index;
     if (!this.isRecent && appliedIndex >= this.indexMin) return true;
     if (entries > this.entriesMax || (this.isForced && entries > 0)) return true;
-    return isAlone && this.bytes >= BYTES_MAX_ALONE && entries > 0;
+    return entries > 0 && (this.bytes >= this.bytesMax || (isAlone && this.bytes >= BYTES_MAX_ALONE));
   }
 
   /** Makes the next snapshot due now, however few entries there are. */

@@ -7,6 +7,7 @@ import type { CompactionPace } from "../disk/compactions.ts";
 import type { BatchPace } from "../disk/persistence.ts";
 import type { AutoCompactionMode } from "../leader/auto-compaction.ts";
 import type { SlowRequests } from "../log/slow-requests.ts";
+import type { ClientMemory } from "../read/read-admission.ts";
 
 export interface MemberOptions {
   readonly clusterId: bigint;
@@ -34,6 +35,10 @@ export interface MemberOptions {
   readonly batchPace?: BatchPace;
   /** Lowers `BYTES_UNCOMMITTED` for a member with little memory. */
   readonly uncommittedBytesMax?: number;
+  /** The value of `LOG_BYTES_RETAINED`. Default: no limit. */
+  readonly logBytesMax?: number;
+  /** The memory of all connections, for which large reads wait. Default: no limit. */
+  readonly clientMemory?: ClientMemory;
   /** `--compaction-batch-limit` and `--compaction-sleep-interval`. */
   readonly compactionPace?: CompactionPace;
   /** `--auto-compaction-mode` and `--auto-compaction-retention`. Undefined: off. */

@@ -27,11 +27,10 @@ test("a proposal is found by its id as long as it is in flight", () => {
   const proposals = [3, 4, 9, 10].map((id) => {
     const proposal = new InternalProposal(RaftRequestField.put, PUT, () => {});
     proposal.id = id;
-    queue.add(proposal);
     return proposal;
   });
   assert.equal(queue.find(9), undefined, "it is not proposed yet");
-  queue.takeQueued(1, Number.POSITIVE_INFINITY);
+  queue.add(1, proposals);
   for (const proposal of proposals) assert.equal(queue.find(proposal.id), proposal);
   for (const id of [2, 5, 11]) assert.equal(queue.find(id), undefined);
   proposals[0]!.settled = true;

@@ -30,6 +30,7 @@ function restarted(
   effects = noEffects(),
   data?: Uint8Array,
   memberLogger = new MemberLogger(NO_LOG, 1n, 1n),
+  logBytesMax?: number,
 ): RaftDriver {
   const sink: RaftSink = {
     raftLogger: SILENT_LOGGER,
@@ -51,6 +52,7 @@ function restarted(
     electionTicks: 10,
     preVote: true,
     snapshotCatchupEntries: 10,
+    logBytesMax,
     hardState: { term: 1, vote: 0n, commit: ENTRIES + 1 },
     snapshot: { index: 1, term: 1, confState: VOTERS },
     entries,
@@ -84,6 +86,19 @@ test("large applied entries are released early, but only without followers", (t)
   assert.equal(trimmedTo(100, true), undefined);
   assert.equal(trimmedTo(50_000, true), ENTRIES);
   assert.equal(trimmedTo(50_000, false), ENTRIES + 1 - 10);
+});
+
+test("the log is trimmed by size, and keeps at most twice as much for a snapshot transfer", (t) => {
+  const keptEntries = (neededIndex: number) => {
+    const logger = new MemberLogger(NO_LOG, 1n, 1n);
+    const { mock } = t.mock.method(logger, "logTrimmed");
+    const driver = restarted(noEffects(), new Uint8Array(1000), logger, 3000);
+    driver.pump();
+    driver.onApplied(ENTRIES + 1);
+    driver.trimLog(ENTRIES + 1, neededIndex, false, () => VOTERS);
+    return ENTRIES + 1 - mock.calls[0]!.arguments[0];
+  };
+  assert.deepEqual([Number.POSITIVE_INFINITY, ENTRIES - 4, 1].map(keptEntries), [3, 5, 6]);
 });
 
 test("a late local snapshot is not recorded after a newer one from the leader", () => {

@@ -32,7 +32,7 @@ import {
 export type { RaftStatus };
 
 import type { SnapshotRecord } from "../disk/log-records.ts";
-import { LOG_BYTES_FOLLOWED } from "../limits.ts";
+import { LOG_BYTES_FOLLOWED, LOG_BYTES_RETAINED } from "../limits.ts";
 import type { MemberLogger } from "../log/member-logger.ts";
 import type { WriteTimes } from "../metrics/write-times.ts";
 import type { Effects } from "./events.ts";
@@ -45,6 +45,8 @@ const CATCH_UP_ENTRIES_ALONE = 100;
 const CATCH_UP_BYTES_ALONE = 4 * 1024 * 1024;
 /** The log is trimmed only when it has this many entries too many. */
 const TRIM_ENTRIES_MAX = 1000;
+/** The size of the log is measured whenever it has grown by this share of its limit. */
+const MEASURE_SHARE = 1 / 8;
 const INFLIGHT_MESSAGES_MAX = 512;
 
 /** The contents of the log when a member starts. */
@@ -55,6 +57,8 @@ export interface RaftStart {
   readonly preVote: boolean;
   /** `--snapshot-catchup-entries`: how many applied entries stay in memory for slow followers. */
   readonly snapshotCatchupEntries: number;
+  /** The value of `LOG_BYTES_RETAINED`. Default: no limit. */
+  readonly logBytesMax?: number | undefined;
   readonly hardState: HardState;
   /**
    * Index and term before the first entry; index 0 if nothing precedes it. The configuration is
@@ -93,6 +97,7 @@ export class RaftDriver {
   private readonly node: RawNode;
   private readonly memberId: bigint;
   private readonly snapshotCatchupEntries: number;
+  private readonly logBytesMax: number;
   private readonly sink: RaftSink;
   private readonly appends: LogAppends;
   /** Entries that were passed on to be applied, in order. `index` is the last one of each group. */
@@ -101,6 +106,7 @@ export class RaftDriver {
   private nextTrimIndex = 0;
   /** Of committed entries. */
   private bytesSinceTrim = 0;
+  private bytesSinceMeasured = 0;
   /** All ticks, including those that raft did not get. */
   private ticks = 0;
   /** For each other member, the tick of its last response to this member as the leader. */
@@ -109,6 +115,7 @@ export class RaftDriver {
   constructor(start: RaftStart, sink: RaftSink) {
     this.memberId = start.memberId;
     this.snapshotCatchupEntries = start.snapshotCatchupEntries;
+    this.logBytesMax = start.logBytesMax ?? LOG_BYTES_RETAINED.value;
     this.sink = sink;
     this.storage = storageOf(start);
     this.node = new RawNode({
@@ -345,25 +352,60 @@ export class RaftDriver {
 
   /**
    * Removes old entries from memory that no follower needs, from time to time. Entries after
-   * `neededIndex` stay. A follower that needs removed entries gets a snapshot at the applied index
-   * or later; `confState` returns the configuration for it.
+   * `neededIndex` stay while memory allows it. A follower that needs removed entries gets a
+   * snapshot at the applied index or later; `confState` returns the configuration for it.
    */
   trimLog(appliedIndex: number, neededIndex: number, isAlone: boolean, confState: () => ConfState): void {
+    const target = Math.max(
+      this.excessByCount(appliedIndex, neededIndex, isAlone),
+      this.excessBySize(neededIndex),
+    );
+    if (target < this.storage.firstIndex()) return;
+    const made = this.storage.createSnapshot(appliedIndex, confState(), undefined);
+    assert(typeof made !== "string", "snapshots are made in order");
+    this.storage.compact(target);
+    this.bytesSinceTrim = 0;
+    this.sink.memberLogger.logTrimmed(target);
+  }
+
+  /** The index up to which the log has too many entries. 0 if it should not be trimmed now. */
+  private excessByCount(appliedIndex: number, neededIndex: number, isAlone: boolean): number {
     const isLarge = isAlone && this.bytesSinceTrim >= CATCH_UP_BYTES_ALONE;
     const kept = isLarge ? 1 : isAlone ? CATCH_UP_ENTRIES_ALONE : this.snapshotCatchupEntries;
     const step = Math.min(kept, TRIM_ENTRIES_MAX);
     // Raft still reads committed entries until it knows that all of them are applied.
     const most = Math.min(appliedIndex - kept, neededIndex, this.node.raft.log.applied);
     const firstIndex = this.storage.firstIndex();
-    if (most - firstIndex < step || (!isLarge && appliedIndex < this.nextTrimIndex)) return;
-    const target = Math.min(most, this.followedIndex());
+    if (most - firstIndex < step || (!isLarge && appliedIndex < this.nextTrimIndex)) return 0;
+    const followed = this.followedIndex();
+    const isFollowed =
+      followed < most && this.indexBeyond(LOG_BYTES_FOLLOWED.value, this.storage.lastIndex()) === 0;
+    const target = isFollowed ? followed : most;
     this.nextTrimIndex = appliedIndex + step;
-    if (target - firstIndex < step) return;
-    const made = this.storage.createSnapshot(appliedIndex, confState(), undefined);
-    assert(typeof made !== "string", "snapshots are made in order");
-    this.storage.compact(target);
-    this.bytesSinceTrim = 0;
-    this.sink.memberLogger.logTrimmed(target);
+    return target - firstIndex < step ? 0 : target;
+  }
+
+  /** The same for too many bytes. A follower that is catching up may cost twice the limit. */
+  private excessBySize(neededIndex: number): number {
+    const { logBytesMax } = this;
+    if (this.bytesSinceMeasured < MEASURE_SHARE * logBytesMax) return 0;
+    this.bytesSinceMeasured = 0;
+    const { applied } = this.node.raft.log;
+    const unneeded = Math.min(this.indexBeyond(logBytesMax, applied), neededIndex, this.followedIndex());
+    return Math.max(unneeded, this.indexBeyond(2 * logBytesMax, applied));
+  }
+
+  /** Counts back from `lastIndex` to the first entry that exceeds `bytes`. 0 if all entries fit. */
+  private indexBeyond(bytes: number, lastIndex: number): number {
+    const { storage } = this;
+    if (lastIndex < storage.firstIndex()) return 0;
+    const entries = storage.entries(storage.firstIndex(), lastIndex + 1, Number.POSITIVE_INFINITY)!;
+    let total = 0;
+    for (let i = entries.length - 1; i >= 0; i--) {
+      total += entries[i]!.data?.length ?? 0;
+      if (total > bytes) return entries[i]!.index;
+    }
+    return 0;
   }
 
   /**
@@ -372,17 +414,12 @@ export class RaftDriver {
    * the whole database for that.
    */
   private followedIndex(): number {
-    const { storage, memberId } = this;
     let followed = Number.POSITIVE_INFINITY;
     for (const { id, state, recentActive, match } of this.node.status().progress) {
       const follows = state === "StateReplicate" || (state === "StateProbe" && recentActive);
-      if (id !== memberId && follows) followed = Math.min(followed, match);
+      if (id !== this.memberId && follows) followed = Math.min(followed, match);
     }
-    if (followed === Number.POSITIVE_INFINITY) return followed;
-    let bytes = 0;
-    const kept = storage.entries(storage.firstIndex(), storage.lastIndex() + 1, Number.POSITIVE_INFINITY);
-    for (const { data } of kept ?? []) bytes += data?.length ?? 0;
-    return bytes > LOG_BYTES_FOLLOWED.value ? Number.POSITIVE_INFINITY : followed;
+    return followed;
   }
 
   private route(message: Message): void {
@@ -411,7 +448,10 @@ export class RaftDriver {
     const { index } = entries.at(-1)!;
     // Otherwise a crash could leave a database that is ahead of its WAL, which no start accepts.
     assert(index <= this.storage.lastIndex(), "an entry is durable in the WAL before it is applied");
-    for (const { data } of entries) this.bytesSinceTrim += data?.length ?? 0;
+    let bytes = 0;
+    for (const { data } of entries) bytes += data?.length ?? 0;
+    this.bytesSinceTrim += bytes;
+    this.bytesSinceMeasured += bytes;
     this.applying.push({ index, message });
     this.sink.onCommittedEntries(entries);
   }

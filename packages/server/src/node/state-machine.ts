@@ -153,7 +153,13 @@ export class StateMachine implements ApplierContext {
     this.applier = new Applier(this, start.index, start.term);
     this.persistence = new Persistence(this.backend, options.batchPace, options.uncommittedBytesMax);
     const { index, snapshotIndexMin } = start;
-    this.snapshots = new LogSnapshots(this.persistence, options.snapshotCount, index, snapshotIndexMin);
+    this.snapshots = new LogSnapshots(
+      this.persistence,
+      options.snapshotCount,
+      index,
+      snapshotIndexMin,
+      options.logBytesMax,
+    );
     this.layout = new StorageLayout(restored.storageVersion, this.backend, this.snapshots, this.memberLogger);
     this.compactions = new Compactions(
       this.store,

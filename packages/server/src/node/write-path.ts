@@ -1,8 +1,8 @@
 /**
  * The way of a write into the log. It is rejected at once if the member is too far behind, or
- * queued until the end of the turn, when all queued writes become one append. When its entry is
- * applied, the waiting proposal is found by its id. Changes of the membership go the same way, one
- * at a time.
+ * queued until the end of the turn, when the queued writes become one append (`write-queue.ts`).
+ * When its entry is applied, the waiting proposal is found by its id. Changes of the membership go
+ * the same way, one at a time.
  */
 
 import {
@@ -30,6 +30,7 @@ import {
 import { InternalProposal, type Proposal } from "../proposal/proposal.ts";
 import { ProposalQueue } from "../proposal/proposal-queue.ts";
 import type { RequestIds } from "../proposal/request-ids.ts";
+import { WriteQueue } from "../proposal/write-queue.ts";
 import type { MemberOptions } from "./member-options.ts";
 import type { RaftDriver } from "./raft-driver.ts";
 import type { ReachableMembers } from "./reachable-members.ts";
@@ -37,6 +38,12 @@ import type { StateMachine } from "./state-machine.ts";
 
 /** With this many of the member's own batches waiting for the WAL, further proposals are queued. */
 const BATCHES_IN_FLIGHT_MAX = 2;
+
+/**
+ * The share of the clients' memory that queued writes may hold. A full queue rejects writes that
+ * were certainly not applied, which a full budget cannot promise.
+ */
+const CLIENT_MEMORY_SHARE = 3 / 4;
 
 export interface WriteContext {
   /** This member. */
@@ -59,6 +66,8 @@ export interface WriteContext {
 
 export class WritePath {
   private readonly context: WriteContext;
+  private readonly queue = new WriteQueue();
+  private readonly queuedBytesMax: number;
   private readonly proposals = new ProposalQueue();
   private readonly changes: MembershipChanges;
   private readonly forwarded = new ForwardedProposals();
@@ -78,6 +87,8 @@ export class WritePath {
   constructor(context: WriteContext, electionMs: number) {
     this.context = context;
     this.electionMs = electionMs;
+    this.queuedBytesMax =
+      CLIENT_MEMORY_SHARE * (context.options.clientMemory?.bytesMax ?? Number.POSITIVE_INFINITY);
     this.changes = new MembershipChanges(context.ids);
   }
 
@@ -87,8 +98,12 @@ export class WritePath {
       proposal.proposeAsRoot(state.auth.revision);
     const rejected = this.rejection(proposal);
     if (rejected !== undefined) return settleWithError(proposal, rejected);
+    const displaced = this.hasCapacity ? undefined : this.queue.displaceFor(proposal);
+    if (displaced?.length === 0) return settleWithError(proposal, ERRORS.tooManyRequests);
     proposal.proposedAtMs = arrivalMs;
-    this.proposals.add(proposal);
+    this.queue.add(proposal);
+    if (displaced !== undefined)
+      for (const other of displaced) settleWithError(other, ERRORS.tooManyRequests);
   }
 
   private rejection(proposal: Proposal): Status | undefined {
@@ -96,15 +111,14 @@ export class WritePath {
     const lag = raft.committedIndex - state.appliedIndex;
     if (lag > ENTRIES_BEHIND.value && !(options.priorityRequest && mayRunBehind(proposal, lag)))
       return ERRORS.tooManyRequests;
-    if (proposalBytes(proposal, ids) > maxRequestBytes) return ERRORS.requestTooLarge;
-    return this.hasCapacity ? undefined : ERRORS.tooManyRequests;
+    return proposalBytes(proposal, ids) > maxRequestBytes ? ERRORS.requestTooLarge : undefined;
   }
 
   /** Clients continue to send while the disk stalls, so the waiting writes are limited. */
   private get hasCapacity(): boolean {
-    const { queuedCount, queuedBytes } = this.proposals;
-    const bytes = queuedBytes + this.context.state.pendingBytes;
-    return queuedCount < WRITES_WAITING.value && bytes < WRITE_BYTES_WAITING.value;
+    const { count, bytes } = this.queue;
+    if (count >= WRITES_WAITING.value || bytes >= this.queuedBytesMax) return false;
+    return bytes + this.context.state.pendingBytes < WRITE_BYTES_WAITING.value;
   }
 
   addChange(change: MembershipChange): void {
@@ -113,7 +127,7 @@ export class WritePath {
 
   /** Number of proposals without a response. */
   get pendingCount(): number {
-    return this.proposals.pendingCount;
+    return this.queue.count + this.proposals.pendingCount;
   }
 
   // ---- into the log -----------------------------------------------------------------------------
@@ -164,7 +178,7 @@ export class WritePath {
     this.passForwarded();
     if (!this.canPropose) return;
     this.dropObsolete();
-    if (this.proposals.queuedCount > 0) this.proposeNext();
+    this.proposeNext();
   }
 
   /** Fails queued proposals that were cancelled, or that belong to a leadership that has ended. */
@@ -172,7 +186,7 @@ export class WritePath {
     const { isLeader, term } = this.context.raft;
     const isObsolete = ({ gone, leaderTerm }: Proposal) =>
       gone === true || (leaderTerm !== undefined && !(isLeader && leaderTerm === term));
-    for (const proposal of this.proposals.takeUnproposed(isObsolete))
+    for (const proposal of this.queue.takeWhere(isObsolete))
       this.giveUp(proposal, proposal.gone ? ERRORS.contextCanceled : ERRORS.notLeader);
   }
 
@@ -187,12 +201,19 @@ export class WritePath {
   /** Proposes everything that is queued, even if appends are in progress. */
   flush(): void {
     this.dropObsolete();
-    while (this.proposals.queuedCount > 0) this.proposeNext();
+    while (this.queue.count > 0) {
+      this.queue.retire(Number.POSITIVE_INFINITY);
+      this.proposeNext();
+    }
   }
 
   private proposeNext(): void {
     const { raft, ids, metrics } = this.context;
-    const proposals = this.proposals.takeQueued(raft.term, this.context.appendBytesMax);
+    const proposals = this.queue.take(this.context.appendBytesMax, this.context.nowMs);
+    if (proposals.length === 0) return;
+    // Proposals in progress are searched by id, and the queue may have changed their order.
+    for (const proposal of proposals) proposal.id = ids.next();
+    this.proposals.add(raft.term, proposals);
     this.lastLeader = raft.leader;
     this.batchAppends.shift();
     this.batchAppends.push(raft.lastAppend + 1);
@@ -203,7 +224,7 @@ export class WritePath {
   }
 
   private get canPropose(): boolean {
-    return this.proposals.queuedCount > 0 && this.canAppend;
+    return this.queue.hasDue && this.canAppend;
   }
 
   private get canProposeChange(): boolean {
@@ -271,6 +292,7 @@ export class WritePath {
   /** Called after entries were applied. */
   sweep(): void {
     this.proposals.sweep();
+    this.queue.retire(this.context.nowMs - this.electionMs);
   }
 
   // ---- without a response -----------------------------------------------------------------------
@@ -292,10 +314,13 @@ export class WritePath {
   /** Gives up proposals that were made before this time. */
   expire(beforeMs: number): void {
     this.changes.expire(beforeMs);
+    // Canceled writes no longer count toward their clients' memory, and a stall can last.
+    for (const proposal of this.queue.takeWhere(({ gone }) => gone === true))
+      this.giveUp(proposal, ERRORS.contextCanceled);
     const { newTerm } = this;
     if (newTerm !== undefined && this.context.nowMs - newTerm.sinceMs >= this.electionMs)
       this.giveUpLost(newTerm.term);
-    for (const proposal of this.proposals.takeUnproposed(({ proposedAtMs }) => proposedAtMs < beforeMs))
+    for (const proposal of this.queue.takeWhere(({ proposedAtMs }) => proposedAtMs < beforeMs))
       this.giveUp(proposal, ERRORS.contextDeadlineExceeded);
     for (const proposal of this.proposals.overdue(beforeMs))
       this.giveUp(proposal, this.timeoutSince(proposal.proposedAtMs));
@@ -320,7 +345,8 @@ export class WritePath {
   }
 
   failAll(error: Status): void {
-    for (const proposal of this.proposals.takeAll()) settleWithError(proposal, error);
+    for (const proposal of [...this.proposals.takeAll(), ...this.queue.takeWhere(() => true)])
+      settleWithError(proposal, error);
     this.changes.failAll(error);
   }
 }

@@ -8,10 +8,9 @@ function proposed(queue: ProposalQueue, term: number, ...ids: number[]): Interna
   const proposals = ids.map((id) => {
     const proposal = new InternalProposal(RaftRequestField.put, createPutRequest(), () => {});
     proposal.id = id;
-    queue.add(proposal);
     return proposal;
   });
-  queue.takeQueued(term, Number.POSITIVE_INFINITY);
+  queue.add(term, proposals);
   return proposals as unknown as InternalProposal[];
 }
 
@@ -27,14 +26,9 @@ test("the first entry of a new term marks earlier outstanding proposals as lost"
   assert.deepEqual(queue.lostBefore(4), [later]);
 });
 
-test("an append takes as many proposals as it has capacity for, and one at least", () => {
+test("an overdue proposal is found behind a newer one that overtook it", () => {
   const queue = new ProposalQueue();
-  const sizes = [10, 10, 50, 10];
-  for (const size of sizes) {
-    const request = createPutRequest({ value: new Uint8Array(size) });
-    queue.add(new InternalProposal(RaftRequestField.put, request, () => {}) as InternalProposal);
-  }
-  const taken = sizes.map(() => queue.takeQueued(1, 30).length);
-  assert.deepEqual(taken, [2, 1, 1, 0]);
-  assert.equal(queue.queuedBytes, 0);
+  const [newer, older] = proposed(queue, 1, 10, 11);
+  newer!.proposedAtMs = 500;
+  assert.deepEqual(queue.overdue(100), [older]);
 });

@@ -1,15 +1,11 @@
 /**
- * The proposals of this member: those of the current turn, which become one append, and those in
- * progress, until they are completed or time out. All have the same timeout, so the oldest is
- * always at the front. Their ids ascend.
+ * The proposals of this member that are in progress, until they are completed or time out. Their
+ * ids ascend.
  */
 
 import type { Proposal } from "./proposal.ts";
 
 export class ProposalQueue {
-  private queued: Proposal[] = [];
-  /** Total size of the queued requests. */
-  queuedBytes = 0;
   private inFlight: Proposal[] = [];
   private head = 0;
   /** For the proposals in progress: the last id that was proposed in each term. Both ascend. */
@@ -17,48 +13,17 @@ export class ProposalQueue {
   /** Compactions that are applied, but are completed only when their records are removed. */
   private awaitingRemoval: Proposal[] = [];
 
-  add(proposal: Proposal): void {
-    this.queued.push(proposal);
-    this.queuedBytes += proposal.body.length;
-  }
-
-  get queuedCount(): number {
-    return this.queued.length;
-  }
-
   get pendingCount(): number {
-    return this.queued.length + this.inFlight.length - this.head + this.awaitingRemoval.length;
+    return this.inFlight.length - this.head + this.awaitingRemoval.length;
   }
 
-  /**
-   * Returns the next queued proposals, up to `bytesMax` or one. They are in progress from now on,
-   * in the current term of raft.
-   */
-  takeQueued(term: number, bytesMax: number): readonly Proposal[] {
-    const taken = this.takeFirst(bytesMax);
+  /** Adds proposals that were just proposed, in this term of raft. */
+  add(term: number, taken: readonly Proposal[]): void {
     const lastId = taken.at(-1)?.id ?? 0;
     const now = this.proposedIn.at(-1);
     if (now?.term === term) now.lastId = lastId;
     else this.proposedIn.push({ term, lastId });
     for (const proposal of taken) this.inFlight.push(proposal);
-    return taken;
-  }
-
-  private takeFirst(bytesMax: number): readonly Proposal[] {
-    const { queued } = this;
-    if (this.queuedBytes <= bytesMax) {
-      this.queued = [];
-      this.queuedBytes = 0;
-      return queued;
-    }
-    let count = 0;
-    for (let bytes = 0; count < queued.length; count++) {
-      bytes += queued[count]!.body.length;
-      if (bytes > bytesMax && count > 0) break;
-      this.queuedBytes -= queued[count]!.body.length;
-    }
-    this.queued = queued.slice(count);
-    return queued.slice(0, count);
   }
 
   /** The proposal in progress with this id (the low 48 bits). */
@@ -97,17 +62,11 @@ export class ProposalQueue {
     }
   }
 
-  /** Removes and returns the queued proposals that are meant. */
-  takeUnproposed(isMeant: (proposal: Proposal) => boolean): readonly Proposal[] {
-    const taken = this.queued.filter(isMeant);
-    if (taken.length > 0) this.queued = this.queued.filter((proposal) => !isMeant(proposal));
-    for (const { body } of taken) this.queuedBytes -= body.length;
-    return taken;
-  }
-
   /** Proposals that were made before this time and still wait for the log. */
   overdue(beforeMs: number): readonly Proposal[] {
-    return this.firstUnsettled((proposal) => proposal.proposedAtMs < beforeMs);
+    return this.inFlight.filter(
+      ({ proposedAtMs, settled, awaitsRemoval }) => proposedAtMs < beforeMs && !settled && !awaitsRemoval,
+    );
   }
 
   /**
@@ -133,10 +92,8 @@ export class ProposalQueue {
 
   /** Removes and returns all unsettled proposals, because the member stops. */
   takeAll(): readonly Proposal[] {
-    const all = [...this.awaitingRemoval, ...this.inFlight.slice(this.head), ...this.queued];
+    const all = [...this.awaitingRemoval, ...this.inFlight.slice(this.head)];
     this.awaitingRemoval = [];
-    this.queued = [];
-    this.queuedBytes = 0;
     this.inFlight = [];
     this.head = 0;
     return all.filter((proposal) => !proposal.settled);

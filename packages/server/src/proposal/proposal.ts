@@ -44,6 +44,8 @@ export interface Proposal {
   awaitsRemoval: boolean;
   /** The call that a stall in this request is attributed to. Missing for the member's own. */
   readonly call?: Activity;
+  /** The client's connection. Undefined for the member's own proposals. */
+  readonly client?: object;
   /** The caller has given up. What is not proposed by then need not be. */
   readonly gone?: boolean;
   /** Size of the response, and the error, for log lines about slow requests. */

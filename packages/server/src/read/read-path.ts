@@ -10,6 +10,7 @@ import { ERRORS, type Status } from "@etcd-ts/proto";
 import type { ReadState } from "@etcd-ts/raft";
 import type { RequestIds } from "../proposal/request-ids.ts";
 import type { Read } from "./read.ts";
+import type { ClientMemory } from "./read-admission.ts";
 import { ReadBarrier } from "./read-barrier.ts";
 import { ReadQueue } from "./read-queue.ts";
 
@@ -32,6 +33,8 @@ export interface ReadContext {
     readonly membership: { readonly cluster: { readonly isAlone: boolean } };
   };
   readonly clock: Clock;
+  readonly nowMs: number;
+  readonly options: { readonly clientMemory?: ClientMemory };
   /** Called when the next turn has work. */
   wake(): void;
 }
@@ -44,7 +47,7 @@ export class ReadPath {
   constructor(context: ReadContext) {
     this.context = context;
     this.barrier = new ReadBarrier(() => context.ids.next());
-    this.queue = new ReadQueue(() => context.wake(), context.clock);
+    this.queue = new ReadQueue(() => context.wake(), context.clock, context.options.clientMemory);
   }
 
   get waitsForPages(): boolean {
@@ -74,7 +77,7 @@ export class ReadPath {
   }
 
   onTurn(): void {
-    this.queue.onTurn();
+    this.queue.onTurn(this.context.nowMs);
   }
 
   onFetch(fetch: number): void {
@@ -131,6 +134,7 @@ export class ReadPath {
   /** Reads that have waited at the barrier since before this time. Releases canceled ones. */
   takeOverdue(beforeMs: number): readonly Read[] {
     this.barrier.releaseCanceled();
+    this.queue.releaseCanceled();
     return this.barrier.takeOverdue(beforeMs);
   }
 

@@ -1,16 +1,18 @@
 /**
  * Reads that have passed the barrier but are not served yet: those that miss pages, which are
- * repeated when the pages arrive, and long ones, which continue in the next turn.
+ * repeated when the pages arrive, and long ones, which continue in the next turn or wait for
+ * memory (`read-admission.ts`).
  *
  * A read waits for the fetch that followed its miss. If it were repeated after any fetch, a
  * thousand waiting reads would all run in vain at each response. If no fetch followed because its
  * pages were already requested, it is repeated after the next response.
  */
 
-import { type Clock, FairQueue, SliceScheduler, switchActivity } from "@etcd-ts/base";
+import { ByteBudget, type Clock, FairQueue, SliceScheduler, switchActivity } from "@etcd-ts/base";
 import { ERRORS, type Status } from "@etcd-ts/proto";
 import { READS_WAITING } from "../limits.ts";
 import { type Read, ReadTurn } from "./read.ts";
+import { type ClientMemory, ReadAdmission } from "./read-admission.ts";
 
 /**
  * How many long reads begin in one turn, and how many continue in it, so that many of them do not
@@ -35,12 +37,18 @@ export class ReadQueue {
   private begun = 0;
   /** Reads that wait for their clients. */
   private readonly suspended = new Set<Read>();
+  private readonly admission: ReadAdmission;
   private readonly turn: ReadTurn;
   private readonly onMore: () => void;
 
   /** `onMore`: called when the next turn has work. */
-  constructor(onMore: () => void, clock?: Clock) {
+  constructor(
+    onMore: () => void,
+    clock?: Clock,
+    memory: ClientMemory = new ByteBudget(Number.MAX_SAFE_INTEGER),
+  ) {
     this.turn = new ReadTurn(clock);
+    this.admission = new ReadAdmission(memory, this.turn);
     this.sliced = new SliceScheduler(this.turn, (read) => this.run(read), onMore);
     this.onMore = onMore;
   }
@@ -65,16 +73,26 @@ export class ReadQueue {
   }
 
   run(read: Read): void {
-    if (read.gone) return read.close();
+    if (read.gone) {
+      read.close();
+      return this.release(read);
+    }
+    if (!this.admission.admit(read)) return;
     const outer = switchActivity(read.call);
     const progress = read.run(this.turn);
     switchActivity(outer);
+    if (progress !== "miss" && progress !== "more") this.release(read);
+    else if (!this.admission.admit(read)) return;
     switch (progress) {
       case "miss":
         if (this.waitingCount + this.missed.length < READS_WAITING.value) this.missed.push(read);
-        else read.fail(ERRORS.tooManyRequests);
+        else {
+          read.fail(ERRORS.tooManyRequests);
+          this.release(read);
+        }
         break;
       case "more":
+      case "sent":
         this.resume(read);
         break;
       case "suspended":
@@ -85,6 +103,15 @@ export class ReadQueue {
     }
   }
 
+  private release(read: Read): void {
+    this.admission.release(read);
+    if (this.admission.hasDue) this.onMore();
+  }
+
+  releaseCanceled(): void {
+    this.admission.releaseCanceled();
+  }
+
   /** Continues a read in the next turn. */
   resume(read: Read): void {
     this.suspended.delete(read);
@@ -92,8 +119,10 @@ export class ReadQueue {
     this.onMore();
   }
 
-  onTurn(): void {
+  onTurn(nowMs = 0): void {
     this.turn.renew();
+    const due = this.admission.takeDue(nowMs);
+    if (due !== undefined) this.resume(due);
     this.begun = 0;
     while (this.late.length > 0 && this.mayBegin) this.begin(this.late.take());
     if (!this.turn.isFull) this.sliced.run(Math.min(this.sliced.length, SLICES_PER_TURN));
@@ -140,6 +169,7 @@ export class ReadQueue {
       ...this.sliced.takeAll(),
       ...this.late.takeAll(),
       ...this.suspended,
+      ...this.admission.takeAll(),
     ];
     this.waiting.clear();
     this.waitingCount = 0;

@@ -11,10 +11,11 @@ import { READ_BYTES_PER_TURN, READ_TIME_PER_TURN } from "../limits.ts";
 
 /**
  * `done`: the caller has the response. `miss`: pages are missing, run it again when they have
- * arrived. `more`: continue in a later turn. `suspended`: it waits until the caller has read more
- * of the response, and will then be resumed.
+ * arrived. `more`: continue in a later turn. `sent`: the same, after a part of the response was
+ * sent. `suspended`: it waits until the caller has read more of the response, and will then be
+ * resumed.
  */
-export type ReadProgress = "done" | "miss" | "more" | "suspended";
+export type ReadProgress = "done" | "miss" | "more" | "sent" | "suspended";
 
 export interface Read {
   readonly linearizable: boolean;
@@ -35,6 +36,13 @@ export interface Read {
    * Undefined: it never does.
    */
   readonly tookLong?: boolean | undefined;
+  /**
+   * The least memory that it needs: what it has collected, or the size of the last part that it has
+   * sent. Undefined: it never waits for memory.
+   */
+  readonly neededBytes?: number | undefined;
+  /** Releases what it has collected and not sent, because it must wait for memory. */
+  setAside?(): void;
   /** The client's connection. Clients take turns with their long reads. */
   readonly client?: object | undefined;
   /** Whether a part of the response was sent, so that the read cannot start again. */
@@ -85,6 +93,10 @@ export class ReadTurn extends TimeSlice {
 
   constructor(clock: Pick<Clock, "nowMs"> = FROZEN_CLOCK) {
     super(clock, READ_TIME_PER_TURN.value);
+  }
+
+  get copiedBytes(): number {
+    return READ_BYTES_PER_TURN.value - this.bytesLeft;
   }
 
   /** Whether all together have copied as much as they may. */

@@ -238,6 +238,14 @@ class CheckedRead implements Read {
     return this.call.peer;
   }
 
+  get neededBytes(): number | undefined {
+    return this.read.neededBytes;
+  }
+
+  setAside(): void {
+    this.read.setAside?.();
+  }
+
   get isPartlySent(): boolean | undefined {
     return this.read.isPartlySent;
   }

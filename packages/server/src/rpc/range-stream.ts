@@ -19,6 +19,7 @@ export class RangeStreamRead implements Read, ServerStreamListener {
   arrivedAtMs = 0;
   private task: RangeStreamTask | undefined;
   private suspended = false;
+  private lastChunkBytes = 0;
   /** What the member runs, and resumes when the client has read more. */
   private checked: Read = this;
   isPartlySent = false;
@@ -45,6 +46,18 @@ export class RangeStreamRead implements Read, ServerStreamListener {
 
   get client(): object {
     return this.call.peer;
+  }
+
+  get neededBytes(): number {
+    return Math.max(this.task?.heldBytes ?? 0, this.lastChunkBytes);
+  }
+
+  /** Once a chunk is sent the revision is fixed, and only the current chunk is read again. */
+  setAside(): void {
+    if (!this.isPartlySent) return this.close();
+    this.task?.close();
+    this.task?.next();
+    this.memory.set(0);
   }
 
   run(turn: ReadTurn): ReadProgress {
@@ -84,6 +97,7 @@ export class RangeStreamRead implements Read, ServerStreamListener {
       return "done";
     }
     this.isPartlySent = true;
+    this.lastChunkBytes = outcome.response.size;
     const taken = this.call.sendInto(outcome.response.size, writeChunk, outcome.response);
     if (task.ended) {
       this.call.end();
@@ -91,7 +105,7 @@ export class RangeStreamRead implements Read, ServerStreamListener {
     }
     task.next();
     this.suspended = !taken;
-    return taken ? "more" : "suspended";
+    return taken ? "sent" : "suspended";
   }
 }
 

@@ -67,6 +67,10 @@ export class UnaryProposal implements Proposal {
     return this.call.cancelled;
   }
 
+  get client(): object {
+    return this.call.peer;
+  }
+
   succeed(result: EncodedMessage): void {
     this.responseBytes = result.size;
     respond(this.call, result);
@@ -115,6 +119,14 @@ export class TaskRead implements Read {
 
   get client(): object {
     return this.call.peer;
+  }
+
+  get neededBytes(): number {
+    return this.task?.heldBytes ?? 0;
+  }
+
+  setAside(): void {
+    this.close();
   }
 
   run(turn: ReadTurn): ReadProgress {
@@ -167,7 +179,7 @@ export class CallMemory {
     this.call = call;
   }
 
-  /** If the client holds too much, this can end its connection. */
+  /** If the client holds too much, this can end the call. */
   set(bytes: number): void {
     const more = bytes - this.bytes;
     this.bytes = bytes;

@@ -22,6 +22,7 @@ export function startMember(
         electionTicks: electionTicksOf(settings),
         preVote: settings.preVote,
         snapshotCatchupEntries: settings.snapshotCatchupEntries,
+        logBytesMax: settings.logBytesMax,
         hardState,
         snapshot: { ...snapshot, confState: confStateOf(state.membership.list()) },
         entries,

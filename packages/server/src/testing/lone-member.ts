@@ -16,6 +16,7 @@ import { dataDirectory, InlineStorage, LOG_START, prepareDataDirectory } from "@
 import { FaultyDisk } from "@etcd-ts/storage/testing";
 import type { Member } from "../node/member.ts";
 import { InternalProposal } from "../proposal/proposal.ts";
+import type { ClientMemory } from "../read/read-admission.ts";
 import { bootstrapCluster } from "../start/bootstrap.ts";
 import { startMember } from "../start/start-member.ts";
 import { type MemberSettings, StateRestore } from "../start/state-restore.ts";
@@ -36,6 +37,7 @@ export interface LoneMemberOptions {
   readonly valueBytesMax?: number;
   readonly uncommittedBytesMax?: number;
   readonly clock?: Clock;
+  readonly clientMemory?: ClientMemory;
 }
 
 export class LoneMember {

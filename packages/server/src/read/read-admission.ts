@@ -1,0 +1,121 @@
+/**
+ * Makes large reads wait for memory. The size of a response is known only when it is complete, so
+ * every read begins, and is judged by what it has collected:
+ *
+ * - A read continues while it is small compared with the free memory. However many there are, they
+ *   cannot fill the budget.
+ * - One larger read continues too: the head. It pauses while unread responses occupy the memory
+ *   that it needs, and drops them if their clients do not read.
+ * - The others give up their data and their revision, and wait to become the head. Connections take
+ *   turns. One thread collects all responses, so running them one by one costs little throughput.
+ */
+
+import { type ByteBudget, FairQueue } from "@etcd-ts/base";
+import { READ_BYTES_NEVER_WAITING, READ_PAUSE } from "../limits.ts";
+import type { Read, ReadTurn } from "./read.ts";
+
+export type ClientMemory = Pick<ByteBudget, "bytesMax" | "heldBytes" | "unreadBytes" | "dropUnread">;
+
+/** The share of the free memory that a read other than the head may hold. */
+const FREE_SHARE = 1 / 4;
+/** The share of the budget that the head leaves to other calls. */
+const RESERVED_SHARE = 1 / 8;
+/** A slice of the head and the first slice of a new read must fit, even in a small budget. */
+const RESERVED_BYTES_MIN = 6 * 1024 * 1024;
+
+export class ReadAdmission {
+  private readonly memory: ClientMemory;
+  private readonly turn: ReadTurn;
+  private readonly waiting = new FairQueue<object | undefined, Read>();
+  private head: Read | undefined;
+  /** Whether the head waits here, and not in one of the queues of running reads. */
+  private isPaused = false;
+  private pausedAtMs = 0;
+  /** The head has paused for too long once, and does not pause again. */
+  private isOverdue = false;
+  private nowMs = 0;
+
+  constructor(memory: ClientMemory, turn: ReadTurn) {
+    this.memory = memory;
+    this.turn = turn;
+  }
+
+  /** Whether the read may continue. If not, it is kept until `takeDue` returns it. */
+  admit(read: Read): boolean {
+    if (read !== this.head) {
+      const bytes = read.neededBytes ?? 0;
+      if (bytes <= READ_BYTES_NEVER_WAITING.value || bytes <= FREE_SHARE * this.freeBytes) return true;
+      if (this.head !== undefined || this.waiting.length > 0) {
+        read.setAside?.();
+        this.waiting.push(read.client, read);
+        return false;
+      }
+      this.head = read;
+    }
+    if (!this.mustPause) return true;
+    if (this.isOverdue) {
+      this.memory.dropUnread(this.missingBytes);
+      return true;
+    }
+    this.isPaused = true;
+    this.pausedAtMs = this.nowMs;
+    return false;
+  }
+
+  /** Connections report their memory at the end of the turn. */
+  private get freeBytes(): number {
+    return this.memory.bytesMax - this.memory.heldBytes - this.turn.copiedBytes;
+  }
+
+  private get missingBytes(): number {
+    return Math.max(RESERVED_SHARE * this.memory.bytesMax, RESERVED_BYTES_MIN) - this.freeBytes;
+  }
+
+  /** Waiting does not help if the memory is held by connections, watches or the head itself. */
+  private get mustPause(): boolean {
+    return this.missingBytes > 0 && this.memory.unreadBytes > READ_BYTES_NEVER_WAITING.value;
+  }
+
+  /** Called when a read has passed on or dropped what it collected. */
+  release(read: Read): void {
+    if (read !== this.head) return;
+    this.head = undefined;
+    this.isPaused = false;
+    this.isOverdue = false;
+  }
+
+  /** Whether a read waits although there is no head. */
+  get hasDue(): boolean {
+    return this.head === undefined && this.waiting.length > 0;
+  }
+
+  /** Called in each turn. Returns the read that continues, if there is one. */
+  takeDue(nowMs: number): Read | undefined {
+    this.nowMs = nowMs;
+    if (this.hasDue) {
+      this.head = this.waiting.take();
+      return this.head;
+    }
+    if (!this.isPaused) return undefined;
+    this.isOverdue = nowMs - this.pausedAtMs >= READ_PAUSE.value;
+    if (this.mustPause && !this.isOverdue && !this.head!.gone) return undefined;
+    this.isPaused = false;
+    return this.head;
+  }
+
+  /** The requests of canceled reads no longer count toward the budget, so they must not be kept. */
+  releaseCanceled(): void {
+    this.waiting.keep((read) => {
+      if (read.gone) read.close();
+      return !read.gone;
+    });
+  }
+
+  /** Removes and returns the reads that wait here. */
+  takeAll(): readonly Read[] {
+    const { head } = this;
+    const paused = this.isPaused ? [head!] : [];
+    if (head !== undefined) this.release(head);
+    return [...paused, ...this.waiting.takeAll()];
+  }
+}
