@@ -381,7 +381,7 @@ export const ERRORS = {
     code: Code.Unavailable,
     retry: "reads",
     message: "etcdserver: request timed out, possibly due to previous leader failure",
-    when: "a proposal or read was lost with the previous leader",
+    when: "ReqTimeout of a write that arrived just before this member was elected",
   }),
   timeoutDueToConnectionLost: row({
     constant: "ErrGRPCTimeoutDueToConnectionLost",

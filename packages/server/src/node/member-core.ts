@@ -284,8 +284,8 @@ export class MemberCore implements RaftSink, StateContext {
 
   onNewTerm(term: number): void {
     this.reads.onNewTerm();
-    this.writes.onNewTerm(term);
     if (!this.raft.isLeader || term !== this.raft.term) return;
+    this.writes.onElected();
     this.leadership.onElected(term);
     this.leaderDuties.onElected();
   }

@@ -74,15 +74,10 @@ export class WritePath {
   private readonly electionMs: number;
   /** For each of the latest batches, oldest first: the number of the first append after it. */
   private readonly batchAppends = new Array<number>(BATCHES_IN_FLIGHT_MAX).fill(0);
-  /** The leader to which this member proposed last. */
-  private lastLeader = 0n;
   /** The leader whose connection to this member broke last, and when. */
   private lostLeader = { id: 0n, atMs: 0 };
-  /**
-   * A new term has begun, but proposals of earlier ones may still come: their leader is alive and
-   * forwards them.
-   */
-  private newTerm: { readonly term: number; readonly sinceMs: number } | undefined;
+  /** When this member last became the leader. */
+  private electedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(context: WriteContext, electionMs: number) {
     this.context = context;
@@ -213,8 +208,7 @@ export class WritePath {
     if (proposals.length === 0) return;
     // Proposals in progress are searched by id, and the queue may have changed their order.
     for (const proposal of proposals) proposal.id = ids.next();
-    this.proposals.add(raft.term, proposals);
-    this.lastLeader = raft.leader;
+    this.proposals.add(proposals);
     this.batchAppends.shift();
     this.batchAppends.push(raft.lastAppend + 1);
     metrics.writes.onProposed(proposals[0]!.proposedAtMs);
@@ -297,29 +291,21 @@ export class WritePath {
 
   // ---- without a response -----------------------------------------------------------------------
 
-  /** Called when the first entry of this term is applied. */
-  onNewTerm(term: number): void {
-    const { reachable, nowMs } = this.context;
-    this.newTerm = { term, sinceMs: nowMs };
-    if (!reachable.has(this.lastLeader)) this.giveUpLost(term);
+  /** Called when this member has become the leader. */
+  onElected(): void {
+    this.electedAtMs = this.context.nowMs;
   }
 
-  /** Gives up the proposals that were lost with the leaders of earlier terms. */
-  private giveUpLost(term: number): void {
-    this.newTerm = undefined;
-    for (const proposal of this.proposals.lostBefore(term))
-      this.giveUp(proposal, ERRORS.timeoutDueToLeaderFail);
-  }
-
-  /** Gives up proposals that were made before this time. */
+  /**
+   * Gives up proposals that were made before this time. A change of leader is no reason to give up
+   * sooner: a paused leader forwards them when it resumes, and they would overwrite what their
+   * clients have written since.
+   */
   expire(beforeMs: number): void {
     this.changes.expire(beforeMs);
     // Canceled writes no longer count toward their clients' memory, and a stall can last.
     for (const proposal of this.queue.takeWhere(({ gone }) => gone === true))
       this.giveUp(proposal, ERRORS.contextCanceled);
-    const { newTerm } = this;
-    if (newTerm !== undefined && this.context.nowMs - newTerm.sinceMs >= this.electionMs)
-      this.giveUpLost(newTerm.term);
     for (const proposal of this.queue.takeWhere(({ proposedAtMs }) => proposedAtMs < beforeMs))
       this.giveUp(proposal, ERRORS.contextDeadlineExceeded);
     for (const proposal of this.proposals.overdue(beforeMs))
@@ -329,6 +315,8 @@ export class WritePath {
   /** Why a write that was proposed at this time has no response. */
   private timeoutSince(proposedAtMs: number): Status {
     const { id, raft, state, reachable } = this.context;
+    const untilElectedMs = this.electedAtMs - proposedAtMs;
+    if (untilElectedMs > 0 && untilElectedMs < 2 * this.electionMs) return ERRORS.timeoutDueToLeaderFail;
     if (raft.leader === 0n) return ERRORS.timeout;
     const voters = state.membership.voters();
     const isConnected = raft.isLeader

@@ -8,8 +8,6 @@ import type { Proposal } from "./proposal.ts";
 export class ProposalQueue {
   private inFlight: Proposal[] = [];
   private head = 0;
-  /** For the proposals in progress: the last id that was proposed in each term. Both ascend. */
-  private readonly proposedIn: { readonly term: number; lastId: number }[] = [];
   /** Compactions that are applied, but are completed only when their records are removed. */
   private awaitingRemoval: Proposal[] = [];
 
@@ -17,12 +15,8 @@ export class ProposalQueue {
     return this.inFlight.length - this.head + this.awaitingRemoval.length;
   }
 
-  /** Adds proposals that were just proposed, in this term of raft. */
-  add(term: number, taken: readonly Proposal[]): void {
-    const lastId = taken.at(-1)?.id ?? 0;
-    const now = this.proposedIn.at(-1);
-    if (now?.term === term) now.lastId = lastId;
-    else this.proposedIn.push({ term, lastId });
+  /** Adds proposals that were just proposed. */
+  add(taken: readonly Proposal[]): void {
     for (const proposal of taken) this.inFlight.push(proposal);
   }
 
@@ -67,27 +61,6 @@ export class ProposalQueue {
     return this.inFlight.filter(
       ({ proposedAtMs, settled, awaitsRemoval }) => proposedAtMs < beforeMs && !settled && !awaitsRemoval,
     );
-  }
-
-  /**
-   * Called when the first entry of this term is applied. Returns the unsettled proposals of earlier
-   * terms: they were lost with their leaders, except for a few that took a longer way.
-   */
-  lostBefore(term: number): readonly Proposal[] {
-    let lastId = 0;
-    while (this.proposedIn.length > 0 && this.proposedIn[0]!.term < term)
-      lastId = this.proposedIn.shift()!.lastId;
-    return this.firstUnsettled((proposal) => proposal.id <= lastId);
-  }
-
-  private firstUnsettled(isMeant: (proposal: Proposal) => boolean): readonly Proposal[] {
-    const found: Proposal[] = [];
-    for (let i = this.head; i < this.inFlight.length; i++) {
-      const proposal = this.inFlight[i]!;
-      if (!isMeant(proposal)) break;
-      if (!proposal.settled && !proposal.awaitsRemoval) found.push(proposal);
-    }
-    return found;
   }
 
   /** Removes and returns all unsettled proposals, because the member stops. */
