@@ -81,7 +81,9 @@ export class PeerNetwork implements PeerPort {
         onUnreachable: (member) => this.emit({ kind: "unreachable", member }),
         onSnapshotSent: (to, succeeded) => this.emit({ kind: "snapshot-sent", to, failed: !succeeded }),
         onActive: (member, isActive) => this.emit({ kind: "peer-active", member, isActive }),
-        onRemoved: (by, hasClusterId) => this.onRemovalReported(by, hasClusterId),
+        // One member's report is enough: after `--force-new-cluster` only one member knows of the
+        // removal, and the others would form a second cluster.
+        onRemoved: () => parts.onRemoved(),
       },
       countersOf: (id) => member.metrics.peer(id),
     });
@@ -99,18 +101,6 @@ export class PeerNetwork implements PeerPort {
     this.unknownSenders = 0;
     const ids = new Set(members.map(({ id }) => id));
     for (const id of this.transport.peerIds()) if (!ids.has(id)) this.transport.removePeer(id);
-  }
-
-  /**
-   * One member's report is enough: after `--force-new-cluster` only one member knows of the
-   * removal, and the others would form a second cluster. The URL of a member that is not known to
-   * have started may belong to some other server, so its report must carry this cluster's ID.
-   */
-  private onRemovalReported(by: bigint, hasClusterId = false): boolean {
-    const isMember =
-      hasClusterId || [...this.members, ...this.parts.found].some(({ id, name }) => id === by && name !== "");
-    if (isMember) this.parts.onRemoved();
-    return isMember;
   }
 
   /** Waits, because other members may not know yet that the removal is committed. */

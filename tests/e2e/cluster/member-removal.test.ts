@@ -56,3 +56,24 @@ test("a member exits on a removal report from a peer whose start it missed", {
   await member.ended();
   assert.match(member.log, /data-dir used by this member must be removed/);
 });
+
+test("a web server at a dead member's address cannot report a removal", { timeout: 120_000 }, async (t) => {
+  const cluster = await Cluster.createIn(t, 3, { program: ours("etcd") });
+  await cluster.start();
+  const leader = await cluster.leader(cluster.members[0]!);
+  const dead = cluster.members.find((member) => member !== leader)!;
+  await dead.stop("SIGKILL");
+  const counts = { dials: 0, posts: 0 };
+  const server = createServer(({ method, url = "" }, response) => {
+    if (method === "POST") counts.posts++;
+    else if (url.includes("/stream/")) counts.dials++;
+    response.writeHead(method === "POST" ? 403 : 410).end();
+    // More than the first attempts of two members, with two streams and four requests each.
+    if (counts.dials > 4 && counts.posts > 8) server.emit("retried");
+  });
+  t.after(() => server.close().closeAllConnections());
+  server.listen(Number(new URL(dead.peerUrl).port), "127.0.0.1");
+  await Promise.race([once(server, "retried"), leader.ended()]);
+  for (const member of cluster.members) assert.doesNotMatch(member.log, /must be removed/);
+  await etcdctl(leader, "put", "k", "v");
+});

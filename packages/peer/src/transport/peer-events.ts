@@ -9,11 +9,8 @@ export interface PeerEvents {
   /** A member has become reachable or unreachable. */
   onActive(id: bigint, isActive: boolean): void;
   onSnapshotSent(id: bigint, succeeded: boolean): void;
-  /**
-   * This member reports that the cluster has removed the local one. Returns false if it cannot know
-   * that; its response is a failure then. `hasClusterId`: the response carried this cluster's ID.
-   */
-  onRemoved(id: bigint, hasClusterId?: boolean): boolean;
+  /** A member reports that the cluster has removed the local one. */
+  onRemoved(): void;
 }
 
 /** Counters of one other member, for metrics. */

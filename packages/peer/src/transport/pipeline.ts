@@ -26,16 +26,17 @@ const SLOWEST_BYTES_PER_MS = 4;
 const PROTOBUF = { "Content-Type": "application/protobuf" };
 
 /**
- * How a peer responded to a message or a snapshot. `removed`: the cluster has removed this member.
+ * How a peer responded to a message or a snapshot. Status 403 is a failure like any other: a
+ * removed member learns of its removal when it dials its streams.
  */
 export type PostOutcome =
   | { readonly kind: "accepted" }
-  | { readonly kind: "removed" | "failed"; readonly reason: string };
+  | { readonly kind: "failed"; readonly reason: string };
 
 export function outcomeOf(status: number | undefined, text: string): PostOutcome {
   if (status === 204) return { kind: "accepted" };
   const reason = text === "" ? `status ${status}` : text;
-  return { kind: status === 403 ? "removed" : "failed", reason };
+  return { kind: "failed", reason };
 }
 
 export interface PipelineParts {
@@ -45,7 +46,6 @@ export interface PipelineParts {
   readonly activity: Activity;
   readonly counters: PeerCounters;
   onLost(): void;
-  onRemoved(): boolean;
 }
 
 export class Pipeline {
@@ -83,10 +83,10 @@ export class Pipeline {
   }
 
   private onEnd(url: string, outcome: PostOutcome): void {
-    const { peerId, urls, activity, onLost, onRemoved } = this.parts;
+    const { peerId, urls, activity, onLost } = this.parts;
     this.inFlight--;
     if (outcome.kind === "accepted") activity.begin();
-    else if (outcome.kind === "failed" || !onRemoved()) {
+    else {
       urls.failed(url);
       activity.end(`post raft message to ${hexId(peerId)}`, outcome.reason);
       onLost();

@@ -31,7 +31,7 @@ export interface RemotePeerParts {
   onUnreachable(): void;
   onActive(isActive: boolean): void;
   onSnapshotSent(succeeded: boolean): void;
-  onRemoved(hasClusterId?: boolean): boolean;
+  onRemoved(): void;
 }
 
 export class RemotePeer {
@@ -64,7 +64,6 @@ export class RemotePeer {
       activity: this.activity,
       counters,
       onLost: () => this.onLost(),
-      onRemoved: parts.onRemoved,
     });
     this.readers = [APPENDS, MESSAGES].map((kind) => this.reader(kind));
     this.log.info(HERE, "started HTTP pipelining with remote peer", this.ids);
@@ -103,7 +102,7 @@ export class RemotePeer {
 
   sendSnapshot(message: Message, database: Readable, databaseBytes: number): void {
     const url = this.urls.current;
-    const { id, local, client, counters, onSnapshotSent, onRemoved } = this.parts;
+    const { id, local, client, counters, onSnapshotSent } = this.parts;
     const bytes = sizeOfMessage(message) + databaseBytes;
     const size = { bytes, size: humanBytes(bytes) };
     const { index } = message.snapshot!.metadata;
@@ -121,7 +120,7 @@ export class RemotePeer {
       if (outcome.kind === "accepted") {
         this.activity.begin();
         this.log.info(HERE, "sent database snapshot", fields);
-      } else if (outcome.kind === "failed" || !onRemoved()) {
+      } else {
         this.urls.failed(url);
         this.activity.end("post snapshot", outcome.reason);
         this.log.warn(HERE, "failed to send database snapshot", {

@@ -28,7 +28,7 @@ export interface StreamReaderParts {
   readonly activity: Activity;
   readonly counters: PeerCounters;
   onMessages(messages: Message[]): void;
-  onRemoved(hasClusterId: boolean): boolean;
+  onRemoved(): void;
 }
 
 export class StreamReader {
@@ -82,8 +82,11 @@ export class StreamReader {
 
   private onRejected(url: string, { statusCode: status, headers }: IncomingMessage, text: string): void {
     const { peerId, local, onRemoved } = this.parts;
-    if (status === 410 && onRemoved(headers["x-etcd-cluster-id"] === hexId(local.clusterId)))
+    // Any server can take over a peer's address. Only a member sends this cluster's ID.
+    if (status === 410 && headers["x-etcd-cluster-id"] === hexId(local.clusterId)) {
+      onRemoved();
       return this.stop();
+    }
     const peer = `peer ${hexId(peerId)}`;
     const reasons: Readonly<Record<number, string>> = {
       404: `${peer} failed to find local node ${hexId(local.id)}`,

@@ -53,7 +53,7 @@ export class Transport {
       onUnreachable: () => events.onUnreachable(id),
       onActive: (isActive) => events.onActive(id, isActive),
       onSnapshotSent: (succeeded) => events.onSnapshotSent(id, succeeded),
-      onRemoved: (hasClusterId) => events.onRemoved(id, hasClusterId),
+      onRemoved: () => events.onRemoved(),
     });
     this.peers.set(id, peer);
     local.log.info(HERE, "added remote peer", {
