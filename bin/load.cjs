@@ -8,6 +8,9 @@
  * it cannot be written, nothing happens. The first runs write it when they end, and each adds the
  * code that it needed: after `etcdctl version`, most of what `etcdctl get` needs is still missing.
  * A longer run needs most of the code, so the cache stays as such a run leaves it.
+ *
+ * The cache is executable code, and its sum only detects damage. So it is used only if nobody can
+ * write to it but root and the bundle's owner, who could change the bundle anyway.
  */
 const fs = require("node:fs");
 const { createRequire } = require("node:module");
@@ -44,7 +47,8 @@ exports.run = (program) => {
   if (name === "etcd") require("node:v8").setFlagsFromString("--max-semi-space-size=0");
   // Cached code has no counters for its branches.
   const cache = process.env.NODE_V8_COVERAGE ? undefined : cachePath(name, source);
-  const cachedData = cache && readCache(cache);
+  const owner = fs.statSync(path).uid;
+  const cachedData = cache && readCache(cache, owner);
   const script = new vm.Script(`(function (module, require, __filename, __dirname) {${source}})`, {
     filename: path,
     cachedData: cachedData?.code,
@@ -54,7 +58,8 @@ exports.run = (program) => {
   script.runInThisContext()(bundle, createRequire(path), path, dirname(path));
   // V8 rejects code that was compiled with other flags, for example by an earlier release.
   const runs = script.cachedDataRejected ? 0 : (cachedData?.runs ?? 0);
-  if (cache !== undefined && runs < RUNS_MAX) keepCode(cache, script, runs + 1, bundle.exports.compileCache);
+  if (cache !== undefined && runs < RUNS_MAX)
+    keepCode(cache, owner, script, runs + 1, bundle.exports.compileCache);
   return bundle.exports;
 };
 
@@ -84,12 +89,12 @@ function nameProcess(name) {
 }
 
 /** A program that changes V8's flags exports a `hook`, because code saved later is rejected. */
-function keepCode(cache, script, runs, hook) {
+function keepCode(cache, owner, script, runs, hook) {
   let isWritten = false;
   const flagsTag = () => hook && require("node:v8").cachedDataVersionTag();
   const startTag = flagsTag();
   const write = (count) => {
-    if (!isWritten && flagsTag() === startTag) writeCache(cache, script, count);
+    if (!isWritten && flagsTag() === startTag) writeCache(cache, owner, script, count);
     isWritten = true;
   };
   process.once("exit", () => write(runs));
@@ -104,8 +109,9 @@ function cachePath(name, source) {
   return join(__dirname, "..", "dist", "compile-cache", `${name}-${build}-${version}-${arch}`);
 }
 
-function readCache(path) {
+function readCache(path, owner) {
   try {
+    if (!isProtected(dirname(path), owner) || !isProtected(path, owner)) return undefined;
     const bytes = fs.readFileSync(path);
     const code = bytes.subarray(HEAD_BYTES);
     if (bytes.readUInt32LE(0) !== sumOf(code)) return undefined;
@@ -116,16 +122,18 @@ function readCache(path) {
 }
 
 /** Writes to a temporary file first, because other processes may read or write the same cache. */
-function writeCache(path, script, runs) {
+function writeCache(path, owner, script, runs) {
+  if (![0, owner].includes(process.geteuid?.() ?? owner)) return;
   const temporary = `${path}.${process.pid}`;
   try {
-    fs.mkdirSync(dirname(path), { recursive: true });
+    fs.mkdirSync(dirname(path), { recursive: true, mode: 0o755 });
+    if (!isProtected(dirname(path), owner)) return;
     fs.accessSync(dirname(path), fs.constants.W_OK);
     const code = script.createCachedData();
     const head = Buffer.alloc(HEAD_BYTES);
     head.writeUInt32LE(sumOf(code), 0);
     head.writeUInt32LE(runs, 4);
-    fs.writeFileSync(temporary, Buffer.concat([head, code]));
+    fs.writeFileSync(temporary, Buffer.concat([head, code]), { mode: 0o644, flag: "wx" });
     fs.renameSync(temporary, path);
     removeOlder(path);
   } catch {
@@ -135,6 +143,12 @@ function writeCache(path, script, runs) {
       // It was not created, or the directory belongs to another user.
     }
   }
+}
+
+/** Whether only root and `owner` can write to a file or directory. Windows has no such modes. */
+function isProtected(path, owner) {
+  const { uid, mode } = fs.statSync(path);
+  return process.platform === "win32" || ((uid === 0 || uid === owner) && (mode & 0o022) === 0);
 }
 
 /** Removes the caches of other builds of the same program. */

@@ -1,7 +1,17 @@
 /** How the server's process starts, crashes and stops, and what the offline tools report. */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { cpSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  chmodSync,
+  chownSync,
+  cpSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import {
@@ -96,6 +106,32 @@ test("an inaccessible compile cache is ignored", async () => {
   symlinkSync("compile-cache", join(root, "dist/compile-cache"));
   const { code, stderr } = await runCommand(join(root, "bin/etcdctl"), ["version"]);
   assert.deepEqual({ code, stderr }, { code: 0, stderr: "" });
+});
+
+test("a compile cache that other users can write is neither created nor used", async () => {
+  const root = scratch();
+  for (const part of ["bin", "dist/bin/etcdctl.js"])
+    cpSync(join(ROOT, part), join(root, part), { recursive: true });
+  const version = async () =>
+    (await runCommand("/bin/sh", ["-c", 'umask 0; exec "$0" version', join(root, "bin/etcdctl")])).stdout;
+  const original = await version();
+  const directory = join(root, "dist/compile-cache");
+  const file = join(directory, readdirSync(directory)[0]!);
+  for (const path of [directory, file]) assert.equal(statSync(path).mode & 0o022, 0);
+  const changed = readFileSync(file);
+  // The sum covers the first word of each sector, which is within at most one of these letters.
+  const at = changed.indexOf("etcdctl version:");
+  changed.write("X", (at - 8) % 512 < 4 ? at + 4 : at);
+  const versionWith = (expose: () => void) => {
+    rmSync(file);
+    writeFileSync(file, changed, { mode: 0o644 });
+    expose();
+    return version();
+  };
+  assert.notEqual(await versionWith(() => {}), original, "a protected cache is used");
+  assert.equal(await versionWith(() => chmodSync(file, 0o664)), original);
+  if (process.geteuid!() === 0) assert.equal(await versionWith(() => chownSync(file, 65534, 0)), original);
+  assert.equal(await versionWith(() => chmodSync(directory, 0o777)), original);
 });
 
 test("a restore warns of an alarm in the snapshot", async (t) => {
