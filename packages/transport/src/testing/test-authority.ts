@@ -7,6 +7,7 @@ import { bitString, context, element, integer, oid, sequence, Tag, time } from "
 import { pem } from "../tls/self-signed.ts";
 
 const ECDSA_WITH_SHA256 = sequence(oid("1.2.840.10045.4.3.2"));
+const ECDSA_WITH_SHA1 = sequence(oid("1.2.840.10045.4.1"));
 const USAGES = { client: "1.3.6.1.5.5.7.3.2", server: "1.3.6.1.5.5.7.3.1", any: "2.5.29.37.0" } as const;
 const DAY_MS = 24 * 60 * 60 * 1000;
 
@@ -28,6 +29,10 @@ export interface TestSubject {
   readonly enciphermentOnly?: boolean;
   /** Adds a critical extension that no verifier knows. */
   readonly unknownExtension?: boolean;
+  /** Uses an RSA key of 768 bits. */
+  readonly weakKey?: boolean;
+  /** Signs with SHA-1. */
+  readonly weakDigest?: boolean;
 }
 
 export class TestAuthority {
@@ -55,8 +60,12 @@ export class TestAuthority {
     serial,
     enciphermentOnly,
     unknownExtension,
+    weakKey,
+    weakDigest,
   }: TestSubject): TestCertificate {
-    const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
+    const { publicKey, privateKey } = weakKey
+      ? generateKeyPairSync("rsa", { modulusLength: 768 })
+      : generateKeyPairSync("ec", { namedCurve: "P-256" });
     const usages = usage === "both" ? [USAGES.client, USAGES.server] : [USAGES[usage]];
     const extensions = [extension("2.5.29.37", sequence(...usages.map(oid)))];
     if (names.length > 0) extensions.push(extension("2.5.29.17", sequence(...names.map(generalName))));
@@ -71,7 +80,9 @@ export class TestAuthority {
       );
     const key = privateKey.export({ type: "pkcs8", format: "pem" }) as string;
     return {
-      cert: this.sign(distinguishedName(commonNames), publicKey, extensions, expired, serial) + this.chain,
+      cert:
+        this.sign(distinguishedName(commonNames), publicKey, extensions, expired, serial, weakDigest) +
+        this.chain,
       key,
     };
   }
@@ -101,21 +112,23 @@ export class TestAuthority {
     extensions: readonly Buffer[],
     expired: boolean,
     serial?: string,
+    weakDigest = false,
   ): string {
+    const algorithm = weakDigest ? ECDSA_WITH_SHA1 : ECDSA_WITH_SHA256;
     const now = Date.now();
     const end = new Date(now + (expired ? -DAY_MS : DAY_MS));
     const content = sequence(
       context(0, integer(Buffer.of(2))),
       serial === undefined ? integer(randomBytes(8)) : element(Tag.INTEGER, Buffer.from(serial, "hex")),
-      ECDSA_WITH_SHA256,
+      algorithm,
       this.name,
       sequence(time(new Date(now - 2 * DAY_MS)), time(end)),
       subject,
       key.export({ type: "spki", format: "der" }),
       context(3, sequence(...extensions)),
     );
-    const signature = bitString(sign("sha256", content, this.key));
-    return pem("CERTIFICATE", sequence(content, ECDSA_WITH_SHA256, signature));
+    const signature = bitString(sign(weakDigest ? "sha1" : "sha256", content, this.key));
+    return pem("CERTIFICATE", sequence(content, algorithm, signature));
   }
 }
 

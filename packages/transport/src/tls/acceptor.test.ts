@@ -250,6 +250,16 @@ it("the key usage is ignored, and hides no other defect", async () => {
   }
 });
 
+/** Lets a client present a weak certificate. */
+const LAX = { ciphers: "DEFAULT:@SECLEVEL=0", maxVersion: "TLSv1.2" } as const;
+
+it("a weak key or digest is rejected, whatever the key usage is", async () => {
+  const { port } = await serve();
+  for (const subject of [{}, { enciphermentOnly: true }, { usage: "any" }] as const)
+    for (const defect of [{ weakKey: true }, { weakDigest: true }])
+      assert.match(await greeting(port, { ...authority.issue({ ...subject, ...defect }), ...LAX }), /ALERT/);
+});
+
 it("every list in a CRL file applies, also to a negative serial number", async () => {
   const revoked = [authority.issue({}), authority.issue({ serial: "f6" })];
   const lists = untrusted.revoke([]) + authority.revoke(revoked);

@@ -5,7 +5,7 @@
  */
 
 import { X509Certificate } from "node:crypto";
-import type { TLSSocket } from "node:tls";
+import { createSecureContext, type TLSSocket } from "node:tls";
 import { extensionsOf, isSignedBy } from "./certificate.ts";
 import { oid } from "./der.ts";
 import { tlsErrorText, UNVERIFIED } from "./error-text.ts";
@@ -41,8 +41,18 @@ export function checkClientChain(
 function isIssuedByAnchor(leaf: X509Certificate, anchors: readonly X509Certificate[]): boolean {
   return (
     isValidForClients(leaf) &&
-    anchors.some((anchor) => anchor.ca && isSignedBy(leaf, anchor) && isValidForClients(anchor))
+    anchors.some((anchor) => anchor.ca && isSignedBy(leaf, anchor) && isValidForClients(anchor) && isStrongEnough(leaf, anchor))
   );
+}
+
+/** OpenSSL applies its minimum key sizes and digests to a context's own chain too. */
+function isStrongEnough(leaf: X509Certificate, anchor: X509Certificate): boolean {
+  try {
+    createSecureContext({ cert: `${leaf}${anchor}`, ca: [] });
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 function isValidForClients({ validFrom, validTo, keyUsage: extendedUsages, raw }: X509Certificate): boolean {
