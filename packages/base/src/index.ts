@@ -59,6 +59,7 @@ export { type Step, StepRunner } from "./real-step-runner.ts";
 export * from "./real-system-calls.ts";
 export { startThread } from "./real-thread.ts";
 export { startTicker, type Ticker } from "./real-ticker.ts";
+export * from "./redact.ts";
 export * from "./slice-scheduler.ts";
 export * from "./sliced-sort.ts";
 export * from "./spare-buffers.ts";

@@ -2,7 +2,7 @@
  * The logger of the executable. It filters lines by level, samples and formats them, and writes
  * them to its outputs at once.
  */
-import { type LazyLogFields, type Logger, type LogLevel, resolveFields } from "@etcd-ts/base";
+import { type LazyLogFields, type Logger, type LogLevel, redactUrls, resolveFields } from "@etcd-ts/base";
 import type { LineFormat } from "./line-format.ts";
 import { nowMicros, Timestamps } from "./timestamp.ts";
 
@@ -102,7 +102,10 @@ class LogCore {
     const now = this.now();
     if (!this.sampler.admits(levelRank, message, now)) return;
     const time = this.timestamps.show(now);
-    const line = this.format({ level, time, logger, caller, message, fields: resolveFields(fields) });
+    // Configured URLs appear in many lines, and in the errors that those quote.
+    const line = redactUrls(
+      this.format({ level, time, logger, caller, message, fields: resolveFields(fields) }),
+    );
     if (line !== "") for (const output of this.outputs) output.write(line);
   }
 }

@@ -46,3 +46,23 @@ test("the log holds no token, and only the beginning of a long user name", async
   assert.ok(member.log.length < 500_000);
   assert.ok(!member.log.includes(token.split(".")[0]!));
 });
+
+test("configured secrets are neither logged nor served", async (t) => {
+  const hidden = "not-for-you";
+  const flags = ["--log-level=debug", "--discovery-user=ann"];
+  const url = `--advertise-client-urls=http://ann:${hidden}@127.0.0.1:1`;
+  for (const options of [
+    { flags: [...flags, url, "--discovery-password", hidden] },
+    { flags, env: { ETCD_DISCOVERY_PASSWORD: hidden, ETCD_ROOT_PASSWORD: hidden } },
+  ]) {
+    const member = await Member.startIn(t, { program: ours("etcd"), ...options });
+    for (const path of ["/debug/vars", "/debug/pprof/cmdline"]) {
+      const text = await (await fetch(member.clientUrl + path)).text();
+      assert.match(text, /--discovery-user=ann/);
+      assert.ok(!text.includes(hidden), path);
+    }
+    await member.stop();
+    assert.match(member.log, /xxxxx/);
+    assert.ok(!member.log.includes(hidden));
+  }
+});

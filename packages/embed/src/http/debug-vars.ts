@@ -4,6 +4,7 @@
  */
 
 import { getHeapStatistics } from "node:v8";
+import { redactArguments } from "@etcd-ts/base";
 import type { Handler } from "@etcd-ts/http";
 import { fileDescriptorLimit, processMemory } from "@etcd-ts/http";
 import type { RaftStatus } from "@etcd-ts/server";
@@ -13,7 +14,7 @@ const TYPE: readonly [string, string] = ["Content-Type", "application/json; char
 export function debugVarsEndpoint(raftStatus: () => RaftStatus): Handler {
   return (exchange) => {
     const variables = {
-      cmdline: process.argv.slice(1),
+      cmdline: redactArguments(process.argv.slice(1)),
       file_descriptor_limit: fileDescriptorLimit(),
       memstats: memoryStatistics(),
       "raft.status": raftStatusJson(raftStatus()),

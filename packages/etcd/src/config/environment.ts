@@ -2,7 +2,7 @@
  * Reads flags from variables `ETCD_…`. A variable is used only if its flag is not on the command
  * line. Setting both is fatal.
  */
-import { HERE, type Logger } from "@etcd-ts/base";
+import { HERE, type Logger, redactFlag, redactVariable } from "@etcd-ts/base";
 import { nearestName } from "@etcd-ts/command-line";
 import {
   BECAME_GATE,
@@ -59,7 +59,7 @@ export function readEnvironment(flags: FlagSet, env: Environment, log: Logger): 
     }
     if (outcome === "unknown") continue;
     understood.add(variable);
-    const fields = { "variable-name": variable, "variable-value": text };
+    const fields = { "variable-name": variable, "variable-value": redactFlag(name, text) };
     log.info(HERE, "recognized and used environment variable", fields);
   }
   warnUnrecognized(env, understood, log);
@@ -84,11 +84,11 @@ function shadowed(variable: string, log: Logger): EnvironmentResult {
 }
 
 function warnUnrecognized(env: Environment, understood: ReadonlySet<string>, log: Logger): void {
-  for (const [variable, text] of Object.entries(env)) {
+  for (const [variable, text = ""] of Object.entries(env)) {
     if (!variable.startsWith(PREFIX) || understood.has(variable) || variable === VERSION_VARIABLE) continue;
     const meant = nearestName(flagOf(variable), FLAG_NAMES);
     log.warn(HERE, "unrecognized environment variable", {
-      "environment-variable": `${variable}=${text}`,
+      "environment-variable": `${variable}=${redactVariable(variable, text)}`,
       ...(meant && { "did-you-mean": variableOf(meant) }),
     });
   }

@@ -5,7 +5,7 @@
  */
 
 import { readFileSync } from "node:fs";
-import { HERE, type Logger, systemReason } from "@etcd-ts/base";
+import { HERE, type Logger, redactArguments, redactUrls, systemReason } from "@etcd-ts/base";
 import type { Config, IsSet } from "@etcd-ts/embed";
 import {
   BECAME_GATE,
@@ -75,7 +75,7 @@ export function startUp(host: StartUpHost): StartUp {
       print(`\n${helpText()}\n`);
       return exit(0);
     case "invalid":
-      printError(`${line.text}\n${USAGE}\n`);
+      printError(`${redactUrls(line.text)}\n${USAGE}\n`);
       return exit(EXIT_SYNTAX);
     case "positional":
       if (line.words.length > 0)
@@ -126,7 +126,7 @@ function fromFile(host: StartUpHost, path: string, log: Logger): RequestedConfig
     return { settings, isSet, fromFile: true };
   }
   if ("reason" in file) return fail(host, log, file.reason);
-  host.printError(`${file.printed}\n`);
+  host.printError(`${redactUrls(file.printed)}\n`);
   return exit(EXIT_MISTAKE);
 }
 
@@ -180,13 +180,13 @@ function resolveConfig(
   }
   // If the configuration file is invalid, none of its settings is used, not even its log.
   if (problem !== undefined) return fail(host, fromFile ? earlyLog : log, problem);
-  log.info(HERE, "Running: ", { args: host.words });
+  log.info(HERE, "Running: ", { args: redactArguments(host.words) });
   fillDefaults(settings, defaultHost, log);
   return { kind: "run", config: settings, log };
 }
 
 function fail(host: StartUpHost, log: Logger, reason: string): StartUp {
-  log.info(HERE, "Running: ", { args: host.words });
+  log.info(HERE, "Running: ", { args: redactArguments(host.words) });
   log.warn(HERE, "failed to verify flags", { error: reason });
   if (reason === UNSET_ADVERTISE_CLIENT_URLS) {
     log.warn(HERE, "advertise client URLs are not set", { error: reason });

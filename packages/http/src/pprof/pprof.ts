@@ -8,6 +8,7 @@
 
 import { monitorEventLoopDelay } from "node:perf_hooks";
 import { getHeapStatistics } from "node:v8";
+import { redactArguments } from "@etcd-ts/base";
 import {
   type Exchange,
   type Handler,
@@ -42,7 +43,7 @@ export function addProfiles(routes: Routes): void {
   const profiler = new Profiler();
   routes.add(ROOT, (exchange, url) => serveNamed(profiler, exchange, url));
   routes.add(`${ROOT}cmdline`, (exchange) =>
-    exchange.respond(200, [PLAIN_TEXT, NO_SNIFF], process.argv.slice(1).join("\0")),
+    exchange.respond(200, [PLAIN_TEXT, NO_SNIFF], redactArguments(process.argv.slice(1)).join("\0")),
   );
   routes.add(`${ROOT}symbol`, (exchange) =>
     exchange.respond(200, [PLAIN_TEXT, NO_SNIFF], "num_symbols: 1\n"),

@@ -1,0 +1,40 @@
+/** Removes secrets from texts that are logged, or served without a login. */
+
+const REDACTED = "xxxxx";
+
+/** Also matches misspelled flags, and those of an application that embeds a member. */
+const SECRET_FLAG = /^(--?[^=]*(?:passw|secret|credential)[^=]*)(=.*)?$/is;
+/** Tokens and keys are secret only among unknown names: our own are cluster names and paths. */
+const SECRET_VARIABLE = /passw|secret|credential|token|key$/i;
+/**
+ * The user information of a URL. A password may contain slashes, unless it looks like a port. The
+ * lengths are limited because clients choose some of the logged texts.
+ */
+const USER_INFO = /:\/\/(?:[^\s"/,]{1,2048}|[^\s"/,:@[]{1,128}:(?!\d*\/)[^\s",]{1,128})@/g;
+
+/** Replaces the user name and password of every URL in the text. JSON stays valid. */
+export function redactUrls(text: string): string {
+  return text.includes("@") ? text.replace(USER_INFO, `://${REDACTED}@`) : text;
+}
+
+/** Replaces the values of secret flags, and the credentials in URLs. */
+export function redactArguments(words: readonly string[]): string[] {
+  let isSecret = false;
+  return words.map((word) => {
+    const [, flag, value] = SECRET_FLAG.exec(word) ?? [];
+    const isValue = isSecret;
+    isSecret = flag !== undefined && value === undefined;
+    if (isValue) return REDACTED;
+    return value === undefined ? redactUrls(word) : `${flag}=${REDACTED}`;
+  });
+}
+
+/** The value of an environment variable that is not a known flag, as it may be shown. */
+export function redactVariable(name: string, value: string): string {
+  return SECRET_VARIABLE.test(name) ? REDACTED : redactUrls(value);
+}
+
+/** The value of a flag, as it may be shown. */
+export function redactFlag(name: string, value: string): string {
+  return SECRET_FLAG.test(`--${name}`) ? REDACTED : redactUrls(value);
+}
