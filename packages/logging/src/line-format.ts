@@ -91,10 +91,9 @@ function isList(value: readonly LogValue[] | LogFields): value is readonly LogVa
 
 // The log of a tool: columns separated by tabs on standard error, with the time in seconds.
 
-export const log: Pick<Logger, "info" | "warn" | "panic"> = {
+export const log: Pick<Logger, "info" | "warn"> = {
   info: (caller, message, fields) => write("info", caller, message, fields),
   warn: (caller, message, fields) => write("warn", caller, message, fields),
-  panic: (caller, message, fields) => write("panic", caller, message, fields),
 };
 
 function write(level: LogLevel, caller: string, message: string, fields: LazyLogFields | undefined): void {

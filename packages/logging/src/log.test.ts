@@ -142,7 +142,7 @@ describe("opening", () => {
       assert.deepEqual(openLog({ ...settings, ...change }, false), { ok: false, reason });
     assert.deepEqual(openLog({ ...settings, logLevel: "loud" }, false), {
       ok: false,
-      panic: 'unrecognized level: "loud"',
+      reason: 'unrecognized level: "loud"',
     });
   });
 });

@@ -19,11 +19,6 @@ export interface LogSettings {
   readonly logRotationConfigJson: string;
 }
 
-/**
- * For an unknown level upstream panics, so the exit code differs from that of other errors.
- */
-export type LogOutcome = ParseResult<LineLogger> | { readonly ok: false; readonly panic: string };
-
 const STDOUT = 1;
 const STDERR = 2;
 const DEFAULT = "default";
@@ -48,7 +43,7 @@ export function openLog(
   settings: LogSettings,
   underSystemd: boolean,
   formatOverride?: LineFormat,
-): LogOutcome {
+): ParseResult<LineLogger> {
   const validationError = validateSettings(settings, underSystemd);
   if (validationError !== undefined) return err(validationError);
   const rotation = settings.enableLogRotation
@@ -56,8 +51,7 @@ export function openLog(
     : ok(undefined);
   if (!rotation.ok) return rotation;
   const level = parseLevel(settings.logLevel);
-  if (level === undefined)
-    return { ok: false, panic: `unrecognized level: ${JSON.stringify(settings.logLevel)}` };
+  if (level === undefined) return err(`unrecognized level: ${JSON.stringify(settings.logLevel)}`);
   const format = formatOf(settings.logFormat);
   if (!format.ok) return format;
   return open(settings.logOutputs, level, formatOverride ?? format.value, rotation.value);

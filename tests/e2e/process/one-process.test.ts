@@ -64,8 +64,8 @@ test("a member starts without external programs, and its files are locked agains
     for (let i = 0; i < 100; i++) assert.ok(await client.put(`before-${i}`, "value"));
     const words = ["defrag", `--data-dir=${member.dataDir}`, "--timeout=300ms"];
     const { code, stderr } = await runCommand(ours("etcdutl"), words, { env });
-    assert.equal(code, 2, stderr);
-    assert.match(stderr, /panic: failed to open database/);
+    assert.equal(code, 1, stderr);
+    assert.match(stderr, /is in use/);
     for (let i = 0; i < 100; i++) assert.ok(await client.put(`after-${i}`, "value"));
     client.close();
     await member.stop("SIGKILL");

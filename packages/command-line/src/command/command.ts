@@ -87,6 +87,5 @@ export class CommandError extends Error {
 
 /** Exit codes of upstream etcd. Permanent. */
 export const EXIT_ERROR = 1;
-export const EXIT_PANIC = 2;
 export const EXIT_BAD_FEATURE = 4;
 export const EXIT_BAD_ARGUMENTS = 128;

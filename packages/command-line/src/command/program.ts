@@ -69,8 +69,7 @@ async function runCommand(command: Command, invocation: Invocation, terminal: Te
   } catch (error) {
     const { message } = toError(error);
     const exitCode = error instanceof CommandError ? error.exitCode : EXIT_ERROR;
-    if (message !== "")
-      terminal.error(message.startsWith("panic: ") ? `${message}\n` : `Error: ${message}\n`);
+    if (message !== "") terminal.error(`Error: ${message}\n`);
     return exitCode;
   }
 }

@@ -82,6 +82,6 @@ function loggerOf(config: Config, flags: FlagTexts, write: LineWriter | undefine
   if (outputFlag === undefined && !("log-level" in flags))
     return new LineLogger({ level: "fatal", format: jsonLine, outputs: [] });
   const opened = openLog(config, process.env.JOURNAL_STREAM !== undefined);
-  if (!opened.ok) throw new TypeError("reason" in opened ? opened.reason : opened.panic);
+  if (!opened.ok) throw new TypeError(opened.reason);
   return opened.value;
 }

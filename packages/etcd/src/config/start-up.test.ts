@@ -174,9 +174,8 @@ test("a validation error is logged and exits with 1", () => {
   for (const [args, text] of table) assert.equal(problem(args.split(" ")), text);
 });
 
-test("an invalid log level exits like a panic", () => {
-  const { outcome, errors } = start(["--log-level=loud"]);
-  assert.deepEqual([outcome, errors], [{ kind: "exit", code: 2 }, 'panic: unrecognized level: "loud"\n']);
+test("an invalid log level is reported like other invalid flags", () => {
+  assert.equal(problem(["--log-level=loud"]), 'unrecognized level: "loud"');
 });
 
 test("setting both a flag and its environment variable, even an empty one, is fatal", () => {

@@ -167,11 +167,7 @@ function resolveConfig(
   const isPlain = host.isPerson && !isSet("log-format") && !isSet("log-outputs");
   const plainFormat = isSet("log-level") ? terminalLine : briefLine;
   const opened = openLog(settings, host.env.JOURNAL_STREAM !== undefined, isPlain ? plainFormat : undefined);
-  if (!opened.ok) {
-    if ("reason" in opened) return fail(host, earlyLog, opened.reason);
-    host.printError(`panic: ${opened.panic}\n`);
-    return exit(EXIT_SYNTAX);
-  }
+  if (!opened.ok) return fail(host, earlyLog, opened.reason);
   const log: LineLogger = opened.value;
   const problem = validate(settings, isSet, fromFile, log);
   for (const name of fromFile ? [] : FLAG_NAMES) {

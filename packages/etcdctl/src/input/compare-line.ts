@@ -1,7 +1,8 @@
 /** Parses a comparison of a txn: `TARGET("KEY") OP "VALUE"`, for example `mod("a") > "3"`. */
 
-import { CommandError, EXIT_PANIC } from "@etcd-ts/command-line";
+import { CommandError } from "@etcd-ts/command-line";
 import { type Compare, CompareResult, CompareTarget, createCompare } from "@etcd-ts/proto";
+import { parseHex } from "../commands/arguments.ts";
 import { EXIT_BAD_INPUT } from "../exit-codes.ts";
 import { wordBytes } from "./word-bytes.ts";
 import { unquoted } from "./words.ts";
@@ -29,7 +30,7 @@ export function compareOf(line: string): Compare {
   const union = unionOf(target, value, line);
   if (union === undefined) throw malformed(` (unknown target ${target})`);
   const result = RESULTS[operator];
-  if (result === undefined) throw new CommandError(EXIT_PANIC, "panic: Unknown result op");
+  if (result === undefined) throw malformed(` (unknown operator ${operator})`);
   return createCompare({ key: wordBytes(key), result, ...union });
 }
 
@@ -53,14 +54,24 @@ function unionOf(target: string, text: string, line: string): Partial<Compare> |
     case "value":
       return { target: CompareTarget.VALUE, targetUnion: "value", value: wordBytes(text) };
     case "lease":
-      throw new CommandError(EXIT_PANIC, "panic: bad value");
+      return { target: CompareTarget.LEASE, targetUnion: "lease", lease: leaseOf(text, line) };
     default:
       return undefined;
   }
 }
 
 function whole(text: string, line: string): number {
-  if (!/^[-+]?\d+$/.test(text))
-    throw new CommandError(EXIT_BAD_INPUT, `invalid txn compare request: ${line}`);
+  if (!/^[-+]?\d+$/.test(text)) throw invalidValue(line);
   return Number(text);
+}
+
+/** Hexadecimal, like every lease ID that etcdctl reads or prints. */
+function leaseOf(text: string, line: string): bigint {
+  const id = parseHex(text, "ParseInt");
+  if (typeof id === "string") throw invalidValue(line);
+  return id;
+}
+
+function invalidValue(line: string): CommandError {
+  return new CommandError(EXIT_BAD_INPUT, `invalid txn compare request: ${line}`);
 }

@@ -29,7 +29,13 @@ test("a comparison names a target, a key, an operator and a value", () => {
     ['val("a")= "1"', 'malformed comparison: val("a")= "1"; got val("a")  ""'],
     ['bogus("a") = "1"', 'malformed comparison: bogus("a") = "1" (unknown target bogus)'],
     ['ver("a") = "x"', 'invalid txn compare request: ver("a") = "x"'],
-    ['val("a") ~ "1"', "panic: Unknown result op"],
+    ['val("a") ~ "1"', 'malformed comparison: val("a") ~ "1" (unknown operator ~)'],
+    ['lease("a") = "x"', 'invalid txn compare request: lease("a") = "x"'],
   ];
   for (const [line, message] of cases) assert.throws(() => compareOf(line), { message });
+});
+
+test("a comparison of a lease takes its hexadecimal ID", () => {
+  const { lease, targetUnion } = compareOf('lease("a") = "694d77aa9e38260f"');
+  assert.deepEqual([lease, targetUnion], [0x694d77aa9e38260fn, "lease"]);
 });

@@ -186,8 +186,8 @@ describe("commands on files", () => {
     assert.equal(status.code, 1);
     assert.match(status.error, /is in use/);
     const defrag = await run("defrag", "--data-dir", "r", "--timeout=1ms");
-    assert.equal(defrag.code, 2);
-    assert.match(defrag.error, /panic: failed to open database\n$/);
+    assert.equal(defrag.code, 1);
+    assert.match(defrag.error, /^Error: .*is in use/);
     committer.close();
   });
 

@@ -21,7 +21,6 @@ import {
   liveRevisions,
   NO_REVISIONS,
 } from "../file/key-revisions.ts";
-import { databaseIsLocked } from "../file/locks.ts";
 import { GLOBAL_FLAGS, type GlobalFlags } from "./global-flags.ts";
 
 export const hashKvCommand = command({
@@ -38,7 +37,7 @@ export const hashKvCommand = command({
 
 function printHash({ args, flags }: Invocation<GlobalFlags & { readonly rev: number }>): void {
   const form = writeOutOf(flags["write-out"]);
-  const database = DatabaseFile.open(args[0]!, flags.timeout, databaseIsLocked);
+  const database = DatabaseFile.open(args[0]!, flags.timeout);
   const options = hashOptions(database, flags.rev);
   const hash = hashOf(database, options);
   database.close();

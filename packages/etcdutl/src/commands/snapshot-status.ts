@@ -9,7 +9,6 @@ import {
   CommandError,
   command,
   EXIT_BAD_ARGUMENTS,
-  EXIT_ERROR,
   type Invocation,
   resultText,
   writeOutOf,
@@ -34,14 +33,10 @@ function printStatus({ args, flags }: Invocation<GlobalFlags>): void {
   if (path === undefined || args.length !== 1)
     throw new CommandError(EXIT_BAD_ARGUMENTS, "snapshot status requires exactly one argument");
   const form = writeOutOf(flags["write-out"]);
-  const database = DatabaseFile.open(path, flags.timeout, lockedError);
+  const database = DatabaseFile.open(path, flags.timeout);
   const columns = statusOf(database);
   database.close();
   process.stdout.write(resultText(form, columns));
-}
-
-function lockedError(path: string): Error {
-  return new CommandError(EXIT_ERROR, `${path} is in use: its lock could not be taken within --timeout`);
 }
 
 function statusOf(database: DatabaseFile): readonly Column[] {

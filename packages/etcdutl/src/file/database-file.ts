@@ -18,7 +18,7 @@ import {
   rootBucket,
   TreeCursor,
 } from "@etcd-ts/storage";
-import { waitFor } from "./locks.ts";
+import { databaseIsLocked, waitFor } from "./locks.ts";
 
 const META_BYTES = 4096;
 
@@ -30,11 +30,11 @@ export class DatabaseFile {
   readonly pages: PageSource;
 
   /** Waits for the file's lock. If a server keeps it, `onLocked` makes the error. */
-  static open(path: string, timeout: number, onLocked: (path: string) => Error): DatabaseFile {
+  static open(path: string, timeout: number): DatabaseFile {
     const disk = new RealDisk();
     mustExist(disk, path);
     const file = waitFor(timeout, () => openShared(disk, path));
-    if (file === undefined) throw onLocked(path);
+    if (file === undefined) throw databaseIsLocked(path);
     return new DatabaseFile(disk, path, file);
   }
 

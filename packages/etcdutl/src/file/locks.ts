@@ -3,9 +3,7 @@
  * for as long as `--timeout` allows.
  */
 
-import { HERE } from "@etcd-ts/base";
-import { CommandError, EXIT_PANIC } from "@etcd-ts/command-line";
-import { log } from "@etcd-ts/logging";
+import { CommandError, EXIT_ERROR } from "@etcd-ts/command-line";
 import { Committer, RealDisk, retryFor } from "@etcd-ts/storage";
 
 const NANOSECONDS_PER_MS = 1e6;
@@ -26,11 +24,6 @@ export function openForWriting(path: string, timeout: number): Committer {
   return committer;
 }
 
-/**
- * Logs the failure and returns the error of a command that could not get the lock, in
- * upstream's form.
- */
 export function databaseIsLocked(path: string): CommandError {
-  log.panic(HERE, "failed to open database", { path, error: "timeout" });
-  return new CommandError(EXIT_PANIC, "panic: failed to open database");
+  return new CommandError(EXIT_ERROR, `${path} is in use: its lock could not be taken within --timeout`);
 }
