@@ -19,6 +19,7 @@ import {
   type WatchRequest,
 } from "@etcd-ts/proto";
 import type { UnaryRequest } from "./differential-requests.ts";
+import { withoutKeysOnlyLeases } from "./keys-only-leases.ts";
 
 export interface CallResult {
   readonly revision: number;
@@ -36,7 +37,8 @@ export class ComparedServer {
 
   async call({ path, bytes }: UnaryRequest): Promise<CallResult> {
     const { status, message } = await this.send(path, bytes);
-    return responseOf(status, path.endsWith("TimeToLive") ? inOrder(message) : message);
+    if (path.endsWith("TimeToLive")) return responseOf(status, inOrder(message));
+    return responseOf(status, withoutKeysOnlyLeases(path, bytes, message));
   }
 
   /** `status` is the gRPC code and message, separated by a space. Rejects if the server hangs. */

@@ -98,10 +98,10 @@ export class KeySlots {
   }
 
   /**
-   * Reads the arena references of many slots into `references`, starting at `from`. Returns false
-   * if the value of one is cold. A tight loop, for the same reason as {@link Arena.lengths}.
+   * Reads the arena references of many slots into `references`, starting at `from`. Returns the
+   * union of their flags. A tight loop, for the same reason as {@link Arena.lengths}.
    */
-  records(slots: Int32Array, count: number, references: Float64Array, from: number): boolean {
+  records(slots: Int32Array, count: number, references: Float64Array, from: number): number {
     let flags = 0;
     for (let i = 0; i < count; i++) {
       const slot = slots[i] as number;
@@ -110,7 +110,7 @@ export class KeySlots {
       references[from + i] = words[at + 7]! >>> 0;
       flags |= words[at + 9] as number;
     }
-    return (flags & COLD) === 0;
+    return flags;
   }
 
   setRecord(slot: number, reference: number): void {

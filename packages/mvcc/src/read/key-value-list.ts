@@ -10,7 +10,7 @@
 import { assert } from "@etcd-ts/base";
 import { sizeOfVarint, writeVarint } from "@etcd-ts/proto";
 import type { Arena } from "../index/arena.ts";
-import type { KeySlots } from "../index/key-slots.ts";
+import { COLD, type KeySlots, LEASED } from "../index/key-slots.ts";
 import { copyBytes, keyLengthAt, keyPrefixSize } from "../records/key-value.ts";
 
 const FIRST_CAPACITY = 16;
@@ -48,12 +48,14 @@ export class KeyValueList {
   }
 
   /**
-   * Adds the key-values of live slots, whole or without value and lease. Returns false, and adds
-   * nothing, if one of them is cold.
+   * Adds the key-values of live slots, whole or without values. Returns false, and adds nothing,
+   * if one of them is not a prefix of its record: it is cold, or its lease follows an omitted
+   * value.
    */
   addSlots(slots: KeySlots, chosen: Int32Array, count: number, keysOnly: boolean): boolean {
     while (this.loose + count > this.references.length) this.grow();
-    if (!slots.records(chosen, count, this.references, this.loose)) return false;
+    const flags = slots.records(chosen, count, this.references, this.loose);
+    if ((flags & (keysOnly ? COLD | LEASED : COLD)) !== 0) return false;
     const to = this.loose + count;
     if (keysOnly) this.measurePrefixes(slots, chosen, count);
     else this.arena.lengths(this.references, this.lengths, this.loose, to);

@@ -3,10 +3,11 @@
  * pages are not loaded yet become gaps in the list, and are fetched together.
  */
 
+import { EMPTY_BYTES } from "@etcd-ts/base";
 import { MISS, type Miss } from "@etcd-ts/storage";
 import type { ResolvedChange } from "../index/key-index.ts";
-import { COLD, LIVE } from "../index/key-slots.ts";
-import { keyPrefixSize, writeKeyPrefix } from "../records/key-value.ts";
+import { COLD, LEASED, LIVE } from "../index/key-slots.ts";
+import { keyValueSize, withoutValue, writeKeyValue } from "../records/key-value.ts";
 import { damaged, mustBeRecordOf } from "../records/record-check.ts";
 import type { StoreState } from "../state/store-state.ts";
 import type { KeyValueList } from "./key-value-list.ts";
@@ -31,6 +32,8 @@ export class KeyValueReader {
   private readonly fetchSize = new FetchSize();
   /** Size of the list before the first gap. */
   private sizeBefore = 0;
+  /** Bytes of the values that were read since the first gap, but not added to the list. */
+  private omittedBytes = 0;
 
   constructor(state: StoreState, kvs: KeyValueList, keysOnly: boolean, keepsValues: boolean) {
     this.state = state;
@@ -55,14 +58,11 @@ export class KeyValueReader {
     for (const gap of this.gaps) {
       const kv = storedKv(this.state, gap.main, gap.sub);
       if (kv === MISS) missing.push(gap);
-      else {
-        this.kvs.fillGap(gap.gap, kv);
-        this.keep(gap.slot, kv, gap.main, gap.sub);
-      }
+      else this.kvs.fillGap(gap.gap, this.onRead(gap.slot, kv, gap.main, gap.sub));
     }
     this.gaps = missing;
     if (missing.length > 0) return false;
-    this.fetchSize.onFetched(this.kvs.size - this.sizeBefore);
+    this.fetchSize.onFetched(this.kvs.size - this.sizeBefore + this.omittedBytes);
     return true;
   }
 
@@ -83,7 +83,7 @@ export class KeyValueReader {
     const isNewest =
       slots.mod(slot) === change.main && slots.sub(slot) === change.sub && (slots.flags(slot) & LIVE) !== 0;
     if (isNewest) this.addNewestOf(slot);
-    else if (this.keysOnly) this.addPrefix(slot, change.create, change.main, change.version);
+    // Even without its value: only the database knows the lease of an older key-value.
     else this.addStored(slot, change.main, change.sub);
   }
 
@@ -93,35 +93,46 @@ export class KeyValueReader {
     const reference = slots.record(slot);
     const isWhole = (slots.flags(slot) & COLD) === 0;
     if (this.keysOnly) {
-      if (isWhole) this.kvs.addRecord(reference, index.records.prefixSize(slot));
-      else this.addPrefix(slot, slots.create(slot), slots.mod(slot), slots.version(slot));
+      if (isWhole && (slots.flags(slot) & LEASED) === 0)
+        this.kvs.addRecord(reference, index.records.prefixSize(slot));
+      else this.addWithoutValue(slot);
     } else if (isWhole) {
       index.records.noteRead(slot);
       this.kvs.addRecord(reference, arena.length(reference));
     } else this.addStored(slot, slots.mod(slot), slots.sub(slot));
   }
 
-  /** Adds key and revisions, which the index knows. */
-  private addPrefix(slot: number, create: number, mod: number, version: number): void {
-    const key = this.state.index.records.key(slot);
-    const bytes = new Uint8Array(keyPrefixSize(key.length, create, mod, version));
-    writeKeyPrefix(bytes, 0, key, create, mod, version);
+  /** Adds key, revisions and lease of the newest key-value, which the index knows. */
+  private addWithoutValue(slot: number): void {
+    const { slots, records } = this.state.index;
+    const key = records.key(slot);
+    const lease = records.lease(slot);
+    const [create, mod, version] = [slots.create(slot), slots.mod(slot), slots.version(slot)];
+    const bytes = new Uint8Array(keyValueSize(key.length, create, mod, version, 0, lease));
+    writeKeyValue(bytes, 0, key, create, mod, version, EMPTY_BYTES, lease);
     this.kvs.addBytes(bytes);
   }
 
   private addStored(slot: number, main: number, sub: number): void {
     const kv = storedKv(this.state, main, sub);
     if (kv === MISS) {
-      if (this.gaps.length === 0) this.sizeBefore = this.kvs.size;
+      if (this.gaps.length === 0) {
+        this.sizeBefore = this.kvs.size;
+        this.omittedBytes = 0;
+      }
       this.gaps.push({ gap: this.kvs.addGap(), main, sub, slot });
       return;
     }
-    this.kvs.addBytes(kv);
-    this.keep(slot, kv, main, sub);
+    this.kvs.addBytes(this.onRead(slot, kv, main, sub));
   }
 
-  private keep(slot: number, kv: Uint8Array, main: number, sub: number): void {
+  /** Takes a key-value from the database, and returns what belongs into the list. */
+  private onRead(slot: number, kv: Uint8Array, main: number, sub: number): Uint8Array {
     if (this.keepsValues) this.state.index.records.keepRead(slot, kv, main, sub);
+    if (!this.keysOnly) return kv;
+    const rest = withoutValue(kv, 0, kv.length);
+    this.omittedBytes += kv.length - rest.length;
+    return rest;
   }
 }
 

@@ -90,10 +90,7 @@ export class StoreModel {
     if (!isKeyAscending) kvs = sorted(kvs, request);
     const more = limit > 0 && kvs.length > limit;
     if (more) kvs = kvs.slice(0, limit);
-    if (request.keysOnly) {
-      const withLease = request.sortTarget === 4;
-      kvs = kvs.map((kv) => ({ ...kv, value: "", lease: withLease ? kv.lease : 0n }));
-    }
+    if (request.keysOnly) kvs = kvs.map((kv) => ({ ...kv, value: "" }));
     return { kvs, count, more };
   }
 
