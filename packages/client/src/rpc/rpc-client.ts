@@ -3,7 +3,8 @@
  * else in this package is built on it.
  *
  * A read is retried at the next endpoint. A write is retried only if it certainly was not applied.
- * A stream is restarted only before its first response. A call logs in again at most once.
+ * A stream is restarted only before its first response. A call logs in again at most once,
+ * unless concurrent changes of users or roles outdate its identity.
  */
 
 import { AuthService, Code, ERRORS, type Method, type Status, statusOf } from "@etcd-ts/proto";
@@ -257,7 +258,8 @@ export class RpcClient {
     const isPinned = options.endpoint !== undefined;
     /** Stays unknown once any attempt's outcome was. */
     let outcome: Outcome = "not-applied";
-    let mayLogIn = this.options.credentials !== undefined;
+    const hasCredentials = this.options.credentials !== undefined;
+    let mayLogIn = true;
     let mustLogIn = this.needsLogin;
     try {
       for (let attempt = 0, pauses = 0, leftMs = timeoutMs; ; leftMs = deadlineMs - nowMs()) {
@@ -283,12 +285,15 @@ export class RpcClient {
           if (isMemberFault(error)) this.pool.leave(endpoint);
           if (isLate || isMidStream) throw error;
           attempt++;
-          if (error.row?.retry === "reauthenticate" && mayLogIn) {
-            mayLogIn = false;
+          const isOutdated = error.reason === "authOldRevision" && attempt < ATTEMPTS_MAX;
+          if (error.row?.retry === "reauthenticate" && hasCredentials && (mayLogIn || isOutdated)) {
+            mayLogIn &&= isOutdated;
             mustLogIn = token === this.token; // otherwise another call has logged in meanwhile
             continue;
           }
-          if (!this.mayRetry(method, exchange, error, attempt, isPinned)) throw error;
+          // Without a token, the member derives the identity anew from the client's certificate.
+          const isRenewed = isOutdated && (options.metadata?.token ?? token) === undefined;
+          if (!isRenewed && !this.mayRetry(method, exchange, error, attempt, isPinned)) throw error;
           mustPause = attempt % (Math.floor(this.pool.endpoints.length / 2) + 1) === 0;
         }
         if (!mustPause) continue;
