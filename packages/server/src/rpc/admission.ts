@@ -54,8 +54,6 @@ interface Rules<Request> {
   readonly access: Access;
   /** The call lasts until the client ends it, so a graceful stop does not wait for it. */
   readonly openEnded?: boolean;
-  /** The API version and `hasleader` do not apply, and the call is not counted by version. */
-  readonly ignoresMetadata?: boolean;
   /** Rejects a request that would take too long to decode. Can end the call by holding memory. */
   screen?(bytes: Uint8Array, member: ServedMember, call: Call): Status | undefined;
   /** Whether a learner serves the request. Default: no. */
@@ -147,7 +145,7 @@ function admit(
   if (request === undefined) return;
   context.audit?.onRequest(call, method, request, member.auth.enabled);
   if (member.isLearner && !row.onLearner?.(request)) return reject(call, ERRORS.notSupportedForLearner);
-  if (!row.ignoresMetadata && !context.isInternal) {
+  if (!context.isInternal) {
     const error = checkMetadata(member, call.metadata, method);
     if (error !== undefined) return reject(call, error);
   }

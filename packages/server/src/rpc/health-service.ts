@@ -35,7 +35,7 @@ export class HealthStatus {
 
 export function healthMethods(health: HealthStatus): MethodRow[] {
   const { check, list, watch } = HealthService.methods;
-  const open = { access: "anyone", ignoresMetadata: true } as const;
+  const open = { access: "anyone" } as const;
   return [
     unary(check, {
       ...open,

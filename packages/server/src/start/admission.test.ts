@@ -17,6 +17,7 @@ import {
   decodeWatchResponse,
   ElectionService,
   ERRORS,
+  HealthService,
   KVService,
   LeaseService,
   LockService,
@@ -129,6 +130,13 @@ test("a caller without token or certificate can use only the public methods, and
     "Watch/Watch",
   ]);
   assert.equal(lone.member.status.committedIndex, committedIndex);
+});
+
+test("a health check that requires a leader fails at a member without one", () => {
+  Object.defineProperty(lone.member, "hasLeader", { value: false });
+  const { check } = HealthService.methods;
+  assert.equal(call(check, {}).error, "");
+  assert.equal(call(check, {}, callerWith({ hasleader: "true" })).error, ERRORS.noLeader.message);
 });
 
 test("a user's denied writes stay out of the log", () => {
