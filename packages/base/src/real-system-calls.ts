@@ -28,6 +28,9 @@ const UNIX_SOCKETS = 1;
 const DATAGRAMS = 2;
 const CLOSE_ON_EXEC = 0o2000000;
 const NO_SIGNAL = 0x4000;
+const MONOTONIC_CLOCK = 1;
+/** Linux's `SIGEV_THREAD`. */
+const NOTIFY_IN_THREAD = 2;
 const MALLOC_TRIM_THRESHOLD = -1;
 const MALLOC_MMAP_THRESHOLD = -3;
 
@@ -35,7 +38,7 @@ const MALLOC_MMAP_THRESHOLD = -3;
 const TAKEN = new Set(["EAGAIN", "EACCES"]);
 
 interface Koffi {
-  load(path: null): { func(declaration: string): (...values: unknown[]) => number };
+  load(path: string | null): { func(declaration: string): (...values: unknown[]) => number };
   errno(): number;
 }
 
@@ -152,6 +155,29 @@ export function trimAllocator(): void {
 export function setAllocatorSlack(bytes: number): void {
   calls().mallopt?.(MALLOC_TRIM_THRESHOLD, bytes);
   calls().mallopt?.(MALLOC_MMAP_THRESHOLD, bytes / 2);
+}
+
+/**
+ * Calls `_exit(2)` after this time, on a thread of the C library that nothing in Node can block.
+ * Only for Linux, and only on the main thread.
+ */
+export function exitAfter(timeMs: number, code: number): void {
+  const koffi = loadKoffi() as Koffi; // the library's own types describe only its JavaScript part
+  // Before glibc 2.34, the timers are in this library alone.
+  const library = koffi.load("librt.so.1");
+  const addressOf = koffi.load(null).func("uintptr_t dlsym(void *library, const char *name)");
+  const create = library.func("int timer_create(int clock, void *event, void *timer)");
+  const start = library.func("int timer_settime(intptr_t timer, int flags, void *time, void *old)");
+  // `struct sigevent`: the function's argument, the kind of notification, and the function.
+  const event = Buffer.alloc(64);
+  event.writeInt32LE(code, 0);
+  event.writeInt32LE(NOTIFY_IN_THREAD, 12);
+  event.writeBigUInt64LE(BigInt(addressOf(null, "_exit")), 16);
+  const timer = Buffer.alloc(8);
+  mustSucceed("timer_create", create(MONOTONIC_CLOCK, event, timer));
+  // `struct itimerspec`: no interval, then seconds and nanoseconds.
+  const time = BigInt64Array.from([0, 0, Math.floor(timeMs / 1000), (timeMs % 1000) * 1e6], BigInt);
+  mustSucceed("timer_settime", start(timer.readBigInt64LE(), 0, new Uint8Array(time.buffer), null));
 }
 
 /** Loads the native library now. By the first call, an upgrade may have removed its file. */

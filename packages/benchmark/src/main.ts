@@ -1,6 +1,13 @@
 /** The executable `benchmark`: a load generator with upstream's subcommands, flags and report. */
 
-import { command, endWithOutput, PROCESS_TERMINAL, type Program, runProgram } from "@etcd-ts/command-line";
+import {
+  command,
+  endWithOutput,
+  limitExitTime,
+  PROCESS_TERMINAL,
+  type Program,
+  runProgram,
+} from "@etcd-ts/command-line";
 import { KV_COMMANDS } from "./kv.ts";
 import { MVCC_COMMAND } from "./mvcc.ts";
 import { GLOBAL_FLAGS } from "./run.ts";
@@ -18,6 +25,7 @@ const ROOT: Program = {
   hasOptionsCommand: false,
 };
 
+limitExitTime();
 endWithOutput();
 runProgram(ROOT, process.argv.slice(2), PROCESS_TERMINAL).then((exitCode) => {
   process.exitCode = exitCode;

@@ -2,6 +2,7 @@
 
 export * from "./command/command.ts";
 export { completionCommand } from "./command/completion.ts";
+export { limitExitTime } from "./command/exit-deadline.ts";
 export * from "./command/flag-table.ts";
 export { parseFlagValue } from "./command/flag-value.ts";
 export { helpText, optionsText, suggestions, usageText } from "./command/help.ts";

@@ -4,7 +4,7 @@
  */
 
 import { HERE, type LogFields, notifyInitDaemon } from "@etcd-ts/base";
-import { ignoreSignals } from "@etcd-ts/command-line";
+import { ignoreSignals, limitExitTime } from "@etcd-ts/command-line";
 import type { Config } from "@etcd-ts/embed";
 import { LoggedStartError, type RunningServer, runServer } from "@etcd-ts/embed";
 import { drainOutputs, isPersonReading } from "@etcd-ts/logging";
@@ -14,6 +14,7 @@ import { tuneRuntime } from "./runtime.ts";
 import { summaryText } from "./terminal.ts";
 
 ignoreSignals();
+limitExitTime();
 process.on("exit", drainOutputs);
 const start = startUp({
   words: [process.argv[1] ?? "etcd", ...process.argv.slice(2)],

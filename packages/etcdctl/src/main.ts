@@ -1,10 +1,17 @@
 /** The executable `etcdctl`, a command-line client for a cluster. */
 
-import { endWithOutput, ignoreSignals, PROCESS_TERMINAL, runProgram } from "@etcd-ts/command-line";
+import {
+  endWithOutput,
+  ignoreSignals,
+  limitExitTime,
+  PROCESS_TERMINAL,
+  runProgram,
+} from "@etcd-ts/command-line";
 import { ROOT } from "./commands/root.ts";
 import { programWords } from "./input/word-bytes.ts";
 
 ignoreSignals();
+limitExitTime();
 endWithOutput();
 runProgram(ROOT, programWords(), PROCESS_TERMINAL).then((exitCode) => {
   process.exitCode = exitCode;

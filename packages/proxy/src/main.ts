@@ -10,6 +10,7 @@ import {
   EXIT_ERROR,
   type FlagTable,
   ignoreSignals,
+  limitExitTime,
   PROCESS_TERMINAL,
   type Program,
   runProgram,
@@ -58,6 +59,7 @@ function proxyCommand<T extends FlagTable>(
 }
 
 ignoreSignals();
+limitExitTime();
 process.on("exit", drainOutputs);
 // A proxy has no state to save, but PID 1 has no default signal actions.
 if (process.pid === 1) for (const signal of ["SIGTERM", "SIGINT"]) process.on(signal, () => process.exit(0));
