@@ -9,6 +9,7 @@
 import { connect, isIP, type Socket } from "node:net";
 import { basename } from "node:path";
 import { type ConnectionOptions, connect as connectTls } from "node:tls";
+import { maybePinServer } from "../tls/server-chain.ts";
 import { joinHostPort, lookupHost } from "./dns.ts";
 import { type HttpProxy, requestTunnel } from "./proxy.ts";
 
@@ -59,12 +60,14 @@ export async function dial(address: Address, options: DialOptions): Promise<Sock
   let stage: DialError["stage"] = "connect";
   try {
     const { proxy, tls } = options;
-    let socket: Socket;
-    if ("path" in address) socket = await connected(connect(address), `unix ${address.path}`, options);
-    else socket = await (proxy ? connectThrough(proxy, address, options) : connectHost(address, options));
+    const open = () => {
+      if ("path" in address) return connected(connect(address), `unix ${address.path}`, options);
+      return proxy ? connectThrough(proxy, address, options) : connectHost(address, options);
+    };
+    const socket = await open();
     if (tls === undefined) return socket;
     stage = "handshake";
-    return await handshake(socket, "host" in address ? address.host : socketName(address.path), tls, options);
+    return await handshake(socket, "host" in address ? address.host : socketName(address.path), tls, options, open);
   } catch (error) {
     throw new DialError(stage, error as Error);
   }
@@ -133,12 +136,15 @@ function connected(
   });
 }
 
+/** `reopen` makes a connection for a second attempt, if the server's certificate needs one. */
 async function handshake(
   socket: Socket,
   host: string,
   tls: () => ConnectionOptions,
   options: DialOptions,
+  reopen?: () => Promise<Socket>,
 ): Promise<Socket> {
+  let pinned: ConnectionOptions | undefined;
   try {
     const given = tls();
     const name = given.servername || host;
@@ -146,10 +152,16 @@ async function handshake(
     const servername = isIP(name) === 0 ? name.replace(/\.$/, "") : "";
     const secure = connectTls({ host: name, ...given, servername, socket });
     secure.disableRenegotiation();
+    if (given.rejectUnauthorized !== false)
+      secure.prependOnceListener("secure", () => {
+        pinned = maybePinServer(secure, given);
+      });
     return await waitFor(secure, "secureConnect", options.handshakeTimeoutMs, options.signal);
   } catch (error) {
     socket.destroy();
-    throw error;
+    const second = pinned;
+    if (second === undefined || reopen === undefined) throw error;
+    return handshake(await reopen(), host, () => second, options);
   }
 }
 

@@ -8,11 +8,12 @@ import { join } from "node:path";
 import { Duplex } from "node:stream";
 import { after, afterEach, describe, it } from "node:test";
 import { type ConnectionOptions, connect, createServer as createTlsServer, type TLSSocket } from "node:tls";
-import { type LogFields, SILENT_LOGGER } from "@etcd-ts/base";
+import { errorMessage, type LogFields, SILENT_LOGGER } from "@etcd-ts/base";
 import { dial as dialHost } from "../dial/dial.ts";
-import { TestAuthority } from "../testing/test-authority.ts";
+import { TestAuthority, type TestCertificate } from "../testing/test-authority.ts";
 import { TlsAcceptor } from "./acceptor.ts";
 import { serialAndSubjectOf } from "./certificate.ts";
+import { clientTlsOptions } from "./client.ts";
 import type { ClientChecks } from "./identity.ts";
 import { ServerIdentity } from "./identity.ts";
 import { RevocationFile } from "./revocation.ts";
@@ -258,6 +259,48 @@ it("a weak key or digest is rejected, whatever the key usage is", async () => {
   for (const subject of [{}, { enciphermentOnly: true }, { usage: "any" }] as const)
     for (const defect of [{ weakKey: true }, { weakDigest: true }])
       assert.match(await greeting(port, { ...authority.issue({ ...subject, ...defect }), ...LAX }), /ALERT/);
+});
+
+/** Dials like a member or etcdctl. Resolves with the welcome, or with the error's message. */
+async function dialedGreeting(port: number, options: ConnectionOptions): Promise<string> {
+  const limits = { connectTimeoutMs: 60_000, handshakeTimeoutMs: 60_000, signal: new AbortController().signal };
+  const tls = () => clientTlsOptions({ ca: authority.cert, ...options });
+  try {
+    const socket = await dialHost({ host: "127.0.0.1", port }, { ...limits, tls });
+    closers.push(() => socket.destroy());
+    return String((await once(socket, "data"))[0]);
+  } catch (error) {
+    return errorMessage(error);
+  }
+}
+
+describe("a certificate with the subject of its CA", () => {
+  const subject = { commonNames: ["the authority"], names: ["127.0.0.1"], usage: "both" } as const;
+  const forged = new TestAuthority("the authority").issue(subject);
+  const defects = [{ expired: true }, { unknownExtension: true }, { weakKey: true }, { weakDigest: true }];
+  const invalid = [forged, ...defects.map((defect) => authority.issue({ ...subject, ...defect }))];
+
+  it("is accepted from a client unless it is invalid or revoked", async () => {
+    const revoked = authority.issue(subject);
+    const { port } = await serve({ revoked: new RevocationFile(file("crl", authority.revoke([revoked]))) });
+    assert.equal(await greeting(port, authority.issue(subject)), "welcome");
+    assert.equal(await greeting(port, revoked), "closed");
+    for (const client of [...invalid, authority.issue({ ...subject, usage: "server" })])
+      assert.match(await greeting(port, { ...client, ...LAX }), /ALERT/);
+  });
+
+  it("is accepted from a server unless it is invalid or for another host", async () => {
+    const greetingOf = async (certificate: TestCertificate) => {
+      const server = createTlsServer({ ...certificate, ...LAX }, (socket) => socket.on("error", () => {}).end("welcome"));
+      closers.push(() => server.close());
+      await once(server.listen(0, "127.0.0.1"), "listening");
+      return dialedGreeting((server.address() as AddressInfo).port, {});
+    };
+    assert.equal(await greetingOf(authority.issue(subject)), "welcome");
+    assert.match(await greetingOf(authority.issue({ ...subject, names: ["192.0.2.1"] })), /192\.0\.2\.1/);
+    for (const certificate of [...invalid, authority.issue({ ...subject, usage: "client" })])
+      assert.notEqual(await greetingOf(certificate), "welcome");
+  });
 });
 
 it("every list in a CRL file applies, also to a negative serial number", async () => {

@@ -9,10 +9,12 @@
  */
 
 import type { X509Certificate } from "node:crypto";
-import { type DerElement, element, readElements, Tag } from "./der.ts";
+import { type DerElement, element, oid, readElements, Tag } from "./der.ts";
 
 const VERSION = 0xa0;
 const EXTENSIONS = 0xa3;
+const RSA_PSS = oid("1.2.840.113549.1.1.10");
+const PSS_DIGEST = 0xa0;
 
 interface Extension {
   /** As `oid` encodes it. */
@@ -35,6 +37,18 @@ export function extensionsOf(certificate: Uint8Array): Extension[] {
 export function serialAndSubjectOf(certificate: Uint8Array): { serial: Buffer; subject: Buffer } {
   const [serial, , , , subject] = fieldsOf(certificate);
   return { serial: serial!.content, subject: subject!.content };
+}
+
+/**
+ * The OID that determines the signature's digest, as `oid` encodes it: that of the algorithm, or
+ * for RSA-PSS that of its digest parameter. Undefined if RSA-PSS has none, which means SHA-1.
+ */
+export function signatureDigestOf(certificate: Uint8Array): Buffer | undefined {
+  const [id, parameters] = readElements(fieldsOf(certificate)[1]!.content);
+  const algorithm = element(Tag.OID, id!.content);
+  if (!algorithm.equals(RSA_PSS)) return algorithm;
+  const digest = readElements(parameters!.content).find(({ tag }) => tag === PSS_DIGEST);
+  return digest && element(Tag.OID, readElements(readElements(digest.content)[0]!.content)[0]!.content);
 }
 
 export function isSignedBy(certificate: X509Certificate, issuer: X509Certificate): boolean {
