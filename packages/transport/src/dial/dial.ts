@@ -8,8 +8,8 @@
 
 import { connect, isIP, type Socket } from "node:net";
 import { basename } from "node:path";
-import { type ConnectionOptions, connect as connectTls } from "node:tls";
-import { maybePinServer } from "../tls/server-chain.ts";
+import type { ConnectionOptions } from "node:tls";
+import { beginHandshake } from "../tls/server-chain.ts";
 import { joinHostPort, lookupHost } from "./dns.ts";
 import { type HttpProxy, requestTunnel } from "./proxy.ts";
 
@@ -67,7 +67,13 @@ export async function dial(address: Address, options: DialOptions): Promise<Sock
     const socket = await open();
     if (tls === undefined) return socket;
     stage = "handshake";
-    return await handshake(socket, "host" in address ? address.host : socketName(address.path), tls, options, open);
+    return await handshake(
+      socket,
+      "host" in address ? address.host : socketName(address.path),
+      tls,
+      options,
+      open,
+    );
   } catch (error) {
     throw new DialError(stage, error as Error);
   }
@@ -150,12 +156,10 @@ async function handshake(
     const name = given.servername || host;
     // SNI must not be an IP address or end with a dot (RFC 6066). Go servers reject the dot.
     const servername = isIP(name) === 0 ? name.replace(/\.$/, "") : "";
-    const secure = connectTls({ host: name, ...given, servername, socket });
+    const secure = beginHandshake(socket, { host: name, ...given, servername }, (second) => {
+      pinned = second;
+    });
     secure.disableRenegotiation();
-    if (given.rejectUnauthorized !== false)
-      secure.prependOnceListener("secure", () => {
-        pinned = maybePinServer(secure, given);
-      });
     return await waitFor(secure, "secureConnect", options.handshakeTimeoutMs, options.signal);
   } catch (error) {
     socket.destroy();

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
-import { once } from "node:events";
+import { EventEmitter, once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { type AddressInfo, createServer, Socket } from "node:net";
 import { tmpdir } from "node:os";
@@ -42,6 +42,8 @@ interface Served {
   readonly port: number;
   /** The logged reasons for rejections. */
   readonly rejected: string[];
+  /** Emits "rejected". */
+  readonly events: EventEmitter;
 }
 
 async function serve(
@@ -62,8 +64,11 @@ async function serve(
     SILENT_LOGGER,
   );
   const rejected: string[] = [];
-  const warn = (_caller: string, _message: string, fields?: LogFields) =>
+  const events = new EventEmitter();
+  const warn = (_caller: string, _message: string, fields?: LogFields) => {
     rejected.push(String(fields?.error));
+    events.emit("rejected");
+  };
   const acceptor = new TlsAcceptor({
     identity,
     protocols: ["h2"],
@@ -81,7 +86,7 @@ async function serve(
   server.listen(0, "127.0.0.1");
   await once(server, "listening");
   closers.push(() => server.close());
-  return { port: (server.address() as AddressInfo).port, rejected };
+  return { port: (server.address() as AddressInfo).port, rejected, events };
 }
 
 function dial(port: number, options: ConnectionOptions): TLSSocket {
@@ -263,7 +268,11 @@ it("a weak key or digest is rejected, whatever the key usage is", async () => {
 
 /** Dials like a member or etcdctl. Resolves with the welcome, or with the error's message. */
 async function dialedGreeting(port: number, options: ConnectionOptions): Promise<string> {
-  const limits = { connectTimeoutMs: 60_000, handshakeTimeoutMs: 60_000, signal: new AbortController().signal };
+  const limits = {
+    connectTimeoutMs: 60_000,
+    handshakeTimeoutMs: 60_000,
+    signal: new AbortController().signal,
+  };
   const tls = () => clientTlsOptions({ ca: authority.cert, ...options });
   try {
     const socket = await dialHost({ host: "127.0.0.1", port }, { ...limits, tls });
@@ -273,6 +282,17 @@ async function dialedGreeting(port: number, options: ConnectionOptions): Promise
     return errorMessage(error);
   }
 }
+
+it("a server whose certificate the dialer rejects logs the alert", async () => {
+  for (const options of [{ ca: untrusted.cert }, { servername: "another.example" }]) {
+    const { port, rejected, events } = await serve();
+    await Promise.all([
+      once(events, "rejected"),
+      dialedGreeting(port, { ...authority.issue({}), ...options }),
+    ]);
+    assert.deepEqual(rejected, ["remote error: tls: bad certificate"]);
+  }
+});
 
 describe("a certificate with the subject of its CA", () => {
   const subject = { commonNames: ["the authority"], names: ["127.0.0.1"], usage: "both" } as const;
@@ -291,7 +311,9 @@ describe("a certificate with the subject of its CA", () => {
 
   it("is accepted from a server unless it is invalid or for another host", async () => {
     const greetingOf = async (certificate: TestCertificate) => {
-      const server = createTlsServer({ ...certificate, ...LAX }, (socket) => socket.on("error", () => {}).end("welcome"));
+      const server = createTlsServer({ ...certificate, ...LAX }, (socket) =>
+        socket.on("error", () => {}).end("welcome"),
+      );
       closers.push(() => server.close());
       await once(server.listen(0, "127.0.0.1"), "listening");
       return dialedGreeting((server.address() as AddressInfo).port, {});

@@ -76,7 +76,7 @@ export class TlsAcceptor {
       onSecure(socket.off("error", onError));
     };
     socket.on("error", onError);
-    const sendAlert = required ? alertSender(socket, accepted) : undefined;
+    const sendAlert = required ? alertSender(socket, accepted, "server") : undefined;
     socket.once("secure", () => {
       onHandshake?.();
       // Outside a `tls.Server`, Node reports a corrupt record only by this event.

@@ -1,11 +1,13 @@
 /**
- * Sends the fatal alert for a rejected client certificate. Node has no call for this, but it emits
+ * Sends the fatal alert for a rejected certificate. Node has no call for this, but it emits
  * `secure` before it writes its last handshake messages, so the alert can be sent in their place:
  *
- * - TLS 1.2: in plain text, because the server's ChangeCipherSpec has not been sent.
- * - TLS 1.3: as the first record under the server's traffic secret (RFC 8446, 5.2 and 7.3).
+ * - TLS 1.2: a server sends it in plain text, because its ChangeCipherSpec has not been sent. A
+ *   client's handshake is complete by then, and it sends none.
+ * - TLS 1.3: as the first record under the server's traffic secret, or under the client's handshake
+ *   secret (RFC 8446, 5.2 and 7.3).
  *
- * The alert only informs the client. Closing the connection is what rejects it.
+ * The alert only informs the other side. Closing the connection is what rejects it.
  * `docs/internals/decisions/tls-alert.md` has the alternatives.
  */
 
@@ -23,6 +25,8 @@ const FATAL = 2;
 const IV_BYTES = 12;
 const TAG_BYTES = 16;
 
+const SECRETS = { server: "SERVER_TRAFFIC_SECRET_0", client: "CLIENT_HANDSHAKE_TRAFFIC_SECRET" } as const;
+
 type Suite = readonly [cipher: string, keyBytes: number, hash: string];
 
 const SUITES: Readonly<Record<string, Suite>> = {
@@ -35,17 +39,22 @@ const SUITES: Readonly<Record<string, Suite>> = {
  * Call this before the handshake; `wire` is the socket below `socket`. The result may be called
  * only within the `secure` event, and `socket` must be destroyed before that event returns.
  */
-export function alertSender(socket: TLSSocket, wire: Socket): (alert: Alert) => void {
+export function alertSender(
+  socket: TLSSocket,
+  wire: Socket,
+  side: keyof typeof SECRETS,
+): (alert: Alert) => void {
   let secret: Buffer | undefined;
   const onKey = (line: Buffer): void => {
     const [label, , hex = ""] = line.toString("latin1").trim().split(" ");
-    if (label === "SERVER_TRAFFIC_SECRET_0") secret = Buffer.from(hex, "hex");
+    if (label === SECRETS[side]) secret = Buffer.from(hex, "hex");
   };
   socket.on("keylog", onKey).once("secure", () => socket.off("keylog", onKey));
   return (alert) => {
     const suite = SUITES[socket.getCipher().standardName];
-    if (suite === undefined) wire.write(Buffer.of(...recordHeader(ALERT_RECORD, 2), FATAL, alert));
-    else if (secret !== undefined)
+    if (suite === undefined && side === "server")
+      wire.write(Buffer.of(...recordHeader(ALERT_RECORD, 2), FATAL, alert));
+    else if (suite !== undefined && secret !== undefined)
       wire.write(firstRecord(suite, secret, Buffer.of(FATAL, alert, ALERT_RECORD)));
   };
 }
