@@ -176,7 +176,9 @@ function snapshotPort(
   host: MemberHost,
   { config, log }: HostedMemberOptions,
 ): SnapshotPort {
-  const files = new SnapshotFiles(directory.snap, config.maxSnapshots, member.metrics);
+  const files = new SnapshotFiles(directory.snap, config.maxSnapshots, member.metrics, (error) =>
+    host.onFailure(error),
+  );
   const onSaved = (index: number) => {
     log.info(HERE, "saved snapshot to disk", { "snapshot-index": index });
     host.emit({ kind: "snapshot-saved", index });

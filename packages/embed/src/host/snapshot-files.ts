@@ -4,19 +4,29 @@
  * rename, and sync the directory.
  */
 
-import { open, readdir, rename, unlink } from "node:fs/promises";
+import { open, readdir, rename, rm } from "node:fs/promises";
 import type { ServerMetrics, SnapshotCommand } from "@etcd-ts/server";
 import { encodeSnapFile, snapName, snapNamesToPurge } from "@etcd-ts/storage";
 
 const PERMISSIONS = 0o666;
+/** As upstream, whose tests expect a burst of snapshots to leave all of its files. */
+const PURGE_INTERVAL_MS = 30_000;
 
 export class SnapshotFiles {
   private readonly path: string;
   private readonly filesMax: number;
   private readonly metrics: ServerMetrics;
+  private readonly onPurgeFailure: (error: Error) => void;
+  private isPurgeScheduled = false;
 
   /** `filesMax`: 0 keeps all. */
-  constructor(path: string, filesMax: number, metrics: ServerMetrics) {
+  constructor(
+    path: string,
+    filesMax: number,
+    metrics: ServerMetrics,
+    onPurgeFailure: (error: Error) => void,
+  ) {
+    this.onPurgeFailure = onPurgeFailure;
     this.metrics = metrics;
     this.path = path;
     this.filesMax = filesMax;
@@ -40,8 +50,19 @@ export class SnapshotFiles {
     metrics.snapMarshal.observe((encodedAtMs - begunAtMs) / 1000);
     metrics.snapFsync.observe((writtenAtMs - encodedAtMs) / 1000);
     metrics.snapSave.observe((metrics.clock.nowMs() - begunAtMs) / 1000);
+    if (this.isPurgeScheduled) return;
+    this.isPurgeScheduled = true;
+    setTimeout(() => {
+      this.isPurgeScheduled = false;
+      this.purge().catch(this.onPurgeFailure);
+    }, PURGE_INTERVAL_MS).unref();
+    // Otherwise a member that is restarted often would never purge.
+    await this.purge();
+  }
+
+  private async purge(): Promise<void> {
     const old = snapNamesToPurge(await readdir(this.path), this.filesMax);
-    await Promise.all(old.map((each) => unlink(`${this.path}/${each}`)));
+    await Promise.all(old.map((each) => rm(`${this.path}/${each}`, { force: true })));
   }
 }
 
