@@ -2,13 +2,20 @@
  * `npm run fuzz -- TARGET... [--minutes M] [--runs N] [--seed S]`: searches for inputs that break a
  * decoder of foreign data. `all` runs every target in turn. Each finding is saved as a file of the
  * corpus, and can be repeated with `npm run fuzz -- TARGET --input FILE`.
+ *
+ * `npm run fuzz -- --cost [--minutes M] [--runs N] [--seed S] [--program ETCD] [--input FILE]`:
+ * searches for the requests that hold the event loop longest, and that take the most memory per
+ * byte. Fails if a turn takes more than 100 ms of CPU time. `--program` measures another build, and
+ * `--input` replays a saved case. Needs Linux.
  */
 
 import { readFileSync } from "node:fs";
 import { relative } from "node:path";
 import { ROOT } from "@etcd-ts/harness";
-import { fail, readFlags } from "../command.ts";
+import { build } from "../build/bundle.ts";
+import { fail, log, readFlags } from "../command.ts";
 import { keepInput, readCorpus } from "./corpus.ts";
+import { searchCost } from "./cost/main.ts";
 import { fuzz } from "./fuzz.ts";
 import { findTargets, prepareTarget } from "./targets.ts";
 
@@ -19,8 +26,20 @@ const { values, positionals } = readFlags({
     runs: { type: "string" },
     seed: { type: "string", default: "1" },
     input: { type: "string" },
+    cost: { type: "boolean" },
+    program: { type: "string" },
   },
 });
+if (values.cost) {
+  if (positionals.length > 0) fail("--cost takes no target");
+  if (process.platform !== "linux") fail("--cost needs Linux");
+  const { program, input } = values;
+  if (program === undefined) await build(log);
+  const runs = numberOf("runs", Infinity);
+  const minutes = numberOf("minutes", runs === Infinity ? 3 : Infinity);
+  process.exit((await searchCost({ seed: numberOf("seed", 1), runs, minutes, program, input })) ? 0 : 1);
+}
+if (values.program !== undefined) fail("--program needs --cost");
 const targets = findTargets();
 const names = positionals.includes("all") ? [...targets.keys()] : positionals;
 const unknown = names.filter((name) => !targets.has(name));
