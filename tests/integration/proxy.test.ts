@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { utf8Bytes as bytes, utf8String } from "@etcd-ts/base";
 import type { Client } from "@etcd-ts/client";
-import { Member, metricAt, ours, type Scope, until } from "@etcd-ts/harness";
+import { GrpcSession, Member, metricAt, ours, type Scope, until } from "@etcd-ts/harness";
 import { ClusterService, decodeEvent, decodeKeyValue, MaintenanceService } from "@etcd-ts/proto";
 import { type Embedded, startEmbedded } from "../fixtures/embedded.ts";
 import { ALL, auth, connect, get, kv, lease, pair, put, watchStream } from "../fixtures/proxy-calls.ts";
@@ -237,6 +237,17 @@ test("registered proxies are the member list", async (t) => {
     members.flatMap(({ clientUrls }) => clientUrls),
     ["a:1", "b:2"],
   );
+});
+
+test("the proxy stops decoding a request that repeats a field too often", async (t) => {
+  const session = new GrpcSession(proxy.clientUrl);
+  t.after(() => session.close());
+  const unknownFields = Buffer.alloc(1_000_000, Buffer.from([120, 0]));
+  // The proxy decodes and encodes these requests, so the member never sees unknown fields.
+  for (const method of ["Watch/Watch", "Lease/LeaseKeepAlive", "KV/RangeStream"]) {
+    const { text } = await session.call(`/etcdserverpb.${method}`, unknownFields, { idleTimeoutMs: 30_000 });
+    assert.match(decodeURIComponent(text), /too many fields/, method);
+  }
 });
 
 test("logged calls have their content and errors, but no password", async (t) => {

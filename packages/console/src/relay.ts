@@ -9,7 +9,7 @@ import { PROBE_PATH } from "@etcd-ts/doctor";
 import { type Call, ResponsePipe, Router, type StreamCall } from "@etcd-ts/grpc";
 import { type Exchange, type Handler, NO_SNIFF, PLAIN_TEXT, respondWithError } from "@etcd-ts/http";
 import { Gateway } from "@etcd-ts/json-gateway";
-import { Code, ERRORS, EtcdError, type Method, statusOf } from "@etcd-ts/proto";
+import { Code, decodeClientRequest, ERRORS, EtcdError, type Method, statusOf } from "@etcd-ts/proto";
 
 /** Selects a member by one of its advertised client URLs. */
 export const MEMBER_HEADER = "grpc-metadata-member";
@@ -70,7 +70,7 @@ export function relay({ client, httpGet, methods, budget, resolve, onUnexpected 
       hasRequest = true;
       forward(call, pipe.signal, async (options) => {
         const stream = client.stream(method, options);
-        stream.send(method.request.decode(request));
+        stream.send(decodeClientRequest(method, request));
         if (method.name !== "Watch") stream.end();
         await pipe
           .send(stream, (response) => withActivity(call, () => method.response.encode(response)))
@@ -111,7 +111,7 @@ export function relay({ client, httpGet, methods, budget, resolve, onUnexpected 
           const controller = new AbortController();
           call.data = controller;
           forward(call, controller.signal, async (options) => {
-            const response = await client.invoke(method, method.request.decode(bytes), options);
+            const response = await client.invoke(method, decodeClientRequest(method, bytes), options);
             withActivity(call, () => call.respond(method.response.encode(response)));
           });
         },

@@ -1,6 +1,7 @@
 /** Wire messages, their codecs and services, and the table of errors. */
 
 export { Code, type CodeName, codeName } from "@etcd-ts/base";
+export * from "./client-request.ts";
 export * from "./codec.ts";
 export * from "./descriptor.ts";
 export * from "./errors/error-table.ts";
@@ -13,7 +14,7 @@ export * from "./raftpb/index.ts";
 export * from "./service.ts";
 export { losslessBytes, losslessString } from "./wire/lossless-string.ts";
 export * from "./wire/proto-error.ts";
-export { eachField, NESTING_DEPTH_MAX, Reader, withReader } from "./wire/reader.ts";
+export { eachField, NESTING_DEPTH_MAX, Reader } from "./wire/reader.ts";
 export * from "./wire/replicated.ts";
 export * from "./wire/words.ts";
 export * from "./wire/writer.ts";

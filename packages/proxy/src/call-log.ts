@@ -6,7 +6,7 @@
 import { concatBytes, errorMessage, HERE, type Logger } from "@etcd-ts/base";
 import type { Call, Router, StreamCall, UnaryCall } from "@etcd-ts/grpc";
 import { JsonPrinter, messagePlan } from "@etcd-ts/json-gateway";
-import { type Codec, type Method, services } from "@etcd-ts/proto";
+import { decodeClientRequest, type Method, services } from "@etcd-ts/proto";
 
 const SECRETS = { password: "", hashedPassword: "", token: "", blob: new Uint8Array() };
 const MESSAGES = {
@@ -23,7 +23,7 @@ export function logCalls(router: Router, logger: Logger): void {
     const { path } = method;
     const log: Log = (call, side, payload) => {
       const { content = "", error } =
-        typeof payload === "string" ? { error: payload } : print(method[side], payload);
+        typeof payload === "string" ? { error: payload } : print(method, side, payload);
       logger.info(HERE, MESSAGES[side], {
         [`grpc.${side}.error`]: error,
         [`grpc.${side}.content`]: content,
@@ -71,9 +71,15 @@ function observed<T extends UnaryCall | StreamCall>(call: T, log: Log, request?:
   });
 }
 
-function print(codec: Codec<unknown>, bytes: Uint8Array): { content?: string; error?: string } {
+function print(
+  method: Method,
+  side: keyof typeof MESSAGES,
+  bytes: Uint8Array,
+): { content?: string; error?: string } {
+  const codec = method[side];
   try {
-    const redacted = codec.encode({ ...(codec.decode(bytes) as object), ...SECRETS });
+    const message = side === "request" ? decodeClientRequest(method, bytes) : codec.decode(bytes);
+    const redacted = codec.encode({ ...(message as object), ...SECRETS });
     const form = {
       plan: messagePlan(codec.typeName),
       textMode: false,

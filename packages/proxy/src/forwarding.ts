@@ -7,7 +7,16 @@
 import { EMPTY_BYTES } from "@etcd-ts/base";
 import type { RpcClient } from "@etcd-ts/client";
 import { ResponsePipe, type Router, type StreamCall, type UnaryCall } from "@etcd-ts/grpc";
-import { Code, type Codec, ERRORS, EtcdError, KVService, type Method, services } from "@etcd-ts/proto";
+import {
+  Code,
+  type Codec,
+  decodeClientRequest,
+  ERRORS,
+  EtcdError,
+  KVService,
+  type Method,
+  services,
+} from "@etcd-ts/proto";
 import { BalancedCall, type Balancer } from "./balancer.ts";
 import { callerOf, type Forward, failCall } from "./caller.ts";
 import { isKvMethod, type Namespace, rangesOf } from "./namespace.ts";
@@ -73,7 +82,7 @@ export class Forwarder {
     const cached = mayCache ? cache.get(bytes) : undefined;
     if (cached !== undefined) return call.respondParts([cached]);
     try {
-      const read = mayCache ? range.request.decode(bytes) : undefined;
+      const read = mayCache ? decodeClientRequest(range, bytes) : undefined;
       if (read?.serializable)
         return call.respondParts([await cache.load(bytes, read, forward(call, method, bytes))]);
       call.respondParts([await forward(call, method, bytes)]);
@@ -91,7 +100,7 @@ export class Forwarder {
     const { cache } = this.parts;
     if (CLEARS_CACHE.test(method.name)) return cache.clear();
     try {
-      if (isKvMethod(method)) cache.invalidate(rangesOf(method.request.decode(bytes)));
+      if (isKvMethod(method)) cache.invalidate(rangesOf(decodeClientRequest(method, bytes)));
     } catch {
       cache.clear(); // An upstream member accepts deeper txns than the proxy decodes.
     }
@@ -104,11 +113,11 @@ export class Forwarder {
     pipe: ResponsePipe,
   ): Promise<void> {
     const { client, namespace, ordering } = this.parts;
-    const read = method === rangeStream && (namespace || ordering) && range.request.decode(bytes);
+    const read = method === rangeStream && (namespace || ordering) && decodeClientRequest(range, bytes);
     if (read) namespace?.prefixRequest(read);
     // Chunks that have been sent cannot be retried.
     if (read && ordering) read.serializable = false;
-    const request = read || method.request.decode(bytes);
+    const request = read || decodeClientRequest(method, bytes);
     const stream = client.stream(
       { ...method, response: BYTES },
       { metadata: callerOf(call).metadata, signal: pipe.signal },

@@ -5,7 +5,7 @@
  */
 
 import type { StreamCall, StreamListener } from "@etcd-ts/grpc";
-import { Code, EtcdError, LeaseService } from "@etcd-ts/proto";
+import { Code, decodeClientRequest, EtcdError, LeaseService } from "@etcd-ts/proto";
 import { BalancedCall, type Balancer } from "./balancer.ts";
 import { type Caller, callerOf, failCall } from "./caller.ts";
 import { KEEP_ALIVES, STREAM_KEEP_ALIVES } from "./limits.ts";
@@ -35,7 +35,7 @@ export class KeepAlives {
       isBlocked || pending >= STREAM_KEEP_ALIVES.value ? call.pause() : call.resume();
     const respond = async (message: Uint8Array, previous: Promise<void>) => {
       if (this.pendingTotal >= KEEP_ALIVES.value) return call.fail(Code.Unavailable, "too many keep-alives");
-      const renewal = this.renew(callerOf(call), leaseKeepAlive.request.decode(message).id);
+      const renewal = this.renew(callerOf(call), decodeClientRequest(leaseKeepAlive, message).id);
       this.pendingTotal++;
       const response = await renewal.finally(() => this.pendingTotal--);
       await previous;

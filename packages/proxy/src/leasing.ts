@@ -16,6 +16,7 @@ import {
   createPutRequest,
   createRangeRequest,
   createTxnRequest,
+  decodeClientRequest,
   decodeKeyValue,
   KVService,
   type Method,
@@ -59,10 +60,10 @@ export function withLeasing(forward: Forward, prefix: string): Forward {
 
 /** The request as a branch of a txn. Empty if the method writes no keys. */
 function operationsOf(method: Method, bytes: Uint8Array): RequestOp[] {
-  if (method === put) return [{ case: "requestPut", value: put.request.decode(bytes) }];
+  if (method === put) return [{ case: "requestPut", value: decodeClientRequest(put, bytes) }];
   if (method === deleteRange)
-    return [{ case: "requestDeleteRange", value: deleteRange.request.decode(bytes) }];
-  return method === txn ? [{ case: "requestTxn", value: txn.request.decode(bytes) }] : [];
+    return [{ case: "requestDeleteRange", value: decodeClientRequest(deleteRange, bytes) }];
+  return method === txn ? [{ case: "requestTxn", value: decodeClientRequest(txn, bytes) }] : [];
 }
 
 function writtenRanges(success: RequestOp[]): KeyRange[] {

@@ -7,6 +7,7 @@ import { concatBytes, equalBytes, utf8Bytes } from "@etcd-ts/base";
 import { prefixEnd, ZERO } from "@etcd-ts/client";
 import {
   type DeleteRangeResponse,
+  decodeClientRequest,
   decodeEvent,
   decodeKeyValue,
   ERRORS,
@@ -63,7 +64,7 @@ export class Namespace {
         return leaseTimeToLive.response.encode({ ...response, keys: this.stripKeys(response.keys) });
       }
       if (!isKvMethod(method)) return forward(call, method, bytes);
-      const request = method.request.encode(this.prefixRequest(method.request.decode(bytes)));
+      const request = method.request.encode(this.prefixRequest(decodeClientRequest(method, bytes)));
       const response = method.response.decode(await forward(call, method, request));
       this.stripResponse(response);
       return method.response.encode(response);

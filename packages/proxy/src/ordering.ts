@@ -4,7 +4,7 @@
  */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { Code, EtcdError, KVService, type ResponseHeader } from "@etcd-ts/proto";
+import { Code, decodeClientRequest, EtcdError, KVService, type ResponseHeader } from "@etcd-ts/proto";
 import type { Forward } from "./caller.ts";
 import { isKvMethod, type KvRequest, rangesOf } from "./namespace.ts";
 
@@ -24,7 +24,7 @@ export class Ordering {
   wrap(forward: Forward): Forward {
     return async (call, method, bytes) => {
       if (!isKvMethod(method)) return forward(call, method, bytes);
-      const request = method.request.decode(bytes);
+      const request = decodeClientRequest(method, bytes);
       const mayBeStale = isSerializable(request);
       if (mayBeStale && this.revision === 0) {
         // The proxy has no identity, so it reads a key that the caller may read.

@@ -11,11 +11,12 @@ import { EMPTY_BYTES } from "@etcd-ts/base";
 import type { StreamCall, StreamListener } from "@etcd-ts/grpc";
 import {
   Code,
-  decodeWatchRequest,
+  decodeClientRequest,
   EtcdError,
   type ResponseHeader,
   type WatchCreateRequest,
   type WatchResponse,
+  WatchService,
 } from "@etcd-ts/proto";
 import { callerOf, failCall } from "./caller.ts";
 import { WATCH_BACKLOG_BYTES } from "./limits.ts";
@@ -66,7 +67,8 @@ export class WatchStream implements StreamListener {
 
   onMessage(message: Buffer): void {
     try {
-      const request = decodeWatchRequest(new Uint8Array(message)); // A watcher outlives the chunk.
+      // A copy, because a watcher outlives the chunk.
+      const request = decodeClientRequest(WatchService.methods.watch, new Uint8Array(message));
       if (request.case === "createRequest") this.create(request.value, message.length);
       else if (request.case === "cancelRequest") this.cancel(request.value.watchId);
       else if (request.case === "progressRequest") this.requestProgress();

@@ -5,7 +5,12 @@
  */
 
 import type { Limit } from "@etcd-ts/base";
-import { NESTING_DEPTH_MAX } from "@etcd-ts/proto";
+import {
+  FIELDS_PER_TXN_OP,
+  NESTING_DEPTH_MAX,
+  REQUEST_FIELDS_MAX,
+  TXN_OPS_IN_TOTAL_MAX,
+} from "@etcd-ts/proto";
 import { SIGNED_TOKENS_REMEMBERED, TOKEN_BYTES, TOKENS_AWAITED } from "./auth/logins.ts";
 import { PASSWORDS_OF_A_USER, PASSWORDS_WAITING } from "./auth/passwords.ts";
 import { SIMPLE_TOKENS } from "./auth/simple-tokens.ts";
@@ -71,18 +76,17 @@ export const REQUEST_TEXT: Limit = {
   whenFull: "The line is truncated.",
 };
 
-export const VALUES_IN_LIST: Limit = {
-  name: "filters of a watch, URLs of a member, and repetitions of fields in a request other than a txn",
-  value: 1000,
+const REQUEST_FIELDS: Limit = {
+  name: "fields of a request other than a txn, including the filters of a watch and the URLs of a member",
+  value: REQUEST_FIELDS_MAX,
   unit: "count",
-  reason: "A request of 2 MB can have a million, and all clients wait while they are decoded.",
-  whenFull: "Rejected.",
+  reason: `A request of 2 MB can have a million, and all clients wait while they are decoded. A txn may have ${FIELDS_PER_TXN_OP} for each operation of the next limit.`,
+  whenFull: "Rejected with `proto: too many fields`, also by a gRPC proxy that decodes the request.",
 };
 
-/** Enough for 64 nested txns with 64 comparisons and 64 writes each. */
 export const TXN_OPS_IN_TOTAL: Limit = {
   name: "comparisons and operations of a txn, on all levels together",
-  value: 10_000,
+  value: TXN_OPS_IN_TOTAL_MAX,
   unit: "count",
   reason:
     "All clients wait while they are decoded and checked. Eight times `--max-txn-ops` are allowed if that is more.",
@@ -205,7 +209,7 @@ export const CORE_LIMITS: readonly Limit[] = [
   FORWARDED_BYTES_WAITING,
   TXN_RESPONSE_BYTES,
   REQUEST_TEXT,
-  VALUES_IN_LIST,
+  REQUEST_FIELDS,
   TXN_OPS_IN_TOTAL,
   TXN_DEPTH,
   READS_WAITING,

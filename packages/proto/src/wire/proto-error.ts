@@ -14,3 +14,8 @@ export const INVALID_UTF8 = "string field contains invalid UTF-8";
 export function failInvalid(): never {
   throw new ProtoError(INVALID_WIRE_FORMAT);
 }
+
+/** Upstream has no such error. */
+export function failTooManyFields(): never {
+  throw new ProtoError("proto: too many fields");
+}

@@ -13,7 +13,13 @@
 
 import { assert, concatBytes, EMPTY_BYTES, strictUtf8String } from "@etcd-ts/base";
 import { losslessString } from "./lossless-string.ts";
-import { failInvalid, INVALID_UTF8, NESTED_TOO_DEEPLY, ProtoError } from "./proto-error.ts";
+import {
+  failInvalid,
+  failTooManyFields,
+  INVALID_UTF8,
+  NESTED_TOO_DEEPLY,
+  ProtoError,
+} from "./proto-error.ts";
 import { int64FromWords, int64Number, uint64FromWords, uint64Number } from "./words.ts";
 import { BYTES } from "./writer.ts";
 
@@ -33,17 +39,17 @@ export class Reader {
   /** End of the message that is being read. */
   end = 0;
   private depth = 0;
-  /** How many more length-delimited values may be read. Decoding allocates an object for each. */
-  private valuesLeft = ANY_NUMBER;
-  private valuesMax = ANY_NUMBER;
+  /** How many more fields may be read. */
+  private fieldsLeft = ANY_NUMBER;
+  private fieldsMax = ANY_NUMBER;
   /** The two words of the last varint, as signed 32-bit integers. */
   lo = 0;
   hi = 0;
 
-  /** A reader that throws `ProtoError` at more strings, byte strings and submessages than this. */
-  static limitedTo(valuesMax: number): Reader {
+  /** A reader that throws `ProtoError` at more fields than this, on all levels together. */
+  static limitedTo(fieldsMax: number): Reader {
     const reader = new Reader();
-    reader.valuesMax = valuesMax;
+    reader.fieldsMax = fieldsMax;
     return reader;
   }
 
@@ -53,11 +59,12 @@ export class Reader {
     this.pos = start;
     this.end = end;
     this.depth = 0;
-    this.valuesLeft = this.valuesMax;
+    this.fieldsLeft = this.fieldsMax;
   }
 
   /** Reads the next tag. Requires `pos < end`. */
   tag(): number {
+    if (--this.fieldsLeft < 0) failTooManyFields();
     const first = this.buf[this.pos] as number;
     if (first < 0x80) {
       this.pos++;
@@ -174,9 +181,11 @@ export class Reader {
     return outer;
   }
 
-  /** Enters packed numbers, which do not count as nested. */
+  /** Enters packed numbers, which do not count as nested. Each byte counts as a field. */
   enterPacked(): number {
     const length = this.length();
+    this.fieldsLeft -= length;
+    if (this.fieldsLeft < 0) failTooManyFields();
     const outer = this.end;
     this.end = this.pos + length;
     this.depth++;
@@ -233,7 +242,6 @@ export class Reader {
 
   /** Reads a length that fits before `end`. */
   private length(): number {
-    if (--this.valuesLeft < 0) throw new ProtoError("proto: too many fields");
     this.varint();
     const length = this.lo >>> 0;
     if (this.hi !== 0 || length > this.end - this.pos) failInvalid();

@@ -6,6 +6,9 @@
  *     size screen > decoding > audit > learner > API version > leader > quota > validation >
  *     identity > permission > handler
  *
+ * A request that the screen finds large needs a known caller before it is decoded, and is decoded,
+ * checked and handled in separate turns.
+ *
  * Permissions on keys depend on a position in the log. They are checked at that position, by the
  * functions of `authorization.ts`.
  */
@@ -22,23 +25,22 @@ import type {
 } from "@etcd-ts/grpc";
 import {
   Code,
+  decodeClientRequest,
   ERRORS,
-  KVService,
   type Method,
   NESTED_TOO_DEEPLY,
   ProtoError,
   type RaftBodies,
   type RaftCommand,
   type RaftField,
-  Reader,
   type Status,
-  withReader,
 } from "@etcd-ts/proto";
 import type { AuditTrail } from "../audit/audit-trail.ts";
-import { VALUES_IN_LIST } from "../limits.ts";
 import type { RequestCounter } from "../metrics/server-metrics.ts";
 import type { ServedMember } from "../node/served-member.ts";
+import { DeferredStep } from "../read/deferred-step.ts";
 import { authorize, authorizeChange, notifyCancelled, proposeFor } from "./authorization.ts";
+import { txnOpsInTotalMax } from "./request-size.ts";
 import { reject } from "./unary.ts";
 
 /**
@@ -55,7 +57,7 @@ interface Rules<Request> {
   /** The call lasts until the client ends it, so a graceful stop does not wait for it. */
   readonly openEnded?: boolean;
   /** Rejects a request that would take too long to decode. Can end the call by holding memory. */
-  screen?(bytes: Uint8Array, member: ServedMember, call: Call): Status | undefined;
+  screen?(bytes: Uint8Array, member: ServedMember, call: Call): Status | "large" | undefined;
   /** Whether a learner serves the request. Default: no. */
   onLearner?(request: Request): boolean;
   /** Bytes that the request may add to the database, for the quota. */
@@ -136,31 +138,72 @@ function admit(
   handle: MethodRow["handle"],
 ): void {
   const { member } = context;
-  const { method, access } = row;
   const screened = row.screen?.(bytes, member, call);
-  if (screened !== undefined) return reject(call, screened);
   if (call.finished) return;
+  if (screened === "large") return admitLarge(context, row, call, bytes, handle);
+  if (screened !== undefined) return reject(call, screened);
+  const request = decodeFor(member, row, call, bytes);
+  if (request !== undefined && passesChecks(context, row, call, request))
+    dispatch(member, row, call, request, handle);
+}
+
+function admitLarge(
+  context: AdmissionContext,
+  row: MethodRow,
+  call: Call,
+  bytes: Buffer,
+  handle: MethodRow["handle"],
+): void {
+  const { member } = context;
+  const later = (step: () => void) => member.read(new DeferredStep(call, step));
+  const decode = () => {
+    const request = decodeFor(member, row, call, bytes);
+    if (request !== undefined) later(() => check(request));
+  };
+  const check = (request: unknown) => {
+    if (passesChecks(context, row, call, request)) later(() => dispatch(member, row, call, request, handle));
+  };
+  authorize(member, call, "user", () => later(decode));
+}
+
+function decodeFor({ options }: ServedMember, row: MethodRow, call: Call, bytes: Buffer): unknown {
   // A request that lives long must not keep the connection's whole input chunk in memory.
-  const request = decodeRequest(call, method, row.openEnded ? Buffer.from(bytes) : bytes);
-  if (request === undefined) return;
-  context.audit?.onRequest(call, method, request, member.auth.enabled);
-  if (member.isLearner && !row.onLearner?.(request)) return reject(call, ERRORS.notSupportedForLearner);
-  if (!context.isInternal) {
-    const error = checkMetadata(member, call.metadata, method);
-    if (error !== undefined) return reject(call, error);
+  const own = row.openEnded ? Buffer.from(bytes) : bytes;
+  return decodeRequest(call, row.method, own, txnOpsInTotalMax(options.maxTxnOps));
+}
+
+/** If it returns false, the call has failed or will fail. */
+function passesChecks(context: AdmissionContext, row: MethodRow, call: Call, request: unknown): boolean {
+  const { member } = context;
+  context.audit?.onRequest(call, row.method, request, member.auth.enabled);
+  let error: Status | undefined;
+  if (member.isLearner && !row.onLearner?.(request)) error = ERRORS.notSupportedForLearner;
+  else if (!context.isInternal) error = checkMetadata(member, call.metadata, row.method);
+  if (error === undefined && row.cost !== undefined && !member.hasQuotaFor(row.cost(request))) {
+    rejectOverQuota(member, call);
+    return false;
   }
-  if (row.cost !== undefined && !member.hasQuotaFor(row.cost(request))) return rejectOverQuota(member, call);
-  const invalid = row.validate?.(request, member);
-  if (invalid !== undefined) return reject(call, invalid);
+  error ??= row.validate?.(request, member);
+  if (error !== undefined) reject(call, error);
+  return error === undefined;
+}
+
+function rejectOverQuota(member: ServedMember, call: Call): void {
+  member.raiseNoSpace(() => reject(call, ERRORS.noSpace));
+}
+
+function dispatch(
+  member: ServedMember,
+  { access }: MethodRow,
+  call: Call,
+  request: unknown,
+  handle: MethodRow["handle"],
+): void {
   if (access === "anyone" || access === "per-request") return void handle(member, call, request);
   // A closure here would make every call allocate its context, puts and gets included.
   const run = handle.bind(undefined, member, call, request);
   if (access === "current-admin") authorizeChange(member, call, run);
   else authorize(member, call, access, run);
-}
-
-function rejectOverQuota(member: ServedMember, call: Call): void {
-  member.raiseNoSpace(() => reject(call, ERRORS.noSpace));
 }
 
 /** The transport needs a listener at once, but the handler may run later, or never. */
@@ -189,19 +232,17 @@ function admitStream(
 }
 
 /**
- * Returns undefined if the request is malformed, or repeats its fields beyond `VALUES_IN_LIST`. The
- * call has then failed, in the first case with upstream's text.
+ * Returns undefined if the request is malformed or has too many fields. The call has then failed,
+ * in the first case with upstream's text.
  */
 export function decodeRequest<Request>(
   call: Call,
   method: Method<Request>,
   bytes: Uint8Array,
+  txnOpsMax?: number,
 ): Request | undefined {
   try {
-    // A value takes at least two bytes. The values of a txn are counted by its screen.
-    if (bytes.length <= 2 * VALUES_IN_LIST.value || method.path === KVService.methods.txn.path)
-      return method.request.decode(bytes);
-    return withReader(Reader.limitedTo(VALUES_IN_LIST.value), () => method.request.decode(bytes));
+    return decodeClientRequest(method, bytes, txnOpsMax);
   } catch (error) {
     if (!(error instanceof ProtoError)) throw error;
     const { message } = error;

@@ -108,16 +108,6 @@ export function identify(
   if (!waits) onRejected(ERRORS.invalidAuthToken);
 }
 
-/**
- * The error if this member knows already that the caller is no user. It grants nothing: undefined
- * also means that the caller's token may still be on its way.
- */
-export function unknownCallerError(member: AuthMember, call: CalledBy): Status | undefined {
-  const found = lookUp(member, call, member.nowMs);
-  if ("after" in found) return undefined;
-  return "user" in found ? rejectionOf(member.auth, found, "user") : found;
-}
-
 /** An empty token is an invalid token, not a missing one. */
 function tokenOf(metadata: Metadata): string | undefined {
   const token = metadata.get("token") ?? metadata.get("authorization");

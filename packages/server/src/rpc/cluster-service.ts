@@ -15,7 +15,6 @@ import {
   type MemberAddRequest,
   type MemberListRequest,
   type Method,
-  type Status,
 } from "@etcd-ts/proto";
 import { rejectionOf } from "../auth/permission-check.ts";
 import type { MemberRecord } from "../membership/member-record.ts";
@@ -25,7 +24,6 @@ import { type MethodRow, unary } from "./admission.ts";
 import { readFor } from "./authorization.ts";
 import { ChunkedRead } from "./chunked-read.ts";
 import { addMember, promoteMember, removeMember, updateMember } from "./member-change.ts";
-import { hasTooManyFields } from "./request-size.ts";
 import { reject } from "./unary.ts";
 
 const { memberList, memberAdd, memberRemove, memberUpdate, memberPromote } = ClusterService.methods;
@@ -34,7 +32,6 @@ export const CLUSTER_METHODS: readonly MethodRow[] = [
   unary(memberList, { access: "per-request", handle: onMemberList }),
   unary(memberAdd, {
     access: "current-admin",
-    screen: screenUrls,
     validate: (request) => (peerUrlsOf(request).length === 0 ? ERRORS.memberBadUrls : undefined),
     handle: onMemberAdd,
   }),
@@ -42,10 +39,6 @@ export const CLUSTER_METHODS: readonly MethodRow[] = [
   change(memberUpdate, (member, { id, peerUrls }, waiter) => updateMember(member, id, peerUrls, waiter)),
   change(memberPromote, (member, { id }, waiter, call) => promote(member, id, waiter, call.metadata)),
 ];
-
-function screenUrls(bytes: Uint8Array): Status | undefined {
-  return hasTooManyFields(bytes) ? ERRORS.memberBadUrls : undefined;
-}
 
 /** Empty if any URL is invalid. */
 function peerUrlsOf(request: MemberAddRequest): string[] {
@@ -69,7 +62,6 @@ function change<Request>(
 ): MethodRow {
   return unary(method, {
     access: "current-admin",
-    screen: screenUrls,
     handle(member, call, request) {
       const waiter = waiterOf(call, (members) => call.respond(encodeMembers(member, members)));
       begin(member, request, waiter, call);

@@ -14,14 +14,13 @@ import {
   type TxnRequest,
 } from "@etcd-ts/proto";
 import { costOfPut, costOfTxn } from "../apply/quota.ts";
-import { TXN_OPS_IN_TOTAL } from "../limits.ts";
 import { READ_TXN } from "../metrics/server-metrics.ts";
 import type { ServedMember } from "../node/served-member.ts";
 import { type MethodRow, replicated, serverStream, unary } from "./admission.ts";
-import { proposeFor, readFor, unknownCallerError } from "./authorization.ts";
+import { proposeFor, readFor } from "./authorization.ts";
 import { readOfRange } from "./range-read.ts";
 import { RangeStreamRead } from "./range-stream.ts";
-import { countTxnOps } from "./request-size.ts";
+import { countTxnOps, LARGE_TXN_FACTOR, txnOpsInTotalMax } from "./request-size.ts";
 import { TaskRead } from "./unary.ts";
 
 const { range, rangeStream, put, deleteRange, txn, compact } = KVService.methods;
@@ -74,27 +73,20 @@ function validateRangeStream(request: RangeRequest): Status | undefined {
   return filtered ? ERRORS.rangeStreamRevisionFilters : undefined;
 }
 
-/** Times `--max-txn-ops`. A txn without nested txns has at most three times as many. */
-const LARGE_TXN_FACTOR = 8;
 /** The fixed memory of a call covers this many operations. */
 const UNCOUNTED_OPS = 8;
 /** Approximate memory of a decoded operation, which can be two bytes of the request. */
 const DECODED_OP_BYTES = 300;
 
-/**
- * Bounds what a txn costs before its caller is known. Only large txns are rejected here, so all
- * others get their errors in upstream's order.
- */
-function screenTxn(bytes: Uint8Array, member: ServedMember, call: Call): Status | undefined {
-  const largeOps = LARGE_TXN_FACTOR * member.options.maxTxnOps;
-  const opsMax = Math.max(TXN_OPS_IN_TOTAL.value, largeOps);
+/** Only large txns are rejected here, so all others get their errors in upstream's order. */
+function screenTxn(bytes: Uint8Array, { options }: ServedMember, call: Call): Status | "large" | undefined {
+  const opsMax = txnOpsInTotalMax(options.maxTxnOps);
   const ops = countTxnOps(bytes, opsMax);
   if (ops > opsMax) return ERRORS.tooManyOps;
-  const rejection = ops > largeOps ? unknownCallerError(member, call) : undefined;
   // The decoded txn may wait for a token, the barrier or the log. Holding also counts as work of
   // the connection, which spreads a burst of txns over many turns.
-  if (rejection === undefined && ops > UNCOUNTED_OPS) call.hold(ops * DECODED_OP_BYTES);
-  return rejection;
+  if (ops > UNCOUNTED_OPS) call.hold(ops * DECODED_OP_BYTES);
+  return ops > LARGE_TXN_FACTOR * options.maxTxnOps ? "large" : undefined;
 }
 
 function onTxn(member: ServedMember, call: UnaryCall, request: TxnRequest): void {

@@ -7,15 +7,11 @@ import {
   createCompare,
   createRangeRequest,
   createTxnRequest,
-  createWatchCreateRequest,
-  encodeMemberAddRequest,
   encodeTxnRequest,
-  encodeWatchRequest,
   type RequestOp,
-  type WatchCreateRequest,
 } from "@etcd-ts/proto";
 import { TXN_OPS_IN_TOTAL } from "../limits.ts";
-import { countTxnOps, hasTooManyFields, hasTooManyFilters } from "./request-size.ts";
+import { countTxnOps } from "./request-size.ts";
 
 const OPS_MAX = TXN_OPS_IN_TOTAL.value;
 
@@ -47,30 +43,10 @@ test("counting the operations of a txn stops above the limit, wherever they are"
 });
 
 test("counting the operations of a txn ends where decoding fails", () => {
+  const unknownFields = Buffer.alloc(1_000_000, Buffer.from([120, 0]));
+  assert.equal(countTxnOps(Buffer.concat([unknownFields, bytesField(2, Buffer.alloc(0))]), OPS_MAX), 0);
   let deep: Uint8Array = new Uint8Array(0);
   for (let i = 0; i < 1000; i++) deep = bytesField(2, bytesField(4, deep));
   assert.equal(countTxnOps(deep, OPS_MAX), 251);
   assert.equal(countTxnOps(Buffer.alloc(100_000, 0xff), OPS_MAX), 0);
-});
-
-const watch = (request: Partial<WatchCreateRequest>) =>
-  encodeWatchRequest({ case: "createRequest", value: createWatchCreateRequest(request) });
-
-test("a watch request may have a long key, but no thousands of filters", () => {
-  const key = Buffer.alloc(1_000_000);
-  assert.equal(hasTooManyFilters(watch({ key, rangeEnd: key, filters: [0, 1] })), false);
-  assert.equal(hasTooManyFilters(watch({ filters: Array(100_000).fill(0) })), true);
-  // A list of numbers may also have a tag for each of them, and a message may come in many parts.
-  const unpacked = Buffer.alloc(100_000, Buffer.from([0x28, 0]));
-  const parts = Buffer.alloc(100_000, Buffer.from([10, 0]));
-  const inner = Buffer.concat([Buffer.from([10, 0xa0, 0x8d, 6]), unpacked]);
-  assert.deepEqual([inner, parts].map(hasTooManyFilters), [true, true]);
-});
-
-test("a member may have hundreds of URLs, but not thousands", () => {
-  const urls = (count: number) => Array.from({ length: count }, (_, i) => `http://member${i}.example:2380`);
-  const sizes = [900, 1100].map((count) =>
-    encodeMemberAddRequest({ peerUrls: urls(count), isLearner: false }),
-  );
-  assert.deepEqual(sizes.map(hasTooManyFields), [false, true]);
 });

@@ -1,13 +1,10 @@
-/**
- * Counts the list items of encoded requests: txn operations, URLs and watch filters. A request of
- * 2 MB can have a million, and decoding them would take a tenth of a second.
- */
+/** Measures a txn before it is decoded. One of 2 MB can have a million operations. */
 
-import { BYTES, eachField, NESTING_DEPTH_MAX, Reader } from "@etcd-ts/proto";
-import { VALUES_IN_LIST } from "../limits.ts";
+import { BYTES, eachField, FIELDS_PER_TXN_OP, NESTING_DEPTH_MAX, Reader } from "@etcd-ts/proto";
+import { TXN_OPS_IN_TOTAL } from "../limits.ts";
 
-/** Smaller requests are decoded quickly, whatever they contain. */
-const SMALL_BYTES = 16_384;
+/** Times `--max-txn-ops`. A txn without nested txns has at most three times as many. */
+export const LARGE_TXN_FACTOR = 8;
 /** Fields of TxnRequest: compare, success, failure. */
 const [COMPARE, FAILURE] = [1, 3];
 /** The last field of RequestOp. All of them are requests. */
@@ -15,13 +12,18 @@ const NESTED_TXN = 4;
 /** Key, range end and value. */
 const VALUES_OF_AN_OP = 3;
 
+/** The limit on all levels together, for this value of `--max-txn-ops`. */
+export function txnOpsInTotalMax(maxTxnOps: number): number {
+  return Math.max(TXN_OPS_IN_TOTAL.value, LARGE_TXN_FACTOR * maxTxnOps);
+}
+
 /**
  * Counts the comparisons and operations of a TxnRequest on all levels, and stops at `countMax + 1`.
  * A repeated request or key within an operation is decoded each time, so it counts as one more.
  * It reads in the decoder's order, so everything that is decoded before an error is counted.
  */
 export function countTxnOps(bytes: Uint8Array, countMax: number): number {
-  const reader = new Reader();
+  const reader = Reader.limitedTo(FIELDS_PER_TXN_OP * countMax);
   reader.open(bytes, 0, bytes.length);
   let count = 0;
   const visitTxn = (depth: number): boolean =>
@@ -46,34 +48,4 @@ export function countTxnOps(bytes: Uint8Array, countMax: number): number {
   };
   visitTxn(0);
   return count;
-}
-
-/** Fields of WatchRequest and WatchCreateRequest. */
-const CREATE_REQUEST = 1;
-const FILTERS = 5;
-
-/** For a request with a list of strings, such as the URLs of a member. */
-export function hasTooManyFields(bytes: Uint8Array): boolean {
-  let count = 0;
-  return !search(bytes, () => ++count <= VALUES_IN_LIST.value);
-}
-
-/** For a WatchRequest. */
-export function hasTooManyFilters(bytes: Uint8Array): boolean {
-  let count = 0;
-  return !search(bytes, (field, type, reader) => {
-    if (++count > VALUES_IN_LIST.value) return false;
-    if (field !== CREATE_REQUEST || type !== BYTES) return true;
-    return eachField(reader, (inner, innerType) => {
-      count += inner === FILTERS && innerType === BYTES ? reader.end - reader.pos : 1;
-      return count <= VALUES_IN_LIST.value;
-    });
-  });
-}
-
-function search(bytes: Uint8Array, visit: (field: number, type: number, reader: Reader) => boolean): boolean {
-  if (bytes.length <= SMALL_BYTES) return true;
-  const reader = new Reader();
-  reader.open(bytes, 0, bytes.length);
-  return eachField(reader, (field, type) => visit(field, type, reader));
 }

@@ -29,7 +29,6 @@ import {
 } from "../watch/watcher.ts";
 import { bidiStream, decodeRequest, type MethodRow, monitorLeader } from "./admission.ts";
 import { identify, streamReason, whenPermissionsAreCurrent } from "./authorization.ts";
-import { hasTooManyFilters } from "./request-size.ts";
 
 /**
  * Limits on the requests of one stream that wait for authorization. Above them, the client's
@@ -38,7 +37,6 @@ import { hasTooManyFilters } from "./request-size.ts";
 const WAITING_MAX = 1024;
 const WAITING_BYTES_MAX = 1024 * 1024;
 
-const TOO_MANY_FILTERS = "etcdserver: too many filters in watch request";
 const FILTER_NO_PUT = 0;
 const FILTER_NO_DELETE = 1;
 
@@ -75,14 +73,11 @@ class WatchCall implements StreamListener {
   }
 
   onMessage(message: Buffer): void {
-    if (hasTooManyFilters(message)) this.call.end(Code.ResourceExhausted, TOO_MANY_FILTERS);
-    else {
-      const mustWait = this.member.auth.enabled || this.waiting.length > 0;
-      // A waiting request is copied, so that it retains no more memory than is accounted for.
-      const request = decodeRequest(this.call, watch, mustWait ? Buffer.from(message) : message);
-      if (request !== undefined)
-        return mustWait ? this.enqueue(request, message.length) : this.execute(request, NOBODY);
-    }
+    const mustWait = this.member.auth.enabled || this.waiting.length > 0;
+    // A waiting request is copied, so that it retains no more memory than is accounted for.
+    const request = decodeRequest(this.call, watch, mustWait ? Buffer.from(message) : message);
+    if (request !== undefined)
+      return mustWait ? this.enqueue(request, message.length) : this.execute(request, NOBODY);
     this.metrics.countStreamFailure("receive", "watch");
     this.close();
   }

@@ -23,7 +23,6 @@ import {
   LockService,
   type Method,
   PermissionType,
-  Reader,
   type Service,
   services,
   type WatchCreateRequest,
@@ -178,20 +177,33 @@ test("a txn is not decoded if it has too many operations in total, or is large a
   const large = nestedDeletes(60, 60);
   assert.equal(call(kv.txn, large).error, ERRORS.userEmpty.message);
   assert.equal(call(kv.txn, large, callerWith({ token: "invalid" })).error, ERRORS.invalidAuthToken.message);
+  const forged = call(kv.txn, large, callerWith({ token: FUTURE_TOKEN }));
+  lone.pass(lone.member.requestTimeoutMs + 1000);
+  assert.equal(forged.error, ERRORS.invalidAuthToken.message);
   assert.equal(mock.callCount(), 0);
   assert.equal(call(kv.txn, large, root).error, "");
   assert.equal(mock.callCount(), 1);
 });
 
-test("decoding stops when a request repeats a field thousands of times, also in a submessage", (t) => {
-  const { mock } = t.mock.method(Reader.prototype, "bytes");
-  const repeated = (tag: number) => Buffer.alloc(900_000, Buffer.from([tag, 1, 97]));
-  assert.match(call(kv.put, repeated(10)).error!, /too many fields/);
-  assert.match(
-    call(auth.roleGrantPermission, asBuffer(bytesField(2, repeated(18)))).error!,
-    /too many fields/,
-  );
-  assert.ok(mock.callCount() <= 2002, `${mock.callCount()} values`);
+test("a large txn is screened, decoded, validated and proposed in separate turns", (t) => {
+  const origin = logIn("root");
+  const steps = [
+    t.mock.method(kv.txn.request, "decode"),
+    t.mock.method(lone.member, "hasQuotaFor"),
+    t.mock.method(lone.member, "propose"),
+  ];
+  const bytes = asBuffer(kv.txn.request.encode(nestedDeletes(60, 60)));
+  new LocalUnaryCall(router, kv.txn.path, origin, () => {}).start(bytes);
+  for (const expected of ["000", "100", "110", "111"]) {
+    assert.equal(steps.map(({ mock }) => mock.callCount()).join(""), expected);
+    lone.turn();
+  }
+});
+
+test("a request that repeats a field too often is rejected", () => {
+  const lease = Buffer.alloc(900_000, Buffer.from([24, 1]));
+  assert.match(call(kv.put, lease).error!, /too many fields/);
+  assert.match(call(kv.txn, asBuffer(bytesField(2, bytesField(2, lease)))).error!, /too many fields/);
 });
 
 test("an ordinary txn is validated before its caller is checked", () => {
@@ -256,7 +268,7 @@ test("a cancelled call that waited for a token does not stay in memory", async (
 test("the audit log shows the executed request, despite repeated, unknown and long fields", () => {
   const root = logIn("root");
   const { encode } = auth.userGrantRole.request;
-  const unknown = Buffer.from("7d00000000".repeat(2000), "hex");
+  const unknown = Buffer.from(`7a12${"00".repeat(18)}`.repeat(500), "hex");
   const parts = [encode({ user: "ann", role: "viewer" }), unknown, encode({ user: "", role: "root" })];
   assert.equal(call(auth.userGrantRole, Buffer.concat(parts), root).error, "");
   assert.equal(audited.at(-1)!.request, 'user:"ann" role:"root"');

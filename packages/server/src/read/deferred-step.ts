@@ -1,0 +1,45 @@
+/**
+ * A long step of a call that is not a read of the store. It waits in the queue of long reads, so
+ * clients take turns with their steps, and a turn that is already long starts no further one.
+ */
+
+import type { Call } from "@etcd-ts/grpc";
+import type { Status } from "@etcd-ts/proto";
+import type { Read, ReadProgress, ReadTurn } from "./read.ts";
+
+/** `step` does not run if the call ends first. */
+export class DeferredStep implements Read {
+  readonly linearizable = false;
+  arrivedAtMs = 0;
+  private hasWaited = false;
+  private readonly call: Call;
+  private readonly step: () => void;
+
+  constructor(call: Call, step: () => void) {
+    this.call = call;
+    this.step = step;
+  }
+
+  get client(): object {
+    return this.call.peer;
+  }
+
+  get gone(): boolean {
+    return this.call.finished;
+  }
+
+  run(turn: ReadTurn): ReadProgress {
+    if (!this.hasWaited) {
+      this.hasWaited = true;
+      return "more";
+    }
+    turn.time(this.step);
+    return "done";
+  }
+
+  fail({ code, message }: Status): void {
+    this.call.fail(code, message);
+  }
+
+  close(): void {}
+}
