@@ -7,6 +7,8 @@ import { FakeExchange } from "@etcd-ts/http/testing";
 import { encodeLeaseKeepAliveResponse, LeaseService } from "@etcd-ts/proto";
 import { Gateway } from "./gateway.ts";
 import { GatewaySockets } from "./gateway-socket.ts";
+import { READ_BYTES_PER_STEP, STEPS_PER_TURN } from "./limits.ts";
+import { RequestReader } from "./request-reader.ts";
 
 const PATH = "/v3/lease/keepalive";
 const HANDSHAKE = {
@@ -44,8 +46,8 @@ class Wire extends Duplex {
 }
 
 /** A socket with keep-alive requests, which are served at once. */
-function keepAliveSocket() {
-  const server = new GrpcServer({ maxReceiveMessageBytes: 1000 });
+function keepAliveSocket(path = PATH, maxReceiveMessageBytes = 1000) {
+  const server = new GrpcServer({ maxReceiveMessageBytes });
   const response = encodeLeaseKeepAliveResponse({ header: undefined, id: 7n, ttl: 5 });
   server.addStream(LeaseService.methods.leaseKeepAlive.path, (call) => ({
     onMessage: () => call.send(response),
@@ -54,9 +56,9 @@ function keepAliveSocket() {
     onDrain() {},
   }));
   const gateway = new Gateway({ server, tlsHeaders: [] });
-  const exchange = new FakeExchange({ target: PATH, headers: HANDSHAKE });
+  const exchange = new FakeExchange({ target: path, headers: HANDSHAKE });
   const socket = new Wire();
-  new GatewaySockets(gateway).accept(exchange, parseTarget(PATH)!, { socket, firstBytes: Buffer.alloc(0) });
+  new GatewaySockets(gateway).accept(exchange, parseTarget(path)!, { socket, firstBytes: Buffer.alloc(0) });
   return { socket, exchange };
 }
 
@@ -75,6 +77,20 @@ for (const [what, opcode, text, response] of [
     assert.equal(socket.countOf(response), 300);
   });
 }
+
+test("a large WebSocket message for a unary method is parsed over many turns", async (t) => {
+  const { mock } = t.mock.method(RequestReader.prototype, "read");
+  const { socket } = keepAliveSocket("/v3/kv/put", 1_000_000);
+  const head = Buffer.from([TEXT, 0xff, 0, 0, 0, 0, 0, 0x08, 0, 0, 0, 0, 0, 0]);
+  socket.push(Buffer.concat([head, Buffer.alloc(0x80000 - 1, " "), Buffer.from("?")]));
+  for (let turns = 0; turns < 1000 && socket.countOf(TEXT) === 0; turns++) {
+    mock.resetCalls();
+    await nextTurn();
+    const bytes = mock.calls.reduce((sum, call) => sum + call.arguments[0].length, 0);
+    assert.ok(bytes <= (STEPS_PER_TURN + 1) * READ_BYTES_PER_STEP, `${bytes} bytes in one turn`);
+  }
+  assert.match(Buffer.concat(socket.sent).toString(), /invalid character/);
+});
 
 test("a partial WebSocket message is accounted to its connection until it is complete", async () => {
   const { socket, exchange } = keepAliveSocket();

@@ -17,7 +17,7 @@ import { errorJson, errorLine, NOT_FOUND } from "./gateway-error.ts";
 import type { GatewayStream, StreamTransport } from "./gateway-stream.ts";
 import { SOCKET_PART_BYTES, SOCKET_PARTS_MAX, SOCKET_QUEUE_BYTES, TOKEN_BYTES_FACTOR } from "./limits.ts";
 import { callContext } from "./request-metadata.ts";
-import { RequestReader } from "./request-reader.ts";
+import { type RequestConsumer, RequestSequence } from "./request-sequence.ts";
 
 const BEARER = "Bearer";
 
@@ -27,6 +27,8 @@ export interface TakenSocket {
   /** Data that arrived after the handshake. */
   readonly firstBytes: Buffer;
 }
+
+type SocketListener = Pick<GatewayStream, "onData" | "onDrain" | "onDisconnect">;
 
 export class GatewaySockets {
   private readonly gateway: Gateway;
@@ -85,13 +87,20 @@ export class GatewaySockets {
    * the connection, and then it is too late for a response.
    */
   private awaitEnd(transport: WebSocketTransport, call: GatewayCall): void {
-    const reader = new RequestReader(this.gateway.requestForm(call));
-    const activity = currentActivity();
-    transport.onMessage = (bytes) => {
-      if (reader.isDone) return;
-      withActivity(activity, () => reader.read(bytes, 0));
-      if (reader.outcome?.kind === "rejected") transport.reject(reader.outcome.status);
+    const consumer: RequestConsumer = {
+      account: transport.account,
+      takesRequests: true,
+      onRequest: () => requests.stop(),
+      onLastRequest: (rejected) => rejected && transport.reject(rejected),
+      onBacklog: (waits) => transport.onBacklog(waits),
     };
+    const requests = new RequestSequence(consumer, this.gateway.requestForm(call), this.gateway.scheduler);
+    const activity = currentActivity();
+    transport.serve({
+      onData: (bytes) => withActivity(activity, () => requests.add(bytes)),
+      onDisconnect: () => requests.stop(),
+      onDrain() {},
+    });
   }
 }
 
@@ -132,15 +141,13 @@ function handshakeToken(exchange: Exchange): string | undefined {
 class WebSocketTransport implements StreamTransport {
   readonly peer: Peer;
   readonly account: ByteAccount;
-  /** Set by the receiver of the requests. */
-  onMessage: (bytes: Buffer) => void = () => {};
   private readonly ws: WebSocket;
   private readonly reservation: ByteReservation;
   /** Bytes of an incomplete message. */
   private receivedBytes = 0;
   /** Undefined unless a pong is being written. */
   private latestPing: Buffer | undefined;
-  private stream: GatewayStream | undefined;
+  private stream: SocketListener | undefined;
 
   /** `exchange` is the handshake. */
   constructor(ws: WebSocket, socket: Duplex, exchange: Exchange) {
@@ -153,7 +160,7 @@ class WebSocketTransport implements StreamTransport {
     ws.on("message", (data) => {
       this.receivedBytes = 0;
       this.count(0);
-      this.onMessage(bytesOf(data));
+      this.stream?.onData(bytesOf(data));
     });
     ws.on("ping", (data) => this.pong(data));
     ws.on("close", () => this.stream?.onDisconnect());
@@ -161,9 +168,8 @@ class WebSocketTransport implements StreamTransport {
   }
 
   /** From now on, requests go to this stream. */
-  serve(stream: GatewayStream): void {
+  serve(stream: SocketListener): void {
     this.stream = stream;
-    this.onMessage = (bytes) => stream.onData(bytes);
   }
 
   get queuedBytes(): number {
