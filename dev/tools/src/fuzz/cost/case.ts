@@ -16,7 +16,9 @@ export type Route = (typeof ROUTES)[number];
 
 export interface Case {
   readonly path: string;
-  caller: Caller;
+  readonly caller: Caller;
+  /** Whether only lists repeat, as in the output of an encoder. */
+  readonly isCanonical: boolean;
   route: Route;
   /** Calls on one connection; for a method with a stream of requests, messages of one call. */
   burst: number;
@@ -42,7 +44,7 @@ export type Value =
 /** Each occurrence in a text becomes the next number. For base64, its offset is a multiple of 3. */
 export const SERIAL = "######";
 /** Limits the time of one case. */
-const BURST_BYTES_MAX = 16_000_000;
+const BURST_BYTES_MAX = 8_000_000;
 
 export const METHODS: ReadonlyMap<string, Method> = new Map(
   allServices.flatMap((service) => Object.values(service.methods)).map((method) => [method.path, method]),

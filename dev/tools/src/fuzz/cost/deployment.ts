@@ -27,8 +27,8 @@ interface Measured extends Entrance {
 /** Neither flag changes a limit. Passwords are hashed on another thread. */
 const FLAGS = ["--bcrypt-cost=4", "--auth-token-ttl=1000000"];
 const FORGED_TOKEN = "abcdefghijklmnop.999999999";
-/** A burst is cancelled after this long. Its longest turn is measured to its end all the same. */
-const BURST_MS_MAX = 1500;
+/** A burst is cancelled after this much CPU time, but a turn is always measured to its end. */
+const BURST_CPU_MS_MAX = 400;
 /** A process that takes this long to end a turn is killed. */
 const TURN_MS_MAX = 60_000;
 /** Readings without progress, after which a call is taken to wait forever, like a watch. */
@@ -63,13 +63,14 @@ export class Deployment {
     const member = this.running.get("member")!;
     const front = await this.frontOf(it, member);
     const measured = [...new Set([front, member])];
-    const worst = { longestTurnMs: 0, growthBytes: 0, process: member.name };
+    const worst = { longestTurnMs: 0, cpuMs: 0, growthBytes: 0, process: member.name };
     const read = async (idleTurns: number) => {
       for (const { name, probe, process } of measured) {
         const timer = setTimeout(() => process.child.kill("SIGKILL"), TURN_MS_MAX);
-        const { longestTurnMs = Infinity, growthBytes = 0 } = (await probe.read(idleTurns)) ?? {};
+        const { longestTurnMs = Infinity, cpuMs = 0, growthBytes = 0 } = (await probe.read(idleTurns)) ?? {};
         clearTimeout(timer);
         if (longestTurnMs > worst.longestTurnMs) Object.assign(worst, { longestTurnMs, process: name });
+        worst.cpuMs += cpuMs;
         worst.growthBytes = Math.max(worst.growthBytes, growthBytes);
       }
     };
@@ -78,8 +79,7 @@ export class Deployment {
     const token = { ...tokens, forged: FORGED_TOKEN, anonymous: undefined }[it.caller];
     const headers = { ...front.headers, ...(token && { authorization: token }) };
     const burst = send(it, { url: front.url, headers });
-    const deadlineMs = performance.now() + BURST_MS_MAX;
-    for (let idle = 0; !burst.hasEnded && idle < IDLE_READINGS && performance.now() < deadlineMs; ) {
+    for (let idle = 0; !burst.hasEnded && idle < IDLE_READINGS && worst.cpuMs < BURST_CPU_MS_MAX; ) {
       const { progress } = burst;
       await read(isThorough ? THOROUGH_IDLE_TURNS / IDLE_READINGS : IDLE_TURNS);
       idle = burst.progress === progress ? idle + 1 : 0;
@@ -87,7 +87,9 @@ export class Deployment {
     burst.close();
     await read(isThorough ? THOROUGH_IDLE_TURNS : IDLE_TURNS);
 
-    if (worst.longestTurnMs === Infinity || !(await isIntact(session, tokens))) await this.stop();
+    const mayHaveWritten = it.caller === "root" || it.caller === "restricted";
+    if (worst.longestTurnMs === Infinity || (mayHaveWritten && !(await isIntact(session, tokens))))
+      await this.stop();
     return { ...worst, requestBytes: burst.requestBytes, hasSucceeded: burst.hasSucceeded };
   }
 

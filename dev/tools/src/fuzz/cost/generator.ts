@@ -5,7 +5,7 @@
 
 import type { Random } from "@etcd-ts/base";
 import { enumDescriptors, type FieldDescriptor, messageDescriptors } from "@etcd-ts/proto";
-import { type Caller, type Case, type Field, METHODS, routesOf, type Value } from "./case.ts";
+import { type Case, type Field, METHODS, routesOf, type Value } from "./case.ts";
 import { DICTIONARY } from "./store.ts";
 
 type Message = Extract<Value, { kind: "message" }>;
@@ -13,6 +13,8 @@ type Message = Extract<Value, { kind: "message" }>;
 /** Just below the default of `--max-request-bytes`, and below the transport's limit. */
 const SIZES = [1_570_000, 2_090_000];
 const BURST_MAX = 2000;
+/** Calls take time, so only mutations try more of them. */
+const FIRST_BURST_MAX = 100;
 const COUNT_MAX = 1_000_000;
 /** The default of `--max-txn-ops`. Most valid lists are shorter. */
 const LIST_MAX = 128;
@@ -29,10 +31,11 @@ export class Generator {
   }
 
   /** A plausible request with up to two mutations. */
-  create(path: string, caller: Caller): Case {
+  create({ path, caller, isCanonical }: Pick<Case, "path" | "caller" | "isCanonical">): Case {
     const { fields } = this.message(METHODS.get(path)!.request.typeName, 0);
     const [route, bytesMax] = [this.pick(routesOf(path)), this.pick(SIZES)];
-    const plain = { path, caller, route, burst: this.magnitude(BURST_MAX), bytesMax, fields };
+    const burst = this.magnitude(METHODS.get(path)!.kind === "bidi" ? BURST_MAX : FIRST_BURST_MAX);
+    const plain = { path, caller, isCanonical, route, burst, bytesMax, fields };
     return this.mutate(plain, this.random.below(3));
   }
 
@@ -41,7 +44,11 @@ export class Generator {
     const child = structuredClone(parent);
     const { typeName } = METHODS.get(child.path)!.request;
     const root: Message = { kind: "message", typeName, fields: child.fields };
-    for (let i = 0; i < mutations; i++) this.mutateOnce(child, messagesIn(root));
+    for (let done = 0; done < mutations; ) {
+      const before = JSON.stringify(child);
+      this.mutateOnce(child, messagesIn(root));
+      if (JSON.stringify(child) !== before) done++;
+    }
     return messagesIn(root).flatMap(({ fields }) => fields).length > FIELDS_MAX ? parent : child;
   }
 
@@ -56,10 +63,11 @@ export class Generator {
     const unknown = { ...UNKNOWN_FIELD, type: this.pick(["int64", "bytes"] as const) };
     const mutations: (() => unknown)[] = [
       () => (it.route = this.pick(routesOf(it.path))),
-      () => (it.burst = this.pick([1, this.magnitude(BURST_MAX), Math.min(4 * it.burst, BURST_MAX)])),
-      () => (it.bytesMax = this.pick(SIZES)),
+      () => (it.burst = this.pick([1, this.magnitude(BURST_MAX)])),
+      () => (it.burst = Math.min(10 * it.burst, BURST_MAX)),
       () => fields.push(this.field(this.pick([...declared, unknown]), 2)),
       () => this.nest(message),
+      () => this.nest(messages[0]!),
     ];
     const field = this.pick<Field | undefined>(fields);
     if (field !== undefined) {
@@ -68,9 +76,12 @@ export class Generator {
       mutations.push(
         () => fields.splice(fields.indexOf(field), 1),
         () => (field.value = this.value(descriptor, 2)),
-        () => (field.count = this.pick([this.magnitude(COUNT_MAX), COUNT_MAX])),
-        () => (field.count = this.pick([Math.ceil(count / 2), Math.min(2 * count, COUNT_MAX)])),
       );
+      if (field.isList || !it.isCanonical)
+        mutations.push(
+          () => (field.count = this.pick([this.magnitude(COUNT_MAX), COUNT_MAX])),
+          () => (field.count = this.pick([Math.ceil(count / 2), Math.min(3 * count, COUNT_MAX)])),
+        );
       if ("text" in value)
         mutations.push(() => (field.value = { ...value, padding: this.magnitude(it.bytesMax) }));
     }

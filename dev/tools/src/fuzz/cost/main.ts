@@ -87,7 +87,9 @@ function printCoverage(niches: readonly Niche[], restores: number): void {
   const failing = paths.filter((path) => !tried.some((it) => it.path === path && it.hasSucceeded));
   console.log(`\n${cases} cases on ${restores} copies of the store. Tried:`);
   console.log(`  ${new Set(tried.map(({ path }) => path)).size} of ${paths.length} methods`);
-  console.log(`  ${tried.length} of ${niches.length} pairs of method and caller`);
+  console.log(
+    `  ${tried.length} of ${niches.length} niches (method, caller, and whether any field may repeat)`,
+  );
   console.log(
     `  ${pairs.size} of ${paths.flatMap(routesOf).length} pairs of method and route (${ROUTES.join(", ")})`,
   );

@@ -13,6 +13,7 @@ import { scratch } from "@etcd-ts/harness";
 /** Since the previous reading. */
 export interface Reading {
   readonly longestTurnMs: number;
+  readonly cpuMs: number;
   /** Peak growth of the heap and the buffers between turns. It includes garbage. */
   readonly growthBytes: number;
 }
@@ -32,8 +33,8 @@ export class Probe {
   }
 
   /**
-   * Waits for `idleTurns` consecutive turns without work, but at most a second. Returns undefined
-   * if the process has ended.
+   * Waits for `idleTurns` consecutive turns without work, but at most 250 ms longer than they take.
+   * Returns undefined if the process has ended.
    */
   async read(idleTurns: number): Promise<Reading | undefined> {
     if (this.link === undefined) {
@@ -57,6 +58,7 @@ function preloaded(load: NodeJS.Require, socketPath: string): void {
   const cpuMs = () =>
     Number.parseInt(buffer.toString("latin1", 0, fs.readSync(file, buffer, 0, buffer.length, 0)), 10) / 1e6;
   let [lastMs, longestTurnMs, lowestBytes, growthBytes, idleTurns] = [cpuMs(), 0, Infinity, 0, 0];
+  let readAtMs = lastMs;
   let onTurn: (() => void) | undefined;
   setInterval(() => {
     const turnMs = cpuMs() - lastMs;
@@ -71,12 +73,12 @@ function preloaded(load: NodeJS.Require, socketPath: string): void {
   }, 1).unref();
   const server = net.createServer((socket) => {
     socket.unref().on("data", (wanted) => {
-      const deadlineMs = performance.now() + 1000;
+      const deadlineMs = performance.now() + Number(wanted) + 250;
       idleTurns = 0;
       onTurn = () => {
         if (idleTurns < Number(wanted) && performance.now() < deadlineMs) return;
-        socket.write(`${JSON.stringify({ longestTurnMs, growthBytes })}\n`);
-        [longestTurnMs, lowestBytes, growthBytes, onTurn] = [0, Infinity, 0, undefined];
+        socket.write(`${JSON.stringify({ longestTurnMs, cpuMs: lastMs - readAtMs, growthBytes })}\n`);
+        [longestTurnMs, lowestBytes, growthBytes, readAtMs, onTurn] = [0, Infinity, 0, lastMs, undefined];
       };
     });
   });
