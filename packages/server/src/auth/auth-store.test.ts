@@ -42,6 +42,26 @@ function range(key: string, end = "") {
   return keyRange(utf8Bytes(key), utf8Bytes(end));
 }
 
+test("the roles of a user are searched once for many keys, and again when they change", () => {
+  const { store } = newStoreWithUsers();
+  const { includes } = Array.prototype;
+  let searches = 0;
+  Array.prototype.includes = function (item) {
+    searches++;
+    return includes.call(this, item);
+  };
+  try {
+    for (let i = 0; i < 100; i++) store.writeError("ann", store.revision, range("x"));
+  } finally {
+    Array.prototype.includes = includes;
+  }
+  assert.equal(searches, 1);
+  store.grantRole("ann", "root");
+  assert.equal(store.adminError("ann"), undefined);
+  store.revokeRole("ann", "root");
+  assert.equal(store.adminError("ann"), ERRORS.permissionDenied);
+});
+
 test("enabling auth requires a root user with the root role", () => {
   const { store } = newStore();
   assert.equal(store.enable(), ERRORS.rootUserNotExist);

@@ -161,7 +161,7 @@ export class AuthStore {
     if (name === "") return ERRORS.userEmpty;
     const user = this.users.get(name);
     if (user === undefined) return ERRORS.userNotFound;
-    return hasRole(user, ROOT) ? undefined : ERRORS.permissionDenied;
+    return isRoot(user) ? undefined : ERRORS.permissionDenied;
   }
 
   readError(name: string, checkedAt: number, range: KeyRange): Status | undefined {
@@ -195,7 +195,7 @@ export class AuthStore {
     if (checkedAt < this.revision) return ERRORS.authOldRevision;
     const user = this.users.get(name);
     if (user === undefined) return ERRORS.permissionDenied;
-    if (hasRole(user, ROOT)) return undefined;
+    if (isRoot(user)) return undefined;
     return this.rangePermissionsOf(name, user)[kind];
   }
 
@@ -230,7 +230,7 @@ export class AuthStore {
     if (this.isOn) return undefined;
     const root = this.users.get(ROOT);
     if (root === undefined) return ERRORS.rootUserNotExist;
-    if (!hasRole(root, ROOT)) return ERRORS.rootRoleNotExist;
+    if (!isRoot(root)) return ERRORS.rootRoleNotExist;
     this.setEnabled(true);
     this.storeRevision();
     return undefined;
@@ -411,6 +411,15 @@ function decodeRevision(value: Uint8Array): number {
 /** Names are keys of the database, which takes no longer ones. */
 function isTooLong(name: string): boolean {
   return losslessBytes(name).length > KEY_BYTES_MAX;
+}
+
+/** By the list of roles, which is replaced when it changes. */
+const hasRootRole = new WeakMap<readonly string[], boolean>();
+
+/** Asked for each key of a txn, and a user can have any number of roles. */
+function isRoot(user: AuthUser): boolean {
+  if (!hasRootRole.has(user.roles)) hasRootRole.set(user.roles, hasRole(user, ROOT));
+  return hasRootRole.get(user.roles)!;
 }
 
 function hasRole(user: AuthUser, role: string): boolean {
