@@ -7,7 +7,7 @@
 
 import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
-import { type ByteAccount, ByteReservation, currentActivity, withActivity } from "@etcd-ts/base";
+import { type ByteAccount, ByteReservation, withActivity } from "@etcd-ts/base";
 import { Code, LocalMetadata, type Peer } from "@etcd-ts/grpc";
 import type { Exchange, RequestUrl } from "@etcd-ts/http";
 import type { Status } from "@etcd-ts/proto";
@@ -95,9 +95,8 @@ export class GatewaySockets {
       onBacklog: (waits) => transport.onBacklog(waits),
     };
     const requests = new RequestSequence(consumer, this.gateway.requestForm(call), this.gateway.scheduler);
-    const activity = currentActivity();
     transport.serve({
-      onData: (bytes) => withActivity(activity, () => requests.add(bytes)),
+      onData: (bytes) => requests.add(bytes),
       onDisconnect: () => requests.stop(),
       onDrain() {},
     });

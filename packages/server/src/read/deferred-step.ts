@@ -11,8 +11,8 @@ import type { Read, ReadProgress, ReadTurn } from "./read.ts";
 export class DeferredStep implements Read {
   readonly linearizable = false;
   arrivedAtMs = 0;
+  readonly call: Call;
   private hasWaited = false;
-  private readonly call: Call;
   private readonly step: () => void;
 
   constructor(call: Call, step: () => void) {
