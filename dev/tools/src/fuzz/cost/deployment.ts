@@ -88,8 +88,9 @@ export class Deployment {
     await read(isThorough ? THOROUGH_IDLE_TURNS : IDLE_TURNS);
 
     const mayHaveWritten = it.caller === "root" || it.caller === "restricted";
-    if (worst.longestTurnMs === Infinity || (mayHaveWritten && !(await isIntact(session, tokens))))
-      await this.stop();
+    // Queued work that outlasts its burst would be attributed to the following cases.
+    const isSpoiled = worst.longestTurnMs === Infinity || worst.cpuMs > 3 * BURST_CPU_MS_MAX;
+    if (isSpoiled || (mayHaveWritten && !(await isIntact(session, tokens)))) await this.stop();
     return { ...worst, requestBytes: burst.requestBytes, hasSucceeded: burst.hasSucceeded };
   }
 
