@@ -104,7 +104,7 @@ test("a lease's TTL is not reset when raft ignores a membership change", () => {
   assert.deepEqual(script.end(), []);
 });
 
-test("a deposed leader does not forward a revocation that was queued behind writes", () => {
+test("a deposed leader does not forward a revocation that was queued behind others", () => {
   const settings = {
     appendBytesMax: 1,
     leaseCheckpointIntervalMs: undefined,
@@ -113,10 +113,10 @@ test("a deposed leader does not forward a revocation that was queued behind writ
   };
   const script = new ScriptedCluster(3, { members: 3, settings });
   const { leader } = script;
+  for (let i = 1n; i <= 40n; i++) script.invoke(leader, { kind: "grant", id: LEASE + i, ttlSeconds: 5 });
   script.until(script.invoke(leader, { kind: "grant", id: LEASE, ttlSeconds: 5 }));
   script.pass(4500);
   leader.process.syncDelayMs = 200;
-  for (let i = 0; i < 40; i++) script.invoke(leader, { kind: "put", key: "k", value: `${i}` });
   script.pass(1200);
   leader.process.syncDelayMs = 0;
   leader.process.pause();
