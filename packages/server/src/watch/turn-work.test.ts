@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { WatchWorld } from "../testing/watch-world.ts";
 import { NO_END, ONE_KEY, WatchFlag } from "./watcher.ts";
+import { WatcherSet } from "./watcher-set.ts";
 
 /** Counts how often a property of the objects is read. */
 function countReads(objects: Iterable<object>, name: string): { count: number } {
@@ -77,4 +78,24 @@ test("a large value or previous value goes to only a few watchers in a turn", ()
   for (const write of [() => world.put("a", "x".repeat(400_000)), () => world.delete("a")])
     assert.ok(largestStep(world, () => world.hub.eventsSent, write) <= 21);
   assert.equal(world.hub.eventsSent, 128);
+});
+
+test("a large revision is not listed once for each range that watches it", (t) => {
+  const world = new WatchWorld({ limits: { liveChangesMax: 1, batchBytesMax: 100, turnBudgetRecords: 50 } });
+  const client = world.client();
+  const link = t.mock.method(WatcherSet.prototype, "link");
+  for (let i = 0; i < 10; i++) client.watch(`k${100 + 3 * i}`, `k${200 - 3 * i}`, { flags: WatchFlag.PREV_KV });
+  client.watch("k150");
+  const sets = link.mock.calls.map((call) => call.this).filter((set) => set instanceof WatcherSet);
+  let listedMax = 0;
+  // The keys are out of order, so that the events of a range are not adjacent.
+  world.apply(Array.from({ length: 100 }, (_, i) => ({ kind: "put", key: `k${100 + ((i * 37) % 100)}`, value: "" })));
+  world.delete("k", NO_END);
+  while (world.turn()) {
+    const listed = sets.reduce((sum, { events }) => sum + (events?.length ?? 0), 0);
+    listedMax = Math.max(listedMax, listed);
+  }
+  assert.ok(listedMax > 0 && listedMax <= 11 * 16 + 100, `${listedMax} events were listed`);
+  client.readSome();
+  client.assertComplete();
 });

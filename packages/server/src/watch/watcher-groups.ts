@@ -287,6 +287,8 @@ export class WatcherGroups {
   private sendToSet(group: WatcherGroup, watcherSet: WatcherSet, budget: number): number {
     const events = watcherSet.events!;
     let watcher = watcherSet.unsent ?? watcherSet.head;
+    if (watcher !== undefined)
+      budget -= Math.floor(group.batch.takeOverflow(watcherSet, watcher) / FILTERED_PER_RECORD);
     while (watcher !== undefined && budget > 0) {
       const { following }: Watcher = watcher;
       if (watcher.next < group.main) budget -= this.sendTo(group, watcher, events);

@@ -15,6 +15,9 @@ export class WatcherSet {
   prevKvCount = 0;
   /** Events that were read but not sent yet, in order. Undefined if there are none. */
   events: WatchEvent[] | undefined = undefined;
+  /** The part of the batch's overflow that contains the events after those. */
+  overflowLo = 0;
+  overflowHi = 0;
   /** Number of different revisions in `events`. */
   revisions = 0;
   /** Where the sending of `events` continues in the next slice. Undefined: at the head. */

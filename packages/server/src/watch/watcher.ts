@@ -96,6 +96,10 @@ export class Watcher {
     return WATCHER_BYTES + this.key.length + this.end.length;
   }
 
+  matches(key: string): boolean {
+    return this.end === ONE_KEY ? key === this.key : key >= this.key && key < this.end;
+  }
+
   has(flag: number): boolean {
     return (this.flags & flag) !== 0;
   }
