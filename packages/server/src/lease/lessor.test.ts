@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DeadlineHeap, keyBytes } from "@etcd-ts/base";
 import { ERRORS } from "@etcd-ts/proto";
-import type { LeaseRecord } from "./lease.ts";
+import type { Lease, LeaseRecord } from "./lease.ts";
 import { Lessor, type LessorOptions } from "./lessor.ts";
 
 class StoredLeases {
@@ -240,4 +240,39 @@ test("a demotion drops all deadlines without removing them one by one", (t) => {
   lessor.demote();
   lessor.invariants();
   assert.deepEqual([remove.mock.callCount(), lessor.nextExpiryMs()], [0, Number.POSITIVE_INFINITY]);
+});
+
+test("a new primary spreads leases in the order of their remaining TTLs without comparing them", (t) => {
+  const { lessor } = lessorWith();
+  const records = Array.from({ length: 5000 }, (_, i) => ({
+    id: BigInt(i + 1),
+    ttlSeconds: [4097, 10, 9_000_000_000, 9, 4095, 11][i % 6]!,
+    remainingTtlSeconds: i % 7 === 0 ? 3 : 0,
+  }));
+  for (const record of records) lessor.restore(record);
+  const push = t.mock.method(DeadlineHeap.prototype, "push");
+  lessor.promote(500.25, 1000);
+  lessor.invariants();
+
+  const leases: Lease[] = push.mock.calls.map((call) => call.arguments[1]);
+  const deadlines = new Map(leases.map(({ id, expiresAtMs }) => [id, expiresAtMs]));
+  const secondsOf = (record: LeaseRecord) => record.remainingTtlSeconds || record.ttlSeconds;
+  let earliestMs = 0;
+  for (const record of records.toSorted((a, b) => secondsOf(a) - secondsOf(b))) {
+    const deadlineMs = Math.max(1500.25 + secondsOf(record) * 1000, earliestMs);
+    assert.equal(deadlines.get(record.id), deadlineMs);
+    earliestMs = deadlineMs + 1000 / 750;
+  }
+
+  let reads = 0;
+  for (const lease of leases) {
+    let { expiresAtMs } = lease;
+    const get = () => {
+      reads++;
+      return expiresAtMs;
+    };
+    Object.defineProperty(lease, "expiresAtMs", { get, set: (next) => (expiresAtMs = next) });
+  }
+  lessor.promote(0, 0);
+  assert.ok(reads <= 3 * leases.length, `${reads} reads of deadlines`);
 });

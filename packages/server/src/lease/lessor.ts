@@ -34,6 +34,8 @@ const SPREAD_PER_SECOND = 750;
 /** How many leases are sorted or listed at a time. That takes less than a millisecond. */
 const SLICE_LEASES = 2000;
 
+const RADIX = 4096;
+
 const NO_KEYS: readonly string[] = [];
 
 /** Stores leases. */
@@ -224,9 +226,11 @@ export class Lessor {
     this.demote();
     this.primary = true;
     const leases = [...this.leases.values()];
-    for (const lease of leases) lease.expiresAtMs = nowMs + extendMs + remainingSecondsOf(lease) * 1000;
-    if (leases.length >= SPREAD_THRESHOLD) spreadDeadlines(leases);
-    for (const lease of leases) this.schedule(lease, lease.expiresAtMs);
+    const seconds = new Float64Array(leases.length);
+    for (let i = 0; i < leases.length; i++) seconds[i] = remainingSecondsOf(leases[i]!);
+    const gapMs = leases.length >= SPREAD_THRESHOLD ? 1000 / SPREAD_PER_SECOND : 0;
+    const deadlines = spreadDeadlines(seconds, nowMs + extendMs, gapMs);
+    for (let i = 0; i < leases.length; i++) this.schedule(leases[i]!, deadlines[i]!);
   }
 
   /** Called when this member does not lead. Removes all deadlines. */
@@ -349,12 +353,45 @@ export class Lessor {
   }
 }
 
-/** Moves deadlines later, never earlier, so that leases expire at no more than the allowed rate. */
-function spreadDeadlines(leases: Lease[]): void {
-  leases.sort((a, b) => a.expiresAtMs - b.expiresAtMs);
+/**
+ * The deadline for each of the remaining TTLs, counted from `startMs`. Deadlines move later, never
+ * earlier, until they are `gapMs` apart.
+ */
+function spreadDeadlines(seconds: Float64Array, startMs: number, gapMs: number): Float64Array {
+  const order = ascendingOrder(seconds);
+  const deadlines = new Float64Array(seconds.length);
   let earliestMs = 0;
-  for (const lease of leases) {
-    lease.expiresAtMs = Math.max(lease.expiresAtMs, earliestMs);
-    earliestMs = lease.expiresAtMs + 1000 / SPREAD_PER_SECOND;
+  for (let rank = 0; rank < order.length; rank++) {
+    const i = order[rank]!;
+    deadlines[i] = Math.max(startMs + seconds[i]! * 1000, earliestMs);
+    earliestMs = deadlines[i]! + gapMs;
   }
+  return deadlines;
+}
+
+/**
+ * The indexes of positive integers, smallest first, by a stable radix sort. Comparing hundreds of
+ * thousands of leases would make a new leader miss its heartbeats.
+ */
+function ascendingOrder(values: Float64Array): Uint32Array {
+  const { length } = values;
+  let order = new Uint32Array(length);
+  let largest = 0;
+  for (let i = 0; i < length; i++) {
+    order[i] = i;
+    largest = Math.max(largest, values[i]!);
+  }
+  const digits = new Uint16Array(length);
+  for (let unit = 1; unit <= largest; unit *= RADIX) {
+    const starts = new Uint32Array(RADIX + 1);
+    for (let i = 0; i < length; i++) {
+      digits[i] = (values[i]! / unit) & (RADIX - 1);
+      starts[digits[i]! + 1]!++;
+    }
+    for (let digit = 1; digit < RADIX; digit++) starts[digit]! += starts[digit - 1]!;
+    const next = new Uint32Array(length);
+    for (let rank = 0; rank < length; rank++) next[starts[digits[order[rank]!]!]!++] = order[rank]!;
+    order = next;
+  }
+  return order;
 }
