@@ -99,3 +99,16 @@ test("a large revision is not listed once for each range that watches it", (t) =
   client.readSome();
   client.assertComplete();
 });
+
+test("a progress tick notifies only a slice of a stream's watchers in a turn", () => {
+  const world = new WatchWorld({ progressIntervalMs: 100, limits: { turnBudgetRecords: 10 } });
+  const client = world.client();
+  for (let i = 0; i < 95; i++) client.watch("a", ONE_KEY, { flags: WatchFlag.PROGRESS });
+  client.readSome();
+  const responses = () => {
+    client.readSome();
+    return client.read.length;
+  };
+  assert.equal(largestStep(world, responses, () => world.turn(120)), 10);
+  for (const { bookmarks } of client.watches.values()) assert.equal(bookmarks, 1);
+});

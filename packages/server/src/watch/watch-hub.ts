@@ -98,6 +98,8 @@ export class WatchHub {
   private readonly timers = new DeadlineHeap<WatchStream>();
   /** Ended streams whose watchers are not removed yet. */
   private closing: WatchStream[] = [];
+  /** Streams whose progress timer has fired, with the watchers that were not visited yet. */
+  private readonly ticking = new Map<WatchStream, Iterator<Watcher>>();
   private nowMs = 0;
   private readonly streams = new Set<WatchStream>();
   private watchers = 0;
@@ -248,13 +250,14 @@ export class WatchHub {
     this.settleTimes();
     this.delivery.onTurn();
     this.tickTimers();
+    this.notifyTicking(this.limits.turnBudgetRecords);
     const left = this.takeOutClosed(this.limits.turnBudgetRecords);
     const isTimed = this.times.begin(this.delivery);
     const more = this.groups.run(left);
     if (isTimed) this.times.end(this.delivery);
     if (!this.groups.needsLog) this.eventLog.restart(this.groups.revision + 1);
     switchActivity(outer);
-    return more || this.closing.length > 0;
+    return more || this.closing.length > 0 || this.ticking.size > 0;
   }
 
   /** Must be called before the metrics are read. */
@@ -313,24 +316,39 @@ export class WatchHub {
       stream.hasTimer = !stream.closed && stream.progressCount > 0;
       if (!stream.hasTimer) continue;
       this.timers.push(stream.nextTickMs(this.nowMs), stream);
-      this.notifyProgress(stream);
+      if (!this.ticking.has(stream)) this.ticking.set(stream, stream.watchers.values());
+    }
+  }
+
+  /** Visits at most `budget` watchers. A stream that has more lets the others go first. */
+  private notifyTicking(budget: number): void {
+    for (const [stream, watchers] of this.ticking) {
+      this.ticking.delete(stream);
+      while (!stream.closed) {
+        if (budget-- <= 0) {
+          this.ticking.set(stream, watchers);
+          return;
+        }
+        const next = watchers.next();
+        if (next.done) break;
+        this.notifyProgress(next.value);
+      }
     }
   }
 
   /**
-   * Sends the current revision to the watchers that received no events since the last tick and are
-   * not behind.
+   * Sends the current revision if the watcher received no events since the last tick and is not
+   * behind.
    */
-  private notifyProgress(stream: WatchStream): void {
+  private notifyProgress(watcher: Watcher): void {
+    if (!watcher.has(WatchFlag.PROGRESS)) return;
     const { revision } = this.groups;
-    for (const watcher of stream.watchers.values()) {
-      if (!watcher.has(WatchFlag.PROGRESS)) continue;
-      const isDue =
-        watcher.has(WatchFlag.QUIET) && this.groups.isSynced(watcher) && !watcher.isFuture(revision);
-      watcher.flags |= WatchFlag.QUIET;
-      if (isDue && !stream.blocked)
-        this.times.progress(() => this.delivery.progress(stream, watcher.id, revision));
-    }
+    const { stream } = watcher;
+    const isDue =
+      watcher.has(WatchFlag.QUIET) && this.groups.isSynced(watcher) && !watcher.isFuture(revision);
+    watcher.flags |= WatchFlag.QUIET;
+    if (isDue && !stream.blocked)
+      this.times.progress(() => this.delivery.progress(stream, watcher.id, revision));
   }
 }
 
