@@ -22,6 +22,8 @@ export type HistoryStore = Pick<KeyValueStore, "compactRevision" | "removedRevis
 const RECORD_COST = 4;
 /** Adding an event to this many sets costs as much as reading it from the log. */
 const SETS_PER_EVENT = 8;
+/** An event is added to at most this many sets in one step. */
+const SETS_PER_STEP = 1024;
 
 export type HistoryBackend = Pick<Backend, "current">;
 
@@ -59,10 +61,13 @@ export class HistoryReader {
    */
   read(group: WatcherGroup, lastRevision: number, budget: number): number {
     if (!this.lookUpUnknown(group)) return budget;
-    const left =
-      group.main >= this.eventLog.completeFrom
-        ? this.readLog(group, lastRevision, budget)
-        : this.readRecords(group, budget);
+    let left: number;
+    if (group.unfinished !== undefined) {
+      const { event, after } = group.unfinished;
+      this.findSets(group, event.key, after);
+      left = budget - this.addToBatch(group, event);
+    } else if (group.main >= this.eventLog.completeFrom) left = this.readLog(group, lastRevision, budget);
+    else left = this.readRecords(group, budget);
     group.recordsOfTurn += budget - left;
     this.lookUpUnknown(group);
     return left;
@@ -100,6 +105,7 @@ export class HistoryReader {
         const event = events[group.sub]!;
         group.sub++;
         if (this.findSets(group, event.key)) budget -= this.addToBatch(group, event);
+        if (group.unfinished !== undefined) return budget;
       }
       group.main++;
       group.sub = 0;
@@ -126,7 +132,8 @@ export class HistoryReader {
         // The position is inside the revision until its end, even if no record of it was read yet.
         group.sub = sub + 1;
         budget -= this.onRecord(group, main, tombstone, bytes, start, end);
-        return true;
+        stopped = group.unfinished !== undefined;
+        return !stopped;
       });
     if (outcome === MISS) {
       group.waitsForPages = true;
@@ -163,9 +170,9 @@ export class HistoryReader {
    * Puts the sets that may need an event of this key into `found`. Returns false if there are
    * none.
    */
-  private findSets(group: WatcherGroup, key: string): boolean {
+  private findSets(group: WatcherGroup, key: string, after?: Watcher): boolean {
     this.found.length = 0;
-    group.index.find(key, this.found);
+    group.index.find(key, this.found, SETS_PER_STEP, after);
     return this.found.length > 0;
   }
 
@@ -173,6 +180,7 @@ export class HistoryReader {
   private addToBatch(group: WatcherGroup, event: WatchEvent): number {
     const { found } = this;
     group.batch.add(found, event);
+    group.unfinished = found.length < SETS_PER_STEP ? undefined : { event, after: found.at(-1)!.head! };
     const needsPrevKv = event.withPrevious === undefined && found.some(({ prevKvCount }) => prevKvCount > 0);
     if (needsPrevKv) group.unknown.push(event);
     return Math.floor(found.length / SETS_PER_EVENT);

@@ -46,9 +46,12 @@ export class IntervalTree {
     this.subject = undefined;
   }
 
-  /** Appends the set of every range that contains `key`, until `found` has `countMax` sets. */
-  stab(key: string, found: WatcherSet[], countMax: number): void {
-    if (this.root !== undefined) stabNode(this.root, key, found, countMax);
+  /**
+   * Appends the set of every range that contains `key`, in order, until `found` has `countMax`
+   * sets. With `after`, it begins after that watcher's range, which need not be in the tree.
+   */
+  stab(key: string, found: WatcherSet[], countMax: number, after?: Watcher): void {
+    if (this.root !== undefined) stabNode(this.root, key, found, countMax, after);
   }
 
   first(): Watcher | undefined {
@@ -93,11 +96,19 @@ export class IntervalTree {
   }
 }
 
-function stabNode(node: RangeNode, key: string, found: WatcherSet[], countMax: number): void {
-  if (node.left !== undefined && node.left.hiMax > key) stabNode(node.left, key, found, countMax);
+function stabNode(
+  node: RangeNode,
+  key: string,
+  found: WatcherSet[],
+  countMax: number,
+  after: Watcher | undefined,
+): void {
+  const isNew = after === undefined || compareRanges(after.key, after.end, node) < 0;
+  if (isNew && node.left !== undefined && node.left.hiMax > key)
+    stabNode(node.left, key, found, countMax, after);
   if (key < node.lo || found.length >= countMax) return;
-  if (key < node.hi) found.push(node);
-  if (node.right !== undefined && node.right.hiMax > key) stabNode(node.right, key, found, countMax);
+  if (isNew && key < node.hi) found.push(node);
+  if (node.right !== undefined && node.right.hiMax > key) stabNode(node.right, key, found, countMax, after);
 }
 
 function collectNode(node: RangeNode, found: WatcherSet[]): void {

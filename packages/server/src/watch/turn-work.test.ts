@@ -84,12 +84,15 @@ test("a large revision is not listed once for each range that watches it", (t) =
   const world = new WatchWorld({ limits: { liveChangesMax: 1, batchBytesMax: 100, turnBudgetRecords: 50 } });
   const client = world.client();
   const link = t.mock.method(WatcherSet.prototype, "link");
-  for (let i = 0; i < 10; i++) client.watch(`k${100 + 3 * i}`, `k${200 - 3 * i}`, { flags: WatchFlag.PREV_KV });
+  for (let i = 0; i < 10; i++)
+    client.watch(`k${100 + 3 * i}`, `k${200 - 3 * i}`, { flags: WatchFlag.PREV_KV });
   client.watch("k150");
   const sets = link.mock.calls.map((call) => call.this).filter((set) => set instanceof WatcherSet);
   let listedMax = 0;
   // The keys are out of order, so that the events of a range are not adjacent.
-  world.apply(Array.from({ length: 100 }, (_, i) => ({ kind: "put", key: `k${100 + ((i * 37) % 100)}`, value: "" })));
+  world.apply(
+    Array.from({ length: 100 }, (_, i) => ({ kind: "put", key: `k${100 + ((i * 37) % 100)}`, value: "" })),
+  );
   world.delete("k", NO_END);
   while (world.turn()) {
     const listed = sets.reduce((sum, { events }) => sum + (events?.length ?? 0), 0);
@@ -109,6 +112,34 @@ test("a progress tick notifies only a slice of a stream's watchers in a turn", (
     client.readSome();
     return client.read.length;
   };
-  assert.equal(largestStep(world, responses, () => world.turn(120)), 10);
+  assert.equal(
+    largestStep(world, responses, () => world.turn(120)),
+    10,
+  );
   for (const { bookmarks } of client.watches.values()) assert.equal(bookmarks, 1);
 });
+
+for (const liveChangesMax of [10, 0]) {
+  const source = liveChangesMax > 0 ? "the log" : "the database";
+  test(`an event from ${source} is matched with only a slice of its ranges in a turn`, (t) => {
+    const world = new WatchWorld({ limits: { turnBudgetRecords: 100, liveChangesMax } });
+    const client = world.client();
+    const link = t.mock.method(WatcherSet.prototype, "link");
+    client.watch("k");
+    for (let i = 0; i < 2500; i++) client.watch(`a${i % 50}`, `z${i}`);
+    const sets = link.mock.calls.map((call) => call.this).filter((set) => set instanceof WatcherSet);
+    const matched = () => sets.filter(({ events }) => events !== undefined).length;
+    assert.equal(
+      largestStep(world, matched, () => world.put("k")),
+      1024,
+    );
+
+    // The search continues although the range at which it paused is gone.
+    world.put("k");
+    world.turn();
+    for (const { events, head } of sets) if (events !== undefined) client.cancel(Number(head!.id));
+    world.settle();
+    client.readSome();
+    client.assertComplete();
+  });
+}

@@ -25,6 +25,11 @@ export class WatcherGroup {
   readonly batch: EventBatch;
   /** Events in the batch whose previous value must still be looked up. */
   unknown: WatchEvent[] = [];
+  /**
+   * The last event that was read, if it matches more sets than one slice could add it to, and a
+   * watcher of the last set that has it. The position stays inside its revision meanwhile.
+   */
+  unfinished: { readonly event: WatchEvent; readonly after: Watcher } | undefined = undefined;
   /** Whether the batch is being sent, in slices. Nothing is read meanwhile. */
   isSending = false;
   /** Whether pages are missing. Reading continues when some have arrived. */
@@ -60,6 +65,7 @@ export class WatcherGroup {
     this.main = Math.min(this.main, this.batch.firstRevision());
     this.batch.clear();
     this.unknown = [];
+    this.unfinished = undefined;
     this.isSending = false;
     this.waitsForPages = false;
     this.sub = 0;

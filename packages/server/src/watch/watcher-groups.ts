@@ -332,6 +332,7 @@ export class WatcherGroups {
     // A revision that was only partly read must not be sent.
     group.batch.clear();
     group.unknown = [];
+    group.unfinished = undefined;
     for (const watcher of watchers) {
       if (group.positionOf(watcher) < compactRevision) this.cancel(group, watcher, compactRevision);
     }

@@ -34,11 +34,14 @@ export class WatcherIndex {
     if (watcherSet.isEmpty) this.keys.delete(watcher.key);
   }
 
-  /** Appends the sets that match `key`, until `found` has `countMax`. */
-  find(key: string, found: WatcherSet[], countMax = Number.POSITIVE_INFINITY): void {
-    const watcherSet = this.keys.get(key);
+  /**
+   * Appends the sets that match `key`, until `found` has `countMax`, which is at least 2. `after`
+   * continues a search: it is a watcher of the last set that was found.
+   */
+  find(key: string, found: WatcherSet[], countMax = Number.POSITIVE_INFINITY, after?: Watcher): void {
+    const watcherSet = after === undefined ? this.keys.get(key) : undefined;
     if (watcherSet !== undefined) found.push(watcherSet);
-    this.ranges.stab(key, found, countMax);
+    this.ranges.stab(key, found, countMax, after);
   }
 
   /** Any of the watchers. */
