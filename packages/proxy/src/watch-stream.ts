@@ -33,6 +33,8 @@ const DUPLICATE_ID = "mvcc: duplicate watch ID provided on the WatchStream";
 /** Counted against a client's memory budget, with the copies of the request. */
 const WATCHER_BYTES = 4096;
 const BACKLOG_ENTRY_BYTES = 128;
+/** How many watchers of a stream resume in one turn, and how many are sent their progress. */
+const SLICE_WATCHERS = 256;
 
 interface ClientWatcher extends Watcher {
   id: bigint;
@@ -49,6 +51,9 @@ export class WatchStream implements StreamListener {
   private readonly suspended = new Set<ClientWatcher>();
   /** The watchers that a progress request still waits for. */
   private readonly awaitingProgress = new Set<ClientWatcher>();
+  /** The watchers that are still to be sent their own response to a progress request. */
+  private readonly owedProgress = new Set<ClientWatcher>();
+  private nextSlice: NodeJS.Immediate | undefined;
   /** Responses that wait while the call is blocked. */
   private readonly backlog: { readonly parts: readonly Uint8Array[]; readonly bytes: number }[] = [];
   private backlogBytes = 0;
@@ -83,6 +88,7 @@ export class WatchStream implements StreamListener {
     for (const watcher of [this.creating, ...this.watchers.values()]) watcher?.group?.remove(watcher);
     this.watchers.clear();
     this.suspended.clear();
+    this.owedProgress.clear();
   }
 
   onDrain(): void {
@@ -96,9 +102,21 @@ export class WatchStream implements StreamListener {
     this.backlog.splice(0, sent);
     if (this.isBlocked) return;
     this.counted = undefined;
-    this.groups.attach(callerOf(this.call), this.suspended);
-    this.suspended.clear();
-    if (this.creating === undefined) this.call.resume();
+    this.runSlice();
+    if (this.creating === undefined && !this.isBlocked) this.call.resume();
+  }
+
+  /** Does a part of the work that grows with the number of watchers. A drain continues it. */
+  private runSlice(): void {
+    if (this.isBlocked || this.nextSlice !== undefined) return;
+    if (this.suspended.size + this.owedProgress.size === 0) return;
+    this.nextSlice = setImmediate(() => {
+      this.nextSlice = undefined;
+      this.runSlice();
+    });
+    if (this.suspended.size > 0) this.groups.attach(callerOf(this.call), takeSlice(this.suspended));
+    for (const { id, nextRevision } of takeSlice(this.owedProgress))
+      this.send({ header: { ...this.header!, revision: nextRevision - 1 }, watchId: id });
   }
 
   private create(request: WatchCreateRequest, requestBytes: number): void {
@@ -116,6 +134,7 @@ export class WatchStream implements StreamListener {
       onCanceled: (response) => {
         // As on a member, the ID stays in use until the client cancels it.
         watcher.group?.remove(watcher);
+        this.owedProgress.delete(watcher);
         this.send({ ...response, watchId: watcher.id });
       },
       onError: (error) => this.fail(error),
@@ -203,14 +222,15 @@ export class WatchStream implements StreamListener {
     const watchers = [...this.watchers.values()];
     if (watchers.every(({ nextRevision }) => nextRevision === header.revision + 1))
       return this.send({ header, watchId: NO_WATCH_ID });
-    for (const { id, nextRevision } of watchers)
-      this.send({ header: { ...header, revision: nextRevision - 1 }, watchId: id });
+    for (const watcher of watchers) this.owedProgress.add(watcher);
+    this.runSlice();
   }
 
   private release(watcher: ClientWatcher): void {
     watcher.group?.remove(watcher);
     this.suspended.delete(watcher);
     this.awaitingProgress.delete(watcher);
+    this.owedProgress.delete(watcher);
     this.call.hold(-watcher.heldBytes);
   }
 
@@ -240,4 +260,14 @@ export class WatchStream implements StreamListener {
     failCall(this.call, error, { isStream: true });
     this.onCancel();
   }
+}
+
+/** Removes and returns the first watchers. */
+function takeSlice(watchers: Set<ClientWatcher>): ClientWatcher[] {
+  const slice: ClientWatcher[] = [];
+  for (const watcher of watchers) {
+    watchers.delete(watcher);
+    if (slice.push(watcher) === SLICE_WATCHERS) break;
+  }
+  return slice;
 }
