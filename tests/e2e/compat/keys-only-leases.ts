@@ -17,7 +17,8 @@ export function withoutKeysOnlyLeases(path: string, request: Uint8Array, respons
   if (response.length === 0) return response;
   if (path === range.path) {
     const decoded = range.response.decode(response);
-    if (clearRange(range.request.decode(request), decoded)) return Buffer.from(range.response.encode(decoded));
+    if (clearRange(range.request.decode(request), decoded))
+      return Buffer.from(range.response.encode(decoded));
   } else if (path === txn.path) {
     const decoded = txn.response.decode(response);
     if (clearTxn(txn.request.decode(request), decoded)) return Buffer.from(txn.response.encode(decoded));
@@ -36,8 +37,13 @@ function clearRange({ keysOnly, sortTarget }: RangeRequest, response: RangeRespo
 function clearTxn({ success, failure }: TxnRequest, { succeeded, responses }: TxnResponse): boolean {
   const changes = responses.map((response, i) => {
     const request = (succeeded ? success : failure)[i];
-    if (request?.case === "requestRange" && response.case === "responseRange") return clearRange(request.value, response.value);
-    return request?.case === "requestTxn" && response.case === "responseTxn" && clearTxn(request.value, response.value);
+    if (request?.case === "requestRange" && response.case === "responseRange")
+      return clearRange(request.value, response.value);
+    return (
+      request?.case === "requestTxn" &&
+      response.case === "responseTxn" &&
+      clearTxn(request.value, response.value)
+    );
   });
   return changes.includes(true);
 }
