@@ -323,6 +323,21 @@ describe("a certificate with the subject of its CA", () => {
     for (const certificate of [...invalid, authority.issue({ ...subject, usage: "client" })])
       assert.notEqual(await greetingOf(certificate), "welcome");
   });
+
+  it("cannot vouch for another certificate on the second connection", async () => {
+    const impostor = new TestAuthority("the authority", authority);
+    const key = Reflect.get(impostor, "key").export({ type: "pkcs8", format: "pem" });
+    const issued = impostor.issue({ commonNames: ["member"], names: ["127.0.0.1"], usage: "server" });
+    const server = createTlsServer({ cert: impostor.cert, key }, (socket) =>
+      socket.on("error", () => {}).end("welcome"),
+    );
+    server.once("connection", () =>
+      server.setSecureContext({ ...issued, cert: issued.cert.replace(impostor.cert, "") }),
+    );
+    closers.push(() => server.close());
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    assert.match(await dialedGreeting((server.address() as AddressInfo).port, {}), /certificate changed/);
+  });
 });
 
 it("every list in a CRL file applies, also to a negative serial number", async () => {

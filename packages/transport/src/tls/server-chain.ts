@@ -55,6 +55,14 @@ function maybePin(certificate: Buffer, options: ConnectionOptions): ConnectionOp
     .join("\n");
   const anchors = (trusted.match(CERTIFICATE) ?? []).map((pem) => new X509Certificate(pem));
   if (!isIssuedByAnchor(leaf, anchors, "server")) return undefined;
-  const { secureContext: _, ...rest } = options;
-  return { ...rest, ca: leaf.toString() };
+  const { secureContext: _, checkServerIdentity: checkName = checkServerIdentity, ...rest } = options;
+  return {
+    ...rest,
+    ca: leaf.toString(),
+    // As a trust anchor it could otherwise issue certificates for any name.
+    checkServerIdentity: (host, presented) =>
+      presented.raw.equals(certificate)
+        ? checkName(host, presented)
+        : new Error("tls: the server's certificate changed between two connections"),
+  };
 }
