@@ -166,7 +166,7 @@ export const LOG_BYTES_RETAINED: Limit = {
   unit: "bytes",
   reason: "Limits on the number of entries do not bound the memory for large values.",
   whenFull:
-    "The member takes a snapshot and drops older entries. It keeps up to twice as much for a follower that is catching up.",
+    "The member takes a snapshot and drops older entries. It keeps up to twice as much for a follower that is catching up, and everything after a snapshot in transfer.",
 };
 
 export const BYTES_UNCOMMITTED: Limit = {

@@ -88,7 +88,7 @@ test("large applied entries are released early, but only without followers", (t)
   assert.equal(trimmedTo(50_000, false), ENTRIES + 1 - 10);
 });
 
-test("the log is trimmed by size, and keeps at most twice as much for a snapshot transfer", (t) => {
+test("the log is trimmed by size, but keeps all entries after a snapshot in transfer", (t) => {
   const keptEntries = (neededIndex: number) => {
     const logger = new MemberLogger(NO_LOG, 1n, 1n);
     const { mock } = t.mock.method(logger, "logTrimmed");
@@ -98,7 +98,7 @@ test("the log is trimmed by size, and keeps at most twice as much for a snapshot
     driver.trimLog(ENTRIES + 1, neededIndex, false, () => VOTERS);
     return ENTRIES + 1 - mock.calls[0]!.arguments[0];
   };
-  assert.deepEqual([Number.POSITIVE_INFINITY, ENTRIES - 4, 1].map(keptEntries), [3, 5, 6]);
+  assert.deepEqual([Number.POSITIVE_INFINITY, ENTRIES - 4, ENTRIES - 49].map(keptEntries), [3, 5, 50]);
 });
 
 test("a late local snapshot is not recorded after a newer one from the leader", () => {

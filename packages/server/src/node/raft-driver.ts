@@ -385,14 +385,18 @@ export class RaftDriver {
     return target - firstIndex < step ? 0 : target;
   }
 
-  /** The same for too many bytes. A follower that is catching up may cost twice the limit. */
+  /**
+   * The same for too many bytes. A follower that is catching up may cost twice the limit. The
+   * entries after a snapshot in transfer always stay: without them its receiver would need another
+   * snapshot, and never catch up under load.
+   */
   private excessBySize(neededIndex: number): number {
     const { logBytesMax } = this;
     if (this.bytesSinceMeasured < MEASURE_SHARE * logBytesMax) return 0;
     this.bytesSinceMeasured = 0;
     const { applied } = this.node.raft.log;
-    const unneeded = Math.min(this.indexBeyond(logBytesMax, applied), neededIndex, this.followedIndex());
-    return Math.max(unneeded, this.indexBeyond(2 * logBytesMax, applied));
+    const unneeded = Math.min(this.indexBeyond(logBytesMax, applied), this.followedIndex());
+    return Math.min(Math.max(unneeded, this.indexBeyond(2 * logBytesMax, applied)), neededIndex);
   }
 
   /** Counts back from `lastIndex` to the first entry that exceeds `bytes`. 0 if all entries fit. */
