@@ -17,6 +17,8 @@ import {
 } from "@etcd-ts/proto";
 import type { Logger as RaftLogger } from "@etcd-ts/raft";
 import { settleWithError } from "../apply/settle.ts";
+import { rejectionOf } from "../auth/permission-check.ts";
+import { requiredPermissions } from "../auth/required-permissions.ts";
 import { ENTRIES_BEHIND, WRITE_BYTES_WAITING, WRITES_WAITING } from "../limits.ts";
 import { checkVoterChange } from "../membership/reconfiguration-rules.ts";
 import type { ServerMetrics } from "../metrics/server-metrics.ts";
@@ -176,13 +178,28 @@ export class WritePath {
     this.proposeNext();
   }
 
-  /** Fails queued proposals that were cancelled, or that belong to a leadership that has ended. */
+  /**
+   * Fails queued proposals that were cancelled, are denied now, or belong to an ended leadership.
+   */
   private dropObsolete(): void {
     const { isLeader, term } = this.context.raft;
     const isObsolete = ({ gone, leaderTerm }: Proposal) =>
       gone === true || (leaderTerm !== undefined && !(isLeader && leaderTerm === term));
     for (const proposal of this.queue.takeWhere(isObsolete))
       this.giveUp(proposal, proposal.gone ? ERRORS.contextCanceled : ERRORS.notLeader);
+    if (!this.context.state.auth.enabled) return;
+    for (const proposal of this.queue.takeWhere((queued) => this.denialOf(queued) !== undefined))
+      settleWithError(proposal, this.denialOf(proposal)!);
+  }
+
+  /**
+   * Repeats the check that was made on arrival. A revocation from another connection can overtake a
+   * queued request, and no member checks a compaction, an alarm or a lease grant at apply.
+   */
+  private denialOf({ client, field, username = "", authRevision = 0 }: Proposal): Status | undefined {
+    const need = requiredPermissions(field).beforeProposing;
+    if (client === undefined || need === "nothing") return undefined;
+    return rejectionOf(this.context.state.auth, { user: username, authRevision }, need);
   }
 
   /** Proposes the next change of the membership if it is due. */

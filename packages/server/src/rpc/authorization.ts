@@ -232,7 +232,9 @@ class CheckedRead implements Read {
     return this.read.neededBytes;
   }
 
+  /** The read starts again later, when the token may have expired or the permissions changed. */
   setAside(): void {
+    if (!this.isPartlySent) this.identity = undefined;
     this.read.setAside?.();
   }
 

@@ -150,6 +150,21 @@ test("a user's denied writes stay out of the log", () => {
   assert.equal(lone.member.status.committedIndex, committedIndex);
 });
 
+test("a queued compaction is denied if the revocation of its caller's role has overtaken it", () => {
+  const root = logIn("root");
+  call(auth.userGrantRole, { user: "ann", role: "root" }, root);
+  call(kv.put, { key }, root);
+  const ann = logIn("ann");
+  lone.isStalled = true;
+  for (let i = 0; i < 20; i++) call(kv.put, { key, value: new Uint8Array(1_000_000) }, ann);
+  const compaction = call(kv.compact, { revision: 2 }, ann);
+  const revocation = call(auth.userRevokeRole, { name: "ann", role: "root" }, root);
+  lone.isStalled = false;
+  lone.settle();
+  assert.equal(revocation.error, "");
+  assert.equal(compaction.error, ERRORS.permissionDenied.message);
+});
+
 test("an anonymous txn without keys succeeds, and stays out of the log", () => {
   const { committedIndex } = lone.member.status;
   const { error, messages } = call(
