@@ -3,6 +3,7 @@
  * clients take turns with their steps, and a turn that is already long starts no further one.
  */
 
+import { Code, errorMessage } from "@etcd-ts/base";
 import type { Call } from "@etcd-ts/grpc";
 import type { Status } from "@etcd-ts/proto";
 import type { Read, ReadProgress, ReadTurn } from "./read.ts";
@@ -33,7 +34,12 @@ export class DeferredStep implements Read {
       this.hasWaited = true;
       return "more";
     }
-    turn.time(this.step);
+    try {
+      turn.time(this.step);
+    } catch (error) {
+      // As in a handler that its transport runs, a bug fails the call and not the member.
+      this.call.fail(Code.Internal, errorMessage(error));
+    }
     return "done";
   }
 
