@@ -13,7 +13,7 @@ export class LeaseCheckpoints {
   private readonly leases: ClientIdMap<Lease>;
   /** Infinity: the feature gate `LeaseCheckpoint` is off. */
   private readonly intervalMs: number;
-  private readonly due = new DeadlineHeap<Lease>();
+  private due = new DeadlineHeap<Lease>();
   /** Counts the calls that took checkpoints. */
   private taken = 0;
 
@@ -32,6 +32,11 @@ export class LeaseCheckpoints {
   unschedule(lease: Lease): void {
     if (lease.checkpointing !== undefined) this.due.remove(lease.checkpointing);
     lease.checkpointing = undefined;
+  }
+
+  /** Forgets all times at once. The caller must reset `checkpointing` of every lease. */
+  clear(): void {
+    this.due = new DeadlineHeap();
   }
 
   /** When {@link takeDue} can next return a lease. Infinity if never. */

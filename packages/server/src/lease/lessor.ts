@@ -239,8 +239,10 @@ export class Lessor {
     this.primary = false;
     // Removing each deadline would reorder the heap as many times, in one turn.
     this.expiries = new DeadlineHeap();
+    this.checkpoints.clear();
     for (const lease of this.leases.values()) {
       lease.expiry = undefined;
+      lease.checkpointing = undefined;
       this.unschedule(lease);
     }
     const waiting = [...this.removalWaiters.values()].flat();

@@ -22,6 +22,8 @@ const QUANTUM = 32 * 1024;
 class Lane {
   readonly client: object | undefined;
   waiting: Proposal[] = [];
+  /** How many of `waiting` are in the append that is being filled. Shifting each would be O(n). */
+  selected = 0;
   /** Of the waiting writes. */
   weight = 0;
   weightInFlight = 0;
@@ -109,13 +111,17 @@ export class WriteQueue {
     while (this.own.weight > 0 && selection.bytes < bytesMax / 2) this.select(this.own, selection);
     if (this.mayHaveLight) this.selectLight(selection, selection.bytes + bytesMax / 2);
     const weight = this.selectByDeficit(selection, Math.max(bytesMax, selection.bytes + 1));
+    for (const lane of selection.lanes.keys()) {
+      lane.waiting.splice(0, lane.selected);
+      lane.selected = 0;
+    }
     return this.begin(selection.proposals, nowMs, weight, selection.lanes);
   }
 
   private selectLight(selection: Selection, bytesMax: number): void {
     for (const lane of [...this.lanes.values()]) {
       const before = selection.proposals.length;
-      while (lane.weight > 0 && lane.weightInFlight + weightOf(lane.waiting[0]!) <= QUANTUM)
+      while (lane.weight > 0 && lane.weightInFlight + weightOf(lane.waiting[lane.selected]!) <= QUANTUM)
         this.select(lane, selection);
       if (selection.proposals.length > before) this.moveToEnd(lane);
       if (selection.bytes >= bytesMax) return;
@@ -133,7 +139,7 @@ export class WriteQueue {
         if (!hasRoom()) return weight;
         if (lane.weight === 0) continue;
         lane.deficit += QUANTUM;
-        while (lane.weight > 0 && weightOf(lane.waiting[0]!) <= lane.deficit) {
+        while (lane.weight > 0 && weightOf(lane.waiting[lane.selected]!) <= lane.deficit) {
           const selected = this.select(lane, selection);
           lane.deficit -= selected;
           weight += selected;
@@ -147,7 +153,7 @@ export class WriteQueue {
 
   /** Moves the lane's first write into the append. Returns its weight. */
   private select(lane: Lane, selection: Selection): number {
-    const proposal = lane.waiting.shift()!;
+    const proposal = lane.waiting[lane.selected++]!;
     const weight = weightOf(proposal);
     this.onRemoved(lane, proposal);
     lane.weightInFlight += weight;
