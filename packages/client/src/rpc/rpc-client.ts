@@ -285,14 +285,18 @@ export class RpcClient {
           if (isMemberFault(error)) this.pool.leave(endpoint);
           if (isLate || isMidStream) throw error;
           attempt++;
-          const isOutdated = error.reason === "authOldRevision" && attempt < ATTEMPTS_MAX;
+          // A token that the caller passes is never replaced, so repeating the call cannot help.
+          const isOutdated =
+            error.reason === "authOldRevision" &&
+            attempt < ATTEMPTS_MAX &&
+            options.metadata?.token === undefined;
           if (error.row?.retry === "reauthenticate" && hasCredentials && (mayLogIn || isOutdated)) {
             mayLogIn &&= isOutdated;
             mustLogIn = token === this.token; // otherwise another call has logged in meanwhile
             continue;
           }
           // Without a token, the member derives the identity anew from the client's certificate.
-          const isRenewed = isOutdated && (options.metadata?.token ?? token) === undefined;
+          const isRenewed = isOutdated && token === undefined;
           if (!isRenewed && !this.mayRetry(method, exchange, error, attempt, isPinned)) throw error;
           mustPause = attempt % (Math.floor(this.pool.endpoints.length / 2) + 1) === 0;
         }
