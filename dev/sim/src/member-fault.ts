@@ -20,8 +20,18 @@ export function plantInMember(bug: PlantedBug | undefined, member: Member): void
       const { state } = member.core;
       state.persistence.whenCommitted = (_index, then) => then();
       Object.defineProperty(state, "committed", { get: () => contentsOf(state), set: () => {} });
-      return;
+      const { begin } = state.snapshots;
+      state.snapshots.begin = (index, save) => {
+        const { backend } = state;
+        // The snapshot is saved at once, and must get past its assertion.
+        Reflect.set(state, "backend", { committedIndex: index });
+        begin.call(state.snapshots, index, save);
+        Reflect.set(state, "backend", backend);
+      };
+      return omitCommitAssertion(member);
     }
+    case "batch-inside-entry":
+      return omitCommitAssertion(member);
     case "renewal-ignored": {
       const { renew } = lessor;
       lessor.renew = (id, nowMs) => {
@@ -162,4 +172,13 @@ function changeTransactions({ store }: Member, change: (request: TxnRequest) => 
 function withoutRevision(operation: RequestOp): RequestOp {
   if (operation.case !== "requestRange") return operation;
   return { ...operation, value: { ...operation.value, revision: 0 } };
+}
+
+/** The assertion would stop the member before a checker can show that it finds the bug too. */
+function omitCommitAssertion({ core: { state } }: Member): void {
+  state.onCommitted = (report) => {
+    state.backend.onCommitted(report);
+    Reflect.set(state, "committed", Reflect.get(state, "committing"));
+    state.persistence.onCommitted();
+  };
 }
