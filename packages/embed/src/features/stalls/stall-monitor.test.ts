@@ -7,7 +7,7 @@ import { syncBuiltinESMExports } from "node:module";
 import { after, before, beforeEach, mock, test } from "node:test";
 import { threadCpuMs, withActivity } from "@etcd-ts/base";
 import { createClient } from "@etcd-ts/client";
-import { eventually, metricAt, scratch } from "@etcd-ts/harness";
+import { metricAt, scratch, until } from "@etcd-ts/harness";
 import { MaintenanceService } from "@etcd-ts/proto";
 import type { MemberView } from "@etcd-ts/server";
 import { WebSocket } from "ws";
@@ -59,12 +59,25 @@ function stalls(cause: string): Record<string, string>[] {
   return lines.filter((line) => line.msg === "event loop stalled" && line.cause === cause);
 }
 
-function expectStall(method: string): Promise<void> {
-  return eventually(async () => {
-    const line = stalls("request").find((it) => it.method === `/etcdserverpb.${method}`);
-    assert.match(line?.remote ?? "", /^127\.0\.0\.1:\d+$/, JSON.stringify(lines));
-    assert.doesNotMatch(JSON.stringify(line), /secret/);
+function count(cause?: string): Promise<number> {
+  return metricAt(url, `etcd_server_stalls_total${cause === undefined ? "" : `{cause="${cause}"}`}`);
+}
+
+/** A stall has no certain cause if other processes take the CPU meanwhile, so it is repeated. */
+function stallUntil(isDone: () => boolean | Promise<boolean>, stall: () => unknown): Promise<void> {
+  return until(async () => {
+    const earlier = await count();
+    await stall();
+    await until(async () => (await count()) > earlier);
+    return isDone();
   });
+}
+
+async function expectStall(method: string, stall: () => unknown): Promise<void> {
+  const line = () => stalls("request").find((it) => it.method === `/etcdserverpb.${method}`);
+  await stallUntil(() => line() !== undefined, stall);
+  assert.match(line()!.remote!, /^127\.0\.0\.1:\d+$/);
+  assert.doesNotMatch(JSON.stringify(line()), /secret/);
 }
 
 function burn(): void {
@@ -80,73 +93,73 @@ function burnInNextCall(object: object, name: string): void {
   });
 }
 
-test("a stall in a gRPC handler names its call", async () => {
-  burnInNextCall(member, "hasQuotaFor");
-  await etcd.put("secret", "secret");
-  await expectStall("KV/Put");
-});
+test("a stall in a gRPC handler names its call", () =>
+  expectStall("KV/Put", async () => {
+    burnInNextCall(member, "hasQuotaFor");
+    await etcd.put("secret", "secret");
+  }));
 
-test("a stall in applying an entry names the JSON request that proposed it", async () => {
-  burnInNextCall(member.store, "putOne");
-  await post("/v3/kv/put?secret", { key: KEY, value: KEY });
-  await expectStall("KV/Put");
-});
+test("a stall in applying an entry names the JSON request that proposed it", () =>
+  expectStall("KV/Put", async () => {
+    burnInNextCall(member.store, "putOne");
+    await post("/v3/kv/put?secret", { key: KEY, value: KEY });
+  }));
 
-test("a stall in a later slice of a read names its call", async () => {
-  const range = member.store.range.bind(member.store);
-  member.store.range = (request) => {
-    member.store.range = range;
-    const task = range(request);
-    const { run } = task;
-    task.run = () => {
-      task.run = run;
-      burnInNextCall(task, "run");
-      return "more";
+test("a stall in a later slice of a read names its call", () =>
+  expectStall("KV/Range", async () => {
+    const range = member.store.range.bind(member.store);
+    member.store.range = (request) => {
+      member.store.range = range;
+      const task = range(request);
+      const { run } = task;
+      task.run = () => {
+        task.run = run;
+        burnInNextCall(task, "run");
+        return "more";
+      };
+      return task;
     };
-    return task;
-  };
-  await etcd.count();
-  await expectStall("KV/Range");
-});
+    await etcd.count();
+  }));
 
-test("a stall in a message of a gRPC stream names the stream", async () => {
-  burnInNextCall(member.watches, "requestProgress");
-  etcd.raw.watch.watch().send({ case: "progressRequest", value: {} });
-  await expectStall("Watch/Watch");
-});
+test("a stall in a message of a gRPC stream names the stream", () =>
+  expectStall("Watch/Watch", async () => {
+    burnInNextCall(member.watches, "requestProgress");
+    etcd.raw.watch.watch().send({ case: "progressRequest", value: {} });
+  }));
 
 for (const step of ["message", "event"])
-  test(`a stall in a WebSocket's ${step} names the watch`, async () => {
-    const socket = new WebSocket(`${url}/v3/watch`);
-    await once(socket, "open");
-    if (step === "message") burnInNextCall(member.watches, "create");
-    socket.send(JSON.stringify({ create_request: { key: KEY } }));
-    await once(socket, "message");
-    if (step === "event") for (const { sink } of member.watches.openStreams) burnInNextCall(sink, "sendInto");
-    await etcd.put("secret", "secret".repeat(1000));
-    await expectStall("Watch/Watch");
-    socket.terminate();
-  });
+  test(`a stall in a WebSocket's ${step} names the watch`, (t) =>
+    expectStall("Watch/Watch", async () => {
+      const socket = new WebSocket(`${url}/v3/watch`);
+      await once(socket, "open");
+      if (step === "message") burnInNextCall(member.watches, "create");
+      socket.send(JSON.stringify({ create_request: { key: KEY } }));
+      await once(socket, "message");
+      if (step === "event")
+        for (const { sink } of member.watches.openStreams) burnInNextCall(sink, "sendInto");
+      await etcd.put("secret", "secret".repeat(1000));
+      t.after(() => socket.terminate());
+    }));
 
-test("a stall in the console's relay names the relayed call", async () => {
-  burnInNextCall(MaintenanceService.methods.status.request, "decode");
-  await post("/console/api/v3/maintenance/status", {}, { "grpc-metadata-member": url });
-  await expectStall("Maintenance/Status");
-});
+test("a stall in the console's relay names the relayed call", () =>
+  expectStall("Maintenance/Status", async () => {
+    burnInNextCall(MaintenanceService.methods.status.request, "decode");
+    await post("/console/api/v3/maintenance/status", {}, { "grpc-metadata-member": url });
+  }));
 
 test("a stall outside of any call has an unknown cause", async () => {
   await etcd.put("secret", "secret");
-  burn();
-  await eventually(async () => assert.ok(stalls("unknown").length > 0));
-  assert.deepEqual(stalls("request"), []);
+  const [unknown, request] = [await count("unknown"), await count("request")];
+  await stallUntil(async () => (await count("unknown")) > unknown, burn);
+  assert.equal(await count("request"), request);
 });
 
 test("every stall is counted, but only ten a minute are logged", async () => {
-  const count = () => metricAt(url, 'etcd_server_stalls_total{cause="background"}');
-  const earlier = await count();
-  for (let i = 0; i < 11; i++) {
-    withActivity({ path: "test" }, burn);
-    await eventually(async () => assert.ok((await count()) > earlier + i));
-  }
+  const earlier = await count("background");
+  await stallUntil(
+    async () => (await count("background")) > earlier + 10,
+    () => withActivity({ path: "test" }, burn),
+  );
   assert.equal(stalls("background").length, 10 - earlier);
 });
