@@ -53,7 +53,7 @@ export class ByteBudget {
 
   /** Called by accounts when the budget is full. */
   relieve(): void {
-    const chosen = this.highestScoring(0);
+    const chosen = this.highestScoring(() => true);
     if (chosen === undefined) return;
     const bytes = this.heldBytes - this.bytesMax + SHED_SHARE * this.bytesMax;
     const failed = chosen.shed?.(bytes, "any") ?? 0;
@@ -61,18 +61,30 @@ export class ByteBudget {
     if (failed === 0) chosen.cutOff();
   }
 
-  /** Drops about `bytes` of the responses that one client has left unread for longest. */
-  dropUnread(bytes: number): void {
-    const chosen = this.highestScoring(UNREAD_BYTES_MIN);
-    if (chosen === undefined) return;
-    this.cutOffs += chosen.shed?.(bytes, "unread") ?? 1;
-    if (chosen.shed === undefined) chosen.cutOff();
+  /** Sets how much each client must read from now on, given what it has left unread. */
+  expectReading(dueBytes: (unreadBytes: number) => number): void {
+    for (const account of this.accounts) account.dueBytes = dueBytes(account.unreadBytes);
   }
 
-  private highestScoring(unreadBytesMin: number): ByteAccount | undefined {
+  /**
+   * Drops about `bytes` of the unread responses of one client that has read less than
+   * `expectReading` asked for. Returns false if there is no such client.
+   */
+  dropUnread(bytes: number): boolean {
+    const chosen = this.highestScoring((it) => it.dueBytes > 0 && it.unreadBytes >= UNREAD_BYTES_MIN);
+    if (chosen === undefined) return false;
+    const failed = chosen.shed?.(bytes, "unread") ?? 1;
+    this.cutOffs += failed;
+    if (chosen.shed === undefined) chosen.cutOff();
+    // None of its calls is to blame, so the next client is chosen.
+    if (failed === 0) chosen.dueBytes = 0;
+    return true;
+  }
+
+  private highestScoring(isCandidate: (account: ByteAccount) => boolean): ByteAccount | undefined {
     let chosen: ByteAccount | undefined;
     for (const account of this.accounts) {
-      if (account.unreadBytes < unreadBytesMin) continue;
+      if (!isCandidate(account)) continue;
       if (chosen === undefined || account.score > chosen.score) chosen = account;
     }
     return chosen;
@@ -88,6 +100,8 @@ export class ByteBudget {
 export class ByteAccount {
   heldBytes = 0;
   unreadBytes = 0;
+  /** What the client has yet to read of the amount that `expectReading` asked for. */
+  dueBytes = 0;
   readonly shed: ShedCalls | undefined;
   /** A closed account counts nothing, so late releases are harmless. */
   closed = false;
@@ -120,6 +134,12 @@ export class ByteAccount {
     if (this.closed) return;
     this.budget.unreadBytes += bytes - this.unreadBytes;
     this.unreadBytes = bytes;
+    if (bytes < this.dueBytes) this.dueBytes = bytes;
+  }
+
+  /** Counts output that has left. `setUnread` does not show it if a stream refills its queue. */
+  countRead(bytes: number): void {
+    this.dueBytes = Math.max(0, this.dueBytes - bytes);
   }
 
   /**

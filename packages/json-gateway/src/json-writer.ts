@@ -156,6 +156,7 @@ export class JsonWriter {
     if (printer.isDone) this.waiting.shift();
     const { chunk } = this;
     this.chunk = "";
+    this.target.account.countRead(chunk.length);
     this.awaitsClient = !this.target.write(chunk, printer.isDone);
   }
 }

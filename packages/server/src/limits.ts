@@ -128,18 +128,19 @@ export const READ_TIME_PER_TURN: Limit = {
 export const READ_BYTES_NEVER_WAITING: Limit = {
   name: "data that a range or a read-only txn collects without waiting for memory",
   value: 256 * KIB,
-  valueText: "a quarter of the free memory of all connections, and at least 256 KiB",
+  valueText:
+    "a quarter of the free memory of all connections, and at least 256 KiB; about 2 MB if that completes the read",
   unit: "bytes",
   reason: "Many large responses at once would not fit.",
   whenFull: "One such read continues. The others wait, and then begin again; connections take turns.",
 };
 
 export const READ_PAUSE: Limit = {
-  name: "time that a large read waits for other clients to read their responses",
+  name: "time in which a client must read a tenth of its unread responses, or 3 MiB, while a large read waits for memory",
   value: 3000,
   unit: "ms",
   reason: "A client that does not read would block all large reads.",
-  whenFull: "The calls with the largest and oldest unread responses fail with Unavailable.",
+  whenFull: "Its calls with the largest unread responses fail with Unavailable.",
 };
 
 export const ENTRIES_BEHIND: Limit = {

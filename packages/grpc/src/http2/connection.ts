@@ -248,7 +248,7 @@ export abstract class Http2Connection<Head extends object = object> implements F
     let count = 0;
     for (const { stream } of candidates) {
       if (this.ended || (count > 0 && memory.bytes <= targetBytes)) break;
-      stream.shed();
+      if (!stream.shed()) memory.account.cutOff();
       count++;
     }
     memory.account.setUnread(outgoing.queuedBytes);

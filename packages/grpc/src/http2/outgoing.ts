@@ -201,6 +201,7 @@ export class Outgoing {
     const position = this.writer.dataHeader(stream.id, count, false);
     queue.moveTo(this.writer.out.bytes, position, count);
     this.memory.release(stream, heldBytes - queue.heldBytes);
+    this.memory.account.countRead(count);
     this.queuedBytes -= count;
     this.window -= count;
     stream.sendCredit -= count;
@@ -247,6 +248,8 @@ export class SendQueue {
   length = 0;
   /** Memory of the segments, including the part of the first that was already sent. */
   heldBytes = 0;
+  /** Some bytes have left, so the peer may have received a part of a message. */
+  isPartlySent = false;
   private segments: Buffer[] = [];
   /** Index of the first segment, and how much of it was sent. */
   private first = 0;
@@ -263,6 +266,7 @@ export class SendQueue {
   moveTo(target: Buffer, position: number, count: number): void {
     assert(count <= this.length, "a queue gives no more than it has");
     this.length -= count;
+    this.isPartlySent = true;
     while (count > 0) {
       const segment = this.segments[this.first]!;
       const taken = Math.min(count, segment.length - this.offset);

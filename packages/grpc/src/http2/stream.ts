@@ -41,7 +41,7 @@ export interface StreamConnection {
   spend(units: number): void;
   block(stream: Http2Stream): void;
   onStreamEnded(stream: Http2Stream): void;
-  cutStream(stream: Http2Stream): void;
+  cutStream(stream: Http2Stream, code?: ErrorCode): void;
   resetStream(stream: Http2Stream, code: ErrorCode): void;
   reportUnexpected(error: unknown): void;
 }
@@ -89,9 +89,13 @@ export abstract class Http2Stream implements SendingStream, WheelEntry {
     return 0;
   }
 
-  /** Ends the stream because the memory budget is full. The connection stays open. */
-  shed(): void {
+  /**
+   * Ends the stream because the memory budget is full. Returns false if the connection must be
+   * closed instead.
+   */
+  shed(): boolean {
     this.connection.resetStream(this, ErrorCode.ENHANCE_YOUR_CALM);
+    return true;
   }
 
   /** Receives DATA without its padding. */

@@ -170,18 +170,53 @@ describe("the budget of the process", () => {
     assert.ok(budget.heldBytes < 100_000, String(budget.heldBytes));
   });
 
-  it("an unread response fails with Unavailable, and the connection's other calls continue", () => {
+  /** Returns the frames that end a call or the connection, and whether the other calls continue. */
+  function shedResponse(windowBytes: number, isRepeatable: boolean) {
     const budget = new ByteBudget(1_000_000);
     const { client, unary, streams } = new Service({ budget });
+    client.send(settings([Setting.INITIAL_WINDOW_SIZE, windowBytes]));
     client.openStream(STREAM);
     for (let i = 0; i < 3; i++) client.call(LATER, "");
+    unary[0]!.isRepeatable = isRepeatable;
     unary[0]!.respond(Buffer.alloc(700_000));
     unary[1]!.hold(400_000);
-    const frames = [...client.read(), ...client.read()].filter((text) => /grpc-status|GOAWAY/.test(text));
-    assert.equal(frames.length, 1);
-    assert.match(frames[0]!, /^HEADERS 3 .*grpc-status.14/);
-    assert.deepEqual([streams[0]!.finished, unary[1]!.finished, unary[2]!.finished], [false, false, false]);
+    const frames = [...client.read(), ...client.read()].filter((text) => /grpc-status|GOAWAY|RST/.test(text));
     client.connection.invariants();
+    assert.equal(frames.length, 1);
+    return {
+      end: frames[0]!,
+      othersContinue: [streams[0]!, unary[1]!, unary[2]!].every((it) => !it.finished),
+    };
+  }
+
+  it("an unsent response fails with Unavailable, and the connection's other calls continue", () => {
+    const { end, othersContinue } = shedResponse(0, false);
+    assert.match(end, /^HEADERS 3 .*grpc-status.14/);
+    assert.ok(othersContinue);
+  });
+
+  it("a partly sent response is refused if the call is repeatable, and other calls continue", () => {
+    assert.deepEqual(shedResponse(1000, true), { end: "RST_STREAM 3 REFUSED_STREAM", othersContinue: true });
+  });
+
+  it("a partly sent response closes the connection if the call is not repeatable", () => {
+    assert.match(shedResponse(1000, false).end, /^GOAWAY 7 ENHANCE_YOUR_CALM/);
+  });
+
+  it("a response is dropped for a waiting read only if its client has not read what was due", () => {
+    const budget = new ByteBudget(1_000_000);
+    const { client, unary } = new Service({ budget });
+    client.send(settings([Setting.INITIAL_WINDOW_SIZE, 0]));
+    const id = client.call(LATER, "");
+    unary[0]!.respond(Buffer.alloc(700_000));
+    client.read();
+    const isDroppedAfter = (bytes: number) => {
+      budget.expectReading(() => 1000);
+      client.send(frame(FrameType.WINDOW_UPDATE, 0, id, uint32(bytes)));
+      client.read();
+      return budget.dropUnread(1);
+    };
+    assert.deepEqual([isDroppedAfter(1000), isDroppedAfter(999)], [false, true]);
   });
 
   it("a call that fails at the limit counts as canceled, so that its work is dropped", () => {

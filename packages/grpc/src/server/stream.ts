@@ -11,7 +11,7 @@
  */
 
 import { Code, switchActivity, withActivity } from "@etcd-ts/base";
-import type { ErrorCode } from "../http2/frame.ts";
+import { ErrorCode } from "../http2/frame.ts";
 import type { Pin } from "../http2/memory-accounting.ts";
 import { TURN_BYTES_MAX } from "../http2/outgoing.ts";
 import { OPEN_ENDED_SHED_BYTES, type StreamConnection } from "../http2/stream.ts";
@@ -61,6 +61,7 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
   caller = "";
   finished = false;
   cancelled = false;
+  isRepeatable = false;
   highWaterBytes: number;
   /** The handler has received the request. */
   private served = false;
@@ -292,9 +293,17 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
     return bytes < OPEN_ENDED_SHED_BYTES && this.connection.isOpenEnded(this.path) ? 0 : bytes;
   }
 
-  override shed(): void {
+  /**
+   * Clients report trailers within a message as Internal, which they do not retry. Only
+   * REFUSED_STREAM and a lost connection give Unavailable there, and after REFUSED_STREAM the gRPC
+   * library itself sends the request again.
+   */
+  override shed(): boolean {
     const { connection } = this;
-    if (!this.finished) {
+    if (this.queue?.isPartlySent === true) {
+      if (!this.isRepeatable) return false;
+      connection.cutStream(this, ErrorCode.REFUSED_STREAM);
+    } else if (!this.finished) {
       this.cancelled = true;
       this.endWith(Code.Unavailable, SHED_TEXT, CancelReason.REJECTED);
     } else if (this.queue !== undefined) {
@@ -306,6 +315,7 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
     }
     // The stream lingers if its client is still sending.
     connection.memory.releaseAll(this);
+    return true;
   }
 
   writeEnd(): void {

@@ -81,6 +81,11 @@ export interface Call {
 /** A call with one request and one response. */
 export interface UnaryCall extends Call {
   /**
+   * Set by the service if the call has no side effects. If its response must be dropped halfway,
+   * the client is then told to send the request again, and keeps its connection.
+   */
+  isRepeatable?: boolean;
+  /**
    * A longer response cannot be sent, because it would exceed the memory budget.
    */
   readonly responseBytesMax: number;

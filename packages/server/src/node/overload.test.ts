@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { ByteBudget, utf8Bytes } from "@etcd-ts/base";
-import { LocalStreamCall, LocalUnaryCall } from "@etcd-ts/grpc";
+import { LocalStreamCall, LocalUnaryCall, type UnaryCall } from "@etcd-ts/grpc";
 import {
   createPutRequest,
   createRangeRequest,
@@ -72,14 +72,16 @@ class Connection {
     this.stream.deliver(Buffer.from(rangeStream.request.encode(ALL)));
   }
 
-  read(): void {
-    this.account.release(this.queuedBytes);
-    this.queuedBytes = 0;
-    this.account.setUnread(0);
+  read(bytesMax = this.queuedBytes): void {
+    const bytes = Math.min(bytesMax, this.queuedBytes);
+    this.account.release(bytes);
+    this.account.countRead(bytes);
+    this.queuedBytes -= bytes;
+    this.account.setUnread(this.queuedBytes);
     this.stream?.onDrain();
   }
 
-  private queue(bytes: number): void {
+  queue(bytes: number): void {
     this.queuedBytes += bytes;
     this.account.setUnread(this.queuedBytes);
     this.account.hold(bytes);
@@ -88,8 +90,8 @@ class Connection {
 
 describe("large reads", () => {
   /** Two responses do not fit into the budget. */
-  function filled(connections: number) {
-    const world = start(22 * MIB);
+  function filled(connections: number, budgetBytes = 22 * MIB) {
+    const world = start(budgetBytes);
     const value = new Uint8Array(100_000);
     for (let i = 0; i < KEYS; i++)
       world.lone.propose(RaftRequestField.put, createPutRequest({ key: utf8Bytes(`k${i}`), value }));
@@ -141,6 +143,68 @@ describe("large reads", () => {
     assert.deepEqual(clients[2]!.outcomes, ["ok"]);
     assert.deepEqual(
       clients.map(({ isCutOff }) => isCutOff),
+      [true, true, false],
+    );
+  });
+
+  it("a read waits for a slow client that keeps reading", () => {
+    const { lone, budget, clients } = filled(2);
+    for (const client of clients) {
+      client.call(range, ALL);
+      lone.settle();
+    }
+    for (let second = 0; second < 24; second++) {
+      clients[0]!.read(500_000);
+      lone.pass(1000);
+    }
+    assert.equal(budget.cutOffs, 0);
+    assert.deepEqual(clients[1]!.outcomes, ["ok"]);
+  });
+
+  it("a client that reads a little before each pause ends loses its response", () => {
+    const { lone, clients } = filled(2, 128 * MIB);
+    clients[0]!.queue(109 * MIB);
+    clients[1]!.call(range, ALL);
+    lone.settle();
+    for (let i = 0; i < 2; i++) {
+      lone.pass(READ_PAUSE.value - 200);
+      clients[0]!.read(3_000_000);
+    }
+    assert.deepEqual(clients[1]!.outcomes, ["ok"]);
+    assert.equal(clients[0]!.isCutOff, true);
+  });
+
+  it("a read that alone exceeds its share of the memory drops no responses", () => {
+    const { lone, budget, clients } = filled(2, 14 * MIB);
+    clients[0]!.queue(300_000);
+    clients[1]!.call(range, ALL);
+    lone.pass(4 * READ_PAUSE.value);
+    assert.deepEqual(clients[1]!.outcomes, ["ok"]);
+    assert.equal(budget.cutOffs, 0);
+  });
+
+  it("a read completes beside a stream whose queue is read and refilled", () => {
+    const { lone, budget, clients } = filled(2);
+    clients[0]!.queue(8 * MIB);
+    clients[1]!.call(range, ALL);
+    for (let second = 0; second < 15; second++) {
+      clients[0]!.read(MIB);
+      clients[0]!.queue(MIB);
+      lone.pass(1000);
+    }
+    assert.deepEqual(clients[1]!.outcomes, ["ok"]);
+    assert.equal(budget.cutOffs, 0);
+  });
+
+  it("only reads are marked as repeatable", () => {
+    const client = filled(1).clients[0]!;
+    const calls: UnaryCall[] = [
+      client.call(range, ALL),
+      client.call(txn, createTxnRequest({ success: [{ case: "requestRange", value: ALL }] })),
+      client.call(txn, createTxnRequest({ success: [{ case: "requestPut", value: ONE }] })),
+    ];
+    assert.deepEqual(
+      calls.map(({ isRepeatable }) => isRepeatable === true),
       [true, true, false],
     );
   });

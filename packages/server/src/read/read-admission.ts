@@ -2,10 +2,11 @@
  * Makes large reads wait for memory. The size of a response is known only when it is complete, so
  * every read begins, and is judged by what it has collected:
  *
- * - A read continues while it is small compared with the free memory. However many there are, they
- *   cannot fill the budget.
+ * - A read continues while it is small compared with the free memory. One that ends in its first
+ *   slice, of up to about 2 MB, is never judged. Many of those can fill the budget, which then
+ *   fails calls.
  * - One larger read continues too: the head. It pauses while unread responses occupy the memory
- *   that it needs, and drops them if their clients do not read.
+ *   that it needs, and drops those whose clients read too slowly (`READ_PAUSE`).
  * - The others give up their data and their revision, and wait to become the head. Connections take
  *   turns. One thread collects all responses, so running them one by one costs little throughput.
  */
@@ -14,7 +15,10 @@ import { type ByteBudget, FairQueue } from "@etcd-ts/base";
 import { READ_BYTES_NEVER_WAITING, READ_PAUSE } from "../limits.ts";
 import type { Read, ReadTurn } from "./read.ts";
 
-export type ClientMemory = Pick<ByteBudget, "bytesMax" | "heldBytes" | "unreadBytes" | "dropUnread">;
+export type ClientMemory = Pick<
+  ByteBudget,
+  "bytesMax" | "heldBytes" | "unreadBytes" | "expectReading" | "dropUnread"
+>;
 
 /** The share of the free memory that a read other than the head may hold. */
 const FREE_SHARE = 1 / 4;
@@ -22,6 +26,9 @@ const FREE_SHARE = 1 / 4;
 const RESERVED_SHARE = 1 / 8;
 /** A slice of the head and the first slice of a new read must fit, even in a small budget. */
 const RESERVED_BYTES_MIN = 6 * 1024 * 1024;
+/** In each `READ_PAUSE`, a client must read this share of its unread responses, or this much. */
+const DUE_SHARE = 1 / 10;
+const DUE_BYTES_MAX = 3 * 1024 * 1024;
 
 export class ReadAdmission {
   private readonly memory: ClientMemory;
@@ -31,8 +38,13 @@ export class ReadAdmission {
   /** Whether the head waits here, and not in one of the queues of running reads. */
   private isPaused = false;
   private pausedAtMs = 0;
-  /** The head has paused for too long once, and does not pause again. */
+  /**
+   * The head runs one slice after a full pause. Streams that refill their queues as fast as their
+   * clients read would otherwise stop it forever.
+   */
   private isOverdue = false;
+  /** Independent of pauses and heads, so that a client cannot restart it by reading a little. */
+  private measuredSinceMs = Number.NEGATIVE_INFINITY;
   private nowMs = 0;
 
   constructor(memory: ClientMemory, turn: ReadTurn) {
@@ -52,11 +64,12 @@ export class ReadAdmission {
       }
       this.head = read;
     }
-    if (!this.mustPause) return true;
     if (this.isOverdue) {
-      this.memory.dropUnread(this.missingBytes);
+      this.isOverdue = false;
       return true;
     }
+    this.dropSlowReaders();
+    if (!this.mustPause) return true;
     this.isPaused = true;
     this.pausedAtMs = this.nowMs;
     return false;
@@ -73,7 +86,19 @@ export class ReadAdmission {
 
   /** Waiting does not help if the memory is held by connections, watches or the head itself. */
   private get mustPause(): boolean {
-    return this.missingBytes > 0 && this.memory.unreadBytes > READ_BYTES_NEVER_WAITING.value;
+    const { missingBytes } = this;
+    return (
+      missingBytes > 0 && this.memory.unreadBytes > Math.max(missingBytes, READ_BYTES_NEVER_WAITING.value)
+    );
+  }
+
+  /** Drops only as much as the head needs. If that is not enough, a new measurement begins. */
+  private dropSlowReaders(): void {
+    while (this.mustPause && this.nowMs - this.measuredSinceMs >= READ_PAUSE.value) {
+      if (this.memory.dropUnread(this.missingBytes)) continue;
+      this.memory.expectReading((unreadBytes) => Math.min(Math.ceil(DUE_SHARE * unreadBytes), DUE_BYTES_MAX));
+      this.measuredSinceMs = this.nowMs;
+    }
   }
 
   /** Called when a read has passed on or dropped what it collected. */
@@ -97,6 +122,7 @@ export class ReadAdmission {
       return this.head;
     }
     if (!this.isPaused) return undefined;
+    if (!this.head!.gone) this.dropSlowReaders();
     this.isOverdue = nowMs - this.pausedAtMs >= READ_PAUSE.value;
     if (this.mustPause && !this.isOverdue && !this.head!.gone) return undefined;
     this.isPaused = false;

@@ -92,6 +92,7 @@ function screenTxn(bytes: Uint8Array, { options }: ServedMember, call: Call): St
 function onTxn(member: ServedMember, call: UnaryCall, request: TxnRequest): void {
   if (isReadOnly(request) || (member.auth.enabled && hasNoKeys(request))) {
     const begin = () => member.store.readTxn(request);
+    call.isRepeatable = true;
     const read = new TaskRead(call, member, READ_TXN, !isSerializable(request), begin);
     return void readFor(member, call, read, (permissions) => permissions.txn(request));
   }

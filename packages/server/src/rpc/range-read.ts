@@ -15,6 +15,7 @@ import { reject, TaskRead } from "./unary.ts";
 const GET_AT_ONCE_BYTES = 65_536;
 
 export function readOfRange(member: ServedMember, call: UnaryCall, request: RangeRequest): Read {
+  call.isRepeatable = true;
   return isPlainGet(request) ? new GetRead(call, member, request) : rangeRead(member, call, request);
 }
 
