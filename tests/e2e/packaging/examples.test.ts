@@ -10,7 +10,9 @@ test("the examples run", async (t) => {
   for (const name of readdirSync(join(ROOT, "examples")).filter((name) => name.endsWith(".js")))
     await t.test(name, async () => {
       const path = join(ROOT, "examples", name);
-      const output = await mustRun(process.execPath, [path], { env: { ETCD_ENDPOINTS: clientUrl } });
+      const output = await mustRun(process.execPath, [...process.execArgv, path], {
+        env: { ETCD_ENDPOINTS: clientUrl },
+      });
       if (name.endsWith(".test.js")) assert.match(output, /pass 1/);
       else
         assert.equal(

@@ -10,6 +10,7 @@ import { dirname, join, relative } from "node:path";
 import { ROOT } from "@etcd-ts/harness";
 import { fail } from "../command.ts";
 
+const TYPES_DIR = join(ROOT, "dist", "types");
 const OWN_IMPORT = /(?<=from "|import\("|import ")(?:\.\.?|@etcd-ts)\/[^"]+/g;
 
 /**
@@ -23,9 +24,14 @@ export function emitDeclarations(): void {
   if (status !== 0) fail("tsc failed");
 }
 
-/** The declarations that {@link emitDeclarations} wrote for a source file. */
-export function readDeclarations(source: string): string {
-  return readFileSync(join(ROOT, "dist", "types", relative(ROOT, source).replace(/ts$/, "d.ts")), "utf8");
+/** The file that {@link emitDeclarations} writes for a source file. */
+export function declarationsOf(source: string): string {
+  return join(TYPES_DIR, relative(ROOT, source).replace(/ts$/, "d.ts"));
+}
+
+/** The source file of a module that a file of declarations imports. */
+export function resolveSource(specifier: string, declarations: string): string {
+  return createRequire(join(ROOT, relative(TYPES_DIR, declarations))).resolve(specifier);
 }
 
 /** `packages/NAME/src/FILE.ts` becomes `outDir/NAME/FILE.d.ts`. */
@@ -36,7 +42,7 @@ export function copyDeclarations(entry: string, outDir: string): void {
   const modules = new Set([entry]);
   for (const path of modules) {
     const directory = dirname(targetOf(path));
-    const text = readDeclarations(path).replace(OWN_IMPORT, (specifier) => {
+    const text = readFileSync(declarationsOf(path), "utf8").replace(OWN_IMPORT, (specifier) => {
       const imported = createRequire(path).resolve(specifier);
       modules.add(imported);
       return relative(directory, targetOf(imported))

@@ -9,7 +9,7 @@ import { createRequire } from "node:module";
 import { join } from "node:path";
 import { ROOT } from "@etcd-ts/harness";
 import { build } from "esbuild";
-import { emitDeclarations, readDeclarations } from "../build/declarations.ts";
+import { declarationsOf, emitDeclarations, resolveSource } from "../build/declarations.ts";
 
 /** They need TypeScript 5's compiler API, so they are installed apart from the workspace. */
 const TOOLS = [
@@ -30,7 +30,7 @@ export async function buildPackage(): Promise<void> {
   emitDeclarations();
   rmSync(PACKAGE_DIR, { recursive: true, force: true });
   for (const platform of ["node", "browser"] as const) {
-    const types = await bundleDeclarations(join(SOURCE_DIR, `src/${platform}.ts`));
+    const types = await bundleDeclarations(declarationsOf(join(SOURCE_DIR, `src/${platform}.ts`)));
     for (const [format, prefix] of [
       ["esm", ""],
       ["cjs", "c"],
@@ -102,12 +102,12 @@ async function bundleDeclarations(input: string): Promise<string> {
   const workspace = {
     name: "workspace",
     resolveId(specifier: string, importer: string | undefined) {
-      if (importer === undefined) return specifier.replace(/ts$/, "d.ts");
+      if (importer === undefined) return specifier;
       if (!/^(\.|@etcd-ts\/)/.test(specifier)) return false;
-      return createRequire(importer).resolve(specifier).replace(/ts$/, "d.ts");
+      return declarationsOf(resolveSource(specifier, importer));
     },
     load: (path: string) =>
-      readDeclarations(path.replace(/d\.ts$/, "ts"))
+      readFileSync(path, "utf8")
         .replace(/^ *\/\*\* @internal \*\/\n.*\n/gm, "")
         .replace(/^declare global \{.*?^\}/gms, ""),
   };
