@@ -109,7 +109,9 @@ for (const [title, way] of Object.entries(WAYS))
           endOf(upstream("etcd"), words, options),
           endOf(ours("etcd"), words, options),
         ]);
-        if (theirs !== own) differences.push(`--${name}\n  upstream: ${theirs}\n  ours: ${own}`);
+        // Where upstream crashes, we report the same text as an ordinary error.
+        const expected = theirs.replace("exit 2\npanic: ", "exit 1\nwarn failed to verify flags ");
+        if (expected !== own) differences.push(`--${name}\n  upstream: ${theirs}\n  ours: ${own}`);
       }
       assert.deepEqual(differences, []);
       process.stdout.write(`${title}: ${names.length} flags\n`);
