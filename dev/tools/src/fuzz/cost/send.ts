@@ -14,7 +14,7 @@ export interface Entrance {
   readonly headers: Readonly<Record<string, string>>;
 }
 
-/** Changes while the burst is under way. Errors of the connection only end it. */
+/** Changes while the burst is in progress. Errors of the connection only end it. */
 export interface Burst {
   requestBytes: number;
   /** Counts what has been sent and received. */
