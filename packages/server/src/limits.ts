@@ -45,6 +45,7 @@ export const WRITE_BYTES_WAITING: Limit = {
 export const WRITE_BYTES_IN_FLIGHT: Limit = {
   name: "writes that a member has proposed and not applied, each counted with 1 KiB more",
   value: 4 * MIB,
+  valueText: "4 MiB; 1 MiB while more than 4 MiB wait and another connection sends small writes",
   unit: "bytes",
   reason: "No other client's write can overtake them.",
   whenFull:

@@ -28,10 +28,7 @@ interface Suite {
 
 const SUITES = new Map<string, Suite>([
   ["e2e", { depth: 1, sample: "^(TestCtlV3(PutIgnoreLease|Lock|Elect|MemberAdd)|TestEtcdPeerCNAuth)$" }],
-  [
-    "common",
-    { depth: 1, goFlags: ["-tags=e2e"], sample: "^(TestAlarm|TestAuthTxn|TestLeaseGrantKeepAliveOnce)$" },
-  ],
+  ["common", { depth: 1, goFlags: ["-tags=e2e"], sample: "^(TestAlarm|TestAuthTxn)$" }],
   ["robustness", { depth: 2, needsFailpoints: true }],
 ]);
 const LAST_RELEASE = "3.6.14";

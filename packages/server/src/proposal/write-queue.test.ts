@@ -29,6 +29,15 @@ test("a backlog stays in the queue while the window is full, and a small write p
   assert.deepEqual(takeDue(queue), passing);
 });
 
+test("the window narrows while a light writer shares the member with a flood, and widens after it", () => {
+  const [queue, heavy] = [new WriteQueue(), {}];
+  for (let i = 0; i < 20; i++) add(queue, heavy, MIB);
+  add(queue, {}, 10);
+  assert.equal(takeDue(queue, 0).filter(({ client }) => client === heavy).length, 1);
+  queue.retire(1);
+  assert.equal(takeDue(queue, 1000).length, WRITE_BYTES_IN_FLIGHT.value / MIB);
+});
+
 test("writes that may be lost stop counting toward the window", () => {
   const [queue, client] = [new WriteQueue(), {}];
   for (let i = 0; i < 8; i++) add(queue, client, MIB);

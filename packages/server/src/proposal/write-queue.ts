@@ -8,7 +8,8 @@
  * 3. all lanes by deficit round robin, as far as the window allows.
  *
  * Nothing can overtake a write that is proposed, in the WAL or on its way to the leader. The window
- * limits those, and so keeps a backlog here, where it can be overtaken.
+ * limits those, and so keeps a backlog here, where it can be overtaken. While light writers share
+ * the member with a flood, the window narrows: their latency then counts more than its throughput.
  */
 
 import { WRITE_BYTES_IN_FLIGHT } from "../limits.ts";
@@ -18,6 +19,9 @@ import type { Proposal } from "./proposal.ts";
 const ENTRY_WEIGHT = 1024;
 /** The weight that a lane may have in flight outside of the window, and its share of a round. */
 const QUANTUM = 32 * 1024;
+const NARROW_WINDOW = WRITE_BYTES_IN_FLIGHT.value / 4;
+/** A light writer is expected to write again for this long. */
+const LIGHT_WRITER_MS = 1000;
 
 class Lane {
   readonly client: object | undefined;
@@ -66,7 +70,10 @@ export class WriteQueue {
   /** Whether a lane may have a write that need not wait for the window. */
   private mayHaveLight = false;
   private readonly batches: Batch[] = [];
+  private window = WRITE_BYTES_IN_FLIGHT.value;
   private windowUsed = 0;
+  /** When all writes of a lane last overtook the others. */
+  private lightWriterAtMs = Number.NEGATIVE_INFINITY;
 
   add(proposal: Proposal): void {
     this.arrivals.push(proposal);
@@ -81,7 +88,7 @@ export class WriteQueue {
   }
 
   private get windowFree(): number {
-    return WRITE_BYTES_IN_FLIGHT.value - this.windowUsed;
+    return this.window - this.windowUsed;
   }
 
   /** Returns the writes of the next append, of about `bytesMax`. They are in flight from now on. */
@@ -109,7 +116,10 @@ export class WriteQueue {
     const selection: Selection = { proposals: [], lanes: new Map(), bytes: 0 };
     // Each step leaves a part of the append to the later ones, so that none of them starves.
     while (this.own.weight > 0 && selection.bytes < bytesMax / 2) this.select(this.own, selection);
-    if (this.mayHaveLight) this.selectLight(selection, selection.bytes + bytesMax / 2);
+    if (this.mayHaveLight) this.selectLight(selection, selection.bytes + bytesMax / 2, nowMs);
+    const isFlooded = this.bytes + this.count * ENTRY_WEIGHT > WRITE_BYTES_IN_FLIGHT.value;
+    const isShared = nowMs < this.lightWriterAtMs + LIGHT_WRITER_MS;
+    this.window = isFlooded && isShared ? NARROW_WINDOW : WRITE_BYTES_IN_FLIGHT.value;
     const weight = this.selectByDeficit(selection, Math.max(bytesMax, selection.bytes + 1));
     for (const lane of selection.lanes.keys()) {
       lane.waiting.splice(0, lane.selected);
@@ -118,12 +128,14 @@ export class WriteQueue {
     return this.begin(selection.proposals, nowMs, weight, selection.lanes);
   }
 
-  private selectLight(selection: Selection, bytesMax: number): void {
+  private selectLight(selection: Selection, bytesMax: number, nowMs: number): void {
     for (const lane of [...this.lanes.values()]) {
       const before = selection.proposals.length;
       while (lane.weight > 0 && lane.weightInFlight + weightOf(lane.waiting[lane.selected]!) <= QUANTUM)
         this.select(lane, selection);
-      if (selection.proposals.length > before) this.moveToEnd(lane);
+      if (selection.proposals.length === before) continue;
+      this.moveToEnd(lane);
+      if (lane.weight === 0) this.lightWriterAtMs = nowMs;
       if (selection.bytes >= bytesMax) return;
     }
     this.mayHaveLight = false;
