@@ -9,16 +9,30 @@ import { allServices, type Method } from "@etcd-ts/proto";
 
 /** `forged` has a token that no member has issued. */
 export const CALLERS = ["anonymous", "forged", "restricted", "root"] as const;
-const GRPC_ROUTES = ["grpc", "gzip", "proxy", "proxy-gzip"] as const;
-export const ROUTES = [...GRPC_ROUTES, "json", "websocket", "relay"] as const;
+/**
+ * The process that gets the request, and the transport. `member` is the leader. `relay` is that of
+ * `etcdctl console`, and `member-relay` that of the follower's console.
+ */
+export const ROUTES = {
+  grpc: ["member", "grpc"],
+  gzip: ["member", "gzip"],
+  json: ["member", "json"],
+  websocket: ["member", "websocket"],
+  follower: ["follower", "grpc"],
+  "follower-gzip": ["follower", "gzip"],
+  "follower-json": ["follower", "json"],
+  "follower-websocket": ["follower", "websocket"],
+  proxy: ["proxy", "grpc"],
+  "proxy-gzip": ["proxy", "gzip"],
+  relay: ["relay", "json"],
+  "member-relay": ["follower", "json"],
+} as const;
 export type Caller = (typeof CALLERS)[number];
-export type Route = (typeof ROUTES)[number];
+export type Route = keyof typeof ROUTES;
 
 export interface Case {
   readonly path: string;
   readonly caller: Caller;
-  /** Whether only lists repeat, as in the output of an encoder. */
-  readonly isCanonical: boolean;
   route: Route;
   /** Calls on one connection; for a method with a stream of requests, messages of one call. */
   burst: number;
@@ -38,7 +52,7 @@ export interface Field {
 
 export type Value =
   | { readonly kind: "number" | "bool"; readonly number: number }
-  | { readonly kind: "bytes" | "string"; readonly text: string; readonly padding: number }
+  | { readonly kind: "bytes" | "string"; readonly text: string; padding: number }
   | { readonly kind: "message"; readonly typeName: string; readonly fields: Field[] };
 
 /** Each occurrence in a text becomes the next number. For base64, its offset is a multiple of 3. */
@@ -51,7 +65,8 @@ export const METHODS: ReadonlyMap<string, Method> = new Map(
 );
 
 export function routesOf(path: string): readonly Route[] {
-  return METHODS.get(path)!.gatewayPaths.length > 0 ? ROUTES : GRPC_ROUTES;
+  const hasJson = METHODS.get(path)!.gatewayPaths.length > 0;
+  return (Object.keys(ROUTES) as Route[]).filter((it) => hasJson || /grpc|gzip/.test(ROUTES[it][1]));
 }
 
 export function serial(number: number): string {
@@ -68,7 +83,7 @@ export function encodeBurst({ fields, bytesMax, burst }: Case, format: "protobuf
   return Array.from({ length: Math.min(burst, Math.ceil(BURST_BYTES_MAX / request.length)) }, withSerials);
 }
 
-function encodeProtobuf(fields: readonly Field[], bytesMax: number): string {
+export function encodeProtobuf(fields: readonly Field[], bytesMax: number): string {
   const varint = (number: number) => protobuf.varint(BigInt.asUintN(64, BigInt(number))).toString("latin1");
   let message = "";
   for (const { number, count, value } of fields) {

@@ -4,9 +4,9 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
 import { ours, ROOT } from "@etcd-ts/harness";
 import { log } from "../../command.ts";
-import { describe, METHODS, ROUTES, routesOf } from "./case.ts";
+import { CALLERS, type Case, describe, METHODS, ROUTES, routesOf } from "./case.ts";
 import { Deployment } from "./deployment.ts";
-import { type Finding, memoryPerByte, type Niche, search, TURN_MS_MAX } from "./search.ts";
+import { type Finding, memoryPerByte, Search, TURN_MS_MAX } from "./search.ts";
 
 export interface CostOptions {
   readonly seed: number;
@@ -20,7 +20,7 @@ export interface CostOptions {
 
 const CASES_DIRECTORY = join(ROOT, "dist", "cost");
 const REPLAYS = 3;
-const CASES_SHOWN = 10;
+const CASES_SHOWN = 5;
 const LINE_LENGTH_MAX = 240;
 
 /** Returns whether the rule held. For a replay, the median decides. */
@@ -31,19 +31,23 @@ export async function searchCost({ seed, runs, minutes, program, input }: CostOp
   try {
     await deployment.fill();
     if (input !== undefined) return await replay(deployment, input);
+    await deployment.ready();
+    log("the store is filled");
     const startedAtMs = performance.now();
     const seconds = () => (performance.now() - startedAtMs) / 1000;
-    const niches = await search(
-      deployment,
-      seed,
-      (cases) => cases >= runs || seconds() >= 60 * minutes,
-      (finding) => log(`after ${seconds().toFixed(0)} s: ${lineOf(finding)}`),
+    const search = new Search(deployment, seed, (it) =>
+      log(`after ${seconds().toFixed(0)} s: ${lineOf(it)}`),
     );
+    const isOver = () => search.measurements >= runs || seconds() >= 60 * minutes;
+    await search.sweep(isOver);
+    log(`after ${seconds().toFixed(0)} s: the sweep has ended`);
+    while (!isOver()) await search.step(isOver);
+    const { niches } = search;
+    printCoverage(search, deployment.restores);
     const turns = niches.flatMap(({ longestTurn }) => longestTurn ?? []);
     const memory = niches.flatMap(({ mostMemory }) => mostMemory ?? []);
     printWorst("Longest turns", `${seed}-turn`, turns, ({ cost }) => cost.longestTurnMs);
     printWorst("Most memory per request byte", `${seed}-memory`, memory, ({ cost }) => memoryPerByte(cost));
-    printCoverage(niches, deployment.restores);
     return turns.every(({ cost }) => cost.longestTurnMs <= TURN_MS_MAX);
   } finally {
     await deployment.stop();
@@ -54,7 +58,7 @@ async function replay(deployment: Deployment, path: string): Promise<boolean> {
   const it = JSON.parse(readFileSync(path, "utf8"));
   let longTurns = 0;
   for (let i = 0; i < REPLAYS; i++) {
-    const cost = await deployment.measure(it, true);
+    const cost = await deployment.measure([it], true);
     console.log(lineOf({ case: it, cost }));
     if (cost.longestTurnMs > TURN_MS_MAX) longTurns++;
   }
@@ -79,20 +83,25 @@ function printWorst(
   }
 }
 
-function printCoverage(niches: readonly Niche[], restores: number): void {
-  const tried = niches.filter(({ cases }) => cases > 0);
-  const cases = tried.reduce((sum, niche) => sum + niche.cases, 0);
+function printCoverage({ niches, sent, succeeded, measurements }: Search, restores: number): void {
   const paths = [...METHODS.keys()];
-  const pairs = new Set(tried.flatMap(({ path, routes }) => [...routes].map((route) => `${path} ${route}`)));
-  const failing = paths.filter((path) => !tried.some((it) => it.path === path && it.hasSucceeded));
-  console.log(`\n${cases} cases on ${restores} copies of the store. Tried:`);
-  console.log(`  ${new Set(tried.map(({ path }) => path)).size} of ${paths.length} methods`);
+  const row = (title: string, cells: readonly (string | number)[]) =>
+    console.log(`  ${title.padEnd(18)}${cells.map((cell) => String(cell).padStart(11)).join("")}`);
   console.log(
-    `  ${tried.length} of ${niches.length} niches (method, caller, and whether any field may repeat)`,
+    `\n${measurements} measurements on ${restores} copies of the store. Methods by route and caller:`,
   );
-  console.log(
-    `  ${pairs.size} of ${paths.flatMap(routesOf).length} pairs of method and route (${ROUTES.join(", ")})`,
-  );
+  row("", ["available", ...CALLERS, "succeeded"]);
+  for (const route of Object.keys(ROUTES)) {
+    const count = (cases: readonly Pick<Case, "path" | "route">[]) =>
+      new Set(cases.filter((it) => it.route === route).map(({ path }) => path)).size;
+    const available = paths.filter((path) => routesOf(path).some((it) => it === route));
+    const byCaller = CALLERS.map((caller) => count(sent.filter((it) => it.caller === caller)));
+    row(route, [available.length, ...byCaller, count(succeeded)]);
+  }
+  const tried = niches.filter(({ spentMs }) => spentMs > 0);
+  const methods = `${new Set(tried.map(({ path }) => path)).size} of ${paths.length} methods`;
+  console.log(`Grown: ${methods}, in ${tried.length} of ${niches.length} niches (method, caller, growth)`);
+  const failing = paths.filter((path) => !succeeded.some((it) => it.path === path));
   console.log(`No successful response: ${failing.map((path) => path.split(".").at(-1)).join(" ") || "none"}`);
 }
 

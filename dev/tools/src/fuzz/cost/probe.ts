@@ -4,7 +4,7 @@
  * the main thread, so other load on the machine does not add to it. Needs Linux.
  */
 
-import { writeFileSync } from "node:fs";
+import { rmSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
@@ -16,6 +16,8 @@ export interface Reading {
   readonly cpuMs: number;
   /** Peak growth of the heap and the buffers between turns. It includes garbage. */
   readonly growthBytes: number;
+  /** False if the wait for turns without work timed out. */
+  readonly isIdle: boolean;
 }
 
 export class Probe {
@@ -30,6 +32,12 @@ export class Probe {
     this.socketPath = join(directory, "socket");
     writeFileSync(script, `(${preloaded})(require, ${JSON.stringify(this.socketPath)})`);
     this.env = { NODE_OPTIONS: `--require=${JSON.stringify(script)}` };
+  }
+
+  /** Prepares for another process with the same environment. */
+  reset(): void {
+    this.link = undefined;
+    rmSync(this.socketPath, { force: true });
   }
 
   /**
@@ -76,8 +84,9 @@ function preloaded(load: NodeJS.Require, socketPath: string): void {
       const deadlineMs = performance.now() + Number(wanted) + 250;
       idleTurns = 0;
       onTurn = () => {
-        if (idleTurns < Number(wanted) && performance.now() < deadlineMs) return;
-        socket.write(`${JSON.stringify({ longestTurnMs, cpuMs: lastMs - readAtMs, growthBytes })}\n`);
+        const isIdle = idleTurns >= Number(wanted);
+        if (!isIdle && performance.now() < deadlineMs) return;
+        socket.write(`${JSON.stringify({ longestTurnMs, cpuMs: lastMs - readAtMs, growthBytes, isIdle })}\n`);
         [longestTurnMs, lowestBytes, growthBytes, readAtMs, onTurn] = [0, Infinity, 0, lastMs, undefined];
       };
     });

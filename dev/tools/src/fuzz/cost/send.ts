@@ -5,7 +5,7 @@ import { connect } from "node:net";
 import { gzipSync } from "node:zlib";
 import { grpcFrame } from "@etcd-ts/harness";
 import { WebSocket } from "ws";
-import { type Case, encodeBurst, METHODS } from "./case.ts";
+import { type Case, encodeBurst, METHODS, ROUTES } from "./case.ts";
 
 /** Where a route begins. */
 export interface Entrance {
@@ -19,6 +19,7 @@ export interface Burst {
   requestBytes: number;
   /** Counts what has been sent and received. */
   progress: number;
+  hasResponse: boolean;
   /** Whether any request got a response other than an error. */
   hasSucceeded: boolean;
   hasEnded: boolean;
@@ -26,15 +27,21 @@ export interface Burst {
 }
 
 export function send(it: Case, entrance: Entrance): Burst {
-  const burst = { requestBytes: 0, progress: 0, hasSucceeded: false, hasEnded: false, close() {} };
-  const isJson = it.route === "json" || it.route === "relay";
-  const sender = it.route === "websocket" ? sendWebSocket : isJson ? sendJson : sendGrpc;
-  sender(it, entrance, burst);
+  const burst = {
+    requestBytes: 0,
+    progress: 0,
+    hasResponse: false,
+    hasSucceeded: false,
+    hasEnded: false,
+    close() {},
+  };
+  const senders = { grpc: sendGrpc, gzip: sendGrpc, json: sendJson, websocket: sendWebSocket };
+  senders[ROUTES[it.route][1]](it, entrance, burst);
   return burst;
 }
 
 function sendGrpc(it: Case, { url, headers }: Entrance, burst: Burst): void {
-  const isCompressed = it.route.endsWith("gzip");
+  const isCompressed = ROUTES[it.route][1] === "gzip";
   const frames = new Map<string, Buffer>();
   const messages = encodeBurst(it, "protobuf").map((request) => {
     if (!frames.has(request)) {
@@ -60,6 +67,7 @@ function sendGrpc(it: Case, { url, headers }: Entrance, burst: Burst): void {
     });
     const onClose = () => (burst.hasEnded = --open === 0);
     stream.on("error", () => burst.progress++).on("close", onClose);
+    stream.on("response", () => (burst.hasResponse = true));
     stream.on("data", () => {
       burst.progress++;
       burst.hasSucceeded = true;
@@ -80,6 +88,7 @@ function sendJson(it: Case, { url, headers }: Entrance, burst: Burst): void {
   burst.close = () => socket.destroy();
   socket.on("error", () => burst.progress++).on("close", () => (burst.hasEnded = true));
   socket.on("data", (data) => {
+    burst.hasResponse = true;
     burst.progress++;
     burst.hasSucceeded ||= data.includes('{"header"');
   });
@@ -100,6 +109,7 @@ function sendWebSocket(it: Case, { url, headers }: Entrance, burst: Burst): void
   burst.close = () => socket.terminate();
   socket.on("error", () => burst.progress++).on("close", () => (burst.hasEnded = true));
   socket.on("message", (data: Buffer) => {
+    burst.hasResponse = true;
     burst.progress++;
     burst.hasSucceeded ||= data.includes('{"header"');
   });

@@ -99,20 +99,32 @@ export function watch(session: GrpcSession, { root }: Tokens): Promise<unknown> 
   });
 }
 
-/** Whether the keys, their history, the large lease, the users and the cluster are still usable. */
+export async function isLeader(session: GrpcSession, { root }: Tokens): Promise<boolean> {
+  const { header, leader } = await call(session, "Maintenance/Status", {}, root);
+  return header.member_id === leader;
+}
+
+/**
+ * Whether the leader, the keys, their history, the large lease, the users and the cluster are still
+ * usable.
+ */
 export async function isIntact(session: GrpcSession, { root, restricted }: Tokens): Promise<boolean> {
   const count = async (range: object) =>
     Number((await call(session, "KV/Range", { ...range, count_only: true }, restricted)).count ?? 0);
   try {
     // First, because reads wait for a quorum after a member was added.
-    if ((await call(session, "Cluster/MemberList", {}, root)).members.length > 1) return false;
+    if ((await call(session, "Cluster/MemberList", {}, root)).members.length !== 2) return false;
     const [keys, status, auth] = await Promise.all([
       count(ALL),
       call(session, "Maintenance/Status", {}, root),
       call(session, "Auth/AuthStatus", {}, root),
       count({ key: "app/", revision: 2 }),
     ]);
-    const isHealthy = auth.enabled && !status.errors && !status.downgradeInfo?.enabled;
+    const isHealthy =
+      status.leader === status.header.member_id &&
+      auth.enabled &&
+      !status.errors &&
+      !status.downgradeInfo?.enabled;
     return isHealthy && Math.abs(keys - KEYS) < KEYS / 4 && Number(status.dbSize) < DATABASE_BYTES_MAX;
   } catch (error) {
     if (error instanceof CallError) return false;
