@@ -48,6 +48,8 @@ export class Probe {
     if (this.link === undefined) {
       const socket = connect(this.socketPath);
       const reader = createInterface(socket).on("error", () => reader.close());
+      // The reader stops listening when the process ends, but a later write still fails.
+      socket.on("error", () => reader.close());
       this.link = { write: (text) => socket.write(text), lines: reader[Symbol.asyncIterator]() };
     }
     this.link.write(`${idleTurns}`);
