@@ -38,6 +38,7 @@ export { ensureDirectory } from "./real-directory.ts";
 export * from "./real-garbage.ts";
 export { notifyInitDaemon } from "./real-init-daemon.ts";
 export { loadKoffi } from "./real-koffi.ts";
+export * from "./real-map-key.ts";
 export {
   bufferBytesOf,
   CLIENT_MEMORY,

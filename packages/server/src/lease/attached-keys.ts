@@ -9,6 +9,8 @@
  * the counts; the scan that follows costs no more than those changes did.
  */
 
+import { mapKey } from "@etcd-ts/base";
+
 /** A set of keys that never changes, such as those that a user may write at one auth revision. */
 export interface KeyScope {
   has(key: string): boolean;
@@ -27,7 +29,8 @@ const SCANNED_KEYS_MAX = 8;
 const OVERHEAD_BYTES = 64;
 
 export class AttachedKeys {
-  private readonly keys = new Set<string>();
+  /** By `mapKey`. */
+  private readonly keys = new Map<string, string>();
   private keysBytes = 0;
   private listed: readonly string[] | undefined;
   private history: History | undefined;
@@ -38,16 +41,16 @@ export class AttachedKeys {
 
   add(key: string): void {
     const { size } = this.keys;
-    if (this.keys.add(key).size > size) this.onChange(key, 1);
+    if (this.keys.set(mapKey(key), key).size > size) this.onChange(key, 1);
   }
 
   delete(key: string): void {
-    if (this.keys.delete(key)) this.onChange(key, -1);
+    if (this.keys.delete(mapKey(key))) this.onChange(key, -1);
   }
 
   /** Many calls share one list, until a key is added or deleted. */
   list(): readonly string[] {
-    this.listed ??= [...this.keys];
+    this.listed ??= [...this.keys.values()];
     return this.listed;
   }
 
@@ -70,7 +73,7 @@ export class AttachedKeys {
 
   private countOutside(scope: KeyScope): number {
     let outside = 0;
-    for (const key of this.keys) if (!scope.has(key)) outside++;
+    for (const key of this.keys.values()) if (!scope.has(key)) outside++;
     return outside;
   }
 

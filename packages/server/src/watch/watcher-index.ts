@@ -3,7 +3,7 @@
  * ranges. It never scans all watchers.
  */
 
-import { assert } from "@etcd-ts/base";
+import { assert, mapKey } from "@etcd-ts/base";
 import { IntervalTree } from "./interval-tree.ts";
 import { ONE_KEY, type Watcher } from "./watcher.ts";
 import { WatcherSet } from "./watcher-set.ts";
@@ -17,10 +17,10 @@ export class WatcherIndex {
   add(watcher: Watcher): void {
     this.size++;
     if (watcher.end !== ONE_KEY) return this.ranges.add(watcher);
-    let watcherSet = this.keys.get(watcher.key);
+    let watcherSet = this.keys.get(watcher.mapKey);
     if (watcherSet === undefined) {
       watcherSet = new WatcherSet();
-      this.keys.set(watcher.key, watcherSet);
+      this.keys.set(watcher.mapKey, watcherSet);
     }
     watcherSet.link(watcher);
   }
@@ -28,10 +28,10 @@ export class WatcherIndex {
   remove(watcher: Watcher): void {
     this.size--;
     if (watcher.end !== ONE_KEY) return this.ranges.remove(watcher);
-    const watcherSet = this.keys.get(watcher.key);
+    const watcherSet = this.keys.get(watcher.mapKey);
     assert(watcherSet !== undefined, "a watcher that is removed is in the map");
     watcherSet.unlink(watcher);
-    if (watcherSet.isEmpty) this.keys.delete(watcher.key);
+    if (watcherSet.isEmpty) this.keys.delete(watcher.mapKey);
   }
 
   /**
@@ -39,7 +39,7 @@ export class WatcherIndex {
    * continues a search: it is a watcher of the last set that was found.
    */
   find(key: string, found: WatcherSet[], countMax = Number.POSITIVE_INFINITY, after?: Watcher): void {
-    const watcherSet = after === undefined ? this.keys.get(key) : undefined;
+    const watcherSet = after === undefined ? this.keys.get(mapKey(key)) : undefined;
     if (watcherSet !== undefined) found.push(watcherSet);
     this.ranges.stab(key, found, countMax, after);
   }

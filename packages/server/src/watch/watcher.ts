@@ -11,7 +11,7 @@
  * can be in the group's batch.
  */
 
-import { ClientIdMap } from "@etcd-ts/base";
+import { ClientIdMap, mapKey } from "@etcd-ts/base";
 import type { Call, EncodeInto } from "@etcd-ts/grpc";
 
 /**
@@ -69,6 +69,8 @@ export class Watcher {
   readonly id: WatchId;
   readonly key: string;
   readonly end: string;
+  /** Finds a watcher of one key. Kept, because thousands change their group in one turn. */
+  readonly mapKey: string;
   /**
    * The first revision that the watcher still needs. Changes when events are sent, and when the
    * watcher leaves a group that has read further.
@@ -87,6 +89,7 @@ export class Watcher {
     this.id = id;
     this.key = key;
     this.end = end;
+    this.mapKey = end === ONE_KEY ? mapKey(key) : key;
     this.next = next;
     this.flags = flags;
   }
