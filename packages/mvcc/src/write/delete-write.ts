@@ -15,6 +15,13 @@ import type { Writer } from "./writer.ts";
 
 /** Keys that are looked up and then deleted together. */
 const BATCH = 256;
+/** A key of this length costs as much as another short one: it is hashed, compared and copied. */
+const BYTES_PER_KEY = 256;
+
+/** What the deletion of a key takes of a slice's budget. */
+export function deletionCost(keyLength: number): number {
+  return 1 + Math.floor(keyLength / BYTES_PER_KEY);
+}
 
 export class RangeDeletion {
   deleted = 0;
@@ -62,9 +69,7 @@ export class RangeDeletion {
     if (this.high !== undefined && Buffer.compare(this.low, this.high) >= 0) return "done";
     while (this.left > 0) {
       const wanted = Math.min(this.left, BATCH);
-      const deleted = this.deleteSome(wanted);
-      this.left -= deleted;
-      if (deleted < wanted) return "done";
+      if (!this.deleteSome(wanted)) return "done";
     }
     return "more";
   }
@@ -77,8 +82,8 @@ export class RangeDeletion {
     return "done";
   }
 
-  /** Deletes up to `wanted` keys from `low` on. Returns fewer if there are no more. */
-  private deleteSome(wanted: number): number {
+  /** Deletes up to `wanted` keys from `low` on, within the budget. Returns false at the end. */
+  private deleteSome(wanted: number): boolean {
     const { index } = this.state;
     const batch: number[] = [];
     this.cursor ??= new TreeCursor(index.tree);
@@ -90,10 +95,15 @@ export class RangeDeletion {
         if (entry >= 0) batch.push(entry);
       }
     } while (batch.length < wanted && cursor.nextLeaf());
-    for (const slot of batch) this.writer.delete(index.records.key(slot));
-    const last = batch.at(-1);
+    let count = 0;
+    while (count < batch.length && this.left > 0) {
+      const key = index.records.key(batch[count++]!);
+      this.left = Math.max(this.left - deletionCost(key.length), 0);
+      this.writer.delete(key);
+    }
+    const last = batch[count - 1];
     if (last !== undefined) this.low = new Uint8Array(index.records.key(last));
-    this.deleted += batch.length;
-    return batch.length;
+    this.deleted += count;
+    return count < batch.length || count >= wanted;
   }
 }

@@ -9,7 +9,7 @@ import { MISS } from "@etcd-ts/storage";
 import { deleteRangeResponse, putResponse } from "../read/responses.ts";
 import type { StoreState } from "../state/store-state.ts";
 import type { Progress, TaskResult, WriteTask } from "../state/store-types.ts";
-import { RangeDeletion } from "./delete-write.ts";
+import { deletionCost, RangeDeletion } from "./delete-write.ts";
 import { applyPut, liveSlot, needsPreviousKv, putError } from "./put-write.ts";
 import type { Writer } from "./writer.ts";
 
@@ -78,7 +78,7 @@ export class DeleteRangeTask implements WriteTask {
   }
 }
 
-/** Sorting this many keys takes about a millisecond. */
+/** Sorting this many short keys takes about a millisecond. */
 const SORTED_AT_ONCE = 2000;
 
 /** Deletes keys that are named one by one. The response is a DeleteRangeResponse. */
@@ -102,12 +102,14 @@ export class DeleteKeysTask implements WriteTask {
     if (this.sortedCount === 0) writer.begin();
     if (this.sortedCount < keys.length) {
       const from = this.sortedCount;
-      this.sortedCount = Math.min(keys.length, from + SORTED_AT_ONCE);
+      for (let left = SORTED_AT_ONCE; left > 0 && this.sortedCount < keys.length; )
+        left -= deletionCost(keys[this.sortedCount++]!.length);
       sorted.add(keys.slice(from, this.sortedCount));
       if (this.sortedCount < keys.length) return "more";
     }
-    for (let left = budget; left > 0 && !sorted.isEmpty; left--) {
+    for (let left = budget; left > 0 && !sorted.isEmpty; ) {
       const key = keyBytes(sorted.take()!);
+      left -= deletionCost(key.length);
       if (liveSlot(state, key) >= 0) writer.delete(key);
     }
     if (!sorted.isEmpty) return "more";

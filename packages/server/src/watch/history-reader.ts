@@ -22,6 +22,8 @@ export type HistoryStore = Pick<KeyValueStore, "compactRevision" | "removedRevis
 const RECORD_COST = 4;
 /** Adding an event to this many sets costs as much as reading it from the log. */
 const SETS_PER_EVENT = 8;
+/** Looking up this many bytes of a key costs as much as reading an event from the log. */
+const KEY_BYTES_PER_EVENT = 1024;
 /** An event is added to at most this many sets in one step. */
 const SETS_PER_STEP = 1024;
 
@@ -101,8 +103,8 @@ export class HistoryReader {
       const events = this.eventLog.at(group.main);
       while (group.sub < events.length) {
         if (budget <= 0) return budget;
-        budget--;
         const event = events[group.sub]!;
+        budget -= 1 + keyCost(event.key.length);
         group.sub++;
         if (this.findSets(group, event.key)) budget -= this.addToBatch(group, event);
         if (group.unfinished !== undefined) return budget;
@@ -128,7 +130,7 @@ export class HistoryReader {
           stopped = true;
           return false;
         }
-        budget -= RECORD_COST;
+        budget -= RECORD_COST + (end === start ? 0 : keyCost(keyLengthAt(bytes, start)));
         // The position is inside the revision until its end, even if no record of it was read yet.
         group.sub = sub + 1;
         budget -= this.onRecord(group, main, tombstone, bytes, start, end);
@@ -185,6 +187,10 @@ export class HistoryReader {
     if (needsPrevKv) group.unknown.push(event);
     return Math.floor(found.length / SETS_PER_EVENT);
   }
+}
+
+function keyCost(bytes: number): number {
+  return Math.floor(bytes / KEY_BYTES_PER_EVENT);
 }
 
 export function wantsEvent(watcher: Watcher, revision: number, isDelete: boolean): boolean {

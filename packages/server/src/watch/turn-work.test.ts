@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { WatchWorld } from "../testing/watch-world.ts";
 import { NO_END, ONE_KEY, WatchFlag } from "./watcher.ts";
+import { WatcherIndex } from "./watcher-index.ts";
 import { WatcherSet } from "./watcher-set.ts";
 
 /** Counts how often a property of the objects is read. */
@@ -79,6 +80,29 @@ test("a large value or previous value goes to only a few watchers in a turn", ()
     assert.ok(largestStep(world, () => world.hub.eventsSent, write) <= 21);
   assert.equal(world.hub.eventsSent, 128);
 });
+
+for (const source of ["log", "database"])
+  test(`long keys in the ${source} count toward the work of a turn`, (t) => {
+    const liveChangesMax = source === "log" ? 100 : 1;
+    const world = new WatchWorld({
+      limits: { turnBudgetRecords: 100, liveDeliveriesMax: 0, liveChangesMax },
+    });
+    const client = world.client();
+    client.watch("a");
+    const keys = ["a", ...Array.from({ length: 20 }, (_, i) => `${i}`.padEnd(50 * 1024, "k"))];
+    world.apply(keys.map((key) => ({ kind: "put", key, value: "" })));
+    const { mock } = t.mock.method(WatcherIndex.prototype, "find");
+    assert.equal(
+      largestStep(
+        world,
+        () => mock.callCount(),
+        () => {},
+      ),
+      3,
+    );
+    client.readSome();
+    client.assertComplete();
+  });
 
 test("a large revision is not listed once for each range that watches it", (t) => {
   const world = new WatchWorld({ limits: { liveChangesMax: 1, batchBytesMax: 100, turnBudgetRecords: 50 } });
