@@ -155,11 +155,15 @@ test("a stall outside of any call has an unknown cause", async () => {
   assert.equal(await count("request"), request);
 });
 
-test("every stall is counted, but only ten a minute are logged", async () => {
+test("every stall is counted, but only ten a minute are logged, and much longer ones", async () => {
   const earlier = await count("background");
   await stallUntil(
     async () => (await count("background")) > earlier + 10,
     () => withActivity({ path: "test" }, burn),
   );
   assert.equal(stalls("background").length, 10 - earlier);
+  await stallUntil(
+    () => stalls("background").some(({ method }) => method === "longer"),
+    () => withActivity({ path: "longer" }, () => Array.from({ length: 4 }, burn)),
+  );
 });

@@ -31,6 +31,8 @@ class Tally {
   countWhenLogged = 0;
   periodEndMs = 0;
   linesLeft = 0;
+  /** CPU time of the costliest stall that was logged in this period. */
+  loggedCpuMs = 0;
 }
 
 class StallMonitor implements Feature {
@@ -111,8 +113,11 @@ class StallMonitor implements Feature {
     if (turn.endMs >= tally.periodEndMs) {
       tally.periodEndMs = turn.endMs + LOG_PERIOD_MS;
       tally.linesLeft = LINES_PER_PERIOD;
+      tally.loggedCpuMs = this.limitMs;
     }
-    if (tally.linesLeft-- <= 0) return;
+    // Slight stalls must not hide a grave one. Doubling keeps the number of further lines small.
+    if (tally.linesLeft-- <= 0 && turn.cpuMs < 2 * tally.loggedCpuMs) return;
+    tally.loggedCpuMs = Math.max(tally.loggedCpuMs, turn.cpuMs);
     this.log.warn(HERE, "event loop stalled", {
       cause,
       method,
