@@ -93,6 +93,15 @@ test("the revision never decreases after a compaction", () => {
   assert.equal(put(restored(backend), "y", "1"), 10);
 });
 
+test("a compaction of long keys is sliced by their length", () => {
+  const store = openStore(new FakeBackend());
+  for (let i = 0; i < 20; i++) put(store, "k".repeat(200_000), "v");
+  assert.equal(store.compact(store.currentRevision), undefined);
+  let slices = 0;
+  for (; store.compaction !== undefined; slices++) store.compaction.run(100);
+  assert.ok(slices >= 20, `${slices} slices`);
+});
+
 test("an interrupted compaction resumes, and records no hash", () => {
   const backend = new FakeBackend();
   const store = openStore(backend);

@@ -24,6 +24,11 @@ import type { CompactionHash, FinishedCompaction, Progress, Task } from "../stat
 
 /** The most records in one slice. */
 export const COMPACTION_BATCH_RECORDS = 1000;
+/**
+ * So many bytes of a key, which is looked up, or of a record, which is hashed, count as a record.
+ */
+const KEY_BYTES_PER_RECORD = 1024;
+const BYTES_PER_RECORD = 16 * 1024;
 export const SCHEDULED_COMPACTION = Buffer.from("scheduledCompactRev");
 export const FINISHED_COMPACTION = Buffer.from("finishedCompactRev");
 const EVERYTHING = new Uint8Array(0);
@@ -118,11 +123,13 @@ export class Removal implements Task, FinishedCompaction {
     this.main = main;
     this.sub = sub + 1;
     if (end === start) return this.visitPlaceholder(main, sub, bytes, start);
-    const slot = index.find(keyIn(bytes, start));
+    const key = keyIn(bytes, start);
+    const slot = index.find(key);
     const isKept =
       slot >= 0 && (!tombstone || main === this.revision) && index.isNewestAt(slot, main, sub, this.revision);
     this.hashing?.add(main, sub, tombstone, isKept, bytes, start, end);
     if (!isKept) this.dropped.push({ slot, main, sub, tombstone });
+    this.visited += Math.floor(key.length / KEY_BYTES_PER_RECORD + (end - start) / BYTES_PER_RECORD);
     return ++this.visited < this.budget;
   };
 
