@@ -93,6 +93,10 @@ test("a stall of the event loop is told from CPU starvation and from a slow disk
   );
 });
 
+test("stalls without a CPU are reported as CPU starvation, even if no probe was late", () => {
+  assert.equal(findings({ after: stalls("not-running", 4, 0.1) + syncs(0, 0, 9) }), "cpu-starvation");
+});
+
 test("a stall of the event loop is not reported as a slow network", () => {
   const endpoint = (id: string, to: string, more: string) => {
     const trips = `${ROUND_TRIP}_count{To="${to}"} 1\n${ROUND_TRIP}_sum{To="${to}"} 1\n`;

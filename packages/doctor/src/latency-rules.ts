@@ -95,15 +95,22 @@ export const LATENCY_RULES = {
 
   "cpu-starvation": eachMember((member, { thresholds }) => {
     const { name, probes, recent, intervalMs } = member;
-    if (probes.length === 0) return "/livez is not available";
-    if (isObserverLate(member, thresholds)) return "the examining host is itself short of CPU";
-    if (isLate(member, thresholds) && stallsExplainDelay(member)) return STALLS_DISTORT;
+    const pausesMs = notRunningMs(member);
+    if (pausesMs === undefined) {
+      if (probes.length === 0) return "/livez is not available";
+      if (isObserverLate(member, thresholds)) return "the examining host is itself short of CPU";
+      if (isLate(member, thresholds) && stallsExplainDelay(member)) return STALLS_DISTORT;
+    }
+    const delay = () =>
+      pausesMs === undefined
+        ? `A quarter of the requests that need neither disk nor peers waited ${duration(cpuDelayMs(member)!)} or more.`
+        : `Its event loop had work but did not run for ${duration(pausesMs)} of ${duration(intervalMs)}.`;
     const cores = ((recent?.get("process_cpu_seconds_total") ?? 0) * 1000) / intervalMs;
     return (
       isStarved(member, thresholds) && {
         severity: "warning",
         title: `${name} is short of CPU`,
-        evidence: `A quarter of the requests that need neither disk nor peers waited ${duration(cpuDelayMs(member)!)} or more.${recent ? ` The process used ${cores.toFixed(2)} cores.` : ""}`,
+        evidence: `${delay()}${recent ? ` The process used ${cores.toFixed(2)} cores.` : ""}`,
         consequence: "All its requests are slow, and late heartbeats cause elections.",
         fix:
           cores >= 0.9
@@ -217,7 +224,18 @@ function stallsExplainDelay({ recent, intervalMs }: LiveMember): boolean {
 }
 
 function isStarved(member: LiveMember, thresholds: Thresholds): boolean {
-  return isLate(member, thresholds) && !stallsExplainDelay(member);
+  return notRunningMs(member) !== undefined || (isLate(member, thresholds) && !stallsExplainDelay(member));
+}
+
+/**
+ * How long the member's stalls lacked a CPU, if that happened repeatedly and for a tenth of the
+ * interval.
+ */
+function notRunningMs({ recent, intervalMs }: LiveMember): number | undefined {
+  if (recent === undefined) return undefined;
+  const total = (name: string) => stallTotal(recent, name, ["not-running"]);
+  const ms = 1000 * (total(STALL_SECONDS) - total(STALL_CPU_SECONDS));
+  return total(STALLS) >= 2 && ms >= intervalMs / 10 ? ms : undefined;
 }
 
 function isLate(member: LiveMember, thresholds: Thresholds): boolean {
