@@ -44,6 +44,10 @@ export class DeadlineHeap<T> {
     return top !== undefined && top.atMs <= nowMs ? this.pop()?.item : undefined;
   }
 
+  has(place: Deadline<T> | undefined): place is Deadline<T> {
+    return place !== undefined && this.heap[place.index] === place;
+  }
+
   /** Removes a place, which must be in the heap. */
   remove(place: Deadline<T>): void {
     const { index } = place;

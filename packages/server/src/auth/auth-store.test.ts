@@ -224,3 +224,12 @@ test("users with the same roles share their permitted keys until one of these ro
   for (const name of ["ann", "bob"])
     assert.equal(store.readError(name, store.revision, range("a")), ERRORS.permissionDenied);
 });
+
+test("the first check of a user's permissions does not convert their keys", (t) => {
+  const { store } = newStoreWithUsers();
+  for (let i = 0; i < 100; i++) store.grantPermission("reader", permission(PermissionType.READ, `k${i}`, ""));
+  const wanted = range("k7");
+  const conversions = t.mock.method(Buffer.prototype, "latin1Slice");
+  assert.equal(store.readError("ann", store.revision, wanted), undefined);
+  assert.equal(conversions.mock.callCount(), 0);
+});

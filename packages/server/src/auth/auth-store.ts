@@ -65,17 +65,27 @@ export interface AuthListener {
   onReset(): void;
 }
 
+/** Converting the keys takes longer than merging the ranges, so it is done once, in advance. */
+interface Grant extends Permission {
+  readonly range: KeyRange;
+}
+
+interface Role extends AuthRole {
+  readonly keyPermission: Grant[];
+}
+
 /** The keys that a user may read and write, from all of the user's roles. */
 interface RangePermissions {
   /** The records from which the sets were made. A change of a role replaces its record. */
-  readonly roles: readonly (AuthRole | undefined)[];
-  readonly read: KeyRangeSet;
-  readonly write: KeyRangeSet;
+  readonly roles: readonly (Role | undefined)[];
+  /** Each is made when it is first needed. */
+  read?: KeyRangeSet;
+  write?: KeyRangeSet;
 }
 
 export class AuthStore {
   private readonly users = new Map<string, AuthUser>();
-  private readonly roles = new Map<string, AuthRole>();
+  private readonly roles = new Map<string, Role>();
   private readonly sortedUsers = new SortedNames();
   private readonly sortedRoles = new SortedNames();
   /** By user. Cleared by any change. */
@@ -111,7 +121,7 @@ export class AuthStore {
         this.keepUser(losslessString(key), decodeReplicated(AuthUserCodec, value));
         return;
       case "authRoles":
-        this.keepRole(losslessString(key), decodeReplicated(AuthRoleCodec, value));
+        this.keepRole(losslessString(key), decodeRole(value));
         return;
       default:
         return;
@@ -196,28 +206,25 @@ export class AuthStore {
     const user = this.users.get(name);
     if (user === undefined) return ERRORS.permissionDenied;
     if (isRoot(user)) return undefined;
-    return this.rangePermissionsOf(name, user)[kind];
+    const permissions = this.rangePermissionsOf(name, user);
+    permissions[kind] ??= new KeyRangeSet(rangesOf(permissions.roles, kind), this.tieOrder);
+    return permissions[kind];
   }
 
   private rangePermissionsOf(name: string, user: AuthUser): RangePermissions {
     const known = this.rangePermissions.get(name);
     if (known !== undefined) return known;
-    const rangePermissions = this.mergeRoles(user.roles);
+    const rangePermissions = this.sharedPermissions(user.roles);
     this.rangePermissions.set(name, rangePermissions);
     return rangePermissions;
   }
 
-  private mergeRoles(names: readonly string[]): RangePermissions {
+  private sharedPermissions(names: readonly string[]): RangePermissions {
     const id = JSON.stringify(names);
     const roles = names.map((name) => this.roles.get(name));
     const known = this.merged.get(id);
     if (known?.roles.every((role, i) => role === roles[i])) return known;
-    const permissions = roles.flatMap((role) => role?.keyPermission ?? []);
-    const made = {
-      roles,
-      read: rangesOf(permissions, PermissionType.READ, this.tieOrder),
-      write: rangesOf(permissions, PermissionType.WRITE, this.tieOrder),
-    };
+    const made = { roles };
     // At least half of the lists then belong to no user.
     if (this.merged.size >= 2 * this.users.size) this.merged.clear();
     this.merged.set(id, made);
@@ -354,7 +361,8 @@ export class AuthStore {
     const order = (at: number) => compareBytes(held[at]!.key, permission.key);
     const at = firstIndex(held.length, (at) => order(at) >= 0);
     const isSame = at < held.length && isSameRange(held[at]!, permission);
-    const keyPermission = isSame ? held.with(at, copyOf(permission)) : insertByKey(held, copyOf(permission));
+    const grant = grantOf(copyOf(permission));
+    const keyPermission = isSame ? held.with(at, grant) : insertByKey(held, grant);
     this.putRole(name, { ...role, keyPermission });
     return undefined;
   }
@@ -369,13 +377,13 @@ export class AuthStore {
     return undefined;
   }
 
-  private putRole(name: string, role: AuthRole): void {
+  private putRole(name: string, role: Role): void {
     this.keepRole(name, role);
     this.backend.put("authRoles", losslessBytes(name), encodeAuthRole(role));
     this.countChange();
   }
 
-  private keepRole(name: string, role: AuthRole): void {
+  private keepRole(name: string, role: Role): void {
     if (!this.roles.has(name)) this.sortedRoles.add(name);
     this.roles.set(name, role);
   }
@@ -404,6 +412,15 @@ function encodeUser({ name, password, roles, options }: AuthUser): Uint8Array {
   ]);
 }
 
+function decodeRole(value: Uint8Array): Role {
+  const role = decodeReplicated(AuthRoleCodec, value);
+  return { ...role, keyPermission: role.keyPermission.map(grantOf) };
+}
+
+function grantOf({ permType, key, rangeEnd }: Permission): Grant {
+  return { permType, key, rangeEnd, range: keyRange(key, rangeEnd) };
+}
+
 function decodeRevision(value: Uint8Array): number {
   return Number(Buffer.from(value).readBigUInt64BE());
 }
@@ -426,18 +443,14 @@ function hasRole(user: AuthUser, role: string): boolean {
   return user.roles.includes(role);
 }
 
-function rangesOf(
-  permissions: readonly Permission[],
-  type: PermissionType,
-  tieOrder: () => TieOrder,
-): KeyRangeSet {
-  const granted = permissions.filter(
-    ({ permType }) => permType === type || permType === PermissionType.READWRITE,
-  );
-  return new KeyRangeSet(
-    granted.map(({ key, rangeEnd }) => keyRange(key, rangeEnd)),
-    tieOrder,
-  );
+function rangesOf(roles: RangePermissions["roles"], kind: "read" | "write"): KeyRange[] {
+  const type = kind === "read" ? PermissionType.READ : PermissionType.WRITE;
+  const ranges: KeyRange[] = [];
+  for (const role of roles) {
+    for (const { permType, range } of role?.keyPermission ?? [])
+      if (permType === type || permType === PermissionType.READWRITE) ranges.push(range);
+  }
+  return ranges;
 }
 
 /** Whether the permission names a key, or a range that is not empty. */

@@ -69,8 +69,20 @@ export class KeyRangeSet {
     return candidate !== undefined && isBefore(key, candidate.hi);
   }
 
+  /** The first key after `key` for which {@link has} gives the other result. Undefined if none. */
+  boundaryAfter(key: string): string | undefined {
+    const count = this.countFrom(key);
+    const candidate = this.ranges[count - 1];
+    return candidate !== undefined && isBefore(key, candidate.hi) ? candidate.hi : this.ranges[count]?.lo;
+  }
+
   /** The last range that begins at or before `key`. */
   private lastFrom(key: string): KeyRange | undefined {
+    return this.ranges[this.countFrom(key) - 1];
+  }
+
+  /** How many ranges begin at or before `key`. */
+  private countFrom(key: string): number {
     let lo = 0;
     let hi = this.ranges.length;
     while (lo < hi) {
@@ -78,7 +90,7 @@ export class KeyRangeSet {
       if (this.ranges[middle]!.lo <= key) lo = middle + 1;
       else hi = middle;
     }
-    return this.ranges[lo - 1];
+    return lo;
   }
 }
 
@@ -141,7 +153,8 @@ function insert(node: TreeNode | undefined, range: KeyRange, order: TieOrder): T
   const winsTie = order === "end" && range.lo === node.range.lo && isBefore(range.hi, node.range.hi);
   const side = range.lo < node.range.lo || winsTie ? 0 : 1;
   const child = insert(node.children[side], range, order);
-  attach(node, side, child);
+  node.children[side] = child;
+  node.end = laterEnd(node.end, range.hi);
   if (!child.isRed || !child.children.some((each) => each?.isRed)) return node;
   node.isRed = true;
   const sibling = node.children[1 - side];

@@ -97,11 +97,13 @@ export class LeaderDuties {
   maintainLeases(): void {
     const { nowMs, leadership, state } = this.context;
     if (!leadership.isReady) return state.lessor.demote();
+    state.lessor.continuePromotion();
     if (this.mayRevokeLeases) this.leases.onTurn(nowMs);
   }
 
   /** When it needs the next turn. Infinity if only an event can make work due. */
   nextWakeMs(): number {
+    if (this.context.state.lessor.isPromoting) return this.context.nowMs;
     return this.mayRevokeLeases ? this.leases.nextWakeMs() : Number.POSITIVE_INFINITY;
   }
 

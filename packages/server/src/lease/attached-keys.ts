@@ -5,16 +5,11 @@
  * number of keys outside of each scope is remembered, and corrected by the changes since then. The
  * result is always that of a scan, so it does not matter that members remember different scopes.
  *
- * Invariant: the list of changes is no larger than the keys. When it would be, it is dropped with
- * the counts; the scan that follows costs no more than those changes did.
+ * Invariant: the list of changes is short, and no larger than the keys. When it would be, it is
+ * dropped with the counts.
  */
 
-import { mapKey } from "@etcd-ts/base";
-
-/** A set of keys that never changes, such as those that a user may write at one auth revision. */
-export interface KeyScope {
-  has(key: string): boolean;
-}
+import { type KeyScope, SortedKeys } from "./sorted-keys.ts";
 
 interface History {
   readonly changes: { readonly key: string; readonly by: 1 | -1 }[];
@@ -25,12 +20,13 @@ interface History {
 
 /** Most leases have so few keys that remembering would cost more than a scan. */
 const SCANNED_KEYS_MAX = 8;
+/** A check looks at no more changes than this. */
+const CHANGES_MAX = 4096;
 /** Approximate memory of a key or a change, without the characters. */
 const OVERHEAD_BYTES = 64;
 
 export class AttachedKeys {
-  /** By `mapKey`. */
-  private readonly keys = new Map<string, string>();
+  private readonly keys = new SortedKeys();
   private keysBytes = 0;
   private listed: readonly string[] | undefined;
   private history: History | undefined;
@@ -40,28 +36,27 @@ export class AttachedKeys {
   }
 
   add(key: string): void {
-    const { size } = this.keys;
-    if (this.keys.set(mapKey(key), key).size > size) this.onChange(key, 1);
+    if (this.keys.add(key)) this.onChange(key, 1);
   }
 
   delete(key: string): void {
-    if (this.keys.delete(mapKey(key))) this.onChange(key, -1);
+    if (this.keys.delete(key)) this.onChange(key, -1);
   }
 
-  /** Many calls share one list, until a key is added or deleted. */
+  /** Sorted. Many calls share one list, until a key is added or deleted. */
   list(): readonly string[] {
-    this.listed ??= [...this.keys.values()];
+    this.listed ??= this.keys.toArray();
     return this.listed;
   }
 
-  /** Scans the keys for a new `scope` object. Later calls look only at the keys that changed. */
+  /** Counts the keys for a new `scope` object. Later calls look only at the keys that changed. */
   areWithin(scope: KeyScope): boolean {
-    if (this.size <= SCANNED_KEYS_MAX) return this.countOutside(scope) === 0;
+    if (this.size <= SCANNED_KEYS_MAX) return this.keys.countOutside(scope) === 0;
     this.history ??= { changes: [], changesBytes: 0, counts: new WeakMap() };
     const { changes, counts } = this.history;
     let count = counts.get(scope);
     if (count === undefined) {
-      count = { outside: this.countOutside(scope), seen: changes.length };
+      count = { outside: this.keys.countOutside(scope), seen: changes.length };
       counts.set(scope, count);
     }
     for (; count.seen < changes.length; count.seen++) {
@@ -69,12 +64,6 @@ export class AttachedKeys {
       if (!scope.has(key)) count.outside += by;
     }
     return count.outside === 0;
-  }
-
-  private countOutside(scope: KeyScope): number {
-    let outside = 0;
-    for (const key of this.keys.values()) if (!scope.has(key)) outside++;
-    return outside;
   }
 
   private onChange(key: string, by: 1 | -1): void {
@@ -85,6 +74,6 @@ export class AttachedKeys {
     if (history === undefined) return;
     history.changes.push({ key, by });
     history.changesBytes += bytes;
-    if (history.changesBytes > this.keysBytes) this.history = undefined;
+    if (history.changesBytes > this.keysBytes || history.changes.length > CHANGES_MAX) this.history = undefined;
   }
 }

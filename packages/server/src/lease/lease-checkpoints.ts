@@ -30,11 +30,11 @@ export class LeaseCheckpoints {
   }
 
   unschedule(lease: Lease): void {
-    if (lease.checkpointing !== undefined) this.due.remove(lease.checkpointing);
+    if (this.due.has(lease.checkpointing)) this.due.remove(lease.checkpointing);
     lease.checkpointing = undefined;
   }
 
-  /** Forgets all times at once. The caller must reset `checkpointing` of every lease. */
+  /** Forgets all times at once. */
   clear(): void {
     this.due = new DeadlineHeap();
   }

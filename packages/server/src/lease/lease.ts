@@ -15,7 +15,10 @@ export interface Lease {
   readonly ttlSeconds: number;
   /** From the last checkpoint; 0 if there was none, so that the whole TTL remains. */
   remainingTtlSeconds: number;
-  /** On the primary: when the lease expires unless it is renewed. Infinity elsewhere. */
+  /**
+   * When the lease expires unless it is renewed. This field and the next four are valid only while
+   * `expiry` is in the primary's heap.
+   */
   expiresAtMs: number;
   /** On the primary: its revocation has been proposed, so it can no longer be renewed. */
   revoking: boolean;

@@ -181,6 +181,7 @@ test("many leases that would expire together are spread by a new primary, none e
   const { lessor } = lessorWith();
   for (let id = 1n; id <= 30_000n; id++) lessor.restore({ id, ttlSeconds: 10, remainingTtlSeconds: 0 });
   lessor.promote(0, 0);
+  while (lessor.isPromoting) lessor.continuePromotion();
   assert.equal(lessor.takeExpired(9_999, 50_000).length, 0);
   const firstSecond = lessor.takeExpired(10_999, 50_000).length;
   assert.equal(firstSecond, 750);
@@ -218,7 +219,7 @@ test("the keys of an ending lease are detached once", () => {
   assert.deepEqual(lessor.takeKeys(1n), []);
   for (const key of ["b", "a", "c"]) lessor.attach(1n, keyBytes(key));
   lessor.detach(1n, keyBytes("c"));
-  assert.deepEqual(lessor.takeKeys(1n), ["b", "a"]);
+  assert.deepEqual(lessor.takeKeys(1n), ["a", "b"]);
   lessor.detach(1n, keyBytes("a"));
   assert.deepEqual(lessor.keysOf(1n), []);
   assert.equal(lessor.takeKeys(2n), undefined);
@@ -242,7 +243,7 @@ test("a demotion drops all deadlines without removing them one by one", (t) => {
   assert.deepEqual([remove.mock.callCount(), lessor.nextExpiryMs()], [0, Number.POSITIVE_INFINITY]);
 });
 
-test("a new primary spreads leases in the order of their remaining TTLs without comparing them", (t) => {
+test("a new primary spreads leases in the order of their remaining TTLs, a slice at a time", (t) => {
   const { lessor } = lessorWith();
   const records = Array.from({ length: 5000 }, (_, i) => ({
     id: BigInt(i + 1),
@@ -252,6 +253,12 @@ test("a new primary spreads leases in the order of their remaining TTLs without 
   for (const record of records) lessor.restore(record);
   const push = t.mock.method(DeadlineHeap.prototype, "push");
   lessor.promote(500.25, 1000);
+  assert.equal(push.mock.callCount(), 0);
+  while (lessor.isPromoting) {
+    const before = push.mock.callCount();
+    lessor.continuePromotion();
+    assert.ok(push.mock.callCount() - before <= 2000);
+  }
   lessor.invariants();
 
   const leases: Lease[] = push.mock.calls.map((call) => call.arguments[1]);
@@ -263,16 +270,31 @@ test("a new primary spreads leases in the order of their remaining TTLs without 
     assert.equal(deadlines.get(record.id), deadlineMs);
     earliestMs = deadlineMs + 1000 / 750;
   }
+});
 
-  let reads = 0;
-  for (const lease of leases) {
-    let { expiresAtMs } = lease;
-    const get = () => {
-      reads++;
-      return expiresAtMs;
-    };
-    Object.defineProperty(lease, "expiresAtMs", { get, set: (next) => (expiresAtMs = next) });
+test("leases can be queried, renewed, checkpointed, granted and revoked at any point of a promotion", () => {
+  for (let slices = 0; slices < 4; slices++) {
+    const { lessor } = lessorWith({ checkpointIntervalMs: 1000 });
+    for (let id = 1n; id <= 4500n; id++) lessor.grant(id, 10, 0);
+    // The deadlines and revocations of an earlier term must not count.
+    lessor.promote(0, 0);
+    while (lessor.isPromoting) lessor.continuePromotion();
+    lessor.checkpoints.takeDue(9000, 4500);
+    assert.equal(lessor.takeExpired(50_000, 4500).length, 4500);
+
+    lessor.promote(100_000, 1000);
+    for (let i = 0; i < slices; i++) lessor.continuePromotion();
+    assert.equal(lessor.status(4500n, 100_000)?.remainingSeconds, 11);
+    assert.equal(lessor.renew(4499n, 100_500), 10);
+    lessor.checkpoint(4498n, 1);
+    lessor.remove(4497n);
+    lessor.remove(4496n);
+    lessor.grant(4496n, 1000, 100_000);
+    lessor.invariants();
+    while (lessor.isPromoting) lessor.continuePromotion();
+    lessor.invariants();
+    assert.deepEqual(lessor.takeExpired(110_499, 5000), []);
+    assert.deepEqual(lessor.takeExpired(110_999, 5000), [4499n]);
+    assert.equal(lessor.takeExpired(200_000, 5000).length, 4498);
   }
-  lessor.promote(0, 0);
-  assert.ok(reads <= 3 * leases.length, `${reads} reads of deadlines`);
 });

@@ -5,11 +5,11 @@
  * There are two halves. The replicated half (grant, revoke, checkpoint, attach, detach) changes
  * only when an entry is applied, and is the same on every member. The clock half (expiry, renewal)
  * exists only on the leader, which is called the primary here. When a member becomes the leader, it
- * computes all deadlines anew: the remaining TTL plus the election timeout, or later.
+ * computes all deadlines anew, in slices: the remaining TTL plus the election timeout, or later.
  *
- * Invariants: a key is attached to at most one lease. On the primary, every lease has exactly one
- * place in the expiry heap, not later than its deadline; elsewhere it has none. A lease is never
- * reported as expired before its deadline.
+ * Invariants: a key is attached to at most one lease. After a promotion, every lease has exactly
+ * one place in the expiry heap, not later than its deadline; elsewhere it has none. A lease is
+ * never reported as expired before its deadline.
  *
  * Not responsible for: which lease a key belongs to (its stored record says so), deleting keys (the
  * applier does, with {@link Lessor.takeKeys}), and proposing.
@@ -31,10 +31,8 @@ const SPREAD_THRESHOLD = 1000;
 /** How many leases can expire per second after a change of leader, as upstream. */
 const SPREAD_PER_SECOND = 750;
 
-/** How many leases are sorted or listed at a time. That takes less than a millisecond. */
+/** How many leases are sorted, listed or scheduled at a time. That takes about a millisecond. */
 const SLICE_LEASES = 2000;
-
-const RADIX = 4096;
 
 const NO_KEYS: readonly string[] = [];
 
@@ -87,6 +85,10 @@ export class Lessor {
   /** Checkpoints that the leader must write. */
   readonly checkpoints: LeaseCheckpoints;
   private primary = false;
+  /** On the primary: the time from which remaining TTLs counted when it was promoted. */
+  private startMs = 0;
+  /** The rest of the promotion, while some leases have no deadline yet. */
+  private promotion: Generator<void> | undefined;
   private readonly removalWaiters = new ClientIdMap<RemovalWaiter[]>();
   private readonly storage: LeaseStorage;
   private readonly options: LessorOptions;
@@ -136,6 +138,8 @@ export class Lessor {
   checkpoint(id: bigint, remainingTtlSeconds: number): void {
     const lease = this.leases.get(id);
     if (lease === undefined) return;
+    // A checkpoint does not move the deadline, so the promotion must not see the new value.
+    if (this.primary && !this.isScheduled(lease)) this.schedule(lease, this.deadlineOf(lease));
     lease.remainingTtlSeconds = remainingTtlSeconds;
     if (this.options.persistsCheckpoints()) {
       this.storage.putLease({ id, ttlSeconds: lease.ttlSeconds, remainingTtlSeconds });
@@ -155,7 +159,7 @@ export class Lessor {
   }
 
   /**
-   * Detaches and returns the keys of a lease that ends, in no order. Undefined if the lease does
+   * Detaches and returns the keys of a lease that ends. Undefined if the lease does
    * not exist.
    */
   takeKeys(id: bigint): readonly string[] | undefined {
@@ -191,7 +195,7 @@ export class Lessor {
    * are empty until that is done.
    */
   *list(): Generator<readonly bigint[]> {
-    const sorted = new SlicedSort<Lease>((a, b) => a.expiresAtMs < b.expiresAtMs);
+    const sorted = new SlicedSort<Lease>((a, b) => this.deadlineOf(a) < this.deadlineOf(b));
     let left = this.leases.size; // leases that are granted meanwhile may never end
     let slice: Lease[] = [];
     for (const lease of this.leases.values()) {
@@ -212,7 +216,7 @@ export class Lessor {
   status(id: bigint, nowMs: number): LeaseStatus | undefined {
     const lease = this.leases.get(id);
     if (lease === undefined) return undefined;
-    const leftMs = this.primary ? lease.expiresAtMs - nowMs : remainingSecondsOf(lease) * 1000;
+    const leftMs = this.primary ? this.deadlineOf(lease) - nowMs : remainingSecondsOf(lease) * 1000;
     return { ttlSeconds: lease.ttlSeconds, remainingSeconds: Math.trunc(leftMs / 1000) + 0 };
   }
 
@@ -220,31 +224,63 @@ export class Lessor {
 
   /**
    * Called when this member becomes the leader. Every lease gets its remaining TTL plus `extendMs`
-   * (the election timeout).
+   * (the election timeout). With many leases, {@link continuePromotion} does most of the work.
    */
   promote(nowMs: number, extendMs: number): void {
     this.demote();
     this.primary = true;
-    const leases = [...this.leases.values()];
-    const seconds = new Float64Array(leases.length);
-    for (let i = 0; i < leases.length; i++) seconds[i] = remainingSecondsOf(leases[i]!);
-    const gapMs = leases.length >= SPREAD_THRESHOLD ? 1000 / SPREAD_PER_SECOND : 0;
-    const deadlines = spreadDeadlines(seconds, nowMs + extendMs, gapMs);
-    for (let i = 0; i < leases.length; i++) this.schedule(leases[i]!, deadlines[i]!);
+    this.startMs = nowMs + extendMs;
+    this.promotion = this.scheduleAll();
+    this.continuePromotion();
+  }
+
+  get isPromoting(): boolean {
+    return this.promotion !== undefined;
+  }
+
+  /** Runs a slice of the promotion, if there is one. */
+  continuePromotion(): void {
+    if (this.promotion?.next().done) this.promotion = undefined;
+  }
+
+  /**
+   * Schedules the leases in the order of their remaining TTLs. Deadlines move later, never earlier,
+   * until they are spread. A lease that was renewed or removed meanwhile leaves its place empty.
+   */
+  private *scheduleAll(): Generator<void> {
+    const count = this.leases.size;
+    const leases: Lease[] = [];
+    const seconds = new Float64Array(count);
+    const sorted = new SlicedSort<number>((a, b) => (seconds[a]! - seconds[b]! || a - b) < 0);
+    let slice: number[] = [];
+    for (const lease of this.leases.values()) {
+      if (leases.length === count) break; // The others were granted meanwhile.
+      seconds[leases.length] = remainingSecondsOf(lease);
+      if (slice.push(leases.push(lease) - 1) < SLICE_LEASES) continue;
+      sorted.add(slice);
+      slice = [];
+      yield;
+    }
+    sorted.add(slice);
+    const gapMs = count >= SPREAD_THRESHOLD ? 1000 / SPREAD_PER_SECOND : 0;
+    for (let taken = 1, earliestMs = 0; !sorted.isEmpty; taken++) {
+      const i = sorted.take()!;
+      const lease = leases[i]!;
+      const deadlineMs = Math.max(this.startMs + seconds[i]! * 1000, earliestMs);
+      earliestMs = deadlineMs + gapMs;
+      if (!this.isScheduled(lease) && this.leases.get(lease.id) === lease) this.schedule(lease, deadlineMs);
+      if (taken % SLICE_LEASES === 0) yield;
+    }
   }
 
   /** Called when this member does not lead. Removes all deadlines. */
   demote(): void {
     if (!this.primary) return;
     this.primary = false;
-    // Removing each deadline would reorder the heap as many times, in one turn.
+    this.promotion = undefined;
+    // No lease is visited: there can be millions. `schedule` overwrites what is left in each.
     this.expiries = new DeadlineHeap();
     this.checkpoints.clear();
-    for (const lease of this.leases.values()) {
-      lease.expiry = undefined;
-      lease.checkpointing = undefined;
-      this.unschedule(lease);
-    }
     const waiting = [...this.removalWaiters.values()].flat();
     this.removalWaiters.clear();
     for (const then of waiting) then(false);
@@ -254,6 +290,11 @@ export class Lessor {
     if (!this.primary) return "not-primary";
     const lease = this.leases.get(id);
     if (lease === undefined) return "not-found";
+    if (!this.isScheduled(lease)) {
+      // The promotion has not reached it, so it has not expired.
+      if (lease.remainingTtlSeconds > 0) return "checkpointed";
+      this.schedule(lease, nowMs + lease.ttlSeconds * 1000);
+    }
     if (lease.expiresAtMs <= nowMs || lease.revoking) return "expired";
     if (lease.remainingTtlSeconds > 0 || lease.lastCheckpoint > 0) return "checkpointed";
     lease.expiresAtMs = nowMs + lease.ttlSeconds * 1000;
@@ -309,11 +350,11 @@ export class Lessor {
       }
     }
     assert(
-      this.expiries.size === (this.primary ? this.leases.size : 0),
+      this.isPromoting || this.expiries.size === (this.primary ? this.leases.size : 0),
       "on the primary every lease has a place among the deadlines, elsewhere none",
     );
     for (const { expiry, expiresAtMs, revoking } of this.leases.values()) {
-      assert(expiry === undefined || revoking || expiry.atMs <= expiresAtMs, "a lease is looked at in time");
+      assert(!this.expiries.has(expiry) || revoking || expiry.atMs <= expiresAtMs, "a lease is looked at in time");
     }
   }
 
@@ -328,9 +369,21 @@ export class Lessor {
     for (const then of waiting) then(true);
   }
 
+  private isScheduled(lease: Lease): boolean {
+    return this.expiries.has(lease.expiry);
+  }
+
+  /** If the promotion has not reached the lease, this is the earliest deadline that it can get. */
+  private deadlineOf(lease: Lease): number {
+    if (!this.primary) return Number.POSITIVE_INFINITY;
+    return this.isScheduled(lease) ? lease.expiresAtMs : this.startMs + remainingSecondsOf(lease) * 1000;
+  }
+
   private schedule(lease: Lease, expiresAtMs: number): void {
     // A second place in the heap would outlive the lease.
-    assert(lease.expiry === undefined, "a lease has one deadline");
+    assert(!this.isScheduled(lease), "a lease has one deadline");
+    lease.revoking = false;
+    lease.lastCheckpoint = 0;
     lease.expiresAtMs = expiresAtMs;
     lease.expiry = this.expiries.push(expiresAtMs, lease);
     this.checkpoints.schedule(lease);
@@ -346,54 +399,8 @@ export class Lessor {
   }
 
   private unschedule(lease: Lease): void {
-    lease.expiresAtMs = Number.POSITIVE_INFINITY;
-    lease.revoking = false;
-    lease.lastCheckpoint = 0;
-    if (lease.expiry !== undefined) this.expiries.remove(lease.expiry);
+    if (this.expiries.has(lease.expiry)) this.expiries.remove(lease.expiry);
     lease.expiry = undefined;
     this.checkpoints.unschedule(lease);
   }
-}
-
-/**
- * The deadline for each of the remaining TTLs, counted from `startMs`. Deadlines move later, never
- * earlier, until they are `gapMs` apart.
- */
-function spreadDeadlines(seconds: Float64Array, startMs: number, gapMs: number): Float64Array {
-  const order = ascendingOrder(seconds);
-  const deadlines = new Float64Array(seconds.length);
-  let earliestMs = 0;
-  for (let rank = 0; rank < order.length; rank++) {
-    const i = order[rank]!;
-    deadlines[i] = Math.max(startMs + seconds[i]! * 1000, earliestMs);
-    earliestMs = deadlines[i]! + gapMs;
-  }
-  return deadlines;
-}
-
-/**
- * The indexes of positive integers, smallest first, by a stable radix sort. Comparing hundreds of
- * thousands of leases would make a new leader miss its heartbeats.
- */
-function ascendingOrder(values: Float64Array): Uint32Array {
-  const { length } = values;
-  let order = new Uint32Array(length);
-  let largest = 0;
-  for (let i = 0; i < length; i++) {
-    order[i] = i;
-    largest = Math.max(largest, values[i]!);
-  }
-  const digits = new Uint16Array(length);
-  for (let unit = 1; unit <= largest; unit *= RADIX) {
-    const starts = new Uint32Array(RADIX + 1);
-    for (let i = 0; i < length; i++) {
-      digits[i] = (values[i]! / unit) & (RADIX - 1);
-      starts[digits[i]! + 1]!++;
-    }
-    for (let digit = 1; digit < RADIX; digit++) starts[digit]! += starts[digit - 1]!;
-    const next = new Uint32Array(length);
-    for (let rank = 0; rank < length; rank++) next[starts[digits[order[rank]!]!]!++] = order[rank]!;
-    order = next;
-  }
-  return order;
 }
