@@ -74,7 +74,7 @@ export class Delivery {
    * for one response. The caller must restore the activity.
    */
   events(watcher: Watcher, events: readonly WatchEvent[], lo: number, hi: number, revision: number): void {
-    this.eventsSent += hi - lo;
+    for (let i = lo; i < hi; i++) this.eventsSent += events[i]!.count;
     this.responsesSent++;
     watcher.flags &= ~(WatchFlag.QUIET | WatchFlag.FUTURE);
     const { stream } = watcher;
@@ -118,7 +118,7 @@ export class Delivery {
     stream.blocked = false;
   }
 
-  /** Each fragment has as many events as fit, and at least one. */
+  /** Each fragment has as many events or blocks as fit, and at least one. */
   private fragments(
     watcher: Watcher,
     events: readonly WatchEvent[],
@@ -140,11 +140,9 @@ export class Delivery {
         size = larger;
         response.hi++;
       }
-      if (response.hi === hi) {
-        response.fragment = false;
-        size = response.size();
-      }
-      this.sendSized(watcher.stream, size);
+      response.fragment = response.hi < hi;
+      const { stream } = watcher;
+      if (!stream.sink.sendParts(response.toParts()) && !stream.closed) this.onFull(stream);
       response.lo = response.hi;
     }
   }
@@ -155,10 +153,7 @@ export class Delivery {
   }
 
   private send(stream: WatchStream): void {
-    this.sendSized(stream, this.response.size());
-  }
-
-  private sendSized(stream: WatchStream, size: number): void {
+    const size = this.response.size();
     if (!stream.sink.sendInto(size, writeWatchResponse, this.response) && !stream.closed) this.onFull(stream);
   }
 

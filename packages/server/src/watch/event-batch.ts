@@ -4,9 +4,11 @@
  * A revision cannot be split, so a batch grows beyond its limit until the revision ends. A million
  * events in the lists of thousands of sets would take gigabytes. The rest of such a revision is
  * therefore kept once, as the overflow, and a set selects its events from it when its turn comes.
+ * A long list is packed into blocks at the same time.
  */
 
-import type { WatchLimits } from "./limits.ts";
+import { EventPacker } from "./event-packer.ts";
+import { BYTES_PER_RECORD, type WatchLimits } from "./limits.ts";
 import type { WatchEvent } from "./watch-event.ts";
 import type { Watcher } from "./watcher.ts";
 import type { WatcherSet } from "./watcher-set.ts";
@@ -15,6 +17,9 @@ import type { WatcherSet } from "./watcher-set.ts";
 const PLACE_BYTES = 16;
 /** A list grows to this length even in a full batch, so that a narrow watch needs no search. */
 const LISTED_EVENTS_MIN = 16;
+
+/** Selecting and packing this many events costs as much of the budget as one record. */
+const PACKED_PER_RECORD = 8;
 
 export class EventBatch {
   /**
@@ -26,11 +31,15 @@ export class EventBatch {
   private watcherSets: WatcherSet[] = [];
   private overflow: WatchEvent[] = [];
   private bytes = 0;
+  /** How far the list of the last set is prepared. */
+  private packing: { readonly packer: EventPacker; position: number } | "done" | undefined;
+  private readonly unpackedEventsMax: number;
   private readonly bytesMax: number;
   private readonly revisionsMax: number;
 
   constructor(limits: WatchLimits, isForSlow: boolean) {
     this.bytesMax = isForSlow ? limits.slowBatchBytesMax : limits.batchBytesMax;
+    this.unpackedEventsMax = limits.unpackedEventsMax;
     this.revisionsMax = limits.responseRevisionsMax;
   }
 
@@ -66,17 +75,30 @@ export class EventBatch {
   }
 
   /**
-   * Completes the list of a set before it is sent. `watcher` is any of the set's. Returns the
-   * number of events that were searched.
+   * Completes the list of the last set before it is sent. `watcher` is any of the set's. Returns
+   * what is left of the budget. If something is left, the list is ready.
    */
-  takeOverflow(watcherSet: WatcherSet, watcher: Watcher): number {
-    const { events, overflowLo, overflowHi } = watcherSet;
-    for (let i = overflowLo; i < overflowHi; i++) {
-      const event = this.overflow[i]!;
-      if (watcher.matches(event.key)) events!.push(event);
+  prepare(watcherSet: WatcherSet, watcher: Watcher, budget: number): number {
+    const { overflowLo, overflowHi } = watcherSet;
+    const events = watcherSet.events!;
+    if (this.packing === "done" || (overflowHi === 0 && events.length <= this.unpackedEventsMax)) return budget;
+    this.packing ??= { packer: new EventPacker(watcherSet.prevKvCount > 0), position: 0 };
+    const { packing } = this;
+    const { packer } = packing;
+    const [positionBefore, bytesBefore] = [packing.position, packer.copiedBytes];
+    const cost = () =>
+      Math.floor(
+        (packing.position - positionBefore) / PACKED_PER_RECORD + (packer.copiedBytes - bytesBefore) / BYTES_PER_RECORD,
+      );
+    for (; packing.position < events.length + overflowHi - overflowLo; packing.position++) {
+      if (cost() >= budget) return 0;
+      const beyond = packing.position - events.length;
+      if (beyond < 0) packer.add(events[packing.position]!);
+      else if (watcher.matches(this.overflow[overflowLo + beyond]!.key)) packer.add(this.overflow[overflowLo + beyond]!);
     }
-    watcherSet.overflowLo = watcherSet.overflowHi = 0;
-    return overflowHi - overflowLo;
+    watcherSet.events = packer.finish();
+    this.packing = "done";
+    return budget - cost();
   }
 
   /** The last set with events. */
@@ -86,6 +108,7 @@ export class EventBatch {
 
   /** Removes the events of the last set. If it was the only set, the batch is empty again. */
   dropLast(): void {
+    this.packing = undefined;
     const watcherSet = this.watcherSets.pop();
     if (watcherSet !== undefined) watcherSet.events = undefined;
     if (this.watcherSets.length === 0) this.clear();
@@ -103,6 +126,7 @@ export class EventBatch {
     for (const watcherSet of this.watcherSets) watcherSet.events = undefined;
     this.watcherSets = [];
     this.overflow = [];
+    this.packing = undefined;
     this.isFull = false;
     this.bytes = 0;
   }

@@ -12,6 +12,7 @@ import { asBuffer, keyBytes } from "@etcd-ts/base";
 import { type KeyValueStore, keyLengthAt, keyStartAt, parsed, parseKeyValue } from "@etcd-ts/mvcc";
 import { type Backend, DatabaseError, MISS } from "@etcd-ts/storage";
 import type { EventLog } from "./event-log.ts";
+import { BYTES_PER_RECORD } from "./limits.ts";
 import { EventEncoder, type WatchEvent } from "./watch-event.ts";
 import { type Watcher, WatchFlag } from "./watcher.ts";
 import type { WatcherGroup } from "./watcher-group.ts";
@@ -62,7 +63,7 @@ export class HistoryReader {
    * Returns what is left of the budget.
    */
   read(group: WatcherGroup, lastRevision: number, budget: number): number {
-    if (!this.lookUpUnknown(group)) return budget;
+    if (group.unknown.length > 0) return this.lookUpUnknown(group, budget);
     let left: number;
     if (group.unfinished !== undefined) {
       const { event, after } = group.unfinished;
@@ -71,17 +72,20 @@ export class HistoryReader {
     } else if (group.main >= this.eventLog.completeFrom) left = this.readLog(group, lastRevision, budget);
     else left = this.readRecords(group, budget);
     group.recordsOfTurn += budget - left;
-    this.lookUpUnknown(group);
-    return left;
+    return group.unknown.length > 0 ? this.lookUpUnknown(group, left) : left;
   }
 
-  /** Looks up the previous values that are needed. Returns false if pages are missing. */
-  lookUpUnknown(group: WatcherGroup): boolean {
-    if (group.unknown.length === 0) return true;
-    // Tries all of them, so that all missing pages are fetched together.
-    group.unknown = group.unknown.filter((event) => !this.lookUp(event));
-    if (group.unknown.length > 0) group.waitsForPages = true;
-    return group.unknown.length === 0;
+  /** Looks up previous values that are needed. Returns what is left of the budget. */
+  private lookUpUnknown(group: WatcherGroup, budget: number): number {
+    // Continues after a miss, so that the missing pages are fetched together.
+    group.unknown = group.unknown.filter((event) => {
+      if (budget <= 0) return true;
+      const isKnown = this.lookUp(event);
+      if (isKnown) budget -= 1 + Math.floor(event.withPrevious!.length / BYTES_PER_RECORD);
+      else group.waitsForPages = true;
+      return !isKnown;
+    });
+    return budget;
   }
 
   /** Looks up the previous value of one event. Returns false if pages are missing. */
@@ -165,7 +169,8 @@ export class HistoryReader {
     if (!parseKeyValue(bytes, start, end))
       throw new DatabaseError(`a record of revision ${revision} in bucket "key" is no key-value pair`);
     const isCreate = parsed.create === revision;
-    return this.addToBatch(group, this.encoder.encode(revision, key, false, isCreate, bytes, start, end));
+    const event = this.encoder.encode(revision, key, false, isCreate, bytes, start, end);
+    return this.addToBatch(group, event) + Math.floor((end - start) / BYTES_PER_RECORD);
   }
 
   /**

@@ -5,6 +5,8 @@ export interface WatchLimits {
   readonly logBytesMax: number;
   /** A revision with more changes is delivered in slices, and not while it is applied. */
   readonly liveChangesMax: number;
+  /** So is a revision whose events have more bytes, with their previous values. */
+  readonly liveBytesMax: number;
   /**
    * Above this number of deliveries in a turn, the synced group falls behind. The other events are
    * delivered in slices after the entries of the turn are applied. One response then contains
@@ -13,6 +15,8 @@ export interface WatchLimits {
   readonly liveDeliveriesMax: number;
   /** How many events of the log one turn reads, or records that cost as much. */
   readonly turnBudgetRecords: number;
+  /** A longer list of events is packed into blocks before it is sent. */
+  readonly unpackedEventsMax: number;
   /** How many groups read at the same time. Their batches need the memory for history. */
   readonly activeGroupsMax: number;
   /** How many watchers a group may have, since all of them move to another group in one step. */
@@ -45,14 +49,19 @@ export interface WatchLimits {
   readonly heldBytesHigh: number;
 }
 
+/** Copying this many bytes costs as much of `turnBudgetRecords` as one event. */
+export const BYTES_PER_RECORD = 4096;
+
 const KIB = 1024;
 const MIB = 1024 * KIB;
 
 export const DEFAULT_WATCH_LIMITS: WatchLimits = {
   logBytesMax: 16 * MIB,
   liveChangesMax: 1000,
+  liveBytesMax: 8 * MIB,
   liveDeliveriesMax: 256,
   turnBudgetRecords: 2000,
+  unpackedEventsMax: 2000,
   activeGroupsMax: 4,
   groupWatchersMax: 4096,
   windowRevisions: 1000,

@@ -68,7 +68,7 @@ export class LiveDelivery implements ChangeListener {
     const wasBehind = groups.isSyncedGroupBehind;
     if (wasBehind || changes.length > this.limits.liveChangesMax) {
       groups.revision = revision;
-      this.logUnseen(revision, changes);
+      this.logUnseen(revision, this.encode(revision, changes));
       return;
     }
     const writer = currentActivity();
@@ -118,13 +118,14 @@ export class LiveDelivery implements ChangeListener {
     }
     groups.revision = revision;
     const events = this.encode(revision, changes);
-    this.deliveriesOfTurn += deliveries * deliveryCost(events);
-    if (this.deliveriesOfTurn <= this.limits.liveDeliveriesMax) {
-      groups.synced.main = revision + 1;
-      return events;
+    if (events !== undefined) {
+      this.deliveriesOfTurn += deliveries * deliveryCost(events);
+      if (this.deliveriesOfTurn <= this.limits.liveDeliveriesMax) {
+        groups.synced.main = revision + 1;
+        return events;
+      }
     }
-    this.eventLog.append(revision, events);
-    this.parts.wake();
+    this.logUnseen(revision, events);
     return undefined;
   }
 
@@ -150,9 +151,9 @@ export class LiveDelivery implements ChangeListener {
    * Called if the synced group will read this revision in slices. A large revision is read from the
    * database, and a small one from the log.
    */
-  private logUnseen(revision: number, changes: Changes): void {
-    if (changes.length > this.limits.liveChangesMax) this.eventLog.restart(revision + 1);
-    else this.eventLog.append(revision, this.encode(revision, changes));
+  private logUnseen(revision: number, events: WatchEvent[] | undefined): void {
+    if (events === undefined) this.eventLog.restart(revision + 1);
+    else this.eventLog.append(revision, events);
     this.parts.wake();
   }
 
@@ -170,9 +171,12 @@ export class LiveDelivery implements ChangeListener {
     }
   }
 
-  private encode(revision: number, changes: Changes): WatchEvent[] {
+  /** Undefined if the revision is too large to be encoded while it is applied. */
+  private encode(revision: number, changes: Changes): WatchEvent[] | undefined {
+    if (changes.length > this.limits.liveChangesMax) return undefined;
     const events: WatchEvent[] = [];
-    for (let i = 0; i < changes.length; i++) {
+    for (let i = 0, bytes = 0; i < changes.length; i++) {
+      if (bytes > this.limits.liveBytesMax) return undefined;
       const key = keyString(changes.key(i));
       const kv = changes.keyValue(i);
       const isDelete = changes.isDelete(i);
@@ -180,6 +184,7 @@ export class LiveDelivery implements ChangeListener {
       const previous = this.prevKvCount > 0 ? changes.previousKeyValue(i) : undefined;
       if (previous !== undefined) event.setPrevious(previous);
       events.push(event);
+      bytes += kv.length + (previous?.length ?? 0);
     }
     return events;
   }
@@ -224,7 +229,12 @@ export class LiveDelivery implements ChangeListener {
 
   private knowPrevious(events: readonly WatchEvent[]): boolean {
     let known = true;
-    for (const event of events) known = this.parts.reader.lookUp(event) && known;
+    let bytes = 0;
+    for (const event of events) {
+      if (bytes > this.limits.liveBytesMax) return false;
+      known = this.parts.reader.lookUp(event) && known;
+      bytes += event.withPrevious?.length ?? 0;
+    }
     return known;
   }
 }

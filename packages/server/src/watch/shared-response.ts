@@ -7,11 +7,11 @@
  * For the first watcher of some events the response is assembled from its parts. For the second one
  * the whole is kept, and then each further watcher costs one copy and the id. It is kept until
  * other events are sent, or until {@link forget}, because the header contains the term. A large
- * response has two parts: a head for each watcher, and the events for all of them.
+ * response is sent in parts: a head for each watcher, and the events for all of them.
  */
 
 import type { WatchEvent } from "./watch-event.ts";
-import { copy, type HeaderSource, idSize, TAG_WATCH_ID, writeId } from "./watch-response.ts";
+import { copy, type HeaderSource, idSize, partsOf, TAG_WATCH_ID, writeId } from "./watch-response.ts";
 import type { WatchId } from "./watcher.ts";
 
 /** Larger responses are not copied for each watcher: they share the memory of the events. */
@@ -40,8 +40,8 @@ export class SharedResponse {
    */
   private kept: Uint8Array | undefined = undefined;
   private keptIdBytes = -1;
-  /** The events of a large response in one chunk. Undefined until it is sent. */
-  private joined: Uint8Array | undefined = undefined;
+  /** The events of a large response. Undefined until it is sent. */
+  private parts: readonly Uint8Array[] | undefined = undefined;
   /** Memory for short kept responses. */
   private readonly space = new Uint8Array(SPACE_BYTES);
 
@@ -78,12 +78,12 @@ export class SharedResponse {
     return position + kept.length;
   }
 
-  /** Must be called after {@link prepare}. The second part must not be changed. */
+  /** Must be called after {@link prepare}. The parts must not be changed. */
   toParts(): readonly Uint8Array[] {
     const head = new Uint8Array(this.headerBytes + this.idBytes);
     this.writeHead(head, 0);
-    this.joined ??= this.joinEvents();
-    return [head, this.joined];
+    this.parts ??= partsOf(this.events, this.lo, this.hi, this.withPrevious);
+    return [head, ...this.parts];
   }
 
   /** The next response is assembled again. */
@@ -134,7 +134,7 @@ export class SharedResponse {
   private dropKept(): void {
     this.kept = undefined;
     this.keptIdBytes = -1;
-    this.joined = undefined;
+    this.parts = undefined;
   }
 
   private keep(): void {
@@ -160,13 +160,6 @@ export class SharedResponse {
       position = copy(target, position, this.events[i]!.bytes(this.withPrevious));
     }
     return position;
-  }
-
-  private joinEvents(): Uint8Array {
-    if (this.hi - this.lo === 1) return this.events[this.lo]!.bytes(this.withPrevious);
-    const joined = new Uint8Array(this.bodyBytes - this.headerBytes);
-    this.writeEvents(joined, 0);
-    return joined;
   }
 }
 

@@ -1,8 +1,11 @@
-/** The work of one turn does not grow with the number of watchers. */
+/**
+ * The work of one turn does not grow with the number of watchers, or with the size of a revision.
+ */
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { WatchWorld } from "../testing/watch-world.ts";
+import { WatchEvent } from "./watch-event.ts";
 import { NO_END, ONE_KEY, WatchFlag } from "./watcher.ts";
 import { WatcherIndex } from "./watcher-index.ts";
 import { WatcherSet } from "./watcher-set.ts";
@@ -167,3 +170,49 @@ for (const liveChangesMax of [10, 0]) {
     client.assertComplete();
   });
 }
+
+test("the response to a large revision is built over many turns", (t) => {
+  const limits = { liveChangesMax: 1, turnBudgetRecords: 20, batchBytesMax: 20_000 };
+  const world = new WatchWorld({ limits, maxRequestBytes: 0 });
+  for (let i = 0; i < 2000; i++) world.put(`k${i}`, "v".repeat(400));
+  const client = world.client();
+  const { PREV_KV, FRAGMENT, NO_PUT } = WatchFlag;
+  for (const flags of [0, PREV_KV, PREV_KV | FRAGMENT, NO_PUT]) client.watch("k", NO_END, { flags });
+  const { mock } = t.mock.method(WatchEvent.prototype, "bytes");
+  const operations = [
+    { kind: "delete", key: "k", end: "l" },
+    { kind: "put", key: "z", value: "" },
+  ] as const;
+  const visits = largestStep(world, () => mock.callCount(), () => world.apply(operations));
+  assert.ok(visits < 2000, `${visits} visits of events`);
+  assert.equal(world.hub.eventsSent, 4 * 2001 - 1);
+  client.readSome();
+  client.assertComplete();
+  assert.ok(client.read.some(({ fragment }) => fragment));
+});
+
+test("large previous values of one revision are copied a few in a turn", (t) => {
+  const world = new WatchWorld({ limits: { liveBytesMax: 100_000, turnBudgetRecords: 30 } });
+  for (let i = 0; i < 30; i++) world.put(`k${i}`, "v".repeat(70_000));
+  const client = world.client();
+  client.watch("k", NO_END, { flags: WatchFlag.PREV_KV });
+  const { mock } = t.mock.method(WatchEvent.prototype, "setPrevious");
+  assert.ok(largestStep(world, () => mock.callCount(), () => world.delete("k", NO_END)) <= 2);
+  client.readSome();
+  client.assertComplete();
+});
+
+test("a compaction cancels only a slice of the watchers in a turn", () => {
+  const world = new WatchWorld({ limits: { turnBudgetRecords: 10 } });
+  for (let i = 0; i < 5; i++) world.put("a");
+  const client = world.client();
+  for (let i = 0; i < 95; i++) client.watch("a", ONE_KEY, { start: 2 });
+  const survivor = client.watch("a", ONE_KEY, { start: 6 });
+  const canceled = () => {
+    client.readSome();
+    return client.read.filter(({ canceled }) => canceled).length;
+  };
+  assert.equal(largestStep(world, canceled, () => world.compact(5)), 10);
+  assert.equal(canceled(), 95);
+  assert.deepEqual(client.texts(survivor), ["6 put a="]);
+});

@@ -31,6 +31,8 @@ export class WatchEvent {
   readonly plain: Uint8Array;
   /** The whole field with the previous value. Undefined if it was not looked up yet. */
   withPrevious: Uint8Array | undefined;
+  /** More than 1 for a block of events (`event-packer.ts`). */
+  count = 1;
 
   constructor(revision: number, key: string, isDelete: boolean, isCreate: boolean, plain: Uint8Array) {
     this.revision = revision;

@@ -13,6 +13,8 @@ import type { WatcherGroups } from "./watcher-groups.ts";
 const TINY: WatchLimits = {
   logBytesMax: 3000,
   liveChangesMax: 3,
+  liveBytesMax: 200,
+  unpackedEventsMax: 3,
   liveDeliveriesMax: 4,
   turnBudgetRecords: 7,
   activeGroupsMax: 2,

@@ -26,6 +26,9 @@ const TAG_FRAGMENT = 0x38;
 /** Shorter chunks are copied with a loop, which is faster than a native call. */
 const COPY_LOOP_MAX = 32;
 
+/** An event of this size is queued without a copy. */
+export const SHARED_BYTES_MIN = 32 * 1024;
+
 /** The store provides the header: field 1, with this revision and the current term. */
 export interface HeaderSource {
   headerSize(revision: number): number;
@@ -101,6 +104,16 @@ export class WatchResponse {
     return position;
   }
 
+  /** The same bytes as {@link writeTo}. They must not be changed. */
+  toParts(): Uint8Array[] {
+    const { events, lo, hi } = this;
+    this.hi = lo;
+    const head = new Uint8Array(this.size());
+    this.writeTo(head, 0);
+    this.hi = hi;
+    return [head, ...partsOf(events, lo, hi, this.withPrevious)];
+  }
+
   private sizeOfEvents(): number {
     let size = 0;
     for (let i = this.lo; i < this.hi; i++) size += this.events[i]!.bytes(this.withPrevious).length;
@@ -111,6 +124,29 @@ export class WatchResponse {
 /** In the form that the gRPC engine needs. */
 export function writeWatchResponse(response: WatchResponse, target: Uint8Array, position: number): number {
   return response.writeTo(target, position);
+}
+
+/** The bytes of `events[lo, hi)`. Only small events are copied. */
+export function partsOf(events: readonly WatchEvent[], lo: number, hi: number, withPrevious: boolean): Uint8Array[] {
+  const parts: Uint8Array[] = [];
+  let from = lo;
+  for (let i = lo; i < hi; i++) {
+    const bytes = events[i]!.bytes(withPrevious);
+    if (bytes.length < SHARED_BYTES_MIN) continue;
+    if (from < i) parts.push(joinEvents(events, from, i, withPrevious));
+    parts.push(bytes);
+    from = i + 1;
+  }
+  if (from < hi) parts.push(joinEvents(events, from, hi, withPrevious));
+  return parts;
+}
+
+export function joinEvents(events: readonly WatchEvent[], lo: number, hi: number, withPrevious: boolean): Uint8Array {
+  let size = 0;
+  for (let i = lo; i < hi; i++) size += events[i]!.bytes(withPrevious).length;
+  const joined = Buffer.allocUnsafeSlow(size);
+  for (let i = lo, position = 0; i < hi; i++) position = copy(joined, position, events[i]!.bytes(withPrevious));
+  return joined;
 }
 
 export function copy(target: Uint8Array, position: number, bytes: Uint8Array): number {

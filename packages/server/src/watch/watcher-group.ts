@@ -30,6 +30,11 @@ export class WatcherGroup {
    * watcher of the last set that has it. The position stays inside its revision meanwhile.
    */
   unfinished: { readonly event: WatchEvent; readonly after: Watcher } | undefined = undefined;
+  /**
+   * After compaction has overtaken the group: the watchers that were not visited yet, and the
+   * revision at which the group continues.
+   */
+  overtaken: { readonly watchers: Watcher[]; readonly revision: number } | undefined = undefined;
   /** Whether the batch is being sent, in slices. Nothing is read meanwhile. */
   isSending = false;
   /** Whether pages are missing. Reading continues when some have arrived. */
@@ -49,7 +54,7 @@ export class WatcherGroup {
 
   /** Whether everything before the position has been sent. */
   get isClear(): boolean {
-    return this.isBetweenRevisions && this.batch.isEmpty && !this.isSending;
+    return this.isBetweenRevisions && this.batch.isEmpty && !this.isSending && this.overtaken === undefined;
   }
 
   /** The first revision that a watcher still needs from the store. */
@@ -66,6 +71,7 @@ export class WatcherGroup {
     this.batch.clear();
     this.unknown = [];
     this.unfinished = undefined;
+    this.overtaken = undefined;
     this.isSending = false;
     this.waitsForPages = false;
     this.sub = 0;

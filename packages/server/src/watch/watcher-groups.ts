@@ -11,15 +11,13 @@
 import { assert, switchActivity } from "@etcd-ts/base";
 import type { Delivery } from "./delivery.ts";
 import type { HistoryReader, HistoryState } from "./history-reader.ts";
-import type { WatchLimits } from "./limits.ts";
+import { BYTES_PER_RECORD, type WatchLimits } from "./limits.ts";
 import type { WatchEvent } from "./watch-event.ts";
 import { type Watcher, WatchFlag, WatchState, type WatchStream } from "./watcher.ts";
 import { WatcherGroup } from "./watcher-group.ts";
 import type { WatcherSet } from "./watcher-set.ts";
 
-/** Sending this many bytes costs as much of the budget as one record. */
-const BYTES_PER_RECORD = 4096;
-/** So does filtering this many events. */
+/** Filtering this many events costs as much of the budget as one record. */
 const FILTERED_PER_RECORD = 64;
 
 export const WATCH_DELIVERY = { path: "watch delivery" };
@@ -212,7 +210,7 @@ export class WatcherGroups {
       if (group.isSending) budget = this.send(group, budget);
       else if (this.mustSend(group)) group.isSending = true;
       else if (group.isClear && this.isThrough(group)) return this.conclude(group, budget);
-      else if (!this.canRead(group)) budget = this.cancelCompacted(group, budget);
+      else if (group.overtaken !== undefined || !this.canRead(group)) budget = this.cancelCompacted(group, budget);
       else budget = this.reader.read(group, this.revision, budget);
     }
     return budget;
@@ -285,10 +283,9 @@ export class WatcherGroups {
 
   /** A watcher whose `next` has reached the group's position already has its events. */
   private sendToSet(group: WatcherGroup, watcherSet: WatcherSet, budget: number): number {
-    const events = watcherSet.events!;
     let watcher = watcherSet.unsent ?? watcherSet.head;
-    if (watcher !== undefined)
-      budget -= Math.floor(group.batch.takeOverflow(watcherSet, watcher) / FILTERED_PER_RECORD);
+    if (watcher !== undefined) budget = group.batch.prepare(watcherSet, watcher, budget);
+    const events = watcherSet.events!;
     while (watcher !== undefined && budget > 0) {
       const { following }: Watcher = watcher;
       if (watcher.next < group.main) budget -= this.sendTo(group, watcher, events);
@@ -328,17 +325,21 @@ export class WatcherGroups {
   /** Compaction has overtaken the group. Cancels the watchers that need removed revisions. */
   private cancelCompacted(group: WatcherGroup, budget: number): number {
     const { compactRevision } = this.state.store;
-    const watchers = group.index.all();
+    group.overtaken ??= { watchers: group.index.all().reverse(), revision: compactRevision };
+    const { watchers, revision } = group.overtaken;
     // A revision that was only partly read must not be sent.
     group.batch.clear();
     group.unknown = [];
     group.unfinished = undefined;
-    for (const watcher of watchers) {
-      if (group.positionOf(watcher) < compactRevision) this.cancel(group, watcher, compactRevision);
+    for (; watchers.length > 0; budget--) {
+      if (budget <= 0) return budget;
+      const watcher = watchers.pop()!;
+      if (watcher.group === group && group.positionOf(watcher) < revision) this.cancel(group, watcher, compactRevision);
     }
-    group.main = compactRevision;
+    group.overtaken = undefined;
+    group.main = revision;
     group.sub = 0;
-    return budget - watchers.length;
+    return budget;
   }
 
   private cancel(group: WatcherGroup, watcher: Watcher, compactRevision: number): void {
