@@ -30,9 +30,9 @@ export class KeyValueReader {
   private readonly keepsValues: boolean;
   private gaps: Gap[] = [];
   private readonly fetchSize = new FetchSize();
-  /** Size of the list before the first gap. */
+  /** {@link readBytes} before the first gap. */
   private sizeBefore = 0;
-  /** Bytes of the values that were read since the first gap, but not added to the list. */
+  /** Bytes of the values that were read, but not added to the list. */
   private omittedBytes = 0;
 
   constructor(state: StoreState, kvs: KeyValueList, keysOnly: boolean, keepsValues: boolean) {
@@ -40,6 +40,11 @@ export class KeyValueReader {
     this.kvs = kvs;
     this.keysOnly = keysOnly;
     this.keepsValues = keepsValues;
+  }
+
+  /** Size of the list, and of the values that were read only to be omitted from it. */
+  get readBytes(): number {
+    return this.kvs.size + this.omittedBytes;
   }
 
   get hasGaps(): boolean {
@@ -62,7 +67,7 @@ export class KeyValueReader {
     }
     this.gaps = missing;
     if (missing.length > 0) return false;
-    this.fetchSize.onFetched(this.kvs.size - this.sizeBefore + this.omittedBytes);
+    this.fetchSize.onFetched(this.readBytes - this.sizeBefore);
     return true;
   }
 
@@ -116,10 +121,7 @@ export class KeyValueReader {
   private addStored(slot: number, main: number, sub: number): void {
     const kv = storedKv(this.state, main, sub);
     if (kv === MISS) {
-      if (this.gaps.length === 0) {
-        this.sizeBefore = this.kvs.size;
-        this.omittedBytes = 0;
-      }
+      if (this.gaps.length === 0) this.sizeBefore = this.readBytes;
       this.gaps.push({ gap: this.kvs.addGap(), main, sub, slot });
       return;
     }

@@ -181,7 +181,7 @@ export class RangeScan {
       return 1;
     }
     this.reader.add(slot, shared);
-    return 1 + costOfBytes(this.kvs.size);
+    return 1 + costOfBytes(this.reader.readBytes);
   }
 
   // ---- walking ----------------------------------------------------------------------------------
@@ -198,12 +198,12 @@ export class RangeScan {
         const capacity = Math.min(this.walkLimit - this.kvs.count, budget - visited, batch);
         if (capacity <= 0 || this.reader.mustWait) break;
         const from = cursor.entry;
-        const sizeBefore = this.kvs.size;
+        const sizeBefore = this.reader.readBytes;
         cursor.entry = Math.min(cursor.end, from + capacity);
         last = slotOf(cursor.words[cursor.slots + cursor.entry - 1] as number);
         if (isNewest) this.addNewestOf(cursor, from);
         else this.addVisibleOf(cursor, from);
-        const bytes = this.kvs.size - sizeBefore;
+        const bytes = this.reader.readBytes - sizeBefore;
         visited += cursor.entry - from + costOfBytes(bytes);
         batch =
           bytes > BATCH_BYTES || this.reader.hasGaps
@@ -318,12 +318,12 @@ export class RangeScan {
     let done = 0;
     let last = -1;
     while (this.fetched < wanted && done < budget && !this.reader.mustWait) {
-      const sizeBefore = this.kvs.size;
+      const sizeBefore = this.reader.readBytes;
       last = changes.read(this.fetched++, shared);
       const kv = changes.kv;
       if (kv === undefined) this.reader.add(last, shared);
       else this.kvs.addBytes(this.request.keysOnly ? withoutValue(kv, 0, kv.length) : kv);
-      done += 1 + costOfBytes(this.kvs.size - sizeBefore);
+      done += 1 + costOfBytes(this.reader.readBytes - sizeBefore);
     }
     this.keepPlace(last);
     if (this.fetched === wanted) {

@@ -31,6 +31,9 @@ export const OP_PUT = 0x12;
 export const OP_DELETE_RANGE = 0x1a;
 export const OP_TXN = 0x22;
 
+/** Copying a response of this size costs less than queuing its five or more chunks. */
+const JOINED_BYTES_MAX = 4096;
+
 const NOTHING = new Uint8Array(0);
 
 /** Bytes, then key-values, then bytes. */
@@ -114,15 +117,30 @@ class TxnMessage implements EncodedMessage {
 
   chunks(): readonly Uint8Array[] {
     const succeeded = this.succeeded ? [new Uint8Array([SUCCEEDED_TAG, 1])] : [];
-    return [this.header, ...succeeded, ...this.responses.flatMap(chunksOf)];
+    const chunks = [this.header, ...succeeded];
+    let small: EncodedMessage[] = [];
+    for (const response of this.responses) {
+      if (response.size <= JOINED_BYTES_MAX) small.push(response);
+      else {
+        if (small.length > 0) chunks.push(join(small));
+        small = [];
+        for (const chunk of chunksOf(response)) chunks.push(chunk);
+      }
+    }
+    if (small.length > 0) chunks.push(join(small));
+    return chunks;
   }
 }
 
 function chunksOf(message: EncodedMessage): readonly Uint8Array[] {
-  if (message.chunks !== undefined) return message.chunks();
-  const bytes = new Uint8Array(message.size);
-  message.writeTo(bytes, 0);
-  return [bytes];
+  return message.chunks?.() ?? [join([message])];
+}
+
+function join(messages: readonly EncodedMessage[]): Uint8Array {
+  const bytes = new Uint8Array(messages.reduce((sum, { size }) => sum + size, 0));
+  let position = 0;
+  for (const message of messages) position = message.writeTo(bytes, position);
+  return bytes;
 }
 
 export function rangeResponse(

@@ -72,3 +72,40 @@ test("each slice of a txn copies what it has read, so that the last one has litt
   assert.ok(task.outcome!.response!.chunks!()!.length > 50);
   assert.ok(copied < 10, `${copied} of 50 key-values`);
 });
+
+test("values that a keys-only range reads at an old revision count toward the budget of a slice", () => {
+  const store = openStore(new FakeBackend());
+  for (const value of ["v".repeat(100_000), ""]) for (let i = 0; i < 20; i++) put(store, `k${i}`, value);
+  const task = store.range(createRangeRequest({ ...WHOLE, keysOnly: true, revision: 21 }));
+  let slices = 1;
+  while (task.run(90) === "more") slices++;
+  assert.ok(slices >= 20, `${slices} slices`);
+});
+
+test("a slice runs fewer operations of a large txn than it would visit keys", () => {
+  const store = openStore(new FakeBackend());
+  const get = { case: "requestRange", value: createRangeRequest({ key: utf8Bytes("k") }) };
+  const slicesOf = (gets: number) => {
+    const task = store.txn(createTxnRequest({ success: Array(gets).fill(get) }));
+    let slices = 1;
+    while (task.run(2000) === "more") slices++;
+    return slices;
+  };
+  assert.deepEqual([slicesOf(128), slicesOf(10_000)], [1, 45]);
+});
+
+test("the small responses of a txn share chunks, and a large one keeps its own", () => {
+  const store = openStore(new FakeBackend());
+  put(store, "small", "v");
+  put(store, "large", "v".repeat(10_000));
+  const get = (key: string) => ({ case: "requestRange", value: createRangeRequest({ key: utf8Bytes(key) }) });
+  const small = Array(500).fill(get("small"));
+  const task = store.txn(createTxnRequest({ success: [...small, get("large"), ...small] }));
+  while (task.run(2000) === "more");
+  const response = task.outcome!.response!;
+  const whole = Buffer.alloc(response.size);
+  response.writeTo(whole, 0);
+  const chunks = response.chunks!();
+  assert.ok(chunks.length < 10, `${chunks.length} chunks`);
+  assert.deepEqual(Buffer.concat(chunks), whole);
+});

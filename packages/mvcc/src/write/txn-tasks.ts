@@ -127,9 +127,15 @@ function runRange(
   return "done";
 }
 
-/** What a finished step has left of the budget. */
-function leftBy(step: Step, budget: number): number {
-  return (step.reading ?? step.deletion)?.left ?? budget - 1;
+/** Beginning an operation and making its response takes as long as visiting this many keys. */
+const STEP_COST = 8;
+/** The first steps do not pay that, so that a txn of ordinary size can end in one slice. */
+const FREE_STEPS = 128;
+
+/** What a finished step, number `index` of its txn, has left of the budget. */
+function leftBy(step: Step, index: number, budget: number): number {
+  const left = (step.reading ?? step.deletion)?.left ?? budget - 1;
+  return index < FREE_STEPS ? left : left - STEP_COST;
 }
 
 export class TxnTask implements WriteTask {
@@ -182,7 +188,7 @@ export class TxnTask implements WriteTask {
       const step = this.steps[this.next] as Step;
       const progress = this.runStep(step, left);
       if (progress !== "done") return progress;
-      left = leftBy(step, left);
+      left = leftBy(step, this.next, left);
       if (this.isAwaited) this.responseBytes += step.response!.size;
       else step.response = undefined;
     }
@@ -314,7 +320,7 @@ export class ReadTxnTask implements ReadTask, PinnedReader {
       const progress = runRange(state, step, step.op.value, this.revision, left);
       if (progress !== "done") return progress;
       this.readBytes += step.response!.size;
-      left = leftBy(step, left);
+      left = leftBy(step, this.next, left);
     }
     if (this.steps.length > 1) state.counters.txns++;
     this.outcome = responseOf(state.headers.encode(this.revision), planning.root, this.steps);
