@@ -203,6 +203,20 @@ describe("the budget of the process", () => {
     assert.match(shedResponse(1000, false).end, /^GOAWAY 7 ENHANCE_YOUR_CALM/);
   });
 
+  it("the status of a rejected stream does not interrupt a partly sent message", () => {
+    const { client, streams } = new Service({});
+    client.send(settings([Setting.INITIAL_WINDOW_SIZE, 1000]));
+    const id = client.openStream(STREAM);
+    streams[0]!.send(Buffer.alloc(3000));
+    client.read();
+    // The prefix of a message that is too long.
+    client.send(frame(FrameType.DATA, 0, id, Buffer.of(0, 0x7f, 0, 0, 0)));
+    assert.ok(streams[0]!.finished);
+    assert.doesNotMatch(client.read().join(), /grpc-status/);
+    client.send(frame(FrameType.WINDOW_UPDATE, 0, id, uint32(3000)));
+    assert.match(client.read().join(), /DATA.*grpc-status.8/s);
+  });
+
   it("a response is dropped for a waiting read only if its client has not read what was due", () => {
     const budget = new ByteBudget(1_000_000);
     const { client, unary } = new Service({ budget });

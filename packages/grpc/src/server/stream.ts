@@ -461,7 +461,8 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
   }
 
   private endWith(code: Code, text: string, reason: CancelReason): void {
-    this.connection.outgoing.drop(this);
+    // Clients report trailers within a message as Internal, so the status then waits for the data.
+    if (this.queue?.isPartlySent !== true) this.connection.outgoing.drop(this);
     this.end(code, text);
     this.notifyCancelled(reason);
   }
