@@ -29,6 +29,9 @@ class SilentMember extends EventEmitter {
   readonly starts: number[] = [];
   progressRequests = 0;
   isStalled = false;
+  /** What reads see. */
+  revision = header.revision;
+  keyCount = 0;
   /** The results of the next reads. */
   results: Uint8Array[][] = [];
 
@@ -36,7 +39,11 @@ class SilentMember extends EventEmitter {
     super();
     this.server.addUnary(KVService.methods.range.path, (call) => {
       this.emit("read");
-      const response = createRangeResponse({ header, kvs: this.results.shift() ?? [] });
+      const response = createRangeResponse({
+        header: { ...header, revision: this.revision },
+        kvs: this.results.shift() ?? [],
+        count: this.keyCount,
+      });
       if (!this.isStalled) call.respond(RangeResponseCodec.encode(response));
     });
     this.server.addStream(WatchService.methods.watch.path, (call) => ({
@@ -98,6 +105,19 @@ test("a watch does not repeat an ignored progress request while there is no prog
   const { progressRequests } = a;
   await a.reads(3);
   assert.equal(a.progressRequests, progressRequests);
+});
+
+test("a silent watch is stale while the keys differ from what it has delivered", async (t) => {
+  const { a, client } = setUp(t);
+  const owner = new EventEmitter();
+  const options = { probeIntervalMs: 50, onStale: (isStale: boolean) => owner.emit("stale", isStale) };
+  a.revision++;
+  new ResumableWatch(client, { key }, options).responses().next().catch(noop);
+  await a.reads(3);
+  a.keyCount++;
+  assert.deepEqual(await once(owner, "stale"), [true]);
+  a.keyCount--;
+  assert.deepEqual(await once(owner, "stale"), [false]);
 });
 
 test("a lock waiter notices its turn although its watch delivers nothing", async (t) => {

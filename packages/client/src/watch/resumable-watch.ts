@@ -26,6 +26,7 @@ import { RequestError } from "../rpc/request-error.ts";
 import { isTransient } from "../rpc/retry-policy.ts";
 import type { RpcClient } from "../rpc/rpc-client.ts";
 import { backoffMs, childController, nowMs, sleep } from "../runtime/timers.ts";
+import { Freshness } from "./freshness.ts";
 import { monitorMember } from "./member-monitor.ts";
 
 /** A watch cannot deliver every revision. Read the current state again, or use `follow`. */
@@ -51,6 +52,12 @@ export interface ResumableWatchOptions {
   readonly probeIntervalMs?: number | undefined;
   /** The header of an earlier read. If set, a rollback behind it throws a {@link WatchGapError}. */
   readonly observed?: ResponseHeader | undefined;
+  /**
+   * Called with true when the stream is down, or the watch was last known to be current three probe
+   * intervals ago, and with false when it is current again. It starts as current. Costs one
+   * linearizable read in each interval.
+   */
+  readonly onStale?: ((isStale: boolean) => void) | undefined;
 }
 
 export const PROGRESS_INTERVAL_MS = 5000;
@@ -88,6 +95,18 @@ export class ResumableWatch {
 
   /** Yields events and progress notifications. Ends only after a response with `canceled`. */
   async *responses(): AsyncGenerator<WatchResponse> {
+    const { onStale, probeIntervalMs: intervalMs = PROBE_INTERVAL_MS } = this.options;
+    const onBehind = () => this.maybeRequestProgress(intervalMs);
+    const freshness =
+      onStale && new Freshness(this.client, { request: this.request, intervalMs, onStale, onBehind });
+    try {
+      yield* this.resume(freshness);
+    } finally {
+      freshness?.stop();
+    }
+  }
+
+  private async *resume(freshness: Freshness | undefined): AsyncGenerator<WatchResponse> {
     const { client } = this;
     const { signal } = this.options;
     for (let failures = 0, logins = 0; ; failures++) {
@@ -116,6 +135,8 @@ export class ResumableWatch {
           if (response.created) {
             this.monitor(stream, monitoring.signal);
             await this.onCreated(response.header);
+            freshness?.onDelivered(this.nextRevision - 1);
+            void freshness?.check(monitoring.signal);
             isCreated = true;
             logins = 0;
           } else if (response.fragment) fragments = fragments.concat(response.events);
@@ -125,6 +146,7 @@ export class ResumableWatch {
             this.advance(response);
             failures = 0;
             yield response;
+            freshness?.onDelivered(this.nextRevision - 1);
           }
         }
       } catch (error) {
@@ -133,6 +155,7 @@ export class ResumableWatch {
         monitoring.abort();
         stream.cancel();
       }
+      freshness?.onDown();
       await sleep(backoffMs(failures), signal, client.closed);
     }
   }

@@ -1,0 +1,131 @@
+/**
+ * Tells the owner of a watch whether it is current. A watch is confirmed as of the start of a
+ * linearizable read once it has delivered that read's revision. It is stale while its stream is
+ * down, and when its last confirmation is three intervals old.
+ *
+ * This does not depend on which member serves the stream, so it also holds behind a proxy that
+ * sends reads to healthy members and keeps the watch at a stalled one.
+ */
+
+import { KVService, type RangeRequest, type RangeResponse, type WatchCreateRequest } from "@etcd-ts/proto";
+import { RequestError } from "../rpc/request-error.ts";
+import type { RpcClient } from "../rpc/rpc-client.ts";
+import { noop, nowMs, onAbort, sleep, startTimer } from "../runtime/timers.ts";
+
+export interface FreshnessOptions {
+  readonly request: Partial<WatchCreateRequest>;
+  readonly intervalMs: number;
+  readonly onStale: (isStale: boolean) => void;
+  /** Called when the watch has not reached the revision of a read. */
+  readonly onBehind: () => void;
+}
+
+const STALE_INTERVALS = 3;
+/** How long the watch may take to reach a revision before the keys are compared, in intervals. */
+const CATCH_UP_INTERVALS = 0.2;
+const ZERO = Uint8Array.of(0);
+
+export class Freshness {
+  private readonly client: RpcClient;
+  private readonly options: FreshnessOptions;
+  private isStale = false;
+  private cancelTimer = noop;
+  /** The owner has received every event up to this revision. */
+  private delivered = 0;
+  /** The reads whose revisions the watch has yet to reach, oldest first. */
+  private targets: { readonly revision: number; readonly startMs: number }[] = [];
+  /** The number of watched keys at a revision, which outlasts the compaction of that revision. */
+  private counted: { readonly revision: number; readonly count: number } | undefined;
+
+  constructor(client: RpcClient, options: FreshnessOptions) {
+    this.client = client;
+    this.options = options;
+    this.confirm(nowMs());
+  }
+
+  /** Checks a stream that has just been created, until the signal aborts. */
+  async check(signal: AbortSignal): Promise<void> {
+    const { intervalMs } = this.options;
+    onAbort(signal, () => this.targets.splice(0));
+    while (!signal.aborted) {
+      const startMs = nowMs();
+      try {
+        await this.checkOnce(startMs, signal);
+      } catch (error) {
+        if (!(error instanceof RequestError)) throw error; // without a confirmation, it gets stale
+      }
+      await sleep(startMs + intervalMs - nowMs(), signal);
+    }
+  }
+
+  onDelivered(revision: number): void {
+    this.delivered = revision;
+    while (this.targets[0] !== undefined && this.targets[0].revision <= revision)
+      this.confirm(this.targets.shift()!.startMs);
+  }
+
+  onDown(): void {
+    this.stop();
+    this.report(true);
+  }
+
+  stop(): void {
+    this.cancelTimer();
+  }
+
+  private async checkOnce(startMs: number, signal: AbortSignal): Promise<void> {
+    const { request, intervalMs, onBehind } = this.options;
+    const key = request.key?.length ? request.key : ZERO;
+    // Proxies with a leasing cache answer linearizable reads of single keys, but not of ranges.
+    const first = { key, rangeEnd: Uint8Array.of(...key, 0), countOnly: true };
+    const { revision } = (await this.read(first, signal)).header!;
+    if (signal.aborted) return;
+    this.targets = [...this.targets.slice(-STALE_INTERVALS), { revision, startMs }];
+    this.onDelivered(this.delivered);
+    if (this.delivered >= revision) return;
+    onBehind();
+    await sleep(intervalMs * CATCH_UP_INTERVALS, signal);
+    if (this.delivered >= revision) return;
+    const range = { key, rangeEnd: request.rangeEnd?.length ? request.rangeEnd : first.rangeEnd };
+    if (!(await this.isUnchanged(range, signal)) || signal.aborted) return;
+    this.targets = [];
+    this.confirm(startMs);
+  }
+
+  /**
+   * Upstream's gRPC proxy reports no progress. But if no key is newer than the watch, and there are
+   * as many keys as then, the owner has the current state.
+   */
+  private async isUnchanged(range: Partial<RangeRequest>, signal: AbortSignal): Promise<boolean> {
+    const revision = this.delivered;
+    if (this.counted?.revision !== revision) {
+      const { count } = await this.read({ ...range, revision, countOnly: true }, signal);
+      this.counted = { revision, count };
+    }
+    const newer = { ...range, minModRevision: revision + 1, keysOnly: true, limit: 1 };
+    const { kvs, count } = await this.read(newer, signal);
+    return kvs.length === 0 && count === this.counted.count;
+  }
+
+  private read(request: Partial<RangeRequest>, signal: AbortSignal): Promise<RangeResponse> {
+    return this.client.unary(KVService.methods.range, request, {
+      signal,
+      timeoutMs: this.options.intervalMs,
+    });
+  }
+
+  private confirm(asOfMs: number): void {
+    const leftMs = asOfMs + STALE_INTERVALS * this.options.intervalMs - nowMs();
+    if (leftMs <= 0) return;
+    this.cancelTimer();
+    this.cancelTimer = startTimer(leftMs, () => this.report(true));
+    this.report(false);
+  }
+
+  private report(isStale: boolean): void {
+    if (isStale === this.isStale) return;
+    this.isStale = isStale;
+    // An exception of the callback must not unwind through the watch.
+    queueMicrotask(() => this.options.onStale(isStale));
+  }
+}
