@@ -45,11 +45,15 @@ export type {
   StoreReference,
 } from "./kv/keyspace.ts";
 export type { Listing, ListOptions, ReadOptions } from "./kv/listing.ts";
+export type { Mirror, MirrorOptions } from "./kv/mirror.ts";
+export type { UpdateOptions } from "./kv/optimistic.ts";
 export type { Stm } from "./kv/stm.ts";
 export type { Comparable, Guard, Transaction, TransactionResult } from "./kv/transaction.ts";
+export { DELETE, KEEP, type Replacement, type UpdateResult } from "./kv/update.ts";
 export { InvalidValueError, type Schema, type SchemaResult, type ValueCodec } from "./kv/value-codec.ts";
 export { LeaseLostError } from "./lease/keep-alive.ts";
-export type { Lease, LeaseInfo, Leases } from "./lease/leases.ts";
+export type { Lease, LeaseInfo, LeaseReference, Leases } from "./lease/leases.ts";
+export type { Registration, RunOptions } from "./lease/registration.ts";
 export type { Session, SessionOptions } from "./lease/session.ts";
 export type { Channel, ChannelCall, ChannelCallOptions, ChannelListener } from "./rpc/channel.ts";
 export type { ClientStream } from "./rpc/client-stream.ts";
@@ -57,6 +61,6 @@ export type { RawApi, RawService } from "./rpc/raw-api.ts";
 export { type ErrorReason, type Outcome, RequestError } from "./rpc/request-error.ts";
 export type { PartialMessage } from "./rpc/request-message.ts";
 export type { CallOptions, Credentials, FailedAttempt, RequestOptions } from "./rpc/rpc-client.ts";
-export type { DeleteResult, Store, WriteResult } from "./store.ts";
+export type { DeleteResult, PutOptions, Store, WriteResult } from "./store.ts";
 export { WatchGapError } from "./watch/resumable-watch.ts";
 export type { Subscription } from "./watch/subscription.ts";

@@ -151,6 +151,7 @@ export function createEtcd(
     timeoutMs,
     loginTimeoutMs: timeoutMs,
     requireLeader: true,
+    rejectsWithAbortReason: true,
     replaceSilentChannels: options.channel === undefined,
   });
   const etcd = new Etcd(client);

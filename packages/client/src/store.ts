@@ -26,9 +26,14 @@ import {
   RANGE_RULES,
 } from "./kv/keyspace.ts";
 import { createListing, type Listing, type ListOptions, type ReadOptions, readPages } from "./kv/listing.ts";
-import { pauseAfterConflict, runStm, type Stm } from "./kv/stm.ts";
+import { Mirror, type MirrorOptions } from "./kv/mirror.ts";
+import type { UpdateOptions } from "./kv/optimistic.ts";
+import { runStm, type Stm } from "./kv/stm.ts";
 import { Transaction } from "./kv/transaction.ts";
+import { type Replacement, runUpdate, type UpdateResult } from "./kv/update.ts";
 import { BYTES_CODEC, jsonCodec, type Schema, TEXT_CODEC, type ValueCodec } from "./kv/value-codec.ts";
+import { putExpiring } from "./lease/expiring-put.ts";
+import { Registration, type RunOptions } from "./lease/registration.ts";
 import type { SessionRegistry } from "./lease/session.ts";
 import type { RequestOptions } from "./rpc/rpc-client.ts";
 import {
@@ -37,12 +42,13 @@ import {
   checkOptions,
   DURATION,
   FUNCTION,
+  KEY,
   oneOf,
   POSITIVE,
   REQUEST_RULES,
+  RUN_RULES,
   SIGNAL,
   STRING,
-  TEXT_OR_BYTES,
 } from "./runtime/arguments.ts";
 import type { Subscription } from "./watch/subscription.ts";
 
@@ -58,20 +64,32 @@ export interface DeleteResult extends WriteResult {
   readonly deleted: number;
 }
 
+/** The options of `put`. Of `lease`, `keepLease` and `ttlSeconds`, at most one can be set. */
+export interface PutOptions extends LeaseOption, RequestOptions {
+  /** Deletes the key after this long, unless it is written again. Each such put grants a lease. */
+  readonly ttlSeconds?: number | undefined;
+}
+
 const READ_RULES = { ...REQUEST_RULES, revision: POSITIVE, serializable: BOOLEAN };
-const PUT_RULES = { ...REQUEST_RULES, ...LEASE_RULES };
+const PUT_RULES = { ...REQUEST_RULES, ...LEASE_RULES, ttlSeconds: POSITIVE };
 const COUNT_RULES = { ...RANGE_RULES, ...READ_RULES };
 const KEYS_RULES = { ...COUNT_RULES, limit: POSITIVE, reverse: BOOLEAN, pageSize: POSITIVE };
 const LIST_RULES = { ...KEYS_RULES, onInvalid: FUNCTION };
 const FOLLOW_RULES = {
-  key: TEXT_OR_BYTES,
+  key: KEY,
   ...RANGE_RULES,
   previous: BOOLEAN,
   signal: SIGNAL,
   onInvalid: FUNCTION,
   progressIntervalMs: DURATION,
 };
-const WATCH_RULES = { ...FOLLOW_RULES, fromRevision: POSITIVE, only: oneOf("put", "delete") };
+const WATCH_RULES = {
+  ...FOLLOW_RULES,
+  fromRevision: POSITIVE,
+  allowFuture: BOOLEAN,
+  only: oneOf("put", "delete"),
+};
+const MIRROR_RULES = { signal: SIGNAL, onChange: FUNCTION, onInvalid: FUNCTION };
 
 /**
  * The keys under a prefix, with values of type `V`. Stores are cheap, immutable views that share
@@ -139,9 +157,15 @@ export class Store<V> {
   /**
    * Writes a key. If the request fails, the error's `outcome` says whether it may have happened.
    */
-  async put(key: Key, value: V, options: LeaseOption & RequestOptions = {}): Promise<WriteResult> {
+  async put(key: Key, value: V, options: PutOptions = {}): Promise<WriteResult> {
     const request = this.keyspace.putRequest(key, value, checkOptions(options, PUT_RULES));
-    const { header } = await this.keyspace.client.invoke(KVService.methods.put, request, options);
+    const { client } = this.keyspace;
+    const { ttlSeconds } = options;
+    if (ttlSeconds !== undefined && (options.lease !== undefined || options.keepLease))
+      throw new TypeError("ttlSeconds cannot be combined with lease or keepLease");
+    const { header } = await (ttlSeconds === undefined
+      ? client.invoke(KVService.methods.put, request, options)
+      : putExpiring(client, this.sessions, request, ttlSeconds, options));
     return { revision: header!.revision };
   }
 
@@ -183,26 +207,26 @@ export class Store<V> {
   }
 
   /**
-   * Replaces a value with the result of `change`, which receives undefined for an absent key. The
-   * key keeps its lease. `change` runs again after a concurrent write, but never after an error.
+   * Replaces a value with the result of `change`, which receives undefined for an absent key, and
+   * can also return `DELETE` or `KEEP`. The key keeps its lease. `change` runs again after a
+   * concurrent write, but never after an error.
    */
-  async update(
+  update(
     key: Key,
     change: (current: V | undefined) => V | Promise<V>,
-    options: RequestOptions = {},
-  ): Promise<WriteResult & { readonly value: V }> {
-    check("the callback", change, FUNCTION);
-    checkOptions(options, REQUEST_RULES);
-    for (let conflicts = 0; ; conflicts++) {
-      const current = await this.get(key, options);
-      const value = await change(current?.value);
-      const { succeeded, revision } = await this.txn()
-        .if(key, "modRevision", "==", current?.modRevision ?? 0)
-        .put(key, value, { keepLease: current !== undefined })
-        .commit(options);
-      if (succeeded) return { value, revision };
-      await pauseAfterConflict(conflicts, this.keyspace.client, options);
-    }
+    options?: UpdateOptions,
+  ): Promise<UpdateResult<V>>;
+  update(
+    key: Key,
+    change: (current: V | undefined) => Replacement<V> | Promise<Replacement<V>>,
+    options?: UpdateOptions,
+  ): Promise<UpdateResult<V | undefined>>;
+  async update(
+    key: Key,
+    change: (current: V | undefined) => Replacement<V> | Promise<Replacement<V>>,
+    options: UpdateOptions = {},
+  ): Promise<UpdateResult<V | undefined>> {
+    return await runUpdate(this.keyspace, key, check("the callback", change, FUNCTION), options);
   }
 
   /**
@@ -212,10 +236,10 @@ export class Store<V> {
    */
   async stm<Result>(
     body: (stm: Stm<V>) => Result | Promise<Result>,
-    options: RequestOptions = {},
+    options: UpdateOptions = {},
   ): Promise<Result> {
     check("the callback", body, FUNCTION);
-    return await runStm(this.keyspace, body, checkOptions(options, REQUEST_RULES));
+    return await runStm(this.keyspace, body, options);
   }
 
   /**
@@ -233,6 +257,26 @@ export class Store<V> {
   follow(options: FollowOptions = {}, callback?: unknown): Subscription<Reset<V> | Change<V>> {
     rejectCallback(callback);
     return follow(this.keyspace, checkOptions(options, FOLLOW_RULES));
+  }
+
+  /**
+   * Keeps a local copy of a range, through any outage, until it is closed. Resolves when the copy
+   * is complete, however long that takes.
+   */
+  async mirror(range: KeyRange = {}, options: MirrorOptions<V> = {}): Promise<Mirror<V>> {
+    checkOptions(range, RANGE_RULES);
+    return await new Mirror(this.keyspace, range, checkOptions(options, MIRROR_RULES)).start();
+  }
+
+  /**
+   * Keeps a key in existence, through any outage, until the registration is closed or the process
+   * dies. Resolves when the key is first stored, however long that takes.
+   */
+  async register(key: Key, value: V, options: RunOptions = {}): Promise<Registration<V>> {
+    checkOptions(options, RUN_RULES);
+    const registration = new Registration(this.keyspace, this.sessions, key, value, options);
+    await registration.stored();
+    return registration;
   }
 
   /**

@@ -4,9 +4,12 @@ import { KVService } from "@etcd-ts/proto";
 import { type Entry, type Key, Keyspace } from "../kv/keyspace.ts";
 import { Transaction } from "../kv/transaction.ts";
 import { LeaseLostError } from "../lease/keep-alive.ts";
+import type { RunOptions } from "../lease/registration.ts";
 import type { SessionRegistry } from "../lease/session.ts";
+import { repeatUntilAborted } from "../rpc/recovery.ts";
 import type { RequestOptions } from "../rpc/rpc-client.ts";
-import { check, checkOptions, FUNCTION, REQUEST_RULES, SIGNAL } from "../runtime/arguments.ts";
+import { check, checkOptions, FUNCTION, REQUEST_RULES, RUN_RULES, SIGNAL } from "../runtime/arguments.ts";
+import { childController, onAbort } from "../runtime/timers.ts";
 import { type Subscription, subscribe } from "../watch/subscription.ts";
 import { acquire, Lock, type LockOptions, type Ownership, whileHolding } from "./lock.ts";
 import { WaitQueue } from "./wait-queue.ts";
@@ -60,6 +63,38 @@ export class Election<V> {
   ): Promise<Result> {
     check("the callback", body, FUNCTION);
     return await whileHolding(await this.campaign(value, options), body);
+  }
+
+  /**
+   * Leads whenever possible, through any outage. Runs `body` for each leadership, and campaigns
+   * again once it has ended, so `body` should work until `leadership.signal` aborts.
+   *
+   * `options.signal` and closing the client abort that signal too, and this resolves when `body`
+   * has ended. Rejects after a permanent error, such as a missing permission, or if `body` throws
+   * anything but a temporary `RequestError` or a `LeaseLostError` while its signal is live.
+   */
+  async run(value: V, body: (leadership: Leadership<V>) => unknown, options: RunOptions = {}): Promise<void> {
+    check("the callback", body, FUNCTION);
+    const { ttlSeconds } = checkOptions(options, RUN_RULES);
+    const running = childController(this.sessions.closed, options.signal);
+    const { signal } = running;
+    const lead = (leadership: Leadership<V>) => {
+      // The lease is renewed until `body` has ended, so that no successor overlaps with it.
+      const detach = onAbort(signal, () => leadership.askToStop(signal.reason));
+      onAbort(leadership.signal, detach);
+      return leadership.signal.aborted ? undefined : body(leadership);
+    };
+    const attempt = async () => void (await this.withLeadership(value, lead, { ttlSeconds, signal }));
+    try {
+      await repeatUntilAborted(
+        this.keyspace.client,
+        signal,
+        attempt,
+        (error) => error instanceof LeaseLostError,
+      );
+    } finally {
+      running.abort();
+    }
   }
 
   /** The entry of the current leader, or undefined if there is none. */

@@ -55,6 +55,7 @@ export class Lock {
   /** The ID of the lock's lease. Keys attached to it are deleted together with the lock. */
   readonly lease: bigint;
   private readonly session: Session;
+  private readonly ending: AbortController;
   /** Whether the holder itself ended the lock, and not its session or client. */
   private isReleased = false;
 
@@ -64,25 +65,39 @@ export class Lock {
     this.fencingToken = info.createRevision;
     this.lease = session.id;
     this.session = session;
+    this.ending = childController(session.signal);
   }
 
   /** Aborts on release, or with a `LeaseLostError` if the lease ends or the key is deleted. */
   get signal(): AbortSignal {
-    return this.session.signal;
+    // Reading the session's signal checks the deadline of the lease.
+    void this.session.signal;
+    return this.ending.signal;
   }
 
-  /** Lets the next contender proceed. Never rejects: at worst, the lease is left to expire. */
+  /** @internal Aborts the signal, but keeps the lock until `release`. */
+  askToStop(reason: unknown): void {
+    this.ending.abort(reason);
+  }
+
+  /**
+   * Lets the next contender proceed. Never rejects: after 5 seconds, it continues in the
+   * background.
+   */
   release(): Promise<void> {
-    this.isReleased ||= !this.signal.aborted;
+    this.isReleased ||= !this.session.signal.aborted;
     return this.session.close();
   }
 
   /** @internal After `release`: throws unless the lock was held until then. */
-  throwIfLost(): void {
-    const { reason } = this.signal;
-    if (reason instanceof LeaseLostError) throw reason;
-    if (!this.isReleased) throw new LeaseLostError(this.lease, "ended with its session or client");
-    if (this.session.wasMissing) throw new LeaseLostError(this.lease, "has expired or was revoked");
+  throwIfLost(cause?: unknown): void {
+    const { reason } = this.session.signal;
+    if (reason instanceof LeaseLostError) {
+      if (cause === undefined || cause === reason) throw reason;
+      throw new LeaseLostError(this.lease, "was lost while the callback ran", cause);
+    }
+    if (!this.isReleased) throw new LeaseLostError(this.lease, "ended with its session or client", cause);
+    if (this.session.wasMissing) throw new LeaseLostError(this.lease, "has expired or was revoked", cause);
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -99,7 +114,7 @@ export async function acquire<V>(
 ): Promise<Ownership | undefined> {
   const { session: parent, timeoutMs = Number.POSITIVE_INFINITY } = checkOptions(options, LOCK_RULES);
   const queue = new WaitQueue(keyspace.client, keyspace.key(name));
-  const wait = childController(options.signal, parent?.signal);
+  const wait = childController(options.signal, parent?.signal, sessions.closed);
   const { signal } = wait;
   const timeOut = () => wait.abort(new RequestError(ERRORS.contextDeadlineExceeded, false, "not-applied"));
   onAbort(signal, startTimer(timeoutMs, timeOut));
@@ -141,17 +156,22 @@ function closeWith(parent: Session, child: Session): void {
   onAbort(child.signal, detach);
 }
 
-/** Runs `body`, then releases the lock. Rejects if the lock was lost before `body` returned. */
+/**
+ * Runs `body`, then releases the lock. If the lock was lost meanwhile, rejects with a
+ * `LeaseLostError`, whose cause is whatever `body` threw.
+ */
 export async function whileHolding<L extends Lock, Result>(
   lock: L,
   body: (lock: L) => Result | Promise<Result>,
 ): Promise<Result> {
+  let failure: unknown;
   try {
-    const result = await body(lock);
-    await lock.release();
-    lock.throwIfLost();
-    return result;
+    return await body(lock);
+  } catch (error) {
+    failure = error;
+    throw error;
   } finally {
     await lock.release();
+    lock.throwIfLost(failure);
   }
 }

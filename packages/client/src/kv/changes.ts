@@ -7,9 +7,9 @@ import {
   FilterType,
   type ResponseHeader,
   type WatchCreateRequest,
+  type WatchResponse,
 } from "@etcd-ts/proto";
-import { hasReason } from "../rpc/request-error.ts";
-import { isTransient } from "../rpc/retry-policy.ts";
+import { isRecoverable } from "../rpc/recovery.ts";
 import { backoffMs, noop, sleep } from "../runtime/timers.ts";
 import {
   currentHeader,
@@ -39,8 +39,13 @@ export interface FollowOptions extends KeyRange {
 
 /** The options of `watch`. */
 export interface WatchOptions extends FollowOptions {
-  /** The first revision to deliver. Default: the one after the current revision. */
+  /**
+   * The first revision to deliver. Default: the one after the current revision. A later one is a
+   * gap, because a checkpoint is ahead of the cluster only after a restore.
+   */
   readonly fromRevision?: number | undefined;
+  /** Waits for a `fromRevision` in the future, instead of reporting a gap. */
+  readonly allowFuture?: boolean | undefined;
   /** Delivers only events of this type. */
   readonly only?: "put" | "delete" | undefined;
 }
@@ -80,20 +85,42 @@ export interface Reset<V> {
 export interface Watcher<V> extends Subscription<Change<V>> {
   /** Resolves when the start revision is fixed. Every later write will be delivered. */
   readonly ready: Promise<void>;
+  /**
+   * The loop has received every change up to this revision; resume with `fromRevision` one higher.
+   * It also advances while the loop waits on quiet keys. Undefined until `ready`.
+   */
+  readonly revision: number | undefined;
+}
+
+interface Position {
+  revision: number | undefined;
 }
 
 export function watch<V>(keyspace: Keyspace<V>, options: WatchOptions): Watcher<V> {
   const { client } = keyspace;
   const range = rangeOf(keyspace, options);
+  const position: Position = { revision: undefined };
   let ready!: Promise<void>;
   const subscription = subscribe(client.closed, options.signal, (signal) => {
     // The creation response cannot define "now": it may be lost, or come from a lagging member.
-    const header = currentHeader(client, range.key, signal);
+    const header = currentHeader(client, range.key, signal).then((current) => {
+      const { fromRevision = current.revision + 1, allowFuture } = options;
+      if (fromRevision > current.revision + 1 && !allowFuture)
+        throw new WatchGapError("restored", current.revision);
+      position.revision = fromRevision - 1;
+      return current;
+    });
     ready = header.then(noop);
     ready.catch(noop); // the loop throws the same error
-    return changesAfter(keyspace, range, header, { ...options, signal });
+    return changesAfter(keyspace, range, header, { ...options, signal }, position);
   });
-  return Object.assign(subscription, { ready });
+  return {
+    ...subscription,
+    ready,
+    get revision() {
+      return position.revision;
+    },
+  };
 }
 
 export function follow<V>(keyspace: Keyspace<V>, options: FollowOptions): Subscription<Reset<V> | Change<V>> {
@@ -112,9 +139,7 @@ export function follow<V>(keyspace: Keyspace<V>, options: FollowOptions): Subscr
         yield [{ type: "reset", revision: header.revision, entries }];
         yield* changesAfter(keyspace, range, header, { ...options, signal });
       } catch (error) {
-        const isGap =
-          error instanceof WatchGapError || hasReason(error, "compacted") || hasReason(error, "futureRev");
-        if (signal.aborted || !(isGap || isTransient(error))) throw error;
+        if (signal.aborted || !(error instanceof WatchGapError || isRecoverable(client, error))) throw error;
       }
       await sleep(backoffMs(failures), signal);
     }
@@ -132,6 +157,7 @@ async function* changesAfter<V>(
   range: Partial<WatchCreateRequest>,
   header: ResponseHeader | Promise<ResponseHeader>,
   options: WatchOptions,
+  position: Position = { revision: undefined },
 ): AsyncGenerator<Iterable<Change<V>>> {
   const { signal, only, previous = false, progressIntervalMs = PROGRESS_INTERVAL_MS } = options;
   const observed = await header;
@@ -140,27 +166,34 @@ async function* changesAfter<V>(
     startRevision: options.fromRevision ?? observed.revision + 1,
     prevKv: previous,
     progressNotify: true,
+    fragment: true, // otherwise upstream sends up to 1,000 revisions in one message
     filters: only === undefined ? [] : [only === "put" ? FilterType.NODELETE : FilterType.NOPUT],
   };
   const source = new ResumableWatch(keyspace.client, request, { signal, observed, progressIntervalMs });
   for await (const response of source.responses()) {
     throwIfCanceled(response);
-    yield groupByRevision(keyspace, response.events, options);
+    yield groupByRevision(keyspace, response, options, position);
   }
 }
 
 /** Lazy, so that the revisions before an invalid value are delivered before it throws. */
 function* groupByRevision<V>(
   keyspace: Keyspace<V>,
-  encoded: readonly Uint8Array[],
-  { onInvalid }: FollowOptions,
+  response: WatchResponse,
+  { onInvalid, signal }: FollowOptions,
+  position: Position,
 ): Generator<Change<V>> {
+  const advance = (revision: number) => {
+    signal?.throwIfAborted(); // the loop of a closed watch would not receive the change
+    position.revision = Math.max(position.revision ?? 0, revision);
+  };
   let events: (PutEvent<V> | DeleteEvent<V>)[] = [];
-  let revision = 0;
-  for (const bytes of encoded) {
+  let revision = response.header?.revision ?? 0; // stands only in a progress notification
+  for (const bytes of response.events) {
     const { type, kv, prevKv } = decodeEvent(bytes);
     const pair = decodeKeyValue(kv!);
     if (pair.modRevision !== revision && events.length > 0) {
+      advance(revision);
       yield { type: "change", revision, events };
       events = [];
     }
@@ -177,5 +210,6 @@ function* groupByRevision<V>(
     const { key, value, fullKey, createRevision, modRevision, version, lease } = entry;
     events.push({ type: "put", key, value, fullKey, createRevision, modRevision, version, lease, previous });
   }
+  advance(revision);
   if (events.length > 0) yield { type: "change", revision, events };
 }

@@ -4,17 +4,17 @@
  */
 
 import { compareBytes, concatBytes, strictUtf8String, utf8Bytes, utf8String } from "@etcd-ts/base";
-import { createPutRequest, decodeKeyValue, type KeyValue, type PutRequest } from "@etcd-ts/proto";
-import type { RpcClient } from "../rpc/rpc-client.ts";
 import {
-  BOOLEAN,
-  BYTES,
-  check,
-  checkOptions,
-  LEASE,
-  type Rules,
-  TEXT_OR_BYTES,
-} from "../runtime/arguments.ts";
+  createPutRequest,
+  decodeKeyValue,
+  type KeyValue,
+  losslessBytes,
+  losslessString,
+  type PutRequest,
+} from "@etcd-ts/proto";
+import { type LeaseReference, leaseId } from "../lease/leases.ts";
+import type { RpcClient } from "../rpc/rpc-client.ts";
+import { BOOLEAN, BYTES, check, checkOptions, KEY, LEASE, type Rules, STRING } from "../runtime/arguments.ts";
 import { InvalidValueError, type ValueCodec } from "./value-codec.ts";
 
 /** A key: text, which is stored as UTF-8, or bytes. */
@@ -38,7 +38,10 @@ export type ExplicitRange =
 
 /** A key and its revisions. It has no lease, which etcd 3.7 omits when it reads only keys. */
 export interface KeyInfo {
-  /** Relative to the namespace. Bytes that are not UTF-8 appear as U+FFFD. */
+  /**
+   * Relative to the namespace. If it is not UTF-8, each byte above 0x7f appears as the unpaired
+   * surrogate U+DC00 + byte, and the store accepts it in that form.
+   */
   readonly key: string;
   /** The exact key, including the namespace. It is a Uint8Array only if it is not UTF-8. */
   readonly fullKey: Key;
@@ -59,8 +62,8 @@ export interface Entry<V> extends KeyInfo {
 
 /** The lease of a written key. By default, a put detaches the key from any lease. */
 export interface LeaseOption {
-  /** A lease, a session or a lease ID. The key is deleted when the lease ends. */
-  readonly lease?: bigint | { readonly id: bigint } | undefined;
+  /** A lease, a session, a lock or a lease ID. The key is deleted when the lease ends. */
+  readonly lease?: LeaseReference | undefined;
   /** Keeps the key's current lease. The key must exist. */
   readonly keepLease?: boolean | undefined;
 }
@@ -71,7 +74,7 @@ export interface ByteRange {
   readonly rangeEnd: Uint8Array;
 }
 
-export const RANGE_RULES: Rules = { prefix: TEXT_OR_BYTES, from: TEXT_OR_BYTES, to: TEXT_OR_BYTES };
+export const RANGE_RULES: Rules = { prefix: KEY, from: KEY, to: KEY };
 export const LEASE_RULES: Rules = { lease: LEASE, keepLease: BOOLEAN };
 
 /** The smallest key. As the end of a range, it means "no upper bound". */
@@ -98,7 +101,7 @@ export class Keyspace<V> {
   }
 
   key(key: Key): Uint8Array {
-    const bytes = this.absolute(check("the key", key, TEXT_OR_BYTES));
+    const bytes = this.absolute(check("the key", key, KEY));
     if (bytes.length === 0) throw new TypeError("the key must not be empty");
     return bytes;
   }
@@ -130,7 +133,7 @@ export class Keyspace<V> {
     const request = createPutRequest();
     request.key = this.key(key);
     request.value = this.value(value);
-    request.lease = typeof lease === "bigint" ? lease : lease.id;
+    request.lease = lease === 0n ? lease : leaseId(lease);
     request.ignoreLease = keepLease;
     return request;
   }
@@ -138,7 +141,8 @@ export class Keyspace<V> {
   /** The result holds no view of the network buffer. */
   info({ key: bytes, createRevision, modRevision, version }: KeyValue): KeyInfo {
     const text = strictUtf8String(bytes);
-    const key = (text ?? utf8String(bytes)).slice(this.prefix.length);
+    const key =
+      text?.slice(this.prefix.length) ?? losslessString(bytes.subarray(utf8Bytes(this.prefix).length));
     return { key, fullKey: text ?? new Uint8Array(bytes), createRevision, modRevision, version };
   }
 
@@ -156,11 +160,15 @@ export class Keyspace<V> {
     return encoded && this.entry(decodeKeyValue(encoded));
   }
 
-  /** Returns undefined for an invalid value if there is a handler. */
+  /**
+   * Returns undefined for an invalid value if there is a handler, and for a lock that has no valid
+   * value.
+   */
   validEntry(pair: KeyValue, onInvalid?: (error: InvalidValueError) => void): Entry<V> | undefined {
     try {
       return this.entry(pair);
     } catch (error) {
+      if (isLockKey(pair)) return undefined;
       if (onInvalid === undefined || !(error instanceof InvalidValueError)) throw error;
       onInvalid(error);
       return undefined;
@@ -168,9 +176,14 @@ export class Keyspace<V> {
   }
 
   private absolute(key: Key): Uint8Array {
-    if (typeof key === "string") return utf8Bytes(this.prefix + key);
-    return concatBytes([utf8Bytes(this.prefix), key]);
+    if (typeof key === "string" && STRING[1](key)) return utf8Bytes(this.prefix + key);
+    return concatBytes([utf8Bytes(this.prefix), typeof key === "string" ? losslessBytes(key) : key]);
   }
+}
+
+/** A contender for a lock has an empty value, and a key that ends in the ID of its lease. */
+function isLockKey({ key, value, lease }: KeyValue): boolean {
+  return value.length === 0 && lease !== 0n && utf8String(key).endsWith(`/${lease.toString(16)}`);
 }
 
 /** A store with values of type `V`, as the argument of a transaction's `in`. */

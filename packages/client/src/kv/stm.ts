@@ -14,9 +14,8 @@ import {
   type RequestOp,
 } from "@etcd-ts/proto";
 import { hasReason } from "../rpc/request-error.ts";
-import type { RequestOptions, RpcClient } from "../rpc/rpc-client.ts";
+import type { RpcClient } from "../rpc/rpc-client.ts";
 import { checkOptions } from "../runtime/arguments.ts";
-import { backoffMs, sleep } from "../runtime/timers.ts";
 import {
   type Key,
   type Keyspace,
@@ -25,6 +24,7 @@ import {
   type LeaseOption,
   type StoreReference,
 } from "./keyspace.ts";
+import { OptimisticWrite, type UpdateOptions } from "./optimistic.ts";
 import { comparison } from "./transaction.ts";
 
 /** The view of the store inside `stm`. */
@@ -42,38 +42,35 @@ export interface Stm<V> {
 export async function runStm<V, Result>(
   keyspace: Keyspace<V>,
   body: (stm: Stm<V>) => Result | Promise<Result>,
-  options: RequestOptions,
+  options: UpdateOptions,
 ): Promise<Result> {
-  for (let conflicts = 0; ; conflicts++) {
-    const attempt = new Attempt(keyspace.client, options);
+  const call = new OptimisticWrite(keyspace.client, options);
+  for (;;) {
+    const attempt = new Attempt(call);
     try {
       const result = await body(attempt.view(keyspace));
       if (await attempt.commit()) return result;
     } catch (error) {
       if (!attempt.isCompacted) throw error;
     }
-    await pauseAfterConflict(conflicts, keyspace.client, options);
+    await call.pauseAfterConflict();
   }
-}
-
-export function pauseAfterConflict(conflicts: number, client: RpcClient, { signal }: RequestOptions) {
-  return sleep(backoffMs(conflicts, 1, 100), signal, client.closed);
 }
 
 class Attempt {
   /** Whether compaction has removed the snapshot, which counts as a conflict. */
   isCompacted = false;
   private readonly client: RpcClient;
-  private readonly options: RequestOptions;
+  private readonly call: OptimisticWrite;
   private readonly reads = new Map<string, { key: Uint8Array; pair: Promise<KeyValue | undefined> }>();
   private readonly writes = new Map<string, RequestOp>();
   /** Its revision is the snapshot. Concurrent reads wait for it. */
   private firstRead: Promise<RangeResponse> | undefined;
   private isFinished = false;
 
-  constructor(client: RpcClient, options: RequestOptions) {
-    this.client = client;
-    this.options = options;
+  constructor(call: OptimisticWrite) {
+    this.client = call.client;
+    this.call = call;
   }
 
   view<V>(keyspace: Keyspace<V>): Stm<V> {
@@ -97,9 +94,10 @@ class Attempt {
     const compare = [];
     for (const { key, pair } of this.reads.values())
       compare.push(comparison(key, "modRevision", "==", (await pair)?.modRevision ?? 0));
-    if (this.writes.size === 0) return true;
-    const request = { compare, success: [...this.writes.values()], failure: [] };
-    return (await this.client.invoke(KVService.methods.txn, request, this.options)).succeeded;
+    if (this.writes.size > 0)
+      return (await this.call.commit(compare, [...this.writes.values()])) !== undefined;
+    await this.call.checkLock();
+    return true;
   }
 
   private async get<V>(keyspace: Keyspace<V>, key: Uint8Array): Promise<V | undefined> {
@@ -114,7 +112,7 @@ class Attempt {
   private async fetch(key: Uint8Array): Promise<KeyValue | undefined> {
     const revision = this.firstRead === undefined ? 0 : (await this.firstRead).header!.revision;
     const request = createRangeRequest({ key, revision });
-    const read = this.client.invoke(KVService.methods.range, request, this.options);
+    const read = this.client.invoke(KVService.methods.range, request, this.call.budget());
     this.firstRead ??= read;
     try {
       const [pair] = (await read).kvs;

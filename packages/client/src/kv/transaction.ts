@@ -9,6 +9,7 @@ import {
   createDeleteRangeRequest,
   createRangeRequest,
   type DeleteRangeResponse,
+  decodeKeyValue,
   KVService,
   type RangeResponse,
   type RequestOp,
@@ -166,7 +167,8 @@ export class Transaction<V, Success extends unknown[] = [], Failure extends unkn
   /** Reads a range, without paging. */
   list(range: KeyRange = {}): Transaction<V, [...Success, Entry<V>[]], Failure> {
     const value = createRangeRequest(this.keyspace.range(checkOptions(range, RANGE_RULES)));
-    const decode = ({ kvs }: RangeResponse) => kvs.map((pair) => this.keyspace.maybeEntry(pair)!);
+    const decode = ({ kvs }: RangeResponse) =>
+      kvs.flatMap((pair) => this.keyspace.validEntry(decodeKeyValue(pair)) ?? []);
     return this.add({ case: "requestRange", value }, decode);
   }
 

@@ -4,13 +4,23 @@ import { strictUtf8String } from "@etcd-ts/base";
 import { ERRORS, LeaseService } from "@etcd-ts/proto";
 import { RequestError } from "../rpc/request-error.ts";
 import type { RequestOptions, RpcClient } from "../rpc/rpc-client.ts";
-import { BOOLEAN, check, checkOptions, ID, POSITIVE, REQUEST_RULES } from "../runtime/arguments.ts";
+import { BOOLEAN, check, checkOptions, ID, LEASE, POSITIVE, REQUEST_RULES } from "../runtime/arguments.ts";
 
 /** A granted lease. Pass it as the `lease` of a put. */
 export interface Lease {
   readonly id: bigint;
   /** The granted TTL. The server raises a TTL that is below its minimum. */
   readonly ttlSeconds: number;
+}
+
+/** A lease ID, or anything that has one: a lease, a session, a lock or an entry. */
+export type LeaseReference = bigint | { readonly id: bigint } | { readonly lease: bigint };
+
+/** @internal */
+export function leaseId(lease: LeaseReference): bigint {
+  check("the lease", lease, LEASE);
+  if (typeof lease === "bigint") return lease;
+  return "id" in lease ? lease.id : lease.lease;
 }
 
 /** The state of a lease. */
@@ -40,9 +50,10 @@ export class Leases {
   }
 
   /** Restarts the TTL once. Rejects with the reason `"leaseNotFound"` if the lease has ended. */
-  async renew(id: bigint, options: RequestOptions = {}): Promise<Lease> {
+  async renew(lease: LeaseReference, options: RequestOptions = {}): Promise<Lease> {
     checkOptions(options, REQUEST_RULES);
-    const { ttl } = await this.client.invoke(leaseKeepAlive, { id: check("id", id, ID) }, options);
+    const id = leaseId(lease);
+    const { ttl } = await this.client.invoke(leaseKeepAlive, { id }, options);
     if (ttl <= 0) throw new RequestError(ERRORS.leaseNotFound, false);
     return { id, ttlSeconds: ttl };
   }
@@ -50,17 +61,18 @@ export class Leases {
   /**
    * Ends a lease and deletes its keys. Rejects with the reason `"leaseNotFound"` if it has ended.
    */
-  async revoke(id: bigint, options: RequestOptions = {}): Promise<void> {
-    await this.client.invoke(leaseRevoke, { id: check("id", id, ID) }, checkOptions(options, REQUEST_RULES));
+  async revoke(lease: LeaseReference, options: RequestOptions = {}): Promise<void> {
+    await this.client.invoke(leaseRevoke, { id: leaseId(lease) }, checkOptions(options, REQUEST_RULES));
   }
 
   /** Returns undefined if the lease does not exist. */
   async get(
-    id: bigint,
+    lease: LeaseReference,
     options: RequestOptions & { readonly keys?: boolean } = {},
   ): Promise<LeaseInfo | undefined> {
     checkOptions(options, { ...REQUEST_RULES, keys: BOOLEAN });
-    const request = { id: check("id", id, ID), keys: options.keys };
+    const id = leaseId(lease);
+    const request = { id, keys: options.keys };
     const { ttl, grantedTtl, keys } = await this.client.unary(leaseTimeToLive, request, options);
     if (grantedTtl === 0) return undefined;
     const names = keys.map((key) => strictUtf8String(key) ?? new Uint8Array(key));

@@ -5,6 +5,7 @@ import { CLIENT_CLOSED, hasReason, RequestError } from "../rpc/request-error.ts"
 import type { RequestOptions, RpcClient } from "../rpc/rpc-client.ts";
 import { nowMs, onAbort } from "../runtime/timers.ts";
 import { type KeepAlive, keepGranted } from "./keep-alive.ts";
+import { Revoker } from "./revoker.ts";
 
 /** The options of a session. `timeoutMs` and `signal` apply only to its creation. */
 export interface SessionOptions extends RequestOptions {
@@ -13,12 +14,13 @@ export interface SessionOptions extends RequestOptions {
 }
 
 const TTL_SECONDS = 30;
-const REVOKE_TIMEOUT_MS = 5000;
 
 /** A lease that is renewed in the background. Pass it as the `lease` of a put. */
 export class Session {
   /** The ID of the lease. */
   readonly id: bigint;
+  /** The same ID, under the name that locks and entries use. */
+  readonly lease: bigint;
   /** The granted TTL. The server raises a TTL that is below its minimum. */
   readonly ttlSeconds: number;
   /** @internal */
@@ -31,6 +33,7 @@ export class Session {
   /** @internal */
   constructor(keepAlive: KeepAlive, ttlSeconds: number, revoke: () => Promise<boolean>) {
     this.id = keepAlive.id;
+    this.lease = keepAlive.id;
     this.ttlSeconds = ttlSeconds;
     this.keepAlive = keepAlive;
     this.revoke = revoke;
@@ -46,7 +49,7 @@ export class Session {
 
   /**
    * Aborts the signal and revokes the lease, which deletes its keys. Never rejects: if the cluster
-   * cannot be reached within 5 seconds, the lease is left to expire.
+   * cannot be reached within 5 seconds, the client keeps trying in the background until it closes.
    */
   close(): Promise<void> {
     this.keepAlive.stop();
@@ -63,56 +66,52 @@ export class Session {
 
 /** The open sessions of a client. */
 export class SessionRegistry {
+  /** Aborts when the client begins to close, before its sessions end. */
+  readonly closed: AbortSignal;
+  readonly revoker: Revoker;
   private readonly client: RpcClient;
   private readonly sessions = new Set<Session>();
-  private readonly revocations = new Set<Promise<boolean>>();
-  private isClosed = false;
+  private readonly closing = new AbortController();
 
   constructor(client: RpcClient) {
     this.client = client;
+    this.closed = this.closing.signal;
+    this.revoker = new Revoker(client);
   }
 
   async open(options: SessionOptions): Promise<Session> {
-    const { client } = this;
-    // With an ID of our own, a repeated grant creates one lease, and a canceled one can be revoked.
-    const id = (crypto.getRandomValues(new BigUint64Array(1))[0]! >> 2n) | (1n << 62n);
-    const request = { id, ttl: options.ttlSeconds ?? TTL_SECONDS };
     const sentMs = nowMs();
-    const grant = await client.invoke(LeaseService.methods.leaseGrant, request, options).catch((error) => {
-      if (hasReason(error, "leaseExist") && error.outcome === "unknown") return request;
-      if (error.outcome === "unknown") void this.revoke(id);
+    const grant = await this.grant(options.ttlSeconds ?? TTL_SECONDS, options);
+    const revoke = () => this.revoker.revoke(grant.id);
+    const keepAlive = await keepGranted(this.client, grant, sentMs, options).catch((error) => {
+      void revoke();
       throw error;
     });
-    const keepAlive = await keepGranted(client, grant, sentMs, options).catch((error) => {
-      void this.revoke(id);
-      throw error;
-    });
-    const session = new Session(keepAlive, grant.ttl, () => this.revoke(id));
-    if (this.isClosed) {
+    const session = new Session(keepAlive, grant.ttl, revoke);
+    if (this.closed.aborted) {
       await session.close();
-      throw new RequestError(CLIENT_CLOSED, true);
+      throw this.closed.reason;
     }
     this.sessions.add(session);
     onAbort(session.signal, () => this.sessions.delete(session));
     return session;
   }
 
-  async close(): Promise<void> {
-    this.isClosed = true;
-    for (const session of this.sessions) void session.close();
-    await Promise.all(this.revocations);
+  /** Grants a lease that nothing renews. A failure leaves no lease behind. */
+  async grant(ttl: number, options: RequestOptions): Promise<{ readonly id: bigint; readonly ttl: number }> {
+    options.signal?.throwIfAborted();
+    // With an ID of our own, a repeated grant creates one lease, and a canceled one can be revoked.
+    const id = (crypto.getRandomValues(new BigUint64Array(1))[0]! >> 2n) | (1n << 62n);
+    return await this.client.invoke(LeaseService.methods.leaseGrant, { id, ttl }, options).catch((error) => {
+      if (hasReason(error, "leaseExist") && error.outcome === "unknown") return { id, ttl };
+      if (!(error instanceof RequestError && error.outcome === "not-applied")) void this.revoker.revoke(id);
+      throw error;
+    });
   }
 
-  /** Resolves with true if the lease had certainly ended before. */
-  private revoke(id: bigint): Promise<boolean> {
-    const revocation = this.client
-      .invoke(LeaseService.methods.leaseRevoke, { id }, { timeoutMs: REVOKE_TIMEOUT_MS })
-      .then(
-        () => false,
-        (error) => hasReason(error, "leaseNotFound") && error.outcome === "not-applied",
-      )
-      .finally(() => this.revocations.delete(revocation));
-    this.revocations.add(revocation);
-    return revocation;
+  async close(): Promise<void> {
+    this.closing.abort(new RequestError(CLIENT_CLOSED, true));
+    for (const session of this.sessions) void session.close();
+    await this.revoker.settle();
   }
 }

@@ -28,7 +28,7 @@ import {
 export interface RequestOptions {
   /** The limit for one request, including its retries. Default: the client's `timeoutMs`. */
   readonly timeoutMs?: number | undefined;
-  /** Cancels the call. A write that has been sent may still be applied. */
+  /** Cancels the call, which rejects with the signal's reason. A write may still be applied. */
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -75,6 +75,8 @@ export interface RpcClientOptions {
   /** Opens a new channel after a call timed out on one that received nothing meanwhile. */
   readonly replaceSilentChannels?: boolean;
   readonly onFailedAttempt?: ((failure: FailedAttempt) => void) | undefined;
+  /** A canceled call rejects with its signal's reason, as `fetch` does, not with a status. */
+  readonly rejectsWithAbortReason?: boolean;
 }
 
 /** The messages of a call, across its attempts. */
@@ -123,6 +125,11 @@ export class RpcClient {
     this.needsLogin = options.credentials !== undefined && options.token === undefined;
     // Logging a store or a lock must not print the password or the token.
     for (const name of ["options", "token", "pool"]) Object.defineProperty(this, name, { enumerable: false });
+  }
+
+  /** Whether the client has credentials, and the cluster has accepted them before. */
+  get hasLoggedIn(): boolean {
+    return this.options.credentials !== undefined && !this.needsLogin;
   }
 
   /** Rejects with a {@link RequestError}, or with a TypeError if the request is malformed. */
@@ -307,6 +314,9 @@ export class RpcClient {
       }
     } catch (error) {
       if (!(error instanceof RequestError)) throw error;
+      // A reason that describes another request must not pass for the outcome of this one.
+      if (this.options.rejectsWithAbortReason && signal?.aborted && !isStatus(signal.reason))
+        throw signal.reason;
       const status = this.closed.aborted ? CLIENT_CLOSED : error.status;
       throw new RequestError(status, error.isUnsent, outcome, signal?.reason);
     }
@@ -370,6 +380,10 @@ export class RpcClient {
     if (!this.options.requireLeader) return RETRY_DELAY_MS;
     return backoffMs(pauses, RETRY_DELAY_MS, RETRY_DELAY_MS_MAX);
   }
+}
+
+function isStatus(reason: unknown): boolean {
+  return reason instanceof RequestError || reason === ERRORS.contextCanceled;
 }
 
 /** A call that no server accepted before its deadline has timed out. */

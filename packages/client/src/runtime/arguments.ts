@@ -3,6 +3,8 @@
  * error too: ignoring `prefx` or `leese` would silently select other keys or keep a key forever.
  */
 
+import { losslessBytes, losslessString } from "@etcd-ts/proto";
+
 /** A description of the accepted values, and the test for them. */
 export type Rule = readonly [expected: string, accepts: (value: unknown) => boolean];
 export type Rules = Readonly<Record<string, Rule>>;
@@ -30,6 +32,11 @@ const isId = (value: unknown) => typeof value === "bigint" && value >= -(2n ** 6
 export const STRING: Rule = ["a well-formed string", isText];
 export const BYTES: Rule = ["a Uint8Array", isBytes];
 export const TEXT_OR_BYTES: Rule = ["a well-formed string or a Uint8Array", (v) => isText(v) || isBytes(v)];
+/** Also accepts the `key` of an entry that is not UTF-8. */
+export const KEY: Rule = [
+  TEXT_OR_BYTES[0],
+  (v) => TEXT_OR_BYTES[1](v) || (typeof v === "string" && losslessString(losslessBytes(v)) === v),
+];
 export const BOOLEAN: Rule = ["a boolean", (v) => typeof v === "boolean"];
 export const FUNCTION: Rule = ["a function", (v) => typeof v === "function"];
 /** Excludes a Promise, RegExp or Map, which would pass as an object without any options. */
@@ -39,10 +46,14 @@ export const INTEGER: Rule = ["an integer", Number.isInteger];
 export const POSITIVE: Rule = ["a positive integer", (v) => Number.isSafeInteger(v) && Number(v) > 0];
 export const DURATION: Rule = ["a positive number of milliseconds", (v) => typeof v === "number" && v > 0];
 export const ID: Rule = ["a 64-bit bigint", isId];
-export const LEASE: Rule = ["a lease, a session or a bigint ID", (v) => isId(isObject(v) ? v.id : v)];
+export const LEASE: Rule = [
+  "a lease, a session, a lock or a bigint ID",
+  (v) => isId(isObject(v) ? (v.id ?? v.lease) : v),
+];
 export const SIGNAL: Rule = ["an AbortSignal", (v) => isObject(v) && typeof v.aborted === "boolean"];
 
 export const REQUEST_RULES: Rules = { timeoutMs: DURATION, signal: SIGNAL };
+export const RUN_RULES: Rules = { ttlSeconds: POSITIVE, signal: SIGNAL };
 
 export function oneOf(...choices: readonly string[]): Rule {
   return [`one of "${choices.join('", "')}"`, (value) => choices.some((choice) => choice === value)];

@@ -15,6 +15,8 @@ import { noop, nowMs, onAbort, sleep, startTimer } from "../runtime/timers.ts";
 export interface FreshnessOptions {
   readonly request: Partial<WatchCreateRequest>;
   readonly intervalMs: number;
+  /** When the owner's state was current, on the monotonic clock. Default: now. */
+  readonly sinceMs?: number | undefined;
   readonly onStale: (isStale: boolean) => void;
   /** Called when the watch has not reached the revision of a read. */
   readonly onBehind: () => void;
@@ -29,6 +31,7 @@ export class Freshness {
   private readonly client: RpcClient;
   private readonly options: FreshnessOptions;
   private isStale = false;
+  private staleAtMs = 0;
   private cancelTimer = noop;
   /** The owner has received every event up to this revision. */
   private delivered = 0;
@@ -40,7 +43,13 @@ export class Freshness {
   constructor(client: RpcClient, options: FreshnessOptions) {
     this.client = client;
     this.options = options;
-    this.confirm(nowMs());
+    this.confirm(options.sinceMs ?? nowMs());
+    this.report(!this.isCurrent);
+  }
+
+  /** Reads the clock, because no timer fires while the event loop is blocked. */
+  get isCurrent(): boolean {
+    return !this.isStale && nowMs() < this.staleAtMs;
   }
 
   /** Checks a stream that has just been created, until the signal aborts. */
@@ -52,7 +61,8 @@ export class Freshness {
       try {
         await this.checkOnce(startMs, signal);
       } catch (error) {
-        if (!(error instanceof RequestError)) throw error; // without a confirmation, it gets stale
+        // Without a confirmation, the watch gets stale.
+        if (!(signal.aborted || error instanceof RequestError)) throw error;
       }
       await sleep(startMs + intervalMs - nowMs(), signal);
     }
@@ -117,6 +127,7 @@ export class Freshness {
   private confirm(asOfMs: number): void {
     const leftMs = asOfMs + STALE_INTERVALS * this.options.intervalMs - nowMs();
     if (leftMs <= 0) return;
+    this.staleAtMs = nowMs() + leftMs;
     this.cancelTimer();
     this.cancelTimer = startTimer(leftMs, () => this.report(true));
     this.report(false);

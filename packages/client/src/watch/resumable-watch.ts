@@ -52,6 +52,8 @@ export interface ResumableWatchOptions {
   readonly probeIntervalMs?: number | undefined;
   /** The header of an earlier read. If set, a rollback behind it throws a {@link WatchGapError}. */
   readonly observed?: ResponseHeader | undefined;
+  /** When that read began, on the monotonic clock. Default: now. */
+  readonly observedAtMs?: number | undefined;
   /**
    * Called with true when the stream is down, or the watch was last known to be current three probe
    * intervals ago, and with false when it is current again. It starts as current. Costs one
@@ -77,6 +79,7 @@ export class ResumableWatch {
   private readonly request: Partial<WatchCreateRequest>;
   private readonly options: ResumableWatchOptions;
   private stream: QueuedStream<WatchRequest, WatchResponse> | undefined;
+  private freshness: Freshness | undefined;
   private nextRevision: number;
   /** The header with the highest revision so far. */
   private observed: ResponseHeader | undefined;
@@ -93,12 +96,19 @@ export class ResumableWatch {
     this.observed = options.observed;
   }
 
+  /** What `onStale` reports, but as of this moment. False without that option. */
+  get isCurrent(): boolean {
+    return this.freshness?.isCurrent === true;
+  }
+
   /** Yields events and progress notifications. Ends only after a response with `canceled`. */
   async *responses(): AsyncGenerator<WatchResponse> {
-    const { onStale, probeIntervalMs: intervalMs = PROBE_INTERVAL_MS } = this.options;
+    const { onStale, observedAtMs: sinceMs, probeIntervalMs: intervalMs = PROBE_INTERVAL_MS } = this.options;
     const onBehind = () => this.maybeRequestProgress(intervalMs);
     const freshness =
-      onStale && new Freshness(this.client, { request: this.request, intervalMs, onStale, onBehind });
+      onStale &&
+      new Freshness(this.client, { request: this.request, intervalMs, sinceMs, onStale, onBehind });
+    this.freshness = freshness;
     try {
       yield* this.resume(freshness);
     } finally {
@@ -139,9 +149,10 @@ export class ResumableWatch {
             void freshness?.check(monitoring.signal);
             isCreated = true;
             logins = 0;
-          } else if (response.fragment) fragments = fragments.concat(response.events);
-          else if (isCreated) {
-            if (fragments.length > 0) response.events = fragments.splice(0).concat(response.events);
+          } else if (isCreated) {
+            if (fragments.length > 0) response.events = fragments.concat(response.events);
+            fragments = response.fragment ? takeLastRevision(response.events) : [];
+            if (response.fragment && response.events.length === 0) continue;
             if (!dropEventsBefore(startRevision, response)) continue;
             this.advance(response);
             failures = 0;
@@ -237,6 +248,15 @@ function dropEventsBefore(startRevision: number, { events }: WatchResponse): boo
   const first = events.findIndex((event) => revisionOf(event) >= startRevision);
   if (first > 0) events.splice(0, first);
   return first >= 0;
+}
+
+/** Removes the events of the last revision, which the next fragment may continue. */
+function takeLastRevision(events: Uint8Array[]): Uint8Array[] {
+  if (events.length === 0) return [];
+  const last = revisionOf(events.at(-1)!);
+  // Spares a revision of many fragments from being decoded again for each of them.
+  if (revisionOf(events[0]!) === last) return events.splice(0);
+  return events.splice(events.findLastIndex((event) => revisionOf(event) < last) + 1);
 }
 
 function revisionOf(event: Uint8Array): number {

@@ -1,0 +1,63 @@
+/** Read, modify and write for one key. */
+
+import { createDeleteRangeRequest, createRangeRequest, KVService, type RequestOp } from "@etcd-ts/proto";
+import type { Key, Keyspace } from "./keyspace.ts";
+import { OptimisticWrite, type UpdateOptions } from "./optimistic.ts";
+import { comparison } from "./transaction.ts";
+
+/** Return this from the callback of `update` to delete the key. */
+export const DELETE: unique symbol = Symbol.for("etcd-ts.delete");
+/** Return this from the callback of `update` to write nothing. */
+export const KEEP: unique symbol = Symbol.for("etcd-ts.keep");
+
+/** What the callback of `update` can return. */
+export type Replacement<V> = V | typeof DELETE | typeof KEEP;
+
+/** The result of `update`. */
+export interface UpdateResult<V> {
+  /** The value afterwards. Undefined if the key is absent. */
+  readonly value: V;
+  /** A revision at which the key had this value. */
+  readonly revision: number;
+  /** False after `KEEP`, and after `DELETE` of an absent key. */
+  readonly changed: boolean;
+}
+
+export async function runUpdate<V>(
+  keyspace: Keyspace<V>,
+  name: Key,
+  change: (current: V | undefined) => Replacement<V> | Promise<Replacement<V>>,
+  options: UpdateOptions,
+): Promise<UpdateResult<V | undefined>> {
+  const write = new OptimisticWrite(keyspace.client, options);
+  const key = keyspace.key(name);
+  for (;;) {
+    const read = await keyspace.client.invoke(
+      KVService.methods.range,
+      createRangeRequest({ key }),
+      write.budget(),
+    );
+    const current = keyspace.maybeEntry(read.kvs[0]);
+    const next = await change(current?.value);
+    if (next === KEEP || (next === DELETE && current === undefined)) {
+      await write.checkLock();
+      // Decoded again, because the callback may have modified its argument.
+      return {
+        value: keyspace.maybeEntry(read.kvs[0])?.value,
+        revision: read.header!.revision,
+        changed: false,
+      };
+    }
+    const operation: RequestOp =
+      next === DELETE
+        ? { case: "requestDeleteRange", value: createDeleteRangeRequest({ key }) }
+        : {
+            case: "requestPut",
+            value: keyspace.putRequest(name, next, { keepLease: current !== undefined }),
+          };
+    const isUnchanged = comparison(key, "modRevision", "==", current?.modRevision ?? 0);
+    const revision = await write.commit([isUnchanged], [operation]);
+    if (revision !== undefined) return { value: next === DELETE ? undefined : next, revision, changed: true };
+    await write.pauseAfterConflict();
+  }
+}
