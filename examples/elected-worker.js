@@ -1,32 +1,27 @@
 /** Three workers share a queue. Only the leader works, and another takes over when it is lost. */
-import { connect, LeaseLostError } from "@etcd-ts/client";
+import { connect } from "@etcd-ts/client";
 
 const etcd = await connect({ endpoints: process.env.ETCD_ENDPOINTS });
 const jobs = etcd.namespace("examples/jobs/");
 const election = etcd.election("examples/worker");
 await jobs.txn().put("1", "resize").put("2", "index").put("3", "notify").commit();
 
+const shutdown = new AbortController(); // A real service aborts it on SIGTERM.
+
 async function processJobs(leadership) {
-  for await (const job of jobs.list()) {
+  for await (const job of jobs.list({ signal: leadership.signal })) {
     // The transaction fails if this worker no longer leads, even if it has not noticed yet.
     const { succeeded } = await jobs.txn().check(leadership, job).delete(job.key).commit();
     if (!succeeded) return;
     console.log(`done: ${job.value}`);
-    if (job.key === "1") await etcd.leases.revoke(leadership.lease); // Simulates a partition.
+    if (job.key === "1") await etcd.leases.revoke(leadership); // Simulates a partition.
   }
+  shutdown.abort();
 }
 
-async function runWorker(name) {
-  while ((await jobs.count()) > 0) {
-    try {
-      await election.withLeadership(name, processJobs);
-    } catch (error) {
-      if (!(error instanceof LeaseLostError)) throw error;
-    }
-  }
-}
-
-await Promise.all(["a", "b", "c"].map(runWorker));
+await Promise.all(
+  ["a", "b", "c"].map((name) => election.run(name, processJobs, { signal: shutdown.signal })),
+);
 await etcd.close();
 
 // Output:

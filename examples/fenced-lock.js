@@ -17,7 +17,7 @@ async function publish(lock, report) {
 }
 
 const stale = await store.lock("report");
-await etcd.leases.revoke(stale.lease); // Simulates a pause that outlasts the lease.
+await etcd.leases.revoke(stale); // Simulates a pause that outlasts the lease.
 await store.withLock("report", (lock) => publish(lock, "new"));
 await publish(stale, "old");
 

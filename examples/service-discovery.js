@@ -1,36 +1,32 @@
-/** Instances register under a session, and a consumer keeps a live map of them. */
+/** Instances stay registered, and a consumer keeps a live map of them. */
+import { EventEmitter, once } from "node:events";
 import { connect } from "@etcd-ts/client";
 
 const etcd = await connect({ endpoints: process.env.ETCD_ENDPOINTS });
 const services = etcd.namespace("examples/services/").json();
 
-/** The key disappears when the session is closed, or 30 seconds after the process dies. */
-async function register(name, address) {
-  const session = await etcd.session({ ttlSeconds: 30 });
-  await services.put(name, { address }, { lease: session });
-  return session; // A real service registers again when `session.signal` aborts.
-}
+// Each key disappears when its registration is closed, or 30 seconds after the process dies.
+const first = await services.register("api-1", { address: "10.0.0.1:80" });
+const second = await services.register("api-2", { address: "10.0.0.2:80" });
 
-const sessions = [await register("api-1", "10.0.0.1:80"), await register("api-2", "10.0.0.2:80")];
-
-const instances = new Map();
-for await (const update of services.follow()) {
-  if (update.type === "reset") {
-    instances.clear();
-    for (const { key, value } of update.entries) instances.set(key, value.address);
-  } else {
-    for (const event of update.events) {
-      if (event.type === "put") instances.set(event.key, event.value.address);
-      else instances.delete(event.key);
-    }
-  }
-  console.log(`available: ${[...instances.values()].join(", ") || "none"}`);
-  if (sessions.length === 0) break;
-  await sessions.shift().close(); // One instance shuts down.
+const events = new EventEmitter();
+function onChange(instances, keys) {
+  if (keys.length === 0) return; // Only `instances.isStale` has changed.
+  const addresses = [...instances].map(({ value }) => value.address).sort();
+  console.log(`available: ${addresses.join(", ") || "none"}`);
+  events.emit(`size ${instances.size}`);
 }
+await services.mirror({}, { onChange });
+
+// A key that is deleted by mistake, or with its lease, comes back.
+await Promise.all([once(events, "size 2"), services.delete("api-1")]);
+await Promise.all([once(events, "size 1"), first.close()]);
+await Promise.all([once(events, "size 0"), second.close()]);
 await etcd.close();
 
 // Output:
+// available: 10.0.0.1:80, 10.0.0.2:80
+// available: 10.0.0.2:80
 // available: 10.0.0.1:80, 10.0.0.2:80
 // available: 10.0.0.2:80
 // available: none

@@ -49,7 +49,7 @@ export type { Mirror, MirrorOptions } from "./kv/mirror.ts";
 export type { UpdateOptions } from "./kv/optimistic.ts";
 export type { Stm } from "./kv/stm.ts";
 export type { Comparable, Guard, Transaction, TransactionResult } from "./kv/transaction.ts";
-export { DELETE, KEEP, type Replacement, type UpdateResult } from "./kv/update.ts";
+export { DELETE, KEEP, type UpdateAction, type UpdateResult } from "./kv/update.ts";
 export { InvalidValueError, type Schema, type SchemaResult, type ValueCodec } from "./kv/value-codec.ts";
 export { LeaseLostError } from "./lease/keep-alive.ts";
 export type { Lease, LeaseInfo, LeaseReference, Leases } from "./lease/leases.ts";

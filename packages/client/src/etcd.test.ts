@@ -14,6 +14,7 @@ import {
   encodeKeyValue,
   encodeWatchResponse,
   KVService,
+  LeaseService,
   LockService,
   RangeResponseCodec,
   type Status,
@@ -64,6 +65,65 @@ test("a watch resumes after its last complete event or progress, and never earli
     if (seen.push(`${events.length} at ${revision}`) === 3) break;
   assert.deepEqual(seen, ["1 at 7", "2 at 9", "1 at 21"]);
   assert.deepEqual(starts, [1, 8, 8, 21, 21]);
+});
+
+test("a watch delivers the complete revisions of a fragment before the next arrives", async (t) => {
+  const { server, etcd } = setUp(t);
+  let send!: (response: Partial<WatchResponse>) => void;
+  server.addStream(WatchService.methods.watch.path, (call) => ({
+    onMessage(message) {
+      const request = decodeWatchRequest(message);
+      if (request.case !== "createRequest" || !request.value.fragment) return call.fail(Code.NotFound, "");
+      send = (response) =>
+        call.send(encodeWatchResponse(createWatchResponse({ header: header(100), ...response })));
+      send({ created: true });
+      send({ fragment: true, events: [event(7), event(8), event(8)] });
+    },
+    onHalfClose() {},
+    onCancel() {},
+    onDrain() {},
+  }));
+  const watch = etcd.watch({ fromRevision: 1 });
+  assert.deepEqual([(await watch.next()).value.revision, watch.revision], [7, 7]);
+  send({ fragment: true, events: [event(8)] });
+  send({ events: [event(8), event(9)] });
+  assert.deepEqual([(await watch.next()).value.events.length, watch.revision], [4, 8]);
+  watch.close();
+  assert.deepEqual([(await watch.next()).done, watch.revision], [true, 8]);
+});
+
+test("a failed revocation is repeated after close has returned", async (t) => {
+  const { server, etcd } = setUp(t);
+  const { leaseGrant, leaseRevoke } = LeaseService.methods;
+  server.addUnary(leaseGrant.path, (call) =>
+    call.respond(leaseGrant.response.encode(leaseGrant.response.create({ id: 1n, ttl: 30 }))),
+  );
+  // The client does not retry these within one call, which spares the test its timeout.
+  const statuses = [{ code: Code.Unknown, message: "bad gateway" }, ERRORS.corrupt, ERRORS.leaseNotFound];
+  const finished = new Promise<void>((resolve) =>
+    server.addUnary(leaseRevoke.path, (call) => {
+      const { code, message } = statuses.shift()!;
+      call.fail(code, message);
+      if (statuses.length === 0) resolve();
+    }),
+  );
+  await (await etcd.session()).close();
+  await finished;
+});
+
+test("a put with a TTL keeps its lease if it may have been applied", async (t) => {
+  const { server, etcd } = setUp(t);
+  const { leaseGrant, leaseRevoke } = LeaseService.methods;
+  const { code, message } = ERRORS.timeout;
+  let revocations = 0;
+  server.addUnary(leaseGrant.path, (call) =>
+    call.respond(leaseGrant.response.encode(leaseGrant.response.create({ id: 1n, ttl: 30 }))),
+  );
+  server.addUnary(KVService.methods.put.path, (call) => call.fail(code, message));
+  server.addUnary(leaseRevoke.path, (call) => call.fail(Code.NotFound, `${++revocations}`));
+  await assert.rejects(etcd.put("k", "", { ttlSeconds: 30 }), { outcome: "unknown" });
+  await etcd.close();
+  assert.equal(revocations, 0);
 });
 
 test("a write is retried only after a definite rejection, and its error has the outcome", async (t) => {

@@ -30,7 +30,7 @@ import { Mirror, type MirrorOptions } from "./kv/mirror.ts";
 import type { UpdateOptions } from "./kv/optimistic.ts";
 import { runStm, type Stm } from "./kv/stm.ts";
 import { Transaction } from "./kv/transaction.ts";
-import { type Replacement, runUpdate, type UpdateResult } from "./kv/update.ts";
+import { runUpdate, type UpdateAction, type UpdateResult } from "./kv/update.ts";
 import { BYTES_CODEC, jsonCodec, type Schema, TEXT_CODEC, type ValueCodec } from "./kv/value-codec.ts";
 import { putExpiring } from "./lease/expiring-put.ts";
 import { Registration, type RunOptions } from "./lease/registration.ts";
@@ -211,22 +211,14 @@ export class Store<V> {
    * can also return `DELETE` or `KEEP`. The key keeps its lease. `change` runs again after a
    * concurrent write, but never after an error.
    */
-  update(
+  async update<Next extends V | UpdateAction = V>(
     key: Key,
-    change: (current: V | undefined) => V | Promise<V>,
-    options?: UpdateOptions,
-  ): Promise<UpdateResult<V>>;
-  update(
-    key: Key,
-    change: (current: V | undefined) => Replacement<V> | Promise<Replacement<V>>,
-    options?: UpdateOptions,
-  ): Promise<UpdateResult<V | undefined>>;
-  async update(
-    key: Key,
-    change: (current: V | undefined) => Replacement<V> | Promise<Replacement<V>>,
+    change: (current: V | undefined) => Next | Promise<Next>,
     options: UpdateOptions = {},
-  ): Promise<UpdateResult<V | undefined>> {
-    return await runUpdate(this.keyspace, key, check("the callback", change, FUNCTION), options);
+  ): Promise<UpdateResult<Next extends symbol ? V | undefined : V>> {
+    const result = await runUpdate(this.keyspace, key, check("the callback", change, FUNCTION), options);
+    // Only `DELETE` and `KEEP` can leave the key absent.
+    return result as UpdateResult<Next extends symbol ? V | undefined : V>;
   }
 
   /**

@@ -348,11 +348,7 @@ async function clusterScenarios(t: TestContext, program: string): Promise<void> 
     const etcd = await clientOf(t, urls[0]!);
     await Promise.all(members.slice(1).map((member) => member.end()));
     await until(async () => (await etcd.maintenance.status()).leader === 0n);
-    const controller = new AbortController();
-    const writer = await clientOf(t, urls[0]!, {
-      onFailedAttempt: ({ attempt }) => attempt === 2 && controller.abort(),
-    });
-    await assert.rejects(writer.put("5", "b", { signal: controller.signal }), { outcome: "not-applied" });
+    await assert.rejects(etcd.put("5", "b", { timeoutMs: 1000 }), { outcome: "not-applied" });
     assert.equal((await etcd.get("5", { serializable: true }))?.value, "a");
   });
 }

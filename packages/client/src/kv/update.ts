@@ -5,13 +5,13 @@ import type { Key, Keyspace } from "./keyspace.ts";
 import { OptimisticWrite, type UpdateOptions } from "./optimistic.ts";
 import { comparison } from "./transaction.ts";
 
-/** Return this from the callback of `update` to delete the key. */
-export const DELETE: unique symbol = Symbol.for("etcd-ts.delete");
-/** Return this from the callback of `update` to write nothing. */
-export const KEEP: unique symbol = Symbol.for("etcd-ts.keep");
+/** The type of `DELETE` and `KEEP`. An async callback would widen a `unique symbol`. */
+export type UpdateAction = symbol & { readonly updateAction: true };
 
-/** What the callback of `update` can return. */
-export type Replacement<V> = V | typeof DELETE | typeof KEEP;
+/** Return this from the callback of `update` to delete the key. */
+export const DELETE = Symbol.for("etcd-ts.delete") as UpdateAction;
+/** Return this from the callback of `update` to write nothing. */
+export const KEEP = Symbol.for("etcd-ts.keep") as UpdateAction;
 
 /** The result of `update`. */
 export interface UpdateResult<V> {
@@ -26,7 +26,7 @@ export interface UpdateResult<V> {
 export async function runUpdate<V>(
   keyspace: Keyspace<V>,
   name: Key,
-  change: (current: V | undefined) => Replacement<V> | Promise<Replacement<V>>,
+  change: (current: V | undefined) => V | UpdateAction | Promise<V | UpdateAction>,
   options: UpdateOptions,
 ): Promise<UpdateResult<V | undefined>> {
   const write = new OptimisticWrite(keyspace.client, options);
@@ -53,11 +53,12 @@ export async function runUpdate<V>(
         ? { case: "requestDeleteRange", value: createDeleteRangeRequest({ key }) }
         : {
             case: "requestPut",
-            value: keyspace.putRequest(name, next, { keepLease: current !== undefined }),
+            value: keyspace.putRequest(name, next as V, { keepLease: current !== undefined }),
           };
     const isUnchanged = comparison(key, "modRevision", "==", current?.modRevision ?? 0);
     const revision = await write.commit([isUnchanged], [operation]);
-    if (revision !== undefined) return { value: next === DELETE ? undefined : next, revision, changed: true };
+    if (revision !== undefined)
+      return { value: next === DELETE ? undefined : (next as V), revision, changed: true };
     await write.pauseAfterConflict();
   }
 }
