@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { GrpcServer, LocalChannel } from "@etcd-ts/grpc";
 import {
+  AuthService,
   Code,
   createEvent,
   createKeyValue,
@@ -23,6 +24,8 @@ import {
 } from "@etcd-ts/proto";
 import { createClient } from "./connect.ts";
 import { channelTo } from "./endpoint.ts";
+import { noop, nowMs } from "./runtime/timers.ts";
+import { ResumableWatch } from "./watch/resumable-watch.ts";
 
 const header = (revision: number) => createResponseHeader({ revision });
 const event = (modRevision: number) =>
@@ -124,6 +127,35 @@ test("a put with a TTL keeps its lease if it may have been applied", async (t) =
   await assert.rejects(etcd.put("k", "", { ttlSeconds: 30 }), { outcome: "unknown" });
   await etcd.close();
   assert.equal(revocations, 0);
+});
+
+test("a watch is current only within three intervals of a read, even before a timer fires", (t) => {
+  const { client } = setUp(t).etcd.keyspace;
+  const start = (observedAtMs: number, probeIntervalMs: number) => {
+    const watch = new ResumableWatch(client, {}, { observedAtMs, probeIntervalMs, onStale: noop });
+    watch.responses().next().catch(noop);
+    return watch;
+  };
+  assert.equal(start(nowMs(), 60_000).isCurrent, true);
+  assert.equal(start(nowMs() - 180_000, 60_000).isCurrent, false);
+  const blocked = start(nowMs(), 1);
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5);
+  assert.equal(blocked.isCurrent, false);
+});
+
+test("a mirror outlasts an invalid token, but not the rejection of a fixed password", async () => {
+  const server = new GrpcServer({});
+  const { authenticate } = AuthService.methods;
+  let logins = 0;
+  server.addUnary(authenticate.path, (call) => {
+    if (++logins > 3) return call.fail(ERRORS.authFailed.code, ERRORS.authFailed.message);
+    call.respond(authenticate.response.encode(authenticate.response.create({ token: `${logins}` })));
+  });
+  const { code, message } = ERRORS.invalidAuthToken;
+  server.addUnary(KVService.methods.range.path, (call) => call.fail(code, message));
+  const credentials = { user: "a", password: "b" };
+  await using etcd = createClient({ credentials, channel: () => new LocalChannel(server) });
+  await assert.rejects(etcd.mirror(), { reason: "authFailed" });
 });
 
 test("a write is retried only after a definite rejection, and its error has the outcome", async (t) => {

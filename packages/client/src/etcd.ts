@@ -6,7 +6,7 @@ import { Members } from "./admin/members.ts";
 import { Keyspace } from "./kv/keyspace.ts";
 import { TEXT_CODEC } from "./kv/value-codec.ts";
 import { Leases } from "./lease/leases.ts";
-import { type Session, type SessionOptions, SessionRegistry } from "./lease/session.ts";
+import { lossBehind, type Session, type SessionOptions, SessionRegistry } from "./lease/session.ts";
 import type { Channel } from "./rpc/channel.ts";
 import { type RawApi, rawApi } from "./rpc/raw-api.ts";
 import { type Credentials, type FailedAttempt, RpcClient } from "./rpc/rpc-client.ts";
@@ -106,7 +106,10 @@ export class Etcd extends Store<string> {
     return await this.sessions.open(checkOptions(options, { ...REQUEST_RULES, ttlSeconds: POSITIVE }));
   }
 
-  /** Runs `body` with a session, and closes the session afterwards. */
+  /**
+   * Runs `body` with a session, and closes the session afterwards. If `body` throws after the
+   * session was lost, rejects with a `LeaseLostError`.
+   */
   async withSession<Result>(
     body: (session: Session) => Result | Promise<Result>,
     options: SessionOptions = {},
@@ -115,6 +118,8 @@ export class Etcd extends Store<string> {
     const session = await this.session(options);
     try {
       return await body(session);
+    } catch (error) {
+      throw lossBehind(session.signal, error) ?? error;
     } finally {
       await session.close();
     }

@@ -7,7 +7,7 @@
 import { decodeKeyValue, ERRORS } from "@etcd-ts/proto";
 import type { Key, KeyInfo, Keyspace } from "../kv/keyspace.ts";
 import { LeaseLostError } from "../lease/keep-alive.ts";
-import { Session, type SessionRegistry } from "../lease/session.ts";
+import { lossBehind, Session, type SessionRegistry } from "../lease/session.ts";
 import { RequestError } from "../rpc/request-error.ts";
 import { checkOptions, POSITIVE, REQUEST_RULES, type Rules } from "../runtime/arguments.ts";
 import { childController, onAbort, startTimer, waitFor } from "../runtime/timers.ts";
@@ -91,11 +91,8 @@ export class Lock {
 
   /** @internal After `release`: throws unless the lock was held until then. */
   throwIfLost(cause?: unknown): void {
-    const { reason } = this.session.signal;
-    if (reason instanceof LeaseLostError) {
-      if (cause === undefined || cause === reason) throw reason;
-      throw new LeaseLostError(this.lease, "was lost while the callback ran", cause);
-    }
+    const loss = lossBehind(this.session.signal, cause);
+    if (loss !== undefined) throw loss;
     if (!this.isReleased) throw new LeaseLostError(this.lease, "ended with its session or client", cause);
     if (this.session.wasMissing) throw new LeaseLostError(this.lease, "has expired or was revoked", cause);
   }

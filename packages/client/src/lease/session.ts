@@ -4,7 +4,7 @@ import { LeaseService } from "@etcd-ts/proto";
 import { CLIENT_CLOSED, hasReason, RequestError } from "../rpc/request-error.ts";
 import type { RequestOptions, RpcClient } from "../rpc/rpc-client.ts";
 import { nowMs, onAbort } from "../runtime/timers.ts";
-import { type KeepAlive, keepGranted } from "./keep-alive.ts";
+import { type KeepAlive, keepGranted, LeaseLostError } from "./keep-alive.ts";
 import { Revoker } from "./revoker.ts";
 
 /** The options of a session. `timeoutMs` and `signal` apply only to its creation. */
@@ -62,6 +62,13 @@ export class Session {
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
+}
+
+/** The loss that aborted `signal`, if any, with what a callback threw meanwhile as its cause. */
+export function lossBehind({ reason }: AbortSignal, thrown: unknown): LeaseLostError | undefined {
+  if (!(reason instanceof LeaseLostError)) return undefined;
+  if (thrown === undefined || thrown === reason) return reason;
+  return new LeaseLostError(reason.lease, "was lost while the callback ran", thrown);
 }
 
 /** The open sessions of a client. */

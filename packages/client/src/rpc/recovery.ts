@@ -22,8 +22,7 @@ const STABLE_MS = 5000;
 export function isRecoverable(client: RpcClient, error: unknown): boolean {
   if (!(error instanceof RequestError) || client.closed.aborted) return false;
   const { code, reason, row } = error;
-  // A password that has worked is probably being rotated.
-  if (reason === "authFailed" || reason === "invalidAuthToken") return client.hasLoggedIn;
+  if (reason === "authFailed" || reason === "invalidAuthToken") return client.mayOutlast(reason);
   if (code === Code.Unknown && row === undefined) return true; // from a proxy or load balancer
   return isTransient(error) || row?.retry === "elsewhere" || TEMPORARY_REASONS.includes(reason);
 }

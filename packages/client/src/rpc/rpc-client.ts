@@ -127,9 +127,13 @@ export class RpcClient {
     for (const name of ["options", "token", "pool"]) Object.defineProperty(this, name, { enumerable: false });
   }
 
-  /** Whether the client has credentials, and the cluster has accepted them before. */
-  get hasLoggedIn(): boolean {
-    return this.options.credentials !== undefined && !this.needsLogin;
+  /**
+   * Whether a later login can end this rejection. A fixed password that is rejected stays wrong.
+   */
+  mayOutlast(reason: "authFailed" | "invalidAuthToken"): boolean {
+    const { credentials } = this.options;
+    if (credentials === undefined || this.needsLogin) return false;
+    return reason === "invalidAuthToken" || typeof credentials === "function";
   }
 
   /** Rejects with a {@link RequestError}, or with a TypeError if the request is malformed. */
