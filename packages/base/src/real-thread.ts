@@ -11,6 +11,8 @@ export function startThread(file: URL, options: WorkerOptions): Worker {
   // An embedded member runs in a worker, and leaves the application's directory alone.
   if (isMainThread) leaveRemovedDirectory();
   ensureNativeGate();
+  // Inherited from `node --watch`, it makes Node post its own messages from each thread.
+  delete process.env.WATCH_REPORT_DEPENDENCIES;
   return new Worker(file, { resourceLimits: HEAP_LIMITS, ...options });
 }
 
