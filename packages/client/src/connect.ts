@@ -1,16 +1,21 @@
 /** Creates a client that speaks gRPC, on Node, Bun and Deno. */
 
+import type { ConnectionOptions } from "node:tls";
 import { asBuffer } from "@etcd-ts/base";
 import { clientTlsOptions } from "@etcd-ts/transport";
-import { channelTo, splitEndpoint, type Transport } from "./endpoint.ts";
+import { CALL_TRACER } from "./diagnostics.ts";
+import { channelTo, splitEndpoint } from "./endpoint.ts";
 import {
+  type ClientHooks,
   COMMON_RULES,
   type CommonOptions,
   createEtcd,
   type Etcd,
   endpointList,
+  TIMEOUT_MS,
   verifyConnection,
 } from "./etcd.ts";
+import { type Provider, RotatingSecret } from "./rpc/rotating-secret.ts";
 import {
   BOOLEAN,
   checkOptions,
@@ -25,8 +30,11 @@ import {
 
 /** The options of {@link connect} and {@link createClient}. */
 export interface ConnectOptions extends CommonOptions {
-  /** Turns TLS on for endpoints without a scheme. `https://` endpoints always use it. */
-  readonly tls?: TlsOptions | undefined;
+  /**
+   * Turns TLS on for endpoints without a scheme. `https://` endpoints always use it. A function is
+   * called for each new connection, so certificates and authorities can change.
+   */
+  readonly tls?: TlsOptions | Provider<TlsOptions> | undefined;
   /** Pings a silent member this often during calls. etcd's minimum is 5000. Default: 10000. */
   readonly keepaliveIntervalMs?: number | undefined;
   /** Drops the connection if a ping has no response within this time. Default: 10000. */
@@ -60,7 +68,7 @@ export interface ConnectionStatus {
 const KEEPALIVE_MS = 10_000;
 
 const GRPC_RULES: Rules = {
-  tls: OBJECT,
+  tls: ["an object or a function", (value) => OBJECT[1](value) || FUNCTION[1](value)],
   keepaliveIntervalMs: DURATION,
   keepaliveTimeoutMs: DURATION,
   onConnectionChange: FUNCTION,
@@ -86,6 +94,10 @@ export async function connect(options: ConnectOptions = {}): Promise<Etcd> {
 
 /** Creates a client without contacting the cluster. Its first request connects and logs in. */
 export function createClient(options: ConnectOptions = {}): Etcd {
+  return createInterceptedClient(options, undefined);
+}
+
+export function createInterceptedClient(options: ConnectOptions, intercept: ClientHooks["intercept"]): Etcd {
   checkOptions(options, options?.channel === undefined ? { ...COMMON_RULES, ...GRPC_RULES } : COMMON_RULES);
   const {
     keepaliveIntervalMs = KEEPALIVE_MS,
@@ -93,21 +105,33 @@ export function createClient(options: ConnectOptions = {}): Etcd {
     onConnectionChange,
   } = options;
   const tlsByDefault = options.tls !== undefined;
-  const tls = tlsOf(options.tls);
+  const tls = typeof options.tls === "object" ? { tls: tlsOf(options.tls) } : {};
+  const rotatingTls =
+    typeof options.tls === "function"
+      ? new RotatingSecret({
+          name: "tls",
+          provider: options.tls,
+          parse: (given) => clientTlsOptions(tlsOf(given)),
+          timeoutMs: options.timeoutMs ?? TIMEOUT_MS,
+          onError: (error) => etcd.keyspace.client.onProviderError(error),
+        })
+      : undefined;
   const given = endpointList(options.endpoints ?? "127.0.0.1:2379");
   const endpoints = options.channel ? given : given.map((endpoint) => normalize(endpoint, tlsByDefault));
-  return createEtcd(options, endpoints, (endpoint) =>
+  const channel = (endpoint: string) =>
     channelTo(normalize(endpoint, tlsByDefault), {
       ...tls,
       channel: {
         keepaliveIntervalMs,
         keepaliveTimeoutMs,
+        loadTls: rotatingTls && ((signal) => rotatingTls.get(signal)),
         // An exception of the callback must not unwind through the connection.
         onState: ({ state, reason }) =>
           queueMicrotask(() => onConnectionChange?.({ endpoint, state, reason })),
       },
-    }),
-  );
+    });
+  const etcd: Etcd = createEtcd(options, endpoints, channel, { tracer: CALL_TRACER, intercept });
+  return etcd;
 }
 
 function normalize(endpoint: string, hasTls: boolean): string {
@@ -120,13 +144,12 @@ function normalize(endpoint: string, hasTls: boolean): string {
   return url;
 }
 
-function tlsOf(options: TlsOptions | undefined): Pick<Transport, "tls"> {
-  if (options === undefined) return {};
+function tlsOf(options: TlsOptions): ConnectionOptions {
   const { ca, cert, key, serverName, insecureSkipVerify } = checkOptions(options, TLS_RULES);
   if ((cert === undefined) !== (key === undefined)) throw new TypeError("tls needs both cert and key");
   const pem = (value: TlsOptions["ca"]) => (typeof value === "object" ? asBuffer(value) : value);
   const material = { ca: pem(ca), cert: pem(cert), key: pem(key) };
   clientTlsOptions(material); // throws here for a bad key, and not while reconnecting
   const name = serverName === undefined ? {} : { servername: serverName };
-  return { tls: { ...material, ...name, rejectUnauthorized: !insecureSkipVerify } };
+  return { ...material, ...name, rejectUnauthorized: !insecureSkipVerify };
 }

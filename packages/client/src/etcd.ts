@@ -7,15 +7,17 @@ import { Keyspace } from "./kv/keyspace.ts";
 import { TEXT_CODEC } from "./kv/value-codec.ts";
 import { Leases } from "./lease/leases.ts";
 import { lossBehind, type Session, type SessionOptions, SessionRegistry } from "./lease/session.ts";
+import type { CallTracer } from "./rpc/call-trace.ts";
 import type { Channel } from "./rpc/channel.ts";
+import { CREDENTIALS, type Credentials } from "./rpc/credentials.ts";
 import { type RawApi, rawApi } from "./rpc/raw-api.ts";
-import { type Credentials, type FailedAttempt, RpcClient } from "./rpc/rpc-client.ts";
+import type { Provider } from "./rpc/rotating-secret.ts";
+import { type FailedAttempt, RpcClient } from "./rpc/rpc-client.ts";
 import {
   check,
   checkOptions,
   DURATION,
   FUNCTION,
-  isObject,
   POSITIVE,
   REQUEST_RULES,
   type Rule,
@@ -31,8 +33,11 @@ export interface CommonOptions {
    * moves on when it fails. Default: `127.0.0.1:2379`; in a browser, the origin of the page.
    */
   readonly endpoints?: string | readonly string[] | undefined;
-  /** The client logs in with these, and again whenever its token expires. */
-  readonly credentials?: Credentials | undefined;
+  /**
+   * The client logs in with these, and again whenever its token becomes invalid. A function is
+   * called for each login, so the password can change.
+   */
+  readonly credentials?: Credentials | Provider<Credentials> | undefined;
   /** A token issued elsewhere. Without credentials, it cannot be refreshed. */
   readonly token?: string | undefined;
   /** The default limit for a request, including its retries. Default: 10000. */
@@ -47,7 +52,7 @@ export interface CommonOptions {
   readonly channel?: ((endpoint: string) => Channel) | undefined;
 }
 
-const TIMEOUT_MS = 10_000;
+export const TIMEOUT_MS = 10_000;
 
 const ENDPOINTS: Rule = [
   "a non-empty string or array of strings",
@@ -59,10 +64,7 @@ const ENDPOINTS: Rule = [
 
 export const COMMON_RULES: Rules = {
   endpoints: ENDPOINTS,
-  credentials: [
-    "{ user, password }",
-    (v) => isObject(v) && typeof v.user === "string" && typeof v.password === "string",
-  ],
+  credentials: [`${CREDENTIALS[0]} or a function`, (v) => CREDENTIALS[1](v) || FUNCTION[1](v)],
   token: ["printable ASCII text", (v) => typeof v === "string" && /^[ -~]+$/.test(v)],
   timeoutMs: DURATION,
   maxRequestBytes: POSITIVE,
@@ -125,6 +127,11 @@ export class Etcd extends Store<string> {
     }
   }
 
+  /** @internal */
+  onLeaseEnded(id: bigint): void {
+    this.sessions.onLeaseEnded(id);
+  }
+
   /**
    * Releases all sessions and locks, ends all watches, rejects requests in flight, and closes the
    * connections. Afterwards nothing keeps the process alive. Never rejects.
@@ -143,16 +150,24 @@ export function endpointList(endpoints: string | readonly string[]): string[] {
   return (typeof endpoints === "string" ? endpoints.split(",") : endpoints).map((text) => text.trim());
 }
 
+export interface ClientHooks {
+  readonly tracer?: CallTracer;
+  /** Replaces each new channel. The embedded server injects faults with it. */
+  readonly intercept?: ((channel: Channel) => Channel) | undefined;
+}
+
 export function createEtcd(
   options: CommonOptions,
   endpoints: readonly string[],
   defaultChannel: (endpoint: string) => Channel,
+  { tracer, intercept = (channel) => channel }: ClientHooks = {},
 ): Etcd {
   const { timeoutMs = TIMEOUT_MS, channel = defaultChannel, discoveryIntervalMs } = options;
   const client = new RpcClient({
     ...options,
     endpoints,
-    channel,
+    channel: (endpoint) => intercept(channel(endpoint)),
+    tracer,
     timeoutMs,
     loginTimeoutMs: timeoutMs,
     requireLeader: true,

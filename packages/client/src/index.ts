@@ -6,6 +6,7 @@
 export type { ConnectionChange } from "@etcd-ts/grpc";
 export { Client, type ClientOptions } from "./client.ts";
 export { WaitQueue } from "./concurrency/wait-queue.ts";
+export { createInterceptedClient } from "./connect.ts";
 export { splitEndpoint, type Transport } from "./endpoint.ts";
 export { createHttpGet, type HttpGet } from "./http-get.ts";
 export { prefixEnd, ZERO } from "./kv/keyspace.ts";

@@ -1,4 +1,10 @@
 /** The published entry point for Node, Bun and Deno. */
 
 export * from "./api.ts";
-export * from "./connect.ts";
+export {
+  type ConnectionStatus,
+  type ConnectOptions,
+  connect,
+  createClient,
+  type TlsOptions,
+} from "./connect.ts";

@@ -1,6 +1,6 @@
 /** Installs the client's tarball in an empty project, and uses it from every supported runtime. */
 import assert from "node:assert/strict";
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { runInNewContext } from "node:vm";
@@ -112,6 +112,28 @@ test("the client's tarball", async (t) => {
     write("tsconfig.json", JSON.stringify({ compilerOptions }));
     await tool(".bin/tsc");
     assert.match(await node("readme.mjs"), /^hello\n/);
+  });
+
+  await t.test("the types of the client package and of etcd-ts are interchangeable", async () => {
+    await node(...process.execArgv, join(ROOT, "dev/tools/src/build/main.ts"), "--types");
+    symlinkSync(ROOT, join(project, "node_modules/etcd-ts"));
+    const names = [
+      "Etcd",
+      "Store<number>",
+      "Session",
+      "Lock",
+      "Election<string>",
+      "RequestError",
+      "ConnectOptions",
+    ];
+    const pairs = names.map(
+      (name, i) => `export const f${i} = (a: A.${name}, b: B.${name}): [B.${name}, A.${name}] => [a, b];`,
+    );
+    write(
+      "both.mts",
+      `import type * as A from "@etcd-ts/client"; import type * as B from "etcd-ts";\n${pairs.join("\n")}`,
+    );
+    await tool(".bin/tsc", ..."--noEmit --strict --module nodenext --target es2022 both.mts".split(" "));
   });
 
   await t.test("publint and attw find no problem", async () => {

@@ -12,6 +12,8 @@ import { fail } from "../command.ts";
 
 const TYPES_DIR = join(ROOT, "dist", "types");
 const OWN_IMPORT = /(?<=from "|import\("|import ")(?:\.\.?|@etcd-ts)\/[^"]+/g;
+/** A docstring, if any, and a declaration whose further lines are indented more or close it. */
+const CLASS_MEMBER = /^(?: {4}\/\*\*(?:[^*]|\*(?!\/))*\*\/\n)? {4}[\w[].*\n(?: {4}[ }\])].*\n)*/gm;
 
 /**
  * Checks the types, and writes the declarations of all modules to dist/types. Exits on an error.
@@ -29,6 +31,16 @@ export function declarationsOf(source: string): string {
   return join(TYPES_DIR, relative(ROOT, source).replace(/ts$/, "d.ts"));
 }
 
+/**
+ * Removes what applications cannot use from the classes in a file of declarations. A private member
+ * would make a class incompatible with the same class in another copy of the client.
+ */
+export function publicDeclarations(path: string): string {
+  return readFileSync(path, "utf8").replace(CLASS_MEMBER, (member) =>
+    /@internal|^ {4}(private|protected) /m.test(member) ? "" : member,
+  );
+}
+
 /** The source file of a module that a file of declarations imports. */
 export function resolveSource(specifier: string, declarations: string): string {
   return createRequire(join(ROOT, relative(TYPES_DIR, declarations))).resolve(specifier);
@@ -42,7 +54,7 @@ export function copyDeclarations(entry: string, outDir: string): void {
   const modules = new Set([entry]);
   for (const path of modules) {
     const directory = dirname(targetOf(path));
-    const text = readFileSync(declarationsOf(path), "utf8").replace(OWN_IMPORT, (specifier) => {
+    const text = publicDeclarations(declarationsOf(path)).replace(OWN_IMPORT, (specifier) => {
       const imported = createRequire(path).resolve(specifier);
       modules.add(imported);
       return relative(directory, targetOf(imported))

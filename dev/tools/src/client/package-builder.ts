@@ -9,7 +9,12 @@ import { createRequire } from "node:module";
 import { join } from "node:path";
 import { ROOT } from "@etcd-ts/harness";
 import { build } from "esbuild";
-import { declarationsOf, emitDeclarations, resolveSource } from "../build/declarations.ts";
+import {
+  declarationsOf,
+  emitDeclarations,
+  publicDeclarations,
+  resolveSource,
+} from "../build/declarations.ts";
 
 /** They need TypeScript 5's compiler API, so they are installed apart from the workspace. */
 const TOOLS = [
@@ -106,10 +111,7 @@ async function bundleDeclarations(input: string): Promise<string> {
       if (!/^(\.|@etcd-ts\/)/.test(specifier)) return false;
       return declarationsOf(resolveSource(specifier, importer));
     },
-    load: (path: string) =>
-      readFileSync(path, "utf8")
-        .replace(/^ *\/\*\* @internal \*\/\n.*\n/gm, "")
-        .replace(/^declare global \{.*?^\}/gms, ""),
+    load: (path: string) => publicDeclarations(path).replace(/^declare global \{.*?^\}/gms, ""),
   };
   const plugins = [workspace, require("rollup-plugin-dts").dts()];
   const bundle = await require("rollup").rollup({

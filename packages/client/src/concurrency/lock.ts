@@ -127,9 +127,10 @@ export async function acquire<V>(
       await session.close();
       return undefined;
     }
-    const lose = (cause?: unknown) =>
-      keepAlive.stop(new LeaseLostError(id, "no longer holds its key", cause));
-    const monitor = () => queue.waitForLoss(ticket, keepAlive.signal).then(lose, lose);
+    const lose = () => keepAlive.stop(new LeaseLostError(id, "no longer holds its key"));
+    const giveUp = (cause: unknown) => keepAlive.stop(new LeaseLostError(id, "cannot read its key", cause));
+    const graceMs = session.ttlSeconds * 1000;
+    const monitor = () => queue.waitForLoss(ticket, keepAlive.signal, graceMs).then(lose, giveUp);
     onAbort(keepAlive.signal, startTimer(MONITOR_DELAY_MS, monitor));
     const own = await queue.waitForTurn(ticket, signal);
     if (own === undefined) lose();

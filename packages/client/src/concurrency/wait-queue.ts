@@ -25,7 +25,7 @@ import {
 import { type ByteRange, prefixEnd } from "../kv/keyspace.ts";
 import { comparison } from "../kv/transaction.ts";
 import type { RpcClient } from "../rpc/rpc-client.ts";
-import { childController, sleep } from "../runtime/timers.ts";
+import { backoffMs, childController, nowMs, sleep } from "../runtime/timers.ts";
 import {
   PROGRESS_INTERVAL_MS,
   ResumableWatch,
@@ -102,11 +102,21 @@ export class WaitQueue {
     return this.read({ ...this.ownerRequest, ...newestBefore }, signal);
   }
 
-  /** Resolves when the ticket's key no longer exists. */
-  async waitForLoss(ticket: Ticket, signal: AbortSignal): Promise<void> {
-    for (;;) {
-      const own = await this.confirm(ticket, signal);
-      if (own === undefined || (await this.waitForDeletion(ticket.key, own.header!, signal))) return;
+  /**
+   * Resolves when the ticket's key no longer exists. Rejects if reads of it have been rejected for
+   * `graceMs`: a change of a password or role does not end a lock, but hides its end.
+   */
+  async waitForLoss(ticket: Ticket, signal: AbortSignal, graceMs = 0): Promise<void> {
+    for (let failures = 0, deadlineMs: number | undefined; ; ) {
+      try {
+        const own = await this.confirm(ticket, signal);
+        deadlineMs = undefined;
+        if (own === undefined || (await this.waitForDeletion(ticket.key, own.header!, signal))) return;
+      } catch (error) {
+        deadlineMs ??= nowMs() + graceMs;
+        if (signal.aborted || nowMs() >= deadlineMs) throw error;
+        await sleep(backoffMs(failures++), signal);
+      }
     }
   }
 

@@ -191,11 +191,12 @@ export class Transaction<V, Success extends unknown[] = [], Failure extends unkn
   }
 
   /** Adds a nested transaction with its own conditions. */
-  txn<W, S extends unknown[], F extends unknown[]>(
-    build: (nested: Transaction<V>) => Transaction<W, S, F>,
-  ): Transaction<V, [...Success, TransactionResult<S, F>], Failure> {
+  txn<Result extends TransactionResult<unknown[], unknown[]>>(
+    // Inferring the two lists separately would fail when two copies of this class are compared.
+    build: (nested: Transaction<V>) => { commit(): Promise<Result> },
+  ): Transaction<V, [...Success, Result], Failure> {
     const plan = this.subplan(build);
-    const decode = (response: TxnResponse, revision: number) => resultOf<S, F>(plan, response, revision);
+    const decode = (response: TxnResponse, revision: number) => resultOf(plan, response, revision) as Result;
     return this.add({ case: "requestTxn", value: requestOf(plan) }, decode);
   }
 

@@ -2,6 +2,7 @@
 
 import { errorMessage, strictUtf8String, utf8Bytes } from "@etcd-ts/base";
 import { BYTES, check, FUNCTION, STRING, typeName } from "../runtime/arguments.ts";
+import { brand } from "../runtime/brand.ts";
 
 /** Converts between values and stored bytes. Both functions throw for an invalid value. */
 export interface ValueCodec<V> {
@@ -32,6 +33,10 @@ export type SchemaResult<V> =
 
 /** A stored value could not be decoded or failed validation. `cause` has the details. */
 export class InvalidValueError extends Error {
+  static {
+    brand(InvalidValueError, "InvalidValueError");
+  }
+
   override readonly name = "InvalidValueError";
   /** The key, relative to its namespace. */
   readonly key: string;

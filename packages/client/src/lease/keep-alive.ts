@@ -15,6 +15,7 @@ import { ERRORS, type LeaseKeepAliveResponse, LeaseService } from "@etcd-ts/prot
 import { probeQuorum } from "../rpc/quorum-probe.ts";
 import { RequestError } from "../rpc/request-error.ts";
 import type { RequestOptions, RpcClient } from "../rpc/rpc-client.ts";
+import { brand } from "../runtime/brand.ts";
 import {
   backoffMs,
   childController,
@@ -28,6 +29,10 @@ import {
 
 /** A session, lock or leadership was lost. This is the `reason` of its signal. */
 export class LeaseLostError extends Error {
+  static {
+    brand(LeaseLostError, "LeaseLostError");
+  }
+
   override readonly name = "LeaseLostError";
   /** The ID of the lease. */
   readonly lease: bigint;

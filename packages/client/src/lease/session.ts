@@ -3,6 +3,7 @@
 import { LeaseService } from "@etcd-ts/proto";
 import { CLIENT_CLOSED, hasReason, RequestError } from "../rpc/request-error.ts";
 import type { RequestOptions, RpcClient } from "../rpc/rpc-client.ts";
+import { brand } from "../runtime/brand.ts";
 import { nowMs, onAbort } from "../runtime/timers.ts";
 import { type KeepAlive, keepGranted, LeaseLostError } from "./keep-alive.ts";
 import { Revoker } from "./revoker.ts";
@@ -17,6 +18,10 @@ const TTL_SECONDS = 30;
 
 /** A lease that is renewed in the background. Pass it as the `lease` of a put. */
 export class Session {
+  static {
+    brand(Session, "Session");
+  }
+
   /** The ID of the lease. */
   readonly id: bigint;
   /** The same ID, under the name that locks and entries use. */
@@ -114,6 +119,12 @@ export class SessionRegistry {
       if (!(error instanceof RequestError && error.outcome === "not-applied")) void this.revoker.revoke(id);
       throw error;
     });
+  }
+
+  /** Reports the loss of a session without waiting for its next renewal. */
+  onLeaseEnded(id: bigint): void {
+    for (const session of this.sessions)
+      if (session.id === id) session.keepAlive.stop(new LeaseLostError(id, "has expired or was revoked"));
   }
 
   async close(): Promise<void> {

@@ -2,6 +2,7 @@
 
 import { errorMessage } from "@etcd-ts/base";
 import { Code, describeStatus, ERRORS, EtcdError, errorByMessage, type Status } from "@etcd-ts/proto";
+import { brand } from "../runtime/brand.ts";
 
 /**
  * What a failed write did. `"not-applied"`: it has had no effect and never will, so it is safe to
@@ -14,6 +15,10 @@ export type ErrorReason = keyof typeof ERRORS;
 
 /** A request failed. `message` is the server's text, and `code` is the gRPC status code. */
 export class RequestError extends EtcdError {
+  static {
+    brand(RequestError, "RequestError");
+  }
+
   override readonly name = "RequestError";
   /** Whether the request can have changed anything. */
   readonly outcome: Outcome;

@@ -9,8 +9,10 @@
 
 import { AuthService, Code, ERRORS, type Method, type Status, statusOf } from "@etcd-ts/proto";
 import { backoffMs, childController, noop, nowMs, onAbort, sleep, waitFor } from "../runtime/timers.ts";
+import type { AttemptObserver, CallTracer } from "./call-trace.ts";
 import type { Channel, ChannelCall, ChannelListener } from "./channel.ts";
 import { QueuedStream } from "./client-stream.ts";
+import { type Credentials, RotatingCredentials } from "./credentials.ts";
 import { EndpointPool } from "./endpoint-pool.ts";
 import { CLIENT_CLOSED, hasReason, type Outcome, RequestError } from "./request-error.ts";
 import { completeMessage, type PartialMessage } from "./request-message.ts";
@@ -23,6 +25,7 @@ import {
   mayHaveApplied,
   needsLeader,
 } from "./retry-policy.ts";
+import type { Provider } from "./rotating-secret.ts";
 
 /** Accepted by every method that sends a request. */
 export interface RequestOptions {
@@ -40,16 +43,16 @@ export interface CallOptions extends RequestOptions {
   readonly endpoint?: string | undefined;
 }
 
-/** The name and password of an etcd user. */
-export interface Credentials {
-  readonly user: string;
-  readonly password: string;
-}
+/** `onAttempt` is set while the call is traced. */
+type TracedOptions = CallOptions & { readonly onAttempt?: AttemptObserver };
 
 /** A failed attempt of a request. The client may still retry the request. */
 export interface FailedAttempt {
   readonly endpoint: string;
-  /** The gRPC method, such as `/etcdserverpb.KV/Put`. */
+  /**
+   * The gRPC method, such as `/etcdserverpb.KV/Put`. Empty if a `tls` or `credentials` function
+   * failed.
+   */
   readonly path: string;
   /** Starts at 0. */
   readonly attempt: number;
@@ -59,7 +62,8 @@ export interface FailedAttempt {
 export interface RpcClientOptions {
   readonly endpoints: readonly string[];
   readonly channel: (endpoint: string) => Channel;
-  readonly credentials?: Credentials | undefined;
+  readonly credentials?: Credentials | Provider<Credentials> | undefined;
+  readonly tracer?: CallTracer | undefined;
   /** A token issued elsewhere, instead of credentials. */
   readonly token?: string | undefined;
   /** The default for unary calls. Default: none. */
@@ -114,6 +118,7 @@ export class RpcClient {
   token: string | undefined;
   private readonly options: RpcClientOptions;
   private readonly closing = new AbortController();
+  private readonly credentials: Credentials | RotatingCredentials | undefined;
   private needsLogin: boolean;
   private login: Promise<void> | undefined;
 
@@ -123,8 +128,14 @@ export class RpcClient {
     this.closed = this.closing.signal;
     this.token = options.token;
     this.needsLogin = options.credentials !== undefined && options.token === undefined;
+    const { credentials, loginTimeoutMs = LOGIN_TIMEOUT_MS } = options;
+    this.credentials =
+      typeof credentials === "function"
+        ? new RotatingCredentials(credentials, loginTimeoutMs, (error) => this.onProviderError(error))
+        : credentials;
     // Logging a store or a lock must not print the password or the token.
-    for (const name of ["options", "token", "pool"]) Object.defineProperty(this, name, { enumerable: false });
+    for (const name of ["options", "credentials", "token", "pool"])
+      Object.defineProperty(this, name, { enumerable: false });
   }
 
   /**
@@ -233,10 +244,37 @@ export class RpcClient {
     this.pool.close();
   }
 
+  onProviderError(error: RequestError): void {
+    this.options.onFailedAttempt?.({ endpoint: this.pool.current, path: "", attempt: 0, error });
+  }
+
+  /**
+   * Logs in for a call, which waits until its deadline for rotating credentials to become valid.
+   */
+  private async logInBefore(deadlineMs: number, signal: AbortSignal | undefined): Promise<void> {
+    const { credentials } = this;
+    for (;;) {
+      try {
+        return await this.logIn({ signal, timeoutMs: deadlineMs - nowMs() });
+      } catch (error) {
+        const failure = credentials instanceof RotatingCredentials ? credentials.failure : undefined;
+        if (failure === undefined || signal?.aborted || this.closed.aborted) throw error;
+        // An attempt without time would hide the cause, and turn "not applied" into "unknown".
+        if (deadlineMs - nowMs() < RETRY_DELAY_MS) throw failure;
+      }
+    }
+  }
+
   private async renewToken(): Promise<void> {
-    const { credentials, loginTimeoutMs: timeoutMs = LOGIN_TIMEOUT_MS } = this.options;
-    if (credentials === undefined) return;
-    const request = { name: credentials.user, password: credentials.password };
+    const { credentials } = this;
+    if (credentials instanceof RotatingCredentials)
+      await credentials.logIn((current) => this.authenticate(current), this.closed);
+    else if (credentials !== undefined) await this.authenticate(credentials);
+  }
+
+  private async authenticate({ user: name, password }: Credentials): Promise<void> {
+    const { loginTimeoutMs: timeoutMs = LOGIN_TIMEOUT_MS } = this.options;
+    const request = { name, password };
     try {
       this.token = (await this.unary(AuthService.methods.authenticate, request, { timeoutMs })).token;
     } catch (error) {
@@ -260,10 +298,14 @@ export class RpcClient {
   private async run(
     method: Method,
     exchange: Exchange,
-    options: CallOptions,
+    options: TracedOptions,
     timeoutMs = Number.POSITIVE_INFINITY,
     requireLeader = false,
   ): Promise<void> {
+    if (this.options.tracer?.hasSubscribers && options.onAttempt === undefined)
+      return await this.options.tracer.trace(method, exchange.canRestart !== undefined, (onAttempt) =>
+        this.run(method, exchange, { ...options, onAttempt }, timeoutMs, requireLeader),
+      );
     const { signal } = options;
     const deadlineMs = nowMs() + timeoutMs;
     const isPinned = options.endpoint !== undefined;
@@ -275,7 +317,7 @@ export class RpcClient {
     try {
       for (let attempt = 0, pauses = 0, leftMs = timeoutMs; ; leftMs = deadlineMs - nowMs()) {
         if (mustLogIn && !isLogin(method)) {
-          await this.logIn({ signal, timeoutMs: leftMs });
+          await this.logInBefore(deadlineMs, signal);
           mustLogIn = false;
           continue;
         }
@@ -322,7 +364,7 @@ export class RpcClient {
       if (this.options.rejectsWithAbortReason && signal?.aborted && !isStatus(signal.reason))
         throw signal.reason;
       const status = this.closed.aborted ? CLIENT_CLOSED : error.status;
-      throw new RequestError(status, error.isUnsent, outcome, signal?.reason);
+      throw new RequestError(status, error.isUnsent, outcome, signal?.reason ?? error.cause);
     }
   }
 
@@ -331,7 +373,7 @@ export class RpcClient {
     endpoint: string,
     method: Method,
     exchange: Exchange,
-    { signal, metadata: extra, endpoint: pinned }: CallOptions,
+    { signal, metadata: extra, endpoint: pinned, onAttempt }: TracedOptions,
     timeoutMs: number,
     requireLeader: boolean,
   ): Promise<RequestError | undefined> {
@@ -342,6 +384,7 @@ export class RpcClient {
       if (this.token !== undefined && extra?.token === undefined && !isLogin(method))
         metadata.push("token", this.token);
       if (requireLeader && extra?.hasleader === undefined) metadata.push("hasleader", "true");
+      onAttempt?.(endpoint, metadata);
       let call: ChannelCall | undefined;
       const unsubscribe = signal === undefined ? noop : onAbort(signal, () => call?.stop());
       const listener: ChannelListener = {

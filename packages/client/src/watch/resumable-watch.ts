@@ -25,12 +25,17 @@ import type { QueuedStream } from "../rpc/client-stream.ts";
 import { RequestError } from "../rpc/request-error.ts";
 import { isTransient } from "../rpc/retry-policy.ts";
 import type { RpcClient } from "../rpc/rpc-client.ts";
+import { brand } from "../runtime/brand.ts";
 import { backoffMs, childController, nowMs, sleep } from "../runtime/timers.ts";
 import { Freshness } from "./freshness.ts";
 import { monitorMember } from "./member-monitor.ts";
 
 /** A watch cannot deliver every revision. Read the current state again, or use `follow`. */
 export class WatchGapError extends Error {
+  static {
+    brand(WatchGapError, "WatchGapError");
+  }
+
   override readonly name = "WatchGapError";
   /** `"compacted"`: the history is gone. `"restored"`: the cluster was replaced or rolled back. */
   readonly reason: "compacted" | "restored";

@@ -7,7 +7,7 @@
 import type { Socket } from "node:net";
 import type { ConnectionOptions } from "node:tls";
 import { ByteBudget, Code, TIMER_MS_MAX } from "@etcd-ts/base";
-import { type Address, Backoff, type DialError, dial, type HttpProxy } from "@etcd-ts/transport";
+import { type Address, Backoff, DialError, dial, type HttpProxy } from "@etcd-ts/transport";
 import { SocketLink } from "../http2/socket-link.ts";
 import { Turns } from "../http2/turns.ts";
 import { type CallHead, type CallListener, type ClientCall, ClientConnection } from "./client-connection.ts";
@@ -40,6 +40,8 @@ export interface ChannelOptions {
   readonly tls?: ConnectionOptions | undefined;
   /** Replaces `tls` for each new connection, so that certificates can be rotated. */
   readonly reloadTls?: (() => ConnectionOptions) | undefined;
+  /** Like `reloadTls`, but awaited before dialing. A rejection fails the attempt. */
+  readonly loadTls?: ((signal: AbortSignal) => Promise<ConnectionOptions>) | undefined;
   /** Opens the connection to `address`. Default: none. */
   readonly proxy?: HttpProxy | undefined;
   readonly maxReceiveMessageBytes?: number;
@@ -196,19 +198,13 @@ export class GrpcChannel {
   private connect(): void {
     if (this.dialing !== undefined || this.timer !== undefined || this.closed) return;
     this.enter("connecting");
-    const { address, tls, proxy } = this.options;
+    const { address } = this.options;
     if ("fault" in address) {
       this.timer = setTimeout(() => this.onFailure(`${DIALING}: dial tcp: ${address.fault}`), 0);
       return;
     }
     this.dialing = new AbortController();
-    dial(address, {
-      connectTimeoutMs: this.connectTimeoutMs,
-      handshakeTimeoutMs: this.connectTimeoutMs,
-      tls: tls && (() => ({ ALPNProtocols: ["h2"], ...(this.options.reloadTls?.() ?? tls) })),
-      proxy,
-      signal: this.dialing.signal,
-    }).then(
+    this.dial(address, this.dialing.signal).then(
       (socket) => {
         this.dialing = undefined;
         if (this.closed) socket.destroy();
@@ -219,6 +215,20 @@ export class GrpcChannel {
         this.onFailure(failureText(error));
       },
     );
+  }
+
+  private async dial(address: Address, signal: AbortSignal): Promise<Socket> {
+    const { proxy, loadTls, reloadTls } = this.options;
+    let { tls } = this.options;
+    if (tls !== undefined && loadTls !== undefined)
+      tls = await loadTls(signal).catch((cause: Error) => Promise.reject(new DialError("handshake", cause)));
+    return await dial(address, {
+      connectTimeoutMs: this.connectTimeoutMs,
+      handshakeTimeoutMs: this.connectTimeoutMs,
+      tls: tls && (() => ({ ALPNProtocols: ["h2"], ...(reloadTls?.() ?? tls) })),
+      proxy,
+      signal,
+    });
   }
 
   private onConnected(socket: Socket): void {
