@@ -10,7 +10,9 @@ import { join } from "node:path";
 import { after, test } from "node:test";
 import { promisify } from "node:util";
 import { IS_LONG } from "@etcd-ts/base/testing";
+import * as client from "@etcd-ts/client/node";
 import type * as Library from "@etcd-ts/embed/library";
+import { build } from "esbuild";
 import { BUNDLE, library } from "../fixtures/embedded.ts";
 
 const { startCluster, startEtcd } = library;
@@ -136,6 +138,44 @@ test("process.exit() during a start ends the process with its code", async () =>
       require(${JSON.stringify(BUNDLE)}).startEtcd().then(() => process.exit(7));
       setInterval(() => gate && Atomics.load(gate, 0) > 0 && process.exit(7), 1);`;
     await assert.rejects(promisify(execFile)(process.execPath, ["-e", script]), { code: 7, stderr: "" });
+  }
+});
+
+test("errors and sessions pass between the library's client and another copy", async () => {
+  await using server = await startEtcd();
+  const etcd = server.client();
+  await assert.rejects(etcd.put("k", "v", { lease: 1n }), client.RequestError);
+  await etcd.put("k", "not JSON");
+  await assert.rejects(etcd.json().get("k"), client.InvalidValueError);
+  assert.ok(new library.WatchGapError("compacted", 1) instanceof client.WatchGapError);
+  assert.ok(new library.LeaseLostError(1n, "") instanceof client.LeaseLostError);
+  class Subclass extends client.LeaseLostError {}
+  for (const type of [Subclass, client.RequestError])
+    assert.ok(!(new library.LeaseLostError(1n, "") instanceof type));
+  await using other = await client.connect({ endpoints: server.endpoints });
+  await etcd.lock("l", { session: await other.session() });
+});
+
+test("a member starts in a program that runs under `node --watch`", async () => {
+  const script = `require(${JSON.stringify(BUNDLE)}).startEtcd().then((server) => server.close())`;
+  const env = { ...process.env, WATCH_REPORT_DEPENDENCIES: "1" };
+  await promisify(execFile)(process.execPath, ["-e", script], { env });
+});
+
+test("an application that has bundled the library is told to mark it as external", async () => {
+  const stdin = {
+    contents: `import { startEtcd } from ${JSON.stringify(BUNDLE)}; startEtcd();`,
+    resolveDir: scratch,
+  };
+  for (const [format, name] of [
+    ["esm", "app.mjs"],
+    ["cjs", "app.cjs"],
+  ] as const) {
+    const outfile = join(scratch, name);
+    await build({ stdin, outfile, format, bundle: true, platform: "node" });
+    await assert.rejects(promisify(execFile)(process.execPath, [outfile]), {
+      stderr: /^Error: .*mark it as external/m,
+    });
   }
 });
 

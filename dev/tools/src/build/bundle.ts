@@ -40,8 +40,10 @@ const TIMERS = [
   "setImmediate",
   "clearImmediate",
 ];
+/** An application's bundle in the ES module format has neither `require` nor `__filename`. */
+const LIBRARY_HEAD = `"use strict"; let bundleUrl; try { bundleUrl = require("node:url").pathToFileURL(__filename).href; } catch (cause) { throw new Error("etcd-ts cannot be bundled; mark it as external, or use @etcd-ts/client", { cause }); }`;
 const LIBRARY_OPTIONS = {
-  banner: { js: `${HEAD} const nodeTimers = { ...require("node:timers"), performance };` },
+  banner: { js: `${LIBRARY_HEAD} const nodeTimers = { ...require("node:timers"), performance };` },
   define: {
     "import.meta.url": "bundleUrl",
     ...Object.fromEntries([...TIMERS, "performance"].map((name) => [name, `nodeTimers.${name}`])),

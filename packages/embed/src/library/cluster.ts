@@ -5,8 +5,8 @@
 
 import { randomUUID } from "node:crypto";
 import type { Etcd } from "@etcd-ts/client/node";
-import { type ClientOptions, type ClusterOptions, checkOptions, flagTexts } from "./options.ts";
-import { OwnedClients } from "./owned-clients.ts";
+import { type ClientOptions, type ClusterOptions, checkOptions, flagTexts, isObject } from "./options.ts";
+import { faultsOf, OwnedClients } from "./owned-clients.ts";
 import type { RaftProgress } from "./protocol.ts";
 import { EmbeddedServer, type EtcdServer, startOrClose } from "./server.ts";
 
@@ -21,7 +21,10 @@ const RESERVED_FLAGS = [
   "initial-cluster-state",
 ];
 
-/** An embedded cluster. A member counts as available while it runs and is not isolated. */
+/**
+ * An embedded cluster. A member counts as available while it runs and is neither paused nor
+ * isolated.
+ */
 export interface EtcdCluster extends AsyncDisposable {
   /** The members, named `m1`, `m2`, and so on. Each can be stopped and started. */
   readonly members: readonly EtcdServer[];
@@ -31,11 +34,16 @@ export interface EtcdCluster extends AsyncDisposable {
   client(options?: ClientOptions): Etcd;
   /** Waits until the available members follow one of them. Rejects if they are not a quorum. */
   leader(): Promise<EtcdServer>;
-  /** Cuts a member off from its peers until `heal()`. Clients can still reach it. */
-  isolate(member: EtcdServer): Promise<void>;
-  /** Ends the isolation of one member, or of all. */
-  heal(member?: EtcdServer): Promise<void>;
-  /** Closes the client connections of all members without notice. */
+  /**
+   * Cuts a member off from its peers until `heal()`; clients can still reach it. For a client, like
+   * {@link EtcdServer.isolate}.
+   */
+  isolate(target: EtcdServer | Etcd): Promise<void>;
+  /** Ends the isolation of one member or client, or of all. */
+  heal(target?: EtcdServer | Etcd): Promise<void>;
+  /** Like {@link EtcdServer.loseResponse}. */
+  loseResponse(client: Etcd): Promise<void>;
+  /** Closes the client connections of all members that are not paused, without notice. */
   dropConnections(): Promise<void>;
   /** Like {@link EtcdServer.expireLease}, and waits until the available members have applied it. */
   expireLease(id: bigint): Promise<void>;
@@ -94,13 +102,19 @@ class EmbeddedCluster implements EtcdCluster {
     return this.poll((all) => this.available().find(({ id }) => all.every(({ leader }) => leader === id)));
   }
 
-  async isolate(member: EtcdServer): Promise<void> {
-    await this.own(member).setIsolated(true);
+  async isolate(target: EtcdServer | Etcd): Promise<void> {
+    await this.own(target).setIsolated(true);
   }
 
-  async heal(member?: EtcdServer): Promise<void> {
-    const members = member === undefined ? this.members : [this.own(member)];
-    await Promise.all(members.map((each) => each.setIsolated(false)));
+  async heal(target?: EtcdServer | Etcd): Promise<void> {
+    if (target !== undefined) return await this.own(target).setIsolated(false);
+    for (const { clients } of this.members) clients.heal();
+    this.clients.heal();
+    await Promise.all(this.members.map((member) => member.setIsolated(false)));
+  }
+
+  async loseResponse(client: Etcd): Promise<void> {
+    faultsOf(client).responsesToLose++;
   }
 
   client(options?: ClientOptions): Etcd {
@@ -109,7 +123,9 @@ class EmbeddedCluster implements EtcdCluster {
 
   async dropConnections(): Promise<void> {
     await Promise.all(
-      this.members.filter(({ isRunning }) => isRunning).map((member) => member.dropConnections()),
+      this.members
+        .filter(({ isRunning, isPaused }) => isRunning && !isPaused)
+        .map((member) => member.dropConnections()),
     );
   }
 
@@ -142,14 +158,18 @@ class EmbeddedCluster implements EtcdCluster {
     return this.close();
   }
 
-  private own(member: EtcdServer): EmbeddedServer {
-    const own = this.members.find((candidate) => candidate === member);
-    if (own === undefined) throw new TypeError("the argument must be one of the cluster's members");
+  private own(target: EtcdServer | Etcd): { setIsolated(isIsolated: boolean): void | Promise<void> } {
+    if (isObject(target) && "raw" in target) return faultsOf(target);
+    const own = this.members.find((candidate) => candidate === target);
+    if (own === undefined)
+      throw new TypeError("the argument must be one of the cluster's members or clients");
     return own;
   }
 
   private available(): EmbeddedServer[] {
-    return this.members.filter(({ isRunning, isIsolated }) => isRunning && !isIsolated);
+    return this.members.filter(
+      ({ isRunning, isPaused, isIsolated }) => isRunning && !isPaused && !isIsolated,
+    );
   }
 
   private async waitUntilApplied(): Promise<void> {

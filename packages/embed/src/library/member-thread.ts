@@ -4,6 +4,7 @@
  * clean-up: it releases the storage threads, sockets, files and locks, whatever state they are in.
  */
 
+import { existsSync } from "node:fs";
 import { Worker } from "node:worker_threads";
 import {
   closeDescriptorTable,
@@ -44,12 +45,17 @@ export class MemberThread {
   private readonly exited: Promise<void>;
   private readonly nativeGate = createNativeGate();
   private isTerminated = false;
+  /** Each pause has its own gate, so that a later one cannot hide the end of an earlier one. */
+  private pausing: { readonly gate: Int32Array; readonly done: Promise<void> } | undefined;
   /** Set when the thread begins to end. */
   private endReason: Error | undefined;
 
   constructor(flags: FlagTexts, listener: MemberThreadListener) {
     if (process.versions.bun || process.versions.deno)
       throw new Error("the embedded server needs Node; Bun and Deno can run only the client");
+    const file = new URL("./member-worker.ts", import.meta.url);
+    if (!existsSync(file))
+      throw new Error(`etcd-ts cannot find ${file.pathname}; if it was bundled, mark it as external`);
     const descriptors = createDescriptorTable();
     const workerData: MemberWorkerData = {
       flags,
@@ -59,12 +65,10 @@ export class MemberThread {
     };
     this.listener = listener;
     // The application's loaders and preloaded modules must not run in the member's threads.
-    const env = { ...process.env, NODE_OPTIONS: "" };
-    this.worker = new Worker(new URL("./member-worker.ts", import.meta.url), {
-      workerData,
-      env,
-      execArgv: [],
-    });
+    const env: NodeJS.ProcessEnv = { ...process.env, NODE_OPTIONS: "" };
+    // Set by `node --watch`, it makes Node post its own messages from each thread.
+    delete env.WATCH_REPORT_DEPENDENCIES;
+    this.worker = new Worker(file, { workerData, env, execArgv: [] });
     this.worker.on("message", (message: MemberMessage) => this.onMessage(message));
     this.worker.on("error", (error) => this.onFailure(localError(error)));
     if (openGates.add(this.nativeGate).size === 1) process.prependListener("exit", closeGates);
@@ -88,8 +92,29 @@ export class MemberThread {
     return this.pending.call((id) => this.worker.postMessage({ id, command, args } satisfies MemberRequest));
   }
 
+  get isPaused(): boolean {
+    return this.pausing !== undefined && this.endReason === undefined;
+  }
+
+  /** Resolves when the thread is blocked. Commands and calls then wait for `resume`. */
+  pause(): Promise<void> {
+    if (this.pausing === undefined) {
+      const gate = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
+      this.pausing = { gate, done: this.call("pause", gate) };
+    }
+    return this.pausing.done;
+  }
+
+  resume(): void {
+    if (this.pausing === undefined) return;
+    Atomics.store(this.pausing.gate, 0, 1);
+    Atomics.notify(this.pausing.gate, 0);
+    this.pausing = undefined;
+  }
+
   /** Stops the member gracefully, and ends the thread. `terminate` can cut that short. */
   async stop(): Promise<void> {
+    this.resume();
     try {
       await Promise.resolve(); // The calls of this tick are posted first.
       await this.call("stop");
@@ -120,7 +145,8 @@ export class MemberThread {
     else if (message.kind === "calls")
       for (const response of message.responses) this.calls.onResponse(response);
     else if (message.kind === "removed") this.listener.onRemoved();
-    else this.pending.settle({ ...message, error: message.error && localError(message.error) });
+    else if (message.kind === "reply")
+      this.pending.settle({ ...message, error: message.error && localError(message.error) });
   }
 }
 

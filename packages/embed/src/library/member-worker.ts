@@ -4,7 +4,7 @@
  */
 
 import { setTimeout as delay } from "node:timers/promises";
-import { parentPort, workerData } from "node:worker_threads";
+import { parentPort, receiveMessageOnPort, workerData } from "node:worker_threads";
 import { closeNativeGate, selectDescriptorTable, selectNativeGate, splitHostPort } from "@etcd-ts/base";
 import { drainOutputs } from "@etcd-ts/logging";
 import { createCompactionRequest, createLeaseRevokeRequest, RaftRequestField } from "@etcd-ts/proto";
@@ -29,6 +29,8 @@ let faults: NetworkFaults;
 let resumeStart: (initialCluster: string | undefined) => void;
 /** Set by `serve`. The application opens calls only afterwards. */
 let calls: ServedCalls;
+/** Resolves when the waits of all `progress` commands have ended. */
+let polled: Promise<unknown> = Promise.resolve();
 
 const commands: MemberCommands = {
   bind: () =>
@@ -68,12 +70,20 @@ const commands: MemberCommands = {
   },
 
   async progress(delayMs) {
-    await delay(delayMs);
+    const wait = delay(delayMs);
+    polled = polled.then(() => wait);
+    await wait;
     const { status, membership } = (await running).handle.view;
     return { ...status, voters: membership.voters().length };
   },
 
   setIsolated: async (isIsolated) => faults.setIsolated(isIsolated),
+
+  async pause() {
+    // A caller that waits for a leader must not wait for this member's report.
+    await polled;
+    await delay(0);
+  },
 
   dropConnections: async () => faults.dropClientConnections(),
 
@@ -101,6 +111,28 @@ function onFatal(error: Error): void {
   });
 }
 
+function onMessage(message: MemberRequest | CallRequest[]): void {
+  if (Array.isArray(message)) {
+    for (const request of message) calls.onRequest(request);
+    return;
+  }
+  const { id, command, args } = message;
+  Reflect.apply(commands[command], undefined, args).then(
+    (value: unknown) => {
+      send({ kind: "reply", id, value });
+      if (command === "pause") block(args[0] as Int32Array);
+    },
+    (error: Error) => send({ kind: "reply", id, error }),
+  );
+}
+
+function block(gate: Int32Array): void {
+  Atomics.wait(gate, 0, 0);
+  // An isolation that began during the pause takes effect before any socket is read.
+  for (let next = receiveMessageOnPort(parentPort!); next; next = receiveMessageOnPort(parentPort!))
+    onMessage(next.message);
+}
+
 function send(message: MemberMessage): void {
   parentPort!.postMessage(message);
 }
@@ -109,14 +141,4 @@ selectDescriptorTable(descriptors);
 selectNativeGate(nativeGate);
 // After an uncaught exception, Node terminates the storage threads.
 process.on("exit", () => closeNativeGate(nativeGate));
-parentPort!.on("message", (message: MemberRequest | CallRequest[]) => {
-  if (Array.isArray(message)) {
-    for (const request of message) calls.onRequest(request);
-    return;
-  }
-  const { id, command, args } = message;
-  Reflect.apply(commands[command], undefined, args).then(
-    (value: unknown) => send({ kind: "reply", id, value }),
-    (error: Error) => send({ kind: "reply", id, error }),
-  );
-});
+parentPort!.on("message", onMessage);

@@ -40,6 +40,8 @@ export interface MemberCommands {
   /** The worker does the waiting, because the application's timers may be fake. */
   progress(delayMs: number): Promise<RaftProgress>;
   setIsolated(isIsolated: boolean): Promise<void>;
+  /** Replies, and then blocks the thread while the gate holds 0. */
+  pause(gate: Int32Array): Promise<void>;
   dropConnections(): Promise<void>;
   expireLease(id: bigint): Promise<void>;
   compact(revision: number | undefined): Promise<number>;

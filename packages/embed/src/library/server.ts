@@ -9,7 +9,7 @@ import { join, resolve } from "node:path";
 import type { Etcd } from "@etcd-ts/client/node";
 import { MemberThread } from "./member-thread.ts";
 import { type ClientOptions, checkOptions, flagTexts, type ServerOptions } from "./options.ts";
-import { OwnedClients } from "./owned-clients.ts";
+import { faultsOf, OwnedClients, reportExpiry } from "./owned-clients.ts";
 import type { FlagTexts } from "./protocol.ts";
 
 /** An embedded member. It keeps the process alive while it runs. */
@@ -38,9 +38,31 @@ export interface EtcdServer extends AsyncDisposable {
   start(): Promise<void>;
   /** `stop()`, then `start()`. */
   restart(): Promise<void>;
+  /**
+   * Freezes the member, as SIGSTOP does: its connections stay open, and nothing responds. `stop()`,
+   * `kill()` and `close()` also end the pause.
+   */
+  pause(): Promise<void>;
+  /** Ends a pause. */
+  resume(): Promise<void>;
+  /**
+   * Cuts a client from `client()` off from all members until `heal(client)`. Nothing is reset: its
+   * requests time out, and its watches fall silent.
+   */
+  isolate(client: Etcd): Promise<void>;
+  /** Ends the isolation of a client. Calls that have not timed out continue. */
+  heal(client: Etcd): Promise<void>;
+  /**
+   * Loses the response to the next successful put, delete or transaction of a client from
+   * `client()`. The write is applied, and fails at once as a timeout with the outcome `"unknown"`.
+   */
+  loseResponse(client: Etcd): Promise<void>;
   /** Closes all client connections without notice. Clients can reconnect. */
   dropConnections(): Promise<void>;
-  /** Ends a lease and deletes its keys, as its expiry would. Rejects if it does not exist. */
+  /**
+   * Ends a lease and deletes its keys, as its expiry would. Rejects if it does not exist. Its
+   * session is lost at once if the client is from `client()` and not isolated.
+   */
   expireLease(id: bigint): Promise<void>;
   /** Discards the history before a revision, by default the current one. Returns that revision. */
   compact(revision?: number): Promise<number>;
@@ -196,27 +218,59 @@ export class EmbeddedServer implements EtcdServer {
     return this.clients.create([this], options);
   }
 
+  get isPaused(): boolean {
+    return this.thread?.isPaused === true;
+  }
+
+  async pause(): Promise<void> {
+    await this.runningThread().pause();
+  }
+
+  async resume(): Promise<void> {
+    this.thread?.resume();
+  }
+
+  async isolate(client: Etcd): Promise<void> {
+    faultsOf(client).setIsolated(true);
+  }
+
+  async heal(client: Etcd): Promise<void> {
+    faultsOf(client).setIsolated(false);
+  }
+
+  async loseResponse(client: Etcd): Promise<void> {
+    faultsOf(client).responsesToLose++;
+  }
+
   async dropConnections(): Promise<void> {
-    await this.runningThread().call("dropConnections");
+    await this.activeThread().call("dropConnections");
   }
 
   async expireLease(id: bigint): Promise<void> {
     if (typeof id !== "bigint" || id !== BigInt.asIntN(64, id))
       throw new TypeError("the lease ID must be a 64-bit bigint");
-    await this.runningThread().call("expireLease", id);
+    await this.activeThread().call("expireLease", id);
+    reportExpiry(id);
   }
 
   async compact(revision?: number): Promise<number> {
     if (revision !== undefined && !(Number.isSafeInteger(revision) && revision > 0))
       throw new TypeError("the revision must be a positive integer");
-    return await this.runningThread().call("compact", revision);
+    return await this.activeThread().call("compact", revision);
   }
 
   /** Also applies to a start in progress, and to later ones. */
   async setIsolated(isIsolated: boolean): Promise<void> {
     this.isIsolated = isIsolated;
     // A thread that has ended, or has not bound its ports yet, has no connections.
-    await this.thread?.call("setIsolated", isIsolated).catch(() => {});
+    const applied = this.thread?.call("setIsolated", isIsolated).catch(() => {});
+    if (!this.isPaused) await applied;
+  }
+
+  /** A command would wait until the end of a pause. */
+  private activeThread(): MemberThread {
+    if (this.isPaused) throw new Error(`member ${this.name} is paused`);
+    return this.runningThread();
   }
 
   runningThread(): MemberThread {
@@ -237,7 +291,7 @@ export class EmbeddedServer implements EtcdServer {
 
   private async release(): Promise<void> {
     this.options.signal?.removeEventListener("abort", this.onAbort);
-    await this.clients.close({ revokesLeases: this.isRunning });
+    await this.clients.close({ revokesLeases: this.isRunning && !this.isPaused });
     await this.stop()
       .finally(() => {
         if (this.options.dataDir === undefined) rmSync(this.dataDir, { recursive: true, force: true });
