@@ -1,6 +1,5 @@
 /** Passwords and certificates that change while a client holds a lock. */
 import assert from "node:assert/strict";
-import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
@@ -49,7 +48,7 @@ test("a lock, its waiter and a watch outlast a password that the client learns l
   assert.equal((await watch.next()).value.events[0].value, "late");
   assert.equal(lock.signal.aborted, false);
   await root.delete(lock.fullKey);
-  await Promise.all([once(lock.signal, "abort"), waiter]);
+  await Promise.all([until(() => lock.signal.aborted), waiter]);
   assert.match(lock.signal.reason.message, /no longer holds its key/);
 });
 

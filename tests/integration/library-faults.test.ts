@@ -1,7 +1,7 @@
 /** The silent faults of `startEtcd` and `startCluster`. */
 import assert from "node:assert/strict";
-import { once } from "node:events";
 import { test } from "node:test";
+import { until } from "@etcd-ts/harness";
 import { library, startEmbedded } from "../fixtures/embedded.ts";
 
 const TIMED_OUT = { code: library.Code.DeadlineExceeded, outcome: "unknown" };
@@ -61,7 +61,7 @@ for (const [transport, options] of Object.entries(TRANSPORTS))
       [false, false, undefined],
     );
     await server.heal(etcd);
-    await Promise.all([once(lock.signal, "abort"), delayed]);
+    await Promise.all([until(() => lock.signal.aborted), delayed]);
     assert.equal((await change).value.events[0].value, "v");
 
     await server.loseResponse(etcd);
