@@ -31,3 +31,8 @@ export interface Service {
   readonly name: string;
   readonly methods: Readonly<Record<string, Method>>;
 }
+
+/**
+ * The gRPC proxy sets this on the calls that it forwards, so that members ignore its certificate.
+ */
+export const PROXIED_METADATA = "etcd-proxied";

@@ -4,7 +4,7 @@
  */
 
 import type { Call, UnaryCall } from "@etcd-ts/grpc";
-import { type Method, ProtoError, statusOf } from "@etcd-ts/proto";
+import { type Method, PROXIED_METADATA, ProtoError, statusOf } from "@etcd-ts/proto";
 
 const FORWARDED_METADATA = ["token", "authorization", "hasleader", "client-api-version"];
 
@@ -26,7 +26,8 @@ export function callerOf(call: Call): Caller {
 }
 
 function readCaller(call: Call): Caller {
-  const metadata: Record<string, string> = {};
+  // Members would otherwise take the proxy's certificate for the caller's.
+  const metadata: Record<string, string> = { [PROXIED_METADATA]: "true" };
   for (const name of FORWARDED_METADATA) {
     const value = call.metadata.get(name);
     if (value !== undefined) metadata[name] = value;

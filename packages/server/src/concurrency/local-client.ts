@@ -26,6 +26,7 @@ import {
   type LeaseGrantResponse,
   LeaseService,
   type Method,
+  PROXIED_METADATA,
   type RangeRequest,
   type RangeResponse,
   type Status,
@@ -44,7 +45,7 @@ import { watchMethods } from "../rpc/watch-service.ts";
 import type { Operation, Outcome } from "./procedure.ts";
 
 /** The metadata that determines the caller's identity. */
-const CREDENTIALS = ["token", "authorization", "grpcgateway-accept"];
+const CREDENTIALS = ["token", "authorization", "grpcgateway-accept", PROXIED_METADATA];
 
 /** The router for all `LocalClient`s of a member. */
 export function internalRouter(member: ServedMember): Router {

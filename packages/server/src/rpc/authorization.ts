@@ -8,7 +8,14 @@
  */
 
 import type { Call, Metadata, Peer, UnaryCall } from "@etcd-ts/grpc";
-import { describeStatus, ERRORS, type RaftCommand, raftRequestBodyCodecs, type Status } from "@etcd-ts/proto";
+import {
+  describeStatus,
+  ERRORS,
+  PROXIED_METADATA,
+  type RaftCommand,
+  raftRequestBodyCodecs,
+  type Status,
+} from "@etcd-ts/proto";
 import { alarmError } from "../apply/request.ts";
 import {
   checkPermissions,
@@ -116,10 +123,11 @@ function tokenOf(metadata: Metadata): string | undefined {
 
 /**
  * Returns the user named by the certificate's CN, if the operator has enabled this. Calls from the
- * gateway or a plaintext port have no certificate.
+ * gateway, the gRPC proxy or a plaintext port have no certificate.
  */
 function certifiedIdentity({ auth, logins }: AuthMember, { peer, metadata }: CalledBy): Identity {
-  if (!logins.takesCertificates || metadata.has("grpcgateway-accept")) return NOBODY;
+  if (!logins.takesCertificates || metadata.has("grpcgateway-accept") || metadata.has(PROXIED_METADATA))
+    return NOBODY;
   const certificate = peer.certificate();
   if (certificate === undefined) return NOBODY;
   // If there are several names, the last one counts.
