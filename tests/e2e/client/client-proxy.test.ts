@@ -1,5 +1,8 @@
 /** The leases of the client library and etcdctl, through our gRPC proxy and upstream's. */
 import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { text } from "node:stream/consumers";
 import { describe, type TestContext, test } from "node:test";
 import type { Etcd } from "@etcd-ts/client";
 import { LONG_TIMEOUTS, Member, mustRun, ours, runCommand, until } from "@etcd-ts/harness";
@@ -32,6 +35,17 @@ async function leaseScenarios(t: TestContext, program: string): Promise<void> {
     for await (const { lease } of etcd.list({ prefix: "job/" })) await etcd.leases.revoke(lease);
     const { code, stderr } = await result;
     assert.deepEqual([code, stderr], [1, "Error: session expired\n"]);
+  });
+
+  await t.test("etcdctl elect fails when its key is deleted", async (t) => {
+    const child = spawn(ours("etcdctl"), [...flags, "elect", "office", "me"]);
+    t.after(() => child.kill());
+    const result = Promise.all([once(child, "exit"), text(child.stderr)]);
+    await once(child.stdout, "data");
+    for await (const { key } of etcd.list({ prefix: "office/" })) await etcd.delete(key);
+    const [[code], stderr] = await result;
+    assert.equal(code, 1);
+    assert.match(stderr, /^Error: the key office\/\w+ was deleted\n$/);
   });
 
   await t.test("a session outlives its TTL", () => assertSessionsLast(etcd, [etcd]));

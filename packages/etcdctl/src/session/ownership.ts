@@ -4,7 +4,7 @@
  */
 
 import { once } from "node:events";
-import { type Client, errorText, type KeepAlive, keepGranted, WaitQueue } from "@etcd-ts/client";
+import { type Client, errorText, keepGranted, WaitQueue } from "@etcd-ts/client";
 import { CommandError, EXIT_ERROR } from "@etcd-ts/command-line";
 import { KVService, LeaseService, type RangeResponse } from "@etcd-ts/proto";
 
@@ -19,8 +19,8 @@ interface Claim {
 const RELEASE_TIMEOUT_MS = 5000;
 
 /**
- * Calls `use` as the owner, and rejects if the lease was lost before `use` returned. `ended`
- * resolves on SIGINT or SIGTERM, and rejects on lease loss, which also aborts `lost`.
+ * Calls `use` as the owner, and rejects if the lease or the key was lost before `use` returned.
+ * `ended` resolves on SIGINT or SIGTERM, and rejects on a loss, which also aborts `lost`.
  */
 export async function whileOwning(
   client: Client,
@@ -42,9 +42,16 @@ export async function whileOwning(
     hasJoined = true;
     const own = await Promise.race([queue.waitForTurn(ticket, signal).catch(fail), lost]);
     if (own === undefined || lease.signal.aborted) throw expired;
+    let isDeleted = false;
+    const onDeleted = () => {
+      isDeleted = true;
+      lease.stop();
+    };
     // If this fails, the next renewal still notices a revocation.
-    stopOnRevocation(client, queue.waitForLoss(ticket, lease.signal), lease).catch(() => undefined);
-    await use(own, () => Promise.race([came, lost]), lease.signal).finally(() => {
+    queue.waitForLoss(ticket, lease.signal).then(onDeleted, () => undefined);
+    await use(own, () => Promise.race([came, lost]), lease.signal).finally(async () => {
+      if (isDeleted && (await isAlive(client, lease.id)))
+        throw new CommandError(EXIT_ERROR, `the key ${Buffer.from(ticket.key)} was deleted`);
       if (lease.signal.aborted) throw expired;
     });
   } finally {
@@ -61,11 +68,11 @@ export async function whileOwning(
   }
 }
 
-/** Deleting only the key is no loss: a command may release its lock early that way. */
-async function stopOnRevocation(client: Client, deletion: Promise<void>, lease: KeepAlive): Promise<void> {
-  await deletion;
-  const { ttl } = await client.persist(LeaseService.methods.leaseKeepAlive, { id: lease.id }, lease.signal);
-  if (ttl <= 0) lease.stop();
+function isAlive(client: Client, id: bigint): Promise<boolean> {
+  return client.unary(LeaseService.methods.leaseTimeToLive, { id }, { timeoutMs: RELEASE_TIMEOUT_MS }).then(
+    ({ ttl }) => ttl > 0,
+    () => false,
+  );
 }
 
 function fail(error: unknown): never {
