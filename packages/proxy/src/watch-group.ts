@@ -9,7 +9,7 @@
  * event. A watcher that is ahead skips the events that it does not need.
  */
 
-import { setTimeout as sleep } from "node:timers/promises";
+import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 import { keyString } from "@etcd-ts/base";
 import type { ClientStream, RpcClient } from "@etcd-ts/client";
 import {
@@ -37,6 +37,9 @@ export const NO_WATCH_ID = -1n;
 const RECONNECT_DELAY_MS = 100;
 /** A member may drop a progress request, so a group repeats one after this time if asked again. */
 export const PROGRESS_TIMEOUT_MS = 50;
+
+/** How many watchers of a group are served in one turn. */
+const FAN_OUT_WATCHERS = 2048;
 
 /** An encoded response: the fields before its watch ID, and those after it. */
 export type SharedResponse = readonly [header: Uint8Array, body: Uint8Array];
@@ -156,11 +159,11 @@ export class WatchGroup {
         throw new EtcdError({ code: Code.Internal, message: "watch response without a header" });
       if (response.created) this.onCreated(header, response);
       else if (response.canceled) return this.onCanceled(response);
-      else if (response.events.length === 0) this.onProgress(header, response.watchId === NO_WATCH_ID);
+      else if (response.events.length === 0) await this.onProgress(header, response.watchId === NO_WATCH_ID);
       else {
         fragments.push(response);
         if (response.fragment) continue;
-        this.onEvents(header, fragments.splice(0));
+        await this.onEvents(header, fragments.splice(0));
       }
       if (this.watchers.size > 0 && this.nextRevision === header.revision + 1) this.maybeMerge();
     }
@@ -185,28 +188,40 @@ export class WatchGroup {
     }
   }
 
-  private onProgress(header: ResponseHeader, wasRequested: boolean): void {
+  private onProgress(header: ResponseHeader, wasRequested: boolean): Promise<void> {
     if (wasRequested) this.progressRequestedMs = undefined;
     const next = header.revision + 1;
     this.nextRevision = Math.max(this.nextRevision, next);
-    for (const watcher of this.watchers) {
-      if (watcher.nextRevision > next) continue;
+    return this.fanOut((watcher) => {
+      if (watcher.nextRevision > next) return;
       watcher.nextRevision = next;
       watcher.onProgress(header, wasRequested);
-    }
+    });
   }
 
-  private onEvents(header: ResponseHeader, fragments: readonly WatchResponse[]): void {
+  private onEvents(header: ResponseHeader, fragments: readonly WatchResponse[]): Promise<void> {
     const first = revisionOf(fragments[0]!.events[0]!);
     const last = revisionOf(fragments.at(-1)!.events.at(-1)!);
     const suffixes = new EventSuffixes(fragments, this.groups.namespace);
     this.nextRevision = last + 1;
     this.groups.coalescedEvents += this.watchers.size - 1;
-    for (const watcher of this.watchers) {
+    return this.fanOut((watcher) => {
       const from = watcher.nextRevision;
-      if (from > last) continue;
+      if (from > last) return;
       watcher.nextRevision = last + 1;
       watcher.onEvents(header, suffixes.from(from <= first ? 0 : from));
+    });
+  }
+
+  /**
+   * `nextRevision` has already advanced, so a watcher that joins meanwhile needs none of the
+   * events.
+   */
+  private async fanOut(deliver: (watcher: Watcher) => void): Promise<void> {
+    let served = 0;
+    for (const watcher of this.watchers) {
+      deliver(watcher);
+      if (++served % FAN_OUT_WATCHERS === 0) await nextTurn();
     }
   }
 

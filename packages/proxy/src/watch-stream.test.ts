@@ -12,7 +12,7 @@ import {
   type WatchResponse,
 } from "@etcd-ts/proto";
 import { WATCH_BACKLOG_BYTES } from "./limits.ts";
-import { encodeFields, type Watcher, WatchGroups } from "./watch-group.ts";
+import { encodeFields, type Watcher, type WatchGroup, WatchGroups } from "./watch-group.ts";
 import { WatchStream } from "./watch-stream.ts";
 
 const COUNT = 600;
@@ -71,4 +71,15 @@ test("watchers at different revisions are sent their progress in slices", async 
   for (const watcher of watchers) watcher.onProgress(header, true);
   assert.deepEqual(await lengthsByTurn(client.responses), [256, 512, COUNT, COUNT]);
   for (const { watchId, header } of client.responses) assert.equal(header?.revision, Number(watchId) + 1);
+});
+
+test("the groups of a stream are asked for progress, and left, in slices", async (t) => {
+  const { stream, watchers } = openStream(t);
+  const [asked, left]: [unknown[], unknown[]] = [[], []];
+  const group: Partial<WatchGroup> = { requestProgress: () => asked.push(0), remove: (it) => left.push(it) };
+  for (const watcher of watchers) watcher.group = group as WatchGroup;
+  stream.onMessage(Buffer.from(encodeWatchRequest({ case: "progressRequest", value: {} })));
+  assert.deepEqual(await lengthsByTurn(asked), [256, 512, COUNT, COUNT]);
+  stream.onCancel();
+  assert.deepEqual(await lengthsByTurn(left), [256, 512, COUNT, COUNT]);
 });

@@ -7,6 +7,7 @@
  * history when the client has caught up.
  */
 
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { EMPTY_BYTES } from "@etcd-ts/base";
 import type { StreamCall, StreamListener } from "@etcd-ts/grpc";
 import {
@@ -33,7 +34,7 @@ const DUPLICATE_ID = "mvcc: duplicate watch ID provided on the WatchStream";
 /** Counted against a client's memory budget, with the copies of the request. */
 const WATCHER_BYTES = 4096;
 const BACKLOG_ENTRY_BYTES = 128;
-/** How many watchers of a stream resume in one turn, and how many are sent their progress. */
+/** How many watchers of a stream resume, end, ask for progress or are sent it in one turn. */
 const SLICE_WATCHERS = 256;
 
 interface ClientWatcher extends Watcher {
@@ -51,6 +52,8 @@ export class WatchStream implements StreamListener {
   private readonly suspended = new Set<ClientWatcher>();
   /** The watchers that a progress request still waits for. */
   private readonly awaitingProgress = new Set<ClientWatcher>();
+  /** Those of them whose groups are still to be asked. */
+  private readonly unasked = new Set<ClientWatcher>();
   /** The watchers that are still to be sent their own response to a progress request. */
   private readonly owedProgress = new Set<ClientWatcher>();
   private nextSlice: NodeJS.Immediate | undefined;
@@ -62,6 +65,7 @@ export class WatchStream implements StreamListener {
   private progressRequestedMs = 0;
   private nextId = 0n;
   private isBlocked = false;
+  private isEnded = false;
   /** The latest header from a member. */
   private header: ResponseHeader | undefined;
 
@@ -85,9 +89,13 @@ export class WatchStream implements StreamListener {
   onHalfClose(): void {}
 
   onCancel(): void {
-    for (const watcher of [this.creating, ...this.watchers.values()]) watcher?.group?.remove(watcher);
+    if (this.isEnded) return;
+    this.isEnded = true;
+    this.creating?.group?.remove(this.creating);
+    void leaveGroups(new Set(this.watchers.values()));
     this.watchers.clear();
     this.suspended.clear();
+    this.unasked.clear();
     this.owedProgress.clear();
   }
 
@@ -108,13 +116,14 @@ export class WatchStream implements StreamListener {
 
   /** Does a part of the work that grows with the number of watchers. A drain continues it. */
   private runSlice(): void {
-    if (this.isBlocked || this.nextSlice !== undefined) return;
-    if (this.suspended.size + this.owedProgress.size === 0) return;
+    if (this.isBlocked || this.isEnded || this.nextSlice !== undefined) return;
+    if (this.suspended.size + this.unasked.size + this.owedProgress.size === 0) return;
     this.nextSlice = setImmediate(() => {
       this.nextSlice = undefined;
       this.runSlice();
     });
     if (this.suspended.size > 0) this.groups.attach(callerOf(this.call), takeSlice(this.suspended));
+    for (const { group } of takeSlice(this.unasked)) group?.requestProgress();
     for (const { id, nextRevision } of takeSlice(this.owedProgress))
       this.send({ header: { ...this.header!, revision: nextRevision - 1 }, watchId: id });
   }
@@ -168,7 +177,7 @@ export class WatchStream implements StreamListener {
       watcher.encodedId = encodeFields({ watchId: watcher.id });
       this.watchers.set(watcher.id, watcher);
       this.send({ ...response, watchId: watcher.id });
-      if (this.awaitingProgress.size > 0) this.awaitProgress(watcher);
+      if (this.awaitingProgress.size > 0) this.awaitProgress([watcher]);
     }
     if (!this.isBlocked) this.call.resume();
   }
@@ -200,12 +209,15 @@ export class WatchStream implements StreamListener {
     const nowMs = performance.now();
     if (this.awaitingProgress.size > 0 && nowMs - this.progressRequestedMs < PROGRESS_TIMEOUT_MS) return;
     this.progressRequestedMs = nowMs;
-    for (const watcher of this.watchers.values()) this.awaitProgress(watcher);
+    this.awaitProgress(this.watchers.values());
   }
 
-  private awaitProgress(watcher: ClientWatcher): void {
-    this.awaitingProgress.add(watcher);
-    watcher.group?.requestProgress();
+  private awaitProgress(watchers: Iterable<ClientWatcher>): void {
+    for (const watcher of watchers) {
+      this.awaitingProgress.add(watcher);
+      if (watcher.group !== undefined) this.unasked.add(watcher);
+    }
+    this.runSlice();
   }
 
   private onProgress(watcher: ClientWatcher, header: ResponseHeader, wasRequested: boolean): void {
@@ -230,6 +242,7 @@ export class WatchStream implements StreamListener {
     watcher.group?.remove(watcher);
     this.suspended.delete(watcher);
     this.awaitingProgress.delete(watcher);
+    this.unasked.delete(watcher);
     this.owedProgress.delete(watcher);
     this.call.hold(-watcher.heldBytes);
   }
@@ -241,6 +254,7 @@ export class WatchStream implements StreamListener {
 
   /** `retainedBytes` is the memory that the response would add to the backlog. */
   private sendParts(parts: readonly Uint8Array[], retainedBytes: number): void {
+    if (this.isEnded) return;
     if (this.isBlocked) {
       const bytes = retainedBytes + BACKLOG_ENTRY_BYTES;
       this.backlog.push({ parts, bytes });
@@ -257,8 +271,17 @@ export class WatchStream implements StreamListener {
   }
 
   private fail(error: unknown): void {
-    failCall(this.call, error, { isStream: true });
+    if (!this.isEnded) failCall(this.call, error, { isStream: true });
     this.onCancel();
+  }
+}
+
+/** The last watcher of a group also cancels its stream, which is slow. */
+async function leaveGroups(watchers: Set<ClientWatcher>): Promise<void> {
+  for (;;) {
+    for (const watcher of takeSlice(watchers)) watcher.group?.remove(watcher);
+    if (watchers.size === 0) return;
+    await nextTurn();
   }
 }
 
