@@ -7,6 +7,7 @@ import { GrpcServer, type Code as RpcCode, type UnaryCall } from "@etcd-ts/grpc"
 import {
   AuthenticateResponseCodec,
   AuthService,
+  ClusterService,
   Code,
   ERRORS,
   EtcdError,
@@ -36,6 +37,8 @@ class FakeMember {
       this.note("range", call);
       this.respondToRange(call);
     });
+    // Without this, probes would be reads, and appear among the calls.
+    this.grpc.addUnary(ClusterService.methods.memberList.path, (call) => reject(call, ERRORS.noLeader));
     this.grpc.addUnary(KVService.methods.put.path, (call) => {
       this.note("put", call);
       if (tokenOf(call) === "stale") reject(call, ERRORS.invalidAuthToken);

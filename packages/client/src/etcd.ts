@@ -147,7 +147,11 @@ export class Etcd extends Store<string> {
 }
 
 export function endpointList(endpoints: string | readonly string[]): string[] {
-  return (typeof endpoints === "string" ? endpoints.split(",") : endpoints).map((text) => text.trim());
+  const list = (typeof endpoints === "string" ? endpoints.split(",") : endpoints).map((text) => text.trim());
+  // The message omits the endpoint, because it would show the password.
+  if (list.some((endpoint) => /^(?!unixs?:)(https?:\/\/)?[^/]*@/i.test(endpoint)))
+    throw new TypeError("an endpoint must not contain a user or a password; use the option credentials");
+  return list;
 }
 
 export interface ClientHooks {
@@ -172,7 +176,6 @@ export function createEtcd(
     loginTimeoutMs: timeoutMs,
     requireLeader: true,
     rejectsWithAbortReason: true,
-    replaceSilentChannels: options.channel === undefined,
   });
   const etcd = new Etcd(client);
   if (discoveryIntervalMs !== undefined) void discoverEndpoints(etcd, discoveryIntervalMs);

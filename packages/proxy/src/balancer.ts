@@ -1,27 +1,28 @@
 /**
- * Sends encoded unary calls to the healthy endpoints in turn. Health comes from the proxy's own
- * probes, so a client cannot steer the calls of others with its deadlines or errors.
+ * Sends encoded unary calls to the healthy endpoints in turn. Health comes from the probes of the
+ * client's `MemberMonitor`, so a client cannot steer the calls of others with its deadlines or
+ * errors.
  *
  * A call waits for a connection until its deadline. Once sent, it is repeated only if it is a read
  * or a learner has rejected it, and at most once for each endpoint: clients have their own retries,
- * which the proxy must not multiply.
+ * which the proxy must not multiply. A read or a renewal also starts again when the monitor moves
+ * it.
  */
 
-import { setTimeout as sleep } from "node:timers/promises";
 import { HERE, type Logger } from "@etcd-ts/base";
 import {
   type ChannelCall,
   type ChannelListener,
+  callKind,
   isMemberFault,
   isRead,
+  MOVED,
   RequestError,
   type RpcClient,
 } from "@etcd-ts/client";
-import { Code, ERRORS, HealthService, type Method } from "@etcd-ts/proto";
+import { Code, ERRORS, type Method } from "@etcd-ts/proto";
 import type { Caller } from "./caller.ts";
 
-/** Also the timeout of a probe. */
-const PROBE_INTERVAL_MS = 1000;
 /** A call that waits this long for a connection goes to the next endpoint. It grows each time. */
 const CONNECT_WAIT_MS = 100;
 const CONNECT_WAIT_MS_MAX = 1000;
@@ -32,6 +33,8 @@ export class Balancer {
   readonly pool: RpcClient["pool"];
   /** If this is empty, all endpoints are used: serializable reads need no leader. */
   private healthy: readonly string[] = [];
+  /** The endpoints that `healthy` is a subset of. */
+  private known: readonly string[] = [];
   private turn = 0;
 
   constructor(pool: RpcClient["pool"]) {
@@ -40,6 +43,10 @@ export class Balancer {
 
   /** The endpoint for a new call, or for a call that has failed at `previous`. */
   next(previous?: string): string {
+    if (this.known !== this.pool.endpoints) {
+      this.known = this.pool.endpoints;
+      this.healthy = this.healthy.filter((it) => this.known.includes(it));
+    }
     const { healthy } = this;
     const hasChoice = healthy.length > 1 || (healthy.length === 1 && healthy[0] !== previous);
     const endpoints = hasChoice ? healthy : this.pool.endpoints;
@@ -48,24 +55,15 @@ export class Balancer {
     return endpoints[this.turn]!;
   }
 
-  /** Probes with `client`, which owns the pool. `onUnhealthy` is called for each failed probe. */
-  async monitor(client: RpcClient, logger: Logger, onUnhealthy: (endpoint: string) => void): Promise<never> {
-    const options = { metadata: { hasleader: "true" }, timeoutMs: PROBE_INTERVAL_MS };
-    const probe = (endpoint: string) =>
-      client.unary(HealthService.methods.check, {}, { ...options, endpoint }).then(
-        () => true,
-        (error) => !isMemberFault(error),
-      );
-    for (;;) {
-      const { endpoints } = this.pool;
-      const results = endpoints.length > 1 ? await Promise.all(endpoints.map(probe)) : [true];
-      const healthy = endpoints.filter((it, i) => results[i] && this.pool.endpoints.includes(it));
-      if (endpoints.length > 1 && healthy.join() !== this.healthy.join())
-        logger.info(HERE, "healthy endpoints changed", { healthy });
+  /** `client` owns the pool. `onUnhealthy` is called when an endpoint fails while others serve. */
+  monitor(client: RpcClient, logger: Logger, onUnhealthy: (endpoint: string) => void): void {
+    client.monitor.probeAll((healthy) => {
+      if (healthy.join() === this.healthy.join()) return;
+      logger.info(HERE, "healthy endpoints changed", { healthy });
       this.healthy = healthy;
-      if (healthy.length > 0) for (const it of endpoints) if (!healthy.includes(it)) onUnhealthy(it);
-      await sleep(PROBE_INTERVAL_MS);
-    }
+      if (healthy.length > 0)
+        for (const it of this.pool.endpoints) if (!healthy.includes(it)) onUnhealthy(it);
+    });
   }
 }
 
@@ -112,13 +110,15 @@ export class BalancedCall implements ChannelListener {
   onStatus({ code, text }: { code: number; text: string }, isUnsent: boolean): void {
     if (code === Code.OK && this.message !== undefined) return this.resolve(this.message);
     const error = new RequestError({ code: (code as Code) || Code.Internal, message: text }, isUnsent);
+    if (isMemberFault(error) && !isUnsent && text !== MOVED.text) this.balancer.pool.suspect(this.endpoint!);
     // Not from within the callback of a channel, which may be closing its connection.
     if (this.mayRetry(error)) setImmediate(() => this.send());
     else this.reject(error);
   }
 
-  private mayRetry({ code, isUnsent, row }: RequestError): boolean {
-    if (isUnsent) return code === Code.Unavailable && performance.now() < this.deadlineMs;
+  private mayRetry({ code, isUnsent, message, row }: RequestError): boolean {
+    if (isUnsent || (message === MOVED.text && callKind(this.method, false) === "read"))
+      return code === Code.Unavailable && performance.now() < this.deadlineMs;
     const isSafe = row?.retry === "elsewhere" || (code === Code.Unavailable && isRead(this.method));
     return isSafe && ++this.failures < this.balancer.pool.endpoints.length;
   }
@@ -128,11 +128,13 @@ export class BalancedCall implements ChannelListener {
     const { balancer, deadlineMs } = this;
     const leftMs = Number.isFinite(deadlineMs) ? deadlineMs - performance.now() : deadlineMs;
     this.endpoint = balancer.next(this.endpoint);
-    this.attempt = balancer.pool.open(this.endpoint, this.method.path, this, {
+    const options = {
       metadata: this.caller.fields,
       timeoutMs: Math.ceil(leftMs / TIMEOUT_STEP_MS) * TIMEOUT_STEP_MS,
       connectWaitMs: Math.min(++this.attempts * CONNECT_WAIT_MS, CONNECT_WAIT_MS_MAX),
-    });
+    };
+    const { method } = this;
+    this.attempt = balancer.pool.open(this.endpoint, method.path, this, options, callKind(method, false));
     this.attempt.send(this.request);
     this.attempt.end();
   }

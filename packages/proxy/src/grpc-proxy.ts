@@ -146,7 +146,7 @@ function createServer(flags: GrpcProxyFlags, logger: Logger): GrpcServer {
 
 function addServices(server: GrpcServer, clients: Clients, flags: GrpcProxyFlags, logger: Logger) {
   const balancer = new Balancer(clients.unary.pool);
-  void balancer.monitor(clients.unary, logger, (endpoint) => {
+  balancer.monitor(clients.unary, logger, (endpoint) => {
     for (const { pool } of Object.values(clients)) pool.leave(endpoint);
   });
   const namespace = flags.namespace === "" ? undefined : new Namespace(flags.namespace);

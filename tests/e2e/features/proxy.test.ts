@@ -23,6 +23,7 @@ import {
   withoutSandbox,
   withoutUpstream,
 } from "@etcd-ts/harness";
+import { LeaseService } from "@etcd-ts/proto";
 import { TestAuthority } from "@etcd-ts/transport/testing";
 import { ALL, auth, connect, get, kv, pair, put, watchStream } from "../../fixtures/proxy-calls.ts";
 
@@ -77,6 +78,7 @@ test("TLS works on both sides, and no certificate makes a client a user", async 
   await client.unary(auth.userGrantRole, { user: "root", role: "root" });
   await client.unary(auth.authEnable, {});
   await assert.rejects(get(client, "k"), /user name is empty|permission denied/);
+  await assert.rejects(client.unary(LeaseService.methods.leaseGrant, { ttl: 60 }), /user name is empty/);
   assert.match(await scrape(metricsUrl), /etcd_server_has_leader 1/);
   await until(async () => (await fetch(`${metricsUrl}/proxy/health`)).ok);
 
@@ -102,6 +104,22 @@ test("a watch continues at a synchronized endpoint, and health follows the quoru
   await until(async () => (await fetch(`${front.clientUrl}/health`)).ok);
   await cluster.members[1]!.end();
   assert.equal((await fetch(`${front.clientUrl}/health`)).status, 503);
+});
+
+test("a watch leaves a frozen member when the proxy's endpoint is a load balancer", async (t) => {
+  const { members } = await Cluster.startIn(t, 3, { program });
+  const flags = [`--endpoints=${members.map(({ clientUrl }) => clientUrl)}`];
+  const watch = watchStream(connect(t, await startProxy(t, await start(t, { proxy: "gateway", flags }))));
+  await watch.create("k");
+  const metrics = await Promise.all(members.map(({ clientUrl }) => scrape(clientUrl)));
+  const frozen = members[metrics.findIndex((text) => /^etcd_debugging_mvcc_watcher_total 1$/m.test(text))]!;
+  process.kill(frozen.pid, "SIGSTOP");
+  try {
+    await connect(t, members.find((it) => it !== frozen)!).persist(kv.put, { key: bytes("k") });
+    assert.equal((await watch.events())[0], "k=");
+  } finally {
+    process.kill(frozen.pid, "SIGCONT");
+  }
 });
 
 test("calls are balanced over the endpoints that respond, and a sent write is not repeated", async (t) => {

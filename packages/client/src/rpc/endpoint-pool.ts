@@ -1,39 +1,25 @@
 /**
- * The endpoints of a cluster and the channels to them. Calls stay with one endpoint until it
- * fails. A channel is created by its first call; a retired channel is closed after its last.
+ * The endpoints of a cluster and the connections to them. Calls stay with one endpoint until it
+ * fails. Each endpoint has one link for new calls, created by the first. Any other link is retired:
+ * it is closed after its last call.
  */
 
-import { Code } from "@etcd-ts/proto";
-import { nowMs } from "../runtime/timers.ts";
 import type { Channel, ChannelCall, ChannelCallOptions, ChannelListener } from "./channel.ts";
-
-interface Link {
-  readonly channel: Channel;
-  readonly calls: Set<ChannelCall>;
-  messagesReceived: number;
-  /** Whether the member has failed a call. Its connection then says nothing about its health. */
-  hasFailed: boolean;
-}
-
-/** A shorter timeout says more about the caller than about the connection. */
-const SILENCE_MS_MIN = 500;
+import { type CallKind, Link } from "./link.ts";
 
 export class EndpointPool {
   endpoints: readonly string[];
   private index = 0;
-  private readonly links = new Map<string, Link>();
+  private readonly active = new Map<string, Link>();
   private readonly retired = new Set<Link>();
   private readonly createChannel: (endpoint: string) => Channel;
-  private readonly replacesSilent: boolean;
+  private readonly onUse: () => void;
 
-  constructor(
-    endpoints: readonly string[],
-    createChannel: (endpoint: string) => Channel,
-    replacesSilent: boolean,
-  ) {
+  /** `onUse` is called when a call starts or fails. */
+  constructor(endpoints: readonly string[], createChannel: (endpoint: string) => Channel, onUse: () => void) {
     this.endpoints = endpoints;
     this.createChannel = createChannel;
-    this.replacesSilent = replacesSilent;
+    this.onUse = onUse;
   }
 
   get current(): string {
@@ -44,51 +30,74 @@ export class EndpointPool {
     return this.link(this.current).channel.isHalfDuplex === true;
   }
 
-  open(endpoint: string, path: string, listener: ChannelListener, options: ChannelCallOptions): ChannelCall {
-    const link = this.link(endpoint);
-    const { messagesReceived } = link;
-    const startMs = nowMs();
-    let call: ChannelCall | undefined;
-    let ended = false;
-    const tracker: ChannelListener = {
-      onMessage(message) {
-        link.messagesReceived++;
-        listener.onMessage(message);
-      },
-      onStatus: (status, isUnsent) => {
-        ended = true;
-        if (call !== undefined) link.calls.delete(call);
-        // A connection that died while idle is never pinged if calls time out before a ping is due.
-        const isSilent =
-          status.code === Code.DeadlineExceeded &&
-          link.messagesReceived === messagesReceived &&
-          nowMs() - startMs >= SILENCE_MS_MIN;
-        if (isSilent && !isUnsent && this.replacesSilent) this.retire(endpoint, link);
-        this.maybeClose(link);
-        listener.onStatus(status, isUnsent);
-      },
-    };
-    call = link.channel.open(path, tracker, options);
-    if (!ended) link.calls.add(call);
-    return call;
+  get links(): Link[] {
+    return [...this.active.values(), ...this.retired];
   }
 
-  /** The channel for new calls to `endpoint`, or undefined if the next call creates one. */
-  channelOf(endpoint: string): Channel | undefined {
-    return this.links.get(endpoint)?.channel;
+  open(
+    endpoint: string,
+    path: string,
+    listener: ChannelListener,
+    options: ChannelCallOptions,
+    kind: CallKind,
+  ): ChannelCall {
+    const link = kind === "stream" ? this.linkForStream(endpoint) : this.link(endpoint);
+    this.onUse();
+    return link.open(path, listener, options, kind);
+  }
+
+  /** The link for new calls to `endpoint`. */
+  link(endpoint: string): Link {
+    let link = this.active.get(endpoint);
+    if (link === undefined) {
+      link = new Link(endpoint, this.createChannel(endpoint), this.maybeClose);
+      this.active.set(endpoint, link);
+    }
+    return link;
+  }
+
+  /** A further link to the same endpoint, if the transport allows it. Activate it or close it. */
+  another({ endpoint, channel }: Link): Link | undefined {
+    const other = channel.another?.();
+    return other && new Link(endpoint, other, this.maybeClose);
+  }
+
+  isActive(link: Link): boolean {
+    return this.active.get(link.endpoint) === link;
+  }
+
+  /** Makes `link` the one for new calls to its endpoint. */
+  activate(link: Link): void {
+    const previous = this.active.get(link.endpoint);
+    this.retired.delete(link);
+    this.active.set(link.endpoint, link);
+    if (previous !== undefined && previous !== link) this.retire(previous);
+  }
+
+  /** Sends new calls to `endpoint`, unless it has been removed. */
+  select(endpoint: string): void {
+    if (this.endpoints.includes(endpoint)) this.index = this.endpoints.indexOf(endpoint);
+  }
+
+  /** Has the member probed soon. */
+  suspect(endpoint: string): void {
+    const link = this.active.get(endpoint);
+    if (link !== undefined) link.isSuspect = true;
+    this.onUse();
   }
 
   /** Leaves a member that has failed a call. */
   leave(endpoint: string): void {
-    const link = this.links.get(endpoint);
+    const link = this.active.get(endpoint);
     if (link !== undefined) link.hasFailed = true;
+    this.suspect(endpoint);
     this.advanceFrom(endpoint);
   }
 
   /** Leaves an unreachable endpoint. Returns true if all have been tried, so a pause is due. */
   skip(endpoint: string): boolean {
-    const isReady = (candidate: string) => this.links.get(candidate)?.channel.isReady;
-    const ready = this.endpoints.findIndex((other) => isReady(other) && !this.links.get(other)!.hasFailed);
+    const isReady = (candidate: string) => this.active.get(candidate)?.channel.isReady;
+    const ready = this.endpoints.findIndex((other) => isReady(other) && !this.active.get(other)!.hasFailed);
     // A connected member that rejects calls is followed by the next one, so that all get a turn.
     if (ready >= 0 && !isReady(endpoint)) {
       if (endpoint === this.current) this.index = ready;
@@ -102,17 +111,18 @@ export class EndpointPool {
   replace(endpoints: readonly string[]): void {
     this.index = Math.max(0, endpoints.indexOf(this.current));
     this.endpoints = endpoints;
-    for (const [endpoint, link] of this.links) if (!endpoints.includes(endpoint)) this.retire(endpoint, link);
+    for (const [endpoint, link] of this.active) {
+      if (endpoints.includes(endpoint)) continue;
+      this.active.delete(endpoint);
+      this.retire(link);
+    }
   }
 
   close(): void {
-    const links = [...this.links.values(), ...this.retired];
-    this.links.clear();
+    const { links } = this;
+    this.active.clear();
     this.retired.clear();
-    for (const { calls, channel } of links) {
-      for (const call of calls) call.stop();
-      channel.close();
-    }
+    for (const link of links) link.close();
   }
 
   /** Switches to the next endpoint, unless another call has already left this one. */
@@ -120,30 +130,24 @@ export class EndpointPool {
     if (endpoint === this.current) this.index = (this.index + 1) % this.endpoints.length;
   }
 
-  private link(endpoint: string): Link {
-    let link = this.links.get(endpoint);
-    if (link === undefined) {
-      link = {
-        channel: this.createChannel(endpoint),
-        calls: new Set(),
-        messagesReceived: 0,
-        hasFailed: false,
-      };
-      this.links.set(endpoint, link);
-    }
-    return link;
+  /** At the member's limit, a stream would wait for another to end, which may never happen. */
+  private linkForStream(endpoint: string): Link {
+    const link = this.link(endpoint);
+    if (link.freeStreams > 0) return link;
+    const hasRoom = (other: Link) => other.endpoint === endpoint && other.freeStreams > 0 && !other.hasFailed;
+    const next = this.links.find(hasRoom) ?? this.another(link) ?? link;
+    this.activate(next);
+    return next;
   }
 
-  private retire(endpoint: string, link: Link): void {
-    if (this.links.get(endpoint) !== link) return;
-    this.links.delete(endpoint);
+  private retire(link: Link): void {
     this.retired.add(link);
     this.maybeClose(link);
   }
 
-  private maybeClose(link: Link): void {
-    // Not from within the channel's own callback.
-    if (link.calls.size === 0 && this.retired.delete(link))
-      void Promise.resolve().then(() => link.channel.close());
-  }
+  /** Not from within the channel's own callback. */
+  private readonly maybeClose = (link: Link): void => {
+    if (!this.retired.has(link)) return;
+    void Promise.resolve().then(() => link.calls.size === 0 && this.retired.delete(link) && link.close());
+  };
 }

@@ -1,7 +1,7 @@
 /**
  * A linearizable request that any user may send. Its success proves that the member has applied
  * everything that was committed when the probe started, and that no leader of a later term than the
- * header's had been elected by then. All leases and watches of a client share recent probes.
+ * header's had been elected by then. All leases of a client share recent probes.
  */
 
 import { ClusterService, Code, KVService, MaintenanceService, type ResponseHeader } from "@etcd-ts/proto";
@@ -13,8 +13,6 @@ export interface ProbeOptions {
   /** A probe that started this recently is shared. */
   readonly ageMsMax: number;
   readonly timeoutMs: number;
-  /** Default: any member, with failover. */
-  readonly endpoint?: string | undefined;
 }
 
 export interface ProbeResult {
@@ -33,7 +31,7 @@ interface Probe {
 type Request = (client: RpcClient, options: CallOptions) => Promise<{ header: ResponseHeader | undefined }>;
 
 /** Proxies with a leasing cache answer linearizable reads of single keys, but not of ranges. */
-const TINY_RANGE = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0, 0), countOnly: true };
+export const TINY_RANGE = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0, 0), countOnly: true };
 /** In order of preference. */
 const REQUESTS: readonly Request[] = [
   // A gRPC proxy answers this one itself, without a term.
@@ -54,19 +52,21 @@ export function probeQuorum(client: RpcClient, options: ProbeOptions): Promise<P
 }
 
 class Prober {
-  private readonly latest = new Map<string | undefined, Probe>();
+  private latest: Probe | undefined;
   /** The index of the request that worked last. */
   private preferred = 0;
 
-  run(client: RpcClient, { ageMsMax, timeoutMs, endpoint }: ProbeOptions): Promise<ProbeResult> {
+  run(client: RpcClient, { ageMsMax, timeoutMs }: ProbeOptions): Promise<ProbeResult> {
     const startMs = nowMs();
-    const latest = this.latest.get(endpoint);
+    const { latest } = this;
     // A probe with a longer timeout would keep this caller at a stalled member for too long.
     if (latest !== undefined && startMs - latest.startMs <= ageMsMax && latest.timeoutMs <= timeoutMs)
       return latest.result;
-    const result = this.send(client, { timeoutMs, endpoint }).then((header) => ({ startMs, header }));
-    this.latest.set(endpoint, { startMs, timeoutMs, result });
-    result.catch(() => this.latest.get(endpoint)?.result === result && this.latest.delete(endpoint));
+    const result = this.send(client, { timeoutMs }).then((header) => ({ startMs, header }));
+    this.latest = { startMs, timeoutMs, result };
+    result.catch(() => {
+      if (this.latest?.result === result) this.latest = undefined;
+    });
     return result;
   }
 

@@ -10,8 +10,14 @@ import { brand } from "../runtime/brand.ts";
  */
 export type Outcome = "not-applied" | "unknown";
 
-/** The name of one of etcd's errors, such as `"compacted"`, `"noSpace"` or `"permissionDenied"`. */
-export type ErrorReason = keyof typeof ERRORS;
+/**
+ * The name of one of etcd's errors, such as `"compacted"`, `"noSpace"` or `"permissionDenied"`, or
+ * `"unreachable"` if no endpoint accepted a connection.
+ */
+export type ErrorReason = keyof typeof ERRORS | "unreachable";
+
+/** The start of the message for the reason `"unreachable"`. */
+export const UNREACHABLE = "cannot connect to ";
 
 /** A request failed. `message` is the server's text, and `code` is the gRPC status code. */
 export class RequestError extends EtcdError {
@@ -30,7 +36,10 @@ export class RequestError extends EtcdError {
   constructor(status: Status, isUnsent: boolean, outcome?: Outcome, cause?: unknown) {
     super(status, cause);
     const { row } = this;
-    this.reason = row && (Object.keys(ERRORS) as ErrorReason[]).find((name) => ERRORS[name] === row);
+    this.reason =
+      isUnsent && status.message.startsWith(UNREACHABLE)
+        ? "unreachable"
+        : row && (Object.keys(ERRORS) as (keyof typeof ERRORS)[]).find((name) => ERRORS[name] === row);
     this.isUnsent = isUnsent;
     this.outcome = outcome ?? (isUnsent || isRejection(status) ? "not-applied" : "unknown");
   }

@@ -1,6 +1,7 @@
 /** Which calls may be sent twice, and which errors are worth another attempt. */
 
 import { Code, type Method } from "@etcd-ts/proto";
+import type { CallKind } from "./link.ts";
 import { CLIENT_CLOSED, RequestError } from "./request-error.ts";
 
 const READS: ReadonlySet<string> = new Set([
@@ -39,6 +40,15 @@ export function isLogin({ name }: Method): boolean {
 
 export function isRepeatable(method: Method): boolean {
   return isRead(method) || REPEATABLE_WRITES.has(method.name);
+}
+
+/** Streams that never finish, and that their callers resume after a lost connection. */
+const ENDLESS_STREAMS: ReadonlySet<string> = new Set(["Watch", "LeaseKeepAlive", "Observe"]);
+
+/** `isStream` is false for a call that ends with its first response. */
+export function callKind(method: Method, isStream: boolean): CallKind {
+  if (isStream) return ENDLESS_STREAMS.has(method.name) ? "stream" : "write";
+  return isRead(method) || isLogin(method) || method.name === "LeaseKeepAlive" ? "read" : "write";
 }
 
 /** Whether a failed attempt can have changed anything. */

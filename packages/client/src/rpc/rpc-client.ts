@@ -14,9 +14,12 @@ import type { Channel, ChannelCall, ChannelListener } from "./channel.ts";
 import { QueuedStream } from "./client-stream.ts";
 import { type Credentials, RotatingCredentials } from "./credentials.ts";
 import { EndpointPool } from "./endpoint-pool.ts";
+import { MOVED } from "./link.ts";
+import { MemberMonitor } from "./member-monitor.ts";
 import { CLIENT_CLOSED, hasReason, type Outcome, RequestError } from "./request-error.ts";
 import { completeMessage, type PartialMessage } from "./request-message.ts";
 import {
+  callKind,
   isLogin,
   isMemberFault,
   isRead,
@@ -26,6 +29,7 @@ import {
   needsLeader,
 } from "./retry-policy.ts";
 import type { Provider } from "./rotating-secret.ts";
+import { isConnectionFailure, unreachableStatus } from "./unreachable.ts";
 
 /** Accepted by every method that sends a request. */
 export interface RequestOptions {
@@ -76,8 +80,10 @@ export interface RpcClientOptions {
    * retry until the deadline. Default: clientv3's rules, which end after 100 attempts.
    */
   readonly requireLeader?: boolean;
-  /** Opens a new channel after a call timed out on one that received nothing meanwhile. */
-  readonly replaceSilentChannels?: boolean;
+  /**
+   * How often a connection with open calls is probed. The other times of the rule scale with it.
+   */
+  readonly probeIntervalMs?: number;
   readonly onFailedAttempt?: ((failure: FailedAttempt) => void) | undefined;
   /** A canceled call rejects with its signal's reason, as `fetch` does, not with a status. */
   readonly rejectsWithAbortReason?: boolean;
@@ -112,6 +118,7 @@ const NO_RESPONSE: Status = {
 
 export class RpcClient {
   readonly pool: EndpointPool;
+  readonly monitor: MemberMonitor;
   /** Aborts when the client is closed. */
   readonly closed: AbortSignal;
   /** The token that new calls carry. */
@@ -124,7 +131,8 @@ export class RpcClient {
 
   constructor(options: RpcClientOptions) {
     this.options = options;
-    this.pool = new EndpointPool(options.endpoints, options.channel, options.replaceSilentChannels ?? false);
+    this.pool = new EndpointPool(options.endpoints, options.channel, () => this.monitor.wake());
+    this.monitor = new MemberMonitor(this, options.probeIntervalMs);
     this.closed = this.closing.signal;
     this.token = options.token;
     this.needsLogin = options.credentials !== undefined && options.token === undefined;
@@ -134,7 +142,7 @@ export class RpcClient {
         ? new RotatingCredentials(credentials, loginTimeoutMs, (error) => this.onProviderError(error))
         : credentials;
     // Logging a store or a lock must not print the password or the token.
-    for (const name of ["options", "credentials", "token", "pool"])
+    for (const name of ["options", "credentials", "token", "pool", "monitor"])
       Object.defineProperty(this, name, { enumerable: false });
   }
 
@@ -312,6 +320,7 @@ export class RpcClient {
     /** Stays unknown once any attempt's outcome was. */
     let outcome: Outcome = "not-applied";
     const hasCredentials = this.options.credentials !== undefined;
+    let unreachable: Map<string, RequestError> | undefined;
     let mayLogIn = true;
     let mustLogIn = this.needsLogin;
     try {
@@ -325,17 +334,22 @@ export class RpcClient {
         const endpoint = options.endpoint ?? this.pool.current;
         let error = await this.attempt(endpoint, method, exchange, options, leftMs, requireLeader);
         if (error === undefined) return;
+        if (this.options.requireLeader && isConnectionFailure(error))
+          unreachable = (unreachable ?? new Map()).set(endpoint, error);
         const isMidStream = exchange.canRestart === false;
         if ((mayHaveApplied(method, error) || isMidStream) && !isRead(method)) outcome = "unknown";
         if (signal?.aborted || this.closed.aborted) throw error;
         const isLate = nowMs() >= deadlineMs;
         if (isLate) error = asTimeout(error);
+        const isMoved = error.message === MOVED.text;
         let mustPause: boolean;
+        const isRestartable = callKind(method, exchange.canRestart !== undefined) !== "write";
+        if (isMoved && isRestartable && !isLate && !isMidStream && ++attempt < ATTEMPTS_MAX) continue;
         if (error.isUnsent && !isLate && !isMidStream) mustPause = isPinned || this.pool.skip(endpoint);
         else {
           if (method.kind === "unary")
             this.options.onFailedAttempt?.({ endpoint, path: method.path, attempt, error });
-          if (isMemberFault(error)) this.pool.leave(endpoint);
+          if (isMemberFault(error) && !isMoved) this.pool.leave(endpoint);
           if (isLate || isMidStream) throw error;
           attempt++;
           // A token that the caller passes is never replaced, so repeating the call cannot help.
@@ -363,7 +377,9 @@ export class RpcClient {
       // A reason that describes another request must not pass for the outcome of this one.
       if (this.options.rejectsWithAbortReason && signal?.aborted && !isStatus(signal.reason))
         throw signal.reason;
-      const status = this.closed.aborted ? CLIENT_CLOSED : error.status;
+      let { status } = error;
+      if (this.closed.aborted) status = CLIENT_CLOSED;
+      else if (unreachable && isConnectionFailure(error)) status = unreachableStatus(status, unreachable);
       throw new RequestError(status, error.isUnsent, outcome, signal?.reason ?? error.cause);
     }
   }
@@ -403,7 +419,8 @@ export class RpcClient {
         pinned === undefined && this.pool.endpoints.length > 1
           ? { metadata, timeoutMs, connectWaitMs: CONNECT_WAIT_MS }
           : { metadata, timeoutMs };
-      call = this.pool.open(endpoint, method.path, listener, options);
+      const kind = pinned === undefined ? callKind(method, exchange.canRestart !== undefined) : "pinned";
+      call = this.pool.open(endpoint, method.path, listener, options, kind);
       exchange.onOpen(call, endpoint);
     });
   }

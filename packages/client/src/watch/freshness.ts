@@ -10,7 +10,7 @@
 import { KVService, type RangeRequest, type RangeResponse, type WatchCreateRequest } from "@etcd-ts/proto";
 import { RequestError } from "../rpc/request-error.ts";
 import type { RpcClient } from "../rpc/rpc-client.ts";
-import { noop, nowMs, onAbort, sleep, startTimer } from "../runtime/timers.ts";
+import { noop, nowMs, sleep, startTimer } from "../runtime/timers.ts";
 
 export interface FreshnessOptions {
   readonly request: Partial<WatchCreateRequest>;
@@ -19,7 +19,9 @@ export interface FreshnessOptions {
   readonly sinceMs?: number | undefined;
   readonly onStale: (isStale: boolean) => void;
   /** Called when the watch has not reached the revision of a read. */
-  readonly onBehind: () => void;
+  readonly onBehind: (revision: number) => void;
+  /** Called when a stream has missed a change and delivered nothing for three checks. */
+  readonly onStuck: () => void;
 }
 
 const STALE_INTERVALS = 3;
@@ -35,6 +37,8 @@ export class Freshness {
   private cancelTimer = noop;
   /** The owner has received every event up to this revision. */
   private delivered = 0;
+  /** The checks that found a missed change since the last delivery on this stream. */
+  private misses = 0;
   /** The reads whose revisions the watch has yet to reach, oldest first. */
   private targets: { readonly revision: number; readonly startMs: number }[] = [];
   /** The number of watched keys at a revision, which outlasts the compaction of that revision. */
@@ -55,7 +59,8 @@ export class Freshness {
   /** Checks a stream that has just been created, until the signal aborts. */
   async check(signal: AbortSignal): Promise<void> {
     const { intervalMs } = this.options;
-    onAbort(signal, () => this.targets.splice(0));
+    this.targets = [];
+    this.misses = 0;
     while (!signal.aborted) {
       const startMs = nowMs();
       try {
@@ -69,6 +74,7 @@ export class Freshness {
   }
 
   onDelivered(revision: number): void {
+    if (revision > this.delivered) this.misses = 0;
     this.delivered = revision;
     while (this.targets[0] !== undefined && this.targets[0].revision <= revision)
       this.confirm(this.targets.shift()!.startMs);
@@ -93,13 +99,16 @@ export class Freshness {
     this.targets = [...this.targets.slice(-STALE_INTERVALS), { revision, startMs }];
     this.onDelivered(this.delivered);
     if (this.delivered >= revision) return;
-    onBehind();
+    onBehind(revision);
     await sleep(intervalMs * CATCH_UP_INTERVALS, signal);
     if (this.delivered >= revision) return;
     const range = { key, rangeEnd: request.rangeEnd?.length ? request.rangeEnd : first.rangeEnd };
-    if (!(await this.isUnchanged(range, signal)) || signal.aborted) return;
-    this.targets = [];
-    this.confirm(startMs);
+    const isUnchanged = await this.isUnchanged(range, signal);
+    if (signal.aborted) return;
+    if (isUnchanged) {
+      this.targets = [];
+      this.confirm(startMs);
+    } else if (++this.misses >= STALE_INTERVALS) this.options.onStuck();
   }
 
   /**

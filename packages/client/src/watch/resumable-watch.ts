@@ -22,13 +22,13 @@ import {
   WatchService,
 } from "@etcd-ts/proto";
 import type { QueuedStream } from "../rpc/client-stream.ts";
+import { PROBE_INTERVAL_MS } from "../rpc/member-monitor.ts";
 import { RequestError } from "../rpc/request-error.ts";
 import { isTransient } from "../rpc/retry-policy.ts";
 import type { RpcClient } from "../rpc/rpc-client.ts";
 import { brand } from "../runtime/brand.ts";
 import { backoffMs, childController, nowMs, sleep } from "../runtime/timers.ts";
 import { Freshness } from "./freshness.ts";
-import { monitorMember } from "./member-monitor.ts";
 
 /** A watch cannot deliver every revision. Read the current state again, or use `follow`. */
 export class WatchGapError extends Error {
@@ -53,7 +53,7 @@ export interface ResumableWatchOptions {
   readonly signal?: AbortSignal | undefined;
   /** Requests progress after this much silence, so that compaction does not overtake the watch. */
   readonly progressIntervalMs?: number | undefined;
-  /** How often the member is probed, and how long it may take to respond. Default: 5000. */
+  /** How often the watch is checked for `onStale`. Default: 5000. */
   readonly probeIntervalMs?: number | undefined;
   /** The header of an earlier read. If set, a rollback behind it throws a {@link WatchGapError}. */
   readonly observed?: ResponseHeader | undefined;
@@ -68,7 +68,6 @@ export interface ResumableWatchOptions {
 }
 
 export const PROGRESS_INTERVAL_MS = 5000;
-const PROBE_INTERVAL_MS = 5000;
 /** The ID in the response to a progress request. */
 const NO_WATCH_ID = -1n;
 const CREATE_TIMEOUT_MS = 10_000;
@@ -88,8 +87,6 @@ export class ResumableWatch {
   private nextRevision: number;
   /** The header with the highest revision so far. */
   private observed: ResponseHeader | undefined;
-  /** The member's revision at its last probe, or 0 if unknown. */
-  private memberRevision = 0;
   /** Set while a progress request on the current stream has had no response. */
   private unanswered: { readonly repeats: number; readonly repeatAtMs: number } | undefined;
 
@@ -109,10 +106,11 @@ export class ResumableWatch {
   /** Yields events and progress notifications. Ends only after a response with `canceled`. */
   async *responses(): AsyncGenerator<WatchResponse> {
     const { onStale, observedAtMs: sinceMs, probeIntervalMs: intervalMs = PROBE_INTERVAL_MS } = this.options;
-    const onBehind = () => this.maybeRequestProgress(intervalMs);
-    const freshness =
-      onStale &&
-      new Freshness(this.client, { request: this.request, intervalMs, sinceMs, onStale, onBehind });
+    const onBehind = (revision: number) => this.maybeRequestProgress(intervalMs, revision);
+    // Unread responses mean that the owner is slow, and not the member.
+    const onStuck = () => this.stream?.isReadable || this.stream?.cancel();
+    const { client, request } = this;
+    const freshness = onStale && new Freshness(client, { request, intervalMs, sinceMs, onStale, onBehind, onStuck });
     this.freshness = freshness;
     try {
       yield* this.resume(freshness);
@@ -128,7 +126,6 @@ export class ResumableWatch {
       const { token } = client;
       const stream = client.stream(WatchService.methods.watch, { metadata: METADATA, signal });
       this.stream = stream;
-      this.memberRevision = 0;
       this.unanswered = undefined;
       const monitoring = childController(signal, client.closed);
       const startRevision = this.nextRevision;
@@ -148,7 +145,6 @@ export class ResumableWatch {
           }
           if (response.watchId === NO_WATCH_ID) this.unanswered = undefined;
           if (response.created) {
-            this.monitor(stream, monitoring.signal);
             await this.onCreated(response.header);
             freshness?.onDelivered(this.nextRevision - 1);
             void freshness?.check(monitoring.signal);
@@ -181,17 +177,6 @@ export class ResumableWatch {
     this.stream?.send({ case: "progressRequest", value: {} });
   }
 
-  /** Cancels the stream when it should move, which makes `responses` open another. */
-  private monitor(stream: QueuedStream<WatchRequest, WatchResponse>, signal: AbortSignal): void {
-    const { probeIntervalMs: intervalMs = PROBE_INTERVAL_MS, progressIntervalMs } = this.options;
-    // Like upstream's, a plain watch with one endpoint sends nothing.
-    if (progressIntervalMs === undefined && this.client.pool.endpoints.length === 1) return;
-    const onRevision = (revision: number) => {
-      if (!signal.aborted) this.memberRevision = revision;
-    };
-    void monitorMember(this.client, stream.endpoint, { intervalMs, signal, onRevision }).then(stream.cancel);
-  }
-
   /** Returns false if the stream should be replaced. */
   private async waitForResponse(
     stream: QueuedStream<WatchRequest, WatchResponse>,
@@ -206,7 +191,7 @@ export class ResumableWatch {
     for (;;) {
       await stream.readable(progressIntervalMs);
       if (stream.isReadable) return true;
-      this.maybeRequestProgress(progressIntervalMs);
+      this.maybeRequestProgress(progressIntervalMs, this.client.monitor.revisionAt(stream.endpoint));
     }
   }
 
@@ -215,8 +200,8 @@ export class ResumableWatch {
    * before the start revision or while the watch catches up, and silently. So an ignored request
    * is repeated only if there is progress to report, and then ever more rarely.
    */
-  private maybeRequestProgress(intervalMs: number): void {
-    const { unanswered, memberRevision } = this;
+  private maybeRequestProgress(intervalMs: number, memberRevision: number): void {
+    const { unanswered } = this;
     if (unanswered === undefined) this.unanswered = { repeats: 0, repeatAtMs: 0 };
     else if (memberRevision > 0) {
       if (memberRevision < this.nextRevision || nowMs() < unanswered.repeatAtMs) return;

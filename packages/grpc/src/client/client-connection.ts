@@ -63,7 +63,7 @@ export class ClientConnection extends Http2Connection<ResponseHead> {
   /** The last header block of each method. Most calls repeat it. */
   private readonly blocks = new Map<string, { head: CallHead; generation: number; block: Uint8Array }>();
   private nextStreamId = 1;
-  private concurrentCallsMax = Number.POSITIVE_INFINITY;
+  concurrentCallsMax = Number.POSITIVE_INFINITY;
 
   constructor(options: ClientConnectionOptions, host: ConnectionHost) {
     super(options, host, validateResponse);

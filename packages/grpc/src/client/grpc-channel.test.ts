@@ -280,3 +280,13 @@ test("canceled calls do not accumulate while the server reads nothing", async (t
   socket.resume();
   while (!stalled.isReady) await setImmediate();
 });
+
+test("the authority of an IPv6 address has brackets", async (t) => {
+  const authority = await new Promise((resolve) => {
+    const address = { host: "::1", port: 1 };
+    const channel = new GrpcChannel({ address, onState: ({ server }) => resolve(server) });
+    t.after(() => channel.close());
+    channel.open("/a.B/C", { onMessage() {}, onStatus() {} });
+  });
+  assert.equal(authority, "[::1]:1");
+});

@@ -7,7 +7,14 @@
 import type { Socket } from "node:net";
 import type { ConnectionOptions } from "node:tls";
 import { ByteBudget, Code, TIMER_MS_MAX } from "@etcd-ts/base";
-import { type Address, Backoff, DialError, dial, type HttpProxy } from "@etcd-ts/transport";
+import {
+  type Address,
+  Backoff,
+  DialError,
+  dial,
+  type HttpProxy,
+  joinHostPort,
+} from "@etcd-ts/transport";
 import { SocketLink } from "../http2/socket-link.ts";
 import { Turns } from "../http2/turns.ts";
 import { type CallHead, type CallListener, type ClientCall, ClientConnection } from "./client-connection.ts";
@@ -73,7 +80,10 @@ export class GrpcChannel {
   private readonly head: SharedHead;
   private readonly budget = new ByteBudget(Number.POSITIVE_INFINITY);
   private readonly waiting = new Set<WaitingCall>();
+  /** The IP addresses that this channel and those from `another` have used. */
+  private readonly history: string[];
   private link: Link | undefined;
+  private socket: Socket | undefined;
   private dialing: AbortController | undefined;
   private timer: NodeJS.Timeout | undefined;
   private readonly backoff = new Backoff(FIRST_PAUSE_MS, PAUSE_MS_MAX);
@@ -81,10 +91,12 @@ export class GrpcChannel {
   private state: ConnectionChange["state"] | undefined;
   private closed = false;
 
-  constructor(options: ChannelOptions) {
+  constructor(options: ChannelOptions, history: string[] = []) {
     this.options = options;
+    this.history = history;
     const { address, tls, gzip = false } = options;
-    const text = "host" in address ? `${address.host}:${address.port}` : "localhost";
+    const text =
+      "host" in address ? joinHostPort(address.host.replace(/%.*/, ""), address.port) : "localhost";
     this.head = { scheme: tls ? "https" : "http", authority: options.authority ?? text, gzip };
   }
 
@@ -135,6 +147,22 @@ export class GrpcChannel {
   /** Whether a call would begin at once. */
   get isReady(): boolean {
     return this.link?.connection.hasCapacity === true;
+  }
+
+  /** The server's limit on concurrent calls. Infinite while there is no connection. */
+  get callsMax(): number {
+    const connection = this.link?.connection;
+    return connection?.isReady ? connection.concurrentCallsMax : Number.POSITIVE_INFINITY;
+  }
+
+  /** On the latest connection. */
+  get bytesReceived(): number {
+    return this.socket?.bytesRead ?? 0;
+  }
+
+  /** A channel with the same options. If the host has several addresses, it prefers another. */
+  another(): GrpcChannel {
+    return new GrpcChannel(this.options, this.history);
   }
 
   /** Cancels all open calls. */
@@ -227,6 +255,7 @@ export class GrpcChannel {
       handshakeTimeoutMs: this.connectTimeoutMs,
       tls: tls && (() => ({ ALPNProtocols: ["h2"], ...(reloadTls?.() ?? tls) })),
       proxy,
+      history: this.history,
       signal,
     });
   }
@@ -264,6 +293,7 @@ export class GrpcChannel {
       if (!link.connection.ended) link.connection.loss = lossText(code);
     });
     this.link = link;
+    this.socket = socket;
     link.start(undefined);
   }
 

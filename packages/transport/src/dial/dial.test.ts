@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
+import dns from "node:dns/promises";
 import { once } from "node:events";
+import { syncBuiltinESMExports } from "node:module";
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import { type TestContext, test } from "node:test";
 import { Worker } from "node:worker_threads";
@@ -36,6 +38,28 @@ test("connecting to an address that drops packets times out", async (t) => {
     },
     { message: `dial tcp ${host}:${port}: i/o timeout` },
   );
+});
+
+test("connections with a history take turns among the addresses of a name", {
+  skip: process.platform !== "linux" && "needs a second loopback address",
+}, async (t) => {
+  const ips = [host, "127.0.0.2"];
+  const lookup = t.mock.method(dns, "lookup", async () => ips.map((address) => ({ address })));
+  syncBuiltinESMExports();
+  const server = createServer().listen(0, "0.0.0.0");
+  t.after(() => {
+    server.close();
+    lookup.mock.restore();
+    syncBuiltinESMExports();
+  });
+  await once(server, "listening");
+  const address = { host: "cluster.test", port: (server.address() as AddressInfo).port };
+  const history: string[] = [];
+  for (const ip of [...ips, ...ips]) {
+    const socket = await dial(address, { ...OPTIONS, history });
+    assert.equal(socket.remoteAddress, ip);
+    socket.destroy();
+  }
 });
 
 test("a silent TLS server or proxy times out", async (t) => {

@@ -39,6 +39,11 @@ export interface DialOptions {
   readonly localAddress?: string | undefined;
   /** Use the last known addresses while the name server is slow or failing. */
   readonly allowStaleDns?: boolean;
+  /**
+   * The IP addresses of earlier connections, the latest last. The dialer updates it, and prefers
+   * the address that has gone unused the longest, so that reconnecting leads to another server.
+   */
+  readonly history?: string[];
   /** Abandons the attempt. It has no effect on a socket that was returned. */
   readonly signal: AbortSignal;
 }
@@ -102,10 +107,11 @@ async function connectThrough(
  * next one, and so fails on links with a long round trip.
  */
 async function connectHost({ host, port }: TcpAddress, options: DialOptions): Promise<Socket> {
-  const { localAddress, signal } = options;
-  const ips = await lookupHost(host, options.allowStaleDns).catch((cause: Error) => {
+  const { localAddress, signal, history = [] } = options;
+  const found = await lookupHost(host, options.allowStaleDns).catch((cause: Error) => {
     throw new Error(`dial tcp: ${cause.message}`, { cause });
   });
+  const ips = found.toSorted((a, b) => history.indexOf(a) - history.indexOf(b));
   const common = { port, noDelay: true, ...(localAddress && { localAddress }) };
   const sockets: Socket[] = [];
   const attempts: Promise<Socket>[] = [];
@@ -128,6 +134,9 @@ async function connectHost({ host, port }: TcpAddress, options: DialOptions): Pr
     return winner;
   } finally {
     for (const socket of sockets) if (socket !== winner) socket.destroy();
+    const used = winner && ips[sockets.indexOf(winner)];
+    if (used)
+      history.splice(0, history.length, ...history.filter((ip) => ip !== used && ips.includes(ip)), used);
   }
 }
 

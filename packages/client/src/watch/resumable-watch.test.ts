@@ -68,10 +68,10 @@ class SilentMember extends EventEmitter {
 function setUp(t: TestContext) {
   const members = { a: new SilentMember(), b: new SilentMember() };
   const channel = (name: string) => new LocalChannel(members[name as "a" | "b"].server);
-  const client = new RpcClient({ endpoints: ["a", "b"], channel, requireLeader: true });
+  const client = new RpcClient({ endpoints: ["a", "b"], channel, requireLeader: true, probeIntervalMs: 50 });
   t.after(() => client.close());
   const watch = () => {
-    const options = { probeIntervalMs: 50, progressIntervalMs: 20 };
+    const options = { progressIntervalMs: 20 };
     new ResumableWatch(client, { key }, options).responses().next().catch(noop);
     return once(members.a, "watch");
   };

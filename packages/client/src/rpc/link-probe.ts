@@ -1,0 +1,98 @@
+/**
+ * Asks the member behind one connection for a linearizable response. A member that has no leader,
+ * is frozen, or cannot apply what has been committed does not give one. Probes bypass the retry
+ * loop, because a retry or a login would go to other members.
+ */
+
+import { ClusterService, Code, HealthService, KVService, type Method } from "@etcd-ts/proto";
+import type { Link } from "./link.ts";
+import { TINY_RANGE } from "./quorum-probe.ts";
+import { RequestError } from "./request-error.ts";
+import { completeMessage, type PartialMessage } from "./request-message.ts";
+import { isMemberFault, isTransient } from "./retry-policy.ts";
+
+/** `unreachable`: connecting has failed. `unknown`: the result says nothing about the member. */
+export type Verdict = "served" | "rejected" | "timeout" | "unreachable" | "unknown";
+
+const { memberList } = ClusterService.methods;
+const { range } = KVService.methods;
+
+export class LinkProbe {
+  /** The member's revision at the last probe that had one, or 0. */
+  revision = 0;
+  private readonly link: Link;
+  /** Set if listing the members proves nothing with this token. */
+  private needsRange: { readonly token: string | undefined } | undefined;
+
+  constructor(link: Link) {
+    this.link = link;
+  }
+
+  async run(token: string | undefined, timeoutMs: number): Promise<Verdict> {
+    const anonymous = ["hasleader", "true"];
+    const metadata = token === undefined ? anonymous : [...anonymous, "token", token];
+    if (this.needsRange === undefined || this.needsRange.token !== token) {
+      const list = await this.send(memberList, { linearizable: true }, metadata, timeoutMs);
+      // A gRPC proxy responds by itself, without a term.
+      if (!(list instanceof RequestError) && list.header?.raftTerm) return "served";
+      if (list instanceof RequestError && isFailure(list)) return this.verdictOf(list);
+      this.needsRange = { token };
+    }
+    let read = await this.send(range, TINY_RANGE, metadata, timeoutMs);
+    if (read instanceof RequestError && read.reason === "invalidAuthToken")
+      read = await this.send(range, TINY_RANGE, anonymous, timeoutMs);
+    if (read instanceof RequestError) return this.verdictOf(read);
+    this.revision = read.header?.revision ?? 0;
+    return "served";
+  }
+
+  /** Whether the connection carries any response to a request that needs no quorum. */
+  async responds(timeoutMs: number): Promise<boolean> {
+    const response = await this.send(HealthService.methods.check, {}, [], timeoutMs);
+    return !(response instanceof RequestError && response.code === Code.DeadlineExceeded);
+  }
+
+  private verdictOf(error: RequestError): Verdict {
+    const { calls, channel } = this.link;
+    if (error.isUnsent && calls.size >= (channel.callsMax ?? Number.POSITIVE_INFINITY)) return "unknown";
+    if (error.isUnsent && error.message.includes("connection error")) return "unreachable";
+    if (error.code === Code.DeadlineExceeded) return "timeout";
+    if (isFailure(error)) return "rejected";
+    // A member checks the permission for a read only when it has caught up.
+    return error.row?.retry === "reauthenticate" || error.reason === "permissionDenied"
+      ? "served"
+      : "unknown";
+  }
+
+  private send<Request, Response>(
+    method: Method<Request, Response>,
+    request: NoInfer<PartialMessage<Request>>,
+    metadata: readonly string[],
+    timeoutMs: number,
+  ): Promise<Response | RequestError> {
+    return new Promise((resolve) => {
+      let bytes: Uint8Array = new Uint8Array();
+      const listener = {
+        onMessage(message: Uint8Array) {
+          bytes = message;
+        },
+        onStatus({ code, text: message }: { code: number; text: string }, isUnsent: boolean) {
+          if (code !== Code.OK) return resolve(new RequestError({ code: code as Code, message }, isUnsent));
+          try {
+            resolve(method.response.decode(bytes));
+          } catch (error) {
+            resolve(new RequestError({ code: Code.Internal, message: String(error) }, false));
+          }
+        },
+      };
+      const call = this.link.open(method.path, listener, { metadata, timeoutMs }, "pinned");
+      call.send(method.request.encode(completeMessage(method.request, request)));
+      call.end();
+    });
+  }
+}
+
+/** Upstream's gRPC proxy changes the code of a member's error to Unknown. */
+function isFailure(error: RequestError): boolean {
+  return isMemberFault(error) || isTransient(error) || error.row?.code === Code.Unavailable;
+}
