@@ -11,7 +11,7 @@ import { AuthService, ClusterService, KVService, MaintenanceService, PermissionT
 import { TestAuthority } from "@etcd-ts/transport/testing";
 import { attempt } from "./connection.ts";
 import { Machine } from "./machine.ts";
-import type { Network } from "./network.ts";
+import { CLUSTER_DNS_NAME, type Network } from "./network.ts";
 
 /** The liveness bound: how long any step of a recovery may take. */
 const RECOVERY_TIMEOUT_MS = 60_000;
@@ -35,10 +35,13 @@ export interface ClusterOptions {
 export class ChaosCluster {
   readonly network: Network;
   readonly machines: readonly Machine[];
+  /** Issues the certificates that the members accept. */
+  readonly authority: TestAuthority;
 
-  private constructor(network: Network, machines: readonly Machine[]) {
+  private constructor(network: Network, machines: readonly Machine[], authority: TestAuthority) {
     this.network = network;
     this.machines = machines;
+    this.authority = authority;
   }
 
   static async create(network: Network, options: ClusterOptions): Promise<ChaosCluster> {
@@ -62,7 +65,7 @@ export class ChaosCluster {
       }),
     );
     for (const { member } of machines) member.initialCluster = initialCluster(machines);
-    return new ChaosCluster(network, machines);
+    return new ChaosCluster(network, machines, authority);
   }
 
   /** Starts the members and enables authentication. */
@@ -160,7 +163,7 @@ function initialCluster(machines: readonly Machine[]): string {
 
 /** The certificates name no address, so a member needs DNS to accept a peer. */
 function tlsFlags(authority: TestAuthority, dnsName: string, directory: string): string[] {
-  const server = authority.issue({ names: [dnsName], usage: "server" });
+  const server = authority.issue({ names: [dnsName, CLUSTER_DNS_NAME], usage: "server" });
   const client = authority.issue({ names: [dnsName], usage: "client" });
   const files = {
     "trusted-ca": authority.cert,

@@ -7,7 +7,7 @@ import { type Random, utf8Bytes } from "@etcd-ts/base";
 import { ClusterService, KVService, MaintenanceService } from "@etcd-ts/proto";
 import type { ChaosCluster } from "./cluster.ts";
 import { attempt } from "./connection.ts";
-import { type Machine, PEER_PORT } from "./machine.ts";
+import { CLIENT_PORT, type Machine, PEER_PORT } from "./machine.ts";
 import type { Undo } from "./network.ts";
 
 export interface FaultContext {
@@ -26,6 +26,10 @@ export interface FaultContext {
 export interface Fault {
   /** If it is the only fault, the cluster must accept writes while it lasts. */
   readonly keepsQuorum?: true;
+  /**
+   * A member stays in the cluster and keeps its connections, but cannot serve some or all calls.
+   */
+  readonly leavesMemberSick?: true;
   /** It is never combined with another fault. */
   readonly exclusive?: true;
   inject(context: FaultContext): Promise<void>;
@@ -66,17 +70,20 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
 
   pause: {
     keepsQuorum: true,
+    leavesMemberSick: true,
     inject: ({ minority, hold }) => hold(...minority.map((machine) => machine.pause())),
   },
 
   /** Watches stay open on the minority, which then catches up from a snapshot. */
   partition: {
     keepsQuorum: true,
+    leavesMemberSick: true,
     inject: ({ cluster, minority, hold }) => hold(...partition(cluster, minority)),
   },
 
   "one-way-partition": {
     keepsQuorum: true,
+    leavesMemberSick: true,
     inject({ cluster: { network }, minority, random, hold }) {
       const [some, all] = [hostsOf(minority), network.hosts];
       return hold(random.below(2) === 0 ? network.drop(some, all) : network.drop(all, some));
@@ -86,6 +93,7 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
   /** The leader and one follower lose each other, but the others reach both. */
   "partial-partition": {
     keepsQuorum: true,
+    leavesMemberSick: true,
     inject: ({ cluster, leader, followers, hold }) =>
       hold(...partition(cluster, [leader], followers.slice(0, 1))),
   },
@@ -96,11 +104,33 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
    */
   "peer-port-blackhole": {
     keepsQuorum: true,
+    leavesMemberSick: true,
     async inject({ cluster: { network }, minority: [victim], hold }) {
       const undo = network.dropPort(victim.host, PEER_PORT);
       // Outlast the read timeout of the streams.
       await sleep(6000);
       await hold(undo);
+    },
+  },
+
+  /** The member is healthy, but the packets of its clients are lost in one direction. */
+  "client-partition": {
+    keepsQuorum: true,
+    leavesMemberSick: true,
+    inject: ({ cluster: { network }, minority: [victim], random, hold }) =>
+      hold(network.dropOwn(victim.host, CLIENT_PORT, random.below(2) === 0 ? "requests" : "responses")),
+  },
+
+  /**
+   * The leader resumes after its successor was elected, and cannot learn of it. The pause is short
+   * enough that its clients have not given up their leases yet.
+   */
+  "deposed-leader": {
+    keepsQuorum: true,
+    leavesMemberSick: true,
+    async inject({ cluster, leader, hold }) {
+      const resume = leader.pause();
+      await Promise.all([hold(...partition(cluster, [leader])), sleep(7000).then(resume)]);
     },
   },
 
@@ -127,6 +157,13 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
       const delayMs = 50 + random.below(350);
       return hold(...machines.map((machine) => machine.slowDisk(delayMs)));
     },
+  },
+
+  /** No sync returns while the fault lasts. */
+  "stalled-disk": {
+    keepsQuorum: true,
+    leavesMemberSick: true,
+    inject: ({ minority, hold }) => hold(...minority.map((machine) => machine.slowDisk(600_000))),
   },
 
   "full-disk": {

@@ -6,6 +6,7 @@ import { Member } from "@etcd-ts/harness";
 import { Connection, type Identity } from "./connection.ts";
 import type { Host, Undo } from "./network.ts";
 
+export const CLIENT_PORT = 2379;
 export const PEER_PORT = 2380;
 
 export interface MachineOptions {
@@ -55,7 +56,7 @@ export class Machine {
       name: host.name,
       host: host.dnsName,
       listenHost: "0.0.0.0",
-      ports: [2379, PEER_PORT],
+      ports: [CLIENT_PORT, PEER_PORT],
       clientScheme: "https",
       peerScheme: "https",
       dataDir: join(disk, "data"),

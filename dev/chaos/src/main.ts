@@ -5,6 +5,8 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { ours, upstream, withoutS3, withoutUpstream } from "@etcd-ts/harness";
+import { PATHS } from "./applications/paths.ts";
+import { runApplications } from "./applications/run.ts";
 import { FAULTS } from "./faults.ts";
 import { runChaos } from "./run.ts";
 
@@ -13,6 +15,10 @@ const USAGE = `Usage: npm run chaos -- [OPTIONS] [-- SERVER FLAGS]
 Runs a cluster with mutual TLS, users and DNS names under load and faults, and
 checks its history. Needs Linux, root, ip, nft, dnsmasq and strace.
 
+  --workload NAME  requests (default): single requests to each member; or
+                   applications: locks, elections, caches and more on our client
+  --paths LIST     how the applications reach the cluster; default: all of
+                   ${Object.keys(PATHS).join(", ")}
   --members N      3 (default) or 5
   --programs LIST  ours (default), upstream, or paths; ours,upstream is mixed
   --minutes N      default 5; each fault is injected at least once
@@ -29,7 +35,8 @@ if (directory === undefined) process.exit(runInNamespaces());
 // The first process of a PID namespace ignores signals for which it has no handler.
 process.on("SIGINT", () => process.exit(130));
 print(`seed ${options.seed}`);
-const violations = await runChaos({ ...options, directory, print });
+const run = options.workload === "applications" ? runApplications : runChaos;
+const violations = await run({ ...options, directory, print });
 for (const violation of violations.slice(0, 20)) print(`VIOLATION: ${violation}`);
 print(`${violations.length} violations`);
 process.exit(violations.length === 0 ? 0 : 1);
@@ -59,6 +66,8 @@ function readOptions() {
       allowPositionals: true,
       options: {
         help: { type: "boolean" },
+        workload: { type: "string", default: "requests" },
+        paths: { type: "string" },
         members: { type: "string", default: "3" },
         programs: { type: "string", default: "ours" },
         minutes: { type: "string", default: "5" },
@@ -80,9 +89,25 @@ function readOptions() {
     if (missing) fail(missing);
     const faults = values.faults.split(",");
     for (const name of faults) if (!Object.hasOwn(FAULTS, name)) fail(`unknown fault "${name}"`);
-    const paths = values.programs.split(",").map(pathOf);
-    const programs = Array.from({ length: members }, (_, i) => paths[i % paths.length]!);
-    return { programs, faults, seed, restores, durationMs: minutes * 60_000, flags: positionals };
+    const { workload } = values;
+    if (workload !== "requests" && workload !== "applications") fail(`unknown workload "${workload}"`);
+    if (workload === "requests" && values.paths !== undefined) fail("--paths needs --workload applications");
+    if (workload === "applications" && restores > 0) fail("--restores needs --workload requests");
+    const paths = values.paths?.split(",") ?? (workload === "applications" ? Object.keys(PATHS) : []);
+    for (const name of paths) if (!Object.hasOwn(PATHS, name)) fail(`unknown path "${name}"`);
+    if (paths.includes("upstream-proxy")) pathOf("upstream");
+    const files = values.programs.split(",").map(pathOf);
+    const programs = Array.from({ length: members }, (_, i) => files[i % files.length]!);
+    return {
+      workload,
+      paths,
+      programs,
+      faults,
+      seed,
+      restores,
+      durationMs: minutes * 60_000,
+      flags: positionals,
+    };
   } catch (error) {
     return fail((error as Error).message);
   }

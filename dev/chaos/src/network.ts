@@ -11,6 +11,8 @@ import koffi from "koffi";
 
 /** Where the hosts reach the services of this process, such as DNS. */
 export const ROUTER_ADDRESS = "10.7.0.1";
+/** Resolves to the addresses of all hosts. */
+export const CLUSTER_DNS_NAME = "cluster.chaos.test";
 /** The routing table that leads into the delay line. */
 const DELAY_TABLE = 100;
 
@@ -111,6 +113,13 @@ export class Network {
     );
   }
 
+  /** Drops one direction of this process's connections to a port of the host. */
+  dropOwn({ subnet }: Host, port: number, direction: "requests" | "responses"): Undo {
+    return direction === "requests"
+      ? this.filter(`ip daddr ${subnet} tcp dport ${port} drop`, "output")
+      : this.filter(`ip saddr ${subnet} tcp sport ${port} drop`, "input");
+  }
+
   /** Keeps the hosts, but not this process, from a service at `ROUTER_ADDRESS`. */
   blockRouterPort(port: number, verdict: "drop" | "reject"): Undo {
     const action = verdict === "drop" ? "drop" : "reject with tcp reset";
@@ -142,7 +151,8 @@ export class Network {
   }
 
   private writeHostsFile(): void {
-    writeFileSync(this.hostsFile, this.hosts.map((host) => `${host.address} ${host.dnsName}\n`).join(""));
+    const lines = this.hosts.map(({ address, dnsName }) => `${address} ${dnsName} ${CLUSTER_DNS_NAME}\n`);
+    writeFileSync(this.hostsFile, lines.join(""));
   }
 }
 

@@ -142,6 +142,6 @@ function distribution(timesMs: readonly number[]): string {
   return `median ${seconds(sorted[sorted.length >> 1])}, longest ${seconds(sorted.at(-1))}, total ${seconds(totalMs)}`;
 }
 
-function seconds(ms = 0): string {
+export function seconds(ms = 0): string {
   return `${(ms / 1000).toFixed(1)} s`;
 }

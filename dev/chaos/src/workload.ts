@@ -63,7 +63,8 @@ export class Workload {
     this.repeat(500, () => this.abandonLease());
     this.repeat(500, () => this.accessWithoutPermission());
     this.repeat(4000, () => this.compact());
-    for (let i = 0; i < WATCHERS; i++) void this.watch(this.history.watch(`watch ${i}`, "\0", "\xff"));
+    for (let i = 0; i < WATCHERS; i++)
+      void watchAll(this.history.watch(`watch ${i}`, "\0", "\xff"), this.machines, this.random);
   }
 
   /** Stops all clients but the watchers, which have to see the last leases expire. */
@@ -187,19 +188,6 @@ export class Workload {
       await attempt(this.anyMachine().root.call(KVService.methods.compact, { revision }));
   }
 
-  /** Watches all keys until the process ends, moving to another member every few seconds. */
-  private async watch(watch: WatchHistory): Promise<never> {
-    watch.firstRevision = watch.nextRevision = 1;
-    const all = Uint8Array.of(0);
-    for (;;) {
-      const stream = this.anyMachine().root.open(WatchService.methods.watch, 500 + this.random.below(20_000));
-      const value = createWatchCreateRequest({ key: all, rangeEnd: all, startRevision: watch.nextRevision });
-      stream.write({ case: "createRequest", value });
-      await attempt(stream.forEach(recordWatchResponse.bind(undefined, watch)));
-      await sleep(100);
-    }
-  }
-
   private repeat(intervalMs: number, step: () => Promise<void> | void): void {
     const loop = async () => {
       while (!this.history.closed) {
@@ -212,6 +200,24 @@ export class Workload {
 
   private anyMachine(): Machine {
     return this.machines[this.random.below(this.machines.length)]!;
+  }
+}
+
+/** Watches all keys until the process ends, moving to another member every few seconds. */
+export async function watchAll(
+  watch: WatchHistory,
+  machines: readonly Machine[],
+  random: Random,
+): Promise<never> {
+  watch.firstRevision = watch.nextRevision = 1;
+  const all = Uint8Array.of(0);
+  for (;;) {
+    const { root } = machines[random.below(machines.length)]!;
+    const stream = root.open(WatchService.methods.watch, 500 + random.below(20_000));
+    const value = createWatchCreateRequest({ key: all, rangeEnd: all, startRevision: watch.nextRevision });
+    stream.write({ case: "createRequest", value });
+    await attempt(stream.forEach(recordWatchResponse.bind(undefined, watch)));
+    await sleep(100);
   }
 }
 

@@ -27,3 +27,10 @@ exec '${ours("etcd")}' "$@"`;
   assert.equal(code, 1);
   assert.match(stdout, /^VIOLATION: m\d lost the write of revision \d+$/m);
 });
+
+test("applications on the client leave a member whose disk has stalled", { skip }, async () => {
+  const options = ["--workload=applications", "--faults=stalled-disk", "--paths=list,dns,balancer,proxy"];
+  const { code, stdout, stderr } = await runCommand(process.execPath, [...CHAOS, ...options]);
+  assert.equal(code, 0, stdout + stderr);
+  assert.match(stdout, /^1 faults in 1 rounds$/m);
+});
