@@ -49,19 +49,13 @@ export const PATHS: Readonly<Record<string, Path>> = {
         direct(cluster, [`${CLUSTER_DNS_NAME}:${CLIENT_PORT}`]),
   },
 
-  /**
-   * It has no health checks. The connections of each client go to the members in turn: with a turn
-   * that all share, a client could meet the sick member any number of times, and no bound would
-   * hold.
-   */
+  /** Round-robin over the connections of all clients, without health checks. */
   balancer: {
     async open({ cluster }) {
       const { hosts } = cluster.network;
-      return async (first) => {
-        let turn = first;
-        const address = await relay(() => connect(CLIENT_PORT, hosts[turn++ % hosts.length]!.address));
-        return direct(cluster, [address], CLUSTER_DNS_NAME);
-      };
+      let turn = 0;
+      const address = await relay(() => connect(CLIENT_PORT, hosts[turn++ % hosts.length]!.address));
+      return () => direct(cluster, [address], CLUSTER_DNS_NAME);
     },
   },
 

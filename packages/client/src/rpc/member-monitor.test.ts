@@ -6,6 +6,7 @@ import { type TestContext, test } from "node:test";
 import { GrpcServer, type UnaryCall } from "@etcd-ts/grpc";
 import {
   ClusterService,
+  Code,
   createRangeResponse,
   createResponseHeader,
   createWatchResponse,
@@ -93,6 +94,14 @@ for (const state of ["stalled", "leaderless"] as const) {
     assert.ok(counts.connections <= 11, `${counts.connections} connections`);
   });
 }
+
+test("an error keeps its code behind a proxy that reports it as Unknown", async (t) => {
+  const member = new ScriptedMember("healthy");
+  const { deleteRange } = KVService.methods;
+  member.server.addUnary(deleteRange.path, (call) => call.fail(Code.Unknown, ERRORS.leaderChanged.message));
+  const { client } = await balance(t, [member]);
+  await assert.rejects(client.unary(deleteRange, { key }), { code: Code.Unavailable, outcome: "unknown" });
+});
 
 test("a watch leaves a stalled member behind a balancer, and a write is not sent again", async (t) => {
   const [sick, healthy] = [new ScriptedMember("stalled"), new ScriptedMember("healthy")];

@@ -174,10 +174,17 @@ export class MemberMonitor {
     const health = this.healthOf(link);
     // A channel that cannot connect keeps trying by itself.
     if (verdict === "unreachable" || nowMs() < health.reconnectAtMs || closed.aborted) return false;
-    const fresh = pool.another(link);
-    if (fresh === undefined) return false;
-    const unsubscribe = onAbort(closed, () => fresh.close());
-    const freshVerdict = await this.probe(fresh);
+    // A round-robin balancer can choose the same member every time, but not for two at once.
+    // If that has not helped twice, the whole cluster is probably sick.
+    const count = health.reconnects === 1 || health.reconnects === 2 ? 2 : 1;
+    const candidates = Array.from({ length: count }, () => pool.another(link) ?? []).flat();
+    if (candidates.length === 0) return false;
+    const closeAllBut = (kept?: Link) => candidates.filter((it) => it !== kept).map((it) => it.close());
+    const unsubscribe = onAbort(closed, () => closeAllBut());
+    const probes = candidates.map(async (it) => [it, await this.probe(it)] as const);
+    const served = probes.map(async (it) => ((await it)[1] === "served" ? it : Promise.reject()));
+    const [fresh, freshVerdict] = await Promise.any(served).catch(() => probes[0]!);
+    closeAllBut(fresh);
     // Without a quorum, a live connection is still better than a dead one: it serves local reads.
     const isBetter =
       freshVerdict === "served"

@@ -7,7 +7,15 @@
  * unless concurrent changes of users or roles outdate its identity.
  */
 
-import { AuthService, Code, ERRORS, type Method, type Status, statusOf } from "@etcd-ts/proto";
+import {
+  AuthService,
+  Code,
+  ERRORS,
+  errorByMessage,
+  type Method,
+  type Status,
+  statusOf,
+} from "@etcd-ts/proto";
 import { backoffMs, childController, noop, nowMs, onAbort, sleep, waitFor } from "../runtime/timers.ts";
 import type { AttemptObserver, CallTracer } from "./call-trace.ts";
 import type { Channel, ChannelCall, ChannelListener } from "./channel.ts";
@@ -403,6 +411,7 @@ export class RpcClient {
       onAttempt?.(endpoint, metadata);
       let call: ChannelCall | undefined;
       const unsubscribe = signal === undefined ? noop : onAbort(signal, () => call?.stop());
+      const restoresCodes = this.options.requireLeader === true;
       const listener: ChannelListener = {
         onMessage(message) {
           exchange.onMessage(message);
@@ -412,7 +421,10 @@ export class RpcClient {
         },
         onStatus({ code, text: message }, isUnsent) {
           unsubscribe();
-          resolve(code === Code.OK ? undefined : new RequestError({ code: code as Code, message }, isUnsent));
+          if (code === Code.OK) return resolve(undefined);
+          // Upstream's gRPC proxy replaces the code of a member's error by Unknown.
+          const row = restoresCodes && code === Code.Unknown ? errorByMessage(message) : undefined;
+          resolve(new RequestError(row?.typed ? row : { code: code as Code, message }, isUnsent));
         },
       };
       const options =

@@ -110,7 +110,8 @@ export class ResumableWatch {
     // Unread responses mean that the owner is slow, and not the member.
     const onStuck = () => this.stream?.isReadable || this.stream?.cancel();
     const { client, request } = this;
-    const freshness = onStale && new Freshness(client, { request, intervalMs, sinceMs, onStale, onBehind, onStuck });
+    const freshness =
+      onStale && new Freshness(client, { request, intervalMs, sinceMs, onStale, onBehind, onStuck });
     this.freshness = freshness;
     try {
       yield* this.resume(freshness);

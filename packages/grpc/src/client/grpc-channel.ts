@@ -7,14 +7,7 @@
 import type { Socket } from "node:net";
 import type { ConnectionOptions } from "node:tls";
 import { ByteBudget, Code, TIMER_MS_MAX } from "@etcd-ts/base";
-import {
-  type Address,
-  Backoff,
-  DialError,
-  dial,
-  type HttpProxy,
-  joinHostPort,
-} from "@etcd-ts/transport";
+import { type Address, Backoff, DialError, dial, type HttpProxy, joinHostPort } from "@etcd-ts/transport";
 import { SocketLink } from "../http2/socket-link.ts";
 import { Turns } from "../http2/turns.ts";
 import { type CallHead, type CallListener, type ClientCall, ClientConnection } from "./client-connection.ts";
