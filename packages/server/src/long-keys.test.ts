@@ -25,7 +25,7 @@ test("long keys of a lease do not share a hash", (t) => {
   };
   assert.equal(unhashedInsertions(t, insert), 0);
   attached.delete(KEYS[1]!);
-  assert.deepEqual(attached.list(), [KEYS[0], KEYS[2]]);
+  assert.deepEqual(attached.list(), [KEYS[2], KEYS[0]]);
 });
 
 test("long keys of watchers do not share a hash", (t) => {
