@@ -1,14 +1,20 @@
 /** `npm run generate:errors -w @etcd-ts/proto`: writes docs/reference/errors.md from the table. */
 
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { pathToFileURL } from "node:url";
-import { type Code, codeName } from "@etcd-ts/base";
+import { assert, type Code, codeName } from "@etcd-ts/base";
 import { ERRORS, type ErrorRow } from "./error-table.ts";
 
 export const ERRORS_DOCUMENT = new URL("../../../../docs/reference/errors.md", import.meta.url);
+const TABLE_SOURCE = new URL("../../src/errors/error-table.ts", import.meta.url);
+const DOCUMENTED_ROW = /\/\*\*((?:(?!\*\/).)*)\*\/\s*(\w+): row\(/gs;
 
 export function errorsDocument(): string {
-  const rows = Object.entries<ErrorRow>(ERRORS).map(([name, error]) => tableRow(name, error));
+  const matches = [...readFileSync(TABLE_SOURCE, "utf8").matchAll(DOCUMENTED_ROW)];
+  const docstrings = new Map(matches.map(([, text, name]) => [name, text!.replace(/\n +\*/g, "").trim()]));
+  const rows = Object.entries<ErrorRow>(ERRORS).map(([name, error]) =>
+    tableRow(name, error, docstrings.get(name)),
+  );
   return `# Errors
 
 Generated from \`packages/proto/src/errors/error-table.ts\` by \`npm run generate:errors -w @etcd-ts/proto\`.
@@ -28,7 +34,8 @@ ${rows.join("\n")}
 `;
 }
 
-function tableRow(name: string, error: ErrorRow): string {
+function tableRow(name: string, error: ErrorRow, when: string | undefined): string {
+  assert(when !== undefined, "every row has a docstring");
   const constant = error.constant === "" ? "" : `\`${error.constant}\``;
   const cells = [
     name,
@@ -37,7 +44,7 @@ function tableRow(name: string, error: ErrorRow): string {
     `\`${error.message}\``,
     error.retry,
     error.typed ? "yes" : "",
-    error.when,
+    when,
   ];
   return `| ${cells.join(" | ")} |`;
 }
