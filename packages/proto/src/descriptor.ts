@@ -46,3 +46,25 @@ export interface EnumDescriptor {
   readonly values: readonly { readonly name: string; readonly number: number; readonly since?: string }[];
   readonly since?: string;
 }
+
+/** Fills in the names that follow from the declared one, which keeps the client's bundle small. */
+export function field(
+  name: string,
+  number: number,
+  type: FieldDescriptor["type"],
+  rest?: Partial<FieldDescriptor>,
+): FieldDescriptor {
+  const jsonName = lowerCamelCase(name);
+  return { name, jsonName, property: jsonName, number, type, ...rest };
+}
+
+/** Protobuf's rule for JSON names. */
+export function lowerCamelCase(name: string): string {
+  return name.replace(/_(.)/g, (_, letter: string) => letter.toUpperCase());
+}
+
+export function byTypeName<T extends { readonly typeName: string }>(
+  ...lists: (readonly T[])[]
+): ReadonlyMap<string, T> {
+  return new Map(lists.flat().map((item) => [item.typeName, item]));
+}

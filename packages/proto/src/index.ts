@@ -3,7 +3,7 @@
 export { Code, type CodeName, codeName } from "@etcd-ts/base";
 export * from "./client-request.ts";
 export * from "./codec.ts";
-export * from "./descriptor.ts";
+export type * from "./descriptor.ts";
 export * from "./errors/error-table.ts";
 export * from "./errors/etcd-error.ts";
 export * from "./gen/index.ts";

@@ -4,12 +4,17 @@
  */
 
 import { keyBytes, keyString } from "@etcd-ts/base";
-import { enumDescriptors, type FieldDescriptor, messageCodecs, messageDescriptors } from "@etcd-ts/proto";
+import {
+  apiMessageCodecs,
+  apiMessageDescriptors,
+  enumDescriptors,
+  type FieldDescriptor,
+} from "@etcd-ts/proto";
 
 type Fields = Record<string, unknown>;
 
 export function messageToJson(typeName: string, source: unknown): Fields {
-  const { fields, oneof } = messageDescriptors.get(typeName)!;
+  const { fields, oneof } = apiMessageDescriptors.get(typeName)!;
   const message = source as Fields;
   const isUnion = oneof?.form === "whole";
   const json: Fields = {};
@@ -32,9 +37,9 @@ function fieldToJson({ type, typeName }: FieldDescriptor, value: unknown): unkno
 }
 
 export function messageFromJson(typeName: string, source: unknown): unknown {
-  const { fields, oneof } = messageDescriptors.get(typeName)!;
+  const { fields, oneof } = apiMessageDescriptors.get(typeName)!;
   const json = source as Fields;
-  const message = messageCodecs.get(typeName)!.create() as Fields;
+  const message = apiMessageCodecs.get(typeName)!.create() as Fields;
   for (const field of fields) {
     const given = json[field.name] ?? json[field.jsonName];
     if (given === undefined || given === null) continue;
@@ -51,7 +56,7 @@ function fieldFromJson({ type, typeName = "", big, encoded }: FieldDescriptor, v
   switch (type) {
     case "message": {
       const message = messageFromJson(typeName, value);
-      return encoded ? messageCodecs.get(typeName)!.encode(message) : message;
+      return encoded ? apiMessageCodecs.get(typeName)!.encode(message) : message;
     }
     case "enum":
       return (

@@ -3,7 +3,7 @@
  * would store a string key as zero bytes, so every field is checked against its descriptor here.
  */
 
-import { type Codec, type FieldDescriptor, messageCodecs, messageDescriptors } from "@etcd-ts/proto";
+import { apiMessageCodecs, apiMessageDescriptors, type Codec, type FieldDescriptor } from "@etcd-ts/proto";
 import { ARRAY, BOOLEAN, BYTES, check, ID, INTEGER, OBJECT, type Rule } from "../runtime/arguments.ts";
 
 /** A protocol message in which any field, at any depth, may be omitted. */
@@ -26,7 +26,7 @@ const SCALAR_RULES: Partial<Record<FieldDescriptor["type"], Rule>> = {
 /** Throws a TypeError for an unknown field or a value of the wrong type. */
 export function completeMessage<T>(codec: Codec<T>, partial: unknown): T {
   const { typeName } = codec;
-  const descriptor = messageDescriptors.get(typeName);
+  const descriptor = apiMessageDescriptors.get(typeName);
   const given = check(typeName, partial, OBJECT) as Fields;
   if (descriptor === undefined) return codec.create(given as Partial<T>);
   const { fields, oneof } = descriptor;
@@ -50,6 +50,6 @@ export function completeMessage<T>(codec: Codec<T>, partial: unknown): T {
 }
 
 function completeField({ type, typeName, property, big, encoded }: FieldDescriptor, value: unknown): unknown {
-  if (type === "message" && !encoded) return completeMessage(messageCodecs.get(typeName!)!, value);
+  if (type === "message" && !encoded) return completeMessage(apiMessageCodecs.get(typeName!)!, value);
   return check(property, value, encoded ? BYTES : big ? ID : (SCALAR_RULES[type] ?? INTEGER));
 }

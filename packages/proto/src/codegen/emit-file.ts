@@ -3,6 +3,7 @@
  * and services.
  */
 
+import { lowerCamelCase } from "../descriptor.ts";
 import { emitClearOneof, emitMessage } from "./emit-message.ts";
 import { moduleName, propertyName, typeName } from "./naming.ts";
 import type {
@@ -107,44 +108,78 @@ ${values}
 
 // ---- tables -------------------------------------------------------------------------------------
 
+/**
+ * The full names of the types that a call can contain. They have tables of their own, so that a
+ * bundler can leave the others out of a client.
+ */
+function apiTypeNames(schema: readonly FileSchema[]): Set<string> {
+  const types = schema.flatMap((file) => file.types);
+  const methods = schema.flatMap((file) => file.services).flatMap((service) => service.methods);
+  const names = new Set(methods.flatMap((method) => [method.request, method.response]));
+  for (const name of names) {
+    const type = types.find(({ fullName }) => fullName === name);
+    if (type?.kind !== "message") continue;
+    for (const field of type.fields) if (field.typeFullName) names.add(field.typeFullName);
+  }
+  return names;
+}
+
 function emitDescriptors(schema: readonly FileSchema[]): string {
   const types = schema.flatMap((file) => file.types);
-  const messages = types
-    .filter((type) => type.kind === "message")
-    .map((type) => `  ${messageDescriptor(type as MessageSchema)},`);
+  const api = apiTypeNames(schema);
+  const messages = (isApi: boolean) =>
+    types
+      .filter((type) => type.kind === "message" && api.has(type.fullName) === isApi)
+      .map((type) => `  ${messageDescriptor(type as MessageSchema)},`);
   const enums = types
     .filter((type) => type.kind === "enum")
     .map((type) => `  ${enumDescriptor(type as EnumSchema)},`);
   return `${header("proto/*.proto")}
-import type { EnumDescriptor, MessageDescriptor } from "../descriptor.ts";
+import { byTypeName, type EnumDescriptor, field, type MessageDescriptor } from "../descriptor.ts";
 
-const messages: readonly MessageDescriptor[] = [
-${messages.join("\n")}
+const apiMessages: readonly MessageDescriptor[] = [
+${messages(true).join("\n")}
+];
+
+const otherMessages: readonly MessageDescriptor[] = [
+${messages(false).join("\n")}
 ];
 
 const enums: readonly EnumDescriptor[] = [
 ${enums.join("\n")}
 ];
 
-/** By full name. */
-export const messageDescriptors: ReadonlyMap<string, MessageDescriptor> = new Map(messages.map((m) => [m.typeName, m]));
+/** The messages that a call can contain, by full name. */
+export const apiMessageDescriptors = byTypeName(apiMessages);
 
 /** By full name. */
-export const enumDescriptors: ReadonlyMap<string, EnumDescriptor> = new Map(enums.map((e) => [e.typeName, e]));
+export const messageDescriptors = /* @__PURE__ */ byTypeName(apiMessages, otherMessages);
+
+/** By full name. */
+export const enumDescriptors = byTypeName(enums);
 `;
 }
 
 function emitCodecs(schema: readonly FileSchema[]): string {
   const messages = schema.flatMap((file) => file.types).filter((type) => type.kind === "message");
   const names = messages.map((type) => type.fullName).filter((name) => name !== HAND_WRITTEN);
+  const api = apiTypeNames(schema);
+  const codecs = (isApi: boolean) =>
+    names.filter((name) => api.has(name) === isApi).map((name) => `${typeName(name)}Codec`);
   return `${header("proto/*.proto")}
 import type { Codec } from "../codec.ts";
+import { byTypeName } from "../descriptor.ts";
 ${codecImports(names, schema, false)}
 
-const all = [${names.map((name) => `${typeName(name)}Codec`).join(", ")}] as readonly Codec<unknown>[];
+const apiCodecs = [${codecs(true).join(", ")}] as readonly Codec<unknown>[];
+
+const otherCodecs = [${codecs(false).join(", ")}] as readonly Codec<unknown>[];
+
+/** The codecs of the messages that a call can contain, by full name. */
+export const apiMessageCodecs = byTypeName(apiCodecs);
 
 /** By full name: how generic code reads a field that holds a message in its encoded form. */
-export const messageCodecs: ReadonlyMap<string, Codec<unknown>> = new Map(all.map((codec) => [codec.typeName, codec]));
+export const messageCodecs = /* @__PURE__ */ byTypeName(apiCodecs, otherCodecs);
 `;
 }
 
@@ -163,7 +198,8 @@ function messageDescriptor(message: MessageSchema): string {
 
 function fieldDescriptor(field: FieldSchema): string {
   const parts = [
-    `name: "${field.name}", jsonName: "${field.jsonName}", property: "${field.property}", number: ${field.number}, type: "${field.type}"`,
+    field.jsonName !== lowerCamelCase(field.name) && `jsonName: "${field.jsonName}"`,
+    field.property !== lowerCamelCase(field.name) && `property: "${field.property}"`,
     field.typeFullName && `typeName: "${field.typeFullName}"`,
     field.repeated && "repeated: true",
     field.oneof && `oneof: "${field.oneof}"`,
@@ -171,8 +207,9 @@ function fieldDescriptor(field: FieldSchema): string {
     field.encoded && "encoded: true",
     field.nullable && "nullable: true",
     since(field.since),
-  ];
-  return `{ ${parts.filter(Boolean).join(", ")} }`;
+  ].filter(Boolean);
+  const rest = parts.length === 0 ? "" : `, { ${parts.join(", ")} }`;
+  return `/* @__PURE__ */ field("${field.name}", ${field.number}, "${field.type}"${rest})`;
 }
 
 function enumDescriptor(type: EnumSchema): string {
