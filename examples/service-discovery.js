@@ -16,7 +16,7 @@ function onChange(instances, keys) {
   console.log(`available: ${addresses.join(", ") || "none"}`);
   events.emit(`size ${instances.size}`);
 }
-await services.mirror({}, { onChange });
+await services.mirror({ onChange });
 
 // A key that is deleted by mistake, or with its lease, comes back.
 await Promise.all([once(events, "size 2"), services.delete("api-1")]);

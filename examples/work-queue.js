@@ -15,7 +15,7 @@ const results = etcd.namespace("examples/results/");
 /** Runs jobs, oldest first, until the client closes. An ID must not contain a slash. */
 async function work(handle) {
   const events = new EventEmitter();
-  const view = await queue.mirror({}, { onChange: () => events.emit("change") });
+  const view = await queue.mirror({ onChange: () => events.emit("change") });
   const { signal } = view;
   while (!signal.aborted) {
     const entries = [...view].sort((a, b) => a.createRevision - b.createRevision);

@@ -109,6 +109,13 @@ test("the client's helpers", async (t) => {
     await assert.rejects(direct.register("big", "x".repeat(3e6)), /larger than max/);
   });
 
+  await run("a mirror takes its range among its options, as a watch does", async () => {
+    await direct.txn().put("range/a", "1").put("range0", "2").commit();
+    const calls: (readonly string[])[] = [];
+    using mirror = await direct.mirror({ prefix: "range/", onChange: (_, keys) => calls.push(keys) });
+    assert.deepEqual([mirror.size, calls], [1, [["range/a"]]]);
+  });
+
   await run("a mirror is stale during an outage, and catches up across a compaction", async (t) => {
     const { etcd, duringOutage } = await unreliable(t);
     await direct.txn().put("m/a", "1").put("m/b", "2").commit();
@@ -116,13 +123,10 @@ test("the client's helpers", async (t) => {
     using mirror = await etcd
       .namespace("m/")
       .json()
-      .mirror(
-        {},
-        {
-          onChange: ({ isStale }, keys) => calls.push(`${isStale ? "stale" : "current"} ${keys}`),
-          onInvalid() {},
-        },
-      );
+      .mirror({
+        onChange: ({ isStale }, keys) => calls.push(`${isStale ? "stale" : "current"} ${keys}`),
+        onInvalid() {},
+      });
     assert.deepEqual([mirror.size, mirror.get("a")?.value, calls], [2, 1, ["current a,b"]]);
     const { revision } = await direct.put("m/b", "invalid");
     await until(() => mirror.revision === revision);
@@ -243,7 +247,7 @@ test("the client's helpers", async (t) => {
       (options) => direct.session(options),
       (options) => direct.lock("l", options),
       (options) => direct.watch(options).ready,
-      (options) => direct.mirror({}, options),
+      (options) => direct.mirror(options),
       (options) => direct.register("k", "", options),
       (options) => direct.members.list(options),
       (options) => direct.maintenance.snapshot(options)[Symbol.asyncIterator]().next(),

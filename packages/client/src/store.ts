@@ -89,7 +89,7 @@ const WATCH_RULES = {
   allowFuture: BOOLEAN,
   only: oneOf("put", "delete"),
 };
-const MIRROR_RULES = { signal: SIGNAL, onChange: FUNCTION, onInvalid: FUNCTION };
+const MIRROR_RULES = { ...RANGE_RULES, signal: SIGNAL, onChange: FUNCTION, onInvalid: FUNCTION };
 
 /**
  * The keys under a prefix, with values of type `V`. Stores are cheap, immutable views that share
@@ -255,9 +255,8 @@ export class Store<V> {
    * Keeps a local copy of a range, through any outage, until it is closed. Resolves when the copy
    * is complete, however long that takes.
    */
-  async mirror(range: KeyRange = {}, options: MirrorOptions<V> = {}): Promise<Mirror<V>> {
-    checkOptions(range, RANGE_RULES);
-    return await new Mirror(this.keyspace, range, checkOptions(options, MIRROR_RULES)).start();
+  async mirror(options: MirrorOptions<V> = {}): Promise<Mirror<V>> {
+    return await new Mirror(this.keyspace, checkOptions(options, MIRROR_RULES)).start();
   }
 
   /**

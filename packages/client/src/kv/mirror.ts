@@ -13,8 +13,8 @@ import type { ByteRange, Entry, KeyRange, Keyspace } from "./keyspace.ts";
 import { readPages } from "./listing.ts";
 import type { InvalidValueError } from "./value-codec.ts";
 
-/** The options of `mirror`. */
-export interface MirrorOptions<V> {
+/** The options of `mirror`. Without a range, it covers the whole namespace. */
+export interface MirrorOptions<V> extends KeyRange {
   /** Closes the mirror, at any time. */
   readonly signal?: AbortSignal | undefined;
   /**
@@ -42,9 +42,9 @@ export class Mirror<V> implements Iterable<Entry<V>> {
   private onLoaded = noop;
 
   /** @internal */
-  constructor(keyspace: Keyspace<V>, range: KeyRange, options: MirrorOptions<V>) {
+  constructor(keyspace: Keyspace<V>, options: MirrorOptions<V>) {
     this.keyspace = keyspace;
-    this.range = keyspace.range(range);
+    this.range = keyspace.range(options);
     this.options = options;
     this.controller = childController(keyspace.client.closed, options.signal);
     this.signal = this.controller.signal;
