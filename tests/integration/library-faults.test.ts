@@ -54,7 +54,7 @@ for (const [transport, options] of Object.entries(TRANSPORTS))
     });
     const delayed = etcd.put("delayed", "");
     await other.put("k", "v");
-    await server.expireLease(lock.lease);
+    await server.expireLease(lock);
     await assert.rejects(etcd.put("dropped", "", { timeoutMs: 50 }), TIMED_OUT);
     assert.deepEqual(
       [isDelivered, lock.signal.aborted, await other.get("delayed")],
@@ -81,7 +81,7 @@ test("expireLease aborts the session at once, whichever object created its clien
   ] as const) {
     const etcd = owner.client();
     const [session, other] = [await etcd.session(), await etcd.session()];
-    await control.expireLease(session.id);
+    await control.expireLease(session);
     assert.ok(session.signal.reason instanceof library.LeaseLostError);
     assert.equal(other.signal.aborted, false);
   }

@@ -11,6 +11,7 @@ export { splitEndpoint, type Transport } from "./endpoint.ts";
 export { createHttpGet, type HttpGet } from "./http-get.ts";
 export { prefixEnd, ZERO } from "./kv/keyspace.ts";
 export { KeepAlive, keepGranted } from "./lease/keep-alive.ts";
+export { leaseId } from "./lease/leases.ts";
 export * from "./node.ts";
 export { syncEndpoints } from "./rpc/endpoint-sync.ts";
 export { MOVED } from "./rpc/link.ts";

@@ -6,7 +6,8 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import type { Etcd } from "@etcd-ts/client/node";
+import { leaseId } from "@etcd-ts/client";
+import type { Etcd, LeaseReference } from "@etcd-ts/client/node";
 import { MemberThread } from "./member-thread.ts";
 import { type ClientOptions, checkOptions, flagTexts, type ServerOptions } from "./options.ts";
 import { faultsOf, OwnedClients, reportExpiry } from "./owned-clients.ts";
@@ -63,7 +64,7 @@ export interface EtcdServer extends AsyncDisposable {
    * Ends a lease and deletes its keys, as its expiry would. Rejects if it does not exist. Its
    * session is lost at once if the client is from `client()` and not isolated.
    */
-  expireLease(id: bigint): Promise<void>;
+  expireLease(lease: LeaseReference): Promise<void>;
   /** Discards the history before a revision, by default the current one. Returns that revision. */
   compact(revision?: number): Promise<number>;
   /** Stops for good, and removes a temporary data directory. It can be called repeatedly. */
@@ -246,9 +247,8 @@ export class EmbeddedServer implements EtcdServer {
     await this.activeThread().call("dropConnections");
   }
 
-  async expireLease(id: bigint): Promise<void> {
-    if (typeof id !== "bigint" || id !== BigInt.asIntN(64, id))
-      throw new TypeError("the lease ID must be a 64-bit bigint");
+  async expireLease(lease: LeaseReference): Promise<void> {
+    const id = BigInt.asIntN(64, leaseId(lease));
     await this.activeThread().call("expireLease", id);
     reportExpiry(id);
   }
