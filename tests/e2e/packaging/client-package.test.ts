@@ -68,6 +68,11 @@ test("the client's tarball", async (t) => {
   }))
     await t.test(`the client package works with ${name}`, async () => assert.equal(await start(), "✓\n"));
 
+  await t.test("the client package prints its errors under their documented names", async () => {
+    const script = 'new (require("@etcd-ts/client").WatchGapError)("compacted", 1)';
+    assert.match(await node("--print", script), /^WatchGapError: /);
+  });
+
   await t.test("the client package works as a single file outside the project", async () => {
     const outfile = join(directory, "bundle.mjs");
     await build({ ...bundle, platform: "node", format: "esm", outfile });

@@ -6,6 +6,8 @@
 /** Makes `instanceof type` accept the instances of every class with this name. */
 export function brand(type: { readonly prototype: object }, name: string): void {
   const mark = Symbol.for(`etcd-ts.${name}`);
+  // Bundlers rename classes, and Node prints an error with the name of its class.
+  Object.defineProperty(type, "name", { value: name });
   Object.defineProperty(type.prototype, mark, { value: true });
   Object.defineProperty(type, Symbol.hasInstance, {
     value(this: object, value: unknown): boolean {
