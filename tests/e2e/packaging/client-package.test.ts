@@ -59,6 +59,14 @@ test("the client's tarball", async (t) => {
     assert.equal(/koffi|createRequire|node:(worker_threads|child_process)/.exec(code)?.[0], undefined);
   });
 
+  await t.test("the reference of the client package has no internal members", () => {
+    const reference = readFileSync(join(project, "node_modules/@etcd-ts/client/API.md"), "utf8");
+    assert.equal(
+      /ErrorRow|get status|property-isunsent|callsMax|bytesReceived|another\(/.exec(reference)?.[0],
+      undefined,
+    );
+  });
+
   for (const [name, start] of Object.entries({
     import: () => node("main.mjs"),
     require: () => node("main.cjs"),

@@ -149,7 +149,12 @@ function reference(): string {
     interfacePropertiesFormat: "table",
     classPropertiesFormat: "table",
     typeDeclarationFormat: "table",
-    tableColumnSettings: { hideModifiers: true, hideInherited: true, hideOverrides: true },
+    tableColumnSettings: {
+      hideDefaults: true,
+      hideModifiers: true,
+      hideInherited: true,
+      hideOverrides: true,
+    },
     logLevel: "Error",
   };
   writeFileSync(join(TOOLS_DIR, "typedoc.json"), JSON.stringify(options));

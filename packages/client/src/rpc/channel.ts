@@ -9,12 +9,13 @@ export interface Channel {
   readonly isReady: boolean;
   /** True if a call can send only in the tick in which it was opened. */
   readonly isHalfDuplex?: boolean;
-  /** How many calls the server allows at once on the connection. Default: no limit. */
+  /** @internal How many calls the server allows at once on the connection. Default: no limit. */
   readonly callsMax?: number;
-  /** The bytes that the connection has received so far. */
+  /** @internal The bytes that the connection has received so far. */
   readonly bytesReceived?: number;
   /**
-   * Creates a channel with its own connection to the same endpoint, which may reach another member.
+   * @internal Creates a channel with its own connection to the same endpoint, which may reach
+   * another member.
    */
   another?(): Channel;
   /** Starts a call. `path` is `/package.Service/Method`. */

@@ -30,7 +30,7 @@ export class RequestError extends EtcdError {
   readonly outcome: Outcome;
   /** Undefined if the error is not one of etcd's, such as a broken connection. */
   readonly reason: ErrorReason | undefined;
-  /** Whether the last attempt reached no server. */
+  /** @internal Whether the last attempt reached no server. */
   readonly isUnsent: boolean;
 
   constructor(status: Status, isUnsent: boolean, outcome?: Outcome, cause?: unknown) {

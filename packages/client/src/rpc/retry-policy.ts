@@ -67,7 +67,8 @@ export function needsLeader(method: Method, request: unknown): boolean {
 }
 
 /** Whether the next call should go to another member. */
-export function isMemberFault({ code, row }: RequestError): boolean {
+export function isMemberFault(error: RequestError): boolean {
+  const { code, row } = error;
   return code === Code.Unavailable || code === Code.DeadlineExceeded || row?.retry === "elsewhere";
 }
 

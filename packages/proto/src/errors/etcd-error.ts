@@ -18,11 +18,12 @@ export class EtcdError extends Error {
     this.code = status.code;
   }
 
+  /** @internal */
   get status(): Status {
     return { code: this.code, message: this.message };
   }
 
-  /** The row of the table with this text. */
+  /** @internal The row of the table with this text. */
   get row(): ErrorRow | undefined {
     return errorByMessage(this.message);
   }
