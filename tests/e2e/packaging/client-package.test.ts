@@ -18,7 +18,7 @@ const TOOLS = [
   `${BUN}@1.5.0`,
   `${DENO}@2.9.6`,
 ];
-const BROWSER_GZIP_BYTES_MAX = 54 * 1024;
+const BROWSER_GZIP_BYTES_MAX = 48 * 1024;
 
 const smokeTest = (endpoint: string) => `
   connect({ endpoints: "${endpoint}", timeoutMs: 60000 }).then(async (etcd) => {
