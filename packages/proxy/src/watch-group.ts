@@ -117,7 +117,8 @@ export class WatchGroup {
         const { code, message } = statusOf(error);
         const isRetriable =
           (code === Code.Unavailable || code === Code.Canceled) && message !== ERRORS.noLeader.message;
-        if (!isRetriable) for (const watcher of this.watchers) watcher.onError(error);
+        this.memberId = undefined;
+        if (!isRetriable) await this.fanOut((watcher) => watcher.onError(error));
       }
       this.memberId = undefined;
       if (this.watchers.size > 0) await sleep(RECONNECT_DELAY_MS);
@@ -179,13 +180,15 @@ export class WatchGroup {
   }
 
   /** Watchers that are ahead of a compaction stay, and the group resumes for them. */
-  private onCanceled(response: WatchResponse): void {
+  private onCanceled(response: WatchResponse): Promise<void> {
+    // No other group may merge into this one meanwhile.
+    this.memberId = undefined;
     this.nextRevision = Number.POSITIVE_INFINITY;
-    for (const watcher of this.watchers) {
+    return this.fanOut((watcher) => {
       if (response.compactRevision === 0 || watcher.nextRevision < response.compactRevision)
         watcher.onCanceled(response);
       else this.nextRevision = Math.min(this.nextRevision, watcher.nextRevision);
-    }
+    });
   }
 
   private onProgress(header: ResponseHeader, wasRequested: boolean): Promise<void> {

@@ -44,6 +44,8 @@ export class Connection extends Http2Connection<RequestHead> {
   readonly responses: ResponseWriter;
   /** Size of the responses that services have announced. */
   announcedBytes = 0;
+  /** How many calls the end of this connection has cancelled. */
+  lostCalls = 0;
   private readonly methods: Router;
   /** Handles requests that are not gRPC. */
   private readonly onHttpRequest: HttpRequestHandler | undefined;

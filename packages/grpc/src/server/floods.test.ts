@@ -4,11 +4,13 @@
  */
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { gzipSync } from "node:zlib";
 import { Flag, FrameType, Setting } from "../http2/frame.ts";
 import { TURN_WORK } from "../limits.ts";
 import { streamClient } from "../testing/echo-client.ts";
 import { frame, message, requestFields, settings, uint32, WireClient } from "../testing/wire-client.ts";
+import { CancelReason } from "./types.ts";
 
 const ECHO = "/test.Echo/Unary";
 const STREAM = "/test.Echo/Stream";
@@ -280,5 +282,27 @@ it("only a limited number of responses is compressed in a turn", () => {
     client.read();
     for (let i = 0; i < 300; i++) calls[0]!.call.send(Buffer.from("plain text"));
     assert.equal(client.readBytes().toString("latin1").split("plain text").length - 1, 300 - 256);
+  }
+});
+
+it("the calls of a lost connection are cancelled over many turns", async () => {
+  const client = new WireClient();
+  let cancelled = 0;
+  client.addStream(STREAM, () => ({
+    onMessage() {},
+    onHalfClose() {},
+    onCancel: () => cancelled++,
+    onDrain() {},
+  }));
+  client.handshake();
+  for (let i = 0; i < 2000; i++) {
+    client.openStream(STREAM);
+    if (i % 100 === 0) client.readBytes();
+  }
+  client.connection.close(CancelReason.CONNECTION_LOST);
+  assert.equal(cancelled, 256);
+  for (let before = cancelled; cancelled < 2000; before = cancelled) {
+    await nextTurn();
+    assert.ok(cancelled > before && cancelled - before <= 256, `${cancelled - before} in a turn`);
   }
 });

@@ -10,7 +10,7 @@
  * A service that throws costs its client this call, and no other client anything.
  */
 
-import { Code, switchActivity, withActivity } from "@etcd-ts/base";
+import { Code, StepRunner, switchActivity, withActivity } from "@etcd-ts/base";
 import { ErrorCode } from "../http2/frame.ts";
 import type { Pin } from "../http2/memory-accounting.ts";
 import { TURN_BYTES_MAX } from "../http2/outgoing.ts";
@@ -41,8 +41,13 @@ const HELD_BYTES_A_FRAME = 2048;
 /** Unavailable promises nothing about the outcome, so it is also true of a write in progress. */
 const SHED_TEXT = "the server's memory for clients is full, and this call held the most";
 
+/** A connection can end with thousands of calls. Their services learn of this many in a turn. */
+const CANCELLATIONS_A_TURN = 256;
+const LATE_CANCELLATIONS = new StepRunner({ stepsPerTurn: CANCELLATIONS_A_TURN });
+
 /** What a call needs from the server's `Connection`, which documents the members. */
 export interface CallConnection extends StreamConnection {
+  lostCalls: number;
   readonly options: GrpcServerOptions;
   readonly peer: Peer;
   readonly responses: ResponseWriter;
@@ -278,7 +283,13 @@ export class Stream extends MessageStream implements UnaryCall, StreamCall {
     if (this.finished) return;
     this.cancelled = true;
     this.finish(Code.Canceled);
-    this.notifyCancelled(reason);
+    const isLate =
+      reason === CancelReason.CONNECTION_LOST && ++this.connection.lostCalls > CANCELLATIONS_A_TURN;
+    if (!isLate) return this.notifyCancelled(reason);
+    LATE_CANCELLATIONS.add(() => {
+      this.notifyCancelled(reason);
+      return false;
+    });
   }
 
   protected onTimeout(): void {
