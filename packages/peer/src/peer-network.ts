@@ -8,7 +8,7 @@
  */
 
 import { Readable } from "node:stream";
-import type { Logger } from "@etcd-ts/base";
+import { type Logger, StepRunner } from "@etcd-ts/base";
 import type { Message } from "@etcd-ts/proto";
 import { MessageType } from "@etcd-ts/proto";
 import {
@@ -55,6 +55,8 @@ export class PeerNetwork implements PeerPort {
   private readonly parts: PeerNetworkParts;
   private readonly transport: Transport;
   private readonly client: PeerClient;
+  /** Node's HTTP client takes a fifth of a millisecond for a call, and clients can cause thousands. */
+  private readonly calls = new StepRunner({ stepsPerTurn: 64 });
   private members: readonly MemberRecord[] = [];
   private unknownSenders = 0;
 
@@ -119,10 +121,13 @@ export class PeerNetwork implements PeerPort {
   }
 
   callPeer({ job, to, request }: PeerCall): void {
-    const urls = this.transport.urlsOf(to);
-    sendPeerRequest(this.client, urls, request, this.parts.member.requestTimeoutMs).then((response) =>
-      this.parts.emit({ kind: "peer-response", job, response }),
-    );
+    this.calls.add(() => {
+      const urls = this.transport.urlsOf(to);
+      sendPeerRequest(this.client, urls, request, this.parts.member.requestTimeoutMs).then((response) =>
+        this.parts.emit({ kind: "peer-response", job, response }),
+      );
+      return false;
+    });
   }
 
   /** Delays the event, because the transport can report something while the member is sending. */
