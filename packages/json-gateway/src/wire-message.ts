@@ -9,6 +9,7 @@
 import { BYTES, sizeOfBigVarint, sizeOfVarint, VARINT, writeBigVarint, writeVarint } from "@etcd-ts/proto";
 
 const FIRST_BYTES = 256;
+const SHORT_COPY_BYTES = 48;
 const NOTHING = Buffer.alloc(0);
 /** Memory of an entry in the two lists below. */
 const BYTES_OF_INNER = 16;
@@ -90,7 +91,9 @@ export class WireMessage {
     let to = 0;
     for (let i = 0; i < this.innerAt.length; i++) {
       const at = this.innerAt[i]!;
-      to += this.written.copy(whole, to, from, at);
+      // There can be a million parts, and a call of `copy` costs as much as dozens of bytes.
+      if (at - from > SHORT_COPY_BYTES) to += this.written.copy(whole, to, from, at);
+      else while (from < at) whole[to++] = this.written[from++]!;
       to = writeVarint(whole, to, this.innerSize[i]!);
       from = at;
     }
