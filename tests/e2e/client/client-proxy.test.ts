@@ -1,7 +1,8 @@
-/** The leases of the client library and etcdctl, through our gRPC proxy and upstream's. */
+/** The leases and watches of the client library and etcdctl, through our gRPC proxy and upstream's. */
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
+import { rmSync } from "node:fs";
 import { text } from "node:stream/consumers";
 import { describe, type TestContext, test } from "node:test";
 import type { Etcd } from "@etcd-ts/client";
@@ -71,6 +72,30 @@ async function assertSessionsLast({ leases }: Etcd, clients: readonly Etcd[]): P
   for (const { signal } of sessions) assert.ifError(signal.reason);
   await Promise.all(sessions.map((session) => session.close()));
 }
+
+async function restoreScenario(t: TestContext, program: string): Promise<void> {
+  const member = await Member.startIn(t, { program });
+  const flags = [`--endpoints=${member.clientUrl}`];
+  const { clientUrl } = await Member.startIn(t, { program, proxy: "grpc-proxy", flags });
+  const etcd = await clientOf(t, clientUrl);
+  await etcd.put("k", "rolled back");
+  using mirror = await etcd.mirror({ prefix: "k" });
+  const watch = etcd.watch({ key: "k" });
+  await watch.ready;
+  await Promise.all([watch.next(), etcd.put("k", "delivered")]);
+  const reported = assert.rejects(watch.next(), { name: "WatchGapError", reason: "restored" });
+  await member.end();
+  rmSync(member.dataDir, { recursive: true });
+  await member.start();
+  await Promise.all([reported, until(() => mirror.size === 0 && !mirror.isStale)]);
+}
+
+describe("watches through the gRPC proxy", { concurrency: true }, () => {
+  for (const { name, program, skip } of SERVERS)
+    test(`a rollback is noticed behind the gRPC proxy of ${name}`, { skip }, (t) =>
+      restoreScenario(t, program),
+    );
+});
 
 describe("leases through the gRPC proxy", { concurrency: true }, () => {
   for (const { name, program, skip } of SERVERS)

@@ -4,12 +4,20 @@
  * loop, because a retry or a login would go to other members.
  */
 
-import { ClusterService, Code, HealthService, KVService, type Method } from "@etcd-ts/proto";
+import {
+  ClusterService,
+  Code,
+  createResponseHeader,
+  HealthService,
+  KVService,
+  type Method,
+  type ResponseHeader,
+} from "@etcd-ts/proto";
 import type { Link } from "./link.ts";
-import { TINY_RANGE } from "./quorum-probe.ts";
 import { RequestError } from "./request-error.ts";
 import { completeMessage, type PartialMessage } from "./request-message.ts";
 import { isMemberFault, isTransient } from "./retry-policy.ts";
+import { tinyRange } from "./tiny-range.ts";
 
 /** `unreachable`: connecting has failed. `unknown`: the result says nothing about the member. */
 export type Verdict = "served" | "rejected" | "timeout" | "unreachable" | "unknown";
@@ -18,8 +26,8 @@ const { memberList } = ClusterService.methods;
 const { range } = KVService.methods;
 
 export class LinkProbe {
-  /** The member's revision at the last probe that had one, or 0. */
-  revision = 0;
+  /** Set if the last probe read a key, as it does behind a gRPC proxy. Empty if that failed. */
+  header: ResponseHeader | undefined;
   private readonly link: Link;
   /** Set if listing the members proves nothing with this token. */
   private needsRange: { readonly token: string | undefined } | undefined;
@@ -34,16 +42,18 @@ export class LinkProbe {
     if (this.needsRange === undefined || this.needsRange.token !== token) {
       const list = await this.send(memberList, { linearizable: true }, metadata, timeoutMs);
       // A gRPC proxy responds by itself, without a term.
-      if (!(list instanceof RequestError) && list.header?.raftTerm) return "served";
+      if (!(list instanceof RequestError) && list.header?.raftTerm) {
+        this.header = undefined;
+        return "served";
+      }
       if (list instanceof RequestError && isFailure(list)) return this.verdictOf(list);
       this.needsRange = { token };
     }
-    let read = await this.send(range, TINY_RANGE, metadata, timeoutMs);
+    let read = await this.send(range, tinyRange(), metadata, timeoutMs);
     if (read instanceof RequestError && read.reason === "invalidAuthToken")
-      read = await this.send(range, TINY_RANGE, anonymous, timeoutMs);
-    if (read instanceof RequestError) return this.verdictOf(read);
-    this.revision = read.header?.revision ?? 0;
-    return "served";
+      read = await this.send(range, tinyRange(), anonymous, timeoutMs);
+    this.header = read instanceof RequestError ? createResponseHeader() : read.header;
+    return read instanceof RequestError ? this.verdictOf(read) : "served";
   }
 
   /** Whether the connection carries any response to a request that needs no quorum. */

@@ -11,6 +11,7 @@
  * latency varies at every member.
  */
 
+import type { ResponseHeader } from "@etcd-ts/proto";
 import { backoffMs, nowMs, onAbort, sleep } from "../runtime/timers.ts";
 import type { EndpointPool } from "./endpoint-pool.ts";
 import type { Link } from "./link.ts";
@@ -79,10 +80,10 @@ export class MemberMonitor {
     this.wake();
   }
 
-  /** The revision of the member at its last probe, or 0 if unknown. */
-  revisionAt(endpoint: string): number {
+  /** See {@link LinkProbe.header}. */
+  headerAt(endpoint: string): ResponseHeader | undefined {
     const { pool } = this.client;
-    return pool.endpoints.includes(endpoint) ? this.healthOf(pool.link(endpoint)).probe.revision : 0;
+    return pool.endpoints.includes(endpoint) ? this.healthOf(pool.link(endpoint)).probe.header : undefined;
   }
 
   private async run(): Promise<void> {

@@ -8,6 +8,7 @@ import { ClusterService, Code, KVService, MaintenanceService, type ResponseHeade
 import { nowMs } from "../runtime/timers.ts";
 import { RequestError } from "./request-error.ts";
 import type { CallOptions, RpcClient } from "./rpc-client.ts";
+import { tinyRange } from "./tiny-range.ts";
 
 export interface ProbeOptions {
   /** A probe that started this recently is shared. */
@@ -30,14 +31,12 @@ interface Probe {
 
 type Request = (client: RpcClient, options: CallOptions) => Promise<{ header: ResponseHeader | undefined }>;
 
-/** Proxies with a leasing cache answer linearizable reads of single keys, but not of ranges. */
-export const TINY_RANGE = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0, 0), countOnly: true };
 /** In order of preference. */
 const REQUESTS: readonly Request[] = [
   // A gRPC proxy answers this one itself, without a term.
   (client, options) => client.unary(ClusterService.methods.memberList, { linearizable: true }, options),
   // This one needs a permission.
-  (client, options) => client.unary(KVService.methods.range, TINY_RANGE, options),
+  (client, options) => client.unary(KVService.methods.range, tinyRange(), options),
   // Listing the alarms costs an entry in the raft log.
   (client, options) => client.unary(MaintenanceService.methods.alarm, {}, options),
 ];

@@ -8,8 +8,9 @@
  */
 
 import { KVService, type RangeRequest, type RangeResponse, type WatchCreateRequest } from "@etcd-ts/proto";
-import { RequestError } from "../rpc/request-error.ts";
+import { hasReason, RequestError } from "../rpc/request-error.ts";
 import type { RpcClient } from "../rpc/rpc-client.ts";
+import { tinyRange } from "../rpc/tiny-range.ts";
 import { noop, nowMs, sleep, startTimer } from "../runtime/timers.ts";
 
 export interface FreshnessOptions {
@@ -18,6 +19,10 @@ export interface FreshnessOptions {
   /** When the owner's state was current, on the monotonic clock. Default: now. */
   readonly sinceMs?: number | undefined;
   readonly onStale: (isStale: boolean) => void;
+  /** The revision of a linearizable read. Undefined if that has shown a gap. */
+  readonly readRevision: (signal: AbortSignal) => Promise<number | undefined>;
+  /** Called when the keys cannot be compared, because the watch's revision was compacted. */
+  readonly onCompacted: (revision: number) => void;
   /** Called when the watch has not reached the revision of a read. */
   readonly onBehind: (revision: number) => void;
   /** Called when a stream has missed a change and delivered nothing for three checks. */
@@ -27,7 +32,6 @@ export interface FreshnessOptions {
 const STALE_INTERVALS = 3;
 /** How long the watch may take to reach a revision before the keys are compared, in intervals. */
 const CATCH_UP_INTERVALS = 0.2;
-const ZERO = Uint8Array.of(0);
 
 export class Freshness {
   private readonly client: RpcClient;
@@ -90,20 +94,21 @@ export class Freshness {
   }
 
   private async checkOnce(startMs: number, signal: AbortSignal): Promise<void> {
-    const { request, intervalMs, onBehind } = this.options;
-    const key = request.key?.length ? request.key : ZERO;
-    // Proxies with a leasing cache answer linearizable reads of single keys, but not of ranges.
-    const first = { key, rangeEnd: Uint8Array.of(...key, 0), countOnly: true };
-    const { revision } = (await this.read(first, signal)).header!;
-    if (signal.aborted) return;
+    const { request, intervalMs, readRevision, onBehind, onCompacted } = this.options;
+    const revision = await readRevision(signal);
+    if (revision === undefined || signal.aborted) return;
     this.targets = [...this.targets.slice(-STALE_INTERVALS), { revision, startMs }];
     this.onDelivered(this.delivered);
     if (this.delivered >= revision) return;
     onBehind(revision);
     await sleep(intervalMs * CATCH_UP_INTERVALS, signal);
     if (this.delivered >= revision) return;
-    const range = { key, rangeEnd: request.rangeEnd?.length ? request.rangeEnd : first.rangeEnd };
-    const isUnchanged = await this.isUnchanged(range, signal);
+    const { key, rangeEnd } = tinyRange(request.key);
+    const range = { key, rangeEnd: request.rangeEnd?.length ? request.rangeEnd : rangeEnd };
+    const isUnchanged = await this.isUnchanged(range, signal).catch((error: unknown) => {
+      if (hasReason(error, "compacted")) onCompacted(revision);
+      throw error;
+    });
     if (signal.aborted) return;
     if (isUnchanged) {
       this.targets = [];

@@ -2,13 +2,15 @@
 import assert from "node:assert/strict";
 import { EventEmitter, once } from "node:events";
 import { type TestContext, test } from "node:test";
-import { GrpcServer, LocalChannel } from "@etcd-ts/grpc";
+import { GrpcServer, LocalChannel, type StreamCall } from "@etcd-ts/grpc";
 import {
   createKeyValue,
   createRangeResponse,
   createResponseHeader,
   createWatchResponse,
+  decodeRangeRequest,
   decodeWatchRequest,
+  ERRORS,
   encodeKeyValue,
   encodeWatchResponse,
   KVService,
@@ -18,7 +20,7 @@ import {
 import { WaitQueue } from "../concurrency/wait-queue.ts";
 import { RpcClient } from "../rpc/rpc-client.ts";
 import { noop } from "../runtime/timers.ts";
-import { ResumableWatch } from "./resumable-watch.ts";
+import { currentHeader, ResumableWatch } from "./resumable-watch.ts";
 
 const header = createResponseHeader({ revision: 10, raftTerm: 2 });
 const key = Uint8Array.of(1);
@@ -31,16 +33,24 @@ class SilentMember extends EventEmitter {
   isStalled = false;
   /** What reads see. */
   revision = header.revision;
+  clusterId = header.clusterId;
   keyCount = 0;
+  isCompacted = false;
+  /** Whether single keys are read from a cache, as by a proxy with leasing. */
+  hasCache = false;
+  lastWatch: StreamCall | undefined;
   /** The results of the next reads. */
   results: Uint8Array[][] = [];
 
   constructor() {
     super();
-    this.server.addUnary(KVService.methods.range.path, (call) => {
+    this.server.addUnary(KVService.methods.range.path, (call, message) => {
       this.emit("read");
+      const { revision, rangeEnd } = decodeRangeRequest(message);
+      if (this.isCompacted && revision > 0) return call.fail(ERRORS.compacted.code, ERRORS.compacted.message);
+      const current = { ...header, clusterId: this.clusterId, revision: this.revision };
       const response = createRangeResponse({
-        header: { ...header, revision: this.revision },
+        header: this.hasCache && rangeEnd.length === 0 ? header : current,
         kvs: this.results.shift() ?? [],
         count: this.keyCount,
       });
@@ -52,6 +62,7 @@ class SilentMember extends EventEmitter {
         if (request.case !== "createRequest") return void this.progressRequests++;
         this.starts.push(request.value.startRevision);
         call.send(encodeWatchResponse(createWatchResponse({ created: true, header })));
+        this.lastWatch = call;
         this.emit("watch");
       },
       onHalfClose: noop,
@@ -118,6 +129,41 @@ test("a silent watch is stale while the keys differ from what it has delivered",
   assert.deepEqual(await once(owner, "stale"), [true]);
   a.keyCount--;
   assert.deepEqual(await once(owner, "stale"), [false]);
+});
+
+for (const [name, change] of Object.entries({ "rolled back": { revision: 9 }, replaced: { clusterId: 7n } }))
+  for (const options of [{ progressIntervalMs: 20 }, { probeIntervalMs: 50, onStale: noop }])
+    test(`a silent watch with ${Object.keys(options)} reports that the cluster was ${name}`, async (t) => {
+      const { a, client } = setUp(t);
+      const next = new ResumableWatch(client, { key }, { ...options, observed: header }).responses().next();
+      await once(a, "watch");
+      Object.assign(a, change);
+      await assert.rejects(next, { name: "WatchGapError", reason: "restored" });
+    });
+
+test("a watch delivers no response of another cluster on its old stream", async (t) => {
+  const { a, client } = setUp(t);
+  const next = new ResumableWatch(client, { key }, { observed: header }).responses().next();
+  await once(a, "watch");
+  a.clusterId = 7n;
+  a.lastWatch!.send(encodeWatchResponse(createWatchResponse({ header: { ...header, clusterId: 7n } })));
+  await assert.rejects(next, { name: "WatchGapError", reason: "restored" });
+});
+
+test("a silent watch that can no longer be confirmed reports a gap", async (t) => {
+  const { a, client } = setUp(t);
+  a.revision++;
+  a.isCompacted = true;
+  const longKey = new Uint8Array(300_000);
+  const watch = new ResumableWatch(client, { key: longKey }, { probeIntervalMs: 50, onStale: noop });
+  await assert.rejects(watch.responses().next(), { name: "WatchGapError", reason: "compacted" });
+});
+
+test("the current revision does not come from the leasing cache of a proxy", async (t) => {
+  const { a, client } = setUp(t);
+  a.revision++;
+  a.hasCache = true;
+  assert.equal((await currentHeader(client, key, undefined)).revision, a.revision);
 });
 
 test("a lock waiter notices its turn although its watch delivers nothing", async (t) => {

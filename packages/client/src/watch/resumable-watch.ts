@@ -26,8 +26,9 @@ import { PROBE_INTERVAL_MS } from "../rpc/member-monitor.ts";
 import { RequestError } from "../rpc/request-error.ts";
 import { isTransient } from "../rpc/retry-policy.ts";
 import type { RpcClient } from "../rpc/rpc-client.ts";
+import { tinyRange } from "../rpc/tiny-range.ts";
 import { brand } from "../runtime/brand.ts";
-import { backoffMs, childController, nowMs, sleep } from "../runtime/timers.ts";
+import { backoffMs, childController, noop, nowMs, sleep } from "../runtime/timers.ts";
 import { Freshness } from "./freshness.ts";
 
 /** A watch cannot deliver every revision. Read the current state again, or use `follow`. */
@@ -87,6 +88,8 @@ export class ResumableWatch {
   private nextRevision: number;
   /** The header with the highest revision so far. */
   private observed: ResponseHeader | undefined;
+  /** Ends the watch. It was found by a read, while the stream showed nothing. */
+  private gap: WatchGapError | undefined;
   /** Set while a progress request on the current stream has had no response. */
   private unanswered: { readonly repeats: number; readonly repeatAtMs: number } | undefined;
 
@@ -106,12 +109,19 @@ export class ResumableWatch {
   /** Yields events and progress notifications. Ends only after a response with `canceled`. */
   async *responses(): AsyncGenerator<WatchResponse> {
     const { onStale, observedAtMs: sinceMs, probeIntervalMs: intervalMs = PROBE_INTERVAL_MS } = this.options;
-    const onBehind = (revision: number) => this.maybeRequestProgress(intervalMs, revision);
-    // Unread responses mean that the owner is slow, and not the member.
-    const onStuck = () => this.stream?.isReadable || this.stream?.cancel();
-    const { client, request } = this;
     const freshness =
-      onStale && new Freshness(client, { request, intervalMs, sinceMs, onStale, onBehind, onStuck });
+      onStale &&
+      new Freshness(this.client, {
+        request: this.request,
+        intervalMs,
+        sinceMs,
+        onStale,
+        readRevision: (signal) => this.readRevision(intervalMs, signal),
+        onCompacted: (revision) => this.endWith(new WatchGapError("compacted", revision)),
+        onBehind: (revision) => this.maybeRequestProgress(intervalMs, revision),
+        // Unread responses mean that the owner is slow, and not the member.
+        onStuck: () => this.stream?.isReadable || this.stream?.cancel(),
+      });
     this.freshness = freshness;
     try {
       yield* this.resume(freshness);
@@ -124,6 +134,7 @@ export class ResumableWatch {
     const { client } = this;
     const { signal } = this.options;
     for (let failures = 0, logins = 0; ; failures++) {
+      if (this.gap) throw this.gap;
       const { token } = client;
       const stream = client.stream(WatchService.methods.watch, { metadata: METADATA, signal });
       this.stream = stream;
@@ -145,8 +156,10 @@ export class ResumableWatch {
             break;
           }
           if (response.watchId === NO_WATCH_ID) this.unanswered = undefined;
+          // Not only at the creation: a proxy keeps the stream open while the cluster is restored.
+          if (this.isInDoubt(response.header)) await this.throwIfRestored();
           if (response.created) {
-            await this.onCreated(response.header);
+            this.nextRevision ||= (response.header?.revision ?? 0) + 1;
             freshness?.onDelivered(this.nextRevision - 1);
             void freshness?.check(monitoring.signal);
             isCreated = true;
@@ -192,7 +205,11 @@ export class ResumableWatch {
     for (;;) {
       await stream.readable(progressIntervalMs);
       if (stream.isReadable) return true;
-      this.maybeRequestProgress(progressIntervalMs, this.client.monitor.revisionAt(stream.endpoint));
+      const probed = this.client.monitor.headerAt(stream.endpoint);
+      // Behind a proxy, a restore shows only as silence until the cluster has reached the watch.
+      if (this.unanswered && probed && this.isInDoubt(probed))
+        this.readRevision(progressIntervalMs, this.options.signal).catch(noop);
+      this.maybeRequestProgress(progressIntervalMs, probed?.revision ?? 0);
     }
   }
 
@@ -212,13 +229,28 @@ export class ResumableWatch {
     this.requestProgress();
   }
 
-  private async onCreated(header: ResponseHeader | undefined): Promise<void> {
-    this.nextRevision ||= (header?.revision ?? 0) + 1;
-    const { observed } = this;
-    if (observed === undefined || (header !== undefined && continues(header, observed))) return;
-    // The member may only be lagging. A linearizable read decides.
+  /** The header may only be from a lagging member. A linearizable read decides. */
+  private isInDoubt(header: ResponseHeader | undefined): boolean {
+    return this.observed !== undefined && !(header && continues(header, this.observed));
+  }
+
+  private async throwIfRestored(): Promise<void> {
     const current = await currentHeader(this.client, this.request.key!, this.options.signal);
-    if (!continues(current, observed)) throw new WatchGapError("restored", current.revision);
+    if (this.isInDoubt(current)) throw new WatchGapError("restored", current.revision);
+  }
+
+  /** Runs beside the stream. After a restore, it ends the watch and returns undefined. */
+  private async readRevision(timeoutMs: number, signal: AbortSignal | undefined) {
+    const { client, request, observed } = this;
+    const read = await client.unary(KVService.methods.range, tinyRange(request.key), { signal, timeoutMs });
+    const header = read.header!;
+    if (observed === undefined || continues(header, observed)) return header.revision;
+    return void this.endWith(new WatchGapError("restored", header.revision));
+  }
+
+  private endWith(gap: WatchGapError): void {
+    this.gap = gap;
+    this.stream?.cancel();
   }
 
   private advance({ header, events }: WatchResponse): void {
@@ -264,7 +296,7 @@ export async function currentHeader(
   key: Uint8Array,
   signal: AbortSignal | undefined,
 ): Promise<ResponseHeader> {
-  return (await client.persist(KVService.methods.range, { key, countOnly: true }, signal)).header!;
+  return (await client.persist(KVService.methods.range, tinyRange(key), signal)).header!;
 }
 
 /** Throws a {@link WatchGapError} or a {@link RequestError} if the server has ended the watch. */
