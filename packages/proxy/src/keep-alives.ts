@@ -4,6 +4,7 @@
  * renewal that began after its request, and a client can trust its TTL.
  */
 
+import { mapKey } from "@etcd-ts/base";
 import type { StreamCall, StreamListener } from "@etcd-ts/grpc";
 import { Code, decodeClientRequest, EtcdError, LeaseService } from "@etcd-ts/proto";
 import { BalancedCall, type Balancer } from "./balancer.ts";
@@ -65,7 +66,7 @@ export class KeepAlives {
   }
 
   private renew(caller: Caller, id: bigint): Renewal {
-    const key = caller.id + id;
+    const key = mapKey(caller.id + id);
     const inFlight = this.renewals.get(key);
     if (inFlight !== undefined) {
       inFlight.next ??= inFlight.ended.then(() => this.renew(caller, id));

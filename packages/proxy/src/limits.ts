@@ -26,6 +26,14 @@ export const CACHE_BYTES: Limit = {
   reason: "one response can be as large as the database",
 };
 
+export const CACHED_REQUEST_BYTES: Limit = {
+  name: "size of a request whose response is cached",
+  value: 1024,
+  unit: "bytes",
+  reason: "lookups and writes compare the cached keys",
+  whenFull: "the read is forwarded",
+};
+
 export const WATCH_BACKLOG_BYTES: Limit = {
   name: "events that wait for a blocked watch stream",
   value: 1024 * 1024,
@@ -54,6 +62,7 @@ export const PROXY_LIMITS = [
   METADATA_BYTES,
   CACHE_ENTRIES,
   CACHE_BYTES,
+  CACHED_REQUEST_BYTES,
   WATCH_BACKLOG_BYTES,
   STREAM_KEEP_ALIVES,
   KEEP_ALIVES,

@@ -40,6 +40,12 @@ test("a put invalidates its key and the ranges that contain it", async () => {
   assert.deepEqual(await readAll("new"), ["old", "new", "old", "new"]);
 });
 
+test("a read of a long key is not cached", async () => {
+  const cache = new RangeCache(() => 0);
+  await read(cache, "k".repeat(1025), "old");
+  assert.equal(await read(cache, "k".repeat(1025), "new"), "new");
+});
+
 test("the range cache is bounded in entries and bytes", async () => {
   const cache = new RangeCache(() => 0);
   for (let i = 0; i < 3000; i++) await read(cache, `${i}`, "");

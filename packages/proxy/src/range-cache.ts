@@ -5,7 +5,7 @@
  */
 
 import { EMPTY_BYTES, keyString } from "@etcd-ts/base";
-import { CACHE_BYTES, CACHE_ENTRIES } from "./limits.ts";
+import { CACHE_BYTES, CACHE_ENTRIES, CACHED_REQUEST_BYTES } from "./limits.ts";
 import type { KeyRange } from "./namespace.ts";
 
 const LIFETIME_MS = 1000;
@@ -51,6 +51,7 @@ export class RangeCache {
   /** Keeps the response to a `request` for `range` that has just been sent, if there is room. */
   async load(request: Uint8Array, range: KeyRange, pending: Promise<Uint8Array>): Promise<Uint8Array> {
     this.misses++;
+    if (request.length > CACHED_REQUEST_BYTES.value) return pending;
     this.maybeExpire();
     const id = keyString(request);
     const entry = this.entries.get(id) ?? this.maybeAdd(id, range);

@@ -10,7 +10,7 @@
  */
 
 import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
-import { keyString } from "@etcd-ts/base";
+import { keyString, mapKey } from "@etcd-ts/base";
 import type { ClientStream, RpcClient } from "@etcd-ts/client";
 import {
   Code,
@@ -77,7 +77,7 @@ export class WatchGroups {
     const started = new Map<string, WatchGroup>();
     for (const watcher of watchers) {
       const group = new WatchGroup(this, caller, watcher);
-      const id = watcher.nextRevision + group.key;
+      const id = mapKey(watcher.nextRevision + group.key);
       if (!started.has(id)) started.set(id, group);
       started.get(id)!.add(watcher);
     }
@@ -104,7 +104,7 @@ export class WatchGroup {
     // Progress notifications keep the position of a quiet watch ahead of compactions.
     this.request = { ...watcher.request, watchId: 0n, startRevision: 0, progressNotify: true };
     groups.namespace?.prefixRange(this.request);
-    this.key = caller.id + keyString(encodeWatchCreateRequest(this.request));
+    this.key = mapKey(caller.id + keyString(encodeWatchCreateRequest(this.request)));
     this.nextRevision = watcher.nextRevision;
   }
 

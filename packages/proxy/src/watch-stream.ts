@@ -8,7 +8,7 @@
  */
 
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { EMPTY_BYTES } from "@etcd-ts/base";
+import { ClientIdMap, EMPTY_BYTES } from "@etcd-ts/base";
 import type { StreamCall, StreamListener } from "@etcd-ts/grpc";
 import {
   Code,
@@ -46,7 +46,7 @@ interface ClientWatcher extends Watcher {
 export class WatchStream implements StreamListener {
   private readonly call: StreamCall;
   private readonly groups: WatchGroups;
-  private readonly watchers = new Map<bigint, ClientWatcher>();
+  private readonly watchers = new ClientIdMap<ClientWatcher>();
   private creating: ClientWatcher | undefined;
   /** Watchers that have left their groups until the client reads again. */
   private readonly suspended = new Set<ClientWatcher>();
