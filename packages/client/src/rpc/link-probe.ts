@@ -102,7 +102,6 @@ export class LinkProbe {
   }
 }
 
-/** Upstream's gRPC proxy changes the code of a member's error to Unknown. */
 function isFailure(error: RequestError): boolean {
-  return isMemberFault(error) || isTransient(error) || error.row?.code === Code.Unavailable;
+  return isMemberFault(error) || isTransient(error);
 }

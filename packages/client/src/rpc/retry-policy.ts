@@ -88,8 +88,9 @@ const TRANSIENT_REASONS: readonly RequestError["reason"][] = [
  */
 export function isTransient(error: unknown): boolean {
   if (!(error instanceof RequestError)) return false;
-  const { code, message, reason } = error;
+  const { code, message, reason, row } = error;
   if (code === Code.Canceled) return message !== CLIENT_CLOSED.message;
   if (code === Code.Unavailable || code === Code.DeadlineExceeded || code === Code.Internal) return true;
-  return TRANSIENT_REASONS.includes(reason);
+  // Upstream's gRPC proxy changes the code of a member's error to Unknown.
+  return row?.code === Code.Unavailable || TRANSIENT_REASONS.includes(reason);
 }

@@ -1,14 +1,16 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { AuthService, ERRORS, KVService, type Status } from "@etcd-ts/proto";
+import { AuthService, Code, ERRORS, KVService, type Status } from "@etcd-ts/proto";
 import { noop } from "../runtime/timers.ts";
 import type { Channel } from "./channel.ts";
+import { isRecoverable } from "./recovery.ts";
+import { RequestError } from "./request-error.ts";
 import { RpcClient, type RpcClientOptions } from "./rpc-client.ts";
 
 const credentials = { user: "ann", password: "secret" };
 
-/** Puts a key at a member that rejects the first three attempts. */
-async function put(t: TestContext, rejection: Status, options: Partial<RpcClientOptions>) {
+/** A client of a member that rejects the first three attempts. */
+function setUp(t: TestContext, rejection: Status, options: Partial<RpcClientOptions>) {
   let attempts = 0;
   const channel: Channel = {
     isReady: true,
@@ -25,10 +27,15 @@ async function put(t: TestContext, rejection: Status, options: Partial<RpcClient
   };
   const client = new RpcClient({ endpoints: ["a"], channel: () => channel, ...options });
   t.after(() => client.close());
+  return { client, attempts: () => attempts };
+}
+
+async function put(t: TestContext, rejection: Status, options: Partial<RpcClientOptions>) {
+  const { client, attempts } = setUp(t, rejection, options);
   const [{ status }] = await Promise.allSettled([
     client.unary(KVService.methods.put, { key: Uint8Array.of(1) }),
   ]);
-  return [status, attempts];
+  return [status, attempts()];
 }
 
 test("a write is repeated while changes of users outdate its identity", async (t) => {
@@ -39,4 +46,29 @@ test("a write is repeated while changes of users outdate its identity", async (t
 test("a write is not repeated with a token that cannot be renewed, or that a login does not mend", async (t) => {
   assert.deepEqual(await put(t, ERRORS.authOldRevision, { token: "given" }), ["rejected", 1]);
   assert.deepEqual(await put(t, ERRORS.invalidAuthToken, { credentials }), ["rejected", 2]);
+});
+
+test("a persistent call outlasts a leader change whose code a proxy has replaced", async (t) => {
+  for (const { message } of [ERRORS.leaderChanged, ERRORS.noLeader, ERRORS.timeout]) {
+    const { client, attempts } = setUp(t, { code: Code.Unknown, message }, {});
+    await client.persist(KVService.methods.range, { key: Uint8Array.of(1) });
+    assert.equal(attempts(), 4);
+  }
+});
+
+test("helpers wait out a rejected login only if it has worked before and can change", async (t) => {
+  const recovers = (client: RpcClient) =>
+    [ERRORS.authFailed, ERRORS.invalidAuthToken].map((it) =>
+      isRecoverable(client, new RequestError(it, false)),
+    );
+  for (const [options, expected] of [
+    [{ token: "given" }, [false, false]],
+    [{ credentials }, [false, true]],
+    [{ credentials: () => credentials }, [true, true]],
+  ] as const) {
+    const { client } = setUp(t, ERRORS.authFailed, options);
+    assert.deepEqual(recovers(client), [false, false]);
+    await client.logIn();
+    assert.deepEqual(recovers(client), expected);
+  }
 });
