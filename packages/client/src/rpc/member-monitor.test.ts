@@ -5,6 +5,7 @@ import { type AddressInfo, createServer } from "node:net";
 import { type TestContext, test } from "node:test";
 import { GrpcServer, type UnaryCall } from "@etcd-ts/grpc";
 import {
+  AuthService,
   ClusterService,
   Code,
   createRangeResponse,
@@ -18,7 +19,9 @@ import { Client } from "../client.ts";
 import { createClient } from "../connect.ts";
 import { noop } from "../runtime/timers.ts";
 import { ResumableWatch } from "../watch/resumable-watch.ts";
+import type { Credentials } from "./credentials.ts";
 
+const { authenticate } = AuthService.methods;
 const { memberList } = ClusterService.methods;
 const { range, put } = KVService.methods;
 const { watch } = WatchService.methods;
@@ -32,11 +35,15 @@ class ScriptedMember extends EventEmitter {
   readonly server: GrpcServer;
   watches = 0;
   puts = 0;
+  logins = 0;
+  /** Calls with this token wait, as at an upstream member that has not reached its index. */
+  futureToken = "none";
 
   constructor(state: State, maxConcurrentStreams = 100) {
     super();
     this.server = new GrpcServer({ maxConcurrentStreams });
     const respond = (call: UnaryCall, response: Uint8Array) => {
+      if (call.metadata.get("token") === this.futureToken) return;
       if (state === "healthy") call.respond(response);
       if (state === "leaderless") call.fail(ERRORS.noLeader.code, ERRORS.noLeader.message);
     };
@@ -46,6 +53,9 @@ class ScriptedMember extends EventEmitter {
     });
     this.server.addUnary(range.path, (call) =>
       respond(call, range.response.encode(createRangeResponse({ header }))),
+    );
+    this.server.addUnary(authenticate.path, (call) =>
+      call.respond(authenticate.response.encode({ header, token: `token.${++this.logins}` })),
     );
     this.server.addUnary(put.path, () => void this.puts++);
     this.server.addStream(watch.path, (call) => ({
@@ -62,14 +72,14 @@ class ScriptedMember extends EventEmitter {
 }
 
 /** A load balancer that gives its connections to `members` in turn. */
-async function balance(t: TestContext, members: readonly ScriptedMember[]) {
+async function balance(t: TestContext, members: readonly ScriptedMember[], credentials?: Credentials) {
   const counts = { connections: 0 };
   const listener = createServer((socket) =>
     members[counts.connections++ % members.length]!.server.accept(socket, Buffer.alloc(0)),
   );
   await once(listener.listen(0, "127.0.0.1"), "listening");
   const endpoints = [`127.0.0.1:${(listener.address() as AddressInfo).port}`];
-  const client = new Client({ endpoints, requireLeader: true, probeIntervalMs: 200 });
+  const client = new Client({ endpoints, credentials, requireLeader: true, probeIntervalMs: 200 });
   t.after(() => {
     client.close();
     listener.close();
@@ -94,6 +104,18 @@ for (const state of ["stalled", "leaderless"] as const) {
     assert.ok(counts.connections <= 11, `${counts.connections} connections`);
   });
 }
+
+test("a client replaces a token that members wait for, but not because they are stalled", async (t) => {
+  const [restored, stalled] = [new ScriptedMember("healthy"), new ScriptedMember("stalled")];
+  restored.futureToken = "token.1";
+  const credentials = { user: "ann", password: "secret" };
+  const { client } = await balance(t, [restored], credentials);
+  const read = () => client.unary(range, { key }, { timeoutMs: 200 }).catch(noop);
+  while (!t.signal.aborted && !(await read()));
+  (await balance(t, [stalled], credentials)).startWatch();
+  for (let i = 0; i < 15; i++) await once(stalled, "probe");
+  assert.equal(stalled.logins, 1);
+});
 
 test("an error keeps its code behind a proxy that reports it as Unknown", async (t) => {
   const member = new ScriptedMember("healthy");

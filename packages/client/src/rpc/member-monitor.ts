@@ -12,7 +12,7 @@
  */
 
 import type { ResponseHeader } from "@etcd-ts/proto";
-import { backoffMs, nowMs, onAbort, sleep } from "../runtime/timers.ts";
+import { backoffMs, noop, nowMs, onAbort, sleep } from "../runtime/timers.ts";
 import type { EndpointPool } from "./endpoint-pool.ts";
 import type { Link } from "./link.ts";
 import { LinkProbe, type Verdict } from "./link-probe.ts";
@@ -32,6 +32,7 @@ interface MonitoredClient {
   readonly pool: EndpointPool;
   readonly token: string | undefined;
   readonly closed: AbortSignal;
+  logIn(): Promise<void>;
 }
 
 interface Health {
@@ -130,10 +131,23 @@ export class MemberMonitor {
       const verdict = await this.probe(link);
       const isBetter =
         health.isSick && ((await this.tryOthers(link)) || (await this.tryAgain(link, verdict)));
-      if (verdict === "timeout" && !isBetter && !pool.links.some((other) => this.servesNow(other, health)))
+      if (verdict === "timeout" && !isBetter && !pool.links.some((other) => this.servesNow(other, health))) {
+        if (this.timeoutMs === this.intervalMs) await this.maybeReplaceToken(link);
         this.timeoutMs = Math.min(2 * this.timeoutMs, this.intervalMs);
+      }
     } else if (link.hasMovableCalls && (await this.findOther(link))) link.moveCalls(); // it was removed
     health.isChecking = false;
+  }
+
+  /**
+   * An upstream member holds a call until it has applied the raft index in its token. A restored
+   * cluster may never reach that index, and rejects nothing that would cause a login.
+   */
+  private async maybeReplaceToken(link: Link): Promise<void> {
+    const { client } = this;
+    if (client.token === undefined || client.closed.aborted) return;
+    if ((await new LinkProbe(link).run(undefined, this.timeoutMsMin)) === "served")
+      client.logIn().catch(noop);
   }
 
   /** Whether a link has served a probe since the check of another began. */
