@@ -1,4 +1,4 @@
-/** The leases and watches of the client library and etcdctl, through our gRPC proxy and upstream's. */
+/** Leases and watches of the library and etcdctl, through our gRPC proxy and upstream's. */
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
