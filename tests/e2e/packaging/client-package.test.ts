@@ -18,7 +18,7 @@ const TOOLS = [
   `${BUN}@1.5.0`,
   `${DENO}@2.9.6`,
 ];
-const BROWSER_GZIP_BYTES_MAX = 54 * 1024;
+const BROWSER_GZIP_BYTES_MAX = 48 * 1024;
 
 const smokeTest = (endpoint: string) => `
   connect({ endpoints: "${endpoint}", timeoutMs: 60000 }).then(async (etcd) => {
@@ -59,6 +59,14 @@ test("the client's tarball", async (t) => {
     assert.equal(/koffi|createRequire|node:(worker_threads|child_process)/.exec(code)?.[0], undefined);
   });
 
+  await t.test("the reference of the client package has no internal members", () => {
+    const reference = readFileSync(join(project, "node_modules/@etcd-ts/client/API.md"), "utf8");
+    assert.equal(
+      /ErrorRow|get status|property-isunsent|callsMax|bytesReceived|another\(/.exec(reference)?.[0],
+      undefined,
+    );
+  });
+
   for (const [name, start] of Object.entries({
     import: () => node("main.mjs"),
     require: () => node("main.cjs"),
@@ -67,6 +75,11 @@ test("the client's tarball", async (t) => {
     Deno: () => tool(`${DENO}/deno`, "run", "--allow-net", "--allow-env", "main.mjs"),
   }))
     await t.test(`the client package works with ${name}`, async () => assert.equal(await start(), "✓\n"));
+
+  await t.test("the client package prints its errors under their documented names", async () => {
+    const script = 'new (require("@etcd-ts/client").WatchGapError)("compacted", 1)';
+    assert.match(await node("--print", script), /^WatchGapError: /);
+  });
 
   await t.test("the client package works as a single file outside the project", async () => {
     const outfile = join(directory, "bundle.mjs");
