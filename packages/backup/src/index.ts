@@ -3,7 +3,9 @@
  * `archive/catalog.ts`. Members load only `@etcd-ts/backup/member`.
  */
 
-export { Archive } from "./archive/archive.ts";
+export { Archive, identitiesIn } from "./archive/archive.ts";
+export { fingerprintIn } from "./archive/batch.ts";
 export { chainsOf, totalBytes } from "./archive/catalog.ts";
-export { type Change, findChanges, restore, verify } from "./restore/operations.ts";
-export type { Target } from "./restore/playback.ts";
+export { type Change, findChanges, replayTo, restore, verify } from "./restore/operations.ts";
+export type { ReplayHooks, Target } from "./restore/playback.ts";
+export { Replica } from "./restore/replica.ts";

@@ -28,10 +28,9 @@ export const STORAGE_RULES = {
         fix: [
           "etcdctl endpoint hashkv --cluster",
           "# Stop the member that differs from the majority. The alarm may name another. Then:",
-          "etcdctl member remove ID",
+          "etcdutl repair --data-dir DIR --from-peer CLIENT_URL_OF_THE_MAJORITY",
+          "# Start the member again. Then:",
           "etcdctl alarm disarm",
-          "# Only then add it again, with an empty data directory:",
-          "etcdctl member add NAME --learner --peer-urls=URL",
         ],
       }
     );
@@ -57,11 +56,26 @@ export const STORAGE_RULES = {
               "etcdutl snapshot restore BACKUP",
             ]
           : [
-              "# Stop the member, and keep its data directory. Remove it, and only then add it again empty:",
-              ...outliers.map(({ id }) => `etcdctl member remove ${id}`),
+              "# Stop each member that differs, replace its database, and start it again:",
+              "etcdutl repair --data-dir DIR --from-peer CLIENT_URL_OF_THE_MAJORITY",
             ],
     };
   },
+
+  "no-checksums": eachMember(({ name, now, etcdctl }) => {
+    if (!now.metrics) return NO_METRICS;
+    const hasChecksums = now.metrics.get("etcd_server_page_checksums");
+    if (hasChecksums === undefined) return "upstream etcd has no page checksums";
+    return (
+      hasChecksums === 0 && {
+        severity: "warning",
+        title: `The database of ${name} has no page checksums`,
+        evidence: "Upstream etcd or an earlier release wrote it.",
+        consequence: "If the disk changes a value, the member serves the changed value.",
+        fix: ["# The new file has checksums:", `${etcdctl} defrag ${LONG_TIMEOUT}`],
+      }
+    );
+  }),
 
   "nospace-alarm": (cluster) => {
     const ids = alarmed(cluster, "NOSPACE");

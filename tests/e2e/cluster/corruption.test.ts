@@ -2,11 +2,22 @@
  * Corruption checks. One value of member m1 is changed in its database file. Each check must find
  * it, with this server and upstream in either role. Then m1 is repaired as the guide describes.
  */
+
 import assert from "node:assert/strict";
-import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
-import { Cluster, etcdctl, eventually, type Member, ours, upstream, withoutUpstream } from "@etcd-ts/harness";
+import {
+  Cluster,
+  etcdctl,
+  eventually,
+  type Member,
+  mustRun,
+  ours,
+  upstream,
+  withoutUpstream,
+} from "@etcd-ts/harness";
+import { changeUnnoticed } from "../../fixtures/database-damage.ts";
 import { call, compact, makeLeader, post, put } from "../../fixtures/retrying-calls.ts";
 
 const INITIAL = ["--feature-gates=InitialCorruptCheck=true"];
@@ -103,8 +114,7 @@ for (const [title, programOfM1, program, skip] of LAYOUTS) {
       await catchUp(cluster.members);
       await m1.stop();
       assert.equal(existsSync(join(m1.dataDir, "member", "index-checkpoint")), programOfM1 === ours("etcd"));
-      const path = join(m1.dataDir, "member", "snap", "db");
-      writeFileSync(path, readFileSync(path, "latin1").replaceAll(VALUE, `T${VALUE.slice(1)}`), "latin1");
+      changeUnnoticed(m1, VALUE, `T${VALUE.slice(1)}`);
       await assert.rejects(restart(m1, INITIAL));
       assert.equal((await m1.ended()).code, 1);
       assert.match(m1.log, /found different hash values from remote peer/);
@@ -155,15 +165,18 @@ for (const [title, programOfM1, program, skip] of LAYOUTS) {
       }
     }
 
-    test("replacing a corrupt member repairs the cluster", async () => {
-      const id = BigInt(await idOf(m1)).toString(16);
+    test("etcdutl repair cures a corrupt member, but does not copy from one", async () => {
+      const repair = ({ dataDir }: Member, { clientUrl }: Member) =>
+        mustRun(ours("etcdutl"), ["repair", `--data-dir=${dataDir}`, `--from-peer=${clientUrl}`]);
+      await catchUp([m1]);
+      await m3.stop();
+      await assert.rejects(repair(m3, m1), /a CORRUPT alarm is active for the source/);
+      await restart(m3, []);
       await m1.stop();
-      await eventually(() => etcdctl(m2, "member", "remove", id));
+      await catchUp([m3]);
+      await repair(m1, m3);
       await eventually(() => etcdctl(m2, "alarm", "disarm"));
-      renameSync(m1.dataDir, `${m1.dataDir}.corrupt`);
-      await eventually(() => etcdctl(m2, "member", "add", "m1", "--learner", `--peer-urls=${m1.peerUrl}`));
-      await restart(m1, [...ALL, "--initial-cluster-state=existing"]);
-      await eventually(async () => etcdctl(m2, "member", "promote", BigInt(await idOf(m1)).toString(16)));
+      await restart(m1, ALL);
       assert.equal(await eventually(() => etcdctl(m1, "get", "victim")), `victim\n${VALUE}\n`);
       await assertConsistent(cluster, m1);
     });

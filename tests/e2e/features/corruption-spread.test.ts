@@ -1,6 +1,7 @@
 /** A value has changed on a disk, and no check is enabled. It must not be copied. */
+
 import assert from "node:assert/strict";
-import { readFileSync, writeFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import {
@@ -15,6 +16,7 @@ import {
   upstream,
   withoutUpstream,
 } from "@etcd-ts/harness";
+import { changeUnnoticed } from "../../fixtures/database-damage.ts";
 import { call, makeLeader, put } from "../../fixtures/retrying-calls.ts";
 
 const [GOOD, CHANGED] = ["the-value-as-written", "The-value-as-written"];
@@ -31,8 +33,7 @@ async function corrupt(member: Member, program = ours("etcd")): Promise<void> {
     assert.match(await etcdctl(member, "get", "victim", "--consistency=s"), /value/),
   );
   await member.stop();
-  const path = join(member.dataDir, "member/snap/db");
-  writeFileSync(path, readFileSync(path, "latin1").replaceAll(GOOD, CHANGED), "latin1");
+  changeUnnoticed(member, GOOD, CHANGED);
   await member.start(program);
 }
 

@@ -6,9 +6,8 @@
  * ETCD_TS_DOCTOR_FULL=1, healthy clusters must pass ten times with the default thresholds, and
  * upstream's network is slowed too, which it takes a minute to notice.
  */
+
 import assert from "node:assert/strict";
-import { readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
 import { describe, type TestContext, test } from "node:test";
 import { setTimeout as delay } from "node:timers/promises";
 import { createClient } from "@etcd-ts/client";
@@ -29,6 +28,7 @@ import {
   withoutUpstream,
 } from "@etcd-ts/harness";
 import { TestAuthority } from "@etcd-ts/transport/testing";
+import { changeUnnoticed } from "../../fixtures/database-damage.ts";
 import { call, makeLeader, post, put } from "../../fixtures/retrying-calls.ts";
 
 const IS_FULL = process.env.ETCD_TS_DOCTOR_FULL === "1";
@@ -222,9 +222,12 @@ describe("doctor", { concurrency: 4 }, () => {
       const { lead, m1, m2, m3 } = await startCluster(t, program);
       await put(m3, "victim", "the-value-as-written");
       await m3.stop();
-      const path = join(m3.dataDir, "member/snap/db");
-      writeFileSync(path, readFileSync(path, "latin1").replaceAll("the-value-as", "The-value-as"), "latin1");
+      changeUnnoticed(m3, "the-value-as", "The-value-as");
       await m3.start();
+      if (program === ours("etcd")) {
+        await expectFindings(m1, ["hash-mismatch m3", "no-checksums m3"], AFTER_FAULTS);
+        await etcdctl(m3, "defrag");
+      }
       await expectFindings(m1, ["hash-mismatch m3"], AFTER_FAULTS);
       await m2.stop();
       m2.flags.push("--corrupt-check-time=1s");

@@ -99,7 +99,8 @@ export class Archive {
   /** The content is valid only if the iteration ends without an error. */
   async *read(file: ArchiveFile, onStoredBytes: (bytes: number) => void): Chunks {
     const decrypter = isEncrypted(file) && this.decrypter;
-    if (decrypter === undefined) throw new Error("the file is encrypted; pass --identity-file");
+    if (decrypter === undefined)
+      throw new Error("the file is encrypted; pass --identity-file, or --backup-identity-file to a member");
     const stored = observed(await this.store.get(file.path), ({ length }) => onStoredBytes(length));
     const compressed = decrypter ? await decrypter.decrypt(ReadableStream.from(stored)) : stored;
     // An error of either stream is thrown to the reader.
@@ -112,6 +113,14 @@ export class Archive {
     const timeMs = Math.max(Date.now(), (verifications.at(-1)?.timeMs ?? 0) + 1);
     await this.store.put(`${timeline}/${hasPassed ? "verified" : "failed"}-${timeMs}`, Readable.from([]));
   }
+}
+
+/** The private keys in the text of an age identity file. */
+export function identitiesIn(text: string): string[] {
+  return text
+    .split("\n")
+    .map((line) => line.trim())
+    .filter((line) => /^[^#]/.test(line));
 }
 
 async function openStore(location: string): Promise<ObjectStore> {

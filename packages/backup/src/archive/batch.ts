@@ -10,8 +10,15 @@
  */
 
 import { createHash } from "node:crypto";
-import { assert } from "@etcd-ts/base";
-import { decodeEntry, type Entry, EntryType } from "@etcd-ts/proto";
+import { assert, EMPTY_BYTES } from "@etcd-ts/base";
+import {
+  decodeEntry,
+  decodeInternalRaftRequest,
+  type Entry,
+  EntryType,
+  encodeInternalRaftRequest,
+  RaftRequestField,
+} from "@etcd-ts/proto";
 
 const FORMAT = 1;
 /** The fingerprint at an index whose last request is not available. */
@@ -100,6 +107,29 @@ export function fingerprintAt(batches: readonly Batch[], index: number): string 
   return index === batch.last ? batch.fingerprint : computeFingerprint(batch, batch.previous, index);
 }
 
+/**
+ * The fingerprint at `index` in consecutive entries of a member's log. Undefined if they do not
+ * determine it.
+ */
+export function fingerprintIn(entries: readonly Entry[], index: number): string | undefined {
+  const position = index - entries[0]!.index;
+  const found =
+    position < entries.length ? hashTail((i) => withoutToken(entries[i]!), position, UNKNOWN) : UNKNOWN;
+  return found === UNKNOWN ? undefined : found;
+}
+
+/**
+ * The entry of a login contains its token, with which a reader of the archive could use the running
+ * cluster. A login changes nothing in the database, so the archive has only its header.
+ */
+export function withoutToken(entry: Entry): Entry {
+  // Puts and other frequent requests begin with a tag of one byte, and need not be decoded.
+  if (entry.type !== EntryType.Normal || (entry.data?.[0] ?? 0) < 0x80) return entry;
+  const request = decodeInternalRaftRequest(entry.data!);
+  if (request.field !== RaftRequestField.authenticate) return entry;
+  return { ...entry, data: encodeInternalRaftRequest({ ...request, body: EMPTY_BYTES }) };
+}
+
 /** Whether the fingerprints prove that two logs differ. */
 export function contradicts(a: string, b: string): boolean {
   return a !== b && a !== UNKNOWN && b !== UNKNOWN;
@@ -107,10 +137,19 @@ export function contradicts(a: string, b: string): boolean {
 
 function computeFingerprint({ data, first }: AppliedBatch, previous: string, index: number): string {
   const offsets = offsetsOf(data);
+  return hashTail(
+    (i) => decodeEntry(data.subarray(offsets[i]! + 4, offsets[i + 1])),
+    index - first,
+    previous,
+  );
+}
+
+/** `previous` is the fingerprint before position 0. */
+function hashTail(entryAt: (position: number) => Entry, last: number, previous: string): string {
   const tail: Entry[] = [];
   let seed = previous;
-  for (let i = index - first; i >= 0 && seed !== ""; i--) {
-    const entry = decodeEntry(data.subarray(offsets[i]! + 4, offsets[i + 1]));
+  for (let i = last; i >= 0 && seed !== ""; i--) {
+    const entry = entryAt(i);
     tail.push(entry);
     if (entry.type === EntryType.Normal && entry.data?.length) seed = "";
   }

@@ -35,37 +35,55 @@ export async function restore(archive: Archive, output: string, options: Restore
   const target = options.target ?? endOf(catalog);
   const bumped = Math.max(...catalogs.map((each) => lastFile(each).revision)) + options.bump;
   if (bumped > 2 ** 52) throw new Error("the bumped revision is too large");
+  return await withScratchFile(`${output}.partial-`, async (path) => {
+    const { replica, timeMs } = await replayTo(archive, catalog, target, path, options);
+    try {
+      const { summary, store } = replica;
+      const newRevision = options.bump > 0 ? bumped : summary.revision;
+      await truncate(path, replica.finish(newRevision));
+      await appendFile(path, await digestOf(path));
+      await renameDurably(path, output);
+      return {
+        timeline: catalog.timeline,
+        ...summary,
+        keys: store.keyCount,
+        timeMs,
+        newRevision,
+        hasCorruptAlarm: replica.hasCorruptAlarm,
+      };
+    } finally {
+      replica.close();
+    }
+  });
+}
+
+/**
+ * Replays a timeline into a database at `path`, from the newest readable snapshot before the target.
+ * The caller closes the replica.
+ */
+export async function replayTo(
+  archive: Archive,
+  catalog: Catalog,
+  target: Target,
+  path: string,
+  options: ReplayHooks & Pick<RestoreOptions, "fromSnapshot">,
+): Promise<{ replica: Replica; timeMs: number }> {
   const snapshots = startingSnapshots(catalog, target, options.fromSnapshot);
   if (hasFailedVerification(catalog) && options.fromSnapshot === undefined)
     options.onDamage?.("the last verification of this timeline failed; see --from-snapshot");
-  return await withScratchFile(`${output}.partial-`, async (path) => {
-    for (;;) {
-      const playback = new Playback(archive, catalog, snapshots.pop()!, target, options);
-      const replica = await playback.open(path).catch((error) => {
-        if (snapshots.length === 0) throw error;
-        options.onDamage?.(errorMessage(error));
-      });
-      if (!replica) continue;
-      try {
-        await playback.run(replica);
-        const { summary, store } = replica;
-        const newRevision = options.bump > 0 ? bumped : summary.revision;
-        await truncate(path, replica.finish(newRevision));
-        await appendFile(path, await digestOf(path));
-        await renameDurably(path, output);
-        return {
-          timeline: catalog.timeline,
-          ...summary,
-          keys: store.keyCount,
-          timeMs: playback.timeMs,
-          newRevision,
-          hasCorruptAlarm: replica.hasCorruptAlarm,
-        };
-      } finally {
-        replica.close();
-      }
-    }
-  });
+  for (;;) {
+    const playback = new Playback(archive, catalog, snapshots.pop()!, target, options);
+    const replica = await playback.open(path).catch((error) => {
+      if (snapshots.length === 0) throw error;
+      options.onDamage?.(errorMessage(error));
+    });
+    if (!replica) continue;
+    await playback.run(replica).catch((error) => {
+      replica.close();
+      throw error;
+    });
+    return { replica, timeMs: playback.timeMs };
+  }
 }
 
 /** The snapshots from which a restore may start, oldest first. Throws if there is none. */

@@ -6,7 +6,15 @@
 import { createHash } from "node:crypto";
 import { assert, EMPTY_BYTES, FROZEN_CLOCK, SeededRandom, SILENT_LOGGER, utf8Bytes } from "@etcd-ts/base";
 import { CHECKPOINT_PACE, type KeyValueStore, type Task } from "@etcd-ts/mvcc";
-import { AlarmType, decodeLeaseRecord, type Entry, encodeLeaseRecord } from "@etcd-ts/proto";
+import {
+  AlarmType,
+  type ConfState,
+  decodeConfChange,
+  decodeLeaseRecord,
+  type Entry,
+  EntryType,
+  encodeLeaseRecord,
+} from "@etcd-ts/proto";
 import {
   MemberLogger,
   type MemberSettings,
@@ -15,7 +23,7 @@ import {
   StateMachine,
   StateRestore,
 } from "@etcd-ts/server";
-import { type BucketName, encodeRecordKey, InlineStorage, RealDisk } from "@etcd-ts/storage";
+import { type BucketName, type Disk, encodeRecordKey, InlineStorage, RealDisk } from "@etcd-ts/storage";
 import type { Origin } from "../archive/batch.ts";
 
 const SLICE = 10_000;
@@ -28,7 +36,7 @@ export class Replica {
   private readonly state: StateMachine;
 
   /** `origin` is needed only to apply entries. */
-  constructor(path: string, origin: Origin | undefined) {
+  constructor(path: string, origin: Omit<Origin, "version"> | undefined, disk: Disk = new RealDisk()) {
     const { heartbeatMs, electionMs } = origin ?? SETTINGS;
     const settings = {
       ...SETTINGS,
@@ -36,7 +44,7 @@ export class Replica {
       electionMs,
       maxLearners: origin?.learnersMax ?? SETTINGS.maxLearners,
     };
-    this.storage = InlineStorage.open(new RealDisk(), path, { sync: false })!;
+    this.storage = InlineStorage.open(disk, path, { sync: false })!;
     const { opened } = this.storage;
     const restore = new StateRestore(settings, OWNER, opened, undefined);
     this.storage.load(opened, (chunk) => restore.addRecords(chunk));
@@ -52,7 +60,6 @@ export class Replica {
       appliedObserver: undefined,
       proposalOf: () => undefined,
       takeChange: () => undefined,
-      // `snapshot restore` replaces the members.
       applyToRaft: () => this.state.confState(),
       onNewTerm: () => {},
       // The alarms that members raised are entries of the log.
@@ -74,6 +81,10 @@ export class Replica {
     return { revision: store.currentRevision, leases: lessor.count, authRevision: auth.revision };
   }
 
+  get confState(): ConfState {
+    return this.state.confState();
+  }
+
   get hasCorruptAlarm(): boolean {
     return this.state.alarms.isActive(AlarmType.CORRUPT);
   }
@@ -83,6 +94,8 @@ export class Replica {
     state.push([entry]);
     while (state.apply() !== "idle") this.serveBackend();
     assert(state.backend.consistentIndex === entry.index, "a replayed entry is applied completely");
+    // Without raft, the configuration comes from the members, which have changed only now.
+    if (entry.type === EntryType.ConfChange) state.applyToRaft(decodeConfChange(entry.data ?? EMPTY_BYTES));
     state.store.reclaim();
     while (state.store.compaction !== undefined) this.run(state.store.compaction);
     if (state.backend.overlayBytes > COMMIT_BYTES) this.commit();
@@ -125,6 +138,12 @@ export class Replica {
     return backend.size;
   }
 
+  /** Writes what was applied to the file, without a sync. */
+  commit(): void {
+    const batch = this.state.backend.takeBatch(true);
+    if (batch !== undefined) this.state.backend.onCommitted(this.storage.commit(batch));
+  }
+
   close(): void {
     this.storage.close();
   }
@@ -150,11 +169,6 @@ export class Replica {
     const fetch = backend.takeMisses();
     if (fetch !== undefined) this.state.onPages(fetch.id, this.storage.read(fetch));
     else if (backend.overlayBytes > COMMIT_BYTES) this.commit();
-  }
-
-  private commit(): void {
-    const batch = this.state.backend.takeBatch(true);
-    if (batch !== undefined) this.state.backend.onCommitted(this.storage.commit(batch));
   }
 }
 

@@ -1,18 +1,9 @@
 /** All that backup does on the member's thread: it copies applied entries, and opens snapshots. */
 
-import { assert, EMPTY_BYTES } from "@etcd-ts/base";
-import {
-  AlarmType,
-  decodeInternalRaftRequest,
-  type Entry,
-  EntryType,
-  encodeInternalRaftRequest,
-  RaftRequestField,
-  sizeOfEntry,
-  writeEntry,
-} from "@etcd-ts/proto";
+import { assert } from "@etcd-ts/base";
+import { AlarmType, type Entry, sizeOfEntry, writeEntry } from "@etcd-ts/proto";
 import type { MemberHandle, MemberView, ServedMember } from "@etcd-ts/server";
-import type { AppliedBatch } from "../archive/batch.ts";
+import { type AppliedBatch, withoutToken } from "../archive/batch.ts";
 import type { Source } from "./protocol.ts";
 
 /** The resolution of a restore to a time. */
@@ -130,18 +121,6 @@ export class MemberSource implements Source {
     snapshot.read?.reject(new Error(ABANDONED));
     this.snapshot = undefined;
   }
-}
-
-/**
- * The entry of a login contains its token, with which a reader of the archive could use the running
- * cluster. A login changes nothing in the database, so the archive has only its header.
- */
-function withoutToken(entry: Entry): Entry {
-  // Puts and other frequent requests begin with a tag of one byte, and need not be decoded.
-  if (entry.type !== EntryType.Normal || (entry.data?.[0] ?? 0) < 0x80) return entry;
-  const request = decodeInternalRaftRequest(entry.data!);
-  if (request.field !== RaftRequestField.authenticate) return entry;
-  return { ...entry, data: encodeInternalRaftRequest({ ...request, body: EMPTY_BYTES }) };
 }
 
 /** Half of the remaining quota, but never its last tenth, which repeated attempts would use up. */

@@ -107,6 +107,7 @@ function validateClusterState({ initialClusterState: state }: Config): string | 
 function validateBackup(config: Config): string | undefined {
   const names = [
     "backup-recipients",
+    "backup-identity-file",
     "backup-interval",
     "backup-snapshot-interval",
     "backup-retention",

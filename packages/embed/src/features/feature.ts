@@ -13,8 +13,8 @@ import type { CallTracer, GrpcServer } from "@etcd-ts/grpc";
 import type { Handler, Routes } from "@etcd-ts/http";
 import type { Gateway } from "@etcd-ts/json-gateway";
 import type { AuditTrail, MemberHandle, MethodRow } from "@etcd-ts/server";
-import type { ReaderThread } from "@etcd-ts/storage";
 import type { Config } from "../config/config.ts";
+import type { DatabaseThreads } from "../host/database.ts";
 
 export interface LoadContext {
   readonly config: Config;
@@ -27,7 +27,7 @@ export interface AttachContext extends LoadContext {
   /** Accepts requests from `start` on. */
   readonly handle: MemberHandle;
   readonly clusterId: bigint;
-  readonly reader: ReaderThread;
+  readonly database: Pick<DatabaseThreads, "opened" | "reader" | "scan">;
   /** Whether this is the first start of the member. */
   readonly isNew: boolean;
   /** The features that precede this one in the list. */

@@ -2,6 +2,7 @@
 
 import type { Config } from "../config/config.ts";
 import type { Attach, AttachContext, Feature, LoadContext } from "./feature.ts";
+import { attachChecksumScan } from "./repair/checksum-scan.ts";
 import { attachStallMonitor } from "./stalls/stall-monitor.ts";
 import { attachTop } from "./top/usage-service.ts";
 
@@ -9,11 +10,14 @@ import { attachTop } from "./top/usage-service.ts";
 const FEATURES: readonly ((config: Config, context: LoadContext) => Promise<Attach | false>)[] = [
   async (config, context) =>
     config.auditLogFile !== "" && (await import("./audit/audit.ts")).loadAudit(context),
+  async (config, context) =>
+    config.autoRepair && (await import("./repair/auto-repair.ts")).loadAutoRepair(context),
   async (config) =>
     comparesHashes(config) && (await import("./corruption/corruption-monitor.ts")).attachCorruptionChecks,
   async (config) => config.autoDefrag && (await import("./auto-defrag/auto-defrag.ts")).attachAutoDefrag,
   async (config) => config.enableDistributedTracing && (await import("./tracing/tracing.ts")).attachTracing,
   async (config, context) => config.backupUrl !== "" && (await import("./backup.ts")).loadBackup(context),
+  async () => attachChecksumScan,
   async () => attachTop,
   async () => attachStallMonitor,
   async (config) => config.console && (await import("./web-console.ts")).attachConsole,

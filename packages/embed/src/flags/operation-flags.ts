@@ -87,12 +87,27 @@ export const OWN_FLAGS = {
     0,
     "During a NOSPACE alarm, compact all history that is older than this (0: never). Requires --auto-defrag.",
   ),
+  "auto-repair": flag(
+    BOOL,
+    false,
+    "Verify the database at startup, and replace a damaged one from a peer that also has this flag, from the backup, or from the WAL; at most once a day.",
+  ),
+  "checksum-scan-interval": flag(
+    DURATION,
+    24 * HOUR,
+    "Time between background scans of all page checksums (0: never).",
+  ),
   "backup-url": flag(
     STRING,
     "",
     "Back up continuously to a directory, or to s3://BUCKET/PREFIX[?region=REGION&endpoint=URL] (empty: disabled).",
   ),
   "backup-recipients": flag(STRINGS, [], "Encrypt the backup to these age public keys."),
+  "backup-identity-file": flag(
+    STRING,
+    "",
+    "File with the age private keys for reading an encrypted backup, for --auto-repair.",
+  ),
   "backup-interval": flag(DURATION, 5 * SECOND, "Time after which a write is uploaded to the backup."),
   "backup-snapshot-interval": flag(DURATION, 24 * HOUR, "Time between full snapshots in the backup."),
   "backup-retention": flag(

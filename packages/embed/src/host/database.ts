@@ -13,6 +13,7 @@ import {
   type OpenedDatabase,
   type PageFetch,
   ReaderThread,
+  type ScanPosition,
 } from "@etcd-ts/storage";
 
 export interface DatabaseListener {
@@ -99,6 +100,11 @@ export class DatabaseThreads {
     const failure = await this.writer.defragment();
     await this.following;
     return failure;
+  }
+
+  /** One step of a checksum scan. Resolves with the position of the next, or undefined. */
+  scan(from: ScanPosition, bytes: number): Promise<ScanPosition | undefined> {
+    return this.writer.scan(from, bytes);
   }
 
   /** Replaces the current database with a received one. Reads of the old one can continue. */

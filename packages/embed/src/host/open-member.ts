@@ -10,7 +10,7 @@
 
 import { statSync } from "node:fs";
 import type { Worker } from "node:worker_threads";
-import { HERE, type Logger } from "@etcd-ts/base";
+import type { Logger } from "@etcd-ts/base";
 import { removeCheckpoint } from "@etcd-ts/mvcc";
 import {
   forceNewCluster,
@@ -37,7 +37,7 @@ import {
 } from "@etcd-ts/storage";
 import { type DatabaseListener, DatabaseThreads } from "./database.ts";
 import { StartCheckpoint } from "./start-checkpoint.ts";
-import type { StartLogger } from "./start-logger.ts";
+import { logWalRepair, type StartLogger } from "./start-logger.ts";
 
 export interface MemberConfig extends MemberSettings, Omit<LogSettings, "wal"> {
   readonly dataDir: string;
@@ -101,7 +101,7 @@ export async function openMember(
     checkpoint.abandon();
     checkpoint = new StartCheckpoint(disk, directory.checkpoint, config, logger);
   }
-  logRepair(logger, log);
+  logWalRepair(logger, log.repair);
   new Snapshotter(disk, directory.snap).removeLeftovers();
   const settings = { ...config, databasePath: directory.database };
   const { nodeId: memberId, clusterId } = log.metadata;
@@ -181,15 +181,6 @@ async function openStorage(
     isReceived: true,
     walThread,
   };
-}
-
-function logRepair(logger: Logger, { repair }: MemberLog): void {
-  if (repair !== undefined)
-    logger.warn(HERE, "repaired WAL: truncated a torn last record", {
-      path: repair.segment,
-      offset: repair.offset,
-      copy: repair.copy,
-    });
 }
 
 const LOG_AGAIN_MS = 10_000;

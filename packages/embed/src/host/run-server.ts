@@ -32,6 +32,7 @@ import { ClientHttp } from "../http/client-http.ts";
 import { bootstrap, failStart, withInitialCluster } from "./bootstrap.ts";
 import { TurnClock } from "./clock.ts";
 import { connectionLimits, DESCRIPTORS_LEFT_BY_CLIENTS } from "./connection-limits.ts";
+import { withAdvice } from "./damage-advice.ts";
 import { DatabaseEvents, HostedMember } from "./hosted-member.ts";
 import { ClientListeners, ClientSockets, type ListenerParts } from "./listen.ts";
 import { openMember } from "./open-member.ts";
@@ -68,7 +69,14 @@ export interface ServerHooks {
 }
 
 /** Resolves when clients are served. */
-export async function runServer(requested: Config, log: Logger, hooks: ServerHooks): Promise<RunningServer> {
+export function runServer(requested: Config, log: Logger, hooks: ServerHooks): Promise<RunningServer> {
+  const onFatal = (error: Error) => hooks.onFatal(withAdvice(error, requested));
+  return startServer(requested, log, { ...hooks, onFatal }).catch((error) => {
+    throw withAdvice(error, requested);
+  });
+}
+
+async function startServer(requested: Config, log: Logger, hooks: ServerHooks): Promise<RunningServer> {
   const { onFatal, onRemoved, onDirectoryLocked } = hooks;
   const { kind, peers, limits, sockets } = await openListeners(requested, log);
   const bound = { ...requested, ...sockets.urls, listenPeerUrls: peers.urls };
@@ -97,7 +105,7 @@ export async function runServer(requested: Config, log: Logger, hooks: ServerHoo
   const { member, clusterId, isNew } = opened;
   const expectTurnEnd = () => server.expectTurnEnd();
   const handle = new MemberHandle(member, expectTurnEnd);
-  const features = await attachFeatures({ handle, clusterId, isNew, reader: opened.database.reader });
+  const features = await attachFeatures({ handle, clusterId, isNew, database: opened.database });
   const server: GrpcServer = new GrpcServer({
     budget,
     maxReceiveMessageBytes: config.maxRequestBytes + REQUEST_OVERHEAD_BYTES,

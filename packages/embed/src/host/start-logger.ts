@@ -326,3 +326,9 @@ export class StartLogger {
     else this.log.info(HERE, "serving client traffic insecurely; this is strongly discouraged!", fields);
   }
 }
+
+export function logWalRepair(log: Logger, repair: MemberLog["repair"]): void {
+  if (repair === undefined) return;
+  const { segment: path, offset, copy } = repair;
+  log.warn(HERE, "repaired WAL: truncated a torn last record", { path, offset, copy });
+}

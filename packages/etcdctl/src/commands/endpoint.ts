@@ -18,6 +18,7 @@ import { field, headerFields } from "../output/fields.ts";
 import { jsonText, messageJson } from "../output/go-json.ts";
 import { cellLines, type Printable } from "../output/printable.ts";
 import { quoted } from "../output/text.ts";
+import { metricsOf } from "../session/server-metrics.ts";
 import { type Session, timedAction } from "../session/session.ts";
 import { alarmName } from "./alarm.ts";
 
@@ -179,15 +180,28 @@ const statusCommand = command({
   name: "status",
   text: "Prints out the status of endpoints specified in `--endpoints` flag",
   more: "The simple format has the columns of --write-out=table, without headers.",
+  flags: {
+    checksums: ["bool", false, "also print whether each database has page checksums (from /metrics)"],
+  },
   inherits: CLUSTER_FLAGS,
-  run: timedAction(async (session: ClusterSession) => {
+  run: timedAction(async (session) => {
     const { responses, failure } = await queryEach(session, "status", (client, timeoutMs) =>
       client.unary(MaintenanceService.methods.status, {}, { timeoutMs }),
     );
-    session.print(statusOutput(responses, session.hex));
+    const statuses: EndpointStatus[] = [];
+    for (const status of responses) {
+      const metrics = session.flags.checksums ? await metricsOf(session, status.endpoint) : undefined;
+      statuses.push({ ...status, hasChecksums: metrics && metrics.get("etcd_server_page_checksums") === 1 });
+    }
+    session.print(statusOutput(statuses, session.hex));
     if (failure !== undefined) throw new CommandError(EXIT_ERROR, "");
   }),
 });
+
+interface EndpointStatus extends EndpointResponse<StatusResponse> {
+  /** Undefined without `--checksums`. */
+  readonly hasChecksums: boolean | undefined;
+}
 
 const STATUS_HEADERS = [
   "ENDPOINT",
@@ -208,8 +222,9 @@ const STATUS_HEADERS = [
   "DOWNGRADE ENABLED",
 ];
 
-function statusOutput(statuses: readonly EndpointResponse<StatusResponse>[], hex: boolean): Printable {
-  const table = { headers: STATUS_HEADERS, rows: statuses.map(statusRow) };
+function statusOutput(statuses: readonly EndpointStatus[], hex: boolean): Printable {
+  const own = statuses[0]?.hasChecksums === undefined ? [] : ["PAGE CHECKSUMS"];
+  const table = { headers: [...STATUS_HEADERS, ...own], rows: statuses.map(statusRow) };
   return {
     simple: () => cellLines(table),
     table: () => table,
@@ -218,15 +233,16 @@ function statusOutput(statuses: readonly EndpointResponse<StatusResponse>[], hex
       jsonText(
         statuses.length === 0
           ? null
-          : statuses.map(({ endpoint, response }) => ({
+          : statuses.map(({ endpoint, response, hasChecksums }) => ({
               Endpoint: endpoint,
               Status: messageJson("etcdserverpb.StatusResponse", response),
+              ...(hasChecksums !== undefined && { PageChecksums: hasChecksums }),
             })),
       ),
   };
 }
 
-function statusRow({ endpoint, response }: EndpointResponse<StatusResponse>): readonly string[] {
+function statusRow({ endpoint, response, hasChecksums }: EndpointStatus): readonly string[] {
   const { header, dbSize, dbSizeInUse, downgradeInfo } = response;
   const memberId = header?.memberId ?? 0n;
   const usedPercent = dbSize === 0 ? 100 : Math.floor((dbSizeInUse * 100) / dbSize);
@@ -247,10 +263,11 @@ function statusRow({ endpoint, response }: EndpointResponse<StatusResponse>): re
     response.errors.join(", "),
     downgradeInfo?.targetVersion ?? "",
     String(downgradeInfo?.enabled ?? false),
+    ...(hasChecksums === undefined ? [] : [String(hasChecksums)]),
   ];
 }
 
-function statusFields({ endpoint, response }: EndpointResponse<StatusResponse>, hex: boolean): string {
+function statusFields({ endpoint, response, hasChecksums }: EndpointStatus, hex: boolean): string {
   const text = (value: string) => quoted(Buffer.from(value));
   return [
     headerFields(response.header, hex),
@@ -267,6 +284,7 @@ function statusFields({ endpoint, response }: EndpointResponse<StatusResponse>, 
     field("Endpoint", text(endpoint)),
     field("DowngradeTargetVersion", text(response.downgradeInfo?.targetVersion ?? "")),
     field("DowngradeEnabled", response.downgradeInfo?.enabled ?? false),
+    hasChecksums === undefined ? "" : field("PageChecksums", hasChecksums),
     "\n",
   ].join("");
 }

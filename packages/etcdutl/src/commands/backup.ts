@@ -126,8 +126,9 @@ function subcommand<T extends FlagTable>(
 async function openArchive(url: string, given: GlobalFlags, progress: Progress) {
   const flags = { ...defaultsOf(READ_FLAGS), ...given }; // `list` does not have them
   const backup = await import("@etcd-ts/backup");
-  const lines = flags["identity-file"] ? readFileSync(flags["identity-file"], "utf8").split("\n") : [];
-  const identities = lines.map((line) => line.trim()).filter((line) => /^[^#]/.test(line));
+  const identities = flags["identity-file"]
+    ? backup.identitiesIn(readFileSync(flags["identity-file"], "utf8"))
+    : [];
   const warn = (message: string) => {
     progress.end();
     process.stderr.write(`Warning: ${message}\n`);

@@ -7,7 +7,9 @@ import { defragCommand } from "./defrag.ts";
 import { GLOBAL_FLAGS } from "./global-flags.ts";
 import { hashKvCommand } from "./hashkv.ts";
 import { migrateCommand } from "./migrate.ts";
+import { repairCommand } from "./repair.ts";
 import { restoreCommand } from "./snapshot-restore.ts";
+import { salvageCommand } from "./snapshot-salvage.ts";
 import { statusCommand } from "./snapshot-status.ts";
 
 export const versionCommand = command({
@@ -32,10 +34,11 @@ export const ROOT: Program = {
       defragCommand,
       hashKvCommand,
       migrateCommand,
+      repairCommand,
       command({
         name: "snapshot",
         text: "Manages etcd node snapshots",
-        commands: [restoreCommand, statusCommand],
+        commands: [restoreCommand, salvageCommand, statusCommand],
       }),
       versionCommand,
     ],

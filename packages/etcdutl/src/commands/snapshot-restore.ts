@@ -24,7 +24,7 @@ import {
   dataDirectory,
   parentOf,
   RealDisk,
-} from "@etcd-ts/storage";
+checkDatabase, findMeta, hasChecksums } from "@etcd-ts/storage";
 import { type RestoredCluster, writeRestored } from "../restore/restored-member.ts";
 
 /**
@@ -103,6 +103,7 @@ async function restore({ args, flags }: Invocation<ValuesOf<typeof FLAGS>>): Pro
   log.info(HERE, "restoring snapshot", logFields);
   try {
     copySnapshot(disk, path, directory, flags["skip-hash-check"]);
+    mustBeIntact(disk, path, directory.database);
     writeRestored(disk, directory, cluster.value, flags["bump-revision"]);
   } catch (error) {
     disk.removeTree(directory.member);
@@ -169,10 +170,25 @@ function copySnapshot(disk: Disk, path: string, directory: DataDirectory, skipsC
     const digest = copy(source, target, bytes);
     target.sync();
     target.close();
-    if (!skipsCheck) mustEqual(digestAt(source, bytes), digest);
+    if (!skipsCheck) mustEqual(bytesAt(source, bytes, DIGEST_BYTES), digest);
     disk.syncDirectory(parentOf(directory.database));
   } finally {
     source.close();
+  }
+}
+
+/** A digest covers only the transfer. Without checksums, upstream's tool decides what is accepted. */
+function mustBeIntact(disk: Disk, source: string, copied: string): void {
+  const file = disk.open(copied, "read");
+  try {
+    const meta = findMeta((at) => bytesAt(file, at, SECTOR_BYTES));
+    const problem = typeof meta !== "string" && hasChecksums(meta) && checkDatabase(disk, copied).problems[0];
+    if (problem)
+      throw new Error(
+        `${problem.text.replace(copied, source)}. If there is no other copy, run "etcdutl snapshot salvage ${source} OUTPUT"`,
+      );
+  } finally {
+    file.close();
   }
 }
 
@@ -190,10 +206,10 @@ function copy(source: DiskFile, target: DiskFile, bytes: number): Uint8Array {
   return hash.digest();
 }
 
-function digestAt(source: DiskFile, position: number): Uint8Array {
-  const digest = new Uint8Array(DIGEST_BYTES);
-  source.read(digest, 0, DIGEST_BYTES, position);
-  return digest;
+function bytesAt(source: DiskFile, position: number, length: number): Uint8Array {
+  const bytes = new Uint8Array(length);
+  source.read(bytes, 0, length, position);
+  return bytes;
 }
 
 function mustEqual(expected: Uint8Array, digest: Uint8Array): void {

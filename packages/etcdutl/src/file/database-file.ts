@@ -50,7 +50,7 @@ export class DatabaseFile {
     this.file = file;
     const meta = readMeta(file);
     this.meta = meta;
-    this.pages = { node: (page) => readNode(file, page, meta.pageBytes, meta.highWaterMark) };
+    this.pages = { node: (page) => readNode(file, page, meta.pageBytes, meta) };
   }
 
   /** Undefined if the file has no such bucket. */

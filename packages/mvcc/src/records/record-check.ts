@@ -1,7 +1,7 @@
 /**
  * What must be true of the records in bucket `key`, for anyone who reads all of them in order:
  * revisions ascend, none is missing above the last compaction, and the key-value of a put names
- * that revision. The format has no checksum for the contents of a key-value (key, value, lease).
+ * that revision. Only page checksums protect the contents of a key-value (key, value, lease).
  */
 
 import { DatabaseError, describePage, type RecordChunk, type VisitRecord } from "@etcd-ts/storage";

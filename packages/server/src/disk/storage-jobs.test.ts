@@ -43,11 +43,17 @@ class Fixture {
 
   private pin(): PinnedRoot {
     this.pins++;
-    return { file: 1, transaction: 7, root: 3, highWaterMark: 10, release: () => this.pins-- };
+    return {
+      file: 1,
+      transaction: 7,
+      root: { page: 3, checksum: 0 },
+      highWaterMark: 10,
+      release: () => this.pins--,
+    };
   }
 }
 
-const ROOT = { file: 1, transaction: 7, root: 3, highWaterMark: 10 };
+const ROOT = { file: 1, transaction: 7, root: { page: 3, checksum: 0 }, highWaterMark: 10 };
 
 class Consumer {
   job: SnapshotJob | undefined;

@@ -25,7 +25,13 @@ class Fixture {
       },
       pinCommitted: () => {
         this.pinned++;
-        const root = { file: 1, transaction: 7, root: 3, highWaterMark: 9, release: () => this.pinned-- };
+        const root = {
+          file: 1,
+          transaction: 7,
+          root: { page: 3, checksum: 0 },
+          highWaterMark: 9,
+          release: () => this.pinned--,
+        };
         const confState = {
           voters: [],
           learners: [],
@@ -68,7 +74,12 @@ test("a snapshot is the committed database, which is pinned during the transfer"
   assert.equal(fixture.sent.length, 0);
   fixture.commit(160);
   assert.equal(fixture.sent[0]!.message.snapshot!.metadata.index, 160);
-  assert.deepEqual(fixture.sent[0]!.root, { file: 1, transaction: 7, root: 3, highWaterMark: 9 });
+  assert.deepEqual(fixture.sent[0]!.root, {
+    file: 1,
+    transaction: 7,
+    root: { page: 3, checksum: 0 },
+    highWaterMark: 9,
+  });
   assert.equal(fixture.pinned, 1);
   fixture.transfers.onEnd(2n);
   assert.equal(fixture.pinned, 0);

@@ -170,5 +170,6 @@ function mustHaveReceivedDatabase(disk: Disk, directory: DataDirectory, index: n
   throw new CannotStartError(
     "failed to recover v3 backend from snapshot: failed to find database snapshot file " +
       `(snap: snapshot file doesn't exist): ${path}; ${directory.database} ends before the snapshot at index ${index} of the log`,
+    "database",
   );
 }

@@ -38,7 +38,7 @@ function database(consistentIndex: number, term: number, kvs: Records): OpenedDa
     path: "db",
     file: 1,
     transaction: 2,
-    root: 3,
+    root: { page: 3, checksum: 0 },
     highWaterMark: 4,
     size: 0,
     sizeInUse: 0,

@@ -93,7 +93,7 @@ export function membershipAtEnd(
 }
 
 /** The contents of the buckets. The version is not needed here. */
-function storedMembership(opened: OpenedDatabase | undefined): MembershipSnapshot {
+export function storedMembership(opened: OpenedDatabase | undefined): MembershipSnapshot {
   const kvs = opened?.small ?? [];
   const members = kvs.flatMap(({ bucket, value }) => {
     const member = bucket === "members" ? decodeMemberRecord(utf8String(value)) : undefined;
@@ -144,10 +144,12 @@ function mustMatch({ snapshot, entries }: FoundLog, opened: OpenedDatabase): voi
   if (index < snapshot.index)
     throw new CannotStartError(
       `the database, at index ${index}, does not match with the snapshot (index ${snapshot.index})`,
+      "database",
     );
   if (index > last)
     throw new CannotStartError(
       `the database is at index ${index}, but the log ends at ${last}: they do not belong together, or the end of the log is lost`,
+      "log",
     );
   const written = index === snapshot.index ? snapshot.term : entries[index - snapshot.index - 1]!.term;
   if (term > 0 && index > 0 && written !== term)
@@ -187,4 +189,11 @@ function isV2(entry: Entry): boolean {
  */
 export class CannotStartError extends Error {
   override readonly name = "CannotStartError";
+  /** Which of the two has lost data, if that is the reason. */
+  readonly lacks: "database" | "log" | undefined;
+
+  constructor(message: string, lacks?: "database" | "log") {
+    super(message);
+    this.lacks = lacks;
+  }
 }

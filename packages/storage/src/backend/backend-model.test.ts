@@ -40,7 +40,7 @@ interface OpenView {
 }
 interface Plant {
   batch?: (batch: CommitBatch) => CommitBatch;
-  report?: (report: CommitReport, before: number) => CommitReport;
+  report?: (report: CommitReport, before: CommitReport["root"]) => CommitReport;
   cutsEntries?: boolean;
   forgetsFetches?: boolean;
 }
@@ -65,7 +65,7 @@ class World {
   batch: CommitBatch | undefined;
   batchIndex = 0;
   report: CommitReport | undefined;
-  root = 0;
+  root!: CommitReport["root"];
   fetches: PageFetch[] = [];
   responses: { id: number; nodes: PageNode[] }[] = [];
   readonly plant: Plant;

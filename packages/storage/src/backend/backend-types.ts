@@ -7,6 +7,8 @@
  * they have arrived.
  */
 
+import type { Tree } from "../bbolt/checksum.ts";
+
 /**
  * Upstream's ten buckets, in the order of their names in the file. Permanent: the names are on
  * disk.
@@ -196,14 +198,10 @@ export interface Backend {
 }
 
 /** A durable meta page, from which a tree is read. */
-export interface CommittedRoot {
+export interface CommittedRoot extends Tree {
   /** Number of the file, from 1: a defragmentation replaces the database's file by a new one. */
   readonly file: number;
   readonly transaction: number;
-  /** Page of the root bucket, whose tree holds the buckets. */
-  readonly root: number;
-  /** All pages of the tree have lower ids. */
-  readonly highWaterMark: number;
 }
 
 export interface PinnedRoot extends CommittedRoot {
@@ -223,12 +221,10 @@ export interface FetchIds {
  * Pages to read, by id. A fetch counts as a reader until it is completed, so its pages are not
  * reused before.
  */
-export interface PageFetch {
+export interface PageFetch extends Tree {
   readonly id: number;
   readonly file: number;
   readonly pages: readonly number[];
-  /** Limit for the ids of the pages, including their overflow. */
-  readonly highWaterMark: number;
 }
 
 /** Packed operations for the commit thread, in order. This format never reaches the disk. */

@@ -5,6 +5,7 @@
 
 import type { Worker } from "node:worker_threads";
 import { assert, startThread } from "@etcd-ts/base";
+import type { ScanPosition } from "../bbolt/index.ts";
 import type { CommitBatch, CommitReport, MoveReport } from "./backend-types.ts";
 import type { DefragmentationEnd, OpenedDatabase } from "./committer.ts";
 import { failureError, type StorageFailure } from "./storage-failure.ts";
@@ -20,6 +21,7 @@ export interface CommitWorkerData {
 export type CommitRequest =
   | { readonly kind: "commit"; readonly batch: CommitBatch }
   | { readonly kind: "defragment" }
+  | { readonly kind: "scan"; readonly from: ScanPosition; readonly bytes: number }
   | { readonly kind: "close" };
 
 export type CommitReply =
@@ -27,6 +29,7 @@ export type CommitReply =
   | { readonly kind: "opened"; readonly opened: OpenedDatabase }
   | { readonly kind: "batch-committed"; readonly report: CommitReport }
   | { readonly kind: "defragmented"; readonly end: DefragmentationEnd }
+  | { readonly kind: "scanned"; readonly next: ScanPosition | undefined }
   | { readonly kind: "closed" }
   | { readonly kind: "failed"; readonly failure: StorageFailure };
 
@@ -60,6 +63,7 @@ export class CommitThread {
   private readonly listener: CommitThreadListener;
   private closing: (() => void) | undefined;
   private onDefragmented: ((failure: string | undefined) => void) | undefined;
+  private onScanned: ((next: ScanPosition | undefined) => void) | undefined;
   private ended = false;
 
   /** Opens the database on a new thread. Rejects if it is damaged; nothing was written then. */
@@ -110,6 +114,18 @@ export class CommitThread {
   }
 
   /**
+   * Runs one step of a checksum scan between batches. Resolves with the position for the next step,
+   * or undefined at the end. Only one at a time. Damage is reported to the listener.
+   */
+  scan(from: ScanPosition, bytes: number): Promise<ScanPosition | undefined> {
+    if (this.closing !== undefined) return Promise.resolve(from);
+    return new Promise((resolve) => {
+      this.onScanned = resolve;
+      this.post({ kind: "scan", from, bytes });
+    });
+  }
+
+  /**
    * Resolves when all batches are committed and the file is closed. Abandons a running
    * defragmentation.
    */
@@ -131,6 +147,7 @@ export class CommitThread {
   private onReply(reply: CommitReply): void {
     if (reply.kind === "batch-committed") this.listener.onCommitted(reply.report);
     else if (reply.kind === "defragmented") this.endDefragmentation(reply.end);
+    else if (reply.kind === "scanned") this.onScanned?.(reply.next);
     else if (reply.kind === "failed") this.fail(failureError(reply.failure));
     else if (reply.kind === "closed") {
       this.ended = true;

@@ -76,6 +76,8 @@ function serve(committer: Committer): void {
         committer.defragment();
         if (!working) setImmediate(work);
         working = true;
+      } else if (request.kind === "scan") {
+        post({ kind: "scanned", next: committer.scan(request.from, request.bytes) });
       } else {
         closed = true;
         committer.close();

@@ -4,7 +4,15 @@
  */
 
 import { utf8Bytes } from "@etcd-ts/base";
-import { ABSENT, type Bucket, DatabaseError, MISSED, rootBucket, TreeCursor } from "../bbolt/index.ts";
+import {
+  ABSENT,
+  type Bucket,
+  DatabaseError,
+  MISSED,
+  type NodeReference,
+  rootBucket,
+  TreeCursor,
+} from "../bbolt/index.ts";
 import { BUCKETS, type CommittedRoot } from "./backend-types.ts";
 import type { PageCache } from "./page-cache.ts";
 import type { PageFetches } from "./page-fetches.ts";
@@ -14,7 +22,7 @@ const BUCKET_NAMES = BUCKETS.map(utf8Bytes);
 export class CommittedTree implements CommittedRoot {
   readonly file: number;
   readonly transaction: number;
-  readonly root: number;
+  readonly root: NodeReference;
   readonly highWaterMark: number;
   readonly pages: TreePages;
   /** By index in BUCKETS. Undefined: not searched yet. Null: the file has no such bucket. */

@@ -165,13 +165,13 @@ test("nodes are identical whether read singly or in a batch", () => {
   const pages = new Set<number>();
   while (walk.step())
     pages.add(new DataView(walk.cursor.node.buffer, walk.cursor.node.byteOffset).getUint32(0, true));
-  const together = file.readNodes([...pages], root.highWaterMark);
+  const together = file.readNodes([...pages], root);
   assert.deepEqual(
     together.map(({ id }) => id),
     [...pages].sort((a, b) => a - b),
   );
   for (const { id, bytes } of together) {
-    assert.deepEqual(file.readNodes([id], root.highWaterMark)[0]!.bytes, bytes);
+    assert.deepEqual(file.readNodes([id], root)[0]!.bytes, bytes);
   }
 });
 
@@ -194,18 +194,12 @@ test("a corrupt page is reported with file, page and offset, and no data is retu
   const { disk, storage, backend } = filled(500);
   const root = backend.pinCommitted();
   const file = disk.open(PATH, "write");
-  const page = root.root;
+  const page = root.root.page;
   file.write(Uint8Array.of(0x99), 0, 1, page * 4096);
   const expected = new RegExp(`/d/db: page ${page} at offset ${page * 4096} is damaged`);
-  assert.throws(() => storage.reader.readNodes([page], root.highWaterMark), expected);
-  assert.throws(
-    () => storage.reader.readNodes([page, page - 1, page + 1], root.highWaterMark),
-    DatabaseError,
-  );
-  assert.throws(
-    () => storage.reader.readNodes([root.highWaterMark], root.highWaterMark),
-    /outside of the file/,
-  );
+  assert.throws(() => storage.reader.readNodes([page], root), expected);
+  assert.throws(() => storage.reader.readNodes([page, page - 1, page + 1], root), DatabaseError);
+  assert.throws(() => storage.reader.readNodes([root.highWaterMark], root), /outside of the file/);
 });
 
 test("overwrites with compaction keep the file size steady", () => {

@@ -5,6 +5,7 @@
  */
 
 import { assert, utf8Bytes, utf8String } from "@etcd-ts/base";
+import { type ScanPosition, scanStep } from "../bbolt/checksum-scan.ts";
 import {
   type Commit,
   createDatabase,
@@ -166,6 +167,16 @@ export class Committer {
     const failure = Defragmentation.rejection(this.disk, this.path, database.sizeInUse);
     if (failure === undefined) this.unlessDiskFails(() => this.beginDefragmentation());
     else this.defragmentationEnd = { failure };
+  }
+
+  /** Verifies about `bytes` bytes of pages as they are on the disk. See {@link scanStep}. */
+  scan(from: ScanPosition, bytes: number): ScanPosition | undefined {
+    const file = this.disk.open(this.path, "read-direct");
+    try {
+      return scanStep(file, this.current.database, from, bytes);
+    } finally {
+      file.close();
+    }
   }
 
   /** Runs one slice of background work. Returns false if there is none left. */
@@ -332,7 +343,7 @@ const NODES_MAX = 64;
 function writtenBranches(file: NodeFile, commit: Commit): PageNode[] {
   const written = new Set(commit.writtenPages);
   const nodes: PageNode[] = [];
-  const read = (page: number): Uint8Array => file.readNodes([page], commit.highWaterMark)[0]!.bytes;
+  const read = (page: number): Uint8Array => file.readNodes([page], commit)[0]!.bytes;
   const cursor = new TreeCursor({
     node: (page) => {
       const bytes = read(page);
@@ -343,7 +354,7 @@ function writtenBranches(file: NodeFile, commit: Commit): PageNode[] {
   if (cursor.get(rootBucket(commit.root), utf8Bytes("key")) !== FOUND) return nodes;
   const bucket = cursor.bucketHere();
   if (bucket === undefined || bucket.inline !== undefined) return nodes;
-  for (let level = [bucket.root]; level.length > 0; ) level = readLevel(level, written, nodes, read);
+  for (let level = [bucket.root.page]; level.length > 0; ) level = readLevel(level, written, nodes, read);
   return nodes;
 }
 

@@ -197,7 +197,7 @@ export class Defragmentation {
 
   private differenceTo(now: CommittedRoot): TreeDifference {
     const { file, pageBytes } = this.from;
-    const read = (page: number) => readNode(file, page, pageBytes, now.highWaterMark);
+    const read = (page: number) => readNode(file, page, pageBytes, now);
     return new TreeDifference(read, this.base.root, now.root, BUCKETS);
   }
 

@@ -64,7 +64,7 @@ export class InlineStorage {
   }
 
   read(fetch: PageFetch): PageNode[] {
-    return this.fileOf(fetch).readNodes(fetch.pages, fetch.highWaterMark);
+    return this.fileOf(fetch).readNodes(fetch.pages, fetch);
   }
 
   /** `root` must stay pinned while its pages are read. */

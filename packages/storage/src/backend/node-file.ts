@@ -4,8 +4,9 @@
  * meanwhile.
  */
 
-import { nodeFault, PAGE_HEADER_BYTES, pageOverflow } from "../bbolt/page-layout.ts";
-import { damaged, readNode } from "../bbolt/page-store.ts";
+import type { Tree } from "../bbolt/checksum.ts";
+import { PAGE_HEADER_BYTES, pageOverflow } from "../bbolt/page-layout.ts";
+import { damaged, damageOf, readNode } from "../bbolt/page-store.ts";
 import type { DiskFile } from "../disk/disk.ts";
 import type { PageNode } from "./backend-types.ts";
 
@@ -24,11 +25,11 @@ export class NodeFile {
   }
 
   /** Returns the nodes in ascending order of pages, each in memory of its own. */
-  readNodes(pages: readonly number[], highWaterMark: number): PageNode[] {
+  readNodes(pages: readonly number[], tree: Tree): PageNode[] {
     const nodes: PageNode[] = [];
     this.forEachRun(pages, (run) => {
-      if (run.length === 1) nodes.push(this.readOne(run[0]!, highWaterMark));
-      else this.readRun(run, highWaterMark, (id, bytes) => nodes.push({ id, bytes: bytes.slice() }));
+      if (run.length === 1) nodes.push(this.readOne(run[0]!, tree));
+      else this.readRun(run, tree, (id, bytes) => nodes.push({ id, bytes: bytes.slice() }));
     });
     return nodes;
   }
@@ -40,14 +41,14 @@ export class NodeFile {
   readInto(
     target: Uint8Array,
     pages: readonly number[],
-    highWaterMark: number,
+    tree: Tree,
     visit: VisitNode,
     isWorthMore: (page: number) => boolean,
   ): void {
     let used = 0;
     this.forEachRun(pages, (run) => {
       const bytes = this.runBytes(run);
-      this.readAt(target.subarray(used, used + bytes), run, highWaterMark, visit, isWorthMore);
+      this.readAt(target.subarray(used, used + bytes), run, tree, visit, isWorthMore);
       used += bytes;
     });
   }
@@ -64,8 +65,8 @@ export class NodeFile {
     this.file.close();
   }
 
-  private readOne(page: number, highWaterMark: number): PageNode {
-    return { id: page, bytes: readNode(this.file, page, this.pageBytes, highWaterMark) };
+  private readOne(page: number, tree: Tree): PageNode {
+    return { id: page, bytes: readNode(this.file, page, this.pageBytes, tree) };
   }
 
   /** Groups the pages into runs that are each worth one read. */
@@ -88,16 +89,16 @@ export class NodeFile {
     return (run[run.length - 1]! - run[0]! + 1) * this.pageBytes;
   }
 
-  private readRun(run: readonly number[], highWaterMark: number, visit: VisitNode): void {
+  private readRun(run: readonly number[], tree: Tree, visit: VisitNode): void {
     const bytes = this.runBytes(run);
     if (this.scratch.length < bytes) this.scratch = new Uint8Array(bytes);
-    this.readAt(this.scratch.subarray(0, bytes), run, highWaterMark, visit);
+    this.readAt(this.scratch.subarray(0, bytes), run, tree, visit);
   }
 
   private readAt(
     target: Uint8Array,
     run: readonly number[],
-    highWaterMark: number,
+    tree: Tree,
     visit: VisitNode,
     isWorthMore?: (page: number) => boolean,
   ): void {
@@ -107,13 +108,12 @@ export class NodeFile {
       const at = (page - first) * this.pageBytes;
       const overflow = at + PAGE_HEADER_BYTES <= read ? pageOverflow(target.subarray(at)) : Infinity;
       const end = at + (1 + overflow) * this.pageBytes;
-      if (end > read || page + overflow >= highWaterMark) {
-        if (isWorthMore?.(page) ?? true)
-          visit(page, readNode(this.file, page, this.pageBytes, highWaterMark));
+      if (end > read || page + overflow >= tree.highWaterMark) {
+        if (isWorthMore?.(page) ?? true) visit(page, readNode(this.file, page, this.pageBytes, tree));
         continue;
       }
       const node = target.subarray(at, end);
-      const fault = nodeFault(node, page);
+      const fault = damageOf(node, page, tree);
       if (fault !== undefined) throw damaged(this.file, page, this.pageBytes, fault);
       visit(page, node);
     }

@@ -10,6 +10,7 @@ import { PageCache } from "./page-cache.ts";
 import { PageFetches, Readers } from "./page-fetches.ts";
 
 const NODE = 4096;
+const TREE = { root: { page: 2, checksum: 0 }, highWaterMark: 100 };
 
 function setUp(pages: number): { cache: PageCache; readers: Readers; fetches: PageFetches } {
   const cache = new PageCache(pages * (NODE + 160));
@@ -52,12 +53,12 @@ test("a fetch reads for the oldest transaction that missed, from the first miss 
   fetches.note(6, 4);
   fetches.note(7, 9);
   assert.equal(readers.oldest, 4);
-  const fetch = fetches.take(100)!;
+  const fetch = fetches.take(TREE)!;
   assert.deepEqual(fetch.pages, [5, 6, 7]);
   assert.equal(fetch.highWaterMark, 100);
-  assert.equal(fetches.take(100), undefined);
+  assert.equal(fetches.take(TREE), undefined);
   fetches.note(6, 9);
-  assert.equal(fetches.take(100), undefined, "a page in flight is not asked for again");
+  assert.equal(fetches.take(TREE), undefined, "a page in flight is not asked for again");
   assert.equal(readers.oldest, 4);
   fetches.complete(fetch.id, nodes([5, 6, 7]));
   assert.equal(readers.oldest, 9);
@@ -67,7 +68,7 @@ test("a fetch reads for the oldest transaction that missed, from the first miss 
 test("responses that do not fit their fetch trip an assertion", () => {
   const { fetches } = setUp(10);
   fetches.note(5, 1);
-  const fetch = fetches.take(100)!;
+  const fetch = fetches.take(TREE)!;
   assert.throws(() => fetches.complete(fetch.id + 1, nodes([5])), /not in flight/);
   assert.throws(() => fetches.complete(fetch.id, nodes([])), /in part/);
 });
@@ -92,14 +93,14 @@ test("reads that together far exceed the page cache all finish, in any order of 
   for (const read of open) attempt(read, cache, fetches);
   for (; open.size > 0; rounds++) {
     assert.ok(rounds < 100, "reads starve");
-    const fetch = fetches.take(1000);
+    const fetch = fetches.take(TREE);
     if (fetch !== undefined) inFlight.push(fetch);
     const [responded] = inFlight.splice(random.below(inFlight.length), 1);
     fetches.complete(responded!.id, nodes(responded!.pages));
     for (const read of open) if (attempt(read, cache, fetches)) open.delete(read);
     cache.invariants();
   }
-  fetches.take(1000);
+  fetches.take(TREE);
   assert.ok(cache.count <= 2, "the bound holds again when nobody waits");
 });
 

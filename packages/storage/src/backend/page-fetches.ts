@@ -9,6 +9,7 @@
  */
 
 import { assert } from "@etcd-ts/base";
+import type { Tree } from "../bbolt/index.ts";
 import type { FetchIds, PageFetch, PageNode } from "./backend-types.ts";
 import type { PageCache } from "./page-cache.ts";
 
@@ -62,12 +63,12 @@ export class PageFetches {
   }
 
   /**
-   * `highWaterMark` is that of the newest root. Marks never decrease, so it also limits the pages
-   * of older trees.
+   * `newest` is the last tree of the file. High-water marks never decrease, so it also limits the
+   * pages of older trees.
    */
-  take(highWaterMark: number): PageFetch | undefined {
+  take(newest: Tree): PageFetch | undefined {
     this.repeatedEpoch = Infinity;
-    const fetch = this.missing.size > 0 ? this.begin(highWaterMark) : undefined;
+    const fetch = this.missing.size > 0 ? this.begin(newest) : undefined;
     this.protect();
     return fetch;
   }
@@ -87,7 +88,7 @@ export class PageFetches {
     this.protect();
   }
 
-  private begin(highWaterMark: number): PageFetch {
+  private begin({ root, highWaterMark }: Tree): PageFetch {
     const id = ++this.ids.last;
     const pages = new Set(this.missing);
     this.inFlight.set(id, { transaction: this.missingTransaction, epoch: this.cache.epoch, pages });
@@ -95,7 +96,7 @@ export class PageFetches {
     this.missing.clear();
     this.missingTransaction = Infinity;
     this.cache.epoch++;
-    return { id, file: this.file, pages: [...pages], highWaterMark };
+    return { id, file: this.file, pages: [...pages], root, highWaterMark };
   }
 
   /**

@@ -1,11 +1,13 @@
 /**
  * A snapshot: the database's pages as one committed root sees them, in order, one chunk at a time.
  * Both meta pages are built for that root, so the result is a complete file whatever is committed
- * meanwhile. Free pages are sent as they are.
+ * meanwhile. Free pages are sent as they are. A damaged node ends the snapshot with a
+ * `DatabaseError`, if the file has checksums.
  */
 
 import { assert } from "@etcd-ts/base";
-import { encodeMeta, type Meta } from "../bbolt/index.ts";
+import { CopyCheck } from "../bbolt/copy-check.ts";
+import { DatabaseError, encodeMeta, hasChecksums, type Meta } from "../bbolt/index.ts";
 import type { CommittedRoot } from "./backend-types.ts";
 import type { NodeFile } from "./node-file.ts";
 
@@ -16,6 +18,7 @@ export class PageStream {
   position = 0;
   private readonly file: NodeFile;
   private readonly meta: Meta;
+  private readonly check: CopyCheck | undefined;
 
   constructor(file: NodeFile, root: CommittedRoot) {
     const { root: rootPage, transaction, highWaterMark } = root;
@@ -30,6 +33,12 @@ export class PageStream {
       highWaterMark,
       transaction,
     };
+    this.check = hasChecksums(root) ? new CopyCheck(file.file, this.meta) : undefined;
+  }
+
+  /** Does a slice of the work that precedes the first chunk. Returns true when none is left. */
+  prepare(): boolean {
+    return this.check?.prepare() ?? true;
   }
 
   /** Returns the next chunk: `bytesMax` bytes, or the rest. Empty at the end. */
@@ -38,7 +47,10 @@ export class PageStream {
     const chunk = new Uint8Array(Math.min(bytesMax, this.bytes - this.position));
     assert(highWaterMark >= 2, "a database has two meta pages");
     const read = this.file.file.read(chunk, 0, chunk.length, this.position);
-    assert(read === chunk.length, "the database is shorter than its high-water mark");
+    if (read < chunk.length)
+      throw new DatabaseError(`${this.file.file.path} ends before its high-water mark`);
+    while (!this.prepare());
+    this.check?.add(chunk);
     for (const page of [0, 1] as const) this.placeMeta(chunk, page, pageBytes);
     this.position += chunk.length;
     return chunk;

@@ -314,12 +314,11 @@ class FileReads {
   readonly cache: PageCache;
   readonly fetches: PageFetches;
   readonly pages: TreePages;
-  /** Of the newest root. Older roots have no higher mark. */
-  private highWaterMark: number;
+  private newest: CommittedRoot;
 
   constructor(root: CommittedRoot, cacheBytesMax: number, ids: FetchIds) {
     this.number = root.file;
-    this.highWaterMark = root.highWaterMark;
+    this.newest = root;
     this.cache = new PageCache(cacheBytesMax);
     this.fetches = new PageFetches(this.cache, this.readers, root.file, ids);
     this.pages = new TreePages(this.cache, this.fetches);
@@ -327,7 +326,7 @@ class FileReads {
 
   /** Returns the tree of a root. It counts as read until `releaseMemory`. */
   open(root: CommittedRoot): CommittedTree {
-    this.highWaterMark = root.highWaterMark;
+    this.newest = root;
     this.readers.add(root.transaction);
     return new CommittedTree(root, this.pages);
   }
@@ -337,6 +336,6 @@ class FileReads {
   }
 
   takeFetch(): ReturnType<PageFetches["take"]> {
-    return this.fetches.take(this.highWaterMark);
+    return this.fetches.take(this.newest);
   }
 }

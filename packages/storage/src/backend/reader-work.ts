@@ -67,6 +67,8 @@ export type Reply = (reply: ReaderReply, transfer: readonly ArrayBuffer[]) => vo
 interface Snapshot {
   readonly stream: PageStream;
   readonly digest: Hash | undefined;
+  /** The size of a requested chunk that waits until the stream is prepared. */
+  wantedBytes?: number | undefined;
 }
 
 interface Load {
@@ -143,7 +145,12 @@ export class ReaderWork {
       this.hashes.delete(id);
       this.reply({ kind: "hashed", job: id, hash: job.hash }, []);
     }
-    return loads || this.hashes.size > 0;
+    let prepares = false;
+    for (const [job, snapshot] of this.snapshots) {
+      if (snapshot.wantedBytes !== undefined) this.nextChunk(job, snapshot.wantedBytes);
+      prepares ||= snapshot.wantedBytes !== undefined;
+    }
+    return loads || prepares || this.hashes.size > 0;
   }
 
   close(): void {
@@ -161,7 +168,7 @@ export class ReaderWork {
   }
 
   private fetch(fetch: PageFetch): void {
-    const nodes = this.file(fetch.file).readNodes(fetch.pages, fetch.highWaterMark);
+    const nodes = this.file(fetch.file).readNodes(fetch.pages, fetch);
     const transfer = nodes.map((node) => node.bytes.buffer as ArrayBuffer);
     this.reply({ kind: "pages", fetch: fetch.id, nodes }, transfer);
   }
@@ -202,6 +209,8 @@ export class ReaderWork {
   private nextChunk(job: number, bytesMax: number): void {
     const snapshot = this.snapshots.get(job);
     assert(snapshot !== undefined, "a chunk of a snapshot that has ended");
+    snapshot.wantedBytes = snapshot.stream.prepare() ? undefined : bytesMax;
+    if (snapshot.wantedBytes !== undefined) return;
     const bytes = snapshot.stream.next(bytesMax);
     snapshot.digest?.update(bytes);
     const isLast = snapshot.stream.position === snapshot.stream.bytes;

@@ -272,7 +272,7 @@ test("a corrupt page that a fetch reads ends the reader with page and offset", a
       onPages: () => assert.fail("a damaged page arrives"),
       onFailure: resolve,
     });
-    reader.fetch({ id: 1, file: 1, pages: [0], highWaterMark: 3 });
+    reader.fetch({ id: 1, file: 1, pages: [0], root: host.commits.opened.root, highWaterMark: 3 });
   });
   assert.match((await failure).message, /damaged-page: .*page 0/);
   await host.close();

@@ -13,10 +13,10 @@ import {
   type PageSource,
   rootBucket,
   type SeekResult,
+  type Tree,
   TreeCursor,
 } from "../bbolt/index.ts";
 import { ELEMENT_BUCKET, isLeaf } from "../bbolt/page-layout.ts";
-import type { CommittedRoot } from "./backend-types.ts";
 import type { NodeFile, VisitNode } from "./node-file.ts";
 
 const WINDOW_BYTES = 1024 * 1024;
@@ -34,16 +34,16 @@ const BRANCHES_MAX = 4096;
  */
 class Window implements PageSource {
   private readonly file: NodeFile;
-  private readonly highWaterMark: number;
+  private readonly tree: Tree;
   private readonly branches = new Map<number, Uint8Array>();
   /** Average size of the leaves that were read last. */
   leafBytes = WINDOW_BYTES;
   private leaves = new Map<number, Uint8Array>();
   private readonly buffers: [Uint8Array, Uint8Array] = [new Uint8Array(0), new Uint8Array(0)];
 
-  constructor(file: NodeFile, highWaterMark: number) {
+  constructor(file: NodeFile, tree: Tree) {
     this.file = file;
-    this.highWaterMark = highWaterMark;
+    this.tree = tree;
   }
 
   node(page: number): Uint8Array | undefined {
@@ -69,7 +69,7 @@ class Window implements PageSource {
       } else this.branches.set(page, node.slice());
     };
     const isWorthMore = (page: number) => page === needed || leavesBytes < WINDOW_BYTES_MAX;
-    this.file.readInto(this.buffers[free], pages, this.highWaterMark, visit, isWorthMore);
+    this.file.readInto(this.buffers[free], pages, this.tree, visit, isWorthMore);
     if (leavesBytes > 0) this.leafBytes = leavesBytes / this.leaves.size;
   }
 }
@@ -80,8 +80,8 @@ export class TreeWalk {
   /** Number of windows read so far. Work in slices stops when it changes. */
   windowsRead = 0;
   private readonly window: Window;
-  private readonly root: CommittedRoot;
-  private bucket: Bucket = rootBucket(0);
+  private readonly root: Tree;
+  private bucket: Bucket;
   private outcome: SeekResult = ABSENT;
   private begun = false;
   /**
@@ -93,10 +93,11 @@ export class TreeWalk {
   /** Where the bucket is entered. */
   private from: Uint8Array = EMPTY_BYTES;
 
-  constructor(file: NodeFile, root: CommittedRoot) {
+  constructor(file: NodeFile, root: Tree) {
     this.root = root;
     this.path = file.file.path;
-    this.window = new Window(file, root.highWaterMark);
+    this.window = new Window(file, root);
+    this.bucket = rootBucket(root.root);
     this.cursor = new TreeCursor(this.window);
   }
 

@@ -1,7 +1,7 @@
 /**
  * Writes a whole database file in one pass from sorted input: for defragmentation, restore and
- * compacted copies. Pages are packed and in order, and none is free. The memory needed depends only
- * on the depth of the tree.
+ * compacted copies. Pages are packed and in order, none is free, and all have checksums. The memory
+ * needed depends only on the depth of the tree.
  *
  * Buckets must come in the order of their names, records in the order of their keys. Before {@link
  * BulkWriter.finish} nothing is durable and there is no meta page. The caller renames the file and
@@ -10,10 +10,11 @@
 
 import { assert, EMPTY_BYTES } from "@etcd-ts/base";
 import type { DiskFile } from "../disk/disk.ts";
+import { NO_CHECKSUM, type NodeReference } from "./checksum.ts";
 import { ElementList } from "./element-list.ts";
 import { encodeMeta, type Meta } from "./meta-page.ts";
 import { encodeInlineLeaf } from "./node-encoder.ts";
-import { bucketHeader, ELEMENT_BUCKET, PAGE_BYTES_DEFAULT } from "./page-layout.ts";
+import { PAGE_BYTES_DEFAULT } from "./page-layout.ts";
 import { PageStore } from "./page-store.ts";
 import { forEachNode } from "./split.ts";
 
@@ -36,7 +37,8 @@ export class BulkWriter {
 
   constructor(file: DiskFile, pageBytes = PAGE_BYTES_DEFAULT) {
     this.file = file;
-    this.store = new PageStore(file, pageBytes, 2, { cacheBytes: 0, growthBytes: 0 });
+    const empty = { root: { page: 0, checksum: NO_CHECKSUM }, highWaterMark: 2 };
+    this.store = new PageStore(file, pageBytes, empty, { cacheBytes: 0, growthBytes: 0 });
   }
 
   startBucket(name: Uint8Array, sequence = 0): void {
@@ -88,17 +90,14 @@ export class BulkWriter {
     const inline =
       this.levels.every((list, level) => level === 0 || list.count === 0) &&
       leaves.nodeBytes <= this.store.pageBytes / 4;
-    const header = inline
-      ? bucketHeader(this.name, 0, this.sequence, encodeInlineLeaf(leaves))
-      : bucketHeader(this.name, this.finishTree(leaves), this.sequence, EMPTY_BYTES);
+    const root = inline ? { inline: encodeInlineLeaf(leaves) } : this.finishTree(leaves);
     leaves.clear();
-    const nameBytes = this.name.length;
-    this.buckets.add(this.buckets.addSource(header), 0, nameBytes, header.length - nameBytes, ELEMENT_BUCKET);
+    this.buckets.addBucket(this.name, root, this.sequence);
     this.name = undefined;
   }
 
-  /** Writes all levels up to the top. Returns the root page. All lists are empty afterwards. */
-  private finishTree(leaves: ElementList): number {
+  /** Writes all levels up to the top. Returns the root. All lists are empty afterwards. */
+  private finishTree(leaves: ElementList): NodeReference {
     if (leaves.count === 0) return this.store.write(leaves, 0, 0, leaves.nodeBytes, false);
     let list = leaves;
     for (let level = 0; list.leaf || list.count > 1 || this.hasContentAbove(level); level++) {
@@ -108,7 +107,7 @@ export class BulkWriter {
       list.clear();
       list = above;
     }
-    const root = list.child[0]!;
+    const root = list.childAt(0);
     list.clear();
     return root;
   }
@@ -141,8 +140,8 @@ export class BulkWriter {
     let written = 0;
     forEachNode(list, this.store.pageBytes, FILL, (lo, hi, nodeBytes) => {
       if (hi > end) return;
-      const page = this.store.write(list, lo, hi, nodeBytes, false);
-      above.addChildCopy(list.sources[list.source[lo]!]!, list.offset[lo]!, list.keyBytes[lo]!, page);
+      const child = this.store.write(list, lo, hi, nodeBytes, false);
+      above.addChildCopy(list.sources[list.source[lo]!]!, list.offset[lo]!, list.keyBytes[lo]!, child);
       written = hi;
     });
     return written;
@@ -154,7 +153,7 @@ export class BulkWriter {
     const keyEnd = start + list.keyBytes[index]!;
     if (list.leaf) {
       this.appendCopy(rest, bytes, start, keyEnd, keyEnd + list.valueBytes[index]!, list.flags[index]!);
-    } else rest.addChildCopy(bytes, start, keyEnd - start, list.child[index]!);
+    } else rest.addChildCopy(bytes, start, keyEnd - start, list.childAt(index));
   }
 
   private appendCopy(

@@ -27,7 +27,7 @@ export class CompactedCopy {
    * `pageBytes` (default: the same size).
    */
   constructor(from: DiskFile, meta: Meta, to: DiskFile, pageBytes = meta.pageBytes) {
-    const pages = { node: nodeReader(from, meta.pageBytes, meta.highWaterMark) };
+    const pages = { node: nodeReader(from, meta.pageBytes, meta) };
     this.from = from;
     this.pageBytes = meta.pageBytes;
     this.writer = new BulkWriter(to, pageBytes);

@@ -10,6 +10,7 @@
 import { strict as assert } from "node:assert";
 import { compareBytes, keyBytes, keyString, type Random, utf8Bytes } from "@etcd-ts/base";
 import type { Disk } from "../disk/disk.ts";
+import type { NodeReference, Tree } from "./checksum.ts";
 import { createDatabase } from "./create-database.ts";
 import { type Commit, Database, type DatabaseOptions } from "./database.ts";
 import { OperationPacker } from "./operation-batch.ts";
@@ -60,7 +61,7 @@ type Model = ReadonlyMap<string, Uint8Array>[];
 
 interface Pin {
   readonly transaction: number;
-  readonly root: number;
+  readonly root: NodeReference;
   readonly highWaterMark: number;
   readonly model: Model;
 }
@@ -203,8 +204,8 @@ export class ContractRun {
     }
   }
 
-  private content(at: { readonly root: number; readonly highWaterMark: number }): Model {
-    return readContent(this.host.disk, this.path, this.options.pageBytes, at.root, at.highWaterMark);
+  private content(at: Tree): Model {
+    return readContent(this.host.disk, this.path, this.options.pageBytes, at);
   }
 }
 
@@ -223,18 +224,12 @@ export function contractKey(bucket: number, number: number): Uint8Array {
   return key;
 }
 
-export function readContent(
-  disk: Disk,
-  path: string,
-  pageBytes: number,
-  root: number,
-  highWaterMark: number,
-): Model {
+export function readContent(disk: Disk, path: string, pageBytes: number, tree: Tree): Model {
   const file = disk.open(path, "read");
-  const cursor = new TreeCursor({ node: (page) => readNode(file, page, pageBytes, highWaterMark) });
+  const cursor = new TreeCursor({ node: (page) => readNode(file, page, pageBytes, tree) });
   const model = CONTRACT_BUCKETS.map((name) => {
     const records = new Map<string, Uint8Array>();
-    assert.equal(cursor.get(rootBucket(root), utf8Bytes(name)), FOUND);
+    assert.equal(cursor.get(rootBucket(tree.root), utf8Bytes(name)), FOUND);
     const bucket = cursor.bucketHere();
     assert.ok(bucket !== undefined);
     for (let step = cursor.seek(bucket, keyBytes("")); step === FOUND; step = cursor.next()) {

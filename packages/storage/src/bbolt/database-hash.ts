@@ -5,6 +5,7 @@
  */
 
 import { crc32cUpdate, EMPTY_BYTES, equalBytes } from "@etcd-ts/base";
+import type { NodeReference } from "./checksum.ts";
 import { type Bucket, FOUND, type PageSource, rootBucket, TreeCursor } from "./tree-cursor.ts";
 
 export interface SkippedRecord {
@@ -24,7 +25,7 @@ export class DatabaseHash {
   private inRecord = false;
 
   /** `pages` must return every page, by reading the file. */
-  constructor(pages: PageSource, root: number, skip: readonly SkippedRecord[] = []) {
+  constructor(pages: PageSource, root: NodeReference, skip: readonly SkippedRecord[] = []) {
     this.skip = skip;
     this.buckets = new TreeCursor(pages);
     this.cursor = new TreeCursor(pages);

@@ -72,6 +72,9 @@ function change(disk: FaultyDisk, records: number, valueBytes: number): void {
 }
 
 function correctChecksum(bytes: Buffer, at: number): void {
-  const end = at + META_BYTES - CHECKSUM_BYTES;
-  if (end + CHECKSUM_BYTES <= bytes.length) fnv1a64(bytes, end, bytes, at + PAGE_HEADER_BYTES, end);
+  const end = at + META_BYTES - 2 * CHECKSUM_BYTES;
+  if (at + META_BYTES > bytes.length) return;
+  fnv1a64(bytes, end, bytes, at + PAGE_HEADER_BYTES, end);
+  // Page checksums would reject nearly every input before its structure is read.
+  bytes.fill(0, end + CHECKSUM_BYTES, at + META_BYTES);
 }

@@ -14,18 +14,18 @@
  * knows neither the overlay nor threads.
  */
 
-import { assert, compareBytes, EMPTY_BYTES, utf8Bytes } from "@etcd-ts/base";
+import { assert, compareBytes, utf8Bytes } from "@etcd-ts/base";
 import type { Disk, DiskFile } from "../disk/disk.ts";
+import { hasChecksums, NO_CHECKSUM, type NodeReference, type Tree } from "./checksum.ts";
 import { ElementList } from "./element-list.ts";
 import { FreeListWalk } from "./free-list-walk.ts";
-import { encodeMeta, findMeta, META_BYTES, type Meta } from "./meta-page.ts";
+import { encodeMeta, type Meta, readMeta } from "./meta-page.ts";
 import { OperationReader } from "./operation-batch.ts";
 import { OperationQueue } from "./operation-queue.ts";
-import { bucketHeader, DatabaseError, ELEMENT_BUCKET } from "./page-layout.ts";
 import { PageStore, type PageStoreOptions } from "./page-store.ts";
 import { readStoredFreeList } from "./stored-free-list.ts";
 import { type Bucket, FOUND, rootBucket, TreeCursor } from "./tree-cursor.ts";
-import { FLAGS_SHIFT, type TreeRoot, TreeWriter } from "./tree-writer.ts";
+import { FLAGS_SHIFT, TreeWriter } from "./tree-writer.ts";
 
 export interface BucketOptions {
   readonly name: string;
@@ -43,10 +43,8 @@ export interface DatabaseOptions extends PageStoreOptions {
 }
 
 /** What a commit has made durable. */
-export interface Commit {
+export interface Commit extends Tree {
   readonly transaction: number;
-  readonly root: number;
-  readonly highWaterMark: number;
   /** First pages of the nodes that were written. */
   readonly writtenPages: readonly number[];
   readonly size: number;
@@ -90,7 +88,7 @@ export class Database {
     this.file = file;
     this.options = options;
     this.meta = meta;
-    this.store = new PageStore(file, meta.pageBytes, meta.highWaterMark, options);
+    this.store = new PageStore(file, meta.pageBytes, meta, options);
     this.writer = new TreeWriter(this.store);
     this.names = options.buckets.map((bucket) => utf8Bytes(bucket.name));
     this.queues = options.buckets.map(() => new OperationQueue());
@@ -102,7 +100,7 @@ export class Database {
     return this.meta.transaction;
   }
 
-  get root(): number {
+  get root(): NodeReference {
     return this.meta.root;
   }
 
@@ -219,8 +217,8 @@ export class Database {
     return { transaction, root, highWaterMark, writtenPages, size: this.size, sizeInUse: this.sizeInUse };
   }
 
-  /** Writes the changed buckets and above them the root bucket. Returns the root page. */
-  private writeTrees(buckets: readonly number[]): number {
+  /** Writes the changed buckets and above them the root bucket. Returns its root. */
+  private writeTrees(buckets: readonly number[]): NodeReference {
     const cursor = new TreeCursor({ node: (page) => this.store.read(page) });
     const headers = new ElementList();
     for (const index of buckets) {
@@ -229,11 +227,11 @@ export class Database {
       const operations = this.queues[index]!;
       const root = this.writer.rewrite(bucket, operations.sorted(), this.options.buckets[index]!.fill, true);
       operations.clear();
-      addHeader(headers, name, root, bucket?.sequence ?? 0);
+      headers.addBucket(name, root, bucket?.sequence ?? 0, FLAGS_SHIFT);
     }
     const root = this.writer.rewrite(rootBucket(this.meta.root), headers, 0.5, false);
     assert("page" in root, "the root bucket is never inline");
-    return root.page;
+    return hasChecksums(this.meta) ? root : { page: root.page, checksum: NO_CHECKSUM };
   }
 
   private changedBucketsByName(): number[] {
@@ -282,27 +280,8 @@ export class Database {
   }
 }
 
-function readMeta(file: DiskFile): Meta {
-  const bytes = new Uint8Array(META_BYTES);
-  const meta = findMeta((position) => bytes.subarray(0, file.read(bytes, 0, META_BYTES, position)));
-  if (typeof meta === "string") throw new DatabaseError(`${file.path} is not a database: ${meta}`);
-  const needed = meta.highWaterMark * meta.pageBytes;
-  if (file.size() < needed) {
-    throw new DatabaseError(`${file.path} is cut off: ${file.size()} bytes instead of at least ${needed}`);
-  }
-  return meta;
-}
-
-function findBucket(cursor: TreeCursor, root: number, name: Uint8Array): Bucket | undefined {
+function findBucket(cursor: TreeCursor, root: NodeReference, name: Uint8Array): Bucket | undefined {
   return cursor.get(rootBucket(root), name) === FOUND ? cursor.bucketHere() : undefined;
-}
-
-/** Adds an operation on the root bucket that points the bucket's entry to its new tree. */
-function addHeader(headers: ElementList, name: Uint8Array, root: TreeRoot, sequence: number): void {
-  const page = "page" in root ? root.page : 0;
-  const entry = bucketHeader(name, page, sequence, "inline" in root ? root.inline : EMPTY_BYTES);
-  const valueBytes = entry.length - name.length;
-  headers.add(headers.addSource(entry), 0, name.length, valueBytes, ELEMENT_BUCKET << FLAGS_SHIFT);
 }
 
 function noClock(): number {

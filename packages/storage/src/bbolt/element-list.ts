@@ -5,11 +5,14 @@
  * operations; `flags` then holds their kind.
  */
 
-import { assert } from "@etcd-ts/base";
+import { assert, EMPTY_BYTES } from "@etcd-ts/base";
+import { CHECKSUM_BYTES, childChecksum, NO_CHECKSUM, type NodeReference } from "./checksum.ts";
 import {
   branchChild,
   branchKeyBytes,
   branchKeyStart,
+  bucketHeader,
+  ELEMENT_BUCKET,
   ELEMENT_BYTES,
   elementCount,
   leafFlags,
@@ -20,6 +23,9 @@ import {
 } from "./page-layout.ts";
 
 const HEAP_BYTES = 16 * 1024;
+
+/** Where a tree begins: at a node, or with the image of an inline leaf. */
+export type TreeRoot = NodeReference | { readonly inline: Uint8Array };
 
 export class ElementList {
   count = 0;
@@ -38,12 +44,19 @@ export class ElementList {
   flags = new Uint32Array(64);
   /** In branches: the page of the child. */
   child = new Float64Array(64);
+  /** Of a child or a bucket. */
+  checksum = new Uint32Array(64);
   /**
    * Holds copies of keys that must outlive their source. It is itself a source, with this number.
    */
   private heap: Uint8Array | undefined;
   private heapSource = 0;
   private heapUsed = 0;
+
+  /** The bytes in a node's trailer for each element (`checksum.ts`). */
+  get trailerBytesEach(): number {
+    return !this.leaf || (this.count > 0 && this.flags[0] === ELEMENT_BUCKET) ? CHECKSUM_BYTES : 0;
+  }
 
   addSource(bytes: Uint8Array): number {
     return this.sources.push(bytes) - 1;
@@ -60,13 +73,27 @@ export class ElementList {
     this.nodeBytes += ELEMENT_BYTES + keyBytes + valueBytes;
   }
 
-  addChild(source: number, offset: number, keyBytes: number, child: number): void {
+  addChild(source: number, offset: number, keyBytes: number, page: number, checksum: number): void {
     this.add(source, offset, keyBytes, 0, 0);
-    this.child[this.count - 1] = child;
+    this.child[this.count - 1] = page;
+    this.checksum[this.count - 1] = checksum;
+  }
+
+  /** Adds an element of the root bucket. In a list of operations, its flags are shifted. */
+  addBucket(name: Uint8Array, root: TreeRoot, sequence: number, flagsShift = 0): void {
+    const isInline = "inline" in root;
+    const entry = bucketHeader(
+      name,
+      isInline ? 0 : root.page,
+      sequence,
+      isInline ? root.inline : EMPTY_BYTES,
+    );
+    this.add(this.addSource(entry), 0, name.length, entry.length - name.length, ELEMENT_BUCKET << flagsShift);
+    this.checksum[this.count - 1] = isInline ? NO_CHECKSUM : root.checksum;
   }
 
   /** Adds a child and copies its key. */
-  addChildCopy(bytes: Uint8Array, start: number, keyBytes: number, child: number): void {
+  addChildCopy(bytes: Uint8Array, start: number, keyBytes: number, child: NodeReference): void {
     if (this.heap === undefined || this.heapUsed + keyBytes > this.heap.length) {
       this.heap = new Uint8Array(Math.max(HEAP_BYTES, keyBytes));
       this.heapSource = this.addSource(this.heap);
@@ -75,7 +102,7 @@ export class ElementList {
     const at = this.heapUsed;
     for (let i = 0; i < keyBytes; i++) this.heap[at + i] = bytes[start + i]!;
     this.heapUsed += keyBytes;
-    this.addChild(this.heapSource, at, keyBytes, child);
+    this.addChild(this.heapSource, at, keyBytes, child.page, child.checksum);
   }
 
   /** Adds the elements `[lo, hi)` of a leaf, which is source number `source`. */
@@ -88,13 +115,21 @@ export class ElementList {
         leafValueBytes(leaf, i),
         leafFlags(leaf, i),
       );
+      if (this.flags[this.count - 1] === ELEMENT_BUCKET)
+        this.checksum[this.count - 1] = childChecksum(leaf, i);
     }
   }
 
   /** Adds element `index` of a branch, which is source number `source`. */
   addFromBranch(branch: Uint8Array, source: number, index: number): void {
     const start = branchKeyStart(branch, index);
-    this.addChild(source, start, branchKeyBytes(branch, index), branchChild(branch, index));
+    this.addChild(
+      source,
+      start,
+      branchKeyBytes(branch, index),
+      branchChild(branch, index),
+      childChecksum(branch, index),
+    );
   }
 
   /** Adds all elements of `other`, with its sources. */
@@ -105,8 +140,13 @@ export class ElementList {
       const { offset, keyBytes, valueBytes, flags } = other;
       this.add(base + other.source[i]!, offset[i]!, keyBytes[i]!, valueBytes[i]!, flags[i]!);
       this.child[this.count - 1] = other.child[i]!;
+      this.checksum[this.count - 1] = other.checksum[i]!;
     }
     this.shrunk ||= other.shrunk;
+  }
+
+  childAt(index: number): NodeReference {
+    return { page: this.child[index]!, checksum: this.checksum[index]! };
   }
 
   /** Removes the last element. */
@@ -155,6 +195,7 @@ export class ElementList {
     this.keyBytes = grown(this.keyBytes, length);
     this.valueBytes = grown(this.valueBytes, length);
     this.flags = grown(this.flags, length);
+    this.checksum = grown(this.checksum, length);
     const child = new Float64Array(length);
     child.set(this.child);
     this.child = child;

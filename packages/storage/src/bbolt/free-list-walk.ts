@@ -1,15 +1,16 @@
 /**
  * Finds the free pages of a file that does not store them: all pages below the high-water mark that
  * no tree uses. It visits the tree level by level, and each level in ascending order of pages, so
- * the disk sees large sequential reads. The work is done in slices and needs three bits of memory a
- * page.
+ * the disk sees large sequential reads. The work is done in slices and needs five bytes of memory a
+ * page. It reads every node, so it also verifies all checksums.
  *
  * The pages of the walked transaction must not be overwritten meanwhile, but later commits can go
- * on. A page that is found twice, lies outside of the file or is not a node causes a {@link
+ * on. A page that is found twice, lies outside of the file or is damaged causes a {@link
  * DatabaseError}.
  */
 
 import type { DiskFile } from "../disk/disk.ts";
+import { childChecksum, hasChecksums, OUTDATED, storedChecksum } from "./checksum.ts";
 import type { Meta } from "./meta-page.ts";
 import { PageBits } from "./page-bits.ts";
 import {
@@ -21,11 +22,10 @@ import {
   leafFlags,
   leafKeyBytes,
   leafKeyStart,
-  nodeFault,
   pageOverflow,
   readUint64,
 } from "./page-layout.ts";
-import { damaged, readNode } from "./page-store.ts";
+import { damaged, damageOf, readNode } from "./page-store.ts";
 
 const READ_BYTES = 1024 * 1024;
 /** A gap up to this size between two wanted pages is cheaper to read than to skip. */
@@ -38,6 +38,8 @@ export class FreeListWalk {
   /** Pages still to visit on this level, and pages of the next level. */
   private frontier: PageBits;
   private below: PageBits;
+  /** By page: the checksum in its parent. Undefined if the file has none. */
+  private readonly checksums: Uint32Array | undefined;
   private position = 0;
   private readonly buffer: Uint8Array;
 
@@ -55,7 +57,10 @@ export class FreeListWalk {
     this.reached.add(0);
     this.reached.add(1);
     for (let i = 0; i < freeListPages; i++) this.reached.add((meta.freeList ?? 0) + i);
-    this.frontier.add(meta.root);
+    this.frontier.add(meta.root.page);
+    if (!hasChecksums(meta)) return;
+    this.checksums = new Uint32Array(meta.highWaterMark);
+    this.checksums[meta.root.page] = meta.root.checksum;
   }
 
   /** Reads about this many bytes. Returns true when the walk is done. */
@@ -113,15 +118,18 @@ export class FreeListWalk {
 
   /** `bytes` begins with the page, and can end before its node does. */
   private visit(page: number, bytes: Uint8Array): void {
-    const { pageBytes, highWaterMark } = this.meta;
+    const { pageBytes } = this.meta;
     const length = (1 + pageOverflow(bytes)) * pageBytes;
     const whole = length <= bytes.length;
-    const node = whole ? bytes.subarray(0, length) : readNode(this.file, page, pageBytes, highWaterMark);
-    const fault = whole ? nodeFault(node, page) : undefined;
-    if (fault !== undefined) throw damaged(this.file, page, pageBytes, fault);
+    const node = whole ? bytes.subarray(0, length) : readNode(this.file, page, pageBytes, this.meta);
+    const fault = whole ? damageOf(node, page, this.meta) : undefined;
+    if (fault !== undefined) throw this.fault(page, fault);
+    if (this.checksums && this.checksums[page] !== storedChecksum(node)) throw this.fault(page, OUTDATED);
     for (let i = 0; i < length / pageBytes; i++) this.reach(page, page + i);
     if (isLeaf(node)) this.addBuckets(page, node);
-    else for (let i = elementCount(node) - 1; i >= 0; i--) this.addBelow(page, branchChild(node, i));
+    else
+      for (let i = elementCount(node) - 1; i >= 0; i--)
+        this.addBelow(page, branchChild(node, i), childChecksum(node, i));
   }
 
   private reach(node: number, page: number): void {
@@ -135,16 +143,17 @@ export class FreeListWalk {
       if ((leafFlags(leaf, i) & ELEMENT_BUCKET) === 0) continue;
       const value = leafKeyStart(leaf, i) + leafKeyBytes(leaf, i);
       const root = readUint64(leaf, value);
-      if (root !== 0) this.addBelow(page, root);
+      if (root !== 0) this.addBelow(page, root, childChecksum(leaf, i));
       else this.addBuckets(page, leaf.subarray(value + BUCKET_HEADER_BYTES));
     }
   }
 
-  private addBelow(parent: number, child: number): void {
+  private addBelow(parent: number, child: number, checksum: number): void {
     if (child < 2 || child >= this.meta.highWaterMark) throw this.fault(parent, `it points to page ${child}`);
     if (this.below.has(child) || this.reached.has(child))
       throw this.fault(parent, `page ${child} has two parents`);
     this.below.add(child);
+    if (this.checksums) this.checksums[child] = checksum;
   }
 
   private fault(page: number, text: string): Error {

@@ -4,11 +4,14 @@
  */
 
 export { BulkWriter } from "./bulk-writer.ts";
+export { hasChecksums, NO_CHECKSUM, type NodeReference, type Tree } from "./checksum.ts";
+export { SCAN_START, type ScanPosition } from "./checksum-scan.ts";
 export { CompactedCopy } from "./compacted-copy.ts";
 export { createDatabase } from "./create-database.ts";
 export { type BucketOptions, type Commit, Database, type DatabaseOptions } from "./database.ts";
 export { DatabaseHash, type SkippedRecord } from "./database-hash.ts";
-export { decodeMeta, encodeMeta, findMeta, type Meta } from "./meta-page.ts";
+export { FreeListWalk } from "./free-list-walk.ts";
+export { decodeMeta, encodeMeta, findMeta, type Meta, readMeta } from "./meta-page.ts";
 export { OPERATION_DELETE, OPERATION_PUT, OperationPacker, OperationReader } from "./operation-batch.ts";
 export { checkDatabase, type PageCheckReport, type PageLists, type PageProblem } from "./page-check.ts";
 export {
@@ -20,6 +23,7 @@ export {
   pageOverflow,
 } from "./page-layout.ts";
 export { readNode } from "./page-store.ts";
+export { type LostRange, Salvage } from "./salvage.ts";
 export {
   ABSENT,
   type Bucket,

@@ -5,7 +5,7 @@ import { decodeMeta, encodeMeta, findMeta, fnv1a64, META_BYTES, type Meta } from
 
 const META: Meta = {
   pageBytes: 4096,
-  root: 3,
+  root: { page: 3, checksum: 0 },
   sequence: 0,
   freeList: undefined,
   highWaterMark: 4,
@@ -33,7 +33,7 @@ describe("meta page", () => {
       ...META,
       freeList: 2,
       highWaterMark: 2 ** 34 + 5,
-      root: 2 ** 34,
+      root: { page: 2 ** 34, checksum: 0xfeedf00d },
       transaction: 2 ** 40 + 1,
     };
     assert.deepEqual(decodeMeta(page(META, 1), 0), META);
@@ -41,7 +41,7 @@ describe("meta page", () => {
   });
 
   it("a meta page with any bit flipped is rejected", () => {
-    const good = page(META, 1);
+    const good = page({ ...META, root: { page: 3, checksum: 0xfeedf00d } }, 1);
     for (let bit = 16 * 8; bit < META_BYTES * 8; bit++) {
       const bad = good.slice();
       bad[bit >> 3]! ^= 1 << (bit & 7);

@@ -6,9 +6,16 @@
  *     meta page = page header (flags 0x04) · magic u32 · version u32 · pageSize u32 · flags u32
  *                 · root u64 · sequence u64 · freeList u64 · highWaterMark u64 · transaction u64
  *                 · FNV-1a 64 of the 56 bytes before
+ *                 · checksum of the root u32 · CRC-32C of the 68 bytes before
+ *
+ * The last line is ours (`checksum.ts`). It is zero in a file without checksums.
  */
 
+import { crc32cUpdate } from "@etcd-ts/base";
+import type { DiskFile } from "../disk/disk.ts";
+import { hasChecksums, NO_CHECKSUM, type Tree } from "./checksum.ts";
 import {
+  DatabaseError,
   FLAG_META,
   PAGE_BYTES_MAX,
   PAGE_BYTES_MIN,
@@ -24,19 +31,18 @@ import {
 // Permanent: these numbers are the file format.
 export const META_MAGIC = 0xed0cdaed;
 export const META_VERSION = 2;
-/** Size of the used part of a meta page: header, fields, checksum. */
-export const META_BYTES = PAGE_HEADER_BYTES + 64;
+/** Size of the used part of a meta page: header, fields, checksums. */
+export const META_BYTES = PAGE_HEADER_BYTES + 72;
 const CHECKSUM_AT = PAGE_HEADER_BYTES + 56;
+const ROOT_CHECKSUM_AT = PAGE_HEADER_BYTES + 64;
+const CRC_AT = PAGE_HEADER_BYTES + 68;
 
-export interface Meta {
+export interface Meta extends Tree {
   readonly pageBytes: number;
-  readonly root: number;
   /** Sequence of the root bucket. It is 0 in every file of etcd, and never changed. */
   readonly sequence: number;
   /** First page of the stored free list. Undefined if none is stored. */
   readonly freeList: number | undefined;
-  /** All pages in use have lower numbers. */
-  readonly highWaterMark: number;
   readonly transaction: number;
 }
 
@@ -49,13 +55,16 @@ export function encodeMeta(target: Uint8Array, at: number, page: 0 | 1, meta: Me
   writeUint32(target, at + 20, META_VERSION);
   writeUint32(target, at + 24, meta.pageBytes);
   writeUint32(target, at + 28, 0);
-  writeUint64(target, at + 32, meta.root);
+  writeUint64(target, at + 32, meta.root.page);
   writeUint64(target, at + 40, meta.sequence);
   if (meta.freeList === undefined) target.fill(0xff, at + 48, at + 56);
   else writeUint64(target, at + 48, meta.freeList);
   writeUint64(target, at + 56, meta.highWaterMark);
   writeUint64(target, at + 64, meta.transaction);
   fnv1a64(target, at + CHECKSUM_AT, target, at + PAGE_HEADER_BYTES, at + CHECKSUM_AT);
+  if (!hasChecksums(meta)) return;
+  writeUint32(target, at + ROOT_CHECKSUM_AT, meta.root.checksum);
+  writeUint32(target, at + CRC_AT, crc32cUpdate(0, target, at + PAGE_HEADER_BYTES, at + CRC_AT));
 }
 
 /** The meta at `at`, or the reason why there is none. */
@@ -68,14 +77,16 @@ export function decodeMeta(bytes: Uint8Array, at: number): Meta | string {
   const sum = new Uint8Array(8);
   fnv1a64(sum, 0, page, PAGE_HEADER_BYTES, CHECKSUM_AT);
   if (!sum.every((byte, i) => byte === page[CHECKSUM_AT + i])) return "wrong checksum";
-  return checkedMeta(page);
+  const isOurs = readUint32(page, ROOT_CHECKSUM_AT) !== NO_CHECKSUM;
+  const crc = isOurs ? crc32cUpdate(0, page, PAGE_HEADER_BYTES, CRC_AT) : 0;
+  return crc === readUint32(page, CRC_AT) ? checkedMeta(page) : "wrong checksum";
 }
 
 function checkedMeta(page: Uint8Array): Meta | string {
   const notStored = page.subarray(48, 56).every((byte) => byte === 0xff);
   const meta: Meta = {
     pageBytes: readUint32(page, 24),
-    root: readUint64(page, 32),
+    root: { page: readUint64(page, 32), checksum: readUint32(page, ROOT_CHECKSUM_AT) },
     sequence: readUint64(page, 40),
     freeList: notStored ? undefined : readUint64(page, 48),
     highWaterMark: readUint64(page, 56),
@@ -86,7 +97,8 @@ function checkedMeta(page: Uint8Array): Meta | string {
   if (!Number.isSafeInteger(meta.highWaterMark * meta.pageBytes)) return "high-water mark out of range";
   if (!Number.isSafeInteger(meta.transaction) || !Number.isSafeInteger(meta.sequence))
     return "number out of range";
-  if (meta.root < 2 || meta.root >= meta.highWaterMark) return "root page above the high-water mark";
+  if (meta.root.page < 2 || meta.root.page >= meta.highWaterMark)
+    return "root page above the high-water mark";
   if (meta.freeList !== undefined && (meta.freeList < 2 || meta.freeList >= meta.highWaterMark)) {
     return "free list above the high-water mark";
   }
@@ -113,6 +125,18 @@ export function findMeta(read: (position: number) => Uint8Array): Meta | string 
     if (typeof second !== "string" && second.pageBytes === pageBytes) return second;
   }
   return `both meta pages are invalid: ${first}`;
+}
+
+/** The current meta of a file. Throws a {@link DatabaseError} if it has none, or is too short. */
+export function readMeta(file: DiskFile): Meta {
+  const bytes = new Uint8Array(META_BYTES);
+  const meta = findMeta((position) => bytes.subarray(0, file.read(bytes, 0, META_BYTES, position)));
+  if (typeof meta === "string") throw new DatabaseError(`${file.path} is not a database: ${meta}`);
+  const needed = meta.highWaterMark * meta.pageBytes;
+  if (file.size() < needed) {
+    throw new DatabaseError(`${file.path} is cut off: ${file.size()} bytes instead of at least ${needed}`);
+  }
+  return meta;
 }
 
 /**

@@ -1,10 +1,11 @@
 /**
  * Encodes elements into the bytes of a page, in bbolt's layout: elements, then keys and values in
- * order without gaps, then zeros. Elements whose bytes are contiguous in one source are copied
- * together.
+ * order without gaps, then zeros, and our checksums. Elements whose bytes are contiguous in one
+ * source are copied together.
  */
 
-import { setBytes } from "@etcd-ts/base";
+import { assert, setBytes } from "@etcd-ts/base";
+import { CHECKSUM_BYTES, computeChecksum } from "./checksum.ts";
 import type { ElementList } from "./element-list.ts";
 import { ELEMENT_BYTES, FLAG_BRANCH, FLAG_LEAF, PAGE_HEADER_BYTES, writePageHeader } from "./page-layout.ts";
 
@@ -12,8 +13,8 @@ const SHORT_COPY_BYTES = 48;
 
 /**
  * Writes the elements `[lo, hi)` of the list as the node of page `id` into `target[at, end)`, where
- * it must fit. `view` is a DataView of the same bytes. `overflow` is the number of pages after the
- * first.
+ * it must fit with its trailer. `view` is a DataView of the same bytes. `overflow` is the number of
+ * pages after the first. Returns the checksum.
  */
 export function encodeNode(
   list: ElementList,
@@ -25,12 +26,32 @@ export function encodeNode(
   end: number,
   id: number,
   overflow: number,
-): void {
+): number {
   writePageHeader(target, at, id, list.leaf ? FLAG_LEAF : FLAG_BRANCH, hi - lo, overflow);
-  if (list.leaf) writeLeafElements(list, lo, hi, view, at + PAGE_HEADER_BYTES);
-  else writeBranchElements(list, lo, hi, view, at + PAGE_HEADER_BYTES);
-  const dataEnd = copyData(list, lo, hi, target, at + PAGE_HEADER_BYTES + (hi - lo) * ELEMENT_BYTES);
-  target.fill(0, dataEnd, end);
+  const dataEnd = writeElements(list, lo, hi, target, view, at + PAGE_HEADER_BYTES);
+  const own = end - CHECKSUM_BYTES;
+  const trailer = own - (hi - lo) * list.trailerBytesEach;
+  assert(dataEnd <= trailer, "a node leaves room for its checksums");
+  target.fill(0, dataEnd, trailer);
+  for (let i = lo, slot = trailer; slot < own; i++, slot += CHECKSUM_BYTES)
+    view.setUint32(slot, list.checksum[i]!, true);
+  const checksum = computeChecksum(target, at, end);
+  view.setUint32(own, checksum, true);
+  return checksum;
+}
+
+/** Returns where the data ends. */
+function writeElements(
+  list: ElementList,
+  lo: number,
+  hi: number,
+  target: Uint8Array,
+  view: DataView,
+  start: number,
+): number {
+  if (list.leaf) writeLeafElements(list, lo, hi, view, start);
+  else writeBranchElements(list, lo, hi, view, start);
+  return copyData(list, lo, hi, target, start + (hi - lo) * ELEMENT_BYTES);
 }
 
 function writeLeafElements(list: ElementList, lo: number, hi: number, view: DataView, start: number): void {
@@ -90,7 +111,7 @@ function copyRun(bytes: Uint8Array, start: number, end: number, target: Uint8Arr
 /** The image of a leaf without a page of its own, and without padding. */
 export function encodeInlineLeaf(list: ElementList): Uint8Array {
   const image = new Uint8Array(list.nodeBytes);
-  const view = new DataView(image.buffer);
-  encodeNode(list, 0, list.count, image, view, 0, image.length, 0, 0);
+  writePageHeader(image, 0, 0, FLAG_LEAF, list.count, 0);
+  writeElements(list, 0, list.count, image, new DataView(image.buffer), PAGE_HEADER_BYTES);
   return image;
 }

@@ -4,7 +4,7 @@
  * page that a tree uses.
  *
  * 1. There is a valid meta page, and the file is as long as its high-water mark.
- * 2. Every node: id, flags, elements inside the node, keys ascending and not empty, limits of
+ * 2. Every node: checksum, id, flags, elements inside the node, keys ascending and not empty, limits of
  *    lengths and counts.
  * 3. The keys of a child are at or after its key in the parent, and before the next key there.
  * 4. Every page below the mark is exactly one of: meta, stored free list, used once, free. With an
@@ -14,11 +14,19 @@
 
 import { compareBytes } from "@etcd-ts/base";
 import type { Disk, DiskFile } from "../disk/disk.ts";
+import {
+  childChecksum,
+  childReference,
+  hasChecksums,
+  NO_CHECKSUM,
+  type NodeReference,
+  OUTDATED,
+  storedChecksum,
+} from "./checksum.ts";
 import { findMeta, META_BYTES, type Meta } from "./meta-page.ts";
 import { PageBits } from "./page-bits.ts";
 import {
   BUCKET_HEADER_BYTES,
-  branchChild,
   branchKeyBytes,
   branchKeyStart,
   DatabaseError,
@@ -85,7 +93,8 @@ class PageCheck {
   private reached = new PageBits(0);
   private reachedPages = 0;
   private records = 0;
-  private read: ((page: number) => Uint8Array) | undefined;
+  private hasChecksums = false;
+  private read!: (page: number) => Uint8Array;
 
   constructor(file: DiskFile) {
     this.file = file;
@@ -109,6 +118,8 @@ class PageCheck {
       return;
     }
     this.reached = new PageBits(meta.highWaterMark);
+    this.hasChecksums = hasChecksums(meta);
+    this.read = nodeReader(this.file, meta.pageBytes, meta);
     this.reach(0, 0);
     this.reach(1, 1);
     this.checkTree(meta.root, { lo: undefined, hi: undefined }, 0);
@@ -116,22 +127,23 @@ class PageCheck {
     if (lists?.freeListReady === true) this.checkLists(lists);
   }
 
-  private checkTree(page: number, bounds: KeyBounds, depth: number): void {
+  private checkTree(reference: NodeReference, bounds: KeyBounds, depth: number): void {
+    const { page, checksum } = reference;
     if (this.problems.length >= PROBLEMS_MAX) return;
     const node = this.readNode(page);
     if (node === undefined) return;
+    if (this.hasChecksums && checksum !== storedChecksum(node)) return this.problem(page, OUTDATED);
     if (depth > DEPTH_MAX) {
       this.problem(page, "the tree is deeper than any file can hold");
       return;
     }
     for (let i = 0; i <= pageOverflow(node); i++) if (!this.reach(page, page + i)) return;
     if (isLeaf(node)) this.checkLeaf(page, node, bounds);
-    else this.checkBranch(page, node, bounds, depth);
+    else this.checkBranch(reference, node, bounds, depth);
   }
 
   private readNode(page: number): Uint8Array | undefined {
     try {
-      this.read ??= nodeReader(this.file, this.pageBytes, this.highWaterMark);
       return this.read(page);
     } catch (error) {
       if (!(error instanceof DatabaseError)) throw error;
@@ -152,21 +164,23 @@ class PageCheck {
       previous = key;
       const flags = leafFlags(leaf, i);
       if (flags === ELEMENT_BUCKET) {
-        this.checkBucket(page, leaf.subarray(valueStart, valueStart + leafValueBytes(leaf, i)));
+        const checksum = this.hasChecksums ? childChecksum(leaf, i) : NO_CHECKSUM;
+        this.checkBucket(page, leaf.subarray(valueStart, valueStart + leafValueBytes(leaf, i)), checksum);
       } else if (flags === 0) this.records++;
       else this.problem(page, `element ${i} has unknown flags`);
     }
   }
 
-  private checkBucket(page: number, value: Uint8Array): void {
+  private checkBucket(page: number, value: Uint8Array, checksum: number): void {
     const root = readUint64(value, 0);
     const everything = { lo: undefined, hi: undefined };
     if (root === 0) this.checkLeaf(page, value.subarray(BUCKET_HEADER_BYTES), everything);
     else if (value.length !== BUCKET_HEADER_BYTES) this.problem(page, "a bucket's header has a wrong length");
-    else this.checkTree(root, everything, 0);
+    else this.checkTree({ page: root, checksum }, everything, 0);
   }
 
-  private checkBranch(page: number, branch: Uint8Array, bounds: KeyBounds, depth: number): void {
+  private checkBranch(reference: NodeReference, branch: Uint8Array, bounds: KeyBounds, depth: number): void {
+    const { page } = reference;
     const count = elementCount(branch);
     const keys = Array.from({ length: count }, (_, i) => {
       const start = branchKeyStart(branch, i);
@@ -175,7 +189,11 @@ class PageCheck {
     if (count > ELEMENTS_MAX) this.problem(page, `${count} elements are too many`);
     for (const [i, key] of keys.entries()) {
       this.checkKey(page, i, key, keys[i - 1], bounds);
-      this.checkTree(branchChild(branch, i), { lo: key, hi: keys[i + 1] ?? bounds.hi }, depth + 1);
+      this.checkTree(
+        childReference(branch, i, reference),
+        { lo: key, hi: keys[i + 1] ?? bounds.hi },
+        depth + 1,
+      );
     }
   }
 

@@ -9,6 +9,16 @@
 
 import { assert, EMPTY_BYTES, noteGarbage } from "@etcd-ts/base";
 import type { DiskFile } from "../disk/disk.ts";
+import {
+  CHECKSUM_BYTES,
+  computeChecksum,
+  hasChecksums,
+  mustHaveChecksum,
+  type NodeReference,
+  storedChecksum,
+  type Tree,
+  WRONG_CHECKSUM,
+} from "./checksum.ts";
 import type { ElementList } from "./element-list.ts";
 import { FreeList } from "./free-list.ts";
 import { encodeNode } from "./node-encoder.ts";
@@ -38,10 +48,12 @@ export interface PageStoreOptions {
   readonly growthBytes?: number;
 }
 
-export class PageStore {
+export class PageStore implements Tree {
   readonly freeList = new FreeList();
   readonly pageBytes: number;
   readonly file: DiskFile;
+  /** Of the opened file, which has checksums for as long as it is open, or not at all. */
+  readonly root: NodeReference;
   /** The transaction that is being written. */
   transaction = 0;
   /** All pages in use have lower numbers. Moves when the transaction takes pages. */
@@ -60,10 +72,11 @@ export class PageStore {
   /** Nodes in the staging buffer, in order: page and offset. */
   private readonly staged = new Map<number, number>();
 
-  constructor(file: DiskFile, pageBytes: number, highWaterMark: number, options: PageStoreOptions) {
+  constructor(file: DiskFile, pageBytes: number, opened: Tree, options: PageStoreOptions) {
     this.file = file;
     this.pageBytes = pageBytes;
-    this.highWaterMark = highWaterMark;
+    this.root = opened.root;
+    this.highWaterMark = opened.highWaterMark;
     this.fileBytes = file.size();
     this.cache = new NodeCache(options.cacheBytes ?? CACHE_BYTES);
     this.growthBytes = options.growthBytes ?? GROWTH_BYTES;
@@ -83,14 +96,16 @@ export class PageStore {
     }
     const cached = this.cache.get(page);
     if (cached !== undefined) return cached;
-    const node = readNode(this.file, page, this.pageBytes, this.highWaterMark, this.pageOfSlab());
+    const node = readNode(this.file, page, this.pageBytes, this, this.pageOfSlab());
     if (!isLeaf(node)) this.cache.put(page, node.slice());
     return node;
   }
 
   /** Removes a node from the tree: returns it and frees its pages. */
-  take(page: number): Uint8Array {
+  take(page: number, checksum: number): Uint8Array {
     const node = this.read(page);
+    // Otherwise the records of an outdated page would get a valid checksum.
+    if (hasChecksums(this)) mustHaveChecksum(node, checksum);
     const pages = 1 + pageOverflow(node);
     this.cache.drop(page);
     if (this.written.delete(page)) {
@@ -105,24 +120,32 @@ export class PageStore {
   }
 
   /**
-   * Writes the elements `[lo, hi)`, whose size is `nodeBytes`, as a node. Returns its page. `keep`:
-   * it will be needed again soon.
+   * Writes the elements `[lo, hi)`, whose size is `nodeBytes`, as a node. `keep`: it will be needed
+   * again soon.
    */
-  write(list: ElementList, lo: number, hi: number, nodeBytes: number, keep: boolean): number {
-    const pages = Math.ceil(nodeBytes / this.pageBytes);
+  write(list: ElementList, lo: number, hi: number, nodeBytes: number, keep: boolean): NodeReference {
+    const trailerBytes = (hi - lo) * list.trailerBytesEach + CHECKSUM_BYTES;
+    const pages = Math.ceil((nodeBytes + trailerBytes) / this.pageBytes);
     const bytes = pages * this.pageBytes;
     const page = this.allocate(pages);
-    if (bytes > this.staging.length) {
-      this.writeLarge(list, lo, hi, page, bytes);
-      return page;
-    }
+    if (bytes > this.staging.length) return { page, checksum: this.writeLarge(list, lo, hi, page, bytes) };
     if (this.stagingUsed + bytes > this.staging.length) this.flush();
     const at = this.stagingUsed;
-    encodeNode(list, lo, hi, this.staging, this.stagingView, at, at + bytes, page, pages - 1);
+    const checksum = encodeNode(
+      list,
+      lo,
+      hi,
+      this.staging,
+      this.stagingView,
+      at,
+      at + bytes,
+      page,
+      pages - 1,
+    );
     this.staged.set(page, at);
     this.stagingUsed += bytes;
     if (keep) this.cache.put(page, this.staging.slice(at, at + bytes));
-    return page;
+    return { page, checksum };
   }
 
   /** Writes everything in the staging buffer to the disk, adjacent pages together. */
@@ -176,11 +199,22 @@ export class PageStore {
     if (start < end) this.file.write(this.staging, start, end - start, page * this.pageBytes);
   }
 
-  private writeLarge(list: ElementList, lo: number, hi: number, page: number, bytes: number): void {
+  private writeLarge(list: ElementList, lo: number, hi: number, page: number, bytes: number): number {
     const node = new Uint8Array(bytes);
-    encodeNode(list, lo, hi, node, new DataView(node.buffer), 0, bytes, page, bytes / this.pageBytes - 1);
+    const checksum = encodeNode(
+      list,
+      lo,
+      hi,
+      node,
+      new DataView(node.buffer),
+      0,
+      bytes,
+      page,
+      bytes / this.pageBytes - 1,
+    );
     this.growFile();
     this.file.write(node, 0, bytes, page * this.pageBytes);
+    return checksum;
   }
 
   /** Makes the file longer than the high-water mark before a page beyond its end is written. */
@@ -200,9 +234,10 @@ export function readNode(
   file: DiskFile,
   page: number,
   pageBytes: number,
-  highWaterMark: number,
+  tree: Tree,
   buffer: Uint8Array = new Uint8Array(pageBytes),
 ): Uint8Array {
+  const { highWaterMark } = tree;
   if (page < 2 || page >= highWaterMark) {
     throw new DatabaseError(`${file.path}: a branch or bucket points to page ${page}, outside of the file`);
   }
@@ -217,20 +252,24 @@ export function readNode(
     readFully(file, node, page, pageBytes);
   }
   noteGarbage(node.length);
-  const fault = nodeFault(node, page);
+  const fault = damageOf(node, page, tree);
   if (fault !== undefined) throw damaged(file, page, pageBytes, fault);
   return node;
+}
+
+/** What is wrong with a complete node that was read as `page`. Undefined if nothing is. */
+export function damageOf(node: Uint8Array, page: number, tree: Tree): string | undefined {
+  const fault = nodeFault(node, page);
+  if (fault !== undefined || !hasChecksums(tree)) return fault;
+  return computeChecksum(node) === storedChecksum(node) ? undefined : WRONG_CHECKSUM;
 }
 
 /**
  * Returns a {@link readNode} for walks over a whole tree. Nodes share allocations, and while their
  * pages follow each other, ever more of them come with one read.
  */
-export function nodeReader(
-  file: DiskFile,
-  pageBytes: number,
-  highWaterMark: number,
-): (page: number) => Uint8Array {
+export function nodeReader(file: DiskFile, pageBytes: number, tree: Tree): (page: number) => Uint8Array {
+  const { highWaterMark } = tree;
   let block = EMPTY_BYTES;
   let first = 0;
   let usedBytes = 0;
@@ -239,7 +278,7 @@ export function nodeReader(
     if (at < 0 || at + pageBytes > block.length) return undefined;
     const end = at + (1 + pageOverflow(block.subarray(at))) * pageBytes;
     const node = block.subarray(at, end);
-    return end <= block.length && nodeFault(node, page) === undefined ? node : undefined;
+    return end <= block.length && damageOf(node, page, tree) === undefined ? node : undefined;
   };
   return (page) => {
     let node = find(page);
@@ -251,7 +290,7 @@ export function nodeReader(
       usedBytes = 0;
       node = find(page);
     }
-    node ??= readNode(file, page, pageBytes, highWaterMark);
+    node ??= readNode(file, page, pageBytes, tree);
     usedBytes += node.length;
     return node;
   };

@@ -2,16 +2,19 @@
  * Where a run of elements is cut into nodes. The rule is bbolt's, so that the same history gives a
  * database of the same size as in upstream etcd, on which quotas depend. A node is cut if it is
  * larger than a page and has more than four elements: at the first element beyond `fill` of a page,
- * with at least two elements on each side. There is one difference: a record of more than four
- * pages gets its own node, so that its neighbours are not written and read with it.
+ * with at least two elements on each side. There are two differences: the checksums count toward a
+ * node's size, and a record of more than four pages gets its own node, so that its neighbours are
+ * not written and read with it.
  */
 
+import { CHECKSUM_BYTES } from "./checksum.ts";
 import type { ElementList } from "./element-list.ts";
 import { ELEMENTS_MAX, PAGE_HEADER_BYTES } from "./page-layout.ts";
 
 const ELEMENTS_EACH_SIDE = 2;
 const LARGE_PAGES = 4;
 
+/** `nodeBytes` is without the checksums. */
 export type VisitNode = (lo: number, hi: number, nodeBytes: number) => void;
 
 /** Visits in order the nodes `[lo, hi)` that the list is cut into. The list must not be empty. */
@@ -44,15 +47,20 @@ function splitRun(
   fill: number,
   visit: VisitNode,
 ): void {
-  const threshold = fill * pageBytes;
+  const room = pageBytes - CHECKSUM_BYTES;
+  const threshold = Math.min(fill * pageBytes, room);
+  const each = list.trailerBytesEach;
   let start = lo;
   let rest = nodeBytes;
-  while ((rest > pageBytes && hi - start > 2 * ELEMENTS_EACH_SIDE) || hi - start > ELEMENTS_MAX) {
+  while (
+    (rest + each * (hi - start) > room && hi - start > 2 * ELEMENTS_EACH_SIDE) ||
+    hi - start > ELEMENTS_MAX
+  ) {
     let bytes = PAGE_HEADER_BYTES;
     let i = start;
     for (; i < hi - ELEMENTS_EACH_SIDE && i - start < ELEMENTS_MAX; i++) {
       const elementBytes = list.elementBytes(i);
-      if (i - start >= ELEMENTS_EACH_SIDE && bytes + elementBytes > threshold) break;
+      if (i - start >= ELEMENTS_EACH_SIDE && bytes + elementBytes + each * (i + 1 - start) > threshold) break;
       bytes += elementBytes;
     }
     visit(start, i, bytes);

@@ -27,9 +27,9 @@ function threeLevels() {
   database.commit({ oldestReader: 1 });
   const file = disk.open("/db", "read");
   const nodes = new Map<number, Uint8Array>();
-  const fetch = (page: number) => nodes.set(page, readNode(file, page, 1024, database.highWaterMark));
+  const fetch = (page: number) => nodes.set(page, readNode(file, page, 1024, database));
   const cursor = new TreeCursor({ node: (page) => nodes.get(page) });
-  const complete = new TreeCursor({ node: (page) => readNode(file, page, 1024, database.highWaterMark) });
+  const complete = new TreeCursor({ node: (page) => readNode(file, page, 1024, database) });
   assert.equal(complete.get(rootBucket(database.root), utf8Bytes("large")), FOUND);
   const large = complete.bucketHere()!;
   return { nodes, fetch, cursor, complete, large, root: rootBucket(database.root) };
@@ -112,7 +112,7 @@ describe("tree cursor", () => {
     assert.equal(count, 200);
     const limited: number[] = [];
     nodes.clear();
-    fetch(large.root);
+    fetch(large.root.page);
     cursor.collectMissing(large, EMPTY_BYTES, undefined, 2, limited);
     assert.equal(limited.length, 2);
   });
@@ -124,7 +124,7 @@ describe("tree cursor", () => {
     branch.set([16, 0, 0, 0, 1, 0, 0, 0, 5], 16);
     nodes.set(5, branch);
     const cursor = new TreeCursor({ node: (page) => nodes.get(page) });
-    const circle: Bucket = { ...large, root: 5 };
+    const circle: Bucket = { ...large, root: { page: 5, checksum: 0 } };
     assert.throws(() => cursor.seek(circle, EMPTY_BYTES), /deeper than any file/);
     assert.throws(() => cursor.last(circle), /deeper than any file/);
     assert.throws(() => cursor.collectMissing(circle, EMPTY_BYTES, undefined, 9, []), /deeper than any file/);

@@ -7,10 +7,18 @@
  * keeps the nodes on its path, so it stays on the tree that it began with, as long as the pages of
  * that tree are not reused.
  *
- * Nodes must have passed `nodeFault` before a source returns them.
+ * Nodes must have passed `damageOf` before a source returns them. The cursor compares their
+ * checksums with those in their parents.
  */
 
 import { assert, EMPTY_BYTES } from "@etcd-ts/base";
+import {
+  childChecksum,
+  hasChecksums,
+  mustHaveChecksum,
+  NO_CHECKSUM,
+  type NodeReference,
+} from "./checksum.ts";
 import {
   BUCKET_HEADER_BYTES,
   branchChild,
@@ -47,7 +55,7 @@ export interface PageSource {
  * that leaf.
  */
 export interface Bucket {
-  readonly root: number;
+  readonly root: NodeReference;
   readonly inline: Uint8Array | undefined;
   readonly sequence: number;
 }
@@ -87,6 +95,7 @@ export class TreeCursor {
   private readonly path: Uint8Array[] = [];
   private readonly indexes = new Int32Array(DEPTH_MAX);
   private depth = 0;
+  private hasChecksums = false;
 
   constructor(pages: PageSource) {
     this.pages = pages;
@@ -123,7 +132,7 @@ export class TreeCursor {
         this.stand(node, count - 1);
         return FOUND;
       }
-      node = this.fetch(branchChild(node, count - 1));
+      node = this.child(node, count - 1);
     }
     return MISSED;
   }
@@ -153,9 +162,10 @@ export class TreeCursor {
   /** The bucket whose header is the present value. Undefined if the element is not a bucket. */
   bucketHere(): Bucket | undefined {
     if ((this.flags & ELEMENT_BUCKET) === 0) return undefined;
-    const root = readUint64(this.node, this.keyEnd);
+    const page = readUint64(this.node, this.keyEnd);
+    const root = { page, checksum: this.checksumIn(this.node, this.indexes[this.depth - 1]!) };
     const inline =
-      root === 0 ? this.node.subarray(this.keyEnd + BUCKET_HEADER_BYTES, this.valueEnd) : undefined;
+      page === 0 ? this.node.subarray(this.keyEnd + BUCKET_HEADER_BYTES, this.valueEnd) : undefined;
     return { root, inline, sequence: readUint64(this.node, this.keyEnd + 8) };
   }
 
@@ -172,7 +182,7 @@ export class TreeCursor {
     missing: number[],
   ): void {
     if (bucket.inline !== undefined) return;
-    this.collectBelow(bucket.root, lo, hi, limit, missing, 0);
+    this.collectBelow(bucket.root.page, lo, hi, limit, missing, 0);
   }
 
   private collectBelow(
@@ -210,7 +220,7 @@ export class TreeCursor {
       }
       const index = branchChildIndex(node, key);
       this.push(node, index);
-      node = this.fetch(branchChild(node, index));
+      node = this.child(node, index);
     }
     return false;
   }
@@ -242,11 +252,11 @@ export class TreeCursor {
     while (level >= 0 && this.indexes[level]! + 1 >= elementCount(this.path[level]!)) level--;
     if (level < 0) return ABSENT;
     const fresh: Uint8Array[] = [];
-    let node = this.fetch(branchChild(this.path[level]!, this.indexes[level]! + 1));
+    let node = this.child(this.path[level]!, this.indexes[level]! + 1);
     while (node !== undefined && !isLeaf(node)) {
       if (level + fresh.length === DEPTH_MAX) throw tooDeep();
       fresh.push(node);
-      node = this.fetch(branchChild(node, 0));
+      node = this.child(node, 0);
     }
     if (node === undefined) return MISSED;
     mustHaveElements(node);
@@ -258,12 +268,22 @@ export class TreeCursor {
   }
 
   private rootNode(bucket: Bucket): Uint8Array | undefined {
-    return bucket.inline ?? this.fetch(bucket.root);
+    this.hasChecksums = hasChecksums(bucket);
+    return bucket.inline ?? this.fetch(bucket.root.page, bucket.root.checksum);
   }
 
-  private fetch(page: number): Uint8Array | undefined {
+  private child(branch: Uint8Array, index: number): Uint8Array | undefined {
+    return this.fetch(branchChild(branch, index), this.checksumIn(branch, index));
+  }
+
+  private checksumIn(parent: Uint8Array, index: number): number {
+    return this.hasChecksums ? childChecksum(parent, index) : NO_CHECKSUM;
+  }
+
+  private fetch(page: number, checksum: number): Uint8Array | undefined {
     const node = this.pages.node(page);
     if (node === undefined) this.missing = page;
+    else mustHaveChecksum(node, checksum);
     return node;
   }
 
@@ -290,6 +310,6 @@ function mustHaveElements(leaf: Uint8Array): void {
 }
 
 /** The tree of the root bucket, whose elements are the buckets. A meta page names its root. */
-export function rootBucket(root: number): Bucket {
+export function rootBucket(root: NodeReference): Bucket {
   return { root, inline: undefined, sequence: 0 };
 }

@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { SeededRandom, utf8Bytes } from "@etcd-ts/base";
 import { IS_LONG } from "@etcd-ts/base/testing";
 import { FaultyDisk } from "../testing/faulty-disk.ts";
+import type { NodeReference } from "./checksum.ts";
 import { createDatabase } from "./create-database.ts";
 import { Database } from "./database.ts";
 import { DatabaseHash } from "./database-hash.ts";
@@ -28,7 +29,7 @@ class Bench {
   }
 
   /** Commits, and keeps all pages of every commit. */
-  commit(change: (packer: OperationPacker) => void): number {
+  commit(change: (packer: OperationPacker) => void): NodeReference {
     const packer = new OperationPacker();
     change(packer);
     if (packer.count > 0) this.database.apply(packer.finish());
@@ -39,19 +40,19 @@ class Bench {
   read = (page: number): Uint8Array => {
     this.pagesRead++;
     const file = this.disk.open(PATH, "read");
-    const node = readNode(file, page, 1024, this.database.highWaterMark);
+    const node = readNode(file, page, 1024, this.database);
     file.close();
     return node;
   };
 
-  difference(from: number, to: number): { packer: OperationPacker; operations: number } {
+  difference(from: NodeReference, to: NodeReference): { packer: OperationPacker; operations: number } {
     const packer = new OperationPacker();
     const difference = new TreeDifference(this.read, from, to, NAMES);
     while (!difference.advance(packer, 1 << 30, 7));
     return { packer, operations: packer.count };
   }
 
-  hash(root: number): number {
+  hash(root: NodeReference): number {
     const hash = new DatabaseHash({ node: this.read }, root);
     while (!hash.advance(1 << 20));
     return hash.value;
@@ -90,9 +91,9 @@ test("the difference of two trees, applied to the first, gives the second", () =
 });
 
 /** Everything in a tree, as operations, like the difference from an empty tree. */
-function contentOf(bench: Bench, root: number): (packer: OperationPacker) => void {
+function contentOf(bench: Bench, root: NodeReference): (packer: OperationPacker) => void {
   return (packer) => {
-    const emptyRoot = 2;
+    const emptyRoot = { page: 2, checksum: 0 };
     const difference = new TreeDifference(bench.read, emptyRoot, root, NAMES);
     while (!difference.advance(packer, 1 << 30, 1000));
   };

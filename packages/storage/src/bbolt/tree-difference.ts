@@ -12,9 +12,9 @@
  */
 
 import { compareBytes, equalBytes, utf8Bytes } from "@etcd-ts/base";
+import { childReference, mustHaveChecksum, NO_CHECKSUM, type NodeReference } from "./checksum.ts";
 import type { OperationPacker } from "./operation-batch.ts";
 import {
-  branchChild,
   branchKeyBytes,
   branchKeyStart,
   elementCount,
@@ -29,8 +29,8 @@ import { type Bucket, DEPTH_MAX, FOUND, rootBucket, TreeCursor, tooDeep } from "
 export type ReadNode = (page: number) => Uint8Array;
 
 export class TreeDifference {
-  private readonly oldRoot: number;
-  private readonly newRoot: number;
+  private readonly oldRoot: NodeReference;
+  private readonly newRoot: NodeReference;
   private readonly buckets: readonly string[];
   private readonly cursor: TreeCursor;
   private readonly old: Side;
@@ -38,7 +38,7 @@ export class TreeDifference {
   private bucket = -1;
 
   /** `buckets`: the buckets to compare. Operations name them by their index here. */
-  constructor(read: ReadNode, oldRoot: number, newRoot: number, buckets: readonly string[]) {
+  constructor(read: ReadNode, oldRoot: NodeReference, newRoot: NodeReference, buckets: readonly string[]) {
     this.oldRoot = oldRoot;
     this.newRoot = newRoot;
     this.buckets = buckets;
@@ -67,7 +67,7 @@ export class TreeDifference {
     return true;
   }
 
-  private find(root: number, name: string): Bucket | undefined {
+  private find(root: NodeReference, name: string): Bucket | undefined {
     const { cursor } = this;
     return cursor.get(rootBucket(root), utf8Bytes(name)) === FOUND ? cursor.bucketHere() : undefined;
   }
@@ -99,7 +99,7 @@ export class TreeDifference {
 
   private stepBranches(): void {
     const { old, fresh } = this;
-    if (old.child === fresh.child) {
+    if (old.child.page === fresh.child.page) {
       old.next();
       fresh.next();
     } else if (old.level !== fresh.level) (old.level > fresh.level ? old : fresh).enter();
@@ -126,7 +126,7 @@ class Side {
   atEnd = true;
   /** If false, it is before the subtree of {@link child}. */
   isRecord = false;
-  child = 0;
+  child: NodeReference = { page: 0, checksum: NO_CHECKSUM };
   private readonly read: ReadNode;
   private readonly nodes: Uint8Array[] = [];
   private readonly indexes: number[] = [];
@@ -172,7 +172,7 @@ class Side {
   /** Goes down into the subtree. */
   enter(): void {
     if (this.nodes.length === DEPTH_MAX) throw tooDeep();
-    this.push(this.read(this.child));
+    this.push(this.nodeAt(this.child));
   }
 
   /** Skips the record or the subtree. */
@@ -200,17 +200,23 @@ class Side {
     this.isRecord = isLeaf(node);
     this.keyStart = this.isRecord ? leafKeyStart(node, index) : branchKeyStart(node, index);
     this.keyEnd = this.keyStart + (this.isRecord ? leafKeyBytes(node, index) : branchKeyBytes(node, index));
-    if (!this.isRecord) this.child = branchChild(node, index);
+    if (!this.isRecord) this.child = childReference(node, index, this.child);
   }
 
   /** All leaves of a tree have the same depth. */
-  private heightOf(root: number): number {
-    let node = this.read(root);
+  private heightOf(root: NodeReference): number {
+    let node = this.nodeAt(root);
     let height = 1;
     for (; !isLeaf(node); height++) {
       if (height > DEPTH_MAX) throw tooDeep();
-      node = this.read(branchChild(node, 0));
+      node = this.nodeAt(childReference(node, 0, root));
     }
     return height;
+  }
+
+  private nodeAt({ page, checksum }: NodeReference): Uint8Array {
+    const node = this.read(page);
+    mustHaveChecksum(node, checksum);
+    return node;
   }
 }

@@ -16,7 +16,8 @@
  * the result durable.
  */
 
-import { addNode, ElementList } from "./element-list.ts";
+import { childChecksum } from "./checksum.ts";
+import { addNode, ElementList, type TreeRoot } from "./element-list.ts";
 import { encodeInlineLeaf } from "./node-encoder.ts";
 import { OPERATION_DELETE } from "./operation-batch.ts";
 import {
@@ -35,9 +36,6 @@ import {
 import type { PageStore } from "./page-store.ts";
 import { forEachNode } from "./split.ts";
 import { type Bucket, DEPTH_MAX, tooDeep } from "./tree-cursor.ts";
-
-/** Where a tree begins after a change: a page, or the image of an inline leaf. */
-export type TreeRoot = { readonly page: number } | { readonly inline: Uint8Array };
 
 export class TreeWriter {
   private readonly store: PageStore;
@@ -65,7 +63,8 @@ export class TreeWriter {
     this.fill = fill;
     const list = this.level(0);
     if (bucket?.inline !== undefined) this.rewriteNode(bucket.inline, 0, operations.count, 0);
-    else if (bucket !== undefined) this.rewriteNode(this.store.take(bucket.root), 0, operations.count, 0);
+    else if (bucket !== undefined)
+      this.rewriteNode(this.store.take(bucket.root.page, bucket.root.checksum), 0, operations.count, 0);
     else this.addOperations(0, operations.count, list, this.operationSources(list));
     if (!list.leaf && list.count === 0) list.leaf = true;
     const root = mayInline && this.isInlineable(list) ? { inline: encodeInlineLeaf(list) } : this.grow(list);
@@ -75,7 +74,7 @@ export class TreeWriter {
 
   /** Writes the root's list, and branches above it as long as there is more than one node. */
   private grow(list: ElementList): TreeRoot {
-    if (list.count === 0) return { page: this.store.write(list, 0, 0, list.nodeBytes, true) };
+    if (list.count === 0) return this.store.write(list, 0, 0, list.nodeBytes, true);
     while (list.leaf || list.count > 1) {
       const above = this.spare;
       above.leaf = false;
@@ -84,9 +83,9 @@ export class TreeWriter {
       this.levels[0] = above;
       list = above;
     }
-    const page = list.child[0]!;
+    const root = list.childAt(0);
     list.clear();
-    return { page };
+    return root;
   }
 
   private isInlineable(list: ElementList): boolean {
@@ -118,7 +117,7 @@ export class TreeWriter {
         list.addFromBranch(node, source, i);
         continue;
       }
-      const child = this.store.take(branchChild(node, i));
+      const child = this.store.take(branchChild(node, i), childChecksum(node, i));
       if (below.count > 0 && below.leaf !== isLeaf(child)) this.writeNodes(below, list);
       this.rewriteNode(child, operation, end, level + 1);
       if (!this.isTooSmall(below)) this.writeNodes(below, list);
@@ -134,12 +133,12 @@ export class TreeWriter {
    */
   private joinBefore(parent: ElementList, level: number): void {
     if (parent.count === 0) return;
-    const page = parent.child[parent.count - 1]!;
+    const { page, checksum } = parent.childAt(parent.count - 1);
     const node = this.store.read(page);
     const small = this.level(level);
     if (isLeaf(node) !== small.leaf) return;
     parent.pop();
-    this.store.take(page);
+    this.store.take(page, checksum);
     const joined = this.spare;
     joined.leaf = small.leaf;
     addNode(joined, node);
@@ -191,10 +190,11 @@ export class TreeWriter {
    * `sources` on.
    */
   private addOperations(lo: number, hi: number, list: ElementList, sources: number): void {
-    const { source, offset, keyBytes, valueBytes, flags } = this.operations;
+    const { source, offset, keyBytes, valueBytes, flags, checksum } = this.operations;
     for (let i = lo; i < hi; i++) {
       if (flags[i] === OPERATION_DELETE) continue;
       list.add(sources + source[i]!, offset[i]!, keyBytes[i]!, valueBytes[i]!, flags[i]! >>> FLAGS_SHIFT);
+      list.checksum[list.count - 1] = checksum[i]!;
     }
   }
 
@@ -245,8 +245,8 @@ export class TreeWriter {
     const { store } = this;
     if (list.count > 0)
       forEachNode(list, store.pageBytes, this.fill, (lo, hi, nodeBytes) => {
-        const page = store.write(list, lo, hi, nodeBytes, !list.leaf || (this.atEnd && hi === list.count));
-        parent.addChildCopy(list.sources[list.source[lo]!]!, list.offset[lo]!, list.keyBytes[lo]!, page);
+        const child = store.write(list, lo, hi, nodeBytes, !list.leaf || (this.atEnd && hi === list.count));
+        parent.addChildCopy(list.sources[list.source[lo]!]!, list.offset[lo]!, list.keyBytes[lo]!, child);
       });
     list.clear();
   }

@@ -182,7 +182,7 @@ function assertUpstreamAccepts(disk: RealDisk, path: string, database: Database)
 
 function hashOf(disk: RealDisk, path: string, meta: Meta): number {
   const file = disk.open(path, "read");
-  const pages = { node: (page: number) => readNode(file, page, meta.pageBytes, meta.highWaterMark) };
+  const pages = { node: (page: number) => readNode(file, page, meta.pageBytes, meta) };
   const hash = new DatabaseHash(pages, meta.root);
   while (!hash.advance(10_000));
   file.close();

@@ -56,7 +56,7 @@ function metaOf(database: Database): Meta {
 }
 
 function content(disk: FaultyDisk, path: string, meta: Meta) {
-  return readContent(disk, path, meta.pageBytes, meta.root, meta.highWaterMark);
+  return readContent(disk, path, meta.pageBytes, meta);
 }
 
 describe("a compacted copy", () => {
@@ -104,7 +104,7 @@ describe("a compacted copy", () => {
 
 function hashOf(disk: FaultyDisk, path: string, meta: Meta, slice: number): number {
   const file = disk.open(path, "read");
-  const pages = { node: (page: number) => readNode(file, page, meta.pageBytes, meta.highWaterMark) };
+  const pages = { node: (page: number) => readNode(file, page, meta.pageBytes, meta) };
   const hash = new DatabaseHash(pages, meta.root);
   while (!hash.advance(slice));
   return hash.value;
@@ -252,7 +252,7 @@ function useEverything(disk: FaultyDisk): void {
   const database = open(disk);
   const file = disk.open(PATH, "read");
   const meta = metaOf(database);
-  const pages = { node: (page: number) => readNode(file, page, meta.pageBytes, meta.highWaterMark) };
+  const pages = { node: (page: number) => readNode(file, page, meta.pageBytes, meta) };
   const hash = new DatabaseHash(pages, meta.root);
   for (let slices = 0; !hash.advance(1000); slices++) if (slices > 1000) break;
   database.findFreePages(ALL);

@@ -27,11 +27,12 @@ export class DiskError extends Error {
 
 /**
  * - `read`: must exist; no writes.
+ * - `read-direct`: the same, but reads bypass the page cache if the file system allows that.
  * - `write`: must exist; reads and writes.
  * - `create`: created or emptied; reads and writes.
  * - `open-or-create`: created if it is missing, otherwise kept; reads and writes.
  */
-export type OpenMode = "read" | "write" | "create" | "open-or-create";
+export type OpenMode = "read" | "read-direct" | "write" | "create" | "open-or-create";
 
 /**
  * Kinds of lock: bbolt's `flock(2)` on the database, and open-file-description locks on WAL

@@ -23,10 +23,11 @@ import {
 } from "@etcd-ts/base";
 import { type Disk, DiskError, type DiskFile, type LockKind, type OpenMode } from "./disk.ts";
 
-const { O_CREAT, O_RDONLY, O_RDWR, O_TRUNC } = fs.constants;
+const { O_CREAT, O_DIRECT = 0, O_RDONLY, O_RDWR, O_TRUNC } = fs.constants;
 
 const OPEN_FLAGS: Readonly<Record<OpenMode, number>> = {
   read: O_RDONLY,
+  "read-direct": O_RDONLY,
   write: O_RDWR,
   create: O_RDWR | O_CREAT | O_TRUNC,
   "open-or-create": O_RDWR | O_CREAT,
@@ -49,9 +50,13 @@ const WHAT_CODES_MEAN: Readonly<Record<string, string>> = {
 
 export class RealDisk implements Disk {
   open(path: string, mode: OpenMode, permissions = 0o600): RealFile {
-    return new RealFile(
-      path,
-      run("open", path, () => fs.openSync(path, OPEN_FLAGS[mode], permissions)),
+    const direct = mode === "read-direct" ? DirectFile.maybeOpen(path) : undefined;
+    return (
+      direct ??
+      new RealFile(
+        path,
+        run("open", path, () => fs.openSync(path, OPEN_FLAGS[mode], permissions)),
+      )
     );
   }
 
@@ -180,6 +185,60 @@ export class RealFile implements DiskFile {
     const named = fs.statSync(this.path, { throwIfNoEntry: false });
     const own = fs.fstatSync(this.descriptor);
     return named !== undefined && named.ino === own.ino && named.dev === own.dev;
+  }
+}
+
+const BLOCK_BYTES = 4096;
+const DIRECT_BUFFER_BYTES = 1024 * 1024;
+
+/** A file that is read with `O_DIRECT`, for which memory, position and length must be aligned. */
+class DirectFile extends RealFile {
+  private readonly buffer: Uint8Array;
+
+  /** Undefined if the file cannot be read in this way. */
+  static maybeOpen(path: string): DirectFile | undefined {
+    let descriptor: number;
+    try {
+      descriptor = fs.openSync(path, O_RDONLY | O_DIRECT);
+    } catch {
+      return undefined;
+    }
+    // JavaScript has no addresses, so the aligned part of the memory is found by trial.
+    const memory = Buffer.allocUnsafeSlow(DIRECT_BUFFER_BYTES + BLOCK_BYTES);
+    for (let at = 0; at < BLOCK_BYTES; at += 16) {
+      try {
+        if (fs.readSync(descriptor, memory, at, 2 * BLOCK_BYTES, 0) === 0) break;
+        return new DirectFile(path, descriptor, memory.subarray(at, at + DIRECT_BUFFER_BYTES));
+      } catch (error) {
+        if ((error as NodeJS.ErrnoException).code !== "EINVAL") break;
+      }
+    }
+    fs.closeSync(descriptor);
+    return undefined;
+  }
+
+  private constructor(path: string, descriptor: number, buffer: Uint8Array) {
+    super(path, descriptor);
+    this.buffer = buffer;
+  }
+
+  override read(target: Uint8Array, offset: number, length: number, position: number): number {
+    const { buffer, descriptor, path } = this;
+    let done = 0;
+    while (done < length) {
+      const skipped = (position + done) % BLOCK_BYTES;
+      const start = position + done - skipped;
+      const wanted = Math.min(
+        Math.ceil((skipped + length - done) / BLOCK_BYTES) * BLOCK_BYTES,
+        buffer.length,
+      );
+      const read = run("read", path, () => fs.readSync(descriptor, buffer, 0, wanted, start));
+      const count = Math.min(read - skipped, length - done);
+      if (count <= 0) break;
+      target.set(buffer.subarray(skipped, skipped + count), offset + done);
+      done += count;
+    }
+    return done;
   }
 }
 

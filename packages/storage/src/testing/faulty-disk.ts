@@ -73,7 +73,7 @@ export class FaultyDisk implements Disk {
     let inode = directory.entries.get(name);
     if (inode instanceof Directory) throw failure("EISDIR", "open", path);
     if (inode === undefined) {
-      if (mode === "read" || mode === "write") throw failure("ENOENT", "open", path);
+      if (mode !== "create" && mode !== "open-or-create") throw failure("ENOENT", "open", path);
       const made = new Inode(this.files.length);
       this.change({ kind: "create", path, file: made.number }, () => {
         directory.link(name, made);
@@ -83,7 +83,7 @@ export class FaultyDisk implements Disk {
     } else if (mode === "create" && inode.length > 0) {
       this.truncate(inode, 0);
     }
-    return new OpenFile(this.host, path, inode, mode !== "read", this.epoch);
+    return new OpenFile(this.host, path, inode, !mode.startsWith("read"), this.epoch);
   }
 
   rename(from: string, to: string): void {

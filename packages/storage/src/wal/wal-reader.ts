@@ -270,6 +270,8 @@ export class WalReader {
   private stateRecord: Uint8Array | undefined;
   private hardState = EMPTY_HARD_STATE;
   private lastIndex = 0;
+  /** Of the last entry that was written at the index of the position. */
+  private termAtPosition: number | undefined;
   private snapshot: WalSnapshot | undefined;
   private end: LoadedSegment | undefined;
 
@@ -344,6 +346,7 @@ export class WalReader {
     // An entry below the position also removes everything after it. Otherwise an overwritten entry
     // could come back.
     if (position < 0) this.entries.length = 0;
+    if (position === -1) this.termAtPosition = entry.term;
     if (position < 0) return;
     if (position > this.entries.length) {
       fail(`entry ${entry.index} follows entry ${this.position.index + this.entries.length}`);
@@ -375,6 +378,9 @@ export class WalReader {
     if (snapshot.index !== index) return;
     if (snapshot.term !== term)
       fail(`the snapshot at index ${index} has term ${term}, here ${snapshot.term}`);
+    // A leader's snapshot also replaces the entries that follow a conflicting one.
+    if ((this.termAtPosition ?? term) !== term) this.entries.length = 0;
+    this.termAtPosition = term;
     this.snapshot = snapshot;
   }
 

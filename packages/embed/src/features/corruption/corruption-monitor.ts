@@ -99,12 +99,12 @@ class CorruptionMonitor implements Feature {
 
   /** Reads the file sequentially, bypassing the page cache. */
   private async hashDatabase(): Promise<HashOutcome> {
-    const { handle, reader } = this.context;
+    const { handle, database } = this.context;
     const member = handle.view;
     const root = member.backend.pinCommitted();
     const hasher = member.store.recordHasher();
     // Node can deliver many chunks in one turn. Yielding keeps the requests to the peers going.
-    await reader.load(root, (chunk) => {
+    await database.reader.load(root, (chunk) => {
       chunk.visit(hasher.add);
       return nextTurn(true);
     });

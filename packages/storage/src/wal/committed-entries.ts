@@ -1,0 +1,59 @@
+/**
+ * Reads the committed entries of a log from any index on, one segment at a time, also from before
+ * its newest snapshot record. It takes no lock and changes nothing.
+ */
+
+import { decodeEntry, decodeHardState, type Entry } from "@etcd-ts/proto";
+import type { Disk } from "../disk/disk.ts";
+import { type LoadedSegment, loadSegment, mustFollow, visitRecords } from "./loaded-segment.ts";
+import { RecordType } from "./record.ts";
+import { segmentPositionAt } from "./segment-name.ts";
+import { lastRunOf, listSegments } from "./wal-reader.ts";
+import { decodeWalSnapshot } from "./walpb.ts";
+
+/**
+ * Yields ascending runs of the entries from index `first` on. A run that does not follow the
+ * previous one, or a first one that begins later, shows a gap: segments were removed, or a snapshot
+ * from a leader replaced the log. Throws a `WalError` at a damaged segment.
+ */
+export function* committedEntries(disk: Disk, directory: string, first: number): Generator<Entry[]> {
+  const all = lastRunOf(listSegments(disk, directory));
+  const segments = all.slice(Math.max(0, segmentPositionAt(all, first)));
+  /** Consecutive entries that no hard state has committed yet. */
+  let pending: Entry[] = [];
+  let previous: LoadedSegment | undefined;
+  let commit = 0;
+  for (const { name } of segments) {
+    const file = disk.open(`${directory}/${name}`, "read");
+    let segment: LoadedSegment;
+    try {
+      segment = loadSegment(file, name === all.at(-1)!.name);
+    } finally {
+      file.close();
+    }
+    if (previous !== undefined) mustFollow(segment, previous);
+    previous = segment;
+    const runs: Entry[][] = [];
+    visitRecords(segment, (type, data) => {
+      if (type === RecordType.Entry) {
+        const entry = decodeEntry(data);
+        while (pending.length > 0 && pending.at(-1)!.index >= entry.index) pending.pop();
+        if (pending.at(-1)?.index !== entry.index - 1) pending = [];
+        pending.push(entry);
+      } else if (type === RecordType.Snapshot) {
+        // What a leader's snapshot replaces may never have been committed.
+        const { index, term } = decodeWalSnapshot(data);
+        if (index > commit && !pending.some((entry) => entry.index === index && entry.term === term))
+          pending = [];
+      } else if (type === RecordType.State) {
+        commit = decodeHardState(data).commit;
+        for (const entry of pending.splice(0, commit + 1 - (pending[0]?.index ?? Infinity))) {
+          if (entry.index < first) continue;
+          if (runs.at(-1)?.at(-1)?.index === entry.index - 1) runs.at(-1)!.push(entry);
+          else runs.push([entry]);
+        }
+      }
+    });
+    yield* runs;
+  }
+}
