@@ -7,6 +7,7 @@ import { type Random, utf8Bytes } from "@etcd-ts/base";
 import { ClusterService, KVService, MaintenanceService } from "@etcd-ts/proto";
 import type { ChaosCluster } from "./cluster.ts";
 import { attempt } from "./connection.ts";
+import { damageDatabase, repairDatabase } from "./damage.ts";
 import { CLIENT_PORT, type Machine, PEER_PORT } from "./machine.ts";
 import type { Undo } from "./network.ts";
 
@@ -175,6 +176,20 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
       const large = { key: utf8Bytes("large"), value: Buffer.alloc(1_000_000, "x") };
       for (let i = 0; i < 2; i++) await attempt(leader.root.call(KVService.methods.put, large));
       await hold(undo);
+    },
+  },
+
+  /** The leader, and after its repair a follower. Each repair is killed several times. */
+  "damaged-database": {
+    exclusive: true,
+    async inject({ cluster, leader, followers, random, hold }) {
+      for (const victim of [leader, followers[0]!]) {
+        await victim.stop();
+        damageDatabase(victim, random);
+        if (victim === leader) await hold();
+        await repairDatabase(cluster, victim, random);
+        await cluster.recover();
+      }
     },
   },
 

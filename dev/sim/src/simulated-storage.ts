@@ -21,7 +21,7 @@ export const CLUSTER_TOKEN = "sim";
  * Small, so that within a short run segments are finished and deleted, and a defragmentation takes
  * some time.
  */
-const SEGMENT_BYTES = 64 * 1024;
+export const WAL_OPTIONS = { segmentSizeBytes: 64 * 1024, fillChunkBytes: 4096 };
 const DEFRAGMENTATION_SLICE_BYTES = 16 * 1024;
 
 /** The settings that describe a member's cluster. */
@@ -64,7 +64,7 @@ function openLog(
     initialCluster,
     joins,
     initialClusterToken: CLUSTER_TOKEN,
-    wal: { segmentSizeBytes: SEGMENT_BYTES, fillChunkBytes: 4096 },
+    wal: WAL_OPTIONS,
   };
   return openMemberLog(disk, DIRECTORY, settings, opened);
 }

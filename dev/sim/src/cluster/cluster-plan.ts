@@ -21,6 +21,8 @@ export interface ClusterPlan {
   readonly clockDrift: number;
   /** How far the clock of one member jumps ahead, once in the run. If 0, none does. */
   readonly clockJumpMs: number;
+  /** Whether databases are damaged and repaired. It is not drawn, so that a seed keeps its run. */
+  readonly damages?: boolean;
 }
 
 const MEMBERS = [1, 2, 3, 3, 3, 3, 3, 4, 5, 5, 5, 7] as const;

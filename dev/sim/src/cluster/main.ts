@@ -1,8 +1,9 @@
 /**
- * `npm run sim -- [--seed N] [--seconds S] [--members M] [--bug NAME]` runs one simulated cluster.
+ * `npm run sim -- [--seed N] [--seconds S] [--members M] [--bug NAME] [--damage]` runs one simulated cluster.
  * The same seed repeats the same run, and the output ends with its digest.
  *
- * `npm run sim -- --minutes M [--seed N]` runs many seeds, starting at N or at a random one.
+ * `npm run sim -- --minutes M [--seed N] [--damage]` runs many seeds, starting at N or at a random
+ * one. With `--damage`, databases are also damaged and repaired.
  *
  * The exit code is 1 if a checker found a fault.
  */
@@ -20,13 +21,15 @@ const { values } = parseArgs({
     members: { type: "string" },
     bug: { type: "string" },
     minutes: { type: "string" },
+    damage: { type: "boolean", default: false },
   },
 });
 const seed = values.seed === undefined ? undefined : Number(values.seed);
 
 if (values.minutes === undefined) runSeed(seed ?? 1);
-else if (values.seconds ?? values.members ?? values.bug) fail("--minutes can be combined only with --seed");
-else await new SeedSearch(Number(values.minutes), seed).run();
+else if (values.seconds ?? values.members ?? values.bug)
+  fail("--minutes can be combined only with --seed and --damage");
+else await new SeedSearch(Number(values.minutes), values.damage, seed).run();
 
 function runSeed(seed: number): void {
   const bugs = [...PLANTED_BUGS, ...CLUSTER_BUGS];
@@ -35,7 +38,7 @@ function runSeed(seed: number): void {
   const result = runCluster({
     seed,
     ...(values.seconds === undefined ? {} : { safetyMs: Number(values.seconds) * 1000 }),
-    ...(values.members === undefined ? {} : { plan: { members: Number(values.members) } }),
+    plan: { damages: values.damage, ...(values.members && { members: Number(values.members) }) },
     ...(bug === undefined ? {} : { bug }),
   });
   process.stdout.write(reportOf(seed, result));

@@ -31,6 +31,7 @@ import { WatchingClient } from "../workload/watching-client.ts";
 import { ClusterObserver } from "./cluster-observer.ts";
 import { type ClusterPlan, describePlan, drawPlan } from "./cluster-plan.ts";
 import { convergence } from "./convergence.ts";
+import { DatabaseDamage } from "./database-damage.ts";
 import { Disturbances } from "./disturbances.ts";
 import { FaultCounts } from "./fault-counts.ts";
 import { Operator } from "./operator.ts";
@@ -153,12 +154,15 @@ class ClusterRun {
     operator.start();
     const disturbances = new Disturbances(cluster, operator, scheduler, random, counts);
     disturbances.start();
+    const damage = new DatabaseDamage(cluster, scheduler, random, counts);
+    if (plan.damages) damage.start();
     const safetyMs = options.safetyMs ?? SAFETY_MS;
     const endMs = scheduler.nowMs + safetyMs;
     if (plan.clockJumpMs > 0)
       scheduler.after(random.below(safetyMs), () => disturbances.jumpClock(plan.clockJumpMs));
     this.runUntil(() => scheduler.nowMs >= endMs, Number.POSITIVE_INFINITY, "");
     cluster.network.conditions = CALM;
+    damage.end();
     disturbances.end();
     this.history.closed = true;
     if (this.isOver || !this.converge()) return [];

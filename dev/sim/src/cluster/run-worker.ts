@@ -1,8 +1,8 @@
 /** Runs the seeds that it receives, one after the other. */
 
-import { parentPort } from "node:worker_threads";
+import { parentPort, workerData } from "node:worker_threads";
 import { runCluster } from "./run-cluster.ts";
 
 parentPort!.on("message", (seed: number) => {
-  parentPort!.postMessage({ seed, result: runCluster({ seed }) });
+  parentPort!.postMessage({ seed, result: runCluster({ seed, plan: workerData }) });
 });

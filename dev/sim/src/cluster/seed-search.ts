@@ -20,6 +20,7 @@ const FIRST_SEED_MAX = 2 ** 40;
 
 export class SeedSearch {
   private readonly endAtMs: number;
+  private readonly damages: boolean;
   private readonly seeds = REGRESSION_SEEDS.map(({ seed }) => seed);
   private nextSeed: number;
   private readonly disturbances = new FaultCounts();
@@ -30,7 +31,8 @@ export class SeedSearch {
   private events = 0;
   private virtualMs = 0;
 
-  constructor(minutes: number, firstSeed = randomInt(FIRST_SEED_MAX)) {
+  constructor(minutes: number, damages: boolean, firstSeed = randomInt(FIRST_SEED_MAX)) {
+    this.damages = damages;
     this.endAtMs = Date.now() + minutes * 60_000;
     this.nextSeed = firstSeed;
   }
@@ -54,7 +56,9 @@ export class SeedSearch {
   }
 
   private runLane(): Promise<void> {
-    const worker = new Worker(new URL("run-worker.ts", import.meta.url));
+    const worker = new Worker(new URL("run-worker.ts", import.meta.url), {
+      workerData: { damages: this.damages },
+    });
     return new Promise((resolve, reject) => {
       const next = () => {
         const seed = this.takeSeed();
@@ -76,7 +80,9 @@ export class SeedSearch {
     this.disturbances.addAll(result.disturbances);
     if (result.faults.length > 0) {
       this.failed++;
-      process.stdout.write(`${reportOf(seed, result)}  repeat: ${reproducingLine(seed)}\n`);
+      process.stdout.write(
+        `${reportOf(seed, result)}  repeat: ${reproducingLine(seed)}${this.damages ? " --damage" : ""}\n`,
+      );
     } else if (result.counts) this.passed++;
     else this.empty++;
   }

@@ -180,6 +180,8 @@ export class ClusterMember {
   /** Whether all changes of its disk fail. */
   isDiskFailing = false;
   isStopping = false;
+  /** Runs before each start. Returns false if the member cannot start yet. */
+  beforeBoot = (): boolean => true;
   private isRetired = false;
   private plannedBoot: Cancellable | undefined;
 
@@ -235,7 +237,8 @@ export class ClusterMember {
     if (this.isStopping) return this.bootWithin(DOWN_MS_MAX);
     if (this.isRetired || this.isRunning || this.cluster.failure !== undefined) return;
     try {
-      this.simulated.boot();
+      if (this.beforeBoot()) this.simulated.boot();
+      else this.bootWithin(DOWN_MS_MAX);
     } catch (error) {
       this.cluster.onFailure(this, error);
     }

@@ -7,7 +7,7 @@ const VARIANTS = IS_LONG ? 300 : 12;
 
 test("a corrupt file is rejected with its name, or does no harm", () => {
   const run = new DamageRun(2);
-  const outcomes = { rejected: 0, started: 0, stopped: 0, value: 0, wrong: 0 };
+  const outcomes = { rejected: 0, started: 0, stopped: 0, wrong: 0 };
   for (let i = 0; i < VARIANTS; i++) {
     const { damage, outcome, text } = run.next();
     outcomes[outcome]++;

@@ -1,19 +1,21 @@
 /** Damages one file of a directory at a random place, like bad memory, a bad disk or a bad copy. */
 
 import type { Random } from "@etcd-ts/base";
-import { parentOf } from "@etcd-ts/storage";
+import { PAGE_BYTES_DEFAULT as PAGE_BYTES, parentOf } from "@etcd-ts/storage";
 import type { FaultyDisk } from "@etcd-ts/storage/testing";
 
-export type DamageKind = "truncated" | "zeroed" | "flipped" | "removed" | "renamed" | "directory-removed";
-
-export const DAMAGE_KINDS: readonly DamageKind[] = [
+export const DAMAGE_KINDS = [
   "truncated",
   "zeroed",
   "flipped",
   "removed",
   "renamed",
   "directory-removed",
-];
+  "lost-write",
+  "misdirected",
+] as const;
+
+export type DamageKind = (typeof DAMAGE_KINDS)[number];
 
 export interface Damage {
   readonly kind: DamageKind;
@@ -25,9 +27,19 @@ export interface Damage {
 
 const ZEROED_BYTES = [1, 8, 512, 4096] as const;
 
-export function damageOne(disk: FaultyDisk, path: string, random: Random): Damage {
+/** `earlier`: former contents of the file. With them, whole pages are also lost or misdirected. */
+export function damageOne(
+  disk: FaultyDisk,
+  path: string,
+  random: Random,
+  earlier: readonly Uint8Array[] = [],
+): Damage {
   const bytes = disk.readFile(path);
-  const kind = DAMAGE_KINDS[random.below(12) === 0 ? 3 + random.below(3) : random.below(3)]!;
+  const ofPages = earlier.length > 0 && random.below(5) < 2;
+  const kind =
+    DAMAGE_KINDS[
+      ofPages ? 6 + random.below(2) : random.below(12) === 0 ? 3 + random.below(3) : random.below(3)
+    ]!;
   const start = random.below(Math.max(1, bytes.length));
   switch (kind) {
     case "removed":
@@ -50,6 +62,21 @@ export function damageOne(disk: FaultyDisk, path: string, random: Random): Damag
       bytes.fill(0, start, end);
       disk.writeFile(path, bytes);
       return { kind, path, ...changed };
+    }
+    case "lost-write":
+    case "misdirected": {
+      const former = earlier[random.below(earlier.length)]!;
+      const at = PAGE_BYTES * random.below(Math.min(former.length, bytes.length) / PAGE_BYTES);
+      const end = Math.min(
+        at + PAGE_BYTES * (1 + random.below(2) * random.below(8)),
+        former.length,
+        bytes.length,
+      );
+      const from = PAGE_BYTES * random.below((bytes.length - (end - at)) / PAGE_BYTES + 1);
+      if (kind === "lost-write") bytes.set(former.subarray(at, end), at);
+      else bytes.copyWithin(at, from, from + end - at);
+      disk.writeFile(path, bytes);
+      return { kind, path, start: at, end };
     }
     case "flipped":
       if (bytes.length > 0) bytes[start]! ^= 1 << random.below(8);

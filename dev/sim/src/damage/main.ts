@@ -1,5 +1,5 @@
 /**
- * `scripts/run dev/sim/src/damage/main.ts [--variants N] [--seed N]`: damages files of a directory,
+ * `scripts/run dev/sim/src/damage/main.ts [--variants N] [--seed N] [--database]`: damages files of a directory,
  * starts a member with each, and prints a table of the results. The exit code is 1 if there was a
  * fault.
  */
@@ -9,11 +9,15 @@ import { DAMAGE_KINDS } from "./damage.ts";
 import { DamageRun, type DamageVerdict, type Variant } from "./run-damage.ts";
 
 const { values } = parseArgs({
-  options: { variants: { type: "string", default: "1000" }, seed: { type: "string", default: "1" } },
+  options: {
+    variants: { type: "string", default: "1000" },
+    seed: { type: "string", default: "1" },
+    database: { type: "boolean" },
+  },
 });
 /** How many variants use the same directory. */
 const VARIANTS_A_DIRECTORY = 1000;
-const OUTCOMES: readonly DamageVerdict[] = ["rejected", "started", "stopped", "value", "wrong"];
+const OUTCOMES: readonly DamageVerdict[] = ["rejected", "started", "stopped", "wrong"];
 const FILES = ["db", ".wal", ".snap", "0.tmp", "index-checkpoint"] as const;
 
 const counts = new Map<string, number>();
@@ -21,7 +25,7 @@ const texts = new Map<string, number>();
 for (let done = 0, seed = Number(values.seed); done < Number(values.variants); seed++) {
   const run = new DamageRun(seed);
   for (let i = 0; i < VARIANTS_A_DIRECTORY && done < Number(values.variants); i++, done++)
-    count(run.next(), seed);
+    count(run.next(values.database), seed);
 }
 for (const file of FILES) for (const kind of DAMAGE_KINDS) printRow(file, kind);
 for (const [text, n] of [...texts].sort((a, b) => b[1] - a[1]).slice(0, 25)) {

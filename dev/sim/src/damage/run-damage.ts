@@ -6,9 +6,7 @@
  * - `started`: all data is there, unchanged;
  * - `stopped`: it started, and ended with a clear error when it reached the damaged place, which it
  *   has not overwritten. This happens after a start from the index checkpoint, which needs few
- *   pages, and when the free list is rebuilt, which is the only way to notice that a page belongs
- *   to two nodes;
- * - `value`: it started, and only stored values differ, which the database's format cannot detect;
+ *   pages, and when the free list is rebuilt, which verifies every page;
  * - `wrong`: anything else. This is a fault.
  */
 
@@ -23,12 +21,11 @@ import { Scheduler } from "../scheduler.ts";
 import { SimulatedMember } from "../simulated-member.ts";
 import { History } from "../workload/history.ts";
 import { type Damage, damageOne } from "./damage.ts";
-import { type ByteRange, structuralRanges } from "./structural-ranges.ts";
 
 const ROOT = "/sim.etcd";
 const DIRECTORY = dataDirectory(ROOT);
 
-export type DamageVerdict = "rejected" | "started" | "stopped" | "value" | "wrong";
+export type DamageVerdict = "rejected" | "started" | "stopped" | "wrong";
 
 export interface Variant {
   readonly damage: Damage;
@@ -51,26 +48,27 @@ const CLEAR_ERRORS = new Set([
 export class DamageRun {
   private readonly base: FaultyDisk;
   private readonly paths: readonly string[];
-  private readonly structure: readonly ByteRange[];
+  /** Former contents of the database file. */
+  private readonly earlier: Uint8Array[] = [];
   private readonly expected: string;
   private readonly random: SeededRandom;
 
   constructor(seed: number) {
     this.random = new SeededRandom(seed);
-    this.base = stoppedMember(this.random);
+    this.base = stoppedMember(this.random, this.earlier);
     this.paths = filesBelow(this.base, ROOT);
-    this.structure = structuralRanges(this.base.readFile(DIRECTORY.database));
     this.expected = describe(this.base.fork());
   }
 
-  next(): Variant {
+  next(isOfDatabase = false): Variant {
     const disk = this.base.fork();
     const { random, paths } = this;
     // The most important files are chosen more often.
-    const path = random.below(2) === 0 ? DIRECTORY.database : paths[random.below(paths.length)]!;
+    const path =
+      isOfDatabase || random.below(2) === 0 ? DIRECTORY.database : paths[random.below(paths.length)]!;
     // Every other start has no checkpoint, and reads all records.
     if (path !== DIRECTORY.checkpoint && random.below(2) === 0) disk.remove(DIRECTORY.checkpoint);
-    const damage = damageOne(disk, path, random);
+    const damage = damageOne(disk, path, random, path === DIRECTORY.database ? this.earlier : []);
     return { damage, ...this.verify(disk, damage) };
   }
 
@@ -78,9 +76,8 @@ export class DamageRun {
     const before = contentOf(disk);
     const place = placeOf(disk, damage);
     let isStarted = false;
-    let after: string;
     try {
-      after = start(disk, () => {
+      start(disk, () => {
         isStarted = true;
       });
     } catch (error) {
@@ -88,16 +85,17 @@ export class DamageRun {
       if (!isStarted) return verifyEnd(error as Error, "rejected", before, contentOf(disk));
       return verifyEnd(error as Error, "stopped", place, placeOf(disk, damage));
     }
+    let after: string;
+    try {
+      after = describe(disk);
+    } catch (error) {
+      return { outcome: "wrong", text: `it did not notice: ${(error as Error).message}` };
+    }
     if (after === this.expected) return { outcome: "started", text: "" };
-    if (damage.path === DIRECTORY.database && this.isInValue(damage)) return { outcome: "value", text: "" };
     return {
       outcome: "wrong",
       text: `it started with other records: ${firstDifference(this.expected, after)}`,
     };
-  }
-
-  private isInValue({ kind, start: from, end: to }: Damage): boolean {
-    return kind !== "truncated" && !this.structure.some(({ start, end }) => start < to && from < end);
   }
 }
 
@@ -127,17 +125,18 @@ function verifyEnd(
   return { outcome, text };
 }
 
-/** Shows the damaged bytes. */
+/** Shows the damaged bytes, but not those in a meta page, which every other commit replaces. */
 function placeOf(disk: FaultyDisk, { path, start, end }: Damage): string {
   if (!disk.exists(path)) return "";
-  return Buffer.from(disk.readFile(path).subarray(start, end)).toString("hex");
+  const from = path === DIRECTORY.database ? Math.max(start, 2 * PAGE_BYTES_DEFAULT) : start;
+  return Buffer.from(disk.readFile(path).subarray(from, end)).toString("hex");
 }
 
 /**
  * Overwrites, deletes, compactions, snapshots and several segments. Everything is in the database
  * at the end.
  */
-function stoppedMember(random: SeededRandom): FaultyDisk {
+function stoppedMember(random: SeededRandom, images: Uint8Array[]): FaultyDisk {
   const disk = new FaultyDisk();
   const scheduler = new Scheduler();
   const member = new SimulatedMember(scheduler, disk, random, undefined);
@@ -147,20 +146,25 @@ function stoppedMember(random: SeededRandom): FaultyDisk {
     const [phase] = LOADS.find((load) => load.name === name)!.phases(random);
     const callers = phase!.calls.map((calls) => new Caller(scheduler, member, calls.slice(0, 40), history));
     runUntil(scheduler, () => callers.every((caller) => caller.done));
+    scheduler.runUntil(scheduler.nowMs + 200);
+    images.push(usedPages(disk));
   }
   runUntil(scheduler, () => member.member!.store.compaction === undefined);
   scheduler.runUntil(scheduler.nowMs + 2000);
   member.stopCleanly();
   disk.kill();
-  // The file grows in steps. Its unused end is not worth damaging.
-  const { pages } = checkDatabase(disk, DIRECTORY.database);
-  const bytes = disk.readFile(DIRECTORY.database);
-  disk.writeFile(DIRECTORY.database, bytes.subarray(0, pages * PAGE_BYTES_DEFAULT));
+  disk.writeFile(DIRECTORY.database, usedPages(disk));
   return disk;
 }
 
-/** Starts a member and stops it. Returns the contents of its database. */
-function start(disk: FaultyDisk, onStart: () => void = () => {}): string {
+/** The file grows in steps. Its unused end is not worth damaging. */
+export function usedPages(disk: FaultyDisk): Uint8Array {
+  const { pages } = checkDatabase(disk, DIRECTORY.database);
+  return disk.readFile(DIRECTORY.database).slice(0, pages * PAGE_BYTES_DEFAULT);
+}
+
+/** Starts a member and stops it. */
+function start(disk: FaultyDisk, onStart: () => void): void {
   const scheduler = new Scheduler();
   const member = new SimulatedMember(scheduler, disk, new SeededRandom(1), undefined);
   member.comparesCheckpoints = false;
@@ -171,7 +175,6 @@ function start(disk: FaultyDisk, onStart: () => void = () => {}): string {
   scheduler.runUntil(scheduler.nowMs + 3000);
   member.stopCleanly();
   disk.kill();
-  return describe(disk);
 }
 
 /** All records and members. */
