@@ -6,9 +6,11 @@
 import { resolve } from "node:path";
 import { pipeline, Readable } from "node:stream";
 import { ReadableStream } from "node:stream/web";
+import { setTimeout as pause } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { createGunzip, deflateRawSync, gzip } from "node:zlib";
+import { errorMessage } from "@etcd-ts/base";
 import type { Decrypter, Encrypter } from "age-encryption";
 import {
   type ArchiveFile,
@@ -25,6 +27,10 @@ import type { Chunks, ObjectStore } from "./object-store.ts";
 
 const chunkSize = 256 * 1024;
 const SAMPLE_BYTES = 16 * 1024;
+const RETRY_DELAYS_MS = [100, 400, 1500];
+
+/** The storage did not deliver a file. That says nothing about the file's content. */
+export class StorageError extends Error {}
 
 /** Keys in the text form of age. */
 export interface Keys {
@@ -59,6 +65,10 @@ export class Archive {
       throw new Error(`expected an age ${expected}`);
     }
     return archive;
+  }
+
+  get hasIdentities(): boolean {
+    return this.decrypter !== undefined;
   }
 
   /** Oldest first. */
@@ -101,10 +111,32 @@ export class Archive {
     const decrypter = isEncrypted(file) && this.decrypter;
     if (decrypter === undefined)
       throw new Error("the file is encrypted; pass --identity-file, or --backup-identity-file to a member");
-    const stored = observed(await this.store.get(file.path), ({ length }) => onStoredBytes(length));
+    const stored = observed(this.download(file.path), ({ length }) => onStoredBytes(length));
     const compressed = decrypter ? await decrypter.decrypt(ReadableStream.from(stored)) : stored;
     // An error of either stream is thrown to the reader.
     yield* pipeline(Readable.from(compressed, { highWaterMark: 1 }), createGunzip({ chunkSize }), () => {});
+  }
+
+  /** Files never change, so a download that is repeated skips what has been delivered. */
+  private async *download(path: string): Chunks {
+    for (let attempt = 0, delivered = 0; ; await pause(RETRY_DELAYS_MS[attempt++])) {
+      try {
+        let position = 0;
+        for await (const chunk of await this.store.get(path)) {
+          position += chunk.length;
+          if (position <= delivered) continue;
+          yield chunk.subarray(chunk.length - (position - delivered));
+          delivered = position;
+        }
+        return;
+      } catch (error) {
+        const { code, name } = error as NodeJS.ErrnoException;
+        const isRemoved = code === "ENOENT" || name === "NoSuchKey";
+        if (!isRemoved && attempt < RETRY_DELAYS_MS.length) continue;
+        const reason = isRemoved ? "it was removed just now, probably by retention" : errorMessage(error);
+        throw new StorageError(`cannot download ${path}: ${reason}; this is no sign of damage, so try again`);
+      }
+    }
   }
 
   async recordVerification(timeline: string, hasPassed: boolean): Promise<void> {

@@ -1,8 +1,20 @@
 /** An archive in a bucket of S3 or a compatible service. The AWS SDK finds the credentials. */
 
-import { Readable } from "node:stream";
-import { DeleteObjectCommand, GetObjectCommand, paginateListObjectsV2, S3Client } from "@aws-sdk/client-s3";
+import { createHash } from "node:crypto";
+import { readFileSync } from "node:fs";
+import { Agent, type RequestOptions } from "node:https";
+import { homedir } from "node:os";
+import { join } from "node:path";
+import { type Duplex, Readable } from "node:stream";
+import {
+  DeleteObjectCommand,
+  GetObjectCommand,
+  paginateListObjectsV2,
+  S3Client,
+  type S3ClientConfig,
+} from "@aws-sdk/client-s3";
 import { Upload } from "@aws-sdk/lib-storage";
+import { dial, proxyFor } from "@etcd-ts/transport";
 import type { Chunks, ObjectStore, StoredObject } from "./object-store.ts";
 
 /** Uploads have at most 10,000 parts, so a compressed snapshot can have 160 GiB. */
@@ -12,15 +24,24 @@ const PARALLEL_DELETES = 16;
 const TIMEOUTS_MS = { connectionTimeout: 5000, socketTimeout: 20_000 };
 
 export class S3Store implements ObjectStore {
-  private readonly client: S3Client;
+  private readonly config: S3ClientConfig;
+  private cached: { readonly client: S3Client; readonly credentials: string } | undefined;
   private readonly bucket: string;
   private readonly prefix: string;
 
-  /** `url`: `s3://BUCKET/PREFIX?region=REGION&endpoint=URL`. Throws if it is invalid. */
+  /** `url`: `s3://BUCKET/PREFIX?region=REGION&endpoint=URL&addressing=path|virtual`. Throws if it is invalid. */
   constructor(url: URL) {
-    const { region, endpoint, ...others } = Object.fromEntries(url.searchParams);
+    const {
+      region,
+      endpoint,
+      addressing = endpoint ? "path" : "virtual",
+      ...others
+    } = Object.fromEntries(url.searchParams);
     const [unknown] = Object.keys(others);
-    if (unknown !== undefined) throw new Error(`unknown parameter "${unknown}"; expected region or endpoint`);
+    if (unknown !== undefined)
+      throw new Error(`unknown parameter "${unknown}"; expected region, endpoint or addressing`);
+    if (addressing !== "path" && addressing !== "virtual")
+      throw new Error("addressing must be path or virtual");
     if (url.hostname === "" || url.port || url.username || url.password || url.hash)
       throw new Error("expected s3://BUCKET/PREFIX, without a port or credentials");
     if (endpoint !== undefined && !(/^https?:\/\/[^@]*$/.test(endpoint) && URL.canParse(endpoint)))
@@ -29,14 +50,52 @@ export class S3Store implements ObjectStore {
     this.prefix = decodeURIComponent(url.pathname).replace(/\/*$/, "/").slice(1);
     // The warning concerns future releases of the SDK, and would break the format of the log.
     process.env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED = "true";
-    this.client = new S3Client({
-      ...(endpoint && { endpoint, forcePathStyle: true, region: process.env.AWS_REGION ?? "us-east-1" }),
+    this.config = {
+      forcePathStyle: addressing === "path",
+      ...(endpoint && { endpoint, region: process.env.AWS_REGION ?? "us-east-1" }),
       ...(region && { region }),
       // Other providers reject the newer checksums. The files have their own.
       ...(endpoint && { requestChecksumCalculation: "WHEN_REQUIRED" }),
       responseChecksumValidation: "WHEN_REQUIRED",
-      requestHandler: TIMEOUTS_MS,
-    });
+      requestHandler: {
+        ...TIMEOUTS_MS,
+        httpsAgent: new EnvironmentAgent({ keepAlive: true, maxSockets: 50 }),
+      },
+    };
+  }
+
+  /** The SDK reads static credentials only once, so a change of its files needs a new client. */
+  private get client(): S3Client {
+    const { AWS_SHARED_CREDENTIALS_FILE, AWS_CONFIG_FILE } = process.env;
+    const credentials = [
+      AWS_SHARED_CREDENTIALS_FILE || join(homedir(), ".aws", "credentials"),
+      AWS_CONFIG_FILE || join(homedir(), ".aws", "config"),
+    ]
+      .map((path) => {
+        try {
+          return readFileSync(path, "utf8");
+        } catch {
+          return "";
+        }
+      })
+      .join("\0");
+    if (this.cached?.credentials === credentials) return this.cached.client;
+    // The client passes its settings on to the credential providers.
+    const config = { ...this.config, ignoreCache: true };
+    const client = new S3Client(config);
+    // Object Lock requires a checksum, and this is the one that all providers accept.
+    if (config.endpoint)
+      client.middlewareStack.add(
+        (next) => (args) => {
+          const { body, headers } = args.request as { body: unknown; headers: Record<string, string> };
+          if (body instanceof Uint8Array)
+            headers["content-md5"] = createHash("md5").update(body).digest("base64");
+          return next(args);
+        },
+        { step: "build" },
+      );
+    this.cached = { client, credentials };
+    return client;
   }
 
   async directories(): Promise<string[]> {
@@ -84,4 +143,29 @@ export class S3Store implements ObjectStore {
   private locate(path: string) {
     return { Bucket: this.bucket, Key: this.prefix + path };
   }
+}
+
+/** Honors the variables for proxies and authorities that other S3 clients do, and the SDK does not. */
+class EnvironmentAgent extends Agent {
+  override createConnection(
+    options: RequestOptions,
+    done?: (error: Error | null, socket: Duplex) => void,
+  ): undefined {
+    const address = { host: options.host!, port: Number(options.port) };
+    dial(address, {
+      connectTimeoutMs: TIMEOUTS_MS.connectionTimeout,
+      handshakeTimeoutMs: TIMEOUTS_MS.connectionTimeout,
+      proxy: proxyFor(address.host, address.port, process.env, "https"),
+      tls: authorities,
+      signal: new AbortController().signal,
+    }).then((socket) => done!(null, socket), done as (error: Error) => void);
+  }
+}
+
+function authorities(): { ca?: Buffer[] } {
+  const { AWS_CA_BUNDLE, SSL_CERT_FILE, NODE_EXTRA_CA_CERTS } = process.env;
+  const bundle = AWS_CA_BUNDLE || SSL_CERT_FILE;
+  return bundle
+    ? { ca: [bundle, NODE_EXTRA_CA_CERTS].flatMap((path) => (path ? [readFileSync(path)] : [])) }
+    : {};
 }

@@ -7,7 +7,7 @@ import { basename, join } from "node:path";
 import { equalBytes, errorMessage } from "@etcd-ts/base";
 import type { Changes } from "@etcd-ts/mvcc";
 import { decodeInternalRaftRequest, RaftRequestField } from "@etcd-ts/proto";
-import type { Archive } from "../archive/archive.ts";
+import { type Archive, StorageError } from "../archive/archive.ts";
 import { type ArchiveFile, type Catalog, chainsOf, hasFailedVerification } from "../archive/catalog.ts";
 import { renameDurably } from "../archive/directory-store.ts";
 import { digestOf, mustMatch, Playback, pointText, type ReplayHooks, type Target } from "./playback.ts";
@@ -75,7 +75,7 @@ export async function replayTo(
     const playback = new Playback(archive, catalog, snapshots.pop()!, target, options);
     const replica = await playback.open(path).catch((error) => {
       if (snapshots.length === 0) throw error;
-      options.onDamage?.(errorMessage(error));
+      options.onDamage?.(errorMessage(error), error);
     });
     if (!replica) continue;
     await playback.run(replica).catch((error) => {
@@ -107,21 +107,24 @@ export async function verify(archive: Archive, options: ReadOptions & { readonly
   const catalog = chooseTimeline(await archive.catalogs(), options.timeline);
   const { timeline } = catalog;
   const ranges = await verifiedRanges(archive, catalog, options).catch(async (error) => {
-    if (options.records)
+    if (options.records && !(error instanceof StorageError))
       await archive
         .recordVerification(timeline, false)
         .catch((cause) => options.onDamage?.(`cannot record the failure: ${errorMessage(cause)}`));
     throw error;
   });
   if (options.records) await archive.recordVerification(timeline, true);
-  return { timeline, ranges };
+  return { timeline, ranges, timeMs: lastFile(catalog).timeMs };
 }
 
 async function verifiedRanges(archive: Archive, catalog: Catalog, options: ReplayHooks) {
   const ranges: { from: number; to: number; hashKv: number | string }[] = [];
-  let damage: string | undefined;
+  let damage: Error | undefined;
   let replayed: { index: number; digest: ReturnType<Replica["digest"]> } | undefined;
-  const hooks = { ...options, onDamage: (message: string) => (damage ??= message) };
+  function onDamage(message: string, cause?: Error): void {
+    damage ??= cause instanceof StorageError ? cause : new Error(`${message}; other files cover its entries`);
+  }
+  const hooks = { ...options, onDamage };
   await replayEach(archive, catalog, catalog.snapshots, hooks, async (playback, replica, snapshot) => {
     let from = snapshot.revision;
     if (replayed?.index === replica.index) {
@@ -135,7 +138,7 @@ async function verifiedRanges(archive: Archive, catalog: Catalog, options: Repla
       }
     }
     await playback.run(replica);
-    if (damage !== undefined) throw new Error(`${damage}; other files cover its entries`);
+    if (damage !== undefined) throw damage;
     replayed = { index: replica.index, digest: replica.digest() };
     ranges.push({ from, to: replayed.digest.revision, hashKv: replayed.digest.hashKv });
   });

@@ -9,7 +9,7 @@ import { stat, truncate, writeFile } from "node:fs/promises";
 import { buffer } from "node:stream/consumers";
 import { assert, errorMessage, firstIndex, toError } from "@etcd-ts/base";
 import type { Entry } from "@etcd-ts/proto";
-import type { Archive } from "../archive/archive.ts";
+import { type Archive, StorageError } from "../archive/archive.ts";
 import {
   type Batch,
   contradicts,
@@ -18,7 +18,7 @@ import {
   fingerprintAt,
   type Segment,
 } from "../archive/batch.ts";
-import { type ArchiveFile, type Catalog, type Point, totalBytes } from "../archive/catalog.ts";
+import { type ArchiveFile, type Catalog, isEncrypted, type Point, totalBytes } from "../archive/catalog.ts";
 import type { Chunks } from "../archive/object-store.ts";
 import { Replica } from "./replica.ts";
 
@@ -27,6 +27,8 @@ const DIGEST_BYTES = 32;
 const SEGMENT_BYTES_MAX = 512 * 1024 * 1024;
 /** A day has thousands of small segments, so downloads overlap, up to this many and this size. */
 const READ_AHEAD = { files: 16, bytes: 1024 * 1024 };
+/** The times of different uploaders may be out of order by this much. */
+const CLOCK_SKEW_MS = 5000;
 
 /** Where a replay ends: at an index, at the entry that made a revision, or at a time. */
 export interface Target {
@@ -38,7 +40,9 @@ export interface ReplayHooks {
   /** Stored bytes read, and an estimate of those needed. */
   onProgress?(done: number, total: number): void;
   /** Data is unusable or may be missing. The replay continues if it can. */
-  onDamage?(message: string): void;
+  onDamage?(message: string, cause?: Error): void;
+  /** The data is usable, but not what the caller may expect. A message can repeat. */
+  onWarning?(message: string): void;
 }
 
 export class Playback {
@@ -46,6 +50,7 @@ export class Playback {
   entry: Entry | undefined;
   timeMs: number;
   private readonly archive: Archive;
+  private readonly catalog: Catalog;
   private readonly snapshot: ArchiveFile;
   private readonly target: Target;
   private readonly hooks: ReplayHooks;
@@ -59,6 +64,7 @@ export class Playback {
 
   constructor(archive: Archive, catalog: Catalog, snapshot: ArchiveFile, target: Target, hooks: ReplayHooks) {
     this.archive = archive;
+    this.catalog = catalog;
     this.snapshot = snapshot;
     this.target = target;
     this.hooks = hooks;
@@ -89,13 +95,15 @@ export class Playback {
       return replica;
     } catch (error) {
       replica?.close();
+      if (error instanceof StorageError) throw error;
       throw new Error(`cannot read ${snapshot.path}: ${errorMessage(error)}`);
     }
   }
 
   async run(replica: Replica): Promise<void> {
     const { segments, target } = this;
-    let damage: string | undefined;
+    let damage: Error | undefined;
+    let batches: readonly Batch[] = [];
     let isDone = this.hasReached(replica);
     for (const [i, file] of segments.entries()) {
       // After the target, only segments that overlap what was applied are read, to compare them.
@@ -105,20 +113,26 @@ export class Playback {
       const segment = await this.download(file);
       this.downloads.delete(file);
       if (segment instanceof Error) {
-        damage = `cannot read ${file.path}: ${segment.message}`;
-        this.hooks.onDamage?.(damage);
+        const isDamaged = !(segment instanceof StorageError);
+        const error = isDamaged ? new Error(`cannot read ${file.path}: ${segment.message}`) : segment;
+        // While a file could not be downloaded, the last restorable point is unknown.
+        if (!(damage instanceof StorageError)) damage = error;
+        this.hooks.onDamage?.(error.message, error);
         continue;
       }
       try {
         this.mustAgree(file, segment);
         if (file.last > replica.index) damage = undefined;
+        if (!isDone) batches = segment.batches;
         for (const batch of segment.batches) isDone ||= this.applyBatch(replica, batch);
       } catch (error) {
         throw this.failure(`cannot replay ${file.path}: ${errorMessage(error)}`, file.first - 1);
       }
     }
     const isAtEnd = replica.index >= this.points.at(-1)!.last;
+    if (target.by === "timeMs" && (isDone || isAtEnd)) this.mustHaveOrderedTimes(replica, batches);
     if (isDone) return;
+    if (damage instanceof StorageError) throw damage;
     // The archive cannot tell an idle cluster from a backup that has stopped.
     if (isAtEnd && target.by === "timeMs")
       return this.hooks.onDamage?.(
@@ -127,7 +141,23 @@ export class Playback {
     const missing = isAtEnd
       ? `the backup ends before revision ${target.value}`
       : `the log has a gap after index ${replica.index}`;
-    throw this.failure(damage ?? missing, replica.index);
+    throw this.failure(damage?.message ?? missing, replica.index);
+  }
+
+  /**
+   * If the uploader's clock was set back, a time occurs twice. One choice would lose writes and the
+   * other might keep the write that is to be undone, and the archive cannot tell which clock was right.
+   */
+  private mustHaveOrderedTimes({ index, summary }: Replica, lastRead: readonly Batch[]): void {
+    const time = this.target.value;
+    const points = [...lastRead, ...this.catalog.segments].sort((a, b) => a.last - b.last);
+    const ahead = points.find(({ timeMs }) => timeMs > time + CLOCK_SKEW_MS);
+    const behind = ahead && points.findLast(({ last, timeMs }) => last > ahead.last && timeMs <= time);
+    if (!behind) return;
+    const early = ahead.last > index ? summary : points.findLast(({ last }) => last < ahead.last);
+    throw new Error(
+      `the uploader's clock was set back, so this time may mean revision ${early?.revision ?? ahead.revision} or revision ${Math.max(behind.revision, summary.revision)}; choose with --revision`,
+    );
   }
 
   /** Returns whether the target is reached. */
@@ -180,8 +210,14 @@ export class Playback {
     return this.downloads.get(file)!;
   }
 
-  private read(file: ArchiveFile) {
-    return this.archive.read(file, (bytes) => {
+  private async *read(file: ArchiveFile): Chunks {
+    if (!isEncrypted(file) && this.archive.hasIdentities) {
+      // No member writes such a file, and anyone with access to the storage can.
+      if (this.catalog.segments.some((other) => isEncrypted(other) && other.last < (file.first || file.last)))
+        throw new Error("it is not encrypted, although earlier files are");
+      this.hooks.onWarning?.(`timeline ${this.catalog.timeline} has files that are not encrypted`);
+    }
+    yield* this.archive.read(file, (bytes) => {
       this.bytesRead += bytes;
       this.hooks.onProgress?.(this.bytesRead, Math.max(this.bytesRead, this.bytesNeeded));
     });

@@ -120,13 +120,18 @@ export class Replica {
   /**
    * Prepares the database for a new cluster: gives leases their full TTL, clears NOSPACE, and
    * raises the revision as `snapshot restore --mark-compacted` does. Returns its size in bytes.
+   * The replica can only be closed afterwards.
    */
   finish(revision: number): number {
     const { backend, alarms, store } = this.state;
     for (const [key, value] of this.records("lease"))
       backend.put("lease", key, encodeLeaseRecord({ ...decodeLeaseRecord(value), remainingTtl: 0 }));
     for (const { memberId, alarm } of alarms.list(AlarmType.NOSPACE)) alarms.deactivate(memberId, alarm);
-    if (revision > store.currentRevision) {
+    const isBumped = revision > store.currentRevision;
+    if (isBumped) {
+      // Nobody can read the history any more, and it may be what filled the quota.
+      store.compact(store.currentRevision);
+      while (store.compaction !== undefined) this.run(store.compaction);
       backend.putRecord(revision, 0, false, EMPTY_BYTES, 0, 0);
       backend.put("meta", utf8Bytes("scheduledCompactRev"), encodeRecordKey(revision, 0, false));
     }
@@ -135,7 +140,16 @@ export class Replica {
       backend.pendingOperations === 0 && backend.committedIndex === this.index,
       "a restored database contains everything that was replayed",
     );
-    return backend.size;
+    return isBumped ? this.defragment() : backend.size;
+  }
+
+  private defragment(): number {
+    const { committer } = this.storage;
+    committer.defragment();
+    let end = this.storage.work();
+    while (end === undefined) end = this.storage.work();
+    if ("failure" in end) throw new Error(`cannot defragment the restored database: ${end.failure}`);
+    return committer.database.size;
   }
 
   /** Writes what was applied to the file, without a sync. */

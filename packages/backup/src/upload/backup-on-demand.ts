@@ -111,6 +111,11 @@ export class Backup {
         Number(status.isUploader && status.hasFailedVerification),
       ),
       gauge(
+        "etcd_backup_snapshot_failed",
+        "Whether the last attempt to archive a snapshot failed.",
+        Number(status.isUploader && status.hasFailedSnapshot),
+      ),
+      gauge(
         "etcd_backup_corruption_suspected",
         "Whether snapshots and retention are suspended because the data may be corrupt.",
         Number(status.isUploader && status.suspectsCorruption),

@@ -41,6 +41,8 @@ export class BackupStatus {
   snapshotAtMs = 0;
   verifiedAtMs = 0;
   hasFailedVerification = false;
+  /** Whether the last attempt to find out if a snapshot is due, or to upload it, has failed. */
+  hasFailedSnapshot = false;
   /** Whether snapshots and retention are suspended, because the member's data may be corrupt. */
   suspectsCorruption = false;
   uploadedBytes = 0;

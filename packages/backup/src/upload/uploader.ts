@@ -90,14 +90,19 @@ export class Uploader {
   /** Starts the work that is due, and resolves when it has ended. Never rejects. */
   async tick(isLast = false): Promise<void> {
     if (this.uploading !== undefined) return;
+    let hasFailed = false;
     this.uploading = this.uploadLog(isLast).catch((error) => {
+      hasFailed = true;
       this.uploadAfter = new Deadline(Math.min(RETRY_MS_MAX, this.settings.intervalMs));
       this.onFailure(error);
     });
     await this.uploading;
     this.uploading = undefined;
-    if (this.inspecting !== undefined || !this.isUploader || !this.inspectAfter.hasPassed) return;
+    // The storage may be full, and then nobody becomes the uploader until files have expired.
+    const hasWork = this.isUploader || (hasFailed && this.current !== undefined);
+    if (this.inspecting !== undefined || !hasWork || !this.inspectAfter.hasPassed) return;
     this.inspecting = this.inspect(this.current!.timeline).catch((error) => {
+      this.counters.hasFailedSnapshot = true;
       // A comparison makes all members read their databases, so it is not repeated early.
       if (!this.counters.suspectsCorruption)
         this.inspectIn(Math.min(2 ** this.failedInspections++, INSPECTION_INTERVALS / 10));
@@ -230,7 +235,7 @@ export class Uploader {
   private async inspect(timeline: string): Promise<void> {
     const { archive, counters, settings } = this;
     this.inspectIn(INSPECTION_INTERVALS);
-    const { inspectAfter, current } = this;
+    const { inspectAfter, current, isUploader } = this;
     const catalog = await archive.catalog(timeline);
     counters.snapshotAtMs = catalog.snapshots.at(-1)?.timeMs ?? 0;
     counters.verifiedAtMs =
@@ -241,13 +246,16 @@ export class Uploader {
       this.backlog.markArchived(0);
       return this.inspectIn(2);
     }
-    const reason = this.snapshotReason(catalog);
+    const reason = isUploader ? this.snapshotReason(catalog) : undefined;
     await this.mustTrustDatabase(reason !== undefined);
+    // This comes first, because the snapshot may need the space.
+    if (settings.retentionMs > 0) await this.removeExpired(catalog);
+    if (!isUploader) return;
     if (reason !== undefined) await this.uploadSnapshot(timeline, reason);
     // Otherwise another gap has appeared meanwhile.
     if (inspectAfter === this.inspectAfter) this.unrestorableSinceMs = 0;
     this.failedInspections = 0;
-    if (settings.retentionMs > 0) await this.removeExpired(catalog);
+    counters.hasFailedSnapshot = false;
   }
 
   /** Throws if the database may be corrupt. */

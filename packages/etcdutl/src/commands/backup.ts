@@ -129,7 +129,10 @@ async function openArchive(url: string, given: GlobalFlags, progress: Progress) 
   const identities = flags["identity-file"]
     ? backup.identitiesIn(readFileSync(flags["identity-file"], "utf8"))
     : [];
+  const warned = new Set<string>();
   const warn = (message: string) => {
+    if (warned.has(message)) return;
+    warned.add(message);
     progress.end();
     process.stderr.write(`Warning: ${message}\n`);
   };
@@ -137,6 +140,7 @@ async function openArchive(url: string, given: GlobalFlags, progress: Progress) 
     timeline: flags.timeline,
     onProgress: progress.show.bind(progress),
     onDamage: warn,
+    onWarning: warn,
   };
   return { backup, archive: await backup.Archive.open(url, { identities }), options, warn };
 }
@@ -167,9 +171,10 @@ async function list({ backup, archive }: Context<Record<never, never>>): Promise
 }
 
 async function verify({ backup, archive, options, flags }: Context<typeof VERIFY_FLAGS>): Promise<Output> {
-  const json = await backup.verify(archive, { ...options, records: flags.record });
+  const { timeMs, ...result } = await backup.verify(archive, { ...options, records: flags.record });
+  const json = { ...result, time: timeText(timeMs) };
   const ranges = json.ranges.map(({ from, to }) => `${from} to ${to}`).join(", and after a gap ");
-  return { json, text: `Verified timeline ${json.timeline}: revisions ${ranges}\n` };
+  return { json, text: `Verified timeline ${json.timeline}: revisions ${ranges}, until ${json.time}\n` };
 }
 
 async function changes({
