@@ -51,6 +51,28 @@ function syncs(fast: number, medium: number, slow: number): string {
   return `${buckets.map(([le, count]) => `${FSYNC}_bucket{le="${le}"} ${count}\n`).join("")}${FSYNC}_count ${all}`;
 }
 
+test("a backup passes only if it was examined and nothing fails", () => {
+  const backup = "etcd_backup_lag_seconds 0\n";
+  const uploader = `${backup}etcd_backup_is_uploader 1\n`;
+  const passed = (before: string) => reportOf({ before }).passed.filter((id) => id.startsWith("backup"));
+  assert.deepEqual(["", backup, uploader].map(passed), [
+    [],
+    ["backup-lag"],
+    ["backup-lag", "backup-failing"],
+  ]);
+  for (const name of ["snapshot_failed", "verification_failed", "corruption_suspected"])
+    assert.equal(findings({ before: `${uploader}etcd_backup_${name} 1` }), "backup-failing");
+});
+
+test("a backup is behind if its only member is cut off", () => {
+  const endpoints = ["3\netcd_backup_lag_seconds 0", "42"].map((text, i) => {
+    const metrics = Metrics.parse(`etcd_server_has_leader 1\netcd_debugging_mvcc_current_revision ${text}`);
+    const sample = { id: `${i + 1}`, atMs: NOW_MS, metrics };
+    return { endpoint: `e${i}`, before: sample, after: sample, probes: [] };
+  });
+  assert.match(findings({ endpoints }), /backup-lag/);
+});
+
 test("a disk is judged by its recent syncs, and not by one outlier", () => {
   assert.equal(findings({ after: syncs(5, 0, 1) }), "");
   assert.equal(findings({ after: syncs(1000, 0, 9) }), "");

@@ -8,10 +8,17 @@ import {
   type LiveMember,
   NO_METRICS,
   type Rule,
+  shellWord,
 } from "./cluster-view.ts";
 
 const HOUR_MS = 3_600_000;
 const NO_QUOTA = "the quota is unknown or disabled";
+const NO_BACKUP = "no member reports a continuous backup";
+const BACKUP_FAILURES = [
+  ["backup_verification_failed", "The last recorded verification failed."],
+  ["backup_corruption_suspected", "Snapshots are suspended, because the data may be corrupt."],
+  ["backup_snapshot_failed", "The last attempt to archive a snapshot failed."],
+] as const;
 const AT_QUOTA = "At the quota, the whole cluster rejects puts.";
 /** After a timeout, `defrag` proceeds to the next member while the previous one is blocked. */
 const LONG_TIMEOUT = "--command-timeout=10m";
@@ -180,14 +187,22 @@ export const STORAGE_RULES = {
   },
 
   "backup-lag": ({ live, thresholds }) => {
-    const lags = live.flatMap(({ now }) => now.metrics?.get("etcd_backup_lag_seconds") ?? []);
-    if (lags.length === 0) return "no member reports a continuous backup";
-    const lagMs = 1000 * Math.max(...lags);
+    const backers = live.filter(hasBackup);
+    if (backers.length === 0) return NO_BACKUP;
+    const lagMs = 1000 * Math.max(...backers.map(({ now }) => now.metric("backup_lag_seconds")));
+    // A member that is cut off has nothing to upload, and so reports no lag.
+    const known = Math.max(...backers.map(({ now }) => now.revision));
+    const revision = Math.max(...live.map(({ before }) => before.revision));
+    const isCutOff = lagMs === 0 && known < revision;
+    if (lagMs === 0 && !isCutOff && !backers.some(({ now }) => now.hasLeader))
+      return "no member with a continuous backup has a leader";
     return (
-      lagMs > thresholds.backup && {
+      (isCutOff || lagMs > thresholds.backup) && {
         severity: "warning",
         title: "The continuous backup is behind",
-        evidence: `The oldest write that is not archived is ${duration(lagMs)} old.`,
+        evidence: isCutOff
+          ? `The cluster is at revision ${revision}, but the members that back it up are at ${known}.`
+          : `The oldest write that is not archived is ${duration(lagMs)} old.`,
         consequence: "A restore would lose all writes since then.",
         fix: [
           '# Look for "backup failed" in the members\' logs. Until that is resolved:',
@@ -196,7 +211,30 @@ export const STORAGE_RULES = {
       }
     );
   },
+
+  "backup-failing": ({ live }) => {
+    if (!live.some(hasBackup)) return NO_BACKUP;
+    const uploaders = live.filter(({ now }) => now.metric("backup_is_uploader") > 0);
+    if (uploaders.length === 0) return "no examined member uploads the backup";
+    const failure = BACKUP_FAILURES.find(([name]) => uploaders.some(({ now }) => now.metric(name) > 0));
+    return (
+      failure !== undefined && {
+        severity: "warning",
+        title: "The continuous backup may not be restorable",
+        evidence: failure[1],
+        consequence: "A restore may fail, take long, or give corrupt data.",
+        fix: [
+          '# Look for "backup failed" in the members\' logs, and try a restore:',
+          `etcdutl backup check URL --endpoints=${shellWord(live[0]!.endpoint)}`,
+        ],
+      }
+    );
+  },
 } satisfies Record<string, Rule>;
+
+function hasBackup({ now }: LiveMember): boolean {
+  return now.metrics?.get("etcd_backup_lag_seconds") !== undefined;
+}
 
 /** The IDs in the alarms of this type, according to the most current member. */
 function alarmed({ live }: ClusterView, type: string): string[] {

@@ -94,7 +94,7 @@ test("a restart continues the timeline; a restored or forced cluster starts its 
   await member.logged("removed expired backup files");
   await member.stop();
   assert.deepEqual(filesOf(url, /\/000001-.*gz/), production);
-  await assert.rejects(backup("restore", url, `${output}2`), /several timelines fit/);
+  assert.equal((await backup("restore", url, `${output}3`)).keys, 3);
   assert.equal((await backup("restore", url, `${output}2`, "--timeline=latest")).keys, 3);
   member.flags.push("--force-new-cluster");
   await member.start();

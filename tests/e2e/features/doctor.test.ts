@@ -149,6 +149,7 @@ describe("doctor", { concurrency: 4 }, () => {
           [
             "certificate-expiry",
             "backup-lag",
+            "backup-failing",
             ...Array(program === ours("etcd") ? 0 : 3).fill("event-loop-stall"),
           ],
         );

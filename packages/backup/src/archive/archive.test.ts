@@ -6,7 +6,8 @@ import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { test } from "node:test";
 import { Archive } from "./archive.ts";
-import { catalogOf, expiredPaths, fileName } from "./catalog.ts";
+import { catalogOf, fileName } from "./catalog.ts";
+import { expiredPaths } from "./retention.ts";
 
 /** Snapshots at indexes 10, 20, …, and the segments between them, each from another writer. */
 function expiredIndexes(snapshotTimes: number[], sinceMs: number): number[] {
@@ -16,7 +17,9 @@ function expiredIndexes(snapshotTimes: number[], sinceMs: number): number[] {
       bytes: 1,
     })),
   );
-  return expiredPaths(catalogOf("t", objects), sinceMs).map((path) => Number.parseInt(path.slice(2), 10));
+  return expiredPaths(catalogOf("t", objects), [], { sinceMs, keepDaily: 0, keepWeekly: 0 }).map((path) =>
+    Number.parseInt(path.slice(2), 10),
+  );
 }
 
 test("retention covers all writers, and keeps the snapshot that the oldest point needs", () => {

@@ -20,7 +20,9 @@ import {
   fileName,
   isEncrypted,
   namePrefix,
+  originName,
   TIMELINE,
+  type TimelineOrigin,
 } from "./catalog.ts";
 import { DirectoryStore } from "./directory-store.ts";
 import type { Chunks, ObjectStore } from "./object-store.ts";
@@ -83,10 +85,21 @@ export class Archive {
 
   /** The timelines that have files, oldest first. Throws if there is none. */
   async catalogs(): Promise<Catalog[]> {
-    const all = await Promise.all((await this.timelines()).map((timeline) => this.catalog(timeline)));
-    const catalogs = all.filter(({ snapshots, segments }) => snapshots.length + segments.length > 0);
+    const catalogs = await this.nonemptyCatalogs();
     if (catalogs.length === 0) throw new Error("there is no backup at this location");
     return catalogs;
+  }
+
+  /** Like `catalogs`, but the result may be empty. */
+  async nonemptyCatalogs(): Promise<Catalog[]> {
+    const all = [];
+    // A directory store must have only one operation in flight.
+    for (const timeline of await this.timelines()) all.push(await this.catalog(timeline));
+    return all.filter(({ snapshots, segments }) => snapshots.length + segments.length > 0);
+  }
+
+  async recordOrigin(timeline: string, origin: TimelineOrigin): Promise<void> {
+    await this.store.put(`${timeline}/${originName(origin)}`, Readable.from([]));
   }
 
   /** Each chunk is compressed by itself, so chunks should be large. Returns the stored size. */

@@ -5,6 +5,8 @@
  *     TIMELINE/LAST-0-REVISION-TIME-FINGERPRINT-WRITER.db.gz[.age]        an ordinary snapshot
  *     TIMELINE/verified-TIME                                              empty
  *     TIMELINE/failed-TIME                                                empty; `verify` failed
+ *     TIMELINE/origin-CLUSTER-HISTORY-TIME-PARENT-INDEX-NAME              empty; see `lineage.ts`
+ *     TIMELINE/request-TIME                                               empty; asks for a snapshot
  *
  * A timeline is one history of the log; a cluster ID is not, since it survives a restore. Names
  * carry all that planning needs, so there is no manifest to update, and neither members nor
@@ -13,7 +15,6 @@
  */
 
 import { randomBytes } from "node:crypto";
-import { assert } from "@etcd-ts/base";
 import type { StoredObject } from "./object-store.ts";
 
 /** The state of the cluster after one entry. */
@@ -45,12 +46,34 @@ interface Verification {
   readonly hasPassed: boolean;
 }
 
+/** The point of another timeline from which a cluster went on. */
+export interface Parent {
+  readonly timeline: string;
+  readonly index: number;
+}
+
+export interface TimelineOrigin {
+  /** Hexadecimal. */
+  readonly clusterId: string;
+  /** The member that started the timeline. */
+  readonly name: string;
+  /** The number of the first timeline of the same log. A crash keeps it, and a restore does not. */
+  readonly history: number;
+  /** The start. Whatever the clocks show, it is not before the end that any timeline had then. */
+  readonly timeMs: number;
+  readonly parent: Parent | undefined;
+}
+
 /** The files of a timeline, each kind in ascending order. */
 export interface Catalog {
   readonly timeline: string;
   readonly snapshots: readonly ArchiveFile[];
   readonly segments: readonly ArchiveFile[];
   readonly verifications: readonly Verification[];
+  /** Each asks for a snapshot after the one with this time. */
+  readonly requests: readonly { readonly path: string; readonly timeMs: number }[];
+  /** Timelines of earlier releases have none. */
+  readonly origin: (TimelineOrigin & { readonly path: string }) | undefined;
 }
 
 /** Files without a gap. Each point from the first snapshot to `end` can be restored. */
@@ -64,6 +87,8 @@ export interface Chain {
 export const TIMELINE = /^\d{6}-[0-9a-f]{8}$/;
 const FILE = /^(\d{16})-(\d+)-(\d+)-(\d+)-(\w+)-(\w+)\.(?:log|db)\.gz(?:\.age)?$/;
 const VERIFICATION = /^(verified|failed)-(\d+)$/;
+const REQUEST = /^request-(\d+)$/;
+const ORIGIN = /^origin-([0-9a-f]+)-(\d+)-(\d+)-(none|\d{6}-[0-9a-f]{8})-(\d+)-([\w.-]*)$/;
 
 export function randomId(): string {
   return randomBytes(4).toString("hex");
@@ -71,7 +96,38 @@ export function randomId(): string {
 
 /** A name that sorts after the existing ones, which are in ascending order. */
 export function newTimeline(existing: readonly string[], id: string): string {
-  return `${String(Number.parseInt(existing.at(-1) ?? "0", 10) + 1).padStart(6, "0")}-${id}`;
+  return `${String(numberOf(existing.at(-1) ?? "0") + 1).padStart(6, "0")}-${id}`;
+}
+
+export function numberOf(timeline: string): number {
+  return Number.parseInt(timeline, 10);
+}
+
+export function originName({ clusterId, history, timeMs, parent, name }: TimelineOrigin): string {
+  const safeName = name.replace(/[^\w.-]/g, "_").slice(0, 100);
+  return [
+    "origin",
+    clusterId,
+    history,
+    timeMs,
+    parent?.timeline ?? "none",
+    parent?.index ?? 0,
+    safeName,
+  ].join("-");
+}
+
+function parseOrigin(name: string, path: string): Catalog["origin"] {
+  const match = ORIGIN.exec(name);
+  if (match === null) return undefined;
+  const parent = match[4] === "none" ? undefined : { timeline: match[4]!, index: Number(match[5]) };
+  return {
+    path,
+    clusterId: match[1]!,
+    history: Number(match[2]),
+    timeMs: Number(match[3]),
+    parent,
+    name: match[6]!,
+  };
 }
 
 export function namePrefix(last: number): string {
@@ -91,11 +147,16 @@ export function isEncrypted({ path }: ArchiveFile): boolean {
 export function catalogOf(timeline: string, objects: readonly StoredObject[]): Catalog {
   const files: ArchiveFile[] = [];
   const verifications = [];
+  const requests = [];
+  let origin: Catalog["origin"];
   for (const { name, bytes } of objects.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
     const path = `${timeline}/${name}`;
     const verified = VERIFICATION.exec(name);
     if (verified !== null)
       verifications.push({ path, timeMs: Number(verified[2]), hasPassed: verified[1] === "verified" });
+    const request = REQUEST.exec(name);
+    if (request !== null) requests.push({ path, timeMs: Number(request[1]) });
+    origin ??= parseOrigin(name, path);
     const match = FILE.exec(name);
     if (match === null) continue;
     const [last = 0, first = 0, revision = 0, timeMs = 0] = match.slice(1, 5).map(Number);
@@ -103,7 +164,7 @@ export function catalogOf(timeline: string, objects: readonly StoredObject[]): C
   }
   const [snapshots, segments] = [files.filter((file) => !file.first), files.filter((file) => file.first)];
   verifications.sort((a, b) => a.timeMs - b.timeMs || Number(b.hasPassed) - Number(a.hasPassed));
-  return { timeline, snapshots, segments, verifications };
+  return { timeline, snapshots, segments, verifications, requests, origin };
 }
 
 /** Whether the last recorded verification failed. */
@@ -125,23 +186,13 @@ export function chainsOf({ snapshots, segments }: Catalog): Chain[] {
   return chains;
 }
 
-/**
- * The files that no point since `sinceMs` needs. Snapshots come first, so that an interrupted
- * removal leaves no snapshot without its log. The last segment stays, because it identifies the
- * timeline.
- */
-export function expiredPaths({ snapshots, segments, verifications }: Catalog, sinceMs: number): string[] {
-  // A snapshot from a member whose clock is behind must not expire the recent ones before it.
-  const recent = snapshots.findIndex(({ timeMs }) => timeMs > sinceMs);
-  const keptIndex = snapshots[(recent < 0 ? snapshots.length : recent) - 1]?.last ?? 0;
-  const files = [...snapshots, ...segments.slice(0, -1)].filter(({ last }) => last < keptIndex);
-  // Whatever the times in the names are, the newest snapshot and the log after it must stay.
-  const newestIndex = snapshots.at(-1)?.last ?? 0;
-  for (const file of files) {
-    assert(file.last < newestIndex, "retention keeps the last restorable chain");
-    assert(file !== segments.at(-1), "retention keeps the segment that identifies the timeline");
-  }
-  return [...files, ...verifications.slice(0, -1)].map(({ path }) => path);
+/** The end of a timeline that has files. */
+export function lastFile(catalog: Catalog): ArchiveFile {
+  return chainsOf(catalog).at(-1)!.end;
+}
+
+export function pointText({ revision, timeMs }: Point): string {
+  return `revision ${revision} (${new Date(timeMs).toISOString()})`;
 }
 
 export function totalBytes(files: readonly ArchiveFile[]): number {

@@ -8,13 +8,21 @@ import { equalBytes, errorMessage } from "@etcd-ts/base";
 import type { Changes } from "@etcd-ts/mvcc";
 import { decodeInternalRaftRequest, RaftRequestField } from "@etcd-ts/proto";
 import { type Archive, StorageError } from "../archive/archive.ts";
-import { type ArchiveFile, type Catalog, chainsOf, hasFailedVerification } from "../archive/catalog.ts";
+import {
+  type ArchiveFile,
+  type Catalog,
+  chainsOf,
+  hasFailedVerification,
+  lastFile,
+  pointText,
+} from "../archive/catalog.ts";
 import { renameDurably } from "../archive/directory-store.ts";
-import { digestOf, mustMatch, Playback, pointText, type ReplayHooks, type Target } from "./playback.ts";
+import { currentTimeline, historyOf, timelineLines } from "../archive/lineage.ts";
+import { digestOf, mustMatch, Playback, type ReplayHooks, type Target } from "./playback.ts";
 import type { Replica } from "./replica.ts";
 
 export interface ReadOptions extends ReplayHooks {
-  /** The name of a timeline, or `latest`. Required if several fit. */
+  /** The name of a timeline, or `latest`. Default: see `currentTimeline`. */
   readonly timeline?: string | undefined;
 }
 
@@ -40,7 +48,7 @@ export async function restore(archive: Archive, output: string, options: Restore
     try {
       const { summary, store } = replica;
       const newRevision = options.bump > 0 ? bumped : summary.revision;
-      await truncate(path, replica.finish(newRevision));
+      await truncate(path, replica.finish(newRevision, catalog.timeline));
       await appendFile(path, await digestOf(path));
       await renameDurably(path, output);
       return {
@@ -167,41 +175,39 @@ export interface SearchOptions extends ReadOptions {
 /** Reports changes in order, including those that the cluster has compacted since. */
 export async function findChanges(archive: Archive, options: SearchOptions): Promise<void> {
   const { prefix, sinceMs } = options;
-  const catalog = chooseTimeline(await archive.catalogs(), options.timeline);
-  const start = Math.max(
-    0,
-    catalog.snapshots.findLastIndex(({ timeMs }) => timeMs < sinceMs),
-  );
+  const catalogs = await archive.catalogs();
+  const chosen = chooseTimeline(catalogs, options.timeline);
   const requests = new Map<number, string>(
     Object.entries(RaftRequestField).map(([name, field]) => [field, name]),
   );
-  let searched = Number.POSITIVE_INFINITY;
-  await replayEach(
-    archive,
-    catalog,
-    catalog.snapshots.slice(start),
-    options,
-    async (playback, replica, snapshot) => {
-      function onChange(revision: number, changes: Changes): void {
-        const { entry, timeMs } = playback;
-        const counts = { puts: 0, deletes: 0 };
-        let firstKey: Uint8Array | undefined;
-        for (let i = 0; i < changes.length; i++) {
-          if (!equalBytes(changes.key(i).subarray(0, prefix.length), prefix)) continue;
-          firstKey ??= Uint8Array.from(changes.key(i));
-          counts[changes.isDelete(i) ? "deletes" : "puts"]++;
-        }
-        if (firstKey === undefined || timeMs < sinceMs) return;
-        const { field, username: user } = decodeInternalRaftRequest(entry!.data!);
-        options.onChange({ revision, timeMs, request: requests.get(field)!, user, ...counts, firstKey });
+  let searched: number | undefined;
+  async function search(playback: Playback, replica: Replica, snapshot: ArchiveFile): Promise<void> {
+    function onChange(revision: number, changes: Changes): void {
+      const { entry, timeMs } = playback;
+      const counts = { puts: 0, deletes: 0 };
+      let firstKey: Uint8Array | undefined;
+      for (let i = 0; i < changes.length; i++) {
+        if (!equalBytes(changes.key(i).subarray(0, prefix.length), prefix)) continue;
+        firstKey ??= Uint8Array.from(changes.key(i));
+        counts[changes.isDelete(i) ? "deletes" : "puts"]++;
       }
-      if (snapshot.revision > searched)
-        options.onDamage?.(`revisions ${searched + 1} to ${snapshot.revision} are in a gap`);
-      replica.store.listener = { onChange, unservedRevision: Number.POSITIVE_INFINITY };
-      await playback.run(replica);
-      searched = replica.summary.revision;
-    },
-  );
+      // Timelines of one history may overlap.
+      if (firstKey === undefined || timeMs < sinceMs || revision <= (searched ?? 0)) return;
+      const { field, username: user } = decodeInternalRaftRequest(entry!.data!);
+      options.onChange({ revision, timeMs, request: requests.get(field)!, user, ...counts, firstKey });
+    }
+    if (searched !== undefined && snapshot.revision > searched)
+      options.onDamage?.(`revisions ${searched + 1} to ${snapshot.revision} are in a gap`);
+    replica.store.listener = { onChange, unservedRevision: Number.POSITIVE_INFINITY };
+    await playback.run(replica);
+    searched = Math.max(searched ?? 0, replica.summary.revision);
+  }
+  for (const catalog of options.timeline ? [chosen] : historyOf(chosen, catalogs)) {
+    const { snapshots } = catalog;
+    if (catalog !== chosen && (snapshots.length === 0 || lastFile(catalog).timeMs < sinceMs)) continue;
+    const start = snapshots.findLastIndex(({ timeMs }) => timeMs < sinceMs);
+    await replayEach(archive, catalog, snapshots.slice(Math.max(0, start)), options, search);
+  }
 }
 
 /** Opens each snapshot, with a playback up to the next one or the gap before it. */
@@ -227,28 +233,39 @@ async function replayEach(
 }
 
 function chooseTimeline(catalogs: readonly Catalog[], name: string | undefined, target?: Target): Catalog {
-  if (name === "latest") return catalogs.at(-1)!;
-  const fits = (catalog: Catalog) =>
-    target === undefined ||
-    ([...catalog.snapshots, ...catalog.segments].some((file) => file[target.by] <= target.value) &&
-      (target.by === "timeMs" || target.value <= lastFile(catalog)[target.by]));
-  const found = catalogs.filter((catalog) =>
-    name ? catalog.timeline === name : catalogs.length === 1 || fits(catalog),
-  );
-  if (found.length === 1) return found[0]!;
-  const lines = (found.length > 0 ? found : catalogs).map(
-    (catalog) => `\n  ${catalog.timeline} ends at ${pointText(lastFile(catalog))}`,
-  );
+  if (name === "latest") return latestTimeline(catalogs);
+  const fitting = (filesOf: (catalog: Catalog) => readonly ArchiveFile[]) =>
+    catalogs.filter(
+      (catalog) =>
+        target === undefined ||
+        (filesOf(catalog).some((file) => file[target.by] <= target.value) &&
+          (target.by === "timeMs" || target.value <= lastFile(catalog)[target.by])),
+    );
+  const choices = name
+    ? [catalogs.filter(({ timeline }) => timeline === name)]
+    : [
+        fitting(({ snapshots }) => snapshots),
+        fitting(({ segments }) => segments),
+        catalogs.length === 1 ? catalogs : [],
+      ];
+  const found = choices.find(({ length }) => length > 0);
+  if (found === undefined) throw new Error(`no timeline fits:${timelineLines(catalogs)}`);
+  return currentTimeline(found);
+}
+
+/** The newest timeline, unless another cluster has written after it. */
+function latestTimeline(catalogs: readonly Catalog[]): Catalog {
+  const newest = catalogs.at(-1)!;
+  const history = historyOf(newest, catalogs);
+  const endMs = Math.max(lastFile(newest).timeMs, newest.origin?.timeMs ?? 0);
+  const later = catalogs.filter((other) => !history.includes(other) && lastFile(other).timeMs > endMs);
+  if (later.length === 0) return currentTimeline(history);
   throw new Error(
-    `${found.length > 0 ? "several timelines fit; choose one with --timeline" : "no timeline fits"}:${lines.join("")}`,
+    `the newest timeline was not written last; choose one by its name:${timelineLines([...later, newest])}`,
   );
 }
 
-function lastFile(catalog: Catalog): ArchiveFile {
-  return chainsOf(catalog).at(-1)!.end;
-}
-
-function endOf(catalog: Catalog): Target {
+export function endOf(catalog: Catalog): Target {
   return { by: "last", value: lastFile(catalog).last };
 }
 
@@ -256,12 +273,15 @@ function noSnapshot({ timeline, snapshots: [first] }: Catalog): Error {
   return new Error(
     first
       ? `the first restorable point is ${pointText(first)}`
-      : `timeline ${timeline} has no snapshot, so it cannot be restored`,
+      : `timeline ${timeline} has no snapshot, so it cannot be restored; "backup list" shows what can`,
   );
 }
 
 /** The file has decrypted data, so it is private, and removed even if the program exits early. */
-async function withScratchFile<T>(directoryPrefix: string, use: (path: string) => Promise<T>): Promise<T> {
+export async function withScratchFile<T>(
+  directoryPrefix: string,
+  use: (path: string) => Promise<T>,
+): Promise<T> {
   const directory = mkdtempSync(directoryPrefix);
   const remove = () => rmSync(directory, { recursive: true, force: true });
   process.once("exit", remove);

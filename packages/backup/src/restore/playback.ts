@@ -18,7 +18,7 @@ import {
   fingerprintAt,
   type Segment,
 } from "../archive/batch.ts";
-import { type ArchiveFile, type Catalog, isEncrypted, type Point, totalBytes } from "../archive/catalog.ts";
+import { type ArchiveFile, type Catalog, isEncrypted, pointText, totalBytes } from "../archive/catalog.ts";
 import type { Chunks } from "../archive/object-store.ts";
 import { Replica } from "./replica.ts";
 
@@ -238,10 +238,6 @@ export async function segmentContent(content: Chunks): Promise<Buffer> {
     chunks.push(chunk);
   }
   return Buffer.concat(chunks);
-}
-
-export function pointText({ revision, timeMs }: Point): string {
-  return `revision ${revision} (${new Date(timeMs).toISOString()})`;
 }
 
 /** Throws if a field of `found` has another value in `recorded`. */

@@ -25,6 +25,8 @@ import {
 } from "@etcd-ts/server";
 import { type BucketName, type Disk, encodeRecordKey, InlineStorage, RealDisk } from "@etcd-ts/storage";
 import type { Origin } from "../archive/batch.ts";
+import type { Parent } from "../archive/catalog.ts";
+import { RESTORED_FROM } from "../archive/lineage.ts";
 
 const SLICE = 10_000;
 const CACHE_BYTES = 64 * 1024 * 1024;
@@ -120,13 +122,16 @@ export class Replica {
   /**
    * Prepares the database for a new cluster: gives leases their full TTL, clears NOSPACE, and
    * raises the revision as `snapshot restore --mark-compacted` does. Returns its size in bytes.
-   * The replica can only be closed afterwards.
+   * It records `timeline`, so that the cluster is admitted to the archive. The replica can only
+   * be closed afterwards.
    */
-  finish(revision: number): number {
+  finish(revision: number, timeline: string): number {
     const { backend, alarms, store } = this.state;
     for (const [key, value] of this.records("lease"))
       backend.put("lease", key, encodeLeaseRecord({ ...decodeLeaseRecord(value), remainingTtl: 0 }));
     for (const { memberId, alarm } of alarms.list(AlarmType.NOSPACE)) alarms.deactivate(memberId, alarm);
+    const parent: Parent = { timeline, index: this.index };
+    backend.put("meta", utf8Bytes(RESTORED_FROM), utf8Bytes(JSON.stringify(parent)));
     const isBumped = revision > store.currentRevision;
     if (isBumped) {
       // Nobody can read the history any more, and it may be what filled the quota.

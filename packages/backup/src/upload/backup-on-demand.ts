@@ -17,7 +17,7 @@ import {
 } from "@etcd-ts/base";
 import type { MemberHandle } from "@etcd-ts/server";
 import type { AppliedBatch } from "../archive/batch.ts";
-import { MemberSource } from "./member-source.ts";
+import { type MemberName, MemberSource } from "./member-source.ts";
 import {
   type BackupSettings,
   BackupStatus,
@@ -56,8 +56,8 @@ export class Backup {
   }
 
   /** Must be called before the member applies its log. */
-  attach(handle: MemberHandle, differsFromPeers: Source["differsFromPeers"]): void {
-    this.source = new MemberSource(handle, differsFromPeers, (batch) => this.onBatch(batch));
+  attach(handle: MemberHandle, self: MemberName, differsFromPeers: Source["differsFromPeers"]): void {
+    this.source = new MemberSource(handle, self, differsFromPeers, (batch) => this.onBatch(batch));
   }
 
   /** Must be called when the member is published. Its log then has a request from this run. */

@@ -14,6 +14,7 @@ void Archive.open(settings.url, settings).then((archive) => {
   const source: Source = {
     rank: remote("rank"),
     catchUp: remote("catchUp"),
+    identity: remote("identity"),
     hasCorruptAlarm: remote("hasCorruptAlarm"),
     differsFromPeers: remote("differsFromPeers"),
     openSnapshot: remote("openSnapshot"),

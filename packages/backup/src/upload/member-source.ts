@@ -1,15 +1,19 @@
 /** All that backup does on the member's thread: it copies applied entries, and opens snapshots. */
 
-import { assert } from "@etcd-ts/base";
+import { setTimeout as pause } from "node:timers/promises";
+import { assert, utf8Bytes, utf8String } from "@etcd-ts/base";
 import { AlarmType, type Entry, sizeOfEntry, writeEntry } from "@etcd-ts/proto";
 import type { MemberHandle, MemberView, ServedMember } from "@etcd-ts/server";
+import { MISS } from "@etcd-ts/storage";
 import { type AppliedBatch, withoutToken } from "../archive/batch.ts";
+import { RESTORED_FROM } from "../archive/lineage.ts";
 import type { Source } from "./protocol.ts";
 
 /** The resolution of a restore to a time. */
 const BATCH_MS = 100;
 const BATCH_BYTES = 1024 * 1024;
 const CHUNK_BYTES = 1024 * 1024;
+const PAGE_WAIT_MS = 10;
 const ABANDONED = "the snapshot was abandoned, because the database was growing toward its quota";
 
 interface OpenSnapshot {
@@ -20,10 +24,16 @@ interface OpenSnapshot {
   read?: { resolve(chunk: Uint8Array): void; reject(error: Error): void };
 }
 
+export interface MemberName {
+  readonly clusterId: bigint;
+  readonly name: string;
+}
+
 export class MemberSource implements Source {
   readonly differsFromPeers: Source["differsFromPeers"];
   private readonly handle: MemberHandle;
   private readonly member: MemberView;
+  private readonly self: MemberName;
   private readonly onBatch: (batch: AppliedBatch) => void;
   private buffer = Buffer.allocUnsafeSlow(BATCH_BYTES);
   private length = 0;
@@ -33,11 +43,13 @@ export class MemberSource implements Source {
 
   constructor(
     handle: MemberHandle,
+    self: MemberName,
     differsFromPeers: Source["differsFromPeers"],
     onBatch: (batch: AppliedBatch) => void,
   ) {
     this.differsFromPeers = differsFromPeers;
     this.handle = handle;
+    this.self = self;
     this.member = handle.view;
     this.onBatch = onBatch;
     this.member.observeApplied((entry) => this.add(withoutToken(entry)));
@@ -77,6 +89,22 @@ export class MemberSource implements Source {
   async catchUp(): Promise<number> {
     await this.handle.readBarrier();
     return this.member.backend.consistentIndex;
+  }
+
+  async identity(): ReturnType<Source["identity"]> {
+    const { member, self } = this;
+    for (; ; await pause(PAGE_WAIT_MS, undefined, { ref: false })) {
+      const value = member.backend.current().get("meta", utf8Bytes(RESTORED_FROM));
+      if (value !== MISS)
+        return {
+          clusterId: self.clusterId.toString(16),
+          name: self.name,
+          revision: member.store.currentRevision,
+          restoredFrom: value && JSON.parse(utf8String(value)),
+        };
+      // The end of a turn fetches the missing page.
+      this.handle.submit(() => {});
+    }
   }
 
   async hasCorruptAlarm(): Promise<boolean> {

@@ -2,6 +2,7 @@
 
 import type { CallReply, LogFields } from "@etcd-ts/base";
 import type { AppliedBatch, Origin } from "../archive/batch.ts";
+import type { Newcomer } from "../archive/lineage.ts";
 
 export interface BackupSettings {
   readonly url: string;
@@ -10,6 +11,10 @@ export interface BackupSettings {
   readonly snapshotIntervalMs: number;
   /** 0 keeps everything. */
   readonly retentionMs: number;
+  readonly keepDaily: number;
+  readonly keepWeekly: number;
+  /** The timeline of another cluster that this one succeeds, according to the operator. */
+  readonly parent?: string;
   readonly backlogBytesMax: number;
   /** Whether no existing timeline may be continued. */
   readonly startsTimeline: boolean;
@@ -22,6 +27,7 @@ export interface Source {
   rank(): Promise<number>;
   /** Applies all that is committed, and returns the applied index. Rejects without a quorum. */
   catchUp(): Promise<number>;
+  identity(): Promise<Newcomer>;
   hasCorruptAlarm(): Promise<boolean>;
   /** Whether as many members contradict this member's data as confirm it. Reads the database. */
   differsFromPeers(): Promise<boolean>;

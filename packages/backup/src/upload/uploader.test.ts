@@ -10,6 +10,7 @@ import { type Member, MemberHandle } from "@etcd-ts/server";
 import { generateIdentity, identityToRecipient } from "age-encryption";
 import { Archive } from "../archive/archive.ts";
 import { chainsOf } from "../archive/catalog.ts";
+import { currentTimeline } from "../archive/lineage.ts";
 import { Backup } from "./backup-on-demand.ts";
 import { growthLimit } from "./member-source.ts";
 import type { BackupSettings, Source } from "./protocol.ts";
@@ -20,7 +21,7 @@ function settingsOf(t: TestContext): BackupSettings {
   process.once("exit", () => rmSync(url, { recursive: true }));
   t.mock.timers.enable({ apis: ["Date", "setTimeout"], now: 1e12 });
   const origin = { version: "", heartbeatMs: 100, electionMs: 1000, learnersMax: 1 };
-  const times = { intervalMs: 5000, snapshotIntervalMs: 1e9, retentionMs: 0 };
+  const times = { intervalMs: 5000, snapshotIntervalMs: 1e9, retentionMs: 0, keepDaily: 0, keepWeekly: 0 };
   return { url, origin, ...times, recipients: [], backlogBytesMax: 10_000, startsTimeline: false };
 }
 
@@ -35,6 +36,7 @@ async function memberOf(settings: BackupSettings, rank = 0) {
   const source: Source = {
     rank: async () => rank,
     catchUp: async () => state.index,
+    identity: async () => ({ clusterId: "a", name: "m", revision: state.index, restoredFrom: undefined }),
     hasCorruptAlarm: async () => state.hasAlarm,
     differsFromPeers: async () => state.differs,
     openSnapshot: async () => ({ last: state.index, revision: state.index }),
@@ -116,6 +118,8 @@ for (const [title, hasFollower, expected] of [
     t.mock.timers.tick(5000);
     await leader.uploader.tick();
     assert.deepEqual(await ranges(leader.archive), expected);
+    assert.equal(currentTimeline(await leader.archive.catalogs()).segments.at(-1)!.last, 6);
+    assert.equal(leader.uploader.status.gaps, hasFollower ? 0 : 1);
   });
 
 test("a member leaves a timeline that another history has continued", async (t) => {
@@ -176,6 +180,36 @@ test("a failed verification suspends retention until one passes", async (t) => {
   assert.deepEqual([await advance(), uploader.status.hasFailedVerification], [[3, 4], false]);
 });
 
+test("files expire although the storage is full, also after a restart", async (t) => {
+  const settings = { ...settingsOf(t), snapshotIntervalMs: 1000 };
+  const before = await memberOf(settings);
+  for (let i = 0; i < 3; i++) {
+    await before.apply().finish();
+    t.mock.timers.tick(5000);
+  }
+  const { archive, apply } = await memberOf({ ...settings, retentionMs: 1000 });
+  t.mock.method(archive.store, "put", () => Promise.reject(new Error("quota exceeded")));
+  await apply(4).finish();
+  assert.deepEqual(await ranges(archive), ["3-3"]);
+});
+
+test("a failed snapshot is reported until one succeeds", async (t) => {
+  const { advance, source, uploader } = await expiringMember(t);
+  t.mock.method(source, "readSnapshot", () => Promise.reject(new Error("rejected")), { times: 1 });
+  for (const expected of [true, false]) {
+    await advance();
+    assert.equal(uploader.status.hasFailedSnapshot, expected);
+  }
+});
+
+test("an empty cluster with the ID of a lost one is not admitted when it grows", async (t) => {
+  const settings = settingsOf(t);
+  await (await memberOf(settings)).apply(3).finish();
+  const { archive, apply, uploader } = await memberOf(settings);
+  for (const count of [1, 9]) await apply(count, "other").finish();
+  assert.deepEqual([await ranges(archive), uploader.status.failures], [["3-3"], 2]);
+});
+
 test("failed attempts to start a timeline leave only one directory", async (t) => {
   const { archive, apply } = await memberOf({ ...settingsOf(t), startsTimeline: true });
   const put = archive.store.put.bind(archive.store);
@@ -224,7 +258,11 @@ test("the last write of an idle member is archived after a crash of the thread",
       for (const index of [1, 2]) observe(entryAt(index));
     },
   };
-  backup.attach(new MemberHandle(member as unknown as Member, () => {}), async () => false);
+  backup.attach(
+    new MemberHandle(member as unknown as Member, () => {}),
+    { clusterId: 10n, name: "m" },
+    async () => false,
+  );
   t.mock.timers.tick(1000);
   Reflect.get(backup, "worker").emit("error", new Error("out of memory"));
   t.mock.timers.tick(10_000);

@@ -16,19 +16,23 @@ import {
   type ArchiveFile,
   type Catalog,
   chainsOf,
-  expiredPaths,
   type FileInfo,
   hasFailedVerification,
   isEncrypted,
   newTimeline,
+  numberOf,
   randomId,
   totalBytes,
 } from "../archive/catalog.ts";
+import { ForeignClusterError, historyOf, originOf } from "../archive/lineage.ts";
+import { expiredPaths } from "../archive/retention.ts";
 import { Backlog } from "./backlog.ts";
 import { type BackupSettings, BackupStatus, type Source } from "./protocol.ts";
 
 /** The whole timeline is listed once in this many intervals, to find missing and expired files. */
 const INSPECTION_INTERVALS = 120;
+/** An idle uploader looks for a requested snapshot once in this many intervals. */
+const REQUEST_INTERVALS = 6;
 /** Less log than this is quick to replay, however small the database is. */
 const LOG_BYTES_PER_SNAPSHOT_MIN = 64 * 1024 * 1024;
 const RETRY_MS_MAX = 1000;
@@ -46,6 +50,13 @@ export class Uploader {
   private current: { readonly timeline: string; readonly head: FileInfo } | undefined;
   /** For each timeline, the index up to which it was listed, or that it is another history. */
   private readonly seen = new Map<string, number | "foreign">();
+  /** The timeline whose origin is recorded, and that has no segment yet. */
+  private announced: string | undefined;
+  private hasLeftTimeline = false;
+  /** It holds until there is another timeline. An empty cluster must not pass by growing. */
+  private rejection: { readonly timeline: string; readonly error: Error } | undefined;
+  private servedRequest: string | undefined;
+  private pollAfter = new Deadline(0);
   private foundEncrypted = false;
   private rank = 0;
   private uploading: Promise<void> | undefined;
@@ -100,8 +111,9 @@ export class Uploader {
     this.uploading = undefined;
     // The storage may be full, and then nobody becomes the uploader until files have expired.
     const hasWork = this.isUploader || (hasFailed && this.current !== undefined);
-    if (this.inspecting !== undefined || !hasWork || !this.inspectAfter.hasPassed) return;
-    this.inspecting = this.inspect(this.current!.timeline).catch((error) => {
+    if (this.inspecting !== undefined || !hasWork) return;
+    if (!this.inspectAfter.hasPassed && !this.pollAfter.hasPassed) return;
+    this.inspecting = this.maybeInspect(this.current!).catch((error) => {
       this.counters.hasFailedSnapshot = true;
       // A comparison makes all members read their databases, so it is not repeated early.
       if (!this.counters.suspectsCorruption)
@@ -142,7 +154,9 @@ export class Uploader {
       }
       assert((this.current?.timeline ?? timeline) === timeline, "a segment goes to the member's timeline");
       mustBeSegment(batches);
+      if (this.current === undefined) await this.announce(timeline);
       await this.write(timeline, head, [encodeSegment({ origin: settings.origin, batches })]);
+      this.announced = undefined;
       if (this.current === undefined) this.log.info(HERE, "started a backup timeline", { timeline });
       if (!continues) this.unrestorableSinceMs ||= backlog.pendingSinceMs;
       // A follower that steps in once must not repeat a snapshot that the leader is uploading.
@@ -150,6 +164,36 @@ export class Uploader {
       this.moveTo({ timeline, head });
     }
     this.deferral = undefined;
+  }
+
+  /** Records the origin of a new timeline. Throws if the archive is another cluster's. */
+  private async announce(timeline: string): Promise<void> {
+    const { archive, source, settings } = this;
+    if (this.announced === timeline) return;
+    if (this.rejection?.timeline === timeline) throw this.rejection.error;
+    this.mustMatchEncryption();
+    const catalogs = await archive.nonemptyCatalogs();
+    const evidence = {
+      differsFrom: (other: string) => typeof this.seen.get(other) !== "number",
+      hasForked: settings.startsTimeline || this.hasLeftTimeline,
+      declaredParent: settings.parent,
+    };
+    const decide = async () => originOf(timeline, await source.identity(), evidence, catalogs);
+    const origin = await decide()
+      // A member that lags looks like a cluster that has gone back.
+      .catch(() => source.catchUp().then(decide))
+      .catch((error) => {
+        if (error instanceof ForeignClusterError) this.rejection = { timeline, error };
+        throw error;
+      });
+    await archive.recordOrigin(timeline, origin);
+    this.announced = timeline;
+    if (origin.parent === undefined || origin.history === numberOf(timeline)) return;
+    this.counters.gaps++;
+    this.log.warn(HERE, "the backup has a gap", {
+      timeline: origin.parent.timeline,
+      "after-index": origin.parent.index,
+    });
   }
 
   /**
@@ -186,6 +230,7 @@ export class Uploader {
       this.log.warn(HERE, "the backup timeline was removed, or another cluster writes to it", {
         timeline: this.current.timeline,
       });
+    this.hasLeftTimeline ||= this.current !== undefined;
     this.moveTo(undefined);
     // A failed upload may leave an empty directory, so each attempt uses the same name.
     return newTimeline([...this.seen.keys()].sort(), this.writer);
@@ -232,6 +277,23 @@ export class Uploader {
     this.inspectAfter = new Deadline(Math.min(intervals * intervalMs, snapshotIntervalMs));
   }
 
+  private async maybeInspect({ timeline, head }: NonNullable<Uploader["current"]>): Promise<void> {
+    this.pollAfter = new Deadline(REQUEST_INTERVALS * this.settings.intervalMs);
+    if (this.inspectAfter.hasPassed) return await this.inspect(timeline);
+    // A failure has its own pace of retries.
+    if (this.counters.hasFailedSnapshot) return;
+    const tail = await this.archive.catalog(timeline, head.last).catch((error) => this.onFailure(error));
+    const isNew = ({ path, timeMs }: Catalog["requests"][number]) =>
+      path !== this.servedRequest && timeMs >= this.counters.snapshotAtMs;
+    if (tail?.requests.some(isNew)) await this.inspect(timeline);
+  }
+
+  private pendingRequest({ requests, snapshots }: Catalog): string | undefined {
+    return requests.find(
+      ({ path, timeMs }) => path !== this.servedRequest && timeMs === snapshots.at(-1)?.timeMs,
+    )?.path;
+  }
+
   private async inspect(timeline: string): Promise<void> {
     const { archive, counters, settings } = this;
     this.inspectIn(INSPECTION_INTERVALS);
@@ -248,10 +310,14 @@ export class Uploader {
     }
     const reason = isUploader ? this.snapshotReason(catalog) : undefined;
     await this.mustTrustDatabase(reason !== undefined);
-    // This comes first, because the snapshot may need the space.
-    if (settings.retentionMs > 0) await this.removeExpired(catalog);
+    try {
+      if (reason !== undefined) await this.uploadSnapshot(timeline, reason);
+    } finally {
+      // The snapshot may have failed for lack of space.
+      if (settings.retentionMs > 0) await this.removeExpired(catalog);
+    }
     if (!isUploader) return;
-    if (reason !== undefined) await this.uploadSnapshot(timeline, reason);
+    this.servedRequest = this.pendingRequest(catalog) ?? this.servedRequest;
     // Otherwise another gap has appeared meanwhile.
     if (inspectAfter === this.inspectAfter) this.unrestorableSinceMs = 0;
     this.failedInspections = 0;
@@ -275,7 +341,15 @@ export class Uploader {
   private async removeExpired(catalog: Catalog): Promise<void> {
     const { archive } = this;
     const { timeline } = catalog;
-    const expired = expiredPaths(catalog, Date.now() - this.settings.retentionMs);
+    const { retentionMs, keepDaily, keepWeekly } = this.settings;
+    // The timelines from before a restore may have writes that exist nowhere else. They stay.
+    const all = (await archive.timelines()).length > 1 ? await archive.nonemptyCatalogs() : [];
+    const earlier = historyOf(catalog, all).filter((other) => other.timeline < timeline);
+    const expired = expiredPaths(catalog, earlier, {
+      sinceMs: Date.now() - retentionMs,
+      keepDaily,
+      keepWeekly,
+    });
     if (expired.length === 0) return;
     // A long snapshot may have been uploaded since the listing.
     if (hasFailedVerification(await archive.catalog(timeline)))
@@ -306,6 +380,7 @@ export class Uploader {
       }
       return "the log has a gap";
     }
+    if (this.pendingRequest(catalog) !== undefined) return "it was requested";
     const logBytes = totalBytes(segments.filter(({ last }) => last > snapshot.last));
     if (logBytes > Math.max(snapshot.bytes, LOG_BYTES_PER_SNAPSHOT_MIN))
       return "the log has outgrown the snapshot";
@@ -336,10 +411,14 @@ export class Uploader {
   }
 
   private async write(...file: Parameters<Archive["write"]>): Promise<void> {
-    if (this.foundEncrypted && this.settings.recipients.length === 0)
-      throw new Error("the backup is encrypted; set --backup-recipients, or use another --backup-url");
+    this.mustMatchEncryption();
     const bytes = await this.archive.write(...file);
     this.counters.uploadedBytes += bytes;
+  }
+
+  private mustMatchEncryption(): void {
+    if (this.foundEncrypted && this.settings.recipients.length === 0)
+      throw new Error("the backup is encrypted; set --backup-recipients, or use another --backup-url");
   }
 
   private onFailure(error: unknown): void {

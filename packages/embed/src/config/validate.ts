@@ -111,6 +111,9 @@ function validateBackup(config: Config): string | undefined {
     "backup-interval",
     "backup-snapshot-interval",
     "backup-retention",
+    "backup-keep-daily",
+    "backup-keep-weekly",
+    "backup-parent",
   ] as const;
   const changed = names.find((name) => String(config[settingKey(name)]) !== String(FLAGS[name].initial));
   if (config.backupUrl === "") return changed && `--${changed} requires --backup-url`;

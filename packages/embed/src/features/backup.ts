@@ -16,6 +16,9 @@ export async function loadBackup({ config, log }: LoadContext): Promise<Attach> 
     intervalMs: milliseconds(config.backupInterval),
     snapshotIntervalMs: milliseconds(config.backupSnapshotInterval),
     retentionMs: milliseconds(config.backupRetention),
+    keepDaily: config.backupKeepDaily,
+    keepWeekly: config.backupKeepWeekly,
+    parent: config.backupParent,
     backlogBytesMax: Math.min(BACKUP_BACKLOG.value, memoryOfProcess() / 16),
     startsTimeline: config.forceNewCluster,
     origin: {
@@ -30,8 +33,12 @@ export async function loadBackup({ config, log }: LoadContext): Promise<Attach> 
     log.fatal(HERE, "invalid --backup-url or --backup-recipients", { error });
     throw new LoggedStartError(error);
   });
-  return ({ handle, attached }) => {
-    backup.attach(handle, attached.find((feature) => feature.differsFromPeers)!.differsFromPeers!);
+  return ({ handle, clusterId, attached }) => {
+    backup.attach(
+      handle,
+      { clusterId, name: config.name },
+      attached.find((feature) => feature.differsFromPeers)!.differsFromPeers!,
+    );
     return {
       start: () => backup.start(),
       stop: { "before-storage": () => backup.stop() },

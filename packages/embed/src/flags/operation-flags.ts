@@ -115,6 +115,13 @@ export const OWN_FLAGS = {
     72 * HOUR,
     "How far back the backup can be restored (0: never remove files).",
   ),
+  "backup-keep-daily": flag(UINT, 0, "Number of days whose last snapshot outlasts --backup-retention."),
+  "backup-keep-weekly": flag(UINT, 0, "Number of weeks whose last snapshot outlasts --backup-retention."),
+  "backup-parent": flag(
+    STRING,
+    "",
+    "The newest timeline of the backup, if it is of another cluster that this one replaces.",
+  ),
   "audit-log-file": flag(
     STRING,
     "",

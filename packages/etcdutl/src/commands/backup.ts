@@ -1,10 +1,10 @@
-/** `backup list`, `verify`, `changes` and `restore`: read the archive of `etcd --backup-url`. */
+/** `backup`: the commands for the archive of `etcd --backup-url`. */
 
 import { readFileSync } from "node:fs";
 import { constants } from "node:os";
 import { basename } from "node:path";
 import type { Change, Target } from "@etcd-ts/backup";
-import { humanBytes, MILLISECOND, parseDuration, utf8Bytes, utf8String } from "@etcd-ts/base";
+import { humanBytes, MILLISECOND, MINUTE, parseDuration, utf8Bytes, utf8String } from "@etcd-ts/base";
 import {
   type Command,
   CommandError,
@@ -19,12 +19,15 @@ import {
   writeOutOf,
 } from "@etcd-ts/command-line";
 import { GLOBAL_FLAGS, type GlobalFlags } from "./global-flags.ts";
+import { connectTo, liveCluster } from "./live-cluster.ts";
 
 const TIME_FORMS = "a time such as 2030-01-31T12:00:00Z, or an age such as 10m";
 const BUMP = 1_000_000_000;
+/** Permanent. 1 means that the check itself failed. */
+const CHECK_EXIT_CODES = { ok: 0, "too-old": 2, "not-restorable": 3 };
 
 const READ_FLAGS = {
-  timeline: ["string", "", 'Timeline to read, or "latest" (required if several match)'],
+  timeline: ["string", "", 'Timeline to read, or "latest" (default: the current one)'],
   "identity-file": ["string", "", "File with the age private keys of an encrypted backup"],
 } as const;
 
@@ -57,9 +60,29 @@ const VERIFY_FLAGS = {
   ],
 } as const;
 
+const CHECK_FLAGS = {
+  "identity-file": READ_FLAGS["identity-file"],
+  "max-age": ["duration", MINUTE, "Fail if a restore could lose a write that is older than this"],
+  endpoints: ["string", "", "Client URLs of the cluster, separated by commas, to compare the backup with"],
+  cacert: ["string", "", "Verify the endpoints with this CA bundle"],
+  cert: ["string", "", "Client certificate for the endpoints"],
+  key: ["string", "", "Private key of --cert"],
+  user: ["string", "", "username:password of a user with the root role (default: $ETCDCTL_USER)"],
+} as const;
+
+const SNAPSHOT_FLAGS = { wait: ["duration", 10 * MINUTE, "How long to wait for the snapshot"] } as const;
+
+const PRUNE_FLAGS = {
+  retention: ["duration", 0, "Keep what a restore to any time within this period needs"],
+  "keep-daily": ["uint", 0, "Also keep the last snapshot of this many days"],
+  "keep-weekly": ["uint", 0, "Also keep the last snapshot of this many weeks"],
+  "remove-timeline": ["string", "", "Remove this whole timeline instead"],
+  "dry-run": ["bool", false, "Count the files, but remove nothing"],
+} as const;
+
 export const backupCommand = command({
   name: "backup",
-  text: "Reads a continuous backup (etcd --backup-url)",
+  text: "Reads and maintains a continuous backup (etcd --backup-url)",
   isOwn: true,
   commands: [
     subcommand(
@@ -68,13 +91,21 @@ export const backupCommand = command({
       changes,
       CHANGES_FLAGS,
     ),
+    subcommand(
+      "check <url>",
+      "Checks that a restore works now, and would lose only recent writes",
+      check,
+      CHECK_FLAGS,
+    ),
     subcommand("list <url>", "Lists the revisions and times that can be restored", list, {}),
+    subcommand("prune <url>", "Removes expired files and old timelines", prune, PRUNE_FLAGS),
     subcommand(
       "restore <url> <filename>",
       "Writes a snapshot of the latest or an earlier state",
       restore,
       RESTORE_FLAGS,
     ),
+    subcommand("snapshot <url>", "Has the cluster add a snapshot to its backup", snapshot, SNAPSHOT_FLAGS),
     subcommand(
       "verify <url>",
       "Replays a backup and compares it with the recorded state",
@@ -89,6 +120,8 @@ type Context<T extends FlagTable> = Invocation<ValuesOf<T>> & Awaited<ReturnType
 interface Output {
   readonly json: unknown;
   readonly text: string;
+  /** Thrown after the output is printed. */
+  readonly failure?: CommandError | undefined;
 }
 
 function subcommand<T extends FlagTable>(
@@ -119,6 +152,7 @@ function subcommand<T extends FlagTable>(
       const opened = await openArchive(invocation.args[0]!, invocation.flags, progress);
       const output = await run({ ...invocation, ...opened }).finally(() => progress.end());
       process.stdout.write(form === "json" ? `${JSON.stringify(output.json)}\n` : output.text);
+      if (output.failure) throw output.failure;
     },
   });
 }
@@ -153,6 +187,9 @@ async function list({ backup, archive }: Context<Record<never, never>>): Promise
   const json = (await archive.catalogs()).flatMap((catalog) =>
     backup.chainsOf(catalog).map(({ snapshots, segments, end }) => ({
       timeline: catalog.timeline,
+      clusterId: catalog.origin?.clusterId ?? null,
+      member: catalog.origin?.name ?? null,
+      parent: catalog.origin?.parent ?? null,
       from: snapshots[0] ? pointOf(snapshots[0]) : null,
       to: pointOf(end),
       snapshots: snapshots.length,
@@ -161,8 +198,10 @@ async function list({ backup, archive }: Context<Record<never, never>>): Promise
       bytes: backup.totalBytes([...snapshots, ...segments]),
     })),
   );
-  const lines = json.flatMap(({ timeline, from, to, bytes, snapshotFiles }, i) => [
-    timeline === json[i - 1]?.timeline ? "  gap" : `Timeline ${timeline}`,
+  const lines = json.flatMap(({ timeline, clusterId, member, parent, from, to, bytes, snapshotFiles }, i) => [
+    timeline === json[i - 1]?.timeline
+      ? "  gap"
+      : `Timeline ${timeline}${clusterId ? ` of cluster ${clusterId}, started by ${member}` : ""}${parent ? `, from ${parent.timeline} at index ${parent.index}` : ""}`,
     from ? `  from revision ${from.revision} at ${from.time}` : "  no snapshot: not restorable",
     `  to   revision ${to.revision} at ${to.time} (${humanBytes(bytes)})`,
     ...snapshotFiles.map((name) => `  snapshot ${name}`),
@@ -175,6 +214,51 @@ async function verify({ backup, archive, options, flags }: Context<typeof VERIFY
   const json = { ...result, time: timeText(timeMs) };
   const ranges = json.ranges.map(({ from, to }) => `${from} to ${to}`).join(", and after a gap ");
   return { json, text: `Verified timeline ${json.timeline}: revisions ${ranges}, until ${json.time}\n` };
+}
+
+async function check({ backup, archive, options, flags }: Context<typeof CHECK_FLAGS>): Promise<Output> {
+  const ageMsMax = flags["max-age"] / MILLISECOND;
+  if (ageMsMax <= 0) throw new CommandError(EXIT_BAD_ARGUMENTS, "--max-age must be positive");
+  const unused = !flags.endpoints && (["cacert", "cert", "key", "user"] as const).find((name) => flags[name]);
+  if (unused) throw new CommandError(EXIT_BAD_ARGUMENTS, `--${unused} requires --endpoints`);
+  const etcd = flags.endpoints ? await connectTo(flags.endpoints.split(","), flags) : undefined;
+  const json = await backup
+    .check(archive, { ...options, ageMsMax, cluster: etcd && liveCluster(etcd) })
+    .finally(() => etcd?.close());
+  if (json.status !== "ok") {
+    const message = `${json.status.replace("-", " ")}: ${json.problem}`;
+    return { json, text: "", failure: new CommandError(CHECK_EXIT_CODES[json.status], message) };
+  }
+  const text = `Restorable: revision ${json.revision} of timeline ${json.timeline}, at most ${json.ageSeconds} s old
+Compared with the cluster: ${json.compared!.join(", ") || "nothing (see --endpoints)"}\n`;
+  return { json, text };
+}
+
+async function snapshot({ backup, archive, flags }: Context<typeof SNAPSHOT_FLAGS>): Promise<Output> {
+  const { timeline, snapshot } = await backup.requestSnapshot(archive, flags.wait / MILLISECOND);
+  const json = { timeline, revision: snapshot.revision, file: basename(snapshot.path) };
+  return { json, text: `Archived a snapshot of revision ${json.revision} in timeline ${timeline}\n` };
+}
+
+async function prune({ backup, archive, flags }: Context<typeof PRUNE_FLAGS>): Promise<Output> {
+  const {
+    retention,
+    "keep-daily": keepDaily,
+    "keep-weekly": keepWeekly,
+    "remove-timeline": timeline,
+  } = flags;
+  if (timeline ? retention || keepDaily || keepWeekly : retention <= 0)
+    throw new CommandError(
+      EXIT_BAD_ARGUMENTS,
+      "pass either a positive --retention, or only --remove-timeline",
+    );
+  const sinceMs = Date.now() - retention / MILLISECOND;
+  const paths = timeline
+    ? await backup.timelinePaths(archive, timeline)
+    : await backup.prunablePaths(archive, { sinceMs, keepDaily, keepWeekly });
+  if (!flags["dry-run"]) await archive.store.remove(paths);
+  const text = `${flags["dry-run"] ? "Would remove" : "Removed"} ${paths.length} files\n`;
+  return { json: { isRemoved: !flags["dry-run"], files: paths }, text };
 }
 
 async function changes({

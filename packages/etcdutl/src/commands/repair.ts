@@ -15,6 +15,7 @@ import { hex } from "@etcd-ts/server";
 import { dataDirectory, RealDisk, WalError } from "@etcd-ts/storage";
 import { databaseIsLocked, waitFor } from "../file/locks.ts";
 import { GLOBAL_FLAGS } from "./global-flags.ts";
+import { connectTo } from "./live-cluster.ts";
 
 const IDLE_TIMEOUT_MS = 30_000;
 
@@ -150,17 +151,7 @@ async function fetchPeer(
   flags: Flags,
   progress: Progress,
 ): Promise<Provenance> {
-  const { connect } = await import("@etcd-ts/client/node");
-  const read = (path: string) => (path === "" ? undefined : readFileSync(path));
-  const [user = "", ...password] = (flags.user || (process.env.ETCDCTL_USER ?? "")).split(":");
-  const etcd = await connect({
-    endpoints: [flags["from-peer"]],
-    tls:
-      flags.cacert || flags.cert
-        ? { ca: read(flags.cacert), cert: read(flags.cert), key: read(flags.key) }
-        : undefined,
-    credentials: user === "" ? undefined : { user, password: password.join(":") },
-  });
+  const etcd = await connectTo([flags["from-peer"]], flags);
   const stalled = new AbortController();
   const timer = setTimeout(() => stalled.abort(new Error("the peer has stopped sending")), IDLE_TIMEOUT_MS);
   try {

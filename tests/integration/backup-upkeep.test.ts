@@ -1,0 +1,120 @@
+/** Whether a backup can be trusted: `backup check`, other clusters, bad clocks and bad storage. */
+
+import assert from "node:assert/strict";
+import { readFileSync, renameSync, statSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { Archive, restore, verify } from "@etcd-ts/backup";
+import { ours, runCommand, scratch } from "@etcd-ts/harness";
+import { archived, backup, etcdutl, filesOf, put } from "../fixtures/backup-calls.ts";
+import { startEmbedded } from "../fixtures/embedded.ts";
+
+const backupTo = (url: string) => ({ "backup-url": url, "backup-interval": "100ms" });
+const output = () => join(scratch(), "out.db");
+
+/** A member at revision 4, with a segment for each revision. */
+async function backedUp(t: TestContext, value?: Buffer<ArrayBuffer>) {
+  const url = scratch();
+  const member = await startEmbedded(t, { dataDir: scratch(), flags: backupTo(url) });
+  await member.logged("archived a snapshot");
+  for (let i = 0; i < 3; i++) await archived(member, await put(member, "key", value));
+  return { url, member, archive: await Archive.open(url) };
+}
+
+async function check(url: string, ...flags: string[]) {
+  const { code, stdout } = await runCommand(ours("etcdutl"), ["backup", "check", url, "-w=json", ...flags]);
+  return { code, ...JSON.parse(stdout) };
+}
+
+test("check passes only for a recent, restorable backup of this cluster", async (t) => {
+  const { url, member } = await backedUp(t);
+  const idle = await check(url, "--max-age=1ms", `--endpoints=${member.clientUrl}`);
+  assert.deepEqual([idle.code, idle.revision, idle.compared], [0, 4, ["cluster-id", "index", "hash"]]);
+  assert.equal((await check(url, "--max-age=1ms")).code, 2);
+  const other = await startEmbedded(t, { dataDir: scratch() });
+  assert.equal((await check(url, `--endpoints=${other.clientUrl}`)).code, 3);
+
+  await member.server.stop();
+  const unprotected = await startEmbedded(t, { dataDir: member.server.dataDir });
+  await put(unprotected, "lost");
+  assert.equal((await check(url, "--max-age=1ms", `--endpoints=${unprotected.clientUrl}`)).status, "too-old");
+  writeFileSync(filesOf(url, /\d{16}-\d+-3-/)[0]!, "damage");
+  assert.equal((await check(url, "--max-age=1h")).status, "not-restorable");
+});
+
+test("a foreign cluster serves but writes nothing; a restored one is a small child", async (t) => {
+  const { url, member } = await backedUp(t, Buffer.alloc(1_000_000, "v"));
+  await member.server.stop();
+  const files = filesOf(url, /./);
+  const foreign = await startEmbedded(t, { dataDir: scratch(), flags: backupTo(url) });
+  await foreign.logged("backup failed");
+  await put(foreign, "served");
+  await foreign.server.stop();
+  assert.deepEqual(filesOf(url, /./), files);
+
+  const [file, dataDir] = [output(), join(scratch(), "restored")];
+  const { timeline } = await backup("restore", url, file);
+  assert(statSync(file).size < 1_500_000, "the history is gone");
+  await etcdutl("snapshot", "restore", file, `--data-dir=${dataDir}`, "--initial-cluster-token=new");
+  const child = await startEmbedded(t, { dataDir, flags: backupTo(url) });
+  await child.logged("archived a snapshot");
+  await archived(child, await put(child, "new"));
+  assert.equal((await backup("list", url))[1].parent.timeline, timeline);
+  assert.equal((await check(url, `--endpoints=${child.clientUrl}`)).revision, 1_000_000_005);
+
+  const requested = await backup("snapshot", url);
+  assert.equal(requested.revision, 1_000_000_005);
+  await assert.rejects(backup("prune", url, `--remove-timeline=${requested.timeline}`), /the current one/);
+  await backup("prune", url, "--retention=1ms");
+  assert.deepEqual(
+    (await backup("list", url)).map(({ snapshotFiles }: { snapshotFiles: string[] }) => snapshotFiles),
+    [[requested.file]],
+  );
+});
+
+test("a time that occurs twice is rejected", async (t) => {
+  const { url, archive } = await backedUp(t);
+  const target = { by: "timeMs", value: Date.now() } as const;
+  const [path] = filesOf(url, /\d{16}-\d+-3-/);
+  renameSync(path!, path!.replace(/-3-\d{13}-/, `-3-${target.value + 3_600_000}-`));
+  await assert.rejects(
+    restore(archive, output(), { target, bump: 0 }),
+    /clock was set back.* revision 4; choose/,
+  );
+});
+
+test("a download is resumed, and its failure is not called damage", async (t) => {
+  const { url, archive } = await backedUp(t);
+  const attempts = new Set<string>();
+  let isDown = (path: string) => attempts.size < attempts.add(path).size;
+  t.mock.method(archive.store, "get", async function* (path: string) {
+    const content = readFileSync(join(url, path));
+    yield content.subarray(0, 20);
+    if (isDown(path)) throw new Error("connection reset");
+    yield content.subarray(20);
+  });
+  assert.equal((await restore(archive, output(), { bump: 0 })).revision, 4);
+  for (const pattern of [/\d{16}-\d+-3-/, /db\.gz/]) {
+    isDown = (path) => pattern.test(path);
+    await assert.rejects(verify(archive, { records: true }), /^Error: cannot download .*try again$/);
+  }
+  assert.deepEqual(filesOf(url, /failed/), []);
+});
+
+test("a plain file after encrypted ones is not restored", async (t) => {
+  const { url, member } = await backedUp(t);
+  await member.server.stop();
+  const { Encrypter, generateIdentity, identityToRecipient } = await import("age-encryption");
+  const identity = await generateIdentity();
+  const archive = await Archive.open(url, { identities: [identity] });
+  const warnings: string[] = [];
+  await verify(archive, { onWarning: (message) => warnings.push(message) });
+  assert.match(warnings[0]!, /not encrypted/);
+  const encrypter = new Encrypter();
+  encrypter.addRecipient(await identityToRecipient(identity));
+  for (const path of filesOf(url).slice(0, -1)) {
+    writeFileSync(path, await encrypter.encrypt(readFileSync(path)));
+    renameSync(path, `${path}.age`);
+  }
+  await assert.rejects(restore(archive, output(), { bump: 0 }), /not encrypted, although.*revision 3 /);
+});
