@@ -131,8 +131,9 @@ export class MemberMonitor {
       const verdict = await this.probe(link);
       const isBetter =
         health.isSick && ((await this.tryOthers(link)) || (await this.tryAgain(link, verdict)));
-      if (verdict === "timeout" && !isBetter && !pool.links.some((other) => this.servesNow(other, health))) {
-        if (this.timeoutMs === this.intervalMs) await this.maybeReplaceToken(link);
+      const servesNow = (other: Link) => this.healthOf(other).servedMs >= health.checkedMs;
+      if (verdict === "timeout" && !isBetter && !pool.links.some(servesNow)) {
+        if (this.timeoutMs === this.intervalMs) await this.maybeLogIn(link);
         this.timeoutMs = Math.min(2 * this.timeoutMs, this.intervalMs);
       }
     } else if (link.hasMovableCalls && (await this.findOther(link))) link.moveCalls(); // it was removed
@@ -143,16 +144,11 @@ export class MemberMonitor {
    * An upstream member holds a call until it has applied the raft index in its token. A restored
    * cluster may never reach that index, and rejects nothing that would cause a login.
    */
-  private async maybeReplaceToken(link: Link): Promise<void> {
+  private async maybeLogIn(link: Link): Promise<void> {
     const { client } = this;
-    if (client.token === undefined || client.closed.aborted) return;
+    if (!client.token || client.closed.aborted) return;
     if ((await new LinkProbe(link).run(undefined, this.timeoutMsMin)) === "served")
       client.logIn().catch(noop);
-  }
-
-  /** Whether a link has served a probe since the check of another began. */
-  private servesNow(link: Link, since: Health): boolean {
-    return this.healthOf(link).servedMs >= since.checkedMs;
   }
 
   /** Returns true if another endpoint has served a probe. */
@@ -204,7 +200,7 @@ export class MemberMonitor {
     const isBetter =
       freshVerdict === "served"
         ? await this.failsAgain(link)
-        : freshVerdict === "rejected" && verdict === "timeout" && (await this.isDead(link));
+        : freshVerdict === "rejected" && verdict === "timeout" && (await this.echo(link)) === "silent";
     unsubscribe();
     if (isBetter && !closed.aborted) {
       pool.activate(fresh);
@@ -226,10 +222,6 @@ export class MemberMonitor {
     if (verdict !== "timeout") return this.healthOf(link).isSick;
     if (echo !== "busy") this.movesMs.push(nowMs());
     return echo !== "busy";
-  }
-
-  private async isDead(link: Link): Promise<boolean> {
-    return (await this.echo(link)) === "silent";
   }
 
   private async echo(link: Link): Promise<"responds" | "busy" | "silent"> {

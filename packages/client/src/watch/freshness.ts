@@ -7,22 +7,19 @@
  * sends reads to healthy members and keeps the watch at a stalled one.
  */
 
-import { KVService, type RangeRequest, type RangeResponse, type WatchCreateRequest } from "@etcd-ts/proto";
-import { hasReason, RequestError } from "../rpc/request-error.ts";
+import { KVService, type RangeRequest, type WatchCreateRequest } from "@etcd-ts/proto";
+import { RequestError } from "../rpc/request-error.ts";
 import type { RpcClient } from "../rpc/rpc-client.ts";
-import { tinyRange } from "../rpc/tiny-range.ts";
 import { noop, nowMs, sleep, startTimer } from "../runtime/timers.ts";
 
 export interface FreshnessOptions {
   readonly request: Partial<WatchCreateRequest>;
   readonly intervalMs: number;
   /** When the owner's state was current, on the monotonic clock. Default: now. */
-  readonly sinceMs?: number | undefined;
+  readonly observedAtMs?: number | undefined;
   readonly onStale: (isStale: boolean) => void;
-  /** The revision of a linearizable read. Undefined if that has shown a gap. */
-  readonly readRevision: (signal: AbortSignal) => Promise<number | undefined>;
-  /** Called when the keys cannot be compared, because the watch's revision was compacted. */
-  readonly onCompacted: (revision: number) => void;
+  /** The revision of a linearizable read. Rejects if that shows a restore. */
+  readonly readRevision: (timeoutMs: number, signal: AbortSignal) => Promise<number>;
   /** Called when the watch has not reached the revision of a read. */
   readonly onBehind: (revision: number) => void;
   /** Called when a stream has missed a change and delivered nothing for three checks. */
@@ -51,7 +48,7 @@ export class Freshness {
   constructor(client: RpcClient, options: FreshnessOptions) {
     this.client = client;
     this.options = options;
-    this.confirm(options.sinceMs ?? nowMs());
+    this.confirm(options.observedAtMs ?? nowMs());
     this.report(!this.isCurrent);
   }
 
@@ -60,7 +57,7 @@ export class Freshness {
     return !this.isStale && nowMs() < this.staleAtMs;
   }
 
-  /** Checks a stream that has just been created, until the signal aborts. */
+  /** Checks a stream that has just been created, until the signal aborts or a gap is found. */
   async check(signal: AbortSignal): Promise<void> {
     const { intervalMs } = this.options;
     this.targets = [];
@@ -70,8 +67,9 @@ export class Freshness {
       try {
         await this.checkOnce(startMs, signal);
       } catch (error) {
-        // Without a confirmation, the watch gets stale.
-        if (!(signal.aborted || error instanceof RequestError)) throw error;
+        // Without a confirmation, the watch gets stale. After a compaction, it would stay so.
+        if (signal.aborted) return;
+        if (!(error instanceof RequestError) || error.reason === "compacted") throw error;
       }
       await sleep(startMs + intervalMs - nowMs(), signal);
     }
@@ -84,8 +82,8 @@ export class Freshness {
       this.confirm(this.targets.shift()!.startMs);
   }
 
+  /** After `stop`, if the watch will resume. */
   onDown(): void {
-    this.stop();
     this.report(true);
   }
 
@@ -94,21 +92,16 @@ export class Freshness {
   }
 
   private async checkOnce(startMs: number, signal: AbortSignal): Promise<void> {
-    const { request, intervalMs, readRevision, onBehind, onCompacted } = this.options;
-    const revision = await readRevision(signal);
-    if (revision === undefined || signal.aborted) return;
+    const { intervalMs, readRevision, onBehind } = this.options;
+    const revision = await readRevision(intervalMs, signal);
+    if (signal.aborted) return;
     this.targets = [...this.targets.slice(-STALE_INTERVALS), { revision, startMs }];
     this.onDelivered(this.delivered);
     if (this.delivered >= revision) return;
     onBehind(revision);
     await sleep(intervalMs * CATCH_UP_INTERVALS, signal);
     if (this.delivered >= revision) return;
-    const { key, rangeEnd } = tinyRange(request.key);
-    const range = { key, rangeEnd: request.rangeEnd?.length ? request.rangeEnd : rangeEnd };
-    const isUnchanged = await this.isUnchanged(range, signal).catch((error: unknown) => {
-      if (hasReason(error, "compacted")) onCompacted(revision);
-      throw error;
-    });
+    const isUnchanged = await this.isUnchanged(signal);
     if (signal.aborted) return;
     if (isUnchanged) {
       this.targets = [];
@@ -120,22 +113,18 @@ export class Freshness {
    * Upstream's gRPC proxy reports no progress. But if no key is newer than the watch, and there are
    * as many keys as then, the owner has the current state.
    */
-  private async isUnchanged(range: Partial<RangeRequest>, signal: AbortSignal): Promise<boolean> {
+  private async isUnchanged(signal: AbortSignal): Promise<boolean> {
+    const { request, intervalMs: timeoutMs } = this.options;
+    const { key, rangeEnd } = request;
+    const read = (more: Partial<RangeRequest>) =>
+      this.client.unary(KVService.methods.range, { key, rangeEnd, ...more }, { signal, timeoutMs });
     const revision = this.delivered;
     if (this.counted?.revision !== revision) {
-      const { count } = await this.read({ ...range, revision, countOnly: true }, signal);
+      const { count } = await read({ revision, countOnly: true });
       this.counted = { revision, count };
     }
-    const newer = { ...range, minModRevision: revision + 1, keysOnly: true, limit: 1 };
-    const { kvs, count } = await this.read(newer, signal);
+    const { kvs, count } = await read({ minModRevision: revision + 1, keysOnly: true, limit: 1 });
     return kvs.length === 0 && count === this.counted.count;
-  }
-
-  private read(request: Partial<RangeRequest>, signal: AbortSignal): Promise<RangeResponse> {
-    return this.client.unary(KVService.methods.range, request, {
-      signal,
-      timeoutMs: this.options.intervalMs,
-    });
   }
 
   private confirm(asOfMs: number): void {

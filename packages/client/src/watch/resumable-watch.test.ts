@@ -150,13 +150,13 @@ test("a watch delivers no response of another cluster on its old stream", async 
   await assert.rejects(next, { name: "WatchGapError", reason: "restored" });
 });
 
-test("a silent watch that can no longer be confirmed reports a gap", async (t) => {
+test("a silent watch that can no longer be confirmed ends", async (t) => {
   const { a, client } = setUp(t);
   a.revision++;
   a.isCompacted = true;
   const longKey = new Uint8Array(300_000);
   const watch = new ResumableWatch(client, { key: longKey }, { probeIntervalMs: 50, onStale: noop });
-  await assert.rejects(watch.responses().next(), { name: "WatchGapError", reason: "compacted" });
+  await assert.rejects(watch.responses().next(), { reason: "compacted" });
 });
 
 test("the current revision does not come from the leasing cache of a proxy", async (t) => {

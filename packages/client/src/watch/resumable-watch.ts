@@ -28,7 +28,7 @@ import { isTransient } from "../rpc/retry-policy.ts";
 import type { RpcClient } from "../rpc/rpc-client.ts";
 import { tinyRange } from "../rpc/tiny-range.ts";
 import { brand } from "../runtime/brand.ts";
-import { backoffMs, childController, noop, nowMs, sleep } from "../runtime/timers.ts";
+import { backoffMs, childController, nowMs, sleep } from "../runtime/timers.ts";
 import { Freshness } from "./freshness.ts";
 
 /** A watch cannot deliver every revision. Read the current state again, or use `follow`. */
@@ -63,7 +63,7 @@ export interface ResumableWatchOptions {
   /**
    * Called with true when the stream is down, or the watch was last known to be current three probe
    * intervals ago, and with false when it is current again. It starts as current. Costs one
-   * linearizable read in each interval.
+   * linearizable read in each interval. The watch fails if a compaction prevents the check.
    */
   readonly onStale?: ((isStale: boolean) => void) | undefined;
 }
@@ -89,7 +89,7 @@ export class ResumableWatch {
   /** The header with the highest revision so far. */
   private observed: ResponseHeader | undefined;
   /** Ends the watch. It was found by a read, while the stream showed nothing. */
-  private gap: WatchGapError | undefined;
+  private failure: unknown;
   /** Set while a progress request on the current stream has had no response. */
   private unanswered: { readonly repeats: number; readonly repeatAtMs: number } | undefined;
 
@@ -108,33 +108,23 @@ export class ResumableWatch {
 
   /** Yields events and progress notifications. Ends only after a response with `canceled`. */
   async *responses(): AsyncGenerator<WatchResponse> {
-    const { onStale, observedAtMs: sinceMs, probeIntervalMs: intervalMs = PROBE_INTERVAL_MS } = this.options;
+    const { client, request } = this;
+    const { signal, onStale, observedAtMs, probeIntervalMs: intervalMs = PROBE_INTERVAL_MS } = this.options;
     const freshness =
       onStale &&
-      new Freshness(this.client, {
-        request: this.request,
+      new Freshness(client, {
+        request,
         intervalMs,
-        sinceMs,
+        observedAtMs,
         onStale,
-        readRevision: (signal) => this.readRevision(intervalMs, signal),
-        onCompacted: (revision) => this.endWith(new WatchGapError("compacted", revision)),
+        readRevision: this.readRevision,
         onBehind: (revision) => this.maybeRequestProgress(intervalMs, revision),
         // Unread responses mean that the owner is slow, and not the member.
         onStuck: () => this.stream?.isReadable || this.stream?.cancel(),
       });
     this.freshness = freshness;
-    try {
-      yield* this.resume(freshness);
-    } finally {
-      freshness?.stop();
-    }
-  }
-
-  private async *resume(freshness: Freshness | undefined): AsyncGenerator<WatchResponse> {
-    const { client } = this;
-    const { signal } = this.options;
     for (let failures = 0, logins = 0; ; failures++) {
-      if (this.gap) throw this.gap;
+      if (this.failure) throw this.failure;
       const { token } = client;
       const stream = client.stream(WatchService.methods.watch, { metadata: METADATA, signal });
       this.stream = stream;
@@ -142,7 +132,7 @@ export class ResumableWatch {
       const monitoring = childController(signal, client.closed);
       const startRevision = this.nextRevision;
       try {
-        stream.send({ case: "createRequest", value: { ...this.request, startRevision } });
+        stream.send({ case: "createRequest", value: { ...request, startRevision } });
         let fragments: Uint8Array[] = [];
         let isCreated = false;
         while (stream.isReadable || (await this.waitForResponse(stream, isCreated))) {
@@ -157,11 +147,11 @@ export class ResumableWatch {
           }
           if (response.watchId === NO_WATCH_ID) this.unanswered = undefined;
           // Not only at the creation: a proxy keeps the stream open while the cluster is restored.
-          if (this.isInDoubt(response.header)) await this.throwIfRestored();
+          if (this.isInDoubt(response.header)) await this.readRevision(CREATE_TIMEOUT_MS, signal);
           if (response.created) {
             this.nextRevision ||= (response.header?.revision ?? 0) + 1;
             freshness?.onDelivered(this.nextRevision - 1);
-            void freshness?.check(monitoring.signal);
+            freshness?.check(monitoring.signal).catch(this.fail);
             isCreated = true;
             logins = 0;
           } else if (isCreated) {
@@ -178,6 +168,7 @@ export class ResumableWatch {
       } catch (error) {
         if (signal?.aborted || !isTransient(error)) throw error;
       } finally {
+        freshness?.stop();
         monitoring.abort();
         stream.cancel();
       }
@@ -208,7 +199,9 @@ export class ResumableWatch {
       const probed = this.client.monitor.headerAt(stream.endpoint);
       // Behind a proxy, a restore shows only as silence until the cluster has reached the watch.
       if (this.unanswered && probed && this.isInDoubt(probed))
-        this.readRevision(progressIntervalMs, this.options.signal).catch(noop);
+        this.readRevision(progressIntervalMs, this.options.signal).catch(
+          (error) => error instanceof WatchGapError && this.fail(error),
+        );
       this.maybeRequestProgress(progressIntervalMs, probed?.revision ?? 0);
     }
   }
@@ -234,24 +227,22 @@ export class ResumableWatch {
     return this.observed !== undefined && !(header && continues(header, this.observed));
   }
 
-  private async throwIfRestored(): Promise<void> {
-    const current = await currentHeader(this.client, this.request.key!, this.options.signal);
-    if (this.isInDoubt(current)) throw new WatchGapError("restored", current.revision);
-  }
-
-  /** Runs beside the stream. After a restore, it ends the watch and returns undefined. */
-  private async readRevision(timeoutMs: number, signal: AbortSignal | undefined) {
+  /** Reads linearizably. Rejects with a {@link WatchGapError} after a restore. */
+  private readonly readRevision = async (timeoutMs: number, signal: AbortSignal | undefined) => {
     const { client, request, observed } = this;
-    const read = await client.unary(KVService.methods.range, tinyRange(request.key), { signal, timeoutMs });
-    const header = read.header!;
-    if (observed === undefined || continues(header, observed)) return header.revision;
-    return void this.endWith(new WatchGapError("restored", header.revision));
-  }
+    const { header } = await client.unary(KVService.methods.range, tinyRange(request.key), {
+      signal,
+      timeoutMs,
+    });
+    if (observed && !continues(header!, observed)) throw new WatchGapError("restored", header!.revision);
+    return header!.revision;
+  };
 
-  private endWith(gap: WatchGapError): void {
-    this.gap = gap;
+  /** For a check that runs beside the stream. */
+  private readonly fail = (error: unknown): void => {
+    this.failure = error;
     this.stream?.cancel();
-  }
+  };
 
   private advance({ header, events }: WatchResponse): void {
     const last = events.at(-1);
