@@ -68,6 +68,14 @@ test("CPU starvation is not confused with a slow disk, with network latency or w
   assert.equal(findings({ responseMs: [1, 30, 60, 90], lateMs: 40 }), "");
 });
 
+test("a disk is not blamed while CPU starvation cannot be ruled out", () => {
+  for (const scene of [{ lateMs: 40 }, { responseMs: [] }]) {
+    const report = reportOf({ ...scene, after: syncs(0, 0, 9) });
+    assert.deepEqual(report.findings, []);
+    assert.ok(!report.passed.includes("slow-disk"));
+  }
+});
+
 function stalls(cause: string, seconds: number, cpuSeconds: number): string {
   return Object.entries({ stalls: 2, stall_seconds: seconds, stall_cpu_seconds: cpuSeconds })
     .map(([name, value]) => `etcd_server_${name}_total{cause="${cause}"} ${value}\n`)
@@ -105,7 +113,8 @@ test("a stall of the event loop is not reported as a slow network", () => {
       atMs: NOW_MS,
       metrics: Metrics.parse(`etcd_server_has_leader 1\n${peers("active", to)}${text}`),
     });
-    return { endpoint: id, before: sample(""), after: sample(trips + more), probes: [] };
+    const probes = [{ sentMs: 0, receivedMs: 1, dateMs: 0, lateMs: 0 }];
+    return { endpoint: id, before: sample(""), after: sample(trips + more), probes };
   };
   const withStalls = (text: string) =>
     findings({ endpoints: [endpoint("1", "2", text), endpoint("2", "1", "")] });

@@ -19,6 +19,7 @@ export const FSYNC = "etcd_disk_wal_fsync_duration_seconds";
 export const ROUND_TRIP = "etcd_network_peer_round_trip_time_seconds";
 const COMMIT = "etcd_disk_backend_commit_duration_seconds";
 const DISTORTED = "CPU starvation distorts the measurement";
+const MAY_BE_CPU = "it appears slow, but CPU starvation cannot be ruled out";
 const STALLS_DISTORT = "stalls of the event loop distort the measurement";
 const STALLS = "etcd_server_stalls_total";
 const STALL_SECONDS = "etcd_server_stall_seconds_total";
@@ -94,11 +95,11 @@ export const LATENCY_RULES = {
   }),
 
   "cpu-starvation": eachMember((member, { thresholds }) => {
-    const { name, probes, recent, intervalMs } = member;
+    const { name, recent, intervalMs } = member;
     const pausesMs = notRunningMs(member);
     if (pausesMs === undefined) {
-      if (probes.length === 0) return "/livez is not available";
-      if (isObserverLate(member, thresholds)) return "the examining host is itself short of CPU";
+      const unknown = whyCpuIsUnknown(member, thresholds);
+      if (unknown !== undefined) return unknown;
       if (isLate(member, thresholds) && stallsExplainDelay(member)) return STALLS_DISTORT;
     }
     const delay = () =>
@@ -130,6 +131,8 @@ export const LATENCY_RULES = {
     const commits = slowOperations(member, "database commits", COMMIT, thresholds.commit);
     const evidence = [...syncs, ...(significantStalls(member, thresholds) ? [] : commits)];
     if (evidence.length === 0 && commits.length > 0) return STALLS_DISTORT;
+    const unknown = evidence.length > 0 && whyCpuIsUnknown(member, thresholds);
+    if (unknown) return `${MAY_BE_CPU}: ${unknown}`;
     return (
       evidence.length > 0 && {
         severity: "warning",
@@ -159,6 +162,8 @@ export const LATENCY_RULES = {
         const isSlow = Math.min(...means) > cluster.thresholds.network;
         if (isSlow && ends.some((end) => significantStalls(end, cluster.thresholds)))
           return `${pair}: ${STALLS_DISTORT}`;
+        const [unknown] = ends.flatMap((end) => whyCpuIsUnknown(end, cluster.thresholds) ?? []);
+        if (isSlow && unknown) return `${pair}: ${MAY_BE_CPU}: ${unknown}`;
         return (
           isSlow && {
             severity: "warning",
@@ -236,6 +241,12 @@ function notRunningMs({ recent, intervalMs }: LiveMember): number | undefined {
   const total = (name: string) => stallTotal(recent, name, ["not-running"]);
   const ms = 1000 * (total(STALL_SECONDS) - total(STALL_CPU_SECONDS));
   return total(STALLS) >= 2 && ms >= intervalMs / 10 ? ms : undefined;
+}
+
+/** Undefined if the probes show whether the member is short of CPU. */
+function whyCpuIsUnknown(member: LiveMember, thresholds: Thresholds): string | undefined {
+  if (member.probes.length === 0) return "/livez is not available";
+  return isObserverLate(member, thresholds) ? "the examining host is itself short of CPU" : undefined;
 }
 
 function isLate(member: LiveMember, thresholds: Thresholds): boolean {

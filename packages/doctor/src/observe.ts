@@ -91,6 +91,7 @@ export const PROBE_PATH = "/livez?exclude=serializable_read";
 const TIMEOUT_MS = 5000;
 const PROBES = 25;
 const HASH_ATTEMPTS = 3;
+const HASH_PAUSE_MS = 1000;
 
 /** Failures become part of the result. Rejects only if the signal aborts. */
 export async function observe(options: ObserveOptions): Promise<Observation> {
@@ -213,11 +214,24 @@ async function hashesOf(
       const hashes = await Promise.all(voters.map(hashOf));
       const agree = (field: keyof Hash) => hashes.every((hash) => hash[field] === hashes[0]![field]);
       if (!agree("compactRevision")) return "the members have compacted at different revisions";
-      if (agree("hash") || attempt === HASH_ATTEMPTS) return hashes;
+      if (agree("hash")) return hashes;
+      if (hashes[0]!.compactRevision > 0 && (await hasNoKeys(options, voters[0]!)))
+        return "healthy members can have different hashes while a compacted store has no keys";
+      if (attempt === HASH_ATTEMPTS) return hashes;
+      await new Promise((resolve) => setTimeout(resolve, HASH_PAUSE_MS));
     }
   } catch (error) {
     return errorMessage(error);
   }
+}
+
+async function hasNoKeys(
+  options: ObserveOptions,
+  { endpoint, after }: EndpointObservation,
+): Promise<boolean> {
+  const all = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0), countOnly: true, serializable: true };
+  const keys = after.metrics?.get("etcd_debugging_mvcc_keys_total");
+  return (keys ?? (await options.raw.kv.range(all, callTo(options, endpoint))).count) === 0;
 }
 
 function callTo({ timeoutMs = TIMEOUT_MS, signal }: ObserveOptions, endpoint: string, extraMs = 0) {

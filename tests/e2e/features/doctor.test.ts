@@ -366,6 +366,30 @@ describe("doctor", { concurrency: 4 }, () => {
     await expectFindings(m1, ["cluster-mismatch"], `--endpoints=${stray.clientUrl}`);
   });
 
+  test("doctor reports no mismatch while upstream members compact an empty store", {
+    skip: withoutUpstream("etcd"),
+  }, async (t) => {
+    const cluster = await Cluster.createIn(t, 3, { program: upstreamOf("3.7") });
+    const m1 = cluster.members[0]!;
+    for (const [i, { flags }] of cluster.members.entries())
+      flags.push(`--compaction-batch-limit=${10 + i}`, "--compaction-sleep-interval=1h");
+    await cluster.start();
+    const success = Array.from({ length: 100 }, (_, i) => ({ requestPut: { key: btoa(`k${i}`) } }));
+    await call(m1, "kv/txn", { success });
+    const { revision } = (await call(m1, "kv/deleterange", { key: "AA==", range_end: "AA==" })).header;
+    await call(m1, "kv/compaction", { revision });
+    await eventually(async () => {
+      const { stdout } = await runCommand(ours("etcdctl"), [
+        "doctor",
+        `--endpoints=${m1.clientUrl}`,
+        "--interval=1s",
+        "-w",
+        "json",
+      ]);
+      assert.match(stdout, /while a compacted store has no keys/);
+    });
+  });
+
   test("doctor rejects invalid flags", async () => {
     for (const flag of ["--skip=nothing", "--thresholds=cpu", "--thresholds=gpu=1s", "--interval=0s"])
       assert.equal((await runCommand(ours("etcdctl"), ["doctor", flag])).code, 128, flag);
