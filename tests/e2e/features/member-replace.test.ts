@@ -5,6 +5,7 @@ import { type AddressInfo, createServer } from "node:net";
 import { describe, type TestContext, test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
 import {
+  Cluster,
   etcdctl,
   LONG_TIMEOUTS,
   Member,
@@ -105,6 +106,26 @@ describe("member replace", { concurrency: true, skip: withoutUpstream("etcd") },
   test("member replace replaces a live leader of upstream members", (t) =>
     replaceLeader(t, [their, their, their], our, false));
   test("member replace replaces the only member", (t) => replaceLeader(t, [our], our, false));
+
+  test("--dead is rejected for a member that only its peers can reach", async (t) => {
+    const cluster = await Cluster.createIn(t, 3, { program: our });
+    const [m1, m2, m3] = cluster.members as [Member, Member, Member];
+    m3.flags.push("--advertise-client-urls=http://127.0.0.1:1");
+    await Promise.all([m1.start(), m2.start()]);
+    await m3.start();
+    const id = /^(\w+), started, m3/m.exec(await etcdctl(m1, "member", "list"))![1]!;
+    const replace = etcdctl(
+      m1,
+      "member",
+      "replace",
+      id,
+      "m4",
+      "--peer-urls=http://127.0.0.1:2",
+      "--dead",
+      "--dry-run",
+    );
+    await assert.rejects(replace, /m3 \(\w+\) is not healthy from here, but is connected to/);
+  });
 
   test("a new member that forms its own cluster is not mistaken for success", async (t) => {
     const [member, stray] = [await Member.create({ program: our }), await Member.create({ program: our })];

@@ -21,6 +21,7 @@ import {
 } from "@etcd-ts/proto";
 import { reportText } from "../output/report.ts";
 import { secureOptions } from "../session/secure-options.ts";
+import { metricsOf } from "../session/server-metrics.ts";
 import type { Session } from "../session/session.ts";
 import {
   countVoters,
@@ -60,7 +61,7 @@ const LAG_MS_MAX = 1000;
 const HASH_MS = 600_000;
 /** A compaction in progress can make the hashes of healthy members differ. */
 const HASH_ATTEMPTS = 3;
-const REPAIR = `Find the member that differs with "etcdctl endpoint hashkv --cluster". Stop it, remove it with "etcdctl member remove", run "etcdctl alarm disarm", and then add a new member. Also remove any member that this command has added: it may have copied the corrupt data.`;
+const REPAIR = `Find the member that differs with "etcdctl endpoint hashkv --cluster". Stop it, run "etcdutl repair" on it with --from-peer for one of the majority, start it, and run "etcdctl alarm disarm". Also remove any member that this command has added: it may have copied the corrupt data.`;
 /** Enough to outlast an election. Once the plan is printed, attempts are unlimited. */
 const FIRST_SURVEY_ATTEMPTS = 5;
 /** The survey was outdated, or a member is still catching up. */
@@ -114,6 +115,7 @@ class Replacer {
   async run(): Promise<void> {
     const { oldId, name } = this.replacement;
     const { members } = await this.retry(() => this.survey(), FIRST_SURVEY_ATTEMPTS);
+    await this.mustBeLostToPeers(members);
     this.say(planText(this.replacement, members));
     this.hasPlan = true;
     const isDryRun = this.session.flags["dry-run"];
@@ -128,6 +130,25 @@ class Replacer {
     const { alarms } = await this.retry(() => this.call(alarm, {}));
     if (alarms.some((each) => each.memberId === oldId && each.alarm === AlarmType.NOSPACE))
       this.say('The old member has left a NOSPACE alarm. Clear it with "etcdctl alarm disarm".');
+  }
+
+  /** A member that this host cannot reach may still vote and replicate. Its peers know. */
+  private async mustBeLostToPeers(members: readonly ProbedMember[]): Promise<void> {
+    const old = members.find(({ id }) => id === this.replacement.oldId);
+    if (old === undefined || old.isHealthy) return;
+    const peers = members.filter((member) => member !== old && member.endpoint !== undefined);
+    const metrics = await Promise.all(
+      peers.map(({ endpoint }) => metricsOf(this.session, endpoint!).catch(() => undefined)),
+    );
+    const remote = { Remote: old.id.toString(16) };
+    const connected = peers.filter((_, i) => (metrics[i]?.get("etcd_network_active_peers", remote) ?? 0) > 0);
+    if (connected.length > 0)
+      throw new CommandError(
+        EXIT_ERROR,
+        `${label(old)} is not healthy from here, but is connected to ${connected.map(label).join(", ")}; add a working address of it to --endpoints, or stop it and use --dead`,
+      );
+    if (this.replacement.isDead && metrics.every((each) => each === undefined))
+      this.say(`Warning: no peer can confirm that ${label(old)} is lost, because /metrics is not available.`);
   }
 
   /** Returns false if nothing remains to be done. */
