@@ -17,6 +17,8 @@ const FEATURES: readonly ((config: Config, context: LoadContext) => Promise<Atta
   async (config) => config.autoDefrag && (await import("./auto-defrag/auto-defrag.ts")).attachAutoDefrag,
   async (config) => config.enableDistributedTracing && (await import("./tracing/tracing.ts")).attachTracing,
   async (config, context) => config.backupUrl !== "" && (await import("./backup.ts")).loadBackup(context),
+  async (config) =>
+    config.authToken.startsWith("jwt,") && (await import("./jwt-key-rotation.ts")).attachJwtKeyRotation,
   async () => attachChecksumScan,
   async () => attachTop,
   async () => attachStallMonitor,

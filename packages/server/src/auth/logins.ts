@@ -72,7 +72,7 @@ export const TOKEN_BYTES: Limit = {
 };
 
 export class Logins implements AuthListener {
-  private readonly kind: TokenKind;
+  private kind: TokenKind;
   private readonly simple: SimpleTokens;
   private readonly ports: LoginPorts;
   private waiters: Waiter[] = [];
@@ -95,6 +95,13 @@ export class Logins implements AuthListener {
 
   get kindName(): TokenKind["kind"] {
     return this.kind.kind;
+  }
+
+  /** Signed tokens of the old keys are no longer valid. */
+  replaceKeys(kind: TokenKind): void {
+    this.kind = kind;
+    this.signed.clear();
+    this.lastRejected = "";
   }
 
   /**
