@@ -6,8 +6,8 @@
  * edge puts its `code` and `message` into the trailers. Errors of the gRPC library (bad frames,
  * sizes, unknown methods) are not here, since the engine knows nothing of etcd.
  *
- * The docstring of a row says when it occurs. It goes into docs/reference/errors.md, and as a
- * comment it stays out of the client's bundle.
+ * The docstring of a row says when it occurs. A comment in it names its constant in upstream's Go
+ * package `rpctypes`. Both go into docs/reference/errors.md, and stay out of the client's bundle.
  */
 
 import { Code } from "@etcd-ts/base";
@@ -27,11 +27,9 @@ export interface Status {
 export type RetryClass = "never" | "reads" | "elsewhere" | "reauthenticate";
 
 export interface ErrorRow extends Status {
-  /** Name in upstream's Go package `rpctypes`. Empty if it has none there. */
-  readonly constant: string;
   /** The code that clients receive. */
   readonly code: Code;
-  /** The code of the constant, if the server sends another one. */
+  /** The code of upstream's constant, if the server sends another one. */
   readonly nominalCode: Code;
   /** The code that release 3.5 sends. */
   readonly codeIn35: Code;
@@ -46,7 +44,6 @@ function row(input: RowInput): ErrorRow {
   return Object.freeze({
     code: input.code,
     message: input.message,
-    constant: input.constant ?? "",
     nominalCode: input.nominalCode ?? input.code,
     codeIn35: input.codeIn35 ?? input.code,
     retry: input.retry ?? "never",
@@ -58,93 +55,93 @@ export const ERRORS = {
   // ---- key-value --------------------------------------------------------------------------------
   /** Range/Put/DeleteRange/Compare with empty key */
   emptyKey: row({
-    constant: "ErrGRPCEmptyKey",
+    // ErrGRPCEmptyKey
     code: Code.InvalidArgument,
     message: "etcdserver: key is not provided",
   }),
   /** ignore_value/ignore_lease on a missing key; txn op with no request set */
   keyNotFound: row({
-    constant: "ErrGRPCKeyNotFound",
+    // ErrGRPCKeyNotFound
     code: Code.InvalidArgument,
     message: "etcdserver: key not found",
   }),
   /** ignore_value with a value */
   valueProvided: row({
-    constant: "ErrGRPCValueProvided",
+    // ErrGRPCValueProvided
     code: Code.InvalidArgument,
     message: "etcdserver: value is provided",
   }),
   /** ignore_lease with a lease */
   leaseProvided: row({
-    constant: "ErrGRPCLeaseProvided",
+    // ErrGRPCLeaseProvided
     code: Code.InvalidArgument,
     message: "etcdserver: lease is provided",
   }),
   /** txn larger than max-txn-ops */
   tooManyOps: row({
-    constant: "ErrGRPCTooManyOps",
+    // ErrGRPCTooManyOps
     code: Code.InvalidArgument,
     message: "etcdserver: too many operations in txn request",
   }),
   /** same key written twice in a txn */
   duplicateKey: row({
-    constant: "ErrGRPCDuplicateKey",
+    // ErrGRPCDuplicateKey
     code: Code.InvalidArgument,
     message: "etcdserver: duplicate key given in txn request",
   }),
   /** client-api-version metadata not UTF-8 (3.6+) */
   invalidClientApiVersion: row({
-    constant: "ErrGRPCInvalidClientAPIVersion",
+    // ErrGRPCInvalidClientAPIVersion
     code: Code.InvalidArgument,
     typed: false,
     message: "etcdserver: invalid client api version",
   }),
   /** unknown sort order/target (3.6+) */
   invalidSortOption: row({
-    constant: "ErrGRPCInvalidSortOption",
+    // ErrGRPCInvalidSortOption
     code: Code.InvalidArgument,
     message: "etcdserver: invalid sort option",
   }),
   /** read/compact/hash below the compacted revision */
   compacted: row({
-    constant: "ErrGRPCCompacted",
+    // ErrGRPCCompacted
     code: Code.OutOfRange,
     message: "etcdserver: mvcc: required revision has been compacted",
   }),
   /** revision above current */
   futureRev: row({
-    constant: "ErrGRPCFutureRev",
+    // ErrGRPCFutureRev
     code: Code.OutOfRange,
     message: "etcdserver: mvcc: required revision is a future revision",
   }),
   /** quota / NOSPACE alarm */
   noSpace: row({
-    constant: "ErrGRPCNoSpace",
+    // ErrGRPCNoSpace
     code: Code.ResourceExhausted,
     message: "etcdserver: mvcc: database space exceeded",
   }),
   /** encoded proposal > max-request-bytes */
   requestTooLarge: row({
-    constant: "ErrGRPCRequestTooLarge",
+    // ErrGRPCRequestTooLarge
     code: Code.InvalidArgument,
     message: "etcdserver: request is too large",
   }),
   /** more than 5000 committed entries wait to be applied */
   tooManyRequests: row({
-    constant: "ErrGRPCRequestTooManyRequests",
+    // ErrGRPCRequestTooManyRequests
     code: Code.Unknown,
     nominalCode: Code.ResourceExhausted,
     message: "etcdserver: too many requests",
   }),
   /** CORRUPT alarm */
   corrupt: row({
-    constant: "ErrGRPCCorrupt",
+    // ErrGRPCCorrupt
     code: Code.DataLoss,
     message: "etcdserver: corrupt cluster",
   }),
   /** watch stream context cancelled */
   watchCanceled: row({
-    constant: "ErrGRPCWatchCanceled",
+    // ErrGRPCWatchCanceled
     code: Code.Canceled,
     typed: false,
     message: "etcdserver: watch canceled",
@@ -153,19 +150,19 @@ export const ERRORS = {
   // ---- lease ------------------------------------------------------------------------------------
   /** Put/LeaseRevoke with unknown lease */
   leaseNotFound: row({
-    constant: "ErrGRPCLeaseNotFound",
+    // ErrGRPCLeaseNotFound
     code: Code.NotFound,
     message: "etcdserver: requested lease not found",
   }),
   /** LeaseGrant with a used id */
   leaseExist: row({
-    constant: "ErrGRPCLeaseExist",
+    // ErrGRPCLeaseExist
     code: Code.FailedPrecondition,
     message: "etcdserver: lease already exists",
   }),
   /** TTL > 9000000000 */
   leaseTtlTooLarge: row({
-    constant: "ErrGRPCLeaseTTLTooLarge",
+    // ErrGRPCLeaseTTLTooLarge
     code: Code.OutOfRange,
     message: "etcdserver: too large lease TTL",
   }),
@@ -176,56 +173,56 @@ export const ERRORS = {
    * second)
    */
   memberExist: row({
-    constant: "ErrGRPCMemberExist",
+    // ErrGRPCMemberExist
     code: Code.FailedPrecondition,
     message: "etcdserver: member ID already exist",
   }),
   /** add/update with a used peer URL */
   peerUrlExist: row({
-    constant: "ErrGRPCPeerURLExist",
+    // ErrGRPCPeerURLExist
     code: Code.FailedPrecondition,
     message: "etcdserver: Peer URLs already exists",
   }),
   /** strict reconfiguration check */
   memberNotEnoughStarted: row({
-    constant: "ErrGRPCMemberNotEnoughStarted",
+    // ErrGRPCMemberNotEnoughStarted
     code: Code.Unknown,
     nominalCode: Code.FailedPrecondition,
     message: "etcdserver: re-configuration failed due to not enough started members",
   }),
   /** MemberAdd */
   memberBadUrls: row({
-    constant: "ErrGRPCMemberBadURLs",
+    // ErrGRPCMemberBadURLs
     code: Code.InvalidArgument,
     message: "etcdserver: given member URLs are invalid",
   }),
   /** unknown or removed member id */
   memberNotFound: row({
-    constant: "ErrGRPCMemberNotFound",
+    // ErrGRPCMemberNotFound
     code: Code.NotFound,
     message: "etcdserver: member not found",
   }),
   /** promote a voter */
   memberNotLearner: row({
-    constant: "ErrGRPCMemberNotLearner",
+    // ErrGRPCMemberNotLearner
     code: Code.FailedPrecondition,
     message: "etcdserver: can only promote a learner member",
   }),
   /** promote, < 90 % */
   learnerNotReady: row({
-    constant: "ErrGRPCLearnerNotReady",
+    // ErrGRPCLearnerNotReady
     code: Code.FailedPrecondition,
     message: "etcdserver: can only promote a learner member which is in sync with leader",
   }),
   /** above max-learners */
   tooManyLearners: row({
-    constant: "ErrGRPCTooManyLearners",
+    // ErrGRPCTooManyLearners
     code: Code.FailedPrecondition,
     message: "etcdserver: too many learner members in cluster",
   }),
   /** peer hash requests only */
   clusterIdMismatch: row({
-    constant: "ErrGRPCClusterIDMismatch",
+    // ErrGRPCClusterIDMismatch
     code: Code.FailedPrecondition,
     message: "etcdserver: cluster ID mismatch",
   }),
@@ -233,106 +230,106 @@ export const ERRORS = {
   // ---- auth -------------------------------------------------------------------------------------
   /** AuthEnable */
   rootUserNotExist: row({
-    constant: "ErrGRPCRootUserNotExist",
+    // ErrGRPCRootUserNotExist
     code: Code.FailedPrecondition,
     message: "etcdserver: root user does not exist",
   }),
   /** AuthEnable */
   rootRoleNotExist: row({
-    constant: "ErrGRPCRootRoleNotExist",
+    // ErrGRPCRootRoleNotExist
     code: Code.FailedPrecondition,
     message: "etcdserver: root user does not have root role",
   }),
   /** UserAdd */
   userAlreadyExist: row({
-    constant: "ErrGRPCUserAlreadyExist",
+    // ErrGRPCUserAlreadyExist
     code: Code.FailedPrecondition,
     message: "etcdserver: user name already exists",
   }),
   /** UserAdd without name; call without identity while auth is on */
   userEmpty: row({
-    constant: "ErrGRPCUserEmpty",
+    // ErrGRPCUserEmpty
     code: Code.InvalidArgument,
     retry: "reauthenticate",
     message: "etcdserver: user name is empty",
   }),
   /** user ops; admin check of a deleted user */
   userNotFound: row({
-    constant: "ErrGRPCUserNotFound",
+    // ErrGRPCUserNotFound
     code: Code.FailedPrecondition,
     message: "etcdserver: user name not found",
   }),
   /** RoleAdd */
   roleAlreadyExist: row({
-    constant: "ErrGRPCRoleAlreadyExist",
+    // ErrGRPCRoleAlreadyExist
     code: Code.FailedPrecondition,
     message: "etcdserver: role name already exists",
   }),
   /** role ops */
   roleNotFound: row({
-    constant: "ErrGRPCRoleNotFound",
+    // ErrGRPCRoleNotFound
     code: Code.FailedPrecondition,
     message: "etcdserver: role name not found",
   }),
   /** RoleAdd */
   roleEmpty: row({
-    constant: "ErrGRPCRoleEmpty",
+    // ErrGRPCRoleEmpty
     code: Code.InvalidArgument,
     message: "etcdserver: role name is empty",
   }),
   /** Authenticate */
   authFailed: row({
-    constant: "ErrGRPCAuthFailed",
+    // ErrGRPCAuthFailed
     code: Code.InvalidArgument,
     message: "etcdserver: authentication failed, invalid user ID or password",
   }),
   /** RoleGrantPermission without perm */
   permissionNotGiven: row({
-    constant: "ErrGRPCPermissionNotGiven",
+    // ErrGRPCPermissionNotGiven
     code: Code.InvalidArgument,
     typed: false,
     message: "etcdserver: permission not given",
   }),
   /** missing permission */
   permissionDenied: row({
-    constant: "ErrGRPCPermissionDenied",
+    // ErrGRPCPermissionDenied
     code: Code.PermissionDenied,
     message: "etcdserver: permission denied",
   }),
   /** UserRevokeRole */
   roleNotGranted: row({
-    constant: "ErrGRPCRoleNotGranted",
+    // ErrGRPCRoleNotGranted
     code: Code.FailedPrecondition,
     message: "etcdserver: role is not granted to the user",
   }),
   /** RoleRevokePermission */
   permissionNotGranted: row({
-    constant: "ErrGRPCPermissionNotGranted",
+    // ErrGRPCPermissionNotGranted
     code: Code.FailedPrecondition,
     message: "etcdserver: permission is not granted to the role",
   }),
   /** Authenticate while off */
   authNotEnabled: row({
-    constant: "ErrGRPCAuthNotEnabled",
+    // ErrGRPCAuthNotEnabled
     code: Code.FailedPrecondition,
     message: "etcdserver: authentication is not enabled",
   }),
   /** token unknown, expired, malformed */
   invalidAuthToken: row({
-    constant: "ErrGRPCInvalidAuthToken",
+    // ErrGRPCInvalidAuthToken
     code: Code.Unauthenticated,
     retry: "reauthenticate",
     message: "etcdserver: invalid auth token",
   }),
   /** removing root user/role while on; bad permission range */
   invalidAuthMgmt: row({
-    constant: "ErrGRPCInvalidAuthMgmt",
+    // ErrGRPCInvalidAuthMgmt
     code: Code.InvalidArgument,
     message: "etcdserver: invalid auth management",
   }),
   /** auth store changed since the token/check */
   authOldRevision: row({
-    constant: "ErrGRPCAuthOldRevision",
+    // ErrGRPCAuthOldRevision
     code: Code.InvalidArgument,
     retry: "reauthenticate",
     message: "etcdserver: revision of auth store is old",
@@ -341,62 +338,62 @@ export const ERRORS = {
   // ---- server state -----------------------------------------------------------------------------
   /** hasleader metadata; lease forwarding */
   noLeader: row({
-    constant: "ErrGRPCNoLeader",
+    // ErrGRPCNoLeader
     code: Code.Unavailable,
     retry: "reads",
     message: "etcdserver: no leader",
   }),
   /** MoveLeader on a follower */
   notLeader: row({
-    constant: "ErrGRPCNotLeader",
+    // ErrGRPCNotLeader
     code: Code.FailedPrecondition,
     message: "etcdserver: not leader",
   }),
   /** during a linearizable read, TimeToLive */
   leaderChanged: row({
-    constant: "ErrGRPCLeaderChanged",
+    // ErrGRPCLeaderChanged
     code: Code.Unavailable,
     retry: "reads",
     message: "etcdserver: leader changed",
   }),
   /** practically never */
   notCapable: row({
-    constant: "ErrGRPCNotCapable",
+    // ErrGRPCNotCapable
     code: Code.FailedPrecondition,
     codeIn35: Code.Unavailable,
     message: "etcdserver: not capable",
   }),
   /** shutdown */
   stopped: row({
-    constant: "ErrGRPCStopped",
+    // ErrGRPCStopped
     code: Code.Unavailable,
     retry: "reads",
     message: "etcdserver: server stopped",
   }),
   /** ReqTimeout */
   timeout: row({
-    constant: "ErrGRPCTimeout",
+    // ErrGRPCTimeout
     code: Code.Unavailable,
     retry: "reads",
     message: "etcdserver: request timed out",
   }),
   /** ReqTimeout of a write that arrived just before this member was elected */
   timeoutDueToLeaderFail: row({
-    constant: "ErrGRPCTimeoutDueToLeaderFail",
+    // ErrGRPCTimeoutDueToLeaderFail
     code: Code.Unavailable,
     retry: "reads",
     message: "etcdserver: request timed out, possibly due to previous leader failure",
   }),
   /** the member has lost touch with the others */
   timeoutDueToConnectionLost: row({
-    constant: "ErrGRPCTimeoutDueToConnectionLost",
+    // ErrGRPCTimeoutDueToConnectionLost
     code: Code.Unavailable,
     retry: "reads",
     message: "etcdserver: request timed out, possibly due to connection lost",
   }),
   /** lease ops, promote (> 1 s) */
   timeoutWaitAppliedIndex: row({
-    constant: "ErrGRPCTimeoutWaitAppliedIndex",
+    // ErrGRPCTimeoutWaitAppliedIndex
     code: Code.Unavailable,
     retry: "reads",
     typed: false,
@@ -404,14 +401,14 @@ export const ERRORS = {
   }),
   /** strict reconfig check */
   unhealthy: row({
-    constant: "ErrGRPCUnhealthy",
+    // ErrGRPCUnhealthy
     code: Code.Unavailable,
     retry: "reads",
     message: "etcdserver: unhealthy cluster",
   }),
   /** any RPC a learner rejects */
   notSupportedForLearner: row({
-    constant: "ErrGRPCNotSupportedForLearner",
+    // ErrGRPCNotSupportedForLearner
     code: Code.FailedPrecondition,
     codeIn35: Code.Unavailable,
     retry: "elsewhere",
@@ -419,51 +416,51 @@ export const ERRORS = {
   }),
   /** MoveLeader */
   badLeaderTransferee: row({
-    constant: "ErrGRPCBadLeaderTransferee",
+    // ErrGRPCBadLeaderTransferee
     code: Code.FailedPrecondition,
     message: "etcdserver: bad leader transferee",
   }),
   /** Downgrade with a version that does not parse */
   wrongDowngradeVersionFormat: row({
-    constant: "ErrGRPCWrongDowngradeVersionFormat",
+    // ErrGRPCWrongDowngradeVersionFormat
     code: Code.InvalidArgument,
     message: "etcdserver: wrong downgrade target version format",
   }),
   /** Downgrade to anything but one minor version below */
   invalidDowngradeTargetVersion: row({
-    constant: "ErrGRPCInvalidDowngradeTargetVersion",
+    // ErrGRPCInvalidDowngradeTargetVersion
     code: Code.InvalidArgument,
     message: "etcdserver: invalid downgrade target version",
   }),
   /** Downgrade before the cluster version is known */
   clusterVersionUnavailable: row({
-    constant: "ErrGRPCClusterVersionUnavailable",
+    // ErrGRPCClusterVersionUnavailable
     code: Code.FailedPrecondition,
     codeIn35: Code.Unavailable,
     message: "etcdserver: cluster version not found during downgrade",
   }),
   /** Downgrade enable or validate while one is running */
   downgradeInProcess: row({
-    constant: "ErrGRPCDowngradeInProcess",
+    // ErrGRPCDowngradeInProcess
     code: Code.FailedPrecondition,
     message: "etcdserver: cluster has a downgrade job in progress",
   }),
   /** Downgrade cancel with none running; 3.5 in practice */
   noInflightDowngrade: row({
-    constant: "ErrGRPCNoInflightDowngrade",
+    // ErrGRPCNoInflightDowngrade
     code: Code.FailedPrecondition,
     message: "etcdserver: no inflight downgrade job",
   }),
   /** 3.7: proposal cancelled by the client; otherwise unused */
   requestCanceled: row({
-    constant: "ErrGRPCCanceled",
+    // ErrGRPCCanceled
     code: Code.Canceled,
     typed: false,
     message: "etcdserver: request canceled",
   }),
   /** unused */
   requestDeadlineExceeded: row({
-    constant: "ErrGRPCDeadlineExceeded",
+    // ErrGRPCDeadlineExceeded
     code: Code.DeadlineExceeded,
     typed: false,
     message: "etcdserver: context deadline exceeded",

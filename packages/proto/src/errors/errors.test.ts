@@ -5,10 +5,13 @@ import { AssertionError, Code, codeName } from "@etcd-ts/base";
 import { ProtoError } from "../wire/proto-error.ts";
 import { ERRORS, type ErrorRow, errorByMessage } from "./error-table.ts";
 import { describeStatus, EtcdError, statusOf, withoutCode } from "./etcd-error.ts";
-import { ERRORS_DOCUMENT, errorsDocument } from "./generate-docs.ts";
+import { ERRORS_DOCUMENT, errorsDocument, rowComments } from "./generate-docs.ts";
 
 const rows = Object.values<ErrorRow>(ERRORS);
-const constants = rows.filter((error) => error.constant !== "");
+const comments = rowComments();
+const constants = Object.entries<ErrorRow>(ERRORS).flatMap(([name, row]) =>
+  comments.get(name)?.constant ? [row] : [],
+);
 
 test("docs/reference/errors.md is what the table says", () => {
   const committed = readFileSync(ERRORS_DOCUMENT, "utf8");

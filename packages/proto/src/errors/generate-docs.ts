@@ -7,13 +7,28 @@ import { ERRORS, type ErrorRow } from "./error-table.ts";
 
 export const ERRORS_DOCUMENT = new URL("../../../../docs/reference/errors.md", import.meta.url);
 const TABLE_SOURCE = new URL("../../src/errors/error-table.ts", import.meta.url);
-const DOCUMENTED_ROW = /\/\*\*((?:(?!\*\/).)*)\*\/\s*(\w+): row\(/gs;
+const DOCUMENTED_ROW = /\/\*\*((?:(?!\*\/).)*)\*\/\s*(\w+): row\(\{(?:\s*\/\/ (Err\w+))?/gs;
+
+interface Comments {
+  readonly when: string;
+  readonly constant: string | undefined;
+}
+
+/** By the name of the row. */
+export function rowComments(): ReadonlyMap<string, Comments> {
+  const matches = [...readFileSync(TABLE_SOURCE, "utf8").matchAll(DOCUMENTED_ROW)];
+  return new Map(
+    matches.map(([, text, name, constant]) => [
+      name!,
+      { when: text!.replace(/\n +\*/g, "").trim(), constant },
+    ]),
+  );
+}
 
 export function errorsDocument(): string {
-  const matches = [...readFileSync(TABLE_SOURCE, "utf8").matchAll(DOCUMENTED_ROW)];
-  const docstrings = new Map(matches.map(([, text, name]) => [name, text!.replace(/\n +\*/g, "").trim()]));
+  const comments = rowComments();
   const rows = Object.entries<ErrorRow>(ERRORS).map(([name, error]) =>
-    tableRow(name, error, docstrings.get(name)),
+    tableRow(name, error, comments.get(name)),
   );
   return `# Errors
 
@@ -34,9 +49,9 @@ ${rows.join("\n")}
 `;
 }
 
-function tableRow(name: string, error: ErrorRow, when: string | undefined): string {
-  assert(when !== undefined, "every row has a docstring");
-  const constant = error.constant === "" ? "" : `\`${error.constant}\``;
+function tableRow(name: string, error: ErrorRow, comments: Comments | undefined): string {
+  assert(comments !== undefined, "every row has a docstring");
+  const constant = comments.constant === undefined ? "" : `\`${comments.constant}\``;
   const cells = [
     name,
     constant,
@@ -44,7 +59,7 @@ function tableRow(name: string, error: ErrorRow, when: string | undefined): stri
     `\`${error.message}\``,
     error.retry,
     error.typed ? "yes" : "",
-    when,
+    comments.when,
   ];
   return `| ${cells.join(" | ")} |`;
 }
