@@ -181,3 +181,13 @@ test("a lock waiter notices its turn although its watch delivers nothing", async
   );
   assert.deepEqual((await new WaitQueue(client, key).waitForTurn(ticket, t.signal))?.kvs, [own]);
 });
+
+test("a watch that a proxy cancels for lack of a member is created again", async (t) => {
+  const { a, client, watch } = setUp(t);
+  client.pool.replace(["a"]);
+  await watch();
+  const cancelReason = "rpc error: code = Unavailable desc = keepalive ping failed to receive ACK";
+  a.lastWatch!.send(encodeWatchResponse(createWatchResponse({ canceled: true, cancelReason, header })));
+  await once(a, "watch");
+  assert.deepEqual(a.starts, [0, 11]);
+});

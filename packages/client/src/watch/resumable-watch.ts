@@ -76,6 +76,7 @@ const CREATE_TIMEOUT_MS = 10_000;
 const HALF_DUPLEX_IDLE_MS = 30_000;
 /** Each login can be overtaken by a change of the auth store, but not indefinitely. */
 const LOGINS_MAX = 3;
+const PROXY_FAILURE = /^rpc error: code = (Unavailable|DeadlineExceeded|Canceled) /;
 /** A member that loses its leader ends the stream, and the watch moves to another. */
 const METADATA = { hasleader: "true" };
 
@@ -139,8 +140,10 @@ export class ResumableWatch {
           const response = stream.read();
           if (response === undefined) break;
           if (response.canceled) {
-            if (cancelError(response).row?.retry !== "reauthenticate" || logins >= LOGINS_MAX)
-              return yield response;
+            // Upstream's gRPC proxy rejects a new watch while it cannot reach its member.
+            const { code, row } = cancelError(response);
+            if (code === Code.Unavailable || PROXY_FAILURE.test(response.cancelReason)) break;
+            if (row?.retry !== "reauthenticate" || logins >= LOGINS_MAX) return yield response;
             if (token === client.token) await client.logIn({ signal });
             logins++;
             break;
