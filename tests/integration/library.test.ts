@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, readdirSync, rmSync, truncateSync } from "node:fs";
 import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -41,6 +41,17 @@ test("three members serve a put and a watch without output, and the process exit
     { env },
   );
   assert.deepEqual({ stdout, stderr }, { stdout: "v 0\n", stderr: "" });
+});
+
+test("--auto-repair rejects a data directory that is in use, and repairs a damaged one", async () => {
+  const options = { dataDir: join(scratch, "repaired"), flags: { "auto-repair": true } };
+  await using etcd = await startEtcd(options);
+  await etcd.client().put("k", "v");
+  await assert.rejects(startEtcd(options), /is in use by another member/);
+  await etcd.kill();
+  truncateSync(join(options.dataDir, "member/snap/db"), 100);
+  await etcd.start();
+  assert.equal((await etcd.client().get("k"))?.value, "v");
 });
 
 test("a data directory outlives a kill and a close, and child processes inherit no port or lock", async (t) => {

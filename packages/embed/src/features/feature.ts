@@ -21,6 +21,8 @@ export interface LoadContext {
   readonly log: Logger;
   /** The member cannot continue. */
   readonly onFatal: (error: Error) => void;
+  /** The start waits for another process to release the data directory. */
+  readonly onDirectoryLocked?: (() => void) | undefined;
 }
 
 export interface AttachContext extends LoadContext {

@@ -86,7 +86,7 @@ async function startServer(requested: Config, log: Logger, hooks: ServerHooks): 
   startLogger.starting(kind);
   const { config, found } =
     kind === "empty" ? await bootstrap(listed, log) : { config: listed, found: undefined };
-  const attachFeatures = await loadFeatures({ config, log, onFatal });
+  const attachFeatures = await loadFeatures({ config, log, onFatal, onDirectoryLocked });
   const logins = loginsOf(config, log);
   const bcryptCost = bcryptCostOf(config, log);
   const clock = new TurnClock();

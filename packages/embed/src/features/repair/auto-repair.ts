@@ -5,8 +5,8 @@ import type { Attach, LoadContext } from "../feature.ts";
 import { attachDatabaseEndpoint } from "./database-endpoint.ts";
 import { repairIfDamaged } from "./start-repair-on-demand.ts";
 
-export async function loadAutoRepair({ config, log }: LoadContext): Promise<Attach> {
-  const failure = await repairIfDamaged(config, log);
+export async function loadAutoRepair(context: LoadContext): Promise<Attach> {
+  const failure = await repairIfDamaged(context);
   if (failure !== undefined) throw new DatabaseError(failure);
   return attachDatabaseEndpoint;
 }

@@ -24,6 +24,7 @@ import { dataDirectory, decodeV2Store, RealDisk, Snapshotter, WalError, walExist
 import type { Config } from "../../config/config.ts";
 import { peerDialOptions } from "../../host/peer-dial-options.ts";
 import { logWalRepair } from "../../host/start-logger.ts";
+import type { LoadContext } from "../feature.ts";
 import { DATABASE_PATH } from "./database-endpoint.ts";
 
 /** Damage that returns within this time comes from a failing disk. */
@@ -35,14 +36,21 @@ const RETRY_MS = 200;
 const IDLE_TIMEOUT_MS = 30_000;
 
 /** Resolves with the reason if the member must not start. */
-export async function repairIfDamaged(config: Config, log: Logger): Promise<string | undefined> {
+export async function repairIfDamaged({
+  config,
+  log,
+  onDirectoryLocked,
+}: LoadContext): Promise<string | undefined> {
   const disk = new RealDisk();
   const directory = dataDirectory(config.dataDir, config.walDir);
   if (!walExists(disk, directory.wal)) return undefined;
   let repair: Repair | undefined;
   try {
     repair = Repair.open(disk, directory);
-    if (repair === undefined) log.warn(HERE, "waiting for another process to release the data directory");
+    if (repair === undefined) {
+      log.warn(HERE, "waiting for another process to release the data directory");
+      onDirectoryLocked?.();
+    }
     for (; repair === undefined; repair = Repair.open(disk, directory)) await delay(RETRY_MS);
   } catch (error) {
     // The start that follows finds and reports a damaged WAL.
