@@ -1,8 +1,11 @@
 /** Finds out whether a stopped member needs a repair. */
 
 import { asBuffer, utf8Bytes } from "@etcd-ts/base";
+import type { FoundLog } from "@etcd-ts/server";
 import {
   DatabaseError,
+  type DataDirectory,
+  type Disk,
   DiskError,
   type DiskFile,
   FOUND,
@@ -14,15 +17,20 @@ import {
   Snapshotter,
   TreeCursor,
 } from "@etcd-ts/storage";
-import type { Repair } from "./repair.ts";
 
 const SLICE_BYTES = 8 * 1024 * 1024;
 
+interface StoppedMember {
+  readonly disk: Disk;
+  readonly directory: DataDirectory;
+  readonly log: FoundLog;
+}
+
 /**
  * Reads every page of the database from the disk itself, and yields between slices. Returns what is
- * wrong, or undefined. A database that is ahead of the WAL is not reported: then the WAL is damaged.
+ * wrong, or undefined.
  */
-export function* findDamage({ disk, directory, log }: Repair): Generator<void, string | undefined> {
+export function* findDamage({ disk, directory, log }: StoppedMember): Generator<void, string | undefined> {
   const path = directory.database;
   const { index } = log.snapshot;
   const isCovered = index === 0 || disk.exists(new Snapshotter(disk, directory.snap).databasePath(index));
@@ -36,12 +44,25 @@ export function* findDamage({ disk, directory, log }: Repair): Generator<void, s
       ? undefined
       : `${path} ends before the snapshot at index ${index} of the WAL`;
   } catch (error) {
-    if (error instanceof DatabaseError || (error instanceof DiskError && error.code === "EIO"))
-      return error.message;
+    if (isDamage(error)) return error.message;
     throw error;
   } finally {
     file.close();
   }
+}
+
+/** The consistent index of a database, or 0 if damage hides it. */
+export function readableIndexOf(file: DiskFile): number {
+  try {
+    return consistentIndexOf(file, readMeta(file));
+  } catch (error) {
+    if (isDamage(error)) return 0;
+    throw error;
+  }
+}
+
+function isDamage(error: unknown): error is Error {
+  return error instanceof DatabaseError || (error instanceof DiskError && error.code === "EIO");
 }
 
 function consistentIndexOf(file: DiskFile, meta: Meta): number {

@@ -12,7 +12,7 @@
 
 import { asBuffer, EMPTY_BYTES, utf8Bytes } from "@etcd-ts/base";
 import { AlarmType, decodeAlarmMember, decodeKeyValue, type Entry } from "@etcd-ts/proto";
-import { type FoundLog, hex } from "@etcd-ts/server";
+import { type FoundLog, hex, type MembershipSnapshot, storedMembership } from "@etcd-ts/server";
 import {
   type DiskFile,
   decodeRecordKey,
@@ -48,6 +48,8 @@ export interface Plan {
 export interface RepairedLog extends FoundLog {
   /** Ascending runs of entries from an index on, also from before the snapshot. */
   entriesFrom(first: number): Iterable<readonly Entry[]>;
+  /** As far as they are known: the snapshot file that has the earlier changes may be lost. */
+  membersAt(index: number): MembershipSnapshot;
 }
 
 /** The repair is not possible with this source. Nothing has been changed. */
@@ -63,6 +65,7 @@ export function planRepair(log: RepairedLog, source: OpenedDatabase, file: DiskF
   if (index > 0 && term === 0)
     throw new RepairError("the source was written by etcd 3.4, which stores no term");
   if (from.kind === "peer") mustBeSoundPeer(log, source, from);
+  mustKnowRemovals(log, source);
   const step = stepFor(log, index, term);
   if (step === "install-as-snapshot" && from.kind !== "peer")
     throw new RepairError(
@@ -99,7 +102,13 @@ export function firstReplayableIndex(log: RepairedLog, from = 1): number {
 function stepFor(log: RepairedLog, index: number, term: number): Plan["step"] {
   const { snapshot, hardState } = log;
   const written = termAt(log, index);
-  if (written !== term && index > hardState.commit) return "install-as-snapshot";
+  if (written !== term && index > hardState.commit) {
+    const committed = termAt(log, Math.max(hardState.commit, snapshot.index))!;
+    if (term >= committed) return "install-as-snapshot";
+    throw new RepairError(
+      `the source is of another cluster: entry ${index} has term ${term} there, and the WAL has committed term ${committed} before it`,
+    );
+  }
   if ((written ?? term) !== term)
     throw new RepairError(
       `the source is of another cluster: entry ${index} has term ${term} there, and term ${written} in the WAL`,
@@ -118,6 +127,17 @@ function termAt(log: RepairedLog, index: number): number | undefined {
   if (index === snapshot.index) return snapshot.term;
   for (const [first] of log.entriesFrom(index)) return first!.index === index ? first!.term : undefined;
   return undefined;
+}
+
+/** The members that `--force-new-cluster` has removed can continue, under the same cluster ID. */
+function mustKnowRemovals(log: RepairedLog, source: OpenedDatabase): void {
+  if (source.consistentIndex < log.snapshot.index) return;
+  const { removed } = log.membersAt(Math.min(source.consistentIndex, log.hardState.commit));
+  const member = storedMembership(source).members.find(({ id }) => removed.includes(id));
+  if (member !== undefined)
+    throw new RepairError(
+      `the source is of another cluster: it has member ${hex(member.id)}, which the WAL has removed`,
+    );
 }
 
 function mustBeSoundPeer(

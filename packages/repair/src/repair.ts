@@ -12,7 +12,14 @@ import { Replica } from "@etcd-ts/backup";
 import { assert, utf8String } from "@etcd-ts/base";
 import { removeCheckpoint } from "@etcd-ts/mvcc";
 import type { ConfState, Entry } from "@etcd-ts/proto";
-import { confStateOf, recoverDatabase, storedMembership } from "@etcd-ts/server";
+import {
+  confStateOf,
+  type MembershipSnapshot,
+  membershipAt,
+  NO_MEMBERS,
+  recoverDatabase,
+  storedMembership,
+} from "@etcd-ts/server";
 import {
   Committer,
   checkDatabase,
@@ -20,6 +27,7 @@ import {
   type DataDirectory,
   type Disk,
   type DiskFile,
+  decodeV2Store,
   encodeV2Store,
   hasChecksums,
   type OpenedDatabase,
@@ -27,9 +35,11 @@ import {
   openWal,
   Snapshotter,
   WalBatch,
+  WalError,
   type WalOptions,
   walExists,
 } from "@etcd-ts/storage";
+import { readableIndexOf } from "./find-damage.ts";
 import { type Plan, type Provenance, planRepair, RepairError, type RepairedLog } from "./plan.ts";
 
 /** The member's settings that affect the result of an entry. */
@@ -50,15 +60,21 @@ export class Repair {
 
   /**
    * Locks the directory and reads the WAL, as a start does. Returns undefined while another process
-   * has the database. Throws a `WalError` if the WAL is damaged.
+   * has the database. Throws a `WalError` if the WAL is damaged, or ends before the database.
    */
   static open(disk: Disk, directory: DataDirectory, options: WalOptions = {}): Repair | undefined {
     if (!walExists(disk, directory.wal)) throw new RepairError(`there is no WAL in ${directory.wal}`);
     const lock = disk.exists(directory.database) ? disk.open(directory.database, "read") : undefined;
     let repair: Repair | undefined;
     try {
-      if (lock?.tryLock("flock-exclusive") !== false)
-        repair = new Repair(disk, directory, openWal(disk, directory.wal, "newest", options), lock);
+      if (lock?.tryLock("flock-exclusive") === false) return undefined;
+      const applied = lock === undefined ? 0 : readableIndexOf(lock);
+      const opened = openWal(disk, directory.wal, "newest", options, undefined, ({ entries }, { index }) => {
+        if (applied <= index + entries.length) return;
+        const reason = `the database is at index ${applied}, so the end of the WAL is lost after ${index + entries.length}`;
+        throw new WalError("damaged", directory.wal, undefined, reason);
+      });
+      repair = new Repair(disk, directory, opened, lock);
       return repair;
     } finally {
       if (repair === undefined) lock?.close();
@@ -75,6 +91,7 @@ export class Repair {
       ...opened.contents,
       snapshot: opened.position,
       entriesFrom: (first) => this.entriesFrom(first),
+      membersAt: (index) => membershipAt(this.snapshotMembers(), this.log.entries, index, Infinity),
     };
     disk.makeDirectory(directory.snap);
   }
@@ -130,10 +147,24 @@ export class Repair {
   }
 
   private *entriesFrom(first: number): Generator<readonly Entry[]> {
-    const { entries, hardState } = this.log;
-    yield* committedEntries(this.disk, this.directory.wal, first);
-    const tail = entries.filter(({ index }) => index >= first && index > hardState.commit);
+    let next = first;
+    for (const run of committedEntries(this.disk, this.directory.wal, first)) {
+      next = run.at(-1)!.index + 1;
+      yield run;
+    }
+    const tail = this.log.entries.filter(({ index }) => index >= next);
     if (tail.length > 0) yield tail;
+  }
+
+  private snapshotMembers(): MembershipSnapshot {
+    const { term, index } = this.log.snapshot;
+    try {
+      const data = new Snapshotter(this.disk, this.directory.snap).at(term, index)?.data;
+      return data === undefined ? NO_MEMBERS : decodeV2Store(data);
+    } catch {
+      // A member starts without this file, so its damage must not prevent a repair.
+      return NO_MEMBERS;
+    }
   }
 
   /** A member cannot start with a database that precedes the newest snapshot record. */

@@ -63,7 +63,7 @@ export { addMember, promoteMember, removeMember } from "./rpc/member-change.ts";
 export { ProbeRead } from "./rpc/probe-read.ts";
 export { bootstrapCluster, type InitialMember, initialMemberRecords } from "./start/bootstrap.ts";
 export { forceNewCluster } from "./start/force-new-cluster.ts";
-export { membershipAt, NO_MEMBERS } from "./start/log-membership.ts";
+export { type MembershipSnapshot, membershipAt, NO_MEMBERS } from "./start/log-membership.ts";
 export { type LogSettings, type MemberLog, openMemberLog, recoverDatabase } from "./start/member-log.ts";
 export { methodTable } from "./start/method-table.ts";
 export { CannotStartError, type FoundLog, type Recovery, storedMembership } from "./start/recovery.ts";

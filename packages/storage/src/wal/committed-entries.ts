@@ -6,15 +6,15 @@
 import { decodeEntry, decodeHardState, type Entry } from "@etcd-ts/proto";
 import type { Disk } from "../disk/disk.ts";
 import { type LoadedSegment, loadSegment, mustFollow, visitRecords } from "./loaded-segment.ts";
-import { RecordType } from "./record.ts";
+import { RecordType, WalError } from "./record.ts";
 import { segmentPositionAt } from "./segment-name.ts";
 import { lastRunOf, listSegments } from "./wal-reader.ts";
 import { decodeWalSnapshot } from "./walpb.ts";
 
 /**
  * Yields ascending runs of the entries from index `first` on. A run that does not follow the
- * previous one, or a first one that begins later, shows a gap: segments were removed, or a snapshot
- * from a leader replaced the log. Throws a `WalError` at a damaged segment.
+ * previous one, or a first one that begins later, shows a gap: segments were removed or are damaged,
+ * or a snapshot from a leader replaced the log.
  */
 export function* committedEntries(disk: Disk, directory: string, first: number): Generator<Entry[]> {
   const all = lastRunOf(listSegments(disk, directory));
@@ -28,6 +28,11 @@ export function* committedEntries(disk: Disk, directory: string, first: number):
     let segment: LoadedSegment;
     try {
       segment = loadSegment(file, name === all.at(-1)!.name);
+    } catch (error) {
+      if (!(error instanceof WalError)) throw error;
+      previous = undefined;
+      pending = [];
+      continue;
     } finally {
       file.close();
     }

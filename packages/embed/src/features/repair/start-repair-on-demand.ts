@@ -19,8 +19,8 @@ import {
   Repair,
   startEmpty,
 } from "@etcd-ts/repair";
-import { hex, membershipAt, NO_MEMBERS } from "@etcd-ts/server";
-import { dataDirectory, decodeV2Store, RealDisk, Snapshotter, WalError, walExists } from "@etcd-ts/storage";
+import { hex } from "@etcd-ts/server";
+import { dataDirectory, RealDisk, WalError, walExists } from "@etcd-ts/storage";
 import type { Config } from "../../config/config.ts";
 import { peerDialOptions } from "../../host/peer-dial-options.ts";
 import { logWalRepair } from "../../host/start-logger.ts";
@@ -124,15 +124,8 @@ class AutoRepair {
 
   /** From the WAL and its snapshot file, and from the flags in case those are outdated or lost. */
   private peerUrls(): Set<string> {
-    const { disk, directory, log } = this.repair;
-    let atSnapshot = NO_MEMBERS;
-    try {
-      const data = new Snapshotter(disk, directory.snap).at(log.snapshot.term, log.snapshot.index)?.data;
-      if (data !== undefined) atSnapshot = decodeV2Store(data);
-    } catch (error) {
-      this.log.warn(HERE, "cannot read the members from the snapshot file", { error: errorMessage(error) });
-    }
-    const { members } = membershipAt(atSnapshot, log.entries, Infinity, this.config.maxLearners);
+    const { log } = this.repair;
+    const { members } = log.membersAt(Infinity);
     const initial = parseInitialCluster(this.config.initialCluster);
     const flagged = initial.ok ? [...initial.value].filter(([name]) => name !== this.config.name) : [];
     return new Set([

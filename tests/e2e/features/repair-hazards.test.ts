@@ -1,0 +1,94 @@
+/** Repairs in which a plausible source is wrong, or more than the database has gone wrong. */
+import assert from "node:assert/strict";
+import { cpSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { Cluster, etcdctl, eventually, Member, mustRun, ours, scratch } from "@etcd-ts/harness";
+import { databaseOf } from "../../fixtures/database-damage.ts";
+import { call, put } from "../../fixtures/retrying-calls.ts";
+
+const _SNAPSHOTS = ["--snapshot-count=10", "--snapshot-catchup-entries=5"];
+const etcdutl = (...words: string[]) => mustRun(ours("etcdutl"), words);
+const repair = (member: Member, ...flags: string[]) =>
+  etcdutl("repair", `--data-dir=${member.dataDir}`, ...flags);
+const walOf = (member: Member) => join(member.dataDir, "member/wal");
+const single = (t: TestContext, ...flags: string[]) => Member.startIn(t, { program: ours("etcd"), flags });
+
+async function fill(member: Member, prefix: string, count: number): Promise<void> {
+  for (let i = 0; i < count; i++) await put(member, `${prefix}/${i}`, `${prefix}-${i};`);
+}
+
+async function keysOf(member: Member): Promise<string[]> {
+  const { kvs = [] } = await call(member, "kv/range", { key: btoa("\0"), range_end: btoa("\0") });
+  return kvs.map(({ key }) => atob(key));
+}
+
+for (const snapshotCount of [5, 1000])
+  test(`the cluster that --force-new-cluster left is no source (--snapshot-count=${snapshotCount})`, async (t) => {
+    const flags = ["--auto-repair", `--snapshot-count=${snapshotCount}`];
+    const cluster = await Cluster.startIn(t, 3, { program: ours("etcd"), flags });
+    const [m1, m2, m3] = cluster.members as [Member, Member, Member];
+    await Promise.all([m1.stop("SIGKILL"), m2.stop("SIGKILL"), m3.stop("SIGKILL")]);
+    m1.flags.push("--force-new-cluster");
+    await fill(await m1.start(), "forced", 3);
+    m1.flags.pop();
+    await m1.stop();
+    await Promise.all([m2.start(), m3.start()]);
+    await fill(m2, "left", 20);
+    truncateSync(databaseOf(m1), 0);
+    await assert.rejects(repair(m1, `--from-peer=${m2.clientUrl}`, "--dry-run"), /which the WAL has removed/);
+    assert.deepEqual(await keysOf(await m1.start()), ["forced/0", "forced/1", "forced/2"]);
+  });
+
+test("a restored cluster with the same ID is no source for a member from before", async (t) => {
+  const member = await single(t);
+  const [snapshot, old] = [join(scratch(), "snapshot.db"), join(scratch(), "old")];
+  await etcdctl(member, "snapshot", "save", snapshot);
+  await member.stop();
+  await fill(await member.start(), "old", 3);
+  await member.stop();
+  cpSync(member.dataDir, old, { recursive: true });
+  rmSync(member.dataDir, { recursive: true });
+  await etcdutl(
+    "snapshot",
+    "restore",
+    snapshot,
+    ...member.args.filter((flag) =>
+      /^--(name|data-dir|initial-(cluster(-token)?|advertise-peer-urls))=/.test(flag),
+    ),
+  );
+  await fill(await member.start(), "new", 20);
+  await assert.rejects(
+    etcdutl("repair", `--data-dir=${old}`, `--from-peer=${member.clientUrl}`),
+    /of another cluster: entry \d+ has term 2 there/,
+  );
+});
+
+test("a WAL that ends before its database is not used for a repair", async (t) => {
+  const member = await single(t);
+  const old = join(scratch(), "wal");
+  await member.stop();
+  cpSync(walOf(member), old, { recursive: true });
+  await fill(await member.start(), "acknowledged", 3);
+  await member.stop();
+  cpSync(old, walOf(member), { recursive: true });
+  await assert.rejects(repair(member), /the end of the WAL is lost.*member replace/);
+});
+
+test("damage in entries that a start does not need does not prevent a repair from the backup", async (t) => {
+  const url = join(scratch(), "backup");
+  const member = await single(t, "--snapshot-count=20", `--backup-url=${url}`, "--backup-interval=100ms");
+  await fill(member, "key", 30);
+  await eventually(async () =>
+    assert.match(await etcdutl("backup", "list", url, "-w", "json"), /evision":31/),
+  );
+  await member.stop();
+  const path = join(walOf(member), readdirSync(walOf(member)).find((name) => name.endsWith(".wal"))!);
+  const bytes = readFileSync(path);
+  bytes.write("K", bytes.indexOf("key-1;"));
+  writeFileSync(path, bytes);
+  truncateSync(databaseOf(member), 0);
+  await assert.rejects(repair(member), /the WAL alone is not enough/);
+  await repair(member, `--from-backup=${url}`);
+  assert.equal((await keysOf(await member.start())).length, 30);
+});
