@@ -1,13 +1,13 @@
 /** Repairs in which a plausible source is wrong, or more than the database has gone wrong. */
 import assert from "node:assert/strict";
-import { cpSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
+import { cpSync, readdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { Cluster, etcdctl, eventually, Member, mustRun, ours, scratch } from "@etcd-ts/harness";
 import { databaseOf } from "../../fixtures/database-damage.ts";
 import { call, put } from "../../fixtures/retrying-calls.ts";
 
-const _SNAPSHOTS = ["--snapshot-count=10", "--snapshot-catchup-entries=5"];
+const SNAPSHOTS = ["--snapshot-count=10", "--snapshot-catchup-entries=5"];
 const etcdutl = (...words: string[]) => mustRun(ours("etcdutl"), words);
 const repair = (member: Member, ...flags: string[]) =>
   etcdutl("repair", `--data-dir=${member.dataDir}`, ...flags);
@@ -91,4 +91,16 @@ test("damage in entries that a start does not need does not prevent a repair fro
   await assert.rejects(repair(member), /the WAL alone is not enough/);
   await repair(member, `--from-backup=${url}`);
   assert.equal((await keysOf(await member.start())).length, 30);
+});
+
+test("a repair by root leaves the files to their owner", { skip: process.getuid?.() !== 0 }, async (t) => {
+  const member = await single(t, ...SNAPSHOTS);
+  await member.stop();
+  rmSync(join(member.dataDir, "member/snap"), { recursive: true });
+  await mustRun("chown", ["-R", "1234:5678", member.dataDir]);
+  await repair(member);
+  for (const name of readdirSync(member.dataDir, { recursive: true, encoding: "utf8" })) {
+    const { uid, gid } = statSync(join(member.dataDir, name));
+    assert.deepEqual([name, uid, gid], [name, 1234, 5678]);
+  }
 });

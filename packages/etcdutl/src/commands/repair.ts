@@ -1,6 +1,6 @@
 /** `repair`: replaces the database of a stopped member, and keeps its WAL. */
 
-import { createReadStream, readFileSync } from "node:fs";
+import { createReadStream, lchownSync, lstatSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { humanBytes } from "@etcd-ts/base";
 import {
   CommandError,
@@ -12,7 +12,7 @@ import {
 } from "@etcd-ts/command-line";
 import type { Provenance, Repair } from "@etcd-ts/repair";
 import { hex } from "@etcd-ts/server";
-import { dataDirectory, RealDisk, WalError } from "@etcd-ts/storage";
+import { type DataDirectory, dataDirectory, RealDisk, WalError } from "@etcd-ts/storage";
 import { databaseIsLocked, waitFor } from "../file/locks.ts";
 import { GLOBAL_FLAGS } from "./global-flags.ts";
 
@@ -68,15 +68,33 @@ interrupted and repeated. Without a source, it rebuilds the database from the WA
       await run(library, repair, flags);
     } catch (error) {
       if (error instanceof library.UnprovenSourceError)
-        throw new CommandError(EXIT_ERROR, `${error.message}. If you are certain, pass --trust-snapshot`);
+        throw new CommandError(
+          EXIT_ERROR,
+          `${error.message}. If you are certain, and the cluster was not restored since, pass --trust-snapshot`,
+        );
       if (!(error instanceof WalError) || error.code === "locked") throw error;
       const advice = 'Run "etcdctl member replace NAME --dead", or if no quorum is left, restore a backup';
       throw new CommandError(EXIT_ERROR, `${error.message}. A WAL cannot be repaired. ${advice}`);
     } finally {
       repair?.close();
+      if (repair !== undefined && process.geteuid?.() === 0) returnToOwner(directory);
     }
   },
 });
+
+/** The member could not open the files that root has created. */
+function returnToOwner({ member, snap, wal }: DataDirectory): void {
+  const { uid, gid } = statSync(wal);
+  if (uid === 0) return;
+  // Only these names, because the owner could make a directory a link to any other.
+  const isOwn = (name: string) => /^(db|[0-9a-f-]+\.(snap|snap\.db|wal|wal\.broken|tmp))$/.test(name);
+  const files = [snap, wal].flatMap((path) =>
+    readdirSync(path)
+      .filter(isOwn)
+      .map((name) => `${path}/${name}`),
+  );
+  for (const path of [member, snap, ...files]) if (lstatSync(path).uid === 0) lchownSync(path, uid, gid);
+}
 
 function mustHaveOneSource(flags: Flags): void {
   if (SOURCES.filter(([source]) => flags[source] !== "").length > 1)
