@@ -168,6 +168,8 @@ for (const [title, programOfM1, program, skip] of LAYOUTS) {
     test("etcdutl repair cures a corrupt member, but does not copy from one", async () => {
       const repair = ({ dataDir }: Member, { clientUrl }: Member) =>
         mustRun(ours("etcdutl"), ["repair", `--data-dir=${dataDir}`, `--from-peer=${clientUrl}`]);
+      // Without m3 the check would find no majority, and raise an alarm for the whole cluster.
+      await restart(m2, []);
       await catchUp([m1]);
       await m3.stop();
       await assert.rejects(repair(m3, m1), /a CORRUPT alarm is active for the source/);
