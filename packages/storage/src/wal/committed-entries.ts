@@ -13,8 +13,8 @@ import { decodeWalSnapshot } from "./walpb.ts";
 
 /**
  * Yields ascending runs of the entries from index `first` on. A run that does not follow the
- * previous one, or a first one that begins later, shows a gap: segments were removed or are damaged,
- * or a snapshot from a leader replaced the log.
+ * previous one, or a first one that begins later, shows a gap: segments were removed or are
+ * damaged, or a snapshot from a leader replaced the log.
  */
 export function* committedEntries(disk: Disk, directory: string, first: number): Generator<Entry[]> {
   const all = lastRunOf(listSegments(disk, directory));
