@@ -55,7 +55,9 @@ export class PeerNetwork implements PeerPort {
   private readonly parts: PeerNetworkParts;
   private readonly transport: Transport;
   private readonly client: PeerClient;
-  /** Node's HTTP client takes a fifth of a millisecond for a call, and clients can cause thousands. */
+  /**
+   * Node's HTTP client takes a fifth of a millisecond for a call, and clients can cause thousands.
+   */
   private readonly calls = new StepRunner({ stepsPerTurn: 64 });
   private members: readonly MemberRecord[] = [];
   private unknownSenders = 0;

@@ -152,7 +152,12 @@ function mustBeSoundPeer(
   for (const { bucket, key } of source.small) {
     if (bucket !== "alarm") continue;
     const { memberId, alarm } = decodeAlarmMember(key);
-    if (alarm === AlarmType.CORRUPT && (memberId === 0n || memberId === peer.memberId))
+    if (alarm !== AlarmType.CORRUPT) continue;
+    if (memberId === 0n)
+      throw new RepairError(
+        "a CORRUPT alarm says that no majority agrees: compare the hashes, and disarm it if this source is right",
+      );
+    if (memberId === peer.memberId)
       throw new RepairError(`a CORRUPT alarm is active for the source, member ${hex(peer.memberId)}`);
   }
 }

@@ -1,4 +1,6 @@
-/** Page checksums, `etcdutl repair`, `--auto-repair` and `snapshot salvage`, with real processes. */
+/**
+ * Page checksums, `etcdutl repair`, `--auto-repair` and `snapshot salvage`, with real processes.
+ */
 import assert from "node:assert/strict";
 import {
   closeSync,

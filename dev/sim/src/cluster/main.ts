@@ -1,6 +1,6 @@
 /**
- * `npm run sim -- [--seed N] [--seconds S] [--members M] [--bug NAME] [--damage]` runs one simulated cluster.
- * The same seed repeats the same run, and the output ends with its digest.
+ * `npm run sim -- [--seed N] [--seconds S] [--members M] [--bug NAME] [--damage]` runs one
+ * simulated cluster. The same seed repeats the same run, and the output ends with its digest.
  *
  * `npm run sim -- --minutes M [--seed N] [--damage]` runs many seeds, starting at N or at a random
  * one. With `--damage`, databases are also damaged and repaired.

@@ -1,7 +1,7 @@
 /**
- * `scripts/run dev/sim/src/damage/main.ts [--variants N] [--seed N] [--database]`: damages files of a directory,
- * starts a member with each, and prints a table of the results. The exit code is 1 if there was a
- * fault.
+ * `scripts/run dev/sim/src/damage/main.ts [--variants N] [--seed N] [--database]`: damages files of
+ * a directory, starts a member with each, and prints a table of the results. The exit code is 1 if
+ * there was a fault.
  */
 
 import { parseArgs } from "node:util";

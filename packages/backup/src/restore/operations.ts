@@ -58,8 +58,8 @@ export async function restore(archive: Archive, output: string, options: Restore
 }
 
 /**
- * Replays a timeline into a database at `path`, from the newest readable snapshot before the target.
- * The caller closes the replica.
+ * Replays a timeline into a database at `path`, from the newest readable snapshot before the
+ * target. The caller closes the replica.
  */
 export async function replayTo(
   archive: Archive,

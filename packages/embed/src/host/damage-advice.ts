@@ -14,17 +14,13 @@ export function withAdvice<T>(error: T, config: Config): T {
 
 const NEXT = " Next step: ";
 
-function adviceFor(
-  error: Error,
-  { dataDir, walDir, name, backupUrl, autoRepair }: Config,
-): string | undefined {
+function adviceFor(error: Error, { dataDir, walDir, name, backupUrl }: Config): string | undefined {
   const { database } = dataDirectory(dataDir, walDir);
   const isUnreadable = error instanceof DiskError && error.message === `read ${database}: input/output error`;
   if (error instanceof DatabaseError || isUnreadable || isDatabaseBehind(error)) {
     const directories = `--data-dir ${dataDir}${walDir === "" ? "" : ` --wal-dir ${walDir}`}`;
     const backup = backupUrl === "" ? "--from-snapshot FILE" : `--from-backup '${backupUrl}'`;
-    const restart = autoRepair && !/repair/.test(error.message) ? "start the member again, or " : "";
-    return `${restart}replace ${database} with "etcdutl repair ${directories} --from-peer CLIENT_URL", or with ${backup} if there is no peer`;
+    return `replace ${database} with "etcdutl repair ${directories} --from-peer CLIENT_URL", or with ${backup} if there is no peer`;
   }
   if (!(error instanceof WalError && error.code !== "locked") && !isWalBehind(error)) return undefined;
   const restore =

@@ -112,6 +112,8 @@ async function run(library: Library, repair: Repair, flags: Flags): Promise<void
   const print = (line: string) => process.stdout.write(`${line}\n`);
   const { nodeId, clusterId } = repair.log.metadata;
   print(`Member ${hex(nodeId)} of cluster ${hex(clusterId)}`);
+  const torn = repair.opened.repair;
+  if (torn !== undefined) print(`Truncated a torn last record in ${torn.segment}, as a start would.`);
   const progress = new Progress("Fetching", humanBytes);
   const plan = repair.plan(await fetch(library, repair, flags, progress).finally(() => progress.end()));
   for (const [i, line] of library.planText(repair.log, plan).entries())

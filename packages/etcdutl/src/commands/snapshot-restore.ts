@@ -18,13 +18,16 @@ import { log } from "@etcd-ts/logging";
 import { advertisedUrlsError, parseInitialCluster, validateInitialCluster } from "@etcd-ts/peer";
 import type { InitialMember } from "@etcd-ts/server";
 import {
+  checkDatabase,
   type DataDirectory,
   type Disk,
   type DiskFile,
   dataDirectory,
+  findMeta,
+  hasChecksums,
   parentOf,
   RealDisk,
-checkDatabase, findMeta, hasChecksums } from "@etcd-ts/storage";
+} from "@etcd-ts/storage";
 import { type RestoredCluster, writeRestored } from "../restore/restored-member.ts";
 
 /**
@@ -177,7 +180,9 @@ function copySnapshot(disk: Disk, path: string, directory: DataDirectory, skipsC
   }
 }
 
-/** A digest covers only the transfer. Without checksums, upstream's tool decides what is accepted. */
+/**
+ * A digest covers only the transfer. Without checksums, upstream's tool decides what is accepted.
+ */
 function mustBeIntact(disk: Disk, source: string, copied: string): void {
   const file = disk.open(copied, "read");
   try {

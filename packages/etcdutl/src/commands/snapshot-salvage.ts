@@ -82,7 +82,8 @@ function copy(salvage: Salvage, disk: RealDisk, path: string): Counts {
     if (bucket === "key") counts.linked++;
     put(bucket, key, value);
   });
-  // A record never changes, so any copy of it is right. Only those of bucket `key` can be recognized.
+  // A record never changes, so any copy of it is right. Only those of bucket `key` can be
+  // recognized.
   const gaps = salvage.lost.filter(({ bucket }) => bucket === "key" || bucket === "");
   if (gaps.length > 0)
     salvage.readUnlinked((key, value) => {

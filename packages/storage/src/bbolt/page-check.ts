@@ -4,7 +4,8 @@
  * page that a tree uses.
  *
  * 1. There is a valid meta page, and the file is as long as its high-water mark.
- * 2. Every node: checksum, id, flags, elements inside the node, keys ascending and not empty, limits of
+ * 2. Every node: checksum, id, flags, elements inside the node, keys ascending and not empty,
+ * limits of
  *    lengths and counts.
  * 3. The keys of a child are at or after its key in the parent, and before the next key there.
  * 4. Every page below the mark is exactly one of: meta, stored free list, used once, free. With an

@@ -1,7 +1,7 @@
 /**
  * With `--auto-repair`, a member sends its database to a peer that needs one. It is an endpoint of
- * the peer port, and has the authentication of a raft stream, which also carries all data: peer TLS,
- * the cluster ID, and the ID of a member.
+ * the peer port, and has the authentication of a raft stream, which also carries all data: peer
+ * TLS, the cluster ID, and the ID of a member.
  */
 
 import { setTimeout as delay } from "node:timers/promises";
