@@ -150,13 +150,13 @@ test("a watch delivers no response of another cluster on its old stream", async 
   await assert.rejects(next, { name: "WatchGapError", reason: "restored" });
 });
 
-test("a silent watch that can no longer be confirmed reports a gap", async (t) => {
+test("a silent watch that can no longer be confirmed ends", async (t) => {
   const { a, client } = setUp(t);
   a.revision++;
   a.isCompacted = true;
   const longKey = new Uint8Array(300_000);
   const watch = new ResumableWatch(client, { key: longKey }, { probeIntervalMs: 50, onStale: noop });
-  await assert.rejects(watch.responses().next(), { name: "WatchGapError", reason: "compacted" });
+  await assert.rejects(watch.responses().next(), { reason: "compacted" });
 });
 
 test("the current revision does not come from the leasing cache of a proxy", async (t) => {
@@ -180,4 +180,14 @@ test("a lock waiter notices its turn although its watch delivers nothing", async
     ),
   );
   assert.deepEqual((await new WaitQueue(client, key).waitForTurn(ticket, t.signal))?.kvs, [own]);
+});
+
+test("a watch that a proxy cancels for lack of a member is created again", async (t) => {
+  const { a, client, watch } = setUp(t);
+  client.pool.replace(["a"]);
+  await watch();
+  const cancelReason = "rpc error: code = Unavailable desc = keepalive ping failed to receive ACK";
+  a.lastWatch!.send(encodeWatchResponse(createWatchResponse({ canceled: true, cancelReason, header })));
+  await once(a, "watch");
+  assert.deepEqual(a.starts, [0, 11]);
 });

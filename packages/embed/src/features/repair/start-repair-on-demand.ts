@@ -19,11 +19,12 @@ import {
   Repair,
   startEmpty,
 } from "@etcd-ts/repair";
-import { hex, membershipAt, NO_MEMBERS } from "@etcd-ts/server";
-import { dataDirectory, decodeV2Store, RealDisk, Snapshotter, WalError, walExists } from "@etcd-ts/storage";
+import { hex } from "@etcd-ts/server";
+import { dataDirectory, RealDisk, WalError, walExists } from "@etcd-ts/storage";
 import type { Config } from "../../config/config.ts";
 import { peerDialOptions } from "../../host/peer-dial-options.ts";
 import { logWalRepair } from "../../host/start-logger.ts";
+import type { LoadContext } from "../feature.ts";
 import { DATABASE_PATH } from "./database-endpoint.ts";
 
 /** Damage that returns within this time comes from a failing disk. */
@@ -35,14 +36,21 @@ const RETRY_MS = 200;
 const IDLE_TIMEOUT_MS = 30_000;
 
 /** Resolves with the reason if the member must not start. */
-export async function repairIfDamaged(config: Config, log: Logger): Promise<string | undefined> {
+export async function repairIfDamaged({
+  config,
+  log,
+  onDirectoryLocked,
+}: LoadContext): Promise<string | undefined> {
   const disk = new RealDisk();
   const directory = dataDirectory(config.dataDir, config.walDir);
   if (!walExists(disk, directory.wal)) return undefined;
   let repair: Repair | undefined;
   try {
     repair = Repair.open(disk, directory);
-    if (repair === undefined) log.warn(HERE, "waiting for another process to release the data directory");
+    if (repair === undefined) {
+      log.warn(HERE, "waiting for another process to release the data directory");
+      onDirectoryLocked?.();
+    }
     for (; repair === undefined; repair = Repair.open(disk, directory)) await delay(RETRY_MS);
   } catch (error) {
     // The start that follows finds and reports a damaged WAL.
@@ -116,15 +124,8 @@ class AutoRepair {
 
   /** From the WAL and its snapshot file, and from the flags in case those are outdated or lost. */
   private peerUrls(): Set<string> {
-    const { disk, directory, log } = this.repair;
-    let atSnapshot = NO_MEMBERS;
-    try {
-      const data = new Snapshotter(disk, directory.snap).at(log.snapshot.term, log.snapshot.index)?.data;
-      if (data !== undefined) atSnapshot = decodeV2Store(data);
-    } catch (error) {
-      this.log.warn(HERE, "cannot read the members from the snapshot file", { error: errorMessage(error) });
-    }
-    const { members } = membershipAt(atSnapshot, log.entries, Infinity, this.config.maxLearners);
+    const { log } = this.repair;
+    const { members } = log.membersAt(Infinity);
     const initial = parseInitialCluster(this.config.initialCluster);
     const flagged = initial.ok ? [...initial.value].filter(([name]) => name !== this.config.name) : [];
     return new Set([
