@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { randomBytes, randomInt } from "node:crypto";
-import { readFileSync, rmSync } from "node:fs";
+import { readFileSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
@@ -99,6 +99,59 @@ test("a restart continues the timeline; a restored or forced cluster starts its 
   member.flags.push("--force-new-cluster");
   await member.start();
   await member.logged("started a backup timeline");
+});
+
+test("commands follow a timeline that began after a crash", async (t) => {
+  const url = scratch();
+  const member = await memberOf(t, url);
+  await archived(member, await put(member, "before"));
+  await member.stop();
+  // The entries that the archive lacks are behind a raft snapshot when the backup resumes.
+  const flags = member.flags.splice(0, member.flags.length, "--snapshot-count=5");
+  await member.start();
+  for (let i = 0; i < 20; i++) await put(member, "gap");
+  await member.logged("saved snapshot");
+  await member.end();
+  member.flags.push(...flags);
+  await member.start();
+  await member.logged("archived a snapshot");
+  await archived(member, await put(member, "before2"));
+  assert.equal(await member.metric("etcd_backup_gaps_total"), 1);
+  assert.equal((await backup("restore", url, join(scratch(), "out.db"))).revision, 23);
+  assert.equal((await backup("restore", url, join(scratch(), "out.db"), "--revision=2")).keys, 1);
+  const changes: { revision: number }[] = await backup("changes", url, "--prefix=before");
+  assert.deepEqual(
+    changes.map(({ revision }) => revision),
+    [2, 23],
+  );
+});
+
+test("a declared successor is admitted, and keeps its daily and weekly snapshots", async (t) => {
+  const url = scratch();
+  await (await memberOf(t, url)).stop();
+  const [{ timeline }] = await backup("list", url);
+  const member = await memberOf(t, url, `--backup-parent=${timeline}`);
+  for (const key of "abc") {
+    await archived(member, await put(member, key));
+    await backup("snapshot", url);
+  }
+  await member.stop();
+  const snapshots = () => filesOf(url, /\/000002-.*db\.gz/);
+  const [oldest, ofMonthAgo, ofTenDaysAgo] = snapshots();
+  const aged = [
+    [oldest!, 60],
+    [ofMonthAgo!, 30],
+    [ofTenDaysAgo!, 10],
+  ] as const;
+  for (const [path, days] of aged)
+    renameSync(path, path.replace(/-\d{13}-/, `-${Date.now() - days * 86_400_000}-`));
+  member.flags.push("--backup-retention=1ms", "--backup-keep-daily=2", "--backup-keep-weekly=3");
+  await member.start();
+  await member.logged("removed expired backup files");
+  assert.equal(snapshots().length, 3);
+  assert.equal((await backup("restore", url, join(scratch(), "out.db"), "--revision=2")).keys, 1);
+  assert.equal((await backup("list", url))[0].timeline, timeline);
+  await backup("verify", url);
 });
 
 test("random revisions are restored after crashes, S3 outages and an upstream leader", {

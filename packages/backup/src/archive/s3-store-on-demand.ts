@@ -164,8 +164,7 @@ class EnvironmentAgent extends Agent {
 
 function authorities(): { ca?: Buffer[] } {
   const { AWS_CA_BUNDLE, SSL_CERT_FILE, NODE_EXTRA_CA_CERTS } = process.env;
-  const bundle = AWS_CA_BUNDLE || SSL_CERT_FILE;
-  return bundle
-    ? { ca: [bundle, NODE_EXTRA_CA_CERTS].flatMap((path) => (path ? [readFileSync(path)] : [])) }
-    : {};
+  if (!AWS_CA_BUNDLE && !SSL_CERT_FILE) return {};
+  const paths = new Set([AWS_CA_BUNDLE, SSL_CERT_FILE, NODE_EXTRA_CA_CERTS]);
+  return { ca: [...paths].flatMap((path) => (path ? [readFileSync(path)] : [])) };
 }
