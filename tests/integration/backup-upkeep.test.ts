@@ -100,21 +100,3 @@ test("a download is resumed, and its failure is not called damage", async (t) =>
   }
   assert.deepEqual(filesOf(url, /failed/), []);
 });
-
-test("a plain file after encrypted ones is not restored", async (t) => {
-  const { url, member } = await backedUp(t);
-  await member.server.stop();
-  const { Encrypter, generateIdentity, identityToRecipient } = await import("age-encryption");
-  const identity = await generateIdentity();
-  const archive = await Archive.open(url, { identities: [identity] });
-  const warnings: string[] = [];
-  await verify(archive, { onWarning: (message) => warnings.push(message) });
-  assert.match(warnings[0]!, /not encrypted/);
-  const encrypter = new Encrypter();
-  encrypter.addRecipient(await identityToRecipient(identity));
-  for (const path of filesOf(url).slice(0, -1)) {
-    writeFileSync(path, await encrypter.encrypt(readFileSync(path)));
-    renameSync(path, `${path}.age`);
-  }
-  await assert.rejects(restore(archive, output(), { bump: 0 }), /not encrypted, although.*revision 3 /);
-});

@@ -154,6 +154,25 @@ test("a declared successor is admitted, and keeps its daily and weekly snapshots
   await backup("verify", url);
 });
 
+test("a plain file is reported, and not restored after encrypted ones", async (t) => {
+  const [url, key] = [scratch(), join(scratch(), "key")];
+  await mustRun("age-keygen", ["-o", key]);
+  const member = await memberOf(t, url);
+  await member.stop();
+  member.flags.push(`--backup-recipients=${(await mustRun("age-keygen", ["-y", key])).trim()}`);
+  await member.start();
+  for (const name of "ab") await archived(member, await put(member, name));
+  await member.stop();
+  const words = ["restore", url, join(scratch(), "out.db"), `--identity-file=${key}`];
+  const verified = await runCommand(ours("etcdutl"), ["backup", "verify", url, words[3]!]);
+  assert.equal(verified.code, 0);
+  assert.match(verified.stderr, /Warning: .*not encrypted/);
+  const last = filesOf(url).at(-1)!;
+  await mustRun("age", ["-d", "-i", key, "-o", last.replace(/\.age$/, ""), last]);
+  rmSync(last);
+  await assert.rejects(backup(...words), /not encrypted, although earlier files are/);
+});
+
 test("random revisions are restored after crashes, S3 outages and an upstream leader", {
   skip: withoutS3() || withoutUpstream("etcd", "etcdutl"),
 }, async (t) => {

@@ -6,7 +6,7 @@
  *     TIMELINE/verified-TIME                                              empty
  *     TIMELINE/failed-TIME                                                empty; `verify` failed
  *     TIMELINE/origin-CLUSTER-HISTORY-TIME-PARENT-INDEX-NAME              empty; see `lineage.ts`
- *     TIMELINE/request-TIME                                               empty; asks for a snapshot
+ *     TIMELINE/request-TIME                                               empty; wants a snapshot
  *
  * A timeline is one history of the log; a cluster ID is not, since it survives a restore. Names
  * carry all that planning needs, so there is no manifest to update, and neither members nor

@@ -29,7 +29,7 @@ export class S3Store implements ObjectStore {
   private readonly bucket: string;
   private readonly prefix: string;
 
-  /** `url`: `s3://BUCKET/PREFIX?region=REGION&endpoint=URL&addressing=path|virtual`. Throws if it is invalid. */
+  /** `url`: `s3://BUCKET/PREFIX?region=REGION&endpoint=URL&addressing=STYLE`. May throw. */
   constructor(url: URL) {
     const {
       region,
@@ -145,7 +145,7 @@ export class S3Store implements ObjectStore {
   }
 }
 
-/** Honors the variables for proxies and authorities that other S3 clients do, and the SDK does not. */
+/** Honors the usual variables for proxies and authorities, which the SDK ignores. */
 class EnvironmentAgent extends Agent {
   override createConnection(
     options: RequestOptions,

@@ -34,10 +34,13 @@ async function portOf(t: TestContext, server: Server): Promise<number> {
 test("an upload trusts AWS_CA_BUNDLE, has a checksum, and uses rotated credentials", async (t) => {
   const authority = new TestAuthority("s3");
   const seen: IncomingHttpHeaders[] = [];
-  const server = createServer(authority.issue({ names: ["127.0.0.1"], usage: "both" }), (request, response) => {
-    seen.push(request.headers);
-    request.resume().on("end", () => response.setHeader("Connection", "close").end());
-  });
+  const server = createServer(
+    authority.issue({ names: ["127.0.0.1"], usage: "both" }),
+    (request, response) => {
+      seen.push(request.headers);
+      request.resume().on("end", () => response.setHeader("Connection", "close").end());
+    },
+  );
   setFile("AWS_CA_BUNDLE", authority.cert);
   const store = new S3Store(new URL(`s3://bucket?endpoint=https://127.0.0.1:${await portOf(t, server)}`));
   for (const id of ["OLD", "NEW"]) {

@@ -146,7 +146,7 @@ export class Playback {
 
   /**
    * If the uploader's clock was set back, a time occurs twice. One choice would lose writes and the
-   * other might keep the write that is to be undone, and the archive cannot tell which clock was right.
+   * other might keep the write that is to be undone. The archive cannot tell which is meant.
    */
   private mustHaveOrderedTimes({ index, summary }: Replica, lastRead: readonly Batch[]): void {
     const time = this.target.value;
