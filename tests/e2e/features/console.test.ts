@@ -115,6 +115,40 @@ const SCENARIOS: Record<string, (scene: Scene) => Promise<void>> = {
     assert.deepEqual([await etcd.count({ prefix: "/new/" }), await etcd.count()], [0, 303]);
   },
 
+  async "a deletion is undone, except for later changes and lost leases"({ ui, etcd }) {
+    const [lease, lost] = [await etcd.leases.grant(3000), await etcd.leases.grant(3000)];
+    for (const name of ["again", "newer", "plain"]) await etcd.put(`/undo/${name}`, "old");
+    await etcd.put("/undo/leased", "old", { lease });
+    await etcd.put("/undo/lost", "old", { lease: lost });
+    await ui.go("keys", { prefix: "/undo/" });
+    await ui.button("Delete").click();
+    await ui.confirm("Delete", { "Type 5 to confirm": "5" });
+    for (const name of ["again", "newer"]) await etcd.put(`/undo/${name}`, "new");
+    await etcd.delete("/undo/again");
+    await etcd.leases.revoke(lost.id);
+    await ui.button("Undo").click();
+    await ui.lists(ui.dialog.locator(".preview"), [
+      "Restore: 2 keys /undo/leased /undo/plain",
+      "Skip, changed later: 2 keys /undo/again /undo/newer",
+      "Skip, lease is gone: 1 key /undo/lost",
+    ]);
+    await ui.assertAccessible();
+    await ui.confirm("Undo");
+    await ui.shows("Restored 2 keys, skipped 3");
+    assert.equal((await etcd.get("/undo/newer"))?.value, "new");
+    assert.equal(await etcd.count({ prefix: "/undo/" }), 3);
+
+    await ui.go("keys", { key: "/undo/leased" });
+    await ui.lists(ui.pane("Value"), ["old"]);
+    await ui.button("Delete").click();
+    await ui.confirm("Delete");
+    await ui.button("Undo").click();
+    await ui.confirm("Undo");
+    assert.equal((await etcd.get("/undo/leased"))?.lease, lease.id);
+    await etcd.leases.revoke(lease.id);
+    for (const name of ["newer", "plain"]) await etcd.delete(`/undo/${name}`);
+  },
+
   async "a value is shown as JSON, YAML, text, hex or a Kubernetes object"({ ui, etcd }) {
     await etcd.put("json", '{"id":9007199254740993}');
     await etcd.bytes().put("map", CONFIG_MAP);

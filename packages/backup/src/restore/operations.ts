@@ -159,6 +159,8 @@ export interface SearchOptions extends ReadOptions {
   readonly prefix: Uint8Array;
   readonly sinceMs: number;
   onChange(change: Change): void;
+  /** Each changed key with the prefix, also some from before `sinceMs`. `key` is only borrowed. */
+  onKey?(key: Uint8Array, revision: number, isDelete: boolean): void;
 }
 
 /** Reports changes in order, including those that the cluster has compacted since. */
@@ -185,6 +187,7 @@ export async function findChanges(archive: Archive, options: SearchOptions): Pro
         let firstKey: Uint8Array | undefined;
         for (let i = 0; i < changes.length; i++) {
           if (!equalBytes(changes.key(i).subarray(0, prefix.length), prefix)) continue;
+          options.onKey?.(changes.key(i), revision, changes.isDelete(i));
           firstKey ??= Uint8Array.from(changes.key(i));
           counts[changes.isDelete(i) ? "deletes" : "puts"]++;
         }

@@ -4,13 +4,14 @@ import { keyBytes, keyString, strictUtf8String, utf8Bytes } from "@etcd-ts/base"
 import { CompareResult, CompareTarget } from "@etcd-ts/proto";
 import { useState } from "preact/hooks";
 import { etcd, generation, identity, keyReader } from "../session.ts";
-import { Dialog, type Fields } from "../ui/dialog.tsx";
+import { Dialog, type Fields, Message } from "../ui/dialog.tsx";
 import { Await, Choice, download, Field, keyHref } from "../ui/elements.tsx";
 import { keyCount, number, t } from "../ui/locale.ts";
 import { navigate } from "../ui/route.ts";
 import { useLoad } from "../ui/use-load.ts";
 import { parseHex } from "../value/formats.ts";
 import { encodeSpan, formatKey, intersect, type Key, parseKey, type Span, shortKey } from "./key.ts";
+import { UndoDialog } from "./undo-dialog.tsx";
 
 const PREVIEW_KEYS = 8;
 
@@ -114,12 +115,21 @@ export function DeleteDialog({ span }: { span: Span }) {
       targetUnion: "modRevision",
       modRevision: data!.revision + 1,
     } as const;
-    const { succeeded, header } = await etcd.raw.kv.txn({
+    const { succeeded, header, responses } = await etcd.raw.kv.txn({
       compare: ranges.map((range) => ({ ...range, ...unchanged })),
       success: ranges.map((value) => ({ case: "requestDeleteRange", value })),
     });
-    if (succeeded)
-      return t(`Deleted at revision ${header!.revision}`, `已在修订版本 ${header!.revision} 删除`);
+    if (succeeded) {
+      const { revision } = header!;
+      const spans = data!.spans.filter((_, i) => {
+        const response = responses[i]!;
+        return response.case === "responseDeleteRange" && response.value.deleted > 0;
+      });
+      return new Message(
+        t(`Deleted at revision ${revision}`, `已在修订版本 ${revision} 删除`),
+        spans.length > 0 ? <UndoDialog revision={revision} spans={spans} /> : undefined,
+      );
+    }
     generation.value++;
     throw new Error(
       t(

@@ -15,12 +15,26 @@ interface DialogProps extends Parent {
   readonly verb: string;
   readonly isDangerous?: boolean;
   readonly isDisabled?: boolean;
-  /** Resolves with a message for the user, or with anything else for the default one. */
+  /** Resolves with a text or a {@link Message} for the user, or with anything else for the default. */
   run(fields: Fields, signal: AbortSignal, report: (progress: string) => void): Promise<unknown>;
 }
 
+/** Reports an action. `undo` is the dialog that reverts it. */
+export class Message {
+  readonly text: string;
+  readonly undo: VNode | undefined;
+
+  constructor(text: string, undo?: VNode) {
+    this.text = text;
+    this.undo = undo;
+  }
+}
+
+const MESSAGE_MS = 6000;
+const UNDO_MESSAGE_MS = 60_000;
+
 const dialog = signal<VNode | undefined>(undefined);
-const message = signal("");
+const message = signal<Message | undefined>(undefined);
 let messageTimer = 0;
 
 export function openDialog(content: VNode | undefined): void {
@@ -28,20 +42,30 @@ export function openDialog(content: VNode | undefined): void {
 }
 
 /** Reports a completed action, and reloads the views. */
-export function announce(text: string): void {
+export function announce(text: string, undo?: VNode): void {
   generation.value++;
-  message.value = text;
+  message.value = new Message(text, undo);
   clearTimeout(messageTimer);
-  messageTimer = window.setTimeout(() => {
-    message.value = "";
-  }, 6000);
+  messageTimer = window.setTimeout(
+    () => {
+      message.value = undefined;
+    },
+    undo ? UNDO_MESSAGE_MS : MESSAGE_MS,
+  );
 }
 
 export const Overlays = () => (
   <>
     {dialog.value}
     <div class="toast" role="status">
-      {message.value && <span>{message.value}</span>}
+      {message.value && (
+        <span>
+          {message.value.text}
+          {message.value.undo && (
+            <Button onClick={() => openDialog(message.value?.undo)}>{t("Undo", "撤销")}</Button>
+          )}
+        </span>
+      )}
     </div>
   </>
 );
@@ -79,7 +103,8 @@ export function Dialog({ title, verb, isDangerous, isDisabled, run, children }: 
   const { isBusy, error, onSubmit } = useSubmit(async (fields) => {
     const result = await run(fields, controller.signal, setProgress);
     close();
-    announce(typeof result === "string" ? result : t("Done", "已完成"));
+    if (result instanceof Message) announce(result.text, result.undo);
+    else announce(typeof result === "string" ? result : t("Done", "已完成"));
   });
   return (
     <dialog ref={element} aria-label={title} onCancel={close} onClose={close}>

@@ -5,6 +5,7 @@ import { useLayoutEffect, useMemo, useState } from "preact/hooks";
 import { LeaseOfKey } from "../cluster/leases-view.tsx";
 import { contains, type Key, keySpan } from "../keys/key.ts";
 import { CreateDialog, DeleteDialog, invalidHex } from "../keys/key-dialogs.tsx";
+import { restoreVersion } from "../keys/undo-dialog.tsx";
 import { identity } from "../session.ts";
 import { Action, announce, openDialog, useSubmit } from "../ui/dialog.tsx";
 import { Await, Button, download, Empty, Fact, Failure, Field, Notice, Path } from "../ui/elements.tsx";
@@ -237,8 +238,8 @@ function History({
   // One more than is listed, for the last difference. The list holds still on a busy key.
   const history = useLoad((signal) => readHistory(name, from, HISTORY_PAGE + 1, signal), [from]);
   const { onSubmit } = useSubmit((fields) => navigate(hrefWith({ until: fields.until, revision: "" })));
-  async function restore({ value }: Version) {
-    if (await writeAfter(current, name, value))
+  async function restore(old: Version, signal: AbortSignal) {
+    if (!(await restoreVersion(name, old, current, signal)))
       throw new Error(t("Not restored: the key has changed meanwhile.", "未恢复：该键已被修改。"));
     navigate(hrefWith({ tab: "", revision: "", until: "" }));
     return t("Restored", "已恢复");
@@ -298,12 +299,12 @@ function History({
                       title={t(`Restore revision ${shown.modRevision}`, `恢复修订版本 ${shown.modRevision}`)}
                       verb={t("Restore", "恢复")}
                       icon="clock"
-                      run={() => restore(shown)}
+                      run={(_, signal) => restore(shown, signal)}
                     >
                       <p>
                         {t(
-                          "This value is written as a new version. The key keeps its current lease; a deleted key gets none.",
-                          "此值将作为新版本写入。该键保留当前租约；已删除的键不带租约。",
+                          "This value is written as a new version. The key keeps its current lease; a deleted key gets its old one, if that still exists.",
+                          "此值将作为新版本写入。该键保留当前租约；已删除的键将恢复原租约（如果该租约仍然存在）。",
                         )}
                       </p>
                     </Action>

@@ -28,7 +28,7 @@ export async function runEtcdutl(names: readonly string[], words: readonly strin
 }
 
 /** Uses the program next to this one, or else the one in the path. */
-function etcdutlPath(): string {
+export function etcdutlPath(): string {
   const beside = join(dirname(realpathSync(process.argv[1]!)), "etcdutl");
   return existsSync(beside) ? beside : "etcdutl";
 }

@@ -24,6 +24,7 @@ import { roleCommand } from "./role.ts";
 import { snapshotCommand } from "./snapshot.ts";
 import { topCommand } from "./top.ts";
 import { txnCommand } from "./txn.ts";
+import { undoCommand } from "./undo.ts";
 import { userCommand } from "./user.ts";
 import { versionCommand } from "./version.ts";
 import { watchCommand } from "./watch.ts";
@@ -42,6 +43,7 @@ export const ROOT: Program = {
       putCommand,
       delCommand,
       txnCommand,
+      undoCommand,
       compactionCommand,
       leaseCommand,
       watchCommand,

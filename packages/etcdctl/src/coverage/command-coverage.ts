@@ -13,6 +13,7 @@ const END = "<!-- etcdctl: end -->";
 const COMMAND_TESTS: Readonly<Record<string, readonly string[]>> = {
   "tests/e2e/compat/coverage.test.ts": ["move-leader"],
   "tests/e2e/features/doctor.test.ts": ["doctor"],
+  "tests/e2e/features/undo.test.ts": ["undo"],
   "tests/e2e/features/top.test.ts": ["top"],
   "tests/e2e/cli/etcdctl-check.test.ts": ["check datascale"],
   "tests/e2e/features/console.test.ts": ["console"],

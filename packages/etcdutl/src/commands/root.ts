@@ -11,6 +11,7 @@ import { repairCommand } from "./repair.ts";
 import { restoreCommand } from "./snapshot-restore.ts";
 import { salvageCommand } from "./snapshot-salvage.ts";
 import { statusCommand } from "./snapshot-status.ts";
+import { undoSourceCommand } from "./undo-source.ts";
 
 export const versionCommand = command({
   name: "version",
@@ -40,6 +41,7 @@ export const ROOT: Program = {
         text: "Manages etcd node snapshots",
         commands: [restoreCommand, salvageCommand, statusCommand],
       }),
+      undoSourceCommand,
       versionCommand,
     ],
   }),

@@ -1,0 +1,161 @@
+/** `undo [KEY]`: shows a plan of `@etcd-ts/undo`, and applies it after a confirmation. */
+
+import { errorText, RequestError, rawApi } from "@etcd-ts/client";
+import {
+  type Command,
+  CommandError,
+  command,
+  EXIT_BAD_FEATURE,
+  EXIT_ERROR,
+  Progress,
+  type ValuesOf,
+} from "@etcd-ts/command-line";
+import { applyUndo, type Change, type Cluster, EVERYTHING, type Plan, planUndo } from "@etcd-ts/undo";
+import { nextLine } from "../input/lines.ts";
+import { quoted } from "../output/text.ts";
+import { action, type Session } from "../session/session.ts";
+import { badArguments, keyRange } from "./arguments.ts";
+import { openSource } from "./undo-source.ts";
+
+const FLAGS = {
+  revision: ["uint", 0, "revert the changes of this revision"],
+  "to-revision": ["uint", 0, "bring back the keys that existed at this revision"],
+  prefix: ["bool", false, "select the keys with this prefix"],
+  overwrite: ["bool", false, "also revert later changes, and with --to-revision delete newer keys"],
+  "from-snapshot": ["string", "", "read the old keys from this snapshot file"],
+  "from-backup": ["string", "", "read the old keys from the continuous backup at this URL"],
+  timeline: ["string", "", 'timeline of the backup, or "latest" (required if several match)'],
+  "identity-file": ["string", "", "file with the age private keys of an encrypted backup"],
+  "dry-run": ["bool", false, "print the plan and change nothing"],
+  yes: ["bool", false, "apply the plan without asking"],
+  "show-all": ["bool", false, "list all keys instead of the first ten of each kind"],
+} as const;
+
+type Flags = ValuesOf<typeof FLAGS>;
+
+const KEYS_SHOWN = 10;
+const KINDS = {
+  create: "Create",
+  update: "Revert",
+  delete: "Delete",
+  changed: "Skip, changed later",
+  leaseGone: "Skip, lease is gone",
+  tooLarge: "Skip, too large for a transaction",
+};
+const INCOMPLETE =
+  "Warning: a part of the history cannot be read. A key that was created and deleted again in it returns too.\n";
+const ADVICE: Partial<Record<NonNullable<RequestError["reason"]>, string>> = {
+  compacted: "Read the old keys with --from-backup or --from-snapshot.",
+  noSpace:
+    'A NOSPACE alarm blocks writes. A compaction discards the old keys, so run "etcdctl snapshot save" before you free space and run "etcdctl alarm disarm". Then repeat this command with --from-snapshot.',
+  corrupt: 'A CORRUPT alarm blocks writes. Run "etcdctl doctor", and repair the cluster first.',
+  permissionDenied:
+    "The user must be able to read and write the selected keys, and to write the other keys of their leases.",
+};
+
+export const undoCommand: Command = command({
+  name: "undo",
+  use: "undo [options] [key] [flags]",
+  text: "Reverts a revision, or a key or prefix to a revision",
+  more: "Prints its plan first. Keys that were changed later are skipped, unless --overwrite is set.",
+  group: "Key-value commands",
+  isOwn: true,
+  flags: FLAGS,
+  run: action(async (session, args) => {
+    validate(session, args);
+    const cluster = { raw: rawApi(await session.client()), options: { timeoutMs: session.timeoutMs } };
+    try {
+      await confirmAndApply(cluster, await makePlan(cluster, session.flags, args), session.flags);
+    } catch (error) {
+      if (error instanceof CommandError) throw error;
+      const advice = error instanceof RequestError && error.reason && ADVICE[error.reason];
+      throw new CommandError(EXIT_ERROR, `${errorText(error)}${advice ? `\n${advice}` : ""}`);
+    }
+  }),
+});
+
+function validate({ flags, format }: Session<Flags>, args: readonly string[]): void {
+  const { revision, "to-revision": to, "from-snapshot": snapshot, "from-backup": backup } = flags;
+  if (format !== "simple")
+    throw new CommandError(EXIT_BAD_FEATURE, `${format} not supported as output format`);
+  if (revision ? to : !to && !snapshot) throw badArguments("undo needs either --revision or --to-revision");
+  if (revision === 1) throw badArguments("revision 1 is the empty cluster, and has no changes");
+  if (args.length > 1 || (args.length === 0 && (!revision || flags.prefix)))
+    throw badArguments('undo needs one key or prefix; --prefix "" selects all keys');
+  if (snapshot && backup) throw badArguments("--from-snapshot and --from-backup are mutually exclusive");
+  if (!backup && (flags.timeline || flags["identity-file"]))
+    throw badArguments("--timeline and --identity-file need --from-backup");
+}
+
+async function makePlan(cluster: Cluster, flags: Flags, args: readonly string[]): Promise<Plan> {
+  const { "from-snapshot": snapshot, "from-backup": backup, "identity-file": identityFile, timeline } = flags;
+  const range = args.length > 0 ? keyRange(args, { prefix: flags.prefix, fromKey: false }) : EVERYTHING;
+  const isOneRevision = flags.revision > 0;
+  const revision = isOneRevision ? flags.revision - 1 : flags["to-revision"];
+  const location = { snapshot, backup, timeline, identityFile, revision };
+  const reading = new AbortController();
+  try {
+    const source =
+      snapshot || backup ? await openSource(cluster, range, location, reading.signal) : undefined;
+    const base = source?.revision ?? revision;
+    const plan = await planUndo(cluster, { range, base, isOneRevision, overwrites: flags.overwrite, source });
+    process.stdout.write(
+      `Plan to ${isOneRevision ? `undo revision ${base + 1}` : `return to revision ${base}`}:\n`,
+    );
+    return plan;
+  } finally {
+    reading.abort();
+  }
+}
+
+async function confirmAndApply(cluster: Cluster, plan: Plan, flags: Flags): Promise<void> {
+  const say = (text: string) => void process.stdout.write(text);
+  const { changes, isHistoryComplete } = plan;
+  const pending = changes.filter(({ state }) => state === "pending");
+  say(listing(changes, flags));
+  if (pending.length === 0) return say("Nothing to do.\n");
+  const warns = !isHistoryComplete && pending.some(({ modRevision }) => modRevision === 0);
+  if (warns) say(INCOMPLETE);
+  if (flags["dry-run"]) return;
+  if (!flags.yes) {
+    if (!process.stdin.isTTY) throw badArguments("nothing was changed; pass --yes to apply the plan");
+    process.stderr.write("Apply this plan? [y/N] ");
+    if (!/^y(es)?$/i.test((await nextLine())?.trim() ?? ""))
+      throw new CommandError(EXIT_ERROR, "nothing was changed");
+  }
+  const progress = new Progress("Writing");
+  try {
+    await applyUndo(cluster, plan, (count) => progress.show(count, changes.length));
+  } catch (error) {
+    process.stderr.write("The undo was interrupted. It is safe to repeat the command.\n");
+    throw error;
+  } finally {
+    progress.end();
+    const skipped = pending.filter(({ state }) => state !== "pending" && state !== "done");
+    if (skipped.length > 0) say(`Since the plan:\n${listing(skipped, flags)}`);
+    if (isHistoryComplete && !plan.isHistoryComplete) say(INCOMPLETE);
+    say(
+      `Reverted ${pending.filter(({ state }) => state === "done").length} of ${keyCount(changes.length)}.\n`,
+    );
+  }
+}
+
+function listing(changes: readonly Change[], flags: Flags): string {
+  const kindOf = ({ state, old, modRevision }: Change) =>
+    state !== "pending" ? state : !old ? "delete" : modRevision === 0 ? "create" : "update";
+  const lines = Object.entries(KINDS).flatMap(([kind, title]) => {
+    const all = changes.filter((change) => kindOf(change) === kind);
+    if (all.length === 0) return [];
+    const shown = flags["show-all"] ? all : all.slice(0, KEYS_SHOWN);
+    return [
+      `  ${title}: ${keyCount(all.length)}`,
+      ...shown.map(
+        ({ key, old }) => `    ${quoted(key)}${old?.lease ? ` (lease ${old.lease.toString(16)})` : ""}`,
+      ),
+      ...(shown.length < all.length ? [`    and ${all.length - shown.length} more; see --show-all`] : []),
+    ];
+  });
+  return lines.map((line) => `${line}\n`).join("");
+}
+
+const keyCount = (count: number) => (count === 1 ? "1 key" : `${count} keys`);

@@ -1,0 +1,140 @@
+/**
+ * Writes a plan in transactions that compare the modification revision of each key.
+ *
+ * No comparison can tell that a missing key was created and deleted again. So the history is read
+ * before, between and after the writes, and a write that came after such a deletion is taken back.
+ */
+
+import { keyString } from "@etcd-ts/base";
+import type { RequestError } from "@etcd-ts/client/browser";
+import { CompareResult, CompareTarget, decodeKeyValue } from "@etcd-ts/proto";
+import { type Cluster, currentRevision, readHistory } from "./cluster.ts";
+import { type Change, isSame, type Plan } from "./plan.ts";
+
+/** Within the server's defaults. They are halved when a server rejects a transaction. */
+const BATCH_MAX = { keys: 128, bytes: 1024 * 1024 };
+const HISTORY_INTERVAL_MS = 2000;
+
+/**
+ * Updates the state of each change, also if it throws. `onProgress` gets the number of changes
+ * that have been handled.
+ */
+export async function applyUndo(cluster: Cluster, plan: Plan, onProgress?: (count: number) => void) {
+  const { changes } = plan;
+  const limits = { ...BATCH_MAX };
+  const lostLeases = new Set<bigint>();
+  const creations = new Creations(cluster, plan);
+  /** Smaller than the limit while the key with a lost lease is being searched for. */
+  let keysMax = limits.keys;
+  for (let next = 0, checkAtMs = 0; next < changes.length; onProgress?.(next)) {
+    if (performance.now() >= checkAtMs) {
+      await creations.check();
+      checkAtMs = performance.now() + HISTORY_INTERVAL_MS;
+    }
+    const batch: Change[] = [];
+    let bytes = 0;
+    for (let i = next; i < changes.length && batch.length < keysMax; i++) {
+      const change = changes[i]!;
+      const { key, old } = change;
+      if (change.state === "pending" && old && lostLeases.has(old.lease)) change.state = "leaseGone";
+      if (change.state !== "pending") continue;
+      const size = 3 * key.length + (old?.value.length ?? 0);
+      if (batch.length > 0 && bytes + size > limits.bytes) break;
+      batch.push(change);
+      bytes += size;
+    }
+    if (batch.length === 0) break;
+    try {
+      creations.onWritten(batch, await write(cluster, batch));
+      keysMax = Math.min(2 * keysMax, limits.keys);
+    } catch (error) {
+      const { reason, message } = error as RequestError;
+      const isTooLarge = reason === "requestTooLarge" || /message larger than max/.test(message);
+      if (batch.length > 1 && (isTooLarge || reason === "tooManyOps" || reason === "leaseNotFound")) {
+        keysMax = batch.length >> 1;
+        if (isTooLarge) limits.bytes = bytes >> 1;
+        if (reason === "tooManyOps") limits.keys = keysMax;
+      } else if (isTooLarge) batch[0]!.state = "tooLarge";
+      else if (reason === "leaseNotFound") lostLeases.add(batch[0]!.old!.lease);
+      else throw error;
+    }
+    while (next < changes.length && changes[next]!.state !== "pending") next++;
+  }
+  await creations.check();
+}
+
+/**
+ * Writes all changes and returns the revision, or writes none and settles those whose keys have
+ * changed.
+ */
+async function write({ raw, options }: Cluster, batch: readonly Change[]): Promise<number | undefined> {
+  const { succeeded, header, responses } = await raw.kv.txn(
+    {
+      compare: batch.map(({ key, modRevision }) => ({
+        key,
+        target: CompareTarget.MOD,
+        result: CompareResult.EQUAL,
+        targetUnion: "modRevision",
+        modRevision,
+      })),
+      success: batch.map(({ key, old }) =>
+        old ? { case: "requestPut", value: { key, ...old } } : { case: "requestDeleteRange", value: { key } },
+      ),
+      failure: batch.map(({ key }) => ({ case: "requestRange", value: { key } })),
+    },
+    options,
+  );
+  for (const [i, change] of batch.entries()) {
+    const response = responses[i]!;
+    if (response.case !== "responseRange") change.state = "done";
+    else {
+      const [live] = response.value.kvs.map((kv) => decodeKeyValue(kv));
+      // A browser can send a request twice, which then conflicts with itself.
+      if ((live?.modRevision ?? 0) !== change.modRevision)
+        change.state = isSame(change.old, live) ? "done" : "changed";
+    }
+  }
+  return succeeded ? header!.revision : undefined;
+}
+
+/** The missing keys of a plan, and what has happened to them since. */
+class Creations {
+  private readonly cluster: Cluster;
+  private readonly plan: Plan;
+  private readonly byKey = new Map<string, Change>();
+  /** The revisions of the writes since the last check. */
+  private readonly written = new Map<Change, number>();
+  private checkedRevision: number;
+
+  constructor(cluster: Cluster, plan: Plan) {
+    this.cluster = cluster;
+    this.plan = plan;
+    this.checkedRevision = plan.revision;
+    for (const change of plan.changes)
+      if (change.state === "pending" && change.modRevision === 0)
+        this.byKey.set(keyString(change.key), change);
+  }
+
+  onWritten(batch: readonly Change[], revision: number | undefined): void {
+    if (revision !== undefined) for (const change of batch) this.written.set(change, revision);
+  }
+
+  async check(): Promise<void> {
+    if (this.byKey.size === 0) return;
+    const { cluster, plan, written } = this;
+    const revisions = { from: this.checkedRevision + 1, to: await currentRevision(cluster, plan.range) };
+    const late = new Set<Change>();
+    const isComplete = await readHistory(cluster, plan.range, revisions, (key, revision, isDelete) => {
+      const change = isDelete ? this.byKey.get(keyString(key)) : undefined;
+      if (change?.state === "pending") change.state = "changed";
+      else if (change && revision < (written.get(change) ?? 0)) late.add(change);
+    });
+    for (const change of late) {
+      await write(cluster, [{ ...change, old: undefined, modRevision: written.get(change)! }]);
+      change.state = "changed";
+    }
+    plan.isHistoryComplete &&= isComplete;
+    this.checkedRevision = Math.max(this.checkedRevision, revisions.to);
+    written.clear();
+  }
+}

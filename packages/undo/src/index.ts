@@ -1,0 +1,14 @@
+/** Reverts changes on a live cluster, for `etcdctl undo` and the console. Start at `plan.ts`. */
+
+export { applyUndo } from "./apply.ts";
+export {
+  type Cluster,
+  EVERYTHING,
+  inRange,
+  leaseExists,
+  type OnEvent,
+  type Range,
+  readKeys,
+} from "./cluster.ts";
+export { type Change, mustAgree, type Plan, planUndo, type Source, type State } from "./plan.ts";
+export type { SourceLine, SourceRequest } from "./source-protocol.ts";

@@ -1,0 +1,176 @@
+/**
+ * Decides what an undo writes, by comparing the keys at an earlier revision with the current ones.
+ * A plan has no state outside the cluster, so a new plan continues an interrupted one.
+ */
+
+import { compareBytes, concatBytes, equalBytes, keyBytes, keyString } from "@etcd-ts/base";
+import { ZERO } from "@etcd-ts/client/keyspace";
+import type { KeyValue } from "@etcd-ts/proto";
+import {
+  type Cluster,
+  currentRevision,
+  leaseExists,
+  type OnEvent,
+  type Range,
+  readHistory,
+  readKeys,
+} from "./cluster.ts";
+
+export interface UndoRequest {
+  readonly range: Range;
+  /** The revision whose keys return. */
+  readonly base: number;
+  /** Reverts only the revision after `base`. Otherwise only missing keys count as mistakes. */
+  readonly isOneRevision: boolean;
+  /** Also reverts the changes between the mistake and the plan. */
+  readonly overwrites?: boolean;
+  /** Default: the history of the cluster. */
+  readonly source?: Source | undefined;
+}
+
+/** A copy of the range, from outside the cluster. `readEvents` is called first. */
+export interface Source {
+  readonly lastRevision: number;
+  /** The events after the base, up to `lastRevision`. Only those of the first revision include puts. */
+  readEvents(onEvent: OnEvent): Promise<void>;
+  /** The keys at the base, in order. */
+  readKeys(): AsyncIterable<KeyValue>;
+}
+
+/** The last three are reasons to skip a key. */
+export type State = "pending" | "done" | "changed" | "leaseGone" | "tooLarge";
+
+export interface Change {
+  readonly key: Uint8Array;
+  /** What to write. Undefined deletes the key. */
+  readonly old: Pick<KeyValue, "value" | "lease"> | undefined;
+  /** The condition of the write. 0 if the key is missing. */
+  readonly modRevision: number;
+  state: State;
+}
+
+export interface Plan {
+  readonly range: Range;
+  readonly changes: readonly Change[];
+  /** A missing key that is deleted again after this revision is skipped. */
+  readonly revision: number;
+  /** If false, a key that was created and deleted again may have gone unnoticed. */
+  isHistoryComplete: boolean;
+}
+
+const PLAN_BYTES_MAX = 512 * 1024 * 1024;
+const OVERHEAD_BYTES = { change: 400, event: 100 };
+const LEASE_CALLS_MAX = 32;
+
+/** Writes nothing. Throws a `RequestError` with the reason `compacted` if it needs a source. */
+export async function planUndo(cluster: Cluster, request: UndoRequest): Promise<Plan> {
+  const { base, isOneRevision, overwrites, source } = request;
+  let { range } = request;
+  const revision = await currentRevision(cluster, range, source ? 0 : base);
+  if (source && source.lastRevision > revision)
+    throw anotherHistory(`it has revision ${source.lastRevision}, and the cluster is at ${revision}`);
+  if (isOneRevision && base >= revision) throw new Error(`the cluster is only at revision ${revision}`);
+  let bytes = 0;
+  function reserve(more: number): void {
+    bytes += more;
+    if (bytes > PLAN_BYTES_MAX)
+      throw new Error("the plan exceeds 512 MiB; undo a part of the keys at a time");
+  }
+
+  /** For each key, the revision to undo. */
+  const mistakes = new Map<string, number>();
+  /** Keys whose absence is not the result of that revision. */
+  const deletedLater = new Set<string>();
+  const onEvent: OnEvent = (key, at, isDelete) => {
+    const name = keyString(key);
+    if (!mistakes.has(name) && (isOneRevision ? at === base + 1 : isDelete)) {
+      reserve(key.length + OVERHEAD_BYTES.event);
+      mistakes.set(name, at);
+    }
+    const mistake = mistakes.get(name);
+    if (mistake !== undefined && (isDelete ? at > mistake : at === mistake)) deletedLater.add(name);
+  };
+  await source?.readEvents(onEvent);
+  let from = (source?.lastRevision ?? base) + 1;
+  if (isOneRevision) {
+    if (from === base + 1) {
+      if (!(await readHistory(cluster, range, { from, to: from, needsPuts: true }, onEvent)))
+        throw new Error(`cannot read the changes of revision ${from}`);
+      from++;
+    }
+    if (mistakes.size === 0) throw new Error(`revision ${base + 1} changed none of these keys`);
+    range = rangeAround([...mistakes.keys()].sort());
+  }
+  const isHistoryComplete =
+    overwrites || (await readHistory(cluster, range, { from, to: revision }, onEvent));
+
+  const changes: Change[] = [];
+  const oldKeys = source?.readKeys() ?? readKeys(cluster, range, base);
+  for await (const [old, live] of pairs(oldKeys, readKeys(cluster, range, 0))) {
+    if (source && live) mustAgree(base, old, live);
+    const { key } = (old ?? live)!;
+    const name = keyString(key);
+    if ((isOneRevision && !mistakes.has(name)) || isSame(old, live)) continue;
+    const isLater = live ? !isOneRevision || live.modRevision > base + 1 : deletedLater.has(name);
+    const state = isLater && !overwrites ? "changed" : "pending";
+    // A view would keep its whole page in memory.
+    const copy =
+      old && state === "pending" ? { value: new Uint8Array(old.value), lease: old.lease } : undefined;
+    reserve(key.length + (copy?.value.length ?? 0) + OVERHEAD_BYTES.change);
+    changes.push({ key: new Uint8Array(key), old: copy, modRevision: live?.modRevision ?? 0, state });
+  }
+  await skipLostLeases(cluster, changes);
+  return { range, changes, revision, isHistoryComplete };
+}
+
+export function isSame(a: Change["old"], b: Change["old"]): boolean {
+  return a && b ? a.lease === b.lease && equalBytes(a.value, b.value) : a === b;
+}
+
+/**
+ * Throws if the key `live` cannot descend from `old`, its state at `base` according to a source.
+ * Returns whether it confirms the source; a key that was created later tells nothing.
+ */
+export function mustAgree(base: number, old: KeyValue | undefined, live: KeyValue): boolean {
+  if (live.createRevision > base) return false;
+  const isUnchanged = live.modRevision <= base;
+  if (
+    old?.createRevision !== live.createRevision ||
+    (isUnchanged && (old.modRevision !== live.modRevision || !isSame(old, live)))
+  )
+    throw anotherHistory(`the key ${JSON.stringify(keyString(live.key))} differs at revision ${base}`);
+  return isUnchanged;
+}
+
+function anotherHistory(evidence: string): Error {
+  return new Error(`the source is not from this cluster's history: ${evidence}`);
+}
+
+/** The user may have permission for a single key, which does not cover a range with only that key. */
+function rangeAround(sorted: readonly string[]): Range {
+  const rangeEnd = concatBytes(sorted.length > 1 ? [keyBytes(sorted.at(-1)!), ZERO] : []);
+  return { key: keyBytes(sorted[0]!), rangeEnd };
+}
+
+/** Joins two sorted sequences by key. */
+async function* pairs(left: AsyncIterable<KeyValue>, right: AsyncIterator<KeyValue, void>) {
+  const next = async () => (await right.next()).value ?? undefined;
+  let b = await next();
+  for await (const a of left) {
+    for (; b && compareBytes(b.key, a.key) < 0; b = await next()) yield [undefined, b] as const;
+    const isMatch = b !== undefined && equalBytes(a.key, b.key);
+    yield [a, isMatch ? b : undefined] as const;
+    if (isMatch) b = await next();
+  }
+  for (; b; b = await next()) yield [undefined, b] as const;
+}
+
+async function skipLostLeases(cluster: Cluster, changes: readonly Change[]): Promise<void> {
+  const lost = new Set(changes.flatMap(({ old }) => old?.lease || []));
+  const ids = [...lost].values();
+  const work = async () => {
+    for (const id of ids) if (await leaseExists(cluster, id)) lost.delete(id);
+  };
+  await Promise.all(Array.from({ length: LEASE_CALLS_MAX }, work));
+  for (const change of changes) if (change.old && lost.has(change.old.lease)) change.state = "leaseGone";
+}
