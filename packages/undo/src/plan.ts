@@ -31,7 +31,7 @@ export interface UndoRequest {
 /** A copy of the range, from outside the cluster. `readEvents` is called first. */
 export interface Source {
   readonly lastRevision: number;
-  /** The events after the base, up to `lastRevision`. Only those of the first revision include puts. */
+  /** The events after the base, up to `lastRevision`. Only the first revision includes puts. */
   readEvents(onEvent: OnEvent): Promise<void>;
   /** The keys at the base, in order. */
   readKeys(): AsyncIterable<KeyValue>;
@@ -146,7 +146,7 @@ function anotherHistory(evidence: string): Error {
   return new Error(`the source is not from this cluster's history: ${evidence}`);
 }
 
-/** The user may have permission for a single key, which does not cover a range with only that key. */
+/** A single key is not made a range, which a permission for that key might not cover. */
 function rangeAround(sorted: readonly string[]): Range {
   const rangeEnd = concatBytes(sorted.length > 1 ? [keyBytes(sorted.at(-1)!), ZERO] : []);
   return { key: keyBytes(sorted[0]!), rangeEnd };

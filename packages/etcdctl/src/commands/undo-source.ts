@@ -43,7 +43,7 @@ export async function openSource(
     const old = header.samples[i];
     return mustAgree(header.revision, old ? decodeKeyValue(bytesOf(old)) : undefined, live);
   });
-  // Member IDs alone prove little: they change in a restore, and repeat in a cluster that is rebuilt.
+  // Member IDs alone prove little: a restore changes them, and a rebuilt cluster repeats them.
   if (confirmations.length === 0) {
     const { members } = await cluster.raw.cluster.memberList({}, cluster.options);
     if (!members.some(({ id }) => header.memberIds.includes(id.toString(16))))
@@ -75,7 +75,7 @@ async function sample(cluster: Cluster, range: Range): Promise<KeyValue[]> {
   return samples;
 }
 
-/** Ends only if the program succeeds, because the keys after a cut would look as if they never existed. */
+/** Throws unless the program succeeds: keys after a cut would look as if they never existed. */
 async function* run(request: SourceRequest, signal: AbortSignal): AsyncGenerator<SourceLine, undefined> {
   const child = spawn(etcdutlPath(), ["undo-source"], { stdio: ["pipe", "pipe", "inherit"], signal });
   const ended = once(child, "close").catch((error) => [error.message]);
