@@ -5,7 +5,7 @@
  */
 
 import { createHash } from "node:crypto";
-import { err, HERE, ok, type ParseResult, parseUrls } from "@etcd-ts/base";
+import { EMPTY_BYTES, err, HERE, ok, type ParseResult, parseUrls, utf8Bytes } from "@etcd-ts/base";
 import {
   CommandError,
   command,
@@ -16,16 +16,26 @@ import {
 } from "@etcd-ts/command-line";
 import { log } from "@etcd-ts/logging";
 import { advertisedUrlsError, parseInitialCluster, validateInitialCluster } from "@etcd-ts/peer";
+import { AlarmType, decodeAlarmMember } from "@etcd-ts/proto";
+import { type RestoredCluster, writeRestored } from "@etcd-ts/repair";
 import type { InitialMember } from "@etcd-ts/server";
 import {
+  BUCKETS,
+  type Committer,
+  checkDatabase,
   type DataDirectory,
   type Disk,
   type DiskFile,
   dataDirectory,
+  encodeRecordKey,
+  findMeta,
+  hasChecksums,
+  type OperationPacker,
   parentOf,
   RealDisk,
-checkDatabase, findMeta, hasChecksums } from "@etcd-ts/storage";
-import { type RestoredCluster, writeRestored } from "../restore/restored-member.ts";
+} from "@etcd-ts/storage";
+import { DatabaseFile } from "../file/database-file.ts";
+import { lastRevision } from "../file/key-revisions.ts";
 
 /**
  * Size that upstream maps into memory in advance. This program maps nothing; the number is only
@@ -104,7 +114,10 @@ async function restore({ args, flags }: Invocation<ValuesOf<typeof FLAGS>>): Pro
   try {
     copySnapshot(disk, path, directory, flags["skip-hash-check"]);
     mustBeIntact(disk, path, directory.database);
-    writeRestored(disk, directory, cluster.value, flags["bump-revision"]);
+    writeRestored(disk, directory, cluster.value, log, (committer, packer) => {
+      warnOfAlarms(committer);
+      if (flags["bump-revision"] > 0) bumpRevision(directory.database, packer, flags["bump-revision"]);
+    });
   } catch (error) {
     disk.removeTree(directory.member);
     disk.removeTree(directory.wal);
@@ -215,4 +228,44 @@ function bytesAt(source: DiskFile, position: number, length: number): Uint8Array
 function mustEqual(expected: Uint8Array, digest: Uint8Array): void {
   if (Buffer.compare(expected, digest) === 0) return;
   throw new Error(`expected sha256 [${expected.join(" ")}], got [${digest.join(" ")}]`);
+}
+
+/** Alarms are kept, so that members restored by upstream's tool have the same state. */
+function warnOfAlarms({ opened }: Committer): void {
+  for (const { bucket, key } of opened.small) {
+    if (bucket !== "alarm") continue;
+    const { memberId, alarm } = decodeAlarmMember(key);
+    log.warn(
+      HERE,
+      'the snapshot has an active alarm; the restored cluster rejects writes until you run "etcdctl alarm disarm"',
+      {
+        alarm:
+          Object.entries(AlarmType)
+            .find(([, value]) => value === alarm)?.[0]
+            .toUpperCase() ?? alarm,
+        "member-id": memberId.toString(16),
+      },
+    );
+  }
+}
+
+/**
+ * Raises the last revision with a record without a value, and marks everything up to there as
+ * compacted. A client that knows later revisions of the old cluster can then not mistake new
+ * changes for ones that it has seen.
+ */
+function bumpRevision(path: string, packer: OperationPacker, bump: number): void {
+  const database = DatabaseFile.openLocked(path);
+  const latest = lastRevision(database);
+  database.close();
+  const raised = latest + bump;
+  log.info(HERE, "bumping latest revision", {
+    "latest-revision": latest,
+    "bump-amount": bump,
+    "new-latest-revision": raised,
+  });
+  const key = encodeRecordKey(raised, 0, false);
+  packer.put(BUCKETS.indexOf("key"), key, EMPTY_BYTES);
+  log.info(HERE, "marking revision compacted", { revision: raised });
+  packer.put(BUCKETS.indexOf("meta"), utf8Bytes("scheduledCompactRev"), key);
 }
