@@ -76,6 +76,10 @@ spec:
             - --advertise-client-urls=http://$(POD).$(DOMAIN):2379
             - --initial-advertise-peer-urls=http://$(POD).$(DOMAIN):2380
             - --initial-cluster=etcd-0=http://etcd-0.$(DOMAIN):2380,etcd-1=http://etcd-1.$(DOMAIN):2380,etcd-2=http://etcd-2.$(DOMAIN):2380
+            # To recover from the loss of all volumes (docs/guides/backup.md), add these, and allow
+            # for the time of a restore in the startup probe:
+            # - --backup-url=s3://BUCKET/PREFIX?region=REGION
+            # - --auto-restore
           env:
             - name: POD
               valueFrom: { fieldRef: { fieldPath: metadata.name } }

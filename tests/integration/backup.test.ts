@@ -84,3 +84,14 @@ test("identical overlaps are accepted; conflicts and a mislabeled snapshot are r
   rmSync(snapshot!);
   await assert.rejects(restore(fork), /but 1 was recorded/);
 });
+
+test("an embedded member restores itself, and does not start empty over its backup", async (t) => {
+  const url = scratch();
+  const lost = await memberOf(t, url);
+  await archived(lost, await put(lost, "a"));
+  await lost.server.stop();
+  await assert.rejects(memberOf(t, url), /holds a backup/);
+  const member = await startEmbedded(t, { flags: { ...backupTo(url), "auto-restore": true } });
+  const { header, count } = await call(member, "kv/range", { key: btoa("a") });
+  assert.deepEqual([header.revision, count], ["1000000002", "1"]);
+});

@@ -25,6 +25,8 @@ export interface RestoreOptions extends ReadOptions {
   readonly fromSnapshot?: string | undefined;
   /** The new revision is this far above the highest in the archive. 0 keeps the revision. */
   readonly bump: number;
+  /** Replaces the highest revision in the archive, which a running cluster keeps raising. */
+  readonly bumpFrom?: number;
 }
 
 /** Writes an ordinary snapshot to `output`, which must not exist. A failure leaves no file. */
@@ -33,7 +35,8 @@ export async function restore(archive: Archive, output: string, options: Restore
   const catalogs = await archive.catalogs();
   const catalog = chooseTimeline(catalogs, options.timeline, options.target);
   const target = options.target ?? endOf(catalog);
-  const bumped = Math.max(...catalogs.map((each) => lastFile(each).revision)) + options.bump;
+  const highest = options.bumpFrom ?? Math.max(...catalogs.map((each) => lastFile(each).revision));
+  const bumped = highest + options.bump;
   if (bumped > 2 ** 52) throw new Error("the bumped revision is too large");
   return await withScratchFile(`${output}.partial-`, async (path) => {
     const { replica, timeMs } = await replayTo(archive, catalog, target, path, options);

@@ -106,6 +106,7 @@ function validateClusterState({ initialClusterState: state }: Config): string | 
 
 function validateBackup(config: Config): string | undefined {
   const names = [
+    "auto-restore",
     "backup-recipients",
     "backup-identity-file",
     "backup-interval",

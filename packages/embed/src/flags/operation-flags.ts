@@ -106,7 +106,12 @@ export const OWN_FLAGS = {
   "backup-identity-file": flag(
     STRING,
     "",
-    "File with the age private keys for reading an encrypted backup, for --auto-repair.",
+    "File with the age private keys for reading an encrypted backup, for --auto-repair and --auto-restore.",
+  ),
+  "auto-restore": flag(
+    BOOL,
+    false,
+    "If all members of --initial-cluster have lost their data, restore the cluster from --backup-url at startup.",
   ),
   "backup-interval": flag(DURATION, 5 * SECOND, "Time after which a write is uploaded to the backup."),
   "backup-snapshot-interval": flag(DURATION, 24 * HOUR, "Time between full snapshots in the backup."),

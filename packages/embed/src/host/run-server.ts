@@ -92,6 +92,10 @@ async function startServer(requested: Config, log: Logger, hooks: ServerHooks): 
   const clock = new TurnClock();
   const slow = slowRequestsOf(config, log, clock);
   const budget = new ByteBudget(clientBytesOf(config.clientMemoryMegabytes, memoryOfProcess()));
+  if (config.backupUrl !== "") {
+    const { startFromBackup } = await import("../features/restore/auto-restore.ts");
+    await startFromBackup(config, log, budget, (http) => peers.serve(http, limits));
+  }
   const memberConfig = {
     ...memberConfigOf(config, log, found),
     slow,
