@@ -1,4 +1,4 @@
-/** `--auto-restore`, and the refusal to start an empty cluster over a backup, with real processes. */
+/** `--auto-restore`, and the refusal to start empty over a backup, with real processes. */
 
 import assert from "node:assert/strict";
 import {

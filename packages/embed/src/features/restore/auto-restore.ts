@@ -1,4 +1,4 @@
-/** The start of a member with `--backup-url`. Only one that would begin a new cluster reads the backup. */
+/** With `--backup-url`, a member that would begin a new cluster looks at the backup first. */
 
 import { type ByteBudget, errorMessage, HERE, type Logger } from "@etcd-ts/base";
 import { Http1Exchange, Http1Server } from "@etcd-ts/http";

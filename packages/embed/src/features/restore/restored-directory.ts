@@ -128,7 +128,7 @@ export class RestoredDirectory {
     for (const path of [to, from]) this.disk.syncDirectory(parentOf(path));
   }
 
-  /** The WAL goes first, so that an incomplete one is never taken for that of a finished restore. */
+  /** The WAL goes first, so that an incomplete one is never taken for a finished restore. */
   private removeStaged(): void {
     for (const path of [this.staged.wal, this.staged.root]) this.disk.removeTree(path);
   }

@@ -80,7 +80,7 @@ class EmptyStart {
     const { config, members } = this;
     const others = members.filter(({ name }) => name !== config.name);
     let announced: string | undefined;
-    // The backup is listed first: if the peers have begun it, they then also show a running cluster.
+    // The backup is listed first: peers that have begun it then show a running cluster.
     for (let listed = await this.listPlans(); listed instanceof Error || listed.length > 0; ) {
       const replies = await Promise.all(others.map(({ peerUrls }) => this.ask(peerUrls)));
       const { token, point } = this.choose(listed, replies);
@@ -104,7 +104,7 @@ class EmptyStart {
     }
   }
 
-  /** The end of each timeline, oldest first, as it would have been restored before the next began. */
+  /** The end of each timeline, oldest first, as a restore saw it before the next one began. */
   private async listPlans(): Promise<Plan[] | Error> {
     try {
       const archive = await Archive.open(this.config.backupUrl);
@@ -150,7 +150,7 @@ class EmptyStart {
     const { config } = this;
     const plans = listed instanceof Error ? [] : listed;
     const ownUrls = this.members.find(({ name }) => name === config.name)?.peerUrls ?? [];
-    // Publishing takes a quorum. Peers that have merely started say nothing about who wrote the backup.
+    // Publishing takes a quorum. A cluster that never had one cannot have written the backup.
     const running = replies
       .filter((reply) => reply.kind === "member")
       .filter(({ members }) => members.some(isPublished));
