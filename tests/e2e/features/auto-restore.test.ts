@@ -24,8 +24,12 @@ const RESTORED = "restored from the backup";
 const flagsFor = (url: string) => ["--auto-restore", `--backup-url=${url}`, "--backup-interval=100ms"];
 const hasData = ({ dataDir }: Member) => existsSync(join(dataDir, "member"));
 const start = (...members: Member[]) => Promise.all(members.map((member) => member.start()));
-const timelines = (url: string, count: number) =>
-  until(() => new Set(filesOf(url, /db\.gz/).map(dirname)).size >= count);
+
+function restorable(url: string, revision: number) {
+  type Range = { from: object | null; to: { revision: number } };
+  const reaches = ({ from, to }: Range) => from !== null && to.revision >= revision;
+  return until(async () => filesOf(url).length > 0 && (await backup("list", url)).some(reaches));
+}
 
 /** A cluster whose backup has the key `a`, at revision 2. */
 async function backedUp(t: TestContext, count: number, ...more: string[]) {
@@ -33,8 +37,7 @@ async function backedUp(t: TestContext, count: number, ...more: string[]) {
   const flags = [...flagsFor(url), ...more];
   const cluster = await Cluster.startIn(t, count, { program: ours("etcd"), flags });
   const members = cluster.members as [Member, Member, Member];
-  await archived(members[0], await put(members[0], "a"));
-  await timelines(url, 1);
+  await restorable(url, await put(members[0], "a"));
   return { url, cluster, members };
 }
 
@@ -71,8 +74,7 @@ test("a cluster is restored each time that all members are lost, but a single me
         keys: "ab".slice(0, round),
       });
     await assert.rejects(etcdctl(m1, "get", "a", "--rev=2"), /compacted/);
-    await archived(m1, await put(m1, "b"));
-    await timelines(url, round + 1);
+    await restorable(url, await put(m1, "b"));
   }
 });
 
@@ -105,8 +107,7 @@ test("a member that fails during the restore follows after the others have begun
   m1.launch();
   await m1.logged('"peers":"m2: ');
   await Promise.all([m2.start(), m1.served()]);
-  await archived(m1, await put(m1, "b"));
-  await timelines(url, 2);
+  await restorable(url, await put(m1, "b"));
   await m3.end();
   m3.flags.pop();
   mkdirSync(join(m3.dataDir, "restore.tmp/member/snap"), { recursive: true });
@@ -123,13 +124,14 @@ test("members that see different backups wait until they see the same", async (t
   const [m1, m2] = members;
   const stale = scratch();
   cpSync(url, stale, { recursive: true, filter: (path) => !path.includes(".partial") });
-  await archived(m1, await put(m1, "b"));
+  await restorable(url, await put(m1, "b"));
   await destroy(m1, m2);
   m2.flags.push(`--backup-url=${stale}`);
   for (const member of members) member.launch();
   for (const member of members) await member.logged("it sees another backup");
   assert(!members.some(hasData));
   for (const path of filesOf(url)) {
+    mkdirSync(dirname(path.replace(url, stale)), { recursive: true });
     cpSync(path, join(stale, "copy"));
     renameSync(join(stale, "copy"), path.replace(url, stale));
   }
@@ -214,6 +216,18 @@ test("a backup that is damaged, doubtful or encrypted is an error", async (t) =>
   assert.deepEqual(await stateOf(member), { revision: BUMP + 3, keys: "ab" });
 });
 
+test("the longer of two simultaneous timelines is restored, but not an overtaken one", async (t) => {
+  const { url, members } = await backedUp(t, 1);
+  const [member] = members;
+  await destroy(member);
+  mkdirSync(join(url, "000002-ffffffff"));
+  writeFileSync(join(url, "000002-ffffffff/0000000000000001-1-1-1-x-other.log.gz"), "");
+  await assertRefuses(member, /an earlier timeline was written later/);
+  renameSync(join(url, "000002-ffffffff"), join(url, "000001-ffffffff"));
+  await member.start();
+  assert.deepEqual(await stateOf(member), { revision: BUMP + 2, keys: "a" });
+});
+
 test("NOSPACE is cleared, and CORRUPT is left to the operator", async (t) => {
   const { url, members } = await backedUp(t, 1);
   const [member] = members;
@@ -226,8 +240,7 @@ test("NOSPACE is cleared, and CORRUPT is left to the operator", async (t) => {
   }
   await loseDuring("NOSPACE");
   await member.start();
-  await archived(member, await put(member, "b"));
-  await timelines(url, 2);
+  await restorable(url, await put(member, "b"));
   await loseDuring("CORRUPT");
   await assertRefuses(member, /it has a CORRUPT alarm/);
 });
@@ -246,7 +259,7 @@ test("a restore with --wal-dir survives a kill at each rename", async (t) => {
     assert.equal(hasData(member), i === 2);
     await member.start();
     assert.deepEqual(await stateOf(member), { revision: (i + 1) * BUMP + 2, keys: "a" });
-    await timelines(url, i + 2);
+    await restorable(url, (i + 1) * BUMP + 2);
   }
 });
 
@@ -256,8 +269,7 @@ test("a cluster with peer TLS and authentication is restored", async (t) => {
   const { cluster, ctl } = await securedCluster(t, [ours("etcd"), ours("etcd")], env);
   const [m1, m2] = cluster.members as [Member, Member];
   await ctl(m1, "put a secret");
-  await timelines(url, 1);
-  await until(async () => (await backup("list", url))[0].to.revision === 2);
+  await restorable(url, 2);
   await destroy(m1, m2);
   await start(m1, m2);
   await m2.logged(RESTORED);

@@ -26,6 +26,7 @@ import { BY_HAND, RestoredDirectory, type RestorePoint } from "./restored-direct
 /** In the responses of an empty member: `CLUSTER_ID/MEMBER_ID` after its restore. Permanent. */
 const RESTORING = "x-etcd-restoring";
 const REQUEST_TIMEOUT_MS = 3000;
+const CLOCK_SKEW_MS = 5000;
 const RETRY_MS = 500;
 const WARNING_INTERVAL_MS = 30_000;
 
@@ -108,23 +109,24 @@ class EmptyStart {
   private async listPlans(): Promise<Plan[] | Error> {
     try {
       const archive = await Archive.open(this.config.backupUrl);
-      const plans: Plan[] = [];
+      const catalogs = await Promise.all((await archive.timelines()).map((name) => archive.catalog(name)));
+      const ends = catalogs.flatMap((catalog) => {
+        const chain = chainsOf(catalog).at(-1);
+        const number = Number.parseInt(catalog.timeline, 10);
+        return chain ? { ...catalog, ...chain.end, number, hasBase: Number(chain.snapshots.length > 0) } : [];
+      });
+      // Members that begin a timeline at the same moment give it the same number.
+      ends.sort((a, b) => a.number - b.number || a.revision - b.revision || a.hasBase - b.hasBase);
       let [highestRevision, lastWriteMs] = [0, 0];
-      for (const timeline of await archive.timelines()) {
-        const catalog = await archive.catalog(timeline);
-        const end = chainsOf(catalog).at(-1)?.end;
-        if (end === undefined) continue;
-        highestRevision = Math.max(highestRevision, end.revision);
-        lastWriteMs = Math.max(lastWriteMs, end.timeMs);
+      return ends.map(({ timeline, last, fingerprint, revision, timeMs, verifications }) => {
+        highestRevision = Math.max(highestRevision, revision);
+        lastWriteMs = Math.max(lastWriteMs, timeMs);
         const doubt =
-          (catalog.verifications.at(-1)?.hasPassed === false && "its last verification failed") ||
-          (end.timeMs < lastWriteMs && "an earlier timeline was written later");
-        plans.push({
-          token: ["restored", timeline, end.last, end.fingerprint, highestRevision].join("-"),
-          point: { timeline, index: end.last, highestRevision, doubt },
-        });
-      }
-      return plans;
+          (verifications.at(-1)?.hasPassed === false && "its last verification failed") ||
+          (timeMs + CLOCK_SKEW_MS < lastWriteMs && "an earlier timeline was written later");
+        const token = ["restored", timeline, last, fingerprint, highestRevision].join("-");
+        return { token, point: { timeline, index: last, highestRevision, doubt } };
+      });
     } catch (error) {
       return toError(error);
     }
