@@ -181,7 +181,12 @@ const statusCommand = command({
   text: "Prints out the status of endpoints specified in `--endpoints` flag",
   more: "The simple format has the columns of --write-out=table, without headers.",
   flags: {
-    checksums: ["bool", false, "also print whether each database has page checksums (from /metrics)"],
+    checksums: [
+      "bool",
+      false,
+      "also print whether each database has page checksums (from /metrics)",
+      { isHidden: true },
+    ],
   },
   inherits: CLUSTER_FLAGS,
   run: timedAction(async (session) => {

@@ -15,7 +15,10 @@ test("the scope check of a lease's keys agrees with a scan, after any changes", 
     keys[change](key);
     model[change](key);
     const scope = scopes[random.below(scopes.length)]!;
-    assert.equal(keys.areWithin(scope), [...model].every((key) => scope.has(key)));
+    assert.equal(
+      keys.areWithin(scope),
+      [...model].every((key) => scope.has(key)),
+    );
   }
 });
 

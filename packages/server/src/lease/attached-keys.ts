@@ -74,6 +74,7 @@ export class AttachedKeys {
     if (history === undefined) return;
     history.changes.push({ key, by });
     history.changesBytes += bytes;
-    if (history.changesBytes > this.keysBytes || history.changes.length > CHANGES_MAX) this.history = undefined;
+    if (history.changesBytes > this.keysBytes || history.changes.length > CHANGES_MAX)
+      this.history = undefined;
   }
 }

@@ -354,7 +354,10 @@ export class Lessor {
       "on the primary every lease has a place among the deadlines, elsewhere none",
     );
     for (const { expiry, expiresAtMs, revoking } of this.leases.values()) {
-      assert(!this.expiries.has(expiry) || revoking || expiry.atMs <= expiresAtMs, "a lease is looked at in time");
+      assert(
+        !this.expiries.has(expiry) || revoking || expiry.atMs <= expiresAtMs,
+        "a lease is looked at in time",
+      );
     }
   }
 

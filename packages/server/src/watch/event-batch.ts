@@ -81,20 +81,23 @@ export class EventBatch {
   prepare(watcherSet: WatcherSet, watcher: Watcher, budget: number): number {
     const { overflowLo, overflowHi } = watcherSet;
     const events = watcherSet.events!;
-    if (this.packing === "done" || (overflowHi === 0 && events.length <= this.unpackedEventsMax)) return budget;
+    if (this.packing === "done" || (overflowHi === 0 && events.length <= this.unpackedEventsMax))
+      return budget;
     this.packing ??= { packer: new EventPacker(watcherSet.prevKvCount > 0), position: 0 };
     const { packing } = this;
     const { packer } = packing;
     const [positionBefore, bytesBefore] = [packing.position, packer.copiedBytes];
     const cost = () =>
       Math.floor(
-        (packing.position - positionBefore) / PACKED_PER_RECORD + (packer.copiedBytes - bytesBefore) / BYTES_PER_RECORD,
+        (packing.position - positionBefore) / PACKED_PER_RECORD +
+          (packer.copiedBytes - bytesBefore) / BYTES_PER_RECORD,
       );
     for (; packing.position < events.length + overflowHi - overflowLo; packing.position++) {
       if (cost() >= budget) return 0;
       const beyond = packing.position - events.length;
       if (beyond < 0) packer.add(events[packing.position]!);
-      else if (watcher.matches(this.overflow[overflowLo + beyond]!.key)) packer.add(this.overflow[overflowLo + beyond]!);
+      else if (watcher.matches(this.overflow[overflowLo + beyond]!.key))
+        packer.add(this.overflow[overflowLo + beyond]!);
     }
     watcherSet.events = packer.finish();
     this.packing = "done";

@@ -183,7 +183,11 @@ test("the response to a large revision is built over many turns", (t) => {
     { kind: "delete", key: "k", end: "l" },
     { kind: "put", key: "z", value: "" },
   ] as const;
-  const visits = largestStep(world, () => mock.callCount(), () => world.apply(operations));
+  const visits = largestStep(
+    world,
+    () => mock.callCount(),
+    () => world.apply(operations),
+  );
   assert.ok(visits < 2000, `${visits} visits of events`);
   assert.equal(world.hub.eventsSent, 4 * 2001 - 1);
   client.readSome();
@@ -197,7 +201,13 @@ test("large previous values of one revision are copied a few in a turn", (t) => 
   const client = world.client();
   client.watch("k", NO_END, { flags: WatchFlag.PREV_KV });
   const { mock } = t.mock.method(WatchEvent.prototype, "setPrevious");
-  assert.ok(largestStep(world, () => mock.callCount(), () => world.delete("k", NO_END)) <= 2);
+  assert.ok(
+    largestStep(
+      world,
+      () => mock.callCount(),
+      () => world.delete("k", NO_END),
+    ) <= 2,
+  );
   client.readSome();
   client.assertComplete();
 });
@@ -212,7 +222,10 @@ test("a compaction cancels only a slice of the watchers in a turn", () => {
     client.readSome();
     return client.read.filter(({ canceled }) => canceled).length;
   };
-  assert.equal(largestStep(world, canceled, () => world.compact(5)), 10);
+  assert.equal(
+    largestStep(world, canceled, () => world.compact(5)),
+    10,
+  );
   assert.equal(canceled(), 95);
   assert.deepEqual(client.texts(survivor), ["6 put a="]);
 });

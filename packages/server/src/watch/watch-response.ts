@@ -127,7 +127,12 @@ export function writeWatchResponse(response: WatchResponse, target: Uint8Array, 
 }
 
 /** The bytes of `events[lo, hi)`. Only small events are copied. */
-export function partsOf(events: readonly WatchEvent[], lo: number, hi: number, withPrevious: boolean): Uint8Array[] {
+export function partsOf(
+  events: readonly WatchEvent[],
+  lo: number,
+  hi: number,
+  withPrevious: boolean,
+): Uint8Array[] {
   const parts: Uint8Array[] = [];
   let from = lo;
   for (let i = lo; i < hi; i++) {
@@ -141,11 +146,17 @@ export function partsOf(events: readonly WatchEvent[], lo: number, hi: number, w
   return parts;
 }
 
-export function joinEvents(events: readonly WatchEvent[], lo: number, hi: number, withPrevious: boolean): Uint8Array {
+export function joinEvents(
+  events: readonly WatchEvent[],
+  lo: number,
+  hi: number,
+  withPrevious: boolean,
+): Uint8Array {
   let size = 0;
   for (let i = lo; i < hi; i++) size += events[i]!.bytes(withPrevious).length;
   const joined = Buffer.allocUnsafeSlow(size);
-  for (let i = lo, position = 0; i < hi; i++) position = copy(joined, position, events[i]!.bytes(withPrevious));
+  for (let i = lo, position = 0; i < hi; i++)
+    position = copy(joined, position, events[i]!.bytes(withPrevious));
   return joined;
 }
 

@@ -210,7 +210,8 @@ export class WatcherGroups {
       if (group.isSending) budget = this.send(group, budget);
       else if (this.mustSend(group)) group.isSending = true;
       else if (group.isClear && this.isThrough(group)) return this.conclude(group, budget);
-      else if (group.overtaken !== undefined || !this.canRead(group)) budget = this.cancelCompacted(group, budget);
+      else if (group.overtaken !== undefined || !this.canRead(group))
+        budget = this.cancelCompacted(group, budget);
       else budget = this.reader.read(group, this.revision, budget);
     }
     return budget;
@@ -334,7 +335,8 @@ export class WatcherGroups {
     for (; watchers.length > 0; budget--) {
       if (budget <= 0) return budget;
       const watcher = watchers.pop()!;
-      if (watcher.group === group && group.positionOf(watcher) < revision) this.cancel(group, watcher, compactRevision);
+      if (watcher.group === group && group.positionOf(watcher) < revision)
+        this.cancel(group, watcher, compactRevision);
     }
     group.overtaken = undefined;
     group.main = revision;
