@@ -130,7 +130,12 @@ test("a declared successor is admitted, and keeps its daily and weekly snapshots
   const url = scratch();
   await (await memberOf(t, url)).stop();
   const [{ timeline }] = await backup("list", url);
-  const member = await memberOf(t, url, `--backup-parent=${timeline}`);
+  // Only a member with data may start over a backup.
+  const member = await Member.startIn(t, { program: ours("etcd") });
+  await member.stop();
+  member.flags.push(`--backup-url=${url}`, "--backup-interval=100ms", `--backup-parent=${timeline}`);
+  await member.start();
+  await member.logged("archived a snapshot");
   for (const key of "abc") {
     await archived(member, await put(member, key));
     await backup("snapshot", url);
