@@ -148,6 +148,7 @@ describe("doctor", { concurrency: 4 }, () => {
           skipped.map(({ id }) => id),
           [
             "certificate-expiry",
+            ...Array(program === ours("etcd") ? 0 : 3).fill("no-checksums"),
             "backup-lag",
             "backup-failing",
             ...Array(program === ours("etcd") ? 0 : 3).fill("event-loop-stall"),
