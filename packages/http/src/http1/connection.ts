@@ -75,8 +75,9 @@ export class Connection implements RequestTransport {
     return this.request !== undefined && !this.request.openEnded;
   }
 
-  get waitsForHandler(): boolean {
-    return !this.closing && this.request?.waitsForHandler === true;
+  /** Whether the connection waits for its turn or its handler, and not for its client. */
+  get waitsForServer(): boolean {
+    return !this.closing && (this.yielded || this.request?.waitsForHandler === true);
   }
 
   /** Closes at once if nothing is being served, otherwise after the response. */

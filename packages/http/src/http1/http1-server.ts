@@ -60,7 +60,7 @@ export class Http1Server implements ConnectionOwner {
     const connection = new Connection(socket, this);
     if (this.idleTimeoutMs > 0)
       socket.setTimeout(this.idleTimeoutMs).on("timeout", () => {
-        if (connection.waitsForHandler) socket.setTimeout(this.idleTimeoutMs);
+        if (connection.waitsForServer) socket.setTimeout(this.idleTimeoutMs);
         else socket.destroy();
       });
     this.connections.add(connection);

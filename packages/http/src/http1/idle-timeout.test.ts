@@ -11,7 +11,10 @@ test("the idle timeout ends a connection that waits for its client, not for its 
   const server = new Http1Server({ budget: new ByteBudget(2 ** 30), idleTimeoutMs: 20 }, (request) => {
     const { method } = request.head;
     requests.set(method, request);
-    const onData = () => method === "PUT" && request.pauseBody();
+    // After each long turn the connection yields, so the timeout is due before the POST is read.
+    const stall = () => method === "POST" && Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 50);
+    stall();
+    const onData = () => (method === "PUT" ? request.pauseBody() : stall());
     request.receiveBody({ onData, onEnd() {}, onBroken() {} });
   });
   const listener = createServer({ pauseOnConnect: true }).listen(0, "127.0.0.1");
