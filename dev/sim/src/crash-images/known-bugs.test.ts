@@ -152,10 +152,11 @@ test("17780: the revision does not decrease when the newest keys are deleted and
 test("20271: the database stays intact after a crash at any point while its file grows", () => {
   const recording = recordCalls([...puts(30), ...puts(12, 1_400_000), ...WAIT]);
   const { operations } = recording;
-  const ofDatabase = pointsOfDatabase(recording).filter((point) => "file" in operations[point]!);
+  const created = operations.findIndex((op) => op.kind === "rename" && op.to === DIRECTORY.database);
+  const ofDatabase = pointsOfDatabase(recording, created).filter((point) => "file" in operations[point]!);
   const growths = ofDatabase.flatMap((point, i) => (operations[point]!.kind === "truncate" ? [i] : []));
-  assert.ok(growths.length >= 3, "as it was made, and twice in use");
+  assert.ok(growths.length >= 2, "it grows twice in use");
   // The file grows, then its last pages and the meta page are written, each followed by a sync.
-  const points = growths.slice(1).flatMap((i) => ofDatabase.slice(i, i + 7));
+  const points = growths.flatMap((i) => ofDatabase.slice(i, i + 7));
   assert.deepEqual(faultsAt(recording, points, ["forgotten", "torn", "reordered"]), []);
 });
