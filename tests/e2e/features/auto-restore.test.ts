@@ -11,7 +11,7 @@ import {
   rmSync,
   writeFileSync,
 } from "node:fs";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { Cluster, etcdctl, freePort, Member, mustRun, ours, S3_ENV, scratch, until } from "@etcd-ts/harness";
 import { archived, backup, call, filesOf, put } from "../../fixtures/backup-calls.ts";
@@ -216,16 +216,85 @@ test("a backup that is damaged, doubtful or encrypted is an error", async (t) =>
   assert.deepEqual(await stateOf(member), { revision: BUMP + 3, keys: "ab" });
 });
 
-test("the longer of two simultaneous timelines is restored, but not an overtaken one", async (t) => {
+test("the longest timeline of a history is restored, but not one that an unrelated timeline follows", async (t) => {
   const { url, members } = await backedUp(t, 1);
   const [member] = members;
   await destroy(member);
+  const [origin] = readdirSync(url, { recursive: true, encoding: "utf8" }).filter((name) =>
+    /origin-/.test(name),
+  );
   mkdirSync(join(url, "000002-ffffffff"));
   writeFileSync(join(url, "000002-ffffffff/0000000000000001-1-1-1-x-other.log.gz"), "");
-  await assertRefuses(member, /an earlier timeline was written later/);
-  renameSync(join(url, "000002-ffffffff"), join(url, "000001-ffffffff"));
+  await assertRefuses(member, /several timelines fit/);
+  writeFileSync(join(url, "000002-ffffffff", basename(origin!)), "");
+  assert.equal((await backup("check", url, "--max-age=1h")).status, "ok");
   await member.start();
   assert.deepEqual(await stateOf(member), { revision: BUMP + 2, keys: "a" });
+});
+
+test("a trial restore that wrote beside the cluster is not restored in its place", async (t) => {
+  const { url, members } = await backedUp(t, 1);
+  const [member] = members;
+  await member.stop();
+  const trial = await Member.createIn(t, { program: ours("etcd"), flags: member.flags });
+  await trial.start();
+  await restorable(url, BUMP + 2);
+  await member.start();
+  await archived(member, await put(member, "b"));
+  await restorable(url, await put(trial, "c"));
+  await destroy(member, trial);
+  await assertRefuses(member, /several timelines fit/);
+  await backup("prune", url, `--remove-timeline=${readdirSync(url).sort().at(-1)}`);
+  await member.start();
+  assert.deepEqual(await stateOf(member), { revision: BUMP + 3, keys: "ab" });
+});
+
+test("a cluster does not restore the backup of a single member at another loopback address", async (t) => {
+  const { url, members } = await backedUp(t, 1);
+  await destroy(...members);
+  const cluster = await Cluster.createIn(t, 2, { program: ours("etcd"), flags: flagsFor(url) });
+  for (const member of cluster.members) member.launch();
+  await Promise.any(cluster.members.map((member) => member.logged("--initial-cluster lacks its members")));
+  assert(!cluster.members.some(hasData));
+});
+
+test("a restored member is backed up, and is repaired from that backup", async (t) => {
+  const { url, members } = await backedUp(t, 1, "--auto-repair");
+  const [member] = members;
+  const check = async () => (await backup("check", url, `--endpoints=${member.clientUrl}`)).compared;
+  await destroy(member);
+  await member.start();
+  await restorable(url, await put(member, "b"));
+  assert.deepEqual(await check(), ["cluster-id", "index", "hash"]);
+  await backup("prune", url, "--retention=1ms");
+  await member.stop();
+  writeFileSync(join(member.dataDir, "member/snap/db"), Buffer.alloc(65_536, 1));
+  await member.start();
+  await member.logged('"repaired the database","source":"the backup"');
+  await restorable(url, await put(member, "c"));
+  assert.deepEqual(await stateOf(member), { revision: BUMP + 4, keys: "abc" });
+  assert.deepEqual(await check(), ["cluster-id", "index", "hash"]);
+});
+
+test("a cluster that was restored under its old ID, and is not backed up, fails the check", async (t) => {
+  const { url, members } = await backedUp(t, 1);
+  const [member] = members;
+  for (let i = 0; i < 10; i++) await put(member, "a");
+  await archived(member, await put(member, "a"));
+  await destroy(member);
+  const file = join(scratch(), "latest.db");
+  await backup("restore", url, file);
+  const identity = member.args.filter((arg) =>
+    /^--(name|data-dir|initial-cluster|initial-cluster-token|initial-advertise-peer-urls)=/.test(arg),
+  );
+  await mustRun(ours("etcdutl"), ["snapshot", "restore", file, ...identity]);
+  member.flags.length = 0;
+  await member.start();
+  await put(member, "b");
+  await assert.rejects(
+    backup("check", url, `--endpoints=${member.clientUrl}`, "--max-age=1ms"),
+    /the cluster has later ones/,
+  );
 });
 
 test("NOSPACE is cleared, and CORRUPT is left to the operator", async (t) => {

@@ -53,6 +53,24 @@ test("a cluster is admitted after a crash, a restore or a fork, and not otherwis
     assert.throws(() => admit(member, { differsFrom: () => false }), ForeignClusterError);
 });
 
+test("an empty cluster with the ID from before a restore does not displace the restored one", () => {
+  const restored = timeline(2, [[1000, 200]], { clusterId: "b", parent });
+  const member = { clusterId: "a", name: "m", revision: 20, restoredFrom: undefined };
+  const evidence = { differsFrom: () => true, hasForked: false, declaredParent: undefined };
+  assert.throws(() => originOf(nameOf(3), member, evidence, [first, restored]), ForeignClusterError);
+});
+
+test("of two timelines that end at the same index, one with a snapshot is current", () => {
+  const twin = { ...timeline(2, [[10, 100]], { history: 1 }), snapshots: [] };
+  assert.equal(currentTimeline([first, twin]), first);
+});
+
+test("a timeline whose verification failed does not expire after a crash", () => {
+  const failed = { ...first, verifications: [{ path: "failed-150", timeMs: 150, hasPassed: false }] };
+  const child = timeline(2, [[20, 200]], { parent, history: 1 });
+  assert.deepEqual(expiredPaths(child, [failed], { sinceMs: 250, keepDaily: 0, keepWeekly: 0 }), []);
+});
+
 test("a plain restore follows children, unless another history went on beside them", () => {
   const current = (...catalogs: Catalog[]) => currentTimeline(catalogs).timeline;
   const restored = timeline(2, [[5, 200]], { parent });

@@ -47,7 +47,8 @@ export function originOf(
   if (catalogs.some((catalog) => catalog.timeline === restoredFrom?.timeline))
     return { ...origin, parent: restoredFrom };
   const [lastOwn, newest] = [own.at(-1), catalogs.at(-1)];
-  if (lastOwn && (evidence.hasForked || isPassed(lastOwn))) return { ...origin, parent: endOf(lastOwn) };
+  if (lastOwn && (evidence.hasForked || [lastOwn, newest!].every(isPassed)))
+    return { ...origin, parent: endOf(lastOwn) };
   if (newest && newest.timeline === evidence.declaredParent) return { ...origin, parent: endOf(newest) };
   const owner = catalogs.findLast((catalog) => catalog.origin)?.origin;
   if (owner === undefined) return { ...origin, parent: undefined };
@@ -72,9 +73,10 @@ export function currentTimeline(catalogs: readonly Catalog[]): Catalog {
     );
   // A follower may have added to a timeline after the leader had left it.
   const isComplete = ({ snapshots }: Catalog) => snapshots.length > 0;
-  return history.reduceRight((best, other) =>
-    isComplete(other) && lastFile(other).last > lastFile(best).last ? other : best,
-  );
+  return history.reduceRight((best, other) => {
+    const lead = lastFile(other).last - lastFile(best).last;
+    return isComplete(other) && (lead > 0 || (lead === 0 && !isComplete(best))) ? other : best;
+  });
 }
 
 /** The timelines that are parts of the same log as `catalog`, including it. */

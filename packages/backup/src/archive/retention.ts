@@ -1,7 +1,7 @@
 /** Which files of an archive are no longer needed. */
 
 import { assert } from "@etcd-ts/base";
-import { type ArchiveFile, type Catalog, lastFile } from "./catalog.ts";
+import { type ArchiveFile, type Catalog, hasFailedVerification, lastFile } from "./catalog.ts";
 
 const DAY_MS = 86_400_000;
 /** Unix time begins on a Thursday, and weeks on a Monday. */
@@ -33,6 +33,8 @@ export function expiredPaths(current: Catalog, earlier: readonly Catalog[], rete
   ]);
   const isCovered = oldestNeededIndex(current, sinceMs) > 0;
   return [...earlier, current].flatMap((catalog) => {
+    // The next timeline may have begun with a snapshot of the corrupt data.
+    if (catalog !== current && hasFailedVerification(catalog)) return [];
     const hasEnded = catalog !== current && isCovered && lastFile(catalog).timeMs <= sinceMs;
     if (hasEnded && !catalog.snapshots.some((file) => kept.has(file))) return allPaths(catalog);
     const files = hasEnded ? [...catalog.snapshots, ...catalog.segments] : expiredFiles(catalog, sinceMs);

@@ -14,8 +14,8 @@ const POLL_MS = 1000;
 const WAIT_MS_MAX = 60_000;
 
 export interface LiveCluster {
-  /** The index is at least that of every write that was acknowledged before the call. */
-  position(): Promise<{ readonly clusterId: string; readonly index: number }>;
+  /** It is at least that of every write that was acknowledged before the call. */
+  position(): Promise<{ readonly clusterId: string; readonly index: number; readonly revision: number }>;
   hashKv(revision: number): Promise<{ hash: number; compactRevision: number } | "compacted" | "future">;
 }
 
@@ -56,7 +56,8 @@ export async function check(archive: Archive, options: CheckOptions): Promise<Ch
     const waitedMs = performance.now() - startMs;
     // A time in the future shows only that a clock is wrong.
     const sinceWriteMs = Math.abs(Date.now() - end.timeMs);
-    const isCaughtUp = live !== undefined && end.last >= live.index;
+    // A restore begins the indexes anew, and can keep the cluster ID.
+    const isCaughtUp = live !== undefined && end.last >= live.index && end.revision >= live.revision;
     const ageMs = isCaughtUp ? Math.min(sinceWriteMs, waitedMs) : sinceWriteMs;
     const isRecent = isCaughtUp || ageMs <= ageMsMax;
     // After an idle period, the first write is missing for an interval although all is well.

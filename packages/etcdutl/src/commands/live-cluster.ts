@@ -27,7 +27,7 @@ export function liveCluster(etcd: Awaited<ReturnType<typeof connectTo>>): LiveCl
     async position() {
       await catchUp();
       const { header, raftIndex } = await etcd.maintenance.status();
-      return { clusterId: header!.clusterId.toString(16), index: raftIndex };
+      return { clusterId: header!.clusterId.toString(16), index: raftIndex, revision: header!.revision };
     },
     async hashKv(revision) {
       await catchUp();

@@ -148,7 +148,8 @@ async function mustCoverVoters(
   const urls = unlisted.flatMap(({ peerUrls }) => peerUrls);
   if (unlisted.length === 0) return;
   // A single embedded member gets another port at each start.
-  if (voters.length === 1 && urls.every((url) => LOOPBACK.test(url)) && (await isSilent(urls))) return;
+  const isAlone = voters.length === 1 && members.length === 1;
+  if (isAlone && [...urls, ...listed].every((url) => LOOPBACK.test(url)) && (await isSilent(urls))) return;
   throw new Error(
     `its cluster may still be running, because --initial-cluster lacks its members at ${urls.join(", ")}. If it is, use "etcdctl member replace ${name} --dead"; otherwise list them`,
   );

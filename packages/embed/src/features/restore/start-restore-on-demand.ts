@@ -9,7 +9,14 @@
 
 import { readFileSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
-import { Archive, chainsOf, identitiesIn } from "@etcd-ts/backup";
+import {
+  Archive,
+  type Catalog,
+  currentTimeline,
+  hasFailedVerification,
+  identitiesIn,
+  lastFile,
+} from "@etcd-ts/backup";
 import { errorMessage, HERE, type Logger, toError } from "@etcd-ts/base";
 import { PeerClient, parseInitialCluster } from "@etcd-ts/peer";
 import {
@@ -26,7 +33,6 @@ import { BY_HAND, RestoredDirectory, type RestorePoint } from "./restored-direct
 /** In the responses of an empty member: `CLUSTER_ID/MEMBER_ID` after its restore. Permanent. */
 const RESTORING = "x-etcd-restoring";
 const REQUEST_TIMEOUT_MS = 3000;
-const CLOCK_SKEW_MS = 5000;
 const RETRY_MS = 500;
 const WARNING_INTERVAL_MS = 30_000;
 
@@ -105,28 +111,11 @@ class EmptyStart {
     }
   }
 
-  /** The end of each timeline, oldest first, as a restore saw it before the next one began. */
+  /** What a restore chose before each later timeline began, and last what it chooses now. */
   private async listPlans(): Promise<Plan[] | Error> {
     try {
-      const archive = await Archive.open(this.config.backupUrl);
-      const catalogs = await Promise.all((await archive.timelines()).map((name) => archive.catalog(name)));
-      const ends = catalogs.flatMap((catalog) => {
-        const chain = chainsOf(catalog).at(-1);
-        const number = Number.parseInt(catalog.timeline, 10);
-        return chain ? { ...catalog, ...chain.end, number, hasBase: Number(chain.snapshots.length > 0) } : [];
-      });
-      // Members that begin a timeline at the same moment give it the same number.
-      ends.sort((a, b) => a.number - b.number || a.revision - b.revision || a.hasBase - b.hasBase);
-      let [highestRevision, lastWriteMs] = [0, 0];
-      return ends.map(({ timeline, last, fingerprint, revision, timeMs, verifications }) => {
-        highestRevision = Math.max(highestRevision, revision);
-        lastWriteMs = Math.max(lastWriteMs, timeMs);
-        const doubt =
-          (verifications.at(-1)?.hasPassed === false && "its last verification failed") ||
-          (timeMs + CLOCK_SKEW_MS < lastWriteMs && "an earlier timeline was written later");
-        const token = ["restored", timeline, last, fingerprint, highestRevision].join("-");
-        return { token, point: { timeline, index: last, highestRevision, doubt } };
-      });
+      const catalogs = await (await Archive.open(this.config.backupUrl)).nonemptyCatalogs();
+      return catalogs.map((_, i) => planOf(catalogs.slice(0, i + 1)));
     } catch (error) {
       return toError(error);
     }
@@ -199,6 +188,23 @@ class EmptyStart {
       identities: path === "" ? [] : identitiesIn(readFileSync(path, "utf8")),
     });
   }
+}
+
+/** The point that `backup check` examines. */
+function planOf(catalogs: readonly Catalog[]): Plan {
+  let catalog = catalogs.at(-1)!;
+  let doubt: RestorePoint["doubt"];
+  try {
+    catalog = currentTimeline(catalogs);
+    doubt = hasFailedVerification(catalog) && "its last verification failed";
+  } catch (error) {
+    doubt = errorMessage(error);
+  }
+  const { timeline } = catalog;
+  const { last, fingerprint } = lastFile(catalog);
+  const highestRevision = Math.max(...catalogs.map((each) => lastFile(each).revision));
+  const token = ["restored", timeline, last, fingerprint, highestRevision].join("-");
+  return { token, point: { timeline, index: last, highestRevision, doubt } };
 }
 
 function isPublished({ clientUrls }: MemberRecord): boolean {
