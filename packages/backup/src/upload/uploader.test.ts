@@ -122,6 +122,28 @@ for (const [title, hasFollower, expected] of [
     assert.equal(leader.uploader.status.gaps, hasFollower ? 0 : 1);
   });
 
+test("a member of a restored cluster that lags does not begin another history", async (t) => {
+  const settings = settingsOf(t);
+  const [{ archive }] = await pairOf(settings);
+  const restoredFrom = { timeline: (await archive.timelines())[0]!, index: 1 };
+  const [leader, member] = [await memberOf(settings), await memberOf(settings)];
+  for (const { source, state } of [leader, member])
+    source.identity = async () => ({ clusterId: "b", name: "m", revision: state.index, restoredFrom });
+  await leader.apply(1, "restored").finish();
+  // The leader uploads again just before the member, which lacks entries, records its origin.
+  member.state.index = 3;
+  member.archive.nonemptyCatalogs = async () => {
+    await leader.apply(5).finish();
+    member.source.catchUp = async () => (member.state.index = 6);
+    return await archive.nonemptyCatalogs();
+  };
+  await member.apply().finish();
+  assert.deepEqual(
+    (await archive.catalogs()).map(({ origin }) => origin!.history),
+    [1, 2, 2],
+  );
+});
+
 test("a member leaves a timeline that another history has continued", async (t) => {
   const [member, clone] = await pairOf(settingsOf(t));
   await clone.apply(1, "other").finish();

@@ -19,6 +19,7 @@ import {
   type FileInfo,
   hasFailedVerification,
   isEncrypted,
+  lastFile,
   newTimeline,
   numberOf,
   randomId,
@@ -178,14 +179,16 @@ export class Uploader {
       hasForked: settings.startsTimeline || this.hasLeftTimeline,
       declaredParent: settings.parent,
     };
-    const decide = async () => originOf(timeline, await source.identity(), evidence, catalogs);
-    const origin = await decide()
+    const decide = async () => {
+      const { revision } = await source.identity();
       // A member that lags looks like a cluster that has gone back.
-      .catch(() => source.catchUp().then(decide))
-      .catch((error) => {
-        if (error instanceof ForeignClusterError) this.rejection = { timeline, error };
-        throw error;
-      });
+      if (catalogs.some((catalog) => lastFile(catalog).revision > revision)) await source.catchUp();
+      return originOf(timeline, await source.identity(), evidence, catalogs);
+    };
+    const origin = await decide().catch((error) => {
+      if (error instanceof ForeignClusterError) this.rejection = { timeline, error };
+      throw error;
+    });
     await archive.recordOrigin(timeline, origin);
     this.announced = timeline;
     if (origin.parent === undefined || origin.history === numberOf(timeline)) return;
