@@ -46,7 +46,9 @@ test("a foreign cluster serves but writes nothing; a restored one is a small chi
   const { url, member } = await backedUp(t, Buffer.alloc(1_000_000, "v"));
   await member.server.stop();
   const files = filesOf(url, /./);
-  const foreign = await startEmbedded(t, { dataDir: scratch(), flags: backupTo(url) });
+  const foreignDir = scratch();
+  await (await startEmbedded(t, { dataDir: foreignDir })).server.stop();
+  const foreign = await startEmbedded(t, { dataDir: foreignDir, flags: backupTo(url) });
   await foreign.logged("backup failed");
   await put(foreign, "served");
   await foreign.server.stop();
