@@ -6,7 +6,7 @@
 export { Archive, identitiesIn } from "./archive/archive.ts";
 export { fingerprintIn } from "./archive/batch.ts";
 export { chainsOf, totalBytes } from "./archive/catalog.ts";
-export { currentTimeline } from "./archive/lineage.ts";
+export { currentTimeline, inheritedIndex } from "./archive/lineage.ts";
 export { prunablePaths, requestSnapshot, timelinePaths } from "./archive/upkeep.ts";
 export { check, type LiveCluster } from "./restore/check.ts";
 export { type Change, findChanges, replayTo, restore, verify } from "./restore/operations.ts";

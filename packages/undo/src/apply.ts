@@ -124,7 +124,7 @@ class Creations {
     const { cluster, plan, written } = this;
     const revisions = { from: this.checkedRevision + 1, to: await currentRevision(cluster, plan.range) };
     const late = new Set<Change>();
-    const isComplete = await readHistory(cluster, plan.range, revisions, (key, revision, isDelete) => {
+    const completeFrom = await readHistory(cluster, plan.range, revisions, (key, revision, isDelete) => {
       const change = isDelete ? this.byKey.get(keyString(key)) : undefined;
       if (change?.state === "pending") change.state = "changed";
       else if (change && revision < (written.get(change) ?? 0)) late.add(change);
@@ -133,7 +133,7 @@ class Creations {
       await write(cluster, [{ ...change, old: undefined, modRevision: written.get(change)! }]);
       change.state = "changed";
     }
-    plan.isHistoryComplete &&= isComplete;
+    plan.isHistoryComplete &&= completeFrom === revisions.from;
     this.checkedRevision = Math.max(this.checkedRevision, revisions.to);
     written.clear();
   }

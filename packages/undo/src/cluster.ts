@@ -56,7 +56,8 @@ export async function leaseExists({ raw, options }: Cluster, id: bigint): Promis
 
 /**
  * Reports the events of the revisions `from` to `to` in order. Puts may be omitted
- * unless `needsPuts`. Returns false if events may be missing, as after a compaction.
+ * unless `needsPuts`. Returns the revision from which none is missing: `from`, the compacted
+ * revision if that is later, or infinity.
  *
  * A watch of a range shows that it has reached `to` only in response to a progress request, which
  * a browser cannot send and upstream's proxy ignores. A watch of all keys has an event in every
@@ -67,8 +68,8 @@ export async function readHistory(
   range: Range,
   { from, to, needsPuts = false }: { from: number; to: number; needsPuts?: boolean },
   onEvent: OnEvent,
-): Promise<boolean> {
-  let isComplete = true;
+): Promise<number> {
+  let completeFrom = from;
   const scopes: (keyof typeof SILENCE_MS)[] = ["range", "everything"];
   if (cluster.isHalfDuplex) scopes.reverse();
   while (from <= to && scopes.length > 0) {
@@ -86,7 +87,7 @@ export async function readHistory(
     try {
       for await (const { header, created, canceled, compactRevision, events } of stream) {
         if (compactRevision > from) {
-          [from, isComplete] = [compactRevision, false];
+          from = completeFrom = compactRevision;
           scopes.unshift(scope);
         }
         if (canceled || compactRevision > 0) break;
@@ -106,5 +107,5 @@ export async function readHistory(
       clearInterval(timer);
     }
   }
-  return isComplete && from > to;
+  return from > to ? completeFrom : Number.POSITIVE_INFINITY;
 }

@@ -3,7 +3,7 @@
  * A plan has no state outside the cluster, so a new plan continues an interrupted one.
  */
 
-import { compareBytes, concatBytes, equalBytes, keyBytes, keyString } from "@etcd-ts/base";
+import { compareBytes, concatBytes, equalBytes, keyBytes, keyString, type Limit } from "@etcd-ts/base";
 import { ZERO } from "@etcd-ts/client/keyspace";
 import type { KeyValue } from "@etcd-ts/proto";
 import {
@@ -58,7 +58,13 @@ export interface Plan {
   isHistoryComplete: boolean;
 }
 
-const PLAN_BYTES_MAX = 512 * 1024 * 1024;
+export const PLAN_BYTES: Limit = {
+  name: "memory for a plan",
+  value: 512 * 1024 * 1024,
+  unit: "bytes",
+  reason: "the plan holds the selected keys and their old values, in `etcdctl` or in the browser",
+  whenFull: "nothing is changed; undo one prefix at a time",
+};
 const OVERHEAD_BYTES = { change: 400, event: 100 };
 const LEASE_CALLS_MAX = 32;
 
@@ -73,7 +79,7 @@ export async function planUndo(cluster: Cluster, request: UndoRequest): Promise<
   let bytes = 0;
   function reserve(more: number): void {
     bytes += more;
-    if (bytes > PLAN_BYTES_MAX)
+    if (bytes > PLAN_BYTES.value)
       throw new Error("the plan exceeds 512 MiB; undo a part of the keys at a time");
   }
 
@@ -88,21 +94,32 @@ export async function planUndo(cluster: Cluster, request: UndoRequest): Promise<
       mistakes.set(name, at);
     }
     const mistake = mistakes.get(name);
-    if (mistake !== undefined && (isDelete ? at > mistake : at === mistake)) deletedLater.add(name);
+    if (mistake !== undefined && (isDelete ? at !== mistake : at === mistake)) deletedLater.add(name);
   };
   await source?.readEvents(onEvent);
-  let from = (source?.lastRevision ?? base) + 1;
+  const afterSource = (source?.lastRevision ?? base) + 1;
+  // Also what the source has: a restore may have abandoned its revisions and used them again.
+  let from = base + 1;
   if (isOneRevision) {
-    if (from === base + 1) {
-      if (!(await readHistory(cluster, range, { from, to: from, needsPuts: true }, onEvent)))
-        throw new Error(`cannot read the changes of revision ${from}`);
-      from++;
-    }
+    const first = { from, to: from, needsPuts: true };
+    if (afterSource === from && (await readHistory(cluster, range, first, onEvent)) > from)
+      throw new Error(
+        `the changes of revision ${from} are in neither the cluster nor the source; try --to-revision ${base}`,
+      );
+    from++;
     if (mistakes.size === 0) throw new Error(`revision ${base + 1} changed none of these keys`);
     range = rangeAround([...mistakes.keys()].sort());
   }
-  const isHistoryComplete =
-    overwrites || (await readHistory(cluster, range, { from, to: revision }, onEvent));
+  const completeFrom = overwrites ? from : await readHistory(cluster, range, { from, to: revision }, onEvent);
+  const isHistoryComplete = completeFrom <= Math.max(from, afterSource);
+  if (!isHistoryComplete) {
+    // A deletion after the gap is the first one only if the key has lived through the gap.
+    const doubtful = new Set([...mistakes].flatMap(([name, at]) => (at > completeFrom ? [name] : [])));
+    if (doubtful.size > 0)
+      for await (const { key, createRevision } of readKeys(cluster, range, completeFrom))
+        if (createRevision <= base) doubtful.delete(keyString(key));
+    for (const name of doubtful) deletedLater.add(name);
+  }
 
   const changes: Change[] = [];
   const oldKeys = source?.readKeys() ?? readKeys(cluster, range, base);

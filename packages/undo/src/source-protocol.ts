@@ -13,6 +13,8 @@ export interface SourceRequest {
   readonly rangeEnd: string;
   /** 0 selects the revision of the snapshot. */
   readonly revision: number;
+  /** Of the live cluster, in hexadecimal. */
+  readonly clusterId: string;
   /** Keys of the live cluster, by which to recognize its history. */
   readonly samples: readonly string[];
 }

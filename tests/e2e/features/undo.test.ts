@@ -1,6 +1,6 @@
 /** `etcdctl undo` and its library, against our server and upstream's. */
 import assert from "node:assert/strict";
-import { readFileSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, type TestContext, test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
@@ -9,6 +9,7 @@ import { AlarmAction, AlarmType, createClient, type Etcd } from "@etcd-ts/client
 import {
   LONG_TIMEOUTS,
   Member,
+  mustRun,
   ours,
   runCommand,
   ServerProcess,
@@ -104,7 +105,10 @@ for (const [server, program] of Object.entries(SERVERS))
     });
 
     test("a prefix returns to a revision, with authentication and within small limits", async (t) => {
-      const { etcd, undo } = await start(t, program, ["--max-txn-ops=3", "--max-request-bytes=4000"]);
+      const { etcd, undo, snapshot } = await start(t, program, [
+        "--max-txn-ops=3",
+        "--max-request-bytes=4000",
+      ]);
       const large = "x".repeat(1500);
       await putAll(etcd, "a b c d e f g", large);
       await etcd.put(`/app/${"k".repeat(1500)}`, "");
@@ -119,17 +123,22 @@ for (const [server, program] of Object.entries(SERVERS))
         await etcd.auth.grantRole(name, name);
       }
       await etcd.auth.grantPermission("app", "readwrite", APP);
+      const file = await snapshot();
       await etcd.auth.enable();
       const words = [`--to-revision=${revision}`, "--user=app:secret", "--yes", "--prefix"];
       await assert.rejects(undo(...words, "/"), /permission denied\nThe user must/);
-      const output = await undo(...words, "/app/");
+      assert.match(await undo(...words, "/app/", `--from-snapshot=${file}`, "--dry-run"), /Create: 8 keys/);
+      const failure = (...more: string[]) =>
+        undo(...words, ...more).then(assert.fail, (error: Error) => error.message);
+      const output = await failure("/app/");
+      assert.match(output, /Error: 1 key could not be written; raise --max-request-bytes/);
       assert.match(
         output,
         /changed later: 3 keys.*too large for a transaction: 1 key.*Reverted 7 of 11 keys/s,
       );
       assert.doesNotMatch(output, /Warning/);
       assert.match(
-        await undo(...words, "/app/", "--overwrite"),
+        await failure("/app/", "--overwrite"),
         /Delete: 1 key\n +"\/app\/added".*Reverted 3 of 4/s,
       );
       assert.match(
@@ -211,7 +220,93 @@ for (const [server, program] of Object.entries(SERVERS))
       assert.match(await from(later, flag, "--yes"), /changed later: 1 key.*Reverted 1 of 2/s);
       assert.deepEqual(Buffer.from((await etcd.bytes().get(key))!.value), value);
     });
+
+    test("a second deletion is kept when the first is in neither the source nor the history", async (t) => {
+      const { etcd, undo, snapshot } = await start(t, program);
+      await putAll(etcd, "early late once plain");
+      const words = ["--prefix", "/app/", `--from-snapshot=${await snapshot()}`, "--yes"];
+      for (const name of ["early", "late", "plain"]) await etcd.delete(`/app/${name}`);
+      await putAll(etcd, "early", "new");
+      await compact(etcd);
+      await putAll(etcd, "late", "new");
+      await deleteApp(etcd);
+      assert.match(await undo(...words), /changed later: 2 keys/);
+      assert.deepEqual(await contents(etcd), { once: "old", plain: "old" });
+    });
   });
+
+async function startWithBackup(t: TestContext) {
+  const url = scratch();
+  const started = await start(t, SERVERS.ours, [`--backup-url=${url}`, "--backup-interval=100ms"]);
+  await started.member.logged("archived a snapshot");
+  const archived = (revision: number) =>
+    until(async () => (await started.member.metric("etcd_backup_archived_revision")) >= revision);
+  return { ...started, url, archived };
+}
+
+test("the backup of another cluster is rejected, even if the same script has set up both", async (t) => {
+  const [theirs, { etcd, undo }] = [await startWithBackup(t), await start(t, SERVERS.ours)];
+  for (const each of [theirs.etcd, etcd]) {
+    await each.put("/schema", "1");
+    await putAll(each, "password", each === etcd ? "ours" : "theirs");
+    await deleteApp(each);
+  }
+  await theirs.archived(4);
+  await compact(etcd);
+  const words = ["--revision=4", `--from-backup=${theirs.url}`];
+  await assert.rejects(undo(...words, "--yes"), /not from this cluster's history.*--timeline=000001-/);
+  assert.deepEqual(await contents(etcd), {});
+  const timeline = readdirSync(theirs.url).find((name) => name.startsWith("000001-"));
+  assert.match(await undo(...words, `--timeline=${timeline}`, "--dry-run"), /Create: 1 key/);
+});
+
+test("revisions that a restore has abandoned do not hide the cluster's own", async (t) => {
+  const { member, etcd, undo, snapshot, url, archived } = await startWithBackup(t);
+  await putAll(etcd, "again plain");
+  const flag = `--revision=${await deleteApp(etcd)}`;
+  await putAll(etcd, "x y z");
+  await archived(7);
+  const abandoned = await snapshot();
+  await member.stop();
+  rmSync(member.dataDir, { recursive: true });
+  const file = join(scratch(), "restored.db");
+  const identity = member.args.filter((arg) => /^--(name|data-dir|initial-(cluster|adv.*))=/.test(arg));
+  for (const words of [
+    ["backup", "restore", url, file, flag, "--bump-revision=0"],
+    ["snapshot", "restore", file, ...identity],
+  ])
+    await mustRun(ours("etcdutl"), words);
+  await member.start();
+  await member.logged("archived a snapshot");
+  await until(() =>
+    etcd.get("/other").then(
+      () => true,
+      () => false,
+    ),
+  );
+  await putAll(etcd, "again");
+  await etcd.delete("/app/again");
+  await etcd.put("/other", "");
+
+  const words = [flag, "--dry-run"];
+  assert.match(
+    await undo(...words, `--from-snapshot=${abandoned}`),
+    /changed later: 1 key\n +"\/app\/again"/,
+  );
+  await compact(etcd);
+  assert.match(await undo(...words, `--from-backup=${url}`), /Warning: a part of the history/);
+});
+
+test("a backup that should be encrypted and is not causes a warning", async (t) => {
+  const { etcd, connection, url, archived } = await startWithBackup(t);
+  await putAll(etcd, "plain");
+  await archived(await deleteApp(etcd));
+  const key = join(scratch(), "key.txt");
+  await mustRun("age-keygen", ["-o", key]);
+  const words = ["undo", "--revision=3", `--from-backup=${url}`, `--identity-file=${key}`, "--dry-run"];
+  const { stderr } = await runCommand(ours("etcdctl"), [...connection, ...words]);
+  assert.equal(stderr.match(/Warning: .* not encrypted/g)?.length, 1, stderr);
+});
 
 for (const [server, source] of [
   ["ours", "history"],

@@ -1,7 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type Catalog, catalogOf, fileName, originName, type TimelineOrigin } from "./catalog.ts";
-import { currentTimeline, type Evidence, ForeignClusterError, type Newcomer, originOf } from "./lineage.ts";
+import {
+  currentTimeline,
+  type Evidence,
+  ForeignClusterError,
+  inheritedIndex,
+  type Newcomer,
+  originOf,
+} from "./lineage.ts";
 import { expiredPaths } from "./retention.ts";
 
 const DAY_MS = 86_400_000;
@@ -28,6 +35,20 @@ function timeline(
 
 const parent = { timeline: nameOf(1), index: 10 };
 const first = timeline(1, [[10, 100]], {});
+
+test("a cluster inherits its own history, and that of its ancestors up to each restore", () => {
+  const catalogs = [
+    first,
+    timeline(2, [[20, 200]], { history: 1, parent }),
+    timeline(3, [[5, 300]], { clusterId: "b", parent: { timeline: nameOf(2), index: 15 } }),
+    timeline(4, [[5, 400]], { clusterId: "c", parent: { timeline: nameOf(3), index: 3 } }),
+    timeline(5, [[5, 500]]),
+  ];
+  const of = (id: string) => catalogs.map((each) => inheritedIndex(id, each.timeline, catalogs));
+  assert.deepEqual(of("a"), [Infinity, Infinity, 0, 0, Infinity]);
+  assert.deepEqual(of("c"), [15, 15, 3, Infinity, Infinity]);
+  assert.deepEqual(of("d"), [0, 0, 0, 0, Infinity]);
+});
 
 test("a cluster is admitted after a crash, a restore or a fork, and not otherwise", () => {
   function admit(member: Partial<Newcomer>, evidence: Partial<Evidence> = {}, catalog = first) {

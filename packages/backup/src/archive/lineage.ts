@@ -86,6 +86,23 @@ export function historyOf(catalog: Catalog, catalogs: readonly Catalog[]): Catal
   );
 }
 
+/**
+ * The last index of `timeline` from which the cluster descends: infinity if the timeline is its own
+ * or records no origin, and 0 if the archive shows no relation.
+ */
+export function inheritedIndex(clusterId: string, timeline: string, catalogs: readonly Catalog[]): number {
+  let index = Number.POSITIVE_INFINITY;
+  let step = catalogs.findLast(({ origin }) => origin?.clusterId === clusterId);
+  while (step) {
+    const history = historyOf(step, catalogs);
+    if (history.some((each) => each.timeline === timeline)) return index;
+    const { timeline: child, origin } = history[0]!;
+    step = catalogs.find((each) => each.timeline === origin?.parent?.timeline && each.timeline < child);
+    index = origin?.parent?.index ?? 0;
+  }
+  return catalogs.some((each) => each.timeline === timeline && each.origin) ? 0 : Number.POSITIVE_INFINITY;
+}
+
 /** For error messages. Each line begins with a line break. */
 export function timelineLines(catalogs: readonly Catalog[]): string {
   const ofCluster = ({ origin }: Catalog) =>

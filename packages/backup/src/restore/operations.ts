@@ -56,6 +56,7 @@ export async function restore(archive: Archive, output: string, options: Restore
       await renameDurably(path, output);
       return {
         timeline: catalog.timeline,
+        index: replica.index,
         ...summary,
         keys: store.keyCount,
         timeMs,
@@ -174,7 +175,7 @@ export interface SearchOptions extends ReadOptions {
   readonly sinceMs: number;
   onChange(change: Change): void;
   /** Each changed key with the prefix, also some from before `sinceMs`. `key` is only borrowed. */
-  onKey?(key: Uint8Array, revision: number, isDelete: boolean): void;
+  onKey?(key: Uint8Array, revision: number, isDelete: boolean, index: number): void;
 }
 
 /** Reports changes in order, including those that the cluster has compacted since. */
@@ -193,7 +194,8 @@ export async function findChanges(archive: Archive, options: SearchOptions): Pro
       let firstKey: Uint8Array | undefined;
       for (let i = 0; i < changes.length; i++) {
         if (!equalBytes(changes.key(i).subarray(0, prefix.length), prefix)) continue;
-        if (revision > (searched ?? 0)) options.onKey?.(changes.key(i), revision, changes.isDelete(i));
+        if (revision > (searched ?? 0))
+          options.onKey?.(changes.key(i), revision, changes.isDelete(i), entry!.index);
         firstKey ??= Uint8Array.from(changes.key(i));
         counts[changes.isDelete(i) ? "deletes" : "puts"]++;
       }

@@ -13,6 +13,7 @@ import { PEER_LIMITS } from "@etcd-ts/peer";
 import { PROXY_LIMITS } from "@etcd-ts/proxy/limits";
 import { CORE_LIMITS } from "@etcd-ts/server";
 import { PORT_LIMITS, TLS_OVERHEAD } from "@etcd-ts/transport";
+import { PLAN_BYTES } from "@etcd-ts/undo";
 
 interface Chapter {
   readonly title: string;
@@ -30,6 +31,7 @@ const CHAPTERS: readonly Chapter[] = [
   { title: "Reads, writes and watches", limits: [...REQUEST_LIMITS, ...CORE_LIMITS] },
   { title: "Other members", limits: PEER_LIMITS },
   { title: "`etcdctl top`", limits: USAGE_LIMITS },
+  { title: "`etcdctl undo`", limits: [PLAN_BYTES] },
   { title: "The gRPC proxy", limits: PROXY_LIMITS },
   { title: "Logs", limits: ETCD_LIMITS },
 ];

@@ -27,14 +27,16 @@ const bytesOf = (text: string) => Buffer.from(text, "base64");
 export async function openSource(
   cluster: Cluster,
   range: Range,
-  location: Omit<SourceRequest, "key" | "rangeEnd" | "samples">,
+  location: Omit<SourceRequest, "key" | "rangeEnd" | "clusterId" | "samples">,
   signal: AbortSignal,
 ): Promise<Source & { readonly revision: number }> {
   const samples = await sample(cluster, EVERYTHING).catch((error) => {
     if (error instanceof RequestError && error.reason === "permissionDenied") return sample(cluster, range);
     throw error;
   });
-  const request = { ...location, key: base64(range.key), rangeEnd: base64(range.rangeEnd) };
+  const { header: own } = await cluster.raw.kv.range({ key: range.key, countOnly: true }, cluster.options);
+  const clusterId = own!.clusterId.toString(16);
+  const request = { ...location, clusterId, key: base64(range.key), rangeEnd: base64(range.rangeEnd) };
   const lines = run({ ...request, samples: samples.map(({ key }) => base64(key)) }, signal);
   const next = async () => (await lines.next()).value;
   const header = await next();

@@ -138,6 +138,9 @@ async function confirmAndApply(cluster: Cluster, plan: Plan, flags: Flags): Prom
       `Reverted ${pending.filter(({ state }) => state === "done").length} of ${keyCount(changes.length)}.\n`,
     );
   }
+  const tooLarge = pending.filter(({ state }) => state === "tooLarge").length;
+  if (tooLarge > 0)
+    throw new Error(`${keyCount(tooLarge)} could not be written; raise --max-request-bytes on the members`);
 }
 
 function listing(changes: readonly Change[], flags: Flags): string {

@@ -311,7 +311,11 @@ async function restore({
   let target: Target | undefined;
   if (given.has("revision")) target = { by: "revision", value: flags.revision };
   if (given.has("time")) target = { by: "timeMs", value: parseTime("time", flags.time) };
-  const { timeMs, ...result } = await backup.restore(archive, args[1]!, {
+  const {
+    timeMs,
+    index: _,
+    ...result
+  } = await backup.restore(archive, args[1]!, {
     ...options,
     target,
     fromSnapshot: given.has("from-snapshot") ? flags["from-snapshot"] : undefined,

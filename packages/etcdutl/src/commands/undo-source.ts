@@ -87,7 +87,7 @@ async function mustMatchDigest(path: string): Promise<void> {
 }
 
 async function openBackup(
-  { backup: url, identityFile, timeline, revision }: SourceRequest,
+  { backup: url, identityFile, timeline, revision, clusterId }: SourceRequest,
   onEvent: OnEvent,
 ) {
   const backup = await import("@etcd-ts/backup");
@@ -99,12 +99,24 @@ async function openBackup(
   for (const signal of ["SIGHUP", "SIGINT", "SIGTERM"] as const)
     process.once(signal, () => process.exit(128 + constants.signals[signal]));
   const progress = new Progress("Replaying", humanBytes);
-  const warn = (message: string) => void process.stderr.write(`Warning: ${message}\n`);
-  const hooks = { onProgress: progress.show.bind(progress), onDamage: warn };
+  const warned = new Set<string>();
+  function warn(message: string): void {
+    if (!warned.has(message)) process.stderr.write(`Warning: ${message}\n`);
+    warned.add(message);
+  }
+  const hooks = { onProgress: progress.show.bind(progress), onDamage: warn, onWarning: warn };
   const path = join(directory, "db");
   try {
     const target = { by: "revision", value: revision } as const;
     const restored = await backup.restore(archive, path, { ...hooks, timeline, target, bump: 0 });
+    const inherited =
+      timeline === restored.timeline
+        ? Number.POSITIVE_INFINITY
+        : backup.inheritedIndex(clusterId, restored.timeline, await archive.catalogs());
+    if (restored.index > inherited)
+      throw new Error(
+        `the source is not from this cluster's history: the backup does not show that cluster ${clusterId} descends from its revision ${revision}; to use it anyway, pass --timeline=${restored.timeline}`,
+      );
     let last = revision;
     await backup
       .findChanges(archive, {
@@ -113,8 +125,9 @@ async function openBackup(
         prefix: new Uint8Array(),
         sinceMs: restored.timeMs,
         onChange() {},
-        onKey(key, at, isDelete) {
-          if (at <= revision || at > last + 1) return; // nothing after a gap
+        onKey(key, at, isDelete, index) {
+          // Nothing after a gap, and nothing that a restore has abandoned.
+          if (at <= revision || at > last + 1 || index > inherited) return;
           last = Math.max(last, at);
           onEvent(key, at, isDelete);
         },
