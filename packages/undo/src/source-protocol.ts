@@ -26,6 +26,8 @@ export type SourceLine =
       readonly revision: number;
       /** The events are complete up to this revision. */
       readonly lastRevision: number;
+      /** The timelines of a backup show that the cluster descends from this revision. */
+      readonly isAncestor: boolean;
       /** In hexadecimal. */
       readonly memberIds: readonly string[];
       /** The encoded key-value of each sample, or null. */

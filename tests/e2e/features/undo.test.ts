@@ -241,7 +241,27 @@ async function startWithBackup(t: TestContext) {
   await started.member.logged("archived a snapshot");
   const archived = (revision: number) =>
     until(async () => (await started.member.metric("etcd_backup_archived_revision")) >= revision);
-  return { ...started, url, archived };
+  const { member, etcd } = started;
+  async function restore(point: string[], cluster: string[] = []): Promise<void> {
+    await member.stop();
+    rmSync(member.dataDir, { recursive: true });
+    const file = join(scratch(), "restored.db");
+    const identity = member.args.filter((arg) => /^--(name|data-dir|initial-(cluster|adv.*))=/.test(arg));
+    for (const words of [
+      ["backup", "restore", url, file, ...point],
+      ["snapshot", "restore", file, ...identity, ...cluster],
+    ])
+      await mustRun(ours("etcdutl"), words);
+    await member.start();
+    await member.logged("archived a snapshot");
+    await until(() =>
+      etcd.get("/other").then(
+        () => true,
+        () => false,
+      ),
+    );
+  }
+  return { ...started, url, archived, restore };
 }
 
 test("the backup of another cluster is rejected, even if the same script has set up both", async (t) => {
@@ -261,29 +281,13 @@ test("the backup of another cluster is rejected, even if the same script has set
 });
 
 test("revisions that a restore has abandoned do not hide the cluster's own", async (t) => {
-  const { member, etcd, undo, snapshot, url, archived } = await startWithBackup(t);
+  const { etcd, undo, snapshot, url, archived, restore } = await startWithBackup(t);
   await putAll(etcd, "again plain");
   const flag = `--revision=${await deleteApp(etcd)}`;
   await putAll(etcd, "x y z");
   await archived(7);
   const abandoned = await snapshot();
-  await member.stop();
-  rmSync(member.dataDir, { recursive: true });
-  const file = join(scratch(), "restored.db");
-  const identity = member.args.filter((arg) => /^--(name|data-dir|initial-(cluster|adv.*))=/.test(arg));
-  for (const words of [
-    ["backup", "restore", url, file, flag, "--bump-revision=0"],
-    ["snapshot", "restore", file, ...identity],
-  ])
-    await mustRun(ours("etcdutl"), words);
-  await member.start();
-  await member.logged("archived a snapshot");
-  await until(() =>
-    etcd.get("/other").then(
-      () => true,
-      () => false,
-    ),
-  );
+  await restore([flag, "--bump-revision=0"]);
   await putAll(etcd, "again");
   await etcd.delete("/app/again");
   await etcd.put("/other", "");
@@ -295,6 +299,19 @@ test("revisions that a restore has abandoned do not hide the cluster's own", asy
   );
   await compact(etcd);
   assert.match(await undo(...words, `--from-backup=${url}`), /Warning: a part of the history/);
+});
+
+test("a restored cluster with new IDs can use its parent's backup, up to the restored point", async (t) => {
+  const { etcd, undo, url, archived, restore } = await startWithBackup(t);
+  await putAll(etcd, "inherited");
+  await deleteApp(etcd);
+  await putAll(etcd, "abandoned");
+  await archived(await deleteApp(etcd));
+  await restore(["--revision=3"], ["--initial-cluster-token=restored"]);
+  const words = [`--from-backup=${url}`, "--yes"];
+  await assert.rejects(undo("--revision=5", ...words), /descends from its revision 4/);
+  await undo("--revision=3", ...words);
+  assert.deepEqual(await contents(etcd), { inherited: "old" });
 });
 
 test("a backup that should be encrypted and is not causes a warning", async (t) => {

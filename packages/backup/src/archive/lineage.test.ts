@@ -45,9 +45,9 @@ test("a cluster inherits its own history, and that of its ancestors up to each r
     timeline(5, [[5, 500]]),
   ];
   const of = (id: string) => catalogs.map((each) => inheritedIndex(id, each.timeline, catalogs));
-  assert.deepEqual(of("a"), [Infinity, Infinity, 0, 0, Infinity]);
-  assert.deepEqual(of("c"), [15, 15, 3, Infinity, Infinity]);
-  assert.deepEqual(of("d"), [0, 0, 0, 0, Infinity]);
+  assert.deepEqual(of("a"), [Infinity, Infinity, 0, 0, undefined]);
+  assert.deepEqual(of("c"), [15, 15, 3, Infinity, undefined]);
+  assert.deepEqual(of("d"), [0, 0, 0, 0, undefined]);
 });
 
 test("a cluster is admitted after a crash, a restore or a fork, and not otherwise", () => {

@@ -87,10 +87,10 @@ export function historyOf(catalog: Catalog, catalogs: readonly Catalog[]): Catal
 }
 
 /**
- * The last index of `timeline` from which the cluster descends: infinity if the timeline is its own
- * or records no origin, and 0 if the archive shows no relation.
+ * The last index of `timeline` from which the cluster descends: infinity if the timeline is its own,
+ * 0 if the archive shows no relation, and undefined if the timeline records no origin.
  */
-export function inheritedIndex(clusterId: string, timeline: string, catalogs: readonly Catalog[]): number {
+export function inheritedIndex(clusterId: string, timeline: string, catalogs: readonly Catalog[]) {
   let index = Number.POSITIVE_INFINITY;
   let step = catalogs.findLast(({ origin }) => origin?.clusterId === clusterId);
   while (step) {
@@ -100,7 +100,7 @@ export function inheritedIndex(clusterId: string, timeline: string, catalogs: re
     step = catalogs.find((each) => each.timeline === origin?.parent?.timeline && each.timeline < child);
     index = origin?.parent?.index ?? 0;
   }
-  return catalogs.some((each) => each.timeline === timeline && each.origin) ? 0 : Number.POSITIVE_INFINITY;
+  return catalogs.some((each) => each.timeline === timeline && each.origin) ? 0 : undefined;
 }
 
 /** For error messages. Each line begins with a line break. */

@@ -46,7 +46,7 @@ export async function openSource(
     return mustAgree(header.revision, old ? decodeKeyValue(bytesOf(old)) : undefined, live);
   });
   // Member IDs alone prove little: a restore changes them, and a rebuilt cluster repeats them.
-  if (confirmations.length === 0) {
+  if (confirmations.length === 0 && !header.isAncestor) {
     const { members } = await cluster.raw.cluster.memberList({}, cluster.options);
     if (!members.some(({ id }) => header.memberIds.includes(id.toString(16))))
       throw new Error(

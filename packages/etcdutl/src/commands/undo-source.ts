@@ -73,7 +73,7 @@ async function openSnapshot(request: SourceRequest, onEvent: OnEvent) {
       const { main, tombstone } = decodeRecordKey(cursor.keyCopy())!;
       if (main > revision) onEvent(decodeKeyValue(cursor.valueCopy()).key, main, tombstone);
     });
-  return { database, revision, lastRevision: last };
+  return { database, revision, lastRevision: last, isAncestor: false };
 }
 
 /** The database of a stopped member has no digest. */
@@ -109,11 +109,11 @@ async function openBackup(
   try {
     const target = { by: "revision", value: revision } as const;
     const restored = await backup.restore(archive, path, { ...hooks, timeline, target, bump: 0 });
-    const inherited =
-      timeline === restored.timeline
-        ? Number.POSITIVE_INFINITY
-        : backup.inheritedIndex(clusterId, restored.timeline, await archive.catalogs());
-    if (restored.index > inherited)
+    const inherited = backup.inheritedIndex(clusterId, restored.timeline, await archive.catalogs());
+    const isAncestor = restored.index <= (inherited ?? 0);
+    const indexMax =
+      inherited === undefined || timeline === restored.timeline ? Number.POSITIVE_INFINITY : inherited;
+    if (restored.index > indexMax)
       throw new Error(
         `the source is not from this cluster's history: the backup does not show that cluster ${clusterId} descends from its revision ${revision}; to use it anyway, pass --timeline=${restored.timeline}`,
       );
@@ -127,13 +127,13 @@ async function openBackup(
         onChange() {},
         onKey(key, at, isDelete, index) {
           // Nothing after a gap, and nothing that a restore has abandoned.
-          if (at <= revision || at > last + 1 || index > inherited) return;
+          if (at <= revision || at > last + 1 || index > indexMax) return;
           last = Math.max(last, at);
           onEvent(key, at, isDelete);
         },
       })
       .catch((error) => warn(`cannot read the changes after revision ${last}: ${error.message}`));
-    return { database: DatabaseFile.open(path, SECOND), revision, lastRevision: last };
+    return { database: DatabaseFile.open(path, SECOND), revision, lastRevision: last, isAncestor };
   } finally {
     progress.end();
   }
