@@ -87,7 +87,7 @@ export function historyOf(catalog: Catalog, catalogs: readonly Catalog[]): Catal
 }
 
 /**
- * The last index of `timeline` from which the cluster descends: infinity if the timeline is its own,
+ * The last index of `timeline` from which the cluster descends: infinity if it is its own,
  * 0 if the archive shows no relation, and undefined if the timeline records no origin.
  */
 export function inheritedIndex(clusterId: string, timeline: string, catalogs: readonly Catalog[]) {
