@@ -13,6 +13,8 @@ export interface SourceRequest {
   readonly rangeEnd: string;
   /** 0 selects the revision of the snapshot. */
   readonly revision: number;
+  /** Of the live cluster, in hexadecimal. */
+  readonly clusterId: string;
   /** Keys of the live cluster, by which to recognize its history. */
   readonly samples: readonly string[];
 }
@@ -24,6 +26,8 @@ export type SourceLine =
       readonly revision: number;
       /** The events are complete up to this revision. */
       readonly lastRevision: number;
+      /** The timelines of a backup show that the cluster descends from this revision. */
+      readonly isAncestor: boolean;
       /** In hexadecimal. */
       readonly memberIds: readonly string[];
       /** The encoded key-value of each sample, or null. */
