@@ -323,7 +323,9 @@ export class StateMachine implements ApplierContext {
     // After a crash, the database may contain entries that raft does not know to be committed yet.
     // No snapshot may be made of it before raft knows.
     const isCaughtUp = appliedIndex >= this.backend.consistentIndex;
-    if (isCaughtUp && snapshots.isDue(appliedIndex, this.membership.cluster.isAlone)) {
+    // A database of 3.4 has no term until another entry is applied, and a snapshot needs one.
+    const hasTerm = this.backend.consistentTerm > 0;
+    if (isCaughtUp && hasTerm && snapshots.isDue(appliedIndex, this.membership.cluster.isAlone)) {
       const command = snapshotOf(contentsOf(this));
       snapshots.begin(appliedIndex, () => {
         // The snapshot releases the WAL before it, so a crash would lose what the database lacks.
