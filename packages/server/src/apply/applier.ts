@@ -32,6 +32,7 @@ import {
   applyRequest,
   finishWrite,
   type OpenWrite,
+  type Preparation,
   type RequestContext,
   UnsupportedEntryError,
 } from "./request.ts";
@@ -72,7 +73,7 @@ export class Applier {
   /** Bytes of data in the entries that are not applied yet. */
   pendingBytes = 0;
   /** The unfinished write of the entry at `head`. */
-  private open: OpenWrite | undefined;
+  private open: OpenWrite | Preparation | undefined;
   /** What its time is attributed to. */
   private openActivity: Activity | undefined;
   /** Index of the last entry that was applied, or skipped because it was applied before. */
@@ -223,20 +224,30 @@ export class Applier {
     const activity = proposal?.call ?? (proposal ? OWN_ENTRIES : REPLICATED_ENTRIES).get(request.field);
     switchActivity(activity);
     this.startTiming(request.field, data.length);
-    const begun = applyRequest(this.context, request, proposal);
-    if (begun === undefined) {
-      this.count(proposal);
-      this.logSlow(data, proposal);
-      return "done";
-    }
-    this.open = begun;
-    this.openActivity = activity;
-    return this.proceed(entry);
+    return this.begin(entry, request, proposal, activity);
+  }
+
+  private begin(
+    entry: Entry,
+    request: RaftRequest,
+    proposal: Proposal | undefined,
+    activity: Activity | undefined,
+  ): "done" | "miss" | "more" {
+    this.open = applyRequest(this.context, request, proposal);
+    this.openActivity = this.open && activity;
+    if (this.open !== undefined) return this.proceed(entry);
+    this.count(proposal);
+    this.logSlow(entry.data!, proposal);
+    return "done";
   }
 
   /** Runs one slice of the unfinished write. */
   private proceed(entry: Entry): "done" | "miss" | "more" {
     const open = this.open!;
+    if ("slices" in open)
+      return open.slices.next().done
+        ? this.begin(entry, open.request, open.proposal, this.openActivity)
+        : "more";
     const progress = open.task.run(this.keysLeft);
     if (progress !== "done") return progress;
     this.open = undefined;

@@ -3,7 +3,7 @@
  * request (corrupt, auth, quota), and passes it to the part of the state machine that owns it.
  *
  * All requests are completed here, except for writes that can take several slices. Those are
- * returned as an {@link OpenWrite}, which the applier finishes.
+ * returned as an {@link OpenWrite} or a {@link Preparation}, which the applier finishes.
  */
 
 import { AssertionError, assert, keyBytes } from "@etcd-ts/base";
@@ -87,6 +87,13 @@ export interface OpenWrite {
   readonly overQuota: boolean;
 }
 
+/** Work that precedes a request. After its last slice, the request is applied again. */
+export interface Preparation {
+  readonly slices: Generator<void>;
+  readonly request: RaftRequest;
+  readonly proposal: Proposal | undefined;
+}
+
 /** This build cannot apply the entry. The member stops before its applied index moves. */
 export class UnsupportedEntryError extends Error {
   override readonly name = "UnsupportedEntryError";
@@ -101,7 +108,9 @@ export function applyRequest(
   context: RequestContext,
   request: RaftRequest,
   proposal: Proposal | undefined,
-): OpenWrite | undefined {
+): OpenWrite | Preparation | undefined {
+  const merge = context.auth.preparationFor(request.username ?? "");
+  if (merge !== undefined) return { slices: merge, request, proposal };
   const rejected = alarmError(context.alarms, request) ?? permissionError(context, request);
   if (rejected !== undefined) {
     context.metrics.applies.add(request.field, false);
@@ -113,6 +122,10 @@ export function applyRequest(
     if (applyPlainPut(context, request.request, proposal)) return undefined;
   }
   if (request.field === RaftRequestField.leaseRevoke) return applyLeaseRevocation(context, request, proposal);
+  if (request.field === RaftRequestField.authRoleDelete) {
+    const slices = context.auth.preparationToDeleteRole(request.request.role);
+    if (slices !== undefined) return { slices, request, proposal };
+  }
   const task = writeTaskOf(context, request, proposal);
   if (task !== undefined) return { task, request, proposal, overQuota };
   const succeeded = applyOther(context, request, proposal, overQuota);

@@ -30,7 +30,7 @@ import {
   type Status,
 } from "@etcd-ts/proto";
 import { type Backend, type BucketName, KEY_BYTES_MAX } from "@etcd-ts/storage";
-import { type KeyRange, KeyRangeSet, keyRange, type TieOrder } from "./key-range-set.ts";
+import { type KeyRange, KeyRangeSet, keyRange, SLICE_RANGES, type TieOrder } from "./key-range-set.ts";
 import { insertByKey } from "./permission-order.ts";
 import { insertionIndex, SortedNames } from "./sorted-names.ts";
 
@@ -47,6 +47,8 @@ const ON = Uint8Array.of(1);
 const OFF = Uint8Array.of(0);
 /** Revision of an empty store, as in upstream. */
 const FIRST_REVISION = 1;
+/** How many users the deletion of a role visits at a time. That takes a few milliseconds. */
+const SLICE_USERS = 500;
 /** The permission that is shown for the role root, whatever is stored for it. */
 const ALL_KEYS: Permission = {
   permType: PermissionType.READWRITE,
@@ -81,10 +83,14 @@ interface RangePermissions {
   /** Each is made when it is first needed. */
   read?: KeyRangeSet;
   write?: KeyRangeSet;
+  /** The remaining slices of making them. Undefined if they are made, or need only one turn. */
+  preparation?: Generator<void> | undefined;
 }
 
 export class AuthStore {
-  private readonly users = new Map<string, AuthUser>();
+  private users = new Map<string, AuthUser>();
+  /** The users as they are after the role deletion that is being applied. */
+  private usersWithoutRole: Map<string, AuthUser> | undefined;
   private readonly roles = new Map<string, Role>();
   private readonly sortedUsers = new SortedNames();
   private readonly sortedRoles = new SortedNames();
@@ -206,7 +212,25 @@ export class AuthStore {
     const user = this.users.get(name);
     if (user === undefined) return ERRORS.permissionDenied;
     if (isRoot(user)) return undefined;
-    const permissions = this.rangePermissionsOf(name, user);
+    return this.setOf(this.rangePermissionsOf(name, user), kind);
+  }
+
+  /**
+   * If the next check of the user's permissions would take too long for one turn, returns that work
+   * in slices. All callers share it, and no result depends on it.
+   */
+  preparationFor(name: string): Generator<void> | undefined {
+    const user = this.isOn ? this.users.get(name) : undefined;
+    return user === undefined || isRoot(user) ? undefined : this.rangePermissionsOf(name, user).preparation;
+  }
+
+  private *prepare(permissions: RangePermissions): Generator<void> {
+    yield* this.setOf(permissions, "read").prepare();
+    yield* this.setOf(permissions, "write").prepare();
+    permissions.preparation = undefined;
+  }
+
+  private setOf(permissions: RangePermissions, kind: "read" | "write"): KeyRangeSet {
     permissions[kind] ??= new KeyRangeSet(rangesOf(permissions.roles, kind), this.tieOrder);
     return permissions[kind];
   }
@@ -224,7 +248,9 @@ export class AuthStore {
     const roles = names.map((name) => this.roles.get(name));
     const known = this.merged.get(id);
     if (known?.roles.every((role, i) => role === roles[i])) return known;
-    const made = { roles };
+    const made: RangePermissions = { roles };
+    const count = roles.reduce((sum, role) => sum + (role?.keyPermission.length ?? 0), 0);
+    if (count > 2 * SLICE_RANGES) made.preparation = this.prepare(made);
     // At least half of the lists then belong to no user.
     if (this.merged.size >= 2 * this.users.size) this.merged.clear();
     this.merged.set(id, made);
@@ -309,13 +335,9 @@ export class AuthStore {
   }
 
   private putUser(name: string, user: AuthUser): void {
-    this.storeUser(name, user);
-    this.countChange();
-  }
-
-  private storeUser(name: string, user: AuthUser): void {
     this.keepUser(name, user);
     this.backend.put("authUsers", losslessBytes(name), encodeUser(user));
+    this.countChange();
   }
 
   private keepUser(name: string, user: AuthUser): void {
@@ -335,16 +357,41 @@ export class AuthStore {
 
   /** The role is also taken from all users who have it. */
   deleteRole(name: string): Status | undefined {
-    if (this.isOn && name === ROOT) return ERRORS.invalidAuthMgmt;
-    if (!this.roles.delete(name)) return ERRORS.roleNotFound;
+    const error = this.roleDeletionError(name);
+    if (error !== undefined) return error;
+    for (const _slice of this.takeRoleFromUsers(name));
+    this.users = this.usersWithoutRole!;
+    this.usersWithoutRole = undefined;
+    this.roles.delete(name);
     this.sortedRoles.delete(name);
     this.backend.delete("authRoles", losslessBytes(name));
-    for (const [holder, user] of this.users) {
-      if (!hasRole(user, name)) continue;
-      this.storeUser(holder, { ...user, roles: user.roles.filter((held) => held !== name) });
-    }
     this.countChange();
     return undefined;
+  }
+
+  /**
+   * If {@link deleteRole} would take too long for one turn, returns most of its work in slices.
+   * Queries see none of it. `deleteRole` must be the next change, in the same entry.
+   */
+  preparationToDeleteRole(name: string): Generator<void> | undefined {
+    const isNeeded = this.users.size > SLICE_USERS && this.usersWithoutRole === undefined;
+    return isNeeded && this.roleDeletionError(name) === undefined ? this.takeRoleFromUsers(name) : undefined;
+  }
+
+  private roleDeletionError(name: string): Status | undefined {
+    if (this.isOn && name === ROOT) return ERRORS.invalidAuthMgmt;
+    return this.roles.has(name) ? undefined : ERRORS.roleNotFound;
+  }
+
+  private *takeRoleFromUsers(role: string): Generator<void> {
+    if (this.usersWithoutRole !== undefined) return;
+    const users = new Map<string, AuthUser>();
+    for (const [name, user] of this.users) {
+      const kept = hasRole(user, role) ? { ...user, roles: user.roles.filter((it) => it !== role) } : user;
+      if (kept !== user) this.backend.put("authUsers", losslessBytes(name), encodeUser(kept));
+      if (users.set(name, kept).size % SLICE_USERS === 0) yield;
+    }
+    this.usersWithoutRole = users;
   }
 
   /**

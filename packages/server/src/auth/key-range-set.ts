@@ -11,7 +11,7 @@
  * tree, so for these ranges alone a tree of the same shape is built and searched.
  */
 
-import { keyString } from "@etcd-ts/base";
+import { firstIndex, keyString, SlicedSort } from "@etcd-ts/base";
 
 export interface KeyRange {
   readonly lo: string;
@@ -34,17 +34,47 @@ export function keyRange(key: Uint8Array, rangeEnd: Uint8Array): KeyRange {
  */
 export type TieOrder = "end" | "insertion";
 
+/** How many ranges are sorted, merged or inserted at a time. That takes a few milliseconds. */
+export const SLICE_RANGES = 1000;
+
 export class KeyRangeSet {
   private readonly granted: readonly KeyRange[];
-  private readonly ranges: readonly KeyRange[];
+  private readonly merged: KeyRange[] = [];
+  /** The rest of the work on `merged`. */
+  private merging: Generator<void> | undefined;
+  /** The result of the last search. The keys of a lease are checked in order. */
+  private lastCount = 0;
   private readonly tieOrder: () => TieOrder;
   private readonly trees: { [order in TieOrder]?: TreeNode | undefined } = {};
 
   /** `granted` is in the order of the user's roles, and of the permissions in each. */
   constructor(granted: readonly KeyRange[], tieOrder: () => TieOrder = () => "end") {
     this.granted = granted;
-    this.ranges = merge(granted);
+    this.merging = merge(granted, this.merged);
     this.tieOrder = tieOrder;
+  }
+
+  /** Does in slices what the first checks would do at once. No result depends on it. */
+  *prepare(): Generator<void> {
+    while (this.merging?.next().done === false) yield;
+    yield* this.buildTree(this.tieOrder());
+  }
+
+  private get ranges(): readonly KeyRange[] {
+    while (this.merging?.next().done === false);
+    this.merging = undefined;
+    return this.merged;
+  }
+
+  private *buildTree(order: TieOrder): Generator<void> {
+    if (this.trees[order] !== undefined) return;
+    let root: TreeNode | undefined;
+    for (const [i, range] of this.granted.entries()) {
+      root = insert(root, range, order);
+      root.isRed = false;
+      if (i % SLICE_RANGES === SLICE_RANGES - 1) yield;
+    }
+    this.trees[order] = root;
   }
 
   /**
@@ -54,7 +84,7 @@ export class KeyRangeSet {
   covers({ lo, hi }: KeyRange): boolean {
     if (hi !== undefined && hi < lo) {
       const order = this.tieOrder();
-      this.trees[order] ??= treeOf(this.granted, order);
+      for (const _slice of this.buildTree(order));
       return findsReversed(this.trees[order], lo, hi);
     }
     const candidate = this.lastFrom(lo);
@@ -83,35 +113,32 @@ export class KeyRangeSet {
 
   /** How many ranges begin at or before `key`. */
   private countFrom(key: string): number {
-    let lo = 0;
-    let hi = this.ranges.length;
-    while (lo < hi) {
-      const middle = (lo + hi) >>> 1;
-      if (this.ranges[middle]!.lo <= key) lo = middle + 1;
-      else hi = middle;
-    }
-    return lo;
+    const { ranges, lastCount } = this;
+    const isAfter = (at: number) => at >= ranges.length || ranges[at]!.lo > key;
+    if (lastCount > 0 && !isAfter(lastCount - 1) && isAfter(lastCount + 1))
+      this.lastCount += isAfter(lastCount) ? 0 : 1;
+    else this.lastCount = firstIndex(ranges.length, isAfter);
+    return this.lastCount;
   }
 }
 
-function merge(ranges: readonly KeyRange[]): readonly KeyRange[] {
-  const sorted = ranges.filter((range) => !isEmpty(range)).sort(byStart);
-  const merged: KeyRange[] = [];
-  for (const range of sorted) {
+function* merge(ranges: readonly KeyRange[], merged: KeyRange[]): Generator<void> {
+  const sorted = new SlicedSort<KeyRange>((a, b) => a.lo < b.lo);
+  for (let at = 0; at < ranges.length; at += SLICE_RANGES) {
+    sorted.add(ranges.slice(at, at + SLICE_RANGES).filter((range) => !isEmpty(range)));
+    yield;
+  }
+  for (let taken = 1; !sorted.isEmpty; taken++) {
+    const range = sorted.take()!;
     const last = merged[merged.length - 1];
     if (last === undefined || (last.hi !== undefined && last.hi < range.lo)) merged.push(range);
     else merged[merged.length - 1] = { lo: last.lo, hi: laterEnd(last.hi, range.hi) };
+    if (taken % SLICE_RANGES === 0) yield;
   }
-  return merged;
 }
 
 function isEmpty({ lo, hi }: KeyRange): boolean {
   return hi !== undefined && hi <= lo;
-}
-
-function byStart(a: KeyRange, b: KeyRange): number {
-  if (a.lo === b.lo) return 0;
-  return a.lo < b.lo ? -1 : 1;
 }
 
 function laterEnd(a: string | undefined, b: string | undefined): string | undefined {
@@ -136,15 +163,6 @@ function findsReversed(node: TreeNode | undefined, lo: string, hi: string): bool
   const { range, children } = node;
   if (lo < range.lo) return findsReversed(children[0], lo, hi);
   return isBefore(lo, range.hi) || (range.lo < hi && children.some((child) => findsReversed(child, lo, hi)));
-}
-
-function treeOf(ranges: readonly KeyRange[], order: TieOrder): TreeNode | undefined {
-  let root: TreeNode | undefined;
-  for (const range of ranges) {
-    root = insert(root, range, order);
-    root.isRed = false;
-  }
-  return root;
 }
 
 /** Bottom-up red-black insertion. Returns the new root of the subtree. */

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { beforeEach, test } from "node:test";
-import { utf8Bytes } from "@etcd-ts/base";
+import { beforeEach, type TestContext, test } from "node:test";
+import { SlicedSort, utf8Bytes } from "@etcd-ts/base";
 import type { StreamCall, UnaryCall } from "@etcd-ts/grpc";
 import {
   createAuthUserAddRequest,
@@ -115,6 +115,63 @@ test("a user reads and writes what a role allows, and nothing else", () => {
   assert.equal(remove(token, KEY), "done");
   assert.equal(read(token, OTHER), ERRORS.permissionDenied.message);
   assert.equal(remove(token, OTHER), ERRORS.permissionDenied.message);
+});
+
+/** Gives `ann` 6000 more permissions. Returns the most that one turn of `act` has merged. */
+function mostMergedInTurn(t: TestContext, act: () => void): number {
+  const { auth } = lone.member;
+  for (let i = 0; i < 6000; i++) {
+    const role = `role${i % 60}`;
+    auth.addRole(role);
+    auth.grantRole("ann", role);
+    auth.grantPermission(role, createPermission({ permType: PermissionType.READ, key: utf8Bytes(`k${i}`) }));
+  }
+  const { take } = SlicedSort.prototype;
+  const { turn } = lone;
+  let [merged, most] = [0, 0];
+  t.mock.method(lone, "turn", () => {
+    merged = 0;
+    turn.call(lone);
+  });
+  SlicedSort.prototype.take = function () {
+    most = Math.max(most, ++merged);
+    return take.call(this);
+  };
+  t.after(() => Object.assign(SlicedSort.prototype, { take }));
+  act();
+  return most;
+}
+
+for (const [name, act] of Object.entries({
+  "a read": (token: string) => read(token, KEY),
+  "a write": (token: string) => remove(token, KEY),
+  "an entry of another member": () => {
+    const ann = { user: "ann", authRevision: lone.member.auth.revision };
+    return proposeAs(ann, RaftRequestField.put, createPutRequest({ key: KEY }));
+  },
+})) {
+  test(`many permissions are merged over several turns before ${name}`, (t) => {
+    const most = mostMergedInTurn(t, () => assert.equal(act(logIn("ann")), "done"));
+    assert.ok(most > 0 && most <= 4000, `${most} permissions in a turn`);
+  });
+}
+
+test("a role with many users is deleted over several turns, and no turn shows a part of that", () => {
+  const { auth } = lone.member;
+  const names = Array.from({ length: 5000 }, (_, i) => `user${i}`);
+  for (const name of names) {
+    auth.addUser(name, KEY, false);
+    auth.grantRole(name, "eater");
+  }
+  const deletion = lone.propose(RaftRequestField.authRoleDelete, { role: "eater" });
+  const holders = () => names.filter((name) => auth.user(name)!.roles.length > 0).length;
+  let turns = 0;
+  for (; !deletion.ended; turns++) {
+    assert.equal(holders(), names.length);
+    lone.turn();
+  }
+  assert.deepEqual([deletion.error, holders()], [undefined, 0]);
+  assert.ok(turns > 4, `${turns} turns`);
 });
 
 test("calls without a token, or with a bad one, are rejected", () => {

@@ -70,7 +70,10 @@ export class SortedKeys {
           isInside = scope.has(key);
           boundary = scope.boundaryAfter(key);
         }
-        const end = boundary === undefined ? chunk.length : positionIn(chunk, boundary);
+        let end = chunk.length;
+        // With a range for each key, the next key is already beyond the boundary.
+        if (boundary !== undefined)
+          end = (chunk[at + 1] ?? boundary) >= boundary ? at + 1 : positionIn(chunk, boundary);
         if (!isInside) outside += end - at;
         at = end;
       }

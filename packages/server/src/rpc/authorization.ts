@@ -92,7 +92,7 @@ function lookUpCaller(member: AuthMember, call: CalledBy, sinceMs: number): Look
 
 /**
  * `then` may be called in a later turn, because the entry that made the token may still be on its
- * way to this member. It is not called if the call ends before. `sinceMs`: when the call arrived.
+ * way to this member, or the caller's permissions must be merged first. It is not called if the call ends before. `sinceMs`: when the call arrived.
  */
 export function identify(
   member: AuthMember,
@@ -102,17 +102,55 @@ export function identify(
   sinceMs: number = member.nowMs,
 ): void {
   const found = lookUp(member, call, sinceMs);
-  if ("user" in found) return then(found);
-  if (!("after" in found)) return onRejected(found);
+  const slices = "user" in found ? member.auth.preparationFor(found.user) : undefined;
+  if ("user" in found && slices === undefined) return then(found);
+  if ("code" in found) return onRejected(found);
   const recheck = () => {
     if (!call.finished) identify(member, call, then, onRejected, sinceMs);
   };
+  if ("user" in found) return member.read(new PermissionMerge(call, slices!, recheck, onRejected));
   const waits = member.logins.wait(
     found.after,
     sinceMs + member.requestTimeoutMs,
     onceOrOnCancel(call, recheck),
   );
   if (!waits) onRejected(ERRORS.invalidAuthToken);
+}
+
+/** Waits in the queue of long reads, and runs a slice of the merge whenever it is its turn. */
+class PermissionMerge implements Read {
+  readonly linearizable = false;
+  arrivedAtMs = 0;
+  readonly call: CalledBy;
+  readonly fail: (error: Status) => void;
+  private readonly slices: Generator<void>;
+  private readonly onMerged: () => void;
+  private hasWaited = false;
+
+  constructor(call: CalledBy, slices: Generator<void>, onMerged: () => void, fail: (error: Status) => void) {
+    this.call = call;
+    this.slices = slices;
+    this.onMerged = onMerged;
+    this.fail = fail;
+  }
+
+  get client(): object {
+    return this.call.peer;
+  }
+
+  get gone(): boolean {
+    return this.call.finished;
+  }
+
+  run(turn: ReadTurn): ReadProgress {
+    // A burst of calls would run all slices in the turn of its arrival.
+    const isDone = this.hasWaited && turn.time(() => this.slices.next()).done;
+    this.hasWaited = true;
+    if (isDone) turn.time(this.onMerged);
+    return isDone ? "done" : "more";
+  }
+
+  close(): void {}
 }
 
 /** An empty token is an invalid token, not a missing one. */
@@ -207,6 +245,7 @@ class CheckedRead implements Read {
   private readonly read: Read;
   private readonly needed: PermissionRule;
   private identity: Identity | undefined;
+  private hasWaited = false;
 
   constructor(member: AuthMember, call: CalledBy, read: Read, needed: PermissionRule) {
     this.linearizable = read.linearizable;
@@ -257,6 +296,13 @@ class CheckedRead implements Read {
       const untilMs = arrivedAtMs + member.requestTimeoutMs;
       const resume = onceOrOnCancel(call, () => member.resumeRead(this));
       if (member.logins.wait(found.after, untilMs, resume)) return "suspended";
+    }
+    const slices = "user" in found && !this.identity ? member.auth.preparationFor(found.user) : undefined;
+    if (slices !== undefined) {
+      // As in `PermissionMerge`.
+      if (this.hasWaited) turn.time(() => slices.next());
+      this.hasWaited = true;
+      return "more";
     }
     const rejection = this.checkCaller(found);
     if (rejection === undefined) return this.read.run(turn);
