@@ -94,6 +94,13 @@ export class ChaosCluster {
     return [leader, ...this.machines.filter((machine) => machine !== leader)];
   }
 
+  /** The term of a cluster that has recovered. */
+  async term(): Promise<number> {
+    const { root } = this.machines[0]!;
+    const status = await eventually("get a status", () => root.call(MaintenanceService.methods.status, {}));
+    return Number(status.raftTerm);
+  }
+
   /**
    * Brings the cluster back to full strength.
    * @throws If a member does not serve linearizable reads within the liveness bound.

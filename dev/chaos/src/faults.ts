@@ -99,6 +99,36 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
       hold(...partition(cluster, [leader], followers.slice(0, 1))),
   },
 
+  /** To its followers the leader seems dead, but it still renews its clients' leases. */
+  "rejected-leader": {
+    keepsQuorum: true,
+    leavesMemberSick: true,
+    inject: ({ cluster, leader, followers, hold }) =>
+      hold(cluster.network.reject(leader.host, hostsOf(followers))),
+  },
+
+  /** The leader seems dead to one follower only. */
+  "rejected-follower": {
+    keepsQuorum: true,
+    leavesMemberSick: true,
+    inject: ({ cluster, leader, followers, hold }) =>
+      hold(cluster.network.reject(leader.host, hostsOf(followers.slice(0, 1)))),
+  },
+
+  /** As when the leader's sidecar restarts repeatedly. */
+  "flapping-rejection": {
+    async inject({ cluster, random }) {
+      for (let i = 0; i < 4; i++) {
+        const [leader, ...followers] = await cluster.byRole();
+        const others = followers.slice(random.below(followers.length));
+        const undo = cluster.network.reject(leader.host, hostsOf(others));
+        await sleep(random.below(2500));
+        undo();
+        await sleep(random.below(500));
+      }
+    },
+  },
+
   /**
    * The member still receives entries on the streams that it dialed, but its responses are lost.
    * It falls behind once the leader's window is full, with its watches open.

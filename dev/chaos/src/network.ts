@@ -106,6 +106,15 @@ export class Network {
     return this.filter(`ip saddr ${set(from)} ip daddr ${set(to)} ${share} drop`);
   }
 
+  /** Resets the TCP connections between a host and others, and refuses new ones. */
+  reject({ subnet }: Host, others: readonly Host[]): Undo {
+    const set = `{ ${others.map((other) => other.subnet)} }`;
+    const reset = "ip protocol tcp reject with tcp reset";
+    return this.filter(
+      `ip saddr ${subnet} ip daddr ${set} ${reset}; ip saddr ${set} ip daddr ${subnet} ${reset}`,
+    );
+  }
+
   /** Drops both directions of other hosts' connections to one port. The host can still dial out. */
   dropPort({ subnet }: Host, port: number): Undo {
     return this.filter(

@@ -74,6 +74,7 @@ export async function runChaos(options: ChaosOptions): Promise<string[]> {
       if (performance.now() > endMs && rounds.length >= faults.length) break;
       const markerRevision = await writeMarker(cluster.machines[0]!);
       print(`${new Date().toISOString()} ${names.join(" + ")}`);
+      const termBefore = await cluster.term();
       await Promise.all(
         names.map((name) => inject(name, names.length === 1, new SeededRandom(random.uint32()))),
       );
@@ -84,8 +85,11 @@ export async function runChaos(options: ChaosOptions): Promise<string[]> {
       if (violations.length > 0) break;
       await awaitWrite("after the recovery");
       const outageMs = workload.takeLongestOutageMs();
-      rounds.push({ names, outageMs, recoveryMs });
-      print(`  outage ${seconds(outageMs)}, all members serve after ${seconds(recoveryMs)}`);
+      const terms = (await cluster.term()) - termBefore;
+      rounds.push({ names, outageMs, recoveryMs, terms });
+      print(
+        `  outage ${seconds(outageMs)}, all members serve after ${seconds(recoveryMs)}, ${terms} new terms`,
+      );
     }
     if (violations.length === 0) {
       await backup?.stop(history.revisionSeen);
@@ -104,6 +108,7 @@ export async function runChaos(options: ChaosOptions): Promise<string[]> {
     `\n${history.entries.length} operations, ${acknowledged} acknowledged; ${history.leases.length} leases`,
   );
   print(`${rounds.flatMap(({ names }) => names).length} faults in ${rounds.length} rounds`);
+  print(`${rounds.reduce((sum, { terms }) => sum + terms, 0)} new terms`);
   print(`outage per round: ${distribution(rounds.map(({ outageMs }) => outageMs))}`);
   print(`recovery per round: ${distribution(rounds.map(({ recoveryMs }) => recoveryMs))}`);
   return violations;
@@ -124,6 +129,8 @@ interface Round {
   readonly outageMs: number;
   /** From the end of the faults until every member served reads again. */
   readonly recoveryMs: number;
+  /** By how much the term has risen. */
+  readonly terms: number;
 }
 
 /** The faults of each round, without end. */

@@ -91,6 +91,10 @@ export type ClusterBug =
   | "entry-skipped"
   /** A leader serves reads without confirming that it still leads. */
   | "read-without-barrier"
+  /** A new leader extends leases by one election timeout, although its election can be early. */
+  | "lease-extended-once"
+  /** A renewal at a new leader drops that extension. */
+  | "lease-extension-dropped"
   /** A watch that starts at a future revision gets the newest event again. */
   | "future-watch-too-early"
   /** A client that waits for a lock does not see who joined the line before it. */
@@ -107,6 +111,8 @@ export const CLUSTER_BUGS: readonly ClusterBug[] = [
   "append-unchecked",
   "entry-skipped",
   "read-without-barrier",
+  "lease-extended-once",
+  "lease-extension-dropped",
   "future-watch-too-early",
   "line-ignored",
   "permissions-ignored",

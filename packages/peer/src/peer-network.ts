@@ -85,6 +85,7 @@ export class PeerNetwork implements PeerPort {
         onUnreachable: (member) => this.emit({ kind: "unreachable", member }),
         onSnapshotSent: (to, succeeded) => this.emit({ kind: "snapshot-sent", to, failed: !succeeded }),
         onActive: (member, isActive) => this.emit({ kind: "peer-active", member, isActive }),
+        onRefused: (member) => this.emit({ kind: "peer-refused", member }),
         // One member's report is enough: after `--force-new-cluster` only one member knows of the
         // removal, and the others would form a second cluster.
         onRemoved: () => parts.onRemoved(),

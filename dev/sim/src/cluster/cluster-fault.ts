@@ -59,6 +59,14 @@ export function plantInClusterMember(bug: PlantedBug | undefined, name: string, 
     case "read-without-barrier":
       Object.defineProperty(core.reads, "needsNoBarrier", { get: () => member.isLeader });
       return;
+    case "lease-extended-once":
+    case "lease-extension-dropped": {
+      const { lessor } = member;
+      const { promote } = lessor;
+      const isOnce = bug === "lease-extended-once";
+      lessor.promote = (nowMs, extendMs) => promote.call(lessor, nowMs, extendMs / (isOnce ? 2 : 1), isOnce);
+      return;
+    }
     case "future-watch-too-early": {
       const { watches } = member;
       const { create } = watches;

@@ -36,6 +36,7 @@ const HEARTBEATS_MS = [50, 100, 100] as const;
 
 export function drawPlan(random: Random): ClusterPlan {
   const heartbeatMs = oneOf(HEARTBEATS_MS, random);
+  const preVote = random.below(4) > 0;
   return {
     members: oneOf(MEMBERS, random),
     clients: 3 + random.below(4),
@@ -44,7 +45,8 @@ export function drawPlan(random: Random): ClusterPlan {
     settings: {
       heartbeatMs,
       electionMs: heartbeatMs * 10,
-      preVote: random.below(4) > 0,
+      preVote,
+      earlyElection: preVote && random.below(8) > 0,
       strictReconfigCheck: random.below(2) === 0,
       snapshotCount: 30 + random.below(300),
       // With a long log, a new member catches up from the entries instead of a snapshot.
@@ -79,8 +81,8 @@ export function describePlan({
 }: ClusterPlan): string {
   const { delayMsSpread, losses, duplicates, strays } = conditions;
   const network = `delay ${delayMsSpread} ms, ${losses}/${duplicates}/${strays} ‰ lost/doubled/stray`;
-  const { heartbeatMs, preVote, snapshotCount } = settings;
-  const options = `heartbeat ${heartbeatMs} ms, pre-vote ${preVote}, snapshots every ${snapshotCount}`;
+  const { heartbeatMs, preVote, earlyElection, snapshotCount } = settings;
+  const options = `heartbeat ${heartbeatMs} ms, pre-vote ${preVote}, early election ${earlyElection}, snapshots every ${snapshotCount}`;
   return `${members} members, ${clients} clients, ${users} users, ${network}, ${options}, ${valueBytesMax} value bytes`;
 }
 

@@ -17,6 +17,8 @@ const DISK_SLOWNESS_MAX = 40;
 const CHANGES_BEFORE_POWER_CUT_MAX = 60;
 const SYNC_DELAY_MS_MAX = 500;
 const FREE_BYTES_MAX = 200_000;
+const FLAPS = 8;
+const FLAP_MS_MAX = 500;
 
 type Disturbance = (member: ClusterMember) => void;
 
@@ -40,6 +42,8 @@ export class Disturbances {
     (member) => this.isolate(member),
     (member) => this.cutOneWay(member),
     () => this.split(),
+    () => this.rejectLeader(),
+    () => this.flap(FLAPS),
     (member) => this.clog(member),
     (member) => this.reverseRounds(member),
     () => this.changeNetworkConditions(),
@@ -209,6 +213,27 @@ export class Disturbances {
       else network.cut(member.id, other.id);
     }
     this.later(() => network.heal());
+  }
+
+  /** A firewall rejects the traffic between the leader, which lives on, and some or all others. */
+  private rejectLeader(): void {
+    const { leader, members, network } = this.cluster;
+    if (leader === undefined) return;
+    const isTotal = this.random.below(2) === 0;
+    const others = members.filter(() => isTotal || this.random.below(2) === 0);
+    this.counts.add("false hints", others.length);
+    this.cluster.reject(leader, others);
+    this.later(() => network.heal());
+  }
+
+  /** Connections to the leader are refused again and again, but its messages arrive. */
+  private flap(times: number): void {
+    const { leader, members } = this.cluster;
+    if (leader === undefined || times === 0 || this.isOver) return;
+    const others = members.filter(() => this.random.below(2) === 0);
+    this.counts.add("flapping hints", others.length);
+    this.cluster.refuse(leader, others);
+    this.scheduler.after(this.random.below(FLAP_MS_MAX), () => this.flap(times - 1));
   }
 
   private clog(member: ClusterMember): void {

@@ -37,6 +37,8 @@ import { SimulatedNetwork } from "./simulated-network.ts";
 const DOWN_MS_MAX = 1500;
 /** The longest time until a sender notices that a message was lost. */
 const LOSS_MS_MAX = 200;
+/** The longest time until a member notices that another refuses connections. */
+const REFUSAL_MS_MAX = 20;
 
 export interface ClusterContext {
   readonly scheduler: Scheduler;
@@ -103,6 +105,20 @@ export class SimulatedCluster {
       this.network.cut(member.id, id);
       this.network.cut(id, member.id);
     }
+  }
+
+  /** Tells `observers` that the member refuses connections, whether or not that is true. */
+  refuse({ id }: ClusterMember, observers: readonly ClusterMember[] = this.members): void {
+    for (const { peers } of observers) this.soon(REFUSAL_MS_MAX, () => peers.onRefused(id));
+  }
+
+  /** Cuts the links between the member and `others`, like a firewall that resets connections. */
+  reject(member: ClusterMember, others: readonly ClusterMember[]): void {
+    for (const { id } of others) {
+      this.network.cut(member.id, id);
+      this.network.cut(id, member.id);
+    }
+    this.refuse(member, others);
   }
 
   /** Starts an added member if it has not been started. */
@@ -173,6 +189,7 @@ export class ClusterMember {
   readonly disk = new FaultyDisk();
   readonly process: MemberProcess;
   readonly simulated: SimulatedMember;
+  readonly peers: SimulatedPeers;
   private readonly cluster: SimulatedCluster;
   private readonly context: ClusterContext;
   /** Number of changes to its disk before the power fails. */
@@ -195,6 +212,7 @@ export class ClusterMember {
     const drift = random.below(2 * plan.clockDrift + 1) - plan.clockDrift;
     this.process = new MemberProcess(1 + drift / 1000, (error) => cluster.onFailure(this, error));
     const peers = new SimulatedPeers(this, cluster);
+    this.peers = peers;
     const place: MemberPlace = {
       ...own,
       settings: plan.settings,
@@ -229,6 +247,7 @@ export class ClusterMember {
     this.isStopping = true;
     this.simulated.beginStop(() => {
       this.isStopping = false;
+      this.closePort();
     });
   }
 
@@ -290,6 +309,16 @@ export class ClusterMember {
     this.isStopping = false;
     this.process.end();
     this.simulated.kill();
+    this.closePort();
+  }
+
+  /** Unlike a power failure, the end of a process is noticed by those that reach its machine. */
+  private closePort(): void {
+    const { cluster } = this;
+    cluster.refuse(
+      this,
+      cluster.members.filter(({ id }) => !cluster.network.isCut(this.id, id)),
+    );
   }
 }
 
@@ -358,6 +387,13 @@ class SimulatedPeers implements PeerPort {
       cluster.memberOf(to)!.simulated.dispatch((member) => respondToPeer(member, request, respond));
     });
     cluster.after(CALL_TIMEOUT_MS, () => respond({ kind: "unavailable" }));
+  }
+
+  onRefused(member: bigint): void {
+    if (!this.own.isRunning || !this.others.includes(member)) return;
+    const { simulated } = this.own;
+    if (this.active.delete(member)) simulated.emit({ kind: "peer-active", member, isActive: false });
+    simulated.emit({ kind: "peer-refused", member });
   }
 
   /** Called for a new process, which does not know yet who can be reached. */

@@ -77,6 +77,11 @@ export const OWN_FLAGS = {
     0,
     "Megabytes of requests and unsent responses held for clients; large reads wait for it, and above it the heaviest calls fail (0: an eighth of the memory, at most 1024).",
   ),
+  "early-election": flag(
+    BOOL,
+    true,
+    "Start an election at once when the leader's connections have ended and its peer port refuses new ones. Has no effect with --pre-vote=false.",
+  ),
   "auto-defrag": flag(
     BOOL,
     false,

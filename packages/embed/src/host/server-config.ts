@@ -70,6 +70,7 @@ export function memberConfigOf(config: Config, log: Logger, joined: JoinedCluste
     maxLearners: config.maxLearners,
     strictReconfigCheck: config.strictReconfigCheck,
     initialElectionTickAdvance: config.initialElectionTickAdvance,
+    earlyElection: config.earlyElection && config.preVote,
     batchPace: { intervalMs: milliseconds(batchInterval), operations: batchLimit },
     compactionPace: {
       sliceRecords: compactionBatchLimit,

@@ -252,6 +252,13 @@ export function textOf(body: Buffer): string {
   return body.toString().replace(/\n$/, "");
 }
 
+/** Whether the request failed because nothing listens at the address. */
+export function isRefusal(error: Error): boolean {
+  const cause = error instanceof DialError ? (error.cause.cause as NodeJS.ErrnoException) : undefined;
+  // A name server can refuse too.
+  return cause?.code === "ECONNREFUSED" && cause.syscall === "connect";
+}
+
 /** Upstream's text for a failed request, which operators search for. */
 export function failureText(thrown: Error): string {
   const error: NodeJS.ErrnoException = thrown instanceof DialError ? thrown.cause : thrown;

@@ -8,6 +8,8 @@ export interface PeerEvents {
   onUnreachable(id: bigint): void;
   /** A member has become reachable or unreachable. */
   onActive(id: bigint, isActive: boolean): void;
+  /** All streams with a member have ended, and each of its URLs has refused a connection. */
+  onRefused(id: bigint): void;
   onSnapshotSent(id: bigint, succeeded: boolean): void;
   /** A member reports that the cluster has removed the local one. */
   onRemoved(): void;

@@ -30,6 +30,7 @@ export interface RemotePeerParts {
   onMessages(messages: Message[]): void;
   onUnreachable(): void;
   onActive(isActive: boolean): void;
+  onRefused(): void;
   onSnapshotSent(succeeded: boolean): void;
   onRemoved(): void;
 }
@@ -45,6 +46,8 @@ export class RemotePeer {
   private readonly readers: readonly StreamReader[];
   private readonly pipeline: Pipeline;
   private readonly prober: Prober;
+  /** The URLs that have refused since a stream last opened. Undefined once that is reported. */
+  private refusing: Set<string> | undefined;
 
   constructor(parts: RemotePeerParts) {
     const { id, local, counters, client } = parts;
@@ -149,6 +152,15 @@ export class RemotePeer {
     this.parts.onUnreachable();
   }
 
+  private onRefused(url: string): void {
+    const { refusing, readers, appends, messages, urls } = this;
+    if (refusing === undefined || readers.some(({ isOpen }) => isOpen)) return;
+    refusing.add(url);
+    if (appends.isAttached || messages.isAttached || !urls.candidates.every((it) => refusing.has(it))) return;
+    this.refusing = undefined;
+    this.parts.onRefused();
+  }
+
   private reader(kind: StreamKind): StreamReader {
     const { id, local, client, counters, onMessages, onRemoved } = this.parts;
     const { urls, activity } = this;
@@ -162,6 +174,10 @@ export class RemotePeer {
       counters,
       onMessages,
       onRemoved,
+      onOpen: () => {
+        this.refusing = new Set();
+      },
+      onRefused: (url) => this.onRefused(url),
     });
   }
 }

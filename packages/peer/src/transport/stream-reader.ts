@@ -10,11 +10,17 @@ import type { FailoverUrls } from "@etcd-ts/transport";
 import { Backoff } from "@etcd-ts/transport";
 import type { Activity } from "./activity.ts";
 import { hexId, type LocalMember } from "./local-member.ts";
-import { failureText, type PeerClient, readErrorText } from "./peer-client.ts";
+import { failureText, isRefusal, type PeerClient, readErrorText } from "./peer-client.ts";
 import type { PeerCounters } from "./peer-events.ts";
 import type { StreamKind } from "./stream-kind.ts";
 
-const DIAL_INTERVAL_MS = 100;
+/**
+ * The first retries come quickly, because the port of a dying process can accept one more
+ * connection before it refuses.
+ */
+const DIAL_INTERVAL_MS = 10;
+/** A peer that ends each stream at once is not dialed more often than this. */
+const STREAM_INTERVAL_MS = 100;
 /** Below the default election timeout, so that backoff adds little to an outage. */
 const DIAL_INTERVAL_MS_MAX = 500;
 const MISMATCH_INTERVAL_MS = 10_000;
@@ -29,9 +35,12 @@ export interface StreamReaderParts {
   readonly counters: PeerCounters;
   onMessages(messages: Message[]): void;
   onRemoved(): void;
+  onOpen(): void;
+  onRefused(url: string): void;
 }
 
 export class StreamReader {
+  isOpen = false;
   private readonly parts: StreamReaderParts;
   private readonly log: Logger;
   private request: ClientRequest | undefined;
@@ -70,7 +79,10 @@ export class StreamReader {
     const request = client.open(url, "GET", path, { "X-Raft-To": hexId(peerId) });
     this.request = request;
     request.setTimeout(local.readTimeoutMs, () => request.destroy(new Error("i/o timeout")));
-    request.on("error", (error) => this.onDialFailure(url, failureText(error)));
+    request.on("error", (error) => {
+      this.onDialFailure(url, failureText(error));
+      if (!this.stopped && isRefusal(error)) this.parts.onRefused(url);
+    });
     request.on("response", (response) => {
       // From here on the response reports failures. Reporting one twice would dial twice.
       request.removeAllListeners("error").on("error", () => {});
@@ -117,9 +129,9 @@ export class StreamReader {
     this.dialAgain();
   }
 
-  private dialAgain(): void {
+  private dialAgain(intervalMs = this.backoff.next()): void {
     if (this.stopped) return;
-    const waitMs = this.dialledMs + this.backoff.next() - performance.now();
+    const waitMs = this.dialledMs + intervalMs - performance.now();
     clearTimeout(this.timer);
     this.timer = setTimeout(() => this.dial(), Math.max(0, waitMs));
   }
@@ -128,6 +140,8 @@ export class StreamReader {
     const { kind, peerId, local, activity, counters } = this.parts;
     const decoder = kind.newDecoder(peerId, local.id);
     this.log.info(HERE, "established TCP streaming connection with remote peer", this.place);
+    this.isOpen = true;
+    this.parts.onOpen();
     activity.begin();
     this.backoff.reset();
     let reason = "";
@@ -150,6 +164,7 @@ export class StreamReader {
   }
 
   private onLost(url: string, reason: string): void {
+    this.isOpen = false;
     if (this.stopped) return;
     const { urls, activity, counters } = this.parts;
     this.log.warn(HERE, "lost TCP streaming connection with remote peer", {
@@ -161,7 +176,7 @@ export class StreamReader {
       urls.failed(url);
       activity.end(`read ${this.description}`, reason);
     }
-    this.dialAgain();
+    this.dialAgain(STREAM_INTERVAL_MS);
   }
 
   private get place() {

@@ -52,6 +52,7 @@ export class Transport {
       onMessages: events.onMessages,
       onUnreachable: () => events.onUnreachable(id),
       onActive: (isActive) => events.onActive(id, isActive),
+      onRefused: () => events.onRefused(id),
       onSnapshotSent: (succeeded) => events.onSnapshotSent(id, succeeded),
       onRemoved: () => events.onRemoved(),
     });

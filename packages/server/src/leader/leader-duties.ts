@@ -36,6 +36,7 @@ export interface DutiesContext {
 
 export interface DutiesOptions {
   readonly electionMs: number;
+  readonly earlyElection: boolean;
   readonly downgradeCheckMs: number;
   readonly autoCompaction: AutoCompactionMode;
   readonly logger: Logger;
@@ -43,14 +44,14 @@ export interface DutiesOptions {
 
 export class LeaderDuties {
   private readonly context: DutiesContext;
-  private readonly electionMs: number;
+  private readonly options: DutiesOptions;
   private readonly leases: LeaseKeeper;
   private readonly versions: VersionMonitor;
   private readonly autoCompaction: AutoCompaction;
 
   constructor(context: DutiesContext, options: DutiesOptions) {
     this.context = context;
-    this.electionMs = options.electionMs;
+    this.options = options;
     const { id, peerCalls, metrics, memberLogger } = context;
     const lessorOwner = {
       get lessor() {
@@ -76,7 +77,10 @@ export class LeaderDuties {
   onElected(): void {
     const { state, nowMs } = this.context;
     this.versions.restart();
-    state.lessor.promote(nowMs, this.electionMs);
+    // The former leader renews leases for up to two election timeouts without a quorum. An ordinary
+    // election begins after the first, but an early one at once, also on another member's hint.
+    const { electionMs, earlyElection } = this.options;
+    state.lessor.promote(nowMs, earlyElection ? 2 * electionMs : electionMs, earlyElection);
   }
 
   /** Called at every heartbeat, also if this member does not lead. */

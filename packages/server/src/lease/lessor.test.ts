@@ -157,6 +157,17 @@ test("a renewal resets the expiry to the TTL, dropping a new primary's extension
   lessor.invariants();
 });
 
+test("a renewal leaves a kept extension to the leases from before the promotion only", () => {
+  const { lessor } = lessorWith();
+  lessor.grant(1n, 10, 0);
+  lessor.promote(0, 5000, true);
+  lessor.grant(2n, 10, 500);
+  for (const id of [1n, 2n]) lessor.renew(id, 1000);
+  assert.deepEqual(lessor.takeExpired(14_999, 2), [2n]);
+  lessor.remove(2n);
+  assert.deepEqual(lessor.takeExpired(15_000, 2), [1n]);
+});
+
 test("leases that are granted and revoked leak no state", () => {
   const { lessor } = lessorWith({ checkpointIntervalMs: 1000 });
   lessor.promote(0, 0);

@@ -5,7 +5,7 @@
  * There are two halves. The replicated half (grant, revoke, checkpoint, attach, detach) changes
  * only when an entry is applied, and is the same on every member. The clock half (expiry, renewal)
  * exists only on the leader, which is called the primary here. When a member becomes the leader, it
- * computes all deadlines anew, in slices: the remaining TTL plus the election timeout, or later.
+ * computes all deadlines anew, in slices: the remaining TTL plus an extension, or later.
  *
  * Invariants: a key is attached to at most one lease. After a promotion, every lease has exactly
  * one place in the expiry heap, not later than its deadline; elsewhere it has none. A lease is
@@ -87,6 +87,8 @@ export class Lessor {
   private primary = false;
   /** On the primary: the time from which remaining TTLs counted when it was promoted. */
   private startMs = 0;
+  /** On the primary: no renewal of a lease from before the promotion counts from an earlier time. */
+  private renewalMsMin = 0;
   /** The rest of the promotion, while some leases have no deadline yet. */
   private promotion: Generator<void> | undefined;
   private readonly removalWaiters = new ClientIdMap<RemovalWaiter[]>();
@@ -223,13 +225,15 @@ export class Lessor {
   // ---- the clock half, on the leader ------------------------------------------------------------
 
   /**
-   * Called when this member becomes the leader. Every lease gets its remaining TTL plus `extendMs`
-   * (the election timeout). With many leases, {@link continuePromotion} does most of the work.
+   * Called when this member becomes the leader. Every lease gets its remaining TTL plus `extendMs`,
+   * the time for which the former leader may still renew it. Unless `isKept`, a renewal drops that
+   * extension, as upstream. With many leases, {@link continuePromotion} does most of the work.
    */
-  promote(nowMs: number, extendMs: number): void {
+  promote(nowMs: number, extendMs: number, isKept = false): void {
     this.demote();
     this.primary = true;
     this.startMs = nowMs + extendMs;
+    this.renewalMsMin = isKept ? this.startMs : nowMs;
     this.promotion = this.scheduleAll();
     this.continuePromotion();
   }
@@ -293,11 +297,12 @@ export class Lessor {
     if (!this.isScheduled(lease)) {
       // The promotion has not reached it, so it has not expired.
       if (lease.remainingTtlSeconds > 0) return "checkpointed";
-      this.schedule(lease, nowMs + lease.ttlSeconds * 1000);
+      this.schedule(lease, Math.max(nowMs, this.renewalMsMin) + lease.ttlSeconds * 1000);
     }
     if (lease.expiresAtMs <= nowMs || lease.revoking) return "expired";
     if (lease.remainingTtlSeconds > 0 || lease.lastCheckpoint > 0) return "checkpointed";
-    lease.expiresAtMs = nowMs + lease.ttlSeconds * 1000;
+    const ttlMs = lease.ttlSeconds * 1000;
+    lease.expiresAtMs = Math.max(nowMs + ttlMs, Math.min(lease.expiresAtMs, this.renewalMsMin + ttlMs));
     assert(lease.expiry !== undefined, "every lease of the primary has a deadline");
     if (lease.expiry.atMs > lease.expiresAtMs) this.moveEarlier(lease);
     if (lease.checkpointing === undefined) this.checkpoints.schedule(lease);

@@ -313,6 +313,13 @@ export class MemberLogger {
     });
   }
 
+  leaderRefusesConnections(leader: bigint): void {
+    this.logger.warn(HERE, "leader refuses connections; not waiting for the election timeout", {
+      "local-member-id": this.member,
+      "leader-id": leader.toString(16),
+    });
+  }
+
   heartbeatLate(to: bigint, heartbeatMs: number, exceededMs: number): void {
     this.logger.warn(
       HERE,

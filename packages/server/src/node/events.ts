@@ -55,6 +55,11 @@ export type MemberEvent =
   | { readonly kind: "unreachable"; readonly member: bigint }
   /** A connection with this member works again, or the last one has failed. */
   | { readonly kind: "peer-active"; readonly member: bigint; readonly isActive: boolean }
+  /**
+   * All streams with this member have ended, and its peer port refuses connections: its process has
+   * probably ended.
+   */
+  | { readonly kind: "peer-refused"; readonly member: bigint }
   | { readonly kind: "peer-response"; readonly job: number; readonly response: PeerResponse }
   /** Whether the member has received the whole snapshot. */
   | { readonly kind: "snapshot-sent"; readonly to: bigint; readonly failed: boolean }

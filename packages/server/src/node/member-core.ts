@@ -12,6 +12,7 @@ import { settleWithError } from "../apply/settle.ts";
 import type { SnapshotRecord } from "../disk/log-records.ts";
 import { StorageJobs } from "../disk/storage-jobs.ts";
 import { ContentionDetector } from "../leader/contention-detector.ts";
+import { EarlyElection } from "../leader/early-election.ts";
 import { LeaderDuties } from "../leader/leader-duties.ts";
 import { LeaderForwarder } from "../leader/leader-forwarder.ts";
 import { LeaderMonitor } from "../leader/leader-monitor.ts";
@@ -85,6 +86,7 @@ export class MemberCore implements RaftSink, StateContext {
   readonly transfers: SnapshotTransfers;
   readonly publication: Publication;
   readonly heartbeats: ContentionDetector;
+  readonly earlyElection: EarlyElection;
   readonly leadership: Leadership;
   readonly forwarder: LeaderForwarder;
   readonly leaderDuties: LeaderDuties;
@@ -126,10 +128,12 @@ export class MemberCore implements RaftSink, StateContext {
       this.metrics.heartbeatSendFailures++;
       this.memberLogger.heartbeatLate(to, heartbeatMs, exceededMs);
     });
+    this.earlyElection = new EarlyElection(this);
     this.leadership = new Leadership(this, heartbeatMs);
     this.forwarder = new LeaderForwarder(this, this.requestTimeoutMs);
     this.leaderDuties = new LeaderDuties(this, {
       electionMs: this.electionMs,
+      earlyElection: options.earlyElection === true,
       downgradeCheckMs: options.downgradeCheckMs,
       autoCompaction: options.autoCompaction ?? { kind: "off" },
       logger,
@@ -284,6 +288,7 @@ export class MemberCore implements RaftSink, StateContext {
 
   onNewTerm(term: number): void {
     this.reads.onNewTerm();
+    this.writes.onNewTerm(term);
     if (!this.raft.isLeader || term !== this.raft.term) return;
     this.writes.onElected();
     this.leadership.onElected(term);

@@ -22,6 +22,8 @@ export interface MemberOptions {
   readonly maxLearners: number;
   /** Default: true. */
   readonly initialElectionTickAdvance?: boolean;
+  /** Requires pre-vote. Default: false. */
+  readonly earlyElection?: boolean;
   readonly strictReconfigCheck: boolean;
   /** How often checkpoints of the index are written. Undefined: none is written or read. */
   readonly checkpointPace: CheckpointPace | undefined;

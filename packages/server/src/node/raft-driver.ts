@@ -243,6 +243,10 @@ export class RaftDriver {
     this.node.campaign();
   }
 
+  forgetLeader(): void {
+    this.node.forgetLeader();
+  }
+
   transferLeader(to: bigint): void {
     this.node.transferLeader(to);
   }

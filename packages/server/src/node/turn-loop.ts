@@ -14,7 +14,7 @@
 
 import { currentActivity, unreachable, withActivity } from "@etcd-ts/base";
 import type { LastCheckpoint } from "@etcd-ts/mvcc";
-import { ERRORS } from "@etcd-ts/proto";
+import { ERRORS, MessageType } from "@etcd-ts/proto";
 import type { PageNode } from "@etcd-ts/storage";
 import type { MemberEvent } from "./events.ts";
 import type { MemberCore } from "./member-core.ts";
@@ -64,11 +64,14 @@ export class TurnLoop {
       case "checkpoint-ended":
         return this.after(() => state.checkpoints.onEnd(nowMs));
       case "message":
+        if (event.message.type === MessageType.PreVote) core.earlyElection.onPreVote(event.message);
         return raft.step(event.message);
       case "unreachable":
         return raft.reportUnreachable(event.member);
       case "peer-active":
         return this.onPeerActive(event.member, event.isActive);
+      case "peer-refused":
+        return this.onPeerRefused(event.member);
       case "peer-response":
         return this.after(() => core.peerCalls.onResponse(event.job, event.response));
       case "snapshot-sent":
@@ -88,7 +91,8 @@ export class TurnLoop {
   }
 
   private onTurnEnd(): void {
-    const { reads, writes, leaderDuties, forwarder, nowMs } = this.core;
+    const { reads, writes, leaderDuties, forwarder, earlyElection, nowMs } = this.core;
+    earlyElection.maybeCampaign();
     this.runTurnTasks();
     reads.onTurn();
     leaderDuties.maintainLeases();
@@ -167,6 +171,14 @@ export class TurnLoop {
     this.advanceElectionTicks();
   }
 
+  private onPeerRefused(member: bigint): void {
+    const { options, earlyElection, writes, memberLogger } = this.core;
+    if (!options.earlyElection || !earlyElection.onRefused(member)) return;
+    memberLogger.leaderRefusesConnections(member);
+    writes.onLeaderGone(member);
+    this.onTurnEnd();
+  }
+
   /** Handles the result of a storage command, and runs the work that it unblocks. */
   private after(response: () => void): void {
     response();
@@ -203,6 +215,7 @@ export class TurnLoop {
     core.effects.wakeAtMs = Math.min(
       core.state.nextWakeMs(),
       core.leaderDuties.nextWakeMs(),
+      core.earlyElection.dueAtMs,
       watches.nextWakeMs(),
     );
     this.noticeLeader();

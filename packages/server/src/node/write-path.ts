@@ -78,6 +78,10 @@ export class WritePath {
   private readonly batchAppends = new Array<number>(BATCHES_IN_FLIGHT_MAX).fill(0);
   /** The leader whose connection to this member broke last, and when. */
   private lostLeader = { id: 0n, atMs: 0 };
+  /** The ids of the proposals that this member has made in one term, the last included. */
+  private proposed = { term: 0, firstId: 0, lastId: 0 };
+  /** Those of them that went to a leader whose process has ended since. */
+  private orphaned: (WritePath["proposed"] & { readonly leader: bigint }) | undefined;
   /** When this member last became the leader. */
   private electedAtMs = Number.NEGATIVE_INFINITY;
 
@@ -226,6 +230,9 @@ export class WritePath {
     // Proposals in progress are searched by id, and the queue may have changed their order.
     for (const proposal of proposals) proposal.id = ids.next();
     this.proposals.add(proposals);
+    if (this.proposed.term !== raft.term)
+      this.proposed = { term: raft.term, firstId: proposals[0]!.id, lastId: 0 };
+    this.proposed.lastId = proposals.at(-1)!.id;
     this.batchAppends.shift();
     this.batchAppends.push(raft.lastAppend + 1);
     metrics.writes.onProposed(proposals[0]!.proposedAtMs);
@@ -313,8 +320,28 @@ export class WritePath {
     this.electedAtMs = this.context.nowMs;
   }
 
+  /** Called when the process of the leader has probably ended. */
+  onLeaderGone(leader: bigint): void {
+    if (this.proposed.term === this.context.raft.term) this.orphaned = { ...this.proposed, leader };
+  }
+
   /**
-   * Gives up proposals that were made before this time. A change of leader is no reason to give up
+   * Called when the first entry of a term is applied. Proposals that a dead leader took, and that
+   * are not applied by now, are lost. The error still leaves the outcome open, as the hint can be
+   * false.
+   */
+  onNewTerm(term: number): void {
+    const { orphaned } = this;
+    if (orphaned === undefined || term <= orphaned.term) return;
+    this.orphaned = undefined;
+    if (this.context.reachable.has(orphaned.leader)) return;
+    for (const proposal of this.proposals.overdue(Number.POSITIVE_INFINITY))
+      if (orphaned.firstId <= proposal.id && proposal.id <= orphaned.lastId)
+        this.giveUp(proposal, ERRORS.timeoutDueToLeaderFail);
+  }
+
+  /**
+   * Gives up proposals that were made before this time. A change of leader alone is no reason to give up
    * sooner: a paused leader forwards them when it resumes, and they would overwrite what their
    * clients have written since.
    */

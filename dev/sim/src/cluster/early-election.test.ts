@@ -1,0 +1,116 @@
+/** Elections after a hint that the leader's process has ended. */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { IS_LONG } from "@etcd-ts/base/testing";
+import { runFailover } from "./run-failover.ts";
+import { ScriptedCluster } from "./scripted-cluster.ts";
+import type { ClusterMember } from "./simulated-cluster.ts";
+
+const HEARTBEAT_MS = 100;
+const ELECTION_MS = 1000;
+const PUT = { kind: "put", key: "k", value: "v" } as const;
+
+/** The followers are sorted by rank. */
+function started(members: number, earlyElection = true) {
+  const settings = { heartbeatMs: HEARTBEAT_MS, electionMs: ELECTION_MS, earlyElection };
+  const script = new ScriptedCluster(1, { members, settings });
+  const { leader, cluster } = script;
+  script.pass(ELECTION_MS);
+  const followers = cluster.members.filter((it) => it !== leader).sort((a, b) => (a.id < b.id ? -1 : 1));
+  return { script, cluster, leader, followers };
+}
+
+/** Virtual time until a put through this member is acknowledged. */
+function putMs(script: ScriptedCluster, member: ClusterMember): number {
+  const { scheduler, history } = script;
+  const startMs = scheduler.nowMs;
+  script.until(script.invoke(member, PUT));
+  assert.notEqual(history.entries.at(-1)!.acknowledged, undefined);
+  return scheduler.nowMs - startMs;
+}
+
+for (const members of [3, 5]) {
+  test(`writes resume within a heartbeat interval after the leader of ${members} members is killed`, () => {
+    const { script, leader, followers } = started(members);
+    leader.kill();
+    script.pass(25);
+    assert.ok(25 + putMs(script, followers[1]!) < HEARTBEAT_MS);
+    assert.deepEqual(script.verify(), []);
+  });
+}
+
+test("without --early-election, the survivors wait for the election timeout", () => {
+  const { script, leader, followers } = started(3, false);
+  leader.kill();
+  script.pass(25);
+  assert.ok(putMs(script, followers[0]!) > ELECTION_MS - 2 * HEARTBEAT_MS);
+});
+
+test("the next follower by rank takes its turn if the first one lacks entries", () => {
+  const { script, cluster, leader, followers } = started(3);
+  const [behind, ahead] = followers as [ClusterMember, ClusterMember];
+  cluster.network.cut(leader.id, behind.id);
+  script.until(script.invoke(leader, PUT));
+  cluster.network.heal();
+  leader.kill();
+  script.pass(HEARTBEAT_MS);
+  assert.equal(cluster.leader?.name, ahead.name);
+});
+
+test("a follower whose hint comes late grants the pre-vote that it has ignored", () => {
+  const { script, cluster, leader, followers } = started(3);
+  const [ahead, behind] = followers as [ClusterMember, ClusterMember];
+  cluster.network.cut(leader.id, behind.id);
+  script.until(script.invoke(leader, PUT));
+  leader.crash();
+  for (const follower of [ahead, behind]) {
+    follower.peers.onRefused(leader.id);
+    script.pass(HEARTBEAT_MS);
+  }
+  assert.equal(cluster.leader?.name, ahead.name);
+});
+
+test("flapping hints make a follower forget its leader once, and cause no election", () => {
+  const { script, leader, followers } = started(3);
+  const { metrics, status } = followers[0]!.simulated.member!;
+  const { leaderChanges } = metrics;
+  for (let i = 0; i < 10; i++) {
+    followers[0]!.peers.onRefused(leader.id);
+    script.pass(2 * HEARTBEAT_MS);
+  }
+  assert.equal(metrics.leaderChanges, leaderChanges + 1);
+  assert.equal(leader.simulated.member!.status.term, status.term);
+});
+
+test("a write that a killed leader took with it fails when the next term begins", () => {
+  const { script, leader, followers } = started(3);
+  leader.process.pause();
+  const isCompleted = script.invoke(followers[0]!, PUT);
+  script.pass(10);
+  leader.kill();
+  script.pass(HEARTBEAT_MS);
+  assert.equal(isCompleted(), true);
+  assert.equal(script.history.entries.at(-1)!.acknowledged, undefined);
+});
+
+test("a write that a frozen leader holds does not fail when the next term begins", () => {
+  const { script, leader, followers } = started(3);
+  leader.process.pause();
+  const isCompleted = script.invoke(followers[0]!, PUT);
+  script.pass(4 * ELECTION_MS);
+  assert.ok(followers.some(({ simulated }) => simulated.member!.isLeader));
+  assert.equal(isCompleted(), false);
+});
+
+test("true, false and flapping hints end no lease early and lose no write", () => {
+  for (let seed = 1; seed <= (IS_LONG ? 25 : 5); seed++)
+    assert.deepEqual(runFailover(seed).faults, [], `npm run sim -- --failovers 1 --seed ${seed}`);
+});
+
+for (const bug of ["lease-extended-once", "lease-extension-dropped"] as const) {
+  test(`the lease checker catches a planted ${bug} after a false hint`, () => {
+    const faults = [1, 6, 11].flatMap((seed) => runFailover(seed, bug).faults);
+    assert.match(faults.join(), /lease \d was lost .+ ms before its time/);
+  });
+}

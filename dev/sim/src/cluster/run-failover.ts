@@ -1,0 +1,119 @@
+/**
+ * A short run about one hint that the leader has ended, true or false. It aims at what a run with
+ * all faults rarely reaches: a lease is renewed at the old leader for as long as that one
+ * acknowledges it, and then abandoned.
+ */
+
+import { errorStack, type Random, SeededRandom } from "@etcd-ts/base";
+import { checkLeases } from "../checkers/leases.ts";
+import type { PlantedBug } from "../planted-bugs.ts";
+import { renew } from "../workload/endpoint.ts";
+import type { LeaseHistory } from "../workload/history.ts";
+import { ScriptedCluster } from "./scripted-cluster.ts";
+import type { ClusterMember } from "./simulated-cluster.ts";
+import { CALM } from "./simulated-network.ts";
+
+export interface FailoverResult {
+  readonly kind: keyof typeof FAULTS;
+  /** What the checkers found. */
+  readonly faults: readonly string[];
+}
+
+interface Scene {
+  readonly script: ScriptedCluster;
+  readonly random: Random;
+  readonly leader: ClusterMember;
+  readonly followers: readonly ClusterMember[];
+}
+
+const HEARTBEAT_MS = 100;
+const ELECTION_MS = 1000;
+const TTL_SECONDS = 2;
+const STEP_MS = 50;
+/** The old leader steps down within this time. */
+const FAULT_MS = 2 * ELECTION_MS + HEARTBEAT_MS;
+
+/** Each is called in every step, with the time since the first. */
+const FAULTS = {
+  killed({ leader }: Scene, atMs: number) {
+    if (atMs === 0) leader.kill();
+  },
+  rejected({ script, leader, followers }: Scene, atMs: number) {
+    if (atMs === 0) script.cluster.reject(leader, followers);
+  },
+  "rejected by one"({ script, leader, followers }: Scene, atMs: number) {
+    if (atMs === 0) script.cluster.reject(leader, followers.slice(0, 1));
+  },
+  /** The leader's own messages still arrive. */
+  "false hints at one"({ script, leader, followers }: Scene) {
+    script.cluster.refuse(leader, followers.slice(0, 1));
+  },
+  flapping({ script, random, leader, followers }: Scene) {
+    const some = followers.filter(() => random.below(2) === 0);
+    if (random.below(6) === 0) script.cluster.network.heal();
+    else if (random.below(3) === 0) script.cluster.reject(leader, some);
+  },
+};
+const KINDS = Object.keys(FAULTS) as (keyof typeof FAULTS)[];
+
+export function runFailover(seed: number, bug?: PlantedBug): FailoverResult {
+  const random = new SeededRandom(seed);
+  const kind = KINDS[seed % KINDS.length]!;
+  const settings = { heartbeatMs: HEARTBEAT_MS, electionMs: ELECTION_MS, earlyElection: true };
+  const conditions = { ...CALM, delayMsSpread: 1 + random.below(20) };
+  try {
+    const script = new ScriptedCluster(seed, { members: 3 + random.below(3), settings, conditions }, bug);
+    const { leader } = script;
+    const followers = script.cluster.members.filter((member) => member !== leader);
+    return { kind, faults: play(kind, { script, random, leader, followers }) };
+  } catch (error) {
+    return { kind, faults: [errorStack(error)] };
+  }
+}
+
+function play(kind: keyof typeof FAULTS, scene: Scene): readonly string[] {
+  const { script, random, leader, followers } = scene;
+  const { cluster, history, observer, scheduler } = script;
+  const leases = [grant(scene, 1n), grant(scene, 2n)] as const;
+  script.pass(random.below(ELECTION_MS));
+  const { terms } = observer.leaders;
+  const movesAtMs = STEP_MS * random.below(ELECTION_MS / STEP_MS);
+  for (let atMs = 0; atMs < FAULT_MS; atMs += STEP_MS) {
+    const follower = followers[random.below(followers.length)]!;
+    if (atMs % (8 * STEP_MS) === 0) script.invoke(follower, { kind: "put", key: "k", value: `${atMs}` });
+    if (leader.simulated.member?.core.leadership.isCertain)
+      for (const lease of leases) renew(lease, leader.simulated, scheduler);
+    // The holder of the second lease also reaches the new leader once.
+    if (atMs === movesAtMs) renew(leases[1], follower.simulated, scheduler);
+    FAULTS[kind](scene, atMs);
+    script.pass(STEP_MS);
+  }
+  cluster.network.heal();
+  script.until(() => {
+    for (const lease of leases)
+      if (followers.some(({ simulated }) => !simulated.member!.lessor.exists(lease.id)))
+        lease.lostAtMs ??= scheduler.nowMs;
+    return leases.every(({ lostAtMs }) => lostAtMs !== undefined);
+  });
+  const isDisrupted = kind.endsWith("one") && observer.leaders.terms !== terms;
+  return [
+    ...(isDisrupted ? ["a hint at one follower caused an election"] : []),
+    ...checkLeases(history, [], 0),
+    ...script.verify(),
+  ];
+}
+
+function grant({ script, leader }: Scene, id: bigint): LeaseHistory {
+  const renewedAtMs = [script.scheduler.nowMs];
+  const lease = {
+    id,
+    ttlSeconds: TTL_SECONDS,
+    renewedAtMs,
+    revokeInvokedAtMs: undefined,
+    lostAtMs: undefined,
+  };
+  script.history.leases.push(lease);
+  script.until(script.invoke(leader, { kind: "grant", id, ttlSeconds: TTL_SECONDS }));
+  script.untilEqual();
+  return lease;
+}

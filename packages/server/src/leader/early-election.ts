@@ -1,0 +1,83 @@
+/**
+ * Starts an election without waiting for the timeout, when the transport reports that the leader's
+ * process has probably ended (`docs/internals/decisions/early-election.md`).
+ *
+ * The hint can be false, so it only changes when a pre-vote begins. A follower forgets its leader,
+ * and so grants pre-votes. The surviving voters then take turns by rank, because simultaneous
+ * candidates would split the vote. A member that still hears the leader ignores them.
+ *
+ * The old leader may be alive and renew leases. See `LeaderDuties.onElected`.
+ */
+
+import type { Message } from "@etcd-ts/proto";
+
+/** A flapping connection leaves a follower without a leader at most this often in one term. */
+const PAUSE_ELECTION_TIMEOUTS = 10;
+
+export interface EarlyElectionContext {
+  readonly id: bigint;
+  readonly nowMs: number;
+  readonly electionMs: number;
+  readonly options: { readonly heartbeatMs: number };
+  readonly raft: {
+    /** 0 if there is none. */
+    readonly leader: bigint;
+    readonly term: number;
+    forgetLeader(): void;
+    campaign(): void;
+    step(message: Message): void;
+  };
+  readonly state: { readonly membership: { voters(): readonly bigint[] } };
+  readonly reachable: { has(member: bigint): boolean };
+}
+
+export class EarlyElection {
+  /** When this member's turn comes. Infinity if it has none. */
+  dueAtMs = Number.POSITIVE_INFINITY;
+  private readonly context: EarlyElectionContext;
+  /** Enough for a pre-vote to arrive, since a heartbeat interval is about one round trip. */
+  private readonly turnMs: number;
+  private lastHint = { term: 0, atMs: 0 };
+  /** The last pre-vote request that arrived while this member had a leader. */
+  private ignored: { readonly request: Message; readonly atMs: number } | undefined;
+
+  constructor(context: EarlyElectionContext) {
+    this.context = context;
+    this.turnMs = context.options.heartbeatMs / 2;
+  }
+
+  /** Called when a member refuses connections. Returns whether it was the leader, now forgotten. */
+  onRefused(member: bigint): boolean {
+    const { id, nowMs, electionMs, raft, state, reachable } = this.context;
+    const { lastHint, ignored } = this;
+    const voters = state.membership.voters();
+    if (member !== raft.leader || !voters.includes(id)) return false;
+    if (lastHint.term === raft.term && nowMs - lastHint.atMs < PAUSE_ELECTION_TIMEOUTS * electionMs)
+      return false;
+    this.lastHint = { term: raft.term, atMs: nowMs };
+    raft.forgetLeader();
+    const rank = voters.filter((voter) => voter < id && voter !== member && reachable.has(voter)).length;
+    this.dueAtMs = nowMs + rank * this.turnMs;
+    // Another member got its hint first. To raft, the network has delayed a copy of its request.
+    if (ignored !== undefined && nowMs - ignored.atMs < electionMs) {
+      this.onPreVote(ignored.request);
+      raft.step(ignored.request);
+    }
+    return true;
+  }
+
+  /** Called before raft gets a pre-vote request. Its sender has a whole turn to win. */
+  onPreVote(request: Message): void {
+    const { nowMs, raft } = this.context;
+    this.ignored = raft.leader === 0n ? undefined : { request, atMs: nowMs };
+    this.dueAtMs = Math.max(this.dueAtMs, nowMs + this.turnMs);
+  }
+
+  /** Campaigns if the turn has come, unless a leader or another candidate has appeared. */
+  maybeCampaign(): void {
+    const { nowMs, raft } = this.context;
+    if (nowMs < this.dueAtMs) return;
+    this.dueAtMs = Number.POSITIVE_INFINITY;
+    if (raft.leader === 0n && raft.term === this.lastHint.term) raft.campaign();
+  }
+}
