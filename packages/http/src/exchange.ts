@@ -80,6 +80,8 @@ export interface Exchange {
   /** Returns false if the queue is full. Over HTTP/1.1, each call makes one chunk. */
   write(chunk: string | Uint8Array): boolean;
   end(): void;
+  /** From now on a half-close of the TCP connection is a disconnect. HTTP/2 has none. */
+  forbidHalfClose?(): void;
   /**
    * Continues the connection with another protocol, instead of a response. Undefined if the
    * connection does not allow it.

@@ -59,6 +59,11 @@ export class Http1Exchange implements Exchange {
     return this.request.account;
   }
 
+  forbidHalfClose(): void {
+    const { socket } = this.request;
+    socket.once("end", () => socket.destroy());
+  }
+
   get openEnded(): boolean {
     return this.request.openEnded;
   }

@@ -40,6 +40,31 @@ for (const members of [3, 5]) {
   });
 }
 
+test("a restarted cluster elects a leader a heartbeat interval after all members are connected", () => {
+  const { script, cluster } = started(3);
+  for (let round = 0; round < 5; round++) {
+    script.untilEqual();
+    for (const member of cluster.members) member.kill();
+    for (const member of cluster.members) member.boot();
+    script.until(() =>
+      cluster.members.every(({ simulated }) => simulated.member!.core.reachable.count === 2),
+    );
+    script.pass(1.5 * HEARTBEAT_MS);
+    assert.notEqual(cluster.leader?.name, undefined);
+  }
+});
+
+test("followers that restart together do not depose their leader", () => {
+  const { script, leader, followers } = started(3);
+  const { term } = leader.simulated.member!.status;
+  for (let round = 0; round < 5; round++) {
+    for (const follower of followers) follower.kill();
+    for (const follower of followers) follower.boot();
+    script.pass(ELECTION_MS);
+  }
+  assert.equal(leader.simulated.member!.status.term, term);
+});
+
 test("without --early-election, the survivors wait for the election timeout", () => {
   const { script, leader, followers } = started(3, false);
   leader.kill();
@@ -64,6 +89,7 @@ test("a follower whose hint comes late grants the pre-vote that it has ignored",
   cluster.network.cut(leader.id, behind.id);
   script.until(script.invoke(leader, PUT));
   leader.crash();
+  script.pass(10);
   for (const follower of [ahead, behind]) {
     follower.peers.onRefused(leader.id);
     script.pass(HEARTBEAT_MS);

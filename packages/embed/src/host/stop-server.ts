@@ -63,7 +63,7 @@ export async function stopServer(parts: ServerParts): Promise<void> {
  * If this member leads, transfers the leadership to another voter, so that clients need not wait
  * for an election.
  */
-async function transferLeadership({ handle }: ServerParts, stopLogger: StopLogger): Promise<void> {
+async function transferLeadership({ handle, config }: ServerParts, stopLogger: StopLogger): Promise<void> {
   const member = handle.view;
   const { leader } = member.status;
   const successor = leader === member.id ? member.successor() : undefined;
@@ -74,8 +74,10 @@ async function transferLeadership({ handle }: ServerParts, stopLogger: StopLogge
   const error = await handle.request<Status | undefined>((leading, resolve) =>
     leading.moveLeader(successor, resolve),
   );
-  if (error === undefined) stopLogger.transferFinished(member.id, successor, performance.now() - begunAtMs);
-  else stopLogger.transferFailed(member.id, error.message);
+  if (error !== undefined) return stopLogger.transferFailed(member.id, error.message);
+  stopLogger.transferFinished(member.id, successor, performance.now() - begunAtMs);
+  // Followers that do not know the new leader yet still forward writes here.
+  await wait(config.heartbeatInterval);
 }
 
 /**

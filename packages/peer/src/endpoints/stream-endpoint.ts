@@ -43,6 +43,8 @@ export function openStream(
     return respondWithError(exchange, 412, "to field mismatch");
   }
   exchange.begin(200, []);
+  // Otherwise only a later write would show that the peer has ended.
+  exchange.forbidHalfClose?.();
   network.attach(from, kind, new ResponseStream(exchange));
 }
 

@@ -1,6 +1,6 @@
 /**
  * Starts an election without waiting for the timeout, when the transport reports that the leader's
- * process has probably ended (`docs/internals/decisions/early-election.md`).
+ * process has probably ended, or when a whole cluster has started (`docs/internals/decisions/early-election.md`).
  *
  * The hint can be false, so it only changes when a pre-vote begins. A follower forgets its leader,
  * and so grants pre-votes. The surviving voters then take turns by rank, because simultaneous
@@ -37,7 +37,10 @@ export class EarlyElection {
   private readonly context: EarlyElectionContext;
   /** Enough for a pre-vote to arrive, since a heartbeat interval is about one round trip. */
   private readonly turnMs: number;
+  /** The term of that turn. */
+  private term = 0;
   private lastHint = { term: 0, atMs: 0 };
+  private isStarting = true;
   /** The last pre-vote request that arrived while this member had a leader. */
   private ignored: { readonly request: Message; readonly atMs: number } | undefined;
 
@@ -48,22 +51,39 @@ export class EarlyElection {
 
   /** Called when a member refuses connections. Returns whether it was the leader, now forgotten. */
   onRefused(member: bigint): boolean {
-    const { id, nowMs, electionMs, raft, state, reachable } = this.context;
+    const { id, nowMs, electionMs, raft, state } = this.context;
     const { lastHint, ignored } = this;
-    const voters = state.membership.voters();
-    if (member !== raft.leader || !voters.includes(id)) return false;
+    if (member !== raft.leader || !state.membership.voters().includes(id)) return false;
     if (lastHint.term === raft.term && nowMs - lastHint.atMs < PAUSE_ELECTION_TIMEOUTS * electionMs)
       return false;
     this.lastHint = { term: raft.term, atMs: nowMs };
     raft.forgetLeader();
-    const rank = voters.filter((voter) => voter < id && voter !== member && reachable.has(voter)).length;
-    this.dueAtMs = nowMs + rank * this.turnMs;
+    this.takeTurn(nowMs);
     // Another member got its hint first. To raft, the network has delayed a copy of its request.
     if (ignored !== undefined && nowMs - ignored.atMs < electionMs) {
       this.onPreVote(ignored.request);
       raft.step(ignored.request);
     }
     return true;
+  }
+
+  /**
+   * Called when a member becomes reachable. Once after a start all voters are, a leader among them
+   * would be heard within a heartbeat interval.
+   */
+  onReachable(): void {
+    const { id, nowMs, options, raft, state, reachable } = this.context;
+    const voters = state.membership.voters();
+    if (!this.isStarting || !voters.every((voter) => voter === id || reachable.has(voter))) return;
+    this.isStarting = false;
+    if (raft.leader === 0n && voters.includes(id)) this.takeTurn(nowMs + options.heartbeatMs);
+  }
+
+  private takeTurn(fromMs: number): void {
+    const { id, raft, state, reachable } = this.context;
+    const rank = state.membership.voters().filter((voter) => voter < id && reachable.has(voter)).length;
+    this.dueAtMs = fromMs + rank * this.turnMs;
+    this.term = raft.term;
   }
 
   /** Called before raft gets a pre-vote request. Its sender has a whole turn to win. */
@@ -78,6 +98,6 @@ export class EarlyElection {
     const { nowMs, raft } = this.context;
     if (nowMs < this.dueAtMs) return;
     this.dueAtMs = Number.POSITIVE_INFINITY;
-    if (raft.leader === 0n && raft.term === this.lastHint.term) raft.campaign();
+    if (raft.leader === 0n && raft.term === this.term) raft.campaign();
   }
 }

@@ -165,10 +165,13 @@ export class TurnLoop {
   }
 
   private onPeerActive(member: bigint, isActive: boolean): void {
-    const { reachable, writes, nowMs } = this.core;
+    const { reachable, writes, nowMs, options, earlyElection, metrics } = this.core;
     reachable.onActivity(member, isActive, nowMs);
     if (!isActive) writes.onConnectionLost(member);
     this.advanceElectionTicks();
+    if (!options.earlyElection || options.initialElectionTickAdvance === false) return;
+    if (metrics.leaderChanges === 0) earlyElection.onReachable();
+    this.core.wake();
   }
 
   private onPeerRefused(member: bigint): void {
