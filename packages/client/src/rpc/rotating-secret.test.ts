@@ -51,7 +51,8 @@ test("a function that hangs is called again, and its late result does not replac
   );
   await assert.rejects(get(), /has not returned in time/);
   let value: string | undefined;
-  while (value === undefined) value = await get().catch(() => undefined);
+  // A timer can fire just before the deadline, and then the first call is still awaited.
+  for (let i = 0; i < 100 && value === undefined; i++) value = await get().catch(() => undefined);
   finish("old");
   assert.deepEqual([value, await get()], ["new", "new"]);
 });
