@@ -50,6 +50,8 @@ export class S3Store implements ObjectStore {
     this.prefix = decodeURIComponent(url.pathname).replace(/\/*$/, "/").slice(1);
     // The warning concerns future releases of the SDK, and would break the format of the log.
     process.env.AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED = "true";
+    // Without the variable, the SDK looks up the user too, and fails if there is none.
+    process.env.HOME ||= homeDirectory();
     this.config = {
       forcePathStyle: addressing === "path",
       ...(endpoint && { endpoint, region: process.env.AWS_REGION ?? "us-east-1" }),
@@ -68,8 +70,8 @@ export class S3Store implements ObjectStore {
   private get client(): S3Client {
     const { AWS_SHARED_CREDENTIALS_FILE, AWS_CONFIG_FILE } = process.env;
     const credentials = [
-      AWS_SHARED_CREDENTIALS_FILE || join(homedir(), ".aws", "credentials"),
-      AWS_CONFIG_FILE || join(homedir(), ".aws", "config"),
+      AWS_SHARED_CREDENTIALS_FILE || join(homeDirectory(), ".aws", "credentials"),
+      AWS_CONFIG_FILE || join(homeDirectory(), ".aws", "config"),
     ]
       .map((path) => {
         try {
@@ -142,6 +144,15 @@ export class S3Store implements ObjectStore {
 
   private locate(path: string) {
     return { Bucket: this.bucket, Key: this.prefix + path };
+  }
+}
+
+/** A user ID that is not in the user database gets the root directory, as in container runtimes. */
+function homeDirectory(): string {
+  try {
+    return process.env.HOME || homedir() || "/";
+  } catch {
+    return "/";
   }
 }
 

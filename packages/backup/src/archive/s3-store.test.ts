@@ -2,10 +2,11 @@ import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import type { IncomingHttpHeaders } from "node:http";
+import { createServer as createPlainServer, type IncomingHttpHeaders } from "node:http";
 import { createServer } from "node:https";
+import { syncBuiltinESMExports } from "node:module";
 import { type AddressInfo, createServer as createTcpServer, type Server } from "node:net";
-import { tmpdir } from "node:os";
+import os, { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { type TestContext, test } from "node:test";
@@ -49,6 +50,17 @@ test("an upload trusts AWS_CA_BUNDLE, has a checksum, and uses rotated credentia
     assert.match(seen.at(-1)!.authorization!, new RegExp(`Credential=${id}/`));
   }
   assert.equal(seen[0]!["content-md5"], createHash("md5").update("content").digest("base64"));
+});
+
+test("an upload needs no home directory", async (t) => {
+  delete process.env.HOME;
+  t.mock.method(os, "homedir", () => assert.fail("uv_os_homedir returned ENOENT"));
+  syncBuiltinESMExports();
+  setKey("ID");
+  const server = createPlainServer((request, response) =>
+    request.resume().on("end", () => response.setHeader("Connection", "close").end()),
+  );
+  await put(new S3Store(new URL(`s3://bucket?endpoint=http://127.0.0.1:${await portOf(t, server)}`)));
 });
 
 test("HTTPS_PROXY is used, with either form of address", async (t) => {
