@@ -3,8 +3,9 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
 import { RequestError } from "@etcd-ts/client";
-import { ours, runCommand, until, upstream, withoutUpstream } from "@etcd-ts/harness";
+import { Member, ours, runCommand, until, upstream, withoutUpstream } from "@etcd-ts/harness";
 import { AlarmAction, AlarmType } from "@etcd-ts/proto";
+import { call, put } from "../../fixtures/backup-calls.ts";
 import { securedCluster } from "./secured-cluster.ts";
 
 const ETCD = ours("etcd");
@@ -50,6 +51,20 @@ describe("--auto-defrag", { concurrency: true }, () => {
       .flat();
     assert.ok(runs.length > 0);
     assert.deepEqual(runs, runs.toSorted(), "one member at a time");
+  });
+
+  test("--auto-defrag clears the alarm of a removed member", async (t) => {
+    const member = await Member.startIn(t, { program: ETCD, env: ENV });
+    const added = await call(member, "cluster/member/add", {
+      peerURLs: ["http://127.0.0.1:1"],
+      isLearner: true,
+    });
+    const { ID } = added.member;
+    await call(member, "maintenance/alarm", { action: "ACTIVATE", memberID: ID, alarm: "NOSPACE" });
+    await member.logged("other members have not cleared their alarms");
+    await call(member, "cluster/member/remove", { ID });
+    await until(() => member.log.includes("cleared NOSPACE alarm"));
+    await put(member, "a");
   });
 
   test("--auto-defrag keeps the alarm until live data is deleted", async (t) => {

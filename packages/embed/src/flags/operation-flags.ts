@@ -80,7 +80,7 @@ export const OWN_FLAGS = {
   "auto-defrag": flag(
     BOOL,
     false,
-    "Defragment when much of the database is unused, one member at a time, and clear this member's NOSPACE alarm once it is below the quota.",
+    "Defragment when much of the database is unused, one member at a time, and clear the NOSPACE alarm of this member, or a removed one, once it is below the quota.",
   ),
   "emergency-compaction-retention": flag(
     DURATION,

@@ -87,8 +87,15 @@ class AutoDefrag implements Feature, SpaceMember {
       isHealthy: member.hasLeader && !alarms.isActive(AlarmType.CORRUPT),
       isDefragmenting: member.metrics.defragmentationsInFlight > 0,
       alarms: alarms.list(AlarmType.NOSPACE).map(({ memberId }) => hex(memberId)),
-      hasOwnAlarm: alarms.has(member.id, AlarmType.NOSPACE),
+      hasClearableAlarm: this.clearableAlarms().length > 0,
     };
+  }
+
+  /** Nobody else would clear the alarm of a removed member. */
+  private clearableAlarms(): bigint[] {
+    const { alarms, id, membership } = this.member;
+    const raisers = alarms.list(AlarmType.NOSPACE).map(({ memberId }) => memberId);
+    return raisers.filter((raiser) => raiser === id || membership.isRemoved(raiser));
   }
 
   async peerReports(): Promise<(SpaceReport | undefined)[]> {
@@ -135,12 +142,10 @@ class AutoDefrag implements Feature, SpaceMember {
   }
 
   async disarm(): Promise<void> {
-    const request = {
-      action: AlarmAction.DEACTIVATE,
-      memberId: this.member.id,
-      alarm: AlarmType.NOSPACE,
-    };
-    await this.handleUnlessStopped().propose(RaftRequestField.alarm, createAlarmRequest(request));
+    for (const memberId of this.clearableAlarms()) {
+      const request = { action: AlarmAction.DEACTIVATE, memberId, alarm: AlarmType.NOSPACE };
+      await this.handleUnlessStopped().propose(RaftRequestField.alarm, createAlarmRequest(request));
+    }
   }
 
   async largestPrefixes(): Promise<string[]> {

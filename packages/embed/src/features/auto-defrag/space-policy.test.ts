@@ -4,7 +4,7 @@ import { type Logger, resolveFields, SILENT_LOGGER } from "@etcd-ts/base";
 import { type SpaceMember, SpacePolicy, type SpaceReport, type SpaceState } from "./space-policy.ts";
 
 const MB = 1_000_000;
-const ALARM = { alarms: ["a"], hasOwnAlarm: true };
+const ALARM = { alarms: ["a"], hasClearableAlarm: true };
 const sizes = (total: number, inUse: number) => ({ bytes: total * MB, bytesInUse: inUse * MB });
 
 /** Has a quota of 1,000 MB. */
@@ -22,7 +22,7 @@ class FakeMember implements SpaceMember {
     isHealthy: true,
     isDefragmenting: false,
     alarms: [],
-    hasOwnAlarm: false,
+    hasClearableAlarm: false,
   };
 
   constructor(state: Partial<SpaceState>, retentionMs = 0) {
@@ -39,7 +39,7 @@ class FakeMember implements SpaceMember {
   largestPrefixes = async () => ["/big/"];
   compact = (compactRevision: number) => this.act(`compact ${compactRevision}`, { compactRevision });
   defragment = () => this.act("defragment", { bytes: this.current.bytesInUse });
-  disarm = () => this.act("disarm", { alarms: [], hasOwnAlarm: false });
+  disarm = () => this.act("disarm", { alarms: [], hasClearableAlarm: false });
 
   set(state: Partial<SpaceState>): void {
     Object.assign(this.current, state);
@@ -70,7 +70,7 @@ test("auto-defrag acts only beyond its thresholds", async () => {
     [sizes(800, 500), []],
     [sizes(1000, 1000), []],
     [{ ...sizes(1000, 700), ...ALARM }, ["defragment", "disarm"]],
-    [{ ...sizes(1000, 700), ...ALARM, hasOwnAlarm: false }, ["defragment"]],
+    [{ ...sizes(1000, 700), ...ALARM, hasClearableAlarm: false }, ["defragment"]],
     [{ ...sizes(1000, 700), ...ALARM, isHealthy: false }, []],
     [{ ...sizes(1000, 700), isDefragmenting: true }, []],
   ] as const)

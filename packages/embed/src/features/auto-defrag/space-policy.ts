@@ -19,7 +19,8 @@ export interface SpaceState extends DatabaseSizes {
   readonly isDefragmenting: boolean;
   /** The hexadecimal IDs of the members with a NOSPACE alarm. */
   readonly alarms: readonly string[];
-  readonly hasOwnAlarm: boolean;
+  /** Whether one of them is this member, or a removed one. */
+  readonly hasClearableAlarm: boolean;
 }
 
 /** What a member tells its peers. */
@@ -179,7 +180,7 @@ export class SpacePolicy {
         "largest-prefixes": await member.largestPrefixes(),
       }));
     }
-    if (!state.hasOwnAlarm)
+    if (!state.hasClearableAlarm)
       return remains("other members have not cleared their alarms", async () => ({
         "member-ids": state.alarms,
       }));
