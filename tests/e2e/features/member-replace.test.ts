@@ -7,6 +7,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import {
   Cluster,
   etcdctl,
+  freePort,
   LONG_TIMEOUTS,
   Member,
   ours,
@@ -65,6 +66,10 @@ async function replaceLeader(t: TestContext, programs: string[], newProgram: str
     });
     if ((await run.ended).signal === null) {
       assert.deepEqual([run.exit?.code, run.stderr], [0, ""], run.stdout);
+      assert.deepEqual(
+        /--initial-cluster=(.*)/.exec(run.stdout)?.[1]?.split(",").sort(),
+        others.map(({ name, peerUrl }) => `${name}=${peerUrl}`),
+      );
       break;
     }
     if (killedAt.at(-1) !== "ETCD_INITIAL_CLUSTER_STATE") continue;
@@ -125,6 +130,33 @@ describe("member replace", { concurrency: true, skip: withoutUpstream("etcd") },
       "--dry-run",
     );
     await assert.rejects(replace, /m3 \(\w+\) is not healthy from here, but is connected to/);
+  });
+
+  test("--dead is rejected without the leader's metrics, until the member is removed by hand", async (t) => {
+    const cluster = await Cluster.createIn(t, 3, { program: our });
+    const [m1, m2, m3] = cluster.members as [Member, Member, Member];
+    for (const { flags } of [m1, m2])
+      flags.push(`--listen-client-http-urls=http://127.0.0.1:${await freePort()}`);
+    await Promise.all([m1.start(), m2.start()]);
+    const id = /^(\w+), \w+, m3/m.exec(await etcdctl(m1, "member", "list"))![1]!;
+    const replace = ["member", "replace", id, "m3", `--peer-urls=${m3.peerUrl}`, "--dead", "--dry-run"];
+    await assert.rejects(
+      etcdctl(m1, ...replace),
+      new RegExp(`cannot confirm .*member remove ${id}.*--resume`),
+    );
+    await etcdctl(m1, "member", "remove", id);
+    assert.match(await etcdctl(m1, ...replace, "--resume"), /1\. add m3 as a learner/);
+  });
+
+  test("hashes are compared at the revision of a compaction that one member has forgotten", async (t) => {
+    const cluster = await Cluster.startIn(t, 2, { program: our });
+    const [m1, m2] = cluster.members as [Member, Member];
+    await etcdctl(m2, "put", "a", "1");
+    await etcdctl(m2, "compact", "2", "--physical");
+    await m2.stop();
+    await m2.start();
+    const [id] = (await etcdctl(m1, "member", "list")).split(",");
+    await etcdctl(m1, "member", "replace", id!, "m3", "--peer-urls=http://127.0.0.1:1", "--dry-run");
   });
 
   test("a new member that forms its own cluster is not mistaken for success", async (t) => {

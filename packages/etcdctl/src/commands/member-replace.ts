@@ -114,9 +114,9 @@ class Replacer {
 
   async run(): Promise<void> {
     const { oldId, name } = this.replacement;
-    const { members } = await this.retry(() => this.survey(), FIRST_SURVEY_ATTEMPTS);
-    await this.mustBeLostToPeers(members);
-    this.say(planText(this.replacement, members));
+    const first = await this.retry(() => this.survey(), FIRST_SURVEY_ATTEMPTS);
+    await this.mustBeLostToPeers(first);
+    this.say(planText(this.replacement, first.members));
     this.hasPlan = true;
     const isDryRun = this.session.flags["dry-run"];
     await this.retry(
@@ -127,13 +127,19 @@ class Replacer {
     this.say("\nIf this command is interrupted, run it again with --resume.");
     while (await this.retry(() => this.step()));
     this.say(`Replaced ${oldId.toString(16)} with ${name}. Update the endpoints of your clients.`);
+    const old = first.members.find(({ id }) => id === oldId);
+    if (old?.peerUrls.join() !== this.replacement.peerUrls.join()) {
+      const { members } = await this.retry(() => this.call(memberList, { linearizable: true }));
+      const cluster = members.flatMap((member) => member.peerUrls.map((url) => `${member.name}=${url}`));
+      this.say(`If the members use --auto-restore, give all of them --initial-cluster=${cluster.join(",")}`);
+    }
     const { alarms } = await this.retry(() => this.call(alarm, {}));
     if (alarms.some((each) => each.memberId === oldId && each.alarm === AlarmType.NOSPACE))
       this.say('The old member has left a NOSPACE alarm. Clear it with "etcdctl alarm disarm".');
   }
 
   /** A member that this host cannot reach may still vote and replicate. Its peers know. */
-  private async mustBeLostToPeers(members: readonly ProbedMember[]): Promise<void> {
+  private async mustBeLostToPeers({ members, leader }: Survey): Promise<void> {
     const old = members.find(({ id }) => id === this.replacement.oldId);
     if (old === undefined || old.isHealthy) return;
     const peers = members.filter((member) => member !== old && member.endpoint !== undefined);
@@ -147,8 +153,13 @@ class Replacer {
         EXIT_ERROR,
         `${label(old)} is not healthy from here, but is connected to ${connected.map(label).join(", ")}; add a working address of it to --endpoints, or stop it and use --dead`,
       );
-    if (this.replacement.isDead && metrics.every((each) => each === undefined))
-      this.say(`Warning: no peer can confirm that ${label(old)} is lost, because /metrics is not available.`);
+    // Only the leader replicates. An error page has no metrics, which must not pass for no connection.
+    const isConfirmed = metrics[peers.indexOf(leader)]?.get("etcd_server_has_leader") !== undefined;
+    if (this.replacement.isDead && !isConfirmed)
+      throw new CommandError(
+        EXIT_ERROR,
+        `cannot confirm that ${label(old)} is lost, because the leader's /metrics is not available at ${leader.endpoint}; make sure that the member is stopped, run "etcdctl member remove ${old.id.toString(16)}", and repeat this command with --resume`,
+      );
   }
 
   /** Returns false if nothing remains to be done. */
@@ -231,7 +242,7 @@ class Replacer {
     const compared = [...(needsOld ? voters : staying), ...(learner ? [learner] : [])];
     for (let attempt = 1; compared.length > 1; attempt++) {
       const hashes = await this.hashesOf(compared);
-      if (new Set(hashes.map(({ hash }) => hash)).size === 1) break;
+      if (isUniform(hashes.map(({ hash }) => hash))) break;
       // Healthy members can differ while a compacted store has no keys.
       if (hashes[0]!.compactRevision > 0 && (await this.isEmpty(leader))) break;
       if (attempt === HASH_ATTEMPTS) {
@@ -254,18 +265,18 @@ class Replacer {
         members.map(({ endpoint }) => this.client.unary(hashKv, { revision }, { endpoint, timeoutMs })),
       );
     const statuses = await Promise.all(members.map((member) => this.call(status, {}, member)));
-    const hashes = await hashesAt(Math.min(...statuses.map(({ header }) => header!.revision))).catch(
-      async (error) => {
+    const common = await hashesAt(Math.min(...statuses.map(({ header }) => header!.revision))).catch(
+      (error) => {
         if (!(error instanceof RequestError && error.reason === "compacted")) throw error;
-        // etcd 3.5 rejects the revision of the last compaction, where an idle cluster stays.
-        const latest = await hashesAt(0);
-        if (new Set(latest.map(({ header }) => header!.revision)).size > 1) throw error;
-        return latest;
       },
     );
-    if (new Set(hashes.map(({ compactRevision }) => compactRevision)).size > 1)
-      throw new NotReady("the hashes are not comparable until all members have compacted");
-    return hashes;
+    if (common && isUniform(common.map(({ compactRevision }) => compactRevision))) return common;
+    // An idle or full cluster stays at the revision of its last compaction. etcd 3.5 rejects that one.
+    // Later versions respond with that compaction's hash, which a new or restarted member lacks.
+    const latest = await hashesAt(0);
+    if (isUniform(latest.map(({ header, compactRevision }) => `${header!.revision}/${compactRevision}`)))
+      return latest;
+    throw new NotReady("the hashes are not comparable until all members have compacted");
   }
 
   private async isEmpty(member: ProbedMember): Promise<boolean> {
@@ -353,6 +364,10 @@ class Replacer {
     if (line !== this.lastLine) process.stdout.write(reportText(line.split("\n")));
     this.lastLine = line;
   }
+}
+
+function isUniform(values: readonly unknown[]): boolean {
+  return new Set(values).size === 1;
 }
 
 function mustBeHealthy(member: ProbedMember): void {
