@@ -19,6 +19,7 @@ import { securedCluster } from "./secured-cluster.ts";
 
 const BUMP = 1_000_000_000;
 const WAITING = "waiting for all members to confirm the restore";
+const NO_KEY = /cannot read the encrypted backup without --backup-identity-file/;
 const RESTORED = "restored from the backup";
 
 const flagsFor = (url: string) => ["--auto-restore", `--backup-url=${url}`, "--backup-interval=100ms"];
@@ -78,6 +79,27 @@ test("a cluster is restored each time that all members are lost, but a single me
   }
 });
 
+test("--initial-cluster-state=existing joins a cluster that has data, and restores one that is lost", async (t) => {
+  const { cluster, members } = await backedUp(t, 1);
+  const [m1] = members;
+  const m2 = await cluster.extend();
+  await etcdctl(m1, "member", "add", "m2", `--peer-urls=${m2.peerUrl}`, "--learner");
+  await m1.stop();
+  m2.launch();
+  await m2.logged(WAITING);
+  await m1.start();
+  await m2.logged("ready to serve client requests");
+  assert.doesNotMatch(m2.log, /restoring from/);
+  await destroy(m2);
+  await assertRefuses(m2, /has already been bootstrapped/);
+
+  await destroy(m1);
+  m1.initialCluster = m2.initialCluster;
+  await start(m1, m2);
+  await m2.logged(RESTORED);
+  assert.deepEqual(await stateOf(m2), { revision: BUMP + 2, keys: "a" });
+});
+
 test("an unreachable member is awaited, and one that has data prevents the restore", async (t) => {
   const { members } = await backedUp(t, 3);
   const [m1, m2, m3] = members;
@@ -94,30 +116,32 @@ test("an unreachable member is awaited, and one that has data prevents the resto
   assert.doesNotMatch(m3.log, /restoring from/);
 });
 
-test("a member that fails during the restore follows after the others have begun a timeline", async (t) => {
-  const { url, members } = await backedUp(t, 3);
-  const [m1, m2, m3] = members;
-  await destroy(...members);
-  // It confirms, and then blocks on reading this file.
-  const pipe = join(scratch(), "identity");
-  await mustRun("mkfifo", [pipe]);
-  m3.flags.push(`--backup-identity-file=${pipe}`);
-  m3.launch();
-  await m3.logged(WAITING);
-  m1.launch();
-  await m1.logged('"peers":"m2: ');
-  await Promise.all([m2.start(), m1.served()]);
-  await restorable(url, await put(m1, "b"));
-  await m3.end();
-  m3.flags.pop();
-  mkdirSync(join(m3.dataDir, "restore.tmp/member/snap"), { recursive: true });
-  writeFileSync(join(m3.dataDir, "restore.tmp/member/snap/db"), "incomplete");
-  await m3.start();
-  assert.deepEqual(await stateOf(m3), { revision: BUMP + 3, keys: "ab" });
-  assert.deepEqual(readdirSync(m3.dataDir), ["member"]);
-  const hashes = await Promise.all(members.map((member) => call(member, "maintenance/hashkv")));
-  assert.equal(new Set(hashes.map(({ hash }) => hash)).size, 1);
-});
+for (const state of ["new", "existing"])
+  test(`a member that fails during the restore follows after the others have begun a timeline, as ${state}`, async (t) => {
+    const { url, members } = await backedUp(t, 3);
+    const [m1, m2, m3] = members;
+    await destroy(...members);
+    // It confirms, and then blocks on reading this file.
+    const pipe = join(scratch(), "identity");
+    await mustRun("mkfifo", [pipe]);
+    m3.flags.push(`--backup-identity-file=${pipe}`);
+    m3.launch();
+    await m3.logged(WAITING);
+    m1.launch();
+    await m1.logged('"peers":"m2: ');
+    await Promise.all([m2.start(), m1.served()]);
+    await restorable(url, await put(m1, "b"));
+    await m3.end();
+    m3.flags.splice(-1, 1, `--initial-cluster-state=${state}`);
+    mkdirSync(join(m3.dataDir, "restore.tmp/member/snap"), { recursive: true });
+    writeFileSync(join(m3.dataDir, "restore.tmp/member/snap/db"), "incomplete");
+    await m3.start();
+    await m3.logged(RESTORED);
+    assert.deepEqual(await stateOf(m3), { revision: BUMP + 3, keys: "ab" });
+    assert.deepEqual(readdirSync(m3.dataDir), ["member"]);
+    const hashes = await Promise.all(members.map((member) => call(member, "maintenance/hashkv")));
+    assert.equal(new Set(hashes.map(({ hash }) => hash)).size, 1);
+  });
 
 test("members that see different backups wait until they see the same", async (t) => {
   const { url, members } = await backedUp(t, 2);
@@ -199,6 +223,7 @@ test("a backup that is damaged, doubtful or encrypted is an error", async (t) =>
   const recipient = (await mustRun("age-keygen", ["-y", key])).trim();
   const { url, members } = await backedUp(t, 1, `--backup-recipients=${recipient}`);
   const [member] = members;
+  assert.match(member.log, NO_KEY);
   await archived(member, await put(member, "b"));
   await destroy(member);
   await assertRefuses(member, /the file is encrypted/);
@@ -213,6 +238,7 @@ test("a backup that is damaged, doubtful or encrypted is an error", async (t) =>
   await assertRefuses(member, /its last verification failed/);
   await verify();
   await member.start();
+  assert.doesNotMatch(member.log, NO_KEY);
   assert.deepEqual(await stateOf(member), { revision: BUMP + 3, keys: "ab" });
 });
 

@@ -1,5 +1,6 @@
 /** Creates the continuous backup from the flags (`--backup-url`). */
 
+import { accessSync, constants } from "node:fs";
 import { Backup } from "@etcd-ts/backup/member";
 import { errorMessage, HERE, memoryOfProcess } from "@etcd-ts/base";
 import { SERVER_VERSION } from "@etcd-ts/server";
@@ -33,6 +34,13 @@ export async function loadBackup({ config, log }: LoadContext): Promise<Attach> 
     log.fatal(HERE, "invalid --backup-url or --backup-recipients", { error });
     throw new LoggedStartError(error);
   });
+  if (config.autoRestore && config.backupRecipients.length > 0) {
+    const error = identityFileError(config.backupIdentityFile);
+    if (error !== undefined)
+      log.warn(HERE, "--auto-restore cannot read the encrypted backup without --backup-identity-file", {
+        error,
+      });
+  }
   return ({ handle, clusterId, attached }) => {
     backup.attach(
       handle,
@@ -45,4 +53,15 @@ export async function loadBackup({ config, log }: LoadContext): Promise<Attach> 
       metrics: () => backup.families(),
     };
   };
+}
+
+/** Does not read the file, which may be a pipe. */
+function identityFileError(path: string): string | undefined {
+  if (path === "") return "the flag is not set";
+  try {
+    accessSync(path, constants.R_OK);
+    return undefined;
+  } catch (error) {
+    return errorMessage(error);
+  }
 }

@@ -84,18 +84,23 @@ async function startServer(requested: Config, log: Logger, hooks: ServerHooks): 
   const listed = kind === "empty" ? await withInitialCluster(given, log) : given;
   const startLogger = new StartLogger(log, listed);
   startLogger.starting(kind);
+  const budget = new ByteBudget(clientBytesOf(listed.clientMemoryMegabytes, memoryOfProcess()));
+  const maybeRestore = async (config: Config) => {
+    const { startFromBackup } = await import("../features/restore/auto-restore.ts");
+    return await startFromBackup(config, log, budget, (http) => peers.serve(http, limits));
+  };
+  const joins = listed.initialClusterState === "existing";
+  // The cluster that it would join may be lost. With a discovery service, it knows no peer to ask.
+  const isRestored =
+    joins && listed.autoRestore && listed.discoveryEndpoints.length === 0 && (await maybeRestore(listed));
   const { config, found } =
-    kind === "empty" ? await bootstrap(listed, log) : { config: listed, found: undefined };
+    kind === "empty" && !isRestored ? await bootstrap(listed, log) : { config: listed, found: undefined };
   const attachFeatures = await loadFeatures({ config, log, onFatal, onDirectoryLocked });
   const logins = loginsOf(config, log);
   const bcryptCost = bcryptCostOf(config, log);
   const clock = new TurnClock();
   const slow = slowRequestsOf(config, log, clock);
-  const budget = new ByteBudget(clientBytesOf(config.clientMemoryMegabytes, memoryOfProcess()));
-  if (config.backupUrl !== "") {
-    const { startFromBackup } = await import("../features/restore/auto-restore.ts");
-    await startFromBackup(config, log, budget, (http) => peers.serve(http, limits));
-  }
+  if (config.backupUrl !== "" && !joins) await maybeRestore(config);
   const memberConfig = {
     ...memberConfigOf(config, log, found),
     slow,

@@ -1,4 +1,4 @@
-/** With `--backup-url`, a member that would begin a new cluster looks at the backup first. */
+/** With `--backup-url`, a member without data looks at the backup before it starts. */
 
 import { type ByteBudget, errorMessage, HERE, type Logger } from "@etcd-ts/base";
 import { Http1Exchange, Http1Server } from "@etcd-ts/http";
@@ -8,15 +8,15 @@ import { failStart } from "../../host/bootstrap.ts";
 
 const IDLE_TIMEOUT_MS = 5000;
 
-/** Restores the data directory if that is due. Rejects if the member must not start. */
+/** Resolves with whether it has restored the data directory. Rejects if the member must not start. */
 export async function startFromBackup(
   config: Config,
   log: Logger,
   budget: ByteBudget,
   servePeers: (http: Http1Server) => void,
-): Promise<void> {
+): Promise<boolean> {
   const { wal } = dataDirectory(config.dataDir, config.walDir);
-  if (config.initialClusterState === "existing" || walExists(new RealDisk(), wal)) return;
+  if (walExists(new RealDisk(), wal)) return false;
   const onUnexpected = (error: unknown) =>
     log.error(HERE, "internal error while handling a request", { error: errorMessage(error) });
   const options = { budget, onUnexpected, idleTimeoutMs: IDLE_TIMEOUT_MS };
@@ -27,7 +27,7 @@ export async function startFromBackup(
       ),
     );
   const { restoreIfLost } = await import("./start-restore-on-demand.ts");
-  await restoreIfLost(config, log, announce).catch((error) =>
+  return await restoreIfLost(config, log, announce).catch((error) =>
     failStart({ stage: "bootstrap", reason: errorMessage(error) }, log),
   );
 }

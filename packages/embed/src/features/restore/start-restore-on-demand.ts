@@ -5,9 +5,12 @@
  * different points have different cluster IDs, and reject each other. A member restores only when
  * every other one has named the same cluster ID, as a member of that cluster or as an empty member
  * that is about to create it. Nothing is stored before, so each start decides anew.
+ *
+ * `--initial-cluster-state=existing` outlives the join that it was set for, so such a member takes
+ * part under the same rule. Where another would bootstrap or refuse, it tries to join.
  */
 
-import { readFileSync } from "node:fs";
+import { readFile } from "node:fs/promises";
 import { setTimeout as delay } from "node:timers/promises";
 import {
   Archive,
@@ -17,8 +20,8 @@ import {
   identitiesIn,
   lastFile,
 } from "@etcd-ts/backup";
-import { errorMessage, HERE, type Logger, toError } from "@etcd-ts/base";
-import { PeerClient, parseInitialCluster } from "@etcd-ts/peer";
+import { errorMessage, HERE, type Logger, toError, type Url } from "@etcd-ts/base";
+import { advertisedUrlsError, PeerClient, parseInitialCluster, validateInitialCluster } from "@etcd-ts/peer";
 import {
   bootstrapCluster,
   decodeMemberList,
@@ -35,8 +38,10 @@ const RESTORING = "x-etcd-restoring";
 const REQUEST_TIMEOUT_MS = 3000;
 const RETRY_MS = 500;
 const WARNING_INTERVAL_MS = 30_000;
+const ADVICE =
+  "start all members with --auto-restore and the same --initial-cluster, which must list the current members and no removed one";
 
-/** A cluster that this member could belong to. Without a point, it is a new and empty one. */
+/** A cluster that this member could belong to. Without a point, nothing is restored. */
 interface Plan {
   readonly token: string;
   readonly point?: RestorePoint;
@@ -50,13 +55,13 @@ type Reply =
 /** Sets a header for all responses on the peer port. */
 type Announce = (header: [string, string]) => void;
 
-/** Rejects with the reason if the member must not start. */
-export async function restoreIfLost(config: Config, log: Logger, announce: Announce): Promise<void> {
+/** Resolves with whether it has restored. Rejects with the reason if the member must not start. */
+export async function restoreIfLost(config: Config, log: Logger, announce: Announce): Promise<boolean> {
   const directory = new RestoredDirectory(config, log);
-  if (directory.finishInterrupted()) return;
+  if (directory.finishInterrupted()) return true;
   const client = new PeerClient(peerDialOptions(config, log));
   try {
-    await new EmptyStart(config, log, client, directory).run(announce);
+    return await new EmptyStart(config, log, client, directory).run(announce);
   } finally {
     client.close();
   }
@@ -68,6 +73,8 @@ class EmptyStart {
   private readonly client: PeerClient;
   private readonly directory: RestoredDirectory;
   private readonly members: readonly InitialMember[];
+  /** As `--initial-cluster` spells them. */
+  private readonly ownUrls: readonly Url[];
   private warned = { peers: "", atMs: 0 };
 
   constructor(config: Config, log: Logger, client: PeerClient, directory: RestoredDirectory) {
@@ -77,21 +84,30 @@ class EmptyStart {
     this.directory = directory;
     const cluster = parseInitialCluster(config.initialCluster);
     if (!cluster.ok) throw new Error(cluster.reason);
+    const invalid = validateInitialCluster(cluster.value, config.name);
+    if (invalid !== undefined) throw new Error(invalid);
+    this.ownUrls = cluster.value.get(config.name)!;
     this.members = [...cluster.value].map(([name, urls]) => ({
       name,
       peerUrls: urls.map(({ text }) => text),
     }));
   }
 
-  async run(announce: Announce): Promise<void> {
+  async run(announce: Announce): Promise<boolean> {
     const { config, members } = this;
     const others = members.filter(({ name }) => name !== config.name);
+    const askOthers = () => Promise.all(others.map(({ peerUrls }) => this.ask(peerUrls)));
+    const joins = config.initialClusterState === "existing";
+    // Joining a running cluster must not wait for the storage.
+    if (joins && this.mustJoin(await askOthers())) return false;
     let announced: string | undefined;
     // The backup is listed first: peers that have begun it then show a running cluster.
     for (let listed = await this.listPlans(); listed instanceof Error || listed.length > 0; ) {
-      const replies = await Promise.all(others.map(({ peerUrls }) => this.ask(peerUrls)));
-      const { token, point } = this.choose(listed, replies);
-      if (point === undefined) return;
+      const replies = await askOthers();
+      const { token, point } = joins
+        ? await this.chooseOrJoin(listed, replies)
+        : this.choose(listed, replies);
+      if (point === undefined) return false;
       const own = this.idsOf(config.name, token);
       if (own !== announced) announce([RESTORING, own]);
       announced = own;
@@ -102,13 +118,15 @@ class EmptyStart {
       if (objections.length === 0) {
         const cluster = { name: config.name, members, token };
         const isSilent = async (urls: readonly string[]) => (await this.ask(urls)).kind === "unknown";
-        return await this.directory.restore(await this.openArchive(), point, cluster, isSilent);
+        await this.directory.restore(await this.openArchive(), point, cluster, isSilent);
+        return true;
       }
       this.warn(objections.map(({ text }) => text).join("; "));
       await delay(RETRY_MS);
       // The lost cluster may have uploaded more since the listing.
       if (objections.some(({ kind }) => kind !== "unknown")) listed = await this.listPlans();
     }
+    return false;
   }
 
   /** What a restore chose before each later timeline began, and last what it chooses now. */
@@ -136,18 +154,42 @@ class EmptyStart {
     return { kind: "unknown", reason };
   }
 
+  /** Whether a cluster runs that does not await this member as one of its initial members. */
+  private mustJoin(replies: readonly Reply[]): boolean {
+    // A member that was added later has no name until it starts.
+    const isAwaited = (member: MemberRecord) =>
+      this.isOwn(member) && member.name !== "" && !isPublished(member);
+    return runningIn(replies).some(({ members }) => !members.some(isAwaited));
+  }
+
+  private async chooseOrJoin(listed: readonly Plan[] | Error, replies: readonly Reply[]): Promise<Plan> {
+    const { config, log } = this;
+    const join = { token: config.initialClusterToken };
+    if (this.mustJoin(replies)) return join;
+    try {
+      // A new member has passed this check before it gets here.
+      const error = await advertisedUrlsError(
+        config.name,
+        this.ownUrls,
+        config.initialAdvertisePeerUrls,
+        log,
+      );
+      if (error !== undefined) throw new Error(error);
+      return this.choose(listed, replies);
+    } catch (error) {
+      log.warn(HERE, "cannot restore from the backup; trying to join", { error: errorMessage(error) });
+      return join;
+    }
+  }
+
   /** Throws if the member can neither bootstrap nor restore. */
   private choose(listed: readonly Plan[] | Error, replies: readonly Reply[]): Plan {
     const { config } = this;
     const plans = listed instanceof Error ? [] : listed;
-    const ownUrls = this.members.find(({ name }) => name === config.name)?.peerUrls ?? [];
-    // Publishing takes a quorum. A cluster that never had one cannot have written the backup.
-    const running = replies
-      .filter((reply) => reply.kind === "member")
-      .filter(({ members }) => members.some(isPublished));
+    const running = runningIn(replies);
     const own = running
       .flatMap(({ members }) => members)
-      .find((member) => isPublished(member) && member.peerUrls.some((url) => ownUrls.includes(url)));
+      .find((member) => isPublished(member) && this.isOwn(member));
     if (own !== undefined) throw new Error(`member ${hex(own.id)} has already been bootstrapped`);
     const [cluster] = running;
     const awaitsThisMember = ({ token }: Plan) =>
@@ -170,6 +212,10 @@ class EmptyStart {
     return plan;
   }
 
+  private isOwn({ peerUrls }: MemberRecord): boolean {
+    return this.ownUrls.some(({ text }) => peerUrls.includes(text));
+  }
+
   private idsOf(name: string, token: string): string {
     const { clusterId, memberId } = bootstrapCluster(name, this.members, token);
     return `${hex(clusterId)}/${hex(memberId)}`;
@@ -179,13 +225,14 @@ class EmptyStart {
     const atMs = performance.now();
     if (peers === this.warned.peers && atMs - this.warned.atMs < WARNING_INTERVAL_MS) return;
     this.warned = { peers, atMs };
-    this.log.warn(HERE, "waiting for all members to confirm the restore", { peers });
+    this.log.warn(HERE, "waiting for all members to confirm the restore", { peers, advice: ADVICE });
   }
 
-  private openArchive(): Promise<Archive> {
+  /** Does not block on the file, because peers may still need this member's confirmation. */
+  private async openArchive(): Promise<Archive> {
     const { backupUrl, backupIdentityFile: path } = this.config;
-    return Archive.open(backupUrl, {
-      identities: path === "" ? [] : identitiesIn(readFileSync(path, "utf8")),
+    return await Archive.open(backupUrl, {
+      identities: path === "" ? [] : identitiesIn(await readFile(path, "utf8")),
     });
   }
 }
@@ -205,6 +252,13 @@ function planOf(catalogs: readonly Catalog[]): Plan {
   const highestRevision = Math.max(...catalogs.map((each) => lastFile(each).revision));
   const token = ["restored", timeline, last, fingerprint, highestRevision].join("-");
   return { token, point: { timeline, index: last, highestRevision, doubt } };
+}
+
+/** Publishing takes a quorum. A cluster that never had one cannot have written the backup. */
+function runningIn(replies: readonly Reply[]) {
+  return replies
+    .filter((reply) => reply.kind === "member")
+    .filter(({ members }) => members.some(isPublished));
 }
 
 function isPublished({ clientUrls }: MemberRecord): boolean {
