@@ -56,6 +56,10 @@ test("an upload needs no home directory", async (t) => {
   delete process.env.HOME;
   t.mock.method(os, "homedir", () => assert.fail("uv_os_homedir returned ENOENT"));
   syncBuiltinESMExports();
+  t.after(() => {
+    t.mock.restoreAll();
+    syncBuiltinESMExports();
+  });
   setKey("ID");
   const server = createPlainServer((request, response) =>
     request.resume().on("end", () => response.setHeader("Connection", "close").end()),

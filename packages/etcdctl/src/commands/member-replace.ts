@@ -153,7 +153,7 @@ class Replacer {
         EXIT_ERROR,
         `${label(old)} is not healthy from here, but is connected to ${connected.map(label).join(", ")}; add a working address of it to --endpoints, or stop it and use --dead`,
       );
-    // Only the leader replicates. An error page has no metrics, which must not pass for no connection.
+    // Only the leader replicates. An error page must not pass for a lack of connections.
     const isConfirmed = metrics[peers.indexOf(leader)]?.get("etcd_server_has_leader") !== undefined;
     if (this.replacement.isDead && !isConfirmed)
       throw new CommandError(
@@ -271,7 +271,7 @@ class Replacer {
       },
     );
     if (common && isUniform(common.map(({ compactRevision }) => compactRevision))) return common;
-    // An idle or full cluster stays at the revision of its last compaction. etcd 3.5 rejects that one.
+    // An idle or full cluster stays at the revision of its last compaction. etcd 3.5 rejects it.
     // Later versions respond with that compaction's hash, which a new or restarted member lacks.
     const latest = await hashesAt(0);
     if (isUniform(latest.map(({ header, compactRevision }) => `${header!.revision}/${compactRevision}`)))

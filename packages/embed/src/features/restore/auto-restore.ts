@@ -8,7 +8,7 @@ import { failStart } from "../../host/bootstrap.ts";
 
 const IDLE_TIMEOUT_MS = 5000;
 
-/** Resolves with whether it has restored the data directory. Rejects if the member must not start. */
+/** Resolves with whether it has restored the data. Rejects if the member must not start. */
 export async function startFromBackup(
   config: Config,
   log: Logger,
