@@ -7,6 +7,8 @@ interface Connection {
   readonly server: Socket;
   dropsRequests: boolean;
   dropsResponses: boolean;
+  /** The first chunk from the client. */
+  head?: string;
 }
 
 export class FaultyProxy {
@@ -18,6 +20,7 @@ export class FaultyProxy {
   rejectedRequests: RegExp | undefined;
   /** Added to every chunk, in both directions. */
   delayMs = 0;
+  private partitioned: RegExp | undefined;
   private readonly connections = new Set<Connection>();
   private readonly listener = createServer({ allowHalfOpen: true, noDelay: true }, (socket) =>
     this.accept(socket),
@@ -61,6 +64,19 @@ export class FaultyProxy {
     }
   }
 
+  /**
+   * Discards the traffic of current and new connections whose first chunk matches. Undefined ends
+   * that, and closes them.
+   */
+  partition(head: RegExp | undefined): void {
+    for (const it of this.connections) if (this.isPartitioned(it)) it.client.destroy();
+    this.partitioned = head;
+  }
+
+  private isPartitioned({ head = "" }: Connection): boolean {
+    return this.partitioned?.test(head) === true;
+  }
+
   close(): void {
     this.listener.close();
     this.cut();
@@ -71,15 +87,16 @@ export class FaultyProxy {
     const { hostname: host, port } = new URL(this.target);
     const server = connect({ host, port: Number(port), noDelay: true });
     const drops = this.mode === "blackhole";
-    const connection = { client, server, dropsRequests: drops, dropsResponses: drops };
+    const connection: Connection = { client, server, dropsRequests: drops, dropsResponses: drops };
     this.connections.add(connection);
     client.on("data", (chunk: Buffer) => {
+      connection.head ??= chunk.toString("latin1");
       if (!this.rejectedRequests?.test(chunk.toString("latin1"))) return;
       connection.dropsRequests = true;
       client.destroy();
     });
-    this.forward(client, server, () => connection.dropsRequests);
-    this.forward(server, client, () => connection.dropsResponses);
+    this.forward(client, server, () => connection.dropsRequests || this.isPartitioned(connection));
+    this.forward(server, client, () => connection.dropsResponses || this.isPartitioned(connection));
     server.on("close", () => connection.dropsResponses || client.destroy());
     client.on("end", () => client.destroy());
     client.on("close", () => {

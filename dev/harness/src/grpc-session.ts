@@ -38,10 +38,14 @@ export class GrpcSession {
     this.session = connect(url, tls).on("error", () => {});
   }
 
+  get isClosed(): boolean {
+    return this.session.closed || this.session.destroyed;
+  }
+
   /** Sends one request, and resolves when the call has ended. Never rejects. */
   call(path: string, request: Uint8Array, options: GrpcCallOptions = {}): Promise<GrpcResult> {
     const result: GrpcResult = { code: undefined, text: "", messages: [] };
-    if (this.session.closed || this.session.destroyed) return Promise.resolve(result);
+    if (this.isClosed) return Promise.resolve(result);
     return new Promise((resolve) => {
       const end = () => {
         resolve({ ...result, messages: [...result.messages] });

@@ -24,10 +24,13 @@ export class Cluster {
 
   async start() {
     await Promise.all(this.members.map((member) => member.start()));
-    while (this.leader === undefined) {
+    this.leader = await this.findLeader();
+  }
+
+  async findLeader() {
+    for (;;) {
       for (const member of this.members)
-        if (this.members.length === 1 || (await member.metric("etcd_server_is_leader")) === 1)
-          this.leader = member;
+        if (this.members.length === 1 || (await member.metric("etcd_server_is_leader")) === 1) return member;
       await new Promise((resolve) => setTimeout(resolve, POLL_MS));
     }
   }

@@ -27,7 +27,9 @@ const ignored: (keyof typeof BITS)[] = [];
 
 /** The program can still add a handler of its own for a signal. */
 export function ignoreSignals(): void {
-  for (const signal of MEANINGLESS) process.on(signal, () => {});
+  // V8's profiler takes its samples with SIGPROF.
+  const isProfiled = /--(cpu-)?prof\b/.test(`${process.execArgv} ${process.env.NODE_OPTIONS}`);
+  for (const signal of MEANINGLESS) if (signal !== "SIGPROF" || !isProfiled) process.on(signal, () => {});
   const bits = Number(process.env[VARIABLE] ?? 0);
   delete process.env[VARIABLE];
   for (const signal of ["SIGHUP", "SIGINT"] as const) {

@@ -5,6 +5,7 @@ import { median } from "../statistics.ts";
 import { fixed, markdown } from "../table.ts";
 import { backupTo } from "./backup.ts";
 import { defragmentation } from "./defragmentation.ts";
+import { failover } from "./failover.ts";
 import { leaseExpiry } from "./lease-expiry.ts";
 import { idleWatchers, slowWatchers, snapshotMemory, valueCache } from "./memory.ts";
 import type { Figures, Scenario, Setup } from "./scenario.ts";
@@ -15,6 +16,9 @@ import { waits } from "./waits.ts";
 export const SCENARIOS: Record<string, Scenario> = {
   waits,
   restarts,
+  failover: failover(3),
+  "failover-five": failover(5),
+  "failover-long-timeout": failover(3, ["--election-timeout=5000"]),
   "many-revisions": manyRevisions,
   "etcdctl-start": commandStarts,
   "values-cached": valueCache(4096),

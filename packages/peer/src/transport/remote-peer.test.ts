@@ -1,0 +1,80 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { type TestContext, test } from "node:test";
+import { SILENT_LOGGER } from "@etcd-ts/base";
+import { ServerMetrics } from "@etcd-ts/server";
+import { PeerClient } from "./peer-client.ts";
+import { RemotePeer } from "./remote-peer.ts";
+import { MESSAGES } from "./stream-kind.ts";
+
+/** A peer whose two streams are open. `dialed` resolves after several further dials. */
+async function connected(t: TestContext, ...otherUrls: string[]) {
+  const server = createServer((_, response) => response.flushHeaders());
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const urls = [`http://127.0.0.1:${(server.address() as AddressInfo).port}`, ...otherUrls];
+  const dialing = { tlsOptions: () => ({}), dialTimeoutMs: 10_000, localAddress: undefined };
+  const client = new PeerClient(dialing);
+  const local = { ...dialing, id: 1n, clusterId: 9n, version: "", peerUrls: [], log: SILENT_LOGGER };
+  const events = new EventTarget();
+  const onRefused = t.mock.fn();
+  const peer = new RemotePeer({
+    id: 2n,
+    urls,
+    local: { ...local, readTimeoutMs: 60_000 },
+    client,
+    counters: new ServerMetrics().peer(2n),
+    onActive: () => events.dispatchEvent(new Event("active")),
+    onRefused,
+    onMessages() {},
+    onUnreachable() {},
+    onSnapshotSent() {},
+    onRemoved() {},
+  });
+  const close = () => server.close().closeAllConnections();
+  t.after(() => {
+    peer.stop();
+    client.close();
+    close();
+  });
+  await once(events, "active");
+  const { open } = client;
+  client.open = (...parameters) => {
+    setImmediate(() => events.dispatchEvent(new Event("dial")));
+    return open.apply(client, parameters);
+  };
+  const dialed = async () => {
+    for (let i = 0; i < 8; i++) await once(events, "dial");
+  };
+  return { peer, server, close, dialed, refusals: () => onRefused.mock.callCount() };
+}
+
+test("a peer whose streams have ended and whose port refuses is reported once", async (t) => {
+  const { close, dialed, refusals } = await connected(t);
+  close();
+  await dialed();
+  assert.equal(refusals(), 1);
+});
+
+test("a peer that still reads a stream is not reported as refusing", async (t) => {
+  const { peer, close, dialed, refusals } = await connected(t);
+  peer.attach(MESSAGES, { queuedBytes: 0, write() {}, close() {}, onClosed() {} });
+  close();
+  await dialed();
+  assert.equal(refusals(), 0);
+});
+
+test("a peer that accepts and resets connections is not reported as refusing", async (t) => {
+  const { server, dialed, refusals } = await connected(t);
+  server.on("connection", (socket) => socket.resetAndDestroy()).closeAllConnections();
+  await dialed();
+  assert.equal(refusals(), 0);
+});
+
+test("a peer is not reported as refusing if one of its URLs fails in another way", async (t) => {
+  const { close, dialed, refusals } = await connected(t, "unix://missing.sock:0");
+  close();
+  await dialed();
+  assert.equal(refusals(), 0);
+});
