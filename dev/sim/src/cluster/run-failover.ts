@@ -95,6 +95,9 @@ function play(kind: keyof typeof FAULTS, scene: Scene): readonly string[] {
         lease.lostAtMs ??= scheduler.nowMs;
     return leases.every(({ lostAtMs }) => lostAtMs !== undefined);
   });
+  // The checkers read the records of one member, which may have been cut off.
+  const applied = () => cluster.running.map(({ simulated }) => simulated.member!.status.appliedIndex);
+  script.until(() => new Set(applied()).size === 1);
   const isDisrupted = kind.endsWith("one") && observer.leaders.terms !== terms;
   return [
     ...(isDisrupted ? ["a hint at one follower caused an election"] : []),
