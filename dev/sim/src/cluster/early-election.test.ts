@@ -129,6 +129,24 @@ test("a write that a frozen leader holds does not fail when the next term begins
   assert.equal(isCompleted(), false);
 });
 
+test("a write that a stalled leader held does not land after a false hint has failed it", () => {
+  const { script, cluster, leader, followers } = started(3);
+  leader.process.stallDisk();
+  script.invoke(leader, { ...PUT, key: "other" });
+  script.pass(0.7 * ELECTION_MS);
+  const isCompleted = script.invoke(followers[0]!, PUT);
+  script.pass(10);
+  cluster.reject(leader, followers);
+  script.pass(3 * HEARTBEAT_MS);
+  assert.equal(isCompleted(), true);
+  const { store } = followers[0]!.simulated.member!;
+  const { currentRevision } = store;
+  cluster.network.heal();
+  leader.process.resumeDisk();
+  script.pass(2 * ELECTION_MS);
+  assert.equal(store.currentRevision, currentRevision);
+});
+
 test("true, false and flapping hints end no lease early and lose no write", () => {
   for (let seed = 1; seed <= (IS_LONG ? 25 : 5); seed++)
     assert.deepEqual(runFailover(seed).faults, [], `npm run sim -- --failovers 1 --seed ${seed}`);

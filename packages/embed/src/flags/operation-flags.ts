@@ -80,7 +80,7 @@ export const OWN_FLAGS = {
   "early-election": flag(
     BOOL,
     true,
-    "Start an election at once when the leader's connections have ended and its peer port refuses new ones. Has no effect with --pre-vote=false.",
+    "Do not wait for the election timeout when the leader refuses connections or all members have just started; a new leader then extends leases by two timeouts instead of one. Requires --pre-vote.",
   ),
   "auto-defrag": flag(
     BOOL,

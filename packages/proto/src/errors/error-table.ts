@@ -377,7 +377,7 @@ export const ERRORS = {
     retry: "reads",
     message: "etcdserver: request timed out",
   }),
-  /** ReqTimeout of a write that arrived just before this member was elected */
+  /** ReqTimeout of a write that arrived just before this member was elected; a write that a dead leader had taken */
   timeoutDueToLeaderFail: row({
     // ErrGRPCTimeoutDueToLeaderFail
     code: Code.Unavailable,

@@ -99,6 +99,11 @@ export class Applier {
     return this.queue.length - this.head;
   }
 
+  /** Whether an entry has begun and is not finished. */
+  get isInEntry(): boolean {
+    return this.open !== undefined;
+  }
+
   push(entries: readonly Entry[]): void {
     // Drops the applied entries once they are half of the queue. Under steady load the queue may
     // never be empty.

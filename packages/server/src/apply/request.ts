@@ -109,7 +109,10 @@ export function applyRequest(
   request: RaftRequest,
   proposal: Proposal | undefined,
 ): OpenWrite | Preparation | undefined {
-  const merge = context.auth.preparationFor(request.username ?? "");
+  const { auth } = context;
+  // A request of an older auth revision is rejected without a look at the permissions.
+  const merge =
+    request.authRevision === auth.revision ? auth.preparationFor(request.username ?? "") : undefined;
   if (merge !== undefined) return { slices: merge, request, proposal };
   const rejected = alarmError(context.alarms, request) ?? permissionError(context, request);
   if (rejected !== undefined) {
@@ -123,7 +126,7 @@ export function applyRequest(
   }
   if (request.field === RaftRequestField.leaseRevoke) return applyLeaseRevocation(context, request, proposal);
   if (request.field === RaftRequestField.authRoleDelete) {
-    const slices = context.auth.preparationToDeleteRole(request.request.role);
+    const slices = auth.preparationToDeleteRole(request.request.role);
     if (slices !== undefined) return { slices, request, proposal };
   }
   const task = writeTaskOf(context, request, proposal);

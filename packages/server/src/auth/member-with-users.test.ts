@@ -156,6 +156,20 @@ for (const [name, act] of Object.entries({
   });
 }
 
+test("calls complete although their user's large role changes in every turn", (t) => {
+  mostMergedInTurn(t, () => {});
+  const token = logIn("ann");
+  const identified: string[] = [];
+  identify(lone.member, callerWith({ token }), ({ user }) => identified.push(user), assert.ifError);
+  clientOf(lone.member, { token }).range(createRangeRequest({ key: KEY }))(() => identified.push("read"));
+  const permission = createPermission({ permType: PermissionType.READ, key: KEY });
+  for (let turn = 0; turn < 100 && identified.length < 2; turn++) {
+    lone.member.auth.grantPermission("eater", permission);
+    lone.turn();
+  }
+  assert.deepEqual(identified.sort(), ["ann", "read"]);
+});
+
 test("a role with many users is deleted over several turns, and no turn shows a part of that", () => {
   const { auth } = lone.member;
   const names = Array.from({ length: 5000 }, (_, i) => `user${i}`);

@@ -210,6 +210,10 @@ export class StateMachine implements ApplierContext {
     return this.applier.pendingBytes;
   }
 
+  get isInEntry(): boolean {
+    return this.applier.isInEntry;
+  }
+
   /** Adds committed entries, in order. */
   push(entries: readonly Entry[]): void {
     this.applier.push(entries);

@@ -324,7 +324,9 @@ export class TurnLoop {
     // The next start replaces this database with the leader's.
     if (core.snapshotInstall.isAwaited) return undefined;
     effects.commit ??= core.backend.takeBatch(true);
-    return core.state.checkpoints.atStop();
+    const checkpoint = core.state.checkpoints.atStop();
+    // The last batch stays open then, and a checkpoint ahead of the database is useless.
+    return core.state.isInEntry ? undefined : checkpoint;
   }
 
   /** Only one batch is written at a time. Each report leads to the next, until there is none. */

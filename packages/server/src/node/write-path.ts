@@ -267,7 +267,9 @@ export class WritePath {
 
   /** Called when the connection to a member breaks. */
   onConnectionLost(member: bigint): void {
-    const { raft, nowMs } = this.context;
+    const { raft, nowMs, options } = this.context;
+    // Their senders may take this member for dead and fail them, so they must not arrive later.
+    if (options.earlyElection) this.forwarded.takeSince(Number.POSITIVE_INFINITY);
     if (member === raft.leader) this.lostLeader = { id: member, atMs: nowMs };
   }
 

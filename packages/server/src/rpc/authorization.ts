@@ -100,13 +100,15 @@ export function identify(
   then: (identity: Identity) => void,
   onRejected: (status: Status) => void,
   sinceMs: number = member.nowMs,
+  mayMerge = true,
 ): void {
   const found = lookUp(member, call, sinceMs);
-  const slices = "user" in found ? member.auth.preparationFor(found.user) : undefined;
+  const slices = "user" in found && mayMerge ? member.auth.preparationFor(found.user) : undefined;
   if ("user" in found && slices === undefined) return then(found);
   if ("code" in found) return onRejected(found);
   const recheck = () => {
-    if (!call.finished) identify(member, call, then, onRejected, sinceMs);
+    // After one merge the call waits no more: continual changes of a role would starve it.
+    if (!call.finished) identify(member, call, then, onRejected, sinceMs, slices === undefined);
   };
   if ("user" in found) return member.read(new PermissionMerge(call, slices!, recheck, onRejected));
   const waits = member.logins.wait(
@@ -245,7 +247,8 @@ class CheckedRead implements Read {
   private readonly read: Read;
   private readonly needed: PermissionRule;
   private identity: Identity | undefined;
-  private hasWaited = false;
+  /** As in {@link identify}, a read waits for one merge of its caller's permissions. */
+  private merge: Generator<void> | "done" | undefined;
 
   constructor(member: AuthMember, call: CalledBy, read: Read, needed: PermissionRule) {
     this.linearizable = read.linearizable;
@@ -297,11 +300,12 @@ class CheckedRead implements Read {
       const resume = onceOrOnCancel(call, () => member.resumeRead(this));
       if (member.logins.wait(found.after, untilMs, resume)) return "suspended";
     }
-    const slices = "user" in found && !this.identity ? member.auth.preparationFor(found.user) : undefined;
-    if (slices !== undefined) {
-      // As in `PermissionMerge`.
-      if (this.hasWaited) turn.time(() => slices.next());
-      this.hasWaited = true;
+    const { merge } = this;
+    if (merge === undefined && "user" in found) {
+      this.merge = member.auth.preparationFor(found.user) ?? "done";
+      if (this.merge !== "done") return "more";
+    } else if (typeof merge === "object") {
+      if (turn.time(() => merge.next()).done) this.merge = "done";
       return "more";
     }
     const rejection = this.checkCaller(found);

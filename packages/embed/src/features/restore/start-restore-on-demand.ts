@@ -39,7 +39,7 @@ const REQUEST_TIMEOUT_MS = 3000;
 const RETRY_MS = 500;
 const WARNING_INTERVAL_MS = 30_000;
 const ADVICE =
-  "start all members with --auto-restore and the same --initial-cluster, which must list the current members and no removed one";
+  "if the cluster is running, check the connection to it; if it is lost, start all members with --auto-restore and the same --initial-cluster, which must list the current members and no removed one";
 
 /** A cluster that this member could belong to. Without a point, nothing is restored. */
 interface Plan {
