@@ -10,11 +10,18 @@ import {
   CommitThread,
   type CommitThreadListener,
   type MoveReport,
+  NodeFile,
   type OpenedDatabase,
   type PageFetch,
   ReaderThread,
+  RealDisk,
+  type RecordChunk,
+  RecordLoader,
   type ScanPosition,
 } from "@etcd-ts/storage";
+
+/** Reading a smaller database takes less time than starting the reader thread. */
+const INLINE_LOAD_BYTES_MAX = 32 * 1024 * 1024;
 
 export interface DatabaseListener {
   emit(event: MemberEvent): void;
@@ -81,6 +88,18 @@ export class DatabaseThreads {
   /** Of the current file. A received database can have another page size. */
   get pageBytes(): number {
     return this.writer.opened.pageBytes;
+  }
+
+  /** Visits all records at a start. */
+  async load(onChunk: (chunk: RecordChunk) => void): Promise<void> {
+    const { opened, pageBytes } = this;
+    if (opened.size > INLINE_LOAD_BYTES_MAX) return await this.reader.load(opened, onChunk);
+    const file = new NodeFile(new RealDisk().open(opened.path, "read"), pageBytes);
+    try {
+      for (const chunk of new RecordLoader(file, opened).chunks()) onChunk(chunk);
+    } finally {
+      file.close();
+    }
   }
 
   commit(batch: CommitBatch): void {

@@ -108,9 +108,7 @@ export async function openMember(
   const restore = new StateRestore(settings, { clusterId, memberId }, database.opened, recovery.membership);
   const ready = await checkpoint.complete(isReceived, () => restore.checkpointDemand(directory.database));
   if (ready === undefined && !database.opened.created)
-    await database.reader.load(database.opened, (chunk) => restore.addRecords(chunk));
-  // Starts the reader thread early, because the member will need it soon.
-  database.reader.begin();
+    await database.load((chunk) => restore.addRecords(chunk));
   startLogger.restored(isNew, log, database.opened, restore.membership, restore.backend);
   const member = startMember(settings, log, recovery, restore.finish(ready));
   if (isNew) member.applyFirst();

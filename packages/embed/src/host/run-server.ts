@@ -169,6 +169,8 @@ async function startServer(requested: Config, log: Logger, hooks: ServerHooks): 
   hooks.onReady?.();
   startLogger.serving();
   for (const feature of features) feature.start?.();
+  // The member will need the thread soon. Earlier, its start would delay the first election.
+  opened.database.reader.begin();
   if (opened.isCold) host.warmValues();
   if (member.auth.enabled) passwordPool.begin();
   const parts = { config, log, server, listeners, http, host, handle, peers, passwordPool, features };

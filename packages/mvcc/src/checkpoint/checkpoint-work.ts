@@ -11,7 +11,6 @@ import {
   encodeRecordKey,
   NodeFile,
   parentOf,
-  RecordChunk,
   RecordLoader,
   type VisitRecord,
 } from "@etcd-ts/storage";
@@ -268,17 +267,14 @@ function visitRecords(
   const file = new NodeFile(disk.open(path, "read"), pageBytes);
   try {
     const loader = new RecordLoader(file, root, encodeRecordKey(main, 0, false));
-    let chunk = new RecordChunk();
     let isWanted = true;
     const asLongAsWanted: VisitRecord = (main, sub, tombstone, bytes, start, end) => {
       isWanted = visit(main, sub, tombstone, bytes, start, end);
       return isWanted;
     };
-    while (isWanted && !loader.isDone) {
-      if (loader.nodeBytes > chunk.data.length)
-        chunk = new RecordChunk(RecordChunk.memoryFor(loader.nodeBytes));
-      loader.fill(chunk);
+    for (const chunk of loader.chunks()) {
       chunk.visit(asLongAsWanted);
+      if (!isWanted) break;
     }
   } finally {
     file.close();

@@ -16,7 +16,7 @@ import {
 } from "./committer.ts";
 import { NodeFile } from "./node-file.ts";
 import { PageStream } from "./page-stream.ts";
-import { RecordChunk } from "./record-chunk.ts";
+import type { RecordChunk } from "./record-chunk.ts";
 import { RecordLoader } from "./record-loader.ts";
 
 export class InlineStorage {
@@ -105,14 +105,7 @@ export class InlineStorage {
    * call.
    */
   load(root: CommittedRoot, onChunk: (chunk: RecordChunk) => void): void {
-    const loader = new RecordLoader(this.fileOf(root), root);
-    let chunk = new RecordChunk();
-    while (!loader.isDone) {
-      if (loader.nodeBytes > chunk.data.length)
-        chunk = new RecordChunk(RecordChunk.memoryFor(loader.nodeBytes));
-      loader.fill(chunk);
-      onChunk(chunk);
-    }
+    for (const chunk of new RecordLoader(this.fileOf(root), root).chunks()) onChunk(chunk);
   }
 
   close(): void {

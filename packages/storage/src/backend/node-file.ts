@@ -14,6 +14,19 @@ import type { PageNode } from "./backend-types.ts";
 const GAP_PAGES_MAX = 8;
 const RUN_BYTES_MAX = 1024 * 1024;
 
+/** Nodes one after the other. Passing one buffer to another thread costs far less than many. */
+export interface PackedNodes {
+  readonly bytes: Uint8Array<ArrayBuffer>;
+  readonly ids: number[];
+  readonly ends: number[];
+}
+
+/** Gives each node memory of its own, so that the cache can drop it alone. */
+export function unpackNodes({ bytes, ids, ends }: PackedNodes): PageNode[] {
+  if (ends[0] === bytes.length) return [{ id: ids[0]!, bytes }];
+  return ids.map((id, i) => ({ id, bytes: bytes.slice(ends[i - 1] ?? 0, ends[i]) }));
+}
+
 export class NodeFile {
   readonly file: DiskFile;
   readonly pageBytes: number;
@@ -26,12 +39,33 @@ export class NodeFile {
 
   /** Returns the nodes in ascending order of pages, each in memory of its own. */
   readNodes(pages: readonly number[], tree: Tree): PageNode[] {
-    const nodes: PageNode[] = [];
+    return unpackNodes(this.readPacked(pages, tree));
+  }
+
+  readPacked(pages: readonly number[], tree: Tree): PackedNodes {
+    if (pages.length === 1) {
+      // `readNode` allocates it.
+      const bytes = readNode(this.file, pages[0]!, this.pageBytes, tree) as Uint8Array<ArrayBuffer>;
+      return { bytes, ids: [...pages], ends: [bytes.length] };
+    }
+    let bytes = new Uint8Array(pages.length * this.pageBytes);
+    const [ids, ends]: [number[], number[]] = [[], []];
+    const add: VisitNode = (id, node) => {
+      const at = ends.at(-1) ?? 0;
+      if (at + node.length > bytes.length) {
+        const packed = bytes.subarray(0, at);
+        bytes = new Uint8Array(Math.max(at + node.length, 2 * bytes.length));
+        bytes.set(packed);
+      }
+      bytes.set(node, at);
+      ids.push(id);
+      ends.push(at + node.length);
+    };
     this.forEachRun(pages, (run) => {
-      if (run.length === 1) nodes.push(this.readOne(run[0]!, tree));
-      else this.readRun(run, tree, (id, bytes) => nodes.push({ id, bytes: bytes.slice() }));
+      if (run.length === 1) add(run[0]!, readNode(this.file, run[0]!, this.pageBytes, tree));
+      else this.readRun(run, tree, add);
     });
-    return nodes;
+    return { bytes, ids, ends };
   }
 
   /**
@@ -63,10 +97,6 @@ export class NodeFile {
 
   close(): void {
     this.file.close();
-  }
-
-  private readOne(page: number, tree: Tree): PageNode {
-    return { id: page, bytes: readNode(this.file, page, this.pageBytes, tree) };
   }
 
   /** Groups the pages into runs that are each worth one read. */

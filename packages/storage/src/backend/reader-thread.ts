@@ -8,6 +8,7 @@ import type { Worker } from "node:worker_threads";
 import { PendingCalls, startThread } from "@etcd-ts/base";
 import type { CommittedRoot, PageFetch, PageNode } from "./backend-types.ts";
 import type { RecordHashOptions } from "./database-hash.ts";
+import { unpackNodes } from "./node-file.ts";
 import type { ReaderReply, ReaderRequest } from "./reader-work.ts";
 import { RecordChunk } from "./record-chunk.ts";
 import { failureError, type StorageFailure } from "./storage-failure.ts";
@@ -172,7 +173,7 @@ export class ReaderThread {
         this.onOpened?.();
         return;
       case "pages":
-        this.listener.onPages(reply.fetch, reply.nodes);
+        this.listener.onPages(reply.fetch, unpackNodes(reply.nodes));
         return;
       case "chunk":
         this.visitChunk(reply.memory);

@@ -10,9 +10,9 @@
 import { createHash, type Hash } from "node:crypto";
 import { assert } from "@etcd-ts/base";
 import type { Disk } from "../disk/disk.ts";
-import type { CommittedRoot, PageFetch, PageNode } from "./backend-types.ts";
+import type { CommittedRoot, PageFetch } from "./backend-types.ts";
 import { BackendHash, type HashJob, RecordHash, type RecordHashOptions } from "./database-hash.ts";
-import { NodeFile } from "./node-file.ts";
+import { NodeFile, type PackedNodes } from "./node-file.ts";
 import { PageStream } from "./page-stream.ts";
 import { RecordChunk } from "./record-chunk.ts";
 import { RecordLoader } from "./record-loader.ts";
@@ -48,7 +48,7 @@ export type ReaderRequest =
   | { readonly kind: "close-file"; readonly file: number };
 
 export type ReaderReply =
-  | { readonly kind: "pages"; readonly fetch: number; readonly nodes: readonly PageNode[] }
+  | { readonly kind: "pages"; readonly fetch: number; readonly nodes: PackedNodes }
   | { readonly kind: "chunk"; readonly memory: SharedArrayBuffer }
   | { readonly kind: "loaded" }
   | { readonly kind: "hashed"; readonly job: number; readonly hash: number }
@@ -168,9 +168,8 @@ export class ReaderWork {
   }
 
   private fetch(fetch: PageFetch): void {
-    const nodes = this.file(fetch.file).readNodes(fetch.pages, fetch);
-    const transfer = nodes.map((node) => node.bytes.buffer as ArrayBuffer);
-    this.reply({ kind: "pages", fetch: fetch.id, nodes }, transfer);
+    const nodes = this.file(fetch.file).readPacked(fetch.pages, fetch);
+    this.reply({ kind: "pages", fetch: fetch.id, nodes }, [nodes.bytes.buffer]);
   }
 
   private startLoad(root: CommittedRoot): void {

@@ -8,7 +8,7 @@ import { DatabaseError, describePage } from "../bbolt/index.ts";
 import { pageId } from "../bbolt/page-layout.ts";
 import type { CommittedRoot } from "./backend-types.ts";
 import type { NodeFile } from "./node-file.ts";
-import type { RecordChunk } from "./record-chunk.ts";
+import { RecordChunk } from "./record-chunk.ts";
 import { recordKeyError, recordMain, recordMinor } from "./record-key.ts";
 import { TreeWalk } from "./tree-walk.ts";
 
@@ -46,6 +46,16 @@ export class RecordLoader {
     while (this.standing && !chunk.isFull && this.takeNode(chunk)) {
       this.addRecord(chunk);
       this.standing = this.walk.step();
+    }
+  }
+
+  /** Reads all remaining records on this thread. Each chunk is valid until the next one. */
+  *chunks(): Generator<RecordChunk> {
+    let chunk = new RecordChunk();
+    while (!this.isDone) {
+      if (this.nodeBytes > chunk.data.length) chunk = new RecordChunk(RecordChunk.memoryFor(this.nodeBytes));
+      this.fill(chunk);
+      yield chunk;
     }
   }
 
