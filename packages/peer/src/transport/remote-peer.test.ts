@@ -78,3 +78,16 @@ test("a peer is not reported as refusing if one of its URLs fails in another way
   await dialed();
   assert.equal(refusals(), 0);
 });
+
+test("a peer that ends each stream at once is not dialed more often for opening its own", async (t) => {
+  const { peer, server, dialed } = await connected(t);
+  server.on("request", (_, response) => response.end()).closeAllConnections();
+  const stream = { queuedBytes: 0, write() {}, close() {}, onClosed() {} };
+  const timer = setInterval(() => peer.attach(MESSAGES, stream), 1);
+  t.after(() => clearInterval(timer));
+  await dialed();
+  const startMs = performance.now();
+  await dialed();
+  // Two readers need at least three intervals of 100 ms for eight dials.
+  assert.ok(performance.now() - startMs > 250);
+});

@@ -48,6 +48,8 @@ export class StreamReader {
   private dialledMs = Number.NEGATIVE_INFINITY;
   private mismatchLoggedAtMs = Number.NEGATIVE_INFINITY;
   private readonly backoff = new Backoff(DIAL_INTERVAL_MS, DIAL_INTERVAL_MS_MAX);
+  /** Whether the last dial opened a stream. */
+  private hasOpened = false;
   private stopped = false;
 
   constructor(parts: StreamReaderParts) {
@@ -72,6 +74,7 @@ export class StreamReader {
 
   private dial(): void {
     this.timer = undefined;
+    this.hasOpened = false;
     const { kind, peerId, local, client, urls } = this.parts;
     this.dialledMs = performance.now();
     const url = urls.current;
@@ -129,8 +132,9 @@ export class StreamReader {
     this.dialAgain();
   }
 
-  private dialAgain(intervalMs = this.backoff.next()): void {
+  private dialAgain(): void {
     if (this.stopped) return;
+    const intervalMs = this.hasOpened ? STREAM_INTERVAL_MS : this.backoff.next();
     const waitMs = this.dialledMs + intervalMs - performance.now();
     clearTimeout(this.timer);
     this.timer = setTimeout(() => this.dial(), Math.max(0, waitMs));
@@ -141,6 +145,7 @@ export class StreamReader {
     const decoder = kind.newDecoder(peerId, local.id);
     this.log.info(HERE, "established TCP streaming connection with remote peer", this.place);
     this.isOpen = true;
+    this.hasOpened = true;
     this.parts.onOpen();
     activity.begin();
     this.backoff.reset();
@@ -176,7 +181,7 @@ export class StreamReader {
       urls.failed(url);
       activity.end(`read ${this.description}`, reason);
     }
-    this.dialAgain(STREAM_INTERVAL_MS);
+    this.dialAgain();
   }
 
   private get place() {
