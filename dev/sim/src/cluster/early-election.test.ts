@@ -140,3 +140,40 @@ for (const bug of ["lease-extended-once", "lease-extension-dropped"] as const) {
     assert.match(faults.join(), /lease \d was lost .+ ms before its time/);
   });
 }
+
+for (const members of [3, 5]) {
+  test(`${members} members with slow disks do not split the vote when the leader is killed under load`, () => {
+    const { script, cluster, leader } = started(members);
+    const { term } = leader.simulated.member!.status;
+    for (const { process } of cluster.members) process.syncDelayMs = 3 * HEARTBEAT_MS;
+    for (let i = 0; i < 10; i++) {
+      script.invoke(leader, PUT);
+      script.pass(HEARTBEAT_MS / 4);
+    }
+    leader.kill();
+    assert.equal(script.leader.simulated.member!.status.term, term + 1);
+  });
+}
+
+test("a member that starts last does not disturb the election that the others have begun", () => {
+  const { script, cluster, leader, followers } = started(3);
+  const { term } = leader.simulated.member!.status;
+  for (const member of cluster.members) member.kill();
+  for (const { process } of cluster.members) process.syncDelayMs = 3 * HEARTBEAT_MS;
+  for (const follower of followers) follower.boot();
+  script.until(() => followers.every(({ simulated }) => simulated.member?.status.term === term + 1));
+  leader.boot();
+  script.pass(2 * ELECTION_MS);
+  assert.equal(script.leader.simulated.member!.status.term, term + 1);
+});
+
+test("a rejected leader whose ticks come late stops renewing leases after two election timeouts", () => {
+  const { script, cluster, leader, followers } = started(3);
+  cluster.reject(leader, followers);
+  for (let atMs = 0; atMs <= 2 * ELECTION_MS; atMs += 2 * HEARTBEAT_MS) {
+    leader.process.pause();
+    script.pass(2 * HEARTBEAT_MS);
+    leader.process.resume();
+  }
+  assert.equal(leader.simulated.member!.core.leadership.isCertain, false);
+});

@@ -23,6 +23,7 @@ export interface EarlyElectionContext {
     /** 0 if there is none. */
     readonly leader: bigint;
     readonly term: number;
+    readonly appendsInFlight: number;
     forgetLeader(): void;
     campaign(): void;
     step(message: Message): void;
@@ -33,7 +34,9 @@ export interface EarlyElectionContext {
 
 export class EarlyElection {
   /** When this member's turn comes. Infinity if it has none. */
-  dueAtMs = Number.POSITIVE_INFINITY;
+  private turnAtMs = Number.POSITIVE_INFINITY;
+  /** The length of the turns before it. */
+  private delayMs = 0;
   private readonly context: EarlyElectionContext;
   /** Enough for a pre-vote to arrive, since a heartbeat interval is about one round trip. */
   private readonly turnMs: number;
@@ -41,12 +44,27 @@ export class EarlyElection {
   private term = 0;
   private lastHint = { term: 0, atMs: 0 };
   private isStarting = true;
+  private startTerm: number | undefined;
   /** The last pre-vote request that arrived while this member had a leader. */
   private ignored: { readonly request: Message; readonly atMs: number } | undefined;
 
   constructor(context: EarlyElectionContext) {
     this.context = context;
     this.turnMs = context.options.heartbeatMs / 2;
+  }
+
+  /**
+   * Pre-votes are granted only after pending appends. Turns that ran meanwhile would all succeed at
+   * the same moment, and split the vote.
+   */
+  get dueAtMs(): number {
+    return this.context.raft.appendsInFlight > 0 ? Number.POSITIVE_INFINITY : this.turnAtMs;
+  }
+
+  /** Called before raft learns of a sync of the WAL. The turns begin again if they have waited. */
+  onSynced(): void {
+    const { nowMs, raft } = this.context;
+    if (raft.appendsInFlight > 0) this.turnAtMs = Math.max(this.turnAtMs, nowMs + this.delayMs);
   }
 
   /** Called when a member refuses connections. Returns whether it was the leader, now forgotten. */
@@ -69,20 +87,23 @@ export class EarlyElection {
 
   /**
    * Called when a member becomes reachable. Once after a start all voters are, a leader among them
-   * would be heard within a heartbeat interval.
+   * would be heard within a heartbeat interval. A new term means that an election has begun already.
    */
   onReachable(): void {
     const { id, nowMs, options, raft, state, reachable } = this.context;
     const voters = state.membership.voters();
+    this.startTerm ??= raft.term;
     if (!this.isStarting || !voters.every((voter) => voter === id || reachable.has(voter))) return;
     this.isStarting = false;
-    if (raft.leader === 0n && voters.includes(id)) this.takeTurn(nowMs + options.heartbeatMs);
+    if (raft.leader === 0n && raft.term === this.startTerm && voters.includes(id))
+      this.takeTurn(nowMs + options.heartbeatMs);
   }
 
   private takeTurn(fromMs: number): void {
     const { id, raft, state, reachable } = this.context;
     const rank = state.membership.voters().filter((voter) => voter < id && reachable.has(voter)).length;
-    this.dueAtMs = fromMs + rank * this.turnMs;
+    this.delayMs = rank * this.turnMs;
+    this.turnAtMs = fromMs + this.delayMs;
     this.term = raft.term;
   }
 
@@ -90,14 +111,14 @@ export class EarlyElection {
   onPreVote(request: Message): void {
     const { nowMs, raft } = this.context;
     this.ignored = raft.leader === 0n ? undefined : { request, atMs: nowMs };
-    this.dueAtMs = Math.max(this.dueAtMs, nowMs + this.turnMs);
+    this.turnAtMs = Math.max(this.turnAtMs, nowMs + this.turnMs);
   }
 
   /** Campaigns if the turn has come, unless a leader or another candidate has appeared. */
   maybeCampaign(): void {
     const { nowMs, raft } = this.context;
     if (nowMs < this.dueAtMs) return;
-    this.dueAtMs = Number.POSITIVE_INFINITY;
+    this.turnAtMs = Number.POSITIVE_INFINITY;
     if (raft.leader === 0n && raft.term === this.term) raft.campaign();
   }
 }

@@ -33,6 +33,8 @@ function restarted(
   logBytesMax?: number,
 ): RaftDriver {
   const sink: RaftSink = {
+    nowMs: 0,
+    electionMs: 1000,
     raftLogger: SILENT_LOGGER,
     effects,
     appendBytesMax: 1024 * 1024,

@@ -70,6 +70,8 @@ export interface RaftStart {
 
 /** Receives the driver's output. */
 export interface RaftSink {
+  readonly nowMs: number;
+  readonly electionMs: number;
   readonly appendBytesMax: number;
   readonly raftLogger: RaftLogger;
   readonly effects: Effects;
@@ -107,10 +109,8 @@ export class RaftDriver {
   /** Of committed entries. */
   private bytesSinceTrim = 0;
   private bytesSinceMeasured = 0;
-  /** All ticks, including those that raft did not get. */
-  private ticks = 0;
-  /** For each other member, the tick of its last response to this member as the leader. */
-  private readonly responseTicks = new Map<bigint, number>();
+  /** For each other member, the time of its last response to this member as the leader. */
+  private readonly respondedAtMs = new Map<bigint, number>();
 
   constructor(start: RaftStart, sink: RaftSink) {
     this.memberId = start.memberId;
@@ -191,15 +191,15 @@ export class RaftDriver {
 
   /**
    * Whether a quorum has responded to this leader within two election timeouts. Raft steps down
-   * otherwise, but its clock stops while the WAL is stalled.
+   * otherwise, but it counts ticks, which come late under load and not at all while the WAL is stalled.
    */
   get hasQuorumContact(): boolean {
-    const { tracker, config } = this.node.raft;
-    const since = this.ticks - 2 * config.electionTicks;
+    const { tracker } = this.node.raft;
+    const since = this.sink.nowMs - 2 * this.sink.electionMs;
     let margin = 0;
     for (const { id, isLearner } of tracker.ordered) {
       if (!isLearner)
-        margin += id === this.memberId || (this.responseTicks.get(id) ?? since) > since ? 1 : -1;
+        margin += id === this.memberId || (this.respondedAtMs.get(id) ?? since) > since ? 1 : -1;
     }
     return margin > 0;
   }
@@ -228,7 +228,6 @@ export class RaftDriver {
    * ticking for as long as it sends heartbeats.
    */
   tick(): void {
-    this.ticks++;
     this.appends.onTick();
     const isPaused = this.isLeader ? this.isLogStalled : this.appends.ticksWithoutProgress > 1;
     if (!isPaused) this.node.tick();
@@ -269,7 +268,7 @@ export class RaftDriver {
   private recordResponse({ type, term, from }: Message): void {
     if (type !== MessageType.HeartbeatResp && type !== MessageType.AppResp) return;
     if (term === this.term && this.node.raft.tracker.progressOf(from) !== undefined)
-      this.responseTicks.set(from, this.ticks);
+      this.respondedAtMs.set(from, this.sink.nowMs);
   }
 
   reportUnreachable(member: bigint): void {

@@ -139,7 +139,8 @@ export class TurnLoop {
   }
 
   private onLogSynced(sequence: number): void {
-    const { raft, writes, leaderDuties } = this.core;
+    const { raft, writes, leaderDuties, earlyElection } = this.core;
+    earlyElection.onSynced();
     raft.onSynced(sequence);
     leaderDuties.maintainLeases();
     writes.propose();
