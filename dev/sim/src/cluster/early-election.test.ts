@@ -177,3 +177,18 @@ test("a rejected leader whose ticks come late stops renewing leases after two el
   }
   assert.equal(leader.simulated.member!.core.leadership.isCertain, false);
 });
+
+test("pre-votes that cross do not split the vote", () => {
+  const { script, cluster, leader, followers } = started(3);
+  const [first, second] = followers as [ClusterMember, ClusterMember];
+  leader.crash();
+  script.pass(10);
+  second.peers.onRefused(leader.id);
+  script.pass(10);
+  second.process.pause();
+  script.pass(HEARTBEAT_MS);
+  first.peers.onRefused(leader.id);
+  second.process.resume();
+  script.pass(HEARTBEAT_MS);
+  assert.equal(cluster.leader?.name, first.name);
+});

@@ -24,6 +24,8 @@ export interface EarlyElectionContext {
     readonly leader: bigint;
     readonly term: number;
     readonly appendsInFlight: number;
+    readonly isFollower: boolean;
+    logEndsAt(term: number, index: number): boolean;
     forgetLeader(): void;
     campaign(): void;
     step(message: Message): void;
@@ -42,6 +44,7 @@ export class EarlyElection {
   private readonly turnMs: number;
   /** The term of that turn. */
   private term = 0;
+  private campaignedAtMs = Number.NEGATIVE_INFINITY;
   private lastHint = { term: 0, atMs: 0 };
   private isStarting = true;
   private startTerm: number | undefined;
@@ -78,10 +81,7 @@ export class EarlyElection {
     raft.forgetLeader();
     this.takeTurn(nowMs);
     // Another member got its hint first. To raft, the network has delayed a copy of its request.
-    if (ignored !== undefined && nowMs - ignored.atMs < electionMs) {
-      this.onPreVote(ignored.request);
-      raft.step(ignored.request);
-    }
+    if (ignored !== undefined && nowMs - ignored.atMs < electionMs) this.onPreVote(ignored.request);
     return true;
   }
 
@@ -107,11 +107,24 @@ export class EarlyElection {
     this.term = raft.term;
   }
 
-  /** Called before raft gets a pre-vote request. Its sender has a whole turn to win. */
+  /** Passes a pre-vote request to raft. Its sender has a whole turn to win. */
   onPreVote(request: Message): void {
     const { nowMs, raft } = this.context;
     this.ignored = raft.leader === 0n ? undefined : { request, atMs: nowMs };
     this.turnAtMs = Math.max(this.turnAtMs, nowMs + this.turnMs);
+    if (!this.outranks(request)) raft.step(request);
+  }
+
+  /**
+   * If two pre-votes cross, both would be granted. So the member with the lower ID drops the other
+   * one, but not for so long that it could be one after an election timeout.
+   */
+  private outranks({ from, logTerm, index }: Message): boolean {
+    const { id, nowMs, electionMs, raft } = this.context;
+    const isPolling = !raft.isFollower && raft.term === this.term;
+    return (
+      isPolling && nowMs - this.campaignedAtMs < electionMs / 2 && id < from && raft.logEndsAt(logTerm, index)
+    );
   }
 
   /** Campaigns if the turn has come, unless a leader or another candidate has appeared. */
@@ -119,6 +132,8 @@ export class EarlyElection {
     const { nowMs, raft } = this.context;
     if (nowMs < this.dueAtMs) return;
     this.turnAtMs = Number.POSITIVE_INFINITY;
-    if (raft.leader === 0n && raft.term === this.term) raft.campaign();
+    if (raft.leader !== 0n || raft.term !== this.term) return;
+    this.campaignedAtMs = nowMs;
+    raft.campaign();
   }
 }

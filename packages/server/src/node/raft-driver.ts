@@ -175,6 +175,11 @@ export class RaftDriver {
     return this.node.raft.log.committed;
   }
 
+  logEndsAt(term: number, index: number): boolean {
+    const { log } = this.node.raft;
+    return log.lastTerm() === term && log.lastIndex() === index;
+  }
+
   /** Number of appends that are not durable yet. */
   get appendsInFlight(): number {
     return this.appends.inFlight;

@@ -64,7 +64,7 @@ export class TurnLoop {
       case "checkpoint-ended":
         return this.after(() => state.checkpoints.onEnd(nowMs));
       case "message":
-        if (event.message.type === MessageType.PreVote) core.earlyElection.onPreVote(event.message);
+        if (event.message.type === MessageType.PreVote) return core.earlyElection.onPreVote(event.message);
         return raft.step(event.message);
       case "unreachable":
         return raft.reportUnreachable(event.member);
