@@ -1,6 +1,7 @@
 /**
  * Starts an election without waiting for the timeout, when the transport reports that the leader's
- * process has probably ended, or when a whole cluster has started (`docs/internals/decisions/early-election.md`).
+ * process has probably ended, or when a whole cluster has started
+ * (`docs/internals/decisions/early-election.md`).
  *
  * The hint can be false, so it only changes when a pre-vote begins. A follower forgets its leader,
  * and so grants pre-votes. The surviving voters then take turns by rank, because simultaneous
@@ -87,7 +88,8 @@ export class EarlyElection {
 
   /**
    * Called when a member becomes reachable. Once after a start all voters are, a leader among them
-   * would be heard within a heartbeat interval. A new term means that an election has begun already.
+   * would be heard within a heartbeat interval. A new term means that an election has begun
+   * already.
    */
   onReachable(): void {
     const { id, nowMs, options, raft, state, reachable } = this.context;

@@ -87,7 +87,9 @@ export class Lessor {
   private primary = false;
   /** On the primary: the time from which remaining TTLs counted when it was promoted. */
   private startMs = 0;
-  /** On the primary: no renewal of a lease from before the promotion counts from an earlier time. */
+  /**
+   * On the primary: no renewal of a lease from before the promotion counts from an earlier time.
+   */
   private renewalMsMin = 0;
   /** The rest of the promotion, while some leases have no deadline yet. */
   private promotion: Generator<void> | undefined;

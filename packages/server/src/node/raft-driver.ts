@@ -196,7 +196,8 @@ export class RaftDriver {
 
   /**
    * Whether a quorum has responded to this leader within two election timeouts. Raft steps down
-   * otherwise, but it counts ticks, which come late under load and not at all while the WAL is stalled.
+   * otherwise, but it counts ticks, which come late under load and not at all while the WAL is
+   * stalled.
    */
   get hasQuorumContact(): boolean {
     const { tracker } = this.node.raft;

@@ -267,7 +267,9 @@ export class WritePath {
 
   /** Called when the connection to a member breaks. */
   onConnectionLost(member: bigint): void {
-    const { raft, nowMs } = this.context;
+    const { raft, nowMs, options } = this.context;
+    // Their senders may take this member for dead and fail them, so they must not arrive later.
+    if (options.earlyElection) this.forwarded.takeSince(Number.POSITIVE_INFINITY);
     if (member === raft.leader) this.lostLeader = { id: member, atMs: nowMs };
   }
 
@@ -341,9 +343,9 @@ export class WritePath {
   }
 
   /**
-   * Gives up proposals that were made before this time. A change of leader alone is no reason to give up
-   * sooner: a paused leader forwards them when it resumes, and they would overwrite what their
-   * clients have written since.
+   * Gives up proposals that were made before this time. A change of leader alone is no reason to
+   * give up sooner: a paused leader forwards them when it resumes, and they would overwrite what
+   * their clients have written since.
    */
   expire(beforeMs: number): void {
     this.changes.expire(beforeMs);
