@@ -1,6 +1,7 @@
 /**
  * Starts an election without waiting for the timeout, when the transport reports that the leader's
- * process has probably ended, or when a whole cluster has started (`docs/internals/decisions/early-election.md`).
+ * process has probably ended, or when a whole cluster has started
+ * (`docs/internals/decisions/early-election.md`).
  *
  * The hint can be false, so it only changes when a pre-vote begins. A follower forgets its leader,
  * and so grants pre-votes. The surviving voters then take turns by rank, because simultaneous
@@ -23,6 +24,9 @@ export interface EarlyElectionContext {
     /** 0 if there is none. */
     readonly leader: bigint;
     readonly term: number;
+    readonly appendsInFlight: number;
+    readonly isFollower: boolean;
+    logEndsAt(term: number, index: number): boolean;
     forgetLeader(): void;
     campaign(): void;
     step(message: Message): void;
@@ -33,20 +37,38 @@ export interface EarlyElectionContext {
 
 export class EarlyElection {
   /** When this member's turn comes. Infinity if it has none. */
-  dueAtMs = Number.POSITIVE_INFINITY;
+  private turnAtMs = Number.POSITIVE_INFINITY;
+  /** The length of the turns before it. */
+  private delayMs = 0;
   private readonly context: EarlyElectionContext;
   /** Enough for a pre-vote to arrive, since a heartbeat interval is about one round trip. */
   private readonly turnMs: number;
   /** The term of that turn. */
   private term = 0;
+  private campaignedAtMs = Number.NEGATIVE_INFINITY;
   private lastHint = { term: 0, atMs: 0 };
   private isStarting = true;
+  private startTerm: number | undefined;
   /** The last pre-vote request that arrived while this member had a leader. */
   private ignored: { readonly request: Message; readonly atMs: number } | undefined;
 
   constructor(context: EarlyElectionContext) {
     this.context = context;
     this.turnMs = context.options.heartbeatMs / 2;
+  }
+
+  /**
+   * Pre-votes are granted only after pending appends. Turns that ran meanwhile would all succeed at
+   * the same moment, and split the vote.
+   */
+  get dueAtMs(): number {
+    return this.context.raft.appendsInFlight > 0 ? Number.POSITIVE_INFINITY : this.turnAtMs;
+  }
+
+  /** Called before raft learns of a sync of the WAL. The turns begin again if they have waited. */
+  onSynced(): void {
+    const { nowMs, raft } = this.context;
+    if (raft.appendsInFlight > 0) this.turnAtMs = Math.max(this.turnAtMs, nowMs + this.delayMs);
   }
 
   /** Called when a member refuses connections. Returns whether it was the leader, now forgotten. */
@@ -60,44 +82,60 @@ export class EarlyElection {
     raft.forgetLeader();
     this.takeTurn(nowMs);
     // Another member got its hint first. To raft, the network has delayed a copy of its request.
-    if (ignored !== undefined && nowMs - ignored.atMs < electionMs) {
-      this.onPreVote(ignored.request);
-      raft.step(ignored.request);
-    }
+    if (ignored !== undefined && nowMs - ignored.atMs < electionMs) this.onPreVote(ignored.request);
     return true;
   }
 
   /**
    * Called when a member becomes reachable. Once after a start all voters are, a leader among them
-   * would be heard within a heartbeat interval.
+   * would be heard within a heartbeat interval. A new term means that an election has begun
+   * already.
    */
   onReachable(): void {
     const { id, nowMs, options, raft, state, reachable } = this.context;
     const voters = state.membership.voters();
+    this.startTerm ??= raft.term;
     if (!this.isStarting || !voters.every((voter) => voter === id || reachable.has(voter))) return;
     this.isStarting = false;
-    if (raft.leader === 0n && voters.includes(id)) this.takeTurn(nowMs + options.heartbeatMs);
+    if (raft.leader === 0n && raft.term === this.startTerm && voters.includes(id))
+      this.takeTurn(nowMs + options.heartbeatMs);
   }
 
   private takeTurn(fromMs: number): void {
     const { id, raft, state, reachable } = this.context;
     const rank = state.membership.voters().filter((voter) => voter < id && reachable.has(voter)).length;
-    this.dueAtMs = fromMs + rank * this.turnMs;
+    this.delayMs = rank * this.turnMs;
+    this.turnAtMs = fromMs + this.delayMs;
     this.term = raft.term;
   }
 
-  /** Called before raft gets a pre-vote request. Its sender has a whole turn to win. */
+  /** Passes a pre-vote request to raft. Its sender has a whole turn to win. */
   onPreVote(request: Message): void {
     const { nowMs, raft } = this.context;
     this.ignored = raft.leader === 0n ? undefined : { request, atMs: nowMs };
-    this.dueAtMs = Math.max(this.dueAtMs, nowMs + this.turnMs);
+    this.turnAtMs = Math.max(this.turnAtMs, nowMs + this.turnMs);
+    if (!this.outranks(request)) raft.step(request);
+  }
+
+  /**
+   * If two pre-votes cross, both would be granted. So the member with the lower ID drops the other
+   * one, but not for so long that it could be one after an election timeout.
+   */
+  private outranks({ from, logTerm, index }: Message): boolean {
+    const { id, nowMs, electionMs, raft } = this.context;
+    const isPolling = !raft.isFollower && raft.term === this.term;
+    return (
+      isPolling && nowMs - this.campaignedAtMs < electionMs / 2 && id < from && raft.logEndsAt(logTerm, index)
+    );
   }
 
   /** Campaigns if the turn has come, unless a leader or another candidate has appeared. */
   maybeCampaign(): void {
     const { nowMs, raft } = this.context;
     if (nowMs < this.dueAtMs) return;
-    this.dueAtMs = Number.POSITIVE_INFINITY;
-    if (raft.leader === 0n && raft.term === this.term) raft.campaign();
+    this.turnAtMs = Number.POSITIVE_INFINITY;
+    if (raft.leader !== 0n || raft.term !== this.term) return;
+    this.campaignedAtMs = nowMs;
+    raft.campaign();
   }
 }

@@ -64,7 +64,7 @@ export class TurnLoop {
       case "checkpoint-ended":
         return this.after(() => state.checkpoints.onEnd(nowMs));
       case "message":
-        if (event.message.type === MessageType.PreVote) core.earlyElection.onPreVote(event.message);
+        if (event.message.type === MessageType.PreVote) return core.earlyElection.onPreVote(event.message);
         return raft.step(event.message);
       case "unreachable":
         return raft.reportUnreachable(event.member);
@@ -139,7 +139,8 @@ export class TurnLoop {
   }
 
   private onLogSynced(sequence: number): void {
-    const { raft, writes, leaderDuties } = this.core;
+    const { raft, writes, leaderDuties, earlyElection } = this.core;
+    earlyElection.onSynced();
     raft.onSynced(sequence);
     leaderDuties.maintainLeases();
     writes.propose();

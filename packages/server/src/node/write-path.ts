@@ -343,9 +343,9 @@ export class WritePath {
   }
 
   /**
-   * Gives up proposals that were made before this time. A change of leader alone is no reason to give up
-   * sooner: a paused leader forwards them when it resumes, and they would overwrite what their
-   * clients have written since.
+   * Gives up proposals that were made before this time. A change of leader alone is no reason to
+   * give up sooner: a paused leader forwards them when it resumes, and they would overwrite what
+   * their clients have written since.
    */
   expire(beforeMs: number): void {
     this.changes.expire(beforeMs);

@@ -92,7 +92,8 @@ function lookUpCaller(member: AuthMember, call: CalledBy, sinceMs: number): Look
 
 /**
  * `then` may be called in a later turn, because the entry that made the token may still be on its
- * way to this member, or the caller's permissions must be merged first. It is not called if the call ends before. `sinceMs`: when the call arrived.
+ * way to this member, or the caller's permissions must be merged first. It is not called if the
+ * call ends before. `sinceMs`: when the call arrived.
  */
 export function identify(
   member: AuthMember,
