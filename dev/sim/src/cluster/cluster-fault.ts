@@ -31,7 +31,8 @@ export function plantInClusterMember(bug: PlantedBug | undefined, name: string, 
     case "votes-twice": {
       const { step } = raft;
       raft.step = (message) => {
-        if (message.type === MessageType.Vote && message.term === raft.term) {
+        // A candidate without its own vote would fail an assertion before the checker is tested.
+        if (message.type === MessageType.Vote && message.term === raft.term && raft.vote !== member.id) {
           raft.vote = 0n;
           raft.lead = 0n;
         }

@@ -377,7 +377,7 @@ export const ERRORS = {
     retry: "reads",
     message: "etcdserver: request timed out",
   }),
-  /** ReqTimeout of a write that arrived just before this member was elected; a write that a dead leader had taken */
+  /** a write that a dead leader took, or that came just before this member was elected */
   timeoutDueToLeaderFail: row({
     // ErrGRPCTimeoutDueToLeaderFail
     code: Code.Unavailable,
