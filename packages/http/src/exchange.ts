@@ -12,6 +12,7 @@
 
 import type { ByteAccount } from "@etcd-ts/base";
 import type { Peer } from "@etcd-ts/grpc";
+import type { DirectBody } from "./http1/direct-body.ts";
 import type { TakenSocket } from "./http1/served-request.ts";
 
 /** Names and values in any order. They are sorted by name when they are sent. */
@@ -80,8 +81,8 @@ export interface Exchange {
   /** Returns false if the queue is full. Over HTTP/1.1, each call makes one chunk. */
   write(chunk: string | Uint8Array): boolean;
   end(): void;
-  /** From now on a half-close of the TCP connection is a disconnect. HTTP/2 has none. */
-  forbidHalfClose?(): void;
+  /** After `begin`: a cheaper replacement for `write`, if the body is chunked over HTTP/1.1. */
+  directBody?(): DirectBody | undefined;
   /**
    * Continues the connection with another protocol, instead of a response. Undefined if the
    * connection does not allow it.

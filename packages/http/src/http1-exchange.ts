@@ -10,6 +10,7 @@ import {
   type HeaderFields,
   sortedFields,
 } from "./exchange.ts";
+import type { DirectBody } from "./http1/direct-body.ts";
 import { firstValue } from "./http1/header-fields.ts";
 import type { ServedRequest, TakenSocket } from "./http1/served-request.ts";
 
@@ -59,9 +60,8 @@ export class Http1Exchange implements Exchange {
     return this.request.account;
   }
 
-  forbidHalfClose(): void {
-    const { socket } = this.request;
-    socket.once("end", () => socket.destroy());
+  directBody(): DirectBody | undefined {
+    return this.request.directBody();
   }
 
   get openEnded(): boolean {

@@ -45,7 +45,8 @@ export interface PeerNetworkParts {
   readonly reader: ReaderThread;
   /** The members that were found when this one joined. */
   readonly found: readonly MemberRecord[];
-  receive(message: Message): void;
+  /** `isAlone`: no other message came with it. */
+  receive(message: Message, isAlone: boolean): void;
   emit(event: MemberEvent): void;
   /** The cluster has removed this member. */
   onRemoved(): void;
@@ -76,11 +77,13 @@ export class PeerNetwork implements PeerPort {
         readTimeoutMs: parts.readTimeoutMs,
         log,
       },
+      client: this.client,
       events: {
         onMessages: (messages) => {
           // failpoint: raftDropHeartbeat then return
           // A snapshot is valid only together with its database, which streams do not carry.
-          for (const message of messages) if (message.type !== MessageType.Snap) parts.receive(message);
+          for (const message of messages)
+            if (message.type !== MessageType.Snap) parts.receive(message, messages.length === 1);
         },
         onUnreachable: (member) => this.emit({ kind: "unreachable", member }),
         onSnapshotSent: (to, succeeded) => this.emit({ kind: "snapshot-sent", to, failed: !succeeded }),
@@ -167,12 +170,11 @@ export class PeerNetwork implements PeerPort {
 
   /** Takes a message that did not come by a stream. */
   receive(message: Message): void {
-    this.parts.receive(message);
+    this.parts.receive(message, false);
   }
 
   stop(): void {
     this.transport.stop();
-    this.client.close();
   }
 }
 

@@ -28,6 +28,7 @@ export {
   type PortOptions,
   protocolOf,
 } from "./port/port-listener.ts";
+export { takeChunksEarly } from "./port/take-chunks-early.ts";
 export { TlsAcceptor } from "./tls/acceptor.ts";
 export { clientTlsOptions } from "./tls/client.ts";
 export { tlsErrorText } from "./tls/error-text.ts";

@@ -10,6 +10,7 @@
 
 import type { Socket } from "node:net";
 import { type Activity, switchActivity, TIMER_MS_MAX, withActivity } from "@etcd-ts/base";
+import { takeChunksEarly } from "@etcd-ts/transport";
 import { UNREAD_OUTPUT } from "../limits.ts";
 import type { ConnectionHost, Http2Connection } from "./connection.ts";
 import type { WheelEntry } from "./deadline-wheel.ts";
@@ -290,21 +291,6 @@ export class SocketLink<C extends Http2Connection> implements ConnectionHost, Tu
     if (verdict.kind === "ping") this.connection.sendLivenessPing();
     this.checkLivenessIn(verdict.checkInMs);
   }
-}
-
-/**
- * Node passes what it has read to `socket.push`, which goes through the stream machinery. While the
- * socket flows and buffers nothing, the result is this same call, but later and with an extra tick.
- * This shortcut calls `onChunk` directly in that case.
- */
-function takeChunksEarly(socket: Socket, onChunk: (chunk: Buffer) => void): void {
-  const push = socket.push;
-  socket.push = (chunk, encoding) => {
-    if (chunk === null || !socket.readableFlowing || socket.readableLength > 0)
-      return push.call(socket, chunk, encoding);
-    onChunk(chunk);
-    return true;
-  };
 }
 
 /**

@@ -48,9 +48,13 @@ export function endsWithConnection({ status, length }: ResponseHead, terms: Resp
 
 /** Encodes one chunk. It is copied into one buffer if that is cheaper than two more writes. */
 export function encodeChunk(bytes: Uint8Array): Uint8Array[] {
-  const size = Buffer.from(`${bytes.length.toString(16)}\r\n`, "latin1");
-  const parts = [size, bytes, CHUNK_END];
-  return bytes.length <= COPIED_BYTES_MAX ? [Buffer.concat(parts)] : parts;
+  const size = `${bytes.length.toString(16)}\r\n`;
+  if (bytes.length > COPIED_BYTES_MAX) return [Buffer.from(size, "latin1"), bytes, CHUNK_END];
+  const chunk = Buffer.allocUnsafe(size.length + bytes.length + CHUNK_END.length);
+  for (let i = 0; i < size.length; i++) chunk[i] = size.charCodeAt(i);
+  chunk.set(bytes, size.length);
+  chunk.set(CHUNK_END, size.length + bytes.length);
+  return [chunk];
 }
 
 const COPIED_BYTES_MAX = 16 * 1024;

@@ -13,6 +13,7 @@
 import type { Socket } from "node:net";
 import { assert, type ByteAccount } from "@etcd-ts/base";
 import type { BodyEvent } from "./chunked-body.ts";
+import { DirectBody } from "./direct-body.ts";
 import { UNREAD_BODY_BYTES } from "./limits.ts";
 import type { RequestHead } from "./request-head.ts";
 import {
@@ -168,6 +169,11 @@ export class ServedRequest {
     const bytes = bytesOf(chunk);
     if (bytes.length > 0 && this.hasBody) this.put(this.isChunked ? encodeChunk(bytes) : [bytes]);
     return this.queuedBytes <= HIGH_WATER_BYTES;
+  }
+
+  /** Undefined unless the head of a chunked response has been sent. */
+  directBody(): DirectBody | undefined {
+    return this.headSent && this.isChunked ? new DirectBody(this.socket, this.account) : undefined;
   }
 
   end(): void {

@@ -43,26 +43,26 @@ export function openStream(
     return respondWithError(exchange, 412, "to field mismatch");
   }
   exchange.begin(200, []);
-  // Otherwise only a later write would show that the peer has ended.
-  exchange.forbidHalfClose?.();
   network.attach(from, kind, new ResponseStream(exchange));
 }
 
 class ResponseStream implements OutgoingStream {
   onClosed: () => void = () => {};
   private readonly exchange: Exchange;
+  private readonly body: Pick<OutgoingStream, "queuedBytes" | "write">;
 
   constructor(exchange: Exchange) {
     this.exchange = exchange;
+    this.body = exchange.directBody?.() ?? exchange;
     exchange.onDisconnect = () => this.onClosed();
   }
 
   get queuedBytes(): number {
-    return this.exchange.queuedBytes;
+    return this.body.queuedBytes;
   }
 
   write(bytes: Buffer): void {
-    this.exchange.write(bytes);
+    this.body.write(bytes);
   }
 
   close(): void {

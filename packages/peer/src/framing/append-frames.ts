@@ -69,6 +69,7 @@ export class AppendEncoder {
    * receiver would lose the place.
    */
   encode(messages: readonly Message[]): Buffer {
+    if (messages.length === 1) return this.frame(messages[0]!);
     return Buffer.concat(messages.map((message) => this.frame(message)));
   }
 

@@ -14,8 +14,10 @@ export class FramingError extends Error {
 
 /** Writes eight bytes, big-endian. */
 export function writeLength(length: number, target: Buffer, position: number): number {
-  target.writeUInt32BE(Math.floor(length / 2 ** 32), position);
-  return target.writeUInt32BE(length % 2 ** 32, position + 4);
+  // Buffer's own methods make a dozen calls to check their arguments.
+  for (let i = 7, rest = length; i >= 0; i--, rest = Math.floor(rest / 256))
+    target[position + i] = rest % 256;
+  return position + 8;
 }
 
 export function readLength(source: Buffer, position: number): number {
@@ -26,7 +28,8 @@ export function readLength(source: Buffer, position: number): number {
 
 /** Reads an index or a count. Throws if it is not a safe integer. */
 export function readNumber(source: Buffer, position: number): number {
-  const value = source.readUInt32BE(position) * 2 ** 32 + source.readUInt32BE(position + 4);
+  let value = 0;
+  for (let i = 0; i < 8; i++) value = value * 256 + source[position + i]!;
   if (!Number.isSafeInteger(value)) throw new FramingError("a number beyond 2^53");
   return value;
 }

@@ -73,22 +73,33 @@ interface Route extends Pick<DialOptions, "tls" | "proxy"> {
 
 /** A response can hold all keys of a lease. */
 const RESPONSE_BYTES_MAX = 64 * 1024 * 1024;
-/** The other side closes idle connections after five seconds, so this side closes them earlier. */
-const IDLE_TIMEOUT_MS = 4000;
+/**
+ * The other side closes idle connections after five seconds, so this side closes them earlier.
+ * The prober comes sooner still, and keeps one open.
+ */
+const IDLE_TIMEOUT_MS = 4500;
 const HANDSHAKE_TIMEOUT_MS = 10_000;
 const TIMED_OUT = new Error("i/o timeout");
 
 export class PeerClient {
   private readonly connecting: PeerDialOptions;
   private readonly headers: Headers;
-  private readonly pools = new Map<string, ConnectionPool>();
-  private readonly closing = new AbortController();
+  private pools = new Map<string, ConnectionPool>();
+  private closing = new AbortController();
 
   /** `headers` are sent with each request. */
   constructor(connecting: PeerDialOptions, headers: Headers = {}) {
     this.connecting = connecting;
     this.headers = headers;
     setMaxListeners(0, this.closing.signal);
+  }
+
+  /** A client with other headers. It shares the connections of this one, and closes with it. */
+  withHeaders(headers: Headers): PeerClient {
+    const client = new PeerClient(this.connecting, headers);
+    client.pools = this.pools;
+    client.closing = this.closing;
+    return client;
   }
 
   /** Makes a short request on a pooled connection. Never rejects. */

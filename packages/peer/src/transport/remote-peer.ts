@@ -36,6 +36,7 @@ export interface RemotePeerParts {
 }
 
 export class RemotePeer {
+  readonly id: bigint;
   readonly activity: Activity;
   private readonly parts: RemotePeerParts;
   readonly urls: FailoverUrls;
@@ -51,6 +52,7 @@ export class RemotePeer {
 
   constructor(parts: RemotePeerParts) {
     const { id, local, counters, client } = parts;
+    this.id = id;
     this.parts = parts;
     this.log = local.log;
     const remote = { "remote-peer-id": hexId(id) };
@@ -83,17 +85,16 @@ export class RemotePeer {
 
   /** Sends the messages of one turn in order. None of them may be a snapshot. */
   send(messages: readonly Message[]): void {
-    const appends = messages.filter(isAppend);
-    const others = appends.length === 0 ? messages : messages.filter((message) => !isAppend(message));
-    const kept = [
-      this.sendBy(this.appends.isAttached ? this.appends : this.messages, appends),
-      this.sendBy(this.messages, others),
-    ];
-    if (kept.includes(false)) this.onLost();
+    const appends: Message[] = [];
+    const others: Message[] = [];
+    for (const message of messages) (message.type === MessageType.App ? appends : others).push(message);
+    const areAppendsKept =
+      appends.length === 0 || this.sendBy(this.appends.isAttached ? this.appends : this.messages, appends);
+    const areOthersKept = others.length === 0 || this.sendBy(this.messages, others);
+    if (!areAppendsKept || !areOthersKept) this.onLost();
   }
 
   private sendBy(writer: StreamWriter, messages: readonly Message[]): boolean {
-    if (messages.length === 0) return true;
     if (writer.isAttached) return writer.send(messages);
     return messages.map((message) => this.pipeline.send(message)).every(Boolean);
   }
@@ -180,8 +181,4 @@ export class RemotePeer {
       onRefused: (url) => this.onRefused(url),
     });
   }
-}
-
-function isAppend({ type }: Message): boolean {
-  return type === MessageType.App;
 }

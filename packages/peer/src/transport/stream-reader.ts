@@ -7,7 +7,7 @@ import type { ClientRequest, IncomingMessage } from "node:http";
 import { errorMessage, HERE, type Logger } from "@etcd-ts/base";
 import type { Message } from "@etcd-ts/proto";
 import type { FailoverUrls } from "@etcd-ts/transport";
-import { Backoff } from "@etcd-ts/transport";
+import { Backoff, takeChunksEarly } from "@etcd-ts/transport";
 import type { Activity } from "./activity.ts";
 import { hexId, type LocalMember } from "./local-member.ts";
 import { failureText, isRefusal, type PeerClient, readErrorText } from "./peer-client.ts";
@@ -45,6 +45,8 @@ export class StreamReader {
   private readonly log: Logger;
   private request: ClientRequest | undefined;
   private timer: NodeJS.Timeout | undefined;
+  private silenceTimer: NodeJS.Timeout | undefined;
+  private readMs = 0;
   private dialledMs = Number.NEGATIVE_INFINITY;
   private mismatchLoggedAtMs = Number.NEGATIVE_INFINITY;
   private readonly backoff = new Backoff(DIAL_INTERVAL_MS, DIAL_INTERVAL_MS_MAX);
@@ -150,7 +152,8 @@ export class StreamReader {
     activity.begin();
     this.backoff.reset();
     let reason = "";
-    response.on("data", (chunk: Buffer) => {
+    const onChunk = (chunk: Buffer) => {
+      this.readMs = performance.now();
       counters.receivedBytes += chunk.length;
       try {
         const messages = decoder.push(chunk);
@@ -159,7 +162,14 @@ export class StreamReader {
         reason = errorMessage(error);
         request.destroy();
       }
-    });
+    };
+    const { socket } = response;
+    takeChunksEarly(response.on("data", onChunk), onChunk);
+    takeChunksEarly(socket, (chunk) => socket.emit("data", chunk));
+    // The socket's own timeout would be set again for every chunk.
+    socket.setTimeout(0);
+    this.readMs = performance.now();
+    this.watchSilence(request);
     // A timeout is an error of the request; the response only reports that it was aborted.
     for (const source of [request, response])
       source.on("error", (error: Error) => {
@@ -168,8 +178,15 @@ export class StreamReader {
     response.once("close", () => this.onLost(url, reason || (response.complete ? "EOF" : "unexpected EOF")));
   }
 
+  private watchSilence(request: ClientRequest): void {
+    const leftMs = this.readMs + this.parts.local.readTimeoutMs - performance.now();
+    if (leftMs <= 0) request.destroy(new Error("i/o timeout"));
+    else this.silenceTimer = setTimeout(() => this.watchSilence(request), leftMs).unref();
+  }
+
   private onLost(url: string, reason: string): void {
     this.isOpen = false;
+    clearTimeout(this.silenceTimer);
     if (this.stopped) return;
     const { urls, activity, counters } = this.parts;
     this.log.warn(HERE, "lost TCP streaming connection with remote peer", {

@@ -8,7 +8,7 @@ import { assert, HERE } from "@etcd-ts/base";
 import { type Message, MessageType } from "@etcd-ts/proto";
 import type { FailoverUrls } from "@etcd-ts/transport";
 import { hexId, identityHeaders, type LocalMember } from "./local-member.ts";
-import { PeerClient } from "./peer-client.ts";
+import type { PeerClient } from "./peer-client.ts";
 import type { PeerCounters, PeerEvents } from "./peer-events.ts";
 import { RemotePeer } from "./remote-peer.ts";
 import type { StreamKind } from "./stream-kind.ts";
@@ -19,6 +19,7 @@ const HEARTBEAT_MS = 5000 / 3;
 
 export interface TransportParts {
   readonly local: LocalMember;
+  readonly client: PeerClient;
   readonly events: PeerEvents;
   countersOf(id: bigint): PeerCounters;
 }
@@ -31,7 +32,7 @@ export class Transport {
 
   constructor(parts: TransportParts) {
     this.parts = parts;
-    this.client = new PeerClient(parts.local, identityHeaders(parts.local));
+    this.client = parts.client.withHeaders(identityHeaders(parts.local));
     this.heartbeat = setInterval(() => {
       for (const peer of this.peers.values()) peer.sendHeartbeat();
     }, HEARTBEAT_MS);
@@ -95,8 +96,15 @@ export class Transport {
    * expects.
    */
   send(messages: readonly Message[]): void {
-    for (const [id, ofPeer] of byReceiver(messages))
-      this.peers.get(id)?.send(coalesceAppendResponses(ofPeer));
+    for (const { type } of messages) {
+      // An upstream member would accept it, discard its log, and then fail to find the database.
+      assert(type !== MessageType.Snap, "a snapshot is sent only with its database");
+    }
+    for (const peer of this.peers.values()) {
+      const ofPeer: Message[] = [];
+      for (const message of messages) if (message.to === peer.id) ofPeer.push(message);
+      if (ofPeer.length > 0) peer.send(ofPeer.length === 1 ? ofPeer : coalesceAppendResponses(ofPeer));
+    }
   }
 
   /** `database` must be open, and its first bytes must come at once. */
@@ -120,18 +128,6 @@ export class Transport {
     this.peers.clear();
     this.client.close();
   }
-}
-
-function byReceiver(messages: readonly Message[]): ReadonlyMap<bigint, Message[]> {
-  const groups = new Map<bigint, Message[]>();
-  for (const message of messages) {
-    // An upstream member would accept it, discard its log, and then fail to find the database.
-    assert(message.type !== MessageType.Snap, "a snapshot is sent only with its database");
-    const group = groups.get(message.to);
-    if (group === undefined) groups.set(message.to, [message]);
-    else group.push(message);
-  }
-  return groups;
 }
 
 /**

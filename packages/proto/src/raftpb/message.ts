@@ -101,7 +101,7 @@ function readMessage(reader: WireReader, depth: number): Message {
   const message = new Message(0 as MessageType);
   const entries: Entry[] = [];
   const responses: Message[] = [];
-  while (!reader.done()) {
+  while (reader.position < reader.end) {
     const tag = reader.tag();
     if (tag === (56 | BYTES)) entries.push(readEntry(reader.embedded()));
     else if (tag === (112 | BYTES)) responses.push(readMessage(reader.embedded(), depth + 1));

@@ -10,6 +10,7 @@ export class RaftpbError extends Error {
   override readonly name = "RaftpbError";
 }
 
+const UNEXPECTED_END = "raftpb: unexpected EOF";
 const TWO_32 = 2 ** 32;
 
 /**
@@ -50,12 +51,12 @@ export class WireReader {
 
   /** Reads a varint that must be a safe integer. */
   varint(): number {
-    const first = this.byte();
-    if (first < 0x80) return first;
-    let value = first & 0x7f;
-    let scale = 128;
-    for (let count = 1; count < 10; count++) {
-      const byte = this.byte();
+    let value = 0;
+    let scale = 1;
+    for (let count = 0; count < 10; count++) {
+      if (this.position >= this.end) throw new RaftpbError(UNEXPECTED_END);
+      const byte = this.bytes[this.position++]!;
+      if (byte < 0x80 && count === 0) return byte;
       value += (byte & 0x7f) * scale;
       if (byte < 0x80) {
         if (value > Number.MAX_SAFE_INTEGER) throw new RaftpbError("raftpb: integer out of range");
@@ -68,12 +69,11 @@ export class WireReader {
 
   /** Reads a varint of 64 bits. */
   id(): bigint {
-    const first = this.byte();
-    if (first < 0x80) return idOf(0, first);
-    let low = first & 0x7f;
+    let low = 0;
     let high = 0;
-    for (let shift = 7; shift < 70; shift += 7) {
-      const byte = this.byte();
+    for (let shift = 0; shift < 70; shift += 7) {
+      if (this.position >= this.end) throw new RaftpbError(UNEXPECTED_END);
+      const byte = this.bytes[this.position++]!;
       if (shift < 28) low |= (byte & 0x7f) << shift;
       else if (shift === 28) {
         low |= (byte & 0x0f) << 28;
@@ -90,7 +90,10 @@ export class WireReader {
 
   /** Reads a tag: field number times eight, plus wire type. */
   tag(): number {
-    const tag = this.varint();
+    // All known tags take one byte.
+    const first = this.position < this.end ? this.bytes[this.position]! : 0x80;
+    if (first < 0x80) this.position++;
+    const tag = first < 0x80 ? first : this.varint();
     if (tag < 8 || tag >= TWO_32) throw new RaftpbError("raftpb: illegal tag");
     return tag;
   }
@@ -98,7 +101,7 @@ export class WireReader {
   /** Reads the length of a length-delimited field, which must end within this message. */
   length(): number {
     const length = this.varint();
-    if (length > this.end - this.position) throw new RaftpbError("raftpb: unexpected EOF");
+    if (length > this.end - this.position) throw new RaftpbError(UNEXPECTED_END);
     return length;
   }
 
@@ -149,13 +152,8 @@ export class WireReader {
   }
 
   private advance(length: number): void {
-    if (length > this.end - this.position) throw new RaftpbError("raftpb: unexpected EOF");
+    if (length > this.end - this.position) throw new RaftpbError(UNEXPECTED_END);
     this.position += length;
-  }
-
-  private byte(): number {
-    if (this.position >= this.end) throw new RaftpbError("raftpb: unexpected EOF");
-    return this.bytes[this.position++]!;
   }
 }
 

@@ -70,7 +70,7 @@ export function writeWords(buf: Uint8Array, pos: number, lo: number, hi: number)
 }
 
 export function sizeOfBigVarint(value: bigint): number {
-  return sizeOfWords(loWord(value), hiWord(value));
+  return value === 0n ? 1 : sizeOfWords(loWord(value), hiWord(value));
 }
 
 export function writeBigVarint(buf: Uint8Array, pos: number, value: bigint): number {

@@ -1,0 +1,47 @@
+/**
+ * The endless chunked body of a response, written straight to its socket. It is for a handler that
+ * batches its output itself: a write costs no tick, no callback and no visit of the connection.
+ *
+ * The connection's account learns of queued bytes at each write and at each look at the queue.
+ */
+
+import type { Socket } from "node:net";
+import type { ByteAccount } from "@etcd-ts/base";
+import { encodeChunk } from "./response-head.ts";
+
+export class DirectBody {
+  private readonly socket: Socket;
+  private readonly account: ByteAccount;
+  private countedBytes = 0;
+
+  /** From now on a half-close is a disconnect, which otherwise only a later write would show. */
+  constructor(socket: Socket, account: ByteAccount) {
+    this.socket = socket;
+    this.account = account;
+    socket.once("end", () => socket.destroy());
+  }
+
+  /** Bytes that were written but are still in this process. */
+  get queuedBytes(): number {
+    this.count(this.socket.writableLength);
+    return this.countedBytes;
+  }
+
+  /** `bytes` must not be empty. */
+  write(bytes: Uint8Array): void {
+    const { socket } = this;
+    if (!socket.writable) return;
+    const parts = encodeChunk(bytes);
+    if (parts.length === 1) return void socket.write(parts[0]!);
+    socket.cork();
+    for (const part of parts) socket.write(part);
+    socket.uncork();
+    this.count(socket.writableLength);
+  }
+
+  private count(bytes: number): void {
+    if (bytes > this.countedBytes) this.account.hold(bytes - this.countedBytes);
+    else if (bytes < this.countedBytes) this.account.release(this.countedBytes - bytes);
+    this.countedBytes = bytes;
+  }
+}
