@@ -171,7 +171,7 @@ export class MemberIncarnation {
   }
 
   receive(message: Message): void {
-    this.clock.run(() => this.host.receive(message));
+    this.clock.run(() => this.host.receive(message, true));
   }
 
   notify(event: MemberEvent): void {

@@ -40,3 +40,23 @@ test("a read that arrives before the first leader is known succeeds", () => {
   script.until(hasEnded);
   assert.notEqual(script.history.entries.at(-1)!.acknowledged, undefined);
 });
+
+test("a follower that learns of a commit from a heartbeat applies it at once, not at its next tick", () => {
+  const script = new ScriptedCluster(1, { members: 3 });
+  const { leader, cluster } = script;
+  const follower = cluster.members.find((member) => member !== leader)!;
+  const member = follower.simulated.member!;
+  for (let round = 0; round < 5; round++) {
+    script.pass(130);
+    const { committedIndex } = member.status;
+    script.invoke(leader, { kind: "put", key: "k", value: "v" });
+    while (member.core.raft.appendsInFlight === 0) script.pass(0.1);
+    // The append that reports the commit is lost.
+    cluster.network.cut(leader.id, follower.id);
+    script.pass(20);
+    cluster.network.heal();
+    while (member.status.committedIndex === committedIndex) script.pass(0.1);
+    script.pass(5);
+    assert.equal(member.status.appliedIndex, member.status.committedIndex);
+  }
+});

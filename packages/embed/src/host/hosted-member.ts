@@ -131,7 +131,7 @@ function networkOf(
     clusterId,
     reader: database.reader,
     found,
-    receive: (message) => host.receive(message),
+    receive: (message, isAlone) => host.receive(message, isAlone),
     emit: (event) => host.emit(event),
     onRemoved,
   });

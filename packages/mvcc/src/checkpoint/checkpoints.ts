@@ -118,17 +118,19 @@ export class Checkpoints {
 
   /** Runs a slice, or begins a checkpoint if one is due. */
   run(nowMs: number): void {
-    if (this.lastEndMs === Number.NEGATIVE_INFINITY) this.lastEndMs = nowMs;
-    if (this.writing === undefined) {
-      if (!this.stopped && this.isDue(nowMs)) this.begin();
-      return;
-    }
-    if (nowMs < this.resumesAtMs) return;
+    if (!this.hasWork(nowMs)) return;
+    if (this.writing === undefined) return this.begin();
     this.resumesAtMs = nowMs + SLICE_PAUSE_MS;
     const beganAtMs = this.context.clockMs();
     this.runSlice(this.writing);
     const tookMs = this.context.clockMs() - beganAtMs;
     this.resumesAtMs = nowMs + Math.max(SLICE_PAUSE_MS, PAUSE_PER_SLICE * tookMs);
+  }
+
+  /** Whether `run` would do anything now. */
+  hasWork(nowMs: number): boolean {
+    if (this.lastEndMs === Number.NEGATIVE_INFINITY) this.lastEndMs = nowMs;
+    return this.writing === undefined ? !this.stopped && this.isDue(nowMs) : nowMs >= this.resumesAtMs;
   }
 
   /** When `run` must be called again. Infinity: not before some other event. */

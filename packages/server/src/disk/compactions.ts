@@ -82,6 +82,10 @@ export class Compactions {
     this.respondToFinished();
   }
 
+  get isIdle(): boolean {
+    return this.waiters.length === 0 && this.store.compaction === undefined;
+  }
+
   private runSlice(nowMs: number): void {
     this.beganAtMs ??= nowMs;
     const { metrics } = this;

@@ -15,7 +15,7 @@
  */
 
 import { assert } from "@etcd-ts/base";
-import type { Message } from "@etcd-ts/proto";
+import { type Message, MessageType } from "@etcd-ts/proto";
 import type { CommitBatch, CommitTimes, CommittedRoot, WalListener } from "@etcd-ts/storage";
 import { addRecord, type LogAppend } from "../disk/log-records.ts";
 import type { MemberRecord } from "../membership/member-record.ts";
@@ -91,15 +91,21 @@ export class MemberHost implements WalListener {
     this.emit(TURN_END);
   }
 
-  /** Takes a peer's message. The member gets all messages of a turn at its end. */
-  receive(message: Message): void {
-    if (!this.isRunning) return;
+  /**
+   * Takes a peer's message. The member gets all messages of a turn at its end. A heartbeat or its
+   * response that comes alone has nothing to be batched with, and mostly needs no turn.
+   */
+  receive(message: Message, isAlone = false): void {
+    if (this.state !== "running") return;
+    const isHeartbeat = message.type === MessageType.Heartbeat || message.type === MessageType.HeartbeatResp;
+    if (isAlone && isHeartbeat && this.received.length === 0)
+      return this.emit({ kind: "heartbeat", message });
     this.received.push(message);
     this.ports.expectTurnEnd();
   }
 
   private deliver(): void {
-    const messages = withAppendsInOrder(this.received);
+    const messages = this.received.length === 1 ? this.received : withAppendsInOrder(this.received);
     this.received = [];
     if (!this.isRunning) return;
     const nowMs = this.ports.clock.nowMs();
@@ -136,7 +142,7 @@ export class MemberHost implements WalListener {
     effects.appends.length = 0;
     if (effects.commit !== undefined) this.commit(effects.commit);
     effects.commit = undefined;
-    this.fetch();
+    if (effects.fetch !== undefined) this.fetch();
     if (effects.snapshots.length > 0)
       for (const snapshot of effects.snapshots.splice(0)) ports.snapshots.save(snapshot);
     if (effects.snapshotsToSend.length > 0)
@@ -150,7 +156,7 @@ export class MemberHost implements WalListener {
     this.member.store.reclaim();
     if (effects.again) ports.expectTurnEnd();
     effects.again = false;
-    this.wakeAt(effects.wakeAtMs);
+    if (effects.wakeAtMs !== this.wakeAtMs) this.wakeAt(effects.wakeAtMs);
     if (!this.isPublished && this.member.isPublished) {
       this.isPublished = true;
       this.options.onPublished();
@@ -215,7 +221,7 @@ export class MemberHost implements WalListener {
   }
 
   private wakeAt(atMs: number): void {
-    if (atMs === this.wakeAtMs || !this.isRunning) return;
+    if (!this.isRunning) return;
     this.waker?.cancel();
     this.wakeAtMs = atMs;
     if (atMs === Number.POSITIVE_INFINITY) return;

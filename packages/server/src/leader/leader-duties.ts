@@ -102,13 +102,14 @@ export class LeaderDuties {
     const { nowMs, leadership, state } = this.context;
     if (!leadership.isReady) return state.lessor.demote();
     state.lessor.continuePromotion();
-    if (this.mayRevokeLeases) this.leases.onTurn(nowMs);
+    if (state.lessor.count > 0 && this.mayRevokeLeases) this.leases.onTurn(nowMs);
   }
 
   /** When it needs the next turn. Infinity if only an event can make work due. */
   nextWakeMs(): number {
-    if (this.context.state.lessor.isPromoting) return this.context.nowMs;
-    return this.mayRevokeLeases ? this.leases.nextWakeMs() : Number.POSITIVE_INFINITY;
+    const { lessor } = this.context.state;
+    if (lessor.isPromoting) return this.context.nowMs;
+    return lessor.count > 0 && this.mayRevokeLeases ? this.leases.nextWakeMs() : Number.POSITIVE_INFINITY;
   }
 
   /** A decision holds only in its term: the next leader may renew a lease that has expired here. */

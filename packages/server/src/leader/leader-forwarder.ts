@@ -65,8 +65,13 @@ export class LeaderForwarder {
     this.dispatch({ task, deadlineMs: nowMs + this.timeoutMs, nextTryMs: nowMs });
   }
 
+  get hasWaiting(): boolean {
+    return this.waiting.length > 0;
+  }
+
   /** Fails overdue tasks, also those in flight: the timeout of a retry ends after the deadline. */
   onTick(nowMs: number): void {
+    if (this.waiting.length + this.inFlight.size === 0) return;
     const overdue = this.waiting.filter(({ deadlineMs }) => deadlineMs <= nowMs);
     for (const item of this.inFlight) {
       if (item.deadlineMs > nowMs) continue;
@@ -81,6 +86,7 @@ export class LeaderForwarder {
 
   /** Continues the waiting tasks if possible. */
   onTurn(): void {
+    if (this.waiting.length + this.inFlight.size === 0) return;
     this.followLeader();
     if (this.waiting.length === 0) return;
     const { waiting } = this;

@@ -70,6 +70,8 @@ export class MemberCore implements RaftSink, StateContext {
   /** The host's clock at the last event with a time. */
   nowMs = 0;
   isStopped = false;
+  /** Set whenever raft passes on entries or a read state, or wants a snapshot. */
+  hasRaftOutput = false;
   appliedObserver: StateContext["appliedObserver"] = undefined;
 
   /** Replaced when the leader has sent a database. Read it again at each use. */
@@ -219,10 +221,12 @@ export class MemberCore implements RaftSink, StateContext {
 
   onCommittedEntries(entries: readonly Entry[]): void {
     if (!this.snapshotInstall.keep(entries)) this.state.push(entries);
+    this.hasRaftOutput = true;
   }
 
   onReadState(state: ReadState): void {
     this.reads.onReadState(state);
+    this.hasRaftOutput = true;
   }
 
   onHeartbeat(to: bigint): void {
@@ -235,6 +239,7 @@ export class MemberCore implements RaftSink, StateContext {
 
   onSnapshotWanted(message: Message): void {
     this.transfers.begin(message);
+    this.hasRaftOutput = true;
   }
 
   onSnapshotStored(snapshot: SnapshotRecord): void {

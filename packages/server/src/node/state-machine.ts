@@ -313,9 +313,11 @@ export class StateMachine implements ApplierContext {
 
   /** Runs slices of the background work. */
   work(): void {
+    const { compactions, checkpoints, nowMs } = this;
+    if (compactions.isIdle && !checkpoints.hasWork(nowMs)) return;
     const outer = switchActivity(MAINTENANCE);
-    this.compactions.run(this.nowMs);
-    this.checkpoints.run(this.nowMs);
+    compactions.run(nowMs);
+    checkpoints.run(nowMs);
     switchActivity(outer);
   }
 

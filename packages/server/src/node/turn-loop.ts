@@ -14,7 +14,7 @@
 
 import { currentActivity, unreachable, withActivity } from "@etcd-ts/base";
 import type { LastCheckpoint } from "@etcd-ts/mvcc";
-import { ERRORS, MessageType } from "@etcd-ts/proto";
+import { ERRORS, type Message, MessageType } from "@etcd-ts/proto";
 import type { PageNode } from "@etcd-ts/storage";
 import type { MemberEvent } from "./events.ts";
 import type { MemberCore } from "./member-core.ts";
@@ -66,6 +66,8 @@ export class TurnLoop {
       case "message":
         if (event.message.type === MessageType.PreVote) return core.earlyElection.onPreVote(event.message);
         return raft.step(event.message);
+      case "heartbeat":
+        return this.onHeartbeat(event.message);
       case "unreachable":
         return raft.reportUnreachable(event.member);
       case "peer-active":
@@ -93,7 +95,7 @@ export class TurnLoop {
   private onTurnEnd(): void {
     const { reads, writes, leaderDuties, forwarder, earlyElection, nowMs } = this.core;
     earlyElection.maybeCampaign();
-    this.runTurnTasks();
+    if (this.turnTasks.length > 0) this.runTurnTasks();
     reads.onTurn();
     leaderDuties.maintainLeases();
     forwarder.onTurn();
@@ -136,6 +138,16 @@ export class TurnLoop {
       metrics.slowReadIndexes++;
     }
     for (const read of overdue) read.fail(ERRORS.timeout);
+  }
+
+  /** A turn follows only if raft has more than messages, or something waits for a quorum. */
+  private onHeartbeat(message: Message): void {
+    const { core } = this;
+    core.hasRaftOutput = false;
+    core.raft.step(message);
+    core.raft.pump();
+    if (core.hasRaftOutput || core.raft.leader !== this.leaderSeen.leader || core.forwarder.hasWaiting)
+      core.wake();
   }
 
   private onLogSynced(sequence: number): void {
@@ -206,13 +218,14 @@ export class TurnLoop {
     const { snapshotInstall, watches } = core;
     do {
       core.raft.pump();
-      this.campaignAlone();
+      if (core.raft.leader === 0n) this.campaignAlone();
     } while (this.apply());
     this.publish();
     core.writes.sweep();
-    if (!snapshotInstall.isAwaited) core.state.work();
+    const { isAwaited } = snapshotInstall;
+    if (!isAwaited) core.state.work();
     if (watches.onTurn(core.nowMs)) core.wake();
-    if (!snapshotInstall.isAwaited) core.state.persist();
+    if (!isAwaited) core.state.persist();
     this.fetchPages();
     if (this.turnTasks.length > 0 || core.writes.hasWork) core.wake();
     snapshotInstall.closeFiles(core.backend);
@@ -256,6 +269,7 @@ export class TurnLoop {
    */
   private publish(): void {
     const { publication, raft, leaderDuties } = this.core;
+    if (publication.done) return;
     const proposal = publication.takeDue(raft.leader !== 0n);
     if (proposal === undefined) return;
     // failpoint: beforePublishing
@@ -268,7 +282,7 @@ export class TurnLoop {
   /** The only voter need not wait for a timeout: it campaigns as soon as its log is applied. */
   private campaignAlone(): void {
     const { raft, state, isOnlyVoter } = this.core;
-    if (raft.leader !== 0n || !raft.isFollower || !isOnlyVoter) return;
+    if (!raft.isFollower || !isOnlyVoter) return;
     if (state.appliedIndex < raft.committedIndex) return;
     raft.campaign();
     raft.pump();

@@ -176,8 +176,8 @@ export class WritePath {
 
   /** Proposes the next append from the queue, if raft accepts proposals. */
   propose(): void {
-    this.passForwarded();
-    if (!this.canPropose) return;
+    if (!this.forwarded.isEmpty) this.passForwarded();
+    if (this.queue.count === 0 || !this.canPropose) return;
     this.dropObsolete();
     this.proposeNext();
   }
@@ -294,7 +294,7 @@ export class WritePath {
 
   /** Whether something can be proposed in the next turn. */
   get hasWork(): boolean {
-    return this.canProposeChange || this.canPropose;
+    return this.canProposeChange || (this.queue.count > 0 && this.canPropose);
   }
 
   // ---- out of the log ---------------------------------------------------------------------------
@@ -349,6 +349,7 @@ export class WritePath {
    */
   expire(beforeMs: number): void {
     this.changes.expire(beforeMs);
+    if (this.pendingCount === 0) return;
     // Canceled writes no longer count toward their clients' memory, and a stall can last.
     for (const proposal of this.queue.takeWhere(({ gone }) => gone === true))
       this.giveUp(proposal, ERRORS.contextCanceled);

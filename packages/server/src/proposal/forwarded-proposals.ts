@@ -15,6 +15,10 @@ export class ForwardedProposals {
   private waiting: Waiting[] = [];
   private bytes = 0;
 
+  get isEmpty(): boolean {
+    return this.waiting.length === 0;
+  }
+
   /** `entries`: those of one message. */
   add(entries: readonly Entry[], nowMs: number): void {
     const bytes = this.bytes + bytesOf(entries);
@@ -26,7 +30,6 @@ export class ForwardedProposals {
   /** Removes and returns those that have arrived since this time. Drops the others. */
   takeSince(sinceMs: number): readonly (readonly Entry[])[] {
     const { waiting } = this;
-    if (waiting.length === 0) return [];
     this.waiting = [];
     this.bytes = 0;
     return waiting.filter((each) => each.sinceMs >= sinceMs).map(({ entries }) => entries);

@@ -245,10 +245,12 @@ export class WatchHub {
   /** Runs a slice of the waiting work. Returns whether more can be done now. */
   onTurn(nowMs: number): boolean {
     this.nowMs = nowMs;
-    const outer = switchActivity(this.watchers > 0 ? WATCH_DELIVERY : undefined);
     this.live.onTurn();
     this.settleTimes();
     this.delivery.onTurn();
+    const isIdle = this.closing.length + this.ticking.size === 0 && this.groups.isIdle;
+    if (isIdle && nowMs < this.nextWakeMs()) return false;
+    const outer = switchActivity(this.watchers > 0 ? WATCH_DELIVERY : undefined);
     this.tickTimers();
     this.notifyTicking(this.limits.turnBudgetRecords);
     const left = this.takeOutClosed(this.limits.turnBudgetRecords);

@@ -28,6 +28,7 @@ export class WatcherGroups {
   revision: number;
   /** Number of watchers that are unsynced or victims. */
   laggingCount = 0;
+  private wasIdle = false;
   /** Groups that are catching up. */
   private readonly queue: UnsyncedQueue;
   /** Streams that accept data again and have victims. */
@@ -66,6 +67,11 @@ export class WatcherGroups {
   /** Whether a watcher may need the events of the next revision later. */
   get needsLog(): boolean {
     return this.laggingCount > 0 || this.isSyncedGroupBehind;
+  }
+
+  /** Whether the last `run` left nothing to do, and no watcher has fallen behind since. */
+  get isIdle(): boolean {
+    return this.wasIdle && this.returning.length === 0 && !this.needsLog;
   }
 
   get waitsForPages(): boolean {
@@ -166,6 +172,7 @@ export class WatcherGroups {
       left = this.advance(group, left);
       if (this.queue.reading(i) === group) i++;
     }
+    this.wasIdle = !this.needsLog && this.queue.all.length === 0;
     const isSyncedGroupRunnable = this.isSyncedGroupBehind && !this.synced.waitsForPages;
     return this.returning.length > 0 || isSyncedGroupRunnable || this.queue.isRunnable;
   }

@@ -89,7 +89,10 @@ export class StallDetector {
     this.times.set(address, byPath.set(path, (byPath.get(path) ?? 0) + tookMs));
   }
 
-  /** Must be called once in each iteration of the event loop. Returns the turn if it was long. */
+  /**
+   * Must be called in each iteration of the event loop that has an activity, and at least every
+   * `limitMs`. Returns the turn if it was long.
+   */
   endTurn(): LongTurn | undefined {
     const { clocks, limitMs, startMs, times } = this;
     const endMs = clocks.nowMs();

@@ -8,7 +8,9 @@ import {
   type Logger,
   labelled,
   setActivityListener,
+  startTicker,
   switchActivity,
+  type Ticker,
   threadCpuMs,
 } from "@etcd-ts/base";
 import type { Attach, Feature } from "../feature.ts";
@@ -43,6 +45,7 @@ class StallMonitor implements Feature {
   private readonly tallies = new Map(STALL_CAUSES.map((cause): [StallCause, Tally] => [cause, new Tally()]));
   private readonly collections: PerformanceEntry[] = [];
   private readonly observer = new PerformanceObserver((list) => this.onCollections(list.getEntries()));
+  private ticker: Ticker | undefined;
   private next: NodeJS.Immediate | undefined;
 
   constructor(limitMs: number, log: Logger) {
@@ -61,11 +64,18 @@ class StallMonitor implements Feature {
       switchActivity(undefined);
       const turn = detector.endTurn();
       if (turn !== undefined) afterTurns(COLLECTION_DELAY_TURNS, () => this.report(detector, turn));
-      // Without a reference, it runs in the next iteration but does not cause one.
-      this.next = setImmediate(endTurn).unref();
     };
-    this.next = setImmediate(endTurn).unref();
-    setActivityListener((ended) => detector.onSwitch(ended));
+    const onImmediate = () => {
+      endTurn();
+      this.next = undefined;
+    };
+    // Iterations without an activity, such as those of heartbeats, are too short to be told apart.
+    this.ticker = startTicker(this.limitMs, () => this.next ?? endTurn());
+    setActivityListener((ended) => {
+      detector.onSwitch(ended);
+      // Without a reference, it runs in this or the next iteration but does not cause one.
+      this.next ??= setImmediate(onImmediate).unref();
+    });
     this.observer.observe({ entryTypes: ["gc"] });
   }
 
@@ -90,6 +100,7 @@ class StallMonitor implements Feature {
 
   private end(): void {
     clearImmediate(this.next);
+    this.ticker?.cancel();
     setActivityListener(undefined);
     this.observer.disconnect();
   }
