@@ -4,6 +4,7 @@ import { programOf, Server } from "../server.ts";
 import { median } from "../statistics.ts";
 import { fixed, markdown } from "../table.ts";
 import { backupTo } from "./backup.ts";
+import { callCounts } from "./call-counts.ts";
 import { defragmentation } from "./defragmentation.ts";
 import { failover } from "./failover.ts";
 import { leaseExpiry } from "./lease-expiry.ts";
@@ -15,6 +16,7 @@ import { waits } from "./waits.ts";
 
 export const SCENARIOS: Record<string, Scenario> = {
   waits,
+  "call-counts": callCounts,
   restarts,
   failover: failover(3),
   "failover-five": failover(5),
