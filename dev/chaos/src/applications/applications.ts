@@ -8,10 +8,10 @@ import { inspect } from "node:util";
 import { connect, type Etcd, LeaseLostError, type Lock, RequestError, WatchGapError } from "@etcd-ts/client";
 import {
   type ApplicationHistory,
+  type CriticalSection,
   FEED_PREFIX,
   FENCED_PREFIX,
   type FeedWatch,
-  type Holding,
 } from "./history.ts";
 import type { Observer } from "./observer.ts";
 import type { OptionsFactory } from "./paths.ts";
@@ -93,7 +93,7 @@ export class Applications {
   private async takeTurns(client: Client, onWork: () => void): Promise<never> {
     const name = `${client.path}/lock`;
     const body = async (lock: Lock) => {
-      this.recordHolding(client, name, lock);
+      this.recordCriticalSection(client, name, lock);
       await sleep(WORK_INTERVAL_MS);
       if (await writeFenced(client, name, lock)) onWork();
     };
@@ -105,7 +105,7 @@ export class Applications {
 
   private lead(client: Client, name: string, onWork: () => void): Promise<unknown> {
     const body = async (leadership: Lock) => {
-      this.recordHolding(client, name, leadership);
+      this.recordCriticalSection(client, name, leadership);
       for (
         const endMs = performance.now() + TERM_MS;
         performance.now() < endMs;
@@ -120,12 +120,12 @@ export class Applications {
     return client.etcd.election(`elections/${name}`).run(client.name, body, TTL);
   }
 
-  private recordHolding({ name: holder }: Client, name: string, lock: Lock): void {
+  private recordCriticalSection({ name: holder }: Client, name: string, lock: Lock): void {
     // Reading a signal aborts it if its timer is overdue, as its holder would find.
     for (const other of this.heldLocks) if (other.signal.aborted) this.heldLocks.delete(other);
     const { signal, fencingToken } = lock;
     if (signal.aborted) return;
-    const holding: Holding = {
+    const section: CriticalSection = {
       name,
       holder,
       fencingToken,
@@ -133,11 +133,11 @@ export class Applications {
       toMs: Number.POSITIVE_INFINITY,
     };
     signal.addEventListener("abort", () => {
-      holding.toMs = performance.now();
-      holding.isLost = signal.reason instanceof LeaseLostError;
+      section.toMs = performance.now();
+      section.isLost = signal.reason instanceof LeaseLostError;
     });
     this.heldLocks.add(lock);
-    this.history.holdings.push(holding);
+    this.history.sections.push(section);
   }
 
   private async register({ etcd, path, name }: Client): Promise<never> {

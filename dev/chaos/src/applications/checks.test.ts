@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
   checkFencing,
-  checkHoldings,
   checkMirrorAge,
   checkMirrorContents,
+  checkMutualExclusion,
   checkProgress,
   checkWatch,
 } from "./checks.ts";
@@ -17,7 +17,7 @@ const WRITES: readonly Write[] = [
   { revision: 5, key: "feed/a", value: undefined },
 ];
 
-function holding(fencingToken: number, fromMs: number, toMs: number, name = "job") {
+function section(fencingToken: number, fromMs: number, toMs: number, name = "job") {
   return { name, holder: `c${fencingToken}`, fencingToken, fromMs, toMs };
 }
 
@@ -26,17 +26,20 @@ function sample(revision: number, values: Record<string, string>, atMs = 0, isSt
 }
 
 test("the check of holders accepts successive holders, and different locks at once", () => {
-  assert.deepEqual(checkHoldings([holding(2, 10, 20), holding(1, 0, 10), holding(1, 5, 30, "other")]), []);
+  assert.deepEqual(
+    checkMutualExclusion([section(2, 10, 20), section(1, 0, 10), section(1, 5, 30, "other")]),
+    [],
+  );
 });
 
 test("the check of holders finds every holder that overlaps a live signal", () => {
-  const violations = checkHoldings([holding(1, 0, Infinity), holding(2, 10, 20), holding(3, 30, 40)]);
+  const violations = checkMutualExclusion([section(1, 0, Infinity), section(2, 10, 20), section(3, 30, 40)]);
   assert.equal(violations.length, 2);
   assert.match(violations[1]!, /^two holders: c3 .* c1 was live until the end$/);
 });
 
 test("the check of holders finds a token that does not increase", () => {
-  assert.match(checkHoldings([holding(2, 0, 10), holding(2, 10, 20)]).join(), /token 2, after 2/);
+  assert.match(checkMutualExclusion([section(2, 0, 10), section(2, 10, 20)]).join(), /token 2, after 2/);
 });
 
 test("the check of fencing finds a write of an earlier holder", () => {

@@ -5,10 +5,10 @@
 import { isDeepStrictEqual } from "node:util";
 import {
   type ApplicationHistory,
+  type CriticalSection,
   FEED_PREFIX,
   FENCED_PREFIX,
   type FeedWatch,
-  type Holding,
   type MirrorSample,
   type Period,
   type Progress,
@@ -16,10 +16,10 @@ import {
 } from "./history.ts";
 
 /** No two holders have live signals at once, and each has a higher token than the one before. */
-export function checkHoldings(holdings: readonly Holding[]): string[] {
+export function checkMutualExclusion(sections: readonly CriticalSection[]): string[] {
   const violations: string[] = [];
-  const earlier = new Map<string, { previous: Holding; live: Holding[] }>();
-  for (const next of holdings.toSorted((a, b) => a.fromMs - b.fromMs)) {
+  const earlier = new Map<string, { previous: CriticalSection; live: CriticalSection[] }>();
+  for (const next of sections.toSorted((a, b) => a.fromMs - b.fromMs)) {
     const { previous, live = [] } = earlier.get(next.name) ?? {};
     const acquired = `${next.holder} acquired ${next.name} at ${time(next.fromMs)}`;
     const others = live.filter(({ toMs }) => toMs > next.fromMs);

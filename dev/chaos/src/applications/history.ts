@@ -22,7 +22,7 @@ export interface Round extends Period {
 }
 
 /** The time in which the signal of a lock or a leadership was live. */
-export interface Holding extends Period {
+export interface CriticalSection extends Period {
   readonly name: string;
   readonly holder: string;
   readonly fencingToken: number;
@@ -68,7 +68,7 @@ export interface MirrorSample {
 
 export class ApplicationHistory {
   readonly rounds: Round[] = [];
-  readonly holdings: Holding[] = [];
+  readonly sections: CriticalSection[] = [];
   readonly progress: Progress[] = [];
   readonly watches: FeedWatch[] = [];
   readonly mirrorSamples: MirrorSample[] = [];

@@ -14,9 +14,9 @@ import { type ChaosOptions, seconds } from "../run.ts";
 import { Applications, MIRROR_AGE_MS_MAX } from "./applications.ts";
 import {
   checkFencing,
-  checkHoldings,
   checkMirrorAge,
   checkMirrorContents,
+  checkMutualExclusion,
   checkProgress,
   checkWatch,
   oldestFreshSample,
@@ -117,7 +117,7 @@ export async function runApplications(options: ApplicationOptions): Promise<stri
   const run = { fromMs, toMs: performance.now() };
   report(history, paths, run, print);
   violations.unshift(
-    ...checkHoldings(history.holdings),
+    ...checkMutualExclusion(history.sections),
     ...checkMirrorAge(mirrorSamples, history.acknowledgments, MIRROR_AGE_MS_MAX),
   );
   violations.push(
@@ -166,7 +166,7 @@ function report(
   run: Period,
   print: (line: string) => void,
 ): void {
-  const { rounds, holdings, watches, mirrorSamples, acknowledgments } = history;
+  const { rounds, sections, watches, mirrorSamples, acknowledgments } = history;
   const printRow = (cells: readonly string[]) =>
     print(
       cells
@@ -182,13 +182,13 @@ function report(
       const count = progress.reduce((sum, { steps }) => sum + steps.length, 0);
       return `${count}, ${seconds(longestWaitMs(history, progress, run))}`;
     });
-    const lost = holdings.filter(({ name, isLost }) => isLost && name.startsWith(`${path}/`));
+    const lost = sections.filter(({ name, isLost }) => isLost && name.startsWith(`${path}/`));
     printRow([path, ...cells, String(lost.length)]);
   }
   const gaps = watches.filter(({ compactedTo }) => compactedTo !== undefined).length;
   const stale = mirrorSamples.filter(({ isStale }) => isStale).length;
   const { ageMs } = oldestFreshSample(mirrorSamples, acknowledgments);
-  print(`${holdings.length} locks and leaderships held; ${gaps} gaps reported by watches`);
+  print(`${sections.length} locks and leaderships held; ${gaps} gaps reported by watches`);
   print(
     `${stale} of ${mirrorSamples.length} samples of mirrors were stale; ` +
       `the others were at most ${seconds(ageMs)} old (bound: ${seconds(MIRROR_AGE_MS_MAX)})`,
