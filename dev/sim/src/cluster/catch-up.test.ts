@@ -50,12 +50,12 @@ test("a follower that learns of a commit from a heartbeat applies it at once, no
     script.pass(130);
     const { committedIndex } = member.status;
     script.invoke(leader, { kind: "put", key: "k", value: "v" });
-    while (member.core.raft.appendsInFlight === 0) script.pass(0.1);
+    script.until(() => member.core.raft.appendsInFlight > 0, 0.1);
     // The append that reports the commit is lost.
     cluster.network.cut(leader.id, follower.id);
     script.pass(20);
     cluster.network.heal();
-    while (member.status.committedIndex === committedIndex) script.pass(0.1);
+    script.until(() => member.status.committedIndex > committedIndex, 0.1);
     script.pass(5);
     assert.equal(member.status.appliedIndex, member.status.committedIndex);
   }

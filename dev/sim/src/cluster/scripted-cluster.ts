@@ -50,12 +50,12 @@ export class ScriptedCluster {
   }
 
   /** Lets time pass until the condition is reached. */
-  until(isReached: () => boolean): void {
+  until(isReached: () => boolean, stepMs = 5): void {
     const endMs = this.scheduler.nowMs + TIME_MS_MAX;
     while (!isReached()) {
       if (this.cluster.failure !== undefined) throw new Error(this.cluster.failure);
       if (this.scheduler.nowMs > endMs) throw new Error("what the script waits for does not come to be");
-      this.scheduler.runUntil(this.scheduler.nowMs + 5);
+      this.scheduler.runUntil(this.scheduler.nowMs + stepMs);
     }
   }
 

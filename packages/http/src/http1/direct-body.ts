@@ -32,10 +32,9 @@ export class DirectBody {
     const { socket } = this;
     if (!socket.writable) return;
     const parts = encodeChunk(bytes);
-    if (parts.length === 1) return void socket.write(parts[0]!);
-    socket.cork();
+    if (parts.length > 1) socket.cork();
     for (const part of parts) socket.write(part);
-    socket.uncork();
+    if (parts.length > 1) socket.uncork();
     this.count(socket.writableLength);
   }
 

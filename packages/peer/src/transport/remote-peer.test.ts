@@ -1,9 +1,11 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { createServer } from "node:http";
+import { createServer, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { type TestContext, test } from "node:test";
 import { SILENT_LOGGER } from "@etcd-ts/base";
+import { until } from "@etcd-ts/harness";
+import { Message, MessageType } from "@etcd-ts/proto";
 import { ServerMetrics } from "@etcd-ts/server";
 import { PeerClient } from "./peer-client.ts";
 import { RemotePeer } from "./remote-peer.ts";
@@ -11,7 +13,11 @@ import { MESSAGES } from "./stream-kind.ts";
 
 /** A peer whose two streams are open. `dialed` resolves after several further dials. */
 async function connected(t: TestContext, ...otherUrls: string[]) {
-  const server = createServer((_, response) => response.flushHeaders());
+  const responses = new Map<string | undefined, ServerResponse>();
+  const server = createServer(({ url }, response) => {
+    responses.set(url, response);
+    response.flushHeaders();
+  });
   await once(server.listen(0, "127.0.0.1"), "listening");
   const urls = [`http://127.0.0.1:${(server.address() as AddressInfo).port}`, ...otherUrls];
   const dialing = { tlsOptions: () => ({}), dialTimeoutMs: 10_000, localAddress: undefined };
@@ -27,7 +33,9 @@ async function connected(t: TestContext, ...otherUrls: string[]) {
     counters: new ServerMetrics().peer(2n),
     onActive: () => events.dispatchEvent(new Event("active")),
     onRefused,
-    onMessages() {},
+    onMessages() {
+      throw new Error("panic");
+    },
     onUnreachable() {},
     onSnapshotSent() {},
     onRemoved() {},
@@ -47,7 +55,7 @@ async function connected(t: TestContext, ...otherUrls: string[]) {
   const dialed = async () => {
     for (let i = 0; i < 8; i++) await once(events, "dial");
   };
-  return { peer, server, close, dialed, refusals: () => onRefused.mock.callCount() };
+  return { peer, server, responses, close, dialed, refusals: () => onRefused.mock.callCount() };
 }
 
 test("a peer whose streams have ended and whose port refuses is reported once", async (t) => {
@@ -55,6 +63,16 @@ test("a peer whose streams have ended and whose port refuses is reported once", 
   close();
   await dialed();
   assert.equal(refusals(), 1);
+});
+
+test("an exception while a message is handled is not taken for a broken stream", async (t) => {
+  const { responses } = await connected(t);
+  await until(() => responses.size === 2);
+  const thrown = new Promise((resolve) => process.setUncaughtExceptionCaptureCallback(resolve));
+  t.after(() => process.setUncaughtExceptionCaptureCallback(null));
+  const frames = MESSAGES.newEncoder().encode([new Message(MessageType.Heartbeat, 1n, 2n)]);
+  responses.get(`/raft/stream/${MESSAGES.path}/1`)!.write(frames);
+  assert.match(String(await thrown), /panic/);
 });
 
 test("a peer that still reads a stream is not reported as refusing", async (t) => {

@@ -155,13 +155,15 @@ export class StreamReader {
     const onChunk = (chunk: Buffer) => {
       this.readMs = performance.now();
       counters.receivedBytes += chunk.length;
+      let messages: Message[] = [];
       try {
-        const messages = decoder.push(chunk);
-        if (messages.length > 0) this.parts.onMessages(messages);
+        messages = decoder.push(chunk);
       } catch (error) {
         reason = errorMessage(error);
         request.destroy();
       }
+      // This can run raft, whose panic must end the member and not the stream.
+      if (messages.length > 0) this.parts.onMessages(messages);
     };
     const { socket } = response;
     takeChunksEarly(response.on("data", onChunk), onChunk);

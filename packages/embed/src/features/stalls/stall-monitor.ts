@@ -65,16 +65,27 @@ class StallMonitor implements Feature {
       const turn = detector.endTurn();
       if (turn !== undefined) afterTurns(COLLECTION_DELAY_TURNS, () => this.report(detector, turn));
     };
+    let [isBusy, idleAtTickMs] = [false, 0];
     const onImmediate = () => {
       endTurn();
       this.next = undefined;
+      if (isBusy) followIteration();
     };
-    // Iterations without an activity, such as those of heartbeats, are too short to be told apart.
-    this.ticker = startTicker(this.limitMs, () => this.next ?? endTurn());
+    // Without a reference, it runs in this or the next iteration but does not cause one.
+    const followIteration = () => {
+      this.next ??= setImmediate(onImmediate).unref();
+    };
+    // On a quiet loop, iterations without an activity add up to far less than the limit.
+    this.ticker = startTicker(this.limitMs, () => {
+      endTurn();
+      const { idleTime } = performance.nodeTiming;
+      isBusy = idleTime - idleAtTickMs < this.limitMs / 2;
+      idleAtTickMs = idleTime;
+      if (isBusy) followIteration();
+    });
     setActivityListener((ended) => {
       detector.onSwitch(ended);
-      // Without a reference, it runs in this or the next iteration but does not cause one.
-      this.next ??= setImmediate(onImmediate).unref();
+      followIteration();
     });
     this.observer.observe({ entryTypes: ["gc"] });
   }
