@@ -298,8 +298,10 @@ async function clusterScenarios(t: TestContext, program: string): Promise<void> 
 
   await t.test("5: a watch leaves a frozen member", async (t) => {
     const lost: string[] = [];
+    // After a slow setup, a probe would move the watch before the pings end its connection.
+    const pingsOnly = { ...FAST_PINGS, probeIntervalMs: 600_000 };
     const etcd = await clientOf(t, urls, {
-      ...FAST_PINGS,
+      ...pingsOnly,
       onConnectionChange: (c) => c.state === "lost" && lost.push(c.endpoint),
     });
     const watch = etcd.watch({ key: "5" });
