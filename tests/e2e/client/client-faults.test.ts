@@ -298,19 +298,15 @@ async function clusterScenarios(t: TestContext, program: string): Promise<void> 
 
   await t.test("5: a watch leaves a frozen member", async (t) => {
     const lost: string[] = [];
-    // After a slow setup, a probe would move the watch before the pings end its connection.
-    const pingsOnly = { ...FAST_PINGS, probeIntervalMs: 600_000 };
     const etcd = await clientOf(t, urls, {
-      ...pingsOnly,
+      ...FAST_PINGS,
       onConnectionChange: (c) => c.state === "lost" && lost.push(c.endpoint),
     });
     const watch = etcd.watch({ key: "5" });
     const change = next(watch);
-    let index = -1;
-    await until(async () => {
-      index = (await Promise.all(members.map((member) => member.metric(WATCHERS)))).indexOf(1);
-      return index >= 0;
-    });
+    // Seconds later, a probe would move the watch before the pings end its connection.
+    await watch.ready;
+    const index = urls.indexOf(etcd.keyspace.client.pool.current);
     process.kill(members[index]!.pid, "SIGSTOP");
     t.after(() => process.kill(members[index]!.pid, "SIGCONT"));
     const writer = await clientOf(t, urls.toSpliced(index, 1));
