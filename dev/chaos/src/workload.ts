@@ -145,14 +145,7 @@ export class Workload {
   private async grant(ttlSeconds: number): Promise<LeaseHistory> {
     const [machine, id, sentAtMs] = [this.anyMachine(), ++this.leaseCount, performance.now()];
     await machine.user.call(LeaseService.methods.leaseGrant, { id, ttl: ttlSeconds });
-    const lease = {
-      id,
-      ttlSeconds,
-      renewedAtMs: [sentAtMs],
-      revokeInvokedAtMs: undefined,
-      lostAtMs: undefined,
-    };
-    this.history.leases.push(lease);
+    const lease = this.history.lease(id, ttlSeconds, [sentAtMs]);
     for (const n of [1, 2])
       await this.execute(machine, {
         kind: "put",

@@ -107,15 +107,7 @@ function play(kind: keyof typeof FAULTS, scene: Scene): readonly string[] {
 }
 
 function grant({ script, leader }: Scene, id: bigint): LeaseHistory {
-  const renewedAtMs = [script.scheduler.nowMs];
-  const lease = {
-    id,
-    ttlSeconds: TTL_SECONDS,
-    renewedAtMs,
-    revokeInvokedAtMs: undefined,
-    lostAtMs: undefined,
-  };
-  script.history.leases.push(lease);
+  const lease = script.history.lease(id, TTL_SECONDS, [script.scheduler.nowMs]);
   script.until(script.invoke(leader, { kind: "grant", id, ttlSeconds: TTL_SECONDS }));
   script.untilEqual();
   return lease;

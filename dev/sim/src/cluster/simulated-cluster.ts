@@ -38,7 +38,7 @@ const DOWN_MS_MAX = 1500;
 /** The longest time until a sender notices that a message was lost. */
 const LOSS_MS_MAX = 200;
 /** The longest time until a member notices that another refuses connections. */
-const REFUSAL_MS_MAX = 20;
+const CONNECTION_REFUSED_MS_MAX = 20;
 
 export interface ClusterContext {
   readonly scheduler: Scheduler;
@@ -109,7 +109,7 @@ export class SimulatedCluster {
 
   /** Tells `observers` that the member refuses connections, whether or not that is true. */
   refuse({ id }: ClusterMember, observers: readonly ClusterMember[] = this.members): void {
-    for (const { peers } of observers) this.soon(REFUSAL_MS_MAX, () => peers.onRefused(id));
+    for (const { peers } of observers) this.soon(CONNECTION_REFUSED_MS_MAX, () => peers.onRefused(id));
   }
 
   /** Cuts the links between the member and `others`, like a firewall that resets connections. */

@@ -143,6 +143,13 @@ export class History {
     return entry;
   }
 
+  /** Adds a lease. `renewedAtMs` has the time of its grant, if that counts before the response. */
+  lease(id: bigint, ttlSeconds: number, renewedAtMs: number[] = []): LeaseHistory {
+    const timeline = { id, ttlSeconds, renewedAtMs, revokeInvokedAtMs: undefined, lostAtMs: undefined };
+    this.leases.push(timeline);
+    return timeline;
+  }
+
   watch(name: string, low: string, high: string): WatchHistory {
     const timeline = {
       name,

@@ -47,14 +47,7 @@ export class LeaseHolder {
     if (this.history.closed) return;
     const id = this.firstId + ++this.granted;
     const ttlSeconds = TTL_SECONDS_MIN + this.random.below(TTL_SECONDS_SPREAD);
-    const timeline: LeaseHistory = {
-      id,
-      ttlSeconds,
-      renewedAtMs: [],
-      revokeInvokedAtMs: undefined,
-      lostAtMs: undefined,
-    };
-    this.history.leases.push(timeline);
+    const timeline = this.history.lease(id, ttlSeconds);
     const invokedAtMs = this.scheduler.nowMs;
     this.invoke({ kind: "grant", id, ttlSeconds }, (response) => {
       if (response === undefined) return this.beginSoon();

@@ -74,17 +74,10 @@ export class LockHolder {
   private grant(attempt: Attempt): void {
     const { history, scheduler } = this;
     const id = this.firstId + ++this.granted;
-    const renewedAtMs = [scheduler.nowMs];
-    const lease = {
-      id,
-      ttlSeconds: TTL_SECONDS,
-      renewedAtMs,
-      revokeInvokedAtMs: undefined,
-      lostAtMs: undefined,
-    };
+    const sentAtMs = scheduler.nowMs;
     const onResult = (response: unknown) => {
       if (response === undefined || attempt.isOver) return attempt.end();
-      history.leases.push(lease);
+      const lease = history.lease(id, TTL_SECONDS, [sentAtMs]);
       scheduler.after(0, () => this.use(lease, attempt));
     };
     send(this.endpoint, { kind: "grant", id, ttlSeconds: TTL_SECONDS }, onResult);

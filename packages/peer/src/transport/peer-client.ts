@@ -264,7 +264,7 @@ export function textOf(body: Buffer): string {
 }
 
 /** Whether the request failed because nothing listens at the address. */
-export function isRefusal(error: Error): boolean {
+export function isConnectionRefused(error: Error): boolean {
   const cause = error instanceof DialError ? (error.cause.cause as NodeJS.ErrnoException) : undefined;
   // A name server can refuse too.
   return cause?.code === "ECONNREFUSED" && cause.syscall === "connect";

@@ -55,14 +55,14 @@ async function connected(t: TestContext, ...otherUrls: string[]) {
   const dialed = async () => {
     for (let i = 0; i < 8; i++) await once(events, "dial");
   };
-  return { peer, server, responses, close, dialed, refusals: () => onRefused.mock.callCount() };
+  return { peer, server, responses, close, dialed, reports: () => onRefused.mock.callCount() };
 }
 
 test("a peer whose streams have ended and whose port refuses is reported once", async (t) => {
-  const { close, dialed, refusals } = await connected(t);
+  const { close, dialed, reports } = await connected(t);
   close();
   await dialed();
-  assert.equal(refusals(), 1);
+  assert.equal(reports(), 1);
 });
 
 test("an exception while a message is handled is not taken for a broken stream", async (t) => {
@@ -76,25 +76,25 @@ test("an exception while a message is handled is not taken for a broken stream",
 });
 
 test("a peer that still reads a stream is not reported as refusing", async (t) => {
-  const { peer, close, dialed, refusals } = await connected(t);
+  const { peer, close, dialed, reports } = await connected(t);
   peer.attach(MESSAGES, { queuedBytes: 0, write() {}, close() {}, onClosed() {} });
   close();
   await dialed();
-  assert.equal(refusals(), 0);
+  assert.equal(reports(), 0);
 });
 
 test("a peer that accepts and resets connections is not reported as refusing", async (t) => {
-  const { server, dialed, refusals } = await connected(t);
+  const { server, dialed, reports } = await connected(t);
   server.on("connection", (socket) => socket.resetAndDestroy()).closeAllConnections();
   await dialed();
-  assert.equal(refusals(), 0);
+  assert.equal(reports(), 0);
 });
 
 test("a peer is not reported as refusing if one of its URLs fails in another way", async (t) => {
-  const { close, dialed, refusals } = await connected(t, "unix://missing.sock:0");
+  const { close, dialed, reports } = await connected(t, "unix://missing.sock:0");
   close();
   await dialed();
-  assert.equal(refusals(), 0);
+  assert.equal(reports(), 0);
 });
 
 test("a peer that ends each stream at once is not dialed more often for opening its own", async (t) => {

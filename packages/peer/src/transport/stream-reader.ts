@@ -10,7 +10,7 @@ import type { FailoverUrls } from "@etcd-ts/transport";
 import { Backoff, takeChunksEarly } from "@etcd-ts/transport";
 import type { Activity } from "./activity.ts";
 import { hexId, type LocalMember } from "./local-member.ts";
-import { failureText, isRefusal, type PeerClient, readErrorText } from "./peer-client.ts";
+import { failureText, isConnectionRefused, type PeerClient, readErrorText } from "./peer-client.ts";
 import type { PeerCounters } from "./peer-events.ts";
 import type { StreamKind } from "./stream-kind.ts";
 
@@ -86,7 +86,7 @@ export class StreamReader {
     request.setTimeout(local.readTimeoutMs, () => request.destroy(new Error("i/o timeout")));
     request.on("error", (error) => {
       this.onDialFailure(url, failureText(error));
-      if (!this.stopped && isRefusal(error)) this.parts.onRefused(url);
+      if (!this.stopped && isConnectionRefused(error)) this.parts.onRefused(url);
     });
     request.on("response", (response) => {
       // From here on the response reports failures. Reporting one twice would dial twice.

@@ -96,7 +96,7 @@ export class MemberHost implements WalListener {
    * response that comes alone has nothing to be batched with, and mostly needs no turn.
    */
   receive(message: Message, isAlone = false): void {
-    if (this.state !== "running") return;
+    if (!this.isRunning) return;
     const isHeartbeat = message.type === MessageType.Heartbeat || message.type === MessageType.HeartbeatResp;
     if (isAlone && isHeartbeat && this.received.length === 0)
       return this.emit({ kind: "heartbeat", message });
