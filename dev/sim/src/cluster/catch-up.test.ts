@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { MessageType } from "@etcd-ts/proto";
+import { Message, MessageType } from "@etcd-ts/proto";
 import { ScriptedCluster } from "./scripted-cluster.ts";
 
 function withStoppedFollower() {
@@ -28,6 +28,23 @@ test("reads do not make the leader repeat the entries of a probe", () => {
   follower.process.resumeDisk();
   script.untilEqual();
   assert.ok(entriesSent <= 30, `${entriesSent} entries were sent for 10 that were missed`);
+});
+
+test("a backlog of heartbeats is not answered one by one", () => {
+  const script = new ScriptedCluster(1, { members: 3 });
+  const { leader } = script;
+  const follower = script.cluster.members.find((member) => member !== leader)!;
+  script.pass(1000);
+  let responses = 0;
+  script.observer.onSent = ({ type, from }) => {
+    if (type === MessageType.HeartbeatResp && from === follower.id) responses++;
+  };
+  const heartbeat = new Message(MessageType.Heartbeat, follower.id, leader.id);
+  heartbeat.term = leader.simulated.member!.core.raft.term;
+  for (let i = 0; i < 40; i++) follower.simulated.receive(heartbeat);
+  script.until(() => responses > 0, 0.1);
+  script.pass(1);
+  assert.ok(responses <= 2, `${responses} responses`);
 });
 
 test("a read that arrives before the first leader is known succeeds", () => {
