@@ -55,7 +55,10 @@ export interface PeerNetworkParts {
 export class PeerNetwork implements PeerPort {
   private readonly parts: PeerNetworkParts;
   private readonly transport: Transport;
+  /** Shares its connections with the transport, whose prober keeps one open. */
   private readonly client: PeerClient;
+  /** Clients can occupy all of these connections, so raft's messages must not wait for them. */
+  private readonly forwarding: PeerClient;
   /**
    * Node's HTTP client takes a fifth of a millisecond for a call, and clients can cause thousands.
    */
@@ -67,6 +70,7 @@ export class PeerNetwork implements PeerPort {
     const { connecting, log, member, clusterId } = parts;
     this.parts = parts;
     this.client = new PeerClient(connecting);
+    this.forwarding = new PeerClient(connecting);
     this.transport = new Transport({
       local: {
         ...connecting,
@@ -129,7 +133,8 @@ export class PeerNetwork implements PeerPort {
   callPeer({ job, to, request }: PeerCall): void {
     this.calls.add(() => {
       const urls = this.transport.urlsOf(to);
-      sendPeerRequest(this.client, urls, request, this.parts.member.requestTimeoutMs).then((response) =>
+      const client = request.kind === "versions" ? this.client : this.forwarding;
+      sendPeerRequest(client, urls, request, this.parts.member.requestTimeoutMs).then((response) =>
         this.parts.emit({ kind: "peer-response", job, response }),
       );
       return false;
@@ -175,6 +180,7 @@ export class PeerNetwork implements PeerPort {
 
   stop(): void {
     this.transport.stop();
+    this.forwarding.close();
   }
 }
 
