@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { createServer, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { type TestContext, test } from "node:test";
-import { SILENT_LOGGER } from "@etcd-ts/base";
+import { SILENT_LOGGER, TIMER_MS_MAX } from "@etcd-ts/base";
 import { until } from "@etcd-ts/harness";
 import { Message, MessageType } from "@etcd-ts/proto";
 import { ServerMetrics } from "@etcd-ts/server";
@@ -12,7 +12,7 @@ import { RemotePeer } from "./remote-peer.ts";
 import { MESSAGES } from "./stream-kind.ts";
 
 /** A peer whose two streams are open. `dialed` resolves after several further dials. */
-async function connected(t: TestContext, ...otherUrls: string[]) {
+async function connected(t: TestContext, { otherUrls = [] as string[], readTimeoutMs = 60_000 } = {}) {
   const responses = new Map<string | undefined, ServerResponse>();
   const server = createServer(({ url }, response) => {
     responses.set(url, response);
@@ -28,7 +28,7 @@ async function connected(t: TestContext, ...otherUrls: string[]) {
   const peer = new RemotePeer({
     id: 2n,
     urls,
-    local: { ...local, readTimeoutMs: 60_000 },
+    local: { ...local, readTimeoutMs },
     client,
     counters: new ServerMetrics().peer(2n),
     onActive: () => events.dispatchEvent(new Event("active")),
@@ -75,6 +75,19 @@ test("an exception while a message is handled is not taken for a broken stream",
   assert.match(String(await thrown), /panic/);
 });
 
+test("a silent stream is opened again", async (t) => {
+  const { responses } = await connected(t, { readTimeoutMs: 500 });
+  await until(() => responses.size === 2);
+  responses.clear();
+  await until(() => responses.size === 2);
+});
+
+test("a read timeout beyond the range of timers does not make a timer fire at once", async (t) => {
+  const timers = t.mock.method(globalThis, "setTimeout");
+  await connected(t, { readTimeoutMs: 2 * TIMER_MS_MAX });
+  assert.equal(Math.max(...timers.mock.calls.map((call) => Number(call.arguments[1] ?? 0))), TIMER_MS_MAX);
+});
+
 test("a peer that still reads a stream is not reported as refusing", async (t) => {
   const { peer, close, dialed, reports } = await connected(t);
   peer.attach(MESSAGES, { queuedBytes: 0, write() {}, close() {}, onClosed() {} });
@@ -91,7 +104,7 @@ test("a peer that accepts and resets connections is not reported as refusing", a
 });
 
 test("a peer is not reported as refusing if one of its URLs fails in another way", async (t) => {
-  const { close, dialed, reports } = await connected(t, "unix://missing.sock:0");
+  const { close, dialed, reports } = await connected(t, { otherUrls: ["unix://missing.sock:0"] });
   close();
   await dialed();
   assert.equal(reports(), 0);

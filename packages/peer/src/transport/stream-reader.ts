@@ -4,7 +4,7 @@
  */
 
 import type { ClientRequest, IncomingMessage } from "node:http";
-import { errorMessage, HERE, type Logger } from "@etcd-ts/base";
+import { errorMessage, HERE, type Logger, TIMER_MS_MAX } from "@etcd-ts/base";
 import type { Message } from "@etcd-ts/proto";
 import type { FailoverUrls } from "@etcd-ts/transport";
 import { Backoff, takeChunksEarly } from "@etcd-ts/transport";
@@ -182,8 +182,8 @@ export class StreamReader {
 
   private watchSilence(request: ClientRequest): void {
     const leftMs = this.readMs + this.parts.local.readTimeoutMs - performance.now();
-    if (leftMs <= 0) request.destroy(new Error("i/o timeout"));
-    else this.silenceTimer = setTimeout(() => this.watchSilence(request), leftMs).unref();
+    if (leftMs <= 0) return void request.destroy(new Error("i/o timeout"));
+    this.silenceTimer = setTimeout(() => this.watchSilence(request), Math.min(leftMs, TIMER_MS_MAX)).unref();
   }
 
   private onLost(url: string, reason: string): void {
