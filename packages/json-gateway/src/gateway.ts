@@ -61,7 +61,8 @@ export class Gateway {
   readonly scheduler: StepRunner;
   /** Calls that continue until their clients end them. */
   readonly openEnded = new Set<OpenEndedCall>();
-  private readonly routes = gatewayRoutes();
+  /** Built at the first request, because most members never get one. */
+  private routes: Map<string, GatewayRoute> | undefined;
 
   constructor(parts: GatewayParts) {
     this.parts = parts;
@@ -73,6 +74,7 @@ export class Gateway {
   }
 
   find(path: string): GatewayRoute | undefined {
+    this.routes ??= gatewayRoutes();
     return this.routes.get(path);
   }
 

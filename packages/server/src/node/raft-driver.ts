@@ -299,6 +299,7 @@ export class RaftDriver {
     while (this.node.hasReady()) {
       const ready = this.node.ready();
       for (const state of ready.readStates) this.sink.onReadState(state);
+      // failpoint: raftBeforeLeaderSend if this.isLeader
       for (const message of ready.messages) this.route(message);
       // failpoint: raftBeforeAdvance
     }
@@ -475,7 +476,6 @@ export class RaftDriver {
   }
 
   private send(message: Message): void {
-    // failpoint: raftBeforeLeaderSend if this.isLeader
     // failpoint: raftBeforeFollowerSend if !this.isLeader
     this.sink.effects.messages.push(message);
   }
