@@ -103,9 +103,10 @@ async function runSuite(name: string, suite: Suite, pattern: string): Promise<vo
 
 /**
  * The suites pass their environment on to the programs, which would read ETCD_ variables as flags.
+ * With NODE_EXTRA_CA_CERTS, Node 20 parses all root certificates at each start of etcdctl.
  */
 function suiteEnvironment(): NodeJS.ProcessEnv {
-  const inherited = Object.entries(process.env).filter(([name]) => !name.startsWith("ETCD"));
+  const inherited = Object.entries(process.env).filter(([name]) => !/^(ETCD|NODE_EXTRA_CA_CERTS)/.test(name));
   return { ...Object.fromEntries(inherited), CGO_ENABLED: "0", RESULTS_DIR: join(OUT_DIR, "reports") };
 }
 
