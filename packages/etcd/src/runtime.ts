@@ -18,10 +18,6 @@ import { MemoryGovernor } from "./memory-governor.ts";
 
 /** The newest V8 that is known to have these flags. It prints an error for an unknown one. */
 const V8_MAJOR_MAX = 14;
-/** The first V8 whose fast compiler is on in Node. */
-const V8_MAJOR_MAGLEV = 13;
-/** With V8's defaults, the code of a heartbeat stays unoptimized for a minute. */
-const EARLY_MAGLEV_FLAGS = ["--invocation-count-for-maglev=60", "--minimum-invocations-after-ic-update=60"];
 const THREAD_GARBAGE_BYTES = 2 * 1024 * 1024;
 const SMALL_LIMIT_FLAGS = [
   // With V8's default of 920, the compiler takes up to 24 MB for a moment.
@@ -57,10 +53,8 @@ export function tuneRuntime(): () => void {
     setFlagsFromString(`--heap-growing-percent=${governor.oldGrowthPercent}`);
   };
   const setFlags = () => {
-    const major = Number.parseInt(process.versions.v8, 10);
-    if (hasSetFlags || major > V8_MAJOR_MAX) return;
+    if (hasSetFlags || Number.parseInt(process.versions.v8, 10) > V8_MAJOR_MAX) return;
     hasSetFlags = true;
-    if (major >= V8_MAJOR_MAGLEV) for (const flag of EARLY_MAGLEV_FLAGS) setFlagsFromString(flag);
     if (governor.hasSmallLimit) for (const flag of SMALL_LIMIT_FLAGS) setFlagsFromString(flag);
     steerGrowth(0);
     new PerformanceObserver((list) => steerGrowth(list.getEntries().length)).observe({ entryTypes: ["gc"] });
