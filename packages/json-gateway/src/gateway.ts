@@ -62,7 +62,7 @@ export class Gateway {
   /** Calls that continue until their clients end them. */
   readonly openEnded = new Set<OpenEndedCall>();
   /** Built at the first request, because most members never get one. */
-  private routes: Map<string, GatewayRoute> | undefined;
+  private routes: ReadonlyMap<string, GatewayRoute> | undefined;
 
   constructor(parts: GatewayParts) {
     this.parts = parts;
