@@ -17,12 +17,13 @@ const HISTORY_INTERVAL_MS = 2000;
 
 /**
  * Updates the state of each change, also if it throws. `onProgress` gets the number of changes
- * that have been handled.
+ * that have been handled. Returns the revisions that it wrote.
  */
 export async function applyUndo(cluster: Cluster, plan: Plan, onProgress?: (count: number) => void) {
   const { changes } = plan;
   const limits = { ...BATCH_MAX };
   const lostLeases = new Set<bigint>();
+  const revisions: number[] = [];
   const creations = new Creations(cluster, plan);
   /** Smaller than the limit while the key with a lost lease is being searched for. */
   let keysMax = limits.keys;
@@ -45,7 +46,11 @@ export async function applyUndo(cluster: Cluster, plan: Plan, onProgress?: (coun
     }
     if (batch.length === 0) break;
     try {
-      creations.onWritten(batch, await write(cluster, batch));
+      const revision = await write(cluster, batch);
+      if (revision !== undefined) {
+        revisions.push(revision);
+        creations.onWritten(batch, revision);
+      }
       keysMax = Math.min(2 * keysMax, limits.keys);
     } catch (error) {
       const { reason, message } = error as RequestError;
@@ -61,6 +66,7 @@ export async function applyUndo(cluster: Cluster, plan: Plan, onProgress?: (coun
     while (next < changes.length && changes[next]!.state !== "pending") next++;
   }
   await creations.check();
+  return revisions;
 }
 
 /**
@@ -115,8 +121,8 @@ class Creations {
         this.byKey.set(keyString(change.key), change);
   }
 
-  onWritten(batch: readonly Change[], revision: number | undefined): void {
-    if (revision !== undefined) for (const change of batch) this.written.set(change, revision);
+  onWritten(batch: readonly Change[], revision: number): void {
+    for (const change of batch) this.written.set(change, revision);
   }
 
   async check(): Promise<void> {

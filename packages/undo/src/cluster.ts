@@ -23,6 +23,7 @@ export type OnEvent = (key: Uint8Array, revision: number, isDelete: boolean) => 
 
 export const EVERYTHING: Range = { key: ZERO, rangeEnd: ZERO };
 const PAGE_BYTES = 4_000_000;
+const PAGE_KEYS_MIN = 8;
 const PAGE_KEYS_MAX = 2000;
 const PROGRESS_MS = 100;
 const SILENCE_MS = { range: 3000, everything: 60_000 };
@@ -37,9 +38,17 @@ export async function currentRevision({ raw, options }: Cluster, { key }: Range,
   return (await raw.kv.range({ key, revision, countOnly: true }, options)).header!.revision;
 }
 
-/** In the order of the keys. With revision 0, each page is current when it is read. */
-export async function* readKeys(cluster: Cluster, { key, rangeEnd }: Range, revision: number) {
-  for (let limit = 8; ; ) {
+/**
+ * In the order of the keys. With revision 0, each page is current when it is read. If `wanted` is
+ * given, in order, other keys may be omitted: the two ends of a rename can be a million keys apart.
+ */
+export async function* readKeys(
+  cluster: Cluster,
+  { key, rangeEnd }: Range,
+  revision: number,
+  wanted?: readonly Uint8Array[],
+) {
+  for (let limit = PAGE_KEYS_MIN, next = 0; ; ) {
     const { kvs, more } = await cluster.raw.kv.range({ key, rangeEnd, revision, limit }, cluster.options);
     const page: KeyValue[] = kvs.map((kv) => decodeKeyValue(kv));
     yield* page;
@@ -47,6 +56,12 @@ export async function* readKeys(cluster: Cluster, { key, rangeEnd }: Range, revi
     key = concatBytes([page.at(-1)!.key, ZERO]);
     const largest = Math.max(...kvs.map((kv) => kv.length));
     limit = Math.min(2 * limit, PAGE_KEYS_MAX, Math.ceil(PAGE_BYTES / largest));
+    if (!wanted) continue;
+    const first = next;
+    while (next < wanted.length && compareBytes(wanted[next]!, key) < 0) next++;
+    if (next === wanted.length) return;
+    key = wanted[next]!;
+    limit = Math.min(limit, Math.max(PAGE_KEYS_MIN, 2 * (next - first)));
   }
 }
 

@@ -10,5 +10,14 @@ export {
   type Range,
   readKeys,
 } from "./cluster.ts";
-export { type Change, mustAgree, PLAN_BYTES, type Plan, planUndo, type Source, type State } from "./plan.ts";
+export {
+  type Change,
+  mustAgree,
+  PLAN_BYTES,
+  type Plan,
+  planUndo,
+  revisionsName,
+  type Source,
+  type State,
+} from "./plan.ts";
 export type { SourceLine, SourceRequest } from "./source-protocol.ts";

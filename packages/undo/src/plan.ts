@@ -20,8 +20,13 @@ export interface UndoRequest {
   readonly range: Range;
   /** The revision whose keys return. */
   readonly base: number;
-  /** Reverts only the revision after `base`. Otherwise only missing keys count as mistakes. */
-  readonly isOneRevision: boolean;
+  /**
+   * Reverts the revisions after `base` up to this one, which can be only one with a source. Without
+   * it, only missing keys count as mistakes.
+   */
+  readonly last?: number | undefined;
+  /** Selects among those revisions. A key that one of the others wrote counts as changed later. */
+  readonly only?: ReadonlySet<number>;
   /** Also reverts the changes between the mistake and the plan. */
   readonly overwrites?: boolean;
   /** Default: the history of the cluster. */
@@ -70,12 +75,12 @@ const LEASE_CALLS_MAX = 32;
 
 /** Writes nothing. Throws a `RequestError` with the reason `compacted` if it needs a source. */
 export async function planUndo(cluster: Cluster, request: UndoRequest): Promise<Plan> {
-  const { base, isOneRevision, overwrites, source } = request;
+  const { base, last, only, overwrites, source } = request;
   let { range } = request;
   const revision = await currentRevision(cluster, range, source ? 0 : base);
   if (source && source.lastRevision > revision)
     throw anotherHistory(`it has revision ${source.lastRevision}, and the cluster is at ${revision}`);
-  if (isOneRevision && base >= revision) throw new Error(`the cluster is only at revision ${revision}`);
+  if (last && last > revision) throw new Error(`the cluster is only at revision ${revision}`);
   let bytes = 0;
   function reserve(more: number): void {
     bytes += more;
@@ -87,11 +92,16 @@ export async function planUndo(cluster: Cluster, request: UndoRequest): Promise<
   const mistakes = new Map<string, number>();
   /** Keys whose absence is not the result of that revision. */
   const deletedLater = new Set<string>();
+  const writtenByOthers = new Set<string>();
   const onEvent: OnEvent = (key, at, isDelete) => {
     const name = keyString(key);
-    if (!mistakes.has(name) && (isOneRevision ? at === base + 1 : isDelete)) {
-      reserve(key.length + OVERHEAD_BYTES.event);
-      mistakes.set(name, at);
+    if (last ? at <= last : isDelete && !mistakes.has(name)) {
+      if (!mistakes.has(name) && !writtenByOthers.has(name)) reserve(key.length + OVERHEAD_BYTES.event);
+      if (only?.has(at) === false) writtenByOthers.add(name);
+      else {
+        mistakes.set(name, at);
+        deletedLater.delete(name);
+      }
     }
     const mistake = mistakes.get(name);
     if (mistake !== undefined && (isDelete ? at !== mistake : at === mistake)) deletedLater.add(name);
@@ -100,17 +110,23 @@ export async function planUndo(cluster: Cluster, request: UndoRequest): Promise<
   const afterSource = (source?.lastRevision ?? base) + 1;
   // Also what the source has: a restore may have abandoned its revisions and used them again.
   let from = base + 1;
-  if (isOneRevision) {
-    const first = { from, to: from, needsPuts: true };
-    if (afterSource === from && (await readHistory(cluster, range, first, onEvent)) > from)
+  let wanted: Uint8Array[] | undefined;
+  if (last) {
+    const selected = { from, to: last, needsPuts: true };
+    if (afterSource === from && (await readHistory(cluster, range, selected, onEvent)) > from)
       throw new Error(
         `the changes of revision ${from} are in neither the cluster nor the source; try --to-revision ${base}`,
       );
-    from++;
-    if (mistakes.size === 0) throw new Error(`revision ${base + 1} changed none of these keys`);
-    range = rangeAround([...mistakes.keys()].sort());
+    if (mistakes.size === 0) throw new Error(`${revisionsName(from, last)} changed none of these keys`);
+    from = last + 1;
+    const sorted = [...mistakes.keys()].sort().map((name) => keyBytes(name));
+    range = rangeAround(sorted);
+    // A source is checked against all keys of the range.
+    if (!source) wanted = sorted;
   }
-  const completeFrom = overwrites ? from : await readHistory(cluster, range, { from, to: revision }, onEvent);
+  // What happened after a put shows in the key itself.
+  const needsHistory = !overwrites && (!last || [...mistakes.keys()].some((name) => !deletedLater.has(name)));
+  const completeFrom = needsHistory ? await readHistory(cluster, range, { from, to: revision }, onEvent) : from;
   const isHistoryComplete = completeFrom <= Math.max(from, afterSource);
   if (!isHistoryComplete) {
     // A deletion after the gap is the first one only if the key has lived through the gap.
@@ -122,13 +138,14 @@ export async function planUndo(cluster: Cluster, request: UndoRequest): Promise<
   }
 
   const changes: Change[] = [];
-  const oldKeys = source?.readKeys() ?? readKeys(cluster, range, base);
-  for await (const [old, live] of pairs(oldKeys, readKeys(cluster, range, 0))) {
+  const oldKeys = source?.readKeys() ?? readKeys(cluster, range, base, wanted);
+  for await (const [old, live] of pairs(oldKeys, readKeys(cluster, range, 0, wanted))) {
     if (source && live) mustAgree(base, old, live);
     const { key } = (old ?? live)!;
     const name = keyString(key);
-    if ((isOneRevision && !mistakes.has(name)) || isSame(old, live)) continue;
-    const isLater = live ? !isOneRevision || live.modRevision > base + 1 : deletedLater.has(name);
+    if ((last && !mistakes.has(name)) || isSame(old, live)) continue;
+    const isLater =
+      writtenByOthers.has(name) || (live ? !last || live.modRevision > last : deletedLater.has(name));
     const state = isLater && !overwrites ? "changed" : "pending";
     // A view would keep its whole page in memory.
     const copy =
@@ -139,6 +156,9 @@ export async function planUndo(cluster: Cluster, request: UndoRequest): Promise<
   await skipLostLeases(cluster, changes);
   return { range, changes, revision, isHistoryComplete };
 }
+
+export const revisionsName = (first: number, last: number) =>
+  first === last ? `revision ${first}` : `revisions ${first} to ${last}`;
 
 export function isSame(a: Change["old"], b: Change["old"]): boolean {
   return a && b ? a.lease === b.lease && equalBytes(a.value, b.value) : a === b;
@@ -164,9 +184,8 @@ function anotherHistory(evidence: string): Error {
 }
 
 /** A single key is not made a range, which a permission for that key might not cover. */
-function rangeAround(sorted: readonly string[]): Range {
-  const rangeEnd = concatBytes(sorted.length > 1 ? [keyBytes(sorted.at(-1)!), ZERO] : []);
-  return { key: keyBytes(sorted[0]!), rangeEnd };
+function rangeAround(sorted: readonly Uint8Array[]): Range {
+  return { key: sorted[0]!, rangeEnd: concatBytes(sorted.length > 1 ? [sorted.at(-1)!, ZERO] : []) };
 }
 
 /** Joins two sorted sequences by key. */

@@ -134,7 +134,7 @@ const SCENARIOS: Record<string, (scene: Scene) => Promise<void>> = {
     ]);
     await ui.assertAccessible();
     await ui.confirm("Undo");
-    await ui.shows("Restored 2 keys, skipped 3");
+    await ui.shows("Reverted 2 keys, skipped 3");
     assert.equal((await etcd.get("/undo/newer"))?.value, "new");
     assert.equal(await etcd.count({ prefix: "/undo/" }), 3);
 

@@ -104,6 +104,43 @@ for (const [server, program] of Object.entries(SERVERS))
       await assert.rejects(undo("--revision=99"), /future revision/);
     });
 
+    test("several revisions are undone together, without the writes of others between them", async (t) => {
+      const { etcd, undo } = await start(t, program);
+      await putAll(etcd, "a1 a2 gone shared");
+      const between = etcd.txn();
+      for (let i = 0; i < 100; i++) between.put(`/app/m${i}`, "");
+      const base = (await between.commit()).revision;
+      const before = await contents(etcd);
+      const rename = async (from: string, to: string) =>
+        (await etcd.txn().delete(`/app/${from}`).put(`/app/${to}`, "old").commit()).revision;
+      const own = [await rename("a1", "z1"), (await etcd.put("/app/gone", "new")).revision];
+      await putAll(etcd, "shared theirs", "theirs");
+      own.push(await rename("a2", "z2"), await rename("gone", "shared"));
+
+      let keysRead = 0;
+      const read: typeof etcd.raw.kv.range = async (...call) => {
+        const response = await etcd.raw.kv.range(...call);
+        keysRead += response.kvs.length;
+        return response;
+      };
+      const cluster = { raw: { ...etcd.raw, kv: { ...etcd.raw.kv, range: read } }, options: {} };
+      const range = { key: utf8Bytes("/app/"), rangeEnd: utf8Bytes("/app0") };
+      const plan = await planUndo(cluster, { range, base, last: own.at(-1), only: new Set(own) });
+      assert.deepEqual(
+        plan.changes.map(({ key, state }) => `${utf8String(key).slice(5)} ${state}`),
+        ["a1 pending", "a2 pending", "gone pending", "z1 pending", "z2 pending"],
+      );
+      assert.ok(keysRead < 50, `${keysRead} keys were read`);
+      const last = (await etcd.put("/app/shared", "mine")).revision;
+      const mixed = await planUndo(cluster, { range, base, last, only: new Set([last]) });
+      assert.equal(mixed.changes[0]!.state, "changed");
+
+      await putAll(etcd, "z2", "later");
+      const flags = [`--revision=${base + 1}`, `--last-revision=${last}`, "--yes"];
+      assert.match(await undo(...flags), /revisions 7 to 13:.*changed later: 1 key.*Reverted 6 of 7/s);
+      assert.deepEqual(await contents(etcd), { ...before, z2: "later" });
+    });
+
     test("a prefix returns to a revision, with authentication and within small limits", async (t) => {
       const { etcd, undo, snapshot } = await start(t, program, [
         "--max-txn-ops=3",
@@ -154,7 +191,7 @@ for (const [server, program] of Object.entries(SERVERS))
       for (const key of ["/app/lease1", "/app/lease2"]) await etcd.put(key, "old", { lease });
       const base = (await deleteApp(etcd)) - 1;
       const range = { key: utf8Bytes("/app/"), rangeEnd: utf8Bytes("/app0") };
-      const plan = await planUndo({ raw: etcd.raw, options: {} }, { range, base, isOneRevision: true });
+      const plan = await planUndo({ raw: etcd.raw, options: {} }, { range, base, last: base + 1 });
       await putAll(etcd, "early");
       await etcd.delete("/app/early");
       let race: Promise<unknown> | undefined;

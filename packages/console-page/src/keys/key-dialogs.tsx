@@ -10,8 +10,8 @@ import { keyCount, number, t } from "../ui/locale.ts";
 import { navigate } from "../ui/route.ts";
 import { useLoad } from "../ui/use-load.ts";
 import { parseHex } from "../value/formats.ts";
-import { encodeSpan, formatKey, intersect, type Key, parseKey, type Span, shortKey } from "./key.ts";
-import { UndoDialog } from "./undo-dialog.tsx";
+import { encodeSpan, formatKey, intersect, type Key, keySpan, parseKey, type Span, shortKey } from "./key.ts";
+import { undoOf } from "./undo-dialog.tsx";
 
 const PREVIEW_KEYS = 8;
 
@@ -22,11 +22,12 @@ export function CreateDialog({ name }: { name: Key }) {
     const value = format === "hex" ? parseHex(text) : utf8Bytes(text);
     if (value === undefined) throw invalidHex();
     const lease = ttl ? await etcd.leases.grant(Number(ttl)) : undefined;
-    const { succeeded } = await etcd.bytes().txn().ifAbsent(key).put(key, value, { lease }).commit();
+    const { succeeded, revision } = await etcd.bytes().txn().ifAbsent(key).put(key, value, { lease }).commit();
     // A browser can send a request twice, so an unused lease is left to expire and not revoked.
     if (!succeeded) throw new Error(t("This key already exists.", "该键已存在。"));
     navigate(keyHref(parseKey(typed)));
-    return t("Key created", "键已创建");
+    const undo = undoOf({ spans: [keySpan(parseKey(typed))], revisions: [revision] });
+    return new Message(t("Key created", "键已创建"), undo);
   }
   return (
     <Dialog title={t("New key", "新建键")} verb={t("Create", "创建")} run={run}>
@@ -127,7 +128,7 @@ export function DeleteDialog({ span }: { span: Span }) {
       });
       return new Message(
         t(`Deleted at revision ${revision}`, `已在修订版本 ${revision} 删除`),
-        spans.length > 0 ? <UndoDialog revision={revision} spans={spans} /> : undefined,
+        undoOf({ spans, revisions: [revision] }),
       );
     }
     generation.value++;

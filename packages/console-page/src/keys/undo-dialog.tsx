@@ -1,57 +1,95 @@
-/** Undoing a deletion and restoring a version, with the code of `etcdctl undo`. */
+/** Undoing changes and restoring a version, with the code of `etcdctl undo`. */
 
 import { keyBytes, keyString } from "@etcd-ts/base";
-import { applyUndo, type Change, leaseExists, planUndo, type State } from "@etcd-ts/undo";
-import { etcd } from "../session.ts";
-import { Dialog, type Fields } from "../ui/dialog.tsx";
+import { applyUndo, type Change, leaseExists, planUndo, revisionsName } from "@etcd-ts/undo";
+import { etcd, identity } from "../session.ts";
+import { Dialog, type Fields, Message } from "../ui/dialog.tsx";
 import { Await, Notice } from "../ui/elements.tsx";
 import { keyCount, number, t } from "../ui/locale.ts";
 import { useLoad } from "../ui/use-load.ts";
 import type { Version } from "../value/versions.ts";
-import { encodeSpan, type Key, type Span, shortKey } from "./key.ts";
+import { decodeSpan, encodeSpan, intersect, type Key, type Span, shortKey } from "./key.ts";
+
+/**
+ * Each of the revisions has written keys in each of the spans. A transaction that wrote nothing has
+ * no revision: its header has that of somebody else's write.
+ */
+export interface Write {
+  readonly spans: readonly Span[];
+  readonly revisions: readonly number[];
+}
 
 const PREVIEW_KEYS = 5;
 
 const clusterOf = (signal: AbortSignal) => ({ raw: etcd.raw, options: { signal }, isHalfDuplex: true });
 
-/** `revision` has deleted keys in each of the spans. */
-export function UndoDialog({ revision, spans }: { revision: number; spans: readonly Span[] }) {
+/**
+ * The dialog that reverts these revisions, or undefined if the user can revert none. The spans only
+ * select among the user's permissions. Within those, a revision is reverted as a whole, because half
+ * of a rename would lose the key.
+ */
+export function undoOf(...writes: readonly Write[]) {
+  const { readable, writable } = identity.value!;
+  const parts = writable
+    .flatMap((span) => intersect(readable, span))
+    .map((span) => ({
+      span,
+      revisions: writes
+        .flatMap(({ spans, revisions }) => (intersect(spans, span).length > 0 ? revisions : []))
+        .sort((a, b) => a - b),
+    }))
+    .filter(({ revisions }) => revisions.length > 0);
+  return parts.length > 0 ? <UndoDialog parts={parts} /> : undefined;
+}
+
+function UndoDialog({ parts }: { parts: readonly { span: Span; revisions: readonly number[] }[] }) {
   const plans = useLoad(async (signal) => {
-    const request = { base: revision - 1, isOneRevision: true };
     const made = [];
-    for (const span of spans)
-      made.push(await planUndo(clusterOf(signal), { ...request, range: encodeSpan(span) }));
+    for (const { span, revisions } of parts) {
+      const selection = { base: revisions[0]! - 1, last: revisions.at(-1), only: new Set(revisions) };
+      made.push(await planUndo(clusterOf(signal), { ...selection, range: encodeSpan(span) }));
+    }
     return made;
   }, []);
   const changes = plans.data?.flatMap((plan) => plan.changes) ?? [];
-  const having = (state: State) => changes.filter((change) => change.state === state);
+  const having = (kind: ReturnType<typeof kindOf>) => changes.filter((change) => kindOf(change) === kind);
   async function run(_: Fields, signal: AbortSignal, report: (progress: string) => void) {
-    for (const plan of plans.data!)
-      await applyUndo(clusterOf(signal), plan, (count) => report(keyCount(count)));
+    const writes: Write[] = [];
+    for (const plan of plans.data!) {
+      const revisions = await applyUndo(clusterOf(signal), plan, (count) => report(keyCount(count)));
+      writes.push({ spans: [decodeSpan(plan.range)], revisions });
+    }
     const done = having("done").length;
     const skipped = number(changes.length - done);
-    return t(
-      `Restored ${keyCount(done)}, skipped ${skipped}`,
-      `已恢复 ${keyCount(done)}，跳过 ${skipped} 个`,
+    return new Message(
+      done === changes.length
+        ? t(`Reverted ${keyCount(done)}`, `已还原 ${keyCount(done)}`)
+        : t(`Reverted ${keyCount(done)}, skipped ${skipped}`, `已还原 ${keyCount(done)}，跳过 ${skipped} 个`),
+      undoOf(...writes),
     );
   }
   const groups = [
-    [having("pending"), t("Restore", "恢复")],
+    [having("create"), t("Restore", "恢复")],
+    [having("update"), t("Revert", "还原")],
+    [having("delete"), t("Delete", "删除")],
     [having("changed"), t("Skip, changed later", "跳过（之后已被修改）")],
     [having("leaseGone"), t("Skip, lease is gone", "跳过（租约已不存在）")],
   ] as const;
+  const first = Math.min(...parts.map(({ revisions }) => revisions[0]!));
+  const last = Math.max(...parts.map(({ revisions }) => revisions.at(-1)!));
+  const isEmpty = !changes.some(({ state }) => state === "pending");
   return (
     <Dialog
-      title={t(`Undo revision ${revision}`, `撤销修订版本 ${revision}`)}
+      title={t(`Undo ${revisionsName(first, last)}`, `撤销修订版本 ${first}${last > first ? ` 至 ${last}` : ""}`)}
       verb={t("Undo", "撤销")}
-      isDisabled={groups[0][0].length === 0}
+      isDisabled={isEmpty}
       run={run}
     >
       <Await value={plans}>
         {() =>
           groups.map(
-            ([keys, title], i) =>
-              (keys.length > 0 || i === 0) && (
+            ([keys, title]) =>
+              keys.length > 0 && (
                 <div key={title} class="preview">
                   <strong>
                     {t(`${title}: ${keyCount(keys.length)}`, `${title}：${keyCount(keys.length)}`)}
@@ -66,7 +104,7 @@ export function UndoDialog({ revision, spans }: { revision: number; spans: reado
           )
         }
       </Await>
-      {plans.data?.some((plan) => !plan.isHistoryComplete) && (
+      {having("create").length > 0 && plans.data!.some((plan) => !plan.isHistoryComplete) && (
         <Notice>
           {t(
             "A part of the history cannot be read. A key that was created and deleted again in it returns too.",
@@ -75,16 +113,21 @@ export function UndoDialog({ revision, spans }: { revision: number; spans: reado
         </Notice>
       )}
       <p>
-        {t(
-          "The keys are written again, with their leases. Later changes are kept.",
-          "这些键将连同租约重新写入。之后的修改会被保留。",
-        )}
+        {plans.data && isEmpty
+          ? t("There is nothing to undo. Later changes are kept.", "没有可撤销的内容。之后的修改会被保留。")
+          : t(
+              "The keys return to their earlier values and leases, as a new change. Later changes are kept.",
+              "这些键将恢复为之前的值和租约，并记为一次新的修改。之后的修改会被保留。",
+            )}
       </p>
     </Dialog>
   );
 }
 
-/** Writes the value of `old` if `current` is still current. Returns whether it did. */
+const kindOf = ({ state, old, modRevision }: Change) =>
+  state !== "pending" ? state : !old ? "delete" : modRevision === 0 ? "create" : "update";
+
+/** Writes the value of `old` if `current` is still current. Returns its revisions, or undefined. */
 export async function restoreVersion(
   name: Key,
   old: Version,
@@ -99,6 +142,7 @@ export async function restoreVersion(
   const change: Change = { key, old: { value: old.value, lease }, modRevision, state: "pending" };
   const range = { key, rangeEnd: new Uint8Array() };
   // The user has chosen this version, whatever has been deleted since.
-  await applyUndo(cluster, { range, changes: [change], revision: Infinity, isHistoryComplete: true });
-  return change.state === "done";
+  const plan = { range, changes: [change], revision: Infinity, isHistoryComplete: true };
+  const revisions = await applyUndo(cluster, plan);
+  return change.state === "done" ? revisions : undefined;
 }

@@ -10,7 +10,7 @@ import {
   Progress,
   type ValuesOf,
 } from "@etcd-ts/command-line";
-import { applyUndo, type Change, type Cluster, EVERYTHING, type Plan, planUndo } from "@etcd-ts/undo";
+import { applyUndo, type Change, type Cluster, EVERYTHING, type Plan, planUndo, revisionsName } from "@etcd-ts/undo";
 import { nextLine } from "../input/lines.ts";
 import { quoted } from "../output/text.ts";
 import { action, type Session } from "../session/session.ts";
@@ -19,6 +19,7 @@ import { openSource } from "./undo-source.ts";
 
 const FLAGS = {
   revision: ["uint", 0, "revert the changes of this revision"],
+  "last-revision": ["uint", 0, "with --revision, also revert the following revisions up to this one"],
   "to-revision": ["uint", 0, "bring back the keys that existed at this revision"],
   prefix: ["bool", false, "select the keys with this prefix"],
   overwrite: ["bool", false, "also revert later changes, and with --to-revision delete newer keys"],
@@ -80,6 +81,11 @@ function validate({ flags, format }: Session<Flags>, args: readonly string[]): v
     throw new CommandError(EXIT_BAD_FEATURE, `${format} not supported as output format`);
   if (revision ? to : !to && !snapshot) throw badArguments("undo needs either --revision or --to-revision");
   if (revision === 1) throw badArguments("revision 1 is the empty cluster, and has no changes");
+  const last = flags["last-revision"];
+  if (last && (!revision || last < revision))
+    throw badArguments("--last-revision needs a --revision that is not greater");
+  if (last && (snapshot || backup))
+    throw badArguments("--last-revision cannot be combined with --from-snapshot or --from-backup");
   if (args.length > 1 || (args.length === 0 && (!revision || flags.prefix)))
     throw badArguments('undo needs one key or prefix; --prefix "" selects all keys');
   if (snapshot && backup) throw badArguments("--from-snapshot and --from-backup are mutually exclusive");
@@ -90,17 +96,17 @@ function validate({ flags, format }: Session<Flags>, args: readonly string[]): v
 async function makePlan(cluster: Cluster, flags: Flags, args: readonly string[]): Promise<Plan> {
   const { "from-snapshot": snapshot, "from-backup": backup, "identity-file": identityFile, timeline } = flags;
   const range = args.length > 0 ? keyRange(args, { prefix: flags.prefix, fromKey: false }) : EVERYTHING;
-  const isOneRevision = flags.revision > 0;
-  const revision = isOneRevision ? flags.revision - 1 : flags["to-revision"];
+  const last = flags["last-revision"] || flags.revision || undefined;
+  const revision = last ? flags.revision - 1 : flags["to-revision"];
   const location = { snapshot, backup, timeline, identityFile, revision };
   const reading = new AbortController();
   try {
     const source =
       snapshot || backup ? await openSource(cluster, range, location, reading.signal) : undefined;
     const base = source?.revision ?? revision;
-    const plan = await planUndo(cluster, { range, base, isOneRevision, overwrites: flags.overwrite, source });
+    const plan = await planUndo(cluster, { range, base, last, overwrites: flags.overwrite, source });
     process.stdout.write(
-      `Plan to ${isOneRevision ? `undo revision ${base + 1}` : `return to revision ${base}`}:\n`,
+      `Plan to ${last ? `undo ${revisionsName(base + 1, last)}` : `return to revision ${base}`}:\n`,
     );
     return plan;
   } finally {
