@@ -3,6 +3,7 @@
 import { errorMessage } from "@etcd-ts/base";
 import { RequestError } from "@etcd-ts/client/browser";
 import type { ComponentChildren, ComponentProps } from "preact";
+import { useState } from "preact/hooks";
 import { formatKey, type Key, shortKey } from "../keys/key.ts";
 import { generation } from "../session.ts";
 import { t } from "./locale.ts";
@@ -27,6 +28,9 @@ const ICONS = {
   plus: "M12 5v14M5 12h14",
   close: "M6 6l12 12M18 6L6 18",
   download: "M12 4v11M7 11l5 5l5-5M5 20h14",
+  upload: "M12 15V4M7 8l5-5l5 5M5 20h14",
+  copy: "M9 9h11v11H9zM15 5V4H4v11h1",
+  rename: "M4 12h11M11 7l5 5l-5 5M20 5v14",
   trash: "M4 7h16M9 7V4h6v3M6 7l1 13h10l1-13",
   edit: "M4 20l1-5L16 4l4 4L9 19z",
   check: `${CIRCLE}M8 12l3 3l5-6`,
@@ -47,6 +51,35 @@ export const Button = ({ icon, children, ...rest }: ComponentProps<"button"> & {
     {children}
   </button>
 );
+
+/** Copies `text` to the clipboard. It shows only an icon, so `label` says what is copied. */
+export function CopyButton({ text, label }: { text: string; label: string }) {
+  const [isCopied, setCopied] = useState(false);
+  async function copy(button: HTMLElement) {
+    if (isSecureContext) return await navigator.clipboard.writeText(text).then(() => true);
+    // Plain HTTP has only the older interface, which copies the selection.
+    const area = Object.assign(document.createElement("textarea"), { value: text, className: "hidden" });
+    button.after(area);
+    area.select();
+    const isDone = document.execCommand("copy");
+    area.remove();
+    button.focus();
+    return isDone;
+  }
+  return (
+    <Button
+      class="quiet copy"
+      icon={isCopied ? "check" : "copy"}
+      aria-label={isCopied ? t("Copied", "已复制") : label}
+      aria-live="polite"
+      title={label}
+      onClick={async ({ currentTarget }) => {
+        setCopied(await copy(currentTarget).catch(() => false));
+        setTimeout(() => setCopied(false), 2000);
+      }}
+    />
+  );
+}
 
 export const Field = ({ label, ...rest }: ComponentProps<"input"> & { label: string }) => (
   <label class="field">
