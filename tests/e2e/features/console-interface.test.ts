@@ -52,7 +52,9 @@ test("every view passes axe: wide and light, and narrow and dark", { skip }, asy
     await ui.button("Edit").click();
     await ui.pane("Your edit").waitFor();
     await ui.button("Save").click();
+    await ui.button("Save", ui.dialog).click();
     await check("database space exceeded");
+    await ui.confirm("Cancel");
     await ui.go("keys");
     await ui.button("Delete").click();
     await check("Type 2 to confirm");

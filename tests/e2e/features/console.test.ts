@@ -185,10 +185,12 @@ const SCENARIOS: Record<string, (scene: Scene) => Promise<void>> = {
     await ui.shows("mine", ui.pane("Your edit"));
     const theirs = await put("theirs");
     await ui.button("Save").click();
+    await ui.confirm("Save");
     await ui.lists(ui.pane(theirs), ["theirs"]);
     await ui.lists(ui.pane("Your edit"), ["mine"]);
     assert.equal((await etcd.get("color"))?.value, "theirs");
     await ui.button("Overwrite").click();
+    await ui.confirm("Overwrite");
     await ui.lists(ui.pane("Value"), ["mine"]);
     const saved = await etcd.get("color");
     assert.deepEqual([saved?.value, saved?.lease], ["mine", lease.id]);

@@ -48,11 +48,14 @@ test("hostile keys and values are shown, never run, and saved byte for byte", { 
     await ui.lists(ui.page.getByRole("heading", { level: 1 }), [shownAs]);
     await ui.pane("Value").waitFor();
     if (i === 0) await ui.lists(ui.pane("Value"), [MARKUP]);
+    const isJson = value[0] === 0x7b;
+    if (isJson) await ui.go("keys", { key: shownAs, format: "text" });
     await ui.button("Edit").click();
     await ui.pane("Your edit").press("Control+End");
     await ui.page.keyboard.insertText(isText ? "!" : " 21");
     await ui.shows(isText ? /!$/ : / 21$/, ui.pane("Your edit"));
     await ui.button("Save").click();
+    await ui.confirm(isJson ? "Save anyway" : "Save");
     await ui.pane("Value").waitFor();
     assert.ok(Buffer.concat([value, bytes("!")]).equals((await store.get(key))!.value), shownAs);
   }

@@ -13,7 +13,8 @@ import { classHighlighter } from "@lezer/highlight";
 import { parse, stringify } from "yaml";
 import { formatKey } from "../keys/key.ts";
 import { language } from "../ui/locale.ts";
-import { type Format, formatHex, indentJson, isJson } from "./formats.ts";
+import { type Format, formatHex } from "./formats.ts";
+import { indentJson, isJson } from "./json.ts";
 import { decodeKubernetes } from "./kubernetes.ts";
 
 export interface Pane {

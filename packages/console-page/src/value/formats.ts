@@ -2,10 +2,9 @@
 
 import { keyString, strictUtf8String } from "@etcd-ts/base";
 import { hexByte } from "../keys/key.ts";
+import { isJson } from "./json.ts";
 
 export type Format = "text" | "json" | "yaml" | "kubernetes" | "hex";
-
-const INDENT_MAX = 32;
 
 /** The formats that suit a value, the best one first. */
 export function formatsOf(value: Uint8Array): Format[] {
@@ -15,26 +14,6 @@ export function formatsOf(value: Uint8Array): Format[] {
   if (/^\s*[[{]/.test(text) && isJson(text)) return ["json", "yaml", "text", "hex"];
   const isYaml = /^(#.*\n)*(---|- |[\w.-]+:\s)/.test(text.slice(0, 1000)) && text.includes("\n");
   return isYaml ? ["yaml", "text", "hex"] : ["text", "yaml", "hex"];
-}
-
-export function isJson(text: string): boolean {
-  try {
-    JSON.parse(text);
-    return true;
-  } catch {
-    return false;
-  }
-}
-
-/** Changes only white space. Parsing would round large numbers and drop duplicate names. */
-export function indentJson(text: string): string {
-  let depth = 0;
-  const newLine = (level: number) => `\n${"  ".repeat(Math.min(level, INDENT_MAX))}`;
-  return text.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|\{\}|\[\]|[{}[\],:]|\s+/g, (token) => {
-    if (token === "{" || token === "[") return token + newLine(++depth);
-    if (token === "}" || token === "]") return newLine(--depth) + token;
-    return token === "," ? token + newLine(depth) : token === ":" ? ": " : token.trim();
-  });
 }
 
 /** Sixteen bytes on each line, optionally followed by their ASCII characters. */

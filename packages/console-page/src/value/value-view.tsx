@@ -1,20 +1,22 @@
 /** One key: its live value, editing, and its history. */
 
-import { keyString, strictUtf8String, utf8Bytes } from "@etcd-ts/base";
-import { useLayoutEffect, useMemo, useState } from "preact/hooks";
+import { keyString, strictUtf8String } from "@etcd-ts/base";
+import { useMemo, useState } from "preact/hooks";
 import { LeaseOfKey } from "../cluster/leases-view.tsx";
 import { contains, type Key, keySpan } from "../keys/key.ts";
-import { CreateDialog, DeleteDialog, invalidHex } from "../keys/key-dialogs.tsx";
-import { restoreVersion } from "../keys/undo-dialog.tsx";
+import { CreateDialog, DeleteDialog } from "../keys/key-dialogs.tsx";
+import { restoreVersion, undoOf } from "../keys/undo-dialog.tsx";
 import { identity } from "../session.ts";
-import { Action, announce, openDialog, useSubmit } from "../ui/dialog.tsx";
-import { Await, Button, download, Empty, Fact, Failure, Field, Notice, Path } from "../ui/elements.tsx";
+import { Action, Message, openDialog, useSubmit } from "../ui/dialog.tsx";
+import { Await, Button, CopyButton, download, Empty, Fact, Field, Notice, Path, Spinner } from "../ui/elements.tsx";
 import { number, revisionName, size, t } from "../ui/locale.ts";
-import { hasUnsavedEdit, hrefWith, navigate, route } from "../ui/route.ts";
+import { hrefWith, navigate, route } from "../ui/route.ts";
 import { useLoad } from "../ui/use-load.ts";
+import { Edit } from "./edit.tsx";
 import { Editor } from "./editor.tsx";
-import { type Format, formatHex, formatsOf, indentJson, isJson, parseHex } from "./formats.ts";
-import { readHistory, useLiveKey, type Version, writeAfter } from "./versions.ts";
+import { type Format, formatHex, formatsOf } from "./formats.ts";
+import { type History as KeyHistory, readHistory } from "./history.ts";
+import { useLiveKey, type Version } from "./versions.ts";
 
 const HISTORY_PAGE = 20;
 
@@ -26,6 +28,10 @@ export function ValueView({ name }: { name: Key }) {
   const formats = useMemo(() => (latest ? formatsOf(latest.value) : []), [latest]);
   const chosen = formats.find((format) => format === wanted);
   const format = chosen ?? formats[0] ?? "text";
+  const copied = useMemo(
+    () => current && ((format === "hex" ? undefined : strictUtf8String(current.value)) ?? formatHex(current.value, false)),
+    [current, format],
+  );
   const mayWrite = contains(identity.value!.writable, name);
   const names = {
     text: t("Text", "文本"),
@@ -101,9 +107,12 @@ export function ValueView({ name }: { name: Key }) {
                     </a>
                   ))}
                 </nav>
+                {copied !== undefined && tab !== "history" && (
+                  <CopyButton text={copied} label={t("Copy the value", "复制值")} />
+                )}
               </header>
               {tab === "history" ? (
-                <History name={name} current={current} latest={latest} format={chosen} />
+                <History name={name} current={current} format={chosen} />
               ) : current ? (
                 <Editor format={format} panes={[{ label: t("Value", "值"), content: current.value }]} />
               ) : (
@@ -115,7 +124,7 @@ export function ValueView({ name }: { name: Key }) {
                       : t("This key does not exist", "该键不存在")
                   }
                 >
-                  {t("Earlier values can be restored from the history.", "可以从历史中恢复以前的值。")}
+                  <a href={hrefWith({ tab: "history" })}>{t("Restore an earlier value", "恢复以前的值")}</a>
                   {mayWrite && (
                     <Button icon="plus" onClick={() => openDialog(<CreateDialog name={name} />)}>
                       {t("New key", "新建键")}
@@ -136,126 +145,35 @@ interface KeyProps {
   readonly current: Version | undefined;
 }
 
-/** Edits the stored text or its bytes, never a decoded form. */
-function Edit({
-  name,
-  original,
-  current,
-  shownAs,
-  onEnd,
-}: KeyProps & { original: Version; shownAs: Format; onEnd(): void }) {
-  const [format] = useState(() => {
-    if (shownAs === "kubernetes" || strictUtf8String(original.value) === undefined) return "hex";
-    return shownAs === "yaml" ? formatsOf(original.value)[0]! : shownAs;
-  });
-  const source = (value: Uint8Array) =>
-    (format === "hex" ? undefined : strictUtf8String(value)) ?? formatHex(value, false);
-  const [initial] = useState(() => source(original.value));
-  const [text, setText] = useState(initial);
-  const [conflict, setConflict] = useState<{ theirs: Version | undefined }>();
-  const base = conflict ? conflict.theirs : original;
-  const theirs = useMemo(() => (conflict?.theirs ? source(conflict.theirs.value) : ""), [conflict]);
-  useLayoutEffect(() => {
-    hasUnsavedEdit.value = text !== initial;
-    return () => {
-      hasUnsavedEdit.value = false;
-    };
-  }, [text]);
-  const { isBusy, error, onSubmit } = useSubmit(async () => {
-    const value = format === "hex" ? parseHex(text) : utf8Bytes(text);
-    if (value === undefined) throw invalidHex();
-    const found = await writeAfter(base, name, value);
-    if (found) return setConflict(found);
-    onEnd();
-    announce(t("Saved", "已保存"));
-  });
-  const mine = { label: t("Your edit", "你的修改"), content: text, onEdit: setText };
-  return (
-    <div class="card fill">
-      <header>
-        <h2>{format === "hex" ? t("Editing bytes", "编辑字节") : t("Editing", "编辑中")}</h2>
-        {!isBusy && current?.modRevision !== base?.modRevision && (
-          <span class="badge warn" role="status">
-            {t("Changed by someone else", "已被他人修改")}
-          </span>
-        )}
-        {format === "json" &&
-          (isJson(text) ? (
-            <Button onClick={() => setText(indentJson(text))}>{t("Indent", "格式化")}</Button>
-          ) : (
-            <span class="badge warn" role="status">
-              {t("Invalid JSON", "JSON 无效")}
-            </span>
-          ))}
-        <form class="row" onSubmit={onSubmit}>
-          <Button onClick={onEnd}>{t("Cancel", "取消")}</Button>
-          <Button
-            key={base?.modRevision}
-            type="submit"
-            class={conflict ? "primary danger" : "primary"}
-            disabled={isBusy}
-            onClick={ignoreDoubleClick}
-          >
-            {conflict ? t("Overwrite", "覆盖") : t("Save", "保存")}
-          </Button>
-        </form>
-      </header>
-      <Failure error={error} />
-      {conflict && (
-        <Notice>
-          {t(
-            "Not saved: the key changed while you were editing. Merge what you need into your edit.",
-            "未保存：编辑期间该键已被修改。请把需要的内容合并到你的修改中。",
-          )}
-        </Notice>
-      )}
-      <Editor
-        format={format}
-        panes={
-          conflict
-            ? [
-                { label: base ? revisionName(base.modRevision) : t("Deleted", "已删除"), content: theirs },
-                mine,
-              ]
-            : [mine]
-        }
-      />
-    </div>
-  );
-}
-
-/** Its second click would overwrite the conflict that its first one has found. */
-const ignoreDoubleClick = (event: MouseEvent) => event.detail > 1 && event.preventDefault();
-
-function History({
-  name,
-  current,
-  latest,
-  format,
-}: KeyProps & { latest: Version | undefined; format: Format | undefined }) {
+function History({ name, current, format }: KeyProps & { format: Format | undefined }) {
   const { revision, until } = route.value.parameters;
-  const from = Number(until) || (current ? 0 : (latest?.modRevision ?? 0));
+  const from = Number(until) || 0;
   // One more than is listed, for the last difference. The list holds still on a busy key.
-  const history = useLoad((signal) => readHistory(name, from, HISTORY_PAGE + 1, signal), [from]);
+  const history = useLoad<KeyHistory>(
+    (signal, show) => readHistory(name, from, HISTORY_PAGE + 1, signal, show),
+    [from],
+  );
   const { onSubmit } = useSubmit((fields) => navigate(hrefWith({ until: fields.until, revision: "" })));
   async function restore(old: Version, signal: AbortSignal) {
-    if (!(await restoreVersion(name, old, current, signal)))
-      throw new Error(t("Not restored: the key has changed meanwhile.", "未恢复：该键已被修改。"));
+    const revisions = await restoreVersion(name, old, current, signal);
+    if (!revisions) throw new Error(t("Not restored: the key has changed meanwhile.", "未恢复：该键已被修改。"));
     navigate(hrefWith({ tab: "", revision: "", until: "" }));
-    return t("Restored", "已恢复");
+    return new Message(t("Restored", "已恢复"), undoOf({ spans: [keySpan(name)], revisions }));
   }
-  const { versions = [], end } = history.data ?? {};
+  const { versions = [], end, since = 1 } = history.data ?? {};
   const at = revision ? versions.findIndex(({ modRevision }) => modRevision === Number(revision)) : 0;
   const [shown, older] = [versions[at], versions[at + 1]];
-  const newest = versions[0]?.modRevision ?? 0;
+  const newest = versions[0]?.deletedAt ?? versions[0]?.modRevision ?? 0;
+  const next = versions[HISTORY_PAGE];
   const pane = ({ modRevision, value }: Version) => ({ label: revisionName(modRevision), content: value });
+  const searching = t("Searching for deleted versions…", "正在查找已删除的版本…");
   return (
     <div class="history">
       <nav aria-label={t("Versions", "版本")}>
         {end && current && current.modRevision > newest && (
           <a href={hrefWith({ until: String(current.modRevision), revision: "" })}>{t("Newest…", "最新…")}</a>
         )}
-        {versions.slice(0, HISTORY_PAGE).map(({ modRevision, version, value }, i) => (
+        {versions.slice(0, HISTORY_PAGE).map(({ modRevision, version, value, deletedAt }, i) => (
           <a
             key={modRevision}
             href={hrefWith({ until: String(newest), revision: String(modRevision) })}
@@ -265,14 +183,21 @@ function History({
             <small>
               {t("Version", "版本")} {version} · {size(value.length)}
             </small>
+            {deletedAt && <small class="deleted">{t(`Deleted at ${deletedAt}`, `删除于 ${deletedAt}`)}</small>}
           </a>
         ))}
-        {versions[HISTORY_PAGE] && (
-          <a href={hrefWith({ until: String(versions[HISTORY_PAGE].modRevision), revision: "" })}>
+        {next && (
+          <a href={hrefWith({ until: String(next.deletedAt ?? next.modRevision), revision: "" })}>
             {t("Older…", "更早…")}
           </a>
         )}
-        {end === "compacted" && <small>{t("Older versions were compacted.", "更早的版本已被压缩。")}</small>}
+        {end === "searching" && shown && <small>{searching}</small>}
+        {end === "searched" && since > 1 && !next && (
+          <a href={hrefWith({ until: String(since), revision: "" })}>
+            {t(`Search before ${since}…`, `在 ${since} 之前查找…`)}
+          </a>
+        )}
+        {end === "compacted" && <small>{t("Older history was compacted.", "更早的历史已被压缩。")}</small>}
         <form onSubmit={onSubmit}>
           <Field label={t("Go to revision", "跳转到修订版本")} name="until" type="number" min={1} />
         </form>
@@ -280,14 +205,7 @@ function History({
       <div class="fill">
         <Await value={history}>
           {() =>
-            shown === undefined ? (
-              <Empty icon="clock" title={t("No version at this revision", "此修订版本没有该键")}>
-                {t(
-                  "For a deleted key, go to a revision before its deletion.",
-                  "对于已删除的键，请跳转到删除之前的修订版本。",
-                )}
-              </Empty>
-            ) : (
+            shown ? (
               <>
                 <Editor
                   format={format ?? formatsOf(shown.value)[0]!}
@@ -311,6 +229,16 @@ function History({
                   </footer>
                 )}
               </>
+            ) : end === "searching" ? (
+              <Spinner>{searching}</Spinner>
+            ) : (
+              <Empty icon="clock" title={t("No version was found", "未找到任何版本")}>
+                {end === "compacted" &&
+                  t(
+                    "If the key existed before the compaction, etcdctl undo can read it from a backup or a snapshot.",
+                    "如果该键在压缩之前存在，可以用 etcdctl undo 从备份或快照中恢复。",
+                  )}
+              </Empty>
             )
           }
         </Await>

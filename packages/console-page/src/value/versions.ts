@@ -1,9 +1,9 @@
-/** The versions of one key: following the current one, reading older ones, writing the next. */
+/** The versions of one key: following the current one, and writing the next. */
 
 import { equalBytes, keyBytes } from "@etcd-ts/base";
 import type { KeyValue } from "@etcd-ts/proto";
 import type { Key } from "../keys/key.ts";
-import { etcd, isVisible, keyReader, reasonOf } from "../session.ts";
+import { etcd, isVisible, keyReader } from "../session.ts";
 import { useLoad } from "../ui/use-load.ts";
 
 export type Version = Omit<KeyValue, "key">;
@@ -17,8 +17,7 @@ interface Live {
 const RENDER_INTERVAL_MS = 100;
 
 /**
- * This is the page's only watch, and a hidden tab closes it: all tabs share the six connections
- * that a browser opens to a host.
+ * A hidden tab closes the watch: all tabs share the six connections that a browser opens to a host.
  */
 export function useLiveKey(key: Key) {
   return useLoad<Live>(
@@ -48,24 +47,7 @@ export function useLiveKey(key: Key) {
   );
 }
 
-/** At most `limit` versions, newest first, from the one that was current at `revision`. */
-export async function readHistory(key: Key, revision: number, limit: number, signal: AbortSignal) {
-  const versions: Version[] = [];
-  try {
-    for (let at = revision; versions.length < limit; ) {
-      const version = await keyReader(signal).get(key, at);
-      if (version !== undefined) versions.push(version);
-      if (version === undefined || version.version === 1) return { versions, end: "created" } as const;
-      at = version.modRevision - 1;
-    }
-    return { versions, end: "limit" } as const;
-  } catch (error) {
-    if (reasonOf(error) === "compacted") return { versions, end: "compacted" } as const;
-    throw error;
-  }
-}
-
-/** Writes only if `base` is still current, and keeps the lease. Otherwise returns the conflict. */
+/** Writes only if `base` is still current, and keeps the lease. */
 export async function writeAfter(base: Version | undefined, name: Key, value: Uint8Array) {
   const key = keyBytes(name);
   const result = await etcd
@@ -75,8 +57,8 @@ export async function writeAfter(base: Version | undefined, name: Key, value: Ui
     .put(key, value, { keepLease: base !== undefined })
     .else((otherwise) => otherwise.get(key))
     .commit();
-  if (result.succeeded) return undefined;
+  if (result.succeeded) return { revisions: [result.revision] };
   const [theirs] = result.results;
   // A browser can send a request twice, which then conflicts with itself.
-  return theirs !== undefined && equalBytes(theirs.value, value) ? undefined : { theirs };
+  return theirs !== undefined && equalBytes(theirs.value, value) ? { revisions: [] } : { theirs };
 }

@@ -1,0 +1,145 @@
+/** The web console's feed of changes, its Undo, the history of deleted keys, and editing JSON. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { withoutUpstream } from "@etcd-ts/harness";
+import { ConsolePage, startCluster, startLoopback, withoutChromium } from "./console-browser.ts";
+
+type Scene = Pick<Awaited<ReturnType<typeof startCluster>>, "etcd"> & { ui: ConsolePage };
+
+const changesOf = (ui: ConsolePage) => ui.card("Recent changes").locator(".change");
+
+const SCENARIOS: Record<string, (scene: Scene) => Promise<void>> = {
+  async "the feed has past and live changes, compares them, and undoes a rename"({ ui, etcd }) {
+    await etcd.put("/feed/a", '{"port":1}');
+    await etcd.put("/other", "");
+    await ui.go("keys", { prefix: "/feed/", tab: "changes" });
+    await ui.lists(changesOf(ui), ['Created /feed/a {"port":1}']);
+    const { revision } = await etcd.put("/feed/a", '{"port":2}');
+    const feed = ui.card("Recent changes");
+    await ui.lists(feed.locator("del, ins"), ["1", "2", '{"port":1}']);
+    assert.equal(await feed.getByText(/^\d\d:\d\d:\d\d$/).count(), 1);
+    const link = await ui.link(`Revision ${revision}`).getAttribute("href");
+    assert.equal(link, `#keys?prefix=/feed/&revision=${revision}`);
+
+    await feed.getByRole("button", { expanded: false }).first().click();
+    await ui.lists(ui.pane(`Revision ${revision}`), ['{ "port": 2 }']);
+    await ui.shows("Paused", feed);
+    await ui.assertAccessible();
+    const rename = await etcd.txn().delete("/feed/a").put("/moved", '{"port":2}').commit();
+    await ui.button("Resume").click();
+    await ui.button(`Undo revision ${rename.revision}`).click();
+    await ui.lists(ui.dialog.locator(".preview"), ["Restore: 1 key /feed/a", "Delete: 1 key /moved"]);
+    await ui.confirm("Undo");
+    assert.deepEqual([(await etcd.get("/feed/a"))?.value, await etcd.get("/moved")], ['{"port":2}', undefined]);
+
+    await ui.button(`Undo revision ${revision}`).click();
+    await ui.shows("There is nothing to undo.", ui.dialog);
+    await ui.lists(ui.dialog.locator(".preview"), ["Skip, changed later: 1 key /feed/a"]);
+    await ui.confirm("Cancel");
+  },
+
+  async "the feed marks what was compacted during a pause"({ ui, etcd }) {
+    await ui.lists(changesOf(ui).locator(".badge"), ["Created", "Deleted", "Changed", "Created"]);
+    await ui.button("Pause").click();
+    await ui.shows("Paused");
+    const lost = (await etcd.put("/feed/lost", "")).revision;
+    await etcd.raw.kv.compact({ revision: (await etcd.put("/other", "")).revision });
+    await etcd.put("/feed/b", "kept");
+    await ui.button("Resume").click();
+    await ui.shows(`Changes in revisions ${lost} to ${lost} may be missing. They were compacted.`);
+    await ui.lists(changesOf(ui).first(), ["Created /feed/b kept"]);
+  },
+
+  async "the history of a deleted key reaches across its deletions"({ ui, etcd }) {
+    for (const values of [["first"], ["second", "third"]]) {
+      for (const value of values) await etcd.put("gone", value);
+      await etcd.delete("gone");
+      await etcd.put("/other", "");
+    }
+    await ui.go("keys", { key: "gone", tab: "history" });
+    const versions = ui.page.getByRole("navigation", { name: "Versions" }).getByRole("link");
+    await ui.lists(ui.page.locator(".cm-content"), ["second", "third"]);
+    assert.deepEqual((await versions.allInnerTexts()).map((text) => /Deleted/.test(text)), [true, false, true]);
+    await versions.last().click();
+    await ui.lists(ui.page.locator(".cm-content"), ["first"]);
+    await ui.button("Restore").click();
+    await ui.confirm("Restore");
+    assert.equal((await etcd.get("gone"))?.value, "first");
+    await ui.button("Undo").click();
+    await ui.confirm("Undo");
+    assert.equal(await etcd.get("gone"), undefined);
+  },
+
+  async "JSON is edited indented, saved in its style, and broken only on request"({ ui, etcd }) {
+    const stored = '{"id":9007199254740993,"port":1}\n';
+    const value = async () => (await etcd.get("json"))?.value;
+    await etcd.put("json", stored);
+    await ui.go("keys", { key: "json" });
+    await ui.button("Edit").click();
+    await ui.lists(ui.pane("Your edit"), ['{ "id": 9007199254740993, "port": 1 }']);
+    for (const key of ["Control+End", "ArrowUp", "End", "0"]) await ui.pane("Your edit").press(key);
+    await ui.shows("10", ui.pane("Your edit"));
+    await ui.page.keyboard.press("Control+s");
+    await ui.lists(ui.dialog.locator(".cm-changedLine"), ['"port": 1', '"port": 10']);
+    await ui.assertAccessible();
+    assert.equal(await value(), stored);
+    await ui.page.keyboard.press("Control+s");
+    await ui.shows(/^Saved/, ui.page.locator(".toast"));
+    assert.equal(await value(), stored.replace(":1}", ":10}"));
+    await ui.button("Undo").click();
+    await ui.confirm("Undo");
+    assert.equal(await value(), stored);
+
+    await ui.lists(ui.pane("Value"), ['{ "id": 9007199254740993, "port": 1 }']);
+    await ui.button("Edit").click();
+    await ui.pane("Your edit").fill('{"port" 1}');
+    await ui.shows("Invalid JSON: line 1, column 9");
+    await ui.button("Save").click();
+    await ui.pane("To be saved").waitFor();
+    await ui.page.keyboard.press("Control+s");
+    assert.equal(await value(), stored);
+    await ui.confirm("Save anyway");
+    assert.equal(await value(), '{"port" 1}');
+  },
+
+  async "a user follows and undoes only what their roles permit"({ ui, etcd }) {
+    await etcd.auth.addUser("ann", "secret");
+    await etcd.auth.addRole("team");
+    await etcd.auth.grantRole("ann", "team");
+    await etcd.auth.grantPermission("team", "readwrite", { prefix: "/team/a/" });
+    await etcd.auth.grantPermission("team", "read", { prefix: "/team/c/" });
+    for (const name of ["a", "b"]) await etcd.put(`/team/${name}/1`, name);
+    await ui.button("Sign out").click();
+    await ui.signIn({ user: "ann", password: "secret" });
+    await ui.go("keys", { prefix: "/team/", tab: "changes" });
+    await ui.lists(changesOf(ui), ["Created /team/a/1 a"]);
+    await etcd.put("/team/c/1", "c");
+    await ui.lists(changesOf(ui), ["Created /team/c/1 c", "Created /team/a/1 a"]);
+    await ui.page.getByRole("button", { name: "Undo revision" }).click();
+    await ui.confirm("Undo");
+    await ui.lists(changesOf(ui).first(), ["Deleted /team/a/1 a"]);
+  },
+};
+
+for (const server of ["ours", "upstream"] as const) {
+  const skip = withoutChromium || (server === "upstream" && withoutUpstream("etcd"));
+  test(`changes in the console, with ${server}`, { skip }, async (t) => {
+    const { etcd, member } = await startCluster(t, { server, size: 1, hasAuth: true });
+    const url =
+      server === "ours"
+        ? `${member.clientUrl}/console`
+        : (await startLoopback(t, [`--endpoints=${member.clientUrl}`])).link;
+    const ui = await ConsolePage.open(t, url);
+    await ui.signIn();
+    // A scenario starts where the previous one has ended, so the first failure ends the run.
+    for (const [name, scenario] of Object.entries(SCENARIOS)) {
+      let hasPassed = false;
+      await t.test(name, async () => {
+        await scenario({ etcd, ui });
+        await ui.assertNoFaults();
+        hasPassed = true;
+      });
+      if (!hasPassed) break;
+    }
+  });
+}
