@@ -7,7 +7,7 @@ import { errorMessage, keyBytes } from "@etcd-ts/base";
 import { type Credentials, createClient, gateway, RequestError } from "@etcd-ts/client/browser";
 import { Code, PermissionType } from "@etcd-ts/proto";
 import { signal } from "@preact/signals";
-import { decodeSpan, EVERYTHING, type Span, union } from "./keys/key.ts";
+import { decodeSpan, EVERYTHING, intersect, type Span, union } from "./keys/key.ts";
 import { KeyReader } from "./keys/key-reader.ts";
 
 interface Identity {
@@ -95,6 +95,12 @@ export function signOut(): void {
   void etcd.close();
   sessionStorage.clear();
   location.reload();
+}
+
+/** The spans in which the user can write a key on the condition that it has not changed. */
+export function editableSpans(): Span[] {
+  const { readable, writable } = identity.value!;
+  return writable.flatMap((part) => intersect(readable, part));
 }
 
 /** The roles of a user with their permissions. Every user may read their own. */

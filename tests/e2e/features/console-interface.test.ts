@@ -57,7 +57,7 @@ test("every view passes axe: wide and light, and narrow and dark", { skip }, asy
     await ui.confirm("Cancel");
     await ui.go("keys");
     await ui.button("Delete").click();
-    await check("Type 2 to confirm");
+    await check("Watchers see the deletion");
     await ui.assertNoFaults();
   }
 });

@@ -98,7 +98,7 @@ const SCENARIOS: Record<string, (scene: Scene) => Promise<void>> = {
     );
 
     await ui.button("Delete").click();
-    await ui.dialog.getByLabel("Type 2 to confirm").fill("2");
+    await ui.shows("2 keys", ui.dialog);
     // A key is written between the confirmation and its transaction.
     await ui.page.route(
       "**/kv/txn",
@@ -111,7 +111,8 @@ const SCENARIOS: Record<string, (scene: Scene) => Promise<void>> = {
     await ui.button("Delete", ui.dialog).click();
     await ui.shows("nothing was deleted");
     assert.equal(await etcd.count({ prefix: "/new/" }), 3);
-    await ui.confirm("Delete", { "Type 3 to confirm": "3" });
+    await ui.shows("3 keys", ui.dialog);
+    await ui.confirm("Delete");
     assert.deepEqual([await etcd.count({ prefix: "/new/" }), await etcd.count()], [0, 303]);
   },
 
@@ -122,7 +123,7 @@ const SCENARIOS: Record<string, (scene: Scene) => Promise<void>> = {
     await etcd.put("/undo/lost", "old", { lease: lost });
     await ui.go("keys", { prefix: "/undo/" });
     await ui.button("Delete").click();
-    await ui.confirm("Delete", { "Type 5 to confirm": "5" });
+    await ui.confirm("Delete");
     for (const name of ["again", "newer"]) await etcd.put(`/undo/${name}`, "new");
     await etcd.delete("/undo/again");
     await etcd.leases.revoke(lost.id);

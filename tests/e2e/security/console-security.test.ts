@@ -121,7 +121,7 @@ test("a restricted user receives nothing about other keys, not even a count", { 
   await ui.lists(ui.page.getByRole("rowheader"), ["ann", "team"]);
   await ui.go("keys");
   await ui.button("Delete").click();
-  await ui.confirm("Delete", { "Type 2 to confirm": "2" });
+  await ui.confirm("Delete");
   assert.equal(await etcd.count(), 81);
   const received = await Promise.all(ranges);
   assert.equal(Math.max(...received.map(({ count = 0 }) => Number(count))), 2);

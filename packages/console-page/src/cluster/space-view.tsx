@@ -2,11 +2,11 @@
 
 import { keyBytes, keyString } from "@etcd-ts/base";
 import { spaceByPrefix } from "@etcd-ts/doctor";
-import { parseKey, shortKey } from "../keys/key.ts";
+import { formatKey, parseKey, shortKey } from "../keys/key.ts";
 import { etcd } from "../session.ts";
 import { Await, Bar, Card, Empty, Fact, Notice, Path, prefixHref, Table } from "../ui/elements.tsx";
 import { keyCount, number, size, t } from "../ui/locale.ts";
-import { route } from "../ui/route.ts";
+import { href, route } from "../ui/route.ts";
 import { useLoad } from "../ui/use-load.ts";
 
 export function SpaceView() {
@@ -15,6 +15,7 @@ export function SpaceView() {
     (signal) => spaceByPrefix(etcd.raw, { prefix: keyBytes(prefix), depth: 1, limit: 50 }, { signal }),
     [prefix],
   );
+  const largest = href("keys", { prefix: formatKey(prefix), order: "largest" });
   const [keys, live, history] = [t("Keys", "键"), t("Live data", "当前数据"), t("History", "历史")];
   return (
     <div class="page">
@@ -25,6 +26,8 @@ export function SpaceView() {
           <Path path={prefix} view="space" />
         )}
         <a href={prefixHref(prefix)}>{t("Browse these keys", "浏览这些键")}</a>
+        <span class="muted">·</span>
+        <a href={largest}>{t("Largest keys", "最大的键")}</a>
       </header>
       <Await value={space}>
         {({ prefixes, total, hasHistory, approximate, keysUnread }) =>
@@ -64,7 +67,7 @@ export function SpaceView() {
                       <tr key={path}>
                         <td>
                           {path === prefix ? (
-                            <a href={prefixHref(path)}>{t("Keys at this level", "本层的键")}</a>
+                            <a href={largest}>{t("Keys at this level", "本层的键")}</a>
                           ) : (
                             <a class="mono" href={prefixHref(path, "space")}>
                               {shortKey(path)}

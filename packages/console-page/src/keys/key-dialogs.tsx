@@ -1,16 +1,17 @@
 /** Creating, exporting and deleting keys. The last two act on exactly what their preview shows. */
 
-import { keyBytes, keyString, strictUtf8String, utf8Bytes } from "@etcd-ts/base";
+import { keyBytes, keyString, utf8Bytes } from "@etcd-ts/base";
 import { CompareResult, CompareTarget } from "@etcd-ts/proto";
 import { useState } from "preact/hooks";
-import { etcd, generation, identity, keyReader } from "../session.ts";
+import { editableSpans, etcd, generation, keyReader } from "../session.ts";
 import { Dialog, type Fields, Message } from "../ui/dialog.tsx";
 import { Await, Choice, download, Field, keyHref } from "../ui/elements.tsx";
 import { keyCount, number, t } from "../ui/locale.ts";
 import { navigate } from "../ui/route.ts";
 import { useLoad } from "../ui/use-load.ts";
 import { parseHex } from "../value/formats.ts";
-import { encodeSpan, formatKey, intersect, type Key, keySpan, parseKey, type Span, shortKey } from "./key.ts";
+import { encodeLine } from "./export-format.ts";
+import { encodeSpan, formatKey, type Key, keySpan, parseKey, type Span, shortKey } from "./key.ts";
 import { undoOf } from "./undo-dialog.tsx";
 
 const PREVIEW_KEYS = 8;
@@ -65,22 +66,24 @@ export function CreateDialog({ name }: { name: Key }) {
 export const invalidHex = () =>
   new Error(t("Each byte needs two hexadecimal digits.", "每个字节需要两位十六进制数字。"));
 
-export function ExportDialog({ span }: { span: Span }) {
-  const { data, list } = usePreview(span);
+/** Exports a span or some keys, by default as they are now. */
+export function ExportDialog({
+  span,
+  keys,
+  revision,
+}: {
+  span?: Span;
+  keys?: readonly { key: Key }[];
+  revision: number;
+}) {
+  const { data, list } = usePreview(span ?? ["", ""], undefined, revision);
   async function run(_: Fields, signal: AbortSignal, report: (progress: string) => void) {
     const reader = keyReader(signal);
     reader.revision = data!.revision;
-    const field = (bytes: Uint8Array) => strictUtf8String(bytes) ?? { base64: btoa(keyString(bytes)) };
     const parts: Blob[] = [];
     let count = 0;
-    for await (const pairs of reader.scan(span)) {
-      parts.push(
-        new Blob([
-          pairs
-            .map(({ key, value }) => `${JSON.stringify({ key: field(key), value: field(value) })}\n`)
-            .join(""),
-        ]),
-      );
+    for await (const pairs of keys ? reader.lookup(keys.map(({ key }) => key)) : reader.scan(span!)) {
+      parts.push(new Blob([pairs.map(encodeLine).join("")]));
       count += pairs.length;
       report(keyCount(count));
     }
@@ -88,8 +91,8 @@ export function ExportDialog({ span }: { span: Span }) {
     return t(`Exported ${keyCount(count)}`, `已导出 ${keyCount(count)}`);
   }
   return (
-    <Dialog title={t("Export keys", "导出键")} verb={t("Export", "导出")} isDisabled={!data?.count} run={run}>
-      {list}
+    <Dialog title={t("Export keys", "导出键")} verb={t("Export", "导出")} isDisabled={!data || !(keys ?? data.pairs).length} run={run}>
+      {keys ? <KeyGroup keys={keys} /> : list}
       <p>
         {t(
           "The file has one line of JSON for each key and value, without leases or history.",
@@ -101,13 +104,10 @@ export function ExportDialog({ span }: { span: Span }) {
 }
 
 export function DeleteDialog({ span }: { span: Span }) {
-  const { readable, writable } = identity.value!;
-  const { data, list } = usePreview(
-    span,
-    writable.flatMap((part) => intersect(readable, part)),
-  );
+  const { data, list } = usePreview(span, editableSpans());
   const [typed, setTyped] = useState("");
   const count = data?.count ?? 0;
+  const hasUnseenKeys = count > PREVIEW_KEYS;
   async function run() {
     const ranges = data!.spans.map(encodeSpan);
     const unchanged = {
@@ -144,7 +144,7 @@ export function DeleteDialog({ span }: { span: Span }) {
       title={t("Delete keys", "删除键")}
       verb={t("Delete", "删除")}
       isDangerous
-      isDisabled={count === 0 || (count > 1 && typed !== String(count))}
+      isDisabled={count === 0 || (hasUnseenKeys && typed !== String(count))}
       run={run}
     >
       {list}
@@ -154,7 +154,7 @@ export function DeleteDialog({ span }: { span: Span }) {
           "监听者会立即看到删除。旧值保留在历史中，直到被压缩。",
         )}
       </p>
-      {count > 1 && (
+      {hasUnseenKeys && (
         <Field
           label={t(`Type ${count} to confirm`, `输入 ${count} 以确认`)}
           onInput={(event) => setTyped(event.currentTarget.value)}
@@ -164,25 +164,40 @@ export function DeleteDialog({ span }: { span: Span }) {
   );
 }
 
-function usePreview(span: Span, permitted?: readonly Span[]) {
-  const preview = useLoad((signal) => keyReader(signal, permitted).preview(span, PREVIEW_KEYS), []);
+/** A number of keys, and the first of their names. */
+export function KeyGroup({
+  title,
+  keys,
+  count = keys.length,
+  shown = PREVIEW_KEYS,
+}: {
+  title?: string;
+  keys: readonly { key: Key }[];
+  count?: number;
+  shown?: number;
+}) {
+  const more = number(count - shown);
+  return (
+    <div class="preview">
+      <strong>{(title ? t(`${title}: `, `${title}：`) : "") + keyCount(count)}</strong>
+      {keys.slice(0, shown).map(({ key }) => (
+        <div key={key} class="mono">
+          {shortKey(key)}
+        </div>
+      ))}
+      {count > shown && <div class="muted">{t(`and ${more} more`, `以及另外 ${more} 个`)}</div>}
+    </div>
+  );
+}
+
+function usePreview(span: Span, permitted?: readonly Span[], revision = 0) {
+  const preview = useLoad(
+    (signal) => Object.assign(keyReader(signal, permitted), { revision }).preview(span, PREVIEW_KEYS),
+    [],
+  );
   const list = (
     <Await value={preview}>
-      {({ count, pairs }) => (
-        <div class="preview">
-          <strong>{keyCount(count)}</strong>
-          {pairs.map(({ key }, i) => (
-            <div key={i} class="mono">
-              {shortKey(keyString(key))}
-            </div>
-          ))}
-          {count > pairs.length && (
-            <div class="muted">
-              {t(`and ${number(count - pairs.length)} more`, `以及另外 ${number(count - pairs.length)} 个`)}
-            </div>
-          )}
-        </div>
-      )}
+      {({ count, pairs }) => <KeyGroup count={count} keys={pairs.map(({ key }) => ({ key: keyString(key) }))} />}
     </Await>
   );
   return { data: preview.data, list };

@@ -45,7 +45,7 @@ async function all<T>(items: AsyncIterable<T>): Promise<T[]> {
 
 const numbered = (stem: Key, count: number) => Array.from({ length: count }, (_, i) => stem + i);
 
-test("children and scans agree with the readable keys", async () => {
+test("children, scans and lookups agree with the readable keys", async () => {
   const stem = fc.string({ unit: fc.constantFrom("a", "/", "1", "\xff"), maxLength: 3 });
   const groups = fc.array(fc.tuple(stem, fc.constantFrom(1, 8, 128, 300)), { maxLength: 8 });
   const permitted = fc.array(stem, { minLength: 1, maxLength: 4 });
@@ -71,6 +71,11 @@ test("children and scans agree with the readable keys", async () => {
           scanned.map(({ key }) => keyString(key)),
           visible,
         );
+        const wanted = [...new Set(["a", ...keys.filter((_, i) => i % 200 < 20 || i % 17 === 0)])];
+        assert.deepEqual(
+          (await all(reader.lookup(wanted))).flat().map(({ key }) => keyString(key)),
+          keys.filter((key) => wanted.includes(key) && contains(readable, key)),
+        );
       },
     ),
   );
@@ -84,4 +89,16 @@ test("a large prefix costs one request", async () => {
     [10_000, 10_000, 10_000],
   );
   assert.equal(requests.length, 4);
+});
+
+test("a lookup reads neighbors together, and scattered keys with one request each", async () => {
+  const keys = numbered("", 10_000).sort();
+  for (const [wanted, count] of [
+    [keys.slice(0, 50), 3],
+    [keys.filter((_, i) => i % 200 === 0), 50],
+  ] as const) {
+    const { reader, requests } = readerOf(keys, [EVERYTHING]);
+    assert.equal((await all(reader.lookup(wanted))).flat().length, 50);
+    assert.equal(requests.length, count);
+  }
 });

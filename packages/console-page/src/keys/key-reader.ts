@@ -5,7 +5,7 @@
 
 import { keyString } from "@etcd-ts/base";
 import type { RawApi } from "@etcd-ts/client/browser";
-import { decodeKeyValue, type KeyValue, type RangeRequest } from "@etcd-ts/proto";
+import { decodeKeyValue, type KeyValue, type RangeRequest, SortOrder, SortTarget } from "@etcd-ts/proto";
 import { childPrefix, END, encodeSpan, intersect, type Key, keySpan, prefixSpan, type Span } from "./key.ts";
 
 export interface Child {
@@ -39,6 +39,28 @@ export class KeyReader {
     return (await this.read(keySpan(key), { revision })).pairs[0];
   }
 
+  async has(key: Key, revision: number): Promise<boolean> {
+    return (await this.read(keySpan(key), { revision, countOnly: true })).count > 0;
+  }
+
+  async count(span: Span): Promise<number> {
+    let count = 0;
+    for (const part of intersect(this.readable, span))
+      count += (await this.read(part, { countOnly: true })).count;
+    return count;
+  }
+
+  /** The keys that were written last, but not before `minModRevision`, without values. */
+  async newest(limit: number, minModRevision: number): Promise<KeyValue[]> {
+    const order = { sortTarget: SortTarget.MOD, sortOrder: SortOrder.DESCEND };
+    let newest: KeyValue[] = [];
+    for (const span of this.readable) {
+      const { pairs } = await this.read(span, { ...order, limit, minModRevision, keysOnly: true });
+      newest = [...newest, ...pairs].sort((a, b) => b.modRevision - a.modRevision).slice(0, limit);
+    }
+    return newest;
+  }
+
   /** The number of keys in a span, and the first `limit` of them without values. */
   async preview(span: Span, limit: number) {
     const result = { count: 0, pairs: [] as KeyValue[], spans: intersect(this.readable, span) };
@@ -58,8 +80,28 @@ export class KeyReader {
         yield pairs;
         if (!more) break;
         from = `${keyString(pairs.at(-1)!.key)}\0`;
-        const bytes = pairs.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
-        limit = Math.min(4 * limit, PAGE_KEYS_MAX, Math.ceil((limit * PAGE_BYTES) / bytes));
+        limit = nextLimit(limit, pairs);
+      }
+    }
+  }
+
+  /**
+   * Yields those of the keys that exist, in order. Neighbors are read together for as long as no
+   * other keys are between them, so it never takes more requests than keys.
+   */
+  async *lookup(unsorted: readonly Key[], keysOnly = false): AsyncGenerator<KeyValue[]> {
+    for (const [from, to] of this.readable) {
+      const keys = unsorted.filter((key) => from <= key && key < to).sort();
+      for (let next = 0, limit = PROBE_KEYS; next < keys.length; ) {
+        const wanted = keys.slice(next, next + limit);
+        const span = [wanted[0]!, `${wanted.at(-1)}\0`] as const;
+        const { pairs, more } = await this.read(span, { limit: wanted.length, keysOnly });
+        const names = new Set(wanted);
+        yield pairs.filter(({ key }) => names.has(keyString(key)));
+        const last = more ? keyString(pairs.at(-1)!.key) : END;
+        const covered = wanted.filter((key) => key <= last).length;
+        next += covered;
+        limit = Math.min(more ? covered : PAGE_KEYS_MAX, nextLimit(limit, pairs));
       }
     }
   }
@@ -100,4 +142,9 @@ export class KeyReader {
     this.revision ||= header!.revision;
     return { pairs: kvs.map((kv) => decodeKeyValue(kv)), count, more };
   }
+}
+
+function nextLimit(limit: number, pairs: readonly KeyValue[]): number {
+  const bytes = pairs.reduce((sum, { key, value }) => sum + key.length + value.length, 1);
+  return Math.min(4 * limit, PAGE_KEYS_MAX, Math.ceil((limit * PAGE_BYTES) / bytes));
 }

@@ -3,14 +3,14 @@
  * the document grow with the number of keys. The keyboard follows the ARIA tree pattern.
  */
 
-import { errorMessage } from "@etcd-ts/base";
+import { errorMessage, keyString } from "@etcd-ts/base";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import { keyReader } from "../session.ts";
-import { Icon, keyHref, type Parent, prefixHref } from "../ui/elements.tsx";
+import { identity, keyReader } from "../session.ts";
+import { Icon, keyHref, keyHrefAt, type Parent, prefixHref } from "../ui/elements.tsx";
 import { number, t } from "../ui/locale.ts";
-import { navigate } from "../ui/route.ts";
+import { href, navigate, pastRevision } from "../ui/route.ts";
 import { useLoad } from "../ui/use-load.ts";
-import { childPrefix, type Key, parentPrefix, parseKey, shortKey } from "./key.ts";
+import { childPrefix, contains, formatKey, type Key, parentPrefix, parseKey, prefixSpan, shortKey } from "./key.ts";
 import type { Child } from "./key-reader.ts";
 
 type Selection = Pick<Child, "path" | "isPrefix">;
@@ -47,10 +47,19 @@ export function Tree({ selected }: { selected: Selection }) {
     if (event.isComposing) return;
     if (event.key === "ArrowDown") rows()[0]?.focus();
     if (event.key !== "Enter") return;
-    const pair = await keyReader()
-      .get(filter, 0)
-      .catch(() => undefined);
-    navigate(pair ? keyHref(filter) : prefixHref(filter));
+    const { pairs } = await keyReader()
+      .preview(prefixSpan(filter), 1)
+      .catch(() => ({ pairs: undefined }));
+    const first = pairs?.[0] && keyString(pairs[0].key);
+    // If nothing starts with the text, it may be the name of a deleted key.
+    const isGone = pairs?.length === 0 && /[^/]$/.test(filter) && contains(identity.value!.readable, filter);
+    navigate(
+      first === filter
+        ? keyHref(filter)
+        : isGone
+          ? href("keys", { key: formatKey(filter), tab: "history" })
+          : prefixHref(filter),
+    );
   }
 
   function onTreeKey(event: KeyboardEvent) {
@@ -115,11 +124,13 @@ function Level({ prefix, filter = prefix, depth, selected }: Position & { filter
   // The first key of each window that the user has moved to.
   const [starts, setStarts] = useState<Key[]>([]);
   const start = starts.at(-1) ?? "";
+  const revision = pastRevision();
   const { data, error } = useLoad<{ rows: Child[]; next?: Key; isPartial?: boolean }>(
     async (signal, show, previous) => {
       const rows: Child[] = [];
       let paintAtMs = 0;
-      for await (const child of keyReader(signal).children(prefix, filter, start)) {
+      const reader = Object.assign(keyReader(signal), { revision });
+      for await (const child of reader.children(prefix, filter, start)) {
         if (rows.length === WINDOW_ROWS) return { rows, next: child.path };
         rows.push(child);
         if (previous !== undefined || performance.now() < paintAtMs) continue;
@@ -129,7 +140,7 @@ function Level({ prefix, filter = prefix, depth, selected }: Position & { filter
       return { rows };
     },
     [start],
-    { refreshMs: 5000 },
+    { refreshMs: 5000, reloadOn: revision },
   );
   const isComplete = data !== undefined && !data.isPartial;
   const revealed = useRef<Key | undefined>(undefined);
@@ -160,6 +171,11 @@ function Level({ prefix, filter = prefix, depth, selected }: Position & { filter
         </Note>
       )}
       {data?.rows.length === 0 && <Note depth={depth}>{t("No keys", "没有键")}</Note>}
+      {data?.rows.length === 0 && depth === 1 && filter !== "" && (
+        <Note depth={depth} onClick={() => navigate(href("keys", { search: formatKey(filter) }))}>
+          <span class="name">{t(`Search for “${shortKey(filter)}”`, `搜索“${shortKey(filter)}”`)}</span>
+        </Note>
+      )}
       {!isComplete && <Note depth={depth}>{error ? errorMessage(error) : t("Loading…", "加载中…")}</Note>}
     </>
   );
@@ -169,6 +185,7 @@ function Row({ child: { path, isPrefix, count }, prefix, depth, selected }: Posi
   const isSelected = selected.path === path && selected.isPrefix === isPrefix;
   const leadsToSelection = isPrefix && selected.path.startsWith(path) && depth < REVEALED_DEPTH_MAX;
   const [isOpen, setOpen] = useState(leadsToSelection);
+  const revision = pastRevision();
   const element = useRef<HTMLAnchorElement>(null);
   useLayoutEffect(() => {
     if (leadsToSelection) setOpen(true);
@@ -186,7 +203,7 @@ function Row({ child: { path, isPrefix, count }, prefix, depth, selected }: Posi
         ref={element}
         role="treeitem"
         tabIndex={isSelected ? 0 : -1}
-        href={isPrefix ? prefixHref(path) : keyHref(path)}
+        href={isPrefix ? href("keys", { prefix: formatKey(path), revision: String(revision || "") }) : keyHrefAt(path, revision)}
         style={{ "--depth": depth }}
         aria-level={depth}
         aria-selected={isSelected}

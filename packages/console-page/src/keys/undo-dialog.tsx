@@ -2,13 +2,13 @@
 
 import { keyBytes, keyString } from "@etcd-ts/base";
 import { applyUndo, type Change, leaseExists, planUndo, revisionsName } from "@etcd-ts/undo";
-import { etcd, identity } from "../session.ts";
+import { editableSpans, etcd } from "../session.ts";
 import { Dialog, type Fields, Message } from "../ui/dialog.tsx";
 import { Await, Notice } from "../ui/elements.tsx";
 import { keyCount, number, t } from "../ui/locale.ts";
 import { useLoad } from "../ui/use-load.ts";
 import type { Version } from "../value/versions.ts";
-import { decodeSpan, encodeSpan, intersect, type Key, type Span, shortKey } from "./key.ts";
+import { contains, decodeSpan, encodeSpan, intersect, type Key, type Span, shortKey, union } from "./key.ts";
 
 /**
  * Each of the revisions has written keys in each of the spans. A transaction that wrote nothing has
@@ -29,9 +29,7 @@ const clusterOf = (signal: AbortSignal) => ({ raw: etcd.raw, options: { signal }
  * of a rename would lose the key.
  */
 export function undoOf(...writes: readonly Write[]) {
-  const { readable, writable } = identity.value!;
-  const parts = writable
-    .flatMap((span) => intersect(readable, span))
+  const parts = editableSpans()
     .map((span) => ({
       span,
       revisions: writes
@@ -42,12 +40,27 @@ export function undoOf(...writes: readonly Write[]) {
   return parts.length > 0 ? <UndoDialog parts={parts} /> : undefined;
 }
 
-function UndoDialog({ parts }: { parts: readonly { span: Span; revisions: readonly number[] }[] }) {
+/** The dialog that brings back the keys in `spans` that existed at `base` and are missing now. */
+export function restoreOf(spans: readonly Span[], base: number) {
+  const wanted = union(spans);
+  const around = intersect(editableSpans(), [wanted[0]![0], wanted.at(-1)![1]]);
+  return <UndoDialog parts={around.map((span) => ({ span, revisions: [] }))} missing={{ base, wanted }} />;
+}
+
+interface UndoProps {
+  readonly parts: readonly { span: Span; revisions: readonly number[] }[];
+  readonly missing?: { readonly base: number; readonly wanted: readonly Span[] };
+}
+
+function UndoDialog({ parts, missing }: UndoProps) {
   const plans = useLoad(async (signal) => {
     const made = [];
     for (const { span, revisions } of parts) {
       const selection = { base: revisions[0]! - 1, last: revisions.at(-1), only: new Set(revisions) };
-      made.push(await planUndo(clusterOf(signal), { ...selection, range: encodeSpan(span) }));
+      const request = { ...(missing ? { base: missing.base } : selection), range: encodeSpan(span) };
+      const plan = await planUndo(clusterOf(signal), request);
+      const changes = plan.changes.filter(({ key }) => !missing || contains(missing.wanted, keyString(key)));
+      made.push({ ...plan, changes });
     }
     return made;
   }, []);
@@ -80,8 +93,8 @@ function UndoDialog({ parts }: { parts: readonly { span: Span; revisions: readon
   const isEmpty = !changes.some(({ state }) => state === "pending");
   return (
     <Dialog
-      title={t(`Undo ${revisionsName(first, last)}`, `撤销修订版本 ${first}${last > first ? ` 至 ${last}` : ""}`)}
-      verb={t("Undo", "撤销")}
+      title={missing ? t(`Restore from revision ${missing.base}`, `从修订版本 ${missing.base} 恢复`) : t(`Undo ${revisionsName(first, last)}`, `撤销修订版本 ${first}${last > first ? ` 至 ${last}` : ""}`)}
+      verb={missing ? t("Restore", "恢复") : t("Undo", "撤销")}
       isDisabled={isEmpty}
       run={run}
     >

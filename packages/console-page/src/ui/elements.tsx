@@ -211,6 +211,9 @@ export const Bar = ({ parts, total }: { parts: readonly number[]; total: number 
 );
 
 export const keyHref = (key: Key) => href("keys", { key: formatKey(key) });
+/** Leads to the version that was current at `revision`, unless that is 0. */
+export const keyHrefAt = (key: Key, revision: number) =>
+  revision ? href("keys", { key: formatKey(key), tab: "history", until: String(revision) }) : keyHref(key);
 export const prefixHref = (prefix: Key, view = "keys") => href(view, { prefix: formatKey(prefix) });
 export const KeyLink = ({ name }: { name: Key }) => (
   <a class="mono" href={keyHref(name)}>
@@ -231,6 +234,7 @@ export function Path({ path, view }: { path: Key; view?: string }) {
         </a>
       ))}
       {shortKey(path.slice(ends.at(-1)))}
+      <CopyButton text={formatKey(path)} label={t("Copy the name", "复制名称")} />
     </h1>
   );
 }

@@ -19,6 +19,12 @@ export function href(view: string, parameters: Parameters = {}): string {
 export const hrefWith = (changes: Parameters) =>
   href(route.value.view, { ...route.value.parameters, ...changes });
 
+/** The revision at which a prefix is shown, or 0 for the present. */
+export function pastRevision(): number {
+  const { key, revision = "" } = route.value.parameters;
+  return !key && /^\d{1,15}$/.test(revision) ? Number(revision) : 0;
+}
+
 export function navigate(target: string): void {
   location.hash = target;
 }

@@ -3,6 +3,7 @@
 import { keyString, strictUtf8String } from "@etcd-ts/base";
 import { useMemo, useState } from "preact/hooks";
 import { LeaseOfKey } from "../cluster/leases-view.tsx";
+import { CopyActions } from "../keys/bulk-dialogs.tsx";
 import { contains, type Key, keySpan } from "../keys/key.ts";
 import { CreateDialog, DeleteDialog } from "../keys/key-dialogs.tsx";
 import { restoreVersion, undoOf } from "../keys/undo-dialog.tsx";
@@ -52,6 +53,7 @@ export function ValueView({ name }: { name: Key }) {
             >
               {t("Download", "下载")}
             </Button>
+            <CopyActions path={name} />
             <Button
               icon="trash"
               disabled={!mayWrite}

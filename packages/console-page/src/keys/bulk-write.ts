@@ -1,0 +1,141 @@
+/**
+ * Writes many keys, each only if it is as a preview saw it. A step is never split between
+ * transactions, so a renamed key always has exactly one of its two names.
+ */
+
+import { equalBytes, keyBytes, keyString } from "@etcd-ts/base";
+import type { RawApi, RequestError } from "@etcd-ts/client/browser";
+import { CompareResult, CompareTarget } from "@etcd-ts/proto";
+import { contains, type Key, type Span } from "./key.ts";
+import type { KeyReader } from "./key-reader.ts";
+
+/** The revision is 0 if the key must not exist. */
+export interface Expected {
+  readonly key: Key;
+  readonly modRevision: number;
+}
+
+export interface Entry {
+  readonly key: Key;
+  readonly value: Uint8Array;
+  /** By default, a key keeps the lease that it has. */
+  readonly lease?: bigint;
+  /** The key that this is a copy of. */
+  readonly source?: Expected & { readonly isMoved: boolean };
+}
+
+/** Without a value, it deletes its key. */
+export type Step = Expected & Partial<Entry>;
+
+export type Plan = Record<"created" | "changed" | "unchanged", Step[]> & { readonly denied: Entry[] };
+
+export interface Outcome {
+  done: number;
+  /** One for each transaction that has written. */
+  readonly revisions: number[];
+  readonly conflicts: Key[];
+  readonly tooLarge: Key[];
+  /** Unset if all steps were handled. The steps before `at` were, and those after `doubtful` more were not. */
+  stop?: { readonly at: Key; readonly doubtful: number; readonly cause: "conflict" | "cancel" | Error };
+}
+
+/** The entries of one operation are all in memory. */
+export const BULK_MAX = { keys: 100_000, bytes: 128_000_000 };
+/** The server's limits are unknown. Each is lowered when it rejects a transaction. */
+const BATCH_MAX = { steps: 512, bytes: 1.5 * 1024 * 1024 };
+const OVERHEAD_BYTES = 64;
+
+/** Compares the entries with the keys that they would replace. */
+export async function planWrites(reader: KeyReader, permitted: readonly Span[], entries: readonly Entry[]) {
+  const plan: Plan = { created: [], changed: [], unchanged: [], denied: [] };
+  const missing = new Map<Key, Entry>();
+  for (const entry of entries)
+    if (contains(permitted, entry.key)) missing.set(entry.key, entry);
+    else plan.denied.push(entry);
+  for await (const pairs of reader.lookup([...missing.keys()]))
+    for (const { key, value, lease, modRevision } of pairs) {
+      const step = { lease, ...missing.get(keyString(key))!, modRevision };
+      missing.delete(step.key);
+      plan[step.lease === lease && equalBytes(step.value, value) ? "unchanged" : "changed"].push(step);
+    }
+  for (const entry of missing.values()) plan.created.push({ ...entry, modRevision: 0 });
+  return plan;
+}
+
+/** Whether a server with the default limits takes all steps in one transaction. */
+export const fitsDefaults = (steps: readonly Step[]) =>
+  steps.flatMap(expectedOf).length <= 128 && bytesOf(steps) <= BATCH_MAX.bytes;
+
+/**
+ * Writes in the order of the keys, in one transaction if the server accepts it. With `skips`, it
+ * continues after a key that has changed or is too large. It does not throw, and a signal lets the
+ * current transaction finish, so that the outcome is exact.
+ */
+export async function writeSteps(
+  kv: Pick<RawApi["kv"], "txn">,
+  unsorted: readonly Step[],
+  { skips, signal, onProgress }: { skips: boolean; signal: AbortSignal; onProgress(count: number): void },
+): Promise<Outcome> {
+  const steps = unsorted.toSorted((a, b) => (a.key < b.key ? -1 : 1));
+  const outcome: Outcome = { done: 0, revisions: [], conflicts: [], tooLarge: [] };
+  const limits = { ...BATCH_MAX };
+  // The width is below the limit while a changed key is being searched for.
+  for (let next = 0, width = limits.steps; next < steps.length; onProgress(next)) {
+    const at = steps[next]!.key;
+    if (signal.aborted) return { ...outcome, stop: { at, doubtful: 0, cause: "cancel" } };
+    let bytes = 0;
+    const batch = steps.slice(next, next + Math.min(width, limits.steps)).filter((step, i) => {
+      bytes += bytesOf([step]);
+      return i === 0 || bytes <= limits.bytes;
+    });
+    const smaller = 2 ** Math.floor(Math.log2(batch.length - 1));
+    try {
+      const { succeeded, header } = await kv.txn(txnOf(batch));
+      if (succeeded) {
+        outcome.done += batch.length;
+        outcome.revisions.push(header!.revision);
+        next += batch.length;
+        width *= 2;
+      } else if (!skips) return { ...outcome, stop: { at, doubtful: 0, cause: "conflict" } };
+      else if (batch.length > 1) width = smaller;
+      else outcome.conflicts.push(steps[next++]!.key);
+    } catch (thrown) {
+      const error = thrown as RequestError;
+      const isTooLarge = error.reason === "requestTooLarge" || /message larger than max/.test(error.message);
+      if (batch.length > 1 && error.reason === "tooManyOps") limits.steps = smaller;
+      else if (batch.length > 1 && isTooLarge) limits.bytes = bytesOf(batch) / 2;
+      else if (skips && isTooLarge) outcome.tooLarge.push(steps[next++]!.key);
+      else {
+        const doubtful = error.outcome === "unknown" ? batch.length : 0;
+        return { ...outcome, stop: { at, doubtful, cause: error } };
+      }
+    }
+  }
+  return outcome;
+}
+
+const expectedOf = (step: Step): Expected[] => (step.source ? [step, step.source] : [step]);
+
+const bytesOf = (steps: readonly Step[]) =>
+  steps.reduce(
+    (sum, { key, value, source }) =>
+      sum + 2 * (key.length + (source?.key.length ?? 0)) + (value?.length ?? 0) + OVERHEAD_BYTES,
+    0,
+  );
+
+function txnOf(batch: readonly Step[]) {
+  const remove = (key: Key) => ({ case: "requestDeleteRange", value: { key: keyBytes(key) } }) as const;
+  return {
+    compare: batch.flatMap(expectedOf).map(({ key, modRevision }) => ({
+      key: keyBytes(key),
+      target: CompareTarget.MOD,
+      result: CompareResult.EQUAL,
+      targetUnion: "modRevision" as const,
+      modRevision,
+    })),
+    success: batch.flatMap(({ key, value, lease = 0n, source }) => [
+      value ? ({ case: "requestPut", value: { key: keyBytes(key), value, lease } } as const) : remove(key),
+      ...(source?.isMoved ? [remove(source.key)] : []),
+    ]),
+  };
+}

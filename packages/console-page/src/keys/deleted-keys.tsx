@@ -1,0 +1,194 @@
+/**
+ * The keys of a prefix that were deleted and have not returned. Only a watch finds them. A browser
+ * cannot ask a watch whether it has caught up, so it stays open, and the list never claims to be
+ * complete.
+ */
+
+import { keyString } from "@etcd-ts/base";
+import { decodeEvent, decodeKeyValue, FilterType } from "@etcd-ts/proto";
+import { useState } from "preact/hooks";
+import { editableSpans, etcd, identity, isVisible, keyReader, pause, reasonOf } from "../session.ts";
+import { openDialog } from "../ui/dialog.tsx";
+import { Await, Button, Card, Empty, keyHrefAt, Table } from "../ui/elements.tsx";
+import { number, t } from "../ui/locale.ts";
+import { hrefWith } from "../ui/route.ts";
+import { useLoad } from "../ui/use-load.ts";
+import { contains, encodeSpan, intersect, type Key, keySpan, prefixSpan, shortKey } from "./key.ts";
+import { ValuePreview } from "./key-list.tsx";
+import { readRevisions } from "./revision-bar.tsx";
+import { restoreOf } from "./undo-dialog.tsx";
+import { type Preview, previewOf } from "./value-preview.ts";
+
+interface Deletion {
+  readonly key: Key;
+  readonly revision: number;
+  /** The last value, once it has been read. */
+  last?: Preview | "compacted";
+}
+
+interface Found {
+  readonly rows: readonly Deletion[];
+  /** The first revision that is searched. */
+  readonly from: number;
+  readonly oldest: number;
+  readonly isTruncated: boolean;
+}
+
+const ROWS_MAX = 100;
+/** A member reads all changes of these revisions, whatever their keys. */
+const FIRST_REVISIONS = 10_000;
+const VALUE_BYTES_MAX = 8_000_000;
+const PAINT_INTERVAL_MS = 500;
+const RECHECK_MS = 5000;
+
+export function DeletedKeys({ prefix }: { prefix: Key }) {
+  const [depth, setDepth] = useState(FIRST_REVISIONS);
+  const found = useLoad<Found | undefined>(
+    async (signal, show, previous) => (isVisible.value ? await follow(prefix, depth, signal, show) : previous),
+    [depth],
+    { refreshMs: 1000, reloadOn: isVisible.value },
+  );
+  const editable = editableSpans();
+  return (
+    <Card title={t("Deleted keys", "已删除的键")}>
+      <Await value={found}>
+        {(data) => {
+          const { rows, from, oldest, isTruncated } = data!;
+          return (
+            <>
+              {rows.length === 0 ? (
+                <Empty icon="trash" title={t("No deleted keys found so far", "尚未找到已删除的键")} />
+              ) : (
+                <Table head={[t("Key", "键"), t("Last value", "最后的值"), t("#Deleted at", "#删除于"), ""]}>
+                  {rows.map(({ key, revision, last }) => (
+                    <tr key={key}>
+                      <td>
+                        <a
+                          class="mono"
+                          href={keyHrefAt(key, revision - 1)}
+                        >
+                          {shortKey(key)}
+                        </a>
+                      </td>
+                      <td class="last-value">
+                        {last === "compacted" ? (
+                          <span class="badge">{t("Compacted", "已压缩")}</span>
+                        ) : (
+                          <ValuePreview preview={last} />
+                        )}
+                      </td>
+                      <td class="number">
+                        <a
+                          href={hrefWith({ tab: "", revision: String(revision - 1) })}
+                          title={t("Show the prefix before this revision", "查看此修订版本之前的前缀")}
+                        >
+                          {revision}
+                        </a>
+                      </td>
+                      <td class="number">
+                        <Button
+                          disabled={last === "compacted" || !contains(editable, key)}
+                          onClick={() => openDialog(restoreOf([keySpan(key)], revision - 1))}
+                        >
+                          {t("Restore", "恢复")}
+                        </Button>
+                      </td>
+                    </tr>
+                  ))}
+                </Table>
+              )}
+              <footer class="row">
+                <span class="grow muted">
+                  {from > oldest
+                    ? t(`Searching from revision ${from} on.`, `从修订版本 ${from} 开始查找。`)
+                    : oldest > 1
+                      ? t(
+                          `Searching since the compaction at revision ${oldest}, which discarded older deletions.`,
+                          `从修订版本 ${oldest} 的压缩之后开始查找，更早的删除记录已被丢弃。`,
+                        )
+                      : t("Searching the whole history.", "在全部历史中查找。")}
+                  {isTruncated &&
+                    t(
+                      ` Only the last ${number(ROWS_MAX)} keys to be deleted are checked; a revision's link shows all of its keys.`,
+                      `只检查最后删除的 ${number(ROWS_MAX)} 个键；点击修订版本可查看当时的所有键。`,
+                    )}
+                </span>
+                {from > oldest && !isTruncated && (
+                  <Button onClick={() => setDepth(10 * depth)}>{t("Look further back", "查找更早的")}</Button>
+                )}
+              </footer>
+            </>
+          );
+        }}
+      </Await>
+    </Card>
+  );
+}
+
+/** Returns only if the member ends the watch, as after a compaction. */
+async function follow(prefix: Key, depth: number, signal: AbortSignal, show: (found: Found) => void) {
+  const spans = intersect(identity.value!.readable, prefixSpan(prefix));
+  const { oldest, current } = await readRevisions(signal);
+  const from = Math.max(oldest, current - depth);
+  let found: Found = { rows: [], from, oldest, isTruncated: false };
+  if (spans.length === 0) return found;
+  let newest: Deletion[] = [];
+  let [isTruncated, isOpen, checkAtMs] = [false, true, 0];
+  const stream = etcd.raw.watch.watch({ signal });
+  // One revision can have deleted a million keys.
+  const options = { startRevision: from, filters: [FilterType.NOPUT], fragment: true };
+  for (const span of spans) stream.send({ case: "createRequest", value: { ...encodeSpan(span), ...options } });
+
+  async function collect(): Promise<void> {
+    for await (const { events, canceled, cancelReason, compactRevision } of stream) {
+      if (compactRevision > 0) return;
+      if (canceled) throw new Error(cancelReason);
+      const byKey = new Map(newest.map((deletion) => [deletion.key, deletion]));
+      for (const event of events) {
+        const { key, modRevision: revision } = decodeKeyValue(decodeEvent(event).kv!);
+        byKey.set(keyString(key), { key: keyString(key), revision });
+      }
+      isTruncated ||= byKey.size > ROWS_MAX;
+      newest = [...byKey.values()].sort((a, b) => b.revision - a.revision).slice(0, ROWS_MAX);
+      checkAtMs = 0;
+    }
+  }
+
+  async function publish(): Promise<void> {
+    for (await pause(PAINT_INTERVAL_MS); isOpen; await pause(PAINT_INTERVAL_MS)) {
+      if (performance.now() < checkAtMs) continue;
+      checkAtMs = performance.now() + RECHECK_MS;
+      const missing = new Map(newest.map((deletion) => [deletion.key, deletion]));
+      for await (const pairs of keyReader(signal).lookup([...missing.keys()], true))
+        for (const { key } of pairs) missing.delete(keyString(key));
+      const rows = [...missing.values()];
+      await readLastValues(rows, signal);
+      found = { rows, from, oldest, isTruncated };
+      show(found);
+    }
+  }
+
+  try {
+    await Promise.race([collect(), publish()]);
+    return found;
+  } finally {
+    isOpen = false;
+    stream.cancel();
+  }
+}
+
+/** Leaves what exceeds its budget to the next call. */
+async function readLastValues(rows: readonly Deletion[], signal: AbortSignal): Promise<void> {
+  let bytes = 0;
+  for (const row of rows) {
+    if (row.last !== undefined || bytes > VALUE_BYTES_MAX) continue;
+    try {
+      const { value } = (await keyReader(signal).get(row.key, row.revision - 1))!;
+      row.last = previewOf(value);
+      bytes += value.length;
+    } catch (error) {
+      if (reasonOf(error) !== "compacted") throw error;
+      row.last = "compacted";
+    }
+  }
+}

@@ -1,0 +1,22 @@
+/** An export has one line of JSON for each key. Bytes that are not UTF-8 become `{"base64": …}`. */
+
+import { keyBytes, keyString, strictUtf8String, utf8Bytes } from "@etcd-ts/base";
+import type { Key } from "./key.ts";
+
+export function encodeLine({ key, value }: { key: Uint8Array; value: Uint8Array }): string {
+  const field = (bytes: Uint8Array) => strictUtf8String(bytes) ?? { base64: btoa(keyString(bytes)) };
+  return `${JSON.stringify({ key: field(key), value: field(value) })}\n`;
+}
+
+/** Undefined if the line is malformed. Other fields count as such, because they would be ignored. */
+export function decodeLine(line: string): { key: Key; value: Uint8Array } | undefined {
+  const bytes = (field: string | { base64: string }) =>
+    typeof field === "string" ? utf8Bytes(field) : keyBytes(atob(field.base64.trim()));
+  try {
+    const { key, value, ...others } = JSON.parse(line);
+    const entry = { key: keyString(bytes(key)), value: bytes(value) };
+    return entry.key === "" || Object.keys(others).length > 0 ? undefined : entry;
+  } catch {
+    return undefined;
+  }
+}
