@@ -13,15 +13,16 @@ const FLAGS = [`--max-txn-ops=${OPS_MAX}`, "--max-request-bytes=100000"];
 const listOf = (ui: ConsolePage) => ui.card("List of keys");
 const column = (ui: ConsolePage, n: number) => listOf(ui).locator(`td:nth-child(${n})`);
 const groupsOf = (ui: ConsolePage) => ui.dialog.locator(".preview strong");
-const select = (ui: ConsolePage, name: string) => ui.page.getByLabel(`Select ${name}`, { exact: true }).check();
+const select = (ui: ConsolePage, name: string) =>
+  ui.page.getByLabel(`Select ${name}`, { exact: true }).check();
 const numbered = (stem: string, count: number) => Array.from({ length: count }, (_, i) => stem + (1000 + i));
 
 async function putAll(etcd: Etcd, keys: readonly string[]): Promise<void> {
-  for (let i = 0; i < keys.length; i += OPS_MAX)
-    await keys
-      .slice(i, i + OPS_MAX)
-      .reduce((txn, key) => txn.put(key, "v") as typeof txn, etcd.txn())
-      .commit();
+  for (let i = 0; i < keys.length; i += OPS_MAX) {
+    const txn = etcd.txn();
+    for (const key of keys.slice(i, i + OPS_MAX)) txn.put(key, "v");
+    await txn.commit();
+  }
 }
 
 /** Runs `action` before the page's transaction number `n` reaches the server. */
@@ -153,7 +154,10 @@ const SCENARIOS: Record<string, (scene: Scene) => Promise<void>> = {
     await ui.dialog.getByLabel("Overwrite 1 key").check();
     await ui.confirm("Rename");
     const renamed = await etcd.get("/a/new");
-    assert.deepEqual([renamed?.value, renamed?.lease, await etcd.get("/a/copy")], ["thirty", lease, undefined]);
+    assert.deepEqual(
+      [renamed?.value, renamed?.lease, await etcd.get("/a/copy")],
+      ["thirty", lease, undefined],
+    );
   },
 
   async "the rename of a prefix stops at a changed key, loses none, and continues"({ ui, etcd }) {
@@ -180,7 +184,13 @@ const SCENARIOS: Record<string, (scene: Scene) => Promise<void>> = {
   },
 
   async "a past revision shows what has been deleted, and restores it"({ ui, etcd }) {
-    const { revision } = await etcd.txn().put("/t/a", "1").put("/t/b", "2").put("/t/c", "3").put("/t/d", "4").commit();
+    const { revision } = await etcd
+      .txn()
+      .put("/t/a", "1")
+      .put("/t/b", "2")
+      .put("/t/c", "3")
+      .put("/t/d", "4")
+      .commit();
     await etcd.txn().put("/t/a", "changed").delete("/t/b").delete("/t/c").put("/t/e", "5").commit();
     await ui.go("keys", { prefix: "/t/" });
     await ui.button("Go back in time").click();

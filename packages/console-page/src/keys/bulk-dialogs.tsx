@@ -20,7 +20,17 @@ import {
   writeSteps,
 } from "./bulk-write.ts";
 import { decodeLine } from "./export-format.ts";
-import { contains, formatKey, intersect, type Key, keySpan, parseKey, prefixSpan, shortKey, union } from "./key.ts";
+import {
+  contains,
+  formatKey,
+  intersect,
+  type Key,
+  keySpan,
+  parseKey,
+  prefixSpan,
+  shortKey,
+  union,
+} from "./key.ts";
 import { KeyGroup } from "./key-dialogs.tsx";
 import { undoOf } from "./undo-dialog.tsx";
 
@@ -73,14 +83,15 @@ function CopyDialog({ path, isPrefix = false, isMoved }: Source & { isMoved: boo
   const editable = editableSpans();
   const isDenied =
     Boolean(plan?.denied.length) || (isMoved && originals.data?.some(({ key }) => !contains(editable, key)));
-  const { write, notice } = useWrite(
-    isMoved ? t("Renamed", "已重命名") : t("Copied", "已复制"),
-    false,
-  );
+  const { write, notice } = useWrite(isMoved ? t("Renamed", "已重命名") : t("Copied", "已复制"), false);
   async function run(_: unknown, signal: AbortSignal, report: (progress: string) => void) {
     const { text, undo } = await write(steps, signal, report);
     if (signal.aborted) return new Message(text, undo);
-    const left = isMoved ? await keyReader().count(span).catch(() => 0) : 0;
+    const left = isMoved
+      ? await keyReader()
+          .count(span)
+          .catch(() => 0)
+      : 0;
     navigate(isPrefix ? prefixHref(target) : keyHref(target));
     const rest = t(
       `. Created under the old name meanwhile: ${keyCount(left)}`,
@@ -228,7 +239,10 @@ function useWrite(done: string, skips: boolean, onOutcome?: (outcome: Outcome) =
     throw new Error(
       outcome.done > 0
         ? t("Stopped, because a key has changed since you saw it.", "已停止：有键在你查看之后被修改。")
-        : t("Nothing was written, because a key has changed since you saw it.", "未写入任何内容：有键在你查看之后被修改。"),
+        : t(
+            "Nothing was written, because a key has changed since you saw it.",
+            "未写入任何内容：有键在你查看之后被修改。",
+          ),
     );
   }
   return { write, notice: account && <Notice>{account}</Notice> };
@@ -245,9 +259,15 @@ function describe(verb: string, total: number, { done, revisions, conflicts, too
   return [
     `${verb} ${amount}${revisions.length > 1 ? t(` in ${txns} transactions`, `，共 ${txns} 个事务`) : ""}`,
     conflicts.length > 0 &&
-      t(`Skipped, changed after the preview: ${names(conflicts)}`, `预览后被修改，已跳过：${names(conflicts)}`),
+      t(
+        `Skipped, changed after the preview: ${names(conflicts)}`,
+        `预览后被修改，已跳过：${names(conflicts)}`,
+      ),
     tooLarge.length > 0 &&
-      t(`Skipped, too large for the server: ${names(tooLarge)}`, `超出服务器的大小限制，已跳过：${names(tooLarge)}`),
+      t(
+        `Skipped, too large for the server: ${names(tooLarge)}`,
+        `超出服务器的大小限制，已跳过：${names(tooLarge)}`,
+      ),
     stop && t(`Stopped before ${shortKey(stop.at)}`, `在 ${shortKey(stop.at)} 之前停止`),
     stop?.doubtful &&
       t(

@@ -13,11 +13,17 @@ function storeOf(count: number, before = (_written: number) => {}) {
   let revision = 1;
   async function txn(request: unknown) {
     const { compare, success } = request as TxnRequest;
-    const bytes = success.reduce((sum, op) => sum + (op.case === "requestPut" ? op.value.value.length : 0), 0);
-    if (Math.max(compare.length, success.length) > OPS_MAX) throw Object.assign(new Error(), { reason: "tooManyOps" });
+    const bytes = success.reduce(
+      (sum, op) => sum + (op.case === "requestPut" ? op.value.value.length : 0),
+      0,
+    );
+    if (Math.max(compare.length, success.length) > OPS_MAX)
+      throw Object.assign(new Error(), { reason: "tooManyOps" });
     if (bytes > BYTES_MAX) throw Object.assign(new Error(), { reason: "requestTooLarge" });
     before(revision - 1);
-    const succeeded = compare.every(({ key, modRevision }) => (keys.get(keyString(key)) ?? 0) === modRevision);
+    const succeeded = compare.every(
+      ({ key, modRevision }) => (keys.get(keyString(key)) ?? 0) === modRevision,
+    );
     if (succeeded) revision++;
     for (const op of succeeded ? success : [])
       if (op.case === "requestPut") keys.set(keyString(op.value.key), revision);
@@ -44,7 +50,11 @@ test("what fits one transaction is written entirely or not at all", async () => 
 });
 
 test("however a rename is interrupted, each key has one name, and the outcome says which", async () => {
-  for (const cause of ["conflict", "cancel", Object.assign(new Error("lost"), { outcome: "unknown" })] as const) {
+  for (const cause of [
+    "conflict",
+    "cancel",
+    Object.assign(new Error("lost"), { outcome: "unknown" }),
+  ] as const) {
     const controller = new AbortController();
     const { keys, renames, write } = storeOf(50, (written) => {
       if (written === 1 && cause === "cancel") controller.abort();
@@ -62,9 +72,19 @@ test("however a rename is interrupted, each key has one name, and the outcome sa
 
 test("an import skips only the keys that have changed or are too large", async () => {
   const { keys, write } = storeOf(100);
-  const steps = [...keys.keys()].map((key) => ({ key, modRevision: 1, value: new Uint8Array(key === "a/150" ? 2000 : 90) }));
+  const steps = [...keys.keys()].map((key) => ({
+    key,
+    modRevision: 1,
+    value: new Uint8Array(key === "a/150" ? 2000 : 90),
+  }));
   keys.set("a/107", -1).delete("a/199");
   const { done, conflicts, tooLarge, stop } = await write(steps.toReversed(), true);
   assert.deepEqual([done, conflicts, tooLarge, stop], [97, ["a/107", "a/199"], ["a/150"], undefined]);
-  assert.deepEqual([...keys].filter(([, revision]) => revision <= 1), [["a/107", -1], ["a/150", 1]]);
+  assert.deepEqual(
+    [...keys].filter(([, revision]) => revision <= 1),
+    [
+      ["a/107", -1],
+      ["a/150", 1],
+    ],
+  );
 });

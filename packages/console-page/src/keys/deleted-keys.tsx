@@ -44,7 +44,8 @@ const RECHECK_MS = 5000;
 export function DeletedKeys({ prefix }: { prefix: Key }) {
   const [depth, setDepth] = useState(FIRST_REVISIONS);
   const found = useLoad<Found | undefined>(
-    async (signal, show, previous) => (isVisible.value ? await follow(prefix, depth, signal, show) : previous),
+    async (signal, show, previous) =>
+      isVisible.value ? await follow(prefix, depth, signal, show) : previous,
     [depth],
     { refreshMs: 1000, reloadOn: isVisible.value },
   );
@@ -63,10 +64,7 @@ export function DeletedKeys({ prefix }: { prefix: Key }) {
                   {rows.map(({ key, revision, last }) => (
                     <tr key={key}>
                       <td>
-                        <a
-                          class="mono"
-                          href={keyHrefAt(key, revision - 1)}
-                        >
+                        <a class="mono" href={keyHrefAt(key, revision - 1)}>
                           {shortKey(key)}
                         </a>
                       </td>
@@ -137,7 +135,8 @@ async function follow(prefix: Key, depth: number, signal: AbortSignal, show: (fo
   const stream = etcd.raw.watch.watch({ signal });
   // One revision can have deleted a million keys.
   const options = { startRevision: from, filters: [FilterType.NOPUT], fragment: true };
-  for (const span of spans) stream.send({ case: "createRequest", value: { ...encodeSpan(span), ...options } });
+  for (const span of spans)
+    stream.send({ case: "createRequest", value: { ...encodeSpan(span), ...options } });
 
   async function collect(): Promise<void> {
     for await (const { events, canceled, cancelReason, compactRevision } of stream) {
@@ -157,7 +156,8 @@ async function follow(prefix: Key, depth: number, signal: AbortSignal, show: (fo
   async function publish(): Promise<void> {
     for (await pause(PAINT_INTERVAL_MS); isOpen; await pause(PAINT_INTERVAL_MS)) {
       if (performance.now() < checkAtMs) continue;
-      checkAtMs = performance.now() + RECHECK_MS;
+      const startMs = performance.now();
+      checkAtMs = startMs + RECHECK_MS;
       const missing = new Map(newest.map((deletion) => [deletion.key, deletion]));
       for await (const pairs of keyReader(signal).lookup([...missing.keys()], true))
         for (const { key } of pairs) missing.delete(keyString(key));
@@ -165,6 +165,8 @@ async function follow(prefix: Key, depth: number, signal: AbortSignal, show: (fo
       await readLastValues(rows, signal);
       found = { rows, from, oldest, isTruncated };
       show(found);
+      // Constant deletions must not become constant reads.
+      await pause(Math.min(RECHECK_MS, 4 * (performance.now() - startMs)));
     }
   }
 

@@ -17,6 +17,12 @@ test("every key and value survives an export and an import", () => {
 
 test("other lines are rejected", () => {
   const values = ["1", "null", "{}", '{"base64":1234}', '{"base64":"!"}', '"b","lease":7'];
-  for (const line of ["", "null", '{"key":"a"}', '{"key":"","value":""}', ...values.map((value) => `{"key":"a","value":${value}}`)])
+  for (const line of [
+    "",
+    "null",
+    '{"key":"a"}',
+    '{"key":"","value":""}',
+    ...values.map((value) => `{"key":"a","value":${value}}`),
+  ])
     assert.equal(decodeLine(line), undefined, line);
 });

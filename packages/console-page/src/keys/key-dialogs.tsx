@@ -23,7 +23,12 @@ export function CreateDialog({ name }: { name: Key }) {
     const value = format === "hex" ? parseHex(text) : utf8Bytes(text);
     if (value === undefined) throw invalidHex();
     const lease = ttl ? await etcd.leases.grant(Number(ttl)) : undefined;
-    const { succeeded, revision } = await etcd.bytes().txn().ifAbsent(key).put(key, value, { lease }).commit();
+    const { succeeded, revision } = await etcd
+      .bytes()
+      .txn()
+      .ifAbsent(key)
+      .put(key, value, { lease })
+      .commit();
     // A browser can send a request twice, so an unused lease is left to expire and not revoked.
     if (!succeeded) throw new Error(t("This key already exists.", "该键已存在。"));
     navigate(keyHref(parseKey(typed)));
@@ -91,7 +96,12 @@ export function ExportDialog({
     return t(`Exported ${keyCount(count)}`, `已导出 ${keyCount(count)}`);
   }
   return (
-    <Dialog title={t("Export keys", "导出键")} verb={t("Export", "导出")} isDisabled={!data || !(keys ?? data.pairs).length} run={run}>
+    <Dialog
+      title={t("Export keys", "导出键")}
+      verb={t("Export", "导出")}
+      isDisabled={!data || !(keys ?? data.pairs).length}
+      run={run}
+    >
       {keys ? <KeyGroup keys={keys} /> : list}
       <p>
         {t(
@@ -197,7 +207,9 @@ function usePreview(span: Span, permitted?: readonly Span[], revision = 0) {
   );
   const list = (
     <Await value={preview}>
-      {({ count, pairs }) => <KeyGroup count={count} keys={pairs.map(({ key }) => ({ key: keyString(key) }))} />}
+      {({ count, pairs }) => (
+        <KeyGroup count={count} keys={pairs.map(({ key }) => ({ key: keyString(key) }))} />
+      )}
     </Await>
   );
   return { data: preview.data, list };

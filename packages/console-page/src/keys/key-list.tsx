@@ -153,7 +153,9 @@ function Rows({ prefix, revision, rows, selection, select }: RowsProps) {
     <table>
       <thead>
         <tr>
-          <th scope="col" data-label={selectAll}>{checkbox(rows, selectAll)}</th>
+          <th scope="col" data-label={selectAll}>
+            {checkbox(rows, selectAll)}
+          </th>
           <th scope="col">{t("Key", "键")}</th>
           <th scope="col">{t("Value", "值")}</th>
           {[t("Size", "大小"), "TTL", t("Revision", "修订版本")].map((title) => (
@@ -170,7 +172,12 @@ function Rows({ prefix, revision, rows, selection, select }: RowsProps) {
           const isMarked = change !== undefined && Date.now() < change.atMs + MARK_MS;
           const cut = prefix.lastIndexOf("/") + 1;
           return (
-            <tr key={key} class={selection.has(key) ? "selected" : isMarked ? "marked" : since === "deleted" ? "gone" : ""}>
+            <tr
+              key={key}
+              class={
+                selection.has(key) ? "selected" : isMarked ? "marked" : since === "deleted" ? "gone" : ""
+              }
+            >
               <td>{checkbox([row], t(`Select ${name}`, `选择 ${name}`))}</td>
               <td>
                 <a class="mono" href={keyHrefAt(key, revision)}>
@@ -283,7 +290,9 @@ function Pager({ listing: { offset, rows, next, count }, from }: { listing: List
   if (offset === 0 && next === undefined) return null;
   function go(start: string, { currentTarget }: Event): void {
     navigate(hrefWith({ from: start }));
-    (currentTarget as HTMLElement).closest("section")!.firstElementChild!.scrollIntoView({ block: "nearest" });
+    (currentTarget as HTMLElement)
+      .closest("section")!
+      .firstElementChild!.scrollIntoView({ block: "nearest" });
   }
   function onNext(event: Event): void {
     const start = formatKey(next!);
@@ -295,7 +304,9 @@ function Pager({ listing: { offset, rows, next, count }, from }: { listing: List
   const range = `${number(Math.min(offset + 1, count))}–${number(offset + rows.length)}`;
   return (
     <footer class="row">
-      <span class="grow muted">{t(`${range} of ${number(count)}`, `第 ${range} 个，共 ${number(count)} 个`)}</span>
+      <span class="grow muted">
+        {t(`${range} of ${number(count)}`, `第 ${range} 个，共 ${number(count)} 个`)}
+      </span>
       <Button disabled={offset === 0} onClick={(event) => go("", event)}>
         {t("First", "首页")}
       </Button>

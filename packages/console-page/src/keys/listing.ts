@@ -171,7 +171,8 @@ async function readRanked(context: Context): Promise<Listing> {
 async function rank(context: Context, count: number, onProgress: (partial: Ranking) => void) {
   const { order, revision, isThorough, reader, signal, rowOf } = context;
   const isSmall = count <= SMALL_PREFIX_KEYS;
-  if (order === "recent" && (isSmall || (await isOurs(signal)))) return await sortByRevision(context, isSmall);
+  if (order === "recent" && (isSmall || (await isOurs(signal))))
+    return await sortByRevision(context, isSmall);
   const mayEstimate = order === "largest" && revision === 0 && identity.value!.isRoot;
   if (mayEstimate && !isSmall && !isThorough && (await isOurs(signal))) return await estimateSizes(context);
 

@@ -41,11 +41,19 @@ export function PrefixView({ prefix }: { prefix: Key }) {
           </Button>
         ) : (
           <>
-            <Button icon="upload" disabled={writable.length === 0} onClick={() => openDialog(<ImportDialog />)}>
+            <Button
+              icon="upload"
+              disabled={writable.length === 0}
+              onClick={() => openDialog(<ImportDialog />)}
+            >
               {t("Import", "导入")}
             </Button>
             {prefix !== "" && <CopyActions path={prefix} isPrefix />}
-            <Button icon="trash" disabled={!mayWrite} onClick={() => openDialog(<DeleteDialog span={span} />)}>
+            <Button
+              icon="trash"
+              disabled={!mayWrite}
+              onClick={() => openDialog(<DeleteDialog span={span} />)}
+            >
               {t("Delete", "删除")}
             </Button>
             <Button
@@ -66,7 +74,11 @@ export function PrefixView({ prefix }: { prefix: Key }) {
           <div class="row subviews">
             <nav class="tabs" aria-label={t("Keys or changes", "键或变更")}>
               {Object.entries(tabs).map(([name, title]) => (
-                <a key={name} href={href("keys", { prefix: formatKey(prefix), tab: name })} aria-current={name === tab}>
+                <a
+                  key={name}
+                  href={href("keys", { prefix: formatKey(prefix), tab: name })}
+                  aria-current={name === tab}
+                >
                   {title}
                 </a>
               ))}
@@ -78,7 +90,13 @@ export function PrefixView({ prefix }: { prefix: Key }) {
               {t("History of the key with exactly this name", "查看与此同名的键的历史")}
             </a>
           )}
-          {tab === "changes" ? <ChangeFeed prefix={prefix} /> : tab === "deleted" ? <DeletedKeys prefix={prefix} /> : list}
+          {tab === "changes" ? (
+            <ChangeFeed prefix={prefix} />
+          ) : tab === "deleted" ? (
+            <DeletedKeys prefix={prefix} />
+          ) : (
+            list
+          )}
         </>
       )}
     </div>

@@ -84,7 +84,10 @@ export function RevisionBar({ revision, children }: Parent & { revision: number 
         </div>
         {loaded.data && (
           <small>
-            {t(`The history has revisions ${oldest} to ${current}.`, `历史中有修订版本 ${oldest} 至 ${current}。`)}
+            {t(
+              `The history has revisions ${oldest} to ${current}.`,
+              `历史中有修订版本 ${oldest} 至 ${current}。`,
+            )}
             {oldest > 1 && t(" Compaction has discarded the older ones.", "更早的已被压缩丢弃。")}
           </small>
         )}
@@ -97,7 +100,9 @@ export function RevisionBar({ revision, children }: Parent & { revision: number 
                 "Compaction discards old revisions to free space. Only a backup can still have them.",
                 "压缩会丢弃旧的修订版本以释放空间，只有备份中可能还保留着它们。",
               )}
-              <Button onClick={() => go(oldest)}>{t("Show the oldest revision", "查看最早的修订版本")}</Button>
+              <Button onClick={() => go(oldest)}>
+                {t("Show the oldest revision", "查看最早的修订版本")}
+              </Button>
             </Empty>
           ) : revision > current ? (
             <Empty icon="clock" title={t("This revision does not exist yet", "此修订版本尚不存在")} />

@@ -140,7 +140,9 @@ function Matches({ prefix, revision, text, keysOnly }: Scope & { text: string; k
       <ul class="list">
         {matches.map(({ key, excerpt: [before, match, after] }) => (
           <li key={key}>
-            <a class="mono" href={keyHrefAt(key, revision)}>{shortKey(key)}</a>
+            <a class="mono" href={keyHrefAt(key, revision)}>
+              {shortKey(key)}
+            </a>
             <div class="mono muted">
               {before}
               {match && <mark>{match}</mark>}

@@ -10,7 +10,16 @@ import { Icon, keyHref, keyHrefAt, type Parent, prefixHref } from "../ui/element
 import { number, t } from "../ui/locale.ts";
 import { href, navigate, pastRevision } from "../ui/route.ts";
 import { useLoad } from "../ui/use-load.ts";
-import { childPrefix, contains, formatKey, type Key, parentPrefix, parseKey, prefixSpan, shortKey } from "./key.ts";
+import {
+  childPrefix,
+  contains,
+  formatKey,
+  type Key,
+  parentPrefix,
+  parseKey,
+  prefixSpan,
+  shortKey,
+} from "./key.ts";
 import type { Child } from "./key-reader.ts";
 
 type Selection = Pick<Child, "path" | "isPrefix">;
@@ -203,7 +212,11 @@ function Row({ child: { path, isPrefix, count }, prefix, depth, selected }: Posi
         ref={element}
         role="treeitem"
         tabIndex={isSelected ? 0 : -1}
-        href={isPrefix ? href("keys", { prefix: formatKey(path), revision: String(revision || "") }) : keyHrefAt(path, revision)}
+        href={
+          isPrefix
+            ? href("keys", { prefix: formatKey(path), revision: String(revision || "") })
+            : keyHrefAt(path, revision)
+        }
         style={{ "--depth": depth }}
         aria-level={depth}
         aria-selected={isSelected}

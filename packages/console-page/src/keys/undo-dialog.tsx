@@ -93,7 +93,14 @@ function UndoDialog({ parts, missing }: UndoProps) {
   const isEmpty = !changes.some(({ state }) => state === "pending");
   return (
     <Dialog
-      title={missing ? t(`Restore from revision ${missing.base}`, `从修订版本 ${missing.base} 恢复`) : t(`Undo ${revisionsName(first, last)}`, `撤销修订版本 ${first}${last > first ? ` 至 ${last}` : ""}`)}
+      title={
+        missing
+          ? t(`Restore from revision ${missing.base}`, `从修订版本 ${missing.base} 恢复`)
+          : t(
+              `Undo ${revisionsName(first, last)}`,
+              `撤销修订版本 ${first}${last > first ? ` 至 ${last}` : ""}`,
+            )
+      }
       verb={missing ? t("Restore", "恢复") : t("Undo", "撤销")}
       isDisabled={isEmpty}
       run={run}

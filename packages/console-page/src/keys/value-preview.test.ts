@@ -5,7 +5,10 @@ import { previewOf } from "./value-preview.ts";
 
 test("text becomes one short line, also if the cut splits a character", () => {
   assert.deepEqual(previewOf(utf8Bytes('{\n  "a": "\u202e"\n}')), { kind: "text", text: '{ "a": "·" }' });
-  assert.deepEqual(previewOf(utf8Bytes(`a${"键".repeat(1000)}`)), { kind: "text", text: `a${"键".repeat(79)}…` });
+  assert.deepEqual(previewOf(utf8Bytes(`a${"键".repeat(1000)}`)), {
+    kind: "text",
+    text: `a${"键".repeat(79)}…`,
+  });
 });
 
 test("a Kubernetes object shows only its type, and other bytes are in hex", () => {

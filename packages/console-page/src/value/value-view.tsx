@@ -9,7 +9,18 @@ import { CreateDialog, DeleteDialog } from "../keys/key-dialogs.tsx";
 import { restoreVersion, undoOf } from "../keys/undo-dialog.tsx";
 import { identity } from "../session.ts";
 import { Action, Message, openDialog, useSubmit } from "../ui/dialog.tsx";
-import { Await, Button, CopyButton, download, Empty, Fact, Field, Notice, Path, Spinner } from "../ui/elements.tsx";
+import {
+  Await,
+  Button,
+  CopyButton,
+  download,
+  Empty,
+  Fact,
+  Field,
+  Notice,
+  Path,
+  Spinner,
+} from "../ui/elements.tsx";
 import { number, revisionName, size, t } from "../ui/locale.ts";
 import { hrefWith, navigate, route } from "../ui/route.ts";
 import { useLoad } from "../ui/use-load.ts";
@@ -30,7 +41,9 @@ export function ValueView({ name }: { name: Key }) {
   const chosen = formats.find((format) => format === wanted);
   const format = chosen ?? formats[0] ?? "text";
   const copied = useMemo(
-    () => current && ((format === "hex" ? undefined : strictUtf8String(current.value)) ?? formatHex(current.value, false)),
+    () =>
+      current &&
+      ((format === "hex" ? undefined : strictUtf8String(current.value)) ?? formatHex(current.value, false)),
     [current, format],
   );
   const mayWrite = contains(identity.value!.writable, name);
@@ -158,7 +171,8 @@ function History({ name, current, format }: KeyProps & { format: Format | undefi
   const { onSubmit } = useSubmit((fields) => navigate(hrefWith({ until: fields.until, revision: "" })));
   async function restore(old: Version, signal: AbortSignal) {
     const revisions = await restoreVersion(name, old, current, signal);
-    if (!revisions) throw new Error(t("Not restored: the key has changed meanwhile.", "未恢复：该键已被修改。"));
+    if (!revisions)
+      throw new Error(t("Not restored: the key has changed meanwhile.", "未恢复：该键已被修改。"));
     navigate(hrefWith({ tab: "", revision: "", until: "" }));
     return new Message(t("Restored", "已恢复"), undoOf({ spans: [keySpan(name)], revisions }));
   }
@@ -185,7 +199,9 @@ function History({ name, current, format }: KeyProps & { format: Format | undefi
             <small>
               {t("Version", "版本")} {version} · {size(value.length)}
             </small>
-            {deletedAt && <small class="deleted">{t(`Deleted at ${deletedAt}`, `删除于 ${deletedAt}`)}</small>}
+            {deletedAt && (
+              <small class="deleted">{t(`Deleted at ${deletedAt}`, `删除于 ${deletedAt}`)}</small>
+            )}
           </a>
         ))}
         {next && (
