@@ -17,8 +17,8 @@ export function previewOf(value: Uint8Array): Preview {
   const bytes = keyString(head);
   if (bytes.startsWith("k8s:enc:")) return { kind: "encrypted", text: "" };
   if (bytes.startsWith("k8s\0\n")) {
-    const kindAt = 9 + head[6]!;
-    const type = `${bytes.slice(7, kindAt - 2)} ${bytes.slice(kindAt, kindAt + head[kindAt - 1]!)}`;
+    const kindAt = 10 + head[7]!;
+    const type = `${bytes.slice(8, kindAt - 2)} ${bytes.slice(kindAt, kindAt + head[kindAt - 1]!)}`;
     if (/^[\w./-]+ \w+$/.test(type)) return { kind: "kubernetes", text: type };
   }
   const isCut = value.length > head.length;
