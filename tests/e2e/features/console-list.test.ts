@@ -108,7 +108,7 @@ const SCENARIOS: Record<string, (scene: Scene) => Promise<void>> = {
       await ui.lists(first, [`${prefix}1020`]);
     }
     // Upstream is not asked to sort a large range.
-    assert.equal(await ui.button("Refresh").count(), server === "upstream" ? 1 : 0);
+    await ui.lists(ui.button("Refresh"), server === "upstream" ? ["Refresh"] : []);
   },
 
   async "an import keeps to the server's limits and to later changes"({ ui, etcd }) {

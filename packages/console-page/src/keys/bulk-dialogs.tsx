@@ -135,8 +135,8 @@ function CopyDialog({ path, isPrefix = false, isMoved }: Source & { isMoved: boo
       <p>
         {fitsDefaults(steps)
           ? t(
-              "Nothing is written if a key changes after this preview.",
-              "如果有键在此预览之后被修改，则不会写入任何内容。",
+              "With the server's default limits, this is one transaction. It fails if a key changes after this preview.",
+              "在服务器的默认限制下，此操作是一个事务。如果有键在此预览之后被修改，操作会失败。",
             )
           : t(
               "This can take several transactions, so clients may see it half done. It stops at a key that changes after this preview. No key is lost, and you can continue.",

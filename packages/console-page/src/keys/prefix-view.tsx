@@ -32,6 +32,7 @@ export function PrefixView({ prefix }: { prefix: Key }) {
     <div class="page">
       <header class="row">
         {prefix === "" ? <h1>{t("All keys", "所有键")}</h1> : <Path path={prefix} />}
+<div class="row">
         <Button icon="download" onClick={() => openDialog(<ExportDialog span={span} revision={revision} />)}>
           {t("Export", "导出")}
         </Button>
@@ -66,6 +67,7 @@ export function PrefixView({ prefix }: { prefix: Key }) {
             </Button>
           </>
         )}
+</div>
       </header>
       {revision > 0 ? (
         <RevisionBar revision={revision}>{list}</RevisionBar>
