@@ -126,7 +126,9 @@ export async function planUndo(cluster: Cluster, request: UndoRequest): Promise<
   }
   // What happened after a put shows in the key itself.
   const needsHistory = !overwrites && (!last || [...mistakes.keys()].some((name) => !deletedLater.has(name)));
-  const completeFrom = needsHistory ? await readHistory(cluster, range, { from, to: revision }, onEvent) : from;
+  const completeFrom = needsHistory
+    ? await readHistory(cluster, range, { from, to: revision }, onEvent)
+    : from;
   const isHistoryComplete = completeFrom <= Math.max(from, afterSource);
   if (!isHistoryComplete) {
     // A deletion after the gap is the first one only if the key has lived through the gap.

@@ -30,7 +30,10 @@ const SCENARIOS: Record<string, (scene: Scene) => Promise<void>> = {
     await ui.button(`Undo revision ${rename.revision}`).click();
     await ui.lists(ui.dialog.locator(".preview"), ["Restore: 1 key /feed/a", "Delete: 1 key /moved"]);
     await ui.confirm("Undo");
-    assert.deepEqual([(await etcd.get("/feed/a"))?.value, await etcd.get("/moved")], ['{"port":2}', undefined]);
+    assert.deepEqual(
+      [(await etcd.get("/feed/a"))?.value, await etcd.get("/moved")],
+      ['{"port":2}', undefined],
+    );
 
     await ui.button(`Undo revision ${revision}`).click();
     await ui.shows("There is nothing to undo.", ui.dialog);
@@ -59,7 +62,10 @@ const SCENARIOS: Record<string, (scene: Scene) => Promise<void>> = {
     await ui.go("keys", { key: "gone", tab: "history" });
     const versions = ui.page.getByRole("navigation", { name: "Versions" }).getByRole("link");
     await ui.lists(ui.page.locator(".cm-content"), ["second", "third"]);
-    assert.deepEqual((await versions.allInnerTexts()).map((text) => /Deleted/.test(text)), [true, false, true]);
+    assert.deepEqual(
+      (await versions.allInnerTexts()).map((text) => /Deleted/.test(text)),
+      [true, false, true],
+    );
     await versions.last().click();
     await ui.lists(ui.page.locator(".cm-content"), ["first"]);
     await ui.button("Restore").click();

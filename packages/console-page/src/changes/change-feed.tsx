@@ -34,7 +34,12 @@ export function ChangeFeed({ prefix }: { prefix: Key }) {
   const isWanted = !isStopped && isVisible.value && spans.length > 0;
   const { data, error } = useLoad<Shown>(
     async (signal, show, previous) => {
-      const copy = () => ({ items: [...feed.items], since: feed.since, end: feed.end, isWatching: feed.isWatching });
+      const copy = () => ({
+        items: [...feed.items],
+        since: feed.since,
+        end: feed.end,
+        isWatching: feed.isWatching,
+      });
       // What was on the screen stays there, although the feed is a little ahead.
       if (!isWanted) return { ...(previous ?? copy()), isWatching: false };
       let timer: ReturnType<typeof setTimeout> | undefined;
@@ -51,7 +56,8 @@ export function ChangeFeed({ prefix }: { prefix: Key }) {
     [feed],
     { refreshMs: 1000, reloadOn: isWanted },
   );
-  if (spans.length === 0) return <Empty icon="lock" title={t("You may not read these keys", "你无权读取这些键")} />;
+  if (spans.length === 0)
+    return <Empty icon="lock" title={t("You may not read these keys", "你无权读取这些键")} />;
   const { items = [], since = 0, end = "window", isWatching } = data ?? {};
   const isLive = isWatching && error === undefined && state.value === "online";
   function resume() {
@@ -61,7 +67,10 @@ export function ChangeFeed({ prefix }: { prefix: Key }) {
   const ends = {
     window: t(`Changes before revision ${since} were not read.`, `未读取修订版本 ${since} 之前的变更。`),
     start: t("There are no earlier changes.", "没有更早的变更。"),
-    compacted: t(`Changes before revision ${since} were compacted.`, `修订版本 ${since} 之前的变更已被压缩。`),
+    compacted: t(
+      `Changes before revision ${since} were compacted.`,
+      `修订版本 ${since} 之前的变更已被压缩。`,
+    ),
     full: t(`The feed keeps the latest ${ITEMS_MAX} revisions.`, `仅保留最近 ${ITEMS_MAX} 个修订版本。`),
     rolledBack: t(
       "The member has returned to an earlier revision, so the feed has started again.",
@@ -148,7 +157,9 @@ function EntryRow({ prefix, entry, opened, onOpen }: EntryProps) {
         >
           {revisionName(revision)}
         </a>
-        {seenAtMs && <small title={t("When this page saw it", "本页面收到的时间")}>{timeOfDay(seenAtMs)}</small>}
+        {seenAtMs && (
+          <small title={t("When this page saw it", "本页面收到的时间")}>{timeOfDay(seenAtMs)}</small>
+        )}
       </div>
       <div class="what">
         {changes.map((change) => {
@@ -157,7 +168,14 @@ function EntryRow({ prefix, entry, opened, onOpen }: EntryProps) {
           return (
             <div key={key} class="change">
               <span class={`badge ${kinds[kind][0]}`}>{kinds[kind][1]}</span>
-              <a class="mono" href={key.length > LINKED_KEY_BYTES ? undefined : href("keys", { key: formatKey(key), ...history })}>
+              <a
+                class="mono"
+                href={
+                  key.length > LINKED_KEY_BYTES
+                    ? undefined
+                    : href("keys", { key: formatKey(key), ...history })
+                }
+              >
                 {shortKey(key)}
               </a>
               <button
@@ -182,11 +200,17 @@ function EntryRow({ prefix, entry, opened, onOpen }: EntryProps) {
         )}
       </div>
       {changes.every(({ key }) => contains(identity.value!.writable, key)) && (
-        <Button class="undo" aria-label={t(`Undo revision ${revision}`, `撤销修订版本 ${revision}`)} onClick={undo}>
+        <Button
+          class="undo"
+          aria-label={t(`Undo revision ${revision}`, `撤销修订版本 ${revision}`)}
+          onClick={undo}
+        >
           {t("Undo", "撤销")}
         </Button>
       )}
-      {opened && changes.includes(opened) && <Difference key={opened.key} change={opened} revision={revision} />}
+      {opened && changes.includes(opened) && (
+        <Difference key={opened.key} change={opened} revision={revision} />
+      )}
     </li>
   );
 }
@@ -228,7 +252,10 @@ function Difference({ change: { key, sizeBefore }, revision }: { change: Change;
           found.length > 0 && (
             <Editor
               format={formatsOf(found.at(-1)!.value)[0]!}
-              panes={found.map(({ modRevision, value }) => ({ label: revisionName(modRevision), content: value }))}
+              panes={found.map(({ modRevision, value }) => ({
+                label: revisionName(modRevision),
+                content: value,
+              }))}
             />
           )
         }
@@ -241,7 +268,10 @@ const GapRow = ({ from, revision, reason }: Gap) => (
   <li class="notice warn">
     <Icon name="warning" />
     <span>
-      {t(`Changes in revisions ${from} to ${revision} may be missing. `, `修订版本 ${from} 至 ${revision} 的变更可能有遗漏。`)}
+      {t(
+        `Changes in revisions ${from} to ${revision} may be missing. `,
+        `修订版本 ${from} 至 ${revision} 的变更可能有遗漏。`,
+      )}
       {reason === "compacted"
         ? t("They were compacted.", "它们已被压缩。")
         : t("They were skipped to keep up.", "为跟上最新变更，已跳过它们。")}

@@ -21,7 +21,8 @@ export function excerptOf(old: Uint8Array, value: Uint8Array): Excerpt | undefin
   const cut = (bytes: Uint8Array, limit: number) =>
     utf8String(bytes.subarray(0, limit)) + (bytes.length > limit ? "…" : "");
   const parts = [
-    (start > CONTEXT_BYTES ? "…" : "") + utf8String(value.subarray(Math.max(0, start - CONTEXT_BYTES), start)),
+    (start > CONTEXT_BYTES ? "…" : "") +
+      utf8String(value.subarray(Math.max(0, start - CONTEXT_BYTES), start)),
     cut(old.subarray(start, old.length - tail), CHANGED_BYTES),
     cut(value.subarray(start, value.length - tail), CHANGED_BYTES),
     cut(value.subarray(value.length - tail), CONTEXT_BYTES),

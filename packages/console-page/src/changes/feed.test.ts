@@ -26,7 +26,10 @@ async function follow(feed: Feed, revision: number, ...streams: object[][]) {
     },
   });
   const raw = { kv: { range: async () => ({ header: { revision } }) }, watch: { watch } };
-  await assert.rejects(feed.follow(raw as never, new AbortController().signal, () => {}), /closed the watch/);
+  await assert.rejects(
+    feed.follow(raw as never, new AbortController().signal, () => {}),
+    /closed the watch/,
+  );
   return starts;
 }
 
@@ -63,7 +66,10 @@ test("it keeps a bounded list, and skips ahead when the changes are too large", 
   const feed = newFeed("a/");
   await follow(feed, 1, [{ events: Array.from({ length: 1000 }, (_, i) => put(i + 2)) }]);
   assert.deepEqual([feed.items.length, feed.items[0]!.revision, feed.end], [ITEMS_MAX, 1001, "full"]);
-  const large = (revision: number, key: string) => ({ fragment: true, events: [put(revision, key, 800_000)] });
+  const large = (revision: number, key: string) => ({
+    fragment: true,
+    events: [put(revision, key, 800_000)],
+  });
   const overload = [large(1002, "a/1"), large(1003, "a/1"), large(1003, "a/2"), large(1003, "a/3")];
   assert.deepEqual(await follow(feed, 1403, overload, [{ events: [put(1403)] }]), [1002, 1304]);
   assert.deepEqual(listed(feed).slice(0, 4), ["1403: 1", "1004-1303 skipped", "1003: 2+", "1002: 1"]);

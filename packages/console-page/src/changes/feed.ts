@@ -96,17 +96,34 @@ export class Feed {
   }
 
   /** Returns true if the changes are too many, and false after a compaction. */
-  private async watch(raw: Pick<RawApi, "watch">, present: number, signal: AbortSignal, onChange: () => void) {
+  private async watch(
+    raw: Pick<RawApi, "watch">,
+    present: number,
+    signal: AbortSignal,
+    onChange: () => void,
+  ) {
     // One stream has all watches, because a browser opens only six connections to a host.
     const stream = raw.watch.watch({ signal });
     const starts = [...this.next];
     for (const [i, span] of this.spans.entries()) {
       const options = { watchId: BigInt(i + 1), prevKv: true, fragment: true, progressNotify: true };
-      stream.send({ case: "createRequest", value: { ...encodeSpan(span), ...options, startRevision: starts[i]! } });
+      stream.send({
+        case: "createRequest",
+        value: { ...encodeSpan(span), ...options, startRevision: starts[i]! },
+      });
     }
     let [bytes, roundEndMs] = [0, 0];
     let unfinished: Entry | undefined;
-    for await (const { header, watchId, created, canceled, cancelReason, compactRevision, fragment, events } of stream) {
+    for await (const {
+      header,
+      watchId,
+      created,
+      canceled,
+      cancelReason,
+      compactRevision,
+      fragment,
+      events,
+    } of stream) {
       signal.throwIfAborted();
       if (compactRevision > 0) {
         if (this.items.length === 0) [this.since, this.end] = [compactRevision, "compacted"];

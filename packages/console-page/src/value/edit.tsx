@@ -26,7 +26,11 @@ export function Edit({ name, original, current, shownAs, onEnd }: EditProps) {
   const [{ stored, wasJson, format }] = useState(() => {
     const [stored, best] = [strictUtf8String(original.value), formatsOf(original.value)[0]!];
     const isBinary = shownAs === "kubernetes" || stored === undefined;
-    return { stored, wasJson: best === "json", format: isBinary ? "hex" : shownAs === "yaml" ? best : shownAs };
+    return {
+      stored,
+      wasJson: best === "json",
+      format: isBinary ? "hex" : shownAs === "yaml" ? best : shownAs,
+    };
   });
   function source(value: Uint8Array): string {
     const text = format === "hex" ? undefined : strictUtf8String(value);
@@ -40,11 +44,17 @@ export function Edit({ name, original, current, shownAs, onEnd }: EditProps) {
   const [conflict, setConflict] = useState<{ theirs: Version | undefined }>();
   const base = conflict ? conflict.theirs : original;
   const baseText = useMemo(() => (!conflict ? initial : base ? source(base.value) : ""), [conflict]);
-  const basePane = { label: base ? revisionName(base.modRevision) : t("Deleted", "已删除"), content: baseText };
+  const basePane = {
+    label: base ? revisionName(base.modRevision) : t("Deleted", "已删除"),
+    content: baseText,
+  };
   const syntaxError = useMemo(() => (wasJson && format !== "hex" ? jsonErrorOf(text) : undefined), [text]);
   const position =
     syntaxError &&
-    t(`line ${syntaxError.line}, column ${syntaxError.column}`, `第 ${syntaxError.line} 行第 ${syntaxError.column} 列`);
+    t(
+      `line ${syntaxError.line}, column ${syntaxError.column}`,
+      `第 ${syntaxError.line} 行第 ${syntaxError.column} 列`,
+    );
   const verb = conflict ? t("Overwrite", "覆盖") : t("Save", "保存");
 
   async function save(value: Uint8Array) {
@@ -66,7 +76,11 @@ export function Edit({ name, original, current, shownAs, onEnd }: EditProps) {
     const breaksJson = wasJson && !isJson(strictUtf8String(value) ?? "");
     openDialog(
       <Dialog
-        title={breaksJson ? t("Replace valid JSON?", "要替换有效的 JSON 吗？") : t("Save these changes?", "保存这些修改？")}
+        title={
+          breaksJson
+            ? t("Replace valid JSON?", "要替换有效的 JSON 吗？")
+            : t("Save these changes?", "保存这些修改？")
+        }
         verb={breaksJson ? t("Save anyway", "仍然保存") : verb}
         isDangerous={breaksJson || conflict !== undefined}
         run={() => save(value)}
@@ -80,10 +94,18 @@ export function Edit({ name, original, current, shownAs, onEnd }: EditProps) {
           </Notice>
         )}
         {base && equalBytes(base.value, value) ? (
-          <p>{t("The value is unchanged. Saving it creates a new version.", "值没有变化。保存会产生一个新版本。")}</p>
+          <p>
+            {t(
+              "The value is unchanged. Saving it creates a new version.",
+              "值没有变化。保存会产生一个新版本。",
+            )}
+          </p>
         ) : (
           <div class="difference">
-            <Editor format={format} panes={[basePane, { label: t("To be saved", "将保存的值"), content: source(value) }]} />
+            <Editor
+              format={format}
+              panes={[basePane, { label: t("To be saved", "将保存的值"), content: source(value) }]}
+            />
           </div>
         )}
       </Dialog>,
@@ -99,7 +121,8 @@ export function Edit({ name, original, current, shownAs, onEnd }: EditProps) {
       const dialog = document.querySelector("dialog");
       if (dialog === null) review();
       // A habit must not answer a warning.
-      else if (dialog.querySelector(".difference")) dialog.querySelector<HTMLElement>(".primary:not(.danger)")?.click();
+      else if (dialog.querySelector(".difference"))
+        dialog.querySelector<HTMLElement>(".primary:not(.danger)")?.click();
     }
     addEventListener("keydown", onKeyDown);
     return () => {

@@ -41,7 +41,18 @@ test("new content gets the stored style", () => {
 });
 
 test("a syntax error has the position of the first wrong token", () => {
-  for (const marked of ['{"a":1^', '{\n  "a": 1,\n^}', '{"a" ^1}', "[1,{},[] ^2]", "[^01]", '[^"a]', "{^a:1}", "[1^}", "{}^,", "^"]) {
+  for (const marked of [
+    '{"a":1^',
+    '{\n  "a": 1,\n^}',
+    '{"a" ^1}',
+    "[1,{},[] ^2]",
+    "[^01]",
+    '[^"a]',
+    "{^a:1}",
+    "[1^}",
+    "{}^,",
+    "^",
+  ]) {
     const lines = marked.split("^")[0]!.split("\n");
     const position = { line: lines.length, column: lines.at(-1)!.length + 1 };
     assert.deepEqual(jsonErrorOf(marked.replace("^", "")), position, marked);

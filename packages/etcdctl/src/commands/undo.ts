@@ -10,7 +10,15 @@ import {
   Progress,
   type ValuesOf,
 } from "@etcd-ts/command-line";
-import { applyUndo, type Change, type Cluster, EVERYTHING, type Plan, planUndo, revisionsName } from "@etcd-ts/undo";
+import {
+  applyUndo,
+  type Change,
+  type Cluster,
+  EVERYTHING,
+  type Plan,
+  planUndo,
+  revisionsName,
+} from "@etcd-ts/undo";
 import { nextLine } from "../input/lines.ts";
 import { quoted } from "../output/text.ts";
 import { action, type Session } from "../session/session.ts";
