@@ -9,7 +9,7 @@
 import { keyString, strictUtf8String, utf8String } from "@etcd-ts/base";
 import { Reader } from "@etcd-ts/proto";
 import { KINDS, MESSAGES } from "../gen/kubernetes-schema.ts";
-import { isJson } from "./formats.ts";
+import { isJson } from "./json.ts";
 
 type WireValue = bigint | Uint8Array;
 type Fields = Record<string, unknown>;
