@@ -3,7 +3,7 @@
 import { useMemo, useState } from "preact/hooks";
 import { editableSpans, etcd, generation, identity } from "../session.ts";
 import { openDialog } from "../ui/dialog.tsx";
-import { Await, Bar, Button, CopyButton, Empty, keyHrefAt } from "../ui/elements.tsx";
+import { Await, Bar, Button, CopyButton, Empty, keyHrefAt, Spinner } from "../ui/elements.tsx";
 import { clock, keyCount, number, size, t } from "../ui/locale.ts";
 import { hrefWith, navigate, route } from "../ui/route.ts";
 import { useLoad, useNow } from "../ui/use-load.ts";
@@ -114,7 +114,7 @@ export function KeyList({ prefix, revision }: { prefix: Key; revision: number })
                 isThorough={query.isThorough}
                 setThorough={(isOn) => setThorough(isOn ? order : undefined)}
               />
-              <Rows {...query} rows={rows} selection={selection} select={select} />
+              {rows.length > 0 && <Rows {...query} rows={rows} selection={selection} select={select} />}
               <Pager listing={data} from={from} />
             </>
           )
@@ -259,6 +259,8 @@ function RankingNote({
 }) {
   if (ranking === undefined || ranking.method === "sorted") return null;
   const { method, keysRead = 0 } = ranking;
+  if (method === "estimating")
+    return <Spinner>{t("The member is measuring its whole database…", "成员正在统计整个数据库…")}</Spinner>;
   const read = `${number(keysRead)} / ${keyCount(count)}`;
   return (
     <div class="row ranking">

@@ -37,7 +37,7 @@ export interface Row {
 interface Ranking {
   readonly rows: readonly Row[];
   /** Only a sorted one is cheap enough to repeat. */
-  readonly method: "sorted" | "estimated" | "scanning" | "scanned";
+  readonly method: "sorted" | "estimating" | "estimated" | "scanning" | "scanned";
   readonly keysRead?: number;
 }
 
@@ -77,7 +77,7 @@ export async function readListing(
   reader.revision = query.revision;
   let paintAtMs = performance.now() + PAINT_INTERVAL_MS;
   function paint(partial: Listing): void {
-    if (performance.now() < paintAtMs) return;
+    if (performance.now() < paintAtMs && partial.ranking?.method !== "estimating") return;
     paintAtMs = performance.now() + PAINT_INTERVAL_MS;
     show(partial);
   }
@@ -174,7 +174,10 @@ async function rank(context: Context, count: number, onProgress: (partial: Ranki
   if (order === "recent" && (isSmall || (await isOurs(signal))))
     return await sortByRevision(context, isSmall);
   const mayEstimate = order === "largest" && revision === 0 && identity.value!.isRoot;
-  if (mayEstimate && !isSmall && !isThorough && (await isOurs(signal))) return await estimateSizes(context);
+  if (mayEstimate && !isSmall && !isThorough && (await isOurs(signal))) {
+    onProgress({ rows: [], method: "estimating" });
+    return await estimateSizes(context);
+  }
 
   let [rows, keysRead, bytes] = [[] as Row[], 0, 0];
   for await (const pairs of reader.scan(EVERYTHING, order === "recent")) {
