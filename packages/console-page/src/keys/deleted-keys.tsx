@@ -98,13 +98,19 @@ export function DeletedKeys({ prefix }: { prefix: Key }) {
               <footer class="row">
                 <span class="grow muted">
                   {from > oldest
-                    ? t(`Deletions since revision ${from} appear as they are found.`, `修订版本 ${from} 以来的删除会陆续显示。`)
+                    ? t(
+                        `Deletions since revision ${from} appear as they are found.`,
+                        `修订版本 ${from} 以来的删除会陆续显示。`,
+                      )
                     : oldest > 1
                       ? t(
                           `Deletions since revision ${oldest} appear as they are found. Compaction has discarded older ones.`,
                           `修订版本 ${oldest} 以来的删除会陆续显示，更早的已被压缩丢弃。`,
                         )
-                      : t("Deletions in the whole history appear as they are found.", "全部历史中的删除会陆续显示。")}
+                      : t(
+                          "Deletions in the whole history appear as they are found.",
+                          "全部历史中的删除会陆续显示。",
+                        )}
                   {isTruncated &&
                     t(
                       ` Only the last ${number(ROWS_MAX)} keys to be deleted are checked; a revision's link shows all of its keys.`,

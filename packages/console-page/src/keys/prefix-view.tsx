@@ -32,42 +32,45 @@ export function PrefixView({ prefix }: { prefix: Key }) {
     <div class="page">
       <header class="row">
         {prefix === "" ? <h1>{t("All keys", "所有键")}</h1> : <Path path={prefix} />}
-<div class="row">
-        <Button icon="download" onClick={() => openDialog(<ExportDialog span={span} revision={revision} />)}>
-          {t("Export", "导出")}
-        </Button>
-        {revision > 0 ? (
-          <Button icon="clock" disabled={!mayWrite} onClick={() => openDialog(restoreOf([span], revision))}>
-            {t("Restore deleted keys", "恢复已删除的键")}
+        <div class="row">
+          <Button
+            icon="download"
+            onClick={() => openDialog(<ExportDialog span={span} revision={revision} />)}
+          >
+            {t("Export", "导出")}
           </Button>
-        ) : (
-          <>
-            <Button
-              icon="upload"
-              disabled={writable.length === 0}
-              onClick={() => openDialog(<ImportDialog />)}
-            >
-              {t("Import", "导入")}
+          {revision > 0 ? (
+            <Button icon="clock" disabled={!mayWrite} onClick={() => openDialog(restoreOf([span], revision))}>
+              {t("Restore deleted keys", "恢复已删除的键")}
             </Button>
-            {prefix !== "" && <CopyActions path={prefix} isPrefix />}
-            <Button
-              icon="trash"
-              disabled={!mayWrite}
-              onClick={() => openDialog(<DeleteDialog span={span} />)}
-            >
-              {t("Delete", "删除")}
-            </Button>
-            <Button
-              icon="plus"
-              class="primary"
-              disabled={!mayWrite}
-              onClick={() => openDialog(<CreateDialog name={prefix} />)}
-            >
-              {t("New key", "新建键")}
-            </Button>
-          </>
-        )}
-</div>
+          ) : (
+            <>
+              <Button
+                icon="upload"
+                disabled={writable.length === 0}
+                onClick={() => openDialog(<ImportDialog />)}
+              >
+                {t("Import", "导入")}
+              </Button>
+              {prefix !== "" && <CopyActions path={prefix} isPrefix />}
+              <Button
+                icon="trash"
+                disabled={!mayWrite}
+                onClick={() => openDialog(<DeleteDialog span={span} />)}
+              >
+                {t("Delete", "删除")}
+              </Button>
+              <Button
+                icon="plus"
+                class="primary"
+                disabled={!mayWrite}
+                onClick={() => openDialog(<CreateDialog name={prefix} />)}
+              >
+                {t("New key", "新建键")}
+              </Button>
+            </>
+          )}
+        </div>
       </header>
       {revision > 0 ? (
         <RevisionBar revision={revision}>{list}</RevisionBar>
