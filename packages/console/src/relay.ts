@@ -15,6 +15,9 @@ import { Code, decodeClientRequest, ERRORS, EtcdError, type Method, statusOf } f
 export const MEMBER_HEADER = "grpc-metadata-member";
 /** The targets that are relayed besides calls, by path. */
 export const PAGES = new Map(["/metrics", PROBE_PATH].map((target) => [target.split("?")[0]!, target]));
+/** After the first request of a watch stream. They are not subject to flow control. */
+const FURTHER_REQUESTS_BYTES = 64 * 1024;
+const REQUEST_OVERHEAD_BYTES = 128;
 const PAGE_TIMEOUT_MS = 10_000;
 /** Pages need no login, and each one holds a connection to another member. */
 const PAGES_IN_FLIGHT_MAX = 32;
@@ -56,21 +59,26 @@ export function relay({ client, httpGet, methods, budget, resolve, onUnexpected 
       });
   }
 
-  /** The page sends one request on each stream. */
+  /** The page sends one request on a stream, or one for each permitted range that it watches. */
   function forwardStream(method: Method<object>, call: StreamCall) {
     const pipe = new ResponsePipe(call);
     const { onCancel, onDrain } = pipe;
     // Pausing the call instead would hide the end of its request, and that of its connection.
-    let hasRequest = false;
+    const waiting: Uint8Array[] = [];
+    let send: ((request: Uint8Array) => void) | undefined;
+    let furtherBytes = 0;
     const onMessage = (request: Uint8Array) => {
-      if (hasRequest) {
+      if (send) {
+        furtherBytes += request.length + REQUEST_OVERHEAD_BYTES;
+        if (method.name === "Watch" && furtherBytes <= FURTHER_REQUESTS_BYTES) return send(request);
         onCancel();
-        return call.fail(Code.InvalidArgument, "the console relays one request on each stream");
+        return call.fail(Code.InvalidArgument, "the console relays no more requests on this stream");
       }
-      hasRequest = true;
+      send = (further) => void waiting.push(further);
       forward(call, pipe.signal, async (options) => {
         const stream = client.stream(method, options);
-        stream.send(decodeClientRequest(method, request));
+        send = (next) => stream.send(decodeClientRequest(method, next));
+        for (const next of [request, ...waiting.splice(0)]) send(next);
         if (method.name !== "Watch") stream.end();
         await pipe
           .send(stream, (response) => withActivity(call, () => method.response.encode(response)))

@@ -168,16 +168,13 @@ function EntryRow({ prefix, entry, opened, onOpen }: EntryProps) {
           return (
             <div key={key} class="change">
               <span class={`badge ${kinds[kind][0]}`}>{kinds[kind][1]}</span>
-              <a
-                class="mono"
-                href={
-                  key.length > LINKED_KEY_BYTES
-                    ? undefined
-                    : href("keys", { key: formatKey(key), ...history })
-                }
-              >
-                {shortKey(key)}
-              </a>
+              {key.length > LINKED_KEY_BYTES ? (
+                <span class="mono">{shortKey(key)}</span>
+              ) : (
+                <a class="mono" href={href("keys", { key: formatKey(key), ...history })}>
+                  {shortKey(key)}
+                </a>
+              )}
               <button
                 type="button"
                 class="quiet excerpt"

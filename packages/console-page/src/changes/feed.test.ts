@@ -5,7 +5,7 @@ import { EventType, encodeEvent, encodeKeyValue, type WatchCreateRequest } from 
 import { prefixSpan } from "../keys/key.ts";
 import { Feed, ITEMS_MAX } from "./feed.ts";
 
-const RESPONSE = { watchId: 1n, compactRevision: 0, events: [] };
+const RESPONSE = { watchId: 0n, compactRevision: 0, events: [] };
 
 function put(modRevision: number, key = "a/1", bytes = 1) {
   const fields = { createRevision: 1, modRevision, version: 2, lease: 0n };
@@ -44,7 +44,7 @@ test("it starts in the past, joins the spans by revision, and continues after a 
   const feed = newFeed("a/", "b/");
   const responses = [
     { events: [put(4500), put(5001)] },
-    { watchId: 2n, events: [put(4400, "b/1"), put(4500, "b/1")] },
+    { watchId: 1n, events: [put(4400, "b/1"), put(4500, "b/1")] },
   ];
   assert.deepEqual(await follow(feed, 5000, responses), [4001, 4001]);
   assert.deepEqual(await follow(feed, 5002, [{ events: [put(5001), put(5002)] }]), [5002, 4501]);

@@ -103,10 +103,11 @@ export class Feed {
     onChange: () => void,
   ) {
     // One stream has all watches, because a browser opens only six connections to a host.
+    // Their IDs count from 0.
     const stream = raw.watch.watch({ signal });
     const starts = [...this.next];
     for (const [i, span] of this.spans.entries()) {
-      const options = { watchId: BigInt(i + 1), prevKv: true, fragment: true, progressNotify: true };
+      const options = { prevKv: true, fragment: true, progressNotify: true };
       stream.send({
         case: "createRequest",
         value: { ...encodeSpan(span), ...options, startRevision: starts[i]! },
@@ -131,7 +132,7 @@ export class Feed {
         return false;
       }
       if (canceled) throw new Error(cancelReason);
-      const [i, nowMs] = [Number(watchId) - 1, this.clock.now()];
+      const [i, nowMs] = [Number(watchId), this.clock.now()];
       if (nowMs >= roundEndMs) [bytes, roundEndMs] = [0, nowMs + ROUND_MS];
       this.isWatching = true;
       if (!created && events.length === 0) this.next[i] = Math.max(this.next[i]!, header!.revision + 1);

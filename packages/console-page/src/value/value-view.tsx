@@ -200,7 +200,9 @@ function History({ name, current, format }: KeyProps & { format: Format | undefi
               {t("Version", "版本")} {version} · {size(value.length)}
             </small>
             {deletedAt && (
-              <small class="deleted">{t(`Deleted at ${deletedAt}`, `删除于 ${deletedAt}`)}</small>
+              <small class="deleted">
+                {t(`Deleted at revision ${deletedAt}`, `删除于修订版本 ${deletedAt}`)}
+              </small>
             )}
           </a>
         ))}
