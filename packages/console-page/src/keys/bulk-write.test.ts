@@ -7,7 +7,7 @@ import { type Step, writeSteps } from "./bulk-write.ts";
 const OPS_MAX = 20;
 const BYTES_MAX = 1000;
 
-/** Starts with the keys `a/100`… at revision 1. `before` runs before each transaction that is within the limits. */
+/** Has the keys `a/100`… at revision 1. `before` precedes each transaction within the limits. */
 function storeOf(count: number, before = (_written: number) => {}) {
   const keys = new Map(Array.from({ length: count }, (_, i) => [`a/${100 + i}`, 1]));
   let revision = 1;

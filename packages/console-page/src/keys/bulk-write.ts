@@ -35,7 +35,7 @@ export interface Outcome {
   readonly revisions: number[];
   readonly conflicts: Key[];
   readonly tooLarge: Key[];
-  /** Unset if all steps were handled. The steps before `at` were, and those after `doubtful` more were not. */
+  /** The steps before `at` were handled, and the next `doubtful` ones may have been. */
   stop?: { readonly at: Key; readonly doubtful: number; readonly cause: "conflict" | "cancel" | Error };
 }
 

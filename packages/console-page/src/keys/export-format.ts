@@ -8,7 +8,7 @@ export function encodeLine({ key, value }: { key: Uint8Array; value: Uint8Array 
   return `${JSON.stringify({ key: field(key), value: field(value) })}\n`;
 }
 
-/** Undefined if the line is malformed. Other fields count as such, because they would be ignored. */
+/** Undefined if the line is malformed, or has other fields, which would be ignored. */
 export function decodeLine(line: string): { key: Key; value: Uint8Array } | undefined {
   const bytes = (field: string | { base64: string }) =>
     typeof field === "string" ? utf8Bytes(field) : keyBytes(atob(field.base64.trim()));
