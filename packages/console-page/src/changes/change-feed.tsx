@@ -17,7 +17,8 @@ type Shown = Pick<Feed, "items" | "since" | "end" | "isWatching">;
 
 /** In revisions of the whole cluster. A member reads all of them, whatever the prefix. */
 const WINDOW = { first: 1000, max: 100_000 };
-const RENDER_INTERVAL_MS = 250;
+/** A busy feed replaces all of its rows each time, and nobody reads faster than that. */
+const RENDER_MS = { delay: 250, interval: 1000 };
 /** A key can have a megabyte, and its link would be built for each rendering. */
 const LINKED_KEY_BYTES = 10_000;
 
@@ -43,13 +44,15 @@ export function ChangeFeed({ prefix }: { prefix: Key }) {
       // What was on the screen stays there, although the feed is a little ahead.
       if (!isWanted) return { ...(previous ?? copy()), isWatching: false };
       let timer: ReturnType<typeof setTimeout> | undefined;
+      let nextRenderMs = 0;
       const render = () => {
+        nextRenderMs = performance.now() + RENDER_MS.interval;
         clearTimeout(timer);
         timer = undefined;
         show(copy());
       };
       const schedule = () => {
-        timer ??= setTimeout(render, RENDER_INTERVAL_MS);
+        timer ??= setTimeout(render, Math.max(RENDER_MS.delay, nextRenderMs - performance.now()));
       };
       return await feed.follow(etcd.raw, signal, schedule).finally(() => timer && render());
     },
