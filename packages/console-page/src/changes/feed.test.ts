@@ -16,7 +16,7 @@ function put(modRevision: number, key = "a/1", bytes = 1) {
 const newFeed = (...prefixes: string[]) =>
   new Feed(prefixes.map(prefixSpan), 1000, { now: () => 7, pause: async () => {} });
 
-/** Each stream delivers its responses, and the last one then breaks. Returns their start revisions. */
+/** Each stream delivers its responses, and the last one breaks. Returns the start revisions. */
 async function follow(feed: Feed, revision: number, ...streams: object[][]) {
   const starts: number[] = [];
   const watch = () => ({

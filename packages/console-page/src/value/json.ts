@@ -31,7 +31,7 @@ export function indentJson(text: string, unit = "  ", newLine = "\n"): string {
 export const editableJson = (stored: string) =>
   stored.trim().includes("\n") ? stored.trim() : indentJson(stored);
 
-/** The valid `edited` in the style of the valid `stored`. A layout by hand is left to its editor. */
+/** `edited` in the style of `stored`, unless that was laid out by hand. Both must be valid. */
 export function restyleJson(edited: string, stored: string): string {
   const body = stored.trim();
   const [, newLine, unit] = /(\r?\n)([ \t]*)/.exec(body) ?? [];
@@ -51,7 +51,7 @@ export function restyleJson(edited: string, stored: string): string {
   return stored.slice(0, start) + styled + stored.slice(start + body.length);
 }
 
-/** The line and column of the first token that is wrong, from 1. Browsers do not report them alike. */
+/** The position of the first wrong token, from 1. Browsers do not all report it. */
 export function jsonErrorOf(text: string): { line: number; column: number } | undefined {
   if (isJson(text)) return undefined;
   const closers: string[] = [];
