@@ -1,12 +1,12 @@
 /** Members, alarms, the doctor's findings, and maintenance. */
 
-import { diagnose, observe } from "@etcd-ts/doctor";
 import type { StatusResponse } from "@etcd-ts/proto";
-import { etcd, httpGet } from "../session.ts";
+import { etcd } from "../session.ts";
 import { Action } from "../ui/dialog.tsx";
 import { Await, Bar, Card, download, Fact, Field, Notice, Table } from "../ui/elements.tsx";
 import { number, size, t } from "../ui/locale.ts";
 import { useLoad } from "../ui/use-load.ts";
+import { Findings } from "./findings.tsx";
 import { type MemberState, newestStatus, readMembers } from "./members.ts";
 import { Plots } from "./plots.tsx";
 
@@ -266,64 +266,5 @@ function MemberRow({
         </Action>
       </td>
     </tr>
-  );
-}
-
-function Findings({ members }: MembersProps) {
-  // The doctor learns from these whether the others are down, or only unreachable from here.
-  const endpoints = members.flatMap(({ status, endpoint }) => (status ? endpoint : []));
-  const report = useLoad(
-    async (signal) =>
-      diagnose(
-        await observe({ raw: etcd.raw, endpoints, get: httpGet, discover: false, hashes: false, signal }),
-      ),
-    [endpoints.join(), newestStatus(members)?.errors.join()],
-    { refreshMs: 10_000 },
-  );
-  return (
-    <Card title={t("Doctor", "诊断")}>
-      <Await value={report}>
-        {({ findings, passed, skipped }) => (
-          <>
-            {findings.length === 0 && passed.length > 0 && (
-              <Notice tone="good">{t("No problems found", "未发现问题")}</Notice>
-            )}
-            <ul class="list">
-              {findings.map(({ id, severity, member, title, evidence, consequence, fix }) => (
-                <li key={id + member + title} class="stack">
-                  <div class="row">
-                    <span class={`badge ${severity === "critical" ? "bad" : "warn"}`}>
-                      {severity === "critical" ? t("Critical", "严重") : t("Warning", "警告")}
-                    </span>
-                    <strong lang="en">{title}</strong>
-                  </div>
-                  <p lang="en">
-                    {evidence} <span class="muted">{consequence}</span>
-                  </p>
-                  <pre class="preview mono" lang="en">
-                    {fix.join("\n")}
-                  </pre>
-                </li>
-              ))}
-            </ul>
-            <footer class="muted">
-              <details>
-                <summary>
-                  {t(
-                    `${passed.length} checks passed, ${skipped.length} skipped`,
-                    `${passed.length} 项检查通过，${skipped.length} 项跳过`,
-                  )}
-                </summary>
-                {skipped.map(({ id, reason }) => (
-                  <p key={id + reason} lang="en">
-                    {id}: {reason}
-                  </p>
-                ))}
-              </details>
-            </footer>
-          </>
-        )}
-      </Await>
-    </Card>
   );
 }
