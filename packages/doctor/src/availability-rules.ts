@@ -1,6 +1,16 @@
 /** Rules about who is up, who leads, and whether the members are configured alike. */
 
-import { duration, eachMember, NO_METRICS, peersOf, type Rule, shellWord } from "./cluster-view.ts";
+import {
+  duration,
+  eachMember,
+  NO_LEADER,
+  NO_METRICS,
+  namesOf,
+  peersOf,
+  type Rule,
+  shellWord,
+} from "./cluster-view.ts";
+import { clauses, sentences, t, verbatim } from "./text.ts";
 
 const MINUTE_MS = 60_000;
 const DAY_MS = 86_400_000;
@@ -14,14 +24,27 @@ export const AVAILABILITY_RULES = {
       );
       // One working URL of a member is enough, and a member that is down has its own finding.
       if (owner && cluster.live.length > 0 && (cluster.find(owner.id) || cluster.isDown(owner))) return false;
+      const error = after.error ?? before.error;
       return {
         severity: cluster.live.length === 0 ? "critical" : "warning",
         ...(owner && { member: owner.name }),
-        title: `${endpoint} cannot be examined`,
-        evidence: after.error ?? before.error ?? "Different members responded, as behind a load balancer.",
-        consequence: "Clients on this host may be unable to use it, and its other problems go unnoticed.",
+        title: t(`${endpoint} cannot be examined`, `无法检查 ${endpoint}`),
+        evidence:
+          error !== undefined
+            ? verbatim(error)
+            : t(
+                "Different members responded, as behind a load balancer.",
+                "先后响应的是不同的成员，该端点可能位于负载均衡器之后。",
+              ),
+        consequence: t(
+          "Clients on this host may be unable to use it, and its other problems go unnoticed.",
+          "本机的客户端可能无法使用它，它的其他问题也无法被发现。",
+        ),
         fix: [
-          "# Check the URL, the firewall and the TLS flags. On the member's host:",
+          t(
+            "Check the URL, the firewall and the TLS flags. On the member's host:",
+            "检查 URL、防火墙和 TLS 参数。在该成员的主机上运行：",
+          ),
           "systemctl status etcd",
         ],
       };
@@ -29,17 +52,27 @@ export const AVAILABILITY_RULES = {
 
   "cluster-mismatch": ({ live }) => {
     const known = live.filter(({ now }) => now.status);
-    if (known.length === 0) return "no member reports its status";
+    if (known.length === 0) return t("no member reports its status", "没有成员报告状态");
     const ids = known.map(({ now }) => now.status!.header?.clusterId.toString(16));
     return (
       new Set(ids).size > 1 && {
         severity: "critical",
-        title: "The endpoints belong to different clusters",
-        evidence: `${known.map(({ endpoint }, i) => `${endpoint} is in cluster ${ids[i]}`).join(", ")}.`,
-        consequence: "Clients see different data, depending on the endpoint that they connect to.",
+        title: t("The endpoints belong to different clusters", "这些端点属于不同的集群"),
+        evidence: clauses(
+          known.map(({ endpoint }, i) =>
+            t(`${endpoint} is in cluster ${ids[i]}`, `${endpoint} 属于集群 ${ids[i]}`),
+          ),
+        ),
+        consequence: t(
+          "Clients see different data, depending on the endpoint that they connect to.",
+          "客户端连接的端点不同，看到的数据也不同。",
+        ),
         fix: [
-          "# Identify the stray endpoint, and remove it from the clients' configuration:",
-          ...known.map(({ etcdctl }) => `${etcdctl} member list`),
+          t(
+            "Identify the stray endpoint, and remove it from the clients' configuration:",
+            "找出不属于本集群的端点，并将其从客户端配置中移除：",
+          ),
+          ...known.map(({ etcdctl }) => `${etcdctl} member list` as const),
         ],
       }
     );
@@ -49,20 +82,33 @@ export const AVAILABILITY_RULES = {
     const { live, voters, quorum } = cluster;
     const up = voters.filter((voter) => !cluster.isDown(voter));
     const leaderless = live.filter(({ before, now }) => !before.hasLeader && !now.hasLeader);
+    const names = namesOf(leaderless);
     return (
       leaderless.length > 0 && {
         severity: "critical",
-        title: `No leader on ${leaderless.map(({ name }) => name).join(", ")}`,
-        evidence: `Voters that are up: ${up.length} of ${voters.length}. A leader needs ${quorum} that can reach each other.`,
-        consequence: "Writes and linearizable reads fail there.",
+        title: t(`No leader on ${names.en}`, `${names.zh} 没有领导者`),
+        evidence: t(
+          `Voters that are up: ${up.length} of ${voters.length}. A leader needs ${quorum} that can reach each other.`,
+          `${voters.length} 个投票成员中有 ${up.length} 个在线。选出领导者需要 ${quorum} 个能互相通信的投票成员。`,
+        ),
+        consequence: t(
+          "Writes and linearizable reads fail there.",
+          "发往这些成员的写入和线性一致读都会失败。",
+        ),
         fix: [
-          "# Start the members that are down, or repair the network between them:",
+          t(
+            "Start the members that are down, or repair the network between them:",
+            "启动已宕机的成员，或修复成员之间的网络：",
+          ),
           "systemctl start etcd",
           ...(up.length >= quorum
             ? []
             : [
-                "# Only if the majority is lost for good, restore a new cluster from this:",
-                `${live.toSorted((a, b) => b.now.appliedIndex - a.now.appliedIndex)[0]!.etcdctl} snapshot save rescue.db`,
+                t(
+                  "Only if the majority is lost for good, restore a new cluster from this:",
+                  "仅当多数成员已无法找回时，才用这份快照恢复出新集群：",
+                ),
+                `${live.toSorted((a, b) => b.now.appliedIndex - a.now.appliedIndex)[0]!.etcdctl} snapshot save rescue.db` as const,
               ]),
         ],
       }
@@ -76,23 +122,33 @@ export const AVAILABILITY_RULES = {
       const isVoter = cluster.voters.includes(member);
       const isNew = member.record?.name === "";
       const failure = cluster.failureOf(member);
-      const contact = `${failure ? `${failure.endpoint} does not respond. ` : ""}No peer reports a connection to it.`;
+      const contact = sentences(
+        ...(failure ? [t(`${failure.endpoint} does not respond.`, `${failure.endpoint} 没有响应。`)] : []),
+        t("No peer reports a connection to it.", "没有任何成员与它保持连接。"),
+      );
       const effect =
         spare < 0
-          ? "The quorum is lost."
+          ? t("The quorum is lost.", "集群已失去多数派。")
           : spare === 0
-            ? "One more failure stops the cluster."
-            : `Further failures tolerated: ${spare}.`;
+            ? t("One more failure stops the cluster.", "再有一个成员故障，集群就会停止服务。")
+            : t(`Further failures tolerated: ${spare}.`, `集群还能容忍 ${spare} 个成员故障。`);
       return {
         severity: isVoter && spare <= 0 ? "critical" : "warning",
         member: member.name,
-        title: `${member.name} is down`,
-        evidence: isNew ? "It was added, but has never started." : contact,
-        consequence: isVoter ? effect : "The learner falls behind, and cannot be promoted.",
+        title: t(`${member.name} is down`, `${member.name} 已宕机`),
+        evidence: isNew
+          ? t("It was added, but has never started.", "它已被添加到集群，但从未启动过。")
+          : contact,
+        consequence: isVoter
+          ? effect
+          : t(
+              "The learner falls behind, and cannot be promoted.",
+              "该学习者会越来越落后，无法提升为投票成员。",
+            ),
         fix: [
-          "# On its host:",
+          t("On its host:", "在它的主机上运行："),
           "systemctl start etcd",
-          "# If it is lost for good, and the cluster has a quorum:",
+          t("If it is lost for good, and the cluster has a quorum:", "如果它已无法找回，且集群仍有多数派："),
           isVoter && !isNew
             ? `etcdctl member replace ${shellWord(member.id)} NEW_NAME --peer-urls=URL --dead`
             : `etcdctl member remove ${shellWord(member.id)}`,
@@ -104,15 +160,25 @@ export const AVAILABILITY_RULES = {
     if (!now.metrics) return NO_METRICS;
     const connected = [id, ...peersOf(before, "active"), ...peersOf(now, "active")];
     const missing = cluster.members.filter((peer) => !connected.includes(peer.id) && !cluster.isDown(peer));
+    const names = namesOf(missing);
     return (
       missing.length > 0 && {
         severity: "warning",
-        title: `${name} is not connected to ${missing.map((peer) => peer.name).join(", ")}`,
-        evidence: "These members are running, but etcd_network_active_peers shows no connection.",
-        consequence: "A member that cannot reach the leader serves no writes or linearizable reads.",
+        title: t(`${name} is not connected to ${names.en}`, `${name} 未连接到 ${names.zh}`),
+        evidence: t(
+          "These members are running, but etcd_network_active_peers shows no connection.",
+          "这些成员都在运行，但 etcd_network_active_peers 显示它们之间没有连接。",
+        ),
+        consequence: t(
+          "A member that cannot reach the leader serves no writes or linearizable reads.",
+          "连不上领导者的成员无法处理写入和线性一致读。",
+        ),
         fix: [
-          "# Check the firewall and the peer certificates. If a peer URL is wrong:",
-          ...missing.map((peer) => `etcdctl member update ${shellWord(peer.id)} --peer-urls=URL`),
+          t(
+            "Check the firewall and the peer certificates. If a peer URL is wrong:",
+            "检查防火墙和成员间通信的证书。如果 peer URL 有误：",
+          ),
+          ...missing.map((peer) => `etcdctl member update ${shellWord(peer.id)} --peer-urls=URL` as const),
         ],
       }
     );
@@ -127,13 +193,20 @@ export const AVAILABILITY_RULES = {
       const isFrequent = (count: number, ms: number) => count >= 4 * Math.max(1, ms / (15 * MINUTE_MS));
       const isAcute = (latest >= 2 && intervalMs < MINUTE_MS) || isFrequent(latest, intervalMs);
       if (!isAcute && !isFrequent(total, now.uptimeMs)) continue;
+      const [count, period] = isAcute ? [latest, duration(intervalMs)] : [total, duration(now.uptimeMs)];
       return {
         severity: "warning",
-        title: "The leader changes often",
-        evidence: `${name} has seen ${isAcute ? latest : total} changes in ${duration(isAcute ? intervalMs : now.uptimeMs)}.`,
-        consequence: "Requests stall or fail during each election.",
+        title: t("The leader changes often", "领导者频繁变更"),
+        evidence: t(
+          `${name} has seen ${count} changes in ${period}.`,
+          `${name} 在 ${period} 内经历了 ${count} 次变更。`,
+        ),
+        consequence: t("Requests stall or fail during each election.", "每次选举期间，请求都会停顿或失败。"),
         fix: [
-          "# Resolve stall, disk, CPU and network findings first. Otherwise raise, on all members:",
+          t(
+            "Resolve stall, disk, CPU and network findings first. Otherwise raise, on all members:",
+            "先解决卡顿、磁盘、CPU 和网络方面的问题。如果没有这些问题，在所有成员上调大：",
+          ),
           "etcd --heartbeat-interval=MILLISECONDS --election-timeout=MILLISECONDS",
         ],
       };
@@ -142,16 +215,19 @@ export const AVAILABILITY_RULES = {
   },
 
   "even-voters": ({ voters: { length }, observation }) => {
-    if (observation.members.length === 0) return "the member list is not available";
+    if (observation.members.length === 0) return t("the member list is not available", "无法获取成员列表");
     return (
       length % 2 === 0 && {
         severity: "warning",
-        title: "The number of voters is even",
-        evidence: `The cluster has ${length} voters.`,
-        consequence: `It tolerates no more failures than a cluster of ${length - 1}, and has more members that can fail.`,
+        title: t("The number of voters is even", "投票成员的数量是偶数"),
+        evidence: t(`The cluster has ${length} voters.`, `集群有 ${length} 个投票成员。`),
+        consequence: t(
+          `It tolerates no more failures than a cluster of ${length - 1}, and has more members that can fail.`,
+          `它的容错能力并不比 ${length - 1} 个成员的集群强，可能出故障的成员却更多。`,
+        ),
         fix: [
           "etcdctl member add NAME --learner --peer-urls=URL",
-          "# Start the new member, then:",
+          t("Start the new member, then:", "启动新成员，然后运行："),
           "etcdctl member promote ID",
         ],
       }
@@ -160,13 +236,19 @@ export const AVAILABILITY_RULES = {
 
   "unpromoted-learner": eachMember(({ id, name, now }, { leader }) => {
     if (!now.isLearner) return false;
-    if (!leader) return "the leader was not examined";
+    if (!leader) return NO_LEADER;
     return (
       now.appliedIndex >= leader.before.committedIndex && {
         severity: "warning",
-        title: `${name} is still a learner`,
-        evidence: `It has caught up with the leader, at index ${now.appliedIndex}.`,
-        consequence: "It adds no fault tolerance, and rejects most requests.",
+        title: t(`${name} is still a learner`, `${name} 仍是学习者`),
+        evidence: t(
+          `It has caught up with the leader, at index ${now.appliedIndex}.`,
+          `它已追上领导者，当前索引为 ${now.appliedIndex}。`,
+        ),
+        consequence: t(
+          "It adds no fault tolerance, and rejects most requests.",
+          "它不能提高容错能力，而且会拒绝大多数请求。",
+        ),
         fix: [`etcdctl member promote ${shellWord(id)}`],
       }
     );
@@ -175,28 +257,43 @@ export const AVAILABILITY_RULES = {
   "version-mismatch": ({ live }) =>
     new Set(live.map(({ now }) => now.version)).size > 1 && {
       severity: "warning",
-      title: "The members run different versions",
-      evidence: `${live.map(({ name, now }) => `${name} runs ${now.version}`).join(", ")}.`,
-      consequence: "The cluster is limited to the features of the oldest, and exposed to its bugs.",
+      title: t("The members run different versions", "各成员的版本不一致"),
+      evidence: clauses(
+        live.map(({ name, now }) => t(`${name} runs ${now.version}`, `${name} 的版本是 ${now.version}`)),
+      ),
+      consequence: t(
+        "The cluster is limited to the features of the oldest, and exposed to its bugs.",
+        "集群只能使用最旧版本的功能，还会受其缺陷的影响。",
+      ),
       fix: [
-        "# Install the same version everywhere. Then, on one member at a time:",
+        t(
+          "Install the same version everywhere. Then, on one member at a time:",
+          "在所有主机上安装同一版本，然后逐个成员运行：",
+        ),
         "systemctl restart etcd",
       ],
     },
 
   "certificate-expiry": ({ observation: { certificates, atMs } }) => {
-    if (certificates.length === 0) return "no certificate was presented";
+    if (certificates.length === 0) return t("no certificate was presented", "没有获取到证书");
     return certificates.map(({ url, notBeforeMs, notAfterMs }) => {
       const leftMs = notAfterMs - atMs;
+      const end = new Date(notAfterMs).toISOString();
       // Short-lived certificates are usually renewed with a third of their life left.
       return (
         leftMs < Math.min(30 * DAY_MS, (notAfterMs - notBeforeMs) / 5) && {
           severity: leftMs < DAY_MS ? "critical" : "warning",
-          title: `The certificate of ${url} ${leftMs < 0 ? "has expired" : "expires soon"}`,
-          evidence: `It is valid until ${new Date(notAfterMs).toISOString()}.`,
-          consequence: "New connections fail after that time.",
+          title:
+            leftMs < 0
+              ? t(`The certificate of ${url} has expired`, `${url} 的证书已过期`)
+              : t(`The certificate of ${url} expires soon`, `${url} 的证书即将过期`),
+          evidence: t(`It is valid until ${end}.`, `有效期至 ${end}。`),
+          consequence: t("New connections fail after that time.", "过期后将无法建立新连接。"),
           fix: [
-            "# Replace the files. The member reloads them without a restart:",
+            t(
+              "Replace the files. The member reloads them without a restart:",
+              "替换证书文件。成员会自动重新加载，无需重启：",
+            ),
             "mv NEW_KEY KEY_FILE && mv NEW_CERT CERT_FILE",
           ],
         }
@@ -212,17 +309,23 @@ export const AVAILABILITY_RULES = {
       const maxMs = Math.min(...dated.map(({ dateMs, sentMs }) => dateMs + 1000 - sentMs));
       return dated.length > 0 && minMs <= maxMs ? [{ name, minMs, maxMs }] : [];
     });
-    if (clocks.length < 2) return "fewer than two members report their time";
+    if (clocks.length < 2) return t("fewer than two members report their time", "报告时间的成员不足两个");
     const ahead = clocks.reduce((a, b) => (a.minMs > b.minMs ? a : b));
     const behind = clocks.reduce((a, b) => (a.maxMs < b.maxMs ? a : b));
+    const skewMs = ahead.minMs - behind.maxMs;
     return (
-      ahead.minMs - behind.maxMs > 1000 && {
+      skewMs > 1000 && {
         severity: "warning",
-        title: "The members' clocks differ",
-        evidence: `${ahead.name} is about ${duration(ahead.minMs - behind.maxMs)} ahead of ${behind.name}.`,
-        consequence:
+        title: t("The members' clocks differ", "各成员的时钟不一致"),
+        evidence: t(
+          `${ahead.name} is about ${duration(skewMs)} ahead of ${behind.name}.`,
+          `${ahead.name} 比 ${behind.name} 快约 ${duration(skewMs)}。`,
+        ),
+        consequence: t(
           "Members disagree about the expiry of certificates and JWTs, and their logs do not line up.",
-        fix: ["# On each host:", "timedatectl set-ntp true"],
+          "各成员对证书和 JWT 是否过期的判断会不一致，日志的时间也对不上。",
+        ),
+        fix: [t("On each host:", "在每台主机上运行："), "timedatectl set-ntp true"],
       }
     );
   },

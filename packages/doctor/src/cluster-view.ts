@@ -4,6 +4,7 @@ import { formatMilliseconds } from "@etcd-ts/base";
 import type { Member } from "@etcd-ts/proto";
 import type { Metrics } from "./metrics.ts";
 import type { EndpointObservation, Observation, Sample } from "./observe.ts";
+import { about, type Text, t, verbatim } from "./text.ts";
 
 /** In milliseconds. The first three are those of upstream's alerting rules. */
 export const DEFAULT_THRESHOLDS = { fsync: 500, commit: 250, network: 150, cpu: 50, backup: 60_000 };
@@ -14,15 +15,19 @@ export interface Problem {
   readonly severity: "warning" | "critical";
   /** The name of the member, if the problem concerns one. */
   readonly member?: string;
-  readonly title: string;
-  readonly evidence: string;
-  readonly consequence: string;
-  /** Shell commands, and comments that start with `#`. Upper-case words are placeholders. */
-  readonly fix: readonly string[];
+  readonly title: Text;
+  readonly evidence: Text;
+  readonly consequence: Text;
+  /** Commands and comments. */
+  readonly fix: readonly (Command | Text)[];
 }
 
+/** Upper-case words are placeholders. The programs are listed so that prose cannot pass for one. */
+type Command =
+  `${"etcd" | "etcdctl" | "etcdutl" | "iostat" | "journalctl" | "mv" | "systemctl" | "timedatectl"} ${string}`;
+
 /** A problem, the reason for skipping a check, or false if all is well. */
-export type Verdict = Problem | string | false;
+export type Verdict = Problem | Text | false;
 export type Rule = (cluster: ClusterView) => Verdict | readonly Verdict[];
 
 export interface MemberView {
@@ -40,7 +45,7 @@ export interface LiveMember extends MemberView, Pick<EndpointObservation, "endpo
   readonly recent: Metrics | undefined;
   readonly intervalMs: number;
   /** `etcdctl` with this member as its endpoint. */
-  readonly etcdctl: string;
+  readonly etcdctl: `etcdctl ${string}`;
 }
 
 type State = ReturnType<typeof stateOf>;
@@ -68,7 +73,7 @@ export class ClusterView {
         now: stateOf(after),
         recent: before.metrics && after.metrics?.since(before.metrics),
         intervalMs: after.atMs - before.atMs,
-        etcdctl: `etcdctl --endpoints=${shellWord(endpoint)}`,
+        etcdctl: `etcdctl --endpoints=${shellWord(endpoint)}` as const,
       }))
       .sort(byName);
     const listed = observation.members.map(({ id }) => id.toString(16));
@@ -118,12 +123,18 @@ export function eachMember(check: (member: LiveMember, cluster: ClusterView) => 
   return (cluster) =>
     cluster.live.map((member) => {
       const verdict = check(member, cluster);
-      if (typeof verdict === "string") return `${member.name}: ${verdict}`;
+      if (verdict && "en" in verdict) return about(verbatim(member.name), verdict);
       return verdict && { member: member.name, ...verdict };
     });
 }
 
-export const NO_METRICS = "/metrics is not available";
+export const NO_METRICS = t("/metrics is not available", "无法访问 /metrics");
+export const NO_LEADER = t("the leader was not examined", "未能检查领导者");
+
+export function namesOf(members: readonly MemberView[]): Text {
+  const names = members.map(({ name }) => name);
+  return t(names.join(", "), names.join("、"));
+}
 
 export function peersOf({ metrics }: State, kind: "known" | "active"): string[] {
   const series = metrics?.series(`etcd_network_${kind}_peers`) ?? [];

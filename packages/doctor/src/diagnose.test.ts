@@ -7,6 +7,7 @@ import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { diagnose, FINDING_IDS, Metrics, type Observation } from "./index.ts";
 import { FSYNC, ROUND_TRIP } from "./latency-rules.ts";
+import { NOT_REQUESTED } from "./observe.ts";
 
 const DAY_MS = 86_400_000;
 const NOW_MS = 1000 * DAY_MS;
@@ -21,7 +22,10 @@ interface Scene extends Partial<Observation> {
 /** The findings for one member with these metrics. */
 const examine = (scene: Scene) => reportOf(scene).findings;
 
-function reportOf({ before = "", after = before, responseMs = [1], lateMs = 0, ...rest }: Scene) {
+function reportOf(
+  { before = "", after = before, responseMs = [1], lateMs = 0, ...rest }: Scene,
+  language: "en" | "zh" = "en",
+) {
   const sample = (text: string, atMs: number) => ({
     id: "1",
     atMs,
@@ -31,7 +35,15 @@ function reportOf({ before = "", after = before, responseMs = [1], lateMs = 0, .
   const endpoints = [
     { endpoint: "e", before: sample(before, NOW_MS - 5000), after: sample(after, NOW_MS), probes },
   ];
-  return diagnose({ atMs: NOW_MS, members: [], endpoints, hashes: "none", certificates: [], ...rest });
+  const observation = {
+    atMs: NOW_MS,
+    members: [],
+    endpoints,
+    hashes: NOT_REQUESTED,
+    certificates: [],
+    ...rest,
+  };
+  return diagnose(observation, { language });
 }
 
 const findings = (scene: Scene) =>
@@ -203,6 +215,27 @@ test("a fix that blocks a member waits for it, and warns if the quorum needs it"
   const cluster = `etcd_mvcc_db_total_size_in_bytes 1e9\n${peers("known", "2", "3")}`;
   assert.match(fixOf("fragmented", cluster + peers("active", "2")), /^# Caution.* defrag --command-timeout/s);
   assert.doesNotMatch(fixOf("fragmented", cluster + peers("active", "2", "3")), /Caution/);
+});
+
+test("a report in Chinese has the same findings and commands, and no English prose", () => {
+  const scene = {
+    before: `etcd_mvcc_db_total_size_in_bytes 1e9\n${peers("known", "2", "3")}${peers("active", "2")}${syncs(0, 0, 50)}`,
+  };
+  const [english, chinese] = [reportOf(scene), reportOf(scene, "zh")];
+  const commands = ({ findings }: typeof english) =>
+    findings.map(({ id, fix }) => [id, ...fix.map((line) => line.replace(/^# .*/, "#"))]);
+  assert.deepEqual(commands(chinese), commands(english));
+  assert.deepEqual(
+    chinese.findings.map(({ title }) => title),
+    ["3 已宕机", "整理 1 的碎片可释放 1.0 GB", "1 的磁盘很慢"],
+  );
+  const prose = chinese.findings.flatMap(({ evidence, consequence, fix }) => [
+    evidence,
+    consequence,
+    ...fix.filter((line) => line.startsWith("#")),
+  ]);
+  for (const text of [...prose, ...chinese.skipped.map(({ reason }) => reason)])
+    assert.match(text, /^(?!.*[a-z] [a-z]).*\p{Script=Han}/u);
 });
 
 test("metrics cannot inject a command into a fix", () => {

@@ -10,17 +10,23 @@ import {
   type Thresholds,
 } from "./cluster-view.ts";
 import { cpuDelayMs, FSYNC, LATENCY_RULES, meanMs, ROUND_TRIP } from "./latency-rules.ts";
-import type { Observation } from "./observe.ts";
+import { NOT_REQUESTED, type Observation } from "./observe.ts";
 import { STORAGE_RULES } from "./storage-rules.ts";
+import { type Language, t } from "./text.ts";
 
 const RULES = { ...AVAILABILITY_RULES, ...STORAGE_RULES, ...LATENCY_RULES };
 
-/** Permanent: scripts and translations refer to these. */
+/** Permanent: scripts refer to these. */
 export type FindingId = keyof typeof RULES;
 export const FINDING_IDS = Object.keys(RULES) as readonly FindingId[];
 
-export interface Finding extends Problem {
+export interface Finding extends Pick<Problem, "severity" | "member"> {
   readonly id: FindingId;
+  readonly title: string;
+  readonly evidence: string;
+  readonly consequence: string;
+  /** Shell commands, and comments that start with `#`. Upper-case words are placeholders. */
+  readonly fix: readonly string[];
 }
 
 /** Can be serialized as JSON. */
@@ -58,6 +64,8 @@ export interface MemberSummary {
 interface DiagnoseOptions {
   readonly thresholds?: Partial<Thresholds>;
   readonly skip?: readonly string[];
+  /** Default: English. The messages of failed requests are not translated. */
+  readonly language?: Language;
 }
 
 /** These rules need no responding member, and do not assume that all are in one cluster. */
@@ -74,23 +82,33 @@ const DISRUPTIVE: readonly FindingId[] = [
   "slow-disk",
   "slow-network",
 ];
-const NO_SPARE = "# Caution: no voter can be spared. While one restarts or is blocked, the cluster stops.";
+const NO_SPARE = t(
+  "Caution: no voter can be spared. While one restarts or is blocked, the cluster stops.",
+  "注意：投票成员已没有冗余。任何一个重启或阻塞期间，集群都会停止服务。",
+);
+const NO_MEMBER = t("no member responds", "没有成员响应");
+const SEVERAL_CLUSTERS = t("there are several clusters", "存在多个集群");
 const WRITE_STEP = "etcd_server_write_step_duration_seconds";
 
-export function diagnose(observation: Observation, { thresholds, skip = [] }: DiagnoseOptions = {}): Report {
+export function diagnose(
+  observation: Observation,
+  { thresholds, skip = [], language = "en" }: DiagnoseOptions = {},
+): Report {
   const cluster = new ClusterView(observation, { ...DEFAULT_THRESHOLDS, ...thresholds });
-  const isSplit = typeof RULES["cluster-mismatch"](cluster) === "object";
-  const obstacle = cluster.live.length === 0 ? "no member responds" : isSplit && "there are several clusters";
+  const mismatch = RULES["cluster-mismatch"](cluster);
+  const obstacle =
+    cluster.live.length === 0 ? NO_MEMBER : mismatch && "title" in mismatch && SEVERAL_CLUSTERS;
   const hasNoSpare = cluster.voters.length > 1 && cluster.failuresTolerated === 0;
   const findings: Finding[] = [];
   const skipped: { id: FindingId; reason: string }[] = [];
   for (const id of FINDING_IDS) {
     const rule: Rule = RULES[id];
-    const reason = skip.includes(id) ? "not requested" : !BASIC.includes(id) && obstacle;
+    const reason = skip.includes(id) ? NOT_REQUESTED : !BASIC.includes(id) && obstacle;
     const caution = hasNoSpare && DISRUPTIVE.includes(id) ? [NO_SPARE] : [];
     for (const verdict of [reason || rule(cluster)].flat()) {
-      if (typeof verdict === "string") skipped.push({ id, reason: verdict });
-      else if (verdict) findings.push({ id, ...verdict, fix: [...caution, ...verdict.fix] });
+      if (!verdict) continue;
+      if ("en" in verdict) skipped.push({ id, reason: verdict[language] });
+      else findings.push({ id, ...inLanguage({ ...verdict, fix: [...caution, ...verdict.fix] }, language) });
     }
   }
   return {
@@ -99,6 +117,16 @@ export function diagnose(observation: Observation, { thresholds, skip = [] }: Di
     findings: findings.sort((a, b) => Number(b.severity === "critical") - Number(a.severity === "critical")),
     skipped,
     passed: FINDING_IDS.filter((id) => ![...findings, ...skipped].some((result) => result.id === id)),
+  };
+}
+
+function inLanguage({ title, evidence, consequence, fix, ...rest }: Problem, language: Language) {
+  return {
+    ...rest,
+    title: title[language],
+    evidence: evidence[language],
+    consequence: consequence[language],
+    fix: fix.map((line) => (typeof line === "string" ? line : `# ${line[language]}`)),
   };
 }
 

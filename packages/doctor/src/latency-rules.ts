@@ -9,28 +9,35 @@ import {
   duration,
   eachMember,
   type LiveMember,
+  NO_LEADER,
   NO_METRICS,
   type Rule,
   type Thresholds,
 } from "./cluster-view.ts";
 import type { Metrics } from "./metrics.ts";
+import { about, sentences, type Text, t } from "./text.ts";
 
 export const FSYNC = "etcd_disk_wal_fsync_duration_seconds";
 export const ROUND_TRIP = "etcd_network_peer_round_trip_time_seconds";
 const COMMIT = "etcd_disk_backend_commit_duration_seconds";
-const DISTORTED = "CPU starvation distorts the measurement";
-const MAY_BE_CPU = "it appears slow, but CPU starvation cannot be ruled out";
-const STALLS_DISTORT = "stalls of the event loop distort the measurement";
+const DISTORTED = t("CPU starvation distorts the measurement", "CPU 不足导致测量失真");
+const MAY_BE_CPU = t(
+  "it appears slow, but CPU starvation cannot be ruled out",
+  "看起来很慢，但无法排除 CPU 不足的可能",
+);
+const STALLS_DISTORT = t("stalls of the event loop distort the measurement", "事件循环卡顿导致测量失真");
+const RECENTLY = t("during the measurement", "测量期间");
+const SINCE_START = t("since it started", "自启动以来");
 const STALLS = "etcd_server_stalls_total";
 const STALL_SECONDS = "etcd_server_stall_seconds_total";
 const STALL_CPU_SECONDS = "etcd_server_stall_cpu_seconds_total";
 /** The causes of stalls in which the event loop was working, by their label. */
 const STALL_CAUSES = {
-  request: "requests of its clients",
-  "replicated-entry": "requests that other members received",
-  background: "its background work",
-  "garbage-collection": "garbage collection",
-  unknown: "work that it could not attribute",
+  request: t("requests of its clients", "处理客户端的请求"),
+  "replicated-entry": t("requests that other members received", "处理其他成员收到的请求"),
+  background: t("its background work", "后台任务"),
+  "garbage-collection": t("garbage collection", "垃圾回收"),
+  unknown: t("work that it could not attribute", "来源不明的任务"),
 };
 /** Earlier stalls count if they add up to this many times the threshold in each period. */
 const EARLIER_STALLS_FACTOR = 20;
@@ -46,24 +53,42 @@ export const LATENCY_RULES = {
       isWaiting &&
       before.appliedIndex === now.appliedIndex && {
         severity: "critical",
-        title: `Writes on ${name} make no progress`,
-        evidence: `It has a leader and pending proposals, but has applied nothing for ${duration(intervalMs)}.`,
-        consequence: "Its clients time out.",
-        fix: ["# Look for a hung disk on this member and on the leader:", "iostat -x 1"],
+        title: t(`Writes on ${name} make no progress`, `${name} 上的写入停滞`),
+        evidence: t(
+          `It has a leader and pending proposals, but has applied nothing for ${duration(intervalMs)}.`,
+          `它有领导者，也有待处理的提案，但在 ${duration(intervalMs)} 内没有应用任何条目。`,
+        ),
+        consequence: t("Its clients time out.", "它的客户端会超时。"),
+        fix: [
+          t("Look for a hung disk on this member and on the leader:", "检查该成员和领导者的磁盘是否卡住："),
+          "iostat -x 1",
+        ],
       }
     );
   }),
 
   "member-lagging": eachMember(({ name, now, intervalMs }, { leader }) => {
-    if (!leader) return "the leader was not examined";
+    if (!leader) return NO_LEADER;
     return (
       now.appliedIndex < leader.before.committedIndex && {
         severity: "warning",
-        title: `${name} is more than ${duration(intervalMs)} behind`,
-        evidence: `It has applied index ${now.appliedIndex}. The leader has committed ${leader.now.committedIndex}.`,
-        consequence: "Its watches and serializable reads are stale, and its other requests are slow.",
+        title: t(
+          `${name} is more than ${duration(intervalMs)} behind`,
+          `${name} 落后超过 ${duration(intervalMs)}`,
+        ),
+        evidence: t(
+          `It has applied index ${now.appliedIndex}. The leader has committed ${leader.now.committedIndex}.`,
+          `它只应用到索引 ${now.appliedIndex}，而领导者已提交到 ${leader.now.committedIndex}。`,
+        ),
+        consequence: t(
+          "Its watches and serializable reads are stale, and its other requests are slow.",
+          "它的监听和串行读会返回过时的数据，其他请求也会变慢。",
+        ),
         fix: [
-          "# This is normal after a start. Otherwise check its disk and network, and the load:",
+          t(
+            "This is normal after a start. Otherwise check its disk and network, and the load:",
+            "刚启动时这是正常现象。否则请检查它的磁盘、网络和负载：",
+          ),
           "etcdctl top clients",
         ],
       }
@@ -72,23 +97,33 @@ export const LATENCY_RULES = {
 
   "event-loop-stall": eachMember((member, { thresholds }) => {
     if (!member.now.metrics) return NO_METRICS;
-    if (member.now.metrics.get(STALLS) === undefined) return "it does not report stalls";
+    if (member.now.metrics.get(STALLS) === undefined) return t("it does not report stalls", "它不报告卡顿");
     const metrics = significantStalls(member, thresholds);
     if (metrics === undefined) return false;
     const [, culprit] = Object.entries(STALL_CAUSES).reduce((a, b) =>
       stallTotal(metrics, STALL_CPU_SECONDS, [b[0]]) > stallTotal(metrics, STALL_CPU_SECONDS, [a[0]]) ? b : a,
     );
-    const period = metrics === member.recent ? "during the measurement" : "since it started";
+    const period = metrics === member.recent ? RECENTLY : SINCE_START;
+    const count = stallTotal(metrics, STALLS);
     const [took, cpu] = [STALL_SECONDS, STALL_CPU_SECONDS].map((name) =>
       duration(1000 * stallTotal(metrics, name)),
     );
     return {
       severity: "warning",
-      title: `The event loop of ${member.name} stalls`,
-      evidence: `Turns longer than a heartbeat interval ${period}: ${stallTotal(metrics, STALLS)}. They took ${took} and used ${cpu} of CPU time, mostly for ${culprit}.`,
-      consequence: "All its requests and heartbeats wait meanwhile, which can cause elections.",
+      title: t(`The event loop of ${member.name} stalls`, `${member.name} 的事件循环出现卡顿`),
+      evidence: t(
+        `Turns longer than a heartbeat interval ${period.en}: ${count}. They took ${took} and used ${cpu} of CPU time, mostly for ${culprit.en}.`,
+        `${period.zh}，有 ${count} 轮循环超过了心跳间隔，共耗时 ${took}，占用 CPU 时间 ${cpu}，主要用于${culprit.zh}。`,
+      ),
+      consequence: t(
+        "All its requests and heartbeats wait meanwhile, which can cause elections.",
+        "卡顿期间，它的所有请求和心跳都要等待，可能引发选举。",
+      ),
       fix: [
-        "# A faster disk or network does not help. Its log names the method and the client, if known:",
+        t(
+          "A faster disk or network does not help. Its log names the method and the client, if known:",
+          "换更快的磁盘或网络没有帮助。如果能确定是哪个方法和客户端，日志中会有记录：",
+        ),
         "journalctl -u etcd --grep='event loop stalled'",
       ],
     };
@@ -104,20 +139,36 @@ export const LATENCY_RULES = {
     }
     const delay = () =>
       pausesMs === undefined
-        ? `A quarter of the requests that need neither disk nor peers waited ${duration(cpuDelayMs(member)!)} or more.`
-        : `Its event loop had work but did not run for ${duration(pausesMs)} of ${duration(intervalMs)}.`;
+        ? t(
+            `A quarter of the requests that need neither disk nor peers waited ${duration(cpuDelayMs(member)!)} or more.`,
+            `在不涉及磁盘和其他成员的请求中，有四分之一至少等待了 ${duration(cpuDelayMs(member)!)}。`,
+          )
+        : t(
+            `Its event loop had work but did not run for ${duration(pausesMs)} of ${duration(intervalMs)}.`,
+            `在 ${duration(intervalMs)} 内，它的事件循环有 ${duration(pausesMs)} 有任务却得不到运行。`,
+          );
     const cores = ((recent?.get("process_cpu_seconds_total") ?? 0) * 1000) / intervalMs;
+    const usage = t(`The process used ${cores.toFixed(2)} cores.`, `进程使用了 ${cores.toFixed(2)} 个核心。`);
     return (
       isStarved(member, thresholds) && {
         severity: "warning",
-        title: `${name} is short of CPU`,
-        evidence: `${delay()}${recent ? ` The process used ${cores.toFixed(2)} cores.` : ""}`,
-        consequence: "All its requests are slow, and late heartbeats cause elections.",
+        title: t(`${name} is short of CPU`, `${name} 的 CPU 不足`),
+        evidence: recent ? sentences(delay(), usage) : delay(),
+        consequence: t(
+          "All its requests are slow, and late heartbeats cause elections.",
+          "它的所有请求都会变慢，心跳延迟还会引发选举。",
+        ),
         fix:
           cores >= 0.9
-            ? ["# It is busy. Find the source of the load:", "etcdctl top clients"]
+            ? [
+                t("It is busy. Find the source of the load:", "它很繁忙。找出负载的来源："),
+                "etcdctl top clients",
+              ]
             : [
-                "# It is kept from running. Rule out swapping, and lift its CPU limit:",
+                t(
+                  "It is kept from running. Rule out swapping, and lift its CPU limit:",
+                  "它得不到调度。先确认没有发生内存交换（swap），再取消它的 CPU 限制：",
+                ),
                 "systemctl set-property etcd CPUQuota= CPUWeight=1000",
               ],
       }
@@ -127,20 +178,26 @@ export const LATENCY_RULES = {
   "slow-disk": eachMember((member, { thresholds }) => {
     if (!member.now.metrics) return NO_METRICS;
     if (isStarved(member, thresholds)) return DISTORTED;
-    const syncs = slowOperations(member, "WAL syncs", FSYNC, thresholds.fsync);
-    const commits = slowOperations(member, "database commits", COMMIT, thresholds.commit);
+    const syncs = slowOperations(member, t("WAL syncs", "WAL 刷盘"), FSYNC, thresholds.fsync);
+    const commits = slowOperations(member, t("database commits", "数据库提交"), COMMIT, thresholds.commit);
     const evidence = [...syncs, ...(significantStalls(member, thresholds) ? [] : commits)];
     if (evidence.length === 0 && commits.length > 0) return STALLS_DISTORT;
     const unknown = evidence.length > 0 && whyCpuIsUnknown(member, thresholds);
-    if (unknown) return `${MAY_BE_CPU}: ${unknown}`;
+    if (unknown) return about(MAY_BE_CPU, unknown);
     return (
       evidence.length > 0 && {
         severity: "warning",
-        title: `The disk of ${member.name} is slow`,
-        evidence: evidence.join(" "),
-        consequence: "Writes that need this member wait for its disk, and can time out.",
+        title: t(`The disk of ${member.name} is slow`, `${member.name} 的磁盘很慢`),
+        evidence: sentences(...evidence),
+        consequence: t(
+          "Writes that need this member wait for its disk, and can time out.",
+          "需要该成员参与的写入都要等待它的磁盘，可能会超时。",
+        ),
         fix: [
-          "# Move the data directory to a dedicated SSD. Until then, on its host:",
+          t(
+            "Move the data directory to a dedicated SSD. Until then, on its host:",
+            "将数据目录迁移到专用的 SSD。在此之前，可在它的主机上运行：",
+          ),
           "systemctl set-property etcd IOWeight=1000",
         ],
       }
@@ -150,28 +207,37 @@ export const LATENCY_RULES = {
   "slow-network": (cluster) =>
     cluster.members.flatMap((a, i) =>
       cluster.members.slice(i + 1).map((b) => {
-        const pair = `${a.name} and ${b.name}`;
+        const pair = t(`${a.name} and ${b.name}`, `${a.name} 与 ${b.name}`);
         const ends = [a, b].flatMap(({ id }) => cluster.find(id) ?? []);
         if (cluster.isDown(a) || cluster.isDown(b)) return false;
-        if (ends.some((end) => isStarved(end, cluster.thresholds))) return `${pair}: ${DISTORTED}`;
+        if (ends.some((end) => isStarved(end, cluster.thresholds))) return about(pair, DISTORTED);
         const means = ends.flatMap(
           (end) => meanMs(end, ROUND_TRIP, { To: end.id === a.id ? b.id : a.id }) ?? [],
         );
-        if (means.length === 0) return `${pair}: no round trip has been measured`;
+        if (means.length === 0) return about(pair, t("no round trip has been measured", "尚未测得往返时间"));
         // Members probe each other rarely. One late probe must not count, so both ends must agree.
         const isSlow = Math.min(...means) > cluster.thresholds.network;
         if (isSlow && ends.some((end) => significantStalls(end, cluster.thresholds)))
-          return `${pair}: ${STALLS_DISTORT}`;
+          return about(pair, STALLS_DISTORT);
         const [unknown] = ends.flatMap((end) => whyCpuIsUnknown(end, cluster.thresholds) ?? []);
-        if (isSlow && unknown) return `${pair}: ${MAY_BE_CPU}: ${unknown}`;
+        if (isSlow && unknown) return about(pair, about(MAY_BE_CPU, unknown));
         return (
           isSlow && {
             severity: "warning",
-            title: `The network between ${pair} is slow`,
-            evidence: `A round trip, which involves no disk, takes ${duration(Math.min(...means))}.`,
-            consequence: "Writes and linearizable reads that use this link take at least as long.",
+            title: t(`The network between ${pair.en} is slow`, `${pair.zh} 之间的网络很慢`),
+            evidence: t(
+              `A round trip, which involves no disk, takes ${duration(Math.min(...means))}.`,
+              `一次不涉及磁盘的往返需要 ${duration(Math.min(...means))}。`,
+            ),
+            consequence: t(
+              "Writes and linearizable reads that use this link take at least as long.",
+              "经过这条链路的写入和线性一致读至少也需要这么久。",
+            ),
             fix: [
-              "# Look for congestion and packet loss. If distance is the cause, use on all members:",
+              t(
+                "Look for congestion and packet loss. If distance is the cause, use on all members:",
+                "检查是否有拥塞和丢包。如果是距离太远所致，在所有成员上使用：",
+              ),
               `etcd ${timeoutFlags(Math.max(...means))}`,
             ],
           }
@@ -186,9 +252,15 @@ export const LATENCY_RULES = {
       earlier! > 0 &&
       count! > 0 && {
         severity: "warning",
-        title: `Watchers on ${name} do not keep up`,
-        evidence: `Watchers that are behind: ${count} now, and ${earlier} ${duration(intervalMs)} ago.`,
-        consequence: "Their clients act on stale data, and a compaction can cancel their watches.",
+        title: t(`Watchers on ${name} do not keep up`, `${name} 上的监听者跟不上变更`),
+        evidence: t(
+          `Watchers that are behind: ${count} now, and ${earlier} ${duration(intervalMs)} ago.`,
+          `现在有 ${count} 个监听者落后，${duration(intervalMs)} 前有 ${earlier} 个。`,
+        ),
+        consequence: t(
+          "Their clients act on stale data, and a compaction can cancel their watches.",
+          "这些客户端在使用过时的数据，压缩还可能导致它们的监听被取消。",
+        ),
         fix: ["etcdctl top clients --sort=slow"],
       }
     );
@@ -244,9 +316,11 @@ function notRunningMs({ recent, intervalMs }: LiveMember): number | undefined {
 }
 
 /** Undefined if the probes show whether the member is short of CPU. */
-function whyCpuIsUnknown(member: LiveMember, thresholds: Thresholds): string | undefined {
-  if (member.probes.length === 0) return "/livez is not available";
-  return isObserverLate(member, thresholds) ? "the examining host is itself short of CPU" : undefined;
+function whyCpuIsUnknown(member: LiveMember, thresholds: Thresholds): Text | undefined {
+  if (member.probes.length === 0) return t("/livez is not available", "无法访问 /livez");
+  return isObserverLate(member, thresholds)
+    ? t("the examining host is itself short of CPU", "执行诊断的主机自身 CPU 不足")
+    : undefined;
 }
 
 function isLate(member: LiveMember, thresholds: Thresholds): boolean {
@@ -262,12 +336,7 @@ function upperQuartile(values: readonly number[]): number {
 }
 
 /** The 99th percentile exceeds the limit, or the median a fifth of it. One outlier never counts. */
-function slowOperations(
-  { recent, now }: LiveMember,
-  what: string,
-  histogram: string,
-  limitMs: number,
-): string[] {
+function slowOperations({ recent, now }: LiveMember, what: Text, histogram: string, limitMs: number): Text[] {
   const isRecent = (recent?.get(`${histogram}_count`) ?? 0) >= 2;
   const metrics = isRecent ? recent! : now.metrics!;
   const count = metrics.get(`${histogram}_count`) ?? 0;
@@ -276,8 +345,14 @@ function slowOperations(
     [limitMs / 5, Math.max(10, count / 2)],
   ] as const) {
     const slow = metrics.countAbove(histogram, ms / 1000);
-    const period = isRecent ? "during the measurement" : "since it started";
-    if (slow >= countMin) return [`${slow} of ${count} ${what} ${period} took over ${duration(ms)}.`];
+    const period = isRecent ? RECENTLY : SINCE_START;
+    if (slow >= countMin)
+      return [
+        t(
+          `${slow} of ${count} ${what.en} ${period.en} took over ${duration(ms)}.`,
+          `${period.zh}，${what.zh}共 ${count} 次，其中 ${slow} 次超过 ${duration(ms)}。`,
+        ),
+      ];
   }
   return [];
 }

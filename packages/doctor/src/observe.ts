@@ -9,6 +9,7 @@ import { errorMessage } from "@etcd-ts/base";
 import type { RawApi } from "@etcd-ts/client/browser";
 import type { Member, StatusResponse } from "@etcd-ts/proto";
 import { Metrics } from "./metrics.ts";
+import { type Text, t, verbatim } from "./text.ts";
 
 export interface ObserveOptions {
   readonly raw: RawApi;
@@ -81,12 +82,14 @@ export interface Observation {
   readonly members: readonly Member[];
   readonly endpoints: readonly EndpointObservation[];
   /** Comparable hashes, or the reason why there are none. */
-  readonly hashes: readonly Hash[] | string;
+  readonly hashes: readonly Hash[] | Text;
   readonly certificates: readonly Certificate[];
 }
 
 /** Upstream's `/version` and Status wait for a running commit, so they would measure the disk. */
 export const PROBE_PATH = "/livez?exclude=serializable_read";
+
+export const NOT_REQUESTED = t("not requested", "未要求检查");
 
 const TIMEOUT_MS = 5000;
 const PROBES = 25;
@@ -112,7 +115,7 @@ export async function observe(options: ObserveOptions): Promise<Observation> {
   const peerUrls = options.discover === false ? [] : members.flatMap(({ peerUrls }) => peerUrls);
   const urls = [...contacts.map(({ endpoint }) => endpoint), ...peerUrls];
   const [hashes, certificates] = await Promise.all([
-    options.hashes === false ? "not requested" : hashesOf(options, endpoints),
+    options.hashes === false ? NOT_REQUESTED : hashesOf(options, endpoints),
     successes(urls.map((url) => withTimeout(options, async (signal) => options.certificate?.(url, signal)))),
   ]);
   options.signal?.throwIfAborted();
@@ -196,13 +199,18 @@ async function probe(options: ObserveOptions, endpoint: string): Promise<Probe[]
 async function hashesOf(
   options: ObserveOptions,
   all: readonly EndpointObservation[],
-): Promise<Hash[] | string> {
+): Promise<Hash[] | Text> {
   const voters = all.filter(({ after: { status } }) => status?.isLearner === false && status.leader !== 0n);
-  if (voters.length < 2) return "fewer than two voters report their status and have a leader";
+  if (voters.length < 2)
+    return t(
+      "fewer than two voters report their status and have a leader",
+      "报告了状态且有领导者的投票成员不足两个",
+    );
   const kinds = voters.map(
     ({ after: { status } }) => `${status!.header?.clusterId} ${status!.version.split(".", 2)}`,
   );
-  if (new Set(kinds).size > 1) return "the members differ in their minor version or cluster ID";
+  if (new Set(kinds).size > 1)
+    return t("the members differ in their minor version or cluster ID", "各成员的次版本号或集群 ID 不同");
   const revision = Math.min(...voters.map(({ after }) => after.status!.header!.revision));
   const hashOf = async ({ endpoint, after }: EndpointObservation): Promise<Hash> => {
     const call = callTo(options, endpoint, 60_000);
@@ -213,15 +221,19 @@ async function hashesOf(
     for (let attempt = 1; ; attempt++) {
       const hashes = await Promise.all(voters.map(hashOf));
       const agree = (field: keyof Hash) => hashes.every((hash) => hash[field] === hashes[0]![field]);
-      if (!agree("compactRevision")) return "the members have compacted at different revisions";
+      if (!agree("compactRevision"))
+        return t("the members have compacted at different revisions", "各成员压缩到的修订版本不同");
       if (agree("hash")) return hashes;
       if (hashes[0]!.compactRevision > 0 && (await hasNoKeys(options, voters[0]!)))
-        return "healthy members can have different hashes while a compacted store has no keys";
+        return t(
+          "healthy members can have different hashes while a compacted store has no keys",
+          "压缩后的存储中没有键时，健康成员的哈希值也可能不同",
+        );
       if (attempt === HASH_ATTEMPTS) return hashes;
       await new Promise((resolve) => setTimeout(resolve, HASH_PAUSE_MS));
     }
   } catch (error) {
-    return errorMessage(error);
+    return verbatim(errorMessage(error));
   }
 }
 

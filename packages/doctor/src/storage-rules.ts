@@ -7,36 +7,51 @@ import {
   eachMember,
   type LiveMember,
   NO_METRICS,
+  type Problem,
   type Rule,
   shellWord,
 } from "./cluster-view.ts";
+import { clauses, sentences, type Text, t } from "./text.ts";
 
 const HOUR_MS = 3_600_000;
-const NO_QUOTA = "the quota is unknown or disabled";
-const NO_BACKUP = "no member reports a continuous backup";
+const NO_QUOTA = t("the quota is unknown or disabled", "配额未知或未启用");
+const NO_BACKUP = t("no member reports a continuous backup", "没有成员报告持续备份");
 const BACKUP_FAILURES = [
-  ["backup_verification_failed", "The last recorded verification failed."],
-  ["backup_corruption_suspected", "Snapshots are suspended, because the data may be corrupt."],
-  ["backup_snapshot_failed", "The last attempt to archive a snapshot failed."],
+  ["backup_verification_failed", t("The last recorded verification failed.", "最近一次有记录的校验失败了。")],
+  [
+    "backup_corruption_suspected",
+    t("Snapshots are suspended, because the data may be corrupt.", "数据可能已损坏，因此快照已暂停。"),
+  ],
+  ["backup_snapshot_failed", t("The last attempt to archive a snapshot failed.", "最近一次归档快照失败了。")],
 ] as const;
-const AT_QUOTA = "At the quota, the whole cluster rejects puts.";
+const AT_QUOTA = t("At the quota, the whole cluster rejects puts.", "达到配额后，整个集群都会拒绝写入键值。");
 /** After a timeout, `defrag` proceeds to the next member while the previous one is blocked. */
 const LONG_TIMEOUT = "--command-timeout=10m";
 
 export const STORAGE_RULES = {
   "corrupt-alarm": (cluster) => {
     const ids = alarmed(cluster, "CORRUPT");
+    const names = (whole: string) => ids.map((id) => (id === "0" ? whole : cluster.member(id).name));
     return (
       ids.length > 0 && {
         severity: "critical",
-        title: "A CORRUPT alarm is active",
-        evidence: `It names ${ids.map((id) => (id === "0" ? "the whole cluster" : cluster.member(id).name)).join(", ")}.`,
-        consequence: "All members reject writes. Reads are still served, also by a corrupt member.",
+        title: t("A CORRUPT alarm is active", "CORRUPT 告警已触发"),
+        evidence: t(
+          `It names ${names("the whole cluster").join(", ")}.`,
+          `告警对象：${names("整个集群").join("、")}。`,
+        ),
+        consequence: t(
+          "All members reject writes. Reads are still served, also by a corrupt member.",
+          "所有成员都会拒绝写入。读请求仍会被处理，损坏的成员也不例外。",
+        ),
         fix: [
           "etcdctl endpoint hashkv --cluster",
-          "# Stop the member that differs from the majority. The alarm may name another. Then:",
+          t(
+            "Stop the member that differs from the majority. The alarm may name another. Then:",
+            "停止与多数成员不一致的那个成员（不一定是告警所指的成员），然后运行：",
+          ),
           "etcdutl repair --data-dir DIR --from-peer CLIENT_URL_OF_THE_MAJORITY",
-          "# Start the member again. Then:",
+          t("Start the member again. Then:", "重新启动该成员，然后运行："),
           "etcdctl alarm disarm",
         ],
       }
@@ -45,25 +60,39 @@ export const STORAGE_RULES = {
 
   "hash-mismatch": (cluster) => {
     const { hashes } = cluster.observation;
-    if (typeof hashes === "string") return hashes;
+    if ("en" in hashes) return hashes;
     if (new Set(hashes.map(({ hash }) => hash)).size === 1) return false;
     const outliers = hashes.filter(
       ({ hash }) => hashes.filter((other) => other.hash === hash).length < cluster.quorum,
     );
+    const { revision } = hashes[0]!;
+    const all = hashes.map(({ id, hash }) => `${cluster.member(id).name} ${hash}`);
     return {
       severity: "critical",
       ...(outliers.length === 1 && { member: cluster.member(outliers[0]!.id).name }),
-      title: "The members store different data",
-      evidence: `Hashes at revision ${hashes[0]!.revision}: ${hashes.map(({ id, hash }) => `${cluster.member(id).name} ${hash}`).join(", ")}.`,
-      consequence: "Reads and transactions can have different results on different members.",
+      title: t("The members store different data", "各成员存储的数据不一致"),
+      evidence: t(
+        `Hashes at revision ${revision}: ${all.join(", ")}.`,
+        `修订版本 ${revision} 的哈希值：${all.join("，")}。`,
+      ),
+      consequence: t(
+        "Reads and transactions can have different results on different members.",
+        "读取和事务在不同成员上可能得到不同的结果。",
+      ),
       fix:
         outliers.length === hashes.length
           ? [
-              "# No majority agrees. Examine all members, and if that remains so, restore a backup:",
+              t(
+                "No majority agrees. Examine all members, and if that remains so, restore a backup:",
+                "没有哪份数据得到多数成员的认可。请检查所有成员，如果仍是如此，从备份恢复：",
+              ),
               "etcdutl snapshot restore BACKUP",
             ]
           : [
-              "# Stop each member that differs, replace its database, and start it again:",
+              t(
+                "Stop each member that differs, replace its database, and start it again:",
+                "停止每个不一致的成员，替换它的数据库，再重新启动：",
+              ),
               "etcdutl repair --data-dir DIR --from-peer CLIENT_URL_OF_THE_MAJORITY",
             ],
     };
@@ -72,14 +101,20 @@ export const STORAGE_RULES = {
   "no-checksums": eachMember(({ name, now, etcdctl }) => {
     if (!now.metrics) return NO_METRICS;
     const hasChecksums = now.metrics.get("etcd_server_page_checksums");
-    if (hasChecksums === undefined) return "upstream etcd has no page checksums";
+    if (hasChecksums === undefined) return t("upstream etcd has no page checksums", "官方 etcd 没有页校验和");
     return (
       hasChecksums === 0 && {
         severity: "warning",
-        title: `The database of ${name} has no page checksums`,
-        evidence: "Upstream etcd or an earlier release wrote it.",
-        consequence: "If the disk changes a value, the member serves the changed value.",
-        fix: ["# The new file has checksums:", `${etcdctl} defrag ${LONG_TIMEOUT}`],
+        title: t(`The database of ${name} has no page checksums`, `${name} 的数据库没有页校验和`),
+        evidence: t("Upstream etcd or an earlier release wrote it.", "它是由官方 etcd 或较早的版本写入的。"),
+        consequence: t(
+          "If the disk changes a value, the member serves the changed value.",
+          "如果磁盘损坏了某个值，该成员会把损坏的值返回给客户端。",
+        ),
+        fix: [
+          t("The new file has checksums:", "碎片整理后的新文件带有校验和："),
+          `${etcdctl} defrag ${LONG_TIMEOUT}`,
+        ],
       }
     );
   }),
@@ -90,9 +125,9 @@ export const STORAGE_RULES = {
     return (
       ids.length > 0 && {
         severity: "critical",
-        title: "A NOSPACE alarm is active",
+        title: t("A NOSPACE alarm is active", "NOSPACE 告警已触发"),
         evidence: sizes(member),
-        consequence: "All members reject puts and lease grants.",
+        consequence: t("All members reject puts and lease grants.", "所有成员都会拒绝写入键值和创建租约。"),
         fix: [...reclaim(member), "etcdctl alarm disarm"],
       }
     );
@@ -101,11 +136,15 @@ export const STORAGE_RULES = {
   "quota-near": eachMember((member, cluster) => {
     const { inUseBytes, quotaBytes, sizeBytes } = member.now;
     if (quotaBytes <= 0) return NO_QUOTA;
-    if (alarmed(cluster, "NOSPACE").length > 0) return "the quota is already exceeded";
+    if (alarmed(cluster, "NOSPACE").length > 0) return t("the quota is already exceeded", "已经超出配额");
+    const percent = Math.floor((100 * sizeBytes) / quotaBytes);
     return (
       (isFragmented(member) ? inUseBytes : sizeBytes) >= 0.8 * quotaBytes && {
         severity: sizeBytes >= 0.95 * quotaBytes ? "critical" : "warning",
-        title: `${member.name} has used ${Math.floor((100 * sizeBytes) / quotaBytes)}% of its quota`,
+        title: t(
+          `${member.name} has used ${percent}% of its quota`,
+          `${member.name} 已使用 ${percent}% 的配额`,
+        ),
         evidence: sizes(member),
         consequence: AT_QUOTA,
         fix: reclaim(member),
@@ -123,10 +162,16 @@ export const STORAGE_RULES = {
       leftMs > 0 &&
       leftMs < HOUR_MS && {
         severity: "warning",
-        title: `At this rate, ${name} reaches its quota in ${duration(leftMs)}`,
-        evidence: `Its database grew by ${humanBytes(growth)} in ${duration(intervalMs)}, to ${humanBytes(now.sizeBytes)} of ${humanBytes(now.quotaBytes)}.`,
+        title: t(
+          `At this rate, ${name} reaches its quota in ${duration(leftMs)}`,
+          `照此速度，${name} 将在 ${duration(leftMs)} 后达到配额`,
+        ),
+        evidence: t(
+          `Its database grew by ${humanBytes(growth)} in ${duration(intervalMs)}, to ${humanBytes(now.sizeBytes)} of ${humanBytes(now.quotaBytes)}.`,
+          `它的数据库在 ${duration(intervalMs)} 内增长了 ${humanBytes(growth)}，现为 ${humanBytes(now.sizeBytes)}，配额为 ${humanBytes(now.quotaBytes)}。`,
+        ),
         consequence: AT_QUOTA,
-        fix: ["# Find out who writes what:", "etcdctl top"],
+        fix: [t("Find out who writes what:", "查看是谁在写入哪些数据："), "etcdctl top"],
       }
     );
   }),
@@ -138,27 +183,50 @@ export const STORAGE_RULES = {
     return (
       new Set(quotas).size > 1 && {
         severity: "warning",
-        title: "The members have different quotas",
-        evidence: `${known.map(({ name }, i) => `${name} has ${quotas[i]! < 0 ? "none" : `${quotas[i]} bytes`}`).join(", ")}.`,
-        consequence: "The member with the smallest quota stops puts on all members.",
-        fix: ["# Restart one member at a time with:", `etcd --quota-backend-bytes=${Math.max(...quotas)}`],
+        title: t("The members have different quotas", "各成员的配额不一致"),
+        evidence: clauses(
+          known.map(({ name }, i) =>
+            quotas[i]! < 0
+              ? t(`${name} has none`, `${name} 没有配额`)
+              : t(`${name} has ${quotas[i]} bytes`, `${name} 为 ${quotas[i]} 字节`),
+          ),
+        ),
+        consequence: t(
+          "The member with the smallest quota stops puts on all members.",
+          "配额最小的成员一旦写满，所有成员都无法再写入键值。",
+        ),
+        fix: [
+          t("Restart one member at a time with:", "使用以下参数逐个重启成员："),
+          `etcd --quota-backend-bytes=${Math.max(...quotas)}`,
+        ],
       }
     );
   },
 
-  fragmented: eachMember(
-    (member) =>
+  fragmented: eachMember((member) => {
+    const free = humanBytes(member.now.sizeBytes - member.now.inUseBytes);
+    return (
       isFragmented(member) && {
         severity: "warning",
-        title: `Defragmenting ${member.name} would free ${humanBytes(member.now.sizeBytes - member.now.inUseBytes)}`,
+        title: t(
+          `Defragmenting ${member.name} would free ${free}`,
+          `整理 ${member.name} 的碎片可释放 ${free}`,
+        ),
         evidence: sizes(member),
-        consequence: "Free pages count toward the quota, and make snapshots larger.",
+        consequence: t(
+          "Free pages count toward the quota, and make snapshots larger.",
+          "空闲页同样占用配额，还会使快照变大。",
+        ),
         fix: [
-          "# One member at a time. An upstream member blocks requests meanwhile:",
+          t(
+            "One member at a time. An upstream member blocks requests meanwhile:",
+            "请逐个成员整理。官方 etcd 的成员在整理期间会阻塞请求：",
+          ),
           `${member.etcdctl} defrag ${LONG_TIMEOUT}`,
         ],
-      },
-  ),
+      }
+    );
+  }),
 
   "no-compaction": ({ live, observation }) => {
     const [oldest] = live.filter(({ now }) => now.metrics).sort((a, b) => b.now.uptimeMs - a.now.uptimeMs);
@@ -175,11 +243,26 @@ export const STORAGE_RULES = {
       isOverdue &&
       matters && {
         severity: "warning",
-        title: `The history has ${compacted === 0 ? "never been compacted" : "not been compacted for over a day"}`,
-        evidence: `Revisions retained: ${revision - compacted}. Keys: ${keys}. ${sizes(oldest)}`,
-        consequence: "The database grows with every write, until it reaches the quota.",
+        title:
+          compacted === 0
+            ? t("The history has never been compacted", "历史从未压缩过")
+            : t("The history has not been compacted for over a day", "历史已超过一天没有压缩"),
+        evidence: sentences(
+          t(
+            `Revisions retained: ${revision - compacted}. Keys: ${keys}.`,
+            `共有 ${keys} 个键，保留了 ${revision - compacted} 个修订版本。`,
+          ),
+          sizes(oldest),
+        ),
+        consequence: t(
+          "The database grows with every write, until it reaches the quota.",
+          "每次写入都会使数据库变大，直到达到配额。",
+        ),
         fix: [
-          "# This discards history older than an hour. Restart one member at a time with:",
+          t(
+            "This discards history older than an hour. Restart one member at a time with:",
+            "使用以下参数逐个重启成员。这会丢弃一小时之前的历史：",
+          ),
           "etcd --auto-compaction-retention=1h",
         ],
       }
@@ -195,17 +278,29 @@ export const STORAGE_RULES = {
     const revision = Math.max(...live.map(({ before }) => before.revision));
     const isCutOff = lagMs === 0 && known < revision;
     if (lagMs === 0 && !isCutOff && !backers.some(({ now }) => now.hasLeader))
-      return "no member with a continuous backup has a leader";
+      return t("no member with a continuous backup has a leader", "启用了持续备份的成员都没有领导者");
     return (
       (isCutOff || lagMs > thresholds.backup) && {
         severity: "warning",
-        title: "The continuous backup is behind",
+        title: t("The continuous backup is behind", "持续备份落后了"),
         evidence: isCutOff
-          ? `The cluster is at revision ${revision}, but the members that back it up are at ${known}.`
-          : `The oldest write that is not archived is ${duration(lagMs)} old.`,
-        consequence: "A restore would lose all writes since then.",
+          ? t(
+              `The cluster is at revision ${revision}, but the members that back it up are at ${known}.`,
+              `集群已到修订版本 ${revision}，但负责备份的成员还停留在 ${known}。`,
+            )
+          : t(
+              `The oldest write that is not archived is ${duration(lagMs)} old.`,
+              `尚未归档的写入中，最早的一次发生在 ${duration(lagMs)} 前。`,
+            ),
+        consequence: t(
+          "A restore would lose all writes since then.",
+          "如果现在从备份恢复，此后的所有写入都会丢失。",
+        ),
         fix: [
-          '# Look for "backup failed" in the members\' logs. Until that is resolved:',
+          t(
+            'Look for "backup failed" in the members\' logs. Until that is resolved:',
+            "在各成员的日志中查找“backup failed”。问题解决之前，先手动备份：",
+          ),
           `${live[0]!.etcdctl} snapshot save backup.db`,
         ],
       }
@@ -215,16 +310,23 @@ export const STORAGE_RULES = {
   "backup-failing": ({ live }) => {
     if (!live.some(hasBackup)) return NO_BACKUP;
     const uploaders = live.filter(({ now }) => now.metric("backup_is_uploader") > 0);
-    if (uploaders.length === 0) return "no examined member uploads the backup";
+    if (uploaders.length === 0)
+      return t("no examined member uploads the backup", "已检查的成员都不负责上传备份");
     const failure = BACKUP_FAILURES.find(([name]) => uploaders.some(({ now }) => now.metric(name) > 0));
     return (
       failure !== undefined && {
         severity: "warning",
-        title: "The continuous backup may not be restorable",
+        title: t("The continuous backup may not be restorable", "持续备份可能无法用于恢复"),
         evidence: failure[1],
-        consequence: "A restore may fail, take long, or give corrupt data.",
+        consequence: t(
+          "A restore may fail, take long, or give corrupt data.",
+          "恢复可能会失败、耗时很长，或得到损坏的数据。",
+        ),
         fix: [
-          '# Look for "backup failed" in the members\' logs, and try a restore:',
+          t(
+            'Look for "backup failed" in the members\' logs, and try a restore:',
+            "在各成员的日志中查找“backup failed”，并试着恢复一次：",
+          ),
           `etcdutl backup check URL --endpoints=${shellWord(live[0]!.endpoint)}`,
         ],
       }
@@ -247,21 +349,30 @@ function isFragmented({ now: { sizeBytes, inUseBytes, quotaBytes } }: LiveMember
   return sizeBytes - inUseBytes >= (isTight ? sizeBytes / 10 : Math.max(sizeBytes / 2, 100e6));
 }
 
-function sizes({ name, now: { sizeBytes, inUseBytes, quotaBytes } }: LiveMember): string {
-  const quota = quotaBytes > 0 ? ` The quota is ${humanBytes(quotaBytes)}.` : "";
-  return `The database of ${name} has ${humanBytes(sizeBytes)}, with ${humanBytes(inUseBytes)} in use.${quota}`;
+function sizes({ name, now: { sizeBytes, inUseBytes, quotaBytes } }: LiveMember): Text {
+  const [size, inUse, quota] = [sizeBytes, inUseBytes, quotaBytes].map((bytes) => humanBytes(bytes));
+  return sentences(
+    t(
+      `The database of ${name} has ${size}, with ${inUse} in use.`,
+      `${name} 的数据库大小为 ${size}，实际使用 ${inUse}。`,
+    ),
+    ...(quotaBytes > 0 ? [t(`The quota is ${quota}.`, `配额为 ${quota}。`)] : []),
+  );
 }
 
-function reclaim({ now }: LiveMember): string[] {
+function reclaim({ now }: LiveMember): Problem["fix"] {
   const isCompacted = now.metric("debugging_mvcc_compact_revision") >= now.revision;
   return [
     "etcdctl top prefixes",
-    "# If live data is the cause, delete keys or raise the quota.",
+    t(
+      "If live data is the cause, delete keys or raise the quota.",
+      "如果是当前数据太多，请删除一些键或提高配额。",
+    ),
     ...(isCompacted
       ? []
       : [
-          "# If history is the cause, this discards all of it:",
-          `etcdctl compaction --physical ${now.revision} ${LONG_TIMEOUT}`,
+          t("If history is the cause, this discards all of it:", "如果是历史太多，以下命令会丢弃全部历史："),
+          `etcdctl compaction --physical ${now.revision} ${LONG_TIMEOUT}` as const,
         ]),
     `etcdctl defrag --cluster ${LONG_TIMEOUT}`,
   ];

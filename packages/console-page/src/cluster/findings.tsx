@@ -1,26 +1,25 @@
 /** What `etcdctl doctor` finds, kept up to date. */
 
 import { diagnose, observe } from "@etcd-ts/doctor";
+import { useMemo } from "preact/hooks";
 import { etcd, httpGet } from "../session.ts";
-import { Await, Card, Notice } from "../ui/elements.tsx";
-import { t } from "../ui/locale.ts";
+import { Await, Card, ErrorText, Notice } from "../ui/elements.tsx";
+import { language, t } from "../ui/locale.ts";
 import { useLoad } from "../ui/use-load.ts";
 import { type MemberState, newestStatus } from "./members.ts";
 
 export function Findings({ members }: { members: readonly MemberState[] }) {
   // The doctor learns from these whether the others are down, or only unreachable from here.
   const endpoints = members.flatMap(({ status, endpoint }) => (status ? endpoint : []));
-  const report = useLoad(
-    async (signal) =>
-      diagnose(
-        await observe({ raw: etcd.raw, endpoints, get: httpGet, discover: false, hashes: false, signal }),
-      ),
+  const { data, error } = useLoad(
+    (signal) => observe({ raw: etcd.raw, endpoints, get: httpGet, discover: false, hashes: false, signal }),
     [endpoints.join(), newestStatus(members)?.errors.join()],
     { refreshMs: 10_000 },
   );
+  const report = useMemo(() => data && diagnose(data, { language: language.value }), [data, language.value]);
   return (
     <Card title={t("Doctor", "诊断")}>
-      <Await value={report}>
+      <Await value={{ ...(report && { data: report }), error }}>
         {({ findings, passed, skipped }) => (
           <>
             {findings.length === 0 && passed.length > 0 && (
@@ -33,14 +32,14 @@ export function Findings({ members }: { members: readonly MemberState[] }) {
                     <span class={`badge ${severity === "critical" ? "bad" : "warn"}`}>
                       {severity === "critical" ? t("Critical", "严重") : t("Warning", "警告")}
                     </span>
-                    <strong lang="en">{title}</strong>
+                    <strong>{title}</strong>
                   </div>
-                  <p lang="en">
-                    {evidence} <span class="muted">{consequence}</span>
+                  <p>
+                    {id === "endpoint-unreachable" ? <ErrorText error={evidence} /> : evidence}
+                    {t(" ", "")}
+                    <span class="muted">{consequence}</span>
                   </p>
-                  <pre class="preview mono" lang="en">
-                    {fix.join("\n")}
-                  </pre>
+                  <pre class="preview mono">{fix.join("\n")}</pre>
                 </li>
               ))}
             </ul>
@@ -53,9 +52,7 @@ export function Findings({ members }: { members: readonly MemberState[] }) {
                   )}
                 </summary>
                 {skipped.map(({ id, reason }) => (
-                  <p key={id + reason} lang="en">
-                    {id}: {reason}
-                  </p>
+                  <p key={id + reason}>{t(`${id}: ${reason}`, `${id}：${reason}`)}</p>
                 ))}
               </details>
             </footer>

@@ -5,7 +5,8 @@ import { RequestError } from "@etcd-ts/client/browser";
 import type { ComponentChildren, ComponentProps } from "preact";
 import { formatKey, type Key, shortKey } from "../keys/key.ts";
 import { generation } from "../session.ts";
-import { t } from "./locale.ts";
+import { errorInChinese } from "./errors.ts";
+import { language, t } from "./locale.ts";
 import { href } from "./route.ts";
 import type { Loaded } from "./use-load.ts";
 
@@ -116,11 +117,26 @@ export function Failure({ error, children }: Parent & { error: unknown }) {
   return (
     <Notice tone="bad">
       <span>
-        {errorMessage(error)}
-        {isUnknown && t(" (the change may have been applied)", "（修改可能已生效）")}
+        <ErrorText error={error}>
+          {isUnknown && t(" (the change may have been applied)", "修改可能已生效。")}
+        </ErrorText>
       </span>
       {children}
     </Notice>
+  );
+}
+
+/** An error or its message. In Chinese, the original follows, because people search for it. */
+export function ErrorText({ error, children }: Parent & { error: unknown }) {
+  const message = errorMessage(error);
+  // The page's own errors are in its language already.
+  const needsChinese = language.value === "zh" && !/\p{Script=Han}/u.test(message);
+  return (
+    <>
+      {needsChinese ? (errorInChinese(message) ?? "发生了意外错误。") : message}
+      {children}
+      {needsChinese && <small lang="en">{message}</small>}
+    </>
   );
 }
 

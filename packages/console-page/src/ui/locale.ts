@@ -2,7 +2,9 @@
 
 import { signal } from "@preact/signals";
 
-export const language = signal((localStorage.language ?? navigator.language).startsWith("zh") ? "zh" : "en");
+export const language = signal<"en" | "zh">(
+  (localStorage.language ?? navigator.language).startsWith("zh") ? "zh" : "en",
+);
 
 export const t = (english: string, chinese: string) => (language.value === "zh" ? chinese : english);
 

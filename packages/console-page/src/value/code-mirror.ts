@@ -12,7 +12,7 @@ import { errorMessage, keyString, strictUtf8String } from "@etcd-ts/base";
 import { classHighlighter } from "@lezer/highlight";
 import { parse, stringify } from "yaml";
 import { formatKey } from "../keys/key.ts";
-import { language } from "../ui/locale.ts";
+import { language, t } from "../ui/locale.ts";
 import { type Format, formatHex, indentJson, isJson } from "./formats.ts";
 import { decodeKubernetes } from "./kubernetes.ts";
 
@@ -94,7 +94,7 @@ function textOf(content: Pane["content"], format: Format): string {
       ? indentJson(text)
       : stringify(parse(text, { intAsBigInt: true, uniqueKeys: false }), { lineWidth: 0 });
   } catch (error) {
-    return `# ${errorMessage(error).split("\n")[0]}\n${formatHex(content, true)}`;
+    return `# ${t("", "无法按此格式解析：")}${errorMessage(error).split("\n")[0]}\n${formatHex(content, true)}`;
   }
 }
 
