@@ -35,6 +35,8 @@ export function channelTo(
   const proxy = "host" in address ? proxyFor(address.host, address.port, process.env) : undefined;
   return new GrpcChannel({
     proxy,
+    // It is never sent, but it names the endpoint in reports.
+    ...("fault" in address && { authority: rest }),
     ...channel,
     address,
     tls: isSecure ? clientTlsOptions(tls) : undefined,

@@ -44,10 +44,19 @@ $ waiting() { spawn ctl script -qc "stty cols 80; etcdctl $*" /dev/null; wait_fo
 $ waiting watch k
 cannot connect to 127.0.0.1:2379: connection refused
 Is etcd running there? --endpoints selects another address.
+$ waiting --endpoints 10.0.0.7 get k
+cannot connect to 10.0.0.7: missing port in address
+Add the client port, which is usually 2379.
+$ waiting --endpoints unix://absent.sock get k
+cannot connect to absent.sock: no such file or directory
+Is etcd running there? --endpoints selects another address.
 $ start_member --auto-tls --{listen,advertise}-client-urls=http://127.0.0.1:2379,https://127.0.0.1:2479
 $ waiting --endpoints https://127.0.0.1:2479 get k
 cannot connect to 127.0.0.1:2479: TLS handshake failed: ... unknown authority
 Pass the certificate of the server's CA with --cacert.
+$ waiting --endpoints 127.0.0.1:2380 get k
+cannot connect to 127.0.0.1:2380: it responds with HTTP/1.1, not gRPC
+This is not a client port. Clients usually use 2379; 2380 is for members.
 $ etcdctl --endpoints 127.0.0.1:3379,127.0.0.1:2379 get k --rev 9
 Error: etcdserver: mvcc: required revision is a future revision
 $ etcdctl snapshot save backup.db

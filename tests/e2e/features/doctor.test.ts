@@ -319,6 +319,9 @@ describe("doctor", { concurrency: 4 }, () => {
       await eventually(async () =>
         assert.match((await doctor(m1, "--user=root:wrong")).stderr, /^Error: .*authentication failed/),
       );
+      await eventually(async () =>
+        assert.match((await doctor(m1, ...PATIENT)).stderr, /^Some checks need a login/),
+      );
       await m2.end();
       await expectFindings(m1, ["no-leader", `member-down ${id}`], "--user=root:secret", AFTER_FAULTS);
     });

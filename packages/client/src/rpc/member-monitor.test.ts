@@ -164,6 +164,17 @@ test("a connection error names every endpoint and its cause", async (t) => {
   });
 });
 
+test("a port that speaks only HTTP/1.1 is not taken for one that expects TLS", async (t) => {
+  const peer = createServer((socket) => socket.resume().end("HTTP/1.1 404 Not Found\r\n\r\n"));
+  await once(peer.listen(0, "127.0.0.1"), "listening");
+  const etcd = createClient({
+    endpoints: `127.0.0.1:${(peer.address() as AddressInfo).port}`,
+    timeoutMs: 1000,
+  });
+  t.after(() => etcd.close().then(() => peer.close()));
+  await assert.rejects(etcd.get("k"), /\(it responds with HTTP\/1\.1, not gRPC; is it the peer port\?\)$/);
+});
+
 test("an endpoint with a password is rejected without showing it", () => {
   for (const endpoints of ["https://ann:secret@host:2379", "ann:secret@host:2379"])
     assert.throws(() => createClient({ endpoints }), /^(?!.*secret).*use the option credentials/);

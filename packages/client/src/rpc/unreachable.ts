@@ -22,6 +22,7 @@ function causeOf(endpoint: string, message: string): string {
   if (quoted === undefined) return "no response";
   const cause = String(JSON.parse(quoted)).replace(GO_WORDS, "");
   if (!cause.startsWith("error reading server preface")) return cause;
+  if (cause.endsWith("HTTP/1.1 header")) return "it responds with HTTP/1.1, not gRPC; is it the peer port?";
   const hint = /^(https|unixs):/.test(endpoint)
     ? "it may require a client certificate"
     : "if it expects TLS, use https:// or the option tls";

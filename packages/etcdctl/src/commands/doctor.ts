@@ -74,6 +74,10 @@ export const doctorCommand: Command = command({
     }));
     const report = { ...diagnosis, findings };
     process.stdout.write(isJson ? `${JSON.stringify(report)}\n` : reportText(reportLines(report)));
+    // If a login has failed, `connect` has said so.
+    const denials = [ERRORS.permissionDenied, ...((await session.credentials()) ? [] : [ERRORS.userEmpty])];
+    if (observation.endpoints.some(({ after }) => denials.some(({ message }) => message === after.error)))
+      process.stderr.write("Some checks need a login as root. Pass --user=root to run them.\n");
     const [worst] = report.findings;
     if (worst) throw new CommandError(worst.severity === "critical" ? EXIT_CRITICAL : EXIT_WARNINGS, "");
   }),

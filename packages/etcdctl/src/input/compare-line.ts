@@ -30,6 +30,7 @@ export function compareOf(line: string): Compare {
   const union = unionOf(target, value, line);
   if (union === undefined) throw malformed(` (unknown target ${target})`);
   const result = RESULTS[operator];
+  if (operator === "==") throw malformed(" (write = instead of ==)");
   if (result === undefined) throw malformed(` (unknown operator ${operator})`);
   return createCompare({ key: wordBytes(key), result, ...union });
 }

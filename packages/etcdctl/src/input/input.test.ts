@@ -30,6 +30,7 @@ test("a comparison names a target, a key, an operator and a value", () => {
     ['bogus("a") = "1"', 'malformed comparison: bogus("a") = "1" (unknown target bogus)'],
     ['ver("a") = "x"', 'invalid txn compare request: ver("a") = "x"'],
     ['val("a") ~ "1"', 'malformed comparison: val("a") ~ "1" (unknown operator ~)'],
+    ['val("a") == "1"', 'malformed comparison: val("a") == "1" (write = instead of ==)'],
     ['lease("a") = "x"', 'invalid txn compare request: lease("a") = "x"'],
   ];
   for (const [line, message] of cases) assert.throws(() => compareOf(line), { message });

@@ -32,6 +32,8 @@ function offsetText(minutes: number): string {
 
 const HINTS: readonly (readonly [reason: RegExp, hint: string])[] = [
   [/connection refused|no such file/, "Is etcd running there? --endpoints selects another address."],
+  [/missing port/, "Add the client port, which is usually 2379."],
+  [/HTTP\/1\.1 header/, "This is not a client port. Clients usually use 2379; 2380 is for members."],
   [/unknown authority/, "Pass the certificate of the server's CA with --cacert."],
   [/certificate required|bad certificate/, "Pass a trusted client certificate with --cert and --key."],
   [/handshake failed: (EOF|.*first record)/, "If the server does not use TLS, use http://."],
@@ -71,8 +73,11 @@ export class ConnectionAdvice {
     if (this.hasReported) return;
     this.hasReported = true;
     for (const [server, reason] of this.failures) {
-      const cause = reason.replace(/^transport: (Error while dialing: dial .*?: (connect: )?)?/, "");
-      say(`cannot connect to ${server}: ${cause.replace("authentication handshake", "TLS handshake")}`);
+      const cause = reason
+        .replace(/^transport: (Error while dialing: dial .*?: (connect: |address \S+: )?)?/, "")
+        .replace("authentication handshake", "TLS handshake")
+        .replace(/.*HTTP\/1\.1 header$/, "it responds with HTTP/1.1, not gRPC");
+      say(`cannot connect to ${server}: ${cause}`);
     }
     const hint = HINTS.find(([pattern]) => pattern.test([...this.failures.values()].join("\n")));
     if (hint !== undefined) say(hint[1]);

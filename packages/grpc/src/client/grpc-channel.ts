@@ -16,7 +16,7 @@ import type { CallStatus } from "./response-head.ts";
 
 /** A new state of a channel's connection. */
 export interface ConnectionChange {
-  /** The server's `:authority`. */
+  /** The path of the server's socket file, or else its `:authority`. */
   readonly server: string;
   readonly state: "connecting" | "ready" | "failed" | "lost";
   /** Why it failed. Otherwise empty. */
@@ -213,7 +213,8 @@ export class GrpcChannel {
   private enter(state: ConnectionChange["state"], reason = ""): void {
     if (state === this.state || this.closed) return;
     this.state = state;
-    this.options.onState?.({ server: this.head.authority, state, reason });
+    const { address, onState } = this.options;
+    onState?.({ server: "path" in address ? address.path : this.head.authority, state, reason });
   }
 
   private connect(): void {

@@ -68,6 +68,13 @@ test("a slow range is logged twice: as a read, and with its statistics", () => {
   assert.equal(slow.slowApplies, 1);
 });
 
+test("the measurements of etcdctl top are not slow requests", () => {
+  const { reported, slow } = world(100, 300);
+  for (const path of ["/etcdtspb.Usage/Clients", "/etcdtspb.Usage/Prefixes"])
+    slow.onSlow(callOf(path), Buffer.alloc(0), 5000, undefined, "");
+  assert.deepEqual(reported, []);
+});
+
 test("a slow rejected request is logged with its error, and one between the thresholds only once", () => {
   const { reported, slow } = world(100, 300);
   slow.onSlow(callOf("/etcdserverpb.KV/Range"), RANGE, 200, undefined, "etcdserver: timed out");

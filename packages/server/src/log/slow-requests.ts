@@ -9,7 +9,7 @@
 
 import { formatMilliseconds, HERE, type Logger } from "@etcd-ts/base";
 import type { SlowCallMonitor, UnaryCall } from "@etcd-ts/grpc";
-import { KVService } from "@etcd-ts/proto";
+import { KVService, UsageService } from "@etcd-ts/proto";
 import { entryText, keyText, requestText } from "./request-text.ts";
 import { bytesFields, countField, firstBytesField, numberField, wireFields } from "./wire-fields.ts";
 
@@ -93,6 +93,8 @@ export class SlowRequests implements SlowCallMonitor {
     response: Uint8Array | undefined,
     error: string,
   ): void {
+    // The measurements and scans of `etcdctl top` are meant to take long.
+    if (call.path.startsWith(`/${UsageService.name}/`)) return;
     if (tookMs > this.limits.applyMs && isRead(call.path, request)) {
       this.slowApplies++;
       this.logApply(tookMs, error, () => readText(call.path, request, response));
