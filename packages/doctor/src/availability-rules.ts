@@ -128,7 +128,7 @@ export const AVAILABILITY_RULES = {
       );
       const effect =
         spare < 0
-          ? t("The quorum is lost.", "集群已失去多数派。")
+          ? t("The quorum is lost.", "在线的成员已达不到法定人数。")
           : spare === 0
             ? t("One more failure stops the cluster.", "再有一个成员故障，集群就会停止服务。")
             : t(`Further failures tolerated: ${spare}.`, `集群还能容忍 ${spare} 个成员故障。`);
@@ -148,7 +148,7 @@ export const AVAILABILITY_RULES = {
         fix: [
           t("On its host:", "在它的主机上运行："),
           "systemctl start etcd",
-          t("If it is lost for good, and the cluster has a quorum:", "如果它已无法找回，且集群仍有多数派："),
+          t("If it is lost for good, and the cluster has a quorum:", "如果它已无法找回，且集群仍达到法定人数："),
           isVoter && !isNew
             ? `etcdctl member replace ${shellWord(member.id)} NEW_NAME --peer-urls=URL --dead`
             : `etcdctl member remove ${shellWord(member.id)}`,

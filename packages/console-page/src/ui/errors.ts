@@ -105,12 +105,13 @@ const BY_PATTERN: readonly (readonly [RegExp, string])[] = [
   [/cluster is only at revision (\d+)/, "集群目前只到修订版本 $1。"],
   [/plan exceeds (\d+ \w+)/, "要撤销的数据超过了 $1，请分批撤销。"],
   [/changes of revision (\d+) are in neither/, "历史中已找不到修订版本 $1 的修改。"],
-  [/revision (\d+) changed none/, "修订版本 $1 没有修改这些键。"],
+  [/changed none of these keys/, "这些键在所选的修订版本中没有被修改。"],
   [/source is not from this cluster/, "这份数据不是来自本集群的历史。"],
   // The client.
   [/was compacted to revision (\d+)/, "历史已压缩到修订版本 $1，监听无法继续。"],
   [/was restored to revision (\d+)/, "集群已恢复到修订版本 $1，监听无法继续。"],
   [/key must not be empty/, BY_NAME.emptyKey],
+  [/member has closed the watch/, "该成员关闭了监听。"],
   [/client is closed/, CANCELED],
   [/message larger than max|body too large/, "请求或响应超过了允许的大小。"],
   // The console's server.
