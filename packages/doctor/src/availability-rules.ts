@@ -148,7 +148,10 @@ export const AVAILABILITY_RULES = {
         fix: [
           t("On its host:", "在它的主机上运行："),
           "systemctl start etcd",
-          t("If it is lost for good, and the cluster has a quorum:", "如果它已无法找回，且集群仍达到法定人数："),
+          t(
+            "If it is lost for good, and the cluster has a quorum:",
+            "如果它已无法找回，且集群仍达到法定人数：",
+          ),
           isVoter && !isNew
             ? `etcdctl member replace ${shellWord(member.id)} NEW_NAME --peer-urls=URL --dead`
             : `etcdctl member remove ${shellWord(member.id)}`,
