@@ -1,0 +1,64 @@
+/** What `etcdctl doctor` finds, kept up to date. */
+
+import { diagnose, observe } from "@etcd-ts/doctor";
+import { useMemo } from "preact/hooks";
+import { etcd, httpGet } from "../session.ts";
+import { Await, Card, ErrorText, Notice } from "../ui/elements.tsx";
+import { language, t } from "../ui/locale.ts";
+import { useLoad } from "../ui/use-load.ts";
+import { type MemberState, newestStatus } from "./members.ts";
+
+export function Findings({ members }: { members: readonly MemberState[] }) {
+  // The doctor learns from these whether the others are down, or only unreachable from here.
+  const endpoints = members.flatMap(({ status, endpoint }) => (status ? endpoint : []));
+  const { data, error } = useLoad(
+    (signal) => observe({ raw: etcd.raw, endpoints, get: httpGet, discover: false, hashes: false, signal }),
+    [endpoints.join(), newestStatus(members)?.errors.join()],
+    { refreshMs: 10_000 },
+  );
+  const report = useMemo(() => data && diagnose(data, { language: language.value }), [data, language.value]);
+  return (
+    <Card title={t("Doctor", "诊断")}>
+      <Await value={{ ...(report && { data: report }), error }}>
+        {({ findings, passed, skipped }) => (
+          <>
+            {findings.length === 0 && passed.length > 0 && (
+              <Notice tone="good">{t("No problems found", "未发现问题")}</Notice>
+            )}
+            <ul class="list">
+              {findings.map(({ id, severity, member, title, evidence, consequence, fix }) => (
+                <li key={id + member + title} class="stack">
+                  <div class="row">
+                    <span class={`badge ${severity === "critical" ? "bad" : "warn"}`}>
+                      {severity === "critical" ? t("Critical", "严重") : t("Warning", "警告")}
+                    </span>
+                    <strong>{title}</strong>
+                  </div>
+                  <p>
+                    {id === "endpoint-unreachable" ? <ErrorText error={evidence} /> : evidence}
+                    {t(" ", "")}
+                    <span class="muted">{consequence}</span>
+                  </p>
+                  <pre class="preview mono">{fix.join("\n")}</pre>
+                </li>
+              ))}
+            </ul>
+            <footer class="muted">
+              <details>
+                <summary>
+                  {t(
+                    `${passed.length} checks passed, ${skipped.length} skipped`,
+                    `${passed.length} 项检查通过，${skipped.length} 项跳过`,
+                  )}
+                </summary>
+                {skipped.map(({ id, reason }) => (
+                  <p key={id + reason}>{t(`${id}: ${reason}`, `${id}：${reason}`)}</p>
+                ))}
+              </details>
+            </footer>
+          </>
+        )}
+      </Await>
+    </Card>
+  );
+}
