@@ -31,6 +31,20 @@ test("a member checks Host and Origin, and serves only the console's files", asy
     assert.notEqual((await send(url, `/console/${path}`)).status, 200, path);
 });
 
+test("with the console, and only then, a browser is led to it from the root", async (t) => {
+  for (const console of [true, false]) {
+    const { clientUrl } = await startEmbedded(t, { flags: { console } });
+    const get = async (path: string, accept: string) => {
+      const { status, headers, text } = await send(clientUrl, path, { accept });
+      return headers.location ?? `${status} ${text}`;
+    };
+    const notFound = "404 404 page not found\n";
+    for (const path of ["/", "/console"])
+      assert.equal(await get(path, "text/html,*/*"), console ? "/console/" : notFound);
+    assert.deepEqual([await get("/", "*/*"), await get("/other", "text/html")], [notFound, notFound]);
+  }
+});
+
 test("a member relays only a few requests, only to members, and only so many at a time", async (t) => {
   let reached = 0;
   const [outsider, stalled] = [await listen(t, () => {}), await listen(t, () => {})];
@@ -72,6 +86,9 @@ test("a member relays only a few requests, only to members, and only so many at 
 
   const stalledUrl = `http://127.0.0.1:${stalled.port}`;
   await other.server.kill();
+  await eventually(async () =>
+    assert.equal((await relay(other.clientUrl, "/metrics")).text, "connection refused\n"),
+  );
   await start(1, { "advertise-client-urls": stalledUrl });
   await eventually(async () =>
     assert.ok((await etcd.members.list()).some(({ clientUrls }) => clientUrls[0] === stalledUrl)),

@@ -6,11 +6,12 @@ import { useErrorBoundary } from "preact/hooks";
 import { AccessView } from "./access/access-view.tsx";
 import { ClusterView } from "./cluster/cluster-view.tsx";
 import { LeasesView } from "./cluster/leases-view.tsx";
+import { ConnectionBadge, OutageNotice, WithoutLeader } from "./cluster/outage.tsx";
 import { SpaceView } from "./cluster/space-view.tsx";
 import { contains, parseKey } from "./keys/key.ts";
 import { PrefixView } from "./keys/prefix-view.tsx";
 import { Tree } from "./keys/tree.tsx";
-import { identity, offlineReason, runSession, signIn, signOut, state } from "./session.ts";
+import { identity, runSession, signIn, signOut, state } from "./session.ts";
 import { Overlays, useSubmit } from "./ui/dialog.tsx";
 import { Button, Empty, Failure, Field, Icon, Notice, type Parent, Spinner } from "./ui/elements.tsx";
 import { language, t } from "./ui/locale.ts";
@@ -33,6 +34,9 @@ function App() {
   ).filter(({ name }) => isRoot || name === "keys" || name === "access");
   const current = views.find(({ name }) => name === route.value.view);
   const isLocked = state.value === "signed-out" || state.value === "expired";
+  // The cluster view gets its data from all members, and knows best which of it is current.
+  const isInClusterView = current?.name === "cluster";
+  const isStale = (state.value === "offline" || state.value === "no-leader") && !isInClusterView;
   document.title = `${route.value.parameters.key?.slice(0, 100) ?? current?.title ?? ""} · etcd`;
   return (
     <>
@@ -51,7 +55,7 @@ function App() {
               </a>
             ))}
         </nav>
-        {state.value === "online" && <span class="badge good dot">{user || t("Connected", "已连接")}</span>}
+        <ConnectionBadge />
         {sessionStorage.user && (
           <Button class="quiet" onClick={signOut}>
             {t("Sign out", "退出")}
@@ -67,25 +71,7 @@ function App() {
           onClick={switchTheme}
         />
       </header>
-      {state.value === "offline" && (
-        <Notice tone="bad">
-          <span>
-            {t(
-              "The member is not responding. What you see may be out of date. Reconnecting…",
-              "成员没有响应，显示的内容可能已过时。正在重新连接…",
-            )}
-            <small lang="en">{offlineReason.value}</small>
-          </span>
-        </Notice>
-      )}
-      {state.value === "no-leader" && (
-        <Notice tone="bad">
-          {t(
-            "The member has no leader. Writes fail, and what you see may be out of date.",
-            "该成员没有领导者。写入会失败，显示的内容可能已过时。",
-          )}
-        </Notice>
-      )}
+      <OutageNotice isInClusterView={isInClusterView} />
       {state.value === "signed-out" && <SignIn />}
       {state.value === "expired" && (
         <main class="center">
@@ -98,9 +84,13 @@ function App() {
         </main>
       )}
       {/* Hidden and not removed, so that an edit survives when the same user signs in again. */}
-      <main key={user} hidden={isLocked}>
+      <main key={user} hidden={isLocked} class={isStale ? "stale" : ""}>
         {user === undefined ? (
-          <Spinner />
+          state.value === "no-leader" ? (
+            <WithoutLeader />
+          ) : (
+            <Spinner />
+          )
         ) : current ? (
           <Boundary key={current.name}>
             <current.View />

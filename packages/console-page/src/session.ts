@@ -5,7 +5,8 @@
 
 import { errorMessage, keyBytes } from "@etcd-ts/base";
 import { type Credentials, createClient, gateway, RequestError } from "@etcd-ts/client/browser";
-import { Code, PermissionType } from "@etcd-ts/proto";
+import { PROBE_PATH } from "@etcd-ts/doctor";
+import { Code, type Member, PermissionType } from "@etcd-ts/proto";
 import { signal } from "@preact/signals";
 import { decodeSpan, EVERYTHING, intersect, type Span, union } from "./keys/key.ts";
 import { KeyReader } from "./keys/key-reader.ts";
@@ -20,9 +21,11 @@ interface Identity {
 
 const API = new URL("api", location.href).href;
 /** The endpoint for calls that any member can serve. Other endpoints are advertised URLs. */
-const ANY_MEMBER = "any";
+export const ANY_MEMBER = "any";
 const UNRESTRICTED = { isRoot: true, readable: [EVERYTHING], writable: [EVERYTHING] };
-const HEARTBEAT_MS = 2000;
+const HEARTBEAT_MS = 1000;
+/** The library would repeat a call that fails for lack of a leader, and so hide that. */
+const HEARTBEAT_CALL = { timeoutMs: 4000, isSingleAttempt: true };
 /** Generous, because the heartbeat reports a member that does not respond. */
 const TIMEOUT_MS = 60_000;
 
@@ -31,6 +34,12 @@ export const state = signal<"connecting" | "online" | "offline" | "no-leader" | 
 );
 /** Why the state is "offline", such as a certificate that etcdctl does not trust. */
 export const offlineReason = signal("");
+/** Whether the current heartbeat has taken so long that "online" is in doubt. */
+export const isLate = signal(false);
+/** When the state was last known to be "online". */
+export const onlineAtMs = signal<number | undefined>(undefined);
+/** The last known members, and the one that has listed them. */
+export const membership = signal<{ members: readonly Member[]; ownId: bigint } | undefined>(undefined);
 export const identity = signal<Identity | undefined>(undefined);
 /** Changes when views should load again: after a write, and after an outage. */
 export const generation = signal(0);
@@ -43,6 +52,7 @@ export let etcd = newClient();
 /** The user of `etcdctl console`. */
 let relayUser: string | undefined;
 let mayBeOutdated = false;
+const pagesInFlight = new Map<string, ReturnType<typeof getPage>>();
 
 export const keyReader = (abort?: AbortSignal, spans = identity.value!.readable) =>
   new KeyReader(etcd.raw.kv, spans, abort);
@@ -53,19 +63,26 @@ export const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve
 export async function runSession(): Promise<void> {
   for (; state.value !== "expired"; await pause(HEARTBEAT_MS)) {
     if (state.value === "signed-out" || (document.hidden && identity.value)) continue;
+    let listed: Promise<void> | undefined;
+    const lateTimer = setTimeout(() => (isLate.value = true), HEARTBEAT_MS);
     try {
       relayUser ??= await openSession();
+      listed = listMembers();
       identity.value ??= await identify(sessionStorage.user ?? relayUser);
       await heartbeat();
       if (mayBeOutdated) await identifyAgain();
     } catch (error) {
       if (state.peek() === "expired") return;
-      offlineReason.value = errorMessage(error);
+      offlineReason.value = await explain(error);
       state.value = needsSignIn(error)
         ? "signed-out"
         : reasonOf(error) === "noLeader"
           ? "no-leader"
           : "offline";
+    } finally {
+      clearTimeout(lateTimer);
+      isLate.value = false;
+      await listed;
     }
   }
 }
@@ -89,6 +106,7 @@ export async function signIn(credentials: Credentials): Promise<void> {
   identity.value = await identify(credentials.user);
   state.value = "online";
   generation.value++;
+  void listMembers();
 }
 
 export function signOut(): void {
@@ -122,8 +140,21 @@ export async function readRole(name: string) {
   };
 }
 
-/** Reads `/metrics` or `/livez` of a member. */
-export async function httpGet(endpoint: string, path: string, abort: AbortSignal) {
+/**
+ * Reads `/metrics` or `/livez` of a member. Concurrent callers share a request: a browser has six
+ * connections, and a frozen member must not hold them all.
+ */
+export function httpGet(endpoint: string, path: string, abort: AbortSignal) {
+  const url = endpoint + path;
+  if (!pagesInFlight.has(url))
+    pagesInFlight.set(
+      url,
+      getPage(endpoint, path, abort).finally(() => pagesInFlight.delete(url)),
+    );
+  return pagesInFlight.get(url)!;
+}
+
+async function getPage(endpoint: string, path: string, abort: AbortSignal) {
   const headers = sessionStorage.token ? { authorization: sessionStorage.token } : {};
   const response = await send(endpoint, API + path, { headers, signal: abort });
   const text = await response.text();
@@ -175,7 +206,7 @@ async function openSession(): Promise<string> {
 async function identify(user: string): Promise<Identity> {
   try {
     await probe();
-    if (user === "" || user === "root" || !(await etcd.auth.status()).enabled)
+    if (user === "" || user === "root" || !(await etcd.raw.auth.authStatus({}, HEARTBEAT_CALL)).enabled)
       return { ...UNRESTRICTED, user: user === "root" ? user : "" };
   } catch (error) {
     if (reasonOf(error) === "noLeader") {
@@ -206,8 +237,19 @@ async function heartbeat(): Promise<void> {
   await probe().catch((error) => {
     if (reasonOf(error) !== "permissionDenied" || identity.value!.user === "") throw error;
   });
+  onlineAtMs.value = Date.now();
   if (state.value !== "online" && state.value !== "connecting") generation.value++;
   state.value = "online";
+}
+
+/** Needs no quorum. After a failure, the last list stays: it leads to the other consoles. */
+async function listMembers(): Promise<void> {
+  const list = await etcd.raw.cluster.memberList({}, HEARTBEAT_CALL).catch(() => undefined);
+  if (list === undefined) return;
+  const members = list.members
+    .map((member) => ({ ...member, name: member.name || member.id.toString(16) }))
+    .sort((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
+  membership.value = { members, ownId: list.header!.memberId };
 }
 
 /** The cheapest call that needs a valid token and a leader in every release. */
@@ -215,8 +257,21 @@ function probe() {
   const key = keyBytes(identity.value?.readable[0]?.[0] ?? "\0");
   return etcd.raw.kv.range(
     { key, countOnly: true, serializable: true },
-    { timeoutMs: 5000, metadata: { hasleader: "true" } },
+    { ...HEARTBEAT_CALL, metadata: { hasleader: "true" } },
   );
+}
+
+/** `etcdctl console` waits for a connection until the call times out. A page fails at once. */
+async function explain(error: unknown): Promise<string> {
+  const { members, ownId } = membership.value ?? {};
+  const url = members?.find(({ id }) => id === ownId)?.clientUrls[0];
+  if (!localStorage.secret || !url || reasonOf(error) !== "contextDeadlineExceeded")
+    return errorMessage(error);
+  const cause = await httpGet(url, PROBE_PATH, AbortSignal.timeout(HEARTBEAT_MS)).then(
+    () => error,
+    (failure) => (failure instanceof DOMException ? error : failure),
+  );
+  return errorMessage(cause);
 }
 
 function needsSignIn(error: unknown): boolean {

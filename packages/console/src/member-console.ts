@@ -9,9 +9,9 @@ import { rootCertificates } from "node:tls";
 import type { ByteBudget } from "@etcd-ts/base";
 import { Client, createHttpGet, type Transport } from "@etcd-ts/client";
 import { type Exchange, type Handler, JSON_TYPE } from "@etcd-ts/http";
-import { ClusterService, MaintenanceService } from "@etcd-ts/proto";
+import { ClusterService, MaintenanceService, UsageService } from "@etcd-ts/proto";
 import { MEMBER_HEADER, PAGES, relay } from "./relay.ts";
-import { site } from "./site.ts";
+import { leadToConsole, ROOT_PATH, site } from "./site.ts";
 
 export interface MemberConsoleParts {
   /** This member's JSON gateway. */
@@ -30,8 +30,8 @@ export interface MemberConsoleParts {
   onUnexpected(error: unknown): void;
 }
 
-/** `serve` handles `/console/` and everything below it. */
-export function memberConsole(parts: MemberConsoleParts): { serve: Handler; close(): void } {
+/** `routes` are the handlers by path. */
+export function memberConsole(parts: MemberConsoleParts): { routes: Record<string, Handler>; close(): void } {
   const { ownUrls } = parts;
   const isSecure = ownUrls.some((url) => url.startsWith("https:"));
   const own = isSecure ? parts.caFiles.map((path) => readFileSync(path)) : [];
@@ -44,7 +44,13 @@ export function memberConsole(parts: MemberConsoleParts): { serve: Handler; clos
     ...parts,
     client,
     httpGet: createHttpGet(transport),
-    methods: [status, defragment, moveLeader, ClusterService.methods.memberList],
+    methods: [
+      status,
+      defragment,
+      moveLeader,
+      ClusterService.methods.memberList,
+      UsageService.methods.clients,
+    ],
     resolve: async (url) => (scheme.test(url) && parts.clusterUrls().includes(url) ? url : undefined),
   });
   const names = ["localhost", ...parts.hosts, ...ownUrls.map(hostName)];
@@ -58,7 +64,7 @@ export function memberConsole(parts: MemberConsoleParts): { serve: Handler; clos
     else if (PAGES.has(url.path)) parts.pages(exchange, url);
     else parts.gateway(exchange, url);
   });
-  return { serve, close: () => client.close() };
+  return { routes: { "/": leadToConsole, [ROOT_PATH]: serve }, close: () => client.close() };
 }
 
 function hostName(urlOrHost: string): string {

@@ -49,8 +49,10 @@ export function relay({ client, httpGet, methods, budget, resolve, onUnexpected 
   function forward(call: Call, signal: AbortSignal, send: (options: CallOptions) => Promise<void>) {
     route(call.metadata.get("member"), call.metadata.get("authorization"))
       .then((options) => {
-        if (call.metadata.has("hasleader")) options.metadata.hasleader = "true";
-        return withActivity(call, () => send({ ...options, signal }));
+        // The page repeats such calls itself, and must learn at once that there is no leader.
+        const isSingleAttempt = call.metadata.has("hasleader");
+        if (isSingleAttempt) options.metadata.hasleader = "true";
+        return withActivity(call, () => send({ ...options, signal, isSingleAttempt }));
       })
       .catch((error) => {
         // A client from another bundle has its own error classes.
@@ -103,7 +105,9 @@ export function relay({ client, httpGet, methods, budget, resolve, onUnexpected 
       const { text, date = "" } = await httpGet(endpoint!, path, controller.signal);
       exchange.respond(200, [PLAIN_TEXT, NO_SNIFF, ["Member-Date", date]], text);
     } catch (error) {
-      respondWithError(exchange, 502, errorMessage(error));
+      // For a name with several addresses, the error has only a code.
+      const isRefused = (error as NodeJS.ErrnoException).code === "ECONNREFUSED";
+      respondWithError(exchange, 502, isRefused ? "connection refused" : errorMessage(error));
     } finally {
       pagesInFlight--;
       clearTimeout(timer);

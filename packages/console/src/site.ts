@@ -56,6 +56,14 @@ export function site(isOwnHost: (exchange: Exchange) => boolean, api: Handler): 
   };
 }
 
+/** Serves `/`. Programs get upstream's response. */
+export function leadToConsole(exchange: Exchange): void {
+  exchange.extraHeaders.push(["Vary", "Accept"]);
+  if (exchange.method === "GET" && exchange.header("accept")?.includes("text/html"))
+    exchange.respond(302, [["Location", ROOT_PATH]], "");
+  else respondWithError(exchange, 404, "404 page not found");
+}
+
 /** The nonce is for the editor, which creates a style sheet. Scripts cannot use it. */
 function servePage(exchange: Exchange, html: string): void {
   const nonce = randomBytes(16).toString("base64");

@@ -151,7 +151,8 @@ export function shellWord(text: string): string {
   return /^[\w:/.,-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }
 
-function stateOf({ status, metrics, atMs }: Sample) {
+/** What a member reports in its status, or else in its metrics. The sample needs one of them. */
+export function stateOf({ status, metrics, atMs }: Sample) {
   const metric = (name: string) => metrics?.get(`etcd_${name}`) ?? 0;
   const alarms =
     status?.errors.map(

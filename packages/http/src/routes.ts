@@ -23,10 +23,10 @@ export class Routes {
   /** Roots end with a slash. The longest one comes first. */
   private readonly roots: string[] = [];
 
-  /** A path that ends with a slash includes everything below it. */
+  /** A path that ends with a slash includes everything below it, except for `/` itself. */
   add(path: string, handler: Handler): void {
     this.handlers.set(path, handler);
-    if (!path.endsWith("/")) return;
+    if (path === "/" || !path.endsWith("/")) return;
     this.roots.push(path);
     this.roots.sort((a, b) => b.length - a.length);
   }

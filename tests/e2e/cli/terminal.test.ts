@@ -92,6 +92,8 @@ $ interrupt datascale --load l
 test("the hints of npm run cluster work, and closing its terminal stops the members", { skip }, () =>
   follow(`
 $ spawn cluster "$CHECKOUT/scripts/run" --no-build "$CHECKOUT/dev/tools/src/cluster/main.ts"; wait_for "back up" cluster.log
+$ grep -c "^console of m[123]: http://.*/console/#cluster$" cluster.log
+3
 $ hint() { eval "$(sed -n "s/^  $1  *//p" cluster.log | tail -1)"; }
 $ hint first; eventually hint "back up"
 ... Snapshot saved at backup.db ...

@@ -101,11 +101,12 @@ test("the page reports a lost quorum and a dead member, keeps an edit, and recov
   const ui = await ConsolePage.open(t, `${member.clientUrl}/console/#cluster`);
   await ui.shows("2 / 2");
   await other.end();
-  await ui.shows("The member has no leader");
+  await ui.shows("m1 has no leader; m2 refuses connections");
   await ui.page.reload();
   await ui.shows("Unreachable", ui.page.getByRole("row", { name: /^m2/ }));
   await ui.assertAccessible();
   await ui.go("keys", { key: "key" });
+  await ui.shows("The member has no leader");
   await ui.lists(ui.pane("Value"), ["before"]);
   await ui.button("Edit").click();
   await ui.pane("Your edit").fill("unsaved");

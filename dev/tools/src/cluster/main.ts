@@ -43,7 +43,8 @@ process.stdout.on("error", () => stop.abort());
 for (const member of members) member.launch();
 try {
   console.log(`${count} members are starting; their data and logs are in ${directory}\n`);
-  console.log(`console: ${members[0]!.clientUrl}/console\n`);
+  for (const { name, clientUrl } of members) console.log(`console of ${name}: ${clientUrl}/console/#cluster`);
+  console.log();
   await showStatus(stop.signal);
   console.log("\nstopping");
 } finally {

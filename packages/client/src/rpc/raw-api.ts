@@ -14,7 +14,7 @@ import {
   UsageService,
   WatchService,
 } from "@etcd-ts/proto";
-import { checkOptions, isObject, REQUEST_RULES, type Rules, STRING } from "../runtime/arguments.ts";
+import { BOOLEAN, checkOptions, isObject, REQUEST_RULES, type Rules, STRING } from "../runtime/arguments.ts";
 import type { ClientStream } from "./client-stream.ts";
 import { completeMessage, type PartialMessage } from "./request-message.ts";
 import type { CallOptions, RpcClient } from "./rpc-client.ts";
@@ -57,6 +57,7 @@ const isField = ([name, value]: [string, unknown]) =>
 const CALL_RULES: Rules = {
   ...REQUEST_RULES,
   endpoint: STRING,
+  isSingleAttempt: BOOLEAN,
   metadata: ["lower-case names with ASCII values", (v) => isObject(v) && Object.entries(v).every(isField)],
 };
 

@@ -48,6 +48,18 @@ test("a write is not repeated with a token that cannot be renewed, or that a log
   assert.deepEqual(await put(t, ERRORS.invalidAuthToken, { credentials }), ["rejected", 2]);
 });
 
+test("a single attempt reports the member's error, but still logs in again", async (t) => {
+  for (const [rejection, expected] of [
+    [ERRORS.noLeader, 1],
+    [ERRORS.invalidAuthToken, 2],
+  ] as const) {
+    const { client, attempts } = setUp(t, rejection, { credentials, requireLeader: true });
+    const read = client.unary(KVService.methods.range, { key: Uint8Array.of(1) }, { isSingleAttempt: true });
+    await assert.rejects(read, { message: rejection.message });
+    assert.equal(attempts(), expected);
+  }
+});
+
 test("a persistent call outlasts a leader change whose code a proxy has replaced", async (t) => {
   for (const { message } of [ERRORS.leaderChanged, ERRORS.noLeader, ERRORS.timeout]) {
     const { client, attempts } = setUp(t, { code: Code.Unknown, message }, {});

@@ -53,6 +53,8 @@ export interface CallOptions extends RequestOptions {
   readonly metadata?: Readonly<Record<string, string>> | undefined;
   /** Sends the call to this endpoint only, without failover. */
   readonly endpoint?: string | undefined;
+  /** @internal Fails with the first error of a member, except for one that a login resolves. */
+  readonly isSingleAttempt?: boolean | undefined;
 }
 
 /** `onAttempt` is set while the call is traced. */
@@ -372,7 +374,9 @@ export class RpcClient {
           }
           // Without a token, the member derives the identity anew from the client's certificate.
           const isRenewed = isOutdated && token === undefined;
-          if (!isRenewed && !this.mayRetry(method, exchange, error, attempt, isPinned)) throw error;
+          const mayRetry =
+            !options.isSingleAttempt && this.mayRetry(method, exchange, error, attempt, isPinned);
+          if (!isRenewed && !mayRetry) throw error;
           mustPause = attempt % (Math.floor(this.pool.endpoints.length / 2) + 1) === 0;
         }
         if (!mustPause) continue;

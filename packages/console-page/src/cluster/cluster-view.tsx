@@ -1,43 +1,60 @@
-/** Members, alarms, the doctor's findings, and maintenance. */
+/** The state of the cluster, with its health first, and maintenance. */
 
-import type { StatusResponse } from "@etcd-ts/proto";
 import { etcd } from "../session.ts";
 import { Action } from "../ui/dialog.tsx";
-import { Await, Bar, Card, download, Fact, Field, Notice, Table } from "../ui/elements.tsx";
-import { number, size, t } from "../ui/locale.ts";
-import { useLoad } from "../ui/use-load.ts";
+import { Card, download, Field, Notice, Spinner } from "../ui/elements.tsx";
+import { size, t } from "../ui/locale.ts";
+import { Clients } from "./clients.tsx";
 import { Findings } from "./findings.tsx";
-import { type MemberState, newestStatus, readMembers } from "./members.ts";
+import { assess, type MemberState, type Report } from "./health.ts";
+import { MemberTable } from "./member-table.tsx";
+import { newestStatus, useMembers } from "./members.ts";
+import { Headline, Tiles } from "./overview.tsx";
+import { Picture, Timeline } from "./picture.tsx";
 import { Plots } from "./plots.tsx";
 
-interface MembersProps {
-  readonly members: readonly MemberState[];
-}
-
 export function ClusterView() {
-  const members = useLoad(readMembers, [], { refreshMs: 1500 });
-  const newest = newestStatus(members.data ?? []);
+  const { members, staleSinceMs } = useMembers();
+  const health = assess(members, staleSinceMs !== undefined);
+  const isStale = health.kind === "unknown";
+  const { newest, kind, links } = health;
   return (
-    <div class="page">
+    <div class="page cluster">
       <header class="row">
         <h1>{t("Cluster", "集群")}</h1>
-        {newest && <Maintenance status={newest} />}
+        {newest && !isStale && <Maintenance report={newest} />}
       </header>
-      <Await value={members}>
-        {(all) => (
-          <>
-            <Alarms members={all} />
-            <Members members={all} />
-            <Plots members={all} />
-            <Findings members={all} />
-          </>
-        )}
-      </Await>
+      {members.length === 0 ? (
+        <Spinner />
+      ) : (
+        <>
+          <Headline members={members} health={health} staleSinceMs={staleSinceMs} />
+          <div class={isStale ? "stack stale" : "stack"}>
+            <Alarms members={members} />
+            <Tiles members={members} health={health} />
+            <div class="columns">
+              <Picture members={members} health={health} />
+              <Timeline members={members} />
+            </div>
+            <MemberTable members={members} health={health} />
+            {isStale || kind === "checking" ? (
+              <Card title={t("Doctor", "诊断")}>
+                <p class="note">{t("Waiting for the members to respond.", "正在等待成员响应。")}</p>
+              </Card>
+            ) : (
+              // A report does not outlive the situation that it describes.
+              <Findings key={kind + links.map(({ state }) => state)} members={members} />
+            )}
+            <Plots members={members} />
+            <Clients members={members} />
+          </div>
+        </>
+      )}
     </div>
   );
 }
 
-function Maintenance({ status: { header, dbSize } }: { status: StatusResponse }) {
+function Maintenance({ report: { revision, sizeBytes } }: { report: Report }) {
   async function saveSnapshot(_: unknown, signal: AbortSignal, report: (progress: string) => void) {
     // The browser can move blobs to the disk.
     const parts: Blob[] = [];
@@ -56,7 +73,7 @@ function Maintenance({ status: { header, dbSize } }: { status: StatusResponse })
         verb={t("Compact", "压缩")}
         icon="trash"
         isDangerous
-        run={({ revision }) => etcd.maintenance.compact(Number(revision))}
+        run={(fields) => etcd.maintenance.compact(Number(fields.revision))}
       >
         <p>
           {t(
@@ -64,14 +81,15 @@ function Maintenance({ status: { header, dbSize } }: { status: StatusResponse })
             "此修订版本之前的旧版本将被永久丢弃，落后于它的监听者必须重新开始。文件只有在碎片整理后才会变小。",
           )}
         </p>
-        <Field
-          label={t("Revision", "修订版本")}
-          name="revision"
-          type="number"
-          min={1}
-          defaultValue={String(header!.revision)}
-          required
-        />
+        <Field label={t("Revision", "修订版本")} name="revision" type="number" min={1} required />
+        <Notice>
+          <span>
+            {t(
+              `The current revision is ${revision}. Compacting there discards all history, so that no earlier change can be undone.`,
+              `当前修订版本是 ${revision}。压缩到这里将丢弃全部历史，此前的任何修改都无法再撤销。`,
+            )}
+          </span>
+        </Notice>
       </Action>
       <Action
         title={t("Download a snapshot", "下载快照")}
@@ -81,8 +99,8 @@ function Maintenance({ status: { header, dbSize } }: { status: StatusResponse })
       >
         <p>
           {t(
-            `The file has about ${size(dbSize)}. It contains all keys and password hashes, unencrypted. Restore it with etcdutl snapshot restore.`,
-            `文件约 ${size(dbSize)}，包含所有键和密码哈希，且未加密。可用 etcdutl snapshot restore 恢复。`,
+            `The file has about ${size(sizeBytes)}. It contains all keys and password hashes, unencrypted. Restore it with etcdutl snapshot restore.`,
+            `文件约 ${size(sizeBytes)}，包含所有键和密码哈希，且未加密。可用 etcdutl snapshot restore 恢复。`,
           )}
         </p>
       </Action>
@@ -91,7 +109,7 @@ function Maintenance({ status: { header, dbSize } }: { status: StatusResponse })
 }
 
 /** Read from the statuses, because each listing of the alarms is a raft proposal. */
-function Alarms({ members }: MembersProps) {
+function Alarms({ members }: { members: readonly MemberState[] }) {
   const errors = newestStatus(members)?.errors.join() ?? "";
   const alarms = {
     NOSPACE: [
@@ -130,141 +148,5 @@ function Alarms({ members }: MembersProps) {
           </Action>
         </Notice>
       ),
-  );
-}
-
-function Members({ members }: MembersProps) {
-  const newest = newestStatus(members);
-  const leader = members.find(({ id }) => id === newest?.leader);
-  const responding = members.filter(({ status }) => status);
-  return (
-    <>
-      <dl class="facts tiles">
-        <Fact name={t("Members responding", "有响应的成员")}>
-          {responding.length} / {members.length}
-        </Fact>
-        <Fact name={t("Leader", "领导者")}>{leader?.name ?? t("None", "无")}</Fact>
-        <Fact name={t("Revision", "修订版本")}>{newest ? number(newest.header!.revision) : "–"}</Fact>
-        <Fact name={t("Raft term", "Raft 任期")}>{newest?.raftTerm ?? "–"}</Fact>
-      </dl>
-      <Card title={t("Members", "成员")}>
-        <Table
-          head={[
-            t("Name", "名称"),
-            t("Role", "角色"),
-            t("Version", "版本"),
-            t("#Entries behind", "#落后条目"),
-            t("Size and quota", "大小与配额"),
-            "",
-          ]}
-        >
-          {members.map((member) => (
-            <MemberRow
-              key={String(member.id)}
-              member={member}
-              leader={leader}
-              index={newest?.raftIndex ?? 0}
-            />
-          ))}
-        </Table>
-        {members.some(({ status, endpoint }) => !status && endpoint.startsWith("https:")) &&
-          !localStorage.secret && (
-            <footer class="muted">
-              {t(
-                "Members that require a client certificate can be reached only through etcdctl console.",
-                "要求客户端证书的成员只能通过 etcdctl console 访问。",
-              )}
-            </footer>
-          )}
-      </Card>
-    </>
-  );
-}
-
-function MemberRow({
-  member,
-  leader,
-  index,
-}: {
-  member: MemberState;
-  leader: MemberState | undefined;
-  index: number;
-}) {
-  const { id, name, endpoint, status, metrics, isLearner } = member;
-  const heading = (
-    <th scope="row">
-      {name}
-      <small class="mono">
-        {id.toString(16)} · {endpoint}
-      </small>
-    </th>
-  );
-  if (status === undefined)
-    return (
-      <tr>
-        {heading}
-        <td>
-          <span class="badge bad dot">{t("Unreachable", "无法访问")}</span>
-        </td>
-        <td colSpan={4} class="muted">
-          {member.error}
-        </td>
-      </tr>
-    );
-  const { dbSize, dbSizeInUse } = status;
-  const quota = status.dbSizeQuota || metrics?.get("etcd_server_quota_backend_bytes") || 0;
-  const unused = size(dbSize - dbSizeInUse);
-  return (
-    <tr>
-      {heading}
-      <td>
-        <span class={`badge dot ${member === leader ? "good" : ""}`}>
-          {member === leader
-            ? t("Leader", "领导者")
-            : isLearner
-              ? t("Learner", "学习者")
-              : t("Follower", "跟随者")}
-        </span>
-      </td>
-      <td class="nowrap">{status.version}</td>
-      <td class="number">{number(Math.max(0, index - status.raftAppliedIndex))}</td>
-      <td class="nowrap">
-        {size(dbSize)}
-        {quota > 0 && (
-          <>
-            <span class="muted"> / {size(quota)}</span>
-            <Bar parts={[dbSizeInUse, dbSize - dbSizeInUse]} total={quota} />
-          </>
-        )}
-      </td>
-      <td class="number">
-        {leader?.status && member !== leader && !isLearner && (
-          <Action
-            title={t(`Make ${name} the leader`, `让 ${name} 成为领导者`)}
-            verb={t("Make leader", "设为领导者")}
-            run={() => etcd.raw.maintenance.moveLeader({ targetId: id }, { endpoint: leader.endpoint })}
-          >
-            <p>
-              {t(
-                `${leader.name} hands over the leadership. Writes pause briefly, and those in flight may fail.`,
-                `${leader.name} 将移交领导权。写入会短暂停顿，进行中的写入可能失败。`,
-              )}
-            </p>
-          </Action>
-        )}{" "}
-        <Action
-          title={t(`Defragment ${name}`, `整理 ${name} 的碎片`)}
-          verb={t("Defragment", "碎片整理")}
-          run={() => etcd.maintenance.defragment({ endpoint })}
-        >
-          <p>
-            {t(
-              `This rewrites the database and frees about ${unused}. It needs ${size(dbSizeInUse)} of free disk space. The member may not serve requests meanwhile, so defragment one at a time.`,
-              `将重写数据库并释放约 ${unused}，需要 ${size(dbSizeInUse)} 的空闲磁盘空间。期间该成员可能无法处理请求，请逐个整理。`,
-            )}
-          </p>
-        </Action>
-      </td>
-    </tr>
   );
 }

@@ -10,7 +10,7 @@ import { type MemberState, newestStatus } from "./members.ts";
 
 export function Findings({ members }: { members: readonly MemberState[] }) {
   // The doctor learns from these whether the others are down, or only unreachable from here.
-  const endpoints = members.flatMap(({ status, endpoint }) => (status ? endpoint : []));
+  const endpoints = members.flatMap(({ report, endpoint }) => (report ? endpoint : []));
   const { data, error } = useLoad(
     (signal) => observe({ raw: etcd.raw, endpoints, get: httpGet, discover: false, hashes: false, signal }),
     [endpoints.join(), newestStatus(members)?.errors.join()],

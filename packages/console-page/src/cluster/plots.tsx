@@ -1,26 +1,27 @@
 /** Rates and latencies since the view was opened, from the differences between scrapes. */
 
 import type { Metrics } from "@etcd-ts/doctor";
-import { useMemo, useRef, useState } from "preact/hooks";
+import { useRef, useState } from "preact/hooks";
 import { Card } from "../ui/elements.tsx";
-import { rounded, t } from "../ui/locale.ts";
-import type { MemberState } from "./members.ts";
+import { rounded, t, timeOfDay } from "../ui/locale.ts";
+import type { MemberState } from "./health.ts";
 
 type Point = ReturnType<typeof measure>;
 type Series = readonly [name: keyof Point, label: string];
 
+const STEP_MS = 2000;
 const WINDOW_MS_MIN = 30_000;
 const WINDOW_MS_MAX = 300_000;
 const REQUESTS = "etcd_server_request_duration_seconds";
 
 export function Plots({ members }: { members: readonly MemberState[] }) {
-  const past = useRef({ members, points: [] as Point[] });
-  const { points } = useMemo(() => {
-    const { members: before, points } = past.current;
-    const recent = points.filter(({ atMs }) => atMs > Date.now() - WINDOW_MS_MAX);
-    if (before !== members) past.current = { members, points: [...recent, measure(before, members)] };
-    return past.current;
-  }, [members]);
+  const past = useRef({ members, atMs: 0, points: [] as Point[] });
+  const { members: before, atMs } = past.current;
+  if (before !== members && Date.now() - atMs >= STEP_MS && members.some(({ metrics }) => metrics)) {
+    const recent = past.current.points.filter(({ atMs }) => atMs > Date.now() - WINDOW_MS_MAX);
+    past.current = { members, atMs: Date.now(), points: atMs ? [...recent, measure(before, members)] : [] };
+  }
+  const { points } = past.current;
   const [writes, reads] = [t("Writes", "写"), t("Reads", "读")];
   return (
     <div class="plots">
@@ -57,10 +58,10 @@ export function Plots({ members }: { members: readonly MemberState[] }) {
 
 /** Rates are sums over the members, and latencies are those of the slowest. NaN means no data. */
 function measure(before: readonly MemberState[], members: readonly MemberState[]) {
-  const changes = members.flatMap(({ id, metrics, atMs }) => {
+  const changes = members.flatMap(({ id, metrics, scrapedMs }) => {
     const earlier = before.find((other) => other.id === id);
-    return metrics && earlier?.metrics
-      ? { change: metrics.since(earlier.metrics), seconds: (atMs - earlier.atMs) / 1000 }
+    return metrics && earlier?.metrics && scrapedMs > earlier.scrapedMs
+      ? { change: metrics.since(earlier.metrics), seconds: (scrapedMs - earlier.scrapedMs) / 1000 }
       : [];
   });
   const calls = (change: Metrics, grpc_method: string) =>
@@ -114,7 +115,6 @@ function Plot({
       )
       .join("");
   const text = (value = Number.NaN) => (Number.isNaN(value) ? "–" : rounded(value) + unit);
-  const time = (ms: number) => new Date(ms).toTimeString().slice(0, 8);
   function onPointerMove({ clientX, currentTarget }: PointerEvent) {
     const { left, width } = (currentTarget as Element).getBoundingClientRect();
     setPointed(points.find((point) => x(point) >= (100 * (clientX - left)) / width));
@@ -152,8 +152,8 @@ function Plot({
           ))}
         </svg>
         <small class="row">
-          <span class="grow">{time(endMs - windowMs)}</span>
-          {time(pointed?.atMs ?? endMs)}
+          <span class="grow">{timeOfDay(endMs - windowMs)}</span>
+          {timeOfDay(pointed?.atMs ?? endMs)}
         </small>
       </div>
     </Card>

@@ -173,7 +173,7 @@ export function ErrorText({ error, children }: Parent & { error: unknown }) {
   );
 }
 
-/** Older data stays visible below an error. */
+/** Older data stays visible below an error, without its colors. */
 export function Await<T>({
   value: { data, error },
   children,
@@ -186,16 +186,24 @@ export function Await<T>({
       <Failure error={error}>
         <Button onClick={() => generation.value++}>{t("Retry", "重试")}</Button>
       </Failure>
+      {error !== undefined && <i class="stale-below" hidden />}
       {data !== undefined ? children(data) : error === undefined && <Spinner />}
     </>
   );
 }
 
-/** A heading that starts with `#` belongs to numbers, and an empty one to buttons. */
+/**
+ * A heading that starts with `#` belongs to numbers, and an empty one to buttons. On a phone, the
+ * first cell of a row is its title, and the style sheet labels the others with their headings.
+ */
 export const Table = ({ head, children }: Parent & { head: readonly string[] }) => (
   // biome-ignore lint/a11y/noNoninteractiveTabindex: it scrolls on a narrow screen
   <div class="table" tabIndex={0}>
-    <table>
+    <table
+      style={Object.fromEntries(
+        head.map((text, i) => [`--head-${i + 1}`, JSON.stringify(text.replace("#", ""))]),
+      )}
+    >
       <thead>
         <tr>
           {head.map((text) => (

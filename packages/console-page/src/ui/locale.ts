@@ -18,6 +18,19 @@ export function size(bytes: number): string {
   return `${rounded(bytes / 1000 ** power)} ${["B", "kB", "MB", "GB", "TB"][power]}`;
 }
 
+export const timeOfDay = (ms: number) => new Date(ms).toTimeString().slice(0, 8);
+
+/** A duration in its largest unit. */
+export function age(seconds: number): string {
+  const units = [
+    [172_800, 86_400, t("days", "天")],
+    [7200, 3600, t("h", "小时")],
+    [120, 60, t("min", "分钟")],
+  ] as const;
+  const [, length = 1, unit = t("s", "秒")] = units.find(([from]) => seconds >= from) ?? [];
+  return `${Math.round(Math.max(0, seconds) / length)} ${unit}`;
+}
+
 /** `M:SS` or `H:MM:SS`. */
 export function clock(seconds: number): string {
   const parts = [seconds / 3600, (seconds / 60) % 60, seconds % 60].slice(seconds < 3600 ? 1 : 0);

@@ -18,7 +18,7 @@ export const attachConsole: Attach = ({ config, handle }) => {
         caFiles: [config.trustedCaFile, config.peerTrustedCaFile].filter((path) => path !== ""),
         onUnexpected: (error) => options.onUnexpected?.(error),
       });
-      return { "/console/": site.serve };
+      return site.routes;
     },
     stop: { "with-streams": () => site?.close() },
   };
