@@ -2,7 +2,7 @@
 
 import { etcd, membership } from "../session.ts";
 import { Action } from "../ui/dialog.tsx";
-import { Bar, Card, Table } from "../ui/elements.tsx";
+import { Bar, Card, ErrorText, Table } from "../ui/elements.tsx";
 import { number, size, t } from "../ui/locale.ts";
 import type { MemberState, Report } from "./health.ts";
 import { consoleHref } from "./outage.tsx";
@@ -57,7 +57,7 @@ export function MemberTable({ members, health }: ClusterProps) {
                       )
                     : condition === "silent"
                       ? t("It may be frozen, overloaded or cut off.", "它可能已卡住、过载或网络不通。")
-                      : error}
+                      : error && <ErrorText error={error} />}
                 </td>
               )}
             </tr>

@@ -11,7 +11,7 @@ import {
   onlineAtMs,
   state,
 } from "../session.ts";
-import { Empty, Icon } from "../ui/elements.tsx";
+import { Empty, ErrorText, Icon } from "../ui/elements.tsx";
 import { t, timeOfDay } from "../ui/locale.ts";
 import { href, route } from "../ui/route.ts";
 import { useLoad } from "../ui/use-load.ts";
@@ -55,7 +55,11 @@ export function OutageNotice({ isInClusterView }: { isInClusterView: boolean }) 
         {since
           ? t(`What you see may be out of date since ${since}.`, `自 ${since} 起，显示的内容可能已过时。`)
           : t("What you see may be out of date.", "显示的内容可能已过时。")}
-        {isOffline && <small lang="en">{offlineReason.value}</small>}
+        {isOffline && (
+          <small>
+            <ErrorText error={offlineReason.value} />
+          </small>
+        )}
       </span>
       {!isOffline && identity.value?.isRoot && (
         <a href={href("cluster")}>{t("Show the cluster", "查看集群")}</a>
