@@ -19,17 +19,17 @@ import { fail, log, positiveNumber, readFlags } from "../command.ts";
 import { TestEvents, type TestResult } from "./results.ts";
 
 interface Suite {
-  /** The level of Go's subtests that is counted. */
-  readonly depth: number;
+  /** The subtests that are counted instead of the tests. */
+  readonly counted?: RegExp;
   readonly goFlags?: readonly string[];
   readonly needsFailpoints?: boolean;
   readonly sample?: string;
 }
 
 const SUITES = new Map<string, Suite>([
-  ["e2e", { depth: 1, sample: "^(TestCtlV3(PutIgnoreLease|Lock|Elect|MemberAdd)|TestEtcdPeerCNAuth)$" }],
-  ["common", { depth: 1, goFlags: ["-tags=e2e"], sample: "^(TestAlarm|TestAuthTxn)$" }],
-  ["robustness", { depth: 2, needsFailpoints: true }],
+  ["e2e", { sample: "^(TestCtlV3(PutIgnoreLease|Lock|Elect|MemberAdd)|TestEtcdPeerCNAuth)$" }],
+  ["common", { goFlags: ["-tags=e2e"], sample: "^(TestAlarm|TestAuthTxn)$" }],
+  ["robustness", { counted: /\/(Issue\d+|ClusterOfSize\d+)$/, needsFailpoints: true }],
 ]);
 const LAST_RELEASE = "3.6.14";
 const OUT_DIR = join(ROOT, "dist/conformance");
@@ -82,7 +82,7 @@ async function runSuite(name: string, suite: Suite, pattern: string): Promise<vo
   );
   go.on("error", (error) => fail(`cannot run Go (https://go.dev/doc/install): ${error.message}`));
   const closed = once(go, "close");
-  const events = new TestEvents(suite.depth);
+  const events = new TestEvents(suite.counted);
   const failedBefore = totals.fail;
   const report = ({ name: test, outcome, seconds }: TestResult) => {
     totals[outcome]++;

@@ -14,19 +14,19 @@ interface TestEvent {
 }
 
 export class TestEvents {
-  private readonly depth: number;
+  private readonly counted: RegExp;
   private readonly running = new Set<string>();
 
-  /** `depth`: 1 reports tests, and 2 their subtests. */
-  constructor(depth: number) {
-    this.depth = depth;
+  /** `counted` matches the names of the tests or subtests to report. Default: no subtests. */
+  constructor(counted = /^[^/]+$/) {
+    this.counted = counted;
   }
 
   /** Returns the output that a line carries, and the result if it ends a test. */
   read(line: string): { output: string; result?: TestResult } {
     if (!line.startsWith("{")) return { output: `${line}\n` };
     const { Action, Test: name, Elapsed = 0, Output: output = "" } = JSON.parse(line) as TestEvent;
-    if (name?.split("/").length !== this.depth) return { output };
+    if (name === undefined || !this.counted.test(name)) return { output };
     if (Action === "run") this.running.add(name);
     if (Action !== "pass" && Action !== "fail" && Action !== "skip") return { output };
     this.running.delete(name);
