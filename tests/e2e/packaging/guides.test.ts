@@ -1,4 +1,7 @@
-/** Runs the commands of every guide. `GUIDE=PATTERN` selects pages by their path. */
+/**
+ * Runs the commands of every guide. `GUIDE=PATTERN` selects pages by their path. Chinese pages are
+ * left out, because `npm run check -- documents` shows that they have the same commands.
+ */
 import assert from "node:assert/strict";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -6,8 +9,8 @@ import { test } from "node:test";
 import { preparePackage, ROOT, upstream, withoutSandbox, withoutUpstream } from "@etcd-ts/harness";
 import { followGuide, stepsOf } from "./guide-runner.ts";
 
-const GUIDES = readdirSync(join(ROOT, "docs/guides"));
-const PAGES = ["README.md", "README.zh.md", ...GUIDES.map((name) => `docs/guides/${name}`)];
+const GUIDES = readdirSync(join(ROOT, "docs/guides")).filter((name) => !name.endsWith(".zh.md"));
+const PAGES = ["README.md", ...GUIDES.map((name) => `docs/guides/${name}`)];
 const skip = withoutSandbox();
 const isSelected = (path: string) => new RegExp(process.env.GUIDE ?? "").test(path);
 const read = (path: string) => readFileSync(join(ROOT, path), "utf8");

@@ -37,3 +37,24 @@ test("the documents check reports a page in docs/ that the index does not list",
     "docs/guides/new.md: not listed in docs/README.md",
   ]);
 });
+
+test("the documents check reports a Chinese page whose code is not that of the English page", () => {
+  const page = [
+    "<!-- test: retry -->",
+    "```console\n$ etcdctl put a 1   # write\nOK\n```",
+    "| `no leader` | See `etcdctl` |",
+    "<!-- test\nready m1\n-->",
+  ].join("\n");
+  const translated = (from: string, to: string) =>
+    violations([
+      { path: "a.md", text: page },
+      { path: "a.zh.md", text: page.replace(from, to) },
+    ]);
+  assert.deepEqual(translated("   # write", " # 写入"), []);
+  assert.deepEqual(translated("See `etcdctl`", "参见 `etcd`"), []);
+  for (const [from, line] of Object.entries({ retry: 1, put: 2, OK: 2, leader: 6, m1: 7 }))
+    assert.deepEqual(translated(from, "x"), [`a.zh.md:${line}: code differs from a.md:${line}`]);
+  assert.deepEqual(translated("<!-- test\n", ""), ["a.zh.md: code differs from a.md:7"]);
+  assert.deepEqual(translated("m1\n-->", "m1\n-->\n```sh\nls\n```"), ["a.zh.md:10: code differs from a.md"]);
+  assert.deepEqual(violations([{ path: "a.zh.md", text: "" }]), ["a.zh.md: a.md does not exist"]);
+});

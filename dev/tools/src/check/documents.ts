@@ -1,6 +1,6 @@
 /**
- * Checks that the links and paths in the Markdown pages lead somewhere, and that the index is
- * complete.
+ * Checks that the links and paths in the Markdown pages lead somewhere, that the index is
+ * complete, and that each Chinese page has the commands of its English page, which tests run.
  */
 import { dirname, join } from "node:path/posix";
 import { lineOf, type Source } from "./source-text.ts";
@@ -14,6 +14,9 @@ const PATH =
   /(?<=[`\s])(?:packages|dev|tests|scripts|docs|packaging|examples|bin|\.ci|\.github)\/[^\s`:#,]*/g;
 /** `tests/e2e/SUBJECT` and `packages/*` name no single file, but `bbolt/FORMAT.md` does. */
 const PLACEHOLDER = /[*{<…]|\b[A-Z]{2,}\b(?!\.md)/;
+/** What a translation keeps: code blocks, test comments, and code in a table's first column. */
+const LITERAL = /^ *```[\s\S]*?^ *```|<!-- test[\s\S]*?-->|(?<=^\| [^|\n]*)`[^`|\n]+`/gm;
+const TRAILING_COMMENT = /(?<=\S) +(?:#|\/\/) .*/g;
 
 /** `files` is the whole checkout. Returns one line for each violation. */
 export function violations(files: readonly Source[]): string[] {
@@ -39,7 +42,31 @@ export function violations(files: readonly Source[]): string[] {
           report(index, `${named} does not exist`);
   }
   const unlisted = pages.filter(({ path }) => path.startsWith("docs/") && !indexed.has(path));
-  return [...found, ...unlisted.map(({ path }) => `${path}: not listed in ${INDEX}`)];
+  const translations = files.filter(({ path }) => path.endsWith(".zh.md"));
+  return [
+    ...found,
+    ...unlisted.map(({ path }) => `${path}: not listed in ${INDEX}`),
+    ...translations.flatMap((page) => firstDifference(page, files) ?? []),
+  ];
+}
+
+/** Only the first, because everything after a missing block would differ too. */
+function firstDifference(translation: Source, files: readonly Source[]): string | undefined {
+  const path = translation.path.replace(/\.zh\.md$/, ".md");
+  const original = files.find((file) => file.path === path);
+  if (original === undefined) return `${translation.path}: ${path} does not exist`;
+  const [actual, expected] = [literalsOf(translation), literalsOf(original)];
+  for (let i = 0; i < Math.max(actual.length, expected.length); i++)
+    if (actual[i]?.code !== expected[i]?.code)
+      return `${actual[i]?.place ?? translation.path}: code differs from ${expected[i]?.place ?? path}`;
+  return undefined;
+}
+
+function literalsOf({ path, text }: Source): { code: string; place: string }[] {
+  return [...text.matchAll(LITERAL)].map(({ 0: code, index }) => ({
+    code: code.replace(TRAILING_COMMENT, ""),
+    place: `${path}:${lineOf(text, index)}`,
+  }));
 }
 
 /** The anchors that GitHub gives to the headings, and the explicit ones. */

@@ -7,7 +7,8 @@
  *     dependencies  the direction of dependencies between packages
  *     text          no machine paths or registry addresses; the width of comments
  *     references    sections of docs/internals/spec that comments cite
- *     documents     links, anchors and paths in Markdown; every page is in docs/README.md
+ *     documents     links, anchors and paths in Markdown; every page is in docs/README.md;
+ *                   Chinese pages have the commands of the English ones
  *     architecture  the files and functions that ARCHITECTURE.md names
  */
 import { spawnSync } from "node:child_process";
