@@ -3,6 +3,9 @@
  *
  * No comparison can tell that a missing key was created and deleted again. So the history is read
  * before, between and after the writes, and a write that came after such a deletion is taken back.
+ *
+ * Missing keys return first, and deletions come last. Otherwise the undo of a rename could stop
+ * with the keys under neither name, and would under a NOSPACE alarm, which permits deletions.
  */
 
 import { keyString } from "@etcd-ts/base";
@@ -20,7 +23,7 @@ const HISTORY_INTERVAL_MS = 2000;
  * that have been handled. Returns the revisions that it wrote.
  */
 export async function applyUndo(cluster: Cluster, plan: Plan, onProgress?: (count: number) => void) {
-  const { changes } = plan;
+  const changes = plan.changes.toSorted((a, b) => phaseOf(a) - phaseOf(b));
   const limits = { ...BATCH_MAX };
   const lostLeases = new Set<bigint>();
   const revisions: number[] = [];
@@ -68,6 +71,9 @@ export async function applyUndo(cluster: Cluster, plan: Plan, onProgress?: (coun
   await creations.check();
   return revisions;
 }
+
+/** The order of writing: 0 creates a key, 1 replaces a value, and 2 deletes a key. */
+export const phaseOf = ({ old, modRevision }: Change) => (!old ? 2 : modRevision === 0 ? 0 : 1);
 
 /**
  * Writes all changes and returns the revision, or writes none and settles those whose keys have

@@ -61,6 +61,17 @@ const compact = async (etcd: Etcd) =>
 
 for (const [server, program] of Object.entries(SERVERS))
   describe(server, { skip: server !== "ours" && withoutUpstream("etcd") }, () => {
+    test("the undo of a rename deletes nothing while the old names cannot return", async (t) => {
+      const { etcd, undo } = await start(t, program, ["--max-txn-ops=2"]);
+      await putAll(etcd, "z1 z2");
+      const rename = async (n: number) =>
+        (await etcd.txn().delete(`/app/z${n}`).put(`/app/a${n}`, "old").commit()).revision;
+      const flags = [`--revision=${await rename(1)}`, `--last-revision=${await rename(2)}`, "--yes"];
+      await etcd.raw.maintenance.alarm({ action: AlarmAction.ACTIVATE, alarm: AlarmType.NOSPACE });
+      await assert.rejects(undo(...flags), /NOSPACE/);
+      assert.deepEqual(await contents(etcd), { a1: "old", a2: "old" });
+    });
+
     test("a revision is undone, and later changes only with --overwrite", async (t) => {
       const { etcd, undo } = await start(t, program);
       const [lease, lost] = [
