@@ -185,6 +185,14 @@ test("only the browser that opened the link first can use etcdctl console", { sk
 
   const target = { ...secret, "grpc-metadata-member": `http://127.0.0.1:${foreign.port}` };
   assert.match((await send(origin, "/console/api/metrics", target)).text, /does not relay/);
+  // Further requests on a stream have no flow control, so a watch takes few, and others take none.
+  for (const [path, request, count] of [
+    ["watch", { create_request: { key: btoa("a") } }, 600],
+    ["lease/keepalive", { ID: 1 }, 2],
+  ] as const) {
+    const body = `${JSON.stringify(request)}\n`.repeat(count);
+    assert.match((await send(origin, `/console/api/v3/${path}`, secret, body)).text, /no more requests/);
+  }
   assert.equal((await etcdctl.stop("SIGINT")).code, 0);
   await ui.shows("not responding");
 });
