@@ -43,7 +43,11 @@ export function ClusterView() {
               </Card>
             ) : (
               // A report does not outlive the situation that it describes.
-              <Findings key={kind + links.map(({ state }) => state)} members={members} />
+              <Findings
+                key={kind + links.map(({ state }) => state)}
+                members={members}
+                isHealthy={kind === "healthy"}
+              />
             )}
             <Plots members={members} />
             <Clients members={members} />

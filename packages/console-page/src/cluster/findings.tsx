@@ -4,11 +4,12 @@ import { diagnose, observe } from "@etcd-ts/doctor";
 import { useMemo } from "preact/hooks";
 import { etcd, httpGet } from "../session.ts";
 import { Await, Card, ErrorText, Notice } from "../ui/elements.tsx";
-import { language, t } from "../ui/locale.ts";
+import { language, t, timeOfDay } from "../ui/locale.ts";
 import { useLoad } from "../ui/use-load.ts";
 import { type MemberState, newestStatus } from "./members.ts";
 
-export function Findings({ members }: { members: readonly MemberState[] }) {
+/** The doctor asks only the members that respond, so its silence means little unless `isHealthy`. */
+export function Findings({ members, isHealthy }: { members: readonly MemberState[]; isHealthy: boolean }) {
   // The doctor learns from these whether the others are down, or only unreachable from here.
   const endpoints = members.flatMap(({ report, endpoint }) => (report ? endpoint : []));
   const { data, error } = useLoad(
@@ -22,9 +23,12 @@ export function Findings({ members }: { members: readonly MemberState[] }) {
       <Await value={{ ...(report && { data: report }), error }}>
         {({ findings, passed, skipped }) => (
           <>
-            {findings.length === 0 && passed.length > 0 && (
-              <Notice tone="good">{t("No problems found", "未发现问题")}</Notice>
-            )}
+            {findings.length === 0 &&
+              (isHealthy && passed.length > 0 ? (
+                <Notice tone="good">{t("No problems found", "未发现问题")}</Notice>
+              ) : (
+                <Notice>{t("The cause has not been found yet.", "尚未找到原因。")}</Notice>
+              ))}
             <ul class="list">
               {findings.map(({ id, severity, member, title, evidence, consequence, fix }) => (
                 <li key={id + member + title} class="stack">
@@ -44,6 +48,12 @@ export function Findings({ members }: { members: readonly MemberState[] }) {
               ))}
             </ul>
             <footer class="muted">
+              {t(`Examined at ${timeOfDay(data!.atMs)}. `, `检查于 ${timeOfDay(data!.atMs)}。`)}
+              {members.length > 1 &&
+                t(
+                  "To compare the members' data, run etcdctl doctor.",
+                  "如需比较各成员的数据是否一致，请运行 etcdctl doctor。",
+                )}
               <details>
                 <summary>
                   {t(

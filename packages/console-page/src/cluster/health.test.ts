@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Metrics, stateOf } from "@etcd-ts/doctor";
 import { createMember, createResponseHeader, createStatusResponse } from "@etcd-ts/proto";
-import { assess, type Condition, type MemberState } from "./health.ts";
+import { assess, type Condition, conditionOf, type MemberState } from "./health.ts";
 
 function absent(n: number, condition: Condition): MemberState {
   const member = createMember({ id: BigInt(n), name: `m${n}` });
@@ -34,6 +34,31 @@ test("a cluster is healthy only if every member has said so, and recently", () =
   assert.equal(summary(absent(1, "waiting"), absent(2, "waiting"), absent(3, "refused")), "checking - uuu");
   assert.equal(summary(absent(1, "unreachable"), absent(2, "refused")), "unknown - u");
   assert.equal(summary(up(1, 1, [], { errors: ["memberID:1 alarm:NOSPACE"] })), "alarm m1 ");
+});
+
+test("a member that has work and applies nothing is stalled, and is no spare", () => {
+  /** Each step is a second and an applied index. */
+  function conditions(entriesBehind: number, pending: number, steps: [number, number][]): string {
+    const metrics = Metrics.parse(`etcd_server_proposals_pending ${pending}`);
+    let previous: Pick<MemberState, "report" | "idleSinceMs"> = {};
+    return steps
+      .map(([second, raftAppliedIndex]) => {
+        const report = stateOf({ status: up(2, 1, [], { raftAppliedIndex }).status, metrics, atMs: 0 });
+        const next = conditionOf(report, entriesBehind > 0, previous, 1000 * second);
+        previous = { ...next, report };
+        return next.condition[0];
+      })
+      .join("");
+  }
+  const steps = [0, 2, 4, 8, 9].map((second): [number, number] => [second, second < 9 ? 5 : 6]);
+  assert.deepEqual(
+    [conditions(0, 0, steps), conditions(1, 0, steps), conditions(0, 1, steps)],
+    ["fffff", "ffssf", "fffsf"],
+  );
+  const stalled = (member: MemberState) => ({ ...member, condition: "stalled" as const });
+  const members = [up(1, 1, [2, 3]), up(2, 1, [1, 3]), stalled(up(3, 1, [1, 2]))];
+  assert.deepEqual([summary(...members), assess(members, false).spare], ["degraded m1 ccc", 0]);
+  assert.equal(summary(stalled(up(1, 1, []))), "stalled m1 ");
 });
 
 test("a link is broken if one end says so, and unknown if neither reports", () => {

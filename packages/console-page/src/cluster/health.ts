@@ -8,12 +8,13 @@ import type { Member, StatusResponse } from "@etcd-ts/proto";
 
 export type Report = ReturnType<typeof stateOf>;
 
-/** The first four have a report. `waiting`: the first request is under way. */
+/** The first five have a report. `waiting`: the first request is under way. */
 export type Condition =
   | "leader"
   | "follower"
   | "learner"
   | "leaderless"
+  | "stalled"
   | "waiting"
   | "silent"
   | "refused"
@@ -30,6 +31,8 @@ export interface MemberState extends Member {
   readonly isUpstream?: boolean | undefined;
   /** Entries that were committed before the member was asked, and that it had not applied. */
   readonly entriesBehind: number;
+  /** Since when it has had work to do and has applied nothing. */
+  readonly idleSinceMs?: number | undefined;
   /** Why it is unreachable. */
   readonly error?: string | undefined;
 }
@@ -40,6 +43,25 @@ export interface Link {
 }
 
 export type Health = ReturnType<typeof assess>;
+
+/** A proposal that was lost in an election stays pending until it times out, after 7 seconds. */
+const STALL_MS = { behind: 3000, pending: 7500 };
+
+/** A member whose disk hangs still responds, and still names a leader. */
+export function conditionOf(
+  report: Report,
+  isBehind: boolean,
+  previous: Pick<MemberState, "report" | "idleSinceMs">,
+  nowMs: number,
+): Pick<MemberState, "condition" | "idleSinceMs"> {
+  if (!report.hasLeader) return { condition: "leaderless" };
+  const role = report.isLeader ? "leader" : report.isLearner ? "learner" : "follower";
+  if (!isBehind && report.metric("server_proposals_pending") === 0) return { condition: role };
+  const hasApplied = report.appliedIndex !== previous.report?.appliedIndex;
+  const idleSinceMs = hasApplied ? nowMs : (previous.idleSinceMs ?? nowMs);
+  const isStalled = nowMs - idleSinceMs >= STALL_MS[isBehind ? "behind" : "pending"];
+  return { condition: isStalled ? "stalled" : role, idleSinceMs };
+}
 
 /** With `isStale`, the reports are the last known ones. */
 export function assess(members: readonly MemberState[], isStale: boolean) {
@@ -56,12 +78,13 @@ export function assess(members: readonly MemberState[], isStale: boolean) {
     return !states.includes("connected") && (states.includes("broken") || condition === "refused");
   };
   const leader =
-    current.find(({ condition }) => condition === "leader") ??
+    current.find(({ report }) => report!.isLeader) ??
     members.find((it) => !it.report && !isDown(it) && current.some(({ status }) => status?.leader === it.id));
   const isWaiting = members.some(({ condition }) => condition === "waiting");
-  /** The voters that confirm that they have a leader, beyond the quorum. */
-  const spare = voters.filter(({ report }) => report?.hasLeader).length - quorum;
-  const troubled = members.filter(({ report, condition }) => !report?.hasLeader && condition !== "waiting");
+  const isWorking = ({ report, condition }: MemberState) => report?.hasLeader && condition !== "stalled";
+  /** The voters that confirm that they have a leader and make progress, beyond the quorum. */
+  const spare = voters.filter(isWorking).length - quorum;
+  const troubled = members.filter((member) => !isWorking(member) && member.condition !== "waiting");
   const newest = responding.map(({ report }) => report!).sort((a, b) => b.appliedIndex - a.appliedIndex)[0];
 
   function kind() {
@@ -73,7 +96,7 @@ export function assess(members: readonly MemberState[], isStale: boolean) {
     }
     if (newest?.alarms.length) return "alarm";
     if (isWaiting && (troubled.length === 0 || spare < 0)) return "checking";
-    if (spare < 0) return "unconfirmed";
+    if (spare < 0) return voters.some(({ condition }) => condition === "stalled") ? "stalled" : "unconfirmed";
     return troubled.length > 0 || links.some(({ state }) => state === "broken") ? "degraded" : "healthy";
   }
   return { kind: kind(), leader, term, newest, links, responding, voters, quorum, spare, troubled } as const;

@@ -13,7 +13,7 @@ import type { Member, StatusResponse } from "@etcd-ts/proto";
 import { useLayoutEffect, useState } from "preact/hooks";
 import { etcd, httpGet, membership, pause } from "../session.ts";
 import { t } from "../ui/locale.ts";
-import type { MemberState } from "./health.ts";
+import { conditionOf, type MemberState } from "./health.ts";
 
 export type { MemberState };
 
@@ -119,6 +119,15 @@ class Poller {
     }
   }
 
+  /** Unlike the commit index, the leader's word also tells when a majority writes nothing. */
+  private lacksEntries(id: bigint): boolean {
+    return [...this.polls.values()].some(
+      ({ reading: { metrics, scrapedMs } }) =>
+        Date.now() - scrapedMs < SCRAPE_MS + STALE_MS &&
+        metrics?.get("etcd_server_follower_lag_entries", { To: id.toString(16) }),
+    );
+  }
+
   /** After a gap, what was read before it says nothing about the present. */
   private onResponse(): void {
     if (this.isStale)
@@ -173,16 +182,16 @@ class Poller {
     }
     if (!status && !metrics) return { ...NOTHING, endpoint, condition: "unreachable", error };
     const report = stateOf({ status, metrics, atMs: Date.now() });
-    const role = report.isLeader ? "leader" : report.isLearner ? "learner" : "follower";
+    const entriesBehind = Math.max(0, Math.max(...indexes) - report.appliedIndex);
     return {
       endpoint,
-      condition: report.hasLeader ? role : "leaderless",
+      ...conditionOf(report, entriesBehind > 0 || this.lacksEntries(id), poll.reading, Date.now()),
       report,
       status,
       metrics,
       scrapedMs,
       isUpstream: metrics && metrics.get("etcd_server_page_checksums") === undefined,
-      entriesBehind: Math.max(0, Math.max(...indexes) - report.appliedIndex),
+      entriesBehind,
     };
   }
 }

@@ -24,6 +24,7 @@ export function describe(condition: Condition): { tone: Tone; label: string; cla
       follower: ["", t("Follower", "跟随者"), t("is a follower", "是跟随者")],
       learner: ["", t("Learner", "学习者"), t("is a learner", "是学习者")],
       leaderless: ["warn", t("No leader", "没有领导者"), t("has no leader", "没有领导者")],
+      stalled: ["bad", t("Stalled", "停滞"), t("applies no entries", "已停止应用条目")],
       waiting: ["", t("Waiting…", "等待中…"), t("has not responded yet", "尚未响应")],
       silent: ["bad", t("No response", "没有响应"), t("does not respond", "没有响应")],
       refused: ["bad", t("Connection refused", "连接被拒绝"), t("refuses connections", "拒绝连接")],
@@ -95,6 +96,11 @@ function summarize({ members, health, staleSinceMs }: Parameters<typeof Headline
           `A candidate needs ${quorum} of the ${voters.length} votes.`,
           `候选者需要获得 ${voters.length} 票中的 ${quorum} 票。`,
         ),
+    ],
+    stalled: [
+      "bad",
+      t("Writes make no progress", "写入停滞"),
+      causes + t("Look for a hung disk there and on the leader.", "请检查这些成员和领导者的磁盘是否卡住。"),
     ],
     unconfirmed: ["warn", t("The quorum cannot be confirmed", "无法确认是否达到法定人数"), causes + needs],
     alarm: [
