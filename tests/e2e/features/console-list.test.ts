@@ -266,6 +266,20 @@ const SCENARIOS: Record<string, (scene: Scene) => Promise<void>> = {
     await ui.confirm("Copy", { "New name": "/many/t/" });
     assert.equal((await etcd.get("/many/t/a"))?.value, "changed");
   },
+
+  async "an undo covers all of a user's permissions"({ ui, etcd }) {
+    for (const prefix of ["/x/", "/y/"]) await etcd.auth.grantPermission("team", "readwrite", { prefix });
+    await etcd.put("/y/moved", "v");
+    await etcd.txn().delete("/y/moved").put("/x/moved", "v").commit();
+    await ui.button("Sign out").click();
+    await ui.signIn({ user: "ann", password: "secret" });
+    await ui.button("Sign out").waitFor();
+    await ui.go("keys", { prefix: "/x/", tab: "changes" });
+    await ui.page.getByRole("button", { name: "Undo revision" }).click();
+    await ui.lists(groupsOf(ui), ["Restore: 1 key", "Delete: 1 key"]);
+    await ui.confirm("Undo");
+    assert.deepEqual([await etcd.count({ prefix: "/x/" }), await etcd.count({ prefix: "/y/" })], [0, 1]);
+  },
 };
 
 for (const server of ["ours", "upstream"] as const) {

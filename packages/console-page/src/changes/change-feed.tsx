@@ -2,7 +2,7 @@
 
 import { useMemo, useState } from "preact/hooks";
 import { contains, formatKey, intersect, type Key, keySpan, prefixSpan, shortKey } from "../keys/key.ts";
-import { undoOf } from "../keys/undo-dialog.tsx";
+import { undoOfRevision } from "../keys/undo-dialog.tsx";
 import { etcd, identity, isVisible, keyReader, pause, state } from "../session.ts";
 import { openDialog } from "../ui/dialog.tsx";
 import { Await, Button, Card, Empty, Failure, Icon, Spinner } from "../ui/elements.tsx";
@@ -144,7 +144,7 @@ function EntryRow({ prefix, entry, opened, onOpen }: EntryProps) {
   const more = count - changes.length;
   const undo = () => {
     const spans = more > 0 ? [...entry.spans] : changes.map(({ key }) => keySpan(key));
-    openDialog(undoOf({ spans, revisions: [revision] }));
+    openDialog(undoOfRevision(revision, spans));
   };
   const kinds = {
     created: ["good", t("Created", "创建")],

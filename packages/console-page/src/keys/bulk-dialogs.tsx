@@ -20,18 +20,9 @@ import {
   writeSteps,
 } from "./bulk-write.ts";
 import { decodeLine } from "./export-format.ts";
-import {
-  contains,
-  formatKey,
-  intersect,
-  type Key,
-  keySpan,
-  parseKey,
-  prefixSpan,
-  shortKey,
-  union,
-} from "./key.ts";
+import { contains, formatKey, intersect, type Key, keySpan, parseKey, prefixSpan, shortKey } from "./key.ts";
 import { KeyGroup } from "./key-dialogs.tsx";
+import { LockNotice } from "./lock-notice.tsx";
 import { undoOf } from "./undo-dialog.tsx";
 
 interface Source {
@@ -121,6 +112,7 @@ function CopyDialog({ path, isPrefix = false, isMoved }: Source & { isMoved: boo
       ) : (
         <Await value={originals}>{(keys) => <KeyGroup keys={keys} />}</Await>
       )}
+      <LockNotice keys={originals.data ?? []} />
       {isDenied && <Notice>{t("You may not write all of these keys.", "你无权写入其中的部分键。")}</Notice>}
       {plan && plan.changed.length > 0 && (
         <label class="row">
@@ -214,6 +206,7 @@ const PlanGroups = ({ plan }: { plan: Plan }) =>
       [plan.created, t("New", "新建")],
       [plan.changed, t("Changed", "修改")],
       [plan.unchanged, t("Unchanged", "不变")],
+      [plan.leased, t("Skip, had a lease", "跳过（原本带有租约）")],
       [plan.denied, t("Not permitted", "无权写入")],
     ] as const
   ).map(([keys, title]) => keys.length > 0 && <KeyGroup key={title} title={title} keys={keys} shown={3} />);
@@ -225,10 +218,10 @@ function useWrite(done: string, skips: boolean, onOutcome?: (outcome: Outcome) =
     setAccount(undefined);
     const onProgress = (count: number) => report(`${number(count)} / ${number(steps.length)}`);
     const outcome = await writeSteps(etcd.raw.kv, steps, { skips, signal, onProgress });
-    const { revisions, stop } = outcome;
-    const written = steps.filter(({ key }) => !stop || key < stop.at);
-    const keys = written.flatMap(({ key, source }) => (source?.isMoved ? [key, source.key] : key));
-    const undo = undoOf({ spans: union(keys.map(keySpan)), revisions });
+    const { writes, stop } = outcome;
+    const undo = undoOf(
+      ...writes.map(({ revision, keys }) => ({ spans: keys.map(keySpan), revisions: [revision] })),
+    );
     const text = describe(done, steps.length, outcome);
     onOutcome?.(outcome);
     if (stop === undefined || signal.aborted) return new Message(text, undo);
@@ -248,16 +241,16 @@ function useWrite(done: string, skips: boolean, onOutcome?: (outcome: Outcome) =
   return { write, notice: account && <Notice>{account}</Notice> };
 }
 
-function describe(verb: string, total: number, { done, revisions, conflicts, tooLarge, stop }: Outcome) {
+function describe(verb: string, total: number, { done, writes, conflicts, tooLarge, stop }: Outcome) {
   const names = (keys: readonly Key[]) =>
     `${keyCount(keys.length)} (${keys.slice(0, 3).map(shortKey).join(", ")}${keys.length > 3 ? ", …" : ""})`;
   const amount =
     done === total
       ? keyCount(done)
       : t(`${number(done)} of ${keyCount(total)}`, `${keyCount(total)}中的 ${number(done)} 个`);
-  const txns = number(revisions.length);
+  const txns = number(writes.length);
   return [
-    `${verb} ${amount}${revisions.length > 1 ? t(` in ${txns} transactions`, `，共 ${txns} 个事务`) : ""}`,
+    `${verb} ${amount}${writes.length > 1 ? t(` in ${txns} transactions`, `，共 ${txns} 个事务`) : ""}`,
     conflicts.length > 0 &&
       t(
         `Skipped, changed after the preview: ${names(conflicts)}`,

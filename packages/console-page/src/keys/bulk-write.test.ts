@@ -1,18 +1,21 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { keyString } from "@etcd-ts/base";
-import type { TxnRequest, TxnResponse } from "@etcd-ts/proto";
-import { type Step, writeSteps } from "./bulk-write.ts";
+import { keyBytes, keyString } from "@etcd-ts/base";
+import { createKeyValue, encodeKeyValue, type TxnRequest, type TxnResponse } from "@etcd-ts/proto";
+import { planWrites, type Step, writeSteps } from "./bulk-write.ts";
+import { EVERYTHING } from "./key.ts";
+import { KeyReader } from "./key-reader.ts";
 
 const OPS_MAX = 20;
 const BYTES_MAX = 1000;
+const VALUE = keyBytes("v");
 
 /** Has the keys `a/100`… at revision 1. `before` precedes each transaction within the limits. */
 function storeOf(count: number, before = (_written: number) => {}) {
   const keys = new Map(Array.from({ length: count }, (_, i) => [`a/${100 + i}`, 1]));
   let revision = 1;
   async function txn(request: unknown) {
-    const { compare, success } = request as TxnRequest;
+    const { compare, success, failure } = request as TxnRequest;
     const bytes = success.reduce(
       (sum, op) => sum + (op.case === "requestPut" ? op.value.value.length : 0),
       0,
@@ -28,12 +31,18 @@ function storeOf(count: number, before = (_written: number) => {}) {
     for (const op of succeeded ? success : [])
       if (op.case === "requestPut") keys.set(keyString(op.value.key), revision);
       else if (op.case === "requestDeleteRange") keys.delete(keyString(op.value.key));
-    return { succeeded, header: { revision } } as TxnResponse;
+    const responses = (succeeded ? [] : failure).map(({ value }) => {
+      const { key } = value as { key: Uint8Array };
+      const modRevision = keys.get(keyString(key));
+      const kvs = modRevision ? [encodeKeyValue(createKeyValue({ key, modRevision, value: VALUE }))] : [];
+      return { case: "responseRange", value: { kvs } };
+    });
+    return { succeeded, header: { revision }, responses } as TxnResponse;
   }
   const renames = [...keys.keys()].map((key) => ({
     key: key.replace("a", "b"),
     modRevision: 0,
-    value: new Uint8Array(1),
+    value: VALUE,
     source: { key, modRevision: 1, isMoved: true },
   }));
   const write = (steps: readonly Step[], skips = false, signal = new AbortController().signal) =>
@@ -46,7 +55,28 @@ test("what fits one transaction is written entirely or not at all", async () => 
   keys.set("b/109", 2);
   assert.deepEqual([(await write(renames)).done, keys.has("a/100")], [0, true]);
   keys.delete("b/109");
-  assert.deepEqual((await write(renames)).revisions, [2]);
+  assert.deepEqual(
+    (await write(renames)).writes.map(({ revision }) => revision),
+    [2],
+  );
+});
+
+test("a transaction that arrives twice is reported as written, and a part of it is not", async () => {
+  const { keys, renames, write } = storeOf(3);
+  const first = await write(renames);
+  assert.deepEqual(await write(renames), first);
+  keys.set("b/101", 3);
+  assert.equal((await write(renames)).stop?.cause, "conflict");
+  const deletions = ["b/100", "b/102"].map((key) => ({ key, modRevision: 2 }));
+  await write(deletions);
+  assert.deepEqual(await write(deletions), { done: 2, writes: [], conflicts: [], tooLarge: [] });
+});
+
+test("an import does not create a key that had a lease", async () => {
+  const range = async () => ({ header: { revision: 1 }, kvs: [] }) as never;
+  const entries = [false, true].map((wasLeased) => ({ key: String(wasLeased), value: VALUE, wasLeased }));
+  const { created, leased } = await planWrites(new KeyReader({ range }, [EVERYTHING]), [EVERYTHING], entries);
+  assert.deepEqual([created.map(({ key }) => key), leased.map(({ key }) => key)], [["false"], ["true"]]);
 });
 
 test("however a rename is interrupted, each key has one name, and the outcome says which", async () => {

@@ -5,7 +5,7 @@
 
 import { equalBytes, keyBytes, keyString } from "@etcd-ts/base";
 import type { RawApi, RequestError } from "@etcd-ts/client/browser";
-import { CompareResult, CompareTarget } from "@etcd-ts/proto";
+import { CompareResult, CompareTarget, decodeKeyValue, type TxnResponse } from "@etcd-ts/proto";
 import { contains, type Key, type Span } from "./key.ts";
 import type { KeyReader } from "./key-reader.ts";
 
@@ -20,6 +20,8 @@ export interface Entry {
   readonly value: Uint8Array;
   /** By default, a key keeps the lease that it has. */
   readonly lease?: bigint;
+  /** It had a lease when it was exported. Created without one, a lock would be held forever. */
+  readonly wasLeased?: boolean;
   /** The key that this is a copy of. */
   readonly source?: Expected & { readonly isMoved: boolean };
 }
@@ -27,12 +29,12 @@ export interface Entry {
 /** Without a value, it deletes its key. */
 export type Step = Expected & Partial<Entry>;
 
-export type Plan = Record<"created" | "changed" | "unchanged", Step[]> & { readonly denied: Entry[] };
+export type Plan = Record<"created" | "changed" | "unchanged", Step[]> & Record<"denied" | "leased", Entry[]>;
 
 export interface Outcome {
   done: number;
-  /** One for each transaction that has written. */
-  readonly revisions: number[];
+  /** The transactions that have written, as far as their revisions are known. */
+  readonly writes: { readonly revision: number; readonly keys: readonly Key[] }[];
   readonly conflicts: Key[];
   readonly tooLarge: Key[];
   /** The steps before `at` were handled, and the next `doubtful` ones may have been. */
@@ -47,7 +49,7 @@ const OVERHEAD_BYTES = 64;
 
 /** Compares the entries with the keys that they would replace. */
 export async function planWrites(reader: KeyReader, permitted: readonly Span[], entries: readonly Entry[]) {
-  const plan: Plan = { created: [], changed: [], unchanged: [], denied: [] };
+  const plan: Plan = { created: [], changed: [], unchanged: [], denied: [], leased: [] };
   const missing = new Map<Key, Entry>();
   for (const entry of entries)
     if (contains(permitted, entry.key)) missing.set(entry.key, entry);
@@ -58,7 +60,9 @@ export async function planWrites(reader: KeyReader, permitted: readonly Span[], 
       missing.delete(step.key);
       plan[step.lease === lease && equalBytes(step.value, value) ? "unchanged" : "changed"].push(step);
     }
-  for (const entry of missing.values()) plan.created.push({ ...entry, modRevision: 0 });
+  for (const entry of missing.values())
+    if (entry.wasLeased) plan.leased.push(entry);
+    else plan.created.push({ ...entry, modRevision: 0 });
   return plan;
 }
 
@@ -77,7 +81,7 @@ export async function writeSteps(
   { skips, signal, onProgress }: { skips: boolean; signal: AbortSignal; onProgress(count: number): void },
 ): Promise<Outcome> {
   const steps = unsorted.toSorted((a, b) => (a.key < b.key ? -1 : 1));
-  const outcome: Outcome = { done: 0, revisions: [], conflicts: [], tooLarge: [] };
+  const outcome: Outcome = { done: 0, writes: [], conflicts: [], tooLarge: [] };
   const limits = { ...BATCH_MAX };
   // The width is below the limit while a changed key is being searched for.
   for (let next = 0, width = limits.steps; next < steps.length; onProgress(next)) {
@@ -90,10 +94,11 @@ export async function writeSteps(
     });
     const smaller = 2 ** Math.floor(Math.log2(batch.length - 1));
     try {
-      const { succeeded, header } = await kv.txn(txnOf(batch));
-      if (succeeded) {
+      const response = await kv.txn(txnOf(batch));
+      const revision = response.succeeded ? response.header!.revision : earlierRevision(batch, response);
+      if (revision !== undefined) {
         outcome.done += batch.length;
-        outcome.revisions.push(header!.revision);
+        if (revision > 0) outcome.writes.push({ revision, keys: batch.flatMap(writtenBy) });
         next += batch.length;
         width *= 2;
       } else if (!skips) return { ...outcome, stop: { at, doubtful: 0, cause: "conflict" } };
@@ -113,6 +118,27 @@ export async function writeSteps(
   }
   return outcome;
 }
+
+/**
+ * A browser sends a request again if its connection breaks, and it then conflicts with itself.
+ * Undefined unless one revision has left the keys as the batch would. 0 if that revision is not
+ * known, or could well be somebody else's, which must not be offered for undoing.
+ */
+function earlierRevision(batch: readonly Step[], { responses }: TxnResponse): number | undefined {
+  const found = responses.flatMap((it) => (it.case === "responseRange" ? it.value.kvs : []));
+  const live = new Map(found.map((kv) => decodeKeyValue(kv)).map((kv) => [keyString(kv.key), kv]));
+  const revision = live.get(batch[0]!.key)?.modRevision ?? 0;
+  const isWritten = batch.every(({ key, modRevision, value, lease = 0n, source }) => {
+    const now = live.get(key);
+    if (source?.isMoved && live.has(source.key)) return false;
+    if (!value || !now) return !value && !now;
+    const isNewer = now.modRevision === revision && revision > modRevision;
+    return isNewer && now.lease === lease && equalBytes(now.value, value);
+  });
+  return !isWritten ? undefined : batch.flatMap(writtenBy).length > 1 ? revision : 0;
+}
+
+const writtenBy = ({ key, source }: Step) => (source?.isMoved ? [key, source.key] : [key]);
 
 const expectedOf = (step: Step): Expected[] => (step.source ? [step, step.source] : [step]);
 
@@ -137,5 +163,11 @@ function txnOf(batch: readonly Step[]) {
       value ? ({ case: "requestPut", value: { key: keyBytes(key), value, lease } } as const) : remove(key),
       ...(source?.isMoved ? [remove(source.key)] : []),
     ]),
+    failure: batch.flatMap((step) =>
+      writtenBy(step).map((key) => {
+        const value = { key: keyBytes(key), keysOnly: key !== step.key || !step.value };
+        return { case: "requestRange", value } as const;
+      }),
+    ),
   };
 }

@@ -15,8 +15,23 @@ test("every key and value survives an export and an import", () => {
   );
 });
 
+test("an export tells which keys had a lease", () => {
+  const key = utf8Bytes("a");
+  const wasLeased = (lease: bigint) => decodeLine(encodeLine({ key, value: key, lease }))!.wasLeased;
+  assert.deepEqual([wasLeased(0n), wasLeased(7n)], [false, true]);
+});
+
 test("other lines are rejected", () => {
-  const values = ["1", "null", "{}", '{"base64":1234}', '{"base64":"!"}', '"b","lease":7'];
+  const values = [
+    "1",
+    "null",
+    "{}",
+    '{"base64":1234}',
+    '{"base64":"!"}',
+    '"b","lease":7',
+    '"b","leased":7',
+    '"\\ud800"',
+  ];
   for (const line of [
     "",
     "null",

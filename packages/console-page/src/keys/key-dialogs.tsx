@@ -105,8 +105,8 @@ export function ExportDialog({
       {keys ? <KeyGroup keys={keys} /> : list}
       <p>
         {t(
-          "The file has one line of JSON for each key and value, without leases or history.",
-          "文件中每个键值对占一行 JSON，不含租约和历史。",
+          "The file has one line of JSON for each key and value, without history. Keys with a lease are marked, and an import does not create them.",
+          "文件中每个键值对占一行 JSON，不含历史。带租约的键会被标记，导入时不会创建它们。",
         )}
       </p>
     </Dialog>

@@ -1,7 +1,7 @@
 /** Undoing changes and restoring a version, with the code of `etcdctl undo`. */
 
 import { keyBytes, keyString } from "@etcd-ts/base";
-import { applyUndo, type Change, leaseExists, planUndo, revisionsName } from "@etcd-ts/undo";
+import { applyUndo, type Change, leaseExists, phaseOf, planUndo, revisionsName } from "@etcd-ts/undo";
 import { editableSpans, etcd } from "../session.ts";
 import { Dialog, type Fields, Message } from "../ui/dialog.tsx";
 import { Await, Notice } from "../ui/elements.tsx";
@@ -9,6 +9,7 @@ import { keyCount, number, t } from "../ui/locale.ts";
 import { useLoad } from "../ui/use-load.ts";
 import type { Version } from "../value/versions.ts";
 import { contains, decodeSpan, encodeSpan, intersect, type Key, type Span, shortKey, union } from "./key.ts";
+import { LockNotice } from "./lock-notice.tsx";
 
 /**
  * Each of the revisions has written keys in each of the spans. A transaction that wrote nothing has
@@ -40,6 +41,16 @@ export function undoOf(...writes: readonly Write[]) {
   return parts.length > 0 ? <UndoDialog parts={parts} /> : undefined;
 }
 
+/** Like {@link undoOf}, for a revision of which only the part in `seen` is known. */
+export function undoOfRevision(revision: number, seen: readonly Span[]) {
+  const parts = editableSpans().map((span) => ({
+    span,
+    revisions: [revision],
+    mayBeUntouched: intersect(seen, span).length === 0,
+  }));
+  return <UndoDialog parts={parts} />;
+}
+
 /** The dialog that brings back the keys in `spans` that existed at `base` and are missing now. */
 export function restoreOf(spans: readonly Span[], base: number) {
   const wanted = union(spans);
@@ -48,14 +59,15 @@ export function restoreOf(spans: readonly Span[], base: number) {
 }
 
 interface UndoProps {
-  readonly parts: readonly { span: Span; revisions: readonly number[] }[];
+  readonly parts: readonly { span: Span; revisions: readonly number[]; mayBeUntouched?: boolean }[];
   readonly missing?: { readonly base: number; readonly wanted: readonly Span[] };
 }
 
 function UndoDialog({ parts, missing }: UndoProps) {
   const plans = useLoad(async (signal) => {
     const made = [];
-    for (const { span, revisions } of parts) {
+    for (const { span, revisions, mayBeUntouched } of parts) {
+      if (mayBeUntouched && !(await hasWritten(revisions[0]!, span, signal))) continue;
       const selection = { base: revisions[0]! - 1, last: revisions.at(-1), only: new Set(revisions) };
       const request = { ...(missing ? { base: missing.base } : selection), range: encodeSpan(span) };
       const plan = await planUndo(clusterOf(signal), request);
@@ -68,9 +80,19 @@ function UndoDialog({ parts, missing }: UndoProps) {
   const having = (kind: ReturnType<typeof kindOf>) => changes.filter((change) => kindOf(change) === kind);
   async function run(_: Fields, signal: AbortSignal, report: (progress: string) => void) {
     const writes: Write[] = [];
-    for (const plan of plans.data!) {
-      const revisions = await applyUndo(clusterOf(signal), plan, (count) => report(keyCount(count)));
-      writes.push({ spans: [decodeSpan(plan.range)], revisions });
+    // The two names of a renamed key can be in different plans, so the phases span all of them.
+    const phased = [0, 1, 2].flatMap((phase) =>
+      plans.data!.map((plan) => ({ ...plan, changes: plan.changes.filter((it) => phaseOf(it) === phase) })),
+    );
+    try {
+      for (const plan of plans.data!.length > 1 ? phased : plans.data!) {
+        const revisions = await applyUndo(clusterOf(signal), plan, (count) => report(keyCount(count)));
+        writes.push({ spans: [decodeSpan(plan.range)], revisions });
+      }
+    } catch (error) {
+      if (!signal.aborted) throw error;
+      const [count, total] = [number(having("done").length), keyCount(changes.length)];
+      return t(`Stopped. Reverted at least ${count} of ${total}`, `已停止，${total}中至少已还原 ${count} 个`);
     }
     const done = having("done").length;
     const skipped = number(changes.length - done);
@@ -124,6 +146,17 @@ function UndoDialog({ parts, missing }: UndoProps) {
           )
         }
       </Await>
+      {having("delete").length > 0 && having("changed").length + having("leaseGone").length > 0 && (
+        <Notice>
+          {t(
+            "Some keys are deleted although others are skipped. If this was a rename, a value can end up under neither name.",
+            "部分键会被删除，而另一些会被跳过。如果撤销的是重命名，某些值可能在新旧名称下都不存在。",
+          )}
+        </Notice>
+      )}
+      <LockNotice
+        keys={having("create").map(({ key, old }) => ({ key: keyString(key), lease: old!.lease }))}
+      />
       {having("create").length > 0 && plans.data!.some((plan) => !plan.isHistoryComplete) && (
         <Notice>
           {t(
@@ -142,6 +175,14 @@ function UndoDialog({ parts, missing }: UndoProps) {
       </p>
     </Dialog>
   );
+}
+
+/** A watch cannot tell a browser that a revision has no event in a span. */
+async function hasWritten(revision: number, span: Span, signal: AbortSignal): Promise<boolean> {
+  const read = (fields: object) => etcd.raw.kv.range({ ...encodeSpan(span), ...fields }, { signal });
+  const before = await read({ revision: revision - 1, countOnly: true });
+  if (before.count !== (await read({ revision, countOnly: true })).count) return true;
+  return (await read({ revision, minModRevision: revision, keysOnly: true, limit: 1 })).kvs.length > 0;
 }
 
 const kindOf = ({ state, old, modRevision }: Change) =>
