@@ -83,7 +83,7 @@ function table(rows: readonly MemberStatus[]): string[] {
 function hints(rows: readonly MemberStatus[], canGrow: boolean): string[] {
   const leader = rows.find(({ role }) => role === "leader");
   const follower = rows.find(({ role }) => role === "follower");
-  const down = rows.find(({ name, role }) => role === "down" && members.some((own) => own.name === name));
+  const down = rows.filter(({ name, role }) => role === "down" && members.some((own) => own.name === name));
   const added = rows.find(({ peerUrl }) => peerUrl === spare.peerUrl);
   const ctl = relative(process.cwd(), ours("etcdctl"));
   const commands = [
@@ -91,7 +91,7 @@ function hints(rows: readonly MemberStatus[], canGrow: boolean): string[] {
     ["write, and read", `${ctl} put k v; ${ctl} get k`],
     leader && ["back up", `ETCDCTL_ENDPOINTS=${leader.clientUrl} ${ctl} snapshot save backup.db`],
     leader?.pid && ["kill the leader", `kill -9 ${leader.pid}`],
-    down && [`start ${down.name} again`, `sh ${directory}/${down.name}.sh`],
+    ...down.map(({ name }) => [`start ${name} again`, `sh ${directory}/${name}.sh`]),
     follower && ["move the leader", `${ctl} move-leader ${follower.id}`],
     canGrow &&
       !added && ["add a member", `${ctl} member add ${spare.name} --learner --peer-urls=${spare.peerUrl}`],
