@@ -104,7 +104,7 @@ for (const server of ["ours", "upstream"] as const) {
         await ui.shows("? / 3");
         await ui.shows("Waiting for the members", ui.card("Doctor"));
         await ui.go("space");
-        await ui.shows("The member is not responding");
+        await ui.shows(`${isOurs ? "m1, which serves this page," : "The member"} is not responding`);
         if (!isOurs) await ui.shows("connection refused", page.getByRole("alert"));
         assert.equal(
           await page.evaluate(`getComputedStyle(document.querySelector("main")).filter`),

@@ -105,14 +105,16 @@ test("the page reports a lost quorum and a dead member, keeps an edit, and recov
   await ui.page.reload();
   await ui.shows("Unreachable", ui.page.getByRole("row", { name: /^m2/ }));
   await ui.assertAccessible();
+  await ui.go("access");
+  await ui.shows("Waiting for a leader");
   await ui.go("keys", { key: "key" });
-  await ui.shows("The member has no leader");
+  await ui.shows("m1, which serves this page, has no leader");
   await ui.lists(ui.pane("Value"), ["before"]);
   await ui.button("Edit").click();
   await ui.pane("Your edit").fill("unsaved");
 
   await member.end();
-  await ui.shows("The member is not responding");
+  await ui.shows("m1, which serves this page, is not responding");
   await ui.assertAccessible();
   await cluster.start();
   await put(other, "key", "after");

@@ -139,12 +139,26 @@ const SCENARIOS: Record<string, (scene: Scene) => Promise<void>> = {
     await ui.button("Undo").click();
     await ui.confirm("Undo");
     assert.equal(await etcd.count({ prefix: "/i/" }), 3);
+
+    await ui.button("Import").click();
+    await choose(lines.slice(0, 2).join("\n"));
+    await ui.dialog.getByLabel("Import into the prefix").fill("/j");
+    await ui.shows("Without a final slash");
+    await ui.confirm("Import", { "Import into the prefix": "/j/" });
+    await ui.shows("Imported 2 keys");
+    assert.deepEqual([await etcd.count({ prefix: "/i/" }), await etcd.count({ prefix: "/j/" })], [3, 2]);
+    await etcd.deleteRange({ prefix: "/j/" });
+    await ui.go("keys", { key: "/j", tab: "history" });
+    await ui.link("Look for deleted keys with this prefix").click();
+    await ui.button("Restore all").click();
+    await ui.confirm("Undo");
+    assert.equal(await etcd.count({ prefix: "/j/" }), 2);
   },
 
   async "a key is copied and renamed with its lease, and overwrites only on request"({ ui, etcd }) {
     const { lease } = (await etcd.get("/a/leased"))!;
     await ui.go("keys", { key: "/a/leased" });
-    await ui.button("Copy").click();
+    await ui.button("Copy to…").click();
     await ui.confirm("Copy", { "New name": "/a/copy" });
     await ui.lists(ui.page.getByRole("heading", { level: 1 }), ["/a/copy"]);
     await ui.button("Rename").click();
@@ -260,7 +274,7 @@ const SCENARIOS: Record<string, (scene: Scene) => Promise<void>> = {
     await ui.go("keys", { prefix: "/t/" });
     await ui.lists(column(ui, 3), ["changed"]);
     assert.ok(await ui.button("Rename").isDisabled());
-    await ui.button("Copy").click();
+    await ui.button("Copy to…").click();
     await ui.dialog.getByLabel("New name").fill("/u/");
     await ui.shows("You may not write all of these keys.");
     await ui.confirm("Copy", { "New name": "/many/t/" });

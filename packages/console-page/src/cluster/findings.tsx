@@ -3,7 +3,7 @@
 import { diagnose, observe } from "@etcd-ts/doctor";
 import { useMemo } from "preact/hooks";
 import { etcd, httpGet } from "../session.ts";
-import { Await, Card, ErrorText, Notice } from "../ui/elements.tsx";
+import { Await, Card, CopyButton, ErrorText, Notice } from "../ui/elements.tsx";
 import { language, t, timeOfDay } from "../ui/locale.ts";
 import { useLoad } from "../ui/use-load.ts";
 import { type MemberState, newestStatus } from "./members.ts";
@@ -43,7 +43,10 @@ export function Findings({ members, isHealthy }: { members: readonly MemberState
                     {t(" ", "")}
                     <span class="muted">{consequence}</span>
                   </p>
-                  <pre class="preview mono">{fix.join("\n")}</pre>
+                  <pre class="preview mono">
+                    {fix.join("\n")}
+                    <CopyButton text={fix.join("\n")} label={t("Copy the steps", "复制步骤")} />
+                  </pre>
                 </li>
               ))}
             </ul>

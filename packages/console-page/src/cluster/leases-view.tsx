@@ -122,7 +122,7 @@ function LeaseRow({ lease }: { lease: Lease }) {
       <td class="number">
         <Action
           title={t(`Revoke lease ${hex}`, `撤销租约 ${hex}`)}
-          verb={t("Revoke", "撤销")}
+          verb={t("Revoke", "撤销租约")}
           isDangerous
           run={() => etcd.leases.revoke(id)}
         >

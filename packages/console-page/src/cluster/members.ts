@@ -39,6 +39,8 @@ const RENDER_MS = 500;
 const POLL_MS = 500;
 const SCRAPE_MS = 1000;
 const SILENT_MS = 1000;
+/** The first request also has to open connections. */
+const FIRST_SILENT_MS = 3000;
 const STALE_MS = 2000;
 const TIMEOUT_MS = 4000;
 const REJECTED_PAUSE_MS = 5000;
@@ -88,7 +90,7 @@ class Poller {
     const members = [...listed].map(([key, member]): MemberState => {
       if (!this.polls.has(key)) void this.run(key, member);
       const { reading, askedMs = this.heardMs } = this.polls.get(key)!;
-      return this.heardMs - askedMs < SILENT_MS
+      return this.heardMs - askedMs < (reading.condition === "waiting" ? FIRST_SILENT_MS : SILENT_MS)
         ? { ...member, ...reading }
         : { ...member, ...NOTHING, endpoint: reading.endpoint, condition: "silent" };
     });

@@ -44,14 +44,19 @@ export function OutageNotice({ isInClusterView }: { isInClusterView: boolean }) 
   // The cluster view says more about a missing leader, and must not jump during an election.
   if (!isOffline && (state.value !== "no-leader" || isInClusterView)) return null;
   const { members = [], ownId } = membership.value ?? {};
+  // In `etcdctl console`, no member serves the page.
+  const name = !localStorage.secret && members.length > 1 && members.find(({ id }) => id === ownId)?.name;
+  const member = name
+    ? t(`${name}, which serves this page,`, `提供此页面的成员 ${name} `)
+    : t("The member", "该成员");
   const since = onlineAtMs.value && timeOfDay(onlineAtMs.value);
   return (
     <div class="notice bad outage" role="alert">
       <Icon name="warning" />
       <span>
         {isOffline
-          ? t("The member is not responding. Reconnecting…", "成员没有响应，正在重新连接…")
-          : t("The member has no leader. Writes fail.", "该成员没有领导者，写入会失败。")}{" "}
+          ? t(`${member} is not responding. Reconnecting…`, `${member}没有响应，正在重新连接…`)
+          : t(`${member} has no leader. Writes fail.`, `${member}没有领导者，写入会失败。`)}{" "}
         {since
           ? t(`What you see may be out of date since ${since}.`, `自 ${since} 起，显示的内容可能已过时。`)
           : t("What you see may be out of date.", "显示的内容可能已过时。")}

@@ -1,7 +1,7 @@
 /** Importing, copying, renaming, and deleting a selection. Each writes only what its preview shows. */
 
 import { keyString, strictUtf8String } from "@etcd-ts/base";
-import { useState } from "preact/hooks";
+import { useMemo, useState } from "preact/hooks";
 import { editableSpans, etcd, generation, keyReader, pause } from "../session.ts";
 import { announce, Dialog, Message, openDialog } from "../ui/dialog.tsx";
 import { Await, Button, Field, keyHref, Notice, prefixHref } from "../ui/elements.tsx";
@@ -20,7 +20,17 @@ import {
   writeSteps,
 } from "./bulk-write.ts";
 import { decodeLine } from "./export-format.ts";
-import { contains, formatKey, intersect, type Key, keySpan, parseKey, prefixSpan, shortKey } from "./key.ts";
+import {
+  contains,
+  formatKey,
+  intersect,
+  type Key,
+  keySpan,
+  parseKey,
+  prefixSpan,
+  sharedPrefix,
+  shortKey,
+} from "./key.ts";
 import { KeyGroup } from "./key-dialogs.tsx";
 import { LockNotice } from "./lock-notice.tsx";
 import { undoOf } from "./undo-dialog.tsx";
@@ -39,7 +49,7 @@ export function CopyActions(source: Source) {
   return (
     <>
       <Button icon="copy" disabled={editable.length === 0} onClick={open(false)}>
-        {t("Copy", "复制")}
+        {t("Copy to…", "复制到…")}
       </Button>
       <Button icon="rename" disabled={intersect(editable, spanOf(source)).length === 0} onClick={open(true)}>
         {t("Rename", "重命名")}
@@ -107,6 +117,7 @@ function CopyDialog({ path, isPrefix = false, isMoved }: Source & { isMoved: boo
       {overlaps && target !== path && target !== "" && (
         <Notice>{t("One of the two prefixes contains the other.", "两个前缀不能互相包含。")}</Notice>
       )}
+      {isPrefix && isValid && <MissingSlash from={path} to={target} />}
       {isValid && originals.data && originals.error === undefined ? (
         <Await value={planned}>{(plan) => <PlanGroups plan={plan!} />}</Await>
       ) : (
@@ -143,9 +154,18 @@ function CopyDialog({ path, isPrefix = false, isMoved }: Source & { isMoved: boo
 
 export function ImportDialog() {
   const [file, setFile] = useState<File>();
+  const entries = useLoad(async () => file && (await readExport(file)), [file]);
+  const shared = useMemo(() => sharedPrefix(entries.data?.map(({ key }) => key) ?? []), [entries.data]);
+  const [typed, setTyped] = useState<string>();
+  const target = typed === undefined ? shared : parseKey(typed);
   const planned = useLoad(
-    async (signal) => file && (await planWrites(keyReader(signal), editableSpans(), await readExport(file))),
-    [file],
+    async (signal) => {
+      if (!entries.data) return undefined;
+      await pause(TYPING_MS);
+      const moved = entries.data.map((entry) => ({ ...entry, key: target + entry.key.slice(shared.length) }));
+      return await planWrites(keyReader(signal), editableSpans(), moved);
+    },
+    [entries.data, target],
   );
   const steps = planned.data ? [...planned.data.created, ...planned.data.changed] : [];
   const { write, notice } = useWrite(t("Imported", "已导入"), true);
@@ -159,13 +179,31 @@ export function ImportDialog() {
       <Field
         label={t("File exported by the console", "控制台导出的文件")}
         type="file"
-        onChange={(event) => setFile(event.currentTarget.files?.[0])}
+        onChange={(event) => {
+          setFile(event.currentTarget.files?.[0]);
+          setTyped(undefined);
+        }}
       />
-      {file && <Await value={planned}>{(plan) => <PlanGroups plan={plan!} />}</Await>}
+      {file && (
+        <Await value={entries}>
+          {() => (
+            <>
+              <Field
+                label={t("Import into the prefix", "导入到前缀")}
+                class="mono"
+                value={typed ?? formatKey(shared)}
+                onInput={(event) => setTyped(event.currentTarget.value)}
+              />
+              <MissingSlash from={shared} to={target} />
+              <Await value={planned}>{(plan) => <PlanGroups plan={plan!} />}</Await>
+            </>
+          )}
+        </Await>
+      )}
       <p>
         {t(
-          "Keys get the names that they have in the file, and existing keys keep their leases. A key that changes after this preview is skipped. A large file takes several transactions.",
-          "键使用文件中的名称，已有的键保留其租约。在此预览之后被修改的键会被跳过。较大的文件需要多个事务。",
+          "Existing keys keep their leases. A key that changes after this preview is skipped. A large file takes several transactions.",
+          "已有的键保留其租约。在此预览之后被修改的键会被跳过。较大的文件需要多个事务。",
         )}
       </p>
       {notice}
@@ -199,6 +237,17 @@ export function DeleteSelectedDialog({ keys, onDone }: { keys: readonly Expected
 }
 
 const spanOf = ({ path, isPrefix }: Source) => (isPrefix ? prefixSpan : keySpan)(path);
+
+const MissingSlash = ({ from, to }: { from: Key; to: Key }) =>
+  from.endsWith("/") &&
+  /[^/]$/.test(to) && (
+    <Notice>
+      {t(
+        "Without a final slash, the prefix runs into the names.",
+        "前缀末尾没有斜杠，会和后面的名称连在一起。",
+      )}
+    </Notice>
+  );
 
 const PlanGroups = ({ plan }: { plan: Plan }) =>
   (

@@ -6,6 +6,7 @@
 
 import { keyString } from "@etcd-ts/base";
 import { decodeEvent, decodeKeyValue, FilterType } from "@etcd-ts/proto";
+import { Fragment } from "preact";
 import { useState } from "preact/hooks";
 import { editableSpans, etcd, identity, isVisible, keyReader, pause, reasonOf } from "../session.ts";
 import { openDialog } from "../ui/dialog.tsx";
@@ -16,7 +17,7 @@ import { useLoad } from "../ui/use-load.ts";
 import { contains, encodeSpan, intersect, type Key, keySpan, prefixSpan, shortKey } from "./key.ts";
 import { ValuePreview } from "./key-list.tsx";
 import { readRevisions } from "./revision-bar.tsx";
-import { restoreOf } from "./undo-dialog.tsx";
+import { restoreOf, undoOfRevision } from "./undo-dialog.tsx";
 import { type Preview, previewOf } from "./value-preview.ts";
 
 interface Deletion {
@@ -58,40 +59,52 @@ export function DeletedKeys({ prefix }: { prefix: Key }) {
           return (
             <>
               {rows.length === 0 ? (
-                <Empty icon="trash" title={t("No deleted keys found so far", "尚未找到已删除的键")} />
+                <Empty icon="trash" title={t("No deleted keys found so far", "尚未找到已删除的键")}>
+                  {from === oldest &&
+                    oldest > 1 &&
+                    t(
+                      "For keys that were deleted before the compaction, use etcdctl undo with a backup or a snapshot.",
+                      "在压缩之前删除的键，可以用 etcdctl undo 从备份或快照中恢复。",
+                    )}
+                </Empty>
               ) : (
                 <Table head={[t("Key", "键"), t("Last value", "最后的值"), t("#Deleted at", "#删除于"), ""]}>
-                  {rows.map(({ key, revision, last }) => (
-                    <tr key={key}>
-                      <td>
-                        <a class="mono" href={keyHrefAt(key, revision - 1)}>
-                          {shortKey(key)}
-                        </a>
-                      </td>
-                      <td class="last-value">
-                        {last === "compacted" ? (
-                          <span class="badge">{t("Compacted", "已压缩")}</span>
-                        ) : (
-                          <ValuePreview preview={last} />
-                        )}
-                      </td>
-                      <td class="number">
-                        <a
-                          href={hrefWith({ tab: "", revision: String(revision - 1) })}
-                          title={t("Show the prefix before this revision", "查看此修订版本之前的前缀")}
-                        >
-                          {revision}
-                        </a>
-                      </td>
-                      <td class="number">
-                        <Button
-                          disabled={last === "compacted" || !contains(editable, key)}
-                          onClick={() => openDialog(restoreOf([keySpan(key)], revision - 1))}
-                        >
-                          {t("Restore", "恢复")}
-                        </Button>
-                      </td>
-                    </tr>
+                  {rows.map(({ key, revision, last }, i) => (
+                    <Fragment key={key}>
+                      {rows[i - 1]?.revision !== revision &&
+                        rows[i + 1]?.revision === revision &&
+                        last !== "compacted" && <Together prefix={prefix} revision={revision} />}
+                      <tr>
+                        <td>
+                          <a class="mono" href={keyHrefAt(key, revision - 1)}>
+                            {shortKey(key)}
+                          </a>
+                        </td>
+                        <td class="last-value">
+                          {last === "compacted" ? (
+                            <span class="badge">{t("Compacted", "已压缩")}</span>
+                          ) : (
+                            <ValuePreview preview={last} />
+                          )}
+                        </td>
+                        <td class="number">
+                          <a
+                            href={hrefWith({ tab: "", revision: String(revision - 1) })}
+                            title={t("Show the prefix before this revision", "查看此修订版本之前的前缀")}
+                          >
+                            {revision}
+                          </a>
+                        </td>
+                        <td class="number">
+                          <Button
+                            disabled={last === "compacted" || !contains(editable, key)}
+                            onClick={() => openDialog(restoreOf([keySpan(key)], revision - 1))}
+                          >
+                            {t("Restore", "恢复")}
+                          </Button>
+                        </td>
+                      </tr>
+                    </Fragment>
                   ))}
                 </Table>
               )}
@@ -126,6 +139,25 @@ export function DeletedKeys({ prefix }: { prefix: Key }) {
         }}
       </Await>
     </Card>
+  );
+}
+
+/** Heads the keys of one deletion. Its button also restores those that the list has no room for. */
+function Together({ prefix, revision }: { prefix: Key; revision: number }) {
+  const undo = undoOfRevision(revision, [prefixSpan(prefix)]);
+  return (
+    <tr class="together">
+      <th scope="rowgroup" colSpan={4}>
+        <div class="row">
+          <span class="grow">
+            {t(`Deleted together at revision ${revision}`, `在修订版本 ${revision} 一起删除`)}
+          </span>
+          <Button class="primary" disabled={!undo} onClick={() => openDialog(undo)}>
+            {t("Restore all", "全部恢复")}
+          </Button>
+        </div>
+      </th>
+    </tr>
   );
 }
 
@@ -168,8 +200,9 @@ async function follow(prefix: Key, depth: number, signal: AbortSignal, show: (fo
       for await (const pairs of keyReader(signal).lookup([...missing.keys()], true))
         for (const { key } of pairs) missing.delete(keyString(key));
       const rows = [...missing.values()];
-      await readLastValues(rows, signal);
       found = { rows, from, oldest, isTruncated };
+      show(found);
+      await readLastValues(rows, signal);
       show(found);
       // Constant deletions must not become constant reads.
       await pause(Math.min(RECHECK_MS, 4 * (performance.now() - startMs)));

@@ -2,7 +2,16 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { keyString, utf8Bytes } from "@etcd-ts/base";
 import fc from "fast-check";
-import { contains, decodeSpan, encodeSpan, formatKey, parseKey, prefixSpan, union } from "./key.ts";
+import {
+  contains,
+  decodeSpan,
+  encodeSpan,
+  formatKey,
+  parseKey,
+  prefixSpan,
+  sharedPrefix,
+  union,
+} from "./key.ts";
 
 const key = fc.string({ unit: fc.constantFrom("\0", "a", "b", "\xff"), minLength: 1, maxLength: 3 });
 
@@ -30,4 +39,12 @@ test("a union of prefixes contains exactly the keys that start with one of them"
       );
     }),
   );
+});
+
+test("a shared prefix does not end within a name", () => {
+  assert.equal(sharedPrefix(["/a/b/cat", "/a/b/cow/x"]), "/a/b/");
+  assert.equal(sharedPrefix(["/a/b/c", "/a/bb/c"]), "/a/");
+  assert.equal(sharedPrefix(["/a/b"]), "/a/");
+  assert.equal(sharedPrefix(["/a", "a"]), "");
+  assert.equal(sharedPrefix([]), "");
 });

@@ -87,3 +87,15 @@ export function childPrefix(prefix: Key, key: Key): Key | undefined {
 }
 
 export const parentPrefix = (key: Key): Key => key.slice(0, key.lastIndexOf("/") + 1).replace(/^\/$/, "");
+
+/** The longest prefix of all keys that is empty or ends with a slash. */
+export function sharedPrefix(keys: readonly Key[]): Key {
+  const [first = ""] = keys;
+  let length = first.length;
+  for (const key of keys) {
+    let same = 0;
+    while (same < length && key[same] === first[same]) same++;
+    length = same;
+  }
+  return first.slice(0, first.slice(0, length).lastIndexOf("/") + 1);
+}

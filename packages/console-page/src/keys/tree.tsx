@@ -3,10 +3,10 @@
  * the document grow with the number of keys. The keyboard follows the ARIA tree pattern.
  */
 
-import { errorMessage, keyString } from "@etcd-ts/base";
+import { keyString } from "@etcd-ts/base";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { identity, keyReader } from "../session.ts";
-import { Icon, keyHref, keyHrefAt, type Parent, prefixHref } from "../ui/elements.tsx";
+import { ErrorText, Icon, keyHref, keyHrefAt, type Parent, prefixHref } from "../ui/elements.tsx";
 import { number, t } from "../ui/locale.ts";
 import { href, navigate, pastRevision } from "../ui/route.ts";
 import { useLoad } from "../ui/use-load.ts";
@@ -185,7 +185,11 @@ function Level({ prefix, filter = prefix, depth, selected }: Position & { filter
           <span class="name">{t(`Search for “${shortKey(filter)}”`, `搜索“${shortKey(filter)}”`)}</span>
         </Note>
       )}
-      {!isComplete && <Note depth={depth}>{error ? errorMessage(error) : t("Loading…", "加载中…")}</Note>}
+      {!isComplete && (
+        <Note depth={depth}>
+          <span class="remark">{error ? <ErrorText error={error} /> : t("Loading…", "加载中…")}</span>
+        </Note>
+      )}
     </>
   );
 }

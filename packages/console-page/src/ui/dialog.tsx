@@ -4,7 +4,7 @@ import { signal } from "@preact/signals";
 import type { VNode } from "preact";
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { generation, noteFailure } from "../session.ts";
-import { Button, Failure, type IconName, type Parent, Spinner } from "./elements.tsx";
+import { awaited, Button, Failure, type IconName, type Parent, Spinner } from "./elements.tsx";
 import { t } from "./locale.ts";
 
 export type Fields = Readonly<Record<string, string>>;
@@ -62,7 +62,17 @@ export const Overlays = () => (
         <span>
           {message.value.text}
           {message.value.undo && (
-            <Button onClick={() => openDialog(message.value?.undo)}>{t("Undo", "撤销")}</Button>
+            <>
+              <Button onClick={() => openDialog(message.value?.undo)}>{t("Undo", "撤销")}</Button>
+              <Button
+                class="quiet"
+                icon="close"
+                aria-label={t("Dismiss", "关闭提示")}
+                onClick={() => {
+                  message.value = undefined;
+                }}
+              />
+            </>
           )}
         </span>
       )}
@@ -113,7 +123,7 @@ export function Dialog({ title, verb, isDangerous, isDisabled, run, children }: 
         {children}
         <Failure error={error} />
         <footer class="row">
-          {isBusy && <Spinner>{progress ?? t("Working…", "执行中…")}</Spinner>}
+          {isBusy && <Spinner>{progress ?? awaited() ?? t("Working…", "执行中…")}</Spinner>}
           <Button onClick={close}>{isBusy && !progress ? t("Close", "关闭") : t("Cancel", "取消")}</Button>
           <Button
             type="submit"

@@ -5,10 +5,10 @@ import { RequestError } from "@etcd-ts/client/browser";
 import type { ComponentChildren, ComponentProps } from "preact";
 import { useState } from "preact/hooks";
 import { formatKey, type Key, shortKey } from "../keys/key.ts";
-import { generation } from "../session.ts";
+import { generation, state } from "../session.ts";
 import { errorInChinese } from "./errors.ts";
 import { language, t } from "./locale.ts";
-import { href } from "./route.ts";
+import { href, route } from "./route.ts";
 import type { Loaded } from "./use-load.ts";
 
 export interface Parent {
@@ -138,6 +138,14 @@ export const Notice = ({ tone = "warn", children }: Parent & { tone?: "good" | "
   </div>
 );
 
+/** What a request is waiting for during an outage. */
+export const awaited = () =>
+  state.value === "no-leader"
+    ? t("Waiting for a leader…", "正在等待领导者…")
+    : state.value === "offline"
+      ? t("Waiting for the member…", "正在等待成员响应…")
+      : undefined;
+
 export const Spinner = ({ children }: Parent) => (
   <div class="spinner" role="status">
     {children ?? t("Loading…", "加载中…")}
@@ -173,7 +181,7 @@ export function ErrorText({ error, children }: Parent & { error: unknown }) {
   );
 }
 
-/** Older data stays visible below an error, without its colors. */
+/** Older data stays visible below an error, without its colors. The cluster view needs no leader. */
 export function Await<T>({
   value: { data, error },
   children,
@@ -187,7 +195,9 @@ export function Await<T>({
         <Button onClick={() => generation.value++}>{t("Retry", "重试")}</Button>
       </Failure>
       {error !== undefined && <i class="stale-below" hidden />}
-      {data !== undefined ? children(data) : error === undefined && <Spinner />}
+      {data !== undefined
+        ? children(data)
+        : error === undefined && <Spinner>{route.value.view === "cluster" ? undefined : awaited()}</Spinner>}
     </>
   );
 }

@@ -132,7 +132,7 @@ export function Edit({ name, original, current, shownAs, onEnd }: EditProps) {
   });
   const mine = { label: t("Your edit", "你的修改"), content: text, onEdit: setText };
   return (
-    <div class="card fill">
+    <div class="card fill editing">
       <header>
         <h2>{format === "hex" ? t("Editing bytes", "编辑字节") : t("Editing", "编辑中")}</h2>
         {!isSaving && current?.modRevision !== base?.modRevision && (

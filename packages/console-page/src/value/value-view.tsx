@@ -4,7 +4,7 @@ import { keyString, strictUtf8String } from "@etcd-ts/base";
 import { useMemo, useState } from "preact/hooks";
 import { LeaseOfKey } from "../cluster/leases-view.tsx";
 import { CopyActions } from "../keys/bulk-dialogs.tsx";
-import { contains, type Key, keySpan } from "../keys/key.ts";
+import { contains, formatKey, type Key, keySpan } from "../keys/key.ts";
 import { CreateDialog, DeleteDialog } from "../keys/key-dialogs.tsx";
 import { restoreVersion, undoOf } from "../keys/undo-dialog.tsx";
 import { identity } from "../session.ts";
@@ -22,7 +22,7 @@ import {
   Spinner,
 } from "../ui/elements.tsx";
 import { number, revisionName, size, t } from "../ui/locale.ts";
-import { hrefWith, navigate, route } from "../ui/route.ts";
+import { href, hrefWith, navigate, route } from "../ui/route.ts";
 import { useLoad } from "../ui/use-load.ts";
 import { Edit } from "./edit.tsx";
 import { Editor } from "./editor.tsx";
@@ -258,6 +258,12 @@ function History({ name, current, format }: KeyProps & { format: Format | undefi
                     "If the key existed before the compaction, etcdctl undo can read it from a backup or a snapshot.",
                     "如果该键在压缩之前存在，可以用 etcdctl undo 从备份或快照中恢复。",
                   )}
+                <a href={href("keys", { prefix: formatKey(name), tab: "deleted" })}>
+                  {t("Look for deleted keys with this prefix", "查找以此为前缀的已删除的键")}
+                </a>
+                <a href={href("keys", { search: formatKey(name) })}>
+                  {t("Search all keys for this text", "在所有键中搜索此文本")}
+                </a>
               </Empty>
             )
           }
