@@ -144,6 +144,7 @@ export function DeletedKeys({ prefix }: { prefix: Key }) {
 
 /** Heads the keys of one deletion. Its button also restores those that the list has no room for. */
 function Together({ prefix, revision }: { prefix: Key; revision: number }) {
+  const mayWrite = intersect(editableSpans(), prefixSpan(prefix)).length > 0;
   const undo = undoOfRevision(revision, [prefixSpan(prefix)]);
   return (
     <tr class="together">
@@ -152,7 +153,7 @@ function Together({ prefix, revision }: { prefix: Key; revision: number }) {
           <span class="grow">
             {t(`Deleted together at revision ${revision}`, `在修订版本 ${revision} 一起删除`)}
           </span>
-          <Button class="primary" disabled={!undo} onClick={() => openDialog(undo)}>
+          <Button class="primary" disabled={!mayWrite} onClick={() => openDialog(undo)}>
             {t("Restore all", "全部恢复")}
           </Button>
         </div>
