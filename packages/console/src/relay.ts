@@ -10,17 +10,14 @@ import { type Call, ResponsePipe, Router, type StreamCall } from "@etcd-ts/grpc"
 import { type Exchange, type Handler, NO_SNIFF, PLAIN_TEXT, respondWithError } from "@etcd-ts/http";
 import { Gateway } from "@etcd-ts/json-gateway";
 import { Code, decodeClientRequest, ERRORS, EtcdError, type Method, statusOf } from "@etcd-ts/proto";
+import { FURTHER_REQUESTS_BYTES, PAGES_IN_FLIGHT } from "./limits.ts";
 
 /** Selects a member by one of its advertised client URLs. */
 export const MEMBER_HEADER = "grpc-metadata-member";
 /** The targets that are relayed besides calls, by path. */
 export const PAGES = new Map(["/metrics", PROBE_PATH].map((target) => [target.split("?")[0]!, target]));
-/** After the first request of a watch stream. They are not subject to flow control. */
-const FURTHER_REQUESTS_BYTES = 64 * 1024;
 const REQUEST_OVERHEAD_BYTES = 128;
 const PAGE_TIMEOUT_MS = 10_000;
-/** Pages need no login, and each one holds a connection to another member. */
-const PAGES_IN_FLIGHT_MAX = 32;
 /** A member accepts no longer token, and huge headers make it close the shared connection. */
 const TOKEN_BYTES_MAX = 16 * 1024;
 
@@ -72,7 +69,7 @@ export function relay({ client, httpGet, methods, budget, resolve, onUnexpected 
     const onMessage = (request: Uint8Array) => {
       if (send) {
         furtherBytes += request.length + REQUEST_OVERHEAD_BYTES;
-        if (method.name === "Watch" && furtherBytes <= FURTHER_REQUESTS_BYTES) return send(request);
+        if (method.name === "Watch" && furtherBytes <= FURTHER_REQUESTS_BYTES.value) return send(request);
         onCancel();
         return call.fail(Code.InvalidArgument, "the console relays no more requests on this stream");
       }
@@ -92,7 +89,7 @@ export function relay({ client, httpGet, methods, budget, resolve, onUnexpected 
 
   let pagesInFlight = 0;
   async function forwardPage(exchange: Exchange, path: string) {
-    if (pagesInFlight === PAGES_IN_FLIGHT_MAX) return respondWithError(exchange, 429, "too many requests");
+    if (pagesInFlight === PAGES_IN_FLIGHT.value) return respondWithError(exchange, 429, "too many requests");
     const controller = new AbortController();
     const timer = setTimeout(() => controller.abort(), PAGE_TIMEOUT_MS).unref();
     exchange.onDisconnect = () => controller.abort();

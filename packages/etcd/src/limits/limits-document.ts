@@ -5,6 +5,7 @@
 
 import type { Limit } from "@etcd-ts/base";
 import { CLIENT_MEMORY } from "@etcd-ts/base";
+import { FURTHER_REQUESTS_BYTES, PAGES_IN_FLIGHT } from "@etcd-ts/console/limits";
 import { DESCRIPTORS_LEFT_BY_CLIENTS, ETCD_LIMITS, REQUEST_LIMITS, USAGE_LIMITS } from "@etcd-ts/embed";
 import { GRPC_LIMITS } from "@etcd-ts/grpc";
 import { HTTP1_LIMITS, TARGET_LENGTH } from "@etcd-ts/http";
@@ -32,6 +33,7 @@ const CHAPTERS: readonly Chapter[] = [
   { title: "Other members", limits: PEER_LIMITS },
   { title: "`etcdctl top`", limits: USAGE_LIMITS },
   { title: "`etcdctl undo`", limits: [PLAN_BYTES] },
+  { title: "The web console", limits: [PAGES_IN_FLIGHT, FURTHER_REQUESTS_BYTES] },
   { title: "The gRPC proxy", limits: PROXY_LIMITS },
   { title: "Logs", limits: ETCD_LIMITS },
 ];
