@@ -1,17 +1,26 @@
 /** Rates and latencies since the view was opened, from the differences between scrapes. */
 
 import type { Metrics } from "@etcd-ts/doctor";
-import { useRef, useState } from "preact/hooks";
+import { useLayoutEffect, useRef } from "preact/hooks";
+import uPlot from "uplot";
 import { Card } from "../ui/elements.tsx";
 import { rounded, t, timeOfDay } from "../ui/locale.ts";
 import type { MemberState } from "./health.ts";
 
 type Point = ReturnType<typeof measure>;
-type Series = readonly [name: keyof Point, label: string];
+
+interface PlotProps {
+  readonly title: string;
+  readonly unit: string;
+  readonly points: readonly Point[];
+  readonly series: readonly (readonly [name: keyof Point, label: string])[];
+}
 
 const STEP_MS = 2000;
 const WINDOW_MS_MIN = 30_000;
 const WINDOW_MS_MAX = 300_000;
+const HEIGHT = 124;
+const COLORS = ["accent", "second"];
 const REQUESTS = "etcd_server_request_duration_seconds";
 
 export function Plots({ members }: { members: readonly MemberState[] }) {
@@ -56,7 +65,7 @@ export function Plots({ members }: { members: readonly MemberState[] }) {
   );
 }
 
-/** Rates are sums over the members, and latencies are those of the slowest. NaN means no data. */
+/** Rates are sums over the members, and latencies are those of the slowest. Null means no data. */
 function measure(before: readonly MemberState[], members: readonly MemberState[]) {
   const changes = members.flatMap(({ id, metrics, scrapedMs }) => {
     const earlier = before.find((other) => other.id === id);
@@ -67,14 +76,16 @@ function measure(before: readonly MemberState[], members: readonly MemberState[]
   const calls = (change: Metrics, grpc_method: string) =>
     change.get("grpc_server_started_total", { grpc_method }) ?? 0;
   const rate = (...methods: string[]) =>
-    changes
-      .flatMap(({ change, seconds }) => methods.map((method) => calls(change, method) / seconds))
-      .reduce((a, b) => a + b, changes.length > 0 ? 0 : Number.NaN);
+    changes.length === 0
+      ? null
+      : changes
+          .flatMap(({ change, seconds }) => methods.map((method) => calls(change, method) / seconds))
+          .reduce((a, b) => a + b, 0);
   const p99 = (name: string, filters = [{}]) => {
     const values = changes.flatMap(({ change }) =>
       filters.flatMap((filter) => change.quantile(name, 0.99, filter) ?? []),
     );
-    return values.length > 0 ? 1000 * Math.max(...values) : Number.NaN;
+    return values.length > 0 ? 1000 * Math.max(...values) : null;
   };
   return {
     atMs: Date.now(),
@@ -87,75 +98,70 @@ function measure(before: readonly MemberState[], members: readonly MemberState[]
   };
 }
 
-function Plot({
-  title,
-  unit,
-  points,
-  series,
-}: {
-  title: string;
-  unit: string;
-  points: readonly Point[];
-  series: readonly Series[];
-}) {
-  const [pointed, setPointed] = useState<Point>();
-  const endMs = points.at(-1)?.atMs ?? Date.now();
-  const windowMs = Math.max(WINDOW_MS_MIN, endMs - (points[0]?.atMs ?? endMs));
-  const peak = (name: keyof Point) => Math.max(0, ...points.map((point) => point[name] || 0));
-  const highest = Math.max(1, ...series.map(([name]) => peak(name)));
-  const step = 10 ** Math.floor(Math.log10(highest));
-  const top = Math.ceil(highest / step) * step;
-  const x = ({ atMs }: Point) => 100 - (100 * (endMs - atMs)) / windowMs;
-  const line = (name: keyof Point) =>
-    points
-      .map((point, i) =>
-        Number.isNaN(point[name])
-          ? ""
-          : `${Number.isFinite(points[i - 1]?.[name]) ? "L" : "M"}${x(point)} ${100 - (100 * point[name]) / top}h0`,
-      )
-      .join("");
-  const text = (value = Number.NaN) => (Number.isNaN(value) ? "–" : rounded(value) + unit);
-  function onPointerMove({ clientX, currentTarget }: PointerEvent) {
-    const { left, width } = (currentTarget as Element).getBoundingClientRect();
-    setPointed(points.find((point) => x(point) >= (100 * (clientX - left)) / width));
-  }
+function Plot({ title, unit, points, series }: PlotProps) {
+  const box = useRef<HTMLDivElement>(null);
+  const plot = useRef<uPlot | undefined>(undefined);
+  const text = (value?: number | null) => (typeof value === "number" ? rounded(value) + unit : "–");
+  useLayoutEffect(() => {
+    const element = box.current!;
+    // A canvas knows no CSS variables, so an element resolves them for each drawing.
+    const color = (name: string) => () => {
+      element.style.outlineColor = `var(--${name})`;
+      return getComputedStyle(element).outlineColor;
+    };
+    const axis = {
+      stroke: color("muted"),
+      grid: { stroke: color("line"), width: 1 },
+      ticks: { show: false },
+    };
+    const options: uPlot.Options = {
+      width: 0,
+      height: HEIGHT,
+      ms: 1,
+      cursor: { y: false, drag: { x: false }, points: { show: false } },
+      legend: { markers: { width: 0, fill: (_, i) => `var(--${COLORS[i - 1]})` } },
+      scales: {
+        x: { range: (_, from, to) => [Math.min(from, to - WINDOW_MS_MIN), to] },
+        y: { range: [0, null] },
+      },
+      axes: [
+        { ...axis, size: 24, space: 80, values: (_, times) => times.map(timeOfDay) },
+        { ...axis, size: 48, space: 20 },
+      ],
+      series: [
+        {},
+        ...series.map(
+          ([, label], i): uPlot.Series => ({
+            label,
+            stroke: color(COLORS[i]!),
+            width: 2,
+            points: { show: true, size: 3 },
+            value: ({ data }, _, line, at) => text(data[line]![at ?? data[0].length - 1]),
+          }),
+        ),
+      ],
+    };
+    const made = new uPlot(options, [[], [], []], element);
+    plot.current = made;
+    const observer = new ResizeObserver(() => made.setSize({ width: element.clientWidth, height: HEIGHT }));
+    observer.observe(element);
+    return () => {
+      observer.disconnect();
+      made.destroy();
+    };
+  }, [title]);
+  // With each rendering, which also follows a change of the theme.
+  useLayoutEffect(() => {
+    const lines = series.map(([name]) => points.map((point) => point[name]));
+    const peaks = lines.map(
+      (line, i) => `${series[i]![1]}: ${t("peak", "峰值")} ${text(Math.max(0, ...line.map(Number)))}`,
+    );
+    plot.current!.setData([points.map(({ atMs }) => atMs), ...lines]);
+    Object.assign(plot.current!.ctx.canvas, { role: "img", ariaLabel: peaks.join(", ") });
+  });
   return (
-    <Card title={title}>
-      <div class="plot">
-        <div class="row">
-          {series.map(([name, label], i) => (
-            <span key={name} class={`legend series-${i}`}>
-              {label} <strong>{text((pointed ?? points.at(-1))?.[name])}</strong>
-            </span>
-          ))}
-        </div>
-        <small>
-          {points.length === 0
-            ? t("Measuring…", "测量中…")
-            : series.some(([name]) => line(name))
-              ? text(top)
-              : t("No samples", "没有样本")}
-        </small>
-        <svg
-          viewBox="0 0 100 100"
-          preserveAspectRatio="none"
-          role="img"
-          onPointerMove={onPointerMove}
-          onPointerLeave={() => setPointed(undefined)}
-          aria-label={series
-            .map(([name, label]) => `${label}: ${t("peak", "峰值")} ${text(peak(name))}`)
-            .join(", ")}
-        >
-          <path d={`M0 0h100M0 50h100M0 100h100${pointed ? `M${x(pointed)} 0v100` : ""}`} />
-          {series.map(([name], i) => (
-            <path key={name} class={`series-${i}`} d={line(name)} />
-          ))}
-        </svg>
-        <small class="row">
-          <span class="grow">{timeOfDay(endMs - windowMs)}</span>
-          {timeOfDay(pointed?.atMs ?? endMs)}
-        </small>
-      </div>
+    <Card title={title} actions={points.length === 0 && <small>{t("Measuring…", "测量中…")}</small>}>
+      <div class="plot" ref={box} />
     </Card>
   );
 }
