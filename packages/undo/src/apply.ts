@@ -56,8 +56,8 @@ export async function applyUndo(cluster: Cluster, plan: Plan, onProgress?: (coun
       }
       keysMax = Math.min(2 * keysMax, limits.keys);
     } catch (error) {
-      const { reason, message } = error as RequestError;
-      const isTooLarge = reason === "requestTooLarge" || /message larger than max/.test(message);
+      const { reason } = error as RequestError;
+      const isTooLarge = exceedsSizeLimit(error as RequestError);
       if (batch.length > 1 && (isTooLarge || reason === "tooManyOps" || reason === "leaseNotFound")) {
         keysMax = batch.length >> 1;
         if (isTooLarge) limits.bytes = bytes >> 1;
@@ -71,6 +71,10 @@ export async function applyUndo(cluster: Cluster, plan: Plan, onProgress?: (coun
   await creations.check();
   return revisions;
 }
+
+/** gRPC rejects a request that is much too large before etcd sees it, and with another error. */
+export const exceedsSizeLimit = ({ reason, message }: RequestError) =>
+  reason === "requestTooLarge" || /message larger than max/.test(message);
 
 /** The order of writing: 0 creates a key, 1 replaces a value, and 2 deletes a key. */
 export const phaseOf = ({ old, modRevision }: Change) => (!old ? 2 : modRevision === 0 ? 0 : 1);

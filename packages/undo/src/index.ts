@@ -1,6 +1,6 @@
 /** Reverts changes on a live cluster, for `etcdctl undo` and the console. Start at `plan.ts`. */
 
-export { applyUndo, phaseOf } from "./apply.ts";
+export { applyUndo, exceedsSizeLimit, phaseOf } from "./apply.ts";
 export {
   type Cluster,
   EVERYTHING,

@@ -5,8 +5,8 @@ import { contains, formatKey, intersect, type Key, keySpan, prefixSpan, shortKey
 import { undoOfRevision } from "../keys/undo-dialog.tsx";
 import { etcd, identity, isVisible, keyReader, pause, state } from "../session.ts";
 import { openDialog } from "../ui/dialog.tsx";
-import { Await, Button, Card, Empty, Failure, Icon, Spinner } from "../ui/elements.tsx";
-import { number, revisionName, size, t } from "../ui/locale.ts";
+import { Await, Button, Card, Empty, Failure, Icon, keyHrefAt, Spinner } from "../ui/elements.tsx";
+import { number, revisionName, size, t, timeOfDay } from "../ui/locale.ts";
 import { href } from "../ui/route.ts";
 import { useLoad } from "../ui/use-load.ts";
 import { Editor } from "../value/editor.tsx";
@@ -21,8 +21,6 @@ const WINDOW = { first: 1000, max: 100_000 };
 const RENDER_MS = { delay: 250, interval: 1000 };
 /** A key can have a megabyte, and its link would be built for each rendering. */
 const LINKED_KEY_BYTES = 10_000;
-
-const timeOfDay = new Intl.DateTimeFormat("en", { timeStyle: "medium", hourCycle: "h23" }).format;
 
 export function ChangeFeed({ prefix }: { prefix: Key }) {
   const spans = intersect(identity.value!.readable, prefixSpan(prefix));
@@ -167,14 +165,13 @@ function EntryRow({ prefix, entry, opened, onOpen }: EntryProps) {
       <div class="what">
         {changes.map((change) => {
           const { key, kind } = change;
-          const history = { tab: "history", until: String(revision) };
           return (
             <div key={key} class="change">
               <span class={`badge ${kinds[kind][0]}`}>{kinds[kind][1]}</span>
               {key.length > LINKED_KEY_BYTES ? (
                 <span class="mono">{shortKey(key)}</span>
               ) : (
-                <a class="mono" href={href("keys", { key: formatKey(key), ...history })}>
+                <a class="mono" href={keyHrefAt(key, revision)}>
                   {shortKey(key)}
                 </a>
               )}

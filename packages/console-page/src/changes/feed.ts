@@ -8,6 +8,7 @@ import { keyString } from "@etcd-ts/base";
 import type { RawApi } from "@etcd-ts/client/browser";
 import { decodeEvent, decodeKeyValue, EventType } from "@etcd-ts/proto";
 import { encodeSpan, type Key, keySpan, type Span } from "../keys/key.ts";
+import { watchSpans } from "../keys/watch.ts";
 import { type Excerpt, excerptOf } from "./excerpt.ts";
 
 export interface Change {
@@ -102,36 +103,18 @@ export class Feed {
     signal: AbortSignal,
     onChange: () => void,
   ) {
-    // One stream has all watches, because a browser opens only six connections to a host.
-    // Their IDs count from 0.
-    const stream = raw.watch.watch({ signal });
     const starts = [...this.next];
-    for (const [i, span] of this.spans.entries()) {
-      const options = { prevKv: true, fragment: true, progressNotify: true };
-      stream.send({
-        case: "createRequest",
-        value: { ...encodeSpan(span), ...options, startRevision: starts[i]! },
-      });
-    }
+    const options = { prevKv: true, fragment: true, progressNotify: true };
+    const watches = this.spans.map((span, i) => ({ span, ...options, startRevision: starts[i]! }));
     let [bytes, roundEndMs] = [0, 0];
     let unfinished: Entry | undefined;
-    for await (const {
-      header,
-      watchId,
-      created,
-      canceled,
-      cancelReason,
-      compactRevision,
-      fragment,
-      events,
-    } of stream) {
-      signal.throwIfAborted();
+    for await (const response of watchSpans(raw, watches, signal)) {
+      const { header, watchId, created, compactRevision, fragment, events } = response;
       if (compactRevision > 0) {
         if (this.items.length === 0) [this.since, this.end] = [compactRevision, "compacted"];
         this.skipTo(compactRevision, "compacted");
-        return false;
+        break;
       }
-      if (canceled) throw new Error(cancelReason);
       const [i, nowMs] = [Number(watchId), this.clock.now()];
       if (nowMs >= roundEndMs) [bytes, roundEndMs] = [0, nowMs + ROUND_MS];
       this.isWatching = true;
@@ -160,7 +143,7 @@ export class Feed {
       onChange();
       if (bytes > ROUND_BYTES) return true;
     }
-    throw new Error("the member has closed the watch");
+    return false;
   }
 
   private entryAt(revision: number, seenAtMs: number | undefined): Entry {

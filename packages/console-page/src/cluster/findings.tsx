@@ -6,7 +6,8 @@ import { etcd, httpGet } from "../session.ts";
 import { Await, Card, CopyButton, ErrorText, Notice } from "../ui/elements.tsx";
 import { language, t, timeOfDay } from "../ui/locale.ts";
 import { useLoad } from "../ui/use-load.ts";
-import { type MemberState, newestStatus } from "./members.ts";
+import type { MemberState } from "./health.ts";
+import { newestStatus } from "./members.ts";
 
 /** The doctor asks only the members that respond, so its silence means little unless `isHealthy`. */
 export function Findings({ members, isHealthy }: { members: readonly MemberState[]; isHealthy: boolean }) {

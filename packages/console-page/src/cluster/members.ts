@@ -15,8 +15,6 @@ import { etcd, httpGet, membership, pause } from "../session.ts";
 import { t } from "../ui/locale.ts";
 import { conditionOf, type MemberState } from "./health.ts";
 
-export type { MemberState };
-
 type Reading = Omit<MemberState, keyof Member>;
 
 interface Poll {

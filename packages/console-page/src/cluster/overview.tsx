@@ -1,5 +1,6 @@
 /** The health of the cluster in a sentence, and its most important numbers. */
 
+import { DEFAULT_THRESHOLDS } from "@etcd-ts/doctor";
 import { Fact, Icon, type Parent } from "../ui/elements.tsx";
 import { age, number, t, timeOfDay } from "../ui/locale.ts";
 import type { Condition, Health, MemberState } from "./health.ts";
@@ -13,8 +14,6 @@ type Tone = "" | "good" | "warn" | "bad";
 type Summary = readonly [tone: Tone, text: string, detail?: string];
 
 const BACKUP_FAILURES = ["verification_failed", "snapshot_failed", "corruption_suspected"];
-/** The doctor's threshold. */
-const BACKUP_LAG_SECONDS_MAX = 60;
 
 /** `clause` follows the member's name in a sentence. */
 export function describe(condition: Condition): { tone: Tone; label: string; clause: string } {
@@ -194,7 +193,11 @@ function backupOf(ours: readonly MemberState[], all: readonly MemberState[]): Su
   if (lag === 0 && !backers.some(({ report }) => report!.hasLeader)) return ["", "?", detail];
   if (lag === 0) return ["", t("Up to date", "已是最新"), detail];
   const behind = age(Math.max(1, lag));
-  return [lag > BACKUP_LAG_SECONDS_MAX ? "warn" : "", t(`${behind} behind`, `落后 ${behind}`), detail];
+  return [
+    1000 * lag > DEFAULT_THRESHOLDS.backup ? "warn" : "",
+    t(`${behind} behind`, `落后 ${behind}`),
+    detail,
+  ];
 }
 
 function checksumsOf(ours: readonly MemberState[], all: readonly MemberState[]): Summary {

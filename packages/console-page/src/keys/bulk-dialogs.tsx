@@ -4,7 +4,7 @@ import { keyString, strictUtf8String } from "@etcd-ts/base";
 import { useMemo, useState } from "preact/hooks";
 import { editableSpans, etcd, generation, keyReader, pause } from "../session.ts";
 import { announce, Dialog, Message, openDialog } from "../ui/dialog.tsx";
-import { Await, Button, Field, keyHref, Notice, prefixHref } from "../ui/elements.tsx";
+import { Await, Button, Field, KeyGroup, keyHref, Notice, prefixHref } from "../ui/elements.tsx";
 import { keyCount, number, size, t } from "../ui/locale.ts";
 import { navigate } from "../ui/route.ts";
 import { useLoad } from "../ui/use-load.ts";
@@ -31,7 +31,6 @@ import {
   sharedPrefix,
   shortKey,
 } from "./key.ts";
-import { KeyGroup } from "./key-dialogs.tsx";
 import { LockNotice } from "./lock-notice.tsx";
 import { undoOf } from "./undo-dialog.tsx";
 

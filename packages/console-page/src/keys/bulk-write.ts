@@ -6,6 +6,7 @@
 import { equalBytes, keyBytes, keyString } from "@etcd-ts/base";
 import type { RawApi, RequestError } from "@etcd-ts/client/browser";
 import { CompareResult, CompareTarget, decodeKeyValue, type TxnResponse } from "@etcd-ts/proto";
+import { exceedsSizeLimit } from "@etcd-ts/undo";
 import { contains, type Key, type Span } from "./key.ts";
 import type { KeyReader } from "./key-reader.ts";
 
@@ -106,7 +107,7 @@ export async function writeSteps(
       else outcome.conflicts.push(steps[next++]!.key);
     } catch (thrown) {
       const error = thrown as RequestError;
-      const isTooLarge = error.reason === "requestTooLarge" || /message larger than max/.test(error.message);
+      const isTooLarge = exceedsSizeLimit(error);
       if (batch.length > 1 && error.reason === "tooManyOps") limits.steps = smaller;
       else if (batch.length > 1 && isTooLarge) limits.bytes = bytesOf(batch) / 2;
       else if (skips && isTooLarge) outcome.tooLarge.push(steps[next++]!.key);

@@ -14,11 +14,12 @@ import { Await, Button, Card, Empty, keyHrefAt, Table } from "../ui/elements.tsx
 import { number, t } from "../ui/locale.ts";
 import { hrefWith } from "../ui/route.ts";
 import { useLoad } from "../ui/use-load.ts";
-import { contains, encodeSpan, intersect, type Key, keySpan, prefixSpan, shortKey } from "./key.ts";
+import { contains, intersect, type Key, keySpan, prefixSpan, shortKey } from "./key.ts";
 import { ValuePreview } from "./key-list.tsx";
 import { readRevisions } from "./revision-bar.tsx";
 import { restoreOf, undoOfRevision } from "./undo-dialog.tsx";
 import { type Preview, previewOf } from "./value-preview.ts";
+import { watchSpans } from "./watch.ts";
 
 interface Deletion {
   readonly key: Key;
@@ -162,7 +163,7 @@ function Together({ prefix, revision }: { prefix: Key; revision: number }) {
   );
 }
 
-/** Returns only if the member ends the watch, as after a compaction. */
+/** Returns only after a compaction has overtaken the watch. */
 async function follow(prefix: Key, depth: number, signal: AbortSignal, show: (found: Found) => void) {
   const spans = intersect(identity.value!.readable, prefixSpan(prefix));
   const { oldest, current } = await readRevisions(signal);
@@ -170,17 +171,14 @@ async function follow(prefix: Key, depth: number, signal: AbortSignal, show: (fo
   let found: Found = { rows: [], from, oldest, isTruncated: false };
   if (spans.length === 0) return found;
   let newest: Deletion[] = [];
-  let [isTruncated, isOpen, checkAtMs] = [false, true, 0];
-  const stream = etcd.raw.watch.watch({ signal });
+  let [isTruncated, checkAtMs] = [false, 0];
+  const ended = new AbortController();
   // One revision can have deleted a million keys.
   const options = { startRevision: from, filters: [FilterType.NOPUT], fragment: true };
-  for (const span of spans)
-    stream.send({ case: "createRequest", value: { ...encodeSpan(span), ...options } });
+  const watches = spans.map((span) => ({ span, ...options }));
 
   async function collect(): Promise<void> {
-    for await (const { events, canceled, cancelReason, compactRevision } of stream) {
-      if (compactRevision > 0) return;
-      if (canceled) throw new Error(cancelReason);
+    for await (const { events } of watchSpans(etcd.raw, watches, AbortSignal.any([signal, ended.signal]))) {
       const byKey = new Map(newest.map((deletion) => [deletion.key, deletion]));
       for (const event of events) {
         const { key, modRevision: revision } = decodeKeyValue(decodeEvent(event).kv!);
@@ -193,7 +191,7 @@ async function follow(prefix: Key, depth: number, signal: AbortSignal, show: (fo
   }
 
   async function publish(): Promise<void> {
-    for (await pause(PAINT_INTERVAL_MS); isOpen; await pause(PAINT_INTERVAL_MS)) {
+    for (await pause(PAINT_INTERVAL_MS); !ended.signal.aborted; await pause(PAINT_INTERVAL_MS)) {
       if (performance.now() < checkAtMs) continue;
       const startMs = performance.now();
       checkAtMs = startMs + RECHECK_MS;
@@ -214,8 +212,7 @@ async function follow(prefix: Key, depth: number, signal: AbortSignal, show: (fo
     await Promise.race([collect(), publish()]);
     return found;
   } finally {
-    isOpen = false;
-    stream.cancel();
+    ended.abort();
   }
 }
 

@@ -5,16 +5,14 @@ import { CompareResult, CompareTarget } from "@etcd-ts/proto";
 import { useState } from "preact/hooks";
 import { editableSpans, etcd, generation, keyReader } from "../session.ts";
 import { Dialog, type Fields, Message } from "../ui/dialog.tsx";
-import { Await, Choice, download, Field, keyHref } from "../ui/elements.tsx";
-import { keyCount, number, t } from "../ui/locale.ts";
+import { Await, Choice, download, Field, KeyGroup, keyHref, PREVIEW_KEYS } from "../ui/elements.tsx";
+import { keyCount, t } from "../ui/locale.ts";
 import { navigate } from "../ui/route.ts";
 import { useLoad } from "../ui/use-load.ts";
 import { parseHex } from "../value/formats.ts";
 import { encodeLine } from "./export-format.ts";
-import { encodeSpan, formatKey, type Key, keySpan, parseKey, type Span, shortKey } from "./key.ts";
+import { encodeSpan, formatKey, type Key, keySpan, parseKey, type Span } from "./key.ts";
 import { undoOf } from "./undo-dialog.tsx";
-
-const PREVIEW_KEYS = 8;
 
 export function CreateDialog({ name }: { name: Key }) {
   const [text, setText] = useState("");
@@ -171,32 +169,6 @@ export function DeleteDialog({ span }: { span: Span }) {
         />
       )}
     </Dialog>
-  );
-}
-
-/** A number of keys, and the first of their names. */
-export function KeyGroup({
-  title,
-  keys,
-  count = keys.length,
-  shown = PREVIEW_KEYS,
-}: {
-  title?: string;
-  keys: readonly { key: Key }[];
-  count?: number;
-  shown?: number;
-}) {
-  const more = number(count - shown);
-  return (
-    <div class="preview">
-      <strong>{(title ? t(`${title}: `, `${title}：`) : "") + keyCount(count)}</strong>
-      {keys.slice(0, shown).map(({ key }) => (
-        <div key={key} class="mono">
-          {shortKey(key)}
-        </div>
-      ))}
-      {count > shown && <div class="muted">{t(`and ${more} more`, `以及另外 ${more} 个`)}</div>}
-    </div>
   );
 }
 

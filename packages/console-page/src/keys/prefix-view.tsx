@@ -1,7 +1,7 @@
 /** A prefix: its actions, and the tabs for its keys, its changes and its deleted keys. */
 
 import { ChangeFeed } from "../changes/change-feed.tsx";
-import { identity } from "../session.ts";
+import { editableSpans, identity } from "../session.ts";
 import { openDialog } from "../ui/dialog.tsx";
 import { Button, Path } from "../ui/elements.tsx";
 import { t } from "../ui/locale.ts";
@@ -20,9 +20,10 @@ export function PrefixView({ prefix }: { prefix: Key }) {
   const { tab: wanted } = route.value.parameters;
   const tab = wanted === "changes" || wanted === "deleted" ? wanted : "";
   const tabs = { "": t("Keys", "键"), changes: t("Changes", "变更"), deleted: t("Deleted", "已删除") };
-  const { readable, writable } = identity.value!;
+  const { readable } = identity.value!;
+  const editable = editableSpans();
   const span = prefixSpan(prefix);
-  const mayWrite = intersect(writable, span).length > 0;
+  const mayWrite = intersect(editable, span).length > 0;
   const list = (
     <Search prefix={prefix} revision={revision}>
       <KeyList prefix={prefix} revision={revision} />
@@ -47,7 +48,7 @@ export function PrefixView({ prefix }: { prefix: Key }) {
             <>
               <Button
                 icon="upload"
-                disabled={writable.length === 0}
+                disabled={editable.length === 0}
                 onClick={() => openDialog(<ImportDialog />)}
               >
                 {t("Import", "导入")}

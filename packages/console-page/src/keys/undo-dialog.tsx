@@ -4,11 +4,11 @@ import { keyBytes, keyString } from "@etcd-ts/base";
 import { applyUndo, type Change, leaseExists, phaseOf, planUndo, revisionsName } from "@etcd-ts/undo";
 import { editableSpans, etcd } from "../session.ts";
 import { Dialog, type Fields, Message } from "../ui/dialog.tsx";
-import { Await, Notice } from "../ui/elements.tsx";
+import { Await, KeyGroup, Notice } from "../ui/elements.tsx";
 import { keyCount, number, t } from "../ui/locale.ts";
 import { useLoad } from "../ui/use-load.ts";
 import type { Version } from "../value/versions.ts";
-import { contains, decodeSpan, encodeSpan, intersect, type Key, type Span, shortKey, union } from "./key.ts";
+import { contains, decodeSpan, encodeSpan, intersect, type Key, type Span, union } from "./key.ts";
 import { LockNotice } from "./lock-notice.tsx";
 
 /**
@@ -132,16 +132,13 @@ function UndoDialog({ parts, missing }: UndoProps) {
           groups.map(
             ([keys, title]) =>
               keys.length > 0 && (
-                <div key={title} class="preview">
-                  <strong>
-                    {t(`${title}: ${keyCount(keys.length)}`, `${title}：${keyCount(keys.length)}`)}
-                  </strong>
-                  {keys.slice(0, PREVIEW_KEYS).map(({ key }, at) => (
-                    <div key={at} class="mono">
-                      {shortKey(keyString(key))}
-                    </div>
-                  ))}
-                </div>
+                <KeyGroup
+                  key={title}
+                  title={title}
+                  count={keys.length}
+                  keys={keys.slice(0, PREVIEW_KEYS).map(({ key }) => ({ key: keyString(key) }))}
+                  shown={PREVIEW_KEYS}
+                />
               ),
           )
         }

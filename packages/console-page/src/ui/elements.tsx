@@ -7,13 +7,15 @@ import { useState } from "preact/hooks";
 import { formatKey, type Key, shortKey } from "../keys/key.ts";
 import { generation, state } from "../session.ts";
 import { errorInChinese } from "./errors.ts";
-import { language, t } from "./locale.ts";
+import { keyCount, language, number, t } from "./locale.ts";
 import { href, route } from "./route.ts";
 import type { Loaded } from "./use-load.ts";
 
 export interface Parent {
   readonly children?: ComponentChildren;
 }
+
+export const PREVIEW_KEYS = 8;
 
 const CIRCLE = "M12 3a9 9 0 1 0 0 18a9 9 0 0 0 0-18";
 const ICONS = {
@@ -254,6 +256,32 @@ export const KeyLink = ({ name }: { name: Key }) => (
     {shortKey(name)}
   </a>
 );
+
+/** A number of keys, and the first of their names. */
+export function KeyGroup({
+  title,
+  keys,
+  count = keys.length,
+  shown = PREVIEW_KEYS,
+}: {
+  title?: string;
+  keys: readonly { key: Key }[];
+  count?: number;
+  shown?: number;
+}) {
+  const more = number(count - shown);
+  return (
+    <div class="preview">
+      <strong>{(title ? t(`${title}: `, `${title}：`) : "") + keyCount(count)}</strong>
+      {keys.slice(0, shown).map(({ key }) => (
+        <div key={key} class="mono">
+          {shortKey(key)}
+        </div>
+      ))}
+      {count > shown && <div class="muted">{t(`and ${more} more`, `以及另外 ${more} 个`)}</div>}
+    </div>
+  );
+}
 
 /** A key or prefix as a heading, with links to the prefixes above it. */
 export function Path({ path, view }: { path: Key; view?: string }) {

@@ -1,8 +1,8 @@
 /** The earlier versions of one key, also from before it was deleted. */
 
-import { keyBytes } from "@etcd-ts/base";
 import { decodeEvent, decodeKeyValue, FilterType } from "@etcd-ts/proto";
-import type { Key } from "../keys/key.ts";
+import { type Key, keySpan } from "../keys/key.ts";
+import { watchSpans } from "../keys/watch.ts";
 import { etcd, keyReader, reasonOf } from "../session.ts";
 import type { Version } from "./versions.ts";
 
@@ -26,7 +26,7 @@ const SILENCE_MS = { shown: 2000, closed: 20_000 };
  * Shows at most `limit` versions up to `revision`, or up to now if that is 0. Each version leads to
  * the one before it, but only a watch finds the deletion before a creation.
  */
-export async function readHistory(
+export async function readVersions(
   key: Key,
   revision: number,
   limit: number,
@@ -62,39 +62,35 @@ export async function readHistory(
   let [deletions, isCompacted] = [[] as number[], false];
   const finished = (): History =>
     history.end === "searching" ? { ...history, end: isCompacted ? "compacted" : "searched" } : history;
-  search: while (history.since <= newest.at) {
-    const stream = etcd.raw.watch.watch({ signal });
-    const request = { key: keyBytes(key), startRevision: history.since, filters: [FilterType.NOPUT] };
-    stream.send({ case: "createRequest", value: request });
-    let [timers, isSilent] = [[] as ReturnType<typeof setTimeout>[], false];
-    const close = () => {
-      isSilent = true;
-      stream.cancel();
-    };
-    try {
-      for await (const { compactRevision, canceled, cancelReason, events } of stream) {
+  const silence = new AbortController();
+  const ended = AbortSignal.any([signal, silence.signal]);
+  let timers: ReturnType<typeof setTimeout>[] = [];
+  try {
+    while (history.since <= newest.at) {
+      const watch = { span: keySpan(key), startRevision: history.since, filters: [FilterType.NOPUT] };
+      for await (const { compactRevision, events } of watchSpans(etcd.raw, [watch], ended)) {
         timers.forEach(clearTimeout);
         if (compactRevision > 0) {
           [history, isCompacted] = [{ ...history, since: compactRevision }, true];
-          continue search;
+          break;
         }
-        if (canceled) throw new Error(cancelReason);
         const found = events.map((event) => decodeKeyValue(decodeEvent(event).kv!).modRevision);
         if (found[0]! <= newest.at) {
           deletions = [...deletions, ...found.filter((at) => at <= newest.at)].slice(-limit);
           history = { ...history, ...(await walk(newest.versions, newest.at, deletions)) };
           show(history);
         }
-        if (found.at(-1)! >= newest.at) break search;
-        timers = [setTimeout(() => show(finished()), SILENCE_MS.shown), setTimeout(close, SILENCE_MS.closed)];
+        if (found.at(-1)! >= newest.at) return finished();
+        timers = [
+          setTimeout(() => show(finished()), SILENCE_MS.shown),
+          setTimeout(() => silence.abort(), SILENCE_MS.closed),
+        ];
       }
-    } catch (error) {
-      if (!isSilent) throw error;
-    } finally {
-      timers.forEach(clearTimeout);
     }
-    if (!isSilent) throw new Error("the member has closed the watch");
-    break;
+  } catch (error) {
+    if (!silence.signal.aborted) throw error;
+  } finally {
+    timers.forEach(clearTimeout);
   }
   return finished();
 }

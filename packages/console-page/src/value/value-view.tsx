@@ -1,12 +1,13 @@
 /** One key: its live value, editing, and its history. */
 
-import { keyString, strictUtf8String } from "@etcd-ts/base";
+import { strictUtf8String } from "@etcd-ts/base";
 import { useMemo, useState } from "preact/hooks";
 import { LeaseOfKey } from "../cluster/leases-view.tsx";
 import { CopyActions } from "../keys/bulk-dialogs.tsx";
 import { contains, formatKey, type Key, keySpan } from "../keys/key.ts";
 import { CreateDialog, DeleteDialog } from "../keys/key-dialogs.tsx";
 import { restoreVersion, undoOf } from "../keys/undo-dialog.tsx";
+import { previewOf } from "../keys/value-preview.ts";
 import { identity } from "../session.ts";
 import { Action, Message, openDialog, useSubmit } from "../ui/dialog.tsx";
 import {
@@ -27,7 +28,7 @@ import { useLoad } from "../ui/use-load.ts";
 import { Edit } from "./edit.tsx";
 import { Editor } from "./editor.tsx";
 import { type Format, formatHex, formatsOf } from "./formats.ts";
-import { type History as KeyHistory, readHistory } from "./history.ts";
+import { type History as KeyHistory, readVersions } from "./history.ts";
 import { useLiveKey, type Version } from "./versions.ts";
 
 const HISTORY_PAGE = 20;
@@ -91,7 +92,7 @@ export function ValueView({ name }: { name: Key }) {
           </Fact>
         </dl>
       )}
-      {current && keyString(current.value.subarray(0, 8)) === "k8s:enc:" && (
+      {current && previewOf(current.value).kind === "encrypted" && (
         <Notice>{t("Kubernetes has encrypted this value.", "此值已被 Kubernetes 加密。")}</Notice>
       )}
       {edited ? (
@@ -165,7 +166,7 @@ function History({ name, current, format }: KeyProps & { format: Format | undefi
   const from = Number(until) || 0;
   // One more than is listed, for the last difference. The list holds still on a busy key.
   const history = useLoad<KeyHistory>(
-    (signal, show) => readHistory(name, from, HISTORY_PAGE + 1, signal, show),
+    (signal, show) => readVersions(name, from, HISTORY_PAGE + 1, signal, show),
     [from],
   );
   const { onSubmit } = useSubmit((fields) => navigate(hrefWith({ until: fields.until, revision: "" })));
