@@ -72,6 +72,29 @@ export async function startLoopback(t: TestContext, flags: readonly string[]) {
   return { etcdctl, link };
 }
 
+/** Our members serve the console themselves, and upstream's are reached through `etcdctl console`. */
+export async function consoleUrl(t: TestContext, server: Setup["server"], clientUrl: string) {
+  if (server === "ours") return `${clientUrl}/console`;
+  return (await startLoopback(t, [`--endpoints=${clientUrl}`])).link;
+}
+
+/** Each scenario starts where the previous one has ended, so the first failure ends the run. */
+export async function runScenarios<Scene extends { ui: ConsolePage }>(
+  t: TestContext,
+  scenarios: Record<string, (scene: Scene) => Promise<void>>,
+  scene: Scene,
+): Promise<void> {
+  for (const [name, scenario] of Object.entries(scenarios)) {
+    let hasPassed = false;
+    await t.test(name, async () => {
+      await scenario(scene);
+      await scene.ui.assertNoFaults();
+      hasPassed = true;
+    });
+    if (!hasPassed) break;
+  }
+}
+
 export class ConsolePage {
   readonly page: Page;
   /** Uncaught errors, violations of the policy, alerts, and requests to other origins. */

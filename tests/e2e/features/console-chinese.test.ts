@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { withoutUpstream } from "@etcd-ts/harness";
-import { ConsolePage, ROOT_USER, startCluster, startLoopback, withoutChromium } from "./console-browser.ts";
+import { ConsolePage, consoleUrl, ROOT_USER, startCluster, withoutChromium } from "./console-browser.ts";
 
 for (const server of ["ours", "upstream"] as const) {
   const skip = withoutChromium || (server === "upstream" && withoutUpstream("etcd"));
@@ -11,10 +11,7 @@ for (const server of ["ours", "upstream"] as const) {
   }, async (t) => {
     const { etcd, member } = await startCluster(t, { server, size: 1, hasAuth: true });
     await etcd.raw.cluster.memberAdd({ peerUrls: ["http://127.0.0.1:1"], isLearner: true });
-    const url =
-      server === "ours"
-        ? `${member.clientUrl}/console/`
-        : (await startLoopback(t, [`--endpoints=${member.clientUrl}`])).link;
+    const url = await consoleUrl(t, server, member.clientUrl);
     const ui = await ConsolePage.open(t, url, { locale: "zh-CN" });
     const { page } = ui;
     async function signIn(password: string) {

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { withoutUpstream } from "@etcd-ts/harness";
-import { ConsolePage, startCluster, startLoopback, withoutChromium } from "./console-browser.ts";
+import { ConsolePage, consoleUrl, runScenarios, startCluster, withoutChromium } from "./console-browser.ts";
 
 type Etcd = Awaited<ReturnType<typeof startCluster>>["etcd"];
 type Scene = { etcd: Etcd; ui: ConsolePage; server: "ours" | "upstream" };
@@ -300,21 +300,9 @@ for (const server of ["ours", "upstream"] as const) {
   const skip = withoutChromium || (server === "upstream" && withoutUpstream("etcd"));
   test(`the list of keys in the console, with ${server}`, { skip }, async (t) => {
     const { etcd, member } = await startCluster(t, { server, size: 1, hasAuth: true }, FLAGS);
-    const url =
-      server === "ours"
-        ? `${member.clientUrl}/console`
-        : (await startLoopback(t, [`--endpoints=${member.clientUrl}`])).link;
+    const url = await consoleUrl(t, server, member.clientUrl);
     const ui = await ConsolePage.open(t, url);
     await ui.signIn();
-    // A scenario needs the keys of the previous ones, so the first failure ends the run.
-    for (const [name, scenario] of Object.entries(SCENARIOS)) {
-      let hasPassed = false;
-      await t.test(name, async () => {
-        await scenario({ etcd, ui, server });
-        await ui.assertNoFaults();
-        hasPassed = true;
-      });
-      if (!hasPassed) break;
-    }
+    await runScenarios(t, SCENARIOS, { etcd, ui, server });
   });
 }

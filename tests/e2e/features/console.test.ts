@@ -7,7 +7,14 @@ import { createHash } from "node:crypto";
 import { test } from "node:test";
 import { eventually, withoutUpstream } from "@etcd-ts/harness";
 import { AlarmAction, AlarmType } from "@etcd-ts/proto";
-import { ConsolePage, type Setup, startCluster, startLoopback, withoutChromium } from "./console-browser.ts";
+import {
+  ConsolePage,
+  consoleUrl,
+  runScenarios,
+  type Setup,
+  startCluster,
+  withoutChromium,
+} from "./console-browser.ts";
 
 type Scene = Awaited<ReturnType<typeof startCluster>> & Setup & { ui: ConsolePage };
 
@@ -353,21 +360,9 @@ for (const setup of SETUPS) {
   }, async (t) => {
     const started = await startCluster(t, setup);
     const { clientUrl } = started.member;
-    const url =
-      server === "ours"
-        ? `${clientUrl}/console`
-        : (await startLoopback(t, [`--endpoints=${clientUrl}`])).link;
+    const url = await consoleUrl(t, server, clientUrl);
     const ui = await ConsolePage.open(t, url);
     if (hasAuth) await ui.signIn();
-    // Each scenario needs the keys of the previous ones, so the first failure ends the run.
-    for (const [name, scenario] of Object.entries(SCENARIOS)) {
-      let hasPassed = false;
-      await t.test(name, async () => {
-        await scenario({ ...started, ...setup, ui });
-        await ui.assertNoFaults();
-        hasPassed = true;
-      });
-      if (!hasPassed) break;
-    }
+    await runScenarios(t, SCENARIOS, { ...started, ...setup, ui });
   });
 }
