@@ -53,7 +53,10 @@ export interface CallOptions extends RequestOptions {
   readonly metadata?: Readonly<Record<string, string>> | undefined;
   /** Sends the call to this endpoint only, without failover. */
   readonly endpoint?: string | undefined;
-  /** @internal Fails with the first error of a member, except for one that a login resolves. */
+  /**
+   * @internal Fails with the first error of a member, except for one that a login resolves. A call
+   * that could not be sent still waits for a connection.
+   */
   readonly isSingleAttempt?: boolean | undefined;
 }
 
