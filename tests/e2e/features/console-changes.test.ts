@@ -1,8 +1,15 @@
-/** The web console's feed of changes, its Undo, the history of deleted keys, and editing JSON. */
+/** The web console's feed of changes, Undo, the history of deleted keys, JSON, and Chinese. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { withoutUpstream } from "@etcd-ts/harness";
-import { ConsolePage, consoleUrl, runScenarios, startCluster, withoutChromium } from "./console-browser.ts";
+import {
+  ConsolePage,
+  consoleUrl,
+  ROOT_USER,
+  runScenarios,
+  startCluster,
+  withoutChromium,
+} from "./console-browser.ts";
 
 type Scene = Pick<Awaited<ReturnType<typeof startCluster>>, "etcd"> & { ui: ConsolePage };
 
@@ -124,6 +131,33 @@ const SCENARIOS: Record<string, (scene: Scene) => Promise<void>> = {
     await ui.page.getByRole("button", { name: "Undo revision" }).click();
     await ui.confirm("Undo");
     await ui.lists(changesOf(ui).first(), ["Deleted /team/a/1 a"]);
+  },
+
+  async "findings and errors are in Chinese, and an error keeps its original"({ ui, etcd }) {
+    const { page } = ui;
+    async function signIn(password: string) {
+      await page.getByLabel("用户", { exact: true }).fill(ROOT_USER.user);
+      await page.getByLabel("密码").fill(password);
+      await ui.button("登录").click();
+    }
+    await etcd.raw.cluster.memberAdd({ peerUrls: ["http://127.0.0.1:1"], isLearner: true });
+    await ui.button("中文").click();
+    await ui.button("退出").click();
+    await signIn("wrong");
+    await ui.lists(page.getByRole("alert"), [
+      "用户名或密码错误。 etcdserver: authentication failed, invalid user ID or password",
+    ]);
+    await signIn(ROOT_USER.password);
+    await page.getByRole("link", { name: "集群" }).click();
+
+    const card = ui.card("诊断");
+    await ui.shows("它已被添加到集群，但从未启动过。", card);
+    await ui.shows(/# 在它的主机上运行：\s+systemctl start etcd/, card);
+    await card.locator("summary").click();
+    await ui.shows("没有成员报告持续备份", card);
+    await ui.button("English").click();
+    await ui.shows("It was added, but has never started.");
+    assert.doesNotMatch(await ui.card("Doctor").innerText(), /\p{Script=Han}/u);
   },
 };
 

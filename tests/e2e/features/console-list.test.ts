@@ -18,11 +18,13 @@ const select = (ui: ConsolePage, name: string) =>
 const numbered = (stem: string, count: number) => Array.from({ length: count }, (_, i) => stem + (1000 + i));
 
 async function putAll(etcd: Etcd, keys: readonly string[]): Promise<void> {
+  const commits = [];
   for (let i = 0; i < keys.length; i += OPS_MAX) {
     const txn = etcd.txn();
     for (const key of keys.slice(i, i + OPS_MAX)) txn.put(key, "v");
-    await txn.commit();
+    commits.push(txn.commit());
   }
+  await Promise.all(commits);
 }
 
 /** Runs `action` before the page's transaction number `n` reaches the server. */
