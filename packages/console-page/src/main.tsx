@@ -162,7 +162,7 @@ function SignIn() {
 }
 
 function switchLanguage() {
-  language.value = localStorage.language = t("zh", "en");
+  language.value = localStorage.language = language.value === "zh" ? "en" : "zh";
 }
 
 function switchTheme() {

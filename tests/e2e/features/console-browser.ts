@@ -72,7 +72,7 @@ export async function startLoopback(t: TestContext, flags: readonly string[]) {
   return { etcdctl, link };
 }
 
-/** Our members serve the console themselves, and upstream's are reached through `etcdctl console`. */
+/** Our members serve the console themselves. Upstream's are reached through `etcdctl console`. */
 export async function consoleUrl(t: TestContext, server: Setup["server"], clientUrl: string) {
   if (server === "ours") return `${clientUrl}/console`;
   return (await startLoopback(t, [`--endpoints=${clientUrl}`])).link;
