@@ -116,7 +116,7 @@ const BY_PATTERN: readonly (readonly [RegExp, string])[] = [
   [/message larger than max|body too large/, "请求或响应超过了允许的大小。"],
   // The console's server.
   [/does not relay to this URL/, "控制台不会把请求转发到这个 URL。"],
-  [/relays one request/, "控制台在每个流上只转发一个请求。"],
+  [/relays no more requests/, "控制台不再转发此流上的更多请求。"],
   [/link has expired/, "链接已失效，请重新运行 etcdctl console。"],
   [/cross-origin request/, "不接受来自其他站点的请求。"],
   [/too many requests/, TOO_MANY],
