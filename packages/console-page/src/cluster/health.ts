@@ -8,7 +8,10 @@ import type { Member, StatusResponse } from "@etcd-ts/proto";
 
 export type Report = ReturnType<typeof stateOf>;
 
-/** The first five have a report. `waiting`: the first request is under way. */
+/**
+ * A member that responds has a Raft role, or is `leaderless` or `stalled`. Of the others, `waiting`
+ * means that the first request is in flight, and `silent` that a response is overdue.
+ */
 export type Condition =
   | "leader"
   | "follower"
