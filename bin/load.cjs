@@ -29,13 +29,13 @@ const SECTOR_WORDS = 128;
  */
 const BUILD = /\n\/\/ build ([0-9a-f]+)\n$/;
 
-/** Returns the exports of the bundle. */
-exports.run = (program) => {
+/** Returns the exports of the bundle. `variant` is the directory of a test build in dist. */
+exports.run = (program, variant) => {
   if (process.pid === 1) restoreDefaultSignals();
   nameProcess(program);
   // The proxies have their own bundle, so that a member loads none of their code.
   const name = program === "etcd" && /^(gateway|grpc-proxy)$/.test(process.argv[2]) ? "proxy" : program;
-  const path = join(__dirname, "..", "dist", "bin", `${name}.js`);
+  const path = join(__dirname, "..", "dist", variant ?? "bin", `${name}.js`);
   let source;
   try {
     source = fs.readFileSync(path, "latin1");
@@ -47,7 +47,7 @@ exports.run = (program) => {
   // threads, and make V8 reject Node's precompiled modules.
   if (name === "etcd") require("node:v8").setFlagsFromString("--max-semi-space-size=0");
   // Cached code has no counters for its branches.
-  const cache = process.env.NODE_V8_COVERAGE ? undefined : cachePath(name, source);
+  const cache = process.env.NODE_V8_COVERAGE ? undefined : cachePath(variant ?? name, source);
   const owner = fs.statSync(path).uid;
   const cachedData = cache && readCache(cache, owner);
   const script = new vm.Script(`(function (module, require, __filename, __dirname) {${source}})`, {
@@ -152,12 +152,11 @@ function isProtected(path, owner) {
   return process.platform === "win32" || ((uid === 0 || uid === owner) && (mode & 0o022) === 0);
 }
 
-/** Removes the caches of other builds of the same program. */
+/** Removes the caches of other builds of the same program. Those for other versions of Node stay. */
 function removeOlder(path) {
   const directory = dirname(path);
-  const own = path.slice(directory.length + 1);
-  const program = own.slice(0, own.indexOf("-") + 1);
-  const isOlder = (file) => file.startsWith(program) && !file.startsWith(own);
+  const [program, build] = path.slice(directory.length + 1).split("-");
+  const isOlder = (file) => file.startsWith(`${program}-`) && !file.startsWith(`${program}-${build}-`);
   for (const file of fs.readdirSync(directory).filter(isOlder))
     fs.rmSync(join(directory, file), { force: true });
 }

@@ -2,9 +2,22 @@
  * `npm run upstream -- [VERSION...]`: builds upstream etcd's programs into `.upstream/VERSION/`, or
  * below ETCD_UPSTREAM_DIR. `dev/tools/upstream/VERSION/go.mod` pins the modules. Needs Go, and
  * a few minutes per version. Programs that are already installed are kept.
+ *
+ * With `--failpoints`, they go into `.upstream/VERSION-failpoints/`, and the server is built with
+ * gofail, as the robustness suite needs it.
  */
 import { spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync } from "node:fs";
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { type ProgramName, ROOT, upstream } from "@etcd-ts/harness";
 import { fail, log, readFlags } from "./command.ts";
@@ -17,32 +30,56 @@ const GO_PACKAGES = new Map<ProgramName, string>([
   ["benchmark", "go.etcd.io/etcd/v3/tools/benchmark"],
 ]);
 
-const { positionals } = readFlags({ allowPositionals: true });
+const GOFAIL = "go.etcd.io/gofail";
+
+const { values: flags, positionals } = readFlags({
+  allowPositionals: true,
+  options: { failpoints: { type: "boolean" } },
+});
 const pinned = readdirSync(PINS);
 for (const version of positionals.length > 0 ? positionals : pinned) {
   if (!pinned.includes(version)) fail(`${version} is not one of ${pinned.join(", ")}`);
   const goMod = readFileSync(join(PINS, version, "go.mod"), "utf8");
   for (const [name, goPackage] of GO_PACKAGES) {
     // Only a `tool` directive names a package without a version.
-    if (goMod.includes(`${goPackage}\n`)) install(version, goPackage, upstream(name, version));
+    if (goMod.includes(`${goPackage}\n`)) install(version, name, goPackage);
   }
 }
 
-function install(version: string, goPackage: string, target: string): void {
+function install(version: string, name: ProgramName, goPackage: string): void {
+  const target = upstream(name, flags.failpoints ? `${version}-failpoints` : version);
   if (existsSync(target)) return;
   log(`building ${target}`);
   mkdirSync(dirname(target), { recursive: true });
+  const module = mkdtempSync(join(tmpdir(), "etcd-upstream-"));
+  process.once("exit", () => rmSync(module, { recursive: true, force: true }));
+  cpSync(join(PINS, version), module, { recursive: true });
+  if (flags.failpoints && name === "etcd") enableFailpoints(module, goPackage);
   const temporary = `${target}.${process.pid}`;
-  const { status, error } = spawnSync(
-    "go",
-    ["build", "-buildvcs=false", "-trimpath", "-ldflags=-w", "-o", temporary, goPackage],
-    {
-      cwd: join(PINS, version),
-      env: { ...process.env, CGO_ENABLED: "0" },
-      stdio: "inherit",
-    },
-  );
-  if (error !== undefined) fail(`cannot run Go (https://go.dev/doc/install): ${error.message}`);
-  if (status !== 0) fail(`building ${goPackage} ${version} failed`);
+  run(module, "go", "build", "-buildvcs=false", "-trimpath", "-ldflags=-w", "-o", temporary, goPackage);
   renameSync(temporary, target);
+}
+
+/** gofail rewrites the sources, so a copy of them replaces the dependency of `module`. */
+function enableFailpoints(module: string, dependency: string): void {
+  run(module, "go", "get", "-tool", `${GOFAIL}@v0.2.0`);
+  const { Dir } = JSON.parse(run(module, "go", "mod", "download", "-json", dependency));
+  run(module, "cp", "-R", Dir, "copy");
+  run(module, "chmod", "-R", "u+w", "copy");
+  run(module, "go", "mod", "edit", `-replace=${dependency}=./copy`);
+  const files = run(module, "grep", "-rl", "--include=*.go", "// gofail:", "copy").trim().split("\n");
+  run(module, "go", "tool", GOFAIL, "enable", ...new Set(files.map(dirname)));
+}
+
+/** Returns the standard output. */
+function run(cwd: string, program: string, ...args: string[]): string {
+  const { status, error, stdout } = spawnSync(program, args, {
+    cwd,
+    env: { ...process.env, CGO_ENABLED: "0" },
+    stdio: ["ignore", "pipe", "inherit"],
+    encoding: "utf8",
+  });
+  if (error !== undefined) fail(`cannot run ${program}; this command needs Go: ${error.message}`);
+  if (status !== 0) fail(`${program} ${args.join(" ")} failed`);
+  return stdout;
 }

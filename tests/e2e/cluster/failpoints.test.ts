@@ -86,11 +86,25 @@ class Load {
   }
 }
 
+/** Watches the keys of `Load`, and returns the stream after its first event. */
+async function watchLoad(member: Member) {
+  const create_request = { key: btoa("load/"), range_end: btoa("load0"), start_revision: 1 };
+  const { body } = await post(member, "watch", { create_request });
+  const reader = body!.pipeThrough(new TextDecoderStream()).getReader();
+  await readUntil(reader, '"events"');
+  return reader;
+}
+
+async function readUntil(reader: ReadableStreamDefaultReader<string>, wanted: string): Promise<void> {
+  for (let text = ""; !text.includes(wanted); ) text += (await reader.read()).value ?? assert.fail(text);
+}
+
 /** Causes what writes alone do not. */
 async function trigger(name: string, target: Member): Promise<void> {
   const { header } = JSON.parse(await (await post(target, "maintenance/status")).text());
   if (name.startsWith("defrag")) await post(target, "maintenance/defragment");
   if (name.startsWith("compact")) await post(target, "kv/compaction", { revision: header.revision });
+  if (name.endsWith("WatchResponse")) await (await watchLoad(target)).cancel();
   if (name.endsWith("ConfChange"))
     await post(target, "cluster/member/update", { ID: header.member_id, peerURLs: [target.peerUrl] });
 }
@@ -175,6 +189,17 @@ test("failpoints follow the gofail protocol", async (t) => {
 
   launchWith("unknown=panic");
   assert.equal((await target.ended()).code, 1);
+});
+
+test("a sleep at beforeSendWatchResponse makes a watcher fall behind while writes continue", async (t) => {
+  const { target, gofail } = await setUp(t, 1);
+  await put(target, "load/first");
+  await gofail("PUT", "beforeSendWatchResponse", '1*sleep("3s")');
+  const watch = await watchLoad(target);
+  await put(target, "load/second");
+  assert.equal(await target.metric("etcd_debugging_mvcc_slow_watcher_total"), 1);
+  await readUntil(watch, btoa("load/second"));
+  await watch.cancel();
 });
 
 test("the release has no failpoints", () => {

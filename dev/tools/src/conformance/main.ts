@@ -1,17 +1,17 @@
 /**
  * `npm run conformance -- [e2e] [common] [robustness]`: runs upstream's test suites, unmodified,
- * against our programs. `dev/tools/conformance/go.mod` pins them. Needs Go and `npm run upstream`.
+ * against our programs. `dev/tools/conformance/go.mod` pins them. Needs Go.
  *
  *     --run PATTERN       only these tests, as with `go test -run`
  *     --sample            only the tests that CI runs
  *     --count N           repeat each test
- *     --against DIR       other programs, such as .upstream/3.7.5; robustness needs failpoints
+ *     --against DIR       other programs, such as .upstream/3.7.5, or .upstream/3.7.5-failpoints
  *
  * The output of each suite is written to dist/conformance/SUITE.log.
  */
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { createWriteStream, existsSync, mkdirSync, rmSync, symlinkSync } from "node:fs";
+import { createWriteStream, mkdirSync, rmSync, symlinkSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { createInterface } from "node:readline";
 import { ours, ROOT, upstream } from "@etcd-ts/harness";
@@ -21,15 +21,23 @@ import { TestEvents, type TestResult } from "./results.ts";
 interface Suite {
   /** The subtests that are counted instead of the tests. */
   readonly counted?: RegExp;
+  readonly env?: NodeJS.ProcessEnv;
   readonly goFlags?: readonly string[];
   readonly needsFailpoints?: boolean;
   readonly sample?: string;
 }
 
+/**
+ * The robustness suite blocks only the responses of a follower. It falls behind once the leader has
+ * 512 messages in flight, unless the blocked stream times out first, as it does below 100 messages
+ * per second. This holds for upstream too.
+ */
+const SLOW_MACHINE = { ETCD_RAFT_READ_TIMEOUT: "30s" };
+
 const SUITES = new Map<string, Suite>([
   ["e2e", { sample: "^(TestCtlV3(PutIgnoreLease|Lock|Elect|MemberAdd)|TestEtcdPeerCNAuth)$" }],
   ["common", { goFlags: ["-tags=e2e"], sample: "^(TestAlarm|TestAuthTxn)$" }],
-  ["robustness", { counted: /\/(Issue\d+|ClusterOfSize\d+)$/, needsFailpoints: true }],
+  ["robustness", { counted: /\/(Issue\d+|ClusterOfSize\d+)$/, env: SLOW_MACHINE, needsFailpoints: true }],
 ]);
 const LAST_RELEASE = "3.6.14";
 const OUT_DIR = join(ROOT, "dist/conformance");
@@ -47,8 +55,6 @@ const count = positiveNumber("--count", flags.count);
 if (flags.sample && flags.run !== undefined) fail("--sample and --run exclude each other");
 const unknown = positionals.find((name) => !SUITES.has(name));
 if (unknown !== undefined) fail(`${unknown} is not one of ${[...SUITES.keys()].join(", ")}`);
-const lastRelease = upstream("etcd", LAST_RELEASE);
-if (!existsSync(lastRelease)) fail(`${lastRelease} is missing; run: npm run upstream`);
 
 mkdirSync(OUT_DIR, { recursive: true });
 const totals = { pass: 0, fail: 0, skip: 0 };
@@ -72,11 +78,11 @@ async function runSuite(name: string, suite: Suite, pattern: string): Promise<vo
       ...["test", "-json", "-vet=off", "-trimpath", "-timeout=6h", `-count=${count}`, `-run=${pattern}`],
       ...(suite.goFlags ?? []),
       `go.etcd.io/etcd/tests/v3/${name}`,
-      ...["-args", `-bin-dir=${programsFor(suite)}`, `-bin-last-release=${lastRelease}`],
+      ...["-args", `-bin-dir=${programsFor(suite)}`, `-bin-last-release=${lastRelease(suite)}`],
     ],
     {
       cwd: join(ROOT, "dev/tools/conformance"),
-      env: suiteEnvironment(),
+      env: { ...suiteEnvironment(), ...suite.env },
       stdio: ["ignore", "pipe", "inherit"],
     },
   );
@@ -110,12 +116,25 @@ function suiteEnvironment(): NodeJS.ProcessEnv {
   return { ...Object.fromEntries(inherited), CGO_ENABLED: "0", RESULTS_DIR: join(OUT_DIR, "reports") };
 }
 
+/** Returns upstream's server of the previous minor version, for mixed clusters and downgrades. */
+function lastRelease({ needsFailpoints }: Suite): string {
+  npmRun("upstream", LAST_RELEASE, ...(needsFailpoints ? ["--failpoints"] : []));
+  return upstream("etcd", needsFailpoints ? `${LAST_RELEASE}-failpoints` : LAST_RELEASE);
+}
+
+function npmRun(script: string, ...args: string[]): void {
+  const { status } = spawnSync("npm", ["run", "--silent", script, "--", ...args], {
+    cwd: ROOT,
+    stdio: "inherit",
+  });
+  if (status !== 0) fail(`npm run ${script} failed`);
+}
+
 /** Returns the directory with `etcd`, `etcdctl` and `etcdutl`. */
 function programsFor({ needsFailpoints }: Suite): string {
   if (flags.against !== undefined) return resolve(flags.against);
   if (!needsFailpoints) return join(ROOT, "bin");
-  const built = spawnSync("npm", ["run", "--silent", "build:failpoints"], { cwd: ROOT, stdio: "inherit" });
-  if (built.status !== 0) fail("the build with failpoints failed");
+  npmRun("build:failpoints");
   const directory = join(ROOT, "dist/failpoints");
   for (const program of ["etcdctl", "etcdutl"] as const) {
     rmSync(join(directory, program), { force: true });

@@ -6,6 +6,7 @@
  *     failpoint: NAME if CONDITION      ... only if the condition holds
  *     failpoint: NAME via FUNCTION      ... in a callback that is passed to the function
  *     failpoint: NAME then STATEMENT    ... and runs the statement with the `value` of a `return`
+ *     failpoint: NAME sleeps STATEMENT  ... and runs the statement with `ms` instead of a `sleep`
  */
 
 import { readFileSync, writeFileSync } from "node:fs";
@@ -37,6 +38,7 @@ function statementOf(name: string, keyword: string | undefined, operand: string 
   if (keyword === "if") return `if (${operand}) ${call}`;
   if (keyword === "via") return `${operand}(() => ${call})`;
   if (keyword === "then") return `const value = ${call}; if (value !== undefined) ${operand}`;
+  if (keyword === "sleeps") return `failpoints.evaluate("${name}", (ms) => { ${operand} })`;
   throw new Error(`failpoint ${name}: unknown keyword "${keyword}"`);
 }
 
@@ -49,5 +51,6 @@ const entries = [...entryPoints(), { path: sibling("gofail-worker.ts"), out: "go
 await bundle(entries, { transform: expand, define: { FAILPOINT_NAMES: JSON.stringify(names.sort()) } });
 // The shell part of the release's launcher, which has the options for Node.
 const [shell] = readFileSync(ours("etcd"), "utf8").split("\n*/\n");
-writeFileSync(join(OUT_DIR, "etcd"), `${shell}\n*/\nrequire("./etcd.js");\n`, { mode: 0o755 });
+const script = 'require("../../bin/load.cjs").run("etcd", "failpoints");';
+writeFileSync(join(OUT_DIR, "etcd"), `${shell}\n*/\n${script}\n`, { mode: 0o755 });
 log(`built dist/failpoints/etcd with ${names.length} failpoints`);

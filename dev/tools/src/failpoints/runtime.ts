@@ -20,12 +20,17 @@ if (isMainThread) {
   }
 }
 
-/** Blocks until the endpoint listens: clients use it as soon as the member is ready. */
+/**
+ * Clients use the endpoint as soon as the member is ready. So the member waits for it, but only
+ * when it has bound its ports and starts a thread of its own.
+ */
 function serve(address: string): void {
   const status = new Int32Array(new SharedArrayBuffer(4));
-  new Worker(new URL("./gofail-worker.ts", import.meta.url), { workerData: { address, status } }).unref();
-  Atomics.wait(status, 0, 0, 60_000);
-  if (status[0] !== 1) throw new Error(`failpoint: cannot listen on ${address}`);
+  process.once("worker", () => {
+    new Worker(new URL("./gofail-worker.ts", import.meta.url), { workerData: { address, status } }).unref();
+    Atomics.wait(status, 0, 0, 60_000);
+    if (status[0] !== 1) throw new Error(`failpoint: cannot listen on ${address}`);
+  });
 }
 
 export function isEnabled(name: string): boolean {
@@ -33,7 +38,7 @@ export function isEnabled(name: string): boolean {
 }
 
 /** Executes the next term of a failpoint. Returns the value of a `return`, or else undefined. */
-export function evaluate(name: string): string | undefined {
+export function evaluate(name: string, sleep = blockThread): string | undefined {
   const term = withSettings((settings) => {
     const setting = settings.get(name);
     const selected = setting && selectTerm(setting.terms);
@@ -55,6 +60,6 @@ function crash(reason: string): void {
   }
 }
 
-function sleep(durationMs: number): void {
+function blockThread(durationMs: number): void {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, durationMs);
 }
