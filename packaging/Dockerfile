@@ -1,24 +1,22 @@
 # In a checkout: docker build -f packaging/Dockerfile -t etcd-ts .
 # See docs/guides/install.md.
 
-FROM node:24-slim AS build
+FROM node:26-bookworm-slim AS build
 WORKDIR /src
 COPY . .
-RUN npm pack --pack-destination /usr/src
+RUN scripts/run dev/tools/src/release/assemble.ts "$(command -v node)" /usr/local/lib/etcd-ts
 
-FROM node:24-slim
-COPY --from=build /usr/src/etcd-ts-*.tgz /usr/src/
+# `--build-context archive=DIRECTORY` replaces this stage with an unpacked archive of a release.
+FROM scratch AS archive
+COPY --from=build /usr/local/lib/etcd-ts /
+
+FROM busybox:1.37-musl
+COPY --from=archive / /usr/local/lib/etcd-ts
 # Upstream's examples mount a volume at /etcd-data. A new volume inherits the directory's owner.
-# hadolint ignore=DL3016
-RUN npm install --global --prefix /usr/local --offline --ignore-scripts /usr/src/etcd-ts-*.tgz \
- && install --directory --owner=10001 --group=10001 --mode=0700 /var/lib/etcd /etcd-data
+RUN mkdir -p /usr/local/bin \
+ && ln -sf /usr/local/lib/etcd-ts/etcd /usr/local/lib/etcd-ts/etcdctl /usr/local/lib/etcd-ts/etcdutl /usr/local/bin \
+ && install -d -o 10001 -g 10001 -m 0700 /var/lib/etcd /etcd-data
 WORKDIR /var/lib/etcd
-# A start and a restart fill the compile cache, which the image's user cannot write.
-# hadolint ignore=DL3001
-RUN for run in start restart; do \
-      etcd --log-level=error --unsafe-no-fsync & \
-      etcdctl --command-timeout=2m put $run value && sleep 1 && kill $! && wait || exit; \
-    done && rm -r default.etcd
 USER 10001:10001
 EXPOSE 2379 2380
 # As in upstream's image, there is no entry point and no ETCD_ variable: flags would conflict with them.

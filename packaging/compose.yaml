@@ -17,8 +17,8 @@ x-member: &member
     ETCD_LISTEN_PEER_URLS: http://0.0.0.0:2380
     ETCD_INITIAL_CLUSTER: m1=http://m1:2380,m2=http://m2:2380,m3=http://m3:2380
   healthcheck:
-    # The image has no curl, and etcdctl would need a password once authentication is enabled.
-    test: [CMD, node, -e, "fetch('http://127.0.0.1:2379/readyz').then((r) => process.exit(r.ok ? 0 : 1))"]
+    # etcdctl would need a password once authentication is enabled.
+    test: [CMD, wget, -q, -O, /dev/null, "http://127.0.0.1:2379/readyz"]
     interval: 10s
     timeout: 10s
     start_period: 1m

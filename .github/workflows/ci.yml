@@ -27,11 +27,12 @@ jobs:
         with:
           go-version-file: dev/tools/upstream/3.7.1/go.mod
           cache: false
+      # With it, .ci/run installs Node 26 and other programs from conda-forge.
       - uses: mamba-org/setup-micromamba@v2
       - uses: actions/cache@v4
         with:
           path: .upstream
-          key: upstream-${{ runner.arch }}-${{ hashFiles('dev/tools/upstream/*/go.*') }}
+          key: upstream-${{ runner.arch }}-${{ hashFiles('dev/tools/upstream/*/go.*', '.ci/run') }}
       # Some tests mount file systems and create namespaces, which needs root.
       - run: |
           sudo git config --global --add safe.directory "$PWD"

@@ -28,6 +28,19 @@ export function withoutUpstream(...names: readonly ProgramName[]): string | fals
   return missing.length > 0 && `upstream's ${missing.join(", ")} is not installed (npm run upstream)`;
 }
 
+/** A path below the programs that `.ci/run` installs from conda-forge. */
+export function condaPath(path: string): string {
+  return resolve(ROOT, process.env.ETCD_UPSTREAM_DIR || ".upstream", path);
+}
+
+export const NEWEST_LTS_NODE = condaPath("node-26/bin/node");
+
+/** For a test's option `skip`. */
+export function withoutFiles(...paths: readonly string[]): string | false {
+  const missing = paths.find((path) => !existsSync(path));
+  return missing !== undefined && `${missing} is not installed; see .ci/run`;
+}
+
 /** Playwright's options for the Chromium on PATH. Undefined if there is none. */
 export function chromiumOptions(): { executablePath: string; args: string[] } | undefined {
   const executablePath = (process.env.PATH ?? "")

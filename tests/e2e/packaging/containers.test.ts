@@ -4,10 +4,19 @@
  * loopback address in place of 0.0.0.0.
  */
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { test } from "node:test";
-import { LONG_TIMEOUTS, preparePackage, ROOT, runInSandbox, withoutSandbox } from "@etcd-ts/harness";
+import {
+  LONG_TIMEOUTS,
+  NEWEST_LTS_NODE,
+  ROOT,
+  runInSandbox,
+  scratch,
+  withoutFiles,
+  withoutSandbox,
+} from "@etcd-ts/harness";
 import { parse, parseAllDocuments } from "yaml";
 
 const read = (name: string) => readFileSync(join(ROOT, "packaging", name), "utf8");
@@ -19,13 +28,16 @@ const quote = (word: string) => `'${word.replaceAll("'", "'\\''")}'`;
 
 /** Builds the image, and defines `run NAME COMMAND...`, `retry COMMAND...` and `stop_all`. */
 function image(): string {
-  const [pack, install, warm] = instructions("RUN").map((line) => `sh -c ${quote(line)}`);
+  const [assemble, install] = instructions("RUN");
+  const [archive, target] = [join(scratch(), "archive"), instructions("COPY").at(-1)!.split(" ").at(-1)!];
+  // The first stage needs the database of packages, which the sandbox hides.
+  const env = { ...process.env, PATH: `${dirname(NEWEST_LTS_NODE)}:${process.env.PATH}` };
+  execFileSync("sh", ["-c", assemble!.replace(target, archive)], { cwd: ROOT, env, stdio: "pipe" });
   const [uid, gid] = instructions("USER")[0]!.split(":").map(Number);
   const directory = instructions("WORKDIR").at(-1);
   const entryPoint = [...instructions("ENV"), ...JSON.parse(instructions("ENTRYPOINT")[0]!)].join(" ");
   return `export PATH=/usr/local/bin:$PATH
-    ${pack}; ${install}; cd ${directory}; ${warm} >&2
-    ls /usr/local/lib/node_modules/etcd-ts/dist/compile-cache/{etcd,etcdctl}-*
+    cp -a ${archive} ${target}; sh -c ${quote(install!)}; cd ${directory}
     run() {
       cp -a ${directory} /var/lib/volume-$1
       unshare --pid --fork --mount-proc sh -c 'mount --bind /var/lib/volume-$0 ${directory} && cd ${directory} &&
@@ -83,13 +95,12 @@ function statefulSet(): string {
 }
 
 test("the image runs its default command, upstream's, the Compose file and the StatefulSet", {
-  skip: withoutSandbox(),
+  skip: withoutSandbox() || withoutFiles(NEWEST_LTS_NODE),
 }, async () => {
-  preparePackage();
   const { code, stdout, stderr } = await runInSandbox(`${image()}
     run default ${JSON.parse(instructions("CMD")[0]!).join(" ")}; put; stop_all
     run flags /usr/local/bin/etcd --name s1 --data-dir /var/lib/etcd-data; put; stop_all
-    run file etcd --config-file /usr/local/lib/node_modules/etcd-ts/packaging/etcd.yml; put; stop_all
+    run file etcd --config-file /usr/local/lib/etcd-ts/packaging/etcd.yml; put; stop_all
     ${compose()}
     ${statefulSet()}`);
   assert.equal(code, 0, stdout + stderr.slice(-5000));

@@ -16,7 +16,14 @@ import {
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { after, before, describe, test } from "node:test";
-import { type CommandResult, Member, ROOT, runCommand } from "@etcd-ts/harness";
+import {
+  type CommandResult,
+  Member,
+  NEWEST_LTS_NODE,
+  ROOT,
+  runCommand,
+  withoutFiles,
+} from "@etcd-ts/harness";
 import { KvClient } from "../../fixtures/kv-client.ts";
 
 /**
@@ -62,22 +69,35 @@ describe("a release, made in a fresh clone", () => {
   const dir = mkdtempSync(join(tmpdir(), "etcd-e2e-"));
   const clone = join(dir, "clone");
   const release = join(clone, "dist", "release");
+  const withoutArchive = withoutFiles(NEWEST_LTS_NODE);
   let tarball: string;
   after(() => rmSync(dir, { recursive: true }));
 
   before(() => {
     freshClone(clone);
-    execFileSync("npm", ["run", "release"], { cwd: clone, stdio: "pipe" });
+    const flags = withoutArchive ? [] : [`--node=${NEWEST_LTS_NODE}`];
+    execFileSync("npm", ["run", "release", "--", ...flags], { cwd: clone, stdio: "pipe" });
     tarball = join(release, readdirSync(release).find((name) => /^etcd-ts-\d.*tgz$/.test(name))!);
   });
 
   test("a release has checksums, and an SBOM of what is bundled", () => {
     const verified = execFileSync("sha256sum", ["--check", "SHA256SUMS"], { cwd: release, encoding: "utf8" });
-    assert.equal(verified.match(/: OK$/gm)?.length, 6);
+    assert.equal(verified.match(/: OK$/gm)?.length, withoutArchive ? 6 : 8);
     const sbom = readFileSync(tarball.replace(/tgz$/, "cdx.json"), "utf8");
     for (const name of ["bcryptjs", "yaml", "preact", "%40koromix/koffi-darwin-arm64"])
       assert.ok(sbom.includes(`"pkg:npm/${name}@`), name);
     assert.doesNotMatch(sbom, /pkg:npm\/typescript@/);
+  });
+
+  test("the archive is one directory, and is installed as upstream's is", {
+    skip: withoutArchive,
+  }, async () => {
+    const name = readdirSync(release).find((name) => /^etcd-ts-v.*-linux-(amd|arm)64\.tar\.gz$/.test(name))!;
+    const cwd = mkdtempSync(join(dir, "archive-"));
+    execFileSync("tar", ["-xzf", join(release, name)], { cwd });
+    assert.deepEqual(readdirSync(cwd), [name.replace(".tar.gz", "")]);
+    execFileSync("sh", ["-c", "mkdir bin && mv etcd-ts-*/etcd* bin"], { cwd });
+    await serveFrom(join(cwd, "bin/etcd"), process.execPath);
   });
 
   test("an installation from Git builds itself", async () => {

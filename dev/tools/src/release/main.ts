@@ -1,19 +1,22 @@
 /**
  * `npm run release`: builds the tarballs of the server, etcdctl and the client, installs and runs
  * them, and then writes them to dist/release, with SBOMs and checksums. It publishes nothing.
+ *
+ *     --node PATH    also builds the self-contained archive for this architecture, with that Node
  */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { LONG_TIMEOUTS, Member, mustRun, ROOT, ServerProcess } from "@etcd-ts/harness";
 import { buildPackage, PACKAGE_DIR } from "../client/package-builder.ts";
 import { log, readFlags } from "../command.ts";
+import { ARCHIVE_NAME, assembleArchive } from "./archive.ts";
 import { sbomOf } from "./sbom.ts";
 
-readFlags({});
+const { node } = readFlags({ options: { node: { type: "string" } } }).values;
 const RELEASE_DIR = join(ROOT, "dist", "release");
 const { version, license, engines } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8"));
 const work = mkdtempSync(join(tmpdir(), "etcd-release-"));
@@ -29,6 +32,7 @@ await buildPackage();
 const client = packAndInstall(PACKAGE_DIR);
 log("running the installed packages");
 await smokeTest();
+if (node !== undefined) await packArchive(resolve(node));
 
 const sha256 = (name: string) =>
   createHash("sha256")
@@ -91,6 +95,16 @@ function etcdctlPackage(): string {
   };
   writeFileSync(join(directory, "package.json"), `${JSON.stringify(manifest, undefined, 2)}\n`);
   return directory;
+}
+
+async function packArchive(node: string): Promise<void> {
+  log(`packing ${ARCHIVE_NAME}`);
+  await assembleArchive(node, join(work, ARCHIVE_NAME));
+  const target = join(staged, ARCHIVE_NAME);
+  // When root unpacks it, the files must not belong to whoever has the builder's user ID.
+  const flags = ["--owner=0", "--group=0", "--numeric-owner", "--sort=name"];
+  execFileSync("tar", [...flags, "-czf", `${target}.tar.gz`, "-C", work, ARCHIVE_NAME]);
+  cpSync(join(work, ARCHIVE_NAME, "sbom.cdx.json"), `${target}.cdx.json`);
 }
 
 /** Uses every program and library once. */
