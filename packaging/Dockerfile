@@ -13,9 +13,10 @@ COPY --from=build /usr/local/lib/etcd-ts /
 FROM busybox:1.37-musl
 COPY --from=archive / /usr/local/lib/etcd-ts
 # Upstream's examples mount a volume at /etcd-data. A new volume inherits the directory's owner.
-RUN mkdir -p /usr/local/bin \
+RUN mkdir -p /usr/local/bin /var/lib/etcd /etcd-data \
  && ln -sf /usr/local/lib/etcd-ts/etcd /usr/local/lib/etcd-ts/etcdctl /usr/local/lib/etcd-ts/etcdutl /usr/local/bin \
- && install -d -o 10001 -g 10001 -m 0700 /var/lib/etcd /etcd-data
+ && chown 10001:10001 /var/lib/etcd /etcd-data \
+ && chmod 0700 /var/lib/etcd /etcd-data
 WORKDIR /var/lib/etcd
 USER 10001:10001
 EXPOSE 2379 2380
