@@ -1,5 +1,5 @@
 /**
- * Runs the commands of the Dockerfile, the Compose file and the StatefulSet without a container
+ * Runs the commands of the Dockerfile and the Compose file without a container
  * engine. Each member is PID 1, has the image's user and its own volume, and listens on its own
  * loopback address in place of 0.0.0.0.
  */
@@ -17,7 +17,7 @@ import {
   withoutFiles,
   withoutSandbox,
 } from "@etcd-ts/harness";
-import { parse, parseAllDocuments } from "yaml";
+import { parse } from "yaml";
 
 const read = (name: string) => readFileSync(join(ROOT, "packaging", name), "utf8");
 /** The sandbox does not cover the root directory. */
@@ -67,42 +67,14 @@ function compose(): string {
     put --endpoints=m3:2379`;
 }
 
-function statefulSet(): string {
-  const { metadata, spec } = parseAllDocuments(read("statefulset.yaml")).at(-1)!.toJS();
-  const [container] = spec.template.spec.containers;
-  const pods = Array.from({ length: spec.replicas }, (_, i) => {
-    const [pod, address] = [`${metadata.name}-${i}`, `127.0.2.${i + 1}`];
-    const values: Record<string, string> = { "metadata.name": pod, "metadata.namespace": "ns" };
-    const expand = (text: string) => text.replace(/\$\((\w+)\)/g, (_, name) => values[name]!);
-    for (const { name, value, valueFrom } of container.env)
-      values[name] = expand(value ?? values[valueFrom.fieldRef.fieldPath]);
-    const probe = (kind: string) => {
-      const { path, port } = container[`${kind}Probe`].httpGet;
-      const { containerPort } = container.ports.find(({ name }: { name: string }) => name === port);
-      return `retry node -e 'fetch("http://${address}:${containerPort}${path}").then((r) => process.exit(+!r.ok))'`;
-    };
-    const command = expand(container.command.join(" ")).replaceAll("0.0.0.0", address);
-    // The first pod must be live before the others exist.
-    const start = `echo ${address} ${pod}.${spec.serviceName}.ns.svc >> /etc/hosts
-      run ${pod} ${command}; ${probe("startup")}; ${probe("liveness")}`;
-    return { start, ready: probe("readiness") };
-  });
-  return [
-    ...pods.map(({ start }) => start),
-    ...pods.map(({ ready }) => ready),
-    "put --endpoints=127.0.2.3:2379",
-  ].join("\n");
-}
-
-test("the image runs its default command, upstream's, the Compose file and the StatefulSet", {
+test("the image runs its default command, upstream's and the Compose file", {
   skip: withoutSandbox() || withoutFiles(NEWEST_LTS_NODE),
 }, async () => {
   const { code, stdout, stderr } = await runInSandbox(`${image()}
     run default ${JSON.parse(instructions("CMD")[0]!).join(" ")}; put; stop_all
     run flags /usr/local/bin/etcd --name s1 --data-dir /var/lib/etcd-data; put; stop_all
     run file etcd --config-file /usr/local/lib/etcd-ts/packaging/etcd.yml; put; stop_all
-    ${compose()}
-    ${statefulSet()}`);
+    ${compose()}`);
   assert.equal(code, 0, stdout + stderr.slice(-5000));
-  assert.equal(stdout.match(/^OK$/gm)?.length, 5);
+  assert.equal(stdout.match(/^OK$/gm)?.length, 4);
 });

@@ -1,0 +1,109 @@
+# Prometheus rules for the metrics that etcd-ts adds to upstream's. Each cluster must be one job.
+# To select some clusters, replace the selector that every metric has. The chart does so.
+groups:
+  - name: etcd-ts-backup
+    rules:
+      - alert: EtcdBackupBehind
+        expr: max by (job) (etcd_backup_lag_seconds{job=~".+"}) > 60
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: Writes to {{ $labels.job }} have not been backed up for {{ $value | humanizeDuration }}.
+          description: The members log the reason as "backup failed".
+      - alert: EtcdBackupCutOff
+        expr: >-
+          max by (job) (etcd_debugging_mvcc_current_revision{job=~".+"} offset 1m)
+          > max by (job) (etcd_backup_archived_revision{job=~".+"})
+        for: 10m
+        labels: { severity: critical }
+        annotations:
+          summary: The backup of {{ $labels.job }} lacks revisions that a member has.
+          description: Unless the backup is also behind, the members that run it are cut off from the others.
+      - alert: EtcdBackupStopped
+        expr: >-
+          count by (job) (count_over_time(etcd_backup_lag_seconds{job=~".+"}[1d]))
+          unless count by (job) (etcd_backup_lag_seconds{job=~".+"})
+        for: 10m
+        labels: { severity: critical }
+        annotations:
+          summary: No member of {{ $labels.job }} runs the backup any more.
+          description: Check that the members run, and have --backup-url. This alert ends after a day.
+      - alert: EtcdBackupGap
+        expr: sum by (job) (increase(etcd_backup_gaps_total{job=~".+"}[1h])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: Some revisions of {{ $labels.job }} cannot be restored.
+          description: The backup continues with a new snapshot. "etcdutl backup list" shows the gap.
+      - alert: EtcdBackupSnapshotFailing
+        expr: max by (job) (etcd_backup_snapshot_failed{job=~".+"}) > 0
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: Snapshots of {{ $labels.job }} are not uploaded.
+          description: The members log the reason as "backup failed".
+      - alert: EtcdBackupCorruptionSuspected
+        expr: max by (job) (etcd_backup_corruption_suspected{job=~".+"}) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: The data of {{ $labels.job }} may be corrupt, so snapshots and retention are suspended.
+          description: Run "etcdctl doctor", and repair the member that differs.
+      - alert: EtcdBackupVerificationFailed
+        expr: max by (job) (etcd_backup_verification_failed{job=~".+"}) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: The backup of {{ $labels.job }} may not be restorable.
+          description: Run "etcdutl backup verify" to see why.
+      # Half of the two days is in "for", so that a new backup has a day for its first verification.
+      - alert: EtcdBackupUnverified
+        expr: time() - max by (job) (etcd_backup_last_verification_timestamp_seconds{job=~".+"}) > 86400
+        for: 1d
+        labels: { severity: warning }
+        annotations:
+          summary: The backup of {{ $labels.job }} has not been verified for two days, or never.
+          description: Run "etcdutl backup verify --record" daily.
+
+  - name: etcd-ts-member
+    rules:
+      - alert: EtcdPageChecksumsMissing
+        expr: etcd_server_page_checksums{job=~".+"} == 0
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} cannot detect damage to its database."
+          description: Run "etcdctl defrag" on it to add checksums.
+      - alert: EtcdChecksumScanOverdue
+        expr: >-
+          time() - etcd_server_page_checksums_scanned_timestamp_seconds{job=~".+"} > 3 * 86400
+          and time() - process_start_time_seconds{job=~".+"} > 3 * 86400
+          and etcd_server_page_checksums{job=~".+"} == 1
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has not scanned its database for three days."
+          description: Check its --checksum-scan-interval and its disk.
+      - alert: EtcdEventLoopBlocked
+        expr: increase(etcd_server_stall_cpu_seconds_total{job=~".+", cause!="not-running"}[5m]) > 0.5
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: Work ({{ $labels.cause }}) keeps delaying the requests and heartbeats of {{ $labels.instance }}.
+          description: The member logs the method and the client as "event loop stalled".
+      - alert: EtcdProcessStarved
+        expr: increase(etcd_server_stall_seconds_total{job=~".+", cause="not-running"}[5m]) > 1
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} is kept from running."
+          description: Check its CPU limit, and the load and swapping of its host.
+      - alert: EtcdClientMemoryExhausted
+        expr: increase(etcd_client_memory_cut_offs_total{job=~".+"}[5m]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} fails calls for lack of memory."
+          description: Find the client with "etcdctl top clients", or raise --client-memory-megabytes.
+      - alert: EtcdFollowerBehind
+        expr: max by (job, To) (etcd_server_follower_lag_seconds{job=~".+"}) > 10
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Member {{ $labels.To }} of {{ $labels.job }} is behind, so a failover may have to wait for it.
+          description: Run "etcdctl doctor".

@@ -1,0 +1,65 @@
+# See docs/guides/kubernetes.md. An empty section is off. Unknown keys are rejected.
+
+# Required. No image is published: build one, and push it to your registry.
+image: ""
+imagePullSecrets: []
+
+# 1, 3, 5 or 7. It cannot change after the installation.
+size: 3
+
+# Kubernetes does not let these change either.
+storage:
+  size: 8Gi
+  # className: ssd
+
+# No CPU limit: a throttled member misses its heartbeats.
+resources:
+  requests: { cpu: 500m, memory: 1Gi }
+  limits: { memory: 1Gi }
+
+# With "preferred", members may share a node, and then fail together.
+antiAffinity: required
+nodeSelector: {}
+tolerations: []
+priorityClassName: ""
+# An existing account, for example one with a cloud role for the backup.
+serviceAccountName: ""
+
+# Flags of etcd that the chart does not set, such as --auto-compaction-retention=1h.
+extraArgs: []
+
+# Replace a damaged database from a peer, the backup or the WAL.
+autoRepair: true
+
+# Both parts or neither. It cannot be turned on or off after the installation.
+tls: {}
+#   client:
+#     secret: etcd-server       # has tls.crt, tls.key and ca.crt
+#     issuerRef: { name: ca }   # optional: cert-manager writes the secret
+#     requireCertificate: true  # false lets clients connect without one
+#   peer:
+#     secret: etcd-peer
+#     issuerRef: { name: peer-ca }
+
+# Requires tls. Removing it does not disable authentication.
+auth: {}
+#   rootPasswordSecret: etcd-root  # has password
+
+backup: {}
+#   url: s3://BUCKET/PREFIX?region=REGION
+#   credentialsSecret: etcd-s3     # variables such as AWS_ACCESS_KEY_ID
+#   claim: etcd-backup             # instead of url: a ReadWriteMany volume for this release alone
+#   recipients: [age1...]          # encrypt to these public keys
+#   identitySecret: etcd-age       # has key.txt, with the private keys
+#   retention: 72h
+#   verifySchedule: "0 3 * * *"    # when to run "etcdutl backup verify --record"
+#   autoRestore: true              # restore when all volumes are empty
+
+monitoring:
+  # These two need the Prometheus Operator.
+  podMonitor: false
+  rules: false
+  # A ConfigMap for Grafana's sidecar. One serves all releases.
+  dashboard: false
+  # For these objects, so that your Prometheus selects them.
+  labels: {}
