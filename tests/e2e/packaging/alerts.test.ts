@@ -59,11 +59,13 @@ const CASES: Record<string, [minute: number, ...series: Series[]]> = {
   EtcdFollowerBehind: [10, ['etcd_server_follower_lag_seconds,To="a"', "0+60x10", "0x8 20 80"]],
 };
 
-function promtool(command: "check" | "test", contents: object): Promise<string> {
-  const path = join(scratch(), "rules.json");
+function fileOf(contents: object): string {
+  const path = join(scratch(), "file.json");
   writeFileSync(path, JSON.stringify(contents));
-  return mustRun(PROMTOOL, [command, "rules", path]);
+  return path;
 }
+
+const ruleFileOf = (rules: readonly object[]) => fileOf({ groups: [{ name: "test", rules }] });
 
 test("each alert fires for a cluster in trouble, and not for its neighbor", { skip }, async () => {
   await mustRun(PROMTOOL, ["check", "rules", ALERTS]);
@@ -71,23 +73,23 @@ test("each alert fires for a cluster in trouble, and not for its neighbor", { sk
     Object.keys(CASES),
     RULES.map(({ alert }) => alert),
   );
-  const tests = Object.entries(CASES).map(([alert, [minute, ...series]]) => ({
-    interval: "1m",
-    input_series: series.flatMap(([metric, bad, good]) =>
+  // One rule at a time: evaluating all of them over the days that some need takes long.
+  for (const rule of RULES) {
+    const [minute, ...series] = CASES[rule.alert]!;
+    const input = series.flatMap(([metric, bad, good]) =>
       Object.entries({ bad, good }).map(([job, values]) => ({
         series: `${metric.replace(/^\w+/, `$&{job="${job}"`)}}`,
         values,
       })),
-    ),
-    promql_expr_test: [
-      {
-        expr: `count by (job) (ALERTS{alertname="${alert}", alertstate="firing"})`,
-        eval_time: `${minute}m`,
-        exp_samples: [{ labels: '{job="bad"}', value: 1 }],
-      },
-    ],
-  }));
-  await promtool("test", { rule_files: [ALERTS], evaluation_interval: "1m", tests });
+    );
+    const firing = {
+      expr: `count by (job) (ALERTS{alertname="${rule.alert}", alertstate="firing"})`,
+      eval_time: `${minute}m`,
+      exp_samples: [{ labels: '{job="bad"}', value: 1 }],
+    };
+    const tests = [{ interval: "1m", input_series: input, promql_expr_test: [firing] }];
+    await mustRun(PROMTOOL, ["test", "rules", fileOf({ rule_files: [ruleFileOf([rule])], tests })]);
+  }
 });
 
 test("the dashboard's expressions parse", { skip }, async () => {
@@ -95,7 +97,7 @@ test("the dashboard's expressions parse", { skip }, async () => {
     record: `query_${i}`,
     expr: query.replaceAll("$__rate_interval", "1m"),
   }));
-  await promtool("check", { groups: [{ name: "dashboard", rules }] });
+  await mustRun(PROMTOOL, ["check", "rules", ruleFileOf(rules)]);
 });
 
 test("a leader exports every metric of the alerts and the dashboard, and each has a selector", async (t) => {

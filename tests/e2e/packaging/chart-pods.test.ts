@@ -146,6 +146,9 @@ test("with TLS, authentication and a backup, only the loss of all volumes restor
     peer peer; if peer app; then false; fi
 
     for each in 2 1 0; do stop $each; start $each; ready $each; done
+    stop 1; dd if=/dev/urandom of=data-etcd-1/data/member/snap/db bs=4096 seek=2 count=16 conv=notrunc status=none
+    start 1; ready 1; grep -q "repaired the database" 1.log
+    grep -q "sending the database for a repair" 0.log 2.log
     retry root put key 2
     revision=$(root get key -w fields | awk '/"Revision"/ { print $3 }')
     verified() { verify > verify.log && grep -q "to $revision," verify.log; }
