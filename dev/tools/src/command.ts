@@ -1,4 +1,5 @@
-/** What the development commands share: flags, `--help`, progress messages and fatal errors. */
+/** What the development commands share: flags, `--help`, other programs, messages and fatal errors. */
+import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { type ParseArgsConfig, parseArgs } from "node:util";
 
@@ -23,6 +24,19 @@ export function readFlags<const T extends ParseArgsConfig>(config: T): ReturnTyp
 export function positiveNumber(what: string, text: string | number): number {
   const value = Number(text);
   return value > 0 && Number.isFinite(value) ? value : fail(`${what} must be a positive number`);
+}
+
+/** Runs a program and returns its standard output. Exits if it fails. Go needs no C compiler. */
+export function outputOf(cwd: string, program: string, ...args: string[]): string {
+  const { status, error, stdout } = spawnSync(program, args, {
+    cwd,
+    env: { ...process.env, CGO_ENABLED: "0" },
+    stdio: ["ignore", "pipe", "inherit"],
+    encoding: "utf8",
+  });
+  if (error !== undefined) fail(`cannot run ${program}: ${error.message}`);
+  if (status !== 0) fail(`${stdout}${program} ${args.join(" ")} failed`);
+  return stdout;
 }
 
 /** Prints a progress message. Standard output is reserved for results. */

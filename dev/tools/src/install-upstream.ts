@@ -6,7 +6,6 @@
  * With `--failpoints`, they go into `.upstream/VERSION-failpoints/`, and the server is built with
  * gofail, as the robustness suite needs it.
  */
-import { spawnSync } from "node:child_process";
 import {
   cpSync,
   existsSync,
@@ -20,7 +19,7 @@ import {
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { type ProgramName, ROOT, upstream } from "@etcd-ts/harness";
-import { fail, log, readFlags } from "./command.ts";
+import { fail, log, outputOf, readFlags } from "./command.ts";
 
 const PINS = join(ROOT, "dev/tools/upstream");
 const GO_PACKAGES = new Map<ProgramName, string>([
@@ -56,30 +55,17 @@ function install(version: string, name: ProgramName, goPackage: string): void {
   cpSync(join(PINS, version), module, { recursive: true });
   if (flags.failpoints && name === "etcd") enableFailpoints(module, goPackage);
   const temporary = `${target}.${process.pid}`;
-  run(module, "go", "build", "-buildvcs=false", "-trimpath", "-ldflags=-w", "-o", temporary, goPackage);
+  outputOf(module, "go", "build", "-buildvcs=false", "-trimpath", "-ldflags=-w", "-o", temporary, goPackage);
   renameSync(temporary, target);
 }
 
 /** gofail rewrites the sources, so a copy of them replaces the dependency of `module`. */
 function enableFailpoints(module: string, dependency: string): void {
-  run(module, "go", "get", "-tool", `${GOFAIL}@v0.2.0`);
-  const { Dir } = JSON.parse(run(module, "go", "mod", "download", "-json", dependency));
-  run(module, "cp", "-R", Dir, "copy");
-  run(module, "chmod", "-R", "u+w", "copy");
-  run(module, "go", "mod", "edit", `-replace=${dependency}=./copy`);
-  const files = run(module, "grep", "-rl", "--include=*.go", "// gofail:", "copy").trim().split("\n");
-  run(module, "go", "tool", GOFAIL, "enable", ...new Set(files.map(dirname)));
-}
-
-/** Returns the standard output. */
-function run(cwd: string, program: string, ...args: string[]): string {
-  const { status, error, stdout } = spawnSync(program, args, {
-    cwd,
-    env: { ...process.env, CGO_ENABLED: "0" },
-    stdio: ["ignore", "pipe", "inherit"],
-    encoding: "utf8",
-  });
-  if (error !== undefined) fail(`cannot run ${program}; this command needs Go: ${error.message}`);
-  if (status !== 0) fail(`${program} ${args.join(" ")} failed`);
-  return stdout;
+  outputOf(module, "go", "get", "-tool", `${GOFAIL}@v0.2.0`);
+  const { Dir } = JSON.parse(outputOf(module, "go", "mod", "download", "-json", dependency));
+  outputOf(module, "cp", "-R", Dir, "copy");
+  outputOf(module, "chmod", "-R", "u+w", "copy");
+  outputOf(module, "go", "mod", "edit", `-replace=${dependency}=./copy`);
+  const files = outputOf(module, "grep", "-rl", "--include=*.go", "// gofail:", "copy").trim().split("\n");
+  outputOf(module, "go", "tool", GOFAIL, "enable", ...new Set(files.map(dirname)));
 }

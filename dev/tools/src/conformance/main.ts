@@ -1,24 +1,26 @@
 /**
  * `npm run conformance -- [e2e] [common] [robustness]`: runs upstream's test suites, unmodified,
- * against our programs. `dev/tools/conformance/go.mod` pins them. Needs Go.
+ * against our programs. `dev/tools/conformance/go.mod` pins them. Needs Linux, Go, `unshare` and `ip`.
  *
  *     --run PATTERN       only these tests, as with `go test -run`
  *     --sample            only the tests that CI runs
  *     --count N           repeat each test
+ *     --jobs N            run this many tests at a time; some fail on a busy machine
  *     --against DIR       other programs, such as .upstream/3.7.5, or .upstream/3.7.5-failpoints
  *
  * The output of each suite is written to dist/conformance/SUITE.log.
  */
-import { spawn, spawnSync } from "node:child_process";
+import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { createWriteStream, mkdirSync, rmSync, symlinkSync } from "node:fs";
+import { appendFileSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { createInterface } from "node:readline";
 import { ours, ROOT, upstream } from "@etcd-ts/harness";
-import { fail, log, positiveNumber, readFlags } from "../command.ts";
+import { fail, log, outputOf, positiveNumber, readFlags } from "../command.ts";
 import { TestEvents, type TestResult } from "./results.ts";
 
 interface Suite {
+  readonly name: string;
   /** The subtests that are counted instead of the tests. */
   readonly counted?: RegExp;
   readonly env?: NodeJS.ProcessEnv;
@@ -27,20 +29,33 @@ interface Suite {
   readonly sample?: string;
 }
 
-/**
- * The robustness suite blocks only the responses of a follower. It falls behind once the leader has
- * 512 messages in flight, unless the blocked stream times out first, as it does below 100 messages
- * per second. This holds for upstream too.
- */
-const SLOW_MACHINE = { ETCD_RAFT_READ_TIMEOUT: "30s" };
-
-const SUITES = new Map<string, Suite>([
-  ["e2e", { sample: "^(TestCtlV3(PutIgnoreLease|Lock|Elect|MemberAdd)|TestEtcdPeerCNAuth)$" }],
-  ["common", { goFlags: ["-tags=e2e"], sample: "^(TestAlarm|TestAuthTxn)$" }],
-  ["robustness", { counted: /\/(Issue\d+|ClusterOfSize\d+)$/, env: SLOW_MACHINE, needsFailpoints: true }],
-]);
+const SUITES: readonly Suite[] = [
+  { name: "e2e", sample: "^(TestCtlV3(PutIgnoreLease|Lock|Elect|MemberAdd)|TestEtcdPeerCNAuth)$" },
+  { name: "common", goFlags: ["-tags=e2e"], sample: "^(TestAlarm|TestAuthTxn)$" },
+  {
+    name: "robustness",
+    counted: /\/(Issue\d+|ClusterOfSize\d+)$/,
+    // The suite blocks only the responses of a follower. It falls behind once the leader has 512
+    // messages in flight, which on a small machine takes longer than the default of 5 s.
+    env: { ETCD_RAFT_READ_TIMEOUT: "30s" },
+    needsFailpoints: true,
+  },
+];
+const TESTS = "go.etcd.io/etcd/tests/v3";
 const LAST_RELEASE = "3.6.14";
+const PIN = join(ROOT, "dev/tools/conformance");
 const OUT_DIR = join(ROOT, "dist/conformance");
+
+/**
+ * A failed test leaves its servers running on fixed ports, after which the suites skip or fail the
+ * others. So each test has its own processes and network. One test needs a default route.
+ */
+const ISOLATED = [
+  ...(process.getuid?.() === 0 ? [] : ["--user", "--map-root-user"]),
+  ...["--net", "--pid", "--fork", "--kill-child", "--mount-proc", "sh", "-ec"],
+  'ip link set lo up; ip address add 192.0.2.1 dev lo; ip route add default dev lo src 192.0.2.1; "$@"',
+  "sh",
+];
 
 const { values: flags, positionals } = readFlags({
   allowPositionals: true,
@@ -48,20 +63,22 @@ const { values: flags, positionals } = readFlags({
     run: { type: "string" },
     sample: { type: "boolean" },
     count: { type: "string", default: "1" },
+    jobs: { type: "string", default: "1" },
     against: { type: "string" },
   },
 });
 const count = positiveNumber("--count", flags.count);
+const jobs = positiveNumber("--jobs", flags.jobs);
 if (flags.sample && flags.run !== undefined) fail("--sample and --run exclude each other");
-const unknown = positionals.find((name) => !SUITES.has(name));
-if (unknown !== undefined) fail(`${unknown} is not one of ${[...SUITES.keys()].join(", ")}`);
+const names = SUITES.map(({ name }) => name);
+const unknown = positionals.find((name) => !names.includes(name));
+if (unknown !== undefined) fail(`${unknown} is not one of ${names.join(", ")}`);
 
-mkdirSync(OUT_DIR, { recursive: true });
 const totals = { pass: 0, fail: 0, skip: 0 };
-for (const [name, suite] of SUITES) {
-  if (positionals.length > 0 && !positionals.includes(name)) continue;
+for (const suite of SUITES) {
+  if (positionals.length > 0 && !positionals.includes(suite.name)) continue;
   const pattern = flags.sample ? suite.sample : (flags.run ?? "");
-  if (pattern !== undefined) await runSuite(name, suite, pattern);
+  if (pattern !== undefined) await runSuite(suite, pattern);
 }
 if (totals.pass + totals.fail + totals.skip === 0) fail("no test matches");
 console.log(
@@ -69,42 +86,79 @@ console.log(
 );
 process.exitCode = totals.fail > 0 ? 1 : 0;
 
-async function runSuite(name: string, suite: Suite, pattern: string): Promise<void> {
-  const logPath = join(OUT_DIR, `${name}.log`);
-  const logFile = createWriteStream(logPath);
-  const go = spawn(
-    "go",
-    [
-      ...["test", "-json", "-vet=off", "-trimpath", "-timeout=6h", `-count=${count}`, `-run=${pattern}`],
-      ...(suite.goFlags ?? []),
-      `go.etcd.io/etcd/tests/v3/${name}`,
-      ...["-args", `-bin-dir=${programsFor(suite)}`, `-bin-last-release=${lastRelease(suite)}`],
-    ],
-    {
-      cwd: join(ROOT, "dev/tools/conformance"),
-      env: { ...suiteEnvironment(), ...suite.env },
-      stdio: ["ignore", "pipe", "inherit"],
-    },
+async function runSuite(suite: Suite, pattern: string): Promise<void> {
+  const directory = compile(suite);
+  const programs = [`-bin-dir=${programsFor(suite)}`, `-bin-last-release=${lastRelease(suite)}`];
+  const [tests = "", ...subtests] = pattern.split("/");
+  const listed = outputOf(directory, "./test", `-test.list=${tests || "."}`, ...programs).match(
+    /^Test\w+$/gm,
   );
-  go.on("error", (error) => fail(`cannot run Go (https://go.dev/doc/install): ${error.message}`));
+  const queue = Array.from({ length: count }, () => listed ?? []).flat();
+  const logPath = join(OUT_DIR, `${suite.name}.log`);
+  const failedBefore = totals.fail;
+  writeFileSync(logPath, "");
+  async function work(): Promise<void> {
+    for (let test = queue.shift(); test !== undefined; test = queue.shift()) {
+      const args = [`-test.run=${[`^${test}$`, ...subtests].join("/")}`, ...programs];
+      appendFileSync(logPath, await runTest(suite, test, directory, args));
+    }
+  }
+  await Promise.all(Array.from({ length: jobs }, work));
+  if (totals.fail > failedBefore) log(`see ${logPath}`);
+}
+
+/** Returns the directory in which the suite runs, as `./test`, with the files that it expects. */
+function compile({ name, goFlags = [] }: Suite): string {
+  const root = join(OUT_DIR, "etcd");
+  const directory = join(root, "tests", name);
+  rmSync(root, { recursive: true, force: true });
+  mkdirSync(directory, { recursive: true });
+  const output = ["-c", "-o", join(directory, "test")];
+  outputOf(PIN, "go", "test", ...output, "-vet=off", "-trimpath", ...goFlags, `${TESTS}/${name}`);
+  const fileOf = (pin: string, module: string, path: string) =>
+    join(JSON.parse(outputOf(pin, "go", "mod", "download", "-json", module)).Dir, path);
+  symlinkSync(fileOf(PIN, TESTS, "fixtures"), join(root, "tests", "fixtures"));
+  const sample = "etcd.conf.yml.sample";
+  symlinkSync(fileOf(join(PIN, "../upstream/3.7.1"), "go.etcd.io/etcd/v3", sample), join(root, sample));
+  return directory;
+}
+
+/** Prints and counts the results of one top-level test. Returns its output. */
+async function runTest(suite: Suite, test: string, cwd: string, args: readonly string[]): Promise<string> {
+  const command = [
+    "go",
+    "tool",
+    "test2json",
+    "-t",
+    "./test",
+    "-test.v=test2json",
+    "-test.timeout=1h",
+    ...args,
+  ];
+  const go = spawn("unshare", [...ISOLATED, ...command], {
+    cwd,
+    env: { ...suiteEnvironment(), ...suite.env },
+    stdio: ["ignore", "pipe", "inherit"],
+  });
+  go.on("error", (error) => fail(`cannot run unshare: ${error.message}`));
   const closed = once(go, "close");
   const events = new TestEvents(suite.counted);
-  const failedBefore = totals.fail;
-  const report = ({ name: test, outcome, seconds }: TestResult) => {
+  let hasFailed = false;
+  const report = ({ name, outcome, seconds }: TestResult) => {
     totals[outcome]++;
-    console.log(`${outcome} ${name} ${test} (${seconds.toFixed(1)} s)`);
+    hasFailed ||= outcome === "fail";
+    console.log(`${outcome} ${suite.name} ${name} (${seconds.toFixed(1)} s)`);
   };
+  let text = "";
   for await (const line of createInterface(go.stdout)) {
     const { output, result } = events.read(line);
-    logFile.write(output);
+    text += output;
     if (result !== undefined) report(result);
   }
-  logFile.end();
   events.unfinished().forEach(report);
   const [status] = await closed;
-  if (status === 0) return;
-  if (totals.fail === failedBefore) report({ name: "(outside of any test)", outcome: "fail", seconds: 0 });
-  log(`see ${logPath}`);
+  if (status !== 0 && !hasFailed) report({ name: `${test}, at its exit`, outcome: "fail", seconds: 0 });
+  return text;
 }
 
 /**
@@ -113,7 +167,7 @@ async function runSuite(name: string, suite: Suite, pattern: string): Promise<vo
  */
 function suiteEnvironment(): NodeJS.ProcessEnv {
   const inherited = Object.entries(process.env).filter(([name]) => !/^(ETCD|NODE_EXTRA_CA_CERTS)/.test(name));
-  return { ...Object.fromEntries(inherited), CGO_ENABLED: "0", RESULTS_DIR: join(OUT_DIR, "reports") };
+  return { ...Object.fromEntries(inherited), RESULTS_DIR: join(OUT_DIR, "reports") };
 }
 
 /** Returns upstream's server of the previous minor version, for mixed clusters and downgrades. */
@@ -123,11 +177,7 @@ function lastRelease({ needsFailpoints }: Suite): string {
 }
 
 function npmRun(script: string, ...args: string[]): void {
-  const { status } = spawnSync("npm", ["run", "--silent", script, "--", ...args], {
-    cwd: ROOT,
-    stdio: "inherit",
-  });
-  if (status !== 0) fail(`npm run ${script} failed`);
+  outputOf(ROOT, "npm", "run", "--silent", script, "--", ...args);
 }
 
 /** Returns the directory with `etcd`, `etcdctl` and `etcdutl`. */
