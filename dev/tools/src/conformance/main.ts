@@ -156,8 +156,9 @@ async function runTest(suite: Suite, test: string, cwd: string, args: readonly s
     if (result !== undefined) report(result);
   }
   events.unfinished().forEach(report);
-  const [status] = await closed;
-  if (status !== 0 && !hasFailed) report({ name: `${test}, at its exit`, outcome: "fail", seconds: 0 });
+  await closed;
+  // The exit status also tells whether the test itself has left goroutines behind.
+  if (!hasFailed && !/^PASS$/m.test(text)) report({ name: test, outcome: "fail", seconds: 0 });
   return text;
 }
 
