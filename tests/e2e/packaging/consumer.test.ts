@@ -8,6 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { ROOT, runCommand } from "@etcd-ts/harness";
+import { parse } from "acorn";
 
 const TOOLS = [
   "@arethetypeswrong/cli@0.18.5",
@@ -85,6 +86,14 @@ test("the guide's examples compile as strict TypeScript, and run", async () => {
     ...examples.map((name) => `${name}.mts`),
   );
   for (const name of examples) await run(process.execPath, `${name}.mjs`);
+});
+
+test("the README's example runs without a compiler, and exits", async () => {
+  const [, code] = /```ts\n(.*?)```/s.exec(readFileSync(join(ROOT, "README.md"), "utf8"))!;
+  // A recent Node accepts syntax that the oldest supported one rejects.
+  parse(code!, { ecmaVersion: 2022, sourceType: "module" });
+  write("example.mjs", code!);
+  assert.match(await run(process.execPath, "example.mjs"), /key: 'visits',\s+value: '1'/);
 });
 
 test("publint and attw find no problem", async () => {
