@@ -60,6 +60,17 @@ function crash(reason: string): void {
   }
 }
 
+/** Makes a watch stream wait as if its connection were full. */
+export function blockStream<Stream extends { closed: boolean; sink: { listener?: { onDrain(): void } } }>(
+  delivery: { onFull(stream: Stream): void },
+  stream: Stream,
+  durationMs: number,
+): void {
+  if (stream.closed) return;
+  delivery.onFull(stream);
+  setTimeout(() => stream.sink.listener?.onDrain(), durationMs);
+}
+
 function blockThread(durationMs: number): void {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, durationMs);
 }

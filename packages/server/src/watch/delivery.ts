@@ -85,7 +85,7 @@ export class Delivery {
     if (size >= this.fragmentBytes && hi - lo > 1 && watcher.has(WatchFlag.FRAGMENT)) {
       this.fragments(watcher, events, lo, hi, revision);
     } else if (!this.sendShared(stream, size) && !stream.closed) this.onFull(stream);
-    // failpoint: beforeSendWatchResponse sleeps if (!stream.closed) this.onFull(stream); setTimeout(() => stream.sink.listener?.onDrain(), ms);
+    // failpoint: beforeSendWatchResponse sleeps failpoints.blockStream(this, stream, ms)
   }
 
   /** Called when a turn begins, since the contents of the headers may have changed. */
