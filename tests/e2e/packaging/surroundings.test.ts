@@ -1,12 +1,21 @@
 import assert from "node:assert/strict";
-import { cpSync, mkdtempSync, rmSync } from "node:fs";
+import { once } from "node:events";
+import { cpSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import { etcdctl, Member, ours, ROOT } from "@etcd-ts/harness";
+import { etcdctl, Member, ours, ROOT, scratch } from "@etcd-ts/harness";
+import { WebSocket } from "ws";
 
 function newDirectory(): string {
   return mkdtempSync(join(tmpdir(), "etcd-e2e-"));
+}
+
+function installIn(directory: string): void {
+  // Programs that end write their compiled code through temporary files, which have a number.
+  const filter = (path: string) => !/\.\d+$/.test(path);
+  for (const part of ["bin", "dist", "package.json"])
+    cpSync(join(ROOT, part), join(directory, part), { recursive: true, filter });
 }
 
 async function enableAuth(member: Member): Promise<void> {
@@ -31,10 +40,7 @@ test("a member outlives the directory in which it was started", async () => {
 
 test("users log in and write while a newer release replaces the program", async () => {
   const installed = newDirectory();
-  // Programs that end write their compiled code through temporary files, which have a number.
-  const filter = (path: string) => !/\.\d+$/.test(path);
-  for (const part of ["bin", "dist", "package.json"])
-    cpSync(join(ROOT, part), join(installed, part), { recursive: true, filter });
+  installIn(installed);
   const member = await Member.create({ program: join(installed, "bin/etcd") });
   try {
     await member.start();
@@ -47,6 +53,25 @@ test("users log in and write while a newer release replaces the program", async 
   } finally {
     await member.dispose();
     rmSync(installed, { recursive: true, force: true });
+  }
+});
+
+test("a member loads no package from the directories above it, such as /tmp", async () => {
+  const shared = scratch();
+  const trace = join(shared, "loaded");
+  mkdirSync(join(shared, "node_modules"));
+  const code = `require("node:fs").writeFileSync(${JSON.stringify(trace)}, ""); throw 0;`;
+  writeFileSync(join(shared, "node_modules/bufferutil.js"), code);
+  installIn(join(shared, "installed"));
+  const member = await Member.create({ program: join(shared, "installed/bin/etcd") });
+  try {
+    await member.start();
+    const socket = new WebSocket(`${member.clientUrl}/v3/watch`);
+    await once(socket, "open");
+    socket.terminate();
+    assert.equal(existsSync(trace), false);
+  } finally {
+    await member.dispose();
   }
 });
 

@@ -11,6 +11,7 @@
 
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, renameSync, statSync, writeFileSync } from "node:fs";
+import { isBuiltin } from "node:module";
 import { basename, dirname, join, relative } from "node:path";
 import { ROOT } from "@etcd-ts/harness";
 import type { BuildOptions } from "esbuild";
@@ -30,6 +31,12 @@ const LICENSES = join(ROOT, "dist", "LICENSES.txt");
 /** The package has ES modules, but its bundles are CommonJS. */
 const PACKAGE = '{ "type": "commonjs" }\n';
 const HEAD = '"use strict"; const bundleUrl = require("node:url").pathToFileURL(__filename).href;';
+/** The variables of `ws` keep it from looking for its optional packages. */
+const CONSTANTS = {
+  "import.meta.url": "bundleUrl",
+  "process.env.WS_NO_BUFFER_UTIL": "true",
+  "process.env.WS_NO_UTF_8_VALIDATE": "true",
+};
 
 /** The library binds these when it loads, so that an application's fake timers cannot stop it. */
 const TIMERS = [
@@ -45,7 +52,7 @@ const LIBRARY_HEAD = `"use strict"; let bundleUrl; try { bundleUrl = require("no
 const LIBRARY_OPTIONS = {
   banner: { js: `${LIBRARY_HEAD} const nodeTimers = { ...require("node:timers"), performance };` },
   define: {
-    "import.meta.url": "bundleUrl",
+    ...CONSTANTS,
     ...Object.fromEntries([...TIMERS, "performance"].map((name) => [name, `nodeTimers.${name}`])),
   },
 } satisfies BuildOptions;
@@ -108,7 +115,7 @@ export async function bundle(entries: readonly { path: string; out: string }[], 
     metafile: true,
     write: false,
     banner: { js: HEAD },
-    define: { "import.meta.url": "bundleUrl", ...variant?.define },
+    define: { ...CONSTANTS, ...variant?.define },
     plugins: await bundlePlugins(variant?.transform),
     logLevel: "warning",
   } satisfies BuildOptions;
@@ -125,6 +132,10 @@ export async function bundle(entries: readonly { path: string; out: string }[], 
       }),
     ),
   );
+  // Node would look for a package in every directory above the installation, which may include /tmp.
+  const outputs = results.flatMap(({ metafile }) => Object.values(metafile.outputs));
+  for (const { path } of outputs.flatMap(({ imports }) => imports))
+    if (!isBuiltin(path)) fail(`a bundle would load ${path} at run time`);
   const files = results.flatMap(({ metafile }) => Object.keys(metafile.inputs));
   files.push(...(await bundleConsolePage(outDir)));
   if (variant === undefined) writeFileSync(LICENSES, licensesText([...packagesOf(files), "koffi"]));
