@@ -107,11 +107,13 @@ describe("the self-contained archive", { skip: withoutFiles(NEWEST_LTS_NODE) }, 
     mkdirSync(join(cwd, "some links"));
     symlinkSync(join(archive, "etcdutl"), join(cwd, "first"));
     symlinkSync("../first", join(cwd, "some links/etcdutl"));
+    writeFileSync(join(cwd, "readlink"), "#!/bin/sh\nexit 9", { mode: 0o755 });
     const script = `(PATH="$PWD/some links"; etcdutl version)
+      PATH= ./first version
       (cd "$0"; ./etcdutl version; sh etcdutl version)
       cp first copy; ./copy`;
     const { code, stdout, stderr } = await runCommand("sh", ["-ec", script, archive], { cwd });
-    assert.equal(stdout.match(/^etcdutl version/gm)?.length, 3, stderr);
+    assert.equal(stdout.match(/^etcdutl version/gm)?.length, 4, stderr);
     assert.match(stderr, /^etcdutl needs the directory etcd-runtime-v\S+ beside it;[^\n]*\n$/);
     assert.equal(code, 1);
   });

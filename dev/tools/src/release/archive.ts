@@ -65,11 +65,14 @@ export async function assembleArchive(node: string, directory: string): Promise<
   execFileSync("chmod", ["-R", "u+w,go=u-w", directory]);
 }
 
-/** A shell cannot read a link by itself, so only that case needs another program. */
+/**
+ * A shell cannot read a link by itself, so only that case needs another program. An empty entry in
+ * the PATH would stand for the working directory.
+ */
 function outerLauncher(program: string): string {
   return `#!/bin/sh
 etcd_path=$0
-[ ! -h "$0" ] || etcd_path=$(PATH=$PATH:/usr/bin:/bin; readlink -f -- "$0") || exit
+[ ! -h "$0" ] || etcd_path=$(PATH=/usr/bin:/bin\${PATH:+:$PATH}; readlink -f -- "$0") || exit
 case $etcd_path in /*) ;; *) etcd_path=$PWD/$etcd_path ;; esac
 etcd_path=\${etcd_path%/*}/${RUNTIME}/bin/${program}
 [ ! -f "$etcd_path" ] || exec "$etcd_path" "$@"
