@@ -85,6 +85,7 @@ test("unknown, contradictory and unsafe values are rejected", { skip }, async ()
     [{ backup: { url, claim: "shared" } }, /oneOf/],
     [{ backup: { claim: "shared", credentialsSecret: "s3" } }, /'url' required/],
     [{ backup: { url, recipients: ["age1example"], autoRestore: true } }, /identitySecret/],
+    [{ backup: { url, recipients: ["age1a\n            - --force-new-cluster"] } }, /\/backup\/recipients/],
     [{ monitoring: { rules: true } }, /podMonitor/],
     [{ monitoring: { labels: { release: "prometheus" } } }, /podMonitor/],
     [{ extraArgs: ["--force-new-cluster"] }, /cannot have --force-new-cluster/],
@@ -150,6 +151,14 @@ test("an API server accepts the chart as restricted, and its members cannot chan
 
   await mustRun(HELM, ["uninstall", "etcd", "--namespace=ns"], { env });
   await assert.rejects(deploy({ size: 5 }), /cannot change/);
+
+  // An installation whose hooks did not finish leaves only its volumes.
+  const [{ metadata, spec }] = ofKind(await render(EVERYTHING), "StatefulSet").spec.volumeClaimTemplates;
+  const volume = { metadata: { ...metadata, name: "data-etcd-2" }, spec };
+  await kubectl("create -f -", { apiVersion: "v1", kind: "PersistentVolumeClaim", ...volume });
+  await kubectl("delete configmap etcd-bootstrapped");
+  for (const size of [1, 7]) await assert.rejects(deploy({ size }, "--no-hooks"), /cannot change/);
+  await deploy({}, "--no-hooks");
 });
 
 /** Returns the environment for its clients. */

@@ -9,7 +9,7 @@ import { HELM, type Manifest, ofKind, podOf, render, without } from "./chart.ts"
 
 const skip = withoutSandbox() || without(HELM);
 const quote = (word: string) => `'${word.replaceAll("'", "'\\''")}'`;
-const RECIPIENT = "age1-placeholder";
+const RECIPIENT = "age1placeholder";
 
 /**
  * The working directory has a directory for each secret and claim. A secret or ConfigMap that is
@@ -141,9 +141,9 @@ test("with TLS, authentication and a backup, only the loss of all volumes restor
     retry root put key 1
     for i in 0 1 2; do liveness $i; readiness $i; done
     curl -sf 127.0.2.1:2381/metrics > metrics; grep -q ^etcd_backup_lag_seconds metrics
-    # Even with one CA, an application's certificate does not open the peer port.
+    # Even with one CA, only the peers' certificate opens the peer port.
     peer() { curl -sf --cacert ca.crt --cert $1/tls.crt --key $1/tls.key https://etcd-0.etcd.ns.svc:2380/version; }
-    peer peer; if peer app; then false; fi
+    peer peer; if peer app || peer server; then false; fi
 
     for each in 2 1 0; do stop $each; start $each; ready $each; done
     stop 1; dd if=/dev/urandom of=data-etcd-1/data/member/snap/db bs=4096 seek=2 count=16 conv=notrunc status=none

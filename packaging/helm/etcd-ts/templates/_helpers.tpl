@@ -14,6 +14,9 @@ labels: {{ include "etcd.labels" (list . "cluster") }}
 
 {{- define "etcd.domain" }}{{ .Release.Name }}.{{ .Release.Namespace }}.svc{{ end }}
 
+{{/* Only the peers' certificate has this name. The servers' has those of the pods too. */}}
+{{- define "etcd.peerName" }}{{ .Release.Name }}-peer.{{ .Release.Namespace }}.svc{{ end }}
+
 {{- define "etcd.initialCluster" }}
 {{- range $i := until (int .Values.size) }}
 {{- $pod := printf "%s-%d" $.Release.Name $i }}

@@ -20,6 +20,8 @@ spec:
     - {{ $.Release.Name }}-client.{{ $.Release.Namespace }}.svc
     - localhost
   ipAddresses: [127.0.0.1]
+    {{- else }}
+    - {{ include "etcd.peerName" $ }}
     {{- end }}
 {{- end }}
 {{- end }}

@@ -1,8 +1,13 @@
 {{- /* What values.schema.json cannot express. This file has no output. */}}
 
-{{- with lookup "v1" "ConfigMap" .Release.Namespace (print .Release.Name "-bootstrapped") }}
-{{- $existing := index .metadata.annotations "etcd-ts/initial-cluster" }}
-{{- if ne $existing (include "etcd.initialCluster" $) }}
+{{- /* What an earlier installation has left. Beside its volumes, new members would form a second cluster. */}}
+{{- $kept := list (lookup "v1" "ConfigMap" .Release.Namespace (print .Release.Name "-bootstrapped")) }}
+{{- range $i := until 7 }}
+{{- $kept = append $kept (lookup "v1" "PersistentVolumeClaim" $.Release.Namespace (printf "data-%s-%d" $.Release.Name $i)) }}
+{{- end }}
+{{- range $kept }}
+{{- $existing := dig "metadata" "annotations" "etcd-ts/initial-cluster" "" . }}
+{{- if and $existing (ne $existing (include "etcd.initialCluster" $)) }}
 {{- fail (printf "size and the use of tls cannot change: the cluster has the members %s" $existing) }}
 {{- end }}
 {{- end }}

@@ -62,7 +62,7 @@ spec:
             - --peer-client-cert-auth
             # DNS lags behind a new pod's address, so check the name in the shared certificate instead.
             - --peer-skip-client-san-verification
-            - --peer-cert-allowed-hostname={{ $host }}
+            - --peer-cert-allowed-hostname={{ include "etcd.peerName" $ }}
             {{- end }}
             {{- with .Values.backup }}
             - {{ print "--backup-url=" (include "etcd.backupUrl" $) | quote }}
