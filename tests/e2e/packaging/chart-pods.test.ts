@@ -129,10 +129,10 @@ test("with TLS, authentication and a backup, only the loss of all volumes restor
     new -keyout ca.key -out ca.crt -subj /CN=ca
     ${certificates.join("\n")}
     issue app app DNS:app
-    mkdir root age; echo 'a:$b*' > root/password; age-keygen -o age/key.txt; chmod -R a+r .
+    mkdir root age; printf '%s\\r\\n' 'a:$b*' > root/password; age-keygen -o age/key.txt; chmod -R a+r .
     recipient=$(age-keygen -y age/key.txt)
     ${functionsOf(objects).replaceAll(RECIPIENT, () => "'$recipient'")}
-    root() { ctl --user="root:$(<root/password)" "$@"; }
+    root() { ctl --user='root:a:$b*' "$@"; }
     holds() { [[ $(root get key --print-value-only) == $1 ]]; }
 
     # An earlier job has left the user behind.

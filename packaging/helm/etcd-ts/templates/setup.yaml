@@ -23,7 +23,8 @@ spec:
             - |
               etcdctl() { /usr/local/bin/etcdctl --dial-timeout=1m --command-timeout=1m "$@"; }
               {{- if .Values.auth }}
-              # This drops a final newline. etcdctl would read a password only up to a space.
+              # This drops the end of the line. etcdctl would read a password only up to a space.
+              IFS=`printf ' \t\n\r'`
               set -- $PASSWORD
               [ $# = 1 ] || { echo "the root password must be one word" >&2; exit 1; }
               export ETCDCTL_USER="root:$1"
