@@ -132,7 +132,7 @@ export async function bundle(entries: readonly { path: string; out: string }[], 
       }),
     ),
   );
-  // Node would look for a package in every directory above the installation, which may include /tmp.
+  // Node would look for a package in every directory above the installation, such as /tmp.
   const outputs = results.flatMap(({ metafile }) => Object.values(metafile.outputs));
   for (const { path } of outputs.flatMap(({ imports }) => imports))
     if (!isBuiltin(path)) fail(`a bundle would load ${path} at run time`);
