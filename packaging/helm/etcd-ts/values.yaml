@@ -2,19 +2,19 @@
 
 # Required. No image is published: build one, and push it to your registry.
 image: ""
-imagePullSecrets: []
+imagePullSecrets: [] # [{ name: SECRET }]
 
 # 1, 3, 5 or 7. It cannot change after the installation.
 size: 3
 
 # Kubernetes does not let these change either.
 storage:
-  size: 8Gi
+  size: 8Gi # at least twice --quota-backend-bytes, plus 1Gi for the WAL
   # className: ssd
 
-# No CPU limit: a throttled member misses its heartbeats.
+# No CPU limit: a throttled member misses its heartbeats. The memory request defaults to the limit.
 resources:
-  requests: { cpu: 500m, memory: 1Gi }
+  requests: { cpu: 500m }
   limits: { memory: 1Gi }
 
 # With "preferred", members may share a node, and then fail together.

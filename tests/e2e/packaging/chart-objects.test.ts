@@ -73,13 +73,13 @@ test("the values in the guide are accepted", { skip }, async () => {
 
 test("unknown, contradictory and unsafe values are rejected", { skip }, async () => {
   const rejected: [values: object, error: RegExp][] = [
-    [{ image: "" }, /\/image/],
+    [{ image: "" }, /image is required/],
     [{ size: 4 }, /\/size/],
     [{ replicas: 5 }, /'replicas' not allowed/],
     [{ backup: { url, autorestore: true } }, /'autorestore' not allowed/],
     [{ tls: { client: TLS.client } }, /'peer' required/],
     [{ tls: { client: TLS.peer, peer: TLS.peer } }, /must differ/],
-    [{ auth: EVERYTHING.auth }, /\/tls': missing/],
+    [{ auth: EVERYTHING.auth }, /auth requires tls/],
     [{ backup: { autoRestore: true } }, /missing property 'url'/],
     [{ backup: { url: "/var/lib/etcd/backup" } }, /\/backup\/url/],
     [{ backup: { url, claim: "shared" } }, /oneOf/],

@@ -18,6 +18,7 @@ spec:
     - {{ $.Release.Name }}-client
     - {{ $.Release.Name }}-client.{{ $.Release.Namespace }}
     - {{ $.Release.Name }}-client.{{ $.Release.Namespace }}.svc
+    - {{ $.Release.Name }}-client.{{ $.Release.Namespace }}.svc.cluster.local
     - localhost
   ipAddresses: [127.0.0.1]
     {{- else }}

@@ -1,4 +1,4 @@
-{{- /* What values.schema.json cannot express. This file has no output. */}}
+{{- /* What values.schema.json cannot express or explain. This file has no output. */}}
 
 {{- /* What an earlier installation has left. Beside its volumes, new members would form a second cluster. */}}
 {{- $kept := list (lookup "v1" "ConfigMap" .Release.Namespace (print .Release.Name "-bootstrapped")) }}
@@ -10,6 +10,14 @@
 {{- if and $existing (ne $existing (include "etcd.initialCluster" $)) }}
 {{- fail (printf "size and the use of tls cannot change: the cluster has the members %s" $existing) }}
 {{- end }}
+{{- end }}
+
+{{- if not .Values.image }}
+{{- fail "image is required: build one with packaging/Dockerfile, and push it to your registry" }}
+{{- end }}
+
+{{- if and .Values.auth (not .Values.tls) }}
+{{- fail "auth requires tls: without it, the peer port gives full control to anyone" }}
 {{- end }}
 
 {{- if and .Values.tls (eq .Values.tls.client.secret .Values.tls.peer.secret) }}

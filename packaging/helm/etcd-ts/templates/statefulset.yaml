@@ -87,11 +87,11 @@ spec:
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             {{- include "etcd.etcdctl" . | indent 12 }}
           envFrom:
-            # See setup.yaml.
-            - configMapRef: { name: {{ .Release.Name }}-bootstrapped, optional: true }
             {{- with .Values.backup.credentialsSecret }}
             - secretRef: { name: {{ quote . }} }
             {{- end }}
+            # See setup.yaml. The last source wins.
+            - configMapRef: { name: {{ .Release.Name }}-bootstrapped, optional: true }
           ports:
             - { name: client, containerPort: 2379 }
             - { name: peer, containerPort: 2380 }
