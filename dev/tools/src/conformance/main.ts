@@ -48,12 +48,13 @@ const OUT_DIR = join(ROOT, "dist/conformance");
 
 /**
  * A failed test leaves its servers running on fixed ports, after which the suites skip or fail the
- * others. So each test has its own processes and network. One test needs a default route.
+ * others. So each test has its own processes and network. One test needs a default route, which is
+ * local so that name lookups fail at once.
  */
 const ISOLATED = [
   ...(process.getuid?.() === 0 ? [] : ["--user", "--map-root-user"]),
   ...["--net", "--pid", "--fork", "--kill-child", "--mount-proc", "sh", "-ec"],
-  'ip link set lo up; ip address add 192.0.2.1 dev lo; ip route add default dev lo src 192.0.2.1; "$@"',
+  'ip link set lo up; ip address add 192.0.2.1 dev lo; ip route add local default dev lo src 192.0.2.1; "$@"',
   "sh",
 ];
 
