@@ -12,8 +12,8 @@
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { appendFileSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { appendFileSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
 import { createInterface } from "node:readline";
 import { ours, ROOT, upstream } from "@etcd-ts/harness";
 import { fail, log, outputOf, positiveNumber, readFlags } from "../command.ts";
@@ -30,7 +30,10 @@ interface Suite {
 }
 
 const SUITES: readonly Suite[] = [
-  { name: "e2e", sample: "^(TestCtlV3(PutIgnoreLease|Lock|Elect|MemberAdd)|TestEtcdPeerCNAuth)$" },
+  {
+    name: "e2e",
+    sample: "^(TestCtlV3(PutIgnoreLease|Lock|Elect|MemberAdd)|TestEtcdPeerCNAuth|.*AheadOfWAL)$",
+  },
   { name: "common", goFlags: ["-tags=e2e"], sample: "^(TestAlarm|TestAuthTxn)$" },
   {
     name: "robustness",
@@ -88,10 +91,10 @@ console.log(
 process.exitCode = totals.fail > 0 ? 1 : 0;
 
 async function runSuite(suite: Suite, pattern: string): Promise<void> {
-  const directory = compile(suite);
+  const binary = compile(suite);
   const programs = [`-bin-dir=${programsFor(suite)}`, `-bin-last-release=${lastRelease(suite)}`];
   const [tests = "", ...subtests] = pattern.split("/");
-  const listed = outputOf(directory, "./test", `-test.list=${tests || "."}`, ...programs).match(
+  const listed = outputOf(dirname(binary), binary, `-test.list=${tests || "."}`, ...programs).match(
     /^Test\w+$/gm,
   );
   const queue = Array.from({ length: count }, () => listed ?? []).flat();
@@ -101,41 +104,34 @@ async function runSuite(suite: Suite, pattern: string): Promise<void> {
   async function work(): Promise<void> {
     for (let test = queue.shift(); test !== undefined; test = queue.shift()) {
       const args = [`-test.run=${[`^${test}$`, ...subtests].join("/")}`, ...programs];
-      appendFileSync(logPath, await runTest(suite, test, directory, args));
+      appendFileSync(logPath, await runTest(suite, test, binary, args));
     }
   }
   await Promise.all(Array.from({ length: jobs }, work));
   if (totals.fail > failedBefore) log(`see ${logPath}`);
 }
 
-/** Returns the directory in which the suite runs, as `./test`, with the files that it expects. */
+/** Returns the executable of the suite, in a directory tree with the files that it expects. */
 function compile({ name, goFlags = [] }: Suite): string {
   const root = join(OUT_DIR, "etcd");
-  const directory = join(root, "tests", name);
+  const binary = join(root, "tests", name);
   rmSync(root, { recursive: true, force: true });
-  mkdirSync(directory, { recursive: true });
-  const output = ["-c", "-o", join(directory, "test")];
+  mkdirSync(dirname(binary), { recursive: true });
+  const output = ["-c", "-o", binary];
   outputOf(PIN, "go", "test", ...output, "-vet=off", "-trimpath", ...goFlags, `${TESTS}/${name}`);
   const fileOf = (pin: string, module: string, path: string) =>
     join(JSON.parse(outputOf(pin, "go", "mod", "download", "-json", module)).Dir, path);
   symlinkSync(fileOf(PIN, TESTS, "fixtures"), join(root, "tests", "fixtures"));
   const sample = "etcd.conf.yml.sample";
   symlinkSync(fileOf(join(PIN, "../upstream/3.7.1"), "go.etcd.io/etcd/v3", sample), join(root, sample));
-  return directory;
+  return binary;
 }
 
 /** Prints and counts the results of one top-level test. Returns its output. */
-async function runTest(suite: Suite, test: string, cwd: string, args: readonly string[]): Promise<string> {
-  const command = [
-    "go",
-    "tool",
-    "test2json",
-    "-t",
-    "./test",
-    "-test.v=test2json",
-    "-test.timeout=1h",
-    ...args,
-  ];
+async function runTest(suite: Suite, test: string, binary: string, args: readonly string[]): Promise<string> {
+  // Some tests use the default data directory, and all find their files in the parent directory.
+  const cwd = mkdtempSync(`${binary}-`);
+  const command = ["go", "tool", "test2json", "-t", binary, "-test.v=test2json", "-test.timeout=1h", ...args];
   const go = spawn("unshare", [...ISOLATED, ...command], {
     cwd,
     env: { ...suiteEnvironment(), ...suite.env },
@@ -158,6 +154,7 @@ async function runTest(suite: Suite, test: string, cwd: string, args: readonly s
   }
   events.unfinished().forEach(report);
   await closed;
+  rmSync(cwd, { recursive: true });
   // The exit status also tells whether the test itself has left goroutines behind.
   if (!hasFailed && !/^PASS$/m.test(text)) report({ name: test, outcome: "fail", seconds: 0 });
   return text;

@@ -7,6 +7,9 @@ import type { Config } from "../config/config.ts";
 /** Changes the error's message, and returns the error. Others are returned as they are. */
 export function withAdvice<T>(error: T, config: Config): T {
   if (!(error instanceof Error) || error.message.includes(NEXT)) return error;
+  // Upstream's text for this case, which operators search for.
+  if (config.forceNewCluster && isWalBehind(error))
+    error.message = `adjusted commit index is ahead of the last WAL entry: ${error.message}`;
   const advice = adviceFor(error, config);
   if (advice !== undefined) error.message += `.${NEXT}${advice}`;
   return error;
