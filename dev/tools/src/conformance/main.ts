@@ -91,8 +91,9 @@ console.log(
 process.exitCode = totals.fail > 0 ? 1 : 0;
 
 async function runSuite(suite: Suite, pattern: string): Promise<void> {
-  const binary = compile(suite);
-  const programs = [`-bin-dir=${programsFor(suite)}`, `-bin-last-release=${lastRelease(suite)}`];
+  const directory = programsFor(suite);
+  const binary = compile(suite, /\d\S+/.exec(outputOf(directory, "./etcd", "--version"))![0]);
+  const programs = [`-bin-dir=${directory}`, `-bin-last-release=${lastRelease(suite)}`];
   const [tests = "", ...subtests] = pattern.split("/");
   const listed = outputOf(dirname(binary), binary, `-test.list=${tests || "."}`, ...programs).match(
     /^Test\w+$/gm,
@@ -111,13 +112,16 @@ async function runSuite(suite: Suite, pattern: string): Promise<void> {
   if (totals.fail > failedBefore) log(`see ${logPath}`);
 }
 
-/** Returns the executable of the suite, in a directory tree with the files that it expects. */
-function compile({ name, goFlags = [] }: Suite): string {
+/**
+ * Returns the executable of the suite, in a directory tree with the files that it expects.
+ * Some tests compare what the programs report with `version`.
+ */
+function compile({ name, goFlags = [] }: Suite, version: string): string {
   const root = join(OUT_DIR, "etcd");
   const binary = join(root, "tests", name);
   rmSync(root, { recursive: true, force: true });
   mkdirSync(dirname(binary), { recursive: true });
-  const output = ["-c", "-o", binary];
+  const output = ["-c", "-o", binary, `-ldflags=-X go.etcd.io/etcd/api/v3/version.Version=${version}`];
   outputOf(PIN, "go", "test", ...output, "-vet=off", "-trimpath", ...goFlags, `${TESTS}/${name}`);
   const fileOf = (pin: string, module: string, path: string) =>
     join(JSON.parse(outputOf(pin, "go", "mod", "download", "-json", module)).Dir, path);
