@@ -83,7 +83,7 @@ export function findCommand(root: Command, words: readonly string[]): Found {
       return { path, rest: [...rest, ...stray], stray };
     } else {
       rest.push(word);
-      if (valueFlag(path, word) !== undefined && i + 1 < words.length) rest.push(words[++i]!);
+      if (takesNextWord(path, word) && i + 1 < words.length) rest.push(words[++i]!);
     }
   }
   return { path, rest, stray: [] };
@@ -98,6 +98,13 @@ function childOf(path: readonly Command[], word: string): Command | undefined {
 
 function isWord(word: string): boolean {
   return !word.startsWith("-") || word === "-";
+}
+
+/** An unknown flag does, as it may belong to a command that follows: `--consistency s get a`. */
+function takesNextWord(path: readonly Command[], word: string): boolean {
+  const isSwitch = ({ kind, name, short }: Flag) =>
+    kind === "bool" && (word === `--${name}` || word === `-${short}`);
+  return /^(--[^=]+|-[^-=])$/.test(word) && ![...flagsOf(path), HELP_FLAG].some(isSwitch);
 }
 
 /** The flag whose value is the word after this one. */

@@ -46,6 +46,14 @@ test("empty arguments are skipped when looking for the command name", () => {
   assert.equal(parse(ROOT, [""]).kind, "help");
 });
 
+test("a command's flag may precede the command, even if its value abbreviates another", () => {
+  const get = command({ name: "get", text: "", flags: { consistency: ["string", "l", ""] }, run: () => {} });
+  const program: Program = { ...ROOT, commands: [get, leaf("snapshot")] };
+  const parsed = parse(program, ["--consistency", "s", "get", "a"]);
+  assert.ok(parsed.kind === "run");
+  assert.deepEqual([parsed.command.name, parsed.flags.consistency, parsed.args], ["get", "s", ["a"]]);
+});
+
 test("a command's own help shows more than the list of commands", () => {
   const documented = leaf("put", { more: "How to put." });
   const program: Program = { ...ROOT, commands: [documented] };
