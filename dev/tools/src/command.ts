@@ -1,4 +1,4 @@
-/** What the development commands share: flags, `--help`, other programs, messages and fatal errors. */
+/** What the development commands share: flags, `--help`, other programs, messages and errors. */
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { type ParseArgsConfig, parseArgs } from "node:util";

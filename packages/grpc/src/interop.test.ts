@@ -93,7 +93,8 @@ describe("grpc-js as the client", () => {
     const insecure = grpcJs.credentials.createInsecure();
     clients.push(clientOf(at(plain), insecure));
     const trusting = grpcJs.credentials.createSsl(CERT, null, null, { checkServerIdentity: () => undefined });
-    clients.push(clientOf(at(secure), trusting));
+    // Node 26 rejects an IP address as the server name.
+    clients.push(clientOf(at(secure), trusting, { "grpc.ssl_target_name_override": "localhost" }));
     clients.push(
       clientOf(`unix:${OUR_SOCKET}`, insecure, {
         "grpc.default_compression_algorithm": grpcJs.compressionAlgorithms.gzip,

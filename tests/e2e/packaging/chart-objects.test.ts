@@ -178,7 +178,7 @@ async function startApiServer(t: TestContext) {
   write("config", JSON.stringify(config));
   const env = { HOME: directory, KUBECONFIG: join(directory, "config") };
 
-  const store = await Member.startIn(t, { program: ours("etcd"), flags: ["--unsafe-no-fsync"] });
+  const store = await Member.startIn(t, { program: ours("etcd") });
   const flags = `--etcd-servers=${store.clientUrl} --bind-address=127.0.0.1 --secure-port=${port}
     --advertise-address=10.0.0.1 --service-cluster-ip-range=10.96.0.0/24 --cert-dir=. --token-auth-file=tokens
     --service-account-issuer=test --service-account-key-file=key --service-account-signing-key-file=key

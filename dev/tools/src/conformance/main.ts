@@ -1,6 +1,7 @@
 /**
  * `npm run conformance -- [e2e] [common] [robustness]`: runs upstream's test suites, unmodified,
- * against our programs. `dev/tools/conformance/go.mod` pins them. Needs Linux, Go, `unshare` and `ip`.
+ * against our programs. `dev/tools/conformance/go.mod` pins them.
+ * Needs Linux, Go, `unshare` and `ip`.
  *
  *     --run PATTERN       only these tests, as with `go test -run`
  *     --sample            only the tests that CI runs
@@ -34,7 +35,7 @@ const SUITES: readonly Suite[] = [
     name: "e2e",
     sample: "^(TestCtlV3(PutIgnoreLease|Lock|Elect|MemberAdd)|TestEtcdPeerCNAuth|.*AheadOfWAL)$",
   },
-  { name: "common", goFlags: ["-tags=e2e"], sample: "^(TestAlarm|TestAuthTxn)$" },
+  { name: "common", goFlags: ["-tags=e2e"], sample: "^(TestAlarm|TestAuthTxn|TestKVGetNoQuorum)$" },
   {
     name: "robustness",
     counted: /\/(Issue\d+|ClusterOfSize\d+)$/,
