@@ -155,6 +155,7 @@ export const ENTRIES_BEHIND: Limit = {
 export const LOG_BYTES_FOLLOWED: Limit = {
   name: "entries kept in memory for lagging followers",
   value: 64 * 1024 * 1024,
+  valueText: "64 MiB, or none if the flag is below its default",
   unit: "bytes",
   reason: "A member that cannot keep up would hold the whole log in the leader's memory.",
   whenFull: "Only the last entries are kept, and the member gets the database instead.",

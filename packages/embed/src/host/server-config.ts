@@ -18,6 +18,7 @@ import type { JoinedCluster } from "@etcd-ts/peer";
 import { parseInitialCluster } from "@etcd-ts/peer";
 import type { AutoCompactionMode } from "@etcd-ts/server";
 import { type Config, compactionRetention, effective } from "../config/config.ts";
+import { TUNING_FLAGS } from "../flags/member-flags.ts";
 import type { MemberConfig } from "./open-member.ts";
 
 /**
@@ -66,6 +67,9 @@ export function memberConfigOf(config: Config, log: Logger, joined: JoinedCluste
     quotaBackendBytes: config.quotaBackendBytes,
     snapshotCount: config.snapshotCount,
     snapshotCatchupEntries: config.snapshotCatchupEntries,
+    // Whoever lowers the flag wants less memory or earlier snapshots.
+    followedBytesMax:
+      config.snapshotCatchupEntries < TUNING_FLAGS["snapshot-catchup-entries"].initial ? 0 : undefined,
     maxWals: config.maxWals,
     maxLearners: config.maxLearners,
     strictReconfigCheck: config.strictReconfigCheck,

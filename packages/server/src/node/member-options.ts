@@ -39,6 +39,8 @@ export interface MemberOptions {
   readonly uncommittedBytesMax?: number;
   /** The value of `LOG_BYTES_RETAINED`. Default: no limit. */
   readonly logBytesMax?: number;
+  /** Replaces `LOG_BYTES_FOLLOWED`. */
+  readonly followedBytesMax?: number | undefined;
   /** The memory of all connections, for which large reads wait. Default: no limit. */
   readonly clientMemory?: ClientMemory;
   /** `--compaction-batch-limit` and `--compaction-sleep-interval`. */

@@ -59,6 +59,8 @@ export interface RaftStart {
   readonly snapshotCatchupEntries: number;
   /** The value of `LOG_BYTES_RETAINED`. Default: no limit. */
   readonly logBytesMax?: number | undefined;
+  /** Replaces `LOG_BYTES_FOLLOWED`. */
+  readonly followedBytesMax?: number | undefined;
   readonly hardState: HardState;
   /**
    * Index and term before the first entry; index 0 if nothing precedes it. The configuration is
@@ -100,6 +102,7 @@ export class RaftDriver {
   private readonly memberId: bigint;
   private readonly snapshotCatchupEntries: number;
   private readonly logBytesMax: number;
+  private readonly followedBytesMax: number;
   private readonly sink: RaftSink;
   private readonly appends: LogAppends;
   /** Entries that were passed on to be applied, in order. `index` is the last one of each group. */
@@ -116,6 +119,7 @@ export class RaftDriver {
     this.memberId = start.memberId;
     this.snapshotCatchupEntries = start.snapshotCatchupEntries;
     this.logBytesMax = start.logBytesMax ?? LOG_BYTES_RETAINED.value;
+    this.followedBytesMax = start.followedBytesMax ?? LOG_BYTES_FOLLOWED.value;
     this.sink = sink;
     this.storage = storageOf(start);
     this.node = new RawNode({
@@ -389,7 +393,7 @@ export class RaftDriver {
     if (most - firstIndex < step || (!isLarge && appliedIndex < this.nextTrimIndex)) return 0;
     const followed = this.followedIndex();
     const isFollowed =
-      followed < most && this.indexBeyond(LOG_BYTES_FOLLOWED.value, this.storage.lastIndex()) === 0;
+      followed < most && this.indexBeyond(this.followedBytesMax, this.storage.lastIndex()) === 0;
     const target = isFollowed ? followed : most;
     this.nextTrimIndex = appliedIndex + step;
     return target - firstIndex < step ? 0 : target;
