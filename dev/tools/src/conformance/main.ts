@@ -27,13 +27,15 @@ interface Suite {
   readonly env?: NodeJS.ProcessEnv;
   readonly goFlags?: readonly string[];
   readonly needsFailpoints?: boolean;
+  /** The tests that CI runs. They must not depend on how fast a program starts. */
   readonly sample?: string;
 }
 
 const SUITES: readonly Suite[] = [
   {
     name: "e2e",
-    sample: "^(TestCtlV3(PutIgnoreLease|Lock|Elect|MemberAdd)|TestEtcdPeerCNAuth|.*AheadOfWAL)$",
+    sample:
+      "^(TestCtlV3(PutIgnoreLease|MemberAdd|SnapshotStatusBeforeRestore)|TestEtcdPeerCNAuth|.*AheadOfWAL)$",
   },
   { name: "common", goFlags: ["-tags=e2e"], sample: "^(TestAlarm|TestAuthTxn|TestKVGetNoQuorum)$" },
   {
