@@ -169,10 +169,13 @@ async function runTest(suite: Suite, test: string, binary: string, args: readonl
 
 /**
  * The suites pass their environment on to the programs, which would read ETCD_ variables as flags.
+ * Only the read timeout may be set, for tests that block a follower.
  * With NODE_EXTRA_CA_CERTS, Node 20 parses all root certificates at each start of etcdctl.
  */
 function suiteEnvironment(): NodeJS.ProcessEnv {
-  const inherited = Object.entries(process.env).filter(([name]) => !/^(ETCD|NODE_EXTRA_CA_CERTS)/.test(name));
+  const inherited = Object.entries(process.env).filter(
+    ([name]) => !/^(ETCD(?!_RAFT_READ_TIMEOUT$)|NODE_EXTRA_CA_CERTS)/.test(name),
+  );
   return { ...Object.fromEntries(inherited), RESULTS_DIR: join(OUT_DIR, "reports") };
 }
 
