@@ -82,6 +82,8 @@ export class MemberHost implements WalListener {
   emit(event: MemberEvent): void {
     if (this.state === "stopped") return;
     if (event.kind === "backend-committed") this.onCommitted(event.report.times);
+    // Delivered after the hint, a dead leader's last message would make it the leader again.
+    if (event.kind === "peer-refused") this.deliver();
     this.member.step(event, this.ports.clock.nowMs());
     this.execute();
     if (this.drainWaiters.length > 0) this.finishDrain();
