@@ -179,9 +179,10 @@ export class RaftDriver {
     return this.node.raft.log.committed;
   }
 
-  logEndsAt(term: number, index: number): boolean {
+  /** Positive if this log is more up to date than one with that last entry, negative if less. */
+  compareLog(term: number, index: number): number {
     const { log } = this.node.raft;
-    return log.lastTerm() === term && log.lastIndex() === index;
+    return log.lastTerm() - term || log.lastIndex() - index;
   }
 
   /** Number of appends that are not durable yet. */
@@ -241,6 +242,11 @@ export class RaftDriver {
     this.appends.onTick();
     const isPaused = this.isLeader ? this.isLogStalled : this.appends.ticksWithoutProgress > 1;
     if (!isPaused) this.node.tick();
+  }
+
+  /** 0 after the tick in which the election timer has fired. */
+  get electionElapsedTicks(): number {
+    return this.node.raft.electionElapsed;
   }
 
   /** Moves the election timer forward, as if this many ticks had passed without a leader. */

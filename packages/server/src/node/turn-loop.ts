@@ -64,8 +64,7 @@ export class TurnLoop {
       case "checkpoint-ended":
         return this.after(() => state.checkpoints.onEnd(nowMs));
       case "message":
-        if (event.message.type === MessageType.PreVote) return core.earlyElection.onPreVote(event.message);
-        return raft.step(event.message);
+        return this.onMessage(event.message);
       case "heartbeat":
         return this.onHeartbeat(event.message);
       case "unreachable":
@@ -117,6 +116,7 @@ export class TurnLoop {
     core.leadership.onTick(nowMs);
     core.forwarder.onTick(nowMs);
     raft.tick();
+    core.earlyElection.onTick();
     this.publish();
     core.leaderDuties.onTick();
     core.jobs.onTick(nowMs);
@@ -138,6 +138,13 @@ export class TurnLoop {
       metrics.slowReadIndexes++;
     }
     for (const read of overdue) read.fail(ERRORS.timeout);
+  }
+
+  private onMessage(message: Message): void {
+    const { earlyElection, raft } = this.core;
+    if (message.type === MessageType.PreVote) earlyElection.onPreVote(message);
+    else if (message.type === MessageType.PreVoteResp) earlyElection.onPreVoteResponse(message);
+    else raft.step(message);
   }
 
   /** A turn follows only if raft has more than messages, or something waits for a quorum. */
