@@ -28,3 +28,27 @@ test("a cluster starts, and outlives its leader, without waiting for an election
 test("--early-election=false leaves the election to the timeout", async (t) => {
   for (const { log } of await killLeader(t, ["--early-election=false"])) assert.ok(!log.includes(HINT));
 });
+
+test("a rolling restart fails no write and no readiness probe at the other members", async (t) => {
+  const { members } = await Cluster.startIn(t, 3, { program: ours("etcd") });
+  const put = { method: "POST", body: JSON.stringify({ key: btoa("k") }) };
+  const failures: string[] = [];
+  for (const member of members) {
+    let isRestarting = true;
+    const repeat = async (url: string, request?: RequestInit) => {
+      while (isRestarting) {
+        const response = await fetch(url, request);
+        const text = await response.text();
+        if (!response.ok) failures.push(`${url}: ${text}`);
+      }
+    };
+    const clients = members
+      .filter((other) => other !== member)
+      .flatMap(({ clientUrl }) => [repeat(`${clientUrl}/v3/kv/put`, put), repeat(`${clientUrl}/readyz`)]);
+    await member.stop();
+    await member.start();
+    isRestarting = false;
+    await Promise.all(clients);
+  }
+  assert.deepEqual(failures, []);
+});

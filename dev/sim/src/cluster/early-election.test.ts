@@ -12,9 +12,9 @@ const ELECTION_MS = 1000;
 const PUT = { kind: "put", key: "k", value: "v" } as const;
 
 /** The followers are sorted by rank. */
-function started(members: number, earlyElection = true, seed = 1) {
+function started(members: number, earlyElection = true) {
   const settings = { heartbeatMs: HEARTBEAT_MS, electionMs: ELECTION_MS, earlyElection };
-  const script = new ScriptedCluster(seed, { members, settings });
+  const script = new ScriptedCluster(1, { members, settings });
   const { leader, cluster } = script;
   script.pass(ELECTION_MS);
   const followers = cluster.members.filter((it) => it !== leader).sort((a, b) => (a.id < b.id ? -1 : 1));
@@ -58,7 +58,7 @@ for (const members of [3, 5]) {
       script.untilEqual();
       restartConnected(script, cluster.members);
       script.pass(HEARTBEAT_MS / 2);
-      assert.equal(cluster.leader?.simulated.member!.status.term, term + round);
+      assert.equal(cluster.leader?.simulated.member?.status.term, term + round);
     }
   });
 }
@@ -77,22 +77,18 @@ test("a restarted cluster elects the member with the longest log at once, whatev
   assert.equal(cluster.leader?.name, last.name);
 });
 
-test("restarted followers elect a silent leader's successor when the first election timer fires", () => {
-  for (let seed = 1; seed <= 10; seed++) {
-    const { script, leader, followers } = started(3, true, seed);
-    const { term } = leader.simulated.member!.status;
-    leader.process.pause();
-    restartConnected(script, followers);
-    const rafts = followers.map(({ simulated }) => simulated.member!.core.raft);
-    const terms = () => rafts.map((raft) => raft.term);
-    // They tick together, and this stops halfway between two ticks.
-    script.pass(HEARTBEAT_MS / 2);
-    for (let ticks = 0; rafts.every((raft) => raft.electionElapsedTicks > 0) || ticks < 2; ticks++) {
-      assert.deepEqual(terms(), [term, term], `seed ${seed}`);
-      script.pass(HEARTBEAT_MS);
-    }
-    assert.deepEqual(terms(), [term + 1, term + 1], `seed ${seed}`);
+test("restarted followers do not campaign early while a voter is silent", () => {
+  const { script, leader, followers } = started(3);
+  const { term } = leader.simulated.member!.status;
+  leader.process.pause();
+  restartConnected(script, followers);
+  script.pass(1.5 * HEARTBEAT_MS);
+  for (const { simulated } of followers) {
+    const { raft } = simulated.member!.core;
+    assert.deepEqual([raft.term, raft.isFollower], [term, true]);
   }
+  script.pass(ELECTION_MS);
+  for (const { simulated } of followers) assert.equal(simulated.member!.status.term, term + 1);
 });
 
 test("a leader's last message does not cancel a hint that follows it in the same turn", () => {
@@ -111,7 +107,7 @@ test("followers that restart together do not depose their leader", () => {
   const { script, leader, followers } = started(3);
   const { term } = leader.simulated.member!.status;
   for (let round = 0; round < 5; round++) {
-    script.restart(followers);
+    restartConnected(script, followers);
     script.pass(ELECTION_MS);
   }
   assert.equal(leader.simulated.member!.status.term, term);
@@ -206,6 +202,7 @@ test("restarts and true, false or flapping hints end no lease early and lose no 
 
 for (const bug of ["lease-extended-once", "lease-extension-dropped"] as const) {
   test(`the lease checker catches a planted ${bug} after a false hint`, () => {
+    // These seeds select the fault "rejected".
     const faults = [1, 8, 15].flatMap((seed) => runFailover(seed, bug).faults);
     assert.match(faults.join(), /lease \d was lost .+ ms before its time/);
   });

@@ -1,14 +1,10 @@
 /**
  * Starts an election without waiting for the timeout, when the transport reports that the leader's
- * process has probably ended, or when a whole cluster has started
- * (`docs/internals/decisions/early-election.md`).
+ * process has probably ended (`docs/internals/decisions/early-election.md`).
  *
  * The hint can be false, so it only changes when a pre-vote begins. A follower forgets its leader,
  * and so grants pre-votes. The surviving voters then take turns by rank, because simultaneous
  * candidates would split the vote. A member that still hears the leader ignores them.
- *
- * After a start, there may be a leader that has not been heard yet. That pre-vote must therefore be
- * unanimous, since a leader grants none. If it is not, raft's own timer decides.
  *
  * The old leader may be alive and renew leases. See `LeaderDuties.onElected`.
  */
@@ -29,8 +25,7 @@ export interface EarlyElectionContext {
     readonly term: number;
     readonly appendsInFlight: number;
     readonly isFollower: boolean;
-    readonly electionElapsedTicks: number;
-    compareLog(term: number, index: number): number;
+    logEndsAt(term: number, index: number): boolean;
     forgetLeader(): void;
     campaign(): void;
     step(message: Message): void;
@@ -47,23 +42,16 @@ export class EarlyElection {
   private readonly context: EarlyElectionContext;
   /** Enough for a pre-vote to arrive, since a heartbeat interval is about one round trip. */
   private readonly turnMs: number;
-  /** The term of that turn, or of the pre-vote after a start. */
+  /** The term of that turn. */
   private term = 0;
   private campaignedAtMs = Number.NEGATIVE_INFINITY;
   private lastHint = { term: 0, atMs: 0 };
-  private isStarting = true;
-  private readonly startTerm: number;
-  /** Whether a member whose log is not behind has requested a pre-vote since the start. */
-  private hasRival = false;
-  /** By voter, the grants that are withheld from raft while a pre-vote must be unanimous. */
-  private grants: Map<bigint, Message> | undefined;
   /** The last pre-vote request that arrived while this member had a leader. */
   private ignored: { readonly request: Message; readonly atMs: number } | undefined;
 
   constructor(context: EarlyElectionContext) {
     this.context = context;
     this.turnMs = context.options.heartbeatMs / 2;
-    this.startTerm = context.raft.term;
   }
 
   /**
@@ -95,26 +83,6 @@ export class EarlyElection {
     return true;
   }
 
-  /**
-   * Called when a member becomes reachable. Campaigns once after a start, when all voters are,
-   * unless an election has begun already.
-   */
-  onReachable(): void {
-    const { id, raft, state, reachable } = this.context;
-    const voters = state.membership.voters();
-    if (!this.isStarting || !voters.every((voter) => voter === id || reachable.has(voter))) return;
-    this.isStarting = false;
-    if (raft.leader !== 0n || raft.term !== this.startTerm || !voters.includes(id)) return;
-    if (this.hasRival || !raft.isFollower) return;
-    this.grants = new Map();
-    this.campaign();
-  }
-
-  /** Called after raft's tick. A pre-vote that raft's own timer has begun needs only a quorum. */
-  onTick(): void {
-    if (this.grants !== undefined && this.context.raft.electionElapsedTicks === 0) this.grants = undefined;
-  }
-
   private takeTurn(): void {
     const { id, nowMs, raft, state, reachable } = this.context;
     const rank = state.membership.voters().filter((voter) => voter < id && reachable.has(voter)).length;
@@ -128,37 +96,18 @@ export class EarlyElection {
     const { nowMs, raft } = this.context;
     this.ignored = raft.leader === 0n ? undefined : { request, atMs: nowMs };
     this.turnAtMs = Math.max(this.turnAtMs, nowMs + this.turnMs);
-    this.hasRival ||= raft.compareLog(request.logTerm, request.index) <= 0;
     if (!this.outranks(request)) raft.step(request);
-  }
-
-  /** Passes a pre-vote response to raft, unless it is a grant that must wait for all others. */
-  onPreVoteResponse(response: Message): void {
-    const { id, raft, state } = this.context;
-    const { grants } = this;
-    const others = state.membership.voters().filter((voter) => voter !== id);
-    if (grants === undefined || response.reject || !others.includes(response.from))
-      return raft.step(response);
-    grants.set(response.from, response);
-    if (!others.every((voter) => grants.has(voter))) return;
-    this.grants = undefined;
-    for (const grant of grants.values()) raft.step(grant);
   }
 
   /**
    * If two pre-votes cross, both would be granted. So the member with the lower ID drops the other
-   * one, but not for so long that it could be one after an election timeout. A request that follows
-   * its sender's grant has not crossed.
+   * one, but not for so long that it could be one after an election timeout.
    */
   private outranks({ from, logTerm, index }: Message): boolean {
     const { id, nowMs, electionMs, raft } = this.context;
-    if (this.grants?.has(from)) return false;
     const isPolling = !raft.isFollower && raft.term === this.term;
     return (
-      isPolling &&
-      nowMs - this.campaignedAtMs < electionMs / 2 &&
-      id < from &&
-      raft.compareLog(logTerm, index) === 0
+      isPolling && nowMs - this.campaignedAtMs < electionMs / 2 && id < from && raft.logEndsAt(logTerm, index)
     );
   }
 
@@ -167,14 +116,8 @@ export class EarlyElection {
     const { nowMs, raft } = this.context;
     if (nowMs < this.dueAtMs) return;
     this.turnAtMs = Number.POSITIVE_INFINITY;
-    this.grants = undefined;
-    if (raft.leader === 0n && raft.term === this.term) this.campaign();
-  }
-
-  private campaign(): void {
-    const { nowMs, raft } = this.context;
+    if (raft.leader !== 0n || raft.term !== this.term) return;
     this.campaignedAtMs = nowMs;
-    this.term = raft.term;
     raft.campaign();
   }
 }

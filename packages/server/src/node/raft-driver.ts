@@ -17,7 +17,7 @@ import {
   type ConfState,
   type Entry,
   type HardState,
-  type Message,
+  Message,
   MessageType,
   type Snapshot,
 } from "@etcd-ts/proto";
@@ -179,10 +179,9 @@ export class RaftDriver {
     return this.node.raft.log.committed;
   }
 
-  /** Positive if this log is more up to date than one with that last entry, negative if less. */
-  compareLog(term: number, index: number): number {
+  logEndsAt(term: number, index: number): boolean {
     const { log } = this.node.raft;
-    return log.lastTerm() - term || log.lastIndex() - index;
+    return log.lastTerm() === term && log.lastIndex() === index;
   }
 
   /** Number of appends that are not durable yet. */
@@ -244,11 +243,6 @@ export class RaftDriver {
     if (!isPaused) this.node.tick();
   }
 
-  /** 0 after the tick in which the election timer has fired. */
-  get electionElapsedTicks(): number {
-    return this.node.raft.electionElapsed;
-  }
-
   /** Moves the election timer forward, as if this many ticks had passed without a leader. */
   advanceTo(ticks: number): void {
     while (this.node.raft.electionElapsed < ticks) this.node.tick();
@@ -256,6 +250,17 @@ export class RaftDriver {
 
   campaign(): void {
     this.node.campaign();
+  }
+
+  /** Sends a pre-vote request without becoming a pre-candidate. */
+  requestPreVote(to: bigint): void {
+    const { log } = this.node.raft;
+    const request = new Message(MessageType.PreVote, to);
+    request.from = this.memberId;
+    request.term = this.term + 1;
+    request.logTerm = log.lastTerm();
+    request.index = log.lastIndex();
+    this.send(request);
   }
 
   forgetLeader(): void {

@@ -116,7 +116,6 @@ export class TurnLoop {
     core.leadership.onTick(nowMs);
     core.forwarder.onTick(nowMs);
     raft.tick();
-    core.earlyElection.onTick();
     this.publish();
     core.leaderDuties.onTick();
     core.jobs.onTick(nowMs);
@@ -141,10 +140,11 @@ export class TurnLoop {
   }
 
   private onMessage(message: Message): void {
-    const { earlyElection, raft } = this.core;
-    if (message.type === MessageType.PreVote) earlyElection.onPreVote(message);
-    else if (message.type === MessageType.PreVoteResp) earlyElection.onPreVoteResponse(message);
-    else raft.step(message);
+    const { earlyElection, initialElection, raft } = this.core;
+    if (message.type === MessageType.PreVoteResp) return initialElection.onPreVoteResponse(message);
+    if (message.type !== MessageType.PreVote) return raft.step(message);
+    initialElection.onPreVote(message);
+    earlyElection.onPreVote(message);
   }
 
   /** A turn follows only if raft has more than messages, or something waits for a quorum. */
@@ -185,12 +185,12 @@ export class TurnLoop {
   }
 
   private onPeerActive(member: bigint, isActive: boolean): void {
-    const { reachable, writes, nowMs, options, earlyElection, metrics } = this.core;
+    const { reachable, writes, nowMs, options, initialElection } = this.core;
     reachable.onActivity(member, isActive, nowMs);
     if (!isActive) writes.onConnectionLost(member);
     this.advanceElectionTicks();
     if (!options.earlyElection || options.initialElectionTickAdvance === false) return;
-    if (metrics.leaderChanges === 0) earlyElection.onReachable();
+    initialElection.maybePoll();
     this.core.wake();
   }
 
