@@ -5,7 +5,7 @@
 
 import { HERE, type Logger } from "@etcd-ts/base";
 import { type Exchange, PLAIN_TEXT, type RequestUrl, respondWithError } from "@etcd-ts/http";
-import type { Status } from "@etcd-ts/proto";
+import { ERRORS, type Status } from "@etcd-ts/proto";
 import { type MemberHandle, type MemberView, ProbeRead } from "@etcd-ts/server";
 
 /** Number of responses since the start. */
@@ -63,12 +63,15 @@ export class HealthEndpoint {
   }
 }
 
+/** A read that a change of leader interrupts says nothing about health, and is repeated once. */
 export function probe(
   handle: MemberHandle,
   linearizable: boolean,
   onEnd: (error: Status | undefined) => void,
 ): void {
-  handle.submit((member) => member.read(new ProbeRead(member, linearizable, onEnd)));
+  const read = (then: typeof onEnd) =>
+    handle.submit((member) => member.read(new ProbeRead(member, linearizable, then)));
+  read((error) => (error === ERRORS.leaderChanged ? read(onEnd) : onEnd(error)));
 }
 
 interface ActiveAlarm {
