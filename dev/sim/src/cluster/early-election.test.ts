@@ -1,8 +1,10 @@
-/** Elections after a hint that the leader's process has ended. */
+/** Elections after a hint that the leader's process has ended, and after a start. */
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { SeededRandom } from "@etcd-ts/base";
 import { IS_LONG } from "@etcd-ts/base/testing";
+import { MessageType } from "@etcd-ts/proto";
 import { runFailover } from "./run-failover.ts";
 import { ScriptedCluster } from "./scripted-cluster.ts";
 import type { ClusterMember } from "./simulated-cluster.ts";
@@ -40,26 +42,93 @@ for (const members of [3, 5]) {
   });
 }
 
-test("a restarted cluster elects a leader a heartbeat interval after all members are connected", () => {
+/** Restarts members, which connect to all others at the same moment. */
+function restartConnected(script: ScriptedCluster, members: readonly ClusterMember[]): void {
+  for (const member of members) member.crash();
+  script.pass(10);
+  for (const member of members) member.boot();
+  for (const { id, simulated } of members)
+    for (const other of script.cluster.members)
+      if (other.id !== id) simulated.emit({ kind: "peer-active", member: other.id, isActive: true });
+}
+
+for (const members of [3, 5]) {
+  test(`a restarted cluster of ${members} members elects a leader as soon as all are connected`, () => {
+    const { script, cluster, leader } = started(members);
+    const { term } = leader.simulated.member!.status;
+    for (let round = 1; round <= 5; round++) {
+      script.untilEqual();
+      restartConnected(script, cluster.members);
+      script.pass(HEARTBEAT_MS / 2);
+      assert.equal(cluster.leader?.simulated.member?.status.term, term + round);
+    }
+  });
+}
+
+test("a restarted cluster elects a leader at once if grants overtake requests", () => {
   const { script, cluster } = started(3);
-  for (let round = 0; round < 5; round++) {
-    script.untilEqual();
-    for (const member of cluster.members) member.kill();
-    for (const member of cluster.members) member.boot();
-    script.until(() =>
-      cluster.members.every(({ simulated }) => simulated.member!.core.reachable.count === 2),
-    );
-    script.pass(1.5 * HEARTBEAT_MS);
-    assert.notEqual(cluster.leader?.name, undefined);
+  const { network } = cluster;
+  const send = network.send.bind(network);
+  const random = new SeededRandom(1);
+  network.send = (from, messages) => {
+    for (const message of messages) {
+      const isPreVote = message.type === MessageType.PreVote || message.type === MessageType.PreVoteResp;
+      cluster.after(isPreVote ? 10 * random.below(2) : 0, () => send(from, [message]));
+    }
+  };
+  for (let round = 0; round < 30; round++) {
+    script.pass(ELECTION_MS);
+    restartConnected(script, cluster.members);
+    script.pass(HEARTBEAT_MS);
+    assert.notEqual(cluster.leader?.name, undefined, `round ${round}`);
   }
+});
+
+test("a restarted cluster elects the member with the longest log at once, whatever its ID", () => {
+  const { script, cluster, leader, followers } = started(3);
+  const last = followers[1]!;
+  leader.simulated.dispatch((member) => member.moveLeader(last.id, () => {}));
+  script.pass(ELECTION_MS);
+  for (const { id } of cluster.members) cluster.network.cut(last.id, id);
+  script.invoke(last, PUT);
+  script.pass(HEARTBEAT_MS);
+  cluster.network.heal();
+  restartConnected(script, cluster.members);
+  script.pass(HEARTBEAT_MS / 2);
+  assert.equal(cluster.leader?.name, last.name);
+});
+
+test("restarted followers do not campaign early while a voter is silent", () => {
+  const { script, leader, followers } = started(3);
+  const { term } = leader.simulated.member!.status;
+  leader.process.pause();
+  restartConnected(script, followers);
+  script.pass(1.5 * HEARTBEAT_MS);
+  for (const { simulated } of followers) {
+    const { raft } = simulated.member!.core;
+    assert.deepEqual([raft.term, raft.isFollower], [term, true]);
+  }
+  script.pass(ELECTION_MS);
+  for (const { simulated } of followers) assert.equal(simulated.member!.status.term, term + 1);
+});
+
+test("a leader's last message does not cancel a hint that follows it in the same turn", () => {
+  const { script, cluster, leader, followers } = started(3);
+  for (const { process } of followers) process.pause();
+  script.invoke(leader, PUT);
+  script.pass(10);
+  leader.kill();
+  script.pass(25);
+  for (const { process } of followers) process.resume();
+  script.pass(HEARTBEAT_MS);
+  assert.notEqual(cluster.leader?.name, undefined);
 });
 
 test("followers that restart together do not depose their leader", () => {
   const { script, leader, followers } = started(3);
   const { term } = leader.simulated.member!.status;
   for (let round = 0; round < 5; round++) {
-    for (const follower of followers) follower.kill();
-    for (const follower of followers) follower.boot();
+    restartConnected(script, followers);
     script.pass(ELECTION_MS);
   }
   assert.equal(leader.simulated.member!.status.term, term);
@@ -147,14 +216,15 @@ test("a write that a stalled leader held does not land after a false hint has fa
   assert.equal(store.currentRevision, currentRevision);
 });
 
-test("true, false and flapping hints end no lease early and lose no write", () => {
-  for (let seed = 1; seed <= (IS_LONG ? 25 : 5); seed++)
+test("restarts and true, false or flapping hints end no lease early and lose no write", () => {
+  for (let seed = 1; seed <= (IS_LONG ? 35 : 7); seed++)
     assert.deepEqual(runFailover(seed).faults, [], `npm run sim -- --failovers 1 --seed ${seed}`);
 });
 
 for (const bug of ["lease-extended-once", "lease-extension-dropped"] as const) {
   test(`the lease checker catches a planted ${bug} after a false hint`, () => {
-    const faults = [1, 6, 11].flatMap((seed) => runFailover(seed, bug).faults);
+    // These seeds select the fault "rejected".
+    const faults = [1, 8, 15].flatMap((seed) => runFailover(seed, bug).faults);
     assert.match(faults.join(), /lease \d was lost .+ ms before its time/);
   });
 }
@@ -209,16 +279,4 @@ test("pre-votes that cross do not split the vote", () => {
   second.process.resume();
   script.pass(HEARTBEAT_MS);
   assert.equal(cluster.leader?.name, first.name);
-});
-
-test("a leader's last message does not cancel a hint that follows it in the same turn", () => {
-  const { script, cluster, leader, followers } = started(3);
-  for (const { process } of followers) process.pause();
-  script.invoke(leader, PUT);
-  script.pass(10);
-  leader.kill();
-  script.pass(25);
-  for (const { process } of followers) process.resume();
-  script.pass(HEARTBEAT_MS);
-  assert.notEqual(cluster.leader?.name, undefined);
 });

@@ -1,7 +1,7 @@
 /**
- * A short run about one hint that the leader has ended, true or false. It aims at what a run with
- * all faults rarely reaches: a lease is renewed at the old leader for as long as that one
- * acknowledges it, and then abandoned.
+ * A short run about a restart, or one hint that the leader has ended, true or false. It aims at
+ * what a run with all faults rarely reaches: a lease is renewed at the old leader for as long as
+ * that one acknowledges it, and then abandoned.
  */
 
 import { errorStack, type Random, SeededRandom } from "@etcd-ts/base";
@@ -53,8 +53,15 @@ const FAULTS = {
     if (random.below(6) === 0) script.cluster.network.heal();
     else if (random.below(3) === 0) script.cluster.reject(leader, some);
   },
+  "all restarted"({ script }: Scene, atMs: number) {
+    if (atMs === 0) script.restart(script.cluster.members);
+  },
+  "followers restarted"({ script, followers }: Scene, atMs: number) {
+    if (atMs === 0) script.restart(followers);
+  },
 };
 const KINDS = Object.keys(FAULTS) as (keyof typeof FAULTS)[];
+const HARMLESS: typeof KINDS = ["rejected by one", "false hints at one", "followers restarted"];
 
 export function runFailover(seed: number, bug?: PlantedBug): FailoverResult {
   const random = new SeededRandom(seed);
@@ -98,9 +105,9 @@ function play(kind: keyof typeof FAULTS, scene: Scene): readonly string[] {
   // The checkers read the records of one member, which may have been cut off.
   const applied = () => cluster.running.map(({ simulated }) => simulated.member!.status.appliedIndex);
   script.until(() => new Set(applied()).size === 1);
-  const isDisrupted = kind.endsWith("one") && observer.leaders.terms !== terms;
+  const isDisrupted = HARMLESS.includes(kind) && observer.leaders.terms !== terms;
   return [
-    ...(isDisrupted ? ["a hint at one follower caused an election"] : []),
+    ...(isDisrupted ? ["a harmless fault caused an election"] : []),
     ...checkLeases(history, [], 0),
     ...script.verify(),
   ];

@@ -45,6 +45,12 @@ export class ScriptedCluster {
     return this.cluster.leader!;
   }
 
+  /** Kills all of these members, and then starts them. */
+  restart(members: readonly ClusterMember[]): void {
+    for (const member of members) member.kill();
+    for (const member of members) member.boot();
+  }
+
   pass(timeMs: number): void {
     this.scheduler.runUntil(this.scheduler.nowMs + timeMs);
   }

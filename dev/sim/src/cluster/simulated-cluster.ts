@@ -315,10 +315,9 @@ export class ClusterMember {
   /** Unlike a power failure, the end of a process is noticed by those that reach its machine. */
   private closePort(): void {
     const { cluster } = this;
-    cluster.refuse(
-      this,
-      cluster.members.filter(({ id }) => !cluster.network.isCut(this.id, id)),
-    );
+    // A stream ends after its last message, which would otherwise make the hint void.
+    for (const other of cluster.members.filter(({ id }) => !cluster.network.isCut(this.id, id)))
+      cluster.after(cluster.network.drainMs(this.id, other.id), () => cluster.refuse(this, [other]));
   }
 }
 

@@ -91,6 +91,11 @@ export class SimulatedNetwork {
     this.receivers.get(message.to)?.(decodeMessage(encodeMessage(message)));
   }
 
+  /** The time until the messages that are in order on this link have arrived. */
+  drainMs(from: bigint, to: bigint): number {
+    return Math.max(0, this.link(from, to).lastArrivalMs - this.scheduler.nowMs);
+  }
+
   isCut(from: bigint, to: bigint): boolean {
     return this.link(from, to).isCut;
   }

@@ -1,7 +1,6 @@
 /**
  * Starts an election without waiting for the timeout, when the transport reports that the leader's
- * process has probably ended, or when a whole cluster has started
- * (`docs/internals/decisions/early-election.md`).
+ * process has probably ended (`docs/internals/decisions/early-election.md`).
  *
  * The hint can be false, so it only changes when a pre-vote begins. A follower forgets its leader,
  * and so grants pre-votes. The surviving voters then take turns by rank, because simultaneous
@@ -47,8 +46,6 @@ export class EarlyElection {
   private term = 0;
   private campaignedAtMs = Number.NEGATIVE_INFINITY;
   private lastHint = { term: 0, atMs: 0 };
-  private isStarting = true;
-  private startTerm: number | undefined;
   /** The last pre-vote request that arrived while this member had a leader. */
   private ignored: { readonly request: Message; readonly atMs: number } | undefined;
 
@@ -80,32 +77,17 @@ export class EarlyElection {
       return false;
     this.lastHint = { term: raft.term, atMs: nowMs };
     raft.forgetLeader();
-    this.takeTurn(nowMs);
+    this.takeTurn();
     // Another member got its hint first. To raft, the network has delayed a copy of its request.
     if (ignored !== undefined && nowMs - ignored.atMs < electionMs) this.onPreVote(ignored.request);
     return true;
   }
 
-  /**
-   * Called when a member becomes reachable. Once after a start all voters are, a leader among them
-   * would be heard within a heartbeat interval. A new term means that an election has begun
-   * already.
-   */
-  onReachable(): void {
-    const { id, nowMs, options, raft, state, reachable } = this.context;
-    const voters = state.membership.voters();
-    this.startTerm ??= raft.term;
-    if (!this.isStarting || !voters.every((voter) => voter === id || reachable.has(voter))) return;
-    this.isStarting = false;
-    if (raft.leader === 0n && raft.term === this.startTerm && voters.includes(id))
-      this.takeTurn(nowMs + options.heartbeatMs);
-  }
-
-  private takeTurn(fromMs: number): void {
-    const { id, raft, state, reachable } = this.context;
+  private takeTurn(): void {
+    const { id, nowMs, raft, state, reachable } = this.context;
     const rank = state.membership.voters().filter((voter) => voter < id && reachable.has(voter)).length;
     this.delayMs = rank * this.turnMs;
-    this.turnAtMs = fromMs + this.delayMs;
+    this.turnAtMs = nowMs + this.delayMs;
     this.term = raft.term;
   }
 

@@ -13,6 +13,7 @@ import type { SnapshotRecord } from "../disk/log-records.ts";
 import { StorageJobs } from "../disk/storage-jobs.ts";
 import { ContentionDetector } from "../leader/contention-detector.ts";
 import { EarlyElection } from "../leader/early-election.ts";
+import { InitialElection } from "../leader/initial-election.ts";
 import { LeaderDuties } from "../leader/leader-duties.ts";
 import { LeaderForwarder } from "../leader/leader-forwarder.ts";
 import { LeaderMonitor } from "../leader/leader-monitor.ts";
@@ -89,6 +90,7 @@ export class MemberCore implements RaftSink, StateContext {
   readonly publication: Publication;
   readonly heartbeats: ContentionDetector;
   readonly earlyElection: EarlyElection;
+  readonly initialElection: InitialElection;
   readonly leadership: Leadership;
   readonly forwarder: LeaderForwarder;
   readonly leaderDuties: LeaderDuties;
@@ -131,6 +133,7 @@ export class MemberCore implements RaftSink, StateContext {
       this.memberLogger.heartbeatLate(to, heartbeatMs, exceededMs);
     });
     this.earlyElection = new EarlyElection(this);
+    this.initialElection = new InitialElection(this);
     this.leadership = new Leadership(this, heartbeatMs);
     this.forwarder = new LeaderForwarder(this, this.requestTimeoutMs);
     this.leaderDuties = new LeaderDuties(this, {

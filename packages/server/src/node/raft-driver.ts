@@ -17,7 +17,7 @@ import {
   type ConfState,
   type Entry,
   type HardState,
-  type Message,
+  Message,
   MessageType,
   type Snapshot,
 } from "@etcd-ts/proto";
@@ -250,6 +250,17 @@ export class RaftDriver {
 
   campaign(): void {
     this.node.campaign();
+  }
+
+  /** Sends a pre-vote request without becoming a pre-candidate. */
+  requestPreVote(to: bigint): void {
+    const { log } = this.node.raft;
+    const request = new Message(MessageType.PreVote, to);
+    request.from = this.memberId;
+    request.term = this.term + 1;
+    request.logTerm = log.lastTerm();
+    request.index = log.lastIndex();
+    this.send(request);
   }
 
   forgetLeader(): void {

@@ -64,8 +64,7 @@ export class TurnLoop {
       case "checkpoint-ended":
         return this.after(() => state.checkpoints.onEnd(nowMs));
       case "message":
-        if (event.message.type === MessageType.PreVote) return core.earlyElection.onPreVote(event.message);
-        return raft.step(event.message);
+        return this.onMessage(event.message);
       case "heartbeat":
         return this.onHeartbeat(event.message);
       case "unreachable":
@@ -140,6 +139,14 @@ export class TurnLoop {
     for (const read of overdue) read.fail(ERRORS.timeout);
   }
 
+  private onMessage(message: Message): void {
+    const { earlyElection, initialElection, raft } = this.core;
+    if (message.type === MessageType.PreVoteResp) return initialElection.onPreVoteResponse(message);
+    if (message.type !== MessageType.PreVote) return raft.step(message);
+    initialElection.onPreVote(message);
+    earlyElection.onPreVote(message);
+  }
+
   /** A turn follows only if raft has more than messages, or something waits for a quorum. */
   private onHeartbeat(message: Message): void {
     const { core } = this;
@@ -178,13 +185,11 @@ export class TurnLoop {
   }
 
   private onPeerActive(member: bigint, isActive: boolean): void {
-    const { reachable, writes, nowMs, options, earlyElection, metrics } = this.core;
+    const { reachable, writes, nowMs, raft } = this.core;
     reachable.onActivity(member, isActive, nowMs);
     if (!isActive) writes.onConnectionLost(member);
     this.advanceElectionTicks();
-    if (!options.earlyElection || options.initialElectionTickAdvance === false) return;
-    if (metrics.leaderChanges === 0) earlyElection.onReachable();
-    this.core.wake();
+    if (raft.leader === 0n) this.core.wake();
   }
 
   private onPeerRefused(member: bigint): void {
@@ -220,6 +225,7 @@ export class TurnLoop {
       core.raft.pump();
       if (core.raft.leader === 0n) this.campaignAlone();
     } while (this.apply());
+    if (core.raft.leader === 0n) core.initialElection.maybePoll();
     this.publish();
     core.writes.sweep();
     const { isAwaited } = snapshotInstall;
