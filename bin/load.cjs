@@ -33,6 +33,8 @@ const BUILD = /\n\/\/ build ([0-9a-f]+)\n$/;
 exports.run = (program, variant) => {
   if (process.pid === 1) restoreDefaultSignals();
   nameProcess(program);
+  // bin/etcd has hidden the variable from Node's start.
+  if (process.env.DEFERRED_EXTRA_CA_CERTS) process.env.NODE_EXTRA_CA_CERTS ??= process.env.DEFERRED_EXTRA_CA_CERTS;
   // The proxies have their own bundle, so that a member loads none of their code.
   const name = program === "etcd" && /^(gateway|grpc-proxy)$/.test(process.argv[2]) ? "proxy" : program;
   const path = join(__dirname, "..", "dist", variant ?? "bin", `${name}.js`);

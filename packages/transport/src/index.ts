@@ -39,3 +39,4 @@ export { TLS_OVERHEAD } from "./tls/record-overhead.ts";
 export { RevocationFile } from "./tls/revocation.ts";
 export { type CertificatePaths, ensureSelfSigned } from "./tls/self-signed.ts";
 export { checkHttp2Suites, tlsSettings } from "./tls/settings.ts";
+export { trustDeferredCertificates } from "./tls/trust.ts";

@@ -43,6 +43,8 @@ import { stopServer } from "./stop-server.ts";
 
 /** How much longer than `--max-request-bytes` an encoded message can be. */
 const REQUEST_OVERHEAD_BYTES = 512 * 1024;
+/** Unless a read needs it earlier, the reader thread starts after the waiting clients are served. */
+const READER_START_MS = 250;
 
 export interface RunningServer {
   /** The configuration in effect, with real ports in place of port 0. */
@@ -169,8 +171,7 @@ async function startServer(requested: Config, log: Logger, hooks: ServerHooks): 
   hooks.onReady?.();
   startLogger.serving();
   for (const feature of features) feature.start?.();
-  // The member will need the thread soon. Earlier, its start would delay the first election.
-  opened.database.reader.begin();
+  setTimeout(() => opened.database.reader.begin(), READER_START_MS).unref();
   if (opened.isCold) host.warmValues();
   if (member.auth.enabled) passwordPool.begin();
   const parts = { config, log, server, listeners, http, host, handle, peers, passwordPool, features };

@@ -5,7 +5,7 @@
  */
 
 import type { Socket } from "node:net";
-import { type PeerCertificate, TLSSocket } from "node:tls";
+import type { PeerCertificate, TLSSocket } from "node:tls";
 import { remoteAddressOf } from "@etcd-ts/base";
 import { INITIAL_WINDOW_BYTES } from "../http2/frame.ts";
 import { type KeepaliveOptions, SocketLink } from "../http2/socket-link.ts";
@@ -178,11 +178,12 @@ export class SocketPeer implements Peer {
   private readonly verified: PeerCertificate | undefined;
 
   /** A TLS socket must have completed its handshake. */
-  constructor(socket: Socket) {
+  constructor(socket: Socket | TLSSocket) {
     this.address = remoteAddressOf(socket);
-    this.tls = socket instanceof TLSSocket;
+    // `instanceof` would load node:tls in a member without TLS.
+    this.tls = "encrypted" in socket;
     const certificate =
-      socket instanceof TLSSocket && socket.authorized ? socket.getPeerCertificate() : undefined;
+      "encrypted" in socket && socket.authorized ? socket.getPeerCertificate() : undefined;
     this.verified = certificate?.raw === undefined ? undefined : certificate;
   }
 

@@ -152,7 +152,8 @@ export class ReaderThread {
   close(): Promise<void> {
     return new Promise((resolve) => {
       this.closing = resolve;
-      if (this.ended !== undefined || this.worker === undefined) resolve();
+      if (this.worker === undefined) this.ended ??= new Error("the reader thread is closed");
+      if (this.ended !== undefined) resolve();
       else this.post({ kind: "close" });
     });
   }

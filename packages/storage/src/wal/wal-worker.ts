@@ -14,10 +14,12 @@ import { type BufferMessage, type Job, WalChannel } from "./wal-channel-thread.t
 import type { WalWorkerData, WalWorkerMessage } from "./wal-thread.ts";
 
 /**
- * After this time without a job none is expected: at a start, and between the puts of a single
- * client, jobs follow each other more quickly.
+ * After this time without a job none is expected: the puts of a single client follow each other
+ * more quickly.
  */
 const IDLE_AFTER_MS = 20;
+/** At a start, zeros would compete with the first election for processor and disk. */
+const FIRST_IDLE_AFTER_MS = 1000;
 /** Fewer bytes use up too few of the zeros to be worth a wake-up. */
 const REFILL_AFTER_BYTES = 256 * 1024;
 const job: Job = { buffer: 0, length: 0, release: 0, close: false };
@@ -43,7 +45,7 @@ class LogJobs {
   /** Runs until a job closes the log. */
   run(): void {
     const { wal, channel } = this;
-    let timeoutMs = IDLE_AFTER_MS;
+    let timeoutMs = FIRST_IDLE_AFTER_MS;
     for (let taken = 0; ; ) {
       const posted = channel.postedBeyond(taken);
       if (posted === 0) {
