@@ -34,7 +34,8 @@ exports.run = (program, variant) => {
   if (process.pid === 1) restoreDefaultSignals();
   nameProcess(program);
   // bin/etcd has hidden the variable from Node's start.
-  if (process.env.DEFERRED_EXTRA_CA_CERTS) process.env.NODE_EXTRA_CA_CERTS ??= process.env.DEFERRED_EXTRA_CA_CERTS;
+  if (process.env.DEFERRED_EXTRA_CA_CERTS)
+    process.env.NODE_EXTRA_CA_CERTS ??= process.env.DEFERRED_EXTRA_CA_CERTS;
   // The proxies have their own bundle, so that a member loads none of their code.
   const name = program === "etcd" && /^(gateway|grpc-proxy)$/.test(process.argv[2]) ? "proxy" : program;
   const path = join(__dirname, "..", "dist", variant ?? "bin", `${name}.js`);
@@ -47,7 +48,7 @@ exports.run = (program, variant) => {
   }
   // This thread's heap has its size. While the flag is set, it would override the limits of other
   // threads, and make V8 reject Node's precompiled modules.
-  if (name === "etcd") require("node:v8").setFlagsFromString("--max-semi-space-size=0");
+  if (name === "etcd") v8Binding().setFlagsFromString("--max-semi-space-size=0");
   // Cached code has no counters for its branches.
   const cache = process.env.NODE_V8_COVERAGE ? undefined : cachePath(variant ?? name, source);
   const owner = fs.statSync(path).uid;
@@ -65,6 +66,22 @@ exports.run = (program, variant) => {
     keepCode(cache, owner, script, runs + 1, bundle.exports.compileCache);
   return bundle.exports;
 };
+
+/**
+ * `node:v8` loads Node's streams. While the flag is set, they are compiled anew, and then again by
+ * the next thread: 4 % of a member's start. Older versions of Node offer the binding alone.
+ */
+function v8Binding() {
+  const { emitWarning } = process;
+  process.emitWarning = () => {}; // DEP0111
+  try {
+    return process.binding("v8");
+  } catch {
+    return require("node:v8");
+  } finally {
+    process.emitWarning = emitWarning;
+  }
+}
 
 /**
  * The kernel discards the signals that PID 1 does not handle. With these handlers, a signal that

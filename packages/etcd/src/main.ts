@@ -13,6 +13,9 @@ import { startUp } from "./config/start-up.ts";
 import { tuneRuntime } from "./runtime.ts";
 import { summaryText } from "./terminal.ts";
 
+/** By then the threads have started, and the code for the first requests is compiled. */
+const WARM_UP_MS = 500;
+
 ignoreSignals();
 limitExitTime();
 process.on("exit", drainOutputs);
@@ -66,7 +69,10 @@ async function serve({ config, log }: Extract<typeof start, { readonly kind: "ru
   const onSignal = (signal: NodeJS.Signals) => {
     if (stopping) return;
     log.info(HERE, "received signal; shutting down", { signal: SIGNAL_WORDS[signal] });
-    stop(() => endBySignal(signal));
+    stop(() => {
+      if (server !== undefined) compileCache.save();
+      endBySignal(signal);
+    });
   };
   // A start can wait indefinitely for a quorum or a lock, and PID 1 has no default signal actions.
   process.on("SIGTERM", onSignal);
@@ -84,8 +90,10 @@ async function serve({ config, log }: Extract<typeof start, { readonly kind: "ru
     process.exit(1);
   }
   hooks.onServing(server.config);
-  compileCache.save();
-  setFlags();
+  setTimeout(() => {
+    compileCache.save();
+    setFlags();
+  }, WARM_UP_MS).unref();
 }
 
 function errorFields(cause: unknown): LogFields {

@@ -28,7 +28,7 @@ const SMALL_LIMIT_FLAGS = [
 ];
 
 /**
- * Returns the function to call once clients are served. Flags are set only from then on: with any
+ * Returns the function to call when the start is over. Flags are set only from then on: with any
  * but the default ones, V8 rejects Node's precompiled modules, and each thread compiles them again.
  */
 export function tuneRuntime(): () => void {

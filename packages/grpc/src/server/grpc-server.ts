@@ -182,8 +182,7 @@ export class SocketPeer implements Peer {
     this.address = remoteAddressOf(socket);
     // `instanceof` would load node:tls in a member without TLS.
     this.tls = "encrypted" in socket;
-    const certificate =
-      "encrypted" in socket && socket.authorized ? socket.getPeerCertificate() : undefined;
+    const certificate = "encrypted" in socket && socket.authorized ? socket.getPeerCertificate() : undefined;
     this.verified = certificate?.raw === undefined ? undefined : certificate;
   }
 
