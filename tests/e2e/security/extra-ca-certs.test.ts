@@ -36,7 +36,6 @@ for (const isTrusted of [true, false]) {
     writeFileSync(file, (isTrusted ? authority : new TestAuthority("other")).cert);
     const member = await Member.startIn(t, {
       program: ours("etcd"),
-      flags: [`--backup-url=s3://bucket?endpoint=${url}`],
       env: {
         NODE_EXTRA_CA_CERTS: file,
         NODE_OPTIONS: "",
@@ -45,6 +44,10 @@ for (const isTrusted of [true, false]) {
         AWS_CONTAINER_CREDENTIALS_FULL_URI: `${url}/credentials`,
       },
     });
+    // A first start would fail without the archive.
+    await member.stop();
+    member.flags.push(`--backup-url=s3://bucket?endpoint=${url}`);
+    await member.start();
     await member.logged("backup failed");
     assert.deepEqual([...services], isTrusted ? ["credentials", "s3"] : []);
   });

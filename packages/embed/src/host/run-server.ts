@@ -43,7 +43,7 @@ import { stopServer } from "./stop-server.ts";
 
 /** How much longer than `--max-request-bytes` an encoded message can be. */
 const REQUEST_OVERHEAD_BYTES = 512 * 1024;
-/** Unless a read needs it earlier, the reader thread starts after the waiting clients are served. */
+/** Unless a read needs it earlier, the reader thread starts after waiting clients are served. */
 const READER_START_MS = 250;
 
 export interface RunningServer {
