@@ -61,9 +61,10 @@ export class InitialElection {
    * has not polled yet yields. Among those that have, the lowest ID never does, in whatever order
    * the messages arrive: while the streams open, a grant can overtake a request.
    */
-  onPreVote({ from, logTerm, index }: Message): void {
+  onPreVote({ from, term, logTerm, index }: Message): void {
     const { id, raft } = this.context;
-    if (raft.logEndsAt(logTerm, index) && (this.awaited === undefined || from < id)) this.hasYielded = true;
+    if (term <= raft.term || !raft.logEndsAt(logTerm, index)) return;
+    if (this.awaited === undefined || from < id) this.hasYielded = true;
   }
 
   /** Counts a response to the poll, and passes any other one to raft. */

@@ -152,7 +152,10 @@ export class ReaderThread {
   close(): Promise<void> {
     return new Promise((resolve) => {
       this.closing = resolve;
-      if (this.worker === undefined) this.ended ??= new Error("the reader thread is closed");
+      if (this.worker === undefined) {
+        this.ended ??= new Error("the reader thread is closed");
+        this.onOpened?.();
+      }
       if (this.ended !== undefined) resolve();
       else this.post({ kind: "close" });
     });

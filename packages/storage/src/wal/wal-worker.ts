@@ -18,7 +18,7 @@ import type { WalWorkerData, WalWorkerMessage } from "./wal-thread.ts";
  * more quickly.
  */
 const IDLE_AFTER_MS = 20;
-/** At a start, zeros would compete with the first election for processor and disk. */
+/** At a start, idle work would compete with the first election for processor and disk. */
 const FIRST_IDLE_AFTER_MS = 1000;
 /** Fewer bytes use up too few of the zeros to be worth a wake-up. */
 const REFILL_AFTER_BYTES = 256 * 1024;
