@@ -280,3 +280,12 @@ test("pre-votes that cross do not split the vote", () => {
   script.pass(HEARTBEAT_MS);
   assert.equal(cluster.leader?.name, first.name);
 });
+
+test("a restarted follower's poll does not delay the next early election", () => {
+  const { script, cluster, leader, followers } = started(3);
+  restartConnected(script, [followers[1]!]);
+  script.pass(ELECTION_MS / 2);
+  leader.kill();
+  script.pass(HEARTBEAT_MS / 2);
+  assert.equal(cluster.leader?.name, followers[0]!.name);
+});

@@ -79,7 +79,8 @@ export class EarlyElection {
     raft.forgetLeader();
     this.takeTurn();
     // Another member got its hint first. To raft, the network has delayed a copy of its request.
-    if (ignored !== undefined && nowMs - ignored.atMs < electionMs) this.onPreVote(ignored.request);
+    if (ignored !== undefined && nowMs - ignored.atMs < electionMs)
+      this.onPreVote(ignored.request, ignored.atMs);
     return true;
   }
 
@@ -91,11 +92,11 @@ export class EarlyElection {
     this.term = raft.term;
   }
 
-  /** Passes a pre-vote request to raft. Its sender has a whole turn to win. */
-  onPreVote(request: Message): void {
-    const { nowMs, raft } = this.context;
-    this.ignored = raft.leader === 0n ? undefined : { request, atMs: nowMs };
-    this.turnAtMs = Math.max(this.turnAtMs, nowMs + this.turnMs);
+  /** Passes a pre-vote request to raft. Its sender has a whole turn from its arrival to win. */
+  onPreVote(request: Message, atMs = this.context.nowMs): void {
+    const { raft } = this.context;
+    this.ignored = raft.leader === 0n ? undefined : { request, atMs };
+    this.turnAtMs = Math.max(this.turnAtMs, atMs + this.turnMs);
     if (!this.outranks(request)) raft.step(request);
   }
 
