@@ -217,14 +217,19 @@ test("a write that a stalled leader held does not land after a false hint has fa
 });
 
 test("restarts and true, false or flapping hints end no lease early and lose no write", () => {
-  for (let seed = 1; seed <= (IS_LONG ? 35 : 7); seed++)
+  for (let seed = 1; seed <= (IS_LONG ? 40 : 8); seed++)
     assert.deepEqual(runFailover(seed).faults, [], `npm run sim -- --failovers 1 --seed ${seed}`);
+});
+
+test("responses that reach a rejected leader late do not make it renew leases for too long", () => {
+  for (const seed of [7, 63])
+    assert.deepEqual(runFailover(seed), { kind: "rejected with late responses", faults: [] });
 });
 
 for (const bug of ["lease-extended-once", "lease-extension-dropped"] as const) {
   test(`the lease checker catches a planted ${bug} after a false hint`, () => {
     // These seeds select the fault "rejected".
-    const faults = [1, 8, 15].flatMap((seed) => runFailover(seed, bug).faults);
+    const faults = [1, 9, 17].flatMap((seed) => runFailover(seed, bug).faults);
     assert.match(faults.join(), /lease \d was lost .+ ms before its time/);
   });
 }
@@ -255,10 +260,10 @@ test("a member that starts last does not disturb the election that the others ha
   assert.equal(script.leader.simulated.member!.status.term, term + 1);
 });
 
-test("a rejected leader whose ticks come late stops renewing leases after two election timeouts", () => {
+test("a rejected leader whose ticks come late stops renewing leases after 1.5 election timeouts", () => {
   const { script, cluster, leader, followers } = started(3);
   cluster.reject(leader, followers);
-  for (let atMs = 0; atMs <= 2 * ELECTION_MS; atMs += 2 * HEARTBEAT_MS) {
+  for (let atMs = 0; atMs <= 1.5 * ELECTION_MS; atMs += 2 * HEARTBEAT_MS) {
     leader.process.pause();
     script.pass(2 * HEARTBEAT_MS);
     leader.process.resume();

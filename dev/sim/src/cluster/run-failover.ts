@@ -30,8 +30,10 @@ const HEARTBEAT_MS = 100;
 const ELECTION_MS = 1000;
 const TTL_SECONDS = 2;
 const STEP_MS = 50;
+/** The lease rule allows for this delay of a follower's response. */
+const RESPONSE_DELAY_MS = ELECTION_MS / 2;
 /** The old leader steps down within this time. */
-const FAULT_MS = 2 * ELECTION_MS + HEARTBEAT_MS;
+const FAULT_MS = RESPONSE_DELAY_MS + 2 * ELECTION_MS + HEARTBEAT_MS;
 
 /** Each is called in every step, with the time since the first. */
 const FAULTS = {
@@ -58,6 +60,11 @@ const FAULTS = {
   },
   "followers restarted"({ script, followers }: Scene, atMs: number) {
     if (atMs === 0) script.restart(followers);
+  },
+  /** The followers' last responses reach the leader after the election of its successor. */
+  "rejected with late responses"({ script: { cluster }, leader, followers }: Scene, atMs: number) {
+    if (atMs === 0) for (const { id } of followers) cluster.network.clog(id, leader.id, RESPONSE_DELAY_MS);
+    if (atMs === STEP_MS) cluster.reject(leader, followers);
   },
 };
 const KINDS = Object.keys(FAULTS) as (keyof typeof FAULTS)[];

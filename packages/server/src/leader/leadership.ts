@@ -4,8 +4,8 @@
  *     raft.isLeader   raft says so. The member may not have applied everything of earlier leaders
  *     isReady         it has: it has applied the first entry of its term. It now keeps the
  *                     deadlines of leases, and raft can confirm its reads
- *     isCertain       no other member can lead, so it may respond without asking a majority: for
- *                     example how long a lease still lives
+ *     isCertain       it may renew leases without asking a majority. A successor can exist after an
+ *                     early election, but its extension of the leases covers these renewals
  *
  * A process that has stalled for a while may have been replaced without its knowledge. After
  * such a stall the member is certain only when a majority has confirmed that it still leads.

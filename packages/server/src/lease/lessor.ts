@@ -399,10 +399,7 @@ export class Lessor {
     this.checkpoints.schedule(lease);
   }
 
-  /**
-   * A new primary gives leases extra time. A renewal removes it, so the deadline can move to an
-   * earlier time.
-   */
+  /** A renewal can remove time that a promotion has added, for example to spread the deadlines. */
   private moveEarlier(lease: Lease): void {
     this.expiries.remove(lease.expiry!);
     lease.expiry = this.expiries.push(lease.expiresAtMs, lease);

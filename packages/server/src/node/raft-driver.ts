@@ -48,6 +48,11 @@ const TRIM_ENTRIES_MAX = 1000;
 /** The size of the log is measured whenever it has grown by this share of its limit. */
 const MEASURE_SHARE = 1 / 8;
 const INFLIGHT_MESSAGES_MAX = 512;
+/**
+ * How long a response counts as contact with its sender. A successor extends leases by two election
+ * timeouts (`LeaderDuties.onElected`). The rest allows for the time that the response took.
+ */
+const CONTACT_ELECTION_TIMEOUTS = 1.5;
 
 /** The contents of the log when a member starts. */
 export interface RaftStart {
@@ -199,13 +204,13 @@ export class RaftDriver {
   }
 
   /**
-   * Whether a quorum has responded to this leader within two election timeouts. Raft steps down
-   * otherwise, but it counts ticks, which come late under load and not at all while the WAL is
-   * stalled.
+   * Whether a quorum has responded to this leader recently. Raft steps down otherwise, after one to
+   * two election timeouts. But it counts ticks, which come late under load and not at all while the
+   * WAL is stalled.
    */
   get hasQuorumContact(): boolean {
     const { tracker } = this.node.raft;
-    const since = this.sink.nowMs - 2 * this.sink.electionMs;
+    const since = this.sink.nowMs - CONTACT_ELECTION_TIMEOUTS * this.sink.electionMs;
     let margin = 0;
     for (const { id, isLearner } of tracker.ordered) {
       if (!isLearner)

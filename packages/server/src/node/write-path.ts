@@ -345,7 +345,7 @@ export class WritePath {
   /**
    * Gives up proposals that were made before this time. A change of leader alone is no reason to
    * give up sooner: a paused leader forwards them when it resumes, and they would overwrite what
-   * their clients have written since.
+   * their clients have written since. Only a leader that seems dead is ({@link onNewTerm}).
    */
   expire(beforeMs: number): void {
     this.changes.expire(beforeMs);
