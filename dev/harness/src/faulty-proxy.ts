@@ -7,7 +7,7 @@ interface Connection {
   readonly server: Socket;
   dropsRequests: boolean;
   dropsResponses: boolean;
-  /** The first chunk from the client. */
+  /** The last chunk from the client that began with an HTTP request line. */
   head?: string;
 }
 
@@ -65,8 +65,8 @@ export class FaultyProxy {
   }
 
   /**
-   * Discards the traffic of current and new connections whose first chunk matches. Undefined ends
-   * that, and closes them.
+   * Discards the traffic of current and new connections, from the first HTTP/1 request on whose
+   * head matches. Undefined ends that, and closes them.
    */
   partition(head: RegExp | undefined): void {
     for (const it of this.connections) if (this.isPartitioned(it)) it.client.destroy();
@@ -90,8 +90,9 @@ export class FaultyProxy {
     const connection: Connection = { client, server, dropsRequests: drops, dropsResponses: drops };
     this.connections.add(connection);
     client.on("data", (chunk: Buffer) => {
-      connection.head ??= chunk.toString("latin1");
-      if (!this.rejectedRequests?.test(chunk.toString("latin1"))) return;
+      const text = chunk.toString("latin1");
+      if (/^(GET|POST) /.test(text) && !this.isPartitioned(connection)) connection.head = text;
+      if (!this.rejectedRequests?.test(text)) return;
       connection.dropsRequests = true;
       client.destroy();
     });
