@@ -4,7 +4,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SeededRandom } from "@etcd-ts/base";
 import { IS_LONG } from "@etcd-ts/base/testing";
-import { MessageType } from "@etcd-ts/proto";
+import { ERRORS, MessageType, type Status } from "@etcd-ts/proto";
+import { send } from "../workload/endpoint.ts";
 import { runFailover } from "./run-failover.ts";
 import { ScriptedCluster } from "./scripted-cluster.ts";
 import type { ClusterMember } from "./simulated-cluster.ts";
@@ -68,12 +69,12 @@ for (const members of [3, 5]) {
 test("a restarted cluster elects a leader at once if grants overtake requests", () => {
   const { script, cluster } = started(3);
   const { network } = cluster;
-  const send = network.send.bind(network);
+  const sendNow = network.send.bind(network);
   const random = new SeededRandom(1);
   network.send = (from, messages) => {
     for (const message of messages) {
       const isPreVote = message.type === MessageType.PreVote || message.type === MessageType.PreVoteResp;
-      cluster.after(isPreVote ? 10 * random.below(2) : 0, () => send(from, [message]));
+      cluster.after(isPreVote ? 10 * random.below(2) : 0, () => sendNow(from, [message]));
     }
   };
   for (let round = 0; round < 30; round++) {
@@ -181,12 +182,14 @@ test("flapping hints make a follower forget its leader once, and cause no electi
 test("a write that a killed leader took with it fails when the next term begins", () => {
   const { script, leader, followers } = started(3);
   leader.process.pause();
-  const isCompleted = script.invoke(followers[0]!, PUT);
+  let error: Status | undefined;
+  send(followers[0]!.simulated, PUT, (_, status) => {
+    error = status;
+  });
   script.pass(10);
   leader.kill();
   script.pass(HEARTBEAT_MS);
-  assert.equal(isCompleted(), true);
-  assert.equal(script.history.entries.at(-1)!.acknowledged, undefined);
+  assert.equal(error, ERRORS.timeoutDueToLeaderFail);
 });
 
 test("a write that a frozen leader holds does not fail when the next term begins", () => {

@@ -3,7 +3,7 @@ import { EventEmitter, once } from "node:events";
 import { createServer, type RequestListener, type ServerResponse } from "node:http";
 import { type AddressInfo, Socket } from "node:net";
 import { type TestContext, test } from "node:test";
-import { PEER_CONNECTIONS, PeerClient } from "./peer-client.ts";
+import { failureText, isConnectionRefused, PEER_CONNECTIONS, PeerClient } from "./peer-client.ts";
 
 test("a peer with an unusable address is reported as unreachable, without other effects", async () => {
   const client = new PeerClient({ tlsOptions: () => ({}), localAddress: undefined, dialTimeoutMs: 2000 });
@@ -19,6 +19,28 @@ test("a peer with an unusable address is reported as unreachable, without other 
     });
   }
   client.close();
+});
+
+test("a closed port counts as a refused connection, but a DNS error or a timeout does not", async (t) => {
+  const client = new PeerClient({ tlsOptions: () => ({}), localAddress: undefined, dialTimeoutMs: 500 });
+  t.after(() => client.close());
+  const dial = async (url: string) => {
+    const [error] = await once(client.open(url, "GET", "/raft/stream", {}).end(), "error");
+    return [failureText(error), isConnectionRefused(error)];
+  };
+  assert.deepEqual(await dial("http://127.0.0.1:1"), [
+    "dial tcp 127.0.0.1:1: connect: connection refused",
+    true,
+  ]);
+
+  // A label of this length is rejected without a query.
+  const name = `${"a".repeat(64)}.test`;
+  assert.deepEqual(await dial(`http://${name}:1`), [`dial tcp: lookup ${name}: no such host`, false]);
+
+  t.mock.method(Socket.prototype, "connect", function (this: Socket) {
+    return this;
+  });
+  assert.deepEqual(await dial("http://127.0.0.1:1"), ["dial tcp 127.0.0.1:1: i/o timeout", false]);
 });
 
 async function serve(t: TestContext, listener: RequestListener) {
