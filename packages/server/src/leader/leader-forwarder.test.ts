@@ -14,6 +14,7 @@ class Fixture implements ForwarderContext, LeadershipContext {
   readonly id = OWN;
   nowMs = 0;
   leader = OWN;
+  term = 0;
   isOnlyVoter = false;
   readonly reads: Read[] = [];
   readonly calls: { readonly to: bigint; readonly then: (response: PeerResponse) => void }[] = [];
@@ -22,8 +23,8 @@ class Fixture implements ForwarderContext, LeadershipContext {
   readonly forwarder = new LeaderForwarder(this, 1000);
 
   get raft() {
-    const { leader } = this;
-    return { leader, isLeader: leader === OWN, term: 1, hasQuorumContact: true };
+    const { leader, term } = this;
+    return { leader, isLeader: leader === OWN, term, hasQuorumContact: true };
   }
 
   read(read: Read): void {
@@ -59,7 +60,7 @@ class Fixture implements ForwarderContext, LeadershipContext {
 function leading(): Fixture {
   const fixture = new Fixture();
   fixture.tickAt(0);
-  fixture.leadership.onElected(1);
+  fixture.leadership.onElected(++fixture.term);
   fixture.tickAt(100);
   return fixture;
 }
@@ -78,6 +79,20 @@ test("a leader that has stalled runs no task before a quorum has confirmed it", 
   fixture.tickAt(5001);
   fixture.tickAt(5101);
   assert.deepEqual([fixture.outcomes, fixture.reads.length], [[], 1]);
+  fixture.reads[0]!.run(new ReadTurn());
+  fixture.forwarder.onTurn();
+  assert.deepEqual(fixture.outcomes, ["here"]);
+});
+
+test("a leader that has stalled during its election runs no task before a quorum has confirmed it", () => {
+  const fixture = new Fixture();
+  fixture.tickAt(0);
+  fixture.term++;
+  fixture.tickAt(5000);
+  fixture.leadership.onElected(fixture.term);
+  fixture.forwarder.send(fixture.task());
+  fixture.tickAt(5100);
+  assert.deepEqual(fixture.outcomes, []);
   fixture.reads[0]!.run(new ReadTurn());
   fixture.forwarder.onTurn();
   assert.deepEqual(fixture.outcomes, ["here"]);

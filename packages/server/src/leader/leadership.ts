@@ -30,8 +30,8 @@ export class Leadership {
   /** The term whose first entry this member, as its leader, has applied. */
   private readyTerm = 0;
   private lastTickMs = Number.NEGATIVE_INFINITY;
-  /** Whether there was a stall after which no majority has confirmed yet that this member leads. */
-  private needsConfirmation = false;
+  /** The term of the last stall, until a majority has confirmed that this member leads. */
+  private stalledTerm: number | undefined;
   private isConfirming = false;
 
   constructor(context: LeadershipContext, tickMs: number) {
@@ -53,17 +53,18 @@ export class Leadership {
     );
   }
 
-  /**
-   * Called when this member has applied the first entry of its term as the leader. A majority has
-   * just voted for it and accepted that entry.
-   */
+  /** The votes of a later term are a confirmation. Those of the same term may predate the stall. */
+  private get needsConfirmation(): boolean {
+    return this.stalledTerm === this.context.raft.term;
+  }
+
+  /** Called when this member has applied the first entry of its term as the leader. */
   onElected(term: number): void {
     this.readyTerm = term;
-    this.needsConfirmation = false;
   }
 
   onTick(nowMs: number): void {
-    if (nowMs - this.lastTickMs > this.stallMs) this.needsConfirmation = true;
+    if (nowMs - this.lastTickMs > this.stallMs) this.stalledTerm = this.context.raft.term;
     this.lastTickMs = nowMs;
     if (this.needsConfirmation && !this.isConfirming && this.isReady) this.confirm();
   }
@@ -73,7 +74,7 @@ export class Leadership {
     this.context.read(
       new BarrierRead((error) => {
         this.isConfirming = false;
-        if (error === undefined) this.needsConfirmation = false;
+        if (error === undefined) this.stalledTerm = undefined;
       }),
     );
   }
