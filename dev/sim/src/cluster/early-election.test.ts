@@ -113,6 +113,22 @@ test("restarted followers do not campaign early while a voter is silent", () => 
   for (const { simulated } of followers) assert.equal(simulated.member!.status.term, term + 1);
 });
 
+test("a member that has had a leader does not advance its election timer when a peer connects", (t) => {
+  const { script, cluster, leader, followers } = started(5, false);
+  const [restarted, other] = followers as [ClusterMember, ClusterMember];
+  restarted.kill();
+  for (const { id } of followers) cluster.network.cut(id, restarted.id);
+  restarted.boot();
+  script.until(() => restarted.simulated.member?.core.raft.leader === leader.id);
+  const { raft } = restarted.simulated.member!.core;
+  raft.forgetLeader();
+  const advanceTo = t.mock.method(raft, "advanceTo");
+  for (const { id } of [leader, other])
+    restarted.simulated.emit({ kind: "peer-active", member: id, isActive: true });
+  script.pass(10);
+  assert.equal(advanceTo.mock.callCount(), 0);
+});
+
 test("a leader's last message does not cancel a hint that follows it in the same turn", () => {
   const { script, cluster, leader, followers } = started(3);
   for (const { process } of followers) process.pause();

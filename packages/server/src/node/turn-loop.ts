@@ -299,8 +299,8 @@ export class TurnLoop {
    * it shortens this wait.
    */
   private advanceElectionTicks(): void {
-    const { id, raft, reachable, state, electionMs, options, memberLogger } = this.core;
-    if (!this.mayAdvanceTicks || raft.leader !== 0n) return;
+    const { id, raft, reachable, state, electionMs, options, memberLogger, metrics } = this.core;
+    if (!this.mayAdvanceTicks || raft.leader !== 0n || metrics.leaderChanges > 0) return;
     if (!reachable.areMajority(state.membership.voters(), id)) return;
     this.mayAdvanceTicks = false;
     const ticks = electionMs / options.heartbeatMs;
