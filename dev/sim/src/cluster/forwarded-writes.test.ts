@@ -32,6 +32,22 @@ test("a write forwarded to a former leader is retried at the next one, even if t
   assert.deepEqual(script.end(), []);
 });
 
+test("a forwarded write that waits at the leader survives the loss of another follower", () => {
+  const settings = { heartbeatMs: 100, electionMs: ELECTION_MS, earlyElection: true };
+  const script = new ScriptedCluster(4, { members: 3, settings });
+  const { leader, cluster } = script;
+  const [sender, target] = cluster.members.filter((member) => member !== leader);
+  script.pass(ELECTION_MS);
+  target!.process.pause();
+  leader.simulated.dispatch((member) => member.moveLeader(target!.id, () => {}));
+  const isCompleted = script.invoke(sender!, { kind: "put", key: "k", value: "v" });
+  script.pass(100);
+  assert.equal(isCompleted(), false);
+  target!.kill();
+  script.until(isCompleted);
+  assert.notEqual(script.history.entries.at(-1)!.acknowledged, undefined);
+});
+
 test("a write waits for the next leader when the connection to the last one is broken", () => {
   const script = new ScriptedCluster(3, {
     members: 3,

@@ -236,8 +236,8 @@ export class MemberCore implements RaftSink, StateContext {
     this.heartbeats.onSent(to, this.nowMs);
   }
 
-  onForwarded(entries: readonly Entry[]): void {
-    this.writes.addForwarded(entries);
+  onForwarded(from: bigint, entries: readonly Entry[]): void {
+    this.writes.addForwarded(from, entries);
   }
 
   onSnapshotWanted(message: Message): void {

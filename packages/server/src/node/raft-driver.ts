@@ -87,7 +87,7 @@ export interface RaftSink {
   onCommittedEntries(entries: readonly Entry[]): void;
   onReadState(state: ReadState): void;
   /** Called with proposals that another member has forwarded to this one. */
-  onForwarded(entries: readonly Entry[]): void;
+  onForwarded(from: bigint, entries: readonly Entry[]): void;
   /** Called when a heartbeat is sent. */
   onHeartbeat(to: bigint): void;
   /**
@@ -286,7 +286,7 @@ export class RaftDriver {
     const fault = messageError(message, this.memberId);
     if (fault !== undefined)
       return this.sink.raftLogger.warn(`ignored a message from ${message.from.toString(16)}: ${fault}`);
-    if (message.type === MessageType.Prop) return this.sink.onForwarded(message.entries);
+    if (message.type === MessageType.Prop) return this.sink.onForwarded(message.from, message.entries);
     this.recordResponse(message);
     this.node.step(message);
   }

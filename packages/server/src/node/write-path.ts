@@ -137,8 +137,8 @@ export class WritePath {
    * Adds proposals of another member, which took this one for the leader. They wait until a leader
    * accepts them.
    */
-  addForwarded(entries: readonly Entry[]): void {
-    this.forwarded.add(entries, this.context.nowMs);
+  addForwarded(from: bigint, entries: readonly Entry[]): void {
+    this.forwarded.add(from, entries, this.context.nowMs);
   }
 
   private passForwarded(): void {
@@ -268,8 +268,8 @@ export class WritePath {
   /** Called when the connection to a member breaks. */
   onConnectionLost(member: bigint): void {
     const { raft, nowMs, options } = this.context;
-    // Their senders may take this member for dead and fail them, so they must not arrive later.
-    if (options.earlyElection) this.forwarded.takeSince(Number.POSITIVE_INFINITY);
+    // It may take this member for dead and fail its proposals, so they must not arrive later.
+    if (options.earlyElection) this.forwarded.dropFrom(member);
     if (member === raft.leader) this.lostLeader = { id: member, atMs: nowMs };
   }
 

@@ -7,6 +7,7 @@ import type { Entry } from "@etcd-ts/proto";
 import { FORWARDED_BYTES_WAITING } from "../limits.ts";
 
 interface Waiting {
+  readonly from: bigint;
   readonly entries: readonly Entry[];
   readonly sinceMs: number;
 }
@@ -20,11 +21,16 @@ export class ForwardedProposals {
   }
 
   /** `entries`: those of one message. */
-  add(entries: readonly Entry[], nowMs: number): void {
+  add(from: bigint, entries: readonly Entry[], nowMs: number): void {
     const bytes = this.bytes + bytesOf(entries);
     if (bytes > FORWARDED_BYTES_WAITING.value) return;
     this.bytes = bytes;
-    this.waiting.push({ entries, sinceMs: nowMs });
+    this.waiting.push({ from, entries, sinceMs: nowMs });
+  }
+
+  dropFrom(member: bigint): void {
+    this.waiting = this.waiting.filter(({ from }) => from !== member);
+    this.bytes = this.waiting.reduce((sum, { entries }) => sum + bytesOf(entries), 0);
   }
 
   /** Removes and returns those that have arrived since this time. Drops the others. */
