@@ -101,6 +101,10 @@ export class ChaosCluster {
     return Number(status.raftTerm);
   }
 
+  hintCount(): number {
+    return this.machines.reduce((sum, machine) => sum + machine.hintCount(), 0);
+  }
+
   /**
    * Brings the cluster back to full strength.
    * @throws If a member does not serve linearizable reads within the liveness bound.

@@ -1,6 +1,6 @@
 /** One machine of the cluster: a host on the network, a small disk, and the member's process. */
 import { execFileSync } from "node:child_process";
-import { mkdirSync, rmSync, statfsSync } from "node:fs";
+import { mkdirSync, readFileSync, rmSync, statfsSync } from "node:fs";
 import { join } from "node:path";
 import { Member } from "@etcd-ts/harness";
 import { Connection, type Identity } from "./connection.ts";
@@ -33,15 +33,17 @@ export class Machine {
   /** Whether the member has a reason to exit: its disk is full, or it is leaving or joining. */
   mayExit = false;
   private readonly onCrash: MachineOptions["onCrash"];
+  private readonly logFile: string;
   private stopping: Promise<unknown> | undefined;
 
-  private constructor(options: MachineOptions, member: Member) {
+  private constructor(options: MachineOptions, member: Member, logFile: string) {
     this.host = options.host;
     this.member = member;
     this.root = new Connection(options.host, options.root);
     this.user = new Connection(options.host, options.user);
     this.program = options.program;
     this.onCrash = options.onCrash;
+    this.logFile = logFile;
   }
 
   static async create(options: MachineOptions): Promise<Machine> {
@@ -49,6 +51,7 @@ export class Machine {
     const disk = join(directory, `${host.name}.disk`);
     mkdirSync(disk);
     execFileSync("mount", ["-t", "tmpfs", "-o", "size=800m", "none", disk]);
+    const logFile = join(directory, `${host.name}.log`);
     const member = await Member.create({
       program,
       flags,
@@ -60,10 +63,15 @@ export class Machine {
       clientScheme: "https",
       peerScheme: "https",
       dataDir: join(disk, "data"),
-      logFile: join(directory, `${host.name}.log`),
+      logFile,
       wrapper: ["nsenter", `--net=/run/netns/${host.name}`],
     });
-    return new Machine(options, member);
+    return new Machine(options, member, logFile);
+  }
+
+  /** How often the member has had a hint for an early election, also before its last start. */
+  hintCount(): number {
+    return readFileSync(this.logFile, "latin1").split("leader refuses connections").length - 1;
   }
 
   /** Starts the process unless it is running. Does not wait until it is ready. */

@@ -57,6 +57,12 @@ export class Host {
       ip -n ${this.name} addr add ${this.address}/24 dev eth0
       ip -n ${this.name} route replace default via 10.7.${this.index}.1`);
   }
+
+  /** Ends its TCP connections with another host. Throws if the kernel cannot destroy sockets. */
+  abortConnectionsTo({ subnet }: Host): void {
+    const sockets = `ss -N ${this.name} -Ht state established dst ${subnet}`;
+    shell(`${sockets} --kill; test -z "$(${sockets})"`);
+  }
 }
 
 export class Network {
@@ -107,12 +113,16 @@ export class Network {
   }
 
   /** Resets the TCP connections between a host and others, and refuses new ones. */
-  reject({ subnet }: Host, others: readonly Host[]): Undo {
+  reject(host: Host, others: readonly Host[]): Undo {
+    const { subnet } = host;
     const set = `{ ${others.map((other) => other.subnet)} }`;
     const reset = "ip protocol tcp reject with tcp reset";
-    return this.filter(
+    const undo = this.filter(
       `ip saddr ${subnet} ip daddr ${set} ${reset}; ip saddr ${set} ip daddr ${subnet} ${reset}`,
     );
+    // The filter resets only a sender. A member that just reads a stream would never notice.
+    for (const other of others) other.abortConnectionsTo(host);
+    return undo;
   }
 
   /** Drops both directions of other hosts' connections to one port. The host can still dial out. */

@@ -74,7 +74,7 @@ export async function runChaos(options: ChaosOptions): Promise<string[]> {
       if (performance.now() > endMs && rounds.length >= faults.length) break;
       const markerRevision = await writeMarker(cluster.machines[0]!);
       print(`${new Date().toISOString()} ${names.join(" + ")}`);
-      const termBefore = await cluster.term();
+      const [termBefore, hintsBefore] = [await cluster.term(), cluster.hintCount()];
       await Promise.all(
         names.map((name) => inject(name, names.length === 1, new SeededRandom(random.uint32()))),
       );
@@ -86,9 +86,10 @@ export async function runChaos(options: ChaosOptions): Promise<string[]> {
       await awaitWrite("after the recovery");
       const outageMs = workload.takeLongestOutageMs();
       const terms = (await cluster.term()) - termBefore;
+      const hints = cluster.hintCount() - hintsBefore;
       rounds.push({ names, outageMs, recoveryMs, terms });
       print(
-        `  outage ${seconds(outageMs)}, all members serve after ${seconds(recoveryMs)}, ${terms} new terms`,
+        `  outage ${seconds(outageMs)}, all members serve after ${seconds(recoveryMs)}, ${hints} hints, ${terms} new terms`,
       );
     }
     if (violations.length === 0) {

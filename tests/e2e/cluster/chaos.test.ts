@@ -15,6 +15,12 @@ test("a cluster with mutual TLS, users and DNS names survives faults", { skip },
   assert.match(stdout, /^6 faults in 6 rounds$/m);
 });
 
+test("a firewall that rejects the leader gives its followers a false hint", { skip }, async () => {
+  const { code, stdout, stderr } = await runCommand(process.execPath, [...CHAOS, "--faults=rejected-leader"]);
+  assert.equal(code, 0, stdout + stderr);
+  assert.match(stdout, /, [1-9] hints,/);
+});
+
 test("a chaos run notices members that lose acknowledged writes", { skip }, async () => {
   const directory = scratch();
   const forgetful = join(directory, "etcd");
