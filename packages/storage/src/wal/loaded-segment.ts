@@ -26,10 +26,10 @@ export interface LoadedSegment {
   readonly isTorn: boolean;
 }
 
-/** Numbers of the records to leave out. The record after them is kept. */
+/** Offsets of the first and the last record to leave out. */
 export interface SkippedRange {
   readonly first: number;
-  readonly end: number;
+  readonly last: number;
 }
 
 export function loadSegment(file: DiskFile, isLast: boolean, leftOut?: SkippedRange): LoadedSegment {
@@ -43,8 +43,7 @@ export function loadSegment(file: DiskFile, isLast: boolean, leftOut?: SkippedRa
     types.push(reader.type);
     offsets.push(reader.recordStart);
     data.push(reader.data());
-    if (types.length === leftOut?.first)
-      for (let record = leftOut.first; record < leftOut.end; record++) reader.skip();
+    if (reader.validEnd === leftOut?.first) reader.seek(leftOut.last);
   }
   const { crc, validEnd: end } = reader;
   return { path: file.path, types, offsets, data, crcBefore, crc, end, isTorn: outcome === "torn" };

@@ -28,6 +28,9 @@ export type ReadOutcome = "record" | "end" | "torn";
 const BLOCK_SIZE_BYTES = 262_144;
 /** The longest header of a Record: type, crc, tag and length of the data. */
 const RECORD_HEADER_BYTES_MAX = 16;
+/** A Record begins with its type. */
+const TYPE_TAG = 0x08;
+const TYPE_OFFSET = LENGTH_FIELD_BYTES + 1;
 
 export class SegmentReader {
   /** Checksum of all data so far. The segment's first record gives that of the earlier segments. */
@@ -59,13 +62,6 @@ export class SegmentReader {
     return this.block.subarray(this.view.dataStart, this.view.dataEnd);
   }
 
-  /**
-   * Index of the last record if it is an entry. 0 if its first fields are not those of an entry.
-   */
-  entryIndex(): number {
-    return entryIndexIn(this.block, this.view.dataStart, this.view.dataEnd);
-  }
-
   /** Reads and checks the next record. */
   next(): ReadOutcome {
     this.isChecking = true;
@@ -74,12 +70,34 @@ export class SegmentReader {
   }
 
   /**
-   * Reads the next record without checking it. Its checksum is trusted, so that the next record can
-   * be checked. Its data are only valid until the next call.
+   * Reads the record at `offset` without checking it, and returns its data, which are valid until
+   * the next call. Its checksum is trusted, so that the next record can be checked.
    */
-  skip(): ReadOutcome {
+  seek(offset: number): Uint8Array {
     this.isChecking = false;
-    return this.readNext();
+    this.validEnd = offset;
+    if (this.readNext() !== "record") this.fail(offset, "the record cannot be parsed");
+    return this.data();
+  }
+
+  /**
+   * Passes over the next record without parsing it. Returns its type, or undefined at the end.
+   * Throws at a torn record too.
+   */
+  skim(): number | undefined {
+    const start = this.validEnd;
+    this.isChecking = false;
+    if (start + TYPE_OFFSET < this.size) {
+      const at = this.load(start, TYPE_OFFSET + 1);
+      const { block } = this;
+      const end = start + LENGTH_FIELD_BYTES + recordSizeAt(block, at) + paddingSizeAt(block, at);
+      if (block[at + LENGTH_FIELD_BYTES] === TYPE_TAG && end > start + TYPE_OFFSET && end <= this.size) {
+        this.recordStart = start;
+        this.validEnd = end;
+        return block[at + TYPE_OFFSET];
+      }
+    }
+    return this.readNext() === "end" ? undefined : this.fail(start, "the record cannot be parsed");
   }
 
   private readNext(): ReadOutcome {
@@ -99,14 +117,14 @@ export class SegmentReader {
     const at = this.load(start, LENGTH_FIELD_BYTES + size + padding) + LENGTH_FIELD_BYTES;
     const view = this.view;
     if (!view.parse(this.block, at, at + size))
-      return this.bad(start, size + padding, "the record cannot be parsed");
+      return this.bad(start, size, padding, "the record cannot be parsed");
     if (view.type === RecordType.Crc) {
       if (this.crc !== 0 && this.crc !== view.crc) this.fail(start, "crc mismatch");
       this.crc = view.crc;
     } else if (!this.isChecking) this.crc = view.crc;
     else {
       const crc = chainCrc(this.crc, this.block, view.dataStart, view.dataEnd);
-      if (crc !== view.crc) return this.bad(start, size + padding, "crc mismatch");
+      if (crc !== view.crc) return this.bad(start, size, padding, "crc mismatch");
       this.crc = crc;
     }
     this.type = this.mustBeType(start, view.type);
@@ -144,20 +162,24 @@ export class SegmentReader {
     return "end";
   }
 
-  /**
-   * The length points past the end of the file. That is a torn write if the file ends inside a
-   * record, and the Record's own header then shows the same length. Otherwise the length field is
-   * damaged.
-   */
+  /** The length points past the end of the file, as it does if the file ends inside a record. */
   private overrun(start: number, size: number): ReadOutcome {
-    const headerEnd = Math.min(this.size, start + LENGTH_FIELD_BYTES + RECORD_HEADER_BYTES_MAX);
-    const at = this.load(start, headerEnd - start);
-    const header = at + LENGTH_FIELD_BYTES;
-    if (isZero(this.block, header, at + headerEnd - start)) return this.cutShort(start);
-    const declared = recordSizeByHeader(this.block, header, at + headerEnd - start);
+    this.mustConfirmLength(start, size);
+    return this.cutShort(start);
+  }
+
+  /**
+   * A torn Record's own header, unless it is lost, shows the same length. Otherwise the length field
+   * is damaged, and may reach over acknowledged records into the zeros after them.
+   */
+  private mustConfirmLength(start: number, size: number): void {
+    const header = start + LENGTH_FIELD_BYTES;
+    const length = Math.min(this.size - header, RECORD_HEADER_BYTES_MAX);
+    if (this.hasLostSector(header, length)) return;
+    const at = this.load(header, length);
+    const declared = recordSizeByHeader(this.block, at, at + length);
     if (declared !== undefined && declared !== size)
       this.fail(start, `a record's length is damaged (${size} bytes)`);
-    return this.cutShort(start);
   }
 
   private cutShort(start: number): ReadOutcome {
@@ -165,9 +187,11 @@ export class SegmentReader {
     return "torn";
   }
 
-  private bad(start: number, length: number, reason: string): ReadOutcome {
-    if (this.isLast && this.hasLostSector(start + LENGTH_FIELD_BYTES, length)) return "torn";
-    return this.fail(start, reason);
+  private bad(start: number, size: number, padding: number, reason: string): ReadOutcome {
+    if (!this.isLast || !this.hasLostSector(start + LENGTH_FIELD_BYTES, size + padding))
+      this.fail(start, reason);
+    this.mustConfirmLength(start, size);
+    return "torn";
   }
 
   private hasLostSector(start: number, length: number): boolean {
@@ -204,23 +228,6 @@ export class SegmentReader {
     if (this.scratch.length < length) this.scratch = Buffer.allocUnsafeSlow(length);
     return this.scratch;
   }
-}
-
-/** The third of the fields type, term and index, with which an encoded entry begins. */
-function entryIndexIn(bytes: Uint8Array, start: number, end: number): number {
-  let at = start;
-  for (let tag = 0x08; tag <= 0x18; tag += 8) {
-    if (bytes[at++] !== tag) return 0;
-    let value = 0;
-    for (let scale = 1; ; scale *= 128) {
-      if (at >= end || scale > 2 ** 49) return 0;
-      const byte = bytes[at++]!;
-      value += (byte & 0x7f) * scale;
-      if (byte < 0x80) break;
-    }
-    if (tag === 0x18) return value;
-  }
-  return 0;
 }
 
 /** The size that a canonical Record header gives. Undefined if the header is incomplete. */

@@ -12,7 +12,7 @@ import { openWal } from "./open-wal.ts";
 import { WalError } from "./record.ts";
 import { Wal } from "./wal.ts";
 import { WalBatch } from "./wal-batch.ts";
-import { LOG_START, newestWalSnapshot, type WalContents } from "./wal-reader.ts";
+import { LOG_START, newestWalSnapshot, type WalContents, type WalPosition } from "./wal-reader.ts";
 
 const NODE_ID = 0x628ed94ad692e8a1n;
 const DIRECTORY = "/member/wal";
@@ -165,5 +165,61 @@ describe("a corrupt WAL", () => {
       code: "missing",
       message: /^wal: \/member\/wal: no segment between 0.*0\.wal and 0.*\.wal$/,
     });
+  });
+});
+
+describe("a corrupt WAL that is opened at its newest snapshot", () => {
+  /** One segment: entries 1 to 6 of term 1, the snapshot record, and one more entry. */
+  function logWithSnapshot({ index, term }: WalPosition, dataBytes: number) {
+    const disk = new FaultyDisk();
+    disk.makeDirectory("/member");
+    const wal = Wal.create(disk, DIRECTORY, { nodeId: NODE_ID, clusterId: 1n }, OPTIONS);
+    const batch = new WalBatch();
+    for (let i = 1; i <= 6; i++) {
+      batch.addEntry(new Entry(EntryType.Normal, 1, i, Buffer.alloc(dataBytes, i)));
+      batch.addHardState({ term: 1, vote: NODE_ID, commit: 1 });
+    }
+    batch.addSnapshot({ index, term, confState: { ...EMPTY_CONF_STATE, voters: [NODE_ID] } });
+    batch.addHardState({ term: 2, vote: NODE_ID, commit: index });
+    batch.addEntry(new Entry(EntryType.Normal, 2, index + 1, Buffer.from("last")));
+    batch.addHardState({ term: 2, vote: NODE_ID, commit: index + 1 });
+    wal.append(batch.bytes, batch.length);
+    wal.flush();
+    wal.close();
+    const path = `${DIRECTORY}/${disk.list(DIRECTORY)[0]}`;
+    const openAs = (bytes: Uint8Array) => openWal(withFile(disk, path, bytes), DIRECTORY, "newest", OPTIONS);
+    return { bytes: disk.readFile(path), openAs };
+  }
+
+  test("entries before the member's own snapshot are not read", () => {
+    const { bytes, openAs } = logWithSnapshot({ index: 5, term: 1 }, 1200);
+    const { contents, repair } = openAs(bytes.slice().fill(0, 1536, 2048));
+    assert.deepEqual([linesOf(contents), repair], [linesOf(openAs(bytes).contents), undefined]);
+  });
+
+  for (const index of [5, 20])
+    test(`a WAL is truncated at a torn entry that was written with a leader's snapshot at index ${index}`, () => {
+      const { bytes, openAs } = logWithSnapshot({ index, term: 2 }, 1200);
+      const { position, contents, repair } = openAs(bytes.slice().fill(0, 1536, 2048));
+      assert.deepEqual([position.index, contents.entries.length, repair !== undefined], [0, 1, true]);
+    });
+
+  test("a WAL with any bit flipped before its last entry is read unchanged or rejected", () => {
+    const { bytes, openAs } = logWithSnapshot({ index: 5, term: 1 }, 9);
+    const whole = openAs(bytes).contents;
+    const outcomes = new Set<RecoveryResult>();
+    for (let bit = 0; bit < 8 * Buffer.from(bytes).indexOf("last"); bit++) {
+      const changed = bytes.slice();
+      changed[bit >>> 3]! ^= 1 << (bit & 7);
+      try {
+        const { entries, hardState } = openAs(changed).contents;
+        assert.deepEqual([entries.at(-1), hardState], [whole.entries.at(-1), whole.hardState], `bit ${bit}`);
+        outcomes.add("whole");
+      } catch (error) {
+        if (!(error instanceof WalError)) throw error;
+        outcomes.add("rejected");
+      }
+    }
+    assert.equal(outcomes.size, 2);
   });
 });

@@ -27,7 +27,7 @@ import {
 } from "./loaded-segment.ts";
 import { RecordType, WalError } from "./record.ts";
 import { type SegmentName, segmentPositionAt, segmentsAmong } from "./segment-name.ts";
-import { SegmentReader } from "./segment-reader.ts";
+import { SegmentOutline } from "./segment-outline.ts";
 import { decodeWalMetadata, decodeWalSnapshot, type WalMetadata, type WalSnapshot } from "./walpb.ts";
 
 /** Where reading begins: the snapshot that the caller has, or `LOG_START`. */
@@ -162,43 +162,33 @@ export function loadNewest(
   segments: readonly SegmentName[],
   files: readonly DiskFile[],
 ): LoadedLog {
-  return loadByOutlines(directory, segments, files) ?? loadWhole(directory, segments, files);
-}
-
-/** The same, but with less to read and check. Returns undefined if the log needs a full read. */
-function loadByOutlines(
-  directory: string,
-  segments: readonly SegmentName[],
-  files: readonly DiskFile[],
-): LoadedLog | undefined {
-  const outlines: SegmentOutline[] = [];
-  let commit: number | undefined;
-  let position: WalSnapshot | undefined;
-  while (position === undefined && outlines.length < files.length) {
-    const outline = outlineBefore(outlines, files);
-    if (outline === undefined) return undefined;
-    commit ??= outline.commit;
-    position = outline.snapshots.findLast(({ snapshot }) => snapshot.index <= (commit ?? 0))?.snapshot;
-  }
-  if (position === undefined) return undefined;
-  const skipped = mustHold(directory, segments, position);
-  while (outlines.length < files.length - skipped) {
-    if (outlineBefore(outlines, files) === undefined) return undefined;
-  }
-  const leftOut = beforeSnapshot(outlines[outlines.length - (files.length - skipped)]!, position);
+  const start = findStart(directory, segments, files);
+  if (start === undefined) return loadWhole(directory, segments, files);
+  const { position, skipped, leftOut } = start;
   const loaded: LoadedSegment[] = [];
-  while (loaded.length < files.length - skipped) {
-    const isFirst = loaded.length + 1 === files.length - skipped;
-    loadBefore(loaded, files, isFirst ? leftOut : undefined);
-  }
-  return loaded.at(-1)!.isTorn ? undefined : { position, skipped, loaded };
+  while (loaded.length < files.length - skipped - 1) loadBefore(loaded, files);
+  loadBefore(loaded, files, leftOut);
+  return loaded.at(-1)!.isTorn ? loadWhole(directory, segments, files) : { position, skipped, loaded };
 }
 
-/** Adds the outline of the next earlier segment at the front. */
-function outlineBefore(outlines: SegmentOutline[], files: readonly DiskFile[]): SegmentOutline | undefined {
-  const outline = outlineSegment(files[files.length - 1 - outlines.length]!, outlines.length === 0);
-  if (outline !== undefined) outlines.unshift(outline);
-  return outline;
+/** Finds that record by the segments' outlines. Returns undefined if the log needs a full read. */
+function findStart(directory: string, segments: readonly SegmentName[], files: readonly DiskFile[]) {
+  const outlines: SegmentOutline[] = [];
+  const outlineOf = (at: number) =>
+    (outlines[at] ??= new SegmentOutline(files[at]!, at === files.length - 1));
+  let commit: number | undefined;
+  try {
+    for (let at = files.length - 1; at >= 0; at--) {
+      commit ??= outlineOf(at).commit;
+      const position = [...outlineOf(at).snapshots.values()].findLast(({ index }) => index <= (commit ?? 0));
+      if (position === undefined) continue;
+      const skipped = mustHold(directory, segments, position);
+      return { position, skipped, leftOut: outlineOf(skipped).before(position) };
+    }
+  } catch {
+    // The full read tells a torn end from damage, and reports the damage.
+  }
+  return undefined;
 }
 
 function loadWhole(
@@ -351,7 +341,7 @@ export class WalReader {
     if (position > this.entries.length) {
       fail(`entry ${entry.index} follows entry ${this.position.index + this.entries.length}`);
     }
-    this.entries.length = position;
+    if (position < this.entries.length) this.entries.length = position;
     this.entries.push(entry);
   }
 
@@ -398,67 +388,4 @@ export class WalReader {
       throw new WalError("damaged", last.path, last.end, reason);
     }
   }
-}
-
-// What a segment contains, from the headers of its records, without checking them. This is enough
-// to find the newest snapshot record and to leave out what lies before it: a full segment has 64
-// MB, and a start needs only its end. Users of an outline must check the named records when they
-// load them.
-
-export interface SegmentOutline {
-  /** By record: the index of an entry, or 0 for other records. */
-  readonly entryIndexes: readonly number[];
-  /** Number of records at the beginning that identify the log. */
-  readonly headRecords: number;
-  readonly snapshots: readonly { readonly record: number; readonly snapshot: WalSnapshot }[];
-  /** The last hard state; −1 if there is none. */
-  readonly stateRecord: number;
-  readonly commit: number | undefined;
-}
-
-/** Undefined if the segment looks damaged. */
-function outlineSegment(file: DiskFile, isLast: boolean): SegmentOutline | undefined {
-  try {
-    return outline(new SegmentReader(file, isLast));
-  } catch {
-    // Loading the whole segment finds and reports the damage.
-    return undefined;
-  }
-}
-
-function outline(reader: SegmentReader): SegmentOutline | undefined {
-  const entryIndexes: number[] = [];
-  const snapshots: { record: number; snapshot: WalSnapshot }[] = [];
-  let headRecords = 0;
-  let stateRecord = -1;
-  let commit: number | undefined;
-  let outcome = reader.skip();
-  for (; outcome === "record"; outcome = reader.skip()) {
-    const record = entryIndexes.length;
-    let index = 0;
-    if (reader.type === RecordType.Entry) {
-      index = reader.entryIndex();
-      if (index === 0) return undefined;
-    } else if (reader.type === RecordType.State) {
-      stateRecord = record;
-      commit = decodeHardState(reader.data()).commit;
-    } else if (reader.type === RecordType.Snapshot) {
-      snapshots.push({ record, snapshot: decodeWalSnapshot(reader.data()) });
-    } else if (record === headRecords) headRecords++;
-    entryIndexes.push(index);
-  }
-  return outcome === "torn" ? undefined : { entryIndexes, headRecords, snapshots, stateRecord, commit };
-}
-
-/**
- * The records that a start from the snapshot can leave out, in the segment with the entries that
- * follow it: everything between the segment's head and the last entry that the snapshot covers,
- * except for the snapshot's record and the last hard state.
- */
-function beforeSnapshot(outline: SegmentOutline, { index }: WalSnapshot): SkippedRange | undefined {
-  const { entryIndexes, headRecords, snapshots, stateRecord } = outline;
-  let end = entryIndexes.findLastIndex((entry) => entry !== 0 && entry <= index);
-  if (stateRecord >= 0) end = Math.min(end, stateRecord);
-  for (const { record, snapshot } of snapshots) if (snapshot.index === index) end = Math.min(end, record);
-  return headRecords > 0 && end > headRecords ? { first: headRecords, end } : undefined;
 }
