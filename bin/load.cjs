@@ -22,7 +22,7 @@ const vm = require("node:vm");
 const LONG_RUN_MS = 2000;
 const RUNS_MAX = 5;
 const HEAD_BYTES = 8;
-const SECTOR_WORDS = 128;
+const SECTOR_BYTES = 512;
 /**
  * The last line of a bundle identifies its contents. V8 itself would accept any other text of the
  * same length.
@@ -185,8 +185,9 @@ function removeOlder(path) {
  * sum over all words would take longer than much of what the cache saves.
  */
 function sumOf(bytes) {
-  const words = new Int32Array(bytes.buffer.slice(bytes.byteOffset, bytes.byteOffset + (bytes.length & ~3)));
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   let sum = 0x811c9dc5 ^ bytes.length;
-  for (let i = 0; i < words.length; i += SECTOR_WORDS) sum = Math.imul(sum ^ words[i], 0x01000193);
+  for (let at = 0; at + 4 <= bytes.length; at += SECTOR_BYTES)
+    sum = Math.imul(sum ^ view.getInt32(at, true), 0x01000193);
   return sum >>> 0;
 }

@@ -10,7 +10,7 @@ import { LoggedStartError, type RunningServer, runServer } from "@etcd-ts/embed"
 import { drainOutputs, isPersonReading } from "@etcd-ts/logging";
 import { ListenerError } from "@etcd-ts/transport";
 import { startUp } from "./config/start-up.ts";
-import { tuneRuntime } from "./runtime.ts";
+import { delayOptimization, tuneRuntime } from "./runtime.ts";
 import { summaryText } from "./terminal.ts";
 
 /** By then the threads have started, and the code for the first requests is compiled. */
@@ -79,7 +79,12 @@ async function serve({ config, log }: Extract<typeof start, { readonly kind: "ru
   process.on("SIGINT", onSignal);
   const setFlags = tuneRuntime();
   try {
-    server = await runServer(config, log, { onFatal, onRemoved, onReady: () => notifyInitDaemon(log) });
+    server = await runServer(config, log, {
+      onFatal,
+      onRemoved,
+      onRecovery: (stage) => delayOptimization(stage === "begin"),
+      onReady: () => notifyInitDaemon(log),
+    });
   } catch (error) {
     if (error instanceof LoggedStartError) process.exit(1);
     log.fatal(

@@ -18,6 +18,8 @@ import { MemoryGovernor } from "./memory-governor.ts";
 
 /** The newest V8 that is known to have these flags. It prints an error for an unknown one. */
 const V8_MAJOR_MAX = 14;
+/** The default: how many bytes of bytecode a function runs between V8's decisions to optimize it. */
+const NODE_20_INTERRUPT_BUDGET = 67_584;
 const THREAD_GARBAGE_BYTES = 2 * 1024 * 1024;
 const SMALL_LIMIT_FLAGS = [
   // With V8's default of 920, the compiler takes up to 24 MB for a moment.
@@ -68,6 +70,16 @@ export function tuneRuntime(): () => void {
     setImmediate(setFlags);
   }
   return setFlags;
+}
+
+/**
+ * Node 20 has no compiler between the baseline and TurboFan. For a few thousand records, optimizing
+ * the code that recovers them takes three times as long as running it. Longer loops are optimized
+ * anyway. The default must return before further modules are loaded, for the same reason as above.
+ */
+export function delayOptimization(isDelayed: boolean): void {
+  if (!process.versions.node.startsWith("20.")) return;
+  setFlagsFromString(`--interrupt-budget=${(isDelayed ? 16 : 1) * NODE_20_INTERRUPT_BUDGET}`);
 }
 
 /** Without mapped files, which the kernel evicts near the limit and which would hide growth. */

@@ -50,6 +50,7 @@ export interface MemberConfig extends MemberSettings, Omit<LogSettings, "wal"> {
   /** The advertised URLs. */
   readonly peerUrls: readonly string[];
   readonly onDirectoryLocked?: (() => void) | undefined;
+  readonly onRecovery?: ((stage: "begin" | "end") => void) | undefined;
 }
 
 export interface OpenedMember {
@@ -111,6 +112,7 @@ export async function openMember(
     await database.load((chunk) => restore.addRecords(chunk));
   startLogger.restored(isNew, log, database.opened, restore.membership, restore.backend);
   const member = startMember(settings, log, recovery, restore.finish(ready));
+  config.onRecovery?.("end");
   if (isNew) member.applyFirst();
   startLogger.memberCreated(member, log);
   return {
@@ -159,10 +161,11 @@ async function openStorage(
   };
   const settings = { ...config, wal: { segmentsMax: config.maxWals, syncs: !config.unsafeNoFsync } };
   const hasDatabase = !walExists(disk, directory.wal) || disk.exists(directory.database);
+  // The two threads start at the same time.
+  const walThread = WalThread.begin();
   const found = hasDatabase ? await open() : undefined;
   const isNew = !walExists(disk, directory.wal);
-  // The thread starts while this one reads the log.
-  const walThread = WalThread.begin();
+  config.onRecovery?.("begin");
   const log = openMemberLog(disk, directory, settings, found?.opened);
   if (log.recovery !== undefined) {
     const database = found ?? (await open());

@@ -62,6 +62,8 @@ export interface ServerHooks {
   onBound?(config: Config): Promise<Config>;
   /** Another member holds the data directory. The start waits until it is released. */
   onDirectoryLocked?(): void;
+  /** Called before and after the WAL is read and the state is restored. */
+  onRecovery?(stage: "begin" | "end"): void;
   /** Clients are served. */
   onReady?(): void;
   /** The member cannot continue. */
@@ -79,7 +81,7 @@ export function runServer(requested: Config, log: Logger, hooks: ServerHooks): P
 }
 
 async function startServer(requested: Config, log: Logger, hooks: ServerHooks): Promise<RunningServer> {
-  const { onFatal, onRemoved, onDirectoryLocked } = hooks;
+  const { onFatal, onRemoved, onDirectoryLocked, onRecovery } = hooks;
   const { kind, peers, limits, sockets } = await openListeners(requested, log);
   const bound = { ...requested, ...sockets.urls, listenPeerUrls: peers.urls };
   const given = (await hooks.onBound?.(bound)) ?? bound;
@@ -110,6 +112,7 @@ async function startServer(requested: Config, log: Logger, hooks: ServerHooks): 
     clock,
     clientMemory: budget,
     onDirectoryLocked,
+    onRecovery,
   };
   const events = new DatabaseEvents(onFatal);
   const opened = await openMember(memberConfig, events, log, startLogger);

@@ -40,8 +40,9 @@ import {
 /** Puts of more bytes are not quick. */
 const QUICK_PUT_BYTES = 32 * 1024;
 
-/** Longer entries cannot set the cluster version, so they are not decoded for it. */
+/** An entry that sets the cluster version is short and has a dot. Others are not decoded for it. */
 const VERSION_ENTRY_BYTES_MAX = 64;
+const DOT = 0x2e;
 
 /** By the field of the request: entries without a client on this member. */
 const REPLICATED_ENTRIES = entryActivities(REPLICATED_PEER);
@@ -185,7 +186,7 @@ export class Applier {
     const { memberLogger, membership } = this.context;
     if (data === undefined) return;
     if (type !== EntryType.Normal) return logReplayedChange(memberLogger, decodeConfChange(data));
-    if (data.length === 0 || data.length > VERSION_ENTRY_BYTES_MAX) return;
+    if (data.length > VERSION_ENTRY_BYTES_MAX || !data.includes(DOT)) return;
     const { field, body } = decodeInternalRaftRequest(data);
     if (field !== RaftRequestField.clusterVersionSet || membership.version === undefined) return;
     memberLogger.versionSet(membership.version, decodeClusterVersionSetRequest(body).ver);
