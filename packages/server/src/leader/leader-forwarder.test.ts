@@ -14,7 +14,7 @@ class Fixture implements ForwarderContext, LeadershipContext {
   readonly id = OWN;
   nowMs = 0;
   leader = OWN;
-  term = 0;
+  term = 1;
   isOnlyVoter = false;
   readonly reads: Read[] = [];
   readonly calls: { readonly to: bigint; readonly then: (response: PeerResponse) => void }[] = [];
@@ -82,6 +82,17 @@ test("a leader that has stalled runs no task before a quorum has confirmed it", 
   fixture.reads[0]!.run(new ReadTurn());
   fixture.forwarder.onTurn();
   assert.deepEqual(fixture.outcomes, ["here"]);
+});
+
+test("a confirmation that a leader requested before its last stall does not count", () => {
+  const fixture = leading();
+  fixture.tickAt(5000);
+  fixture.tickAt(10_000);
+  fixture.reads[0]!.run(new ReadTurn());
+  assert.equal(fixture.leadership.isCertain, false);
+  fixture.tickAt(10_100);
+  fixture.reads[1]!.run(new ReadTurn());
+  assert.equal(fixture.leadership.isCertain, true);
 });
 
 test("a leader that has stalled during its election runs no task before a quorum has confirmed it", () => {

@@ -30,8 +30,8 @@ export class Leadership {
   /** The term whose first entry this member, as its leader, has applied. */
   private readyTerm = 0;
   private lastTickMs = Number.NEGATIVE_INFINITY;
-  /** The term of the last stall, until a majority has confirmed that this member leads. */
-  private stalledTerm: number | undefined;
+  /** The last stall, until a majority has confirmed that this member leads. */
+  private stall: { readonly term: number } | undefined;
   private isConfirming = false;
 
   constructor(context: LeadershipContext, tickMs: number) {
@@ -55,7 +55,7 @@ export class Leadership {
 
   /** The votes of a later term are a confirmation. Those of the same term may predate the stall. */
   private get needsConfirmation(): boolean {
-    return this.stalledTerm === this.context.raft.term;
+    return this.stall?.term === this.context.raft.term;
   }
 
   /** Called when this member has applied the first entry of its term as the leader. */
@@ -64,17 +64,19 @@ export class Leadership {
   }
 
   onTick(nowMs: number): void {
-    if (nowMs - this.lastTickMs > this.stallMs) this.stalledTerm = this.context.raft.term;
+    if (nowMs - this.lastTickMs > this.stallMs) this.stall = { term: this.context.raft.term };
     this.lastTickMs = nowMs;
     if (this.needsConfirmation && !this.isConfirming && this.isReady) this.confirm();
   }
 
   private confirm(): void {
+    const { stall } = this;
     this.isConfirming = true;
     this.context.read(
       new BarrierRead((error) => {
         this.isConfirming = false;
-        if (error === undefined) this.stalledTerm = undefined;
+        // After another stall, the responses can be older than a successor.
+        if (error === undefined && this.stall === stall) this.stall = undefined;
       }),
     );
   }
