@@ -113,6 +113,25 @@ test("restarted followers do not campaign early while a voter is silent", () => 
   for (const { simulated } of followers) assert.equal(simulated.member!.status.term, term + 1);
 });
 
+for (const [peers, afterMs, advances] of [
+  [1, 0, false],
+  [2, 0, true],
+  [2, 6000, false],
+] as const)
+  test(`a member that reaches ${peers} of two peers ${afterMs} ms after its start ${advances ? "advances" : "keeps"} its election timer`, (t) => {
+    const { script, cluster, leader, followers } = started(3, false);
+    for (const member of cluster.members) member.kill();
+    script.pass(ELECTION_MS);
+    leader.boot();
+    script.until(() => leader.simulated.member !== undefined);
+    const advanceTo = t.mock.method(leader.simulated.member!.core.raft, "advanceTo");
+    script.pass(afterMs);
+    for (const { id } of followers.slice(0, peers))
+      leader.simulated.emit({ kind: "peer-active", member: id, isActive: true });
+    script.pass(10);
+    assert.equal(advanceTo.mock.callCount(), Number(advances));
+  });
+
 test("a member that has had a leader does not advance its election timer when a peer connects", (t) => {
   const { script, cluster, leader, followers } = started(5, false);
   const [restarted, other] = followers as [ClusterMember, ClusterMember];

@@ -19,16 +19,20 @@ import type { PageNode } from "@etcd-ts/storage";
 import type { MemberEvent } from "./events.ts";
 import type { MemberCore } from "./member-core.ts";
 
+/** As upstream, the election timer is advanced only this soon after a start. */
+const TICK_ADVANCE_MS = 5000;
+
 export class TurnLoop {
   private readonly core: MemberCore;
   private turnTasks: (() => void)[] = [];
-  private mayAdvanceTicks: boolean;
+  /** For how much longer the election timer may be advanced. */
+  private advanceLeftMs: number;
   /** The last leader that was logged and counted. `leader` is 0 if there was none. */
   private leaderSeen = { leader: 0n, term: 0 };
 
   constructor(core: MemberCore) {
     this.core = core;
-    this.mayAdvanceTicks = core.options.initialElectionTickAdvance ?? true;
+    this.advanceLeftMs = core.options.initialElectionTickAdvance === false ? 0 : TICK_ADVANCE_MS;
   }
 
   // ---- events -----------------------------------------------------------------------------------
@@ -116,6 +120,7 @@ export class TurnLoop {
     core.leadership.onTick(nowMs);
     core.forwarder.onTick(nowMs);
     raft.tick();
+    this.advanceLeftMs -= core.options.heartbeatMs;
     this.publish();
     core.leaderDuties.onTick();
     core.jobs.onTick(nowMs);
@@ -295,14 +300,14 @@ export class TurnLoop {
   }
 
   /**
-   * After a start, the member first waits whether there is a leader. When it can reach a majority,
-   * it shortens this wait.
+   * After a start, the member first waits whether there is a leader. When it can reach two peers,
+   * it shortens this wait, as upstream does.
    */
   private advanceElectionTicks(): void {
-    const { id, raft, reachable, state, electionMs, options, memberLogger, metrics } = this.core;
-    if (!this.mayAdvanceTicks || raft.leader !== 0n || metrics.leaderChanges > 0) return;
-    if (!reachable.areMajority(state.membership.voters(), id)) return;
-    this.mayAdvanceTicks = false;
+    const { raft, reachable, electionMs, options, memberLogger, metrics } = this.core;
+    if (this.advanceLeftMs <= 0 || reachable.count < 2 || raft.leader !== 0n || metrics.leaderChanges > 0)
+      return;
+    this.advanceLeftMs = 0;
     const ticks = electionMs / options.heartbeatMs;
     raft.advanceTo(ticks - 2);
     memberLogger.electionTicksAdvanced(ticks, options.heartbeatMs, reachable.count);
