@@ -228,6 +228,8 @@ function warn(config: Config, isSet: IsSet, log: Logger): void {
       "Detected that checkpointing is enabled without persistence. Consider enabling feature gate LeaseCheckpointPersist",
     );
   }
+  if (isSet("early-election") && config.earlyElection && !config.preVote)
+    log.warn(HERE, "--early-election has no effect without --pre-vote");
   for (const flag of FLAG_NAMES.filter((candidate) => isSet(candidate) && !isInitial(config, candidate))) {
     const { noEffect } = FLAGS[flag];
     if (noEffect !== undefined) log.info(HERE, `--${flag} has no effect: ${noEffect}`);

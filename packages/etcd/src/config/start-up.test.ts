@@ -267,6 +267,14 @@ test("deprecated flags still work, with a warning", () => {
   );
 });
 
+test("--early-election gets a warning without --pre-vote, unless it is only the default", () => {
+  const messages = (...flags: string[]) => start([...flags, ...QUIET]).logged.map(({ message }) => message);
+  assert.deepEqual(messages("--pre-vote=false"), []);
+  assert.deepEqual(messages("--pre-vote=false", "--early-election"), [
+    "--early-election has no effect without --pre-vote",
+  ]);
+});
+
 test("zero values select the defaults", () => {
   const config = configOf(start(QUIET).outcome);
   assert.equal(effective(config).quotaBytes, 2 * 1024 ** 3);
