@@ -75,7 +75,7 @@ export function tuneRuntime(): () => void {
 /**
  * Node 20 has no compiler between the baseline and TurboFan. For a few thousand records, optimizing
  * the code that recovers them takes three times as long as running it. Longer loops are optimized
- * anyway. The default must return before further modules are loaded, for the same reason as above.
+ * anyway. A thread that starts meanwhile, as for a large database, compiles Node's modules again.
  */
 export function delayOptimization(isDelayed: boolean): void {
   if (!process.versions.node.startsWith("20.")) return;
