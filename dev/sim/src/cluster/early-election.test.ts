@@ -202,6 +202,28 @@ test("a follower whose hint comes late grants the pre-vote that it has ignored",
   assert.equal(cluster.leader?.name, ahead.name);
 });
 
+test("a follower whose hint comes after two turns responds to both pre-votes", () => {
+  const { script, cluster, leader, followers } = started(5);
+  followers[3]!.kill();
+  script.pass(ELECTION_MS / 2);
+  leader.crash();
+  script.pass(10);
+  for (const hinted of [followers.slice(0, 2), followers.slice(2, 3)]) {
+    cluster.refuse(leader, hinted);
+    script.pass(1.5 * HEARTBEAT_MS);
+  }
+  assert.equal(cluster.leader?.name, followers[0]!.name);
+});
+
+test("a learner that has not applied its promotion grants an early pre-vote", (t) => {
+  const { script, cluster, leader, followers } = started(3);
+  const [promoted, voter] = followers as [ClusterMember, ClusterMember];
+  t.mock.method(promoted.simulated.member!.membership, "voters", () => [leader.id, voter.id]);
+  leader.kill();
+  script.pass(1.5 * HEARTBEAT_MS);
+  assert.equal(cluster.leader?.name, voter.name);
+});
+
 test("flapping hints make a follower forget its leader once, and cause no election", () => {
   const { script, leader, followers } = started(3);
   const { metrics, status } = followers[0]!.simulated.member!;

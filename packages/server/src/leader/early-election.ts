@@ -46,8 +46,8 @@ export class EarlyElection {
   private term = 0;
   private campaignedAtMs = Number.NEGATIVE_INFINITY;
   private lastHint = { term: 0, atMs: 0 };
-  /** The last pre-vote request that arrived while this member had a leader. */
-  private ignored: { readonly request: Message; readonly atMs: number } | undefined;
+  /** By voter, the last pre-vote request that arrived while this member had a leader. */
+  private readonly ignored = new Map<bigint, { readonly request: Message; readonly atMs: number }>();
 
   constructor(context: EarlyElectionContext) {
     this.context = context;
@@ -72,15 +72,17 @@ export class EarlyElection {
   onRefused(member: bigint): boolean {
     const { id, nowMs, electionMs, raft, state } = this.context;
     const { lastHint, ignored } = this;
-    if (member !== raft.leader || !state.membership.voters().includes(id)) return false;
+    if (member !== raft.leader) return false;
     if (lastHint.term === raft.term && nowMs - lastHint.atMs < PAUSE_ELECTION_TIMEOUTS * electionMs)
       return false;
     this.lastHint = { term: raft.term, atMs: nowMs };
     raft.forgetLeader();
-    this.takeTurn();
+    // A learner may have been promoted without knowing it, and then its vote counts.
+    if (state.membership.voters().includes(id)) this.takeTurn();
     // Another member got its hint first. To raft, the network has delayed a copy of its request.
-    if (ignored !== undefined && nowMs - ignored.atMs < electionMs)
-      this.onPreVote(ignored.request, ignored.atMs);
+    for (const { request, atMs } of ignored.values())
+      if (nowMs - atMs < electionMs) this.onPreVote(request, atMs);
+    ignored.clear();
     return true;
   }
 
@@ -94,8 +96,10 @@ export class EarlyElection {
 
   /** Passes a pre-vote request to raft. Its sender has a whole turn from its arrival to win. */
   onPreVote(request: Message, atMs = this.context.nowMs): void {
-    const { raft } = this.context;
-    this.ignored = raft.leader === 0n ? undefined : { request, atMs };
+    const { raft, state } = this.context;
+    if (raft.leader === 0n) this.ignored.delete(request.from);
+    else if (state.membership.voters().includes(request.from))
+      this.ignored.set(request.from, { request, atMs });
     this.turnAtMs = Math.max(this.turnAtMs, atMs + this.turnMs);
     if (!this.outranks(request)) raft.step(request);
   }
