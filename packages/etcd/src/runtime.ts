@@ -18,7 +18,7 @@ import { MemoryGovernor } from "./memory-governor.ts";
 
 /** The newest V8 that is known to have these flags. It prints an error for an unknown one. */
 const V8_MAJOR_MAX = 14;
-/** The default: how many bytes of bytecode a function runs between V8's decisions to optimize it. */
+/** The default: the bytes of bytecode that a function runs between two checks of its hotness. */
 const NODE_20_INTERRUPT_BUDGET = 67_584;
 const THREAD_GARBAGE_BYTES = 2 * 1024 * 1024;
 const SMALL_LIMIT_FLAGS = [

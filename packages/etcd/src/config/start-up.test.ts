@@ -268,11 +268,11 @@ test("deprecated flags still work, with a warning", () => {
 });
 
 test("--early-election gets a warning without --pre-vote, unless it is only the default", () => {
-  const messages = (...flags: string[]) => start([...flags, ...QUIET]).logged.map(({ message }) => message);
-  assert.deepEqual(messages("--pre-vote=false"), []);
-  assert.deepEqual(messages("--pre-vote=false", "--early-election"), [
-    "--early-election has no effect without --pre-vote",
-  ]);
+  const warning = /--early-election has no effect without --pre-vote/;
+  start(["--pre-vote=false", ...QUIET]);
+  assert.doesNotMatch(readFileSync(logPath, "utf8"), warning);
+  start(["--pre-vote=false", "--early-election", ...QUIET]);
+  assert.match(readFileSync(logPath, "utf8"), warning);
 });
 
 test("zero values select the defaults", () => {

@@ -77,7 +77,7 @@ export class LeaderDuties {
   onElected(): void {
     const { state, nowMs } = this.context;
     this.versions.restart();
-    // An upstream leader renews leases for up to two election timeouts without a quorum. An ordinary
+    // An old leader may renew leases for up to two election timeouts without a quorum. An ordinary
     // election begins after the first, but an early one at once, also on another member's hint.
     const { electionMs, earlyElection } = this.options;
     state.lessor.promote(nowMs, earlyElection ? 2 * electionMs : electionMs, earlyElection);

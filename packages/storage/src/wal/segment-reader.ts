@@ -169,8 +169,8 @@ export class SegmentReader {
   }
 
   /**
-   * A torn Record's own header, unless it is lost, shows the same length. Otherwise the length field
-   * is damaged, and may reach over acknowledged records into the zeros after them.
+   * A torn Record's own header, unless it is lost, shows the same length. Otherwise the length
+   * field is damaged, and may reach over acknowledged records into the zeros after them.
    */
   private mustConfirmLength(start: number, size: number): void {
     const header = start + LENGTH_FIELD_BYTES;
