@@ -82,8 +82,11 @@ async function serve({ config, log }: Extract<typeof start, { readonly kind: "ru
     server = await runServer(config, log, {
       onFatal,
       onRemoved,
-      onRecovery: (stage) => delayOptimization(stage === "begin"),
-      onReady: () => notifyInitDaemon(log),
+      onRecovery: () => delayOptimization(true),
+      onReady() {
+        delayOptimization(false);
+        notifyInitDaemon(log);
+      },
     });
   } catch (error) {
     if (error instanceof LoggedStartError) process.exit(1);

@@ -79,6 +79,7 @@ export function tuneRuntime(): () => void {
  */
 export function delayOptimization(isDelayed: boolean): void {
   if (!process.versions.node.startsWith("20.")) return;
+  process.getBuiltinModule("node:http"); // Peers are dialed meanwhile.
   setFlagsFromString(`--interrupt-budget=${(isDelayed ? 16 : 1) * NODE_20_INTERRUPT_BUDGET}`);
 }
 

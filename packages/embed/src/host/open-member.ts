@@ -50,7 +50,7 @@ export interface MemberConfig extends MemberSettings, Omit<LogSettings, "wal"> {
   /** The advertised URLs. */
   readonly peerUrls: readonly string[];
   readonly onDirectoryLocked?: (() => void) | undefined;
-  readonly onRecovery?: ((stage: "begin" | "end") => void) | undefined;
+  readonly onRecovery?: (() => void) | undefined;
 }
 
 export interface OpenedMember {
@@ -112,7 +112,6 @@ export async function openMember(
     await database.load((chunk) => restore.addRecords(chunk));
   startLogger.restored(isNew, log, database.opened, restore.membership, restore.backend);
   const member = startMember(settings, log, recovery, restore.finish(ready));
-  config.onRecovery?.("end");
   if (isNew) member.applyFirst();
   startLogger.memberCreated(member, log);
   return {
@@ -165,7 +164,7 @@ async function openStorage(
   const walThread = WalThread.begin();
   const found = hasDatabase ? await open() : undefined;
   const isNew = !walExists(disk, directory.wal);
-  config.onRecovery?.("begin");
+  config.onRecovery?.();
   const log = openMemberLog(disk, directory, settings, found?.opened);
   if (log.recovery !== undefined) {
     const database = found ?? (await open());

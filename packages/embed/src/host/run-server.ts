@@ -62,8 +62,8 @@ export interface ServerHooks {
   onBound?(config: Config): Promise<Config>;
   /** Another member holds the data directory. The start waits until it is released. */
   onDirectoryLocked?(): void;
-  /** Called before and after the WAL is read and the state is restored. */
-  onRecovery?(stage: "begin" | "end"): void;
+  /** The storage threads have started. The WAL is read and the state is restored next. */
+  onRecovery?(): void;
   /** Clients are served. */
   onReady?(): void;
   /** The member cannot continue. */

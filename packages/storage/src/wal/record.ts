@@ -116,9 +116,10 @@ export class RecordView {
     const cursor = { position: start };
     while (cursor.position < end) {
       const tag = readVarint(bytes, cursor, end);
-      const value = wireTypeOf(tag) === 1 || wireTypeOf(tag) === 5 ? 0 : readVarint(bytes, cursor, end);
+      const wireType = wireTypeOf(tag);
+      const value = wireType === 1 || wireType === 5 ? 0 : readVarint(bytes, cursor, end);
       if (value < 0) return false;
-      switch (wireTypeOf(tag)) {
+      switch (wireType) {
         case 0:
           if (tag === 0x08) this.type = value;
           else if (tag === 0x10) this.crc = value;
