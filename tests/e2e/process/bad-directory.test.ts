@@ -32,7 +32,7 @@ describe("an unusable data directory", { skip: withoutUpstream("etcd", "etcdctl"
     cpSync(kept, member.dataDir, { recursive: true });
     spoil();
     const found = contentOf(member.dataDir);
-    member.launch(ours("etcd"));
+    await assert.rejects(member.start(ours("etcd")), /ended without logging/).finally(() => member.end());
     const { code } = await member.ended();
     assert.equal(code, 1);
     const fatal = member.log.split("\n").filter((text) => text.includes('"level":"fatal"'));

@@ -1,9 +1,9 @@
 /**
- * Where the records of a segment are, from their length fields and types alone. This is enough to
- * find the newest snapshot record and to leave out what lies before it: a full segment has 64 MB,
- * and a start needs only its end.
+ * Where the records of a segment are, from their headers alone. This is enough to find the newest
+ * snapshot record and to leave out what lies before it: a full segment has 64 MB, and a start needs
+ * only its end.
  *
- * Nothing is checked here. Each record on which a result depends is checked when it is loaded.
+ * No data are checked here. Each record on which a result depends is checked when it is loaded.
  */
 
 import { decodeEntry, decodeHardState } from "@etcd-ts/proto";

@@ -28,9 +28,9 @@ export type ReadOutcome = "record" | "end" | "torn";
 const BLOCK_SIZE_BYTES = 262_144;
 /** The longest header of a Record: type, crc, tag and length of the data. */
 const RECORD_HEADER_BYTES_MAX = 16;
-/** A Record begins with its type. */
 const TYPE_TAG = 0x08;
-const TYPE_OFFSET = LENGTH_FIELD_BYTES + 1;
+const CRC_TAG = 0x10;
+const DATA_TAG = 0x1a;
 
 export class SegmentReader {
   /** Checksum of all data so far. The segment's first record gives that of the earlier segments. */
@@ -81,20 +81,24 @@ export class SegmentReader {
   }
 
   /**
-   * Passes over the next record without parsing it. Returns its type, or undefined at the end.
-   * Throws at a torn record too.
+   * Passes over the next record, and checks only its header. Returns its type, or undefined at the
+   * end. Throws at a torn record too.
    */
-  skim(): number | undefined {
+  skim(): RecordType | undefined {
     const start = this.validEnd;
+    const length = Math.min(this.size - start, LENGTH_FIELD_BYTES + RECORD_HEADER_BYTES_MAX);
     this.isChecking = false;
-    if (start + TYPE_OFFSET < this.size) {
-      const at = this.load(start, TYPE_OFFSET + 1);
+    if (length > LENGTH_FIELD_BYTES) {
+      const at = this.load(start, length);
       const { block } = this;
-      const end = start + LENGTH_FIELD_BYTES + recordSizeAt(block, at) + paddingSizeAt(block, at);
-      if (block[at + LENGTH_FIELD_BYTES] === TYPE_TAG && end > start + TYPE_OFFSET && end <= this.size) {
+      const header = at + LENGTH_FIELD_BYTES;
+      const size = recordSizeAt(block, at);
+      const end = start + LENGTH_FIELD_BYTES + size + paddingSizeAt(block, at);
+      const hasTags = block[header] === TYPE_TAG && block[header + 2] === CRC_TAG;
+      if (hasTags && recordSizeByHeader(block, header, at + length) === size && end <= this.size) {
         this.recordStart = start;
         this.validEnd = end;
-        return block[at + TYPE_OFFSET];
+        return this.mustBeType(start, block[header + 1]!);
       }
     }
     return this.readNext() === "end" ? undefined : this.fail(start, "the record cannot be parsed");
@@ -236,7 +240,7 @@ function recordSizeByHeader(bytes: Uint8Array, start: number, end: number): numb
   while (position < end && bytes[position]! >= 0x80) position++;
   position += 1;
   if (position >= end) return undefined;
-  if (bytes[position] !== 0x1a) return position - start;
+  if (bytes[position] !== DATA_TAG) return position - start;
   let length = 0;
   for (let scale = 1; ; scale *= 128) {
     position += 1;

@@ -9,7 +9,7 @@ import { IS_LONG } from "@etcd-ts/base/testing";
 import { EMPTY_CONF_STATE, Entry, EntryType } from "@etcd-ts/proto";
 import { FaultyDisk } from "../testing/faulty-disk.ts";
 import { openWal } from "./open-wal.ts";
-import { WalError } from "./record.ts";
+import { LENGTH_FIELD_BYTES, RecordType, WalError } from "./record.ts";
 import { Wal } from "./wal.ts";
 import { WalBatch } from "./wal-batch.ts";
 import { LOG_START, newestWalSnapshot, type WalContents, type WalPosition } from "./wal-reader.ts";
@@ -195,6 +195,17 @@ describe("a corrupt WAL that is opened at its newest snapshot", () => {
     const { bytes, openAs } = logWithSnapshot({ index: 5, term: 1 }, 1200);
     const { contents, repair } = openAs(bytes.slice().fill(0, 1536, 2048));
     assert.deepEqual([linesOf(contents), repair], [linesOf(openAs(bytes).contents), undefined]);
+  });
+
+  test("a damaged record header before the member's own snapshot is rejected", () => {
+    const { bytes, openAs } = logWithSnapshot({ index: 5, term: 1 }, 9);
+    const data = Buffer.from(bytes).indexOf(Uint8Array.of(0x08, EntryType.Normal, 0x10, 1, 0x18, 2));
+    const header = Buffer.from(bytes).lastIndexOf(Uint8Array.of(0x08, RecordType.Entry, 0x10), data);
+    for (const at of [header - LENGTH_FIELD_BYTES, header, header + 1, header + 2, data - 2, data - 1]) {
+      const changed = bytes.slice();
+      changed[at]! ^= 0x10;
+      assert.throws(() => openAs(changed), { code: "damaged", offset: header - LENGTH_FIELD_BYTES }, `${at}`);
+    }
   });
 
   for (const index of [5, 20])
