@@ -7,8 +7,8 @@
  * The cache is optional. If it is missing, damaged or made with other flags, it is not used, and if
  * it cannot be written, nothing happens. The first runs write it when they end, and each adds the
  * code that it needed: after `etcdctl version`, most of what `etcdctl get` needs is still missing.
- * A longer run needs most of the code, so the cache stays as such a run leaves it. A server adds
- * to it once more, because its first start reads no log.
+ * A longer run needs most of the code, so the cache stays as such a run leaves it. For a server,
+ * the runs that serve clients count, since a restart or a cluster needs more than a first start.
  *
  * The cache is executable code, and its sum only detects damage. So it is used only if nobody can
  * write to it but root and the bundle's owner, who could change the bundle anyway.
@@ -117,8 +117,8 @@ function keepCode(cache, owner, script, runs, hook) {
     if (!isWritten && flagsTag() === startTag) writeCache(cache, owner, script, count);
     isWritten = true;
   };
-  process.once("exit", () => write(runs));
-  if (hook) hook.save = () => write(Math.max(runs, RUNS_MAX - 1));
+  if (!hook || runs === 1) process.once("exit", () => write(runs));
+  if (hook) hook.save = () => write(runs);
   else setTimeout(write, LONG_RUN_MS, RUNS_MAX).unref();
 }
 

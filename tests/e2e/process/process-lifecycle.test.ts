@@ -108,6 +108,22 @@ test("an inaccessible compile cache is ignored", async () => {
   assert.deepEqual({ code, stderr }, { code: 0, stderr: "" });
 });
 
+test("a server adds its code to the compile cache after runs that served no clients", async (t) => {
+  const root = scratch();
+  for (const part of ["bin", "dist/bin", "dist/native"])
+    cpSync(join(ROOT, part), join(root, part), { recursive: true });
+  const program = join(root, "bin/etcd");
+  const directory = join(root, "dist/compile-cache");
+  const cacheBytes = () => statSync(join(directory, readdirSync(directory)[0]!)).size;
+  for (let run = 0; run < 6; run++) await mustRun(program, ["--version"]);
+  const before = cacheBytes();
+  const member = await createMember(t, { program });
+  await member.start();
+  await etcdctl(member, "put", "key", "value");
+  await member.stop();
+  assert.ok(cacheBytes() > before);
+});
+
 test("a compile cache that other users can write is neither created nor used", async () => {
   const root = scratch();
   for (const part of ["bin", "dist/bin/etcdctl.js"])
