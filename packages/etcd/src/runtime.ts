@@ -81,6 +81,8 @@ export function delayOptimization(isDelayed: boolean): void {
   if (!process.versions.node.startsWith("20.")) return;
   process.getBuiltinModule("node:http"); // Peers are dialed meanwhile.
   setFlagsFromString(`--interrupt-budget=${(isDelayed ? 16 : 1) * NODE_20_INTERRUPT_BUDGET}`);
+  // The same budget would delay the baseline compiler's batches.
+  setFlagsFromString(`--${isDelayed ? "no-" : ""}baseline-batch-compilation`);
 }
 
 /** Without mapped files, which the kernel evicts near the limit and which would hide growth. */

@@ -84,7 +84,7 @@ export function recordKeyError(bytes: Uint8Array, start: number, end: number): s
 export function recordMain(bytes: Uint8Array, at: number): number {
   const high = (bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!;
   const low = (bytes[at + 4]! << 24) | (bytes[at + 5]! << 16) | (bytes[at + 6]! << 8) | bytes[at + 7]!;
-  return high * 2 ** 32 + (low >>> 0);
+  return high === 0 ? low >>> 0 : high * 2 ** 32 + (low >>> 0);
 }
 
 /** The minor of a valid key. */

@@ -36,7 +36,8 @@ export function readUint32(bytes: Uint8Array, at: number): number {
 
 /** Exact below 2^53. Larger values return some larger number, which every range check rejects. */
 export function readUint64(bytes: Uint8Array, at: number): number {
-  return readUint32(bytes, at) + readUint32(bytes, at + 4) * 2 ** 32;
+  const high = readUint32(bytes, at + 4);
+  return readUint32(bytes, at) + (high === 0 ? 0 : high * 2 ** 32);
 }
 
 function writeUint16(bytes: Uint8Array, at: number, value: number): void {

@@ -92,7 +92,8 @@ export function recordSizeAt(bytes: Uint8Array, position: number): number {
     bytes[position + 2]! * 2 ** 16 +
     bytes[position + 3]! * 2 ** 24;
   const high = bytes[position + 4]! + bytes[position + 5]! * 2 ** 8 + bytes[position + 6]! * 2 ** 16;
-  return low + high * 2 ** 32;
+  // In unoptimized code the product is a heap number, and so is each offset computed from it.
+  return high === 0 ? low : low + high * 2 ** 32;
 }
 
 export function paddingSizeAt(bytes: Uint8Array, position: number): number {

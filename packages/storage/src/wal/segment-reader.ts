@@ -53,7 +53,7 @@ export class SegmentReader {
 
   constructor(file: DiskFile, isLast: boolean) {
     this.file = file;
-    this.size = file.size();
+    this.size = Math.trunc(file.size()); // a small integer for V8
     this.isLast = isLast;
   }
 
