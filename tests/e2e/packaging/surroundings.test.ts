@@ -29,13 +29,33 @@ test("a member outlives the directory in which it was started", async () => {
   const member = await Member.create({ program: ours("etcd"), cwd });
   try {
     await member.start();
-    await etcdctl(member, "endpoint", "hashkv"); // its threads have begun, which need the directory
+    await etcdctl(member, "put", "k", "v");
     rmSync(cwd, { recursive: true });
     await enableAuth(member);
     assert.equal(await etcdctl(member, "--user=root:secret", "put", "k", "v"), "OK\n");
   } finally {
     await member.dispose();
   }
+});
+
+test("a member outlives the removal of its working directory while the reader thread starts", async (t) => {
+  const cwd = newDirectory();
+  const preload = join(scratch(), "remove-directory.cjs");
+  writeFileSync(
+    preload,
+    `const threads = require("node:worker_threads");
+    threads.Worker = class extends threads.Worker {
+      constructor(file, options) {
+        if (/reader-worker/.test(file)) require("node:fs").rmSync("${cwd}", { recursive: true, force: true });
+        super(file, options);
+      }
+    };`,
+  );
+  const env = { NODE_OPTIONS: `--require=${preload}` };
+  const member = await Member.createIn(t, { program: ours("etcd"), cwd, env });
+  await member.start();
+  await etcdctl(member, "snapshot", "save", join(scratch(), "snapshot.db"));
+  assert.equal(existsSync(cwd), false);
 });
 
 test("users log in and write while a newer release replaces the program", async () => {

@@ -5,7 +5,7 @@
  */
 
 import type { Worker } from "node:worker_threads";
-import { PendingCalls, startThread } from "@etcd-ts/base";
+import { PendingCalls, startThread, toError } from "@etcd-ts/base";
 import type { CommittedRoot, PageFetch, PageNode } from "./backend-types.ts";
 import type { RecordHashOptions } from "./database-hash.ts";
 import { unpackNodes } from "./node-file.ts";
@@ -63,6 +63,8 @@ export class ReaderThread {
   /** Number of fetches so far. Background work gives way while it rises. */
   fetches = 0;
   private worker: Worker | undefined;
+  /** The requests so far, while the first thread starts. */
+  private unread: ReaderThreadRequest[] | undefined = [];
   private readonly path: string;
   /** By file: a received database can have another page size than the one before. */
   private readonly pageBytes: Map<number, number>;
@@ -93,8 +95,19 @@ export class ReaderThread {
     const data: ReaderWorkerData = { path: this.path, pageBytes: this.pageBytes.get(FIRST_FILE)! };
     this.worker = startThread(new URL("./reader-worker.ts", import.meta.url), { workerData: data });
     this.worker.on("message", (reply: ReaderThreadReply) => this.onReply(reply));
-    this.worker.on("error", (error) => this.fail(error));
+    this.worker.on("error", (error) => this.onError(toError(error)));
     this.worker.on("exit", () => this.fail(new Error("the reader thread has ended")));
+  }
+
+  /** Node fails a thread's start if the working directory is removed during it. Retries once. */
+  private onError(error: NodeJS.ErrnoException): void {
+    const { unread } = this;
+    if (unread === undefined || error.syscall !== "uv_cwd") return this.fail(error);
+    this.unread = undefined;
+    this.worker!.removeAllListeners("exit");
+    this.worker = undefined;
+    this.begin();
+    for (const request of unread) this.post(request);
   }
 
   fetch(fetch: PageFetch): void {
@@ -163,6 +176,7 @@ export class ReaderThread {
 
   private post(request: ReaderThreadRequest): void {
     this.begin();
+    this.unread?.push(request);
     this.worker?.postMessage(request);
   }
 
@@ -174,6 +188,7 @@ export class ReaderThread {
   private onReply(reply: ReaderThreadReply): void {
     switch (reply.kind) {
       case "opened":
+        this.unread = undefined;
         this.onOpened?.();
         return;
       case "pages":
