@@ -47,7 +47,7 @@ test("a member outlives the removal of its working directory while the reader th
     threads.Worker = class extends threads.Worker {
       constructor(file, options) {
         if (/reader-worker/.test(file)) require("node:fs").rmSync("${cwd}", { recursive: true, force: true });
-        super(file, options);
+        super(file, { ...options, env: {}, execArgv: [] }); // a preload in the thread hides the fault
       }
     };`,
   );
