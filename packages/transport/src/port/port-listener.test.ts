@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, describe, it } from "node:test";
 import { createSecureContext, TLSSocket, connect as tlsConnect } from "node:tls";
+import { Worker } from "node:worker_threads";
 import { PREFACE } from "./http2-preface.ts";
 import { ACCEPTED_AT_ONCE } from "./limits.ts";
 import { type ListenAddress, ListeningSocket } from "./listening-socket.ts";
@@ -134,6 +135,34 @@ describe("protocol detection on a port", () => {
     assert.equal(await secured(["http/1.1"], ""), "http1 undefined");
     assert.equal(await secured([], "GET / HTTP/1.0\r\n"), "http1 GET / HTTP/1.0\r\n");
     assert.equal(await probe(port, "GET / HTTP/1.0\r\n"), "TLS, please");
+  });
+
+  it("a TLS client that answers before the server's next poll receives its alert", async () => {
+    const answered = new Int32Array(new SharedArrayBuffer(4));
+    const preempted: TlsHandshakes = {
+      ...handshakes,
+      begin(accepted) {
+        const options = { isServer: true, key, cert, requestCert: true, rejectUnauthorized: true };
+        new TLSSocket(accepted, options).on("error", () => {});
+        process.nextTick(() => Atomics.wait(answered, 0, 0, 60_000)); // after the first flight
+      },
+    };
+    const { port, begin } = await serve({ tls: { ...REPORTING_HANDLERS, handshakes: preempted } });
+    begin();
+    const worker = new Worker(
+      `const { parentPort, workerData: answered } = require("node:worker_threads");
+      require("node:tls").connect(${port}, "127.0.0.1", { rejectUnauthorized: false })
+        .on("secureConnect", () => setImmediate(() => {
+          Atomics.store(answered, 0, 1);
+          Atomics.notify(answered, 0);
+        }))
+        .on("error", (error) => parentPort.postMessage(error.code))
+        .on("close", () => parentPort.postMessage("closed"))
+        .resume();`,
+      { eval: true, execArgv: [], workerData: answered },
+    );
+    closers.push(() => void worker.terminate());
+    assert.deepEqual(await once(worker, "message"), ["ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED"]);
   });
 
   it("a port serves both plaintext and TLS", async () => {

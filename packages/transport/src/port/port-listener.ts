@@ -101,9 +101,8 @@ export class PortListener implements CountedPort {
       ([first]) => first,
       (first, bytes) => {
         socket.unshift(bytes);
-        if (first === TLS_HANDSHAKE_RECORD) {
-          setImmediate(() => this.beginHandshake(connection));
-        } else if (plain !== undefined) sort(connection, plain);
+        if (first === TLS_HANDSHAKE_RECORD) this.beginHandshake(connection);
+        else if (plain !== undefined) sort(connection, plain);
         else {
           tls.handshakes.onPlainText(socket);
           connection.close();
@@ -112,6 +111,10 @@ export class PortListener implements CountedPort {
     );
   }
 
+  /**
+   * Must not be deferred to an immediate. Node completes the first flight's write in the next check
+   * phase, and drops the alert for a client whose answer is read before that.
+   */
   private beginHandshake(connection: PendingConnection): void {
     if (connection.socket.destroyed) return;
     const tls = this.options.tls!;
