@@ -22,6 +22,9 @@ export const LENGTH_FIELD_BYTES = 8;
 export const SECTOR_SIZE_BYTES = 512;
 export const SEGMENT_SIZE_BYTES = 64_000_000;
 
+export const TYPE_TAG = 0x08;
+export const CRC_TAG = 0x10;
+export const DATA_TAG = 0x1a;
 const PADDING_FLAG = 0x80;
 
 /** The largest size of a record with `dataLength` bytes of data. */
@@ -49,17 +52,17 @@ export function writeRecord(
   end: number,
 ): number {
   let pos = position + LENGTH_FIELD_BYTES;
-  out[pos] = 0x08;
+  out[pos] = TYPE_TAG;
   out[pos + 1] = type;
-  out[pos + 2] = 0x10;
+  out[pos + 2] = CRC_TAG;
   pos = writeVarint(out, pos + 3, crc);
   if (start < end) {
-    out[pos] = 0x1a;
+    out[pos] = DATA_TAG;
     pos = writeVarint(out, pos + 1, end - start);
     pos = copyInto(out, pos, source, start, end);
   }
   const size = pos - position - LENGTH_FIELD_BYTES;
-  const padding = -size & 7;
+  const padding = paddingAfter(size);
   writeLengthField(out, position, size, padding);
   for (let i = 0; i < padding; i++) out[pos++] = 0;
   return pos;
@@ -96,9 +99,12 @@ export function recordSizeAt(bytes: Uint8Array, position: number): number {
   return high === 0 ? low : low + high * 2 ** 32;
 }
 
-export function paddingSizeAt(bytes: Uint8Array, position: number): number {
-  const top = bytes[position + 7]!;
-  return top >= PADDING_FLAG ? top & 7 : 0;
+/**
+ * Bytes of padding after a Record of `size` bytes. Readers ignore the copy in the length field: no
+ * checksum covers it, and a misaligned read can resemble a torn write.
+ */
+export function paddingAfter(size: number): number {
+  return -size & 7;
 }
 
 /** A parsed Record. One object is reused for all; its data is `bytes[dataStart, dataEnd)`. */
@@ -122,14 +128,14 @@ export class RecordView {
       if (value < 0) return false;
       switch (wireType) {
         case 0:
-          if (tag === 0x08) this.type = value;
-          else if (tag === 0x10) this.crc = value;
+          if (tag === TYPE_TAG) this.type = value;
+          else if (tag === CRC_TAG) this.crc = value;
           break;
         case 1:
           cursor.position += 8;
           break;
         case 2:
-          if (tag === 0x1a) {
+          if (tag === DATA_TAG) {
             this.dataStart = cursor.position;
             this.dataEnd = cursor.position + value;
           }

@@ -13,13 +13,16 @@
 import { assert } from "@etcd-ts/base";
 import type { DiskFile } from "../disk/disk.ts";
 import {
+  CRC_TAG,
   chainCrc,
+  DATA_TAG,
   LENGTH_FIELD_BYTES,
-  paddingSizeAt,
+  paddingAfter,
   RecordType,
   RecordView,
   recordSizeAt,
   SECTOR_SIZE_BYTES,
+  TYPE_TAG,
   WalError,
 } from "./record.ts";
 
@@ -28,9 +31,6 @@ export type ReadOutcome = "record" | "end" | "torn";
 const BLOCK_SIZE_BYTES = 262_144;
 /** The longest header of a Record: type, crc, tag and length of the data. */
 const RECORD_HEADER_BYTES_MAX = 16;
-const TYPE_TAG = 0x08;
-const CRC_TAG = 0x10;
-const DATA_TAG = 0x1a;
 
 export class SegmentReader {
   /** Checksum of all data so far. The segment's first record gives that of the earlier segments. */
@@ -93,7 +93,7 @@ export class SegmentReader {
       const { block } = this;
       const header = at + LENGTH_FIELD_BYTES;
       const size = recordSizeAt(block, at);
-      const end = start + LENGTH_FIELD_BYTES + size + paddingSizeAt(block, at);
+      const end = start + LENGTH_FIELD_BYTES + size + paddingAfter(size);
       const hasTags = block[header] === TYPE_TAG && block[header + 2] === CRC_TAG;
       if (hasTags && recordSizeByHeader(block, header, at + length) === size && end <= this.size) {
         this.recordStart = start;
@@ -111,7 +111,7 @@ export class SegmentReader {
     if (left < LENGTH_FIELD_BYTES) return this.cutShort(start);
     const at = this.load(start, Math.min(left, LENGTH_FIELD_BYTES + RECORD_HEADER_BYTES_MAX));
     const size = recordSizeAt(this.block, at);
-    const padding = paddingSizeAt(this.block, at);
+    const padding = paddingAfter(size);
     if (this.isLengthZero(at)) return this.endAtZero(start);
     if (LENGTH_FIELD_BYTES + size + padding > left) return this.overrun(start, size);
     return this.record(start, size, padding);

@@ -9,7 +9,7 @@ import { IS_LONG } from "@etcd-ts/base/testing";
 import { EMPTY_CONF_STATE, Entry, EntryType } from "@etcd-ts/proto";
 import { FaultyDisk } from "../testing/faulty-disk.ts";
 import { openWal } from "./open-wal.ts";
-import { LENGTH_FIELD_BYTES, RecordType, WalError } from "./record.ts";
+import { LENGTH_FIELD_BYTES, RecordType, SECTOR_SIZE_BYTES, WalError } from "./record.ts";
 import { Wal } from "./wal.ts";
 import { WalBatch } from "./wal-batch.ts";
 import { LOG_START, newestWalSnapshot, type WalContents, type WalPosition } from "./wal-reader.ts";
@@ -136,6 +136,34 @@ describe("a corrupt WAL", () => {
       }
       const counts = count(outcomes);
       assert.ok(counts.cut * 100 < counts.rejected, `cut ${counts.cut}, rejected ${counts.rejected}`);
+    }
+  });
+
+  test("a flipped bit in a length field discards no entry, wherever the next sector begins", () => {
+    for (let length = SECTOR_SIZE_BYTES - 192; length < SECTOR_SIZE_BYTES - 96; length += 7) {
+      for (let nextLength = 1; nextLength <= 8; nextLength++) {
+        const disk = new FaultyDisk();
+        disk.makeDirectory("/member");
+        const wal = Wal.create(disk, DIRECTORY, { nodeId: NODE_ID, clusterId: 1n }, OPTIONS);
+        const batch = new WalBatch();
+        batch.addHardState({ term: 1, vote: NODE_ID, commit: 0 });
+        wal.append(batch.bytes, batch.length);
+        wal.flush();
+        batch.clear();
+        const field = wal.end;
+        batch.addEntry(new Entry(EntryType.Normal, 1, 1, Buffer.alloc(length, 1)));
+        batch.addEntry(new Entry(EntryType.Normal, 1, 2, Buffer.alloc(nextLength, 2)));
+        wal.append(batch.bytes, batch.length);
+        wal.flush();
+        wal.close();
+        const written = open(disk);
+        for (let bit = 0; bit < 8 * LENGTH_FIELD_BYTES; bit++) {
+          const changed = disk.readFile(first).slice();
+          changed[field + (bit >>> 3)]! ^= 1 << (bit & 7);
+          const outcome = outcomeOf(withFile(disk, first, changed), written);
+          assert.notEqual(outcome, "cut", `bit ${bit}, entries of ${length} and ${nextLength} bytes`);
+        }
+      }
     }
   });
 
