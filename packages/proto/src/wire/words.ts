@@ -36,11 +36,17 @@ export function hiWord(value: bigint): number {
   return words[HI] as number;
 }
 
+/** A 64-bit integer as a number, with the sign of `hi`. Inexact beyond the safe integers. */
+export function joinWords(lo: number, hi: number): number {
+  // In unoptimized code the product is a heap number, and so is each sum with it.
+  return hi === 0 ? lo >>> 0 : hi * 2 ** 32 + (lo >>> 0);
+}
+
 /**
  * A signed 64-bit integer as a number. Values beyond the safe integers become the nearest safe one.
  */
 export function int64Number(lo: number, hi: number): number {
-  const value = hi * 2 ** 32 + (lo >>> 0);
+  const value = joinWords(lo, hi);
   if (value > Number.MAX_SAFE_INTEGER) return Number.MAX_SAFE_INTEGER;
   return Math.max(value, Number.MIN_SAFE_INTEGER);
 }
@@ -50,6 +56,6 @@ export function int64Number(lo: number, hi: number): number {
  * one.
  */
 export function uint64Number(lo: number, hi: number): number {
-  const value = (hi >>> 0) * 2 ** 32 + (lo >>> 0);
+  const value = joinWords(lo, hi >>> 0);
   return Math.min(value, Number.MAX_SAFE_INTEGER);
 }

@@ -9,6 +9,7 @@
  */
 
 import { assert } from "@etcd-ts/base";
+import { joinWords } from "@etcd-ts/proto";
 
 export const RECORD_KEY_BYTES = 17;
 export const TOMBSTONE_KEY_BYTES = 18;
@@ -84,7 +85,7 @@ export function recordKeyError(bytes: Uint8Array, start: number, end: number): s
 export function recordMain(bytes: Uint8Array, at: number): number {
   const high = (bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!;
   const low = (bytes[at + 4]! << 24) | (bytes[at + 5]! << 16) | (bytes[at + 6]! << 8) | bytes[at + 7]!;
-  return high === 0 ? low >>> 0 : high * 2 ** 32 + (low >>> 0);
+  return joinWords(low, high);
 }
 
 /** The minor of a valid key. */

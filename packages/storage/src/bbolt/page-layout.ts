@@ -7,6 +7,8 @@
  * and all later access relies on that. Page ids have 64 bits on disk and are safe integers here.
  */
 
+import { joinWords } from "@etcd-ts/proto";
+
 // Permanent: these numbers are the file format.
 export const PAGE_HEADER_BYTES = 16;
 export const ELEMENT_BYTES = 16;
@@ -36,8 +38,7 @@ export function readUint32(bytes: Uint8Array, at: number): number {
 
 /** Exact below 2^53. Larger values return some larger number, which every range check rejects. */
 export function readUint64(bytes: Uint8Array, at: number): number {
-  const high = readUint32(bytes, at + 4);
-  return readUint32(bytes, at) + (high === 0 ? 0 : high * 2 ** 32);
+  return joinWords(readUint32(bytes, at), readUint32(bytes, at + 4));
 }
 
 function writeUint16(bytes: Uint8Array, at: number, value: number): void {

@@ -12,7 +12,7 @@
  */
 
 import { crc32cUpdate, setBytes } from "@etcd-ts/base";
-import { writeVarint } from "@etcd-ts/proto";
+import { joinWords, writeVarint } from "@etcd-ts/proto";
 
 export const RecordType = { Metadata: 1, Entry: 2, State: 3, Crc: 4, Snapshot: 5 } as const;
 export type RecordType = (typeof RecordType)[keyof typeof RecordType];
@@ -95,8 +95,7 @@ export function recordSizeAt(bytes: Uint8Array, position: number): number {
     bytes[position + 2]! * 2 ** 16 +
     bytes[position + 3]! * 2 ** 24;
   const high = bytes[position + 4]! + bytes[position + 5]! * 2 ** 8 + bytes[position + 6]! * 2 ** 16;
-  // In unoptimized code the product is a heap number, and so is each offset computed from it.
-  return high === 0 ? low : low + high * 2 ** 32;
+  return joinWords(low, high);
 }
 
 /**
