@@ -29,7 +29,7 @@ serviceAccountName: ""
 extraArgs: []
 
 # Replace a damaged database from a peer, the backup or the WAL.
-autoRepair: true
+autoRepair: false
 
 # Both parts or neither. It cannot be turned on or off after the installation.
 tls: {}

@@ -59,11 +59,12 @@ test("the switches that are on by default can be turned off", { skip }, async ()
   const flagsOf = async (values: object) =>
     podOf(ofKind(await render(values), "StatefulSet")).spec.containers[0].command as string[];
   const client = { ...TLS.client, requireCertificate: false };
-  const remaining = await flagsOf({ autoRepair: false, tls: { ...TLS, client } });
+  const remaining = await flagsOf({ tls: { ...TLS, client } });
   assert.deepEqual(
     (await flagsOf({ tls: TLS })).filter((flag) => !remaining.includes(flag)),
-    ["--auto-repair", "--trusted-ca-file=/etc/etcd/client/ca.crt", "--client-cert-auth"],
+    ["--trusted-ca-file=/etc/etcd/client/ca.crt", "--client-cert-auth"],
   );
+  assert.ok(!(await flagsOf({})).includes("--auto-repair"), "nothing repairs by default");
 });
 
 test("the values in the guide are accepted", { skip }, async () => {

@@ -108,6 +108,7 @@ test("with TLS, authentication and a backup, only the loss of all volumes restor
       peer: { secret: "peer", issuerRef: { name: "ca" } },
     },
     auth: { rootPasswordSecret: "root" },
+    autoRepair: true,
     backup: {
       claim: "archive",
       recipients: [RECIPIENT],
