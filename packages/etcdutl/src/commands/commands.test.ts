@@ -18,7 +18,7 @@ import { after, before, describe, it } from "node:test";
 import { utf8Bytes, utf8String } from "@etcd-ts/base";
 import { runProgram } from "@etcd-ts/command-line";
 import { upstream, withoutUpstream } from "@etcd-ts/harness";
-import { encodeKeyValue } from "@etcd-ts/proto";
+import { createKeyValue, encodeKeyValue } from "@etcd-ts/proto";
 import { BUCKETS, Committer, encodeRecordKey, OperationPacker, RealDisk, readWal } from "@etcd-ts/storage";
 import { ROOT } from "./root.ts";
 
@@ -65,7 +65,7 @@ function upstreamOutput(...words: string[]): string {
  * Writes three keys, one of them overwritten and one deleted, and a member of an old cluster. With
  * `compactedAt` the keys are marked as compacted at that revision.
  */
-function writeDatabase(path: string, compactedAt?: number): void {
+function writeDatabase(path: string, compactedAt?: number, add?: (packer: OperationPacker) => void): void {
   const committer = Committer.open(new RealDisk(), path, { sync: false })!;
   const packer = new OperationPacker();
   const put = (main: number, key: string, value: string) => {
@@ -82,15 +82,7 @@ function writeDatabase(path: string, compactedAt?: number): void {
   put(2, "a", "1");
   put(3, "b", "2");
   put(4, "a", "3");
-  const gone = {
-    key: utf8Bytes("b"),
-    value: utf8Bytes(""),
-    createRevision: 0,
-    modRevision: 0,
-    version: 0,
-    lease: 0n,
-  };
-  packer.put(BUCKETS.indexOf("key"), encodeRecordKey(5, 0, true), encodeKeyValue(gone));
+  addTombstone(packer, 5, "b");
   const meta = (name: string, value: Uint8Array) =>
     packer.put(BUCKETS.indexOf("meta"), utf8Bytes(name), value);
   meta("storageVersion", utf8Bytes("3.7.0"));
@@ -98,12 +90,23 @@ function writeDatabase(path: string, compactedAt?: number): void {
   meta("confState", utf8Bytes('{"voters":[1],"auto_leave":false}'));
   if (compactedAt !== undefined) meta("finishedCompactRev", encodeRecordKey(compactedAt, 0, false));
   packer.put(BUCKETS.indexOf("members"), utf8Bytes("1"), utf8Bytes('{"id":1,"peerURLs":["http://x:1"]}'));
+  add?.(packer);
   committer.database.apply(packer.finish());
   committer.database.commit({ oldestReader: 0 });
   committer.close();
 }
 
+function addTombstone(packer: OperationPacker, main: number, key: string): void {
+  const value = encodeKeyValue(createKeyValue({ key: utf8Bytes(key) }));
+  packer.put(BUCKETS.indexOf("key"), encodeRecordKey(main, 0, true), value);
+}
+
 before(() => {
+  writeDatabase(join(directory, "emptied-early.db"), 4, (packer) => addTombstone(packer, 6, "a"));
+  writeDatabase(join(directory, "emptied.db"), 4, (packer) => {
+    addTombstone(packer, 6, "a");
+    packer.delete(BUCKETS.indexOf("key"), encodeRecordKey(2, 0, false));
+  });
   writeDatabase(join(directory, "s.db"));
   writeDatabase(join(directory, "compacted.db"), 4);
 });
@@ -147,6 +150,10 @@ describe("commands on files", () => {
     );
     assert.equal((await run("hashkv", "s.db", "--rev=-1")).out, "1084519789, -1, -1\n");
     assert.ok(bytes.equals(readFileSync(join(directory, "compacted.db"))));
+  });
+
+  it("hashkv without live keys does not depend on the progress of a compaction", async () => {
+    assert.equal((await run("hashkv", "emptied-early.db")).out, (await run("hashkv", "emptied.db")).out);
   });
 
   it("a restore creates a member of a new cluster, and a failed one leaves no files", async () => {
@@ -218,6 +225,20 @@ describe("compared with upstream's etcdutl", { skip: withoutUpstream("etcdutl") 
         copyFileSync(join(directory, name), copy);
         const words = ["hashkv", "copy.db", "--rev", String(revision)];
         assert.equal((await run(...words)).out, upstreamOutput(...words), `${name} at ${revision}`);
+      }
+    }
+  });
+
+  it("upstream's etcdutl reports the same hash without live keys, and after each of three restores", async () => {
+    for (const name of ["s.db", "emptied.db"]) {
+      let path = name;
+      for (let restores = 0; restores <= 3; restores++) {
+        copyFileSync(path, "copy.db");
+        assert.equal((await run("hashkv", path)).out, upstreamOutput("hashkv", "copy.db"), path);
+        const target = `${name}-${restores}`;
+        const bump = ["--skip-hash-check", "--bump-revision=1000", "--mark-compacted"];
+        if (restores < 3) await run("snapshot", "restore", path, ...bump, "--data-dir", target);
+        path = `${target}/member/snap/db`;
       }
     }
   });

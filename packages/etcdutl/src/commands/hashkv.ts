@@ -14,13 +14,7 @@ import {
 } from "@etcd-ts/command-line";
 import { ReaderWork, type RecordHashOptions } from "@etcd-ts/storage";
 import { DatabaseFile } from "../file/database-file.ts";
-import {
-  compactRevision,
-  keptRevisions,
-  lastRevision,
-  liveRevisions,
-  NO_REVISIONS,
-} from "../file/key-revisions.ts";
+import { compactRevision, keptRevisions, lastRevision, liveRevisions } from "../file/key-revisions.ts";
 import { GLOBAL_FLAGS, type GlobalFlags } from "./global-flags.ts";
 
 export const hashKvCommand = command({
@@ -51,8 +45,11 @@ function hashOptions(database: DatabaseFile, requested: number): RecordHashOptio
   if (revision > current) throw new CommandError(EXIT_ERROR, "mvcc: required revision is a future revision");
   if (revision > 0 && revision < compacted)
     throw new CommandError(EXIT_ERROR, "mvcc: required revision has been compacted");
-  const kept = compacted < 0 ? NO_REVISIONS : keptRevisions(liveRevisions(database, revision).values());
-  return { revision, compactRevision: compacted, kept };
+  if (compacted < 0) return { revision, compactRevision: compacted, kept: keptRevisions([]) };
+  const live = liveRevisions(database, revision);
+  // Without live keys, upstream hashes every record that the finished compaction leaves.
+  const kept = live.size > 0 ? live : liveRevisions(database, compacted);
+  return { revision, compactRevision: compacted, kept: keptRevisions(kept.values()) };
 }
 
 function hashOf({ disk, path, meta }: DatabaseFile, options: RecordHashOptions): number {

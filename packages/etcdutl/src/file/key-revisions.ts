@@ -47,8 +47,6 @@ export function keptRevisions(live: Iterable<Revision>): KeptRevisions {
   };
 }
 
-export const NO_REVISIONS: KeptRevisions = keptRevisions([]);
-
 function revisionOf(
   { path }: DatabaseFile,
   key: Uint8Array,

@@ -8,7 +8,7 @@ import type { DiskFile } from "@etcd-ts/storage";
 import { crc32 } from "./real-crc32.ts";
 
 export const MAGIC = utf8Bytes("etcdtsIX");
-export const VERSION = 5;
+export const VERSION = 6;
 export const FRAME_BYTES = 12;
 
 export const BlockKind = { head: 1, keys: 2, histories: 3, generations: 4, end: 5 } as const;
@@ -37,6 +37,7 @@ export interface CheckpointIdentity {
 export interface CheckpointHead extends CheckpointIdentity {
   readonly keys: number;
   readonly revision: number;
+  readonly raisedRevision: number;
   readonly consistentIndex: number;
 }
 
@@ -54,7 +55,7 @@ export class CheckpointDiscarded extends Error {
 }
 
 const SYNC_BYTES = 8 * 1024 * 1024;
-const HEAD_BYTES = 56;
+const HEAD_BYTES = 64;
 const END_BYTES = 24;
 
 export function encodeHead(head: CheckpointHead): Block {
@@ -68,6 +69,7 @@ export function encodeHead(head: CheckpointHead): Block {
   view.setFloat64(32, head.consistentIndex, true);
   view.setFloat64(40, head.finishedMark, true);
   view.setFloat64(48, head.scheduledMark, true);
+  view.setFloat64(56, head.raisedRevision, true);
   return { kind: BlockKind.head, payload };
 }
 
@@ -85,6 +87,7 @@ export function decodeHead({ kind, payload }: Block): CheckpointHead {
     consistentIndex: view.getFloat64(32, true),
     finishedMark: view.getFloat64(40, true),
     scheduledMark: view.getFloat64(48, true),
+    raisedRevision: view.getFloat64(56, true),
   };
 }
 

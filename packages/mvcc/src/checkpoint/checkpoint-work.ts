@@ -163,6 +163,7 @@ export class CheckpointReading {
         finished: this.head.finishedMark,
         scheduled: this.head.scheduledMark,
       });
+      this.index.raisedRevision = this.head.raisedRevision;
       const reader = new IndexReader(this.index, this.head.keys);
       let block = blocks.next();
       for (; block.kind !== BlockKind.end; block = blocks.next()) reader.add(block);

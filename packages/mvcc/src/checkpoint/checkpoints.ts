@@ -230,6 +230,7 @@ export class Checkpoints {
       memberId,
       keys,
       revision,
+      raisedRevision: index.raisedRevision,
       consistentIndex,
       finishedMark,
       scheduledMark,

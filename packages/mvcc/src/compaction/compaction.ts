@@ -13,7 +13,7 @@
  * the first record.
  */
 
-import { assert } from "@etcd-ts/base";
+import { assert, EMPTY_BYTES } from "@etcd-ts/base";
 import { MISS, type VisitRecord } from "@etcd-ts/storage";
 import { LIVE } from "../index/key-slots.ts";
 import { CountScan } from "../read/count-scan.ts";
@@ -31,7 +31,6 @@ const KEY_BYTES_PER_RECORD = 1024;
 const BYTES_PER_RECORD = 16 * 1024;
 export const SCHEDULED_COMPACTION = Buffer.from("scheduledCompactRev");
 export const FINISHED_COMPACTION = Buffer.from("finishedCompactRev");
-const EVERYTHING = new Uint8Array(0);
 
 export class Removal implements Task, FinishedCompaction {
   readonly revision: number;
@@ -53,8 +52,6 @@ export class Removal implements Task, FinishedCompaction {
   private visited = 0;
   private budget = 0;
   private readonly dropped: Dropped[] = [];
-  /** The newest record without a value so far. */
-  private placeholder: number | undefined;
 
   /**
    * `previousRevision`: the compaction before. `isHashed`: that one was finished when this one was
@@ -89,7 +86,7 @@ export class Removal implements Task, FinishedCompaction {
   private begin(budget: number): boolean {
     const { index } = this.state;
     if (this.isHashed) {
-      this.counting ??= new CountScan(index, EVERYTHING, undefined, this.revision);
+      this.counting ??= new CountScan(index, EMPTY_BYTES, undefined, this.revision);
       if (!this.counting.run(budget)) return false;
       const keepsNothing = this.counting.count === 0 && !this.hasTombstoneAt(this.revision);
       this.hashing = new RevisionHash(this.previousRevision, keepsNothing);
@@ -122,30 +119,19 @@ export class Removal implements Task, FinishedCompaction {
     const { index } = this.state;
     this.main = main;
     this.sub = sub + 1;
-    if (end === start) return this.visitPlaceholder(main, sub, bytes, start);
-    const key = keyIn(bytes, start);
-    const slot = index.find(key);
-    const isKept =
-      slot >= 0 && (!tombstone || main === this.revision) && index.isNewestAt(slot, main, sub, this.revision);
+    const isRaise = end === start;
+    const key = isRaise ? EMPTY_BYTES : keyIn(bytes, start);
+    const slot = isRaise ? -1 : index.find(key);
+    const isKept = isRaise
+      ? main === index.raisedRevision
+      : slot >= 0 &&
+        (!tombstone || main === this.revision) &&
+        index.isNewestAt(slot, main, sub, this.revision);
     this.hashing?.add(main, sub, tombstone, isKept, bytes, start, end);
     if (!isKept) this.dropped.push({ slot, main, sub, tombstone });
     this.visited += Math.floor(key.length / KEY_BYTES_PER_RECORD + (end - start) / BYTES_PER_RECORD);
     return ++this.visited < this.budget;
   };
-
-  /**
-   * A record without a value marks a revision that a restore has raised (`bbolt-file.md` 9.3).
-   * Upstream treats it as a change of a key with an empty name, which nobody can reach and which
-   * stays live. So the newest one is kept.
-   */
-  private visitPlaceholder(main: number, sub: number, bytes: Uint8Array, at: number): boolean {
-    this.hashing?.add(main, sub, false, true, bytes, at, at);
-    if (this.placeholder !== undefined) {
-      this.dropped.push({ slot: -1, main: this.placeholder, sub: 0, tombstone: false });
-    }
-    this.placeholder = main;
-    return ++this.visited < this.budget;
-  }
 
   private drop(): void {
     const { index, backend, counters } = this.state;

@@ -38,6 +38,7 @@ export interface IndexParts {
   readonly history: HistoryParts;
   readonly generations: GenerationParts;
   readonly newestRevision: number;
+  readonly raisedRevision: number;
 }
 
 export interface KeyIndexOptions {
@@ -82,6 +83,12 @@ export class KeyIndex {
    * Main revision of the newest change. A reader at or above it sees the newest change of each key.
    */
   newestRevision = 0;
+  /**
+   * The newest record without a value; 0: none. A restore raises the revision with such a record
+   * (`bbolt-file.md` 9.3). To upstream it is a put of the key with the empty name, which nobody can
+   * read or delete. So only the newest one is kept and hashed, and it counts as a live key there.
+   */
+  raisedRevision = 0;
   /** Number of puts and deletes since the index was created or restored. */
   changes = 0;
   /** The lease that the key had before the last change; 0n: none. */
@@ -224,6 +231,7 @@ export class KeyIndex {
       history: this.history.detach(),
       generations: this.generations.detach(),
       newestRevision: this.newestRevision,
+      raisedRevision: this.raisedRevision,
     };
   }
 
@@ -235,6 +243,7 @@ export class KeyIndex {
     this.history.adopt(parts.history);
     this.generations.adopt(parts.generations);
     this.newestRevision = parts.newestRevision;
+    this.raisedRevision = parts.raisedRevision;
   }
 
   // ---- reading ----------------------------------------------------------------------------------

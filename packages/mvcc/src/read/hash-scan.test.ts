@@ -1,10 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SeededRandom, utf8Bytes } from "@etcd-ts/base";
+import { EMPTY_BYTES, SeededRandom, utf8Bytes } from "@etcd-ts/base";
 import { createDeleteRangeRequest } from "@etcd-ts/proto";
 import { RecordHash, type RecordHashOptions } from "@etcd-ts/storage";
 import { FaultyDisk } from "@etcd-ts/storage/testing";
-import { World } from "../testing/checkpoint-world.ts";
+import { SCHEDULED_COMPACTION } from "../compaction/compaction.ts";
+import { revisionKey } from "../records/key-value.ts";
+import type { HashFile } from "../state/store-types.ts";
+import { readCheckpoint, World } from "../testing/checkpoint-world.ts";
+import { StoreModel } from "../testing/store-model.ts";
+import { encodeKey, encodeKv } from "../testing/store-world.ts";
 
 test("the hash computed from the file equals the event loop's, during writes and removals", () => {
   const random = new SeededRandom(1);
@@ -46,3 +51,112 @@ test("the hash computed from the file equals the event loop's, during writes and
   }
   assert.ok(supersededCount > 1000);
 });
+
+test("every way to hash gives upstream's result at each step of a compaction, after any restores", () => {
+  for (let seed = 0; seed < 60; seed++) {
+    const random = new SeededRandom(seed);
+    const history = new RestoredHistory();
+    for (let step = 0; step < 60; step++) {
+      const { model } = history;
+      const choice = random.below(16);
+      const key = "abc"[random.below(3)]!;
+      const revision = model.revision - random.below(model.revision - Math.max(1, model.compacted) + 1);
+      // Every other history has no restores in its first half.
+      if (choice === 0 && step >= 30 * (seed % 2)) history.restore(1 + random.below(2) * 1e9);
+      else if (choice < 2) history.restart();
+      else if (choice < 4 && revision > model.compacted) history.compact(revision);
+      else if (choice < 7) history.put(key, `${step}`);
+      else if (choice < 12) history.delete(key);
+      else history.continueCompaction(1 + random.below(3));
+      const hashed = random.below(2) === 0 ? model.revision : Math.max(revision, model.compacted);
+      history.mustAgree(hashed, `seed ${seed}, step ${step}`);
+    }
+  }
+});
+
+/** A store and its model. The model finishes each compaction at once. */
+class RestoredHistory {
+  readonly model = new StoreModel(encodeKv, encodeKey);
+  private world = new World(new FaultyDisk());
+  private readonly compactionHashes = new Map<number, number>();
+
+  put(key: string, value: string): void {
+    const { model, world } = this;
+    world.apply(() => world.store.putOne(utf8Bytes(key), utf8Bytes(value), 0n));
+    model.begin();
+    model.put(key, value, 0n);
+    model.end();
+  }
+
+  delete(key: string): void {
+    const { model, world } = this;
+    world.apply(() => world.run(world.store.deleteRange(createDeleteRangeRequest({ key: utf8Bytes(key) }))));
+    model.begin();
+    if (model.find(key) !== undefined) model.delete(key);
+    model.end();
+  }
+
+  compact(revision: number): void {
+    this.world.apply(() => assert.equal(this.world.store.compact(revision), undefined));
+    this.compactionHashes.set(revision, this.model.compact(revision));
+  }
+
+  continueCompaction(records: number): void {
+    const { store, backend, storage } = this.world;
+    this.world.apply(() => store.compaction?.run(records));
+    const fetch = backend.takeMisses();
+    if (fetch !== undefined) backend.onPages(fetch.id, storage.read(fetch));
+  }
+
+  restore(bump: number): void {
+    const { backend } = this.world;
+    const raised = this.model.revision + bump;
+    this.world.apply(() => {
+      backend.putRecord(raised, 0, false, EMPTY_BYTES, 0, 0);
+      backend.put("meta", SCHEDULED_COMPACTION, revisionKey(raised, 0, false));
+    });
+    this.model.raise(raised);
+    this.reopen(false);
+  }
+
+  restart(): void {
+    const hasCheckpoint = this.world.store.quiescentIndex !== undefined;
+    if (hasCheckpoint) this.world.writeCheckpoint();
+    this.reopen(hasCheckpoint);
+  }
+
+  mustAgree(revision: number, where: string): void {
+    const { model, world } = this;
+    const { store, backend, storage } = world;
+    world.commit();
+    for (const { revision, hash } of store.compactionHashes)
+      assert.equal(hash, this.compactionHashes.get(revision), `compaction, ${where}`);
+
+    const root = backend.pinCommitted();
+    const hasher = store.recordHasher();
+    storage.load(root, (chunk) => chunk.visit(hasher.add));
+    assert.equal(hasher.value, model.hashKv(model.revision), `initial check, ${where}`);
+
+    const hashFile: HashFile = (options, onHash) => {
+      const job = new RecordHash(storage.reader, root, options);
+      while (!job.run());
+      onHash(job.hash);
+      return true;
+    };
+    const isKnown = store.compactionHashes.some((known) => known.revision === revision);
+    for (const delegate of isKnown ? [] : [undefined, hashFile]) {
+      const task = store.hashKv(revision, delegate);
+      world.run(task);
+      assert.ok(task.outcome !== undefined && task.outcome.error === undefined);
+      assert.equal(task.outcome.result.hash, model.hashKv(revision), `${delegate?.name ?? "scan"}, ${where}`);
+    }
+    root.release();
+  }
+
+  private reopen(hasCheckpoint: boolean): void {
+    const { disk } = this.world;
+    this.world.commit();
+    this.world.close();
+    this.world = new World(disk, hasCheckpoint ? readCheckpoint(disk) : undefined);
+  }
+}

@@ -133,8 +133,10 @@ export class HashScan implements HashTask {
 
   private maybeDelegate(): void {
     const { revision, compactRevision } = this;
-    const options = { revision, compactRevision, kept: { except: new Float64Array(this.superseded) } };
-    this.isDelegated = this.hashFile?.(options, (hash) => this.finish(hash)) ?? false;
+    const { raisedRevision } = this.state.index;
+    const kept = { except: new Float64Array(this.superseded), raisedRevision };
+    this.isDelegated =
+      this.hashFile?.({ revision, compactRevision, kept }, (hash) => this.finish(hash)) ?? false;
     this.hashFile = undefined;
     this.superseded.length = 0;
   }
@@ -178,7 +180,7 @@ export class IndexedHasher implements RecordHasher {
     this.index = index;
     this.hash = new RevisionHash(compactRevision, false);
     // Without live keys, upstream hashes every record that the finished compaction leaves.
-    this.visibleAt = keyCount === 0 ? compactRevision : revision;
+    this.visibleAt = keyCount === 0 && index.raisedRevision === 0 ? compactRevision : revision;
   }
 
   get value(): number {
@@ -186,11 +188,11 @@ export class IndexedHasher implements RecordHasher {
   }
 
   readonly add: VisitRecord = (main, sub, tombstone, bytes, start, end) => {
-    // A record without a value marks a raised revision. Upstream treats it as a key that stays
-    // live.
     const isKept =
       this.hash.needsKeepCheck(main) &&
-      (end === start || (!tombstone && this.isKept(main, sub, bytes, start)));
+      (end === start
+        ? main === this.index.raisedRevision
+        : !tombstone && this.isKept(main, sub, bytes, start));
     this.hash.add(main, sub, tombstone, isKept, bytes, start, end);
     return true;
   };

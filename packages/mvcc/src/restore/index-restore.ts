@@ -47,7 +47,10 @@ export class IndexRestore {
   readonly add: VisitRecord = (main, sub, tombstone, bytes, start, end) => {
     const { index } = this;
     this.count++;
-    if (!this.check.next(index.generationsFrom, main, sub, tombstone, bytes, start, end)) return true;
+    if (!this.check.next(index.generationsFrom, main, sub, tombstone, bytes, start, end)) {
+      index.raisedRevision = main;
+      return true;
+    }
     if (tombstone) this.addTombstone(keyIn(bytes, start), main, sub);
     else this.addPut(bytes, start, end, main, sub);
     this.untilReclaim -= 1 + ((end - start) >>> 10);

@@ -125,6 +125,7 @@ export class World {
       ...IDENTITY,
       keys,
       revision,
+      raisedRevision: index.raisedRevision,
       consistentIndex,
       finishedMark,
       scheduledMark,

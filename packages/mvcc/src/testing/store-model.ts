@@ -195,6 +195,14 @@ export class StoreModel {
     return hash;
   }
 
+  /** Models `--bump-revision` for hashes only: ranges would see the key with the empty name. */
+  raise(revision: number): void {
+    const kv = { key: "", create: 0, mod: 0, version: 0, value: "", lease: 0n };
+    this.changes.push({ main: revision, sub: 0, key: "", kv, bytes: new Uint8Array(0) });
+    this.revision = revision;
+    this.compact(revision);
+  }
+
   hashKv(revision: number): number {
     return this.hash(revision, this.compacted, this.kept(revision, false));
   }

@@ -11,7 +11,7 @@ import { type ModelKeyValue, StoreModel } from "./store-model.ts";
 const CLUSTER = 0xddcdf4f4fbba999bn;
 const MEMBER = 0x628ed94ad692e8a1n;
 
-const encodeKv = (kv: ModelKeyValue): Uint8Array =>
+export const encodeKv = (kv: ModelKeyValue): Uint8Array =>
   encodeKeyValue({
     key: keyBytes(kv.key),
     createRevision: kv.create,
@@ -20,7 +20,7 @@ const encodeKv = (kv: ModelKeyValue): Uint8Array =>
     value: keyBytes(kv.value),
     lease: kv.lease,
   });
-const encodeKey = (key: string): Uint8Array =>
+export const encodeKey = (key: string): Uint8Array =>
   encodeKeyValue({
     key: keyBytes(key),
     createRevision: 0,

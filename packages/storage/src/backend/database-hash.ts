@@ -80,10 +80,11 @@ export interface RecordHashOptions {
   /** -1 if there was no compaction. */
   readonly compactRevision: number;
   /**
-   * Of the records at or below the compacted revision, only these count (empty: all). Or else all
-   * puts count `except` some, given by {@link packRevision} in any order.
+   * Of the records at or below the compacted revision, only these count. Or else all puts count
+   * `except` some, given by {@link packRevision} in any order, and of the records without a value
+   * only the one at `raisedRevision`.
    */
-  readonly kept: KeptRevisions | { readonly except: Float64Array };
+  readonly kept: KeptRevisions | { readonly except: Float64Array; readonly raisedRevision: number };
 }
 
 /** A revision as one number, in the same order. NaN if it does not fit. */
@@ -128,7 +129,7 @@ export class RecordHash implements HashJob {
       const { node, keyStart, keyEnd, valueEnd } = this.walk.cursor;
       const main = recordMain(node, keyStart);
       if (main > this.options.revision) return true;
-      if (!this.counts(main, recordMinor(node, keyStart, keyEnd - keyStart))) {
+      if (!this.counts(main, recordMinor(node, keyStart, keyEnd - keyStart), valueEnd === keyEnd)) {
         this.flush();
         continue;
       }
@@ -148,19 +149,19 @@ export class RecordHash implements HashJob {
   }
 
   /** Must be called in ascending order. */
-  private counts(main: number, minor: number): boolean {
+  private counts(main: number, minor: number, isEmpty: boolean): boolean {
     const { compactRevision, kept } = this.options;
     if (main > compactRevision) return true;
     const isTombstone = (minor & 1) === 1;
     const sub = minor >>> 1;
     if ("except" in kept) {
+      if (isEmpty) return main === kept.raisedRevision;
       const packed = packRevision(main, sub);
       while (kept.except[this.next]! < packed) this.next++;
       return !isTombstone && kept.except[this.next] !== packed;
     }
-    if (isTombstone && main === compactRevision) return false;
     const { mains, subs } = kept;
     while (mains[this.next]! < main || (mains[this.next] === main && subs[this.next]! < sub)) this.next++;
-    return mains.length === 0 || (mains[this.next] === main && subs[this.next] === sub);
+    return mains[this.next] === main && subs[this.next] === sub;
   }
 }
