@@ -69,5 +69,6 @@ export { methodTable } from "./start/method-table.ts";
 export { CannotStartError, type FoundLog, type Recovery, storedMembership } from "./start/recovery.ts";
 export { startMember } from "./start/start-member.ts";
 export { indexDemandOf, type MemberSettings, StateRestore } from "./start/state-restore.ts";
+export { findV2Data, SKIP_V2_CHECK, v2DataError, v2DataInSnapshot } from "./start/v2-data.ts";
 export { CLUSTER_VERSION, SERVER_VERSION } from "./version.ts";
 export { NO_END, ONE_KEY, type WatchSink } from "./watch/watcher.ts";

@@ -110,8 +110,13 @@ export const CLUSTER_FLAGS = {
     "Auto-compaction retention: a duration (a bare number: hours) or revisions.",
   ),
   "auto-compaction-mode": flag(STRING, "periodic", "Auto-compaction mode: periodic or revision."),
-  "v2-deprecation": flag(V2_DEPRECATION, "write-only", "Has no effect. Deprecated since 3.7.", {
-    warning:
-      "--v2-deprecation is deprecated and scheduled for removal in v3.8. The default value is enforced, ignoring user input.",
-  }),
+  "v2-deprecation": flag(
+    V2_DEPRECATION,
+    "write-only",
+    "write-only-skip-check drops v2 data of 3.4 or 3.5; other values refuse it.",
+    {
+      warning:
+        "--v2-deprecation is deprecated and scheduled for removal in v3.8. The default value is enforced, ignoring user input.",
+    },
+  ),
 } as const;

@@ -7,6 +7,7 @@ import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import type { LogFields, Url } from "@etcd-ts/base";
 import { formatDuration, MILLISECOND } from "@etcd-ts/base";
+import { SKIP_V2_CHECK } from "@etcd-ts/server";
 import { type Config, compactionRetention, effective } from "../config/config.ts";
 import { BUILD_ID, goArchitecture, goPlatform, SERVER_VERSION } from "../config/version.ts";
 
@@ -29,7 +30,7 @@ export function configDump(config: Config, isInitialized: boolean): LogFields {
     ...discoveryFields(config),
     "downgrade-check-interval": formatDuration(config.downgradeCheckTime),
     "max-learners": config.maxLearners,
-    "v2-deprecation": "write-only",
+    "v2-deprecation": config.v2Deprecation === SKIP_V2_CHECK ? SKIP_V2_CHECK : "write-only",
   };
 }
 

@@ -103,6 +103,7 @@ export async function openMember(
     checkpoint = new StartCheckpoint(disk, directory.checkpoint, config, logger);
   }
   logWalRepair(logger, log.repair);
+  if (log.v2Data !== undefined) startLogger.droppingV2Data(log.v2Data);
   new Snapshotter(disk, directory.snap).removeLeftovers();
   const settings = { ...config, databasePath: directory.database };
   const { nodeId: memberId, clusterId } = log.metadata;

@@ -20,7 +20,15 @@ import { GrpcServer, type Router } from "@etcd-ts/grpc";
 import { fileDescriptorLimit } from "@etcd-ts/http";
 import { nowMicros } from "@etcd-ts/logging";
 import { peerHttp } from "@etcd-ts/peer";
-import { addMethods, isExactFor, MemberHandle, methodTable, Passwords, SlowRequests } from "@etcd-ts/server";
+import {
+  addMethods,
+  isExactFor,
+  MemberHandle,
+  methodTable,
+  Passwords,
+  SlowRequests,
+  v2DataError,
+} from "@etcd-ts/server";
 import { bcryptCostOf, loginsOf } from "../auth/logins.ts";
 import { PasswordPool } from "../auth/password-pool.ts";
 import { type Config, effective } from "../config/config.ts";
@@ -158,7 +166,12 @@ async function startServer(requested: Config, log: Logger, hooks: ServerHooks): 
   const listeners = clientListeners({ config, log, sockets, limits, server, http });
   const snapDirectory = opened.directory.snap;
   const endpoints = Object.fromEntries(features.flatMap(({ peerRoutes = {} }) => Object.entries(peerRoutes)));
-  const forPeers = { endpoints, handle, clusterId, network: host.network, snapDirectory, log };
+  const onV2Data = (found: string) => {
+    if (memberConfig.dropsV2Data) startLogger.droppingV2Data(found);
+    else onFatal(v2DataError(found));
+    return memberConfig.dropsV2Data === true;
+  };
+  const forPeers = { endpoints, handle, clusterId, network: host.network, snapDirectory, log, onV2Data };
   // A peer's connection has traffic in one direction only: requests are read, and streams are
   // written.
   const { raftReadTimeout, raftWriteTimeout } = effective(config);

@@ -16,7 +16,7 @@ import {
 import { CHECKPOINT_PACE } from "@etcd-ts/mvcc";
 import type { JoinedCluster } from "@etcd-ts/peer";
 import { parseInitialCluster } from "@etcd-ts/peer";
-import type { AutoCompactionMode } from "@etcd-ts/server";
+import { type AutoCompactionMode, SKIP_V2_CHECK } from "@etcd-ts/server";
 import { type Config, compactionRetention, effective } from "../config/config.ts";
 import { TUNING_FLAGS } from "../flags/member-flags.ts";
 import type { MemberConfig } from "./open-member.ts";
@@ -58,6 +58,7 @@ export function memberConfigOf(config: Config, log: Logger, joined: JoinedCluste
         : undefined,
     peerUrls: config.initialAdvertisePeerUrls.map(({ text }) => text),
     forceNewCluster: config.forceNewCluster,
+    dropsV2Data: config.v2Deprecation === SKIP_V2_CHECK,
     clientUrls: config.advertiseClientUrls.map(({ text }) => text),
     heartbeatMs: config.heartbeatInterval,
     electionMs: config.electionTimeout,

@@ -110,6 +110,10 @@ export class StartLogger {
       );
   }
 
+  droppingV2Data(found: string): void {
+    this.log.warn(HERE, "dropping v2 data, as --v2-deprecation allows", { found });
+  }
+
   directoryInUse(path: string): void {
     this.log.warn(HERE, "waiting for another process that uses this data directory", {
       path,

@@ -14,11 +14,12 @@ import {
   type ValuesOf,
 } from "@etcd-ts/command-line";
 import { log } from "@etcd-ts/logging";
-import { decodeInternalRaftRequest, EntryType, RaftRequestField } from "@etcd-ts/proto";
-import { SERVER_VERSION, storageVersionOf } from "@etcd-ts/server";
+import { decodeInternalRaftRequest, type Entry, EntryType, RaftRequestField } from "@etcd-ts/proto";
+import { type FoundLog, findV2Data, SERVER_VERSION, storageVersionOf } from "@etcd-ts/server";
 import {
   BUCKETS,
   type Committer,
+  type DataDirectory,
   dataDirectory,
   LOG_START,
   newestWalSnapshot,
@@ -71,7 +72,7 @@ function migrate(flags: GlobalFlags & ValuesOf<typeof FLAGS>): void {
   mustExist(new RealDisk(), directory.database);
   const committer = openForWriting(directory.database, flags.timeout);
   try {
-    const rejection = move(committer, target, directory.wal);
+    const rejection = move(committer, target, directory);
     if (rejection === undefined) return;
     if (!flags.force) throw new CommandError(EXIT_ERROR, rejection);
     log.info(HERE, "normal migrate failed, trying with force", { error: rejection });
@@ -111,7 +112,7 @@ function parseTarget(text: string): Version {
 function move(
   committer: Committer,
   { major, minor: target }: Version,
-  walDirectory: string,
+  directory: DataDirectory,
 ): string | undefined {
   const stored = storageVersionOf(committer.opened);
   // Not even --force overrides this, because the layout of the database is unknown.
@@ -128,16 +129,28 @@ function move(
     const unknown = target < current ? current : Math.max(current, NEWEST_MINOR) + 1;
     return `cannot create migration plan: version "${major}.${unknown}.0" is not supported`;
   }
-  const ofLog = logVersion(walDirectory);
+  const found = readLog(directory.wal);
+  const ofLog = logVersion(found.entries);
   if (target < current && ofLog > target) {
     return `cannot downgrade storage, WAL contains newer entries, as the target version (3.${target}.0) is lower than the version (3.${ofLog}.0) detected from WAL logs`;
   }
+  const v2Data =
+    target > current ? findV2Data(new RealDisk(), directory, found, committer.opened) : undefined;
+  if (v2Data !== undefined) return `cannot upgrade storage: ${v2Data}, which releases after 3.5 cannot keep`;
   const step = Math.sign(target - current);
   for (let minor = current + step; ; minor += step) {
     setVersion(committer, { major, minor });
     log.info(HERE, "updated storage version", { "new-storage-version": `3.${minor}.0` });
     if (minor === target) return undefined;
   }
+}
+
+/** The newest snapshot record, and the entries after it. */
+function readLog(directory: string): Pick<FoundLog, "snapshot" | "entries"> {
+  const disk = new RealDisk();
+  if (!walExists(disk, directory)) return { snapshot: LOG_START, entries: [] };
+  const snapshot = newestWalSnapshot(disk, directory) ?? LOG_START;
+  return { snapshot, entries: readWal(disk, directory, snapshot).entries };
 }
 
 function isStored({ major, minor }: Version): boolean {
@@ -161,10 +174,7 @@ const OLDEST_WAL_MINOR = 5;
 const MINOR_OF_VERSION_TEST = 6;
 
 /** Returns the minor version. */
-function logVersion(directory: string): number {
-  const disk = new RealDisk();
-  if (!walExists(disk, directory)) return OLDEST_WAL_MINOR;
-  const { entries } = readWal(disk, directory, newestWalSnapshot(disk, directory) ?? LOG_START);
+function logVersion(entries: readonly Entry[]): number {
   const isNewer = entries.some(({ type, data }) => type === EntryType.Normal && isVersionTest(data));
   return isNewer ? MINOR_OF_VERSION_TEST : OLDEST_WAL_MINOR;
 }

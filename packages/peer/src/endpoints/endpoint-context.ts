@@ -21,6 +21,8 @@ export interface PeerHttpParts {
   /** The directory for databases from the leader. */
   readonly snapDirectory: string;
   readonly log: Logger;
+  /** Called with the place of v2 data in a leader's snapshot. Returns whether it may be dropped. */
+  readonly onV2Data: (found: string) => boolean;
   /** The endpoints of optional features, by path. */
   readonly endpoints?: Readonly<Record<string, Handler>>;
 }

@@ -89,7 +89,7 @@ function partsFor(path: string, passed: Passed): PeerHttpParts {
   };
   const log = { warn() {}, info() {} };
   const handle = new MemberHandle(member as unknown as Member, () => {});
-  const parts = { handle, clusterId: CLUSTER, network, snapDirectory: "", log };
+  const parts = { handle, clusterId: CLUSTER, network, snapDirectory: "", log, onV2Data: () => false };
   // The handlers use nothing else of them.
   return parts as unknown as PeerHttpParts;
 }

@@ -7,7 +7,7 @@
 import { formatMilliseconds, HERE, humanBytes, InputBuffer } from "@etcd-ts/base";
 import { type BodyListener, type Exchange, respondWithError } from "@etcd-ts/http";
 import { type Message, MessageType } from "@etcd-ts/proto";
-import { hex } from "@etcd-ts/server";
+import { hex, v2DataInSnapshot } from "@etcd-ts/server";
 import type { PeerHttpParts } from "./endpoint-context.ts";
 import { decodedMessage, isFromMember, PEER_MESSAGE } from "./endpoint-context.ts";
 import { IncomingDatabase, type KeptDatabase } from "./incoming-database.ts";
@@ -80,6 +80,9 @@ class SnapshotReceipt implements BodyListener {
       return this.reject(400, "wrong raft message type");
     if (!isFromMember(message, this.parts))
       return this.reject(500, "failed to process raft message (no such peer)");
+    const v2Data = v2DataInSnapshot(`the snapshot from member ${hex(message.from)}`, message.snapshot.data);
+    const isAccepted = v2Data === undefined || this.parts.onV2Data(v2Data);
+    if (!isAccepted) return this.reject(500, `failed to process raft message (${v2Data})`);
     this.message = message;
     this.parts.handle.view.metrics.peer(message.from).receivedSnapshots.begin();
     this.parts.log.info(HERE, "receiving database snapshot", {

@@ -81,18 +81,26 @@ export function isV2Request(data: Uint8Array): boolean {
 
 const TAG_ID = 0x08;
 
+/** The request, if a client of the v2 API has made it. No release after 3.5 applies it. */
+export function v2UserRequest(data: Uint8Array): V2Request | undefined {
+  if (!isV2Request(data)) return undefined;
+  const request = decodeV2Request(decodeInternalRaftRequest(data).body);
+  return translateV2Request(request) === undefined ? request : undefined;
+}
+
 function mustTranslate(body: Uint8Array, index: number): RaftRequest {
   const request = decodeV2Request(body);
   const translated = translateV2Request(request);
   if (translated !== undefined) return translated;
   throw new MalformedEntryError(
     `the entry at index ${index} of the log is a request of the v2 API (${request.method} ${request.path}), which no release ` +
-      "since 3.4 applies: start it once under the release that wrote it and let it take a snapshot",
+      "after 3.5 applies: stop the v2 clients, and start this member once under 3.5 or the release that wrote the entry, " +
+      "with --snapshot-count=1",
   );
 }
 
 // Translates requests of the v2 API, which logs of 3.4 and 3.5 contain (`disk-formats.md` 2.10).
-// Only two kinds were left in those releases: a member publishes its attributes, and the leader
+// The members themselves make two kinds: a member publishes its attributes, and the leader
 // sets the cluster version. Each becomes the request that replaced it later.
 //
 //     PUT /0/members/<id hex>/attributes   {"name":…,"clientURLs":[…]}
@@ -101,7 +109,7 @@ function mustTranslate(body: Uint8Array, index: number): RaftRequest {
 const ATTRIBUTES_PATH = /^\/0\/members\/([0-9a-f]{1,16})\/attributes$/;
 const VERSION_PATH = "/0/version";
 
-/** Returns undefined for a request that no release since 3.4 has written. */
+/** Returns undefined for the requests of clients. */
 function translateV2Request({ method, path, val }: V2Request): RaftRequest | undefined {
   if (method !== "PUT") return undefined;
   if (path === VERSION_PATH) {

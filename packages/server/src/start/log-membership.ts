@@ -6,7 +6,7 @@
 
 import { EMPTY_BYTES } from "@etcd-ts/base";
 import { ConfChangeType, decodeConfChange, type Entry, EntryType, RaftRequestField } from "@etcd-ts/proto";
-import { decodeRaftRequest } from "../apply/raft-request.ts";
+import { decodeRaftRequest, v2UserRequest } from "../apply/raft-request.ts";
 import { isConfChange, memberContextOf, rejectionOf } from "../membership/change-rules.ts";
 import type { MemberRecord } from "../membership/member-record.ts";
 
@@ -64,7 +64,8 @@ function change(
 
 /** The cluster version if the entry sets one. */
 function applyRequest(members: Map<bigint, MemberRecord>, entry: Entry): string | undefined {
-  if (entry.data === undefined || entry.data.length === 0) return undefined;
+  if (entry.data === undefined || entry.data.length === 0 || v2UserRequest(entry.data) !== undefined)
+    return undefined;
   const { field, request } = decodeRaftRequest(entry.data, entry.index);
   if (field === RaftRequestField.clusterVersionSet) return request.ver;
   if (field !== RaftRequestField.clusterMemberAttrSet) return undefined;

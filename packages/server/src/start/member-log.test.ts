@@ -1,11 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { utf8Bytes } from "@etcd-ts/base";
 import { Entry, EntryType, encodeEntry, Message, MessageType } from "@etcd-ts/proto";
 import {
   dataDirectory,
   InlineStorage,
   prepareDataDirectory,
   Snapshotter,
+  snapName,
   Wal,
   WalBatch,
 } from "@etcd-ts/storage";
@@ -13,6 +15,7 @@ import { FaultyDisk } from "@etcd-ts/storage/testing";
 import { addRecord } from "../disk/log-records.ts";
 import { recordsOf } from "../node/log-appends.ts";
 import { openMemberLog } from "./member-log.ts";
+import { findV2Data } from "./v2-data.ts";
 
 const DIRECTORY = dataDirectory("/m.etcd");
 const WAL_OPTIONS = { segmentSizeBytes: 65_536 };
@@ -27,6 +30,18 @@ function begin(): { disk: FaultyDisk; storage: InlineStorage } {
   prepareDataDirectory(disk, DIRECTORY);
   return { disk, storage: InlineStorage.open(disk, DIRECTORY.database, { sync: true })! };
 }
+
+test("a snapshot file of 3.5 that is missing or damaged needs the consent to drop v2 data", () => {
+  const { disk, storage } = begin();
+  const log = { snapshot: { index: 5, term: 2 }, entries: [] };
+  const old = { ...storage.opened, consistentIndex: 5, term: 2 };
+  const version = { bucket: "meta", key: utf8Bytes("storageVersion"), value: utf8Bytes("3.6.0") } as const;
+  for (const isMissing of [true, false]) {
+    if (!isMissing) disk.writeFile(`${DIRECTORY.snap}/${snapName(2, 5)}`, Uint8Array.of(1));
+    assert.match(findV2Data(disk, DIRECTORY, log, old) ?? "", /index 5 .* may have held data of the v2 API/);
+    assert.equal(findV2Data(disk, DIRECTORY, log, { ...old, small: [version] }), undefined);
+  }
+});
 
 test("a new WAL has the cluster's bootstrap entries, and can be reopened", () => {
   const { disk, storage } = begin();

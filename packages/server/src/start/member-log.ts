@@ -34,6 +34,7 @@ import {
   needsReceivedDatabase,
   type Recovery,
 } from "./recovery.ts";
+import { findV2Data, v2DataError } from "./v2-data.ts";
 
 export interface LogSettings {
   readonly name: string;
@@ -42,6 +43,8 @@ export interface LogSettings {
   readonly wal: WalOptions;
   /** The member joins a running cluster. Its log begins empty, and the leader sends the entries. */
   readonly joins?: JoiningMember | undefined;
+  /** The operator allows data of the v2 API to be lost. */
+  readonly dropsV2Data?: boolean;
 }
 
 export interface JoiningMember {
@@ -75,6 +78,7 @@ export function openMemberLog(
   }
   let recovery: Recovery | undefined;
   let isIncomplete = false;
+  let v2Data: string | undefined;
   const { wal, position, contents, repair } = openWal(
     disk,
     directory.wal,
@@ -87,13 +91,15 @@ export function openMemberLog(
       if (isIncomplete) mustBeSameMember(directory, log.metadata, newCluster(settings));
       else if (needsReceivedDatabase(log, opened)) mustHaveReceivedDatabase(disk, directory, snapshot.index);
       else recovery = recoverDatabase(disk, directory, log, opened);
+      v2Data = findV2Data(disk, directory, log, opened);
+      if (v2Data !== undefined && !settings.dropsV2Data) throw v2DataError(v2Data);
     },
   );
   if (isIncomplete) {
     wal.close();
     return createLog(disk, directory, settings);
   }
-  return { ...contents, snapshot: position, wal, repair, recovery };
+  return { ...contents, snapshot: position, wal, repair, recovery, v2Data };
 }
 
 /** Finds out what the log's database needs. Throws if they do not belong together. */

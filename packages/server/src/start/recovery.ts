@@ -23,6 +23,8 @@ import { type MembershipSnapshot, membershipAt, NO_MEMBERS } from "./log-members
  */
 export interface FoundLog extends Pick<WalContents, "metadata" | "hardState" | "entries"> {
   readonly snapshot: WalPosition;
+  /** Where the data of the v2 API is that the next snapshot drops. */
+  readonly v2Data?: string | undefined;
 }
 
 export interface Recovery {

@@ -8,7 +8,7 @@ import { electionTicksOf, type MemberSettings, StateRestore } from "./state-rest
 
 export function startMember(
   settings: MemberSettings,
-  { metadata, hardState, snapshot, entries }: FoundLog,
+  { metadata, hardState, snapshot, entries, v2Data }: FoundLog,
   recovery: Recovery,
   state: RestoredState,
 ): Member {
@@ -31,7 +31,8 @@ export function startMember(
       state,
       restore: ({ opened, keys }, fetchIds) =>
         new StateRestore(settings, { clusterId, memberId: nodeId }, opened, undefined, fetchIds).finish(keys),
-      snapshotIndexMin: recovery.snapshotIndex,
+      // After a snapshot without the v2 data, the next start does not need the operator's consent.
+      snapshotIndexMin: Math.max(recovery.snapshotIndex, v2Data === undefined ? 0 : snapshot.index + 1),
     },
   );
 }

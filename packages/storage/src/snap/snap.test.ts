@@ -5,7 +5,7 @@ import { EMPTY_CONF_STATE, encodeSnapshot, type Snapshot } from "@etcd-ts/proto"
 import { FaultyDisk } from "../testing/faulty-disk.ts";
 import { decodeSnapFile, encodeSnapFile, SnapError } from "./snap-file.ts";
 import { Snapshotter } from "./snapshotter.ts";
-import { decodeV2Store, encodeV2Store, type V2Membership } from "./v2-store.ts";
+import { decodeV2Store, encodeV2Store, type V2Membership, v2UserPath } from "./v2-store.ts";
 
 const PATH = "/member/snap";
 const MEMBERSHIP: V2Membership = {
@@ -65,10 +65,18 @@ describe("the data of a snapshot", () => {
     assert.deepEqual(decodeV2Store(encodeV2Store(none)), none);
   });
 
-  test("snapshot data that is malformed or has user keys is rejected", () => {
-    const withKeys =
-      '{"Root":{"Path":"/","Children":{"1":{"Path":"/1","Children":{"k":{"Value":"v","Children":null}}}}}}';
-    assert.throws(() => decodeV2Store(Buffer.from(withKeys)), /keys of users/);
+  test("keys, users and roles of the v2 API are found, but not its empty system directories", () => {
+    const node = (children: object) => ({ Children: children });
+    const pathIn = (root: object) => v2UserPath(Buffer.from(JSON.stringify({ Root: node(root) })));
+    const value = { Value: "v", Children: null };
+    assert.equal(pathIn({ 1: node({ _hidden: value }) }), "/1/_hidden");
+    assert.equal(pathIn({ 2: node({ enabled: value, users: node({ root: value }) }) }), "/2/users/root");
+    assert.equal(pathIn({ 1: node({}), 2: node({ enabled: value, users: node({}) }) }), undefined);
+    assert.equal(v2UserPath(encodeV2Store(MEMBERSHIP)), undefined);
+    for (const text of ["", "7"]) assert.equal(v2UserPath(Buffer.from(text)), undefined);
+  });
+
+  test("malformed snapshot data is rejected", () => {
     for (const text of ["", "{", "7", '{"Root":7}']) assert.throws(() => decodeV2Store(Buffer.from(text)));
   });
 });

@@ -7,7 +7,8 @@
  *     /0/members/<id>/attributes         {"name":…,"clientURLs":[…]}      only of published members
  *     /0/removed_members/<id>            ""
  *     /0/version                         "3.7.0"
- *     /1                                 keys of v2 users: always empty
+ *     /1                                 keys of the v2 API; only 3.4 and 3.5 write any
+ *     /2/users, /2/roles, /2/enabled     its authentication, likewise
  *
  * Ids are hexadecimal without padding. A directory has an object of children, a value has null. The
  * store's history and counters are left out; readers start new ones.
@@ -108,14 +109,29 @@ class TreeWriter {
 }
 
 /**
- * Throws an `Error` with the reason if the input is invalid. Ignores unknown nodes, but rejects
- * keys of users.
+ * The path of a key, directory, user or role of the v2 API. Undefined if there is none, or if the
+ * bytes are not a v2 store, which releases after 3.6 need not write.
  */
+export function v2UserPath(bytes: Uint8Array): string | undefined {
+  try {
+    const root = rootOf(bytes);
+    const [key] = childrenOf(root.get("1")).keys();
+    if (key !== undefined) return `/1/${key}`;
+    // The directories stay after the last user or role is deleted.
+    for (const [kind, directory] of childrenOf(root.get("2"))) {
+      const [name] = childrenOf(directory).keys();
+      if (name !== undefined) return `/2/${kind}/${name}`;
+    }
+    return undefined;
+  } catch (error) {
+    if (error instanceof SyntaxError) return undefined;
+    throw error;
+  }
+}
+
+/** Throws an `Error` with the reason if the input is invalid. Ignores all other nodes. */
 export function decodeV2Store(bytes: Uint8Array): V2Membership {
-  const root = childrenOf(fieldOf(JSON.parse(utf8String(bytes)), "Root"));
-  const users = childrenOf(root.get("1"));
-  if (users.size > 0) throw new Error("the v2 store holds keys of users");
-  const cluster = childrenOf(root.get("0"));
+  const cluster = childrenOf(rootOf(bytes).get("0"));
   const members: V2Member[] = [];
   for (const [name, node] of childrenOf(cluster.get("members")))
     members.push(decodeMember(name, childrenOf(node)));
@@ -143,8 +159,12 @@ function decodeMember(name: string, children: ReadonlyMap<string, unknown>): V2M
   };
 }
 
+function rootOf(bytes: Uint8Array): ReadonlyMap<string, unknown> {
+  return childrenOf(fieldOf(JSON.parse(utf8String(bytes)), "Root"));
+}
+
 function fieldOf(value: unknown, name: string): unknown {
-  if (typeof value !== "object" || value === null) throw new Error("the v2 store is malformed");
+  if (typeof value !== "object" || value === null) throw new SyntaxError("the v2 store is malformed");
   return Object.entries(value).find(([key]) => key === name)?.[1];
 }
 
