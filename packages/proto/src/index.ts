@@ -16,5 +16,6 @@ export { losslessBytes, losslessString } from "./wire/lossless-string.ts";
 export * from "./wire/proto-error.ts";
 export { eachField, NESTING_DEPTH_MAX, Reader } from "./wire/reader.ts";
 export * from "./wire/replicated.ts";
+export * from "./wire/wire-fields.ts";
 export * from "./wire/words.ts";
 export * from "./wire/writer.ts";

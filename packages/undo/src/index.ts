@@ -10,6 +10,7 @@ export {
   type Range,
   readKeys,
 } from "./cluster.ts";
+export { kubernetesRisks } from "./kubernetes.ts";
 export {
   type Change,
   mustAgree,

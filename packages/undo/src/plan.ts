@@ -49,6 +49,8 @@ export interface Change {
   readonly key: Uint8Array;
   /** What to write. Undefined deletes the key. */
   readonly old: Pick<KeyValue, "value" | "lease"> | undefined;
+  /** The revision that wrote `old`, if the plan has read it. */
+  readonly oldRevision?: number | undefined;
   /** The condition of the write. 0 if the key is missing. */
   readonly modRevision: number;
   state: State;
@@ -153,7 +155,13 @@ export async function planUndo(cluster: Cluster, request: UndoRequest): Promise<
     const copy =
       old && state === "pending" ? { value: new Uint8Array(old.value), lease: old.lease } : undefined;
     reserve(key.length + (copy?.value.length ?? 0) + OVERHEAD_BYTES.change);
-    changes.push({ key: new Uint8Array(key), old: copy, modRevision: live?.modRevision ?? 0, state });
+    changes.push({
+      key: new Uint8Array(key),
+      old: copy,
+      oldRevision: old?.modRevision,
+      modRevision: live?.modRevision ?? 0,
+      state,
+    });
   }
   await skipLostLeases(cluster, changes);
   return { range, changes, revision, isHistoryComplete };

@@ -83,6 +83,17 @@ const SCENARIOS: Record<string, (scene: Scene) => Promise<void>> = {
     assert.equal(await etcd.get("gone"), undefined);
   },
 
+  async "an undo warns of Kubernetes objects that are being deleted or encrypted"({ ui, etcd }) {
+    await etcd.put("/registry/a", '{"metadata":{"deletionTimestamp":"2026-01-01T00:00:00Z"}}');
+    await etcd.put("/registry/b", "k8s:enc:aescbc:v1:key1:");
+    const { revision } = await etcd.deleteRange({ prefix: "/registry/" });
+    await ui.go("keys", { prefix: "/registry/", tab: "changes" });
+    await ui.button(`Undo revision ${revision}`).first().click();
+    await ui.shows("with a deletionTimestamp: 1 key (/registry/a)", ui.dialog);
+    await ui.shows("may have a deletionTimestamp: 1 key (/registry/b)", ui.dialog);
+    await ui.confirm("Cancel");
+  },
+
   async "JSON is edited indented, saved in its style, and broken only on request"({ ui, etcd }) {
     const stored = '{"id":9007199254740993,"port":1}\n';
     const value = async () => (await etcd.get("json"))?.value;

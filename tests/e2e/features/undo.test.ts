@@ -439,3 +439,11 @@ for (const [server, source] of [
     assert.match(await undo(...words), /Nothing to do/);
     await Promise.all(sessions.map((session) => session.close()));
   });
+
+test("the plan does not pass an encrypted Kubernetes object as safe", async (t) => {
+  const { etcd, undo } = await start(t, ours("etcd"));
+  await etcd.put("/registry/secrets/a", "k8s:enc:aescbc:v1:key1:");
+  const { revision } = await etcd.deleteRange({ prefix: "/registry/" });
+  const plan = await undo(`--revision=${revision}`, "--dry-run");
+  assert.match(plan, /Warning: encrypted .* may have a deletionTimestamp: 1 key\n +"\/registry\/secrets\/a"/);
+});

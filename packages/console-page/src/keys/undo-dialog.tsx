@@ -9,6 +9,7 @@ import { keyCount, number, t } from "../ui/locale.ts";
 import { useLoad } from "../ui/use-load.ts";
 import type { Version } from "../value/versions.ts";
 import { contains, decodeSpan, encodeSpan, intersect, type Key, type Span, union } from "./key.ts";
+import { KubernetesNotice } from "./kubernetes-notice.tsx";
 import { LockNotice } from "./lock-notice.tsx";
 
 /**
@@ -151,6 +152,7 @@ function UndoDialog({ parts, missing }: UndoProps) {
           )}
         </Notice>
       )}
+      <KubernetesNotice plans={plans.data} />
       <LockNotice
         keys={having("create").map(({ key, old }) => ({ key: keyString(key), lease: old!.lease }))}
       />

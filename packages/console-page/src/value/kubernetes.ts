@@ -7,11 +7,10 @@
  */
 
 import { keyString, strictUtf8String, utf8String } from "@etcd-ts/base";
-import { Reader } from "@etcd-ts/proto";
+import { type WireValue, wireFields } from "@etcd-ts/proto";
 import { KINDS, MESSAGES } from "../gen/kubernetes-schema.ts";
 import { isJson } from "./json.ts";
 
-type WireValue = bigint | Uint8Array;
 type Fields = Record<string, unknown>;
 
 const UNKNOWN_DEPTH_MAX = 16;
@@ -89,14 +88,4 @@ function decodeUnknown(wire: WireValue, depth: number): unknown {
     // It is not a message.
   }
   return text ?? btoa(keyString(wire));
-}
-
-function* wireFields(bytes: WireValue): Generator<[number, WireValue]> {
-  if (typeof bytes === "bigint") throw new Error("expected a message");
-  const reader = new Reader();
-  for (reader.open(bytes, 0, bytes.length); reader.pos < bytes.length; ) {
-    const tag = reader.tag();
-    if ((tag & 7) !== 0 && (tag & 7) !== 2) throw new Error("unexpected wire type");
-    yield [tag >>> 3, (tag & 7) === 0 ? reader.bigInt64() : reader.bytes()];
-  }
 }

@@ -15,6 +15,7 @@ import {
   type Change,
   type Cluster,
   EVERYTHING,
+  kubernetesRisks,
   type Plan,
   planUndo,
   revisionsName,
@@ -130,6 +131,7 @@ async function confirmAndApply(cluster: Cluster, plan: Plan, flags: Flags): Prom
   if (pending.length === 0) return say("Nothing to do.\n");
   const warns = !isHistoryComplete && pending.some(({ modRevision }) => modRevision === 0);
   if (warns) say(INCOMPLETE);
+  say(kubernetesWarnings(pending, flags));
   if (flags["dry-run"]) return;
   if (!flags.yes) {
     if (!process.stdin.isTTY) throw badArguments("nothing was changed; pass --yes to apply the plan");
@@ -160,18 +162,45 @@ async function confirmAndApply(cluster: Cluster, plan: Plan, flags: Flags): Prom
 function listing(changes: readonly Change[], flags: Flags): string {
   const kindOf = ({ state, old, modRevision }: Change) =>
     state !== "pending" ? state : !old ? "delete" : modRevision === 0 ? "create" : "update";
-  const lines = Object.entries(KINDS).flatMap(([kind, title]) => {
-    const all = changes.filter((change) => kindOf(change) === kind);
-    if (all.length === 0) return [];
-    const shown = flags["show-all"] ? all : all.slice(0, KEYS_SHOWN);
-    return [
-      `  ${title}: ${keyCount(all.length)}`,
-      ...shown.map(
-        ({ key, old }) => `    ${quoted(key)}${old?.lease ? ` (lease ${old.lease.toString(16)})` : ""}`,
-      ),
-      ...(shown.length < all.length ? [`    and ${all.length - shown.length} more; see --show-all`] : []),
-    ];
-  });
+  const groups = Object.entries(KINDS).map(([kind, title]) =>
+    group(
+      `  ${title}`,
+      changes.filter((change) => kindOf(change) === kind),
+      flags,
+    ),
+  );
+  return groups.join("");
+}
+
+function kubernetesWarnings(changes: readonly Change[], flags: Flags): string {
+  const { terminating, unknown } = kubernetesRisks(changes);
+  if (terminating.length + unknown.length === 0) return "";
+  const first = terminating.reduce((min, { oldRevision }) => Math.min(min, oldRevision!), Infinity);
+  return (
+    group("Warning: Kubernetes objects with a deletionTimestamp", terminating, flags) +
+    group(
+      "Warning: encrypted or unreadable Kubernetes objects, which may have a deletionTimestamp",
+      unknown,
+      flags,
+    ) +
+    "Kubernetes deletes such an object again, with everything that it contains or owns.\n" +
+    (terminating.length > 0
+      ? `Return to a revision before the deletion began: try --to-revision ${first - 1} --dry-run with these keys.\n`
+      : "Make sure that these versions are from before the deletion began.\n")
+  );
+}
+
+/** Empty if there are no changes. */
+function group(title: string, all: readonly Change[], flags: Flags): string {
+  if (all.length === 0) return "";
+  const shown = flags["show-all"] ? all : all.slice(0, KEYS_SHOWN);
+  const lines = [
+    `${title}: ${keyCount(all.length)}`,
+    ...shown.map(
+      ({ key, old }) => `    ${quoted(key)}${old?.lease ? ` (lease ${old.lease.toString(16)})` : ""}`,
+    ),
+    ...(shown.length < all.length ? [`    and ${all.length - shown.length} more; see --show-all`] : []),
+  ];
   return lines.map((line) => `${line}\n`).join("");
 }
 
