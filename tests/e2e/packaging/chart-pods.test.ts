@@ -94,8 +94,7 @@ test("without a backup, a pod that has lost its volume starts only as a new memb
     start 2; wait_for "failed to get cluster response" 2.log
     start 0 1; fails 2 "has already been bootstrapped"; ready 0 1
 
-    id=$(ctl member list | awk -F', ' '$3 == "etcd-2" { print $1 }')
-    ctl member replace $id etcd-2 --peer-urls=http://etcd-2.etcd.ns.svc:2380 --dead --stable-time=1s > replace.log &
+    ctl member replace etcd-2 --dead --stable-time=1s > replace.log &
     replace=$!; wait_for ETCD_INITIAL_CLUSTER_STATE replace.log
     start 2; wait $replace; ready 2
     [[ $(pod=2 ctl get key --print-value-only) == 1 ]]`);

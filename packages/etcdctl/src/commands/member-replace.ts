@@ -30,7 +30,10 @@ import {
   planText,
   quorumOf,
   type Replacement,
+  type ReplacementRequest,
   remainingSteps,
+  resolveReplacement,
+  resumeArguments,
   type SurveyedMember,
 } from "./replacement-plan.ts";
 
@@ -78,14 +81,14 @@ const RETRIED: readonly RequestError["reason"][] = [
   "authOldRevision",
 ];
 
-export async function replaceMember(session: ReplaceSession, replacement: Replacement): Promise<void> {
+export async function replaceMember(session: ReplaceSession, request: ReplacementRequest): Promise<void> {
   const endpoints = await session.endpoints();
   const client = await session.connect(endpoints, await session.credentials(), {
     isQuiet: true,
     defersLogin: true,
   });
   try {
-    await new Replacer(session, client, replacement).run();
+    await new Replacer(session, client).run(request);
   } catch (error) {
     throw error instanceof CommandError ? error : new CommandError(EXIT_ERROR, errorText(error));
   }
@@ -94,7 +97,8 @@ export async function replaceMember(session: ReplaceSession, replacement: Replac
 class Replacer {
   private readonly session: ReplaceSession;
   private readonly client: Client;
-  private readonly replacement: Replacement;
+  /** Set by the first step of `run`. */
+  private replacement!: Replacement;
   private readonly givenEndpoints: readonly string[];
   private readonly givenUrls: readonly string[];
   private clusterId: bigint | undefined;
@@ -103,16 +107,19 @@ class Replacer {
   private hasSeenNewMember = false;
   private hasComparedNewMember = false;
 
-  constructor(session: ReplaceSession, client: Client, replacement: Replacement) {
+  constructor(session: ReplaceSession, client: Client) {
     this.session = session;
     this.client = client;
-    this.replacement = replacement;
     this.givenEndpoints = client.pool.endpoints;
     const { tlsByDefault } = secureOptions(session);
     this.givenUrls = this.givenEndpoints.map((endpoint) => splitEndpoint(endpoint, tlsByDefault).join("://"));
   }
 
-  async run(): Promise<void> {
+  async run(request: ReplacementRequest): Promise<void> {
+    this.replacement = resolveReplacement(
+      request,
+      await this.retry(() => this.list(), FIRST_SURVEY_ATTEMPTS),
+    );
     const { oldId, name } = this.replacement;
     const first = await this.retry(() => this.survey(), FIRST_SURVEY_ATTEMPTS);
     await this.mustBeLostToPeers(first);
@@ -124,7 +131,9 @@ class Replacer {
       isDryRun ? FIRST_SURVEY_ATTEMPTS : undefined,
     );
     if (isDryRun) return;
-    this.say("\nIf this command is interrupted, run it again with --resume.");
+    this.say(
+      `\nIf this command is interrupted, repeat it as: member replace ${resumeArguments(this.replacement)}`,
+    );
     while (await this.retry(() => this.step()));
     this.say(`Replaced ${oldId.toString(16)} with ${name}. Update the endpoints of your clients.`);
     const old = first.members.find(({ id }) => id === oldId);
@@ -158,7 +167,7 @@ class Replacer {
     if (this.replacement.isDead && !isConfirmed)
       throw new CommandError(
         EXIT_ERROR,
-        `cannot confirm that ${label(old)} is lost, because the leader's /metrics is not available at ${leader.endpoint}; make sure that the member is stopped, run "etcdctl member remove ${old.id.toString(16)}", and repeat this command with --resume`,
+        `cannot confirm that ${label(old)} is lost, because the leader's /metrics is not available at ${leader.endpoint}; make sure that the member is stopped, run "etcdctl member remove ${old.id.toString(16)}", and repeat this command as: member replace ${resumeArguments(this.replacement)}`,
       );
   }
 
@@ -290,7 +299,7 @@ class Replacer {
       throw new CommandError(EXIT_ERROR, `a CORRUPT alarm is active. ${REPAIR}`);
   }
 
-  private async survey(): Promise<Survey> {
+  private async list(): Promise<readonly Member[]> {
     const listed = await this.call(memberList, { linearizable: true }).catch((error) => {
       throw isTransient(error) ? new NotReady(`cannot reach a quorum: ${errorText(error)}`) : error;
     });
@@ -298,7 +307,11 @@ class Replacer {
     this.clusterId ??= listed.header!.clusterId;
     if (listed.header!.clusterId !== this.clusterId)
       throw new CommandError(EXIT_ERROR, "the endpoints belong to different clusters");
-    const members = await Promise.all(listed.members.map((member) => this.probe(member)));
+    return listed.members;
+  }
+
+  private async survey(): Promise<Survey> {
+    const members = await Promise.all((await this.list()).map((member) => this.probe(member)));
     const leader = members.find(({ isLeader }) => isLeader);
     if (leader === undefined) throw new NotReady("cannot reach the leader; add its address to --endpoints");
     // The given endpoints may include only the member that is removed.

@@ -166,9 +166,9 @@ const promoteCommand = command({
 
 const replaceCommand = command({
   name: "replace",
-  use: "replace <memberID> <newMemberName> [options] [flags]",
+  use: "replace <memberID or name> [newMemberName] [options] [flags]",
   text: "Replaces a member with a new one, which joins as a learner",
-  more: "Prints the plan and the settings for the new member, and waits until you start it.",
+  more: "Prints the plan and the settings for the new member, and waits until you start it.\nWith --dead, the new name and the peer URLs default to those of the old member.",
   isOwn: true,
   flags: {
     "peer-urls": PEER_URLS,
@@ -182,20 +182,17 @@ const replaceCommand = command({
     ],
   },
   run: action(async (session, args) => {
-    const [id, name] = args;
-    if (!id || !name || args.length > 2)
-      throw badArguments("member replace needs a member ID and a new member name");
-    if (/[,=]/.test(name)) throw badArguments('a member name cannot contain "," or "="');
+    const [old, name] = args;
+    const isDead = session.flags.dead;
+    const urls = session.flags["peer-urls"];
+    if (!old || name === "" || (name === undefined && !isDead) || args.length > 2)
+      throw badArguments("member replace needs a member's ID or name, and a new member name or --dead");
+    if (/[,=]/.test(name ?? "")) throw badArguments('a member name cannot contain "," or "="');
     if (session.flags["stable-time"] < 0) throw badArguments("--stable-time cannot be negative");
     if (session.format !== "simple")
       throw new CommandError(EXIT_BAD_FEATURE, `${session.format} not supported as output format`);
-    await replaceMember(session, {
-      oldId: memberId(id),
-      name,
-      peerUrls: checkUrls(peerUrlsOf(session.flags["peer-urls"])),
-      isDead: session.flags.dead,
-      resumes: session.flags.resume,
-    });
+    const peerUrls = isDead && urls === "" ? undefined : checkUrls(peerUrlsOf(urls));
+    await replaceMember(session, { old, name, peerUrls, isDead, resumes: session.flags.resume });
   }),
 });
 

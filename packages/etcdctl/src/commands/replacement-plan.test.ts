@@ -1,6 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { planText, type Replacement, remainingSteps, type SurveyedMember } from "./replacement-plan.ts";
+import {
+  planText,
+  type Replacement,
+  remainingSteps,
+  resolveReplacement,
+  type SurveyedMember,
+} from "./replacement-plan.ts";
 
 /** "1 2! 4L" is a healthy voter, an unhealthy one, and a learner. */
 function members(text: string): SurveyedMember[] {
@@ -16,6 +22,26 @@ function members(text: string): SurveyedMember[] {
 
 const LIVE: Replacement = { oldId: 1n, name: "m9", peerUrls: ["u9"], isDead: false, resumes: false };
 const DEAD = { ...LIVE, isDead: true };
+
+test("the old member is found by its name or its ID, unless that is ambiguous or a resumption", () => {
+  const resolve = (old: string, cluster: SurveyedMember[], more = {}) =>
+    resolveReplacement(
+      { old, name: undefined, peerUrls: undefined, isDead: true, resumes: false, ...more },
+      cluster,
+    );
+  const cluster = members("1 2 3");
+  const named = (name: string) => cluster.with(1, { ...cluster[1]!, name });
+  for (const old of ["m1", "1"])
+    assert.deepEqual(resolve(old, cluster), { ...DEAD, name: "m1", peerUrls: ["u1"] });
+  assert.deepEqual(resolve("m1", cluster, { name: "m9", peerUrls: ["u9"] }), DEAD);
+  assert.equal(resolve("a", named("a")).oldId, 2n);
+  assert.throws(() => resolve("m4", cluster), /member m4 not found/);
+  assert.throws(() => resolve("4", cluster, { resumes: true }), /not found; give the new member's name/);
+  assert.throws(() => resolve("2", named("")), /has no name yet/);
+  for (const name of ["m1", "1"]) assert.throws(() => resolve(name, named(name)), /matches m1 \(1\) and /);
+  for (const name of ["m2", "a"])
+    assert.throws(() => resolve(name, named(name), { resumes: true }), /--resume needs the old member's ID/);
+});
 
 test("a replacement plan resumes after every step", () => {
   for (const [replacement, cluster, steps] of [

@@ -4,6 +4,7 @@
  */
 
 import { CommandError, EXIT_ERROR } from "@etcd-ts/command-line";
+import { shellWord } from "@etcd-ts/doctor";
 import type { Member } from "@etcd-ts/proto";
 import { plainText } from "../output/report.ts";
 
@@ -15,12 +16,53 @@ export interface Replacement {
   readonly resumes: boolean;
 }
 
+/** The command line. `old` is a name or an ID, and the others default to those of that member. */
+export interface ReplacementRequest extends Pick<Replacement, "isDead" | "resumes"> {
+  readonly old: string;
+  readonly name: string | undefined;
+  readonly peerUrls: readonly string[] | undefined;
+}
+
 export interface SurveyedMember extends Member {
   /** Whether the member responds and has a leader. */
   readonly isHealthy: boolean;
 }
 
 export type Step = "add" | "promote" | "remove";
+
+/** Throws a `CommandError` unless the request identifies one old member and a new one. */
+export function resolveReplacement(request: ReplacementRequest, members: readonly Member[]): Replacement {
+  const { old: text, isDead, resumes } = request;
+  const id = /^[0-9a-f]{1,16}$/i.test(text) ? BigInt(`0x${text}`) : undefined;
+  const found = members.filter((member) => member.id === id || member.name === text);
+  if (found.length > 1)
+    throw new CommandError(
+      EXIT_ERROR,
+      `"${text}" matches ${found.map(label).join(" and ")}; give the full ID`,
+    );
+  const [old] = found;
+  const oldId = old?.id ?? id;
+  // The name may have passed to the new member.
+  if (resumes && (id === undefined || oldId !== id))
+    throw new CommandError(EXIT_ERROR, "--resume needs the old member's ID, as the first run has printed it");
+  if (oldId === undefined)
+    throw new CommandError(
+      EXIT_ERROR,
+      `member ${text} not found; to resume a replacement, use the arguments that it has printed`,
+    );
+  const { name = old?.name, peerUrls = old?.peerUrls } = request;
+  if (!name || !peerUrls) {
+    const state = old ? "has no name yet" : "not found";
+    throw new CommandError(EXIT_ERROR, `member ${text} ${state}; give the new member's name and --peer-urls`);
+  }
+  return { oldId, name, peerUrls, isDead, resumes };
+}
+
+/** The arguments that continue a replacement after any step. */
+export function resumeArguments({ oldId, name, peerUrls, isDead }: Replacement): string {
+  const urls = `--peer-urls=${shellWord(peerUrls.join(","))}`;
+  return `${oldId.toString(16)} ${shellWord(name)} ${urls}${isDead ? " --dead" : ""} --resume`;
+}
 
 /** The steps that remain, in order. */
 export function remainingSteps(replacement: Replacement, members: readonly Member[]): Step[] {
