@@ -1,12 +1,22 @@
 /** Whether a backup can be trusted: `backup check`, other clusters, bad clocks and bad storage. */
 
 import assert from "node:assert/strict";
-import { readFileSync, renameSync, statSync, writeFileSync } from "node:fs";
+import { readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { buffer } from "node:stream/consumers";
 import { type TestContext, test } from "node:test";
-import { Archive, restore, verify } from "@etcd-ts/backup";
 import { ours, runCommand, scratch } from "@etcd-ts/harness";
-import { archived, backup, etcdutl, filesOf, put } from "../fixtures/backup-calls.ts";
+import { Archive, check as checkBackup, restore, withScratch } from "@etcd-ts/recovery";
+import { FaultyDisk } from "@etcd-ts/storage/testing";
+import {
+  archived,
+  backup,
+  etcdutl,
+  filesOf,
+  newLocation,
+  put,
+  runAdvised,
+} from "../fixtures/backup-calls.ts";
 import { startEmbedded } from "../fixtures/embedded.ts";
 
 const backupTo = (url: string) => ({ "backup-url": url, "backup-interval": "100ms" });
@@ -14,7 +24,7 @@ const output = () => join(scratch(), "out.db");
 
 /** A member at revision 4, with a segment for each revision. */
 async function backedUp(t: TestContext, value?: Buffer<ArrayBuffer>) {
-  const url = scratch();
+  const url = await newLocation();
   const member = await startEmbedded(t, { dataDir: scratch(), flags: backupTo(url) });
   await member.logged("archived a snapshot");
   for (let i = 0; i < 3; i++) await archived(member, await put(member, "key", value));
@@ -29,7 +39,11 @@ async function check(url: string, ...flags: string[]) {
 test("check passes only for a recent, restorable backup of this cluster", async (t) => {
   const { url, member } = await backedUp(t);
   const idle = await check(url, "--max-age=1ms", `--endpoints=${member.clientUrl}`);
-  assert.deepEqual([idle.code, idle.revision, idle.compared], [0, 4, ["cluster-id", "index", "hash"]]);
+  assert.deepEqual([idle.code, idle.ranges.at(-1).to, idle.unchecked.length], [0, 4, 1]);
+  assert.match(
+    (await check(url, "--depth=all")).unchecked.join(),
+    /later writes are missing.*the cluster's data/,
+  );
   assert.equal((await check(url, "--max-age=1ms")).code, 2);
   const other = await startEmbedded(t, { dataDir: scratch() });
   assert.equal((await check(url, `--endpoints=${other.clientUrl}`)).code, 3);
@@ -42,7 +56,33 @@ test("check passes only for a recent, restorable backup of this cluster", async 
   assert.equal((await check(url, "--max-age=1h")).status, "not-restorable");
 });
 
-test("a foreign cluster serves but writes nothing; a restored one is a small child", async (t) => {
+test("a local error is not damage, and is not recorded", async (t) => {
+  const { url } = await backedUp(t);
+  const words = ["backup", "check", url, "--depth=all", "--record"];
+  const { code, stderr } = await runCommand(ours("etcdutl"), words, { env: { TMPDIR: "/proc/none" } });
+  assert.deepEqual([code, /\/proc\/none/.test(stderr), filesOf(url, /check$/)], [1, true, []]);
+  const disk = new FaultyDisk({ capacityBytes: 4096 });
+  const checking = checkBackup(
+    await Archive.open(url),
+    { disk, path: "/db" },
+    { depth: "all", records: true },
+  );
+  await assert.rejects(checking, { code: "ENOSPC" });
+  assert.deepEqual(filesOf(url, /check$/), []);
+});
+
+test("a backup whose last segment is missing is not restored to an earlier point unasked", async (t) => {
+  const { url, member } = await backedUp(t);
+  await member.server.stop();
+  rmSync(filesOf(url, /log\.gz/).at(-1)!);
+  await assert.rejects(
+    backup("restore", url, output()),
+    /is missing, or is not listed; the last restorable point is revision 3/,
+  );
+  assert.equal((await check(url)).code, 3);
+});
+
+test("a foreign cluster serves but writes nothing; one that was restored by hand does after the advised command", async (t) => {
   const { url, member } = await backedUp(t, Buffer.alloc(1_000_000, "v"));
   await member.server.stop();
   const files = filesOf(url, /./);
@@ -55,14 +95,15 @@ test("a foreign cluster serves but writes nothing; a restored one is a small chi
   assert.deepEqual(filesOf(url, /./), files);
 
   const [file, dataDir] = [output(), join(scratch(), "restored")];
-  const { timeline } = await backup("restore", url, file);
+  await backup("restore", url, file);
   assert(statSync(file).size < 1_500_000, "the history is gone");
   await etcdutl("snapshot", "restore", file, `--data-dir=${dataDir}`, "--initial-cluster-token=new");
   const child = await startEmbedded(t, { dataDir, flags: backupTo(url) });
+  await child.logged("does NOT upload");
+  await runAdvised(child.log, "etcdutl backup init");
   await child.logged("archived a snapshot");
   await archived(child, await put(child, "new"));
-  assert.equal((await backup("list", url))[1].parent.timeline, timeline);
-  assert.equal((await check(url, `--endpoints=${child.clientUrl}`)).revision, 1_000_000_005);
+  assert.equal((await check(url, `--endpoints=${child.clientUrl}`)).ranges[0].to, 1_000_000_005);
 
   const requested = await backup("snapshot", url);
   assert.equal(requested.revision, 1_000_000_005);
@@ -77,8 +118,12 @@ test("a foreign cluster serves but writes nothing; a restored one is a small chi
 test("a time that occurs twice is rejected", async (t) => {
   const { url, archive } = await backedUp(t);
   const target = { by: "timeMs", value: Date.now() } as const;
-  const [path] = filesOf(url, /\d{16}-\d+-3-/);
-  renameSync(path!, path!.replace(/-3-\d{13}-/, `-3-${target.value + 3_600_000}-`));
+  const { timeline, segments } = (await archive.catalogs())[0]!;
+  const file = segments.find(({ revision }) => revision === 3)!;
+  await archive.write(timeline, { ...file, timeMs: target.value + 3_600_000 }, [
+    await buffer(archive.read(file, () => {})),
+  ]);
+  rmSync(join(url, file.path));
   await assert.rejects(
     restore(archive, output(), { target, bump: 0 }),
     /clock was set back.* revision 4; choose/,
@@ -89,16 +134,23 @@ test("a download is resumed, and its failure is not called damage", async (t) =>
   const { url, archive } = await backedUp(t);
   const attempts = new Set<string>();
   let isDown = (path: string) => attempts.size < attempts.add(path).size;
-  t.mock.method(archive.store, "get", async function* (path: string) {
+  const get = archive.store.get.bind(archive.store);
+  t.mock.method(archive.store, "get", async (path: string) =>
+    path.endsWith(".gz") ? interrupted(path) : get(path),
+  );
+  async function* interrupted(path: string) {
     const content = readFileSync(join(url, path));
     yield content.subarray(0, 20);
     if (isDown(path)) throw new Error("connection reset");
     yield content.subarray(20);
-  });
+  }
   assert.equal((await restore(archive, output(), { bump: 0 })).revision, 4);
   for (const pattern of [/\d{16}-\d+-3-/, /db\.gz/]) {
     isDown = (path) => pattern.test(path);
-    await assert.rejects(verify(archive, { records: true }), /^Error: cannot download .*try again$/);
+    await assert.rejects(
+      withScratch((scratch) => checkBackup(archive, scratch, { depth: "all", records: true })),
+      /^Error: cannot download .*try again$/,
+    );
   }
-  assert.deepEqual(filesOf(url, /failed/), []);
+  assert.deepEqual(filesOf(url, /check$/), []);
 });

@@ -5,7 +5,7 @@ import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:f
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { LONG_TIMEOUTS, mustRun, ours, runCommand, scratch, until } from "@etcd-ts/harness";
-import { archived, backup, call, etcdutl, filesOf, put } from "../fixtures/backup-calls.ts";
+import { archived, backup, call, etcdutl, filesOf, newLocation, put } from "../fixtures/backup-calls.ts";
 import { type Embedded, startEmbedded } from "../fixtures/embedded.ts";
 
 const backupTo = (url: string) => ({ "backup-url": url, "backup-interval": "100ms" });
@@ -17,25 +17,25 @@ async function memberOf(t: TestContext, url: string): Promise<Embedded> {
 }
 
 test("a corrupt backup restores nothing, and the member detects a gap by itself", async (t) => {
-  const [url, outputs] = [scratch(), scratch()];
+  const [url, outputs] = [await newLocation(), scratch()];
   const member = await memberOf(t, url);
   for (const key of "abc") await archived(member, await put(member, key));
   const [path] = filesOf(url, /\d{16}-\d+-3-/);
   const restore = (...flags: string[]) => backup("restore", url, join(outputs, "out.db"), ...flags);
   writeFileSync(path!, readFileSync(path!).fill(0, 40, 48));
-  await assert.rejects(restore(), /cannot read .*last restorable point is revision 2 /);
-  await assert.rejects(backup("verify", url), /cannot read/);
+  await assert.rejects(restore(), /damaged or forged.*last restorable point is revision 2 /);
+  await assert.rejects(backup("check", url, "--depth=all"), /damaged or forged/);
   assert.deepEqual(readdirSync(outputs), []);
   assert.equal((await restore("--revision=2")).keys, 1);
   rmSync(path!);
   await member.server.stop();
   await member.server.start();
   await until(() => filesOf(url, /db\.gz/).length === 2);
-  assert.match(await etcdutl("backup", "verify", url), /1 to 2, and after a gap 4 to 4/);
+  assert.match(await etcdutl("backup", "check", url, "--depth=all"), /1 to 2, and after a gap 4 to 4/);
 });
 
 test("expired leases and alarms are replayed, and NOSPACE is cleared at the end", async (t) => {
-  const [url, output] = [scratch(), join(scratch(), "out.db")];
+  const [url, output] = [await newLocation(), join(scratch(), "out.db")];
   const member = await memberOf(t, url);
   await until(async () => {
     const { ID: lease } = await call(member, "lease/grant", { TTL: 1 });
@@ -58,8 +58,8 @@ test("expired leases and alarms are replayed, and NOSPACE is cleared at the end"
   assert.equal(await mustRun(ours("etcdctl"), get), "b\nv\nc\nv\n");
 });
 
-test("identical overlaps are accepted; conflicts and a mislabeled snapshot are rejected", async (t) => {
-  const [url, copies, fork] = [scratch(), scratch(), scratch()];
+test("a restore rejects the files of two histories in one timeline", async (t) => {
+  const [url, copies, fork] = [await newLocation(), scratch(), scratch()];
   const copy = (from: string, to: string) => cpSync(from, to, { recursive: true });
   const restore = (from: string) => backup("restore", from, join(scratch(), "out.db"));
   const member = await memberOf(t, url);
@@ -70,7 +70,6 @@ test("identical overlaps are accepted; conflicts and a mislabeled snapshot are r
   await member.server.start();
   await archived(member, await put(member, "b"));
   await member.server.stop();
-  for (const path of filesOf(url)) copy(path, path.replace(/\w+(\.\w+\.gz)$/, "other$1"));
   assert.equal((await restore(url)).keys, 2);
 
   const forked = await startEmbedded(t, { dataDir: copies, flags: backupTo(fork) });
@@ -78,20 +77,17 @@ test("identical overlaps are accepted; conflicts and a mislabeled snapshot are r
   await forked.server.stop();
   copy(fork, url);
   await assert.rejects(restore(url), /conflicts with .*last restorable point is revision 2 /);
-
-  const [snapshot] = filesOf(fork, /db\.gz/);
-  copy(snapshot!, snapshot!.replace(/\d{16}-0-/, "0000000000000001-0-"));
-  rmSync(snapshot!);
-  await assert.rejects(restore(fork), /but 1 was recorded/);
 });
 
-test("an embedded member restores itself, and does not start empty over its backup", async (t) => {
-  const url = scratch();
+test("an embedded member does not start empty over its backup, and restores with a consent", async (t) => {
+  const url = await newLocation();
   const lost = await memberOf(t, url);
   await archived(lost, await put(lost, "a"));
   await lost.server.stop();
-  await assert.rejects(memberOf(t, url), /holds a backup/);
-  const member = await startEmbedded(t, { flags: { ...backupTo(url), "auto-restore": true } });
+  await assert.rejects(memberOf(t, scratch()), /not initialized.*etcdutl backup init/);
+  await assert.rejects(memberOf(t, url), /holds a backup.*etcdutl backup restore-cluster/);
+  const { peerUrls } = await backup("restore-cluster", url);
+  const member = await startEmbedded(t, { flags: { ...backupTo(url), "listen-peer-urls": peerUrls[0] } });
   const { header, count } = await call(member, "kv/range", { key: btoa("a") });
   assert.deepEqual([header.revision, count], ["1000000002", "1"]);
 });

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdtempSync, readdirSync, rmSync, truncateSync } from "node:fs";
+import { existsSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
 import { connect } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -13,6 +13,7 @@ import { IS_LONG } from "@etcd-ts/base/testing";
 import * as client from "@etcd-ts/client/node";
 import type * as Library from "@etcd-ts/embed/library";
 import { build } from "esbuild";
+import { changeValue } from "../fixtures/database-damage.ts";
 import { BUNDLE, library } from "../fixtures/embedded.ts";
 
 const { startCluster, startEtcd } = library;
@@ -46,12 +47,14 @@ test("three members serve a put and a watch without output, and the process exit
 test("--auto-repair rejects a data directory that is in use, and repairs a damaged one", async () => {
   const options = { dataDir: join(scratch, "repaired"), flags: { "auto-repair": true } };
   await using etcd = await startEtcd(options);
-  await etcd.client().put("k", "v");
+  // The value gets a page of its own, so the consistent index stays readable.
+  const value = "intact".padEnd(5000, ".");
+  await etcd.client().put("k", value);
   await assert.rejects(startEtcd(options), /is in use by another member/);
-  await etcd.kill();
-  truncateSync(join(options.dataDir, "member/snap/db"), 100);
+  await etcd.stop();
+  changeValue(options, "intact", "broken");
   await etcd.start();
-  assert.equal((await etcd.client().get("k"))?.value, "v");
+  assert.equal((await etcd.client().get("k"))?.value, value);
 });
 
 test("a data directory outlives a kill and a close, and child processes inherit no port or lock", async (t) => {

@@ -2,13 +2,14 @@
  * The continuous backup of a chaos run (`--restores`): an S3 server with outages of its own, a
  * measurement of what a disaster would lose at each moment, and the restores after the real one.
  */
-import { rmSync } from "node:fs";
+import { randomBytes } from "node:crypto";
+import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
-import { Archive, chainsOf } from "@etcd-ts/backup";
 import type { Random } from "@etcd-ts/base";
 import { etcdctl, Member, mustRun, ours, S3_ENV, startS3, upstream } from "@etcd-ts/harness";
+import { Archive, chainsOf, initialize, readKeys } from "@etcd-ts/recovery";
 import type { History } from "@etcd-ts/sim";
 import { keysAt, recordsOf } from "./checks.ts";
 import { eventually, LOGIN } from "./cluster.ts";
@@ -50,7 +51,12 @@ export class ChaosBackup {
     this.url = url;
     this.archive = archive;
     const settings = { ETCD_BACKUP_RECIPIENTS: recipient, ETCD_BACKUP_SNAPSHOT_INTERVAL: "1m" };
-    this.env = { ...S3_ENV, ...settings, ETCD_BACKUP_URL: url };
+    this.env = {
+      ...S3_ENV,
+      ...settings,
+      ETCD_BACKUP_URL: url,
+      ETCD_BACKUP_SECRET_FILE: secretFileOf(options),
+    };
   }
 
   static async create(options: BackupOptions): Promise<ChaosBackup> {
@@ -59,7 +65,10 @@ export class ChaosBackup {
     await mustRun("age-keygen", ["-o", key]);
     const recipient = (await mustRun("age-keygen", ["-y", key])).trim();
     Object.assign(process.env, S3_ENV);
-    return new ChaosBackup(options, url, await Archive.open(url), recipient);
+    writeFileSync(secretFileOf(options), randomBytes(16).toString("hex"));
+    const archive = await Archive.open(url, await readKeys(secretFileOf(options)));
+    await initialize(archive);
+    return new ChaosBackup(options, url, archive, recipient);
   }
 
   /** Begins the outages and the measurement. */
@@ -101,7 +110,7 @@ export class ChaosBackup {
         violations.push(`the restored revision ${revision} differs from the history`);
     }
     print(`backup: restored ${count} of ${revisions.length} revisions at random, and the latest`);
-    await this.read("verify", ranges.at(-1)!.timeline);
+    await this.read("check", ranges.at(-1)!.timeline, "--depth=all");
     return violations;
   }
 
@@ -135,9 +144,7 @@ export class ChaosBackup {
   }
 
   private async ranges(): Promise<Range[]> {
-    const { archive } = this;
-    const catalogs = await Promise.all((await archive.timelines()).map((name) => archive.catalog(name)));
-    return catalogs.flatMap((catalog) =>
+    return (await this.archive.catalogs()).flatMap((catalog) =>
       chainsOf(catalog).flatMap(({ snapshots: [first], end }) =>
         first ? { timeline: catalog.timeline, from: first.revision, to: end.revision } : [],
       ),
@@ -175,9 +182,17 @@ export class ChaosBackup {
   }
 
   private read(command: string, timeline: string, ...words: string[]): Promise<string> {
-    const flags = [`--timeline=${timeline}`, `--identity-file=${join(this.options.directory, "backup.key")}`];
+    const flags = [
+      `--timeline=${timeline}`,
+      `--secret-file=${secretFileOf(this.options)}`,
+      `--identity-file=${join(this.options.directory, "backup.key")}`,
+    ];
     return mustRun(ours("etcdutl"), ["backup", command, this.url, ...words, ...flags], { env: S3_ENV });
   }
+}
+
+function secretFileOf({ directory }: BackupOptions): string {
+  return join(directory, "backup.secret");
 }
 
 function seconds(ms: number): string {

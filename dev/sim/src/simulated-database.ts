@@ -3,6 +3,7 @@
  * delays before it and before its reports.
  */
 
+import { createHash } from "node:crypto";
 import type { Random } from "@etcd-ts/base";
 import { indexOfDatabase, removeCheckpoint } from "@etcd-ts/mvcc";
 import { type DatabasePort, indexDemandOf, type MemberEvent, type StorageCommand } from "@etcd-ts/server";
@@ -12,6 +13,7 @@ import {
   type Disk,
   type InlineStorage,
   type PageFetch,
+  type PageStream,
   RecordHash,
   Snapshotter,
 } from "@etcd-ts/storage";
@@ -46,6 +48,8 @@ export class SimulatedDatabase implements DatabasePort {
   private readonly arrivals: { readonly index: number; readonly hashSeed: number }[] = [];
   /** Set while a received database waits for the current commit. */
   private afterCommit: (() => void) | undefined;
+  /** The open snapshots, by their job numbers. */
+  private readonly snapshots = new Map<number, PageStream>();
   private readonly disk: Disk;
   private readonly directory: DataDirectory;
 
@@ -109,9 +113,22 @@ export class SimulatedDatabase implements DatabasePort {
         this.arrivals.push(command);
         if (this.arrivals.length === 1) this.receiveNext();
         return;
-      default:
-        throw new Error(`the simulator does not support ${command.kind}`);
+      case "open-snapshot":
+        return void this.snapshots.set(command.job, this.storage.snapshot(command.root));
+      case "next-chunk":
+        return void this.clock.withinOfDisk(FETCH_MS_MAX, () => this.readSnapshot(command.job));
+      case "end-snapshot":
+        return void this.snapshots.delete(command.job);
     }
+  }
+
+  /** A simulated database is small enough for one chunk. */
+  private readSnapshot(job: number): void {
+    const stream = this.snapshots.get(job);
+    if (stream === undefined) return;
+    const bytes = stream.next(stream.bytes);
+    const digest = createHash("sha256").update(bytes).digest();
+    this.emit({ kind: "snapshot-chunk", job, chunk: { bytes, digest } });
   }
 
   /** Received databases replace the present one in order, each after the commit in flight. */

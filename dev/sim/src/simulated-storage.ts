@@ -25,7 +25,9 @@ export const WAL_OPTIONS = { segmentSizeBytes: 64 * 1024, fillChunkBytes: 4096 }
 const DEFRAGMENTATION_SLICE_BYTES = 16 * 1024;
 
 /** The settings that describe a member's cluster. */
-export type ClusterPlace = Pick<LogSettings, "name" | "initialCluster" | "joins">;
+export type ClusterPlace = Pick<LogSettings, "name" | "initialCluster" | "joins"> & {
+  readonly token?: string;
+};
 
 export const CLUSTER_OF_ONE: ClusterPlace = {
   name: "sim",
@@ -56,14 +58,14 @@ export function openSimulatedStorage(disk: FaultyDisk, place: ClusterPlace): Sim
 
 function openLog(
   disk: FaultyDisk,
-  { name, initialCluster, joins }: ClusterPlace,
+  { name, initialCluster, joins, token = CLUSTER_TOKEN }: ClusterPlace,
   opened: OpenedDatabase | undefined,
 ): MemberLog {
   const settings = {
     name,
     initialCluster,
     joins,
-    initialClusterToken: CLUSTER_TOKEN,
+    initialClusterToken: token,
     wal: WAL_OPTIONS,
   };
   return openMemberLog(disk, DIRECTORY, settings, opened);

@@ -1,4 +1,4 @@
-/** Sizes and durations as upstream's log lines show them. */
+/** Text for people: sizes and durations as upstream's log lines show them, and shell words. */
 
 const SIZE_UNITS = ["B", "kB", "MB", "GB", "TB", "PB", "EB"];
 const STEP = 1000;
@@ -52,4 +52,9 @@ function decimal(size: number, unit: number): string {
     .padStart(digits, "0")
     .replace(/0+$/, "");
   return rest === "" ? String(whole) : `${whole}.${rest}`;
+}
+
+/** Quotes an argument of a command that an operator may paste into a shell. */
+export function shellWord(text: string): string {
+  return /^[\w:/.,=-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }

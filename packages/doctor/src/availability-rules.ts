@@ -1,15 +1,7 @@
 /** Rules about who is up, who leads, and whether the members are configured alike. */
 
-import {
-  duration,
-  eachMember,
-  NO_LEADER,
-  NO_METRICS,
-  namesOf,
-  peersOf,
-  type Rule,
-  shellWord,
-} from "./cluster-view.ts";
+import { shellWord } from "@etcd-ts/base";
+import { duration, eachMember, NO_LEADER, NO_METRICS, namesOf, peersOf, type Rule } from "./cluster-view.ts";
 import { clauses, sentences, t, verbatim } from "./text.ts";
 
 const MINUTE_MS = 60_000;

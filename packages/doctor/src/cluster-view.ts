@@ -1,6 +1,6 @@
 /** An observation arranged by member, and the vocabulary of the rules that examine it. */
 
-import { formatMilliseconds } from "@etcd-ts/base";
+import { formatMilliseconds, shellWord } from "@etcd-ts/base";
 import type { Member } from "@etcd-ts/proto";
 import type { Metrics } from "./metrics.ts";
 import type { EndpointObservation, Observation, Sample } from "./observe.ts";
@@ -144,11 +144,6 @@ export function peersOf({ metrics }: State, kind: "known" | "active"): string[] 
 /** With two significant digits. */
 export function duration(ms: number): string {
   return formatMilliseconds(Number(ms.toPrecision(2)));
-}
-
-/** Members choose their URLs and metric labels, and operators paste our commands into a shell. */
-export function shellWord(text: string): string {
-  return /^[\w:/.,-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }
 
 /** What a member reports in its status, or else in its metrics. The sample needs one of them. */

@@ -3,7 +3,7 @@
  * The package uses no Node built-in, so it also runs in a browser.
  */
 
-export { DEFAULT_THRESHOLDS, duration, shellWord, stateOf, type Thresholds } from "./cluster-view.ts";
+export { DEFAULT_THRESHOLDS, duration, stateOf, type Thresholds } from "./cluster-view.ts";
 export {
   diagnose,
   FINDING_IDS,

@@ -1,6 +1,6 @@
 /** Rules about the integrity, the size and the backup of the data. */
 
-import { humanBytes } from "@etcd-ts/base";
+import { humanBytes, shellWord } from "@etcd-ts/base";
 import {
   type ClusterView,
   duration,
@@ -9,7 +9,6 @@ import {
   NO_METRICS,
   type Problem,
   type Rule,
-  shellWord,
 } from "./cluster-view.ts";
 import { clauses, sentences, type Text, t } from "./text.ts";
 

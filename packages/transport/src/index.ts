@@ -34,6 +34,7 @@ export { clientTlsOptions } from "./tls/client.ts";
 export { tlsErrorText } from "./tls/error-text.ts";
 export { ListenerError } from "./tls/files.ts";
 export { ClientIdentity, ServerIdentity } from "./tls/identity.ts";
+export { commonName } from "./tls/names.ts";
 export { checkKeyPair, parseCertificates } from "./tls/pem.ts";
 export { TLS_OVERHEAD } from "./tls/record-overhead.ts";
 export { RevocationFile } from "./tls/revocation.ts";

@@ -8,6 +8,7 @@ export interface SourceRequest {
   readonly snapshot: string;
   readonly backup: string;
   readonly timeline: string;
+  readonly secretFile: string;
   readonly identityFile: string;
   readonly key: string;
   readonly rangeEnd: string;

@@ -28,7 +28,7 @@ serviceAccountName: ""
 # Flags of etcd that the chart does not set, such as --auto-compaction-retention=1h.
 extraArgs: []
 
-# Replace a damaged database from a peer, the backup or the WAL.
+# Replace a damaged database where that provably loses nothing.
 autoRepair: false
 
 # Both parts or neither. It cannot be turned on or off after the installation.
@@ -49,11 +49,11 @@ backup: {}
 #   url: s3://BUCKET/PREFIX?region=REGION
 #   credentialsSecret: etcd-s3     # variables such as AWS_ACCESS_KEY_ID
 #   claim: etcd-backup             # instead of url: a ReadWriteMany volume for this release alone
+#   authenticationSecret: etcd-mac # required; has secret, with at least 32 random characters
 #   recipients: [age1...]          # encrypt to these public keys
 #   identitySecret: etcd-age       # has key.txt, with the private keys
 #   retention: 72h
-#   verifySchedule: "0 3 * * *"    # when to run "etcdutl backup verify --record"
-#   autoRestore: true              # restore when all volumes are empty
+#   checkSchedule: "0 3 * * *"     # when to run "etcdutl backup check --depth=all --record"
 
 monitoring:
   # These two need the Prometheus Operator.

@@ -172,7 +172,7 @@ for (const [title, programOfM1, program, skip] of LAYOUTS) {
       await restart(m2, []);
       await catchUp([m1]);
       await m3.stop();
-      await assert.rejects(repair(m3, m1), /a CORRUPT alarm is active for the source/);
+      await assert.rejects(repair(m3, m1), /the source may be corrupt: a CORRUPT alarm is active/);
       await restart(m3, []);
       await m1.stop();
       await catchUp([m3]);

@@ -65,6 +65,8 @@ for (const [release, place] of [
 
     await start(member, ours("etcd"), consent);
     assert.match(member.log, /dropping v2 data/);
+    // This write follows the snapshot's record in the WAL.
+    await etcdctl(member, "put", "d", "v3");
     await member.stop("SIGKILL");
     await start(member, ours("etcd"));
     assert.equal(await etcdctl(member, "get", "c", "--print-value-only"), "v3\n");

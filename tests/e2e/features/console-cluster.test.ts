@@ -1,7 +1,8 @@
 /** The console's cluster view while members freeze and die, with our members and upstream's. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { eventually, scratch, withoutUpstream } from "@etcd-ts/harness";
+import { eventually, withoutUpstream } from "@etcd-ts/harness";
+import { newLocation } from "../../fixtures/backup-calls.ts";
 import { ConsolePage, startCluster, startLoopback, withoutChromium } from "./console-browser.ts";
 
 for (const server of ["ours", "upstream"] as const) {
@@ -10,7 +11,7 @@ for (const server of ["ours", "upstream"] as const) {
     const isOurs = server === "ours";
     const { cluster, member, etcd } = await startCluster(t, { server, size: 3, hasAuth: true }, [
       "--election-timeout=2000",
-      ...(isOurs ? [`--backup-url=file://${scratch()}`, "--backup-interval=100ms"] : []),
+      ...(isOurs ? [`--backup-url=file://${await newLocation()}`, "--backup-interval=100ms"] : []),
     ]);
     const [m2, m3] = [cluster.members[1]!, cluster.members[2]!];
     const url = isOurs

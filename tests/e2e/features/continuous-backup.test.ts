@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { randomBytes, randomInt } from "node:crypto";
-import { readFileSync, renameSync, rmSync } from "node:fs";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
@@ -24,10 +24,24 @@ import {
   withoutS3,
   withoutUpstream,
 } from "@etcd-ts/harness";
-import { archived, backup, call, filesOf, put } from "../../fixtures/backup-calls.ts";
+import {
+  archived,
+  backup,
+  call,
+  filesOf,
+  newKeys,
+  newLocation,
+  put,
+  runAdvised,
+} from "../../fixtures/backup-calls.ts";
 
 async function memberOf(t: TestContext, url: string, ...more: string[]): Promise<Member> {
   const flags = [`--backup-url=${url}`, "--backup-interval=100ms", "--bcrypt-cost=4", ...more];
+  await backup(
+    "init",
+    url,
+    ...more.flatMap((flag) => /(?<=^--backup-)secret-file=.*/.exec(flag)?.map((rest) => `--${rest}`) ?? []),
+  );
   const member = await Member.startIn(t, { program: ours("etcd"), flags, env: S3_ENV });
   await member.logged("archived a snapshot");
   return member;
@@ -54,7 +68,9 @@ test("upstream restores leases and users, and revisions never go backwards", {
   await asRoot("put", "plain", "v");
   await asRoot("lease", "revoke", lease);
   await archived(member, 4);
-  const log = Buffer.concat(filesOf(url, /log\.gz/).map((path) => gunzipSync(readFileSync(path))));
+  const log = Buffer.concat(
+    filesOf(url, /log\.gz/).map((path) => gunzipSync(readFileSync(path).subarray(0, -32))),
+  );
   assert.deepEqual(
     [log.includes("plain"), log.includes(token.split(".")[0])],
     [true, false],
@@ -73,7 +89,7 @@ test("upstream restores leases and users, and revisions never go backwards", {
   await assert.rejects(etcdctl(member, "get", "plain"), /user name is empty/);
 });
 
-test("a restart continues the timeline; a restored or forced cluster starts its own", async (t) => {
+test("a restarted or forced member continues its timeline; one that was restored by hand is adopted", async (t) => {
   const [url, output] = [scratch(), join(scratch(), "out.db")];
   const member = await memberOf(t, url);
   await put(member, "a");
@@ -89,19 +105,20 @@ test("a restart continues the timeline; a restored or forced cluster starts its 
   const production = filesOf(url);
   member.flags.push("--backup-retention=1ms", "--backup-snapshot-interval=100ms");
   await member.start();
+  await member.logged("does NOT upload");
+  await runAdvised(member.log, "etcdutl backup init");
   await member.logged("archived a snapshot");
   await archived(member, await put(member, "c"));
   await member.logged("removed expired backup files");
   await member.stop();
   assert.deepEqual(filesOf(url, /\/000001-.*gz/), production);
   assert.equal((await backup("restore", url, `${output}3`)).keys, 3);
-  assert.equal((await backup("restore", url, `${output}2`, "--timeline=latest")).keys, 3);
   member.flags.push("--force-new-cluster");
   await member.start();
-  await member.logged("started a backup timeline");
+  await member.logged("continuing a backup timeline");
 });
 
-test("commands follow a timeline that began after a crash", async (t) => {
+test("the WAL proves a timeline after a crash, and commands cross the gap", async (t) => {
   const url = scratch();
   const member = await memberOf(t, url);
   await archived(member, await put(member, "before"));
@@ -126,56 +143,36 @@ test("commands follow a timeline that began after a crash", async (t) => {
   );
 });
 
-test("a declared successor is admitted, and keeps its daily and weekly snapshots", async (t) => {
-  const url = scratch();
-  await (await memberOf(t, url)).stop();
-  const [{ timeline }] = await backup("list", url);
-  // Only a member with data may start over a backup.
-  const member = await Member.startIn(t, { program: ours("etcd") });
+test("nobody adds a write without the secret, and a new key restores without the old one", async (t) => {
+  const [lost, keys] = [await newKeys(), await newKeys()];
+  const url = await newLocation(keys.secretFile);
+  const member = await memberOf(t, url, ...lost.writing);
+  await archived(member, await put(member, "a"));
   await member.stop();
-  member.flags.push(`--backup-url=${url}`, "--backup-interval=100ms", `--backup-parent=${timeline}`);
+  member.flags.splice(-2, 2, ...keys.writing);
   await member.start();
-  await member.logged("archived a snapshot");
-  for (const key of "abc") {
-    await archived(member, await put(member, key));
-    await backup("snapshot", url);
-  }
+  await member.logged("the recipients have changed");
+  await archived(member, await put(member, "b"));
   await member.stop();
-  const snapshots = () => filesOf(url, /\/000002-.*db\.gz/);
-  const [oldest, ofMonthAgo, ofTenDaysAgo] = snapshots();
-  const aged = [
-    [oldest!, 60],
-    [ofMonthAgo!, 30],
-    [ofTenDaysAgo!, 10],
-  ] as const;
-  for (const [path, days] of aged)
-    renameSync(path, path.replace(/-\d{13}-/, `-${Date.now() - days * 86_400_000}-`));
-  member.flags.push("--backup-retention=1ms", "--backup-keep-daily=2", "--backup-keep-weekly=3");
-  await member.start();
-  await member.logged("removed expired backup files");
-  assert.equal(snapshots().length, 3);
-  assert.equal((await backup("restore", url, join(scratch(), "out.db"), "--revision=2")).keys, 1);
-  assert.equal((await backup("list", url))[0].timeline, timeline);
-  await backup("verify", url);
-});
-
-test("a plain file is reported, and not restored after encrypted ones", async (t) => {
-  const [url, key] = [scratch(), join(scratch(), "key")];
-  await mustRun("age-keygen", ["-o", key]);
-  const member = await memberOf(t, url);
-  await member.stop();
-  member.flags.push(`--backup-recipients=${(await mustRun("age-keygen", ["-y", key])).trim()}`);
-  await member.start();
-  for (const name of "ab") await archived(member, await put(member, name));
-  await member.stop();
-  const words = ["restore", url, join(scratch(), "out.db"), `--identity-file=${key}`];
-  const verified = await runCommand(ours("etcdutl"), ["backup", "verify", url, words[3]!]);
-  assert.equal(verified.code, 0);
-  assert.match(verified.stderr, /Warning: .*not encrypted/);
-  const last = filesOf(url).at(-1)!;
-  await mustRun("age", ["-d", "-i", key, "-o", last.replace(/\.age$/, ""), last]);
-  rmSync(last);
-  await assert.rejects(backup(...words), /not encrypted, although earlier files are/);
+  const restore = (...flags: string[]) =>
+    runCommand(ours("etcdutl"), ["backup", "restore", url, join(scratch(), "out.db"), ...flags]);
+  assert.match((await restore(keys.reading[1])).stderr, /needs a secret/);
+  const last = filesOf(url, /log\.gz/).at(-1)!;
+  const stored = readFileSync(last);
+  writeFileSync(last.replace(/\/0{10}/, "/0000000001"), stored);
+  const { stdout, stderr } = await restore(...keys.reading);
+  assert.match(stdout + stderr, /Restored revision 3 .*not authentic/s);
+  // Anybody can encrypt to the public key.
+  await mustRun("sh", [
+    "-c",
+    `head -c -32 ${last} | age -d -i ${keys.identityFile} | age -e -i ${keys.identityFile} > ${last}.new`,
+  ]);
+  writeFileSync(last, Buffer.concat([readFileSync(`${last}.new`), stored.subarray(-32)]));
+  assert.match((await restore(...keys.reading)).stderr, /damaged or forged/);
+  assert.match(
+    (await restore(keys.reading[1], "--insecure-skip-verify", "--revision=3")).stdout,
+    /Restored revision 3 /,
+  );
 });
 
 test("random revisions are restored after crashes, S3 outages and an upstream leader", {
@@ -187,6 +184,7 @@ test("random revisions are restored after crashes, S3 outages and an upstream le
   const proxy = await FaultyProxy.start(s3.url);
   t.after(() => proxy.close());
   const url = `s3://backup?endpoint=${proxy.url}`;
+  await backup("init", url);
   const flags = [`--backup-url=${url}`, `--backup-interval=${interval}`, "--backup-snapshot-interval=5s"];
   const cluster = await Cluster.createIn(t, 3, { program: ours("etcd"), flags, env: S3_ENV });
   const { members } = cluster;
@@ -194,7 +192,7 @@ test("random revisions are restored after crashes, S3 outages and an upstream le
   witness.flags.length = 0;
   await Promise.all([witness.start(upstream("etcd")), ...own.map((member) => member.start())]);
   for (const member of own) await archived(member, 1);
-  await until(async () => (await backup("list", url)).at(-1).from !== null);
+  await until(async () => (await backup("list", url)).at(-1)?.from);
 
   const acknowledged = [{ revision: 1, atMs: 0 }];
   const latest = () => acknowledged.at(-1)!.revision;
@@ -260,7 +258,7 @@ test("random revisions are restored after crashes, S3 outages and an upstream le
     const restored = JSON.parse(await mustRun(upstream("etcdutl"), ["hashkv", output, "-w=json"]));
     assert.deepEqual([restored.hashRevision, restored.hash], [revision, hash]);
   }
-  for (const timeline of timelines) await backup("verify", url, timeline);
+  for (const timeline of timelines) await backup("check", url, "--depth=all", timeline);
   const lost = acknowledged.find(({ revision }) => ranges.every(({ to }) => to.revision < revision));
   t.diagnostic(`${lost ? destroyedAtMs - lost.atMs : 0} ms of writes lost; ${JSON.stringify(ranges)}`);
 });
@@ -272,14 +270,9 @@ test("an encrypted backup in S3 survives an outage, which does not block writes"
   t.after(() => s3.dispose());
   const proxy = await FaultyProxy.start(s3.url);
   t.after(() => proxy.close());
-  const key = join(scratch(), "key");
-  await mustRun("age-keygen", ["-o", key]);
+  const keys = await newKeys();
   const url = `s3://backup/a/b?endpoint=${proxy.url}`;
-  const member = await memberOf(
-    t,
-    url,
-    `--backup-recipients=${(await mustRun("age-keygen", ["-y", key])).trim()}`,
-  );
+  const member = await memberOf(t, url, ...keys.writing);
   proxy.mode = "reject";
   proxy.cut();
   // Enough for a multipart upload.
@@ -289,15 +282,20 @@ test("an encrypted backup in S3 survives an outage, which does not block writes"
   await until(async () => (await runCommand(ours("etcdctl"), doctor)).stdout.includes("[backup-lag]"));
   proxy.mode = "forward";
   await archived(member, 19);
-  await assert.rejects(backup("verify", url), /encrypted; pass --identity-file/);
-  const hashKv = Number((await etcdctl(member, "endpoint", "hashkv")).split(", ")[1]);
-  assert.deepEqual((await backup("verify", url, `--identity-file=${key}`, "--record")).ranges, [
-    { from: 1, to: 19, hashKv },
-  ]);
+  await assert.rejects(backup("check", url, keys.reading[0]), /encrypted; pass --identity-file/);
+  const checked = await backup(
+    "check",
+    url,
+    ...keys.reading,
+    "--depth=all",
+    "--record",
+    `--endpoints=${member.clientUrl}`,
+  );
+  assert.deepEqual([checked.ranges, checked.unchecked], [[{ from: 1, to: 19 }], []]);
   await member.stop();
   member.flags.push("--backup-retention=1ms", "--backup-snapshot-interval=100ms");
   await member.start();
   await member.logged("removed expired backup files");
-  await until(async () => (await backup("list", url))[0].from?.revision === 19);
+  await until(async () => (await backup("list", url, keys.reading[0]))[0].from?.revision === 19);
   assert((await member.metric("etcd_backup_last_verification_timestamp_seconds")) > 0);
 });

@@ -16,7 +16,8 @@ import {
   upstream,
   withoutUpstream,
 } from "@etcd-ts/harness";
-import { changeUnnoticed } from "../../fixtures/database-damage.ts";
+import { newLocation } from "../../fixtures/backup-calls.ts";
+import { changeUnnoticed, editDatabase } from "../../fixtures/database-damage.ts";
 import { call, makeLeader, put } from "../../fixtures/retrying-calls.ts";
 
 const [GOOD, CHANGED] = ["the-value-as-written", "The-value-as-written"];
@@ -107,6 +108,16 @@ for (const [title, program, isLearner, skip] of [
     assert.deepEqual(lines.map((line) => line.endsWith("true")).sort(), [false, isLearner]);
   });
 
+test("--auto-repair does not copy a leader whose hash differs", async (t) => {
+  const cluster = await clusterOf(t, 3, "--auto-repair");
+  const [m1, m2] = cluster.members as [Member, Member];
+  await corrupt(m1);
+  await lead(cluster, m1);
+  await m2.stop();
+  editDatabase(m2, (bytes) => bytes.fill(0, 0, 8192));
+  await assert.rejects(m2.start(), /the source may be corrupt: its hash differs/);
+});
+
 const backupFlags = (url: string) => [
   `--backup-url=${url}`,
   "--backup-interval=100ms",
@@ -121,7 +132,7 @@ function metricIsSet(member: Member, name: string): Promise<void> {
 }
 
 test("a member that differs from its peers uploads no snapshot", async (t) => {
-  const [url, cluster] = [scratch(), await clusterOf(t, 3)];
+  const [url, cluster] = [await newLocation(), await clusterOf(t, 3)];
   const m1 = cluster.members[0]!;
   await corrupt(m1);
   await m1.stop();
@@ -132,7 +143,7 @@ test("a member that differs from its peers uploads no snapshot", async (t) => {
 });
 
 test("a corrupt snapshot fails the verification, and a restore can start before it", async (t) => {
-  const [url, outputs] = [scratch(), scratch()];
+  const [url, outputs] = [await newLocation(), scratch()];
   const backup = (...words: string[]) => runCommand(ours("etcdutl"), ["backup", ...words, url]);
   const restore = (name: string, ...flags: string[]) =>
     runCommand(ours("etcdutl"), ["backup", "restore", url, join(outputs, name), ...flags]);
@@ -141,18 +152,22 @@ test("a corrupt snapshot fails the verification, and a restore can start before 
   await corrupt(member);
   await eventually(async () => {
     await put(member, "other");
-    assert.match((await backup("verify", "--record")).stderr, /the replayed log differs/);
+    assert.match((await backup("check", "--depth=all", "--record")).stderr, /the replayed log differs/);
   });
   await metricIsSet(member, "etcd_backup_verification_failed");
   await call(member, "maintenance/alarm", { action: "ACTIVATE", memberID: 1, alarm: "CORRUPT" });
   await member.stop();
 
-  assert.match((await restore("newest")).stderr, /last verification .* failed.*CORRUPT alarm is restored/s);
+  assert.match((await restore("newest")).stderr, /last check .* failed.*CORRUPT alarm is restored/s);
   assert.match((await restore("none", "--from-snapshot=x")).stderr, /has no snapshot x/);
   const [, first] = /snapshot (\S+)/.exec((await backup("list")).stdout)!;
   assert.equal(
     JSON.parse((await restore("first", `--from-snapshot=${first}`, "-w=json")).stdout).hasCorruptAlarm,
     true,
+  );
+  assert.match(
+    (await backup("restore-cluster")).stderr,
+    /may be corrupt, so choose one with --from-snapshot/,
   );
   const isCorrupt = (name: string) => readFileSync(join(outputs, name)).includes(CHANGED);
   assert.deepEqual([isCorrupt("newest"), isCorrupt("first")], [true, false]);

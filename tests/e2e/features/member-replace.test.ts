@@ -66,10 +66,6 @@ async function replaceLeader(t: TestContext, programs: string[], newProgram: str
     });
     if ((await run.ended).signal === null) {
       assert.deepEqual([run.exit?.code, run.stderr], [0, ""], run.stdout);
-      assert.deepEqual(
-        /--initial-cluster=(.*)/.exec(run.stdout)?.[1]?.split(",").sort(),
-        others.map(({ name, peerUrl }) => `${name}=${peerUrl}`),
-      );
       break;
     }
     if (killedAt.at(-1) !== "ETCD_INITIAL_CLUSTER_STATE") continue;

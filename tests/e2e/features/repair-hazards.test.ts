@@ -4,8 +4,10 @@ import { cpSync, readdirSync, readFileSync, rmSync, statSync, truncateSync, writ
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { Cluster, etcdctl, eventually, Member, mustRun, ours, scratch } from "@etcd-ts/harness";
-import { databaseOf } from "../../fixtures/database-damage.ts";
+import { newLocation } from "../../fixtures/backup-calls.ts";
+import { changeValue, databaseOf, editDatabase } from "../../fixtures/database-damage.ts";
 import { call, put } from "../../fixtures/retrying-calls.ts";
+import { contentOf } from "../process/directory-content.ts";
 
 const SNAPSHOTS = ["--snapshot-count=10", "--snapshot-catchup-entries=5"];
 const etcdutl = (...words: string[]) => mustRun(ours("etcdutl"), words);
@@ -15,7 +17,8 @@ const walOf = (member: Member) => join(member.dataDir, "member/wal");
 const single = (t: TestContext, ...flags: string[]) => Member.startIn(t, { program: ours("etcd"), flags });
 
 async function fill(member: Member, prefix: string, count: number): Promise<void> {
-  for (let i = 0; i < count; i++) await put(member, `${prefix}/${i}`, `${prefix}-${i};`);
+  // The padding keeps the values out of the page with the consistent index.
+  for (let i = 0; i < count; i++) await put(member, `${prefix}/${i}`, `${prefix}-${i};`.padEnd(1000));
 }
 
 async function keysOf(member: Member): Promise<string[]> {
@@ -35,7 +38,7 @@ for (const snapshotCount of [5, 1000])
     await m1.stop();
     await Promise.all([m2.start(), m3.start()]);
     await fill(m2, "left", 20);
-    truncateSync(databaseOf(m1), 0);
+    changeValue(m1, "forced-1;", "FORCED-1;");
     await assert.rejects(repair(m1, `--from-peer=${m2.clientUrl}`, "--dry-run"), /which the WAL has removed/);
     assert.deepEqual(await keysOf(await m1.start()), ["forced/0", "forced/1", "forced/2"]);
   });
@@ -72,11 +75,11 @@ test("a WAL that ends before its database is not used for a repair", async (t) =
   await fill(await member.start(), "acknowledged", 3);
   await member.stop();
   cpSync(old, walOf(member), { recursive: true });
-  await assert.rejects(repair(member), /the end of the WAL is lost.*member replace/);
+  await assert.rejects(repair(member), /the end of the WAL is lost.*replace the member/);
 });
 
 test("damage in entries that a start does not need does not prevent a repair from the backup", async (t) => {
-  const url = join(scratch(), "backup");
+  const url = await newLocation();
   const member = await single(t, "--snapshot-count=20", `--backup-url=${url}`, "--backup-interval=100ms");
   await fill(member, "key", 30);
   await eventually(async () =>
@@ -89,8 +92,48 @@ test("damage in entries that a start does not need does not prevent a repair fro
   writeFileSync(path, bytes);
   truncateSync(databaseOf(member), 0);
   await assert.rejects(repair(member), /the WAL alone is not enough/);
-  await repair(member, `--from-backup=${url}`);
+  await repair(member, `--from-backup=${url}`, "--accept-data-loss");
   assert.equal((await keysOf(await member.start())).length, 30);
+});
+
+/** Zeroes the block of the WAL that has this text, and the meta pages of the database. */
+function damageDisk(member: Member, text: string): void {
+  const path = join(walOf(member), readdirSync(walOf(member)).find((name) => name.endsWith(".wal"))!);
+  const bytes = readFileSync(path);
+  const start = bytes.indexOf(text) & ~511;
+  writeFileSync(path, bytes.fill(0, start, start + 1024));
+  editDatabase(member, (file) => file.fill(0, 0, 8192));
+}
+
+test("a hole in the WAL is not taken for its end, and a refusal changes nothing", async (t) => {
+  const member = await single(t, "--auto-repair");
+  await fill(member, "key", 100);
+  await member.stop();
+  damageDisk(member, "key-30;");
+  const before = contentOf(member.dataDir);
+  await assert.rejects(member.start(), /not repaired: the WAL ends at index \d+, but may have had more/);
+  await assert.rejects(repair(member), /may have had more.*--accept-data-loss/);
+  assert.match(await repair(member, "--accept-data-loss", "--dry-run"), /kept\? UNKNOWN/);
+  assert.deepEqual(contentOf(member.dataDir), before);
+  rmSync(databaseOf(member));
+  member.flags.pop();
+  await assert.rejects(member.start(), /is missing, and the log has unreadable records/);
+  await repair(member, "--accept-data-loss");
+  assert.ok(readdirSync(walOf(member)).some((name) => name.endsWith(".broken")));
+});
+
+test("a member with a damaged disk waits for the one that has the acknowledged writes", async (t) => {
+  const flags = ["--auto-repair", "--heartbeat-interval=50", "--election-timeout=500"];
+  const cluster = await Cluster.startIn(t, 3, { program: ours("etcd"), flags });
+  const [a, b, c] = cluster.members as [Member, Member, Member];
+  await c.stop();
+  await fill(a, "key", 100);
+  await Promise.all([a.stop("SIGKILL"), b.stop("SIGKILL")]);
+  damageDisk(b, "key-30;");
+  c.launch();
+  await assert.rejects(b.start(), /not repaired: the leader: none has sent/);
+  await a.start();
+  assert.equal((await keysOf(await b.start())).length, 100);
 });
 
 test("a repair by root leaves the files to their owner", { skip: process.getuid?.() !== 0 }, async (t) => {
@@ -98,7 +141,7 @@ test("a repair by root leaves the files to their owner", { skip: process.getuid?
   await member.stop();
   rmSync(join(member.dataDir, "member/snap"), { recursive: true });
   await mustRun("chown", ["-R", "1234:5678", member.dataDir]);
-  await repair(member);
+  await repair(member, "--accept-data-loss");
   for (const name of readdirSync(member.dataDir, { recursive: true, encoding: "utf8" })) {
     const { uid, gid } = statSync(join(member.dataDir, name));
     assert.deepEqual([name, uid, gid], [name, 1234, 5678]);

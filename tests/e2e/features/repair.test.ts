@@ -5,6 +5,7 @@ import assert from "node:assert/strict";
 import {
   closeSync,
   existsSync,
+  mkdirSync,
   openSync,
   readdirSync,
   readFileSync,
@@ -13,7 +14,7 @@ import {
   writeFileSync,
   writeSync,
 } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { type TestContext, test } from "node:test";
 import {
   Cluster,
@@ -28,8 +29,9 @@ import {
   upstreamOf,
   withoutUpstream,
 } from "@etcd-ts/harness";
+import { call as callJson, newKeys, newLocation, runAdvised } from "../../fixtures/backup-calls.ts";
 import { changeValue, databaseOf, editDatabase } from "../../fixtures/database-damage.ts";
-import { call, post, put } from "../../fixtures/retrying-calls.ts";
+import { call, put } from "../../fixtures/retrying-calls.ts";
 import { securedCluster } from "./secured-cluster.ts";
 
 const SNAPSHOTS = ["--snapshot-count=10", "--snapshot-catchup-entries=5"];
@@ -89,13 +91,10 @@ test("a member with a changed value exits with the next command, which loses no 
   await member.stop();
   damage(member);
   const damaged = readFileSync(databaseOf(member));
-  await assertExits(
-    member,
-    /snap\/db: page \d+ at offset \d+ is damaged.*etcdutl repair --data-dir \S+ --from-peer/,
-  );
-  assert.match(await repair(member, "--dry-run"), /Apply entries 1 to \d+ of the WAL.*Nothing was replaced/s);
+  await assertExits(member, /snap\/db: page \d+ at offset \d+ is damaged.*etcdutl repair --data-dir/);
+  assert.match(await repair(member, "--dry-run"), /Apply entries 1 to \d+ of the WAL.*Nothing was changed/s);
   assert.ok(readFileSync(databaseOf(member)).equals(damaged));
-  await repair(member);
+  await runAdvised(member.log, "etcdutl repair");
   assert.ok(readFileSync(join(member.dataDir, "member/db.damaged.1")).equals(damaged));
   await assertHas(await member.start(), 30);
   await assert.rejects(repair(member, "--timeout=1ms"), /is in use/);
@@ -140,22 +139,29 @@ test("etcdutl repair continues an old snapshot with the WAL, and rejects a forei
   await member.stop("SIGKILL");
   rmSync(databaseOf(member));
   await assertExits(member, /failed to find database snapshot file.*etcdutl repair/);
-  await assert.rejects(repair(member, `--from-snapshot=${foreign}`), /nothing proves.*--trust-snapshot/);
-  await assert.rejects(repair(member, `--from-peer=${other.clientUrl}`), /the source is of cluster/);
-  assert.match(await repair(member, `--from-snapshot=${own}`), /its last 8 write\(s\) are in the WAL/);
+  const overrides = ["--trust-source", "--accept-data-loss"];
+  await assert.rejects(
+    repair(member, `--from-snapshot=${foreign}`, ...overrides),
+    /the source is of another cluster/,
+  );
+  await assert.rejects(repair(member, `--from-peer=${other.clientUrl}`, ...overrides), /it has the ID/);
+  await assert.rejects(
+    repair(member, `--from-snapshot=${own}`),
+    /add --trust-source.*add --accept-data-loss/,
+  );
+  assert.match(
+    await repair(member, `--from-snapshot=${own}`, ...overrides),
+    /of this cluster\? UNKNOWN.*kept\? UNKNOWN/s,
+  );
   await assertHas(await member.start(), 60);
   assert.match(await etcdctl(member, "member", "list"), /127\.0\.0\.1:1,.*true/);
 });
 
 test("a restored single member repairs itself from its encrypted backup, once a day", async (t) => {
-  const [directory, first] = [scratch(), await single(t)];
-  const [snapshot, identity, url] = ["snapshot.db", "identity", "backup"].map((name) =>
-    join(directory, name),
-  ) as [string, string, string];
+  const [snapshot, first, keys] = [join(scratch(), "snapshot.db"), await single(t), await newKeys()];
+  const url = await newLocation(keys.secretFile);
   await etcdctl(first, "snapshot", "save", snapshot);
-  await mustRun("age-keygen", ["-o", identity]);
-  const recipient = (await mustRun("age-keygen", ["-y", identity])).trim();
-  const backup = [`--backup-url=${url}`, "--backup-interval=100ms", `--backup-recipients=${recipient}`];
+  const backup = [`--backup-url=${url}`, "--backup-interval=100ms", ...keys.writing];
   const member = await Member.createIn(t, { program: ours("etcd"), flags: [...SNAPSHOTS, ...backup] });
   const cluster = [
     `--name=${member.name}`,
@@ -164,31 +170,28 @@ test("a restored single member repairs itself from its encrypted backup, once a 
   ];
   await etcdutl("snapshot", "restore", snapshot, `--data-dir=${member.dataDir}`, ...cluster);
   await member.start();
-  await eventually(async () =>
-    assert.match(await etcdutl("backup", "list", url, "-w", "json"), /"snapshots":1/),
-  );
+  await member.logged("archived a snapshot");
   await fill(member, 30, 60);
   await member.stop("SIGKILL");
   damage(member);
   await assert.rejects(repair(member), /the cluster was restored from a snapshot/);
-  assert.match(
-    await repair(member, `--from-backup=${url}`, `--identity-file=${identity}`, "--dry-run"),
-    /fingerprint/,
-  );
+  assert.match(await repair(member, `--from-backup=${url}`, ...keys.reading, "--dry-run"), /fingerprint/);
   member.flags.push("--auto-repair");
-  await assertExits(member, /the file is encrypted.*No source could repair it.*etcdutl repair/s);
-  member.flags.push(`--backup-identity-file=${identity}`);
+  await assertExits(member, /not repaired: the backup: the backup is encrypted.*etcdutl repair/s);
+  member.flags.push(`--backup-identity-file=${keys.identityFile}`);
   await assertHas(await member.start(), 60);
   assert.match(member.log, /"repaired the database","source":"the backup"/);
   await member.stop();
   damage(member);
   await assertExits(member, /already repaired at .*check the disk/);
+  await runAdvised(member.log, "etcdutl repair");
+  await assertHas(await member.start(), 60);
 });
 
-test("--auto-repair restores two of three members at once from the third", async (t) => {
+test("two of three members are not repaired without an operator, and one is", async (t) => {
   const cluster = await Cluster.startIn(t, 3, {
     program: ours("etcd"),
-    flags: [...SNAPSHOTS, "--auto-repair"],
+    flags: [...SNAPSHOTS, "--auto-repair", "--heartbeat-interval=50", "--election-timeout=500"],
   });
   const [m1, m2, m3] = cluster.members as [Member, Member, Member];
   await fill(m3, 0, 30);
@@ -197,20 +200,32 @@ test("--auto-repair restores two of three members at once from the third", async
   await Promise.all([m1.stop(), m2.stop()]);
   damage(m1);
   truncateSync(databaseOf(m2), 8192);
-  await Promise.all([m1.start(), m2.start()]);
-  for (const member of [m1, m2]) {
-    await assertHas(member, 30);
-    assert.match(member.log, /"repaired the database"/);
-  }
+  await Promise.all([m1, m2].map((member) => assertExits(member, /not repaired: the leader: none has sent/)));
+  await assert.rejects(
+    repair(m1, `--from-peer=${m3.clientUrl}`),
+    /have not committed a new entry.*--accept-data-loss/,
+  );
+  await repair(m1, `--from-peer=${m3.clientUrl}`, "--accept-data-loss");
+  await assertHas(await m1.start(), 30);
+  await assertHas(await m2.start(), 30);
+  assert.match(m2.log, /"repaired the database","source":"the leader"/);
+  await m2.stop();
+  damage(m2);
+  await assertExits(m2, /already repaired/);
+  const next = await runAdvised(m2.log, "etcdutl repair").catch((error) => error.message);
+  assert.match(await runAdvised(next, "etcdutl repair"), /kept\? Yes/);
+  await assertHas(await m2.start(), 30);
   assert.equal(await etcdctl(m3, "member", "list"), before);
 });
 
-test("a member sends its database only with --auto-repair, and only to its peers", async (t) => {
-  const [member, plain] = await Promise.all([single(t, "--auto-repair"), single(t)]);
-  const { header } = JSON.parse(await (await post(member, "maintenance/status")).text());
-  const [cluster, id] = [header.cluster_id, header.member_id].map((number) =>
-    BigInt(number).toString(16),
-  ) as [string, string];
+test("a leader sends its database only with --auto-repair, to another member, and logs the caller", async (t) => {
+  const [member, plain] = await Promise.all([single(t, "--auto-repair", "--bcrypt-cost=4"), single(t)]);
+  const { header, member: added } = await callJson(member, "cluster/member/add", {
+    peerURLs: ["http://127.0.0.1:1"],
+    isLearner: true,
+  });
+  const hex = (id: string) => BigInt(id).toString(16);
+  const [cluster, own, other] = [hex(header.cluster_id), hex(header.member_id), hex(added.ID)];
   const status = async ({ peerUrl }: Member, clusterId: string, from: string) => {
     const response = await fetch(`${peerUrl}/members/database`, {
       headers: { "X-Etcd-Cluster-Id": clusterId, "X-Server-From": from },
@@ -220,13 +235,17 @@ test("a member sends its database only with --auto-repair, and only to its peers
   };
   assert.deepEqual(
     [
-      await status(member, cluster, id),
-      await status(member, "1", id),
+      await status(member, cluster, other),
+      await status(member, "1", other),
       await status(member, cluster, "1"),
-      await status(plain, cluster, id),
+      await status(member, cluster, own),
+      await status(plain, cluster, other),
     ],
-    [200, 412, 403, 404],
+    [200, 412, 403, 403, 404],
   );
+  await member.logged('"remote-addr":"127.0.0.1:');
+  for (const line of ["user add root:pw", "auth enable"]) await etcdctl(member, ...line.split(" "));
+  assert.equal(await status(member, cluster, other), 401);
 });
 
 test("with mutual TLS and authentication, both kinds of repair fetch from a peer", async (t) => {
@@ -239,7 +258,7 @@ test("with mutual TLS and authentication, both kinds of repair fetch from a peer
   damage(m1);
   await ctl(m2, "put later write");
   await m1.start();
-  assert.match(m1.log, /"repaired the database","source":"https:/);
+  assert.match(m1.log, /"repaired the database","source":"the leader"/);
   await m1.stop();
   const flags = [
     `--from-peer=${m2.clientUrl}`,
@@ -251,17 +270,55 @@ test("with mutual TLS and authentication, both kinds of repair fetch from a peer
   assert.equal(await ctl(m1, "get key"), "key\nvalue-15;\n");
 });
 
-test("a damaged WAL is not repaired, and the error names the commands", async (t) => {
-  const member = await single(t, "--auto-repair", "--snapshot-count=1000");
-  await member.stop();
+function damageWal(member: Member): () => void {
   const directory = join(member.dataDir, "member/wal");
   const path = join(directory, readdirSync(directory).find((name) => name.endsWith(".wal"))!);
   const bytes = readFileSync(path);
   bytes.write("V", bytes.indexOf("value-15;"));
   writeFileSync(path, bytes);
-  await assertExits(member, /a WAL cannot be repaired.*member replace \w+ --dead.*snapshot restore/);
+  return () => assert.ok(readFileSync(path).equals(bytes), "the WAL has changed");
+}
+
+test("a damaged WAL is not repaired, and the advised restore keeps a single member's keys", async (t) => {
+  const url = await newLocation();
+  const member = await single(t, "--auto-repair", "--snapshot-count=1000", `--backup-url=${url}`);
+  await member.stop();
+  const assertUnchanged = damageWal(member);
+  await assertExits(member, /a WAL cannot be repaired/);
   await assert.rejects(repair(member), /A WAL cannot be repaired/);
-  assert.ok(readFileSync(path).equals(bytes));
+  assertUnchanged();
+  assert.match(await runAdvised(member.log, "etcdutl backup list"), /to +revision 31 /);
+  await runAdvised(member.log, "etcdutl snapshot restore");
+  member.flags.push(`--data-dir=${member.dataDir}.restored`);
+  await assertHas(await member.start(), 30);
+});
+
+test("the advised command replaces a member whose WAL is damaged", async (t) => {
+  const cluster = await Cluster.startIn(t, 3, { program: ours("etcd") });
+  const [m1, , m3] = cluster.members as [Member, Member, Member];
+  await fill(m3, 0, 30);
+  await m3.stop();
+  damageWal(m3);
+  await assertExits(m3, /a WAL cannot be repaired/);
+  const replacing = runAdvised(m3.log, "etcdctl member replace", { ETCDCTL_ENDPOINTS: m1.clientUrl });
+  await Promise.race([
+    replacing,
+    eventually(async () => assert.match(await etcdctl(m1, "member", "list"), /unstarted/)),
+  ]);
+  rmSync(m3.dataDir, { recursive: true });
+  m3.flags.push("--initial-cluster-state=existing");
+  await m3.start();
+  await replacing;
+  await assertHas(m3, 30);
+});
+
+test("the advised command removes a database that was torn before there was a WAL", async (t) => {
+  const member = await Member.createIn(t, { program: ours("etcd") });
+  mkdirSync(dirname(databaseOf(member)), { recursive: true });
+  writeFileSync(databaseOf(member), Buffer.alloc(5000));
+  await assertExits(member, /there is no WAL/);
+  await runAdvised(member.log, "rm");
+  await member.start();
 });
 
 for (const [title, harm, lostMax] of [

@@ -9,7 +9,6 @@ import { AlarmAction, AlarmType, createClient, type Etcd } from "@etcd-ts/client
 import {
   LONG_TIMEOUTS,
   Member,
-  mustRun,
   ours,
   runCommand,
   ServerProcess,
@@ -20,6 +19,7 @@ import {
   withoutUpstream,
 } from "@etcd-ts/harness";
 import { applyUndo, planUndo } from "@etcd-ts/undo";
+import { backup, newKeys, newLocation } from "../../fixtures/backup-calls.ts";
 
 const KEYS = process.env.ETCD_TS_LONG ? 100_000 : 2000;
 const APP = { prefix: "/app/" };
@@ -284,22 +284,16 @@ for (const [server, program] of Object.entries(SERVERS))
   });
 
 async function startWithBackup(t: TestContext) {
-  const url = scratch();
+  const url = await newLocation();
   const started = await start(t, SERVERS.ours, [`--backup-url=${url}`, "--backup-interval=100ms"]);
   await started.member.logged("archived a snapshot");
   const archived = (revision: number) =>
     until(async () => (await started.member.metric("etcd_backup_archived_revision")) >= revision);
   const { member, etcd } = started;
-  async function restore(point: string[], cluster: string[] = []): Promise<void> {
+  async function restore(point: string[]): Promise<void> {
     await member.stop();
     rmSync(member.dataDir, { recursive: true });
-    const file = join(scratch(), "restored.db");
-    const identity = member.args.filter((arg) => /^--(name|data-dir|initial-(cluster|adv.*))=/.test(arg));
-    for (const words of [
-      ["backup", "restore", url, file, ...point],
-      ["snapshot", "restore", file, ...identity, ...cluster],
-    ])
-      await mustRun(ours("etcdutl"), words);
+    await backup("restore-cluster", url, ...point);
     await member.start();
     await member.logged("archived a snapshot");
     await until(() =>
@@ -330,10 +324,11 @@ test("the backup of another cluster is rejected, even if the same script has set
 
 test("revisions that a restore has abandoned do not hide the cluster's own", async (t) => {
   const { etcd, undo, snapshot, url, archived, restore } = await startWithBackup(t);
+  await etcd.put("/schema", "1");
   await putAll(etcd, "again plain");
   const flag = `--revision=${await deleteApp(etcd)}`;
   await putAll(etcd, "x y z");
-  await archived(7);
+  await archived(8);
   const abandoned = await snapshot();
   await restore([flag, "--bump-revision=0"]);
   await putAll(etcd, "again");
@@ -355,22 +350,22 @@ test("a restored cluster with new IDs can use its parent's backup, up to the res
   await deleteApp(etcd);
   await putAll(etcd, "abandoned");
   await archived(await deleteApp(etcd));
-  await restore(["--revision=3"], ["--initial-cluster-token=restored"]);
+  await restore(["--revision=3"]);
   const words = [`--from-backup=${url}`, "--yes"];
   await assert.rejects(undo("--revision=5", ...words), /descends from its revision 4/);
   await undo("--revision=3", ...words);
   assert.deepEqual(await contents(etcd), { inherited: "old" });
 });
 
-test("a backup that should be encrypted and is not causes a warning", async (t) => {
-  const { etcd, connection, url, archived } = await startWithBackup(t);
-  await putAll(etcd, "plain");
+test("an undo checks the secret of a backup", async (t) => {
+  const { etcd, undo, url, archived } = await startWithBackup(t);
+  await putAll(etcd, "forged");
   await archived(await deleteApp(etcd));
-  const key = join(scratch(), "key.txt");
-  await mustRun("age-keygen", ["-o", key]);
-  const words = ["undo", "--revision=3", `--from-backup=${url}`, `--identity-file=${key}`, "--dry-run"];
-  const { stderr } = await runCommand(ours("etcdctl"), [...connection, ...words]);
-  assert.equal(stderr.match(/Warning: .* not encrypted/g)?.length, 1, stderr);
+  const { reading } = await newKeys();
+  await assert.rejects(
+    undo("--revision=3", `--from-backup=${url}`, ...reading, "--dry-run"),
+    /not authentic/,
+  );
 });
 
 for (const [server, source] of [
@@ -382,7 +377,7 @@ for (const [server, source] of [
   test(`${KEYS} keys return from the ${source} of ${server}, under writes and after a kill`, {
     skip: server !== "ours" && withoutUpstream("etcd"),
   }, async (t) => {
-    const url = scratch();
+    const url = await newLocation();
     const flags = source === "backup" ? [`--backup-url=${url}`, "--backup-interval=100ms"] : [];
     const { member, etcd, connection, undo, snapshot } = await start(t, SERVERS[server], flags);
     if (source === "backup") await member.logged("archived a snapshot");

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { Cluster, eventually, mustRun, ours, scrape, scratch } from "@etcd-ts/harness";
 import { parse } from "yaml";
+import { newLocation } from "../../fixtures/backup-calls.ts";
 import { CHART, PROMTOOL, without } from "./chart.ts";
 
 const skip = without(PROMTOOL);
@@ -107,7 +108,7 @@ test("a leader exports every metric of the alerts and the dashboard, and each ha
   const names = `${expressions} ${DASHBOARD.templating.list.map(({ query }) => query)}`.match(metric)!;
   const cluster = await Cluster.startIn(t, 2, {
     program: ours("etcd"),
-    flags: [`--backup-url=${scratch()}`],
+    flags: [`--backup-url=${await newLocation()}`],
   });
   const exported = await eventually(async () => {
     const text = await scrape((await cluster.leader(cluster.members[0]!)).clientUrl);

@@ -51,6 +51,7 @@ const scenario = (archive: string, prepareRoot: string) => `
   etcdctl() { run etcdctl ${LONG_TIMEOUTS.join(" ")} --cacert=crt --endpoints=https://m3.etcd.test:3379 "$@"; }
   trap 'echo "failed: $BASH_COMMAND" >&2; tail -n 5 ../*.log >&2' ERR
 
+  run etcdutl backup init /data/backup > /dev/null
   for i in 1 2 3; do
     "\${inside[@]}" "$home/etcd" --name=m$i --console --backup-url=/data/backup --backup-interval=1s \
       --{,peer-}cert-file=crt --{,peer-}key-file=key --peer-trusted-ca-file=crt --peer-client-cert-auth \
@@ -64,7 +65,7 @@ const scenario = (archive: string, prepareRoot: string) => `
   etcdctl snapshot save snapshot.db
   run etcdctl snapshot restore snapshot.db --data-dir=restored && test -f data/restored/member/snap/db
   until grep -q "archived a snapshot" ../m?.log; do ((SECONDS < 240)); sleep 0.1; done
-  run etcdutl backup verify /data/backup
+  run etcdutl backup check /data/backup --depth=all
   curl -sSfL --noproxy '*' --cacert data/crt --resolve m1.etcd.test:1379:127.0.0.1 https://m1.etcd.test:1379/console
   echo
   # As with upstream's etcdctl, the input of a command is this device.
@@ -96,7 +97,7 @@ describe("the self-contained archive", { skip: withoutFiles(NEWEST_LTS_NODE) }, 
     test(`three members serve with TLS and DNS names, back up and stop: ${system}`, { skip }, async () => {
       const { code, stdout, stderr } = await runInSandbox(scenario(archive, prepareRoot));
       assert.equal(code, 0, stdout + stderr);
-      for (const expected of [/^OK$/m, /^variables of the loader: \[\]$/m, /Verified timeline/, /<script/])
+      for (const expected of [/^OK$/m, /^variables of the loader: \[\]$/m, /Restorable: revisions 1 to 2 /, /<script/])
         assert.match(stdout, expected);
       assert.doesNotMatch(stdout, /^foreign:/m);
       assert.equal(stdout.match(/^stopped with 0$/gm)?.length, 3);

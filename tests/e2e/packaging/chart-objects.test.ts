@@ -31,8 +31,8 @@ const EVERYTHING = {
     recipients: ["age1example"],
     identitySecret: "age-key",
     retention: "96h",
-    verifySchedule: "0 3 * * *",
-    autoRestore: true,
+    checkSchedule: "0 3 * * *",
+    authenticationSecret: "backup-mac",
   },
   monitoring: { podMonitor: true, rules: true, dashboard: true, labels: { release: "prometheus" } },
 };
@@ -77,15 +77,16 @@ test("unknown, contradictory and unsafe values are rejected", { skip }, async ()
     [{ image: "" }, /image is required/],
     [{ size: 4 }, /\/size/],
     [{ replicas: 5 }, /'replicas' not allowed/],
-    [{ backup: { url, autorestore: true } }, /'autorestore' not allowed/],
+    [{ backup: { url, autoRestore: true } }, /'autoRestore' not allowed/],
     [{ tls: { client: TLS.client } }, /'peer' required/],
     [{ tls: { client: TLS.peer, peer: TLS.peer } }, /must differ/],
     [{ auth: EVERYTHING.auth }, /auth requires tls/],
-    [{ backup: { autoRestore: true } }, /missing property 'url'/],
+    [{ backup: { retention: "1h" } }, /missing property 'url'/],
+    [{ backup: { url } }, /missing property 'authenticationSecret'/],
     [{ backup: { url: "/var/lib/etcd/backup" } }, /\/backup\/url/],
     [{ backup: { url, claim: "shared" } }, /oneOf/],
     [{ backup: { claim: "shared", credentialsSecret: "s3" } }, /'url' required/],
-    [{ backup: { url, recipients: ["age1example"], autoRestore: true } }, /identitySecret/],
+    [{ backup: { url, recipients: ["age1example"] } }, /identitySecret/],
     [{ backup: { url, recipients: ["age1a\n            - --force-new-cluster"] } }, /\/backup\/recipients/],
     [{ monitoring: { rules: true } }, /podMonitor/],
     [{ monitoring: { labels: { release: "prometheus" } } }, /podMonitor/],
@@ -119,7 +120,10 @@ test("an API server accepts the chart as restricted, and its members cannot chan
   const pod = (spec: object) => ({ apiVersion: "v1", kind: "Pod", metadata: { name: "pod" }, spec });
   await assert.rejects(tryCreate([pod({ containers: [{ name: "a", image: "a" }] })]), /violates PodSecurity/);
   const claim = { name: "data", persistentVolumeClaim: { claimName: "data" } };
-  const shared = { size: 5, backup: { claim: "shared", verifySchedule: "@daily" } };
+  const shared = {
+    size: 5,
+    backup: { claim: "shared", authenticationSecret: "mac", checkSchedule: "@daily" },
+  };
   for (const values of [{}, shared, EVERYTHING]) {
     const objects = await render(values);
     const pods = objects
@@ -132,15 +136,17 @@ test("an API server accepts the chart as restricted, and its members cannot chan
   const deploy = (values: object, ...flags: string[]) =>
     helm(["upgrade", "--install", "etcd", CHART, ...flags], { ...EVERYTHING, ...values }, env);
   const marker = () => kubectl("get configmap etcd-bootstrapped --ignore-not-found -o name");
-  async function completeSetup(): Promise<void> {
-    await eventually(() => kubectl("get job etcd-setup"));
-    assert.equal(await marker(), "");
-    const now = new Date().toISOString();
-    const conditions = ["SuccessCriteriaMet", "Complete"].map((type) => ({ type, status: "True" }));
-    const status = { startTime: now, completionTime: now, succeeded: 1, conditions };
-    await kubectl(`patch job etcd-setup --subresource=status --type=merge -p ${JSON.stringify({ status })}`);
+  async function completeHooks(): Promise<void> {
+    for (const job of ["etcd-backup-init", "etcd-setup"]) {
+      await eventually(() => kubectl(`get job ${job}`));
+      assert.equal(await marker(), "");
+      const now = new Date().toISOString();
+      const conditions = ["SuccessCriteriaMet", "Complete"].map((type) => ({ type, status: "True" }));
+      const status = { startTime: now, completionTime: now, succeeded: 1, conditions };
+      await kubectl(`patch job ${job} --subresource=status --type=merge -p ${JSON.stringify({ status })}`);
+    }
   }
-  await Promise.all([deploy({}), completeSetup()]);
+  await Promise.all([deploy({}), completeHooks()]);
   assert.notEqual(await marker(), "");
 
   await deploy({ image: "etcd-ts:next" }, "--no-hooks");

@@ -15,7 +15,7 @@ const RECIPIENT = "age1placeholder";
  * The working directory has a directory for each secret and claim. A secret or ConfigMap that is
  * used for variables is a file of assignments.
  */
-const SHELL = `mkdir /var/lib/{image,objects,etcd,backup}
+const SHELL = `mkdir /var/lib/{image,objects,etcd,backup,scratch}
   mount --bind ${ROOT} /var/lib/image
   ln -sf /var/lib/image/bin/etcd{,ctl,utl} /usr/local/bin
   cd /var/lib/objects; mkdir bin; cp ${process.execPath} bin/node
@@ -68,11 +68,12 @@ function functionsOf(objects: readonly Manifest[]): string {
     const { containerPort } = etcd.ports.find(({ name }: Manifest) => name === port);
     return `${kind}() { curl -sfm 5 -o /dev/null "http://127.0.2.$(($1 + 1)):${containerPort}${path}"; }`;
   });
+  const jobs = objects.filter(({ kind }) => kind === "Job");
   const marker = ofKind(objects, "ConfigMap");
   const assignments = Object.entries(marker.data).map((pair) => pair.join("="));
   return `${[0, 1, 2].map((i) => `member_${i}() { ${container(members, i)}; }`).join("\n")}
     exec_0() { ${container(members, 0, '/usr/local/bin/"$@"')}; }
-    job() ( ${container(ofKind(objects, "Job"), 0)} )
+    ${jobs.map((job) => `${job.metadata.name.endsWith("init") ? "init" : "job"}() ( ${container(job, 0)} )`).join("\n")}
     hooks() { retry job; echo ${assignments.join(" ")} > ${marker.metadata.name}; }
     ${verify ? `verify() ( ${container(verify, 0)} )` : ""}
     ${probes.join("\n")}`;
@@ -100,7 +101,7 @@ test("without a backup, a pod that has lost its volume starts only as a new memb
     [[ $(pod=2 ctl get key --print-value-only) == 1 ]]`);
 });
 
-test("with TLS, authentication and a backup, only the loss of all volumes restores", { skip }, async () => {
+test("with TLS, authentication and a backup, only an operator's command restores", { skip }, async () => {
   const objects = await render({
     tls: {
       client: { secret: "server", issuerRef: { name: "ca" } },
@@ -112,8 +113,8 @@ test("with TLS, authentication and a backup, only the loss of all volumes restor
       claim: "archive",
       recipients: [RECIPIENT],
       identitySecret: "age",
-      verifySchedule: "@daily",
-      autoRestore: true,
+      checkSchedule: "@daily",
+      authenticationSecret: "mac",
     },
     extraArgs: ["--backup-interval=200ms", "--bcrypt-cost=4"],
   });
@@ -129,12 +130,13 @@ test("with TLS, authentication and a backup, only the loss of all volumes restor
     new -keyout ca.key -out ca.crt -subj /CN=ca
     ${certificates.join("\n")}
     issue app app DNS:app
-    mkdir root age; printf '%s\\r\\n' 'a:$b*' > root/password; age-keygen -o age/key.txt; chmod -R a+r .
+    mkdir root age mac; openssl rand -hex 16 > mac/secret; printf '%s\\r\\n' 'a:$b*' > root/password; age-keygen -o age/key.txt; chmod -R a+r .
     recipient=$(age-keygen -y age/key.txt)
     ${functionsOf(objects).replaceAll(RECIPIENT, () => "'$recipient'")}
     root() { ctl --user='root:a:$b*' "$@"; }
     holds() { [[ $(root get key --print-value-only) == $1 ]]; }
 
+    init
     # An earlier job has left the user behind.
     start 0 1 2; ready 0 1 2; retry ctl user add root:other; hooks; job
     if ctl get key; then false; fi
@@ -151,13 +153,12 @@ test("with TLS, authentication and a backup, only the loss of all volumes restor
     grep -q "sending the database for a repair" 0.log 2.log
     retry root put key 2
     revision=$(root get key -w fields | awk '/"Revision"/ { print $3 }')
-    verified() { verify > verify.log && grep -q "to $revision," verify.log; }
+    verified() { verify > verify.log && grep -q "to $revision of" verify.log; }
     retry verified
 
-    # The third pod is down, and may have newer data.
-    stop 0 1 2; rm -r data-etcd-{0,1}
-    start 0 1; for i in 0 1; do wait_for "waiting for all members to confirm the restore" $i.log; done
-    rm -r data-etcd-2; start 2; ready 0 1 2
+    stop 0 1 2; rm -r data-etcd-{0,1,2}; init
+    start 0 1 2; for i in 0 1 2; do wait_for "waiting for an operator" $i.log; done
+    (exec_0 $(grep -om1 'etcdutl backup restore-cluster [^\\]*' 0.log)); ready 0 1 2
     grep -q "restored from the backup" 0.log; retry holds 2; job
 
     # The backup lacks this write, because it is read-only from here on.

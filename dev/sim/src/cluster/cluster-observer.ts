@@ -2,6 +2,7 @@
 
 import type { Entry, Message } from "@etcd-ts/proto";
 import { HashKvRead, type Member } from "@etcd-ts/server";
+import { AcknowledgementCheck } from "../checkers/acknowledgements.ts";
 import { HashCheck } from "../checkers/hash-kv.ts";
 import { LeaderCheck, LeaderProposalCheck } from "../checkers/leaders.ts";
 import { CommitCheck, LogCheck } from "../checkers/log-matching.ts";
@@ -12,11 +13,12 @@ export class ClusterObserver {
   readonly commits = new CommitCheck();
   readonly hashes = new HashCheck();
   readonly proposals = new LeaderProposalCheck();
+  readonly acknowledgements = new AcknowledgementCheck();
   messages = 0;
 
   get faults(): readonly string[] {
-    const { leaders, logs, commits, hashes, proposals } = this;
-    return [...leaders.faults, ...logs.faults, ...commits.faults, ...hashes.faults, ...proposals.faults];
+    const { leaders, logs, commits, hashes, proposals, acknowledgements } = this;
+    return [leaders, logs, commits, hashes, proposals, acknowledgements].flatMap(({ faults }) => faults);
   }
 
   onSent(message: Message): void {
@@ -24,6 +26,7 @@ export class ClusterObserver {
     this.leaders.onSent(message);
     this.logs.onSent(message);
     this.proposals.onSent(message);
+    this.acknowledgements.onSent(message);
   }
 
   onBoot(name: string, { core }: Member): void {

@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { IS_LONG } from "@etcd-ts/base/testing";
-import { RepairError, startEmpty, UnprovenSourceError } from "@etcd-ts/repair";
+import { NO_OVERRIDES, RepairError, startEmpty } from "@etcd-ts/recovery";
 import { newestWalSnapshot, readWal } from "@etcd-ts/storage";
+import { logEndOf } from "../checkers/acknowledgements.ts";
 import { PowerCut } from "../scheduler.ts";
 import { DIRECTORY } from "../simulated-storage.ts";
-import { fileSource, peerSource, repairIfDamaged, type Source, snapshotOf } from "./database-damage.ts";
+import { ALL_OVERRIDES, repairIfDamaged } from "./database-damage.ts";
+import { askLeader, fileSource, peerSource, type Source, snapshotOf } from "./repair-sources.ts";
 import { runCluster } from "./run-cluster.ts";
 import { ScriptedCluster } from "./scripted-cluster.ts";
 import type { ClusterMember } from "./simulated-cluster.ts";
-
-const UNTRUSTED = { kind: "file", isTrusted: false } as const;
 
 function scripted(members: number): ScriptedCluster {
   return new ScriptedCluster(1, {
@@ -37,8 +37,15 @@ function follower(run: ScriptedCluster): ClusterMember {
   return run.cluster.members.find((member) => member !== run.leader)!;
 }
 
+/** The leader's database, with the evidence that makes overrides unnecessary. */
+function leaderSource(run: ScriptedCluster, victim: ClusterMember): Source {
+  const evidence = askLeader(run.leader, victim.id);
+  run.until(() => evidence() !== undefined);
+  return peerSource(run.leader, evidence());
+}
+
 for (const seed of IS_LONG ? [1, 2, 3, 4] : [1])
-  test(`a cluster whose databases are damaged and repaired passes the checkers (seed ${seed})`, () => {
+  test(`a cluster whose disks are damaged and repaired passes the checkers (seed ${seed})`, () => {
     const { faults, disturbances } = runCluster({ seed, plan: { members: 3, damages: true } });
     assert.deepEqual(faults, []);
     assert.ok(disturbances.some(([name]) => name.startsWith("repairs by")));
@@ -55,14 +62,14 @@ const SCENES: Record<string, (run: ScriptedCluster) => [ClusterMember, Source]> 
     const victim = follower(run);
     damage(victim);
     write(run, 3);
-    return [victim, peerSource(run.leader)];
+    return [victim, leaderSource(run, victim)];
   },
   replay(run) {
     const old = snapshotOf(run.leader);
     write(run, 25);
     const victim = follower(run);
     damage(victim);
-    return [victim, fileSource(old, UNTRUSTED)];
+    return [victim, fileSource(old)];
   },
 };
 
@@ -74,13 +81,17 @@ for (const [step, scene] of Object.entries(SCENES))
       const [victim, source] = scene(run);
       victim.armPowerCut(changes);
       try {
-        assert.equal(repairIfDamaged(victim, source), step);
+        assert.equal(repairIfDamaged(victim, source, ALL_OVERRIDES), step);
         isCut = false;
       } catch (error) {
         if (!(error instanceof PowerCut)) throw error;
       }
       victim.crash();
-      repairIfDamaged(victim, source);
+      repairIfDamaged(
+        victim,
+        step === "install-as-snapshot" ? leaderSource(run, victim) : source,
+        ALL_OVERRIDES,
+      );
       victim.boot();
       write(run, 1);
       assert.deepEqual(run.end(), [], `cut after ${changes} changes`);
@@ -97,7 +108,7 @@ test("a repair discards the uncommitted entries of a deposed leader", () => {
   damage(deposed);
   run.cluster.network.heal();
   write(run, 1);
-  assert.equal(repairIfDamaged(deposed, peerSource(run.leader)), "install-as-snapshot");
+  assert.equal(repairIfDamaged(deposed, leaderSource(run, deposed), NO_OVERRIDES), "install-as-snapshot");
   const snapshot = newestWalSnapshot(deposed.disk, DIRECTORY.wal)!;
   assert.deepEqual(readWal(deposed.disk, DIRECTORY.wal, snapshot).entries, []);
   deposed.boot();
@@ -110,7 +121,8 @@ test("a single member loses no write when it is rebuilt from its WAL", () => {
   write(run, 35);
   const member = run.leader;
   damage(member);
-  assert.equal(repairIfDamaged(member, startEmpty), "replay");
+  assert.throws(() => repairIfDamaged(member, startEmpty, NO_OVERRIDES), { needs: ["acceptsDataLoss"] });
+  assert.equal(repairIfDamaged(member, startEmpty, ALL_OVERRIDES), "replay");
   member.boot();
   write(run, 1);
   assert.deepEqual(run.verify(), []);
@@ -122,10 +134,10 @@ test("a repair rejects a source whose later entries a leader's snapshot has repl
   const [victim, old] = [follower(run), snapshotOf(run.leader)];
   damage(victim);
   write(run, 3);
-  repairIfDamaged(victim, peerSource(run.leader));
+  repairIfDamaged(victim, leaderSource(run, victim), NO_OVERRIDES);
   damage(victim);
-  assert.throws(() => repairIfDamaged(victim, fileSource(old, UNTRUSTED)), /too old: entries \d+ to \d+/);
-  assert.throws(() => repairIfDamaged(victim, startEmpty), RepairError);
+  assert.throws(() => repairIfDamaged(victim, fileSource(old), ALL_OVERRIDES), /too old: entries \d+ to \d+/);
+  assert.throws(() => repairIfDamaged(victim, startEmpty, ALL_OVERRIDES), RepairError);
 });
 
 test("a repair rejects a twin cluster with equal IDs, indexes and terms; the checkers catch a planted trust", () => {
@@ -135,13 +147,38 @@ test("a repair rejects a twin cluster with equal IDs, indexes and terms; the che
   write(run, 1);
   const [victim, foreign] = [follower(run), snapshotOf(twin.leader)];
   damage(victim);
-  assert.throws(() => repairIfDamaged(victim, fileSource(foreign, UNTRUSTED)), UnprovenSourceError);
+  const knowsItsWal = { ...NO_OVERRIDES, acceptsDataLoss: true };
+  assert.throws(() => repairIfDamaged(victim, fileSource(foreign), knowsItsWal), { needs: ["trustsSource"] });
   assert.throws(
-    () => repairIfDamaged(victim, peerSource(twin.leader)),
+    () => repairIfDamaged(victim, peerSource(twin.leader), knowsItsWal),
     /behind this member, or of a restored/,
   );
-  repairIfDamaged(victim, fileSource(foreign, { kind: "proven", proof: "planted" }));
+  repairIfDamaged(victim, fileSource(foreign), ALL_OVERRIDES);
   victim.boot();
   write(run, 1);
   assert.match(run.end().join("\n"), /the HashKV of revision/);
+});
+
+test("a repaired member does not vote again in the term of its leader", () => {
+  const run = scripted(3);
+  const victim = follower(run);
+  damage(victim);
+  const deposed = run.leader;
+  run.restart([deposed]);
+  write(run, 1);
+  repairIfDamaged(victim, leaderSource(run, victim), NO_OVERRIDES);
+  const { term, vote } = logEndOf(victim.disk);
+  assert.deepEqual([term, vote], [run.leader.simulated.member!.status.term, victim.id]);
+});
+
+test("a leader gives no proof while another voter is silent", () => {
+  const run = scripted(5);
+  const [victim, silent] = run.cluster.members.filter((member) => member !== run.leader);
+  for (const member of [victim!, silent!]) damage(member);
+  const evidence = askLeader(run.leader, victim!.id);
+  write(run, 1);
+  assert.equal(evidence(), undefined);
+  const newEntryIndex = run.leader.simulated.member!.committed.index;
+  const source = peerSource(run.leader, { newEntryIndex });
+  assert.throws(() => repairIfDamaged(victim!, source, NO_OVERRIDES), /was not seen in term/);
 });

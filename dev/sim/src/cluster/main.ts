@@ -8,11 +8,15 @@
  * `npm run sim -- --failovers COUNT [--seed N] [--bug NAME]` runs the short scenes of
  * `run-failover.ts` instead.
  *
+ * `npm run sim -- --recoveries COUNT [--seed N] [--bug NAME]` runs `recovery/run-recovery.ts`.
+ *
  * The exit code is 1 if a checker found a fault.
  */
 
 import { parseArgs } from "node:util";
 import { CLUSTER_BUGS, PLANTED_BUGS } from "../planted-bugs.ts";
+import { RECOVERY_BUGS } from "../recovery/recovery-bugs.ts";
+import { runRecovery } from "../recovery/run-recovery.ts";
 import { FaultCounts } from "./fault-counts.ts";
 import { reportOf } from "./report.ts";
 import { runCluster } from "./run-cluster.ts";
@@ -27,15 +31,20 @@ const { values } = parseArgs({
     bug: { type: "string" },
     minutes: { type: "string" },
     failovers: { type: "string" },
+    recoveries: { type: "string" },
     damage: { type: "boolean", default: false },
   },
 });
 const seed = values.seed === undefined ? undefined : Number(values.seed);
 const bugs = [...PLANTED_BUGS, ...CLUSTER_BUGS];
 const bug = bugs.find((name) => name === values.bug);
-if (values.bug !== undefined && bug === undefined) fail(`no such bug; there are: ${bugs.join(", ")}`);
+const recoveryBug = RECOVERY_BUGS.find((name) => name === values.bug);
+const isRecovery = values.recoveries !== undefined;
+if (values.bug !== undefined && (isRecovery ? recoveryBug : bug) === undefined)
+  fail(`no such bug; there are: ${(isRecovery ? RECOVERY_BUGS : bugs).join(", ")}`);
 
-if (values.failovers !== undefined) runFailovers(seed ?? 1, Number(values.failovers));
+if (isRecovery) await runRecoveries(seed ?? 1, Number(values.recoveries));
+else if (values.failovers !== undefined) runFailovers(seed ?? 1, Number(values.failovers));
 else if (values.minutes === undefined) runSeed(seed ?? 1);
 else if (values.seconds ?? values.members ?? values.bug)
   fail("--minutes can be combined only with --seed and --damage");
@@ -64,6 +73,24 @@ function runFailovers(firstSeed: number, count: number): void {
     for (const fault of faults) process.stdout.write(`seed ${seed} (${kind}): FAULT ${fault}\n`);
   }
   process.stdout.write(`${kinds.describe()}\nsim: ${count - failed} passed, ${failed} failed\n`);
+  process.exitCode = failed > 0 ? 1 : 0;
+}
+
+async function runRecoveries(firstSeed: number, count: number): Promise<void> {
+  if (values.seconds ?? values.members ?? values.minutes ?? values.failovers ?? values.damage)
+    fail("--recoveries can be combined only with --seed and --bug");
+  const reached = new FaultCounts();
+  let failed = 0;
+  for (let seed = firstSeed; seed < firstSeed + count; seed++) {
+    const { drawn, size, faults, decisions } = await runRecovery(seed, recoveryBug);
+    reached.addAll(decisions);
+    if (faults.length > 0) failed++;
+    for (const fault of faults)
+      process.stdout.write(`seed ${seed} (${size} members; ${drawn.join("; ")}): FAULT ${fault}\n`);
+  }
+  for (const [decision, times] of [...reached].sort())
+    process.stdout.write(`${String(times).padStart(7)} ${decision}\n`);
+  process.stdout.write(`sim: ${count - failed} passed, ${failed} failed\n`);
   process.exitCode = failed > 0 ? 1 : 0;
 }
 

@@ -154,7 +154,7 @@ class ClusterRun {
     operator.start();
     const disturbances = new Disturbances(cluster, operator, scheduler, random, counts);
     disturbances.start();
-    const damage = new DatabaseDamage(cluster, scheduler, random, counts);
+    const damage = new DatabaseDamage(cluster, scheduler, random, counts, this.observer.acknowledgements);
     if (plan.damages) damage.start();
     const safetyMs = options.safetyMs ?? SAFETY_MS;
     const endMs = scheduler.nowMs + safetyMs;

@@ -47,6 +47,8 @@ export interface ClusterContext {
   readonly counts: FaultCounts;
   readonly observer: ClusterObserver;
   readonly bug: PlantedBug | undefined;
+  /** `--initial-cluster-token`. A restored cluster has its own. */
+  readonly token?: string;
 }
 
 export class SimulatedCluster {
@@ -56,12 +58,12 @@ export class SimulatedCluster {
   failure: string | undefined;
   private readonly context: ClusterContext;
   private lastNumber = 0;
-  private readonly clusterId: bigint;
+  readonly clusterId: bigint;
   /** Removed members, which never run again. */
   private readonly retired = new Set<bigint>();
 
   constructor(context: ClusterContext) {
-    const { scheduler, random, plan, counts, observer } = context;
+    const { scheduler, random, plan, counts, observer, token = CLUSTER_TOKEN } = context;
     this.context = context;
     this.network = new SimulatedNetwork(scheduler, random, counts, {
       onSent: (message) => observer.onSent(message),
@@ -72,11 +74,11 @@ export class SimulatedCluster {
       name: `m${i + 1}`,
       peerUrls: [`http://m${i + 1}:2380`],
     }));
-    const ids = initialMemberRecords(initialCluster, CLUSTER_TOKEN);
+    const ids = initialMemberRecords(initialCluster, token);
     this.clusterId = computeClusterId(ids.map(({ id }) => id));
     this.members = initialCluster.map(({ name }) => {
       const { id } = ids.find((record) => record.name === name)!;
-      return new ClusterMember(id, { name, initialCluster }, this, context);
+      return new ClusterMember(id, { name, initialCluster, token }, this, context);
     });
   }
 
@@ -179,6 +181,7 @@ export class SimulatedCluster {
 function faultBehind(error: unknown): string | undefined {
   if (error instanceof PowerCut) return "power cuts amid writes";
   if (error instanceof DiskError && error.code === "ENOSPC") return "ends on a full disk";
+  if (error instanceof DiskError && error.code === "EROFS") return "ends on a read-only disk";
   if (error instanceof DiskError && error.code === "EIO") return "ends on a failing disk";
   return error instanceof Error && error.cause !== undefined ? faultBehind(error.cause) : undefined;
 }
@@ -199,6 +202,9 @@ export class ClusterMember {
   isStopping = false;
   /** Runs before each start. Returns false if the member cannot start yet. */
   beforeBoot = (): boolean => true;
+  /** Runs at each start, before the member applies its log. */
+  onBoot = (_member: Member): void => {};
+  private readonly place: MemberPlace;
   private isRetired = false;
   private plannedBoot: Cancellable | undefined;
 
@@ -218,12 +224,14 @@ export class ClusterMember {
       settings: plan.settings,
       process: this.process,
       peers,
-      onBoot(member: Member) {
+      onBoot: (member: Member) => {
         peers.reset();
         plantInClusterMember(bug, name, member);
         observer.onBoot(name, member);
+        this.onBoot(member);
       },
     };
+    this.place = place;
     this.simulated = new SimulatedMember(scheduler, this.disk, new SeededRandom(random.uint32()), bug, place);
     this.simulated.valueBytesMax = plan.valueBytesMax;
     cluster.network.join(this.id, (message) => {
@@ -239,6 +247,13 @@ export class ClusterMember {
 
   get isRunning(): boolean {
     return this.simulated.member !== undefined;
+  }
+
+  /** Without a WAL, the member joins the running cluster instead of bootstrapping it. */
+  joinAgain(): void {
+    Object.assign(this.place, {
+      joins: { metadata: { nodeId: this.id, clusterId: this.cluster.clusterId } },
+    });
   }
 
   /** Like SIGTERM. */

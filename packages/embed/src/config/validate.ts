@@ -106,18 +106,18 @@ function validateClusterState({ initialClusterState: state }: Config): string | 
 
 function validateBackup(config: Config): string | undefined {
   const names = [
-    "auto-restore",
+    "backup-secret-file",
     "backup-recipients",
     "backup-identity-file",
     "backup-interval",
     "backup-snapshot-interval",
     "backup-retention",
-    "backup-keep-daily",
-    "backup-keep-weekly",
-    "backup-parent",
   ] as const;
   const changed = names.find((name) => String(config[settingKey(name)]) !== String(FLAGS[name].initial));
   if (config.backupUrl === "") return changed && `--${changed} requires --backup-url`;
+  const isEncrypted = config.backupRecipients.length > 0 || config.backupIdentityFile !== "";
+  if (isEncrypted && config.backupSecretFile === "")
+    return "an encrypted backup requires --backup-secret-file";
   if (config.backupInterval < 100 * MILLISECOND) return "--backup-interval must be at least 100ms";
   if (config.backupSnapshotInterval < config.backupInterval)
     return "--backup-snapshot-interval must not be less than --backup-interval";

@@ -1,10 +1,12 @@
 /** Creates the continuous backup from the flags (`--backup-url`). */
 
-import { accessSync, constants } from "node:fs";
-import { Backup } from "@etcd-ts/backup/member";
+import { readFileSync } from "node:fs";
 import { errorMessage, HERE, memoryOfProcess } from "@etcd-ts/base";
+import { Backup } from "@etcd-ts/recovery/member";
 import { SERVER_VERSION } from "@etcd-ts/server";
+import { dataDirectory } from "@etcd-ts/storage";
 import { LoggedStartError } from "../config/start-checks.ts";
+import { backupWords } from "../host/damage-advice.ts";
 import { milliseconds } from "../host/server-config.ts";
 import { BACKUP_BACKLOG } from "../limits.ts";
 import type { Attach, LoadContext } from "./feature.ts";
@@ -17,11 +19,9 @@ export async function loadBackup({ config, log }: LoadContext): Promise<Attach> 
     intervalMs: milliseconds(config.backupInterval),
     snapshotIntervalMs: milliseconds(config.backupSnapshotInterval),
     retentionMs: milliseconds(config.backupRetention),
-    keepDaily: config.backupKeepDaily,
-    keepWeekly: config.backupKeepWeekly,
-    parent: config.backupParent,
     backlogBytesMax: Math.min(BACKUP_BACKLOG.value, memoryOfProcess() / 16),
-    startsTimeline: config.forceNewCluster,
+    walDirectory: dataDirectory(config.dataDir, config.walDir).wal,
+    commandWords: backupWords(config, "init"),
     origin: {
       version: SERVER_VERSION,
       heartbeatMs: config.heartbeatInterval,
@@ -29,39 +29,29 @@ export async function loadBackup({ config, log }: LoadContext): Promise<Attach> 
       learnersMax: config.maxLearners,
     },
   };
-  const backup = await Backup.create(settings, log).catch((reason) => {
+  const create = async () => {
+    const path = config.backupSecretFile;
+    return await Backup.create(
+      { ...settings, secret: path === "" ? undefined : readFileSync(path, "utf8").trim() },
+      log,
+    );
+  };
+  const backup = await create().catch((reason) => {
     const error = errorMessage(reason);
-    log.fatal(HERE, "invalid --backup-url or --backup-recipients", { error });
+    log.fatal(HERE, "invalid --backup-url, --backup-secret-file or --backup-recipients", { error });
     throw new LoggedStartError(error);
   });
-  if (config.autoRestore && config.backupRecipients.length > 0) {
-    const error = identityFileError(config.backupIdentityFile);
-    if (error !== undefined)
-      log.warn(HERE, "--auto-restore cannot read the encrypted backup without --backup-identity-file", {
-        error,
-      });
-  }
-  return ({ handle, clusterId, attached }) => {
-    backup.attach(
-      handle,
-      { clusterId, name: config.name },
-      attached.find((feature) => feature.differsFromPeers)!.differsFromPeers!,
+  if (config.backupSecretFile === "")
+    log.warn(
+      HERE,
+      "without --backup-secret-file, whoever can write to the backup controls a restored cluster",
     );
+  return ({ handle, attached }) => {
+    backup.attach(handle, attached.find((feature) => feature.compareHashes)!.compareHashes!);
     return {
       start: () => backup.start(),
       stop: { "before-storage": () => backup.stop() },
       metrics: () => backup.families(),
     };
   };
-}
-
-/** Does not read the file, which may be a pipe. */
-function identityFileError(path: string): string | undefined {
-  if (path === "") return "the flag is not set";
-  try {
-    accessSync(path, constants.R_OK);
-    return undefined;
-  } catch (error) {
-    return errorMessage(error);
-  }
 }

@@ -12,6 +12,7 @@ import type { Family, Logger } from "@etcd-ts/base";
 import type { CallTracer, GrpcServer } from "@etcd-ts/grpc";
 import type { Handler, Routes } from "@etcd-ts/http";
 import type { Gateway } from "@etcd-ts/json-gateway";
+import type { CompareHashes } from "@etcd-ts/recovery";
 import type { AuditTrail, MemberHandle, MethodRow } from "@etcd-ts/server";
 import type { Config } from "../config/config.ts";
 import type { DatabaseThreads } from "../host/database.ts";
@@ -23,6 +24,8 @@ export interface LoadContext {
   readonly onFatal: (error: Error) => void;
   /** The start waits for another process to release the data directory. */
   readonly onDirectoryLocked?: (() => void) | undefined;
+  /** The start waits until an operator has prepared or restored the backup. */
+  readonly onOperatorNeeded?: ((reason: string) => void) | undefined;
 }
 
 export interface AttachContext extends LoadContext {
@@ -56,7 +59,7 @@ export interface Feature {
   /** Sees every decoded request. */
   readonly auditTrail?: AuditTrail;
   /** Compares the data of the members, for other features. */
-  readonly differsFromPeers?: () => Promise<boolean>;
+  readonly compareHashes?: CompareHashes;
 }
 
 export async function stopFeatures(features: readonly Feature[], stage: StopStage): Promise<void> {

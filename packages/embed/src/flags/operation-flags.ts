@@ -95,7 +95,7 @@ export const OWN_FLAGS = {
   "auto-repair": flag(
     BOOL,
     false,
-    "Verify the database at startup, and replace a damaged one from a peer that also has this flag, from the backup, or from the WAL; at most once a day.",
+    "Verify the database at startup, and replace a damaged one if that provably loses nothing: from a leader that also has this flag, or for the only voter from the backup or the WAL; at most once a day.",
   ),
   "checksum-scan-interval": flag(
     DURATION,
@@ -105,18 +105,22 @@ export const OWN_FLAGS = {
   "backup-url": flag(
     STRING,
     "",
-    "Back up continuously to a directory, or to s3://BUCKET/PREFIX[?region=REGION&endpoint=URL] (empty: disabled).",
+    'Back up continuously to a directory, or to s3://BUCKET/PREFIX[?region=REGION&endpoint=URL] (empty: disabled). "etcdutl backup init" prepares it.',
   ),
-  "backup-recipients": flag(STRINGS, [], "Encrypt the backup to these age public keys."),
+  "backup-secret-file": flag(
+    STRING,
+    "",
+    "File with a secret of at least 32 characters that authenticates the backup.",
+  ),
+  "backup-recipients": flag(
+    STRINGS,
+    [],
+    "Encrypt the backup to these age public keys. Requires --backup-secret-file.",
+  ),
   "backup-identity-file": flag(
     STRING,
     "",
-    "File with the age private keys for reading an encrypted backup, for --auto-repair and --auto-restore.",
-  ),
-  "auto-restore": flag(
-    BOOL,
-    false,
-    "If all members of --initial-cluster have lost their data, restore the cluster from --backup-url at startup.",
+    "File with the age private keys for reading an encrypted backup, for a repair or a restore.",
   ),
   "backup-interval": flag(DURATION, 5 * SECOND, "Time after which a write is uploaded to the backup."),
   "backup-snapshot-interval": flag(DURATION, 24 * HOUR, "Time between full snapshots in the backup."),
@@ -124,13 +128,6 @@ export const OWN_FLAGS = {
     DURATION,
     72 * HOUR,
     "How far back the backup can be restored (0: never remove files).",
-  ),
-  "backup-keep-daily": flag(UINT, 0, "Number of days whose last snapshot outlasts --backup-retention."),
-  "backup-keep-weekly": flag(UINT, 0, "Number of weeks whose last snapshot outlasts --backup-retention."),
-  "backup-parent": flag(
-    STRING,
-    "",
-    "The newest timeline of the backup, if it is of another cluster that this one replaces.",
   ),
   "audit-log-file": flag(
     STRING,

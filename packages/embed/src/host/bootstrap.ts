@@ -3,11 +3,14 @@
  * from a discovery service. The code for the last two is loaded only when it is used.
  */
 
-import { HERE, type Logger } from "@etcd-ts/base";
+import { errorMessage, HERE, type Logger } from "@etcd-ts/base";
 import { findCluster, type JoinedCluster, showInitialCluster, validateInitialCluster } from "@etcd-ts/peer";
 import { computeMemberId } from "@etcd-ts/server";
+import { dataDirectory, RealDisk, walExists } from "@etcd-ts/storage";
 import type { Config } from "../config/config.ts";
+import type { DirKind } from "../config/data-dir.ts";
 import { LoggedStartError, logStartFailure, type StartFailure } from "../config/start-checks.ts";
+import type { LoadContext } from "../features/feature.ts";
 import { peerDialOptions } from "./peer-dial-options.ts";
 
 /** Fills in `initialCluster`. With a discovery service, it lists only this member at first. */
@@ -25,12 +28,27 @@ export async function withInitialCluster(config: Config, log: Logger): Promise<C
 }
 
 /** Returns the final configuration, and the running cluster if the member joins one. */
-export async function bootstrap(
-  given: Config,
-  log: Logger,
+export async function prepareStart(
+  context: LoadContext,
+  kind: DirKind,
 ): Promise<{ config: Config; found: JoinedCluster | undefined }> {
-  const config =
-    given.discoveryEndpoints.length > 0 ? { ...given, initialCluster: await discover(given, log) } : given;
+  const { log } = context;
+  let { config } = context;
+  let asksPeers = kind === "empty";
+  if (asksPeers && config.discoveryEndpoints.length > 0)
+    config = { ...config, initialCluster: await discover(config, log) };
+  if (
+    config.backupUrl !== "" &&
+    !walExists(new RealDisk(), dataDirectory(config.dataDir, config.walDir).wal)
+  ) {
+    const { prepareEmptyStart } = await import("../features/restore/empty-start-on-demand.ts");
+    const outcome = await prepareEmptyStart({ ...context, config }).catch((error) =>
+      failStart({ stage: "bootstrap", reason: errorMessage(error) }, log),
+    );
+    if (outcome === "join") config = { ...config, initialClusterState: "existing" };
+    asksPeers = outcome !== "has-data";
+  }
+  if (!asksPeers) return { config, found: undefined };
   const found = await findCluster(config, peerDialOptions(config, log), log);
   if (found !== undefined && "reason" in found) failStart(found, log);
   return { config, found };

@@ -1,40 +1,70 @@
-/** Adds the next command to an error that reports a damaged file. */
+/** Adds the next command to an error that reports a damaged file. Each command is complete. */
 
+import { shellWord, showUrls } from "@etcd-ts/base";
 import { CannotStartError } from "@etcd-ts/server";
-import { DatabaseError, DiskError, dataDirectory, WalError } from "@etcd-ts/storage";
+import { dataDirectory, RealDisk, walExists } from "@etcd-ts/storage";
 import type { Config } from "../config/config.ts";
 
 /** Changes the error's message, and returns the error. Others are returned as they are. */
 export function withAdvice<T>(error: T, config: Config): T {
   if (!(error instanceof Error) || error.message.includes(NEXT)) return error;
   // Upstream's text for this case, which operators search for.
-  if (config.forceNewCluster && isWalBehind(error))
+  if (config.forceNewCluster && error instanceof CannotStartError && error.lacks === "log")
     error.message = `adjusted commit index is ahead of the last WAL entry: ${error.message}`;
   const advice = adviceFor(error, config);
   if (advice !== undefined) error.message += `.${NEXT}${advice}`;
   return error;
 }
 
+/** The location of the member's backup and its keys, as arguments of `etcdutl`. */
+export function backupWords(config: Config, command: "init" | "restore-cluster" | "repair"): string {
+  const identityFile = command === "init" ? "" : config.backupIdentityFile;
+  const keys = option("secret-file", config.backupSecretFile) + option("identity-file", identityFile);
+  return shellWord(config.backupUrl) + keys;
+}
+
 const NEXT = " Next step: ";
 
-function adviceFor(error: Error, { dataDir, walDir, name, backupUrl }: Config): string | undefined {
-  const { database } = dataDirectory(dataDir, walDir);
-  const isUnreadable = error instanceof DiskError && error.message === `read ${database}: input/output error`;
-  if (error instanceof DatabaseError || isUnreadable || isDatabaseBehind(error)) {
-    const directories = `--data-dir ${dataDir}${walDir === "" ? "" : ` --wal-dir ${walDir}`}`;
-    const backup = backupUrl === "" ? "--from-snapshot FILE" : `--from-backup '${backupUrl}'`;
-    return `replace ${database} with "etcdutl repair ${directories} --from-peer CLIENT_URL", or with ${backup} if there is no peer`;
-  }
-  if (!(error instanceof WalError && error.code !== "locked") && !isWalBehind(error)) return undefined;
-  const restore =
-    backupUrl === "" ? "etcdutl snapshot restore FILE" : `etcdutl backup restore '${backupUrl}' FILE`;
-  return `a WAL cannot be repaired. Replace the member with "etcdctl member replace ${name} --dead", or if no quorum is left, run "${restore}"`;
+function adviceFor(error: Error, config: Config): string | undefined {
+  const { database } = dataDirectory(config.dataDir, config.walDir);
+  // A module that is loaded on demand has its own copies of the error classes.
+  const { name, code, lacks } = error as { name: string; code?: string; lacks?: CannotStartError["lacks"] };
+  const isUnreadable = name === "DiskError" && error.message === `read ${database}: input/output error`;
+  if (name === "DatabaseError" || isUnreadable || lacks === "database") return databaseAdvice(config);
+  if ((name === "WalError" && code !== "locked") || lacks === "log") return walAdvice(config);
+  return undefined;
 }
 
-function isDatabaseBehind(error: Error): boolean {
-  return error instanceof CannotStartError && error.lacks === "database";
+function databaseAdvice(config: Config): string {
+  const { dataDir, walDir, backupUrl, maxLearners } = config;
+  const { database, wal } = dataDirectory(dataDir, walDir);
+  if (!walExists(new RealDisk(), wal))
+    return `there is no WAL in ${wal}. Mount it, or if this member has never served, run "rm ${shellWord(database)}"`;
+  const backup = backupUrl === "" ? "" : ` --from-backup ${backupWords(config, "repair")}`;
+  const learners = option("max-learners", maxLearners === 1 ? "" : String(maxLearners));
+  return `run "etcdutl repair${option("data-dir", dataDir)}${option("wal-dir", walDir)}${learners}${backup}"`;
 }
 
-function isWalBehind(error: Error): boolean {
-  return error instanceof CannotStartError && error.lacks === "log";
+function walAdvice(config: Config): string {
+  const { dataDir, walDir, name, backupUrl } = config;
+  const { database, root } = dataDirectory(dataDir, walDir);
+  const urls = config.initialAdvertisePeerUrls;
+  const restore = [
+    `etcdutl snapshot restore ${shellWord(database)} --skip-hash-check --bump-revision 1000000000 --mark-compacted`,
+    option("data-dir", `${root}.restored`),
+    option("name", name),
+    option("initial-cluster", urls.map(({ text }) => `${name}=${text}`).join()),
+    option("initial-cluster-token", "restored"),
+    option("initial-advertise-peer-urls", showUrls(urls)),
+  ].join("");
+  const backup =
+    backupUrl === ""
+      ? ""
+      : ` The backup may have more; "etcdutl backup list ${backupWords(config, "init")}" shows where it ends.`;
+  return `a WAL cannot be repaired. If the other members have a quorum, run "etcdctl member replace ${shellWord(name)} --dead" against one of them. If this is the last member, its own database has all but the last writes: run "${restore}", and start it with that --data-dir.${backup}`;
+}
+
+/** Nothing for an empty value. */
+function option(name: string, value: string): string {
+  return value === "" ? "" : ` --${name} ${shellWord(value)}`;
 }

@@ -52,13 +52,10 @@ export class PeerListeners {
     return this.config.listenPeerUrls.map((url, i) => boundUrl(url, this.sockets[i]!));
   }
 
-  /** A later call replaces the server, and closes its connections. */
   serve(http: Http1Server, { count, membersMax }: ConnectionLimits): void {
     const { identity, log } = this;
-    const onHttp1: ConnectionHandler = (socket, bytes) => this.http!.accept(socket, bytes);
-    this.http?.closeAll();
+    const onHttp1: ConnectionHandler = (socket, bytes) => http.accept(socket, bytes);
     this.http = http;
-    if (this.listeners.length > 0) return;
     this.listeners = this.config.listenPeerUrls.map((url, i) => {
       const secured = isTls(url) && identity !== undefined;
       const plain = secured ? undefined : { onHttp1 };

@@ -37,7 +37,7 @@ import { checkStart, LoggedStartError, reusePortReason } from "../config/start-c
 import { tracerOf } from "../features/feature.ts";
 import { loadFeatures } from "../features/features.ts";
 import { ClientHttp } from "../http/client-http.ts";
-import { bootstrap, failStart, withInitialCluster } from "./bootstrap.ts";
+import { failStart, prepareStart, withInitialCluster } from "./bootstrap.ts";
 import { TurnClock } from "./clock.ts";
 import { connectionLimits, DESCRIPTORS_LEFT_BY_CLIENTS } from "./connection-limits.ts";
 import { withAdvice } from "./damage-advice.ts";
@@ -70,6 +70,8 @@ export interface ServerHooks {
   onBound?(config: Config): Promise<Config>;
   /** Another member holds the data directory. The start waits until it is released. */
   onDirectoryLocked?(): void;
+  /** The member has no data, and the start waits until an operator has dealt with its backup. */
+  onOperatorNeeded?(reason: string): void;
   /** The storage threads have started. The WAL is read and the state is restored next. */
   onRecovery?(): void;
   /** Clients are served. */
@@ -89,7 +91,7 @@ export function runServer(requested: Config, log: Logger, hooks: ServerHooks): P
 }
 
 async function startServer(requested: Config, log: Logger, hooks: ServerHooks): Promise<RunningServer> {
-  const { onFatal, onRemoved, onDirectoryLocked, onRecovery } = hooks;
+  const { onFatal, onRemoved, onDirectoryLocked, onOperatorNeeded, onRecovery } = hooks;
   const { kind, peers, limits, sockets } = await openListeners(requested, log);
   const bound = { ...requested, ...sockets.urls, listenPeerUrls: peers.urls };
   const given = (await hooks.onBound?.(bound)) ?? bound;
@@ -97,22 +99,12 @@ async function startServer(requested: Config, log: Logger, hooks: ServerHooks): 
   const startLogger = new StartLogger(log, listed);
   startLogger.starting(kind);
   const budget = new ByteBudget(clientBytesOf(listed.clientMemoryMegabytes, memoryOfProcess()));
-  const maybeRestore = async (config: Config) => {
-    const { startFromBackup } = await import("../features/restore/auto-restore.ts");
-    return await startFromBackup(config, log, budget, (http) => peers.serve(http, limits));
-  };
-  const joins = listed.initialClusterState === "existing";
-  // The cluster that it would join may be lost. With a discovery service, it knows no peer to ask.
-  const isRestored =
-    joins && listed.autoRestore && listed.discoveryEndpoints.length === 0 && (await maybeRestore(listed));
-  const { config, found } =
-    kind === "empty" && !isRestored ? await bootstrap(listed, log) : { config: listed, found: undefined };
+  const { config, found } = await prepareStart({ config: listed, log, onFatal, onOperatorNeeded }, kind);
   const attachFeatures = await loadFeatures({ config, log, onFatal, onDirectoryLocked });
   const logins = loginsOf(config, log);
   const bcryptCost = bcryptCostOf(config, log);
   const clock = new TurnClock();
   const slow = slowRequestsOf(config, log, clock);
-  if (config.backupUrl !== "" && !joins) await maybeRestore(config);
   const memberConfig = {
     ...memberConfigOf(config, log, found),
     slow,

@@ -50,6 +50,7 @@ const commands: MemberCommands = {
         },
         onDirectoryLocked: () =>
           onFatal(new Error(`the data directory ${config.dataDir} is in use by another member`)),
+        onOperatorNeeded: (reason) => onFatal(new Error(reason)),
         onRemoved: () => send({ kind: "removed" }),
         onFatal,
       });

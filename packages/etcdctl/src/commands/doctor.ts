@@ -7,6 +7,7 @@ import {
   MILLISECOND,
   parseDuration,
   SECOND,
+  shellWord,
 } from "@etcd-ts/base";
 import type { Client } from "@etcd-ts/client";
 import { type Command, CommandError, command, outputWidth } from "@etcd-ts/command-line";
@@ -19,7 +20,6 @@ import {
   type MemberSummary,
   observe,
   type Report,
-  shellWord,
 } from "@etcd-ts/doctor";
 import { ERRORS } from "@etcd-ts/proto";
 import { EXIT_CRITICAL, EXIT_WARNINGS } from "../exit-codes.ts";

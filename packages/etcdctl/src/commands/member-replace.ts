@@ -136,12 +136,6 @@ class Replacer {
     );
     while (await this.retry(() => this.step()));
     this.say(`Replaced ${oldId.toString(16)} with ${name}. Update the endpoints of your clients.`);
-    const old = first.members.find(({ id }) => id === oldId);
-    if (old?.peerUrls.join() !== this.replacement.peerUrls.join()) {
-      const { members } = await this.retry(() => this.call(memberList, { linearizable: true }));
-      const cluster = members.flatMap((member) => member.peerUrls.map((url) => `${member.name}=${url}`));
-      this.say(`If the members use --auto-restore, give all of them --initial-cluster=${cluster.join(",")}`);
-    }
     const { alarms } = await this.retry(() => this.call(alarm, {}));
     if (alarms.some((each) => each.memberId === oldId && each.alarm === AlarmType.NOSPACE))
       this.say('The old member has left a NOSPACE alarm. Clear it with "etcdctl alarm disarm".');

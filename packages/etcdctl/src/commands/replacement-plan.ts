@@ -3,8 +3,8 @@
  * list alone: the old member is known by its ID, and the new one by its peer URLs.
  */
 
+import { shellWord } from "@etcd-ts/base";
 import { CommandError, EXIT_ERROR } from "@etcd-ts/command-line";
-import { shellWord } from "@etcd-ts/doctor";
 import type { Member } from "@etcd-ts/proto";
 import { plainText } from "../output/report.ts";
 

@@ -34,7 +34,8 @@ const FLAGS = {
   overwrite: ["bool", false, "also revert later changes, and with --to-revision delete newer keys"],
   "from-snapshot": ["string", "", "read the old keys from this snapshot file"],
   "from-backup": ["string", "", "read the old keys from the continuous backup at this URL"],
-  timeline: ["string", "", 'timeline of the backup, or "latest" (required if several match)'],
+  timeline: ["string", "", "timeline of the backup (required if several match)"],
+  "secret-file": ["string", "", "file with the secret that authenticates the backup"],
   "identity-file": ["string", "", "file with the age private keys of an encrypted backup"],
   "dry-run": ["bool", false, "print the plan and change nothing"],
   yes: ["bool", false, "apply the plan without asking"],
@@ -98,8 +99,8 @@ function validate({ flags, format }: Session<Flags>, args: readonly string[]): v
   if (args.length > 1 || (args.length === 0 && (!revision || flags.prefix)))
     throw badArguments('undo needs one key or prefix; --prefix "" selects all keys');
   if (snapshot && backup) throw badArguments("--from-snapshot and --from-backup are mutually exclusive");
-  if (!backup && (flags.timeline || flags["identity-file"]))
-    throw badArguments("--timeline and --identity-file need --from-backup");
+  if (!backup && (flags.timeline || flags["secret-file"] || flags["identity-file"]))
+    throw badArguments("--timeline, --secret-file and --identity-file need --from-backup");
 }
 
 async function makePlan(cluster: Cluster, flags: Flags, args: readonly string[]): Promise<Plan> {
@@ -107,7 +108,7 @@ async function makePlan(cluster: Cluster, flags: Flags, args: readonly string[])
   const range = args.length > 0 ? keyRange(args, { prefix: flags.prefix, fromKey: false }) : EVERYTHING;
   const last = flags["last-revision"] || flags.revision || undefined;
   const revision = last ? flags.revision - 1 : flags["to-revision"];
-  const location = { snapshot, backup, timeline, identityFile, revision };
+  const location = { snapshot, backup, timeline, secretFile: flags["secret-file"], identityFile, revision };
   const reading = new AbortController();
   try {
     const source =

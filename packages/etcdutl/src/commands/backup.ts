@@ -1,9 +1,7 @@
 /** `backup`: the commands for the archive of `etcd --backup-url`. */
 
-import { readFileSync } from "node:fs";
 import { constants } from "node:os";
 import { basename } from "node:path";
-import type { Change, Target } from "@etcd-ts/backup";
 import { humanBytes, MILLISECOND, MINUTE, parseDuration, utf8Bytes, utf8String } from "@etcd-ts/base";
 import {
   type Command,
@@ -18,6 +16,8 @@ import {
   type ValuesOf,
   writeOutOf,
 } from "@etcd-ts/command-line";
+import { parseInitialCluster } from "@etcd-ts/peer";
+import type { Change, Restored, Target } from "@etcd-ts/recovery";
 import { GLOBAL_FLAGS, type GlobalFlags } from "./global-flags.ts";
 import { connectTo, liveCluster } from "./live-cluster.ts";
 
@@ -26,10 +26,34 @@ const BUMP = 1_000_000_000;
 /** Permanent. 1 means that the check itself failed. */
 const CHECK_EXIT_CODES = { ok: 0, "too-old": 2, "not-restorable": 3 };
 
+const KEY_FLAGS = {
+  "secret-file": ["string", "", "File with the secret that authenticates the backup"],
+} as const;
+
 const READ_FLAGS = {
-  timeline: ["string", "", 'Timeline to read, or "latest" (default: the current one)'],
+  ...KEY_FLAGS,
+  timeline: ["string", "", "Timeline to read (default: the current one)"],
   "identity-file": ["string", "", "File with the age private keys of an encrypted backup"],
 } as const;
+
+const UNVERIFIED_FLAG = {
+  "insecure-skip-verify": [
+    "bool",
+    false,
+    'Accept forged and missing files, if the secret or the file "head" is lost',
+  ],
+} as const;
+
+const INIT_FLAGS = {
+  ...KEY_FLAGS,
+  "cluster-id": [
+    "string",
+    "",
+    "Create a timeline for this cluster, which replaces that of an existing backup",
+  ],
+} as const;
+
+const LIST_FLAGS = { ...KEY_FLAGS, ...UNVERIFIED_FLAG } as const;
 
 const CHANGES_FLAGS = {
   ...READ_FLAGS,
@@ -39,7 +63,7 @@ const CHANGES_FLAGS = {
   limit: ["uint", 50, "Number of most recent revisions to show"],
 } as const;
 
-const RESTORE_FLAGS = {
+const POINT_FLAGS = {
   ...READ_FLAGS,
   revision: ["uint", 0, "Restore the state at this revision"],
   time: ["string", "", `Restore the state at ${TIME_FORMS}`],
@@ -51,18 +75,30 @@ const RESTORE_FLAGS = {
   ],
 } as const;
 
-const VERIFY_FLAGS = {
-  ...READ_FLAGS,
-  record: [
-    "bool",
-    false,
-    "Record the outcome in the backup, for the members' metrics; a failure suspends retention",
-  ],
+const RESTORE_FLAGS = { ...POINT_FLAGS, ...UNVERIFIED_FLAG } as const;
+
+const RESTORE_CLUSTER_FLAGS = {
+  ...POINT_FLAGS,
+  "initial-cluster": ["string", "", "The members' --initial-cluster (default: the voters in the backup)"],
 } as const;
 
 const CHECK_FLAGS = {
-  "identity-file": READ_FLAGS["identity-file"],
-  "max-age": ["duration", MINUTE, "Fail if a restore could lose a write that is older than this"],
+  ...READ_FLAGS,
+  depth: [
+    "string",
+    "latest",
+    '"latest" restores the latest state; "all" replays every file, and compares the snapshots',
+  ],
+  record: [
+    "bool",
+    false,
+    "Record damage, which suspends retention, or a pass of --depth=all, which resumes it",
+  ],
+  "max-age": [
+    "duration",
+    0,
+    "Fail if a restore could lose a write that is older than this (default: 1m with --endpoints)",
+  ],
   endpoints: ["string", "", "Client URLs of the cluster, separated by commas, to compare the backup with"],
   cacert: ["string", "", "Verify the endpoints with this CA bundle"],
   cert: ["string", "", "Client certificate for the endpoints"],
@@ -70,12 +106,14 @@ const CHECK_FLAGS = {
   user: ["string", "", "username:password of a user with the root role (default: $ETCDCTL_USER)"],
 } as const;
 
-const SNAPSHOT_FLAGS = { wait: ["duration", 10 * MINUTE, "How long to wait for the snapshot"] } as const;
+const SNAPSHOT_FLAGS = {
+  ...KEY_FLAGS,
+  wait: ["duration", 10 * MINUTE, "How long to wait for the snapshot"],
+} as const;
 
 const PRUNE_FLAGS = {
+  ...KEY_FLAGS,
   retention: ["duration", 0, "Keep what a restore to any time within this period needs"],
-  "keep-daily": ["uint", 0, "Also keep the last snapshot of this many days"],
-  "keep-weekly": ["uint", 0, "Also keep the last snapshot of this many weeks"],
   "remove-timeline": ["string", "", "Remove this whole timeline instead"],
   "dry-run": ["bool", false, "Count the files, but remove nothing"],
 } as const;
@@ -97,7 +135,8 @@ export const backupCommand = command({
       check,
       CHECK_FLAGS,
     ),
-    subcommand("list <url>", "Lists the revisions and times that can be restored", list, {}),
+    subcommand("init <url>", "Prepares a location for a backup", init, INIT_FLAGS),
+    subcommand("list <url>", "Lists the revisions and times that have been archived", list, LIST_FLAGS),
     subcommand("prune <url>", "Removes expired files and old timelines", prune, PRUNE_FLAGS),
     subcommand(
       "restore <url> <filename>",
@@ -105,13 +144,13 @@ export const backupCommand = command({
       restore,
       RESTORE_FLAGS,
     ),
-    subcommand("snapshot <url>", "Has the cluster add a snapshot to its backup", snapshot, SNAPSHOT_FLAGS),
     subcommand(
-      "verify <url>",
-      "Replays a backup and compares it with the recorded state",
-      verify,
-      VERIFY_FLAGS,
+      "restore-cluster <url>",
+      "Lets the members of a lost cluster restore the latest or an earlier state, once",
+      restoreCluster,
+      RESTORE_CLUSTER_FLAGS,
     ),
+    subcommand("snapshot <url>", "Has the cluster add a snapshot to its backup", snapshot, SNAPSHOT_FLAGS),
   ],
 });
 
@@ -158,11 +197,10 @@ function subcommand<T extends FlagTable>(
 }
 
 async function openArchive(url: string, given: GlobalFlags, progress: Progress) {
-  const flags = { ...defaultsOf(READ_FLAGS), ...given }; // `list` does not have them
-  const backup = await import("@etcd-ts/backup");
-  const identities = flags["identity-file"]
-    ? backup.identitiesIn(readFileSync(flags["identity-file"], "utf8"))
-    : [];
+  const flags = { ...defaultsOf(RESTORE_FLAGS), ...given }; // Not every command has them.
+  const backup = await import("@etcd-ts/recovery");
+  const keys = await backup.readKeys(flags["secret-file"], flags["identity-file"]);
+  const isUnverified = flags["insecure-skip-verify"];
   const warned = new Set<string>();
   const warn = (message: string) => {
     if (warned.has(message)) return;
@@ -176,20 +214,45 @@ async function openArchive(url: string, given: GlobalFlags, progress: Progress) 
     onDamage: warn,
     onWarning: warn,
   };
-  return { backup, archive: await backup.Archive.open(url, { identities }), options, warn };
+  if (isUnverified) warn("nothing is authenticated, and the newest files may be missing");
+  return { backup, archive: await backup.Archive.open(url, { ...keys, isUnverified }), options, warn };
 }
 
-async function list({ backup, archive }: Context<Record<never, never>>): Promise<Output> {
+async function init({ backup, archive, flags, warn }: Context<typeof INIT_FLAGS>): Promise<Output> {
+  const clusterId = flags["cluster-id"];
+  if (clusterId !== "") {
+    if (!/^[1-9a-f][0-9a-f]{0,15}$/.test(clusterId))
+      throw new CommandError(EXIT_BAD_ARGUMENTS, "--cluster-id must be hexadecimal, as the members log it");
+    const timeline = await backup.adopt(archive, clusterId);
+    return { json: { timeline }, text: `Created timeline ${timeline} for cluster ${clusterId}\n` };
+  }
+  const outcome = await backup.initialize(archive);
+  if (outcome === "created" && flags["secret-file"] === "")
+    warn("without --secret-file, whoever can write to the backup controls a restored cluster");
+  const text = {
+    created: "Initialized the location",
+    unchanged: "The location is already initialized",
+    rebuilt: 'Rebuilt the file "head" from a listing, which cannot show whether the newest files are missing',
+  }[outcome];
+  return { json: { outcome }, text: `${text}\n` };
+}
+
+async function list({ backup, archive, warn }: Context<typeof LIST_FLAGS>): Promise<Output> {
   const pointOf = (file: { revision: number; timeMs: number }) => ({
     revision: file.revision,
     time: timeText(file.timeMs),
   });
-  const json = (await archive.catalogs()).flatMap((catalog) =>
+  const catalogs = await archive.catalogs();
+  for (const { head, segments, ignored } of catalogs) {
+    if (head && head !== segments.at(-1)) warn(`${head.path} is missing, or is not listed`);
+    if (ignored.length > 0)
+      warn(`${ignored.length} file(s) are not authentic, such as ${printable(ignored[0]!)}`);
+  }
+  const json = catalogs.flatMap((catalog) =>
     backup.chainsOf(catalog).map(({ snapshots, segments, end }) => ({
       timeline: catalog.timeline,
-      clusterId: catalog.origin?.clusterId ?? null,
-      member: catalog.origin?.name ?? null,
-      parent: catalog.origin?.parent ?? null,
+      clusterId: end.clusterId,
+      restoredFrom: catalog.origin?.consent?.timeline ?? null,
       from: snapshots[0] ? pointOf(snapshots[0]) : null,
       to: pointOf(end),
       snapshots: snapshots.length,
@@ -198,40 +261,55 @@ async function list({ backup, archive }: Context<Record<never, never>>): Promise
       bytes: backup.totalBytes([...snapshots, ...segments]),
     })),
   );
-  const lines = json.flatMap(({ timeline, clusterId, member, parent, from, to, bytes, snapshotFiles }, i) => [
+  const lines = json.flatMap(({ timeline, clusterId, restoredFrom, from, to, bytes, snapshotFiles }, i) => [
     timeline === json[i - 1]?.timeline
       ? "  gap"
-      : `Timeline ${timeline}${clusterId ? ` of cluster ${clusterId}, started by ${member}` : ""}${parent ? `, from ${parent.timeline} at index ${parent.index}` : ""}`,
+      : `Timeline ${timeline} of cluster ${clusterId}${restoredFrom ? `, restored from ${restoredFrom}` : ""}`,
     from ? `  from revision ${from.revision} at ${from.time}` : "  no snapshot: not restorable",
     `  to   revision ${to.revision} at ${to.time} (${humanBytes(bytes)})`,
     ...snapshotFiles.map((name) => `  snapshot ${name}`),
   ]);
-  return { json, text: `${lines.join("\n")}\n` };
+  const note =
+    lines.length > 0 ? 'No file was read; "backup check" does that.' : "No cluster has uploaded yet.";
+  return { json, text: `${[...lines, note].join("\n")}\n` };
 }
 
-async function verify({ backup, archive, options, flags }: Context<typeof VERIFY_FLAGS>): Promise<Output> {
-  const { timeMs, ...result } = await backup.verify(archive, { ...options, records: flags.record });
-  const json = { ...result, time: timeText(timeMs) };
-  const ranges = json.ranges.map(({ from, to }) => `${from} to ${to}`).join(", and after a gap ");
-  return { json, text: `Verified timeline ${json.timeline}: revisions ${ranges}, until ${json.time}\n` };
-}
-
-async function check({ backup, archive, options, flags }: Context<typeof CHECK_FLAGS>): Promise<Output> {
-  const ageMsMax = flags["max-age"] / MILLISECOND;
-  if (ageMsMax <= 0) throw new CommandError(EXIT_BAD_ARGUMENTS, "--max-age must be positive");
+async function check({
+  backup,
+  archive,
+  options,
+  flags,
+  given,
+}: Context<typeof CHECK_FLAGS>): Promise<Output> {
+  const { depth } = flags;
+  if (depth !== "latest" && depth !== "all")
+    throw new CommandError(EXIT_BAD_ARGUMENTS, "--depth must be latest or all");
+  if (given.has("max-age") && flags["max-age"] <= 0)
+    throw new CommandError(EXIT_BAD_ARGUMENTS, "--max-age must be positive");
+  const ageMsMax = (flags["max-age"] || (flags.endpoints ? MINUTE : 0)) / MILLISECOND || undefined;
   const unused = !flags.endpoints && (["cacert", "cert", "key", "user"] as const).find((name) => flags[name]);
   if (unused) throw new CommandError(EXIT_BAD_ARGUMENTS, `--${unused} requires --endpoints`);
   const etcd = flags.endpoints ? await connectTo(flags.endpoints.split(","), flags) : undefined;
+  const checking = {
+    ...options,
+    depth,
+    ageMsMax,
+    records: flags.record,
+    cluster: etcd && liveCluster(etcd),
+  } as const;
   const json = await backup
-    .check(archive, { ...options, ageMsMax, cluster: etcd && liveCluster(etcd) })
+    .withScratch((scratch) => backup.check(archive, scratch, checking))
     .finally(() => etcd?.close());
   if (json.status !== "ok") {
     const message = `${json.status.replace("-", " ")}: ${json.problem}`;
     return { json, text: "", failure: new CommandError(CHECK_EXIT_CODES[json.status], message) };
   }
-  const text = `Restorable: revision ${json.revision} of timeline ${json.timeline}, at most ${json.ageSeconds} s old
-Compared with the cluster: ${json.compared!.join(", ") || "nothing (see --endpoints)"}\n`;
-  return { json, text };
+  const ranges = json.ranges!.map(({ from, to }) => `${from} to ${to}`).join(", and after a gap ");
+  const lines = [
+    `Restorable: revisions ${ranges} of timeline ${json.timeline}, until ${json.time}`,
+    ...json.unchecked!.map((text) => `Not checked: ${text}`),
+  ];
+  return { json, text: `${lines.join("\n")}\n` };
 }
 
 async function snapshot({ backup, archive, flags }: Context<typeof SNAPSHOT_FLAGS>): Promise<Output> {
@@ -241,13 +319,8 @@ async function snapshot({ backup, archive, flags }: Context<typeof SNAPSHOT_FLAG
 }
 
 async function prune({ backup, archive, flags }: Context<typeof PRUNE_FLAGS>): Promise<Output> {
-  const {
-    retention,
-    "keep-daily": keepDaily,
-    "keep-weekly": keepWeekly,
-    "remove-timeline": timeline,
-  } = flags;
-  if (timeline ? retention || keepDaily || keepWeekly : retention <= 0)
+  const { retention, "remove-timeline": timeline } = flags;
+  if (timeline ? retention : retention <= 0)
     throw new CommandError(
       EXIT_BAD_ARGUMENTS,
       "pass either a positive --retention, or only --remove-timeline",
@@ -255,8 +328,8 @@ async function prune({ backup, archive, flags }: Context<typeof PRUNE_FLAGS>): P
   const sinceMs = Date.now() - retention / MILLISECOND;
   const paths = timeline
     ? await backup.timelinePaths(archive, timeline)
-    : await backup.prunablePaths(archive, { sinceMs, keepDaily, keepWeekly });
-  if (!flags["dry-run"]) await archive.store.remove(paths);
+    : await backup.prunablePaths(archive, sinceMs);
+  if (!flags["dry-run"]) await backup.removePaths(archive, paths);
   const text = `${flags["dry-run"] ? "Would remove" : "Removed"} ${paths.length} files\n`;
   return { json: { isRemoved: !flags["dry-run"], files: paths }, text };
 }
@@ -289,47 +362,67 @@ async function changes({
       time: timeText(timeMs),
       firstKey: utf8String(firstKey),
     }));
-  // Quoting keeps the control characters of keys and names from the terminal.
   const lines = json.map(({ revision, time, request, user, puts, deletes, firstKey }) => {
     const counts = [deletes && `${deletes} deleted`, puts && `${puts} put`].filter(Boolean).join(", ");
-    return `${revision} ${time} ${request}${user && ` by ${JSON.stringify(user)}`}: ${counts}, first ${JSON.stringify(firstKey)}\n`;
+    return `${revision} ${time} ${request}${user && ` by ${printable(user)}`}: ${counts}, first ${printable(firstKey)}\n`;
   });
   return { json, text: lines.join("") };
 }
 
-async function restore({
-  backup,
-  archive,
-  options,
-  args,
-  flags,
-  given,
-  warn,
-}: Context<typeof RESTORE_FLAGS>): Promise<Output> {
+async function restore(context: Context<typeof RESTORE_FLAGS>): Promise<Output> {
+  const { backup, archive, args } = context;
+  const json = describe(await backup.restore(archive, args[1]!, restoreOptions(context)), context.warn);
+  const text = `Restored revision ${json.revision} (about ${json.time}) to ${args[1]}
+Keys: ${json.keys}, leases: ${json.leases}, revision of the snapshot: ${json.newRevision}\n`;
+  return { json, text };
+}
+
+async function restoreCluster(context: Context<typeof RESTORE_CLUSTER_FLAGS>): Promise<Output> {
+  const { backup, archive, flags } = context;
+  const cluster = flags["initial-cluster"] === "" ? undefined : parseInitialCluster(flags["initial-cluster"]);
+  if (cluster?.ok === false) throw new CommandError(EXIT_BAD_ARGUMENTS, cluster.reason);
+  const members =
+    cluster && [...cluster.value].map(([name, urls]) => ({ name, peerUrls: urls.map(({ text }) => text) }));
+  const options = { ...restoreOptions(context), members };
+  const { peerUrls, ...restored } = await backup.withScratch((scratch) =>
+    backup.consentToRestore(archive, scratch, options),
+  );
+  const json = { ...describe(restored, context.warn), peerUrls };
+  const text = `Revision ${json.revision} (about ${json.time}) of timeline ${json.timeline} will be restored; later writes are lost
+Keys: ${json.keys}, leases: ${json.leases}, new revision: ${json.newRevision}
+Each of these members restores it once, if it runs without data within an hour: ${peerUrls.join(", ")}\n`;
+  return { json, text };
+}
+
+function restoreOptions({ options, flags, given }: Context<typeof POINT_FLAGS>) {
   if (given.has("revision") && given.has("time"))
     throw new CommandError(EXIT_BAD_ARGUMENTS, "--revision and --time are mutually exclusive");
   let target: Target | undefined;
   if (given.has("revision")) target = { by: "revision", value: flags.revision };
   if (given.has("time")) target = { by: "timeMs", value: parseTime("time", flags.time) };
-  const {
-    timeMs,
-    index: _,
-    ...result
-  } = await backup.restore(archive, args[1]!, {
-    ...options,
-    target,
-    fromSnapshot: given.has("from-snapshot") ? flags["from-snapshot"] : undefined,
-    bump: flags["bump-revision"],
-  });
-  const json = { ...result, time: timeText(timeMs) };
-  if (json.authRevision > 1) warn("passwords and permissions are restored too; repeat later changes");
-  if (json.hasCorruptAlarm)
+  const fromSnapshot = given.has("from-snapshot") ? flags["from-snapshot"] : undefined;
+  return { ...options, target, fromSnapshot, bump: flags["bump-revision"] };
+}
+
+function describe(restored: Restored, warn: (message: string) => void) {
+  const { timeline, revision, newRevision, keys, leases, authRevision, hasCorruptAlarm, checkFailure } =
+    restored;
+  if (authRevision > 1) warn("passwords and permissions are restored too; repeat later changes");
+  if (checkFailure !== undefined) warn(`the last check of this timeline failed: ${checkFailure}`);
+  if (hasCorruptAlarm)
     warn(
-      'a CORRUPT alarm is restored too, so the cluster will reject writes; check the data with "backup verify", and then run "etcdctl alarm disarm"',
+      'a CORRUPT alarm is restored too, so the cluster will reject writes until you run "etcdctl alarm disarm"',
     );
-  const text = `Restored revision ${json.revision} (about ${json.time}) to ${args[1]}
-Keys: ${json.keys}, leases: ${json.leases}, revision of the snapshot: ${json.newRevision}\n`;
-  return { json, text };
+  const time = timeText(restored.timeMs);
+  return { timeline, revision, time, newRevision, keys, leases, authRevision, hasCorruptAlarm };
+}
+
+/** Quotes a text, and keeps its control and formatting characters from the terminal. */
+function printable(text: string): string {
+  return JSON.stringify(text).replace(
+    /\p{C}/gu,
+    (character) => `\\u{${character.codePointAt(0)!.toString(16)}}`,
+  );
 }
 
 /** Returns Unix milliseconds. A time without a zone is rejected, because it is ambiguous. */

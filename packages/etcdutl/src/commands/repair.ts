@@ -1,7 +1,7 @@
 /** `repair`: replaces the database of a stopped member, and keeps its WAL. */
 
-import { createReadStream, lchownSync, lstatSync, readdirSync, readFileSync, statSync } from "node:fs";
-import { humanBytes } from "@etcd-ts/base";
+import { createReadStream, lchownSync, lstatSync, readdirSync, statSync } from "node:fs";
+import { humanBytes, shellWord } from "@etcd-ts/base";
 import {
   CommandError,
   command,
@@ -10,12 +10,25 @@ import {
   Progress,
   type ValuesOf,
 } from "@etcd-ts/command-line";
-import type { Provenance, Repair } from "@etcd-ts/repair";
+import {
+  Archive,
+  examineBackup,
+  fetchBackup,
+  isWalComplete,
+  type Provenance,
+  planText,
+  Repair,
+  RepairError,
+  readKeys,
+  startEmpty,
+  storeSnapshot,
+  withScratch,
+} from "@etcd-ts/recovery";
 import { hex } from "@etcd-ts/server";
 import { type DataDirectory, dataDirectory, RealDisk, WalError } from "@etcd-ts/storage";
 import { databaseIsLocked, waitFor } from "../file/locks.ts";
 import { GLOBAL_FLAGS } from "./global-flags.ts";
-import { connectTo } from "./live-cluster.ts";
+import { connectTo, examinePeers } from "./live-cluster.ts";
 
 const IDLE_TIMEOUT_MS = 30_000;
 
@@ -25,8 +38,18 @@ const FLAGS = {
   "from-peer": ["string", "", "Client URL of a healthy member of the same cluster"],
   "from-backup": ["string", "", "Location of the continuous backup (etcd --backup-url)"],
   "from-snapshot": ["string", "", "A snapshot file of this cluster"],
-  "dry-run": ["bool", false, "Fetch and check the source, and print the plan, but replace nothing"],
-  "trust-snapshot": ["bool", false, "Use a snapshot file although the WAL cannot prove its origin"],
+  "dry-run": ["bool", false, "Fetch the source into $TMPDIR and print the plan, but change nothing"],
+  "trust-source": [
+    "bool",
+    false,
+    "Use a source although nothing proves that it is sound and of this cluster",
+  ],
+  "accept-data-loss": [
+    "bool",
+    false,
+    "Repair although the member may have lost acknowledged writes or votes",
+  ],
+  "secret-file": ["string", "", "File with the secret that authenticates the backup"],
   "identity-file": ["string", "", "File with the age private keys of an encrypted backup"],
   cacert: ["string", "", "Verify the peer with this CA bundle"],
   cert: ["string", "", "Client certificate for the peer"],
@@ -36,52 +59,75 @@ const FLAGS = {
 } as const;
 
 type Flags = ValuesOf<typeof FLAGS>;
-type Library = typeof import("@etcd-ts/repair");
 
 /** Each source, and the flags that only it uses. */
 const SOURCES = [
   ["from-peer", ["cacert", "cert", "key", "user"]],
-  ["from-backup", ["identity-file"]],
-  ["from-snapshot", ["trust-snapshot"]],
+  ["from-backup", ["secret-file", "identity-file"]],
+  ["from-snapshot", []],
 ] as const;
 
 export const repairCommand = command({
   name: "repair",
-  text: "Replaces the damaged database of a stopped member, without losing writes",
+  text: "Replaces the damaged database of a stopped member",
   more: `The member keeps its ID and its WAL, and the old database is kept as member/db.damaged.N. The command can be
 interrupted and repeated. Without a source, it rebuilds the database from the WAL, if that is still complete.
+It stops unless it can prove that nothing is lost, and then says what it does not know.
 
   etcdutl repair --data-dir /var/lib/etcd --from-peer http://10.0.0.2:2379
   etcdutl repair --data-dir /var/lib/etcd --from-backup s3://bucket/prefix
-  etcdutl repair --data-dir /var/lib/etcd --from-snapshot backup.db`,
+  etcdutl repair --data-dir /var/lib/etcd --from-snapshot backup.db --trust-source`,
   flags: FLAGS,
   inherits: GLOBAL_FLAGS,
   isOwn: true,
   validateArgs: ({ length }) => (length === 0 ? undefined : `accepts 0 arg(s), received ${length}`),
   async run({ flags }) {
     mustHaveOneSource(flags);
-    const library = await import("@etcd-ts/repair");
     const directory = dataDirectory(flags["data-dir"], flags["wal-dir"]);
     let repair: Repair | undefined;
     try {
-      repair = waitFor(flags.timeout, () => library.Repair.open(new RealDisk(), directory));
+      repair = waitFor(flags.timeout, () => Repair.open(new RealDisk(), directory));
       if (repair === undefined) throw databaseIsLocked(directory.database);
-      await run(library, repair, flags);
+      await run(repair, flags);
     } catch (error) {
-      if (error instanceof library.UnprovenSourceError)
-        throw new CommandError(
-          EXIT_ERROR,
-          `${error.message}. If you are certain, and the cluster was not restored since, pass --trust-snapshot`,
-        );
+      if (error instanceof RepairError && repair !== undefined)
+        throw new CommandError(EXIT_ERROR, `${error.message}. ${adviceFor(error, repair, flags)}`);
       if (!(error instanceof WalError) || error.code === "locked") throw error;
-      const advice = 'Run "etcdctl member replace NAME --dead", or if no quorum is left, restore a backup';
-      throw new CommandError(EXIT_ERROR, `${error.message}. A WAL cannot be repaired. ${advice}`);
+      const advice =
+        "A WAL cannot be repaired: replace the member, or if no quorum is left, restore the cluster";
+      throw new CommandError(EXIT_ERROR, `${error.message}. ${advice}`);
     } finally {
       repair?.close();
-      if (repair !== undefined && process.geteuid?.() === 0) returnToOwner(directory);
+      if (repair !== undefined && !flags["dry-run"] && process.geteuid?.() === 0) returnToOwner(directory);
     }
   },
 });
+
+/** A peer is the only source that needs no override in a cluster, so it is named first. */
+function adviceFor({ needs }: RepairError, repair: Repair, flags: Flags): string {
+  const { id, otherVoters, membership } = repair.evidence;
+  const peers = membership?.members.filter((member) => member.id !== id && !member.isLearner) ?? [];
+  const [url = "CLIENT_URL"] = peers.flatMap(({ clientUrls }) => clientUrls);
+  const directories = (["data-dir", "wal-dir"] as const).flatMap((name) =>
+    flags[name] ? `--${name} ${shellWord(flags[name])}` : [],
+  );
+  const advice = [];
+  if (flags["from-peer"] === "" && otherVoters?.length !== 0)
+    advice.push(
+      `While the other members run, run "etcdutl repair ${directories.join(" ")} --from-peer ${shellWord(url)}"`,
+    );
+  if (needs.includes("trustsSource"))
+    advice.push(
+      "If you know that the source is sound, and that the cluster was not restored since, add --trust-source",
+    );
+  if (needs.includes("acceptsDataLoss"))
+    advice.push(
+      otherVoters?.length === 0
+        ? "If no backup has more, add --accept-data-loss; the present files are kept"
+        : "As a last resort, add --accept-data-loss: the cluster may then lose writes that other members still have",
+    );
+  return advice.join(". ") || "Choose another source with --from-peer, --from-backup or --from-snapshot";
+}
 
 /** The member could not open the files that root has created. */
 function returnToOwner({ member, snap, wal }: DataDirectory): void {
@@ -109,19 +155,29 @@ function mustHaveOneSource(flags: Flags): void {
   }
 }
 
-async function run(library: Library, repair: Repair, flags: Flags): Promise<void> {
+async function run(repair: Repair, flags: Flags): Promise<void> {
   const print = (line: string) => process.stdout.write(`${line}\n`);
-  const { nodeId, clusterId } = repair.log.metadata;
-  print(`Member ${hex(nodeId)} of cluster ${hex(clusterId)}`);
-  const torn = repair.opened.repair;
-  if (torn !== undefined) print(`Truncated a torn last record in ${torn.segment}, as a start would.`);
-  const progress = new Progress("Fetching", humanBytes);
-  const plan = repair.plan(await fetch(library, repair, flags, progress).finally(() => progress.end()));
-  for (const [i, line] of library.planText(repair.log, plan).entries())
-    print(i === 0 ? line : `  ${i}. ${line}`);
-  if (flags["dry-run"]) return void print("Nothing was replaced (--dry-run).");
+  const { id, clusterId } = repair.evidence;
+  print(`Member ${hex(id)} of cluster ${hex(clusterId)}`);
+  async function plan() {
+    const progress = new Progress("Fetching", humanBytes);
+    const from = await fetch(repair, flags, progress).finally(() => progress.end());
+    const plan = repair.plan(from, {
+      trustsSource: flags["trust-source"],
+      acceptsDataLoss: flags["accept-data-loss"],
+    });
+    for (const line of planText(repair.evidence, plan)) print(`  ${line}`);
+    return plan;
+  }
+  if (flags["dry-run"]) {
+    await withScratch(({ path }) => {
+      repair.sourcePath = path;
+      return plan();
+    });
+    return void print("Nothing was changed (--dry-run).");
+  }
   // The timeouts only set the least TTL of a lease, in which members may differ.
-  const kept = repair.install(plan, {
+  const kept = repair.install(await plan(), {
     heartbeatMs: 100,
     electionMs: 1000,
     learnersMax: flags["max-learners"],
@@ -129,64 +185,51 @@ async function run(library: Library, repair: Repair, flags: Flags): Promise<void
   print(`Repaired. Start the member with its usual flags.${kept ? ` The old database is ${kept}.` : ""}`);
 }
 
-async function fetch(
-  library: Library,
-  repair: Repair,
-  flags: Flags,
-  progress: Progress,
-): Promise<Provenance> {
-  if (flags["from-peer"] !== "") return fetchPeer(library, repair, flags, progress);
+async function fetch(repair: Repair, flags: Flags, progress: Progress): Promise<Provenance> {
+  if (flags["from-peer"] !== "") return fetchPeer(repair, flags, progress);
   if (flags["from-snapshot"] !== "") {
-    await library.fetchStream(
-      repair,
-      createReadStream(flags["from-snapshot"], { highWaterMark: 1 << 20 }),
-      false,
-    );
-    return { kind: "file", isTrusted: flags["trust-snapshot"] };
+    const chunks = createReadStream(flags["from-snapshot"], { highWaterMark: 1 << 20 });
+    await storeSnapshot(repair.disk, repair.prepareSource(), chunks, false);
+    return { kind: "file" };
   }
-  if (flags["from-backup"] !== "") {
-    const { Archive, identitiesIn } = await import("@etcd-ts/backup");
-    const identities = flags["identity-file"]
-      ? identitiesIn(readFileSync(flags["identity-file"], "utf8"))
-      : [];
-    return library.fetchBackup(repair, await Archive.open(flags["from-backup"], { identities }), {
-      onProgress: (done, total) => progress.show(done, total),
-      onDamage: (message) => process.stderr.write(`Warning: ${message}\n`),
-    });
-  }
-  try {
-    return library.startEmpty(repair);
-  } catch (error) {
-    if (!(error instanceof library.RepairError)) throw error;
-    throw new CommandError(
-      EXIT_ERROR,
-      `${error.message}. Pass --from-peer, --from-backup or --from-snapshot`,
-    );
-  }
+  if (flags["from-backup"] === "") return startEmpty(repair);
+  const archive = await Archive.open(
+    flags["from-backup"],
+    await readKeys(flags["secret-file"], flags["identity-file"]),
+  );
+  const match = await examineBackup(repair, archive);
+  // A download can take long, and would not change this verdict.
+  const isComplete = isWalComplete(repair.evidence);
+  if (isComplete.value === "no")
+    throw new WalError("damaged", repair.directory.wal, undefined, isComplete.reason);
+  if (isComplete.value === "unknown" && !flags["accept-data-loss"])
+    throw new RepairError(isComplete.reason, ["acceptsDataLoss"]);
+  const warn = (message: string) => void process.stderr.write(`Warning: ${message}\n`);
+  return fetchBackup(repair, archive, match, {
+    onProgress: (done, total) => progress.show(done, total),
+    onDamage: warn,
+    onWarning: warn,
+  });
 }
 
-async function fetchPeer(
-  library: Library,
-  repair: Repair,
-  flags: Flags,
-  progress: Progress,
-): Promise<Provenance> {
+async function fetchPeer(repair: Repair, flags: Flags, progress: Progress): Promise<Provenance> {
   const etcd = await connectTo([flags["from-peer"]], flags);
   const stalled = new AbortController();
-  const timer = setTimeout(() => stalled.abort(new Error("the peer has stopped sending")), IDLE_TIMEOUT_MS);
+  let timer: NodeJS.Timeout | undefined;
   try {
-    const { header, dbSize } = await etcd.maintenance.status();
-    const peer = { kind: "peer", memberId: header!.memberId, clusterId: header!.clusterId } as const;
+    const peer = await examinePeers(etcd);
+    const { dbSize } = await etcd.maintenance.status();
+    timer = setTimeout(() => stalled.abort(new Error("the peer has stopped sending")), IDLE_TIMEOUT_MS);
     async function* chunks() {
       let bytes = 0;
       for await (const chunk of etcd.maintenance.snapshot({ signal: stalled.signal })) {
-        timer.refresh();
+        timer!.refresh();
         bytes += chunk.length;
         progress.show(bytes, dbSize);
         yield chunk;
       }
     }
-    await library.fetchStream(repair, chunks(), true);
+    await storeSnapshot(repair.disk, repair.prepareSource(), chunks(), true);
     return peer;
   } finally {
     clearTimeout(timer);

@@ -17,7 +17,7 @@ import {
 import { log } from "@etcd-ts/logging";
 import { advertisedUrlsError, parseInitialCluster, validateInitialCluster } from "@etcd-ts/peer";
 import { AlarmType, decodeAlarmMember } from "@etcd-ts/proto";
-import { type RestoredCluster, writeRestored } from "@etcd-ts/repair";
+import { type RestoredCluster, writeRestored } from "@etcd-ts/recovery";
 import type { InitialMember } from "@etcd-ts/server";
 import {
   BUCKETS,

@@ -4,7 +4,7 @@
  */
 
 import { createHash } from "node:crypto";
-import { createReadStream, mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
+import { createReadStream, mkdtempSync, rmSync, statSync } from "node:fs";
 import { constants, tmpdir } from "node:os";
 import { join } from "node:path";
 import { buffer, json } from "node:stream/consumers";
@@ -87,12 +87,11 @@ async function mustMatchDigest(path: string): Promise<void> {
 }
 
 async function openBackup(
-  { backup: url, identityFile, timeline, revision, clusterId }: SourceRequest,
+  { backup: url, secretFile, identityFile, timeline, revision, clusterId }: SourceRequest,
   onEvent: OnEvent,
 ) {
-  const backup = await import("@etcd-ts/backup");
-  const identities = identityFile ? backup.identitiesIn(readFileSync(identityFile, "utf8")) : [];
-  const archive = await backup.Archive.open(url, { identities });
+  const backup = await import("@etcd-ts/recovery");
+  const archive = await backup.Archive.open(url, await backup.readKeys(secretFile, identityFile));
   // The directory has decrypted data. Unlike the default action of a signal, an exit removes it.
   const directory = mkdtempSync(join(tmpdir(), "etcd-undo-"));
   process.once("exit", () => rmSync(directory, { recursive: true, force: true }));
@@ -110,9 +109,8 @@ async function openBackup(
     const target = { by: "revision", value: revision } as const;
     const restored = await backup.restore(archive, path, { ...hooks, timeline, target, bump: 0 });
     const inherited = backup.inheritedIndex(clusterId, restored.timeline, await archive.catalogs());
-    const isAncestor = restored.index <= (inherited ?? 0);
-    const indexMax =
-      inherited === undefined || timeline === restored.timeline ? Number.POSITIVE_INFINITY : inherited;
+    const isAncestor = restored.index <= inherited;
+    const indexMax = timeline === restored.timeline ? Number.POSITIVE_INFINITY : inherited;
     if (restored.index > indexMax)
       throw new Error(
         `the source is not from this cluster's history: the backup does not show that cluster ${clusterId} descends from its revision ${revision}; to use it anyway, pass --timeline=${restored.timeline}`,

@@ -13,8 +13,8 @@ import {
   type Disk,
   decodeV2Store,
   LOG_START,
+  LockedWal,
   type OpenedDatabase,
-  openWal,
   SnapError,
   Snapshotter,
   Wal,
@@ -76,30 +76,30 @@ export function openMemberLog(
     mustBeEmpty(directory, opened);
     return createLog(disk, directory, settings);
   }
-  let recovery: Recovery | undefined;
-  let isIncomplete = false;
-  let v2Data: string | undefined;
-  const { wal, position, contents, repair } = openWal(
-    disk,
-    directory.wal,
-    "newest",
-    settings.wal,
-    undefined,
-    (contents, snapshot) => {
-      const log = { ...contents, snapshot };
-      isIncomplete = isIncompleteBootstrap(log, opened) && settings.joins === undefined;
-      if (isIncomplete) mustBeSameMember(directory, log.metadata, newCluster(settings));
-      else if (needsReceivedDatabase(log, opened)) mustHaveReceivedDatabase(disk, directory, snapshot.index);
-      else recovery = recoverDatabase(disk, directory, log, opened);
-      v2Data = findV2Data(disk, directory, log, opened);
-      if (v2Data !== undefined && !settings.dropsV2Data) throw v2DataError(v2Data);
-    },
-  );
-  if (isIncomplete) {
-    wal.close();
-    return createLog(disk, directory, settings);
+  const locked = new LockedWal(disk, directory.wal, "newest");
+  try {
+    const log = { ...locked.contents, snapshot: locked.position };
+    if (isIncompleteBootstrap(log, opened) && settings.joins === undefined) {
+      mustBeSameMember(directory, log.metadata, newCluster(settings));
+      locked.close();
+      return createLog(disk, directory, settings);
+    }
+    let recovery: Recovery | undefined;
+    if (needsReceivedDatabase(log, opened)) mustHaveReceivedDatabase(disk, directory, log.snapshot.index);
+    else recovery = recoverDatabase(disk, directory, log, opened);
+    // Only a database tells a hole in the log from a torn write, and no crash removes the database.
+    if (opened === undefined && recovery !== undefined && locked.hasBytesAfterEnd())
+      throw new CannotStartError(
+        `${directory.database} is missing, and the log has unreadable records after index ${log.snapshot.index + log.entries.length}`,
+        "database",
+      );
+    const v2Data = findV2Data(disk, directory, log, opened);
+    if (v2Data !== undefined && !settings.dropsV2Data) throw v2DataError(v2Data);
+    const { wal, repair } = locked.openForAppend(settings.wal);
+    return { ...log, wal, repair, recovery, v2Data };
+  } finally {
+    locked.close();
   }
-  return { ...contents, snapshot: position, wal, repair, recovery, v2Data };
 }
 
 /** Finds out what the log's database needs. Throws if they do not belong together. */

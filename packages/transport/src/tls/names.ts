@@ -87,7 +87,7 @@ export function checkServerName(certificate: PeerCertificate, host: string): str
 }
 
 /** Of several common names, the last one counts. */
-function commonName({ subject }: PeerCertificate): string {
+export function commonName({ subject }: PeerCertificate): string {
   return [subject?.CN ?? ""].flat().at(-1)!;
 }
 

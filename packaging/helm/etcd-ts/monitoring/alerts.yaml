@@ -52,7 +52,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: The backup of {{ $labels.job }} may not be restorable.
-          description: Run "etcdutl backup verify" to see why.
+          description: Run "etcdutl backup check URL --depth=all" to see why.
       # Half of the two days is in "for", so that a new backup has a day for its first verification.
       - alert: EtcdBackupUnverified
         expr: time() - max by (job) (etcd_backup_last_verification_timestamp_seconds{job=~".+"}) > 86400
@@ -60,7 +60,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The backup of {{ $labels.job }} has not been verified for two days, or never.
-          description: Run "etcdutl backup verify --record" daily.
+          description: Run "etcdutl backup check URL --depth=all --record" daily.
 
   - name: etcd-ts-member
     rules:

@@ -64,6 +64,9 @@ securityContext:
 {{- define "etcd.backupUrl" }}{{ .Values.backup.url | default "/var/lib/backup/etcd" }}{{ end }}
 
 {{- define "etcd.backupMounts" -}}
+{{- if .Values.backup }}
+- { name: backup-secret, mountPath: /etc/etcd/backup, readOnly: true }
+{{- end }}
 {{- if .Values.backup.claim }}
 - { name: backup, mountPath: /var/lib/backup }
 {{- end }}
@@ -73,10 +76,43 @@ securityContext:
 {{- end }}
 
 {{- define "etcd.backupVolumes" -}}
+{{- with .Values.backup.authenticationSecret }}
+- { name: backup-secret, secret: { secretName: {{ quote . }} } }
+{{- end }}
 {{- with .Values.backup.claim }}
 - { name: backup, persistentVolumeClaim: { claimName: {{ quote . }} } }
 {{- end }}
 {{- with .Values.backup.identitySecret }}
 - { name: identity, secret: { secretName: {{ quote . }} } }
 {{- end }}
+{{- end }}
+
+{{/* Takes the root context and the words of "etcdutl backup". It is the spec of a pod that runs them. */}}
+{{- define "etcd.backupPod" -}}
+{{- $root := first . }}
+{{- include "etcd.pod" $root }}
+restartPolicy: Never
+containers:
+  - name: backup
+    {{- include "etcd.container" $root | nindent 4 }}
+    command:
+      - /usr/local/bin/etcdutl
+      - backup
+      {{- range concat (rest .) (list (include "etcd.backupUrl" $root) "--secret-file=/etc/etcd/backup/secret") }}
+      - {{ quote . }}
+      {{- end }}
+    env:
+      - { name: TMPDIR, value: /var/lib/etcd }
+    {{- with $root.Values.backup.credentialsSecret }}
+    envFrom:
+      - secretRef: { name: {{ quote . }} }
+    {{- end }}
+    # A check opens the same database as a member.
+    resources: {{ toJson $root.Values.resources }}
+    volumeMounts:
+      - { name: scratch, mountPath: /var/lib/etcd }
+      {{- include "etcd.backupMounts" $root | indent 6 }}
+volumes:
+  - { name: scratch, emptyDir: {} }
+  {{- include "etcd.backupVolumes" $root | indent 2 }}
 {{- end }}

@@ -27,8 +27,8 @@
 {{- /* Flags that the chart sets, or that are unsafe for every member at every start. */}}
 {{- $reserved := list
   "name" "data-dir" "wal-dir" "config-file" "discovery-.*" "force-new-cluster" "strict-reconfig-check"
-  "(listen|advertise)-.*" "initial-(cluster|advertise).*" "auto-(repair|restore)"
-  "backup-(url|recipients|identity-file|retention)" "peer-skip-client-san-verification" "peer-cert-allowed-.*"
+  "(listen|advertise)-.*" "initial-(cluster|advertise).*" "auto-repair"
+  "backup-(url|secret-file|recipients|identity-file|retention)" "peer-skip-client-san-verification" "peer-cert-allowed-.*"
   "(peer-)?(cert-file|key-file|trusted-ca-file|client-cert-auth|auto-tls)" }}
 {{- range .Values.extraArgs }}
 {{- if regexMatch (printf "^--(%s)(=|$)" (join "|" $reserved)) . }}

@@ -66,6 +66,7 @@ spec:
             {{- end }}
             {{- with .Values.backup }}
             - {{ print "--backup-url=" (include "etcd.backupUrl" $) | quote }}
+            - --backup-secret-file=/etc/etcd/backup/secret
             {{- with .recipients }}
             - --backup-recipients={{ join "," . }}
             {{- end }}
@@ -75,9 +76,6 @@ spec:
             {{- with .retention }}
             - --backup-retention={{ . }}
             {{- end }}
-            {{- if .autoRestore }}
-            - --auto-restore
-            {{- end }}
             {{- end }}
             {{- range .Values.extraArgs }}
             - {{ quote . }}
@@ -85,6 +83,7 @@ spec:
           env:
             - name: POD
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            - { name: TMPDIR, value: /var/lib/scratch }
             {{- include "etcd.etcdctl" . | indent 12 }}
           envFrom:
             {{- with .Values.backup.credentialsSecret }}
@@ -116,11 +115,14 @@ spec:
           resources: {{ toJson .Values.resources }}
           volumeMounts:
             - { name: data, mountPath: /var/lib/etcd }
+            - { name: scratch, mountPath: /var/lib/scratch }
             {{- range $side, $_ := .Values.tls }}
             - { name: {{ $side }}, mountPath: /etc/etcd/{{ $side }}, readOnly: true }
             {{- end }}
             {{- include "etcd.backupMounts" . | indent 12 }}
       volumes:
+        # The commands of etcdutl replay a backup here.
+        - { name: scratch, emptyDir: {} }
         {{- range $side, $tls := .Values.tls }}
         - { name: {{ $side }}, secret: { secretName: {{ quote $tls.secret }} } }
         {{- end }}

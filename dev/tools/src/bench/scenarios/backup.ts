@@ -1,5 +1,6 @@
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { mustRun, S3_ENV, startS3 } from "@etcd-ts/harness";
+import { mustRun, ours, S3_ENV, startS3 } from "@etcd-ts/harness";
 import { loadFigures, type Scenario, titled } from "./scenario.ts";
 
 /**
@@ -12,7 +13,12 @@ export function backupTo(target: "none" | "directory" | "s3" | "encrypted"): Sce
     const s3 = isOn && target !== "directory" ? await startS3() : undefined;
     try {
       const url = s3 ? `s3://backup/bench?endpoint=${s3.url}` : join(server.dir, "backup");
-      if (isOn) Object.assign(env, S3_ENV, { ETCD_BACKUP_URL: url });
+      if (isOn) {
+        const secret = join(server.dir, "secret");
+        writeFileSync(secret, "s".repeat(32));
+        await mustRun(ours("etcdutl"), ["backup", "init", url, `--secret-file=${secret}`], { env: S3_ENV });
+        Object.assign(env, S3_ENV, { ETCD_BACKUP_URL: url, ETCD_BACKUP_SECRET_FILE: secret });
+      }
       if (isOn && target === "encrypted")
         env.ETCD_BACKUP_RECIPIENTS = /age1\w+/.exec(await mustRun("age-keygen", []))![0];
       await server.start();

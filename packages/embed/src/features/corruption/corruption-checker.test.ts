@@ -119,14 +119,8 @@ test("a compaction is checked until all members have confirmed it", async () => 
   }
 });
 
-test("a member differs from its peers unless most comparable hashes are its own", async () => {
-  for (const [peers, expected] of [
-    [[CHANGED, CHANGED], true],
-    [[CHANGED, DOWN], true],
-    [[CHANGED, SAME], false],
-    [[DOWN, { ...CHANGED, compactRevision: 20 }], false],
-  ] as const) {
-    const { checker, alarms } = setUp(...peers);
-    assert.deepEqual([await checker.differsFromPeers(), alarms], [expected, []]);
-  }
+test("the hashes for a backup omit silent peers, and raise no alarm", async () => {
+  const { checker, alarms } = setUp(CHANGED, DOWN);
+  const { hash, otherHashes } = await checker.collectHashes();
+  assert.deepEqual([otherHashes.map((other) => other.hash === hash!.hash), alarms], [[false], []]);
 });

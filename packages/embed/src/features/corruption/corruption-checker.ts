@@ -279,13 +279,10 @@ export class CorruptionChecker {
 
   // ---- before a backup, on any member -----------------------------------------------------------
 
-  /**
-   * Whether at least as many members contradict this member's hash as have it. Raises no alarm.
-   * Rejects if the local hash fails.
-   */
-  async differsFromPeers(): Promise<boolean> {
+  /** The hashes of all members that respond, at one revision. Rejects if the local hash fails. */
+  async collectHashes() {
     const { member } = this;
-    if (this.isAmbiguous) return false;
+    if (this.isAmbiguous || !member.hasPeers()) return { hash: undefined, otherHashes: [] };
     const local = await member.hashStore();
     let peers = await member.peerHashes(local.hashRevision);
     // Under load, followers apply a revision a moment after the leader.
@@ -293,9 +290,7 @@ export class CorruptionChecker {
       await member.readBarrier();
       peers = await member.peerHashes(local.hashRevision);
     }
-    const comparable = peers.filter(({ result }) => result?.compactRevision === local.compactRevision);
-    const differing = comparable.filter(({ result }) => result!.hash !== local.hash);
-    return 2 * differing.length > comparable.length;
+    return { hash: local, otherHashes: peers.flatMap(({ result }) => result ?? []) };
   }
 
   private get isAmbiguous(): boolean {

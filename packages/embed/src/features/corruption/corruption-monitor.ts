@@ -48,7 +48,8 @@ class CorruptionMonitor implements Feature {
         hasPeers: () => member.membership.list().some(({ id }) => id !== member.id),
         hashDatabase: () => this.hashDatabase(),
         hashStore: () => this.hashStore(),
-        peerHashes: (revision) => fetchPeerHashes(this.client, member, revision, log),
+        peerHashes: (revision) =>
+          fetchPeerHashes(this.client, member, member.membership.list(), revision, log),
         readBarrier: async () => this.handleUnlessStopped().readBarrier(),
         raiseAlarm: (memberId) => this.raiseAlarm(memberId),
       },
@@ -56,14 +57,7 @@ class CorruptionMonitor implements Feature {
     );
   }
 
-  /** Compares hashes once, without raising an alarm. Reads the database of every member. */
-  readonly differsFromPeers = async (): Promise<boolean> => {
-    if (this.context.handle.view.membership.list().length < 2) return false;
-    const differs = await this.checker.differsFromPeers();
-    // Requests that the stop has aborted would pass for agreement.
-    this.stopping.signal.throwIfAborted();
-    return differs;
-  };
+  readonly compareHashes = () => this.checker.collectHashes();
 
   /** Starts the checks that run while this member is the leader. */
   start(): void {

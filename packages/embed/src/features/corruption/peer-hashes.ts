@@ -23,12 +23,13 @@ const KNOWN_ERRORS = new Map([
 ]);
 
 /**
- * Requests the hash at `revision` from all peers concurrently, learners included. Each URL of a
+ * Requests the hash at `revision` from the other `members` concurrently. Each URL of a
  * peer gets one request timeout. Failures are logged; the promise never rejects.
  */
 export function fetchPeerHashes(
   client: PeerClient,
-  member: MemberView,
+  member: Pick<MemberView, "id" | "requestTimeoutMs">,
+  members: readonly MemberRecord[],
   revision: number,
   logger: Logger,
 ): Promise<PeerHash[]> {
@@ -36,9 +37,7 @@ export function fetchPeerHashes(
   // Node does not frame the body of a GET request by itself.
   const headers = { "Content-Type": "application/json", "Content-Length": String(body.length) };
   const request = { method: "GET", path: PATH, headers, body, timeoutMs: member.requestTimeoutMs } as const;
-  const peers = member.membership
-    .list()
-    .filter(({ id, peerUrls }) => id !== member.id && peerUrls.length > 0);
+  const peers = members.filter(({ id, peerUrls }) => id !== member.id && peerUrls.length > 0);
   return Promise.all(
     peers.map(async ({ id, peerUrls }) => {
       let error = "";

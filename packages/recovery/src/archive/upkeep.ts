@@ -1,0 +1,159 @@
+/**
+ * What operators change in an archive: they create timelines, request a snapshot, and remove files.
+ */
+
+import { setTimeout as pause } from "node:timers/promises";
+import { currentTimeline } from "../decisions/restore.ts";
+import { mayExpire, planExpiry } from "../decisions/retention.ts";
+import { no, type Verdict, yes } from "../decisions/verdict.ts";
+import { type Archive, UnmarkedError } from "./archive.ts";
+import {
+  type ArchiveFile,
+  type Catalog,
+  endsOf,
+  isBegun,
+  newTimeline,
+  randomId,
+  TIMELINE,
+  type TimelineOrigin,
+} from "./catalog.ts";
+import { DamageError, StorageError } from "./errors.ts";
+
+const POLL_MS = 1000;
+
+/** The record `request`. Any snapshot that it does not list fulfills it. */
+export interface SnapshotRequest {
+  readonly known: readonly string[];
+  readonly timeMs: number;
+}
+
+/**
+ * Marks a location, so that members use it. Does nothing to one that is marked. Where only the
+ * mark is lost, it is rebuilt from the listing. `id` is the random part of a timeline's name.
+ */
+export async function initialize(
+  archive: Archive,
+  id = randomId(),
+): Promise<"created" | "unchanged" | "rebuilt"> {
+  const failure = await archive.catalogs().then(
+    () => undefined,
+    (error: Error) => error,
+  );
+  if (failure === undefined) return "unchanged";
+  if (!(failure instanceof UnmarkedError)) throw failure;
+  if (failure.isMissing) await archive.store.create();
+  const catalogs = await archive.listCatalogs();
+  if (catalogs.length > 0) {
+    const newest = catalogs.findLast(isBegun);
+    await archive.writeHead(newest && { timeline: newest.timeline, file: newest.head });
+    return "rebuilt";
+  }
+  // With a wrong secret, nothing is authentic.
+  if (!failure.isMissing) throw failure;
+  if ((await archive.store.directories()).some((name) => TIMELINE.test(name)))
+    throw new StorageError(
+      "the location has timelines, but none is authentic: the secret is missing or wrong",
+    );
+  await archive.writeRecord(`${newTimeline([], id)}/origin`, { supersedes: {} } satisfies TimelineOrigin);
+  await archive.writeHead();
+  return "created";
+}
+
+/** Creates a timeline for a cluster that cannot prove that it continues one. Returns its name. */
+export async function adopt(archive: Archive, clusterId: string, id = randomId()): Promise<string> {
+  const catalogs = await archive.catalogs();
+  const timeline = newTimeline(catalogs, id);
+  const origin: TimelineOrigin = { supersedes: endsOf(catalogs), clusterId };
+  await archive.writeRecord(`${timeline}/origin`, origin);
+  return timeline;
+}
+
+/**
+ * Has the uploader take a snapshot, and returns it. The uploader has the recipients, and it alone
+ * can tell whether its database may be corrupt.
+ */
+export async function requestSnapshot(archive: Archive, waitMs: number) {
+  const { timeline, snapshots, head } = currentTimeline(await archive.catalogs());
+  const request: SnapshotRequest = { known: snapshots.map(({ path }) => path), timeMs: Date.now() };
+  await archive.writeRecord(`${timeline}/request`, request);
+  for (const endMs = performance.now() + waitMs; performance.now() < endMs; ) {
+    await pause(POLL_MS);
+    const listed = await archive.tail(timeline, snapshots.at(-1)?.last ?? head.last);
+    const snapshot = listed?.snapshots.find(({ path }) => !request.known.includes(path));
+    if (snapshot) return { timeline, snapshot };
+  }
+  throw new Error(
+    `no snapshot has arrived in timeline ${timeline} yet; the request stays. Look for "backup failed" in the members' logs`,
+  );
+}
+
+/** Downloads a file. Rejects if that fails. */
+export async function isIntact(archive: Archive, file: ArchiveFile): Promise<Verdict> {
+  try {
+    await archive.authenticate(file);
+    return yes("its tag is right");
+  } catch (error) {
+    if (error instanceof DamageError) return no(error.message);
+    throw error;
+  }
+}
+
+/**
+ * The files that no restore to a time after `sinceMs` needs. Unlike a member's retention, it
+ * includes superseded timelines, and files that may have writes of another cluster.
+ */
+export async function prunablePaths(archive: Archive, sinceMs: number): Promise<string[]> {
+  const catalogs = await archive.catalogs();
+  const current = currentTimeline(catalogs);
+  const expiry = planExpiry(current, sinceMs);
+  if (expiry === undefined) return [];
+  const verdict = mayExpire({
+    check: await archive.lastCheck(current.timeline),
+    isDataSound: yes("the operator says so"),
+    isBaseIntact: await isIntact(archive, expiry.base),
+  });
+  if (verdict.value !== "yes") throw new Error(`older files may be needed, because ${verdict.reason}`);
+  const paths = [...expiry.unproven, ...expiry.expired].map(({ path }) => path);
+  for (const other of catalogs) {
+    const hasEnded = other.timeline < current.timeline && (other.head?.timeMs ?? 0) <= sinceMs;
+    // The current timeline may have begun with the corrupt data that the other's check has found.
+    if (hasEnded && (await archive.lastCheck(other.timeline)).failure === undefined)
+      paths.push(...(await pathsOf(archive, other)));
+  }
+  return paths;
+}
+
+/** The files of a timeline. Throws if a plain restore needs them. */
+export async function timelinePaths(archive: Archive, timeline: string): Promise<string[]> {
+  const catalogs = await archive.catalogs();
+  const catalog = catalogs.find((each) => each.timeline === timeline);
+  if (catalog === undefined) throw new Error(`there is no timeline ${timeline}`);
+  let isCurrent = false;
+  try {
+    isCurrent = currentTimeline(catalogs) === catalog;
+  } catch {
+    // Removing one of several current timelines is how an operator decides.
+  }
+  if (isCurrent) throw new Error(`timeline ${timeline} is the current one`);
+  return await pathsOf(archive, catalog);
+}
+
+/** Removes files. If they include the segment that `head` names, it first names another. */
+export async function removePaths(archive: Archive, paths: readonly string[]): Promise<void> {
+  const removed = new Set(paths);
+  const begun = (await archive.catalogs()).filter(isBegun);
+  const kept = begun.findLast(({ timeline }) => !removed.has(`${timeline}/origin`));
+  if (kept !== undefined && begun.some(({ timeline }) => removed.has(`${timeline}/origin`)))
+    await archive.writeHead({ timeline: kept.timeline, file: kept.head });
+  await archive.store.remove(paths);
+}
+
+/** The origin goes first, so that a consent never outlives the records of its use. */
+async function pathsOf(archive: Archive, { timeline, snapshots, segments }: Catalog): Promise<string[]> {
+  const listed = (await archive.store.list(timeline, "")).map(({ name }) => name);
+  const records = listed.filter((name) => /^(check|request|restored-[0-9a-f]+)$/.test(name));
+  return [
+    ...["origin", ...records].map((name) => `${timeline}/${name}`),
+    ...[...snapshots, ...segments].map(({ path }) => path),
+  ];
+}

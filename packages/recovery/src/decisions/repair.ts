@@ -1,0 +1,287 @@
+/**
+ * Whether a copy of the database, the source, may replace a damaged one. Three things need proof:
+ *
+ *     the source is of this member's history
+ *     the source is not corrupt
+ *     the source and the WAL together have everything that the member has acknowledged
+ *
+ * The third is the hard one. A disk that has damaged the database may also have lost the end of the
+ * WAL, and a WAL that is cut short looks like any other. A member that votes with such a log can
+ * elect a leader that lacks committed entries. Without a repair it would not have started.
+ *
+ * A source at index C is then used in one of three ways:
+ *
+ *     before the WAL's snapshot   the WAL is replayed up to the snapshot; then the next row
+ *     within the WAL              it is installed, and the member applies the rest when it starts
+ *     beyond or against the WAL   it is installed like a snapshot from a leader
+ */
+
+import { assert } from "@etcd-ts/base";
+import type { HardState } from "@etcd-ts/proto";
+import { hex, type MemberRecord, type MembershipSnapshot } from "@etcd-ts/server";
+import { isDataSound, type KeyValueHash, no, unknown, type Verdict, yes } from "./verdict.ts";
+
+/** What the damaged member's own files show. */
+export interface MemberEvidence {
+  readonly id: bigint;
+  readonly clusterId: bigint;
+  readonly hardState: HardState;
+  /** The newest snapshot record of the WAL. */
+  readonly snapshotIndex: number;
+  readonly lastIndex: number;
+  readonly lastTerm: number;
+  /** The term of the last entry that is known to be committed. */
+  readonly committedTerm: number;
+  /** Whether bytes follow the last valid record. A torn write leaves some, and so does a hole. */
+  readonly hasBytesAfterEnd: boolean;
+  /** The consistent index of the damaged database. Undefined if it is unreadable. */
+  readonly databaseIndex: number | undefined;
+  /** The members at the commit index. Undefined if the WAL does not tell. */
+  readonly membership: MembershipSnapshot | undefined;
+  /** The other voters, at the commit index or later. Undefined if the WAL does not tell. */
+  readonly otherVoters: readonly bigint[] | undefined;
+  /** Where the WAL or its snapshot has data of the v2 API, which no database holds. */
+  readonly v2Data: string | undefined;
+  /** The last index of this log that the backup has; 0 if it has none. Undefined if unreadable. */
+  readonly archivedIndex: number | undefined;
+}
+
+/** What the source's file shows, and what the WAL says about its index. */
+export interface SourceEvidence {
+  readonly index: number;
+  readonly term: number;
+  readonly members: readonly MemberRecord[];
+  readonly hasChecksums: boolean;
+  /** The members that a CORRUPT alarm names. 0 stands for all. */
+  readonly corruptMembers: readonly bigint[];
+  /** Undefined if the WAL lacks that entry. */
+  readonly termInWal: number | undefined;
+  /** The first index after the source's from which the WAL has every entry. */
+  readonly firstReplayableIndex: number;
+  /** The members that the WAL has removed up to the source's index. */
+  readonly removedInWal: readonly bigint[];
+}
+
+/** Where the source is from. */
+export type Provenance =
+  | PeerProvenance
+  /** A timeline that has the fingerprint of the WAL at `index`. */
+  | { readonly kind: "backup"; readonly timeline: string; readonly index: number }
+  /** An empty database, for a WAL that still begins with the cluster's first entry. */
+  | { readonly kind: "wal" }
+  | { readonly kind: "file" };
+
+/** Everything in it was observed after the damaged member had stopped. */
+export interface PeerProvenance {
+  readonly kind: "peer";
+  readonly memberId: bigint;
+  readonly clusterId: bigint;
+  /** An index at or after a newly proposed entry. Undefined if the cluster has committed none. */
+  readonly newEntryIndex: number | undefined;
+  /** The term in which each member was seen after that. Silent members are missing. */
+  readonly terms: ReadonlyMap<bigint, number>;
+  readonly hash: KeyValueHash | undefined;
+  readonly otherHashes: readonly KeyValueHash[];
+}
+
+/** An operator's answers to "unknown". */
+export interface Overrides {
+  /** `--trust-source` */
+  readonly trustsSource: boolean;
+  /** `--accept-data-loss` */
+  readonly acceptsDataLoss: boolean;
+}
+
+export const NO_OVERRIDES: Overrides = { trustsSource: false, acceptsDataLoss: false };
+
+export interface RepairPlan {
+  readonly kind: "repair";
+  readonly step: "replay" | "install" | "install-as-snapshot";
+  /** The consistent index of the source, and the term of that entry. */
+  readonly index: number;
+  readonly term: number;
+  readonly isSameHistory: Verdict;
+  readonly isSound: Verdict;
+  readonly isComplete: Verdict;
+}
+
+export interface RepairRejection {
+  readonly kind: "reject";
+  readonly reason: string;
+  /** The overrides that would allow the repair. Empty if evidence contradicts it. */
+  readonly needs: readonly (keyof Overrides)[];
+}
+
+export function decideRepair(
+  member: MemberEvidence,
+  source: SourceEvidence,
+  from: Provenance,
+  overrides: Overrides,
+): RepairPlan | RepairRejection {
+  assert(member.snapshotIndex <= member.lastIndex, "a WAL ends at or after its snapshot");
+  const step = stepFor(member, source);
+  const isSameHistory = isOfSameHistory(member, source, from);
+  const isSound = isSourceSound(source, from);
+  const isComplete = isStateComplete(member, source, from);
+  const questions = [
+    { verdict: isSameHistory, override: "trustsSource" },
+    { verdict: isSound, override: "trustsSource" },
+    { verdict: isUsable(member, source, from), override: "trustsSource" },
+    { verdict: isComplete, override: "acceptsDataLoss" },
+    { verdict: keepsV2Data(member, step), override: "acceptsDataLoss" },
+  ] as const;
+  const contradicted = questions.find(({ verdict }) => verdict.value === "no");
+  if (contradicted) return { kind: "reject", reason: contradicted.verdict.reason, needs: [] };
+  const open = questions.filter(
+    ({ verdict, override }) => verdict.value === "unknown" && !overrides[override],
+  );
+  if (open.length > 0) {
+    const reason = open.map(({ verdict }) => verdict.reason).join("; and ");
+    return { kind: "reject", reason, needs: [...new Set(open.map(({ override }) => override))] };
+  }
+  return { kind: "repair", step, index: source.index, term: source.term, isSameHistory, isSound, isComplete };
+}
+
+/**
+ * Whether the member's own files prove that its WAL has every acknowledged write. This is the only
+ * proof for sources other than a peer, so callers can ask before they fetch one.
+ */
+export function isWalComplete(member: MemberEvidence): Verdict {
+  const { lastIndex, snapshotIndex, databaseIndex, archivedIndex, otherVoters } = member;
+  const doubt = (reason: string) =>
+    unknown(`the WAL ends at index ${lastIndex}, but may have had more: ${reason}`);
+  if (databaseIndex !== undefined && databaseIndex > lastIndex)
+    return no(
+      `the database is at index ${databaseIndex}, so the end of the WAL is lost after index ${lastIndex}`,
+    );
+  if (otherVoters === undefined) return doubt("it does not tell who the voters are");
+  // The database lags behind the WAL, so it is no witness of the last acknowledgements and votes.
+  if (otherVoters.length > 0)
+    return doubt("only the other voters can tell what this member has acknowledged");
+  if (archivedIndex === undefined) return doubt("the backup, which would show that, is unreadable");
+  if (archivedIndex > lastIndex)
+    return no(
+      `the backup is at index ${archivedIndex}, so the end of the WAL is lost after index ${lastIndex}`,
+    );
+  if (member.hasBytesAfterEnd) return doubt("unreadable records follow");
+  if (databaseIndex === undefined || databaseIndex < snapshotIndex)
+    return doubt("the database, which would show that, is unreadable or outdated");
+  return yes("this is the only voter, and no file has a trace of a later entry");
+}
+
+/**
+ * A new entry commits only after everything that the member has acknowledged to this leader, and
+ * its quorum rules out a later leader. The member may still have voted for a candidate of a later
+ * term, so every other voter must have been seen in the source's term.
+ */
+function isStateComplete(member: MemberEvidence, source: SourceEvidence, from: Provenance): Verdict {
+  const local = isWalComplete(member);
+  if (from.kind !== "peer" || local.value !== "unknown") return local;
+  const doubt = (reason: string) => unknown(`the member may have forgotten a write or a vote: ${reason}`);
+  if (from.newEntryIndex === undefined) return doubt("the other members have not committed a new entry");
+  if (source.index < from.newEntryIndex) return doubt("the source lags behind its cluster");
+  const unseen = source.members.filter(
+    ({ id, isLearner }) => id !== member.id && !isLearner && (from.terms.get(id) ?? Infinity) > source.term,
+  );
+  if (unseen.length > 0)
+    return doubt(`member ${unseen.map(({ id }) => hex(id)).join(", ")} was not seen in term ${source.term}`);
+  return yes("all other voters are in the source's term, and have committed an entry without this member");
+}
+
+function isOfSameHistory(member: MemberEvidence, source: SourceEvidence, from: Provenance): Verdict {
+  const { index, term, termInWal } = source;
+  const foreign = (reason: string) => no(`the source is of another cluster: ${reason}`);
+  const isCommitted = index <= member.hardState.commit;
+  if (from.kind === "peer" && from.clusterId !== member.clusterId)
+    return foreign(`it has the ID ${hex(from.clusterId)}, and the WAL has ${hex(member.clusterId)}`);
+  // The members that `--force-new-cluster` has removed can continue, under the same cluster ID.
+  const removed = source.members.find(({ id }) => source.removedInWal.includes(id));
+  if (removed) return foreign(`it has member ${hex(removed.id)}, which the WAL has removed`);
+  if (isCommitted && termInWal !== undefined && termInWal !== term)
+    return foreign(`entry ${index} has term ${term} there, and term ${termInWal} in the WAL`);
+  if (!isCommitted && term < member.committedTerm)
+    return foreign(
+      `entry ${index} has term ${term} there, and the WAL has committed term ${member.committedTerm} before it`,
+    );
+  if (from.kind === "wal") return yes("it is empty, and the WAL has every entry");
+  if (from.kind === "backup")
+    return yes(`timeline ${from.timeline} has the fingerprint of the WAL at index ${from.index}`);
+  const mismatch = membershipMismatch(member, source);
+  if (mismatch !== undefined) return foreign(mismatch);
+  if (from.kind === "file") return unknown("nothing in a snapshot file proves that it is of this cluster");
+  if (from.terms.has(member.id)) return foreign(`member ${hex(member.id)} is running there`);
+  // Raft would accept this peer's snapshot too. A restore keeps the ID, but begins again at term 1.
+  if (
+    source.index >= (from.newEntryIndex ?? Infinity) &&
+    (isCommitted || termInWal === term || term < member.lastTerm)
+  )
+    return foreign(`its newest entry, ${index} of term ${term}, is not newer than the WAL`);
+  if (index < member.hardState.commit)
+    return unknown("the peer is behind this member, or of a restored cluster");
+  return yes(`member ${hex(from.memberId)} has the cluster ID, and continues the WAL`);
+}
+
+function membershipMismatch({ id, hardState, membership }: MemberEvidence, source: SourceEvidence) {
+  if (membership === undefined) return undefined;
+  const own = membership.members.find((member) => member.id === id);
+  if (source.index < hardState.commit) {
+    const known = [...membership.members.map((member) => member.id), ...membership.removed];
+    const other = source.members.find((member) => !known.includes(member.id));
+    return other && `it has member ${hex(other.id)}, which the WAL has never had`;
+  }
+  const there = source.members.find((member) => member.id === id);
+  if (own !== undefined && there === undefined) return `it does not have member ${hex(id)}`;
+  // Other members can have formed a cluster of the same ID, from empty directories or by a restore.
+  if (own?.clientUrls.length && there?.clientUrls.length === 0)
+    return `member ${hex(id)} has never run there`;
+  return undefined;
+}
+
+function isSourceSound({ hasChecksums, corruptMembers }: SourceEvidence, from: Provenance): Verdict {
+  if (from.kind === "wal") return yes("it is empty");
+  const peer = from.kind === "peer" ? from : undefined;
+  const verdict = isDataSound({
+    // Other sources do not tell which member they are from.
+    hasCorruptAlarm: corruptMembers.some((id) => id === 0n || id === (peer?.memberId ?? id)),
+    hasChecksums,
+    hash: peer?.hash,
+    otherHashes: peer?.otherHashes ?? [],
+  });
+  return verdict.value === "yes"
+    ? verdict
+    : { ...verdict, reason: `the source may be corrupt: ${verdict.reason}` };
+}
+
+/** Whether the WAL can continue the source. */
+function isUsable(member: MemberEvidence, source: SourceEvidence, from: Provenance): Verdict {
+  const { index, term, firstReplayableIndex } = source;
+  const step = stepFor(member, source);
+  if (index > 0 && term === 0) return no("the source was written by etcd 3.4, which stores no term");
+  if (step === "replay" && firstReplayableIndex > index + 1)
+    return no(
+      `the source is too old: entries ${index + 1} to ${firstReplayableIndex - 1} are neither in it nor in the WAL`,
+    );
+  if (step === "install-as-snapshot" && from.kind !== "peer")
+    return no(`the source is at index ${index} of term ${term}, which the WAL does not have`);
+  return yes("the WAL continues it");
+}
+
+function keepsV2Data({ v2Data }: MemberEvidence, step: RepairPlan["step"]): Verdict {
+  if (v2Data === undefined || step !== "install-as-snapshot") return yes("the WAL's snapshot stays");
+  return unknown(`${v2Data}, which the repair would drop`);
+}
+
+function stepFor({ hardState, snapshotIndex }: MemberEvidence, source: SourceEvidence): RepairPlan["step"] {
+  if (source.index > hardState.commit && source.termInWal !== source.term) return "install-as-snapshot";
+  return source.index >= snapshotIndex ? "install" : "replay";
+}
+
+/**
+ * The hard state after a source was installed as a snapshot. The member may have forgotten a vote
+ * in the source's term. That term has a leader, so a vote for itself only prevents a second one.
+ */
+export function hardStateAfter({ id, hardState }: MemberEvidence, { index, term }: RepairPlan): HardState {
+  if (hardState.term > term) return { ...hardState, commit: index };
+  const knownVote = hardState.term === term ? hardState.vote : 0n;
+  return { term, vote: knownVote || id, commit: index };
+}

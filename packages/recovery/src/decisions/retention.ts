@@ -1,0 +1,53 @@
+/**
+ * Which files of a timeline may be removed. The writes in a removed file survive only in a later
+ * snapshot, the base. So the file must be an ancestor of the base, and the base must be good.
+ */
+
+import { assert } from "@etcd-ts/base";
+import { type ArchiveFile, ancestorsOf, type Begun, type CheckRecord } from "../archive/catalog.ts";
+import { no, type Verdict, yes } from "./verdict.ts";
+
+export interface Expiry {
+  /** The snapshot from which the oldest point that must stay is restored. */
+  readonly base: ArchiveFile;
+  /** In the order of their removal. */
+  readonly expired: readonly ArchiveFile[];
+  /**
+   * Files before the base that may have writes of another cluster. Only an operator removes them.
+   */
+  readonly unproven: readonly ArchiveFile[];
+}
+
+export interface RetentionEvidence {
+  readonly check: CheckRecord;
+  /** Whether the database from which snapshots are taken is sound. */
+  readonly isDataSound: Verdict;
+  /** Whether the base was downloaded just now, and had the right tag. */
+  readonly isBaseIntact: Verdict;
+}
+
+/** Keeps every point since `sinceMs` restorable. Undefined if no snapshot is that old. */
+export function planExpiry(catalog: Begun, sinceMs: number): Expiry | undefined {
+  const ancestors = ancestorsOf(catalog);
+  const snapshots = catalog.snapshots.filter((file) => ancestors.has(file));
+  // A snapshot from a member whose clock is behind must not expire the recent ones before it.
+  const recent = snapshots.findIndex(({ timeMs }) => timeMs > sinceMs);
+  const base = snapshots[(recent < 0 ? snapshots.length : recent) - 1];
+  if (base === undefined) return undefined;
+  assert(base.last <= catalog.head.last, "retention keeps the head, which identifies the timeline");
+  // An interrupted removal leaves no snapshot without its log, and no file without its proof.
+  const older = [...catalog.snapshots, ...catalog.segments].filter(({ last }) => last < base.last);
+  return {
+    base,
+    expired: older.filter((file) => ancestors.has(file)),
+    unproven: older.filter((file) => !ancestors.has(file)),
+  };
+}
+
+/** Whether the base of an expiry can replace the files before it. */
+export function mayExpire({ check, isDataSound, isBaseIntact }: RetentionEvidence): Verdict {
+  if (check.failure !== undefined) return no(`the last check of the backup failed: ${check.failure}`);
+  if (isDataSound.value !== "yes")
+    return { ...isDataSound, reason: `the database may be corrupt: ${isDataSound.reason}` };
+  return isBaseIntact.value === "yes" ? yes("a later snapshot is intact") : isBaseIntact;
+}

@@ -1,0 +1,58 @@
+/**
+ * The rule of recovery:
+ *
+ *     A member votes, serves, uploads or deletes only with positive proof that its state has
+ *     everything that it, or its backup location, has acknowledged.
+ *
+ * Evidence that is missing or unreadable is therefore "unknown", and never zero, empty or fine.
+ * Only an operator overrides "unknown", and nobody overrides "no".
+ *
+ * This directory has every decision that follows from the rule. Each is a pure function of
+ * evidence that its caller has collected, so it writes nothing, and runs in the simulator.
+ *
+ *     empty-start.ts   a member without data: bootstrap, join, restore, or wait
+ *     repair.ts        may this copy replace a damaged database?
+ *     upload.ts        may this member add to a timeline, and is a snapshot due?
+ *     retention.ts     which files of a timeline may be removed?
+ *     restore.ts       which timeline and which snapshot does a restore use?
+ *
+ * A member with data makes upstream's checks: `packages/server/src/start/recovery.ts`.
+ */
+
+export interface Verdict {
+  readonly value: "yes" | "no" | "unknown";
+  /** The proof, the contradiction, or what is missing. It is a clause of a message. */
+  readonly reason: string;
+}
+
+export const yes = (reason: string): Verdict => ({ value: "yes", reason });
+export const no = (reason: string): Verdict => ({ value: "no", reason });
+export const unknown = (reason: string): Verdict => ({ value: "unknown", reason });
+
+/** A member's HashKV. Two are comparable if they are of one revision and one compaction. */
+export interface KeyValueHash {
+  readonly hash: number;
+  readonly compactRevision: number;
+}
+
+/** What is known about the database of one member. */
+export interface DataEvidence {
+  readonly hasCorruptAlarm: boolean;
+  readonly hasChecksums: boolean;
+  /** Undefined if it was not computed. */
+  readonly hash: KeyValueHash | undefined;
+  /** The hashes of those other members that have responded, at the same revision. */
+  readonly otherHashes: readonly KeyValueHash[];
+}
+
+/** Whether a database may be copied to where it can outvote or replace other copies. */
+export function isDataSound({ hasCorruptAlarm, hasChecksums, hash, otherHashes }: DataEvidence): Verdict {
+  if (hasCorruptAlarm) return no("a CORRUPT alarm is active");
+  const comparable = otherHashes.filter((other) => other.compactRevision === hash?.compactRevision);
+  const agreeing = comparable.filter((other) => other.hash === hash?.hash).length;
+  const differing = comparable.length - agreeing;
+  if (differing > agreeing) return no("its hash differs from that of its peers");
+  if (agreeing > 0) return yes("another member has the same hash");
+  if (hasChecksums) return yes("it has page checksums");
+  return unknown('it has no page checksums ("etcdctl defrag" adds them), and no peer has confirmed its hash');
+}

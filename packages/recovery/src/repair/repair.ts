@@ -1,0 +1,382 @@
+/**
+ * One repair of a data directory, whose locks it holds. It collects the evidence for
+ * `decisions/repair.ts`, and carries out the result.
+ *
+ *     a source is put at `sourcePath` ── plan ── install
+ *
+ * Until `install`, only that file is written. The last steps are ordered so that after an
+ * interruption the member either still has its damaged database, or its start completes the repair.
+ */
+
+import { assert, utf8String } from "@etcd-ts/base";
+import { removeCheckpoint } from "@etcd-ts/mvcc";
+import { AlarmType, type ConfState, decodeAlarmMember, type Entry } from "@etcd-ts/proto";
+import {
+  confStateOf,
+  type FoundLog,
+  findV2Data,
+  type MembershipSnapshot,
+  membershipAt,
+  NO_MEMBERS,
+  recoverDatabase,
+  storedMembership,
+} from "@etcd-ts/server";
+import {
+  Committer,
+  checkDatabase,
+  committedEntries,
+  type DataDirectory,
+  type Disk,
+  type DiskFile,
+  decodeV2Store,
+  encodeV2Store,
+  hasChecksums,
+  LockedWal,
+  type OpenedDatabase,
+  parentOf,
+  Snapshotter,
+  WalBatch,
+  WalError,
+  type WalOptions,
+  walExists,
+} from "@etcd-ts/storage";
+import {
+  decideRepair,
+  hardStateAfter,
+  isWalComplete,
+  type MemberEvidence,
+  type Overrides,
+  type Provenance,
+  type RepairPlan,
+  type SourceEvidence,
+} from "../decisions/repair.ts";
+import { Replica } from "../restore/replica.ts";
+import { readableIndexOf } from "./find-damage.ts";
+
+/** A start removes this file, as it removes all whose names begin with `tmp`. */
+const SOURCE_NAME = "tmp-repair";
+
+/** The repair is not possible with this source. Nothing has been changed. */
+export class RepairError extends Error {
+  override readonly name = "RepairError";
+  /** The overrides with which it would be. */
+  readonly needs: readonly (keyof Overrides)[];
+
+  constructor(message: string, needs: RepairError["needs"] = []) {
+    super(message);
+    this.needs = needs;
+  }
+}
+
+/** The member's settings that affect the result of an entry. */
+export interface ReplaySettings {
+  readonly heartbeatMs: number;
+  readonly electionMs: number;
+  readonly learnersMax: number;
+}
+
+export class Repair {
+  readonly disk: Disk;
+  readonly directory: DataDirectory;
+  readonly log: FoundLog;
+  /** A dry run can move it out of the data directory. */
+  sourcePath: string;
+  /** See `MemberEvidence`. A member without a backup has archived nothing. */
+  archivedIndex: number | undefined = 0;
+  private readonly wal: LockedWal;
+  private readonly walOptions: WalOptions;
+  private readonly lock: DiskFile | undefined;
+  private readonly found: Omit<MemberEvidence, "archivedIndex">;
+
+  /**
+   * Locks the directory and reads the WAL. Returns undefined while another process has the
+   * database. Throws a `WalError` if the WAL is damaged, or ends before the database.
+   */
+  static open(disk: Disk, directory: DataDirectory, options: WalOptions = {}): Repair | undefined {
+    if (!walExists(disk, directory.wal)) throw new RepairError(`there is no WAL in ${directory.wal}`);
+    const lock = disk.exists(directory.database) ? disk.open(directory.database, "read") : undefined;
+    if (lock?.tryLock("flock-exclusive") === false) return void lock.close();
+    let wal: LockedWal | undefined;
+    try {
+      wal = new LockedWal(disk, directory.wal, "newest");
+      const repair = new Repair(disk, directory, wal, options, lock);
+      const isComplete = isWalComplete(repair.evidence);
+      if (isComplete.value === "no")
+        throw new WalError("damaged", directory.wal, undefined, isComplete.reason);
+      return repair;
+    } catch (error) {
+      wal?.close();
+      lock?.close();
+      throw error;
+    }
+  }
+
+  private constructor(
+    disk: Disk,
+    directory: DataDirectory,
+    wal: LockedWal,
+    options: WalOptions,
+    lock?: DiskFile,
+  ) {
+    this.disk = disk;
+    this.directory = directory;
+    this.wal = wal;
+    this.walOptions = options;
+    this.lock = lock;
+    this.sourcePath = `${directory.snap}/${SOURCE_NAME}`;
+    this.log = { ...wal.contents, snapshot: wal.position };
+    this.found = this.examineMember();
+  }
+
+  get evidence(): MemberEvidence {
+    return { ...this.found, archivedIndex: this.archivedIndex };
+  }
+
+  /** Removes an earlier source, and returns the path for the next one. */
+  prepareSource(): string {
+    this.discardSource();
+    this.disk.makeDirectory(parentOf(this.sourcePath));
+    return this.sourcePath;
+  }
+
+  /** Checks every page of the source, and compares it with the WAL. Throws a `RepairError`. */
+  plan(from: Provenance, overrides: Overrides): RepairPlan {
+    const [problem] = checkDatabase(this.disk, this.sourcePath).problems;
+    if (problem !== undefined) throw new RepairError(`the source is damaged too: ${problem.text}`);
+    const source = this.withSource(({ opened }) => this.examineSource(opened));
+    const decision = decideRepair(this.evidence, source, from, overrides);
+    if (decision.kind === "reject") throw new RepairError(decision.reason, decision.needs);
+    return decision;
+  }
+
+  /** Returns the path of the old database, or undefined if there was none. */
+  install(plan: RepairPlan, settings: ReplaySettings): string | undefined {
+    const { disk, directory, sourcePath, log } = this;
+    assert(parentOf(sourcePath) === directory.snap, "a dry run installs nothing");
+    const isSnapshot = plan.step === "install-as-snapshot";
+    if (plan.step === "replay") this.replay(plan.index, settings);
+    const source = this.withSource((committer) => {
+      // Checksums would make unverified data look verified.
+      if (plan.isSound.value === "yes") addChecksums(committer);
+      return committer.opened;
+    });
+    // These are the checks of a start: versions, index and term, and that the member was not
+    // removed.
+    recoverDatabase(disk, directory, isSnapshot ? { ...log, snapshot: plan, entries: [] } : log, source);
+    const file = disk.open(sourcePath, "write");
+    file.sync();
+    file.close();
+    removeCheckpoint(disk, directory.checkpoint);
+    // A start that finds no database takes the one that is named after the WAL's snapshot.
+    const snapshotter = new Snapshotter(disk, directory.snap);
+    const snapshotIndex = isSnapshot ? plan.index : log.snapshot.index;
+    snapshotter.keepDatabase(SOURCE_NAME, snapshotIndex);
+    // The damaged database keeps the member from starting until the WAL is complete.
+    this.completeWal(plan, source);
+    const kept = this.keepDatabase();
+    disk.rename(snapshotter.databasePath(snapshotIndex), directory.database);
+    disk.syncDirectory(directory.snap);
+    return kept;
+  }
+
+  /** Removes an unused source, and releases the locks. */
+  close(): void {
+    this.wal.close();
+    this.lock?.close();
+    this.discardSource();
+  }
+
+  /** The members at an index of the WAL. Undefined if the file of its snapshot is lost. */
+  membersAt(index: number): MembershipSnapshot | undefined {
+    const before = this.snapshotMembers();
+    return before && membershipAt(before, this.log.entries, index, Number.POSITIVE_INFINITY);
+  }
+
+  /** The first index from which the WAL has every entry up to its end. */
+  firstReplayableIndex(from = 1): number {
+    const { snapshot } = this.log;
+    let first = from;
+    let next = from;
+    for (const run of this.entriesFrom(from)) {
+      if (run[0]!.index !== next) first = run[0]!.index;
+      next = run.at(-1)!.index + 1;
+    }
+    return next > snapshot.index ? first : snapshot.index + 1;
+  }
+
+  /** Ascending runs of entries from an index on, also from before the snapshot. */
+  *entriesFrom(first: number): Generator<readonly Entry[]> {
+    let next = first;
+    for (const run of committedEntries(this.disk, this.directory.wal, first)) {
+      next = run.at(-1)!.index + 1;
+      yield run;
+    }
+    const tail = this.log.entries.filter(({ index }) => index >= next);
+    if (tail.length > 0) yield tail;
+  }
+
+  private examineMember(): Repair["found"] {
+    const { metadata, hardState, snapshot, entries } = this.log;
+    const membership = this.membersAt(hardState.commit);
+    // An uncommitted change may or may not have taken effect.
+    const members = membership && [
+      ...membership.members,
+      ...this.membersAt(Number.POSITIVE_INFINITY)!.members,
+    ];
+    const isVoter = membership?.members.some(({ id, isLearner }) => id === metadata.nodeId && !isLearner);
+    const others = members?.filter(({ id, isLearner }) => id !== metadata.nodeId && !isLearner);
+    return {
+      id: metadata.nodeId,
+      clusterId: metadata.clusterId,
+      hardState,
+      snapshotIndex: snapshot.index,
+      lastIndex: snapshot.index + entries.length,
+      lastTerm: entries.at(-1)?.term ?? snapshot.term,
+      committedTerm: this.termAt(Math.max(hardState.commit, snapshot.index))!,
+      hasBytesAfterEnd: this.wal.hasBytesAfterEnd(),
+      databaseIndex: this.lock && readableIndexOf(this.lock),
+      membership,
+      v2Data: findV2Data(this.disk, this.directory, this.log, undefined),
+      // A member that is still joining has not seen its voters yet.
+      otherVoters: isVoter || others?.length ? others?.map(({ id }) => id) : undefined,
+    };
+  }
+
+  private examineSource(source: OpenedDatabase): SourceEvidence {
+    const { consistentIndex: index, term, small } = source;
+    const { snapshot, hardState } = this.log;
+    const alarms = small.filter(({ bucket }) => bucket === "alarm").map(({ key }) => decodeAlarmMember(key));
+    // Without the snapshot's file, the removals after it are still known.
+    const before = this.snapshotMembers() ?? NO_MEMBERS;
+    const known = membershipAt(before, this.log.entries, Math.min(index, hardState.commit), Infinity);
+    return {
+      index,
+      term,
+      members: storedMembership(source).members,
+      hasChecksums: hasChecksums(source),
+      corruptMembers: alarms
+        .filter(({ alarm }) => alarm === AlarmType.CORRUPT)
+        .map(({ memberId }) => memberId),
+      termInWal: this.termAt(index),
+      firstReplayableIndex: index < snapshot.index ? this.firstReplayableIndex(index + 1) : index + 1,
+      removedInWal: index < snapshot.index ? [] : known.removed,
+    };
+  }
+
+  private termAt(index: number): number | undefined {
+    const { snapshot, entries } = this.log;
+    if (index > snapshot.index) return entries[index - snapshot.index - 1]?.term;
+    if (index === snapshot.index) return snapshot.term;
+    for (const [first] of this.entriesFrom(index)) return first!.index === index ? first!.term : undefined;
+    return undefined;
+  }
+
+  private snapshotMembers(): MembershipSnapshot | undefined {
+    const { term, index } = this.log.snapshot;
+    if (index === 0) return NO_MEMBERS;
+    try {
+      const data = new Snapshotter(this.disk, this.directory.snap).at(term, index)?.data;
+      return data && decodeV2Store(data);
+    } catch {
+      // A member starts without this file, so its damage must not prevent a repair from a peer.
+      return undefined;
+    }
+  }
+
+  private discardSource(): void {
+    if (this.disk.exists(this.sourcePath)) this.disk.remove(this.sourcePath);
+  }
+
+  /** A member cannot start with a database that precedes the newest snapshot record. */
+  private replay(applied: number, settings: ReplaySettings): void {
+    const { snapshot } = this.log;
+    const replica = new Replica(this.sourcePath, settings, this.disk);
+    try {
+      for (const run of this.entriesFrom(applied + 1))
+        for (const entry of run) if (entry.index <= snapshot.index) replica.apply(entry);
+      assert(replica.index === snapshot.index, "the replay reaches the snapshot");
+      const recorded = this.wal.contents.confState;
+      if (recorded !== undefined && membersText(recorded) !== membersText(replica.confState))
+        throw new RepairError(
+          "the replay ended with other members than the WAL has: pass the member's --max-learners",
+        );
+      replica.commit();
+    } finally {
+      replica.close();
+    }
+  }
+
+  private keepDatabase(): string | undefined {
+    const { disk, directory } = this;
+    if (!disk.exists(directory.database)) return undefined;
+    let number = 1;
+    while (disk.exists(`${directory.member}/db.damaged.${number}`)) number++;
+    const kept = `${directory.member}/db.damaged.${number}`;
+    disk.rename(directory.database, kept);
+    disk.syncDirectory(directory.member);
+    disk.syncDirectory(directory.snap);
+    return kept;
+  }
+
+  /**
+   * Cuts off a torn end, and records a source from beyond the WAL like a snapshot from a leader.
+   */
+  private completeWal(plan: RepairPlan, source: OpenedDatabase): void {
+    const batch = new WalBatch();
+    if (plan.step === "install-as-snapshot") {
+      const stored = source.small.find(
+        ({ bucket, key }) => bucket === "cluster" && utf8String(key) === "clusterVersion",
+      );
+      const membership = { ...storedMembership(source), version: stored && utf8String(stored.value) };
+      const metadata = { index: plan.index, term: plan.term, confState: confStateOf(membership.members) };
+      new Snapshotter(this.disk, this.directory.snap).save({ data: encodeV2Store(membership), metadata });
+      batch.addSnapshot(metadata);
+      batch.addHardState(hardStateAfter(this.evidence, plan));
+    }
+    const { wal } = this.wal.openForAppend(this.walOptions);
+    wal.append(batch.bytes, batch.length);
+    wal.close();
+  }
+
+  private withSource<T>(use: (committer: Committer) => T): T {
+    const committer = Committer.open(this.disk, this.sourcePath, { sync: true });
+    assert(committer !== undefined, "nobody else has the source of a repair");
+    try {
+      return use(committer);
+    } finally {
+      committer.close();
+    }
+  }
+}
+
+/** The first three lines say what is known, and the others are the steps. */
+export function planText({ snapshotIndex, lastIndex }: MemberEvidence, plan: RepairPlan): string[] {
+  const answers = [
+    ["Is the source of this cluster?", plan.isSameHistory],
+    ["Is the source sound?", plan.isSound],
+    ["Are all acknowledged writes kept?", plan.isComplete],
+  ] as const;
+  return [
+    ...answers.map(
+      ([question, { value, reason }]) => `${question} ${value === "yes" ? "Yes" : "UNKNOWN"}: ${reason}.`,
+    ),
+    ...(plan.step === "replay"
+      ? [`Apply entries ${plan.index + 1} to ${snapshotIndex} of the WAL to the source.`]
+      : []),
+    `Keep the present database as member/db.damaged.N, and put the source, at index ${plan.index}, in its place.`,
+    plan.step === "install-as-snapshot"
+      ? `Record the source as a snapshot in the WAL, which ends at index ${lastIndex}.`
+      : `The member applies the rest of the WAL, up to index ${lastIndex}, when it starts.`,
+  ];
+}
+
+/** If the disk has no space for the copy, the member runs without checksums, and reports that. */
+function addChecksums(committer: Committer): void {
+  if (hasChecksums(committer.database)) return;
+  committer.defragment();
+  while (committer.takeDefragmentationEnd() === undefined) committer.work();
+}
+
+function membersText({ voters, learners }: ConfState): string {
+  return `${voters.map(String).sort()}/${learners.map(String).sort()}`;
+}

@@ -1,0 +1,181 @@
+/**
+ * Finds out whether a backup can be restored, by replaying it, and how much a restore would lose.
+ * The result says what was not checked. An error that proves nothing about the backup is thrown.
+ */
+
+import { setTimeout as pause } from "node:timers/promises";
+import { errorMessage } from "@etcd-ts/base";
+import type { Archive } from "../archive/archive.ts";
+import type { Begun, CheckRecord } from "../archive/catalog.ts";
+import { DamageError } from "../archive/errors.ts";
+import { chooseTimeline } from "../decisions/restore.ts";
+import type { KeyValueHash } from "../decisions/verdict.ts";
+import { endOf, type ReadOptions, replayEach, replayTo, type Scratch } from "./operations.ts";
+import { mustMatch } from "./playback.ts";
+import type { Replica } from "./replica.ts";
+
+const POLL_MS = 1000;
+const WAIT_MS_MAX = 60_000;
+
+export interface LiveCluster {
+  /** It is at least that of every write that was acknowledged before the call. */
+  position(): Promise<{ readonly clusterId: string; readonly index: number; readonly revision: number }>;
+  hashKv(revision: number): Promise<KeyValueHash | "compacted" | "future">;
+}
+
+export interface CheckOptions extends ReadOptions {
+  /** `latest` does what a plain restore does. `all` also compares every snapshot with the log. */
+  readonly depth: "latest" | "all";
+  /** Undefined if the age is not to be checked. */
+  readonly ageMsMax?: number | undefined;
+  readonly cluster?: LiveCluster | undefined;
+  /** Whether damage, and a pass at the depth `all`, are recorded in the archive. */
+  readonly records?: boolean;
+}
+
+export interface CheckResult {
+  readonly status: "ok" | "too-old" | "not-restorable";
+  readonly problem?: string;
+  readonly timeline?: string;
+  /** The revisions that were replayed. There is a gap between any two ranges. */
+  readonly ranges?: readonly { readonly from: number; readonly to: number }[];
+  /** The time of the last archived write. */
+  readonly time?: string;
+  /** What the check has not established. */
+  readonly unchecked?: readonly string[];
+}
+
+type Digest = ReturnType<Replica["digest"]>;
+
+interface Replayed {
+  readonly ranges: NonNullable<CheckResult["ranges"]>;
+  readonly digest: Digest;
+  readonly compactRevision: number;
+}
+
+export async function check(archive: Archive, scratch: Scratch, options: CheckOptions): Promise<CheckResult> {
+  let timeline: string | undefined;
+  try {
+    const { catalog, isRecent } = await recentTimeline(archive, options);
+    timeline = catalog.timeline;
+    const before = await archive.lastCheck(timeline);
+    const replayed = await replay(archive, catalog, scratch, options).catch(async (error) => {
+      if (options.records && error instanceof DamageError)
+        await archive
+          .recordDamage(catalog.timeline, error.message)
+          .catch((cause) => options.onWarning?.(`cannot record the failure: ${errorMessage(cause)}`));
+      throw error;
+    });
+    if (options.depth === "latest" && before.failure !== undefined)
+      throw new DamageError(
+        `an earlier check failed, and only one of --depth=all can clear that: ${before.failure}`,
+      );
+    const isHashEqual = await compareWithCluster(replayed, options.cluster);
+    if (options.records && options.depth === "all")
+      await archive.writeRecord(`${timeline}/check`, { passedAtMs: Date.now() } satisfies CheckRecord);
+    const unchecked = [
+      options.depth === "latest" &&
+        "earlier points, and whether the snapshot agrees with the log (--depth=all)",
+      options.ageMsMax === undefined && "whether later writes are missing (--max-age, --endpoints)",
+      !isHashEqual &&
+        `whether the backup has the cluster's data (${options.cluster ? "a compaction lies between them" : "--endpoints"})`,
+    ].filter((text) => text !== false);
+    const time = new Date(catalog.head.timeMs).toISOString();
+    const found = { timeline, ranges: replayed.ranges, time, unchecked };
+    if (isRecent) return { status: "ok", ...found };
+    const meaning = options.cluster
+      ? "the cluster has later ones"
+      : "pass --endpoints to tell whether the cluster is idle";
+    return { status: "too-old", problem: `the last archived write is from ${time}; ${meaning}`, ...found };
+  } catch (error) {
+    if (!(error instanceof DamageError)) throw error;
+    return { status: "not-restorable", problem: error.message, ...(timeline && { timeline }) };
+  }
+}
+
+/** After an idle period, the first write is missing for an interval although all is well. */
+async function recentTimeline(archive: Archive, { cluster, ageMsMax, timeline }: CheckOptions) {
+  const startMs = performance.now();
+  const live = await cluster?.position();
+  for (; ; await pause(POLL_MS)) {
+    const catalog = chooseTimeline(await archive.catalogs(), timeline);
+    const { head } = catalog;
+    if (live && head.clusterId !== live.clusterId)
+      throw new DamageError(`the backup is of cluster ${head.clusterId}, and not of ${live.clusterId}`);
+    // A restore begins the indexes anew, and can keep the cluster ID.
+    const isCaughtUp = live !== undefined && head.last >= live.index && head.revision >= live.revision;
+    // A time in the future shows only that a clock is wrong.
+    const isRecent = ageMsMax === undefined || isCaughtUp || Math.abs(Date.now() - head.timeMs) <= ageMsMax;
+    const mayWait = live && performance.now() - startMs + POLL_MS < Math.min(ageMsMax ?? 0, WAIT_MS_MAX);
+    if (isRecent || !mayWait) return { catalog, isRecent };
+  }
+}
+
+/** Throws at the first file that is unusable, even if others cover its entries. */
+async function replay(
+  archive: Archive,
+  catalog: Begun,
+  scratch: Scratch,
+  options: CheckOptions,
+): Promise<Replayed> {
+  const ranges: { from: number; to: number }[] = [];
+  let failure: Error | undefined;
+  let last: (Omit<Replayed, "ranges"> & { index: number; hasCorruptAlarm: boolean }) | undefined;
+  const hooks = { ...options, onDamage: (_: string, cause: Error) => (failure ??= cause) };
+  function finish(replica: Replica, from: number): void {
+    if (failure !== undefined) throw failure;
+    const { index, hasCorruptAlarm, store } = replica;
+    last = { index, hasCorruptAlarm, digest: replica.digest(), compactRevision: store.compactRevision };
+    ranges.push({ from, to: last.digest.revision });
+  }
+  if (options.depth === "latest") {
+    const { replica, snapshot } = await replayTo(
+      archive,
+      catalog,
+      endOf(catalog),
+      scratch.disk,
+      scratch.path,
+      hooks,
+    );
+    try {
+      finish(replica, snapshot.revision);
+    } finally {
+      replica.close();
+    }
+  } else {
+    await replayEach(archive, catalog, scratch, hooks, async (playback, replica, snapshot) => {
+      const continues = last?.index === replica.index;
+      if (continues) mustMatchSnapshot(last!.digest, replica.digest(), snapshot.path);
+      await playback.run(replica);
+      finish(replica, continues ? ranges.pop()!.from : snapshot.revision);
+    });
+  }
+  if (last!.hasCorruptAlarm) throw new DamageError("a CORRUPT alarm is active in the restored state");
+  return { ...last!, ranges };
+}
+
+function mustMatchSnapshot(replayed: Digest, found: Digest, path: string): void {
+  try {
+    mustMatch(replayed, found);
+  } catch (error) {
+    throw new DamageError(
+      `the replayed log differs from ${path}: ${errorMessage(error)}; to restore without that snapshot, pass an earlier one to --from-snapshot`,
+    );
+  }
+}
+
+/** Returns false if the hashes cannot be compared. Throws if they differ. */
+async function compareWithCluster(
+  { digest, compactRevision }: Replayed,
+  cluster?: LiveCluster,
+): Promise<boolean> {
+  const { revision, hashKv } = digest;
+  const live = await cluster?.hashKv(revision);
+  if (live === "future")
+    throw new DamageError(`the backup is of another cluster: this one lacks revision ${revision}`);
+  if (typeof live !== "object" || typeof hashKv !== "number" || live.compactRevision !== compactRevision)
+    return false;
+  if (live.hash !== hashKv)
+    throw new DamageError(`the backup and the cluster differ at revision ${revision}`);
+  return true;
+}

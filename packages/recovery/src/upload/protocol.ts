@@ -1,0 +1,72 @@
+/** What a member and its backup thread exchange. */
+
+import type { CallReply, LogFields } from "@etcd-ts/base";
+import type { AppliedBatch, Origin } from "../archive/batch.ts";
+import type { Verdict } from "../decisions/verdict.ts";
+
+export interface BackupSettings {
+  readonly url: string;
+  readonly secret: string | undefined;
+  readonly recipients: readonly string[];
+  readonly intervalMs: number;
+  readonly snapshotIntervalMs: number;
+  /** 0 keeps everything. */
+  readonly retentionMs: number;
+  readonly backlogBytesMax: number;
+  readonly walDirectory: string;
+  /** The shell words after the name of a subcommand of `etcdutl backup`, for advice. */
+  readonly commandWords: string;
+  readonly origin: Origin;
+}
+
+/** The member, as the uploader sees it. What it has applied arrives before each result. */
+export interface Source {
+  /** 0 for the leader. Otherwise the member's position among all members by ID, from 1. */
+  rank(): Promise<number>;
+  /** Applies all that is committed, and returns the applied index. Rejects without a quorum. */
+  catchUp(): Promise<number>;
+  /** Hexadecimal. */
+  clusterId(): Promise<string>;
+  hasCorruptAlarm(): Promise<boolean>;
+  /** Whether the database may be copied. Makes every member read its database. */
+  isDataSound(): Promise<Verdict>;
+  /** Returns the index and the revision of the snapshot. Only one can be open. */
+  openSnapshot(): Promise<{ readonly last: number; readonly revision: number }>;
+  /** Returns undefined at the end. */
+  readSnapshot(): Promise<Uint8Array | undefined>;
+  closeSnapshot(): Promise<void>;
+}
+
+/** Times are Unix times, or 0 if there is none. */
+export class BackupStatus {
+  /** When the oldest entry was applied that is not known to be restorable. */
+  exposedSinceMs = 0;
+  isUploader = false;
+  archivedRevision = 0;
+  snapshotAtMs = 0;
+  verifiedAtMs = 0;
+  hasFailedVerification = false;
+  /** Whether the last attempt to find out if a snapshot is due, or to upload it, has failed. */
+  hasFailedSnapshot = false;
+  /** Whether snapshots and retention are suspended, because the member's data may be corrupt. */
+  suspectsCorruption = false;
+  uploadedBytes = 0;
+  failures = 0;
+  gaps = 0;
+}
+
+export type ToThread =
+  | { readonly kind: "batch"; readonly batch: AppliedBatch }
+  | ({ readonly kind: "reply" } & CallReply)
+  | { readonly kind: "start" | "stop" };
+
+export type FromThread =
+  | { readonly kind: "ready" | "stopped" }
+  | { readonly kind: "received"; readonly bytes: number }
+  | { readonly kind: "call"; readonly id: number; readonly method: keyof Source }
+  | { readonly kind: "status"; readonly status: BackupStatus }
+  | {
+      readonly kind: "log";
+      readonly level: "info" | "warn";
+      readonly line: [string, string, LogFields | undefined];
+    };

@@ -1,0 +1,499 @@
+/**
+ * Keeps an archive up to date. Every member runs an uploader, and they coordinate only through the
+ * archive: each uploads what is still missing when its turn comes. The leader's turn is after one
+ * interval and the others' are later, in the order of their IDs. So followers take over if the
+ * leader is upstream's, is gone, or cannot reach the storage. Two uploaders at once are harmless.
+ *
+ * Snapshots and retention are a second task, so that a long snapshot does not delay the log. It is
+ * suspended while the database may be corrupt: the log does not come from the database, so with an
+ * earlier snapshot it still gives the right data.
+ *
+ * This class collects evidence and keeps time. `decisions/` says what it may do.
+ */
+
+import { assert, errorMessage, HERE, type Logger } from "@etcd-ts/base";
+import type { Entry } from "@etcd-ts/proto";
+import { committedEntries, type Disk } from "@etcd-ts/storage";
+import type { Archive } from "../archive/archive.ts";
+import {
+  type AppliedBatch,
+  type Batch,
+  contradicts,
+  encodeSegment,
+  fingerprintIn,
+  UNKNOWN,
+} from "../archive/batch.ts";
+import { type ArchiveFile, type Begun, type Catalog, isBegun, isEncrypted } from "../archive/catalog.ts";
+import { DamageError } from "../archive/errors.ts";
+import { isIntact, type SnapshotRequest } from "../archive/upkeep.ts";
+import { mayExpire, planExpiry } from "../decisions/retention.ts";
+import {
+  BEYOND_THE_LOG,
+  decideSnapshot,
+  decideUpload,
+  type SnapshotNeed,
+  type UploadDecision,
+} from "../decisions/upload.ts";
+import { no, unknown, type Verdict } from "../decisions/verdict.ts";
+import { Backlog } from "./backlog.ts";
+import { type BackupSettings, BackupStatus, type Source } from "./protocol.ts";
+
+/** The whole timeline is listed once in this many intervals, to find missing and expired files. */
+const INSPECTION_INTERVALS = 120;
+/** An idle uploader looks for a requested snapshot once in this many intervals. */
+const REQUEST_INTERVALS = 6;
+/** A member that cannot prove its ownership waits this many intervals for a peer that can. */
+const UNPROVEN_INTERVALS = 4;
+/** A fingerprint needs the entries since the last request, which is at most this far back. */
+const FINGERPRINT_ENTRIES_MAX = 1000;
+const RETRY_MS_MAX = 1000;
+const WARNING_INTERVAL_MS = 60_000;
+
+export interface UploaderHost {
+  readonly log: Pick<Logger, "info" | "warn">;
+  /** Has the member's WAL. */
+  readonly disk: Disk;
+  /** Unique to this instance. */
+  readonly writer: string;
+  /** Unix time. */
+  nowMs(): number;
+}
+
+export class Uploader {
+  private readonly archive: Archive;
+  private readonly source: Source;
+  private readonly settings: BackupSettings;
+  private readonly host: UploaderHost;
+  private readonly backlog: Backlog;
+  private readonly counters = new BackupStatus();
+  /** The timeline of this member's history, and the last of its heads that the member's log has. */
+  private current: { readonly timeline: string; readonly head: ArchiveFile } | undefined;
+  /** By the path of a head, the fingerprint that the WAL had there. Reading it is expensive. */
+  private walFingerprints = new Map<string, string>();
+  private conflictIndex = 0;
+  private seenRequestMs: number | undefined;
+  /** The last verdict on the database. Retention needs one, and each costs a hash. */
+  private soundness: Verdict | undefined;
+  private rank = 0;
+  private uploading: Promise<void> | undefined;
+  private inspecting: Promise<void> | undefined;
+  private pollAfter: Deadline;
+  private uploadAfter: Deadline;
+  private inspectAfter: Deadline;
+  private warnAfter: Deadline;
+  /** Until then, the member leaves a gap or a missing proof to others that may know more. */
+  private deferral: Deadline | undefined;
+  /** Since when the end of the timeline lacks a snapshot. 0 if it has one. */
+  private unrestorableSinceMs = 0;
+  private reportedGap = "";
+  private failedInspections = 0;
+
+  constructor(archive: Archive, source: Source, settings: BackupSettings, host: UploaderHost) {
+    this.archive = archive;
+    this.source = source;
+    this.settings = settings;
+    this.host = host;
+    this.backlog = new Backlog(settings.backlogBytesMax);
+    this.pollAfter = this.uploadAfter = this.inspectAfter = this.warnAfter = this.deadline(0);
+  }
+
+  get status(): BackupStatus {
+    const { isUploader } = this;
+    const exposedSinceMs = (isUploader && this.unrestorableSinceMs) || this.backlog.pendingSinceMs;
+    return {
+      ...this.counters,
+      isUploader,
+      exposedSinceMs,
+      archivedRevision: this.current?.head.revision ?? 0,
+    };
+  }
+
+  private get isUploader(): boolean {
+    return this.current?.head.writer === this.host.writer;
+  }
+
+  add(batch: AppliedBatch): void {
+    this.backlog.add(batch);
+  }
+
+  /** Starts the work that is due, and resolves when it has ended. Never rejects. */
+  async tick(isLast = false): Promise<void> {
+    if (this.uploading !== undefined) return;
+    const hasFailed = !(await this.runUpload(isLast));
+    // The storage may be full, and then nobody becomes the uploader until files have expired.
+    const hasWork = this.isUploader || (hasFailed && this.current !== undefined);
+    if (this.inspecting !== undefined || !hasWork) return;
+    if (!this.inspectAfter.hasPassed && !this.pollAfter.hasPassed) return;
+    this.inspecting = this.maybeInspect(this.current!).catch((error) => {
+      this.counters.hasFailedSnapshot = true;
+      // A comparison makes all members read their databases, so it is not repeated early.
+      if (!this.counters.suspectsCorruption)
+        this.inspectIn(Math.min(2 ** this.failedInspections++, INSPECTION_INTERVALS / 10));
+      this.onFailure(error);
+    });
+    await this.inspecting;
+    this.inspecting = undefined;
+  }
+
+  /** Uploads the backlog without waiting for this member's turn. */
+  async finish(): Promise<void> {
+    while (this.uploading !== undefined) await this.uploading;
+    await this.tick(true);
+    await this.inspecting;
+  }
+
+  // ---- the log ----------------------------------------------------------------------------------
+
+  /** Resolves with false after a failure. `isUrgent` does not wait for this member's turn. */
+  private async runUpload(isUrgent: boolean): Promise<boolean> {
+    while (this.uploading !== undefined) await this.uploading;
+    let hasFailed = false;
+    this.uploading = this.uploadLog(isUrgent)
+      .catch((error) => {
+        hasFailed = true;
+        // Without a timeline, each attempt lists the whole location.
+        const { intervalMs } = this.settings;
+        this.uploadAfter = this.deadline(this.current ? Math.min(RETRY_MS_MAX, intervalMs) : intervalMs);
+        this.onFailure(error);
+      })
+      .finally(() => (this.uploading = undefined));
+    await this.uploading;
+    return !hasFailed;
+  }
+
+  private async uploadLog(isUrgent: boolean): Promise<void> {
+    const { archive, backlog, settings, host } = this;
+    const isDue = (rank: number) => backlog.pendingSinceMs > 0 && (isUrgent || this.isTurnOf(rank));
+    if (!isDue(0)) return;
+    this.rank = await this.source.rank();
+    if (!isDue(this.rank)) return;
+    const clusterId = await this.source.clusterId();
+    const timeline = await this.findTimeline(clusterId);
+    if (timeline === undefined) return;
+    for (const { lastIndex } = backlog; isDue(this.rank) && (this.current?.head.last ?? 0) < lastIndex; ) {
+      const batches = backlog.nextSegment();
+      if (batches.length === 0) return;
+      const before = this.current?.head;
+      const { last, revision, timeMs, fingerprint } = batches.at(-1)!;
+      const { first } = batches[0]!;
+      const continues = before !== undefined && first <= before.last + 1;
+      // A leader that has restarted may lack entries that a follower still has.
+      const mayDefer = !continues && !isUrgent && (this.rank > 0 || before !== undefined);
+      if (mayDefer && this.defer(this.rank > 0 ? 2 : 1)) return;
+      mustBeSegment(batches);
+      const parent = before?.fingerprint ?? UNKNOWN;
+      const info = { first, last, revision, timeMs, fingerprint, parent, clusterId, writer: host.writer };
+      const head = await this.write(timeline, info, [encodeSegment({ origin: settings.origin, batches })]);
+      await archive.writeHead({ timeline, file: head });
+      if (before === undefined) host.log.info(HERE, "started a backup timeline", { timeline });
+      if (!continues) this.unrestorableSinceMs ||= backlog.pendingSinceMs;
+      // A follower that steps in once must not repeat a snapshot that the leader is uploading.
+      if (!continues || !this.isUploader) this.inspectIn(continues && this.rank > 0 ? 3 : 0);
+      this.moveTo({ timeline, head });
+    }
+    this.deferral = undefined;
+  }
+
+  /** Returns whether the member still waits for others, which it does for so many intervals. */
+  private defer(intervals: number): boolean {
+    const { intervalMs } = this.settings;
+    this.deferral ??= this.deadline(intervals * intervalMs);
+    this.uploadAfter = this.deadline(intervalMs / 2);
+    return !this.deferral.hasPassed;
+  }
+
+  /**
+   * The leader (rank 0) uploads after one interval, and followers after 4/3, 3/2, 8/5 … intervals.
+   * With equal delays, all members would upload the same entries. With a fixed step for each rank,
+   * the loss after a failure would grow with the cluster; these delays stay below two intervals.
+   * Under heavy load the turn comes by size, in the same order, before the backlog overflows.
+   */
+  private isTurnOf(rank: number): boolean {
+    if (!this.uploadAfter.hasPassed) return false;
+    if (rank === 0 && this.current === undefined) return true;
+    const { pendingSinceMs, pendingSegments } = this.backlog;
+    // The clock may have been set back.
+    const intervals = Math.abs(this.host.nowMs() - pendingSinceMs) / this.settings.intervalMs;
+    return intervals >= 2 - 1 / (1 + rank / 2) || pendingSegments >= (rank === 0 ? 1 : 3 + rank);
+  }
+
+  /**
+   * Moves to the head of this member's timeline, and returns its name. Returns undefined while the
+   * member waits for a proof. Throws if it may not upload.
+   */
+  private async findTimeline(clusterId: string): Promise<string | undefined> {
+    const { archive, backlog, current, settings } = this;
+    const tail = current && (await archive.tail(current.timeline, current.head.last));
+    let decision = tail && (await this.decide(clusterId, [tail]));
+    if (decision?.kind !== "continue") decision = await this.decide(clusterId, await archive.catalogs());
+    if (decision.kind === "unencrypted")
+      throw new Error("the backup is encrypted; set --backup-recipients, or use another --backup-url");
+    if (decision.kind === "not-owner") {
+      const { value, reason } = decision.verdict;
+      // A member that has caught up through a snapshot has nothing to add until its next entry.
+      if (value === "unknown" && tail?.head && tail.head.last >= backlog.lastIndex)
+        return void backlog.markArchived(tail.head.last);
+      if (value === "unknown" && this.defer(UNPROVEN_INTERVALS)) return undefined;
+      this.moveTo(undefined);
+      throw new Error(
+        `this member does NOT upload, because ${reason}. Use another --backup-url, or if this cluster replaces the backup's, run "etcdutl backup init ${settings.commandWords} --cluster-id ${clusterId}"`,
+      );
+    }
+    const { timeline, head, snapshots, segments } = decision.catalog;
+    if (head !== undefined && timeline !== current?.timeline)
+      this.host.log.info(HERE, "continuing a backup timeline", { timeline });
+    if (
+      head &&
+      current &&
+      head.last > current.head.last &&
+      settings.recipients.length > 0 &&
+      !isEncrypted(head)
+    )
+      this.onFailure("another member uploads without encryption; set --backup-recipients on every member");
+    for (const { last, fingerprint } of [...snapshots, ...segments])
+      if (last > this.conflictIndex && contradicts(fingerprint, backlog.fingerprintAt(last))) {
+        this.conflictIndex = last;
+        this.inspectIn(0);
+      }
+    this.moveTo(head && { timeline, head });
+    // This is not done after an upload, since the batches must be compared with concurrent ones.
+    backlog.dropArchived();
+    return timeline;
+  }
+
+  private async decide(clusterId: string, catalogs: readonly Catalog[]): Promise<UploadDecision> {
+    const fingerprints = new Map<string, string>();
+    for (const { timeline, head } of catalogs.filter(isBegun))
+      if (head.clusterId === clusterId) fingerprints.set(timeline, await this.fingerprintAt(head));
+    const heads = catalogs.map(({ head }) => head?.path);
+    this.walFingerprints = new Map([...this.walFingerprints].filter(([path]) => heads.includes(path)));
+    return decideUpload({ clusterId, keys: this.archive.keys, catalogs, fingerprints });
+  }
+
+  /** The fingerprint of this member's log at the end of a segment. */
+  private async fingerprintAt(head: ArchiveFile): Promise<string> {
+    const { backlog, host } = this;
+    // The backlog may have overflowed since this member wrote or compared it.
+    if (head.writer === host.writer || head.fingerprint === this.current?.head.fingerprint)
+      return head.fingerprint;
+    // Only a quorum can tell a member that lags from a cluster that has gone back.
+    if (head.last > backlog.lastIndex && head.last > (await this.source.catchUp())) return BEYOND_THE_LOG;
+    const inBacklog = backlog.fingerprintAt(head.last);
+    if (inBacklog !== UNKNOWN) return inBacklog;
+    const inWal = this.walFingerprints.get(head.path) ?? this.readFingerprint(head.last);
+    this.walFingerprints.set(head.path, inWal);
+    return inWal;
+  }
+
+  private readFingerprint(index: number): string {
+    const { disk } = this.host;
+    let entries: Entry[] = [];
+    const first = Math.max(1, index - FINGERPRINT_ENTRIES_MAX);
+    for (const run of committedEntries(disk, this.settings.walDirectory, first)) {
+      entries = entries.at(-1)?.index === run[0]!.index - 1 ? entries.concat(run) : run;
+      if (entries.at(-1)!.index >= index) return fingerprintIn(entries, index) ?? UNKNOWN;
+    }
+    return UNKNOWN;
+  }
+
+  private moveTo(current: Uploader["current"]): void {
+    this.current = current;
+    this.backlog.markArchived(current?.head.last ?? 0);
+  }
+
+  // ---- snapshots and retention ------------------------------------------------------------------
+
+  private inspectIn(intervals: number): void {
+    const { intervalMs, snapshotIntervalMs } = this.settings;
+    this.inspectAfter = this.deadline(Math.min(intervals * intervalMs, snapshotIntervalMs));
+  }
+
+  private async maybeInspect({ timeline }: NonNullable<Uploader["current"]>): Promise<void> {
+    this.pollAfter = this.deadline(REQUEST_INTERVALS * this.settings.intervalMs);
+    if (this.inspectAfter.hasPassed) return await this.inspect(timeline);
+    // A failure has its own pace of retries.
+    if (this.counters.hasFailedSnapshot) return;
+    const request = await this.readRequest(timeline).catch((error) => this.onFailure(error));
+    if (request && request.timeMs !== this.seenRequestMs) await this.inspect(timeline);
+  }
+
+  private readRequest(timeline: string): Promise<SnapshotRequest | undefined> {
+    return this.archive.readRecord<SnapshotRequest>(`${timeline}/request`).catch((error) => {
+      // A forged request must not stop the snapshots that are due anyway.
+      if (!(error instanceof DamageError)) throw error;
+      return undefined;
+    });
+  }
+
+  private async inspect(timeline: string): Promise<void> {
+    const { archive, counters, settings, host } = this;
+    this.inspectIn(INSPECTION_INTERVALS);
+    const { inspectAfter, isUploader } = this;
+    const decision = await this.decide(await this.source.clusterId(), await archive.catalogs());
+    const catalog = decision.kind === "continue" ? decision.catalog : undefined;
+    if (catalog?.timeline !== timeline || !isBegun(catalog)) {
+      // An idle member would not notice otherwise that its timeline is gone, or is another's.
+      this.backlog.markArchived(0);
+      return this.inspectIn(2);
+    }
+    const [check, request] = [await archive.lastCheck(timeline), await this.readRequest(timeline)];
+    counters.snapshotAtMs = catalog.snapshots.at(-1)?.timeMs ?? 0;
+    counters.verifiedAtMs = check.passedAtMs;
+    counters.hasFailedVerification = check.failure !== undefined;
+    const evidence = {
+      catalog,
+      keys: archive.keys,
+      knownToRequest: request?.known,
+      conflictIndex: this.conflictIndex,
+      nowMs: host.nowMs(),
+      intervalMs: settings.snapshotIntervalMs,
+    };
+    const need = isUploader ? decideSnapshot(evidence) : undefined;
+    if (need !== undefined) this.noteNeed(catalog, need);
+    // The checks that raise the alarm are off by default.
+    if (need !== undefined || this.soundness?.value === "no")
+      this.soundness = await this.source.isDataSound();
+    await this.mustNotSuspectCorruption();
+    try {
+      if (need !== undefined) await this.uploadSnapshot(timeline, need.reason);
+    } finally {
+      // The snapshot may have failed for lack of space.
+      if (settings.retentionMs > 0) await this.removeExpired(catalog).catch((error) => this.onKept(error));
+    }
+    if (!isUploader) return;
+    this.seenRequestMs = request?.timeMs;
+    // Otherwise another gap has appeared meanwhile.
+    if (inspectAfter === this.inspectAfter) this.unrestorableSinceMs = 0;
+    this.failedInspections = 0;
+    counters.hasFailedSnapshot = false;
+  }
+
+  private noteNeed({ timeline, head }: Begun, { isUrgent, gapAfter }: SnapshotNeed): void {
+    if (isUrgent) this.unrestorableSinceMs ||= head.timeMs;
+    if (gapAfter === undefined || gapAfter.path === this.reportedGap) return;
+    this.reportedGap = gapAfter.path;
+    this.counters.gaps++;
+    this.host.log.warn(HERE, "the backup has a gap", { timeline, "after-revision": gapAfter.revision });
+  }
+
+  /** A snapshot of unknown soundness is better than none, and replaces no other. */
+  private async mustNotSuspectCorruption(): Promise<void> {
+    const verdict = (await this.source.hasCorruptAlarm()) ? no("a CORRUPT alarm is active") : this.soundness;
+    this.counters.suspectsCorruption = verdict?.value === "no";
+    if (verdict?.value === "no")
+      throw new Error(
+        `snapshots and retention are suspended, because the database may be corrupt: ${verdict.reason}`,
+      );
+  }
+
+  private async removeExpired(catalog: Begun): Promise<void> {
+    const { archive, source, host } = this;
+    const { timeline } = catalog;
+    const expiry = planExpiry(catalog, host.nowMs() - this.settings.retentionMs);
+    if (expiry === undefined || expiry.expired.length === 0) return;
+    if (this.soundness?.value !== "yes") this.soundness = await source.isDataSound();
+    const isDataSound = this.soundness;
+    // A download is the most expensive evidence, so it is made only if it can decide.
+    const isOpen = isDataSound.value === "yes" && !this.counters.hasFailedVerification;
+    const isBaseIntact = isOpen ? await isIntact(archive, expiry.base) : unknown("the snapshot was not read");
+    if (isBaseIntact.value === "no") await archive.recordDamage(timeline, isBaseIntact.reason);
+    // A check or an alarm may have come during a long transfer.
+    const check = await archive.lastCheck(timeline);
+    this.counters.hasFailedVerification = check.failure !== undefined;
+    await this.mustNotSuspectCorruption();
+    const verdict = mayExpire({ check, isDataSound, isBaseIntact });
+    if (verdict.value !== "yes") return this.onKept(verdict.reason);
+    await archive.store.remove(expiry.expired.map(({ path }) => path));
+    host.log.info(HERE, "removed expired backup files", { timeline, files: expiry.expired.length });
+  }
+
+  private onKept(reason: unknown): void {
+    this.host.log.warn(HERE, "could not remove expired backup files", { error: errorMessage(reason) });
+  }
+
+  private async uploadSnapshot(timeline: string, reason: string): Promise<void> {
+    const { source, host } = this;
+    const { last, revision } = await source.openSnapshot();
+    try {
+      const fingerprint = this.backlog.fingerprintAt(last);
+      // A restore uses no snapshot that is ahead of the head, since nothing ties it to the
+      // timeline.
+      if (last > (this.current?.head.last ?? 0)) await this.runUpload(true);
+      if (this.current?.timeline !== timeline || last > this.current.head.last || fingerprint === UNKNOWN)
+        throw new Error("the snapshot waits for the log before it");
+      const { clusterId } = this.current.head;
+      const timeMs = host.nowMs();
+      const info = {
+        first: 0,
+        last,
+        revision,
+        timeMs,
+        fingerprint,
+        parent: UNKNOWN,
+        clusterId,
+        writer: host.writer,
+      };
+      await this.write(timeline, info, this.snapshotChunks());
+      this.counters.snapshotAtMs = timeMs;
+      host.log.info(HERE, "archived a snapshot", { timeline, revision, reason });
+    } finally {
+      await source.closeSnapshot();
+    }
+  }
+
+  private async *snapshotChunks() {
+    const { source } = this;
+    for (let chunk = await source.readSnapshot(); chunk; chunk = await source.readSnapshot()) yield chunk;
+    // An alarm that was raised meanwhile discards the file.
+    await this.mustNotSuspectCorruption();
+  }
+
+  private async write(...file: Parameters<Archive["write"]>): Promise<ArchiveFile> {
+    const written = await this.archive.write(...file);
+    this.counters.uploadedBytes += written.bytes;
+    return written;
+  }
+
+  private deadline(delayMs: number): Deadline {
+    return new Deadline(this.host, delayMs);
+  }
+
+  private onFailure(error: unknown): void {
+    this.counters.failures++;
+    if (!this.warnAfter.hasPassed) return;
+    this.warnAfter = this.deadline(WARNING_INTERVAL_MS);
+    this.host.log.warn(HERE, "backup failed", { error: errorMessage(error) });
+  }
+}
+
+/**
+ * Chains and retention go by the names of files. A segment that lacked what its name states would
+ * count as restorable until someone needs it.
+ */
+function mustBeSegment(batches: readonly Batch[]): void {
+  assert(batches[0]!.first > 0, "a segment is not named like a snapshot");
+  assert(batches.at(-1)!.revision > 0, "a segment ends at a known revision");
+  assert(batches.at(-1)!.fingerprint !== UNKNOWN, "a head has a fingerprint, by which members prove it");
+  for (let i = 1; i < batches.length; i++) {
+    const [before, batch] = [batches[i - 1]!, batches[i]!];
+    assert(batch.first === before.last + 1, "a segment has no gap");
+    assert(batch.previous === before.fingerprint, "the batches of a segment are of one history");
+  }
+}
+
+/** The end of a delay. It also passes when the clock is set back, which must not stop backups. */
+class Deadline {
+  private readonly clock: Pick<UploaderHost, "nowMs">;
+  private readonly startMs: number;
+  private readonly delayMs: number;
+
+  constructor(clock: Deadline["clock"], delayMs: number) {
+    this.clock = clock;
+    this.startMs = clock.nowMs();
+    this.delayMs = delayMs;
+  }
+
+  get hasPassed(): boolean {
+    return Math.abs(this.clock.nowMs() - this.startMs) >= this.delayMs;
+  }
+}
